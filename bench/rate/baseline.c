@@ -155,14 +155,14 @@ static __rte_always_inline unsigned respond_sealed(struct bench_worker *worker, 
         const struct view v = locate_headers(b.in[i], v6);
         const uint32_t slot = bench_frame_from_mbuf(&worker->frames, b.in[i])->slot;
         sl_envelope_init_op(&texts[i], bench_keys_find(&worker->baseline_keys, slot, v.payload),
-                         v.payload, b.in[i]->data_len - v.header_bytes);
+                            v.payload, b.in[i]->data_len - v.header_bytes);
     }
     sl_aead_open_burst(aead, texts, b.in_count);
     for (unsigned i = 0; i < b.in_count; i++) { /* any key will do for the replies */
         const struct view v = locate_headers(b.in[i], v6);
         if (handle_packet(worker, &b, b.in[i], &v, texts[i].is_authentic))
             sl_envelope_init_op(&texts[b.sent_count - 1], texts[0].key, v.payload,
-                             b.in[i]->data_len - v.header_bytes);
+                                b.in[i]->data_len - v.header_bytes);
     }
     sl_aead_seal_burst(aead, texts, b.sent_count);
     return send_burst(worker, &b);

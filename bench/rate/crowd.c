@@ -86,8 +86,10 @@ static struct sl_tag_info add_tag(struct crowd *c, uint32_t member)
         .text = text};
     struct sl_item_ref position = {member, SL_SLOT_NONE, 0};
     sl_items_put(c->engine, soft, &position, &tag);
-    return (struct sl_tag_info){
-        sl_items_coarse_timestamp(tag.word), soft->originators[member].digest, 1, {(uint32_t)(tag.id >> 32)}};
+    return (struct sl_tag_info){sl_items_coarse_timestamp(tag.word),
+                                soft->originators[member].digest,
+                                1,
+                                {(uint32_t)(tag.id >> 32)}};
 }
 
 static void add_member(struct crowd *c, uint32_t member)

@@ -93,7 +93,7 @@ uint32_t bench_member_put_stale(const struct bench_members *m, uint32_t number,
 }
 
 uint32_t bench_member_put_new(struct bench_members *m, uint32_t number, uint8_t *at,
-                                uint32_t capacity_bytes)
+                              uint32_t capacity_bytes)
 {
     uint64_t before = m->words[number];
     m->words[number] = sl_word_refute(before);
@@ -126,7 +126,7 @@ uint32_t bench_item_put_stale(const struct bench_members *m, uint32_t number, ui
 }
 
 uint32_t bench_item_put_new(struct bench_members *m, uint32_t number, uint8_t *at,
-                              uint32_t capacity_bytes)
+                            uint32_t capacity_bytes)
 {
     m->versions[number]++;
     uint32_t bytes = bench_item_put_stale(m, number, at, capacity_bytes);

@@ -64,7 +64,7 @@ uint32_t bench_member_put_refuted(const struct bench_members *m, uint32_t number
 uint32_t bench_member_put_stale(const struct bench_members *m, uint32_t number,
                                 struct sl_prng *random, uint8_t *at, uint32_t capacity_bytes);
 uint32_t bench_member_put_new(struct bench_members *m, uint32_t number, uint8_t *at,
-                                uint32_t capacity_bytes);
+                              uint32_t capacity_bytes);
 
 /* ---- kv state: each member has one key with a 64-byte value ---- */
 
@@ -79,7 +79,7 @@ struct sl_engine;
 uint32_t bench_item_put_stale(const struct bench_members *m, uint32_t number, uint8_t *at,
                               uint32_t capacity_bytes);
 uint32_t bench_item_put_new(struct bench_members *m, uint32_t number, uint8_t *at,
-                              uint32_t capacity_bytes);
+                            uint32_t capacity_bytes);
 /* Loads all values into an engine that does not run yet. */
 void bench_items_preload(const struct bench_members *m, struct sl_engine *engine);
 

@@ -19,13 +19,13 @@ struct bench_frame {
     uint64_t counter;
     uint64_t first_id; /* start of the ID range in a SYNC_REQUEST */
     uint32_t sender;   /* member number */
-    uint32_t slot;    /* the sender's position in the round-robin order */
+    uint32_t slot;     /* the sender's position in the round-robin order */
     uint32_t probe;
     uint16_t bytes; /* Ethernet frame length without the FCS */
     uint16_t records;
     uint16_t ip_checksum, udp_checksum; /* in network byte order */
     uint8_t type;                       /* enum sl_frame_type */
-    bool has_updates;                      /* contains new records, so it cannot be reused */
+    bool has_updates;                   /* contains new records, so it cannot be reused */
 };
 
 struct bench_frames {
@@ -36,7 +36,7 @@ struct bench_frames {
     struct bench_frame *frames; /* indexed by an mbuf dynamic field */
     uint32_t count;
     uint32_t first, step; /* offset and stride of the members that this set updates */
-    uint32_t slot;       /* round-robin position of the next sender */
+    uint32_t slot;        /* round-robin position of the next sender */
     bool is_random;       /* draw the next sender at random */
     uint64_t range_ids;   /* width of the ID range in a sync request */
     uint8_t starts[SL_FRAME_TYPE_END][BENCH_START_BYTES_MAX];
@@ -66,4 +66,5 @@ void bench_frames_generate(struct bench_frames *f, uint32_t number, struct rte_m
 void bench_frames_restore(struct bench_frames *f, struct rte_mbuf *m);
 
 /* The frame that an mbuf holds. */
-const struct bench_frame *bench_frame_from_mbuf(const struct bench_frames *f, const struct rte_mbuf *m);
+const struct bench_frame *bench_frame_from_mbuf(const struct bench_frames *f,
+                                                const struct rte_mbuf *m);

@@ -268,7 +268,8 @@ static bool match_reply(struct bench_generator *g, struct rte_mbuf *m, uint32_t 
 static bool send_request(struct bench_generator *g, struct request *q, int tries)
 {
     while (tries-- > 0) {
-        const uint32_t probe = SL_PROBE_HAS_PAIR_KEY - 1 - (uint32_t)rte_rand_max(1u << BENCH_AHEAD_BITS);
+        const uint32_t probe =
+            SL_PROBE_HAS_PAIR_KEY - 1 - (uint32_t)rte_rand_max(1u << BENCH_AHEAD_BITS);
         const uint32_t at =
             q->type == SL_FRAME_PING ? sl_frame_records_offset(q->type) : SL_HEADER_BYTES;
         struct rte_mbuf *m = alloc_mbuf(g);
@@ -785,8 +786,8 @@ static void finish_part(struct bench_generator *g, struct bench_flow *flow)
         last_tsc = RTE_MAX(last_tsc, q->reply_tsc);
         /* A shaper's burst credit speeds up the first window, so extrapolate from the rest. */
         if (g->pace.pps == 0 && q->replied > 2 * window && q->ramp_tsc > g->start_tsc)
-            seconds = RTE_MAX(seconds, tsc_to_seconds(last_tsc - q->ramp_tsc) *
-                                           (double)q->replied / (double)(q->replied - window));
+            seconds = RTE_MAX(seconds, tsc_to_seconds(last_tsc - q->ramp_tsc) * (double)q->replied /
+                                           (double)(q->replied - window));
         flow->offered += q->offered;
         flow->replied += q->replied;
         flow->unsent += q->unsent;

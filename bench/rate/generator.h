@@ -55,16 +55,16 @@ struct bench_queue {
     uint64_t prepared, used; /* producer and consumer counters of the ring */
 
     /* Counts of the running trial. */
-    uint64_t offered, unsent, late;        /* see struct bench_flow */
-    uint64_t ramp_tsc;                     /* closed loop: when the first window was answered */
+    uint64_t offered, unsent, late;       /* see struct bench_flow */
+    uint64_t ramp_tsc;                    /* closed loop: when the first window was answered */
     uint64_t reply_tsc;                   /* when the last reply came to this queue */
-    struct sl_histogram **latency_ns;      /* one histogram for each second of the trial */
+    struct sl_histogram **latency_ns;     /* one histogram for each second of the trial */
     uint64_t replied __rte_cache_aligned; /* any queue adds to it, atomically */
 };
 
 struct bench_pace {
-    double pps;      /* total open-loop rate, or 0 for a closed loop */
-    uint32_t window; /* closed loop: PINGs that each queue keeps in flight */
+    double pps;          /* total open-loop rate, or 0 for a closed loop */
+    uint32_t window;     /* closed loop: PINGs that each queue keeps in flight */
     bool has_long_drain; /* wait 2 s for the last replies (RFC 2544) instead of 50 ms */
 };
 

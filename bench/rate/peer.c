@@ -281,11 +281,11 @@ static uint32_t seal_ping(uint8_t *out)
     void *memory = aligned_alloc(64, sl_aead_memory_bytes());
     uint8_t *text = out + 1 + SL_AEAD_NONCE_BYTES;
     struct sl_aead_op one = {.key = (const struct sl_aead_key *)(void *)key,
-                               .nonce = out + 1,
-                               .aad = out,
-                               .text = text,
-                               .text_bytes = sizeof(minimal_ping),
-                               .tag = text + sizeof(minimal_ping)};
+                             .nonce = out + 1,
+                             .aad = out,
+                             .text = text,
+                             .text_bytes = sizeof(minimal_ping),
+                             .tag = text + sizeof(minimal_ping)};
     out[0] = 1;
     memcpy(text, minimal_ping, sizeof(minimal_ping));
     bool works = memory != NULL && sl_aead_init(&aead, SL_SUITE_AES_128_GCM, memory) == 0;

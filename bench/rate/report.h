@@ -13,7 +13,7 @@
 __BEGIN_DECLS
 
 struct bench_trial_result {
-    double loss;         /* fraction of the scheduled frames that got no reply */
+    double loss;        /* fraction of the scheduled frames that got no reply */
     double replied_pps; /* measured up to the last reply, so buffering cannot inflate it */
 };
 

@@ -78,7 +78,8 @@ const struct sl_aead_key *bench_keys_find(struct bench_keys *k, uint32_t slot, c
     if (__builtin_expect(k->numbers[slot] != number, 0)) {
         const uint64_t secret[SL_SECRET_BYTES / 8] = {sl_be64_load(frame + SL_HEADER_SENDER_AT)};
         sl_envelope_prepare_key(s->aeads, &s->ring.keys[0],
-                        s->node.pairs != NULL ? (const uint8_t *)secret : NULL, frame, number, key);
+                                s->node.pairs != NULL ? (const uint8_t *)secret : NULL, frame,
+                                number, key);
         k->numbers[slot] = number;
     }
     return key;
@@ -108,8 +109,8 @@ void bench_senders_seal(struct bench_senders *s, uint32_t member, uint8_t *frame
     const struct bench_sealing *sealing = s->keys.sealing;
     struct sl_aead_op text;
     sl_envelope_write_header(frame, &sealing->ring.keys[0], sl_be64_load(frame + SL_HEADER_SALT_AT),
-                      sealing->node.pairs != NULL ? SL_LANE_PAIR : 0,
-                      s->counters[member] += s->gap);
+                             sealing->node.pairs != NULL ? SL_LANE_PAIR : 0,
+                             s->counters[member] += s->gap);
     sl_envelope_init_op(&text, bench_keys_find(&s->keys, member, frame), frame, length_bytes);
     sl_aead_seal_burst(bench_sealing_aead(sealing), &text, 1);
 }

@@ -61,7 +61,8 @@ struct bench_open_loop_result {
  * Offer `pps` for `ms` of responder time. latency_ns may be NULL. The calling thread has the same
  * requirements as for bench_trial_run().
  */
-struct bench_open_loop_result bench_open_loop_run(struct bench_worker *worker, bench_responder_fn respond,
-                                   double pps, uint32_t ms, struct sl_histogram *latency_ns);
+struct bench_open_loop_result bench_open_loop_run(struct bench_worker *worker,
+                                                  bench_responder_fn respond, double pps,
+                                                  uint32_t ms, struct sl_histogram *latency_ns);
 
 __END_DECLS

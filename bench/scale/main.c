@@ -275,12 +275,12 @@ static void receive_frame(const struct event *e)
                              .capacity_bytes = sizeof(frame),
                              .from = bench_member_v4(e->from)};
     count_bytes(e->bytes);
-    seen.trace =
-        sl_hash_mix(seen.trace + tick, sl_be64_load(frame + SL_HEADER_VIEW_HASH_AT) + e->bytes + e->to);
-    const enum sl_verdict verdict =
-        sl_fast_process_frame(sl_engine_fast(node->engine), node->lane, now_ns(), &io, (void *)input);
+    seen.trace = sl_hash_mix(seen.trace + tick,
+                             sl_be64_load(frame + SL_HEADER_VIEW_HASH_AT) + e->bytes + e->to);
+    const enum sl_verdict verdict = sl_fast_process_frame(sl_engine_fast(node->engine), node->lane,
+                                                          now_ns(), &io, (void *)input);
     sl_engine_charge_traffic(node->engine, now_ns(), c->charged_bytes - charged,
-                           c->served_bytes - served);
+                             c->served_bytes - served);
     if (verdict == SL_VERDICT_REPLY || verdict == SL_VERDICT_RELAY)
         transmit(frame, io.length_bytes, verdict == SL_VERDICT_REPLY ? &io.from : &io.to);
     if (io.to_engine)
@@ -328,8 +328,10 @@ static void init_config(bool is_whole)
 /* `memory` has been zeroed, or holds another new engine. */
 static struct sl_engine *create_engine(uint32_t member, uint8_t *memory)
 {
-    static const struct sl_host host = {
-        .alloc_buffer = alloc_frame, .send = send_frame, .event = handle_event, .retire = host_retire};
+    static const struct sl_host host = {.alloc_buffer = alloc_frame,
+                                        .send = send_frame,
+                                        .event = handle_event,
+                                        .retire = host_retire};
     struct sl_arena own = {memset(memory, 0, own_bytes), own_bytes, 0},
                     arrays = {memory + own_bytes, array_bytes, 0};
     const struct sl_engine_layout layout = {.shared_cold = find_cold, .array_arena = &arrays};

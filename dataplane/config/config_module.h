@@ -30,8 +30,8 @@ struct sl_config_module {
     /* Callbacks for repeatable sections such as [vip NAME], which have no command-line flags. */
     bool (*has_section)(const char *section);
     /* Return 0, or -EINVAL with a message in `errbuf`. The caller adds the file and line. */
-    int (*parse_entry)(struct sl_options *options, const struct sl_config_entry *entry, char *errbuf,
-                      size_t why_bytes);
+    int (*parse_entry)(struct sl_options *options, const struct sl_config_entry *entry,
+                       char *errbuf, size_t why_bytes);
     void (*print_section)(FILE *out); /* for the example file */
 };
 

@@ -15,7 +15,7 @@
 #define SILENT_PROBES     3 /* unanswered probes after which IPv4 is considered broken */
 
 void sl_host_address_record_seeds(struct sl_address_search *s, const struct sl_options *o,
-                                   const struct sl_seed_state *states, uint32_t count)
+                                  const struct sl_seed_state *states, uint32_t count)
 {
     for (uint32_t i = 0; i < count && i < o->seed_count; i++) {
         if (states[i].count == 0 || strcmp(states[i].text, o->seeds[i]) != 0)
@@ -127,8 +127,7 @@ static bool is_configured_address_missing(const struct sl_options *o)
  */
 bool sl_host_address_has_link(const struct sl_options *o)
 {
-    bool any_interface =
-        !o->auto_address && o->port.device[0] == '\0' && !sl_options_has_planes(o);
+    bool any_interface = !o->auto_address && o->port.device[0] == '\0' && !sl_options_has_planes(o);
     return !o->lacks_address &&
            (any_interface || (o->v4.set && get_address_state(o, false) == SL_OWN_USABLE) ||
             (o->v6.set && get_address_state(o, true) == SL_OWN_USABLE));
@@ -216,7 +215,8 @@ static bool is_in_seed_subnet(const struct sl_options *o, const struct sl_addres
     const struct sl_address_query query = build_query(o, s);
     bool in_subnet = false, has_seed = false;
     for (uint32_t i = 0; i < o->seed_count && !in_subnet; i++) {
-        const struct sl_seed_family_address seed = sl_address_locate_seed(&query, i, is_v6, &has_seed);
+        const struct sl_seed_family_address seed =
+            sl_address_locate_seed(&query, i, is_v6, &has_seed);
         in_subnet = seed.exists && seed.at.port != 0 && sl_prefix_contains(&network, seed.at.ip);
     }
     return in_subnet;

@@ -12,10 +12,11 @@ __BEGIN_DECLS
 
 /* Address selection state of a running node. Zero-initialize it before use. */
 struct sl_address_search {
-    struct sl_seed_family_address seed_addresses[SL_SEEDS_MAX][2]; /* resolved seeds: IPv4, then IPv6 */
-    bool is_seed;   /* a seed name resolved to loopback, so this host is a seed */
-    uint32_t attempt;   /* cycles through the seeds, then through the host's addresses */
-    bool avoid_v4;   /* probes over IPv4 went unanswered */
+    struct sl_seed_family_address seed_addresses[SL_SEEDS_MAX]
+                                                [2]; /* resolved seeds: IPv4, then IPv6 */
+    bool is_seed;         /* a seed name resolved to loopback, so this host is a seed */
+    uint32_t attempt;     /* cycles through the seeds, then through the host's addresses */
+    bool avoid_v4;        /* probes over IPv4 went unanswered */
     bool is_confirmed[2]; /* members have replied to the current address: IPv4, then IPv6 */
     struct sl_options_family lost[2]; /* last confirmed address that was removed from the host */
     struct sl_probe_counts seen, at_move; /* latest counts; counts at the last address change */
@@ -26,8 +27,8 @@ struct sl_address_search {
  * unresolved seed keeps its previous addresses.
  */
 void sl_host_address_record_seeds(struct sl_address_search *search,
-                                   const struct sl_options *options,
-                                   const struct sl_seed_state *states, uint32_t count);
+                                  const struct sl_options *options,
+                                  const struct sl_seed_state *states, uint32_t count);
 
 /*
  * If no address is configured, select from the host's current addresses and update the advertised

@@ -40,7 +40,7 @@ static int reject_unknown_option(const struct sl_named_section *s, const char *k
     }
     if (near != NULL)
         return sl_option_error(errbuf, size, "unknown option '%.60s'; did you mean '%s'?", key,
-                                near);
+                               near);
     return sl_option_error(errbuf, size, "unknown option '%.60s'" SL_OPTIONS_FIND_KEY, key);
 }
 
@@ -55,8 +55,8 @@ int sl_section_parse(const struct sl_named_section *s, struct sl_options *o, uin
             continue;
         if (lines[i] != 0)
             return sl_option_error(errbuf, size,
-                                    "duplicate option '%s': line %u already sets it; remove one",
-                                    row.key, lines[i]);
+                                   "duplicate option '%s': line %u already sets it; remove one",
+                                   row.key, lines[i]);
         lines[i] = entry->line;
         if (sl_option_parse(&row, entry->value, o, reason, sizeof(reason)) == 0)
             return 0;

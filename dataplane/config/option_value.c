@@ -65,7 +65,7 @@ static int parse_prefix(int family, const char *text, struct sl_options_family *
     }
     if (slash == NULL || (size_t)(slash - text) >= sizeof(address))
         return sl_option_error(errbuf, errbuf_size,
-                                "expected an address and prefix length, such as %s", example);
+                               "expected an address and prefix length, such as %s", example);
     memcpy(address, text, (size_t)(slash - text));
     address[slash - text] = '\0';
     slash++;
@@ -74,8 +74,7 @@ static int parse_prefix(int family, const char *text, struct sl_options_family *
         !(is_unicast(family, field->address) ||
           (family == AF_INET && field->address[0] == IN_LOOPBACKNET)))
         return sl_option_error(errbuf, errbuf_size,
-                                "expected a unicast address and prefix length, such as %s",
-                                example);
+                               "expected a unicast address and prefix length, such as %s", example);
     const char *reason = family == AF_INET ? invalid_v4_reason(field->address, bits)
                                            : invalid_v6_reason(field->address);
     if (reason != NULL)
@@ -93,7 +92,7 @@ static int parse_gateway(int family, const char *text, struct sl_options_family 
         return 0;
     if (inet_pton(family, text, field->gateway) != 1 || !is_unicast(family, field->gateway))
         return sl_option_error(errbuf, errbuf_size, "expected a unicast address, such as %s",
-                                family == AF_INET ? "192.0.2.254" : "2001:db8::ff");
+                               family == AF_INET ? "192.0.2.254" : "2001:db8::ff");
     return 0;
 }
 
@@ -112,8 +111,8 @@ static int parse_advertise(int family, const char *text, struct sl_endpoint *fie
                  (family == AF_INET || invalid_v6_reason(seed.endpoint.ip) == NULL);
     if (!valid)
         return sl_option_error(errbuf, errbuf_size,
-                                "expected a routable address with an optional UDP port, such as %s",
-                                family == AF_INET ? "203.0.113.7:7947" : "[2001:db8::7]:7947");
+                               "expected a routable address with an optional UDP port, such as %s",
+                               family == AF_INET ? "203.0.113.7:7947" : "[2001:db8::7]:7947");
     *field = seed.endpoint;
     return 0;
 }
@@ -156,11 +155,11 @@ static int parse_seeds(const char *text, struct sl_options *options, char *errbu
 }
 
 int sl_option_parse_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size_t length,
-                        char *errbuf, size_t errbuf_size)
+                         char *errbuf, size_t errbuf_size)
 {
     if (!sl_name_is_valid(word, length))
         return sl_option_error(errbuf, errbuf_size, "'%.*s' is not a valid member name",
-                                length < 64 ? (int)length : 64, word);
+                               length < 64 ? (int)length : 64, word);
     memcpy(name, word, length);
     return 0;
 }
@@ -235,8 +234,8 @@ static int parse_mode(const char *text, uint32_t *field, char *errbuf, size_t er
     unsigned long mode = strtoul(text, &end, 8);
     if (!isdigit((unsigned char)*text) || *end != '\0' || mode > 0777 || (mode & 0600) != 0600)
         return sl_option_error(errbuf, errbuf_size,
-                                "expected an octal mode with read and write permission for the "
-                                "owner, such as 0660 or 0600");
+                               "expected an octal mode with read and write permission for the "
+                               "owner, such as 0660 or 0600");
     *field = (uint32_t)mode;
     return 0;
 }
@@ -248,9 +247,9 @@ static int parse_memory(const struct sl_option *o, const char *text, uint32_t *f
     if (!sl_quantity_parse(text, sl_size_units, &bytes) || bytes < o->min << 20 ||
         bytes > o->max << 20)
         return sl_option_error(errbuf, errbuf_size,
-                                "expected a size between %" PRIu64 "MiB and %" PRIu64
-                                "GiB, with its unit",
-                                o->min, o->max >> 10);
+                               "expected a size between %" PRIu64 "MiB and %" PRIu64
+                               "GiB, with its unit",
+                               o->min, o->max >> 10);
     *field = (uint32_t)(bytes >> 20);
     return 0;
 }
@@ -262,8 +261,7 @@ static int parse_string(const struct sl_option *o, const char *text, char *field
     size_t length = strlen(text);
     if (length < o->min || length > o->max)
         return sl_option_error(errbuf, errbuf_size,
-                                "length must be %" PRIu64 " to %" PRIu64 " bytes", o->min,
-                                o->max);
+                               "length must be %" PRIu64 " to %" PRIu64 " bytes", o->min, o->max);
     for (size_t i = 0; i < length; i++) {
         if (iscntrl((unsigned char)text[i]))
             return sl_option_error(errbuf, errbuf_size, "must not contain control characters");

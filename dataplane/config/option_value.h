@@ -22,7 +22,7 @@ int sl_option_error(char *errbuf, size_t errbuf_size, const char *format, ...)
 const char *sl_option_next_word(const char **text, size_t *length);
 /* Parse one member name, or a list of them, into zeroed buffers. Return like sl_option_parse(). */
 int sl_option_parse_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size_t length,
-                        char *errbuf, size_t errbuf_size);
+                         char *errbuf, size_t errbuf_size);
 int sl_option_parse_names(const char *text, char (*names)[SL_NAME_BYTES_MAX + 1], uint32_t *count,
                           uint32_t max, char *errbuf, size_t errbuf_size);
 

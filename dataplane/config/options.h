@@ -22,9 +22,9 @@
 
 __BEGIN_DECLS
 
-#define SL_OPTIONS_FILE "/etc/starling/starlingd.conf" /* read if --config is not given */
-#define SL_OPTIONS_KEYS 104                            /* upper bound on sl_option_count() */
-#define SL_OPTIONS_ERRBUF_SIZE  512 /* size of an error message buffer, in bytes */
+#define SL_OPTIONS_FILE        "/etc/starling/starlingd.conf" /* read if --config is not given */
+#define SL_OPTIONS_KEYS        104                            /* upper bound on sl_option_count() */
+#define SL_OPTIONS_ERRBUF_SIZE 512 /* size of an error message buffer, in bytes */
 
 enum sl_huge {
     SL_HUGE_AUTO, /* use hugepages if enough are free */
@@ -173,7 +173,7 @@ struct sl_options {
     struct sl_owner_group leases[SL_OWNER_GROUPS_MAX];
     struct sl_options_group groups[SL_OWNER_GROUPS_MAX]; /* in the order of `leases` */
     bool lacks_name;          /* node.name is unset and the hostname is still a placeholder */
-    bool auto_address;       /* no address is configured, so one of the host's is selected */
+    bool auto_address;        /* no address is configured, so one of the host's is selected */
     bool lacks_address;       /* the node's address is currently missing from the host */
     bool had_route;           /* a route lookup has produced a source address at least once */
     char address_reason[160]; /* reason for the selected address, logged after "because" */

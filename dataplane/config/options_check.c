@@ -24,8 +24,8 @@ const char *sl_options_section(const struct sl_options *options, const char *sec
     return options->plane != 0 && strcmp(section, "port") == 0 ? "port.b" : section;
 }
 
-void sl_options_format_source(const struct sl_options *options, const char *section, const char *key,
-                      char *out, size_t out_bytes)
+void sl_options_format_source(const struct sl_options *options, const char *section,
+                              const char *key, char *out, size_t out_bytes)
 {
     section = sl_options_section(options, section);
     int row = sl_option_find(section, key);
@@ -39,7 +39,7 @@ void sl_options_format_source(const struct sl_options *options, const char *sect
 }
 
 int sl_option_check_error(const struct sl_option_check *c, const char *section, const char *key,
-                    const char *format, ...)
+                          const char *format, ...)
 {
     char where[PATH_MAX + 16], message[256];
     va_list arguments;
@@ -67,7 +67,8 @@ static int check_family(const struct sl_option_check *c, const struct sl_options
 {
     bool is_host_prefix = f->prefix_bits == (f == &c->options->v4 ? 32 : 128);
     if (f == &c->options->v4 && f->set && f->address[0] == IN_LOOPBACKNET)
-        return sl_option_check_error(c, "port", address, "a loopback address requires device = udp");
+        return sl_option_check_error(c, "port", address,
+                                     "a loopback address requires device = udp");
     if (f->set && is_host_prefix && !f->has_gateway)
         return sl_option_check_error(
             c, "port", address,
@@ -76,14 +77,14 @@ static int check_family(const struct sl_option_check *c, const struct sl_options
     if (!f->has_gateway)
         return 0;
     if (!f->set)
-        return sl_option_check_error(c, "port", gateway, "a gateway requires %s in the same section",
-                               address);
+        return sl_option_check_error(c, "port", gateway,
+                                     "a gateway requires %s in the same section", address);
     if (memcmp(f->address, f->gateway, sizeof(f->address)) == 0)
-        return sl_option_check_error(c, "port", gateway,
-                               "this is the node's own %s; use the router's address", address);
+        return sl_option_check_error(
+            c, "port", gateway, "this is the node's own %s; use the router's address", address);
     if (!is_host_prefix && !is_gateway_on_link(f))
-        return sl_option_check_error(c, "port", gateway,
-                               "not in the same subnet as '%s'; correct one of them", address);
+        return sl_option_check_error(
+            c, "port", gateway, "not in the same subnet as '%s'; correct one of them", address);
     return 0;
 }
 
@@ -110,14 +111,15 @@ static int check_kernel_port(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
     if (o->v4.has_gateway || o->v6.has_gateway)
-        return sl_option_check_error(c, "port", o->v4.has_gateway ? "gateway" : "gateway6",
-                               "device %s uses the kernel's routing table; remove this option",
-                               o->port.text);
+        return sl_option_check_error(
+            c, "port", o->v4.has_gateway ? "gateway" : "gateway6",
+            "device %s uses the kernel's routing table; remove this option", o->port.text);
     if (o->vlan != 0)
-        return sl_option_check_error(c, "port", "vlan",
-                               "device %s leaves VLAN tagging to the kernel; specify the VLAN "
-                               "interface, such as eth0.%u, in port.device",
-                               o->port.text, o->vlan);
+        return sl_option_check_error(
+            c, "port", "vlan",
+            "device %s leaves VLAN tagging to the kernel; specify the VLAN "
+            "interface, such as eth0.%u, in port.device",
+            o->port.text, o->vlan);
     o->auto_address = !o->v4.set && !o->v6.set;
     (void)sl_host_address_update(o, NULL);
     return 0;
@@ -130,9 +132,10 @@ static int check_addresses(const struct sl_option_check *c)
     if (error != 0 || o->auto_address)
         return error;
     if (!o->v4.set && !o->v6.set)
-        return sl_option_check_error(c, "port", "address",
-                               "a poll-mode device requires an address; set address or address6, "
-                               "such as 192.0.2.1/24");
+        return sl_option_check_error(
+            c, "port", "address",
+            "a poll-mode device requires an address; set address or address6, "
+            "such as 192.0.2.1/24");
     if (o->port.kind != SL_PORT_UDP)
         error = check_family(c, &o->v4, "address", "gateway");
     if (error == 0 && o->port.kind != SL_PORT_UDP)
@@ -155,27 +158,29 @@ static int check_port(const struct sl_option_check *c)
     struct sl_options *o = c->options;
     uint32_t headers = o->v6.set || o->auto_address ? 48 : 28; /* IP and UDP */
     if (o->mtu != 0 && o->mtu < o->config.frame_bytes + headers)
-        return sl_option_check_error(c, "port", "mtu",
-                               "%u is less than max_udp_payload %u plus %u bytes of headers; raise "
-                               "mtu or lower max_udp_payload",
-                               o->mtu, o->config.frame_bytes, headers);
+        return sl_option_check_error(
+            c, "port", "mtu",
+            "%u is less than max_udp_payload %u plus %u bytes of headers; raise "
+            "mtu or lower max_udp_payload",
+            o->mtu, o->config.frame_bytes, headers);
     o->port.packet_bytes = o->config.frame_bytes + headers;
     if (o->port.packet_bytes < o->mtu)
         o->port.packet_bytes = o->mtu;
     if (o->port.is_shared && o->vlan != 0)
         return sl_option_check_error(c, "port", "vlan",
-                               "a shared device does not support VLAN tags; specify the VLAN "
-                               "interface, such as %s.%u, in port.device",
-                               o->port.device, o->vlan);
+                                     "a shared device does not support VLAN tags; specify the VLAN "
+                                     "interface, such as %s.%u, in port.device",
+                                     o->port.device, o->vlan);
     if (o->udp_port + o->workers + o->ecmp_ports > UINT16_MAX)
-        return sl_option_check_error(c, "port", "udp_port",
-                               "the UDP port range for the engine, %u workers, and ecmp_ports "
-                               "exceeds 65535; use at most %u",
-                               o->workers, UINT16_MAX - o->workers - o->ecmp_ports);
+        return sl_option_check_error(
+            c, "port", "udp_port",
+            "the UDP port range for the engine, %u workers, and ecmp_ports "
+            "exceeds 65535; use at most %u",
+            o->workers, UINT16_MAX - o->workers - o->ecmp_ports);
     if (o->cpu_count != 0 && o->cpu_count != o->workers + 1)
         return sl_option_check_error(c, "workers", "cpus",
-                               "%u CPUs are listed, but the engine and %u workers need %u",
-                               o->cpu_count, o->workers, o->workers + 1);
+                                     "%u CPUs are listed, but the engine and %u workers need %u",
+                                     o->cpu_count, o->workers, o->workers + 1);
     return 0;
 }
 
@@ -251,11 +256,11 @@ static int check_planes_distinct(const struct sl_option_check *c, const struct s
     const bool are_polled = o->port.kind != SL_PORT_UDP && first->port.kind != SL_PORT_UDP;
     if (are_polled && o->port.device[0] != '\0' && strcmp(o->port.device, first->port.device) == 0)
         return sl_option_check_error(c, "port", "device",
-                               "[port] already uses %s; specify a different device",
-                               o->port.device);
+                                     "[port] already uses %s; specify a different device",
+                                     o->port.device);
     if (is_same_address(&o->v4, &first->v4) || is_same_address(&o->v6, &first->v6))
         return sl_option_check_error(c, "port", o->v4.set ? "address" : "address6",
-                               "[port] already uses this address; each plane needs its own");
+                                     "[port] already uses this address; each plane needs its own");
     return 0;
 }
 
@@ -265,7 +270,7 @@ static int check_plane_b(const struct sl_option_check *first)
                                       first->errbuf_size};
     if (c.options == NULL) {
         (void)sl_option_check_error(first, "port.b", "device",
-                              "out of memory while loading the configuration");
+                                    "out of memory while loading the configuration");
         return -ENOMEM;
     }
     copy_plane_b_options(first->options, c.options);
@@ -353,7 +358,7 @@ static int check_whitespace(const struct sl_option_check *c, const char *section
     if (bytes == 0 || (text[0] != ' ' && text[bytes - 1] != ' '))
         return 0;
     return sl_option_check_error(c, section, key, "'%s' has a leading or trailing space; remove it",
-                           text);
+                                 text);
 }
 
 /* Checks name and zone by the rules that other nodes will apply. */
@@ -367,11 +372,13 @@ static int check_identity(const struct sl_option_check *c)
         .name_bytes = (uint8_t)strlen(config->name),
     };
     if (!sl_identity_is_valid(&identity))
-        return sl_option_check_error(c, "node", "name", "must be valid UTF-8 without control characters");
+        return sl_option_check_error(c, "node", "name",
+                                     "must be valid UTF-8 without control characters");
     identity.zone = config->zone;
     identity.zone_bytes = (uint8_t)strlen(config->zone);
     if (!sl_identity_is_valid(&identity))
-        return sl_option_check_error(c, "node", "zone", "must be valid UTF-8 without control characters");
+        return sl_option_check_error(c, "node", "zone",
+                                     "must be valid UTF-8 without control characters");
     int error = check_whitespace(c, "node", "name", config->name);
     if (error == 0)
         error = check_whitespace(c, "node", "zone", config->zone);
@@ -401,10 +408,11 @@ static int check_tags(const struct sl_option_check *c)
     for (const char *at = o->tags; *at != '\0'; at++)
         count += *at == '\n' && at[1] != '\0';
     if (count > SL_TAGS_NAMED_MAX)
-        return sl_option_check_error(c, "node", "tags",
-                               "%u tags exceed the limit of %u; add more at runtime with `starling "
-                               "kv set tag/KEY VALUE`",
-                               count, SL_TAGS_NAMED_MAX);
+        return sl_option_check_error(
+            c, "node", "tags",
+            "%u tags exceed the limit of %u; add more at runtime with `starling "
+            "kv set tag/KEY VALUE`",
+            count, SL_TAGS_NAMED_MAX);
     if (o->start_drained && o->config.kv_max_keys == 0)
         return sl_option_check_error(
             c, "node", "start_drained",
@@ -443,10 +451,11 @@ static int check_hook(const struct sl_option_check *c)
     }
     if (is_found)
         return 0;
-    return sl_option_check_error(c, "hook", "program",
-                           "'%s' is not an executable file; specify a program rather than a shell "
-                           "command, and check its permissions",
-                           program);
+    return sl_option_check_error(
+        c, "hook", "program",
+        "'%s' is not an executable file; specify a program rather than a shell "
+        "command, and check its permissions",
+        program);
 }
 
 int sl_options_check(struct sl_options *options, char *errbuf, size_t errbuf_size)

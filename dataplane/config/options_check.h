@@ -31,8 +31,8 @@ const char *sl_options_section(const struct sl_options *options, const char *sec
  * Format the source of an option's value as "FILE:LINE" or "--section.key". For a default value,
  * use the file name alone if there is a file.
  */
-void sl_options_format_source(const struct sl_options *options, const char *section, const char *key,
-                      char *out, size_t out_bytes);
+void sl_options_format_source(const struct sl_options *options, const char *section,
+                              const char *key, char *out, size_t out_bytes);
 
 /* ---- helpers of modules (config_module.h) ---- */
 
@@ -45,7 +45,7 @@ struct sl_option_check {
 
 /* Format the error "SOURCE: [section] key: message" and return -EINVAL. */
 int sl_option_check_error(const struct sl_option_check *check, const char *section, const char *key,
-                    const char *format, ...) __attribute__((format(printf, 4, 5)));
+                          const char *format, ...) __attribute__((format(printf, 4, 5)));
 
 /* Return true if `ip` is an on-link neighbor of a poll-mode port. */
 bool sl_options_is_on_polled_link(const struct sl_options *options, const uint8_t ip[16]);

@@ -7,8 +7,8 @@ __BEGIN_DECLS
 
 enum sl_options_result {
     SL_OPTIONS_RUN = 0,
-    SL_OPTIONS_EXIT = 1, /* output such as --help or --version was written to `out` */
-    SL_OPTIONS_CHECK = 2,    /* --check: validate the options without starting a node */
+    SL_OPTIONS_EXIT = 1,  /* output such as --help or --version was written to `out` */
+    SL_OPTIONS_CHECK = 2, /* --check: validate the options without starting a node */
 };
 
 /*

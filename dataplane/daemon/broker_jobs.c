@@ -24,7 +24,7 @@ int sl_broker_jobs_start(struct sl_daemon *d)
         const struct sl_port_spec *port = &d->planes[i]->port;
         if (port->kind == SL_PORT_MEMIF)
             sl_broker_add_job(sl_memif_is_server(port) ? sl_socket_file_remove : sl_memif_dial,
-                          port->device, NULL);
+                              port->device, NULL);
     }
     const int rc = sl_broker_start(d->sandbox.user);
     if (rc != 0)

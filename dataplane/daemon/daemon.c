@@ -9,8 +9,8 @@
 #include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "dataplane/daemon/daemon_ports.h"
 #include "dataplane/daemon/broker_jobs.h"
+#include "dataplane/daemon/daemon_ports.h"
 #include "lib/api/macros.h"
 #include "ports/control/service_manager.h"
 #include "ports/os/broker.h"
@@ -298,9 +298,9 @@ static void set_options(struct sl_daemon *d, struct sl_options *options)
     d->options = options;
     sl_daemon_init_planes(d);
     d->control = (struct sl_control_socket_config){.path = options->control_socket,
-                                           .group = options->control_group,
-                                           .mode = options->control_mode,
-                                           .admin_group = options->control_admin_group};
+                                                   .group = options->control_group,
+                                                   .mode = options->control_mode,
+                                                   .admin_group = options->control_admin_group};
 }
 
 static int check_keys(struct sl_daemon *d)

@@ -49,7 +49,7 @@ int sl_daemon_open_ports(struct sl_daemon *d)
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++) {
         struct sl_options *o = d->planes[i];
         rc = sl_share_prepare_xdp_program(&o->port, o->v4.set ? o->v4.address : NULL,
-                              o->v6.set ? o->v6.address : NULL);
+                                          o->v6.set ? o->v6.address : NULL);
     }
     if (rc == 0)
         rc = sl_platform_open(d->platforms, d->planes, d->plane_count);

@@ -153,7 +153,8 @@ static bool is_mgr_running(const struct sl_hook *hook)
     return hook->mgr >= 0 && poll(&ended, 1, 0) == 0;
 }
 
-bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *node, uint64_t now_ns)
+bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *node,
+                             uint64_t now_ns)
 {
     struct sl_feed_event event;
     if (!is_mgr_running(hook) || (hook->events != SL_HOOK_MEMBERS && hook->events != SL_HOOK_ALL))

@@ -18,7 +18,7 @@ struct sl_hook {
     const struct sl_follower *follower;
     struct sl_event_cursor cursor;
     uint64_t last_released; /* sequence number of the last vip-released event before `cursor` */
-    uint64_t give_up_ns; /* shutdown deadline for the hook, or 0 if not waiting yet */
+    uint64_t give_up_ns;    /* shutdown deadline for the hook, or 0 if not waiting yet */
 };
 
 /* Call it before the process has threads or secrets. All arguments must outlive the hook. */
@@ -32,6 +32,7 @@ void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms);
  * Return true if shutdown must wait for the hook to finish handling a vip-released event. The wait
  * is bounded.
  */
-bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *node, uint64_t now_ns);
+bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *node,
+                             uint64_t now_ns);
 
 __END_DECLS

@@ -33,7 +33,7 @@ struct sl_task {
     int (*open)(struct sl_daemon *d);
     int (*fd)(const struct sl_daemon *d); /* readable when there is something to do */
     uint32_t every_ms;                    /* period, or 0 for no timer */
-    bool run_on_wake;                      /* runs when the engine's thread wakes the loop */
+    bool run_on_wake;                     /* runs when the engine's thread wakes the loop */
     void (*run)(struct sl_daemon *d);
     void (*close)(struct sl_daemon *d); /* after the workers have stopped; needs `run` */
 };

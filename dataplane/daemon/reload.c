@@ -25,7 +25,8 @@ static bool is_reloadable(const struct sl_reload *r, const struct sl_option *o)
            (strcmp(o->section, "node") == 0 && strcmp(o->key, "tags") == 0);
 }
 
-void sl_reload_append_option(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section, const char *key)
+void sl_reload_append_option(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section,
+                             const char *key)
 {
     size_t used = strlen(names);
     snprintf(names + used, SL_NODE_KEYS_TEXT_BYTES - used, "%s%s.%s", used > 0 ? ", " : "", section,

@@ -39,7 +39,8 @@ void sl_reload(struct sl_reload *reload);
 int sl_reload_with_callback(struct sl_reload *reload, sl_node_reloaded_fn done, void *done_context);
 
 /* Append "section.key" to one of the option lists in reload->result. */
-void sl_reload_append_option(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section, const char *key);
+void sl_reload_append_option(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section,
+                             const char *key);
 /* A module calls this when it has applied its keys. */
 void sl_reload_continue(struct sl_reload *reload);
 

@@ -9,7 +9,7 @@
 int sl_signals_open(void);
 
 struct sl_signals {
-    unsigned stops;    /* SIGTERM and SIGINT */
+    unsigned stops;   /* SIGTERM and SIGINT */
     unsigned reloads; /* SIGHUP */
 };
 

@@ -191,8 +191,8 @@ static int open_joiner(struct sl_daemon *d)
 
 static int open_control(struct sl_daemon *d)
 {
-    const int rc =
-        sl_control_server_create(&d->server, &d->loop, &d->control, SL_CONTROL_DEFAULT_TIMEOUTS, &d->node);
+    const int rc = sl_control_server_create(&d->server, &d->loop, &d->control,
+                                            SL_CONTROL_DEFAULT_TIMEOUTS, &d->node);
     if (rc == 0 && d->hook.mgr >= 0)
         sl_control_server_set_hook_pid(d->server, &d->hook.follower->pid);
     return rc;
@@ -256,7 +256,8 @@ static size_t source_count;
 static bool is_quiet(const struct sl_daemon *d, uint64_t now_ns)
 {
     return !d->runtime.bell.must_poll && now_ns - d->loop.wakeup_ns > QUIET_AFTER_NS &&
-           (d->service.keepalive_interval_ns == 0 || d->service.keepalive_interval_ns > QUIET_TICK_NS);
+           (d->service.keepalive_interval_ns == 0 ||
+            d->service.keepalive_interval_ns > QUIET_TICK_NS);
 }
 
 static void run_task(struct sl_source *source, short ready)

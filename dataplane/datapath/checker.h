@@ -25,7 +25,7 @@ struct sl_checker {
     struct sl_guard *guard; /* if NULL, a failed assertion aborts the process */
     pthread_t thread;
     bool is_running; /* accessed only by the control thread */
-    bool stop; /* written by the control thread */
+    bool stop;       /* written by the control thread */
 };
 
 /* Start the thread. Call on the control thread after initializing `check`. Return 0 or -errno. */

@@ -12,7 +12,7 @@
 #define CATCH_UP_MAX (CATCH_UP_NS / 2000) /* 500 ppm */
 
 struct sl_clock_line sl_clock_line_change_rate(const struct sl_clock_line *line, uint64_t bend_tsc,
-                                        uint64_t rate)
+                                               uint64_t rate)
 {
     sl_clock_wide fine = sl_clock_line_at_q32(line, bend_tsc);
     return (struct sl_clock_line){.bend_tsc = bend_tsc,
@@ -38,7 +38,7 @@ void sl_clock_rate_start(struct sl_clock_rate *r, const struct sl_clock_pair *pa
 }
 
 bool sl_clock_rate_detect_reset(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
-                              uint64_t *clock_ns)
+                                uint64_t *clock_ns)
 {
     if (pair->tsc >= r->last.tsc)
         return false;

@@ -43,7 +43,7 @@ static inline uint64_t sl_clock_line_at(const struct sl_clock_line *line, uint64
 /* Returns a line that equals `line` up to bend_tsc and has `rate` from there on. bend_tsc must be
  * later than the line's own bend. */
 struct sl_clock_line sl_clock_line_change_rate(const struct sl_clock_line *line, uint64_t bend_tsc,
-                                        uint64_t rate);
+                                               uint64_t rate);
 
 /* A reading of both clocks at the same moment. */
 struct sl_clock_pair {
@@ -67,7 +67,7 @@ void sl_clock_rate_start(struct sl_clock_rate *r, const struct sl_clock_pair *pa
  * the time at which the clock should resume.
  */
 bool sl_clock_rate_detect_reset(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
-                              uint64_t *clock_ns);
+                                uint64_t *clock_ns);
 
 /*
  * Return the next rate for a clock that read `clock_ns` at the sample. This is the smoothed rate,

@@ -78,7 +78,8 @@ static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
     return true;
 }
 
-/* Return the source port index for sl_net_encapsulate(). Nonzero flows rotate through the ECMP ports. */
+/* Return the source port index for sl_net_encapsulate(). Nonzero flows rotate through the ECMP
+ * ports. */
 static uint8_t source_port_index(const struct sl_engine_port *p, uint32_t flow)
 {
     const struct sl_lane *lane = p->host->lane;
@@ -172,7 +173,7 @@ static void host_event(void *context, const struct sl_event *event)
 }
 
 void sl_engine_host_notify_conflict(struct sl_engine_host *h, const struct sl_endpoint *address,
-                                 const char *contender)
+                                    const char *contender)
 {
     struct sl_event event = {.type = SL_EVENT_ADDRESS_CONFLICT,
                              .id = h->self_id,

@@ -66,7 +66,7 @@ void sl_engine_host_notify(struct sl_engine_host *host, const struct sl_event *e
  * process.
  */
 void sl_engine_host_notify_conflict(struct sl_engine_host *host, const struct sl_endpoint *address,
-                                 const char *contender);
+                                    const char *contender);
 
 /* Returns the send functions for the neighbor table; they use the same pool and queue. */
 struct sl_neighbor_host sl_engine_port_neighbors(struct sl_engine_port *port);

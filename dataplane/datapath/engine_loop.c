@@ -109,8 +109,8 @@ void sl_engine_loop_drain_commands(struct sl_engine_loop *l, uint64_t now_ns)
         continue;
 }
 
-int sl_engine_loop_run_command(struct sl_engine_loop *l, sl_command_run_fn run, const void *arguments,
-                       uint32_t bytes)
+int sl_engine_loop_run_command(struct sl_engine_loop *l, sl_command_run_fn run,
+                               const void *arguments, uint32_t bytes)
 {
     advance_time(l, sl_clock_now(l->clock));
     l->step.more = true;
@@ -190,7 +190,7 @@ static void account_traffic(struct sl_engine_loop *l)
     }
     if (charged_bytes != l->charged_bytes || served_bytes != l->served_bytes)
         sl_engine_charge_traffic(l->engine, l->host->now_ns, charged_bytes - l->charged_bytes,
-                               served_bytes - l->served_bytes);
+                                 served_bytes - l->served_bytes);
     l->charged_bytes = charged_bytes;
     l->served_bytes = served_bytes;
 }

@@ -19,9 +19,9 @@
 
 __BEGIN_DECLS
 
-#define SL_POLL_INPUTS_MAX  32  /* inputs per iteration; each takes up to 50 us */
+#define SL_POLL_INPUTS_MAX   32  /* inputs per iteration; each takes up to 50 us */
 #define SL_POLL_INPUTS_BURST 8   /* inputs per dequeue, urgent ones first */
-#define SL_POLL_BFD_MAX     256 /* BFD packets per iteration, about 30 us */
+#define SL_POLL_BFD_MAX      256 /* BFD packets per iteration, about 30 us */
 
 /* Commands are batched to amortize system calls. The time limit bounds a batch of slow ones. */
 #define SL_POLL_COMMANDS_MAX 32
@@ -60,8 +60,8 @@ bool sl_engine_loop_poll(struct sl_engine_loop *loop, uint64_t now_ns);
  * these.
  */
 void sl_engine_loop_drain_commands(struct sl_engine_loop *loop, uint64_t now_ns);
-int sl_engine_loop_run_command(struct sl_engine_loop *loop, sl_command_run_fn run, const void *arguments,
-                       uint32_t bytes);
+int sl_engine_loop_run_command(struct sl_engine_loop *loop, sl_command_run_fn run,
+                               const void *arguments, uint32_t bytes);
 
 /* Return the time by which the loop must run again, even if no input arrives. */
 uint64_t sl_engine_loop_deadline(const struct sl_engine_loop *loop);

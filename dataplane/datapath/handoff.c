@@ -104,7 +104,7 @@ void sl_handoff_free_input(struct sl_handoff *h, struct sl_input *input)
 }
 
 struct sl_input *sl_handoff_enqueue(struct sl_handoff *h, struct sl_input *filled,
-                                 struct sl_counters *counters)
+                                    struct sl_counters *counters)
 {
     struct sl_input *next = sl_handoff_alloc_input(h);
     if (next == NULL) {
@@ -119,7 +119,8 @@ struct sl_input *sl_handoff_enqueue(struct sl_handoff *h, struct sl_input *fille
     return next;
 }
 
-void sl_handoff_enqueue_packet(struct sl_handoff *h, struct rte_mbuf *m, struct sl_counters *counters)
+void sl_handoff_enqueue_packet(struct sl_handoff *h, struct rte_mbuf *m,
+                               struct sl_counters *counters)
 {
     if (rte_ring_enqueue(h->packets, m) == 0)
         return;
@@ -136,15 +137,15 @@ static enum sl_bfd_sender classify_bfd_sender(const struct sl_bfd_filter *filter
 }
 
 void sl_handoff_enqueue_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx,
-                         struct sl_counters *counters)
+                            struct sl_counters *counters)
 {
     enum sl_bfd_sender sender = classify_bfd_sender(h->bfd_filter, rx);
     if (sender == SL_BFD_SENDER_UNKNOWN) {
         sl_count(&counters->drops[SL_DROP_BFD_NO_SESSION], 1);
         return;
     }
-    bool is_admitted =
-        sender == SL_BFD_SENDER_BY_DISCRIMINATOR || rte_ring_count(h->bfd) < rte_ring_get_capacity(h->bfd) / 2;
+    bool is_admitted = sender == SL_BFD_SENDER_BY_DISCRIMINATOR ||
+                       rte_ring_count(h->bfd) < rte_ring_get_capacity(h->bfd) / 2;
     if (is_admitted && rte_ring_enqueue_elem(h->bfd, (void *)(uintptr_t)rx, sizeof(*rx)) == 0)
         return;
     sl_count(&counters->drops[SL_DROP_BFD_RING_FULL], 1);
@@ -183,7 +184,7 @@ unsigned sl_handoff_dequeue_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *pack
 }
 
 void sl_handoff_enqueue_unchecked(struct sl_handoff *h, const struct sl_input *input,
-                               struct sl_counters *counters)
+                                  struct sl_counters *counters)
 {
     uint32_t *bucket = sender_bucket(h, input);
     struct sl_input *copy = *bucket < h->unchecked_limit ? sl_handoff_alloc_input(h) : NULL;

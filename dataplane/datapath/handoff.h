@@ -70,20 +70,21 @@ void sl_handoff_free_input(struct sl_handoff *h, struct sl_input *input);
  * full, count a drop and return `filled` for reuse.
  */
 struct sl_input *sl_handoff_enqueue(struct sl_handoff *h, struct sl_input *filled,
-                                 struct sl_counters *counters);
+                                    struct sl_counters *counters);
 
 /*
  * Enqueue an mbuf with its struct sl_packet_meta set. If the ring is full, free it and count a
  * drop.
  */
-void sl_handoff_enqueue_packet(struct sl_handoff *h, struct rte_mbuf *m, struct sl_counters *counters);
+void sl_handoff_enqueue_packet(struct sl_handoff *h, struct rte_mbuf *m,
+                               struct sl_counters *counters);
 
 /*
  * Enqueue a copy of a BFD packet, or count a drop if it cannot belong to any session. Packets
  * without a valid discriminator are easy to forge, so they may fill only half of the ring.
  */
 void sl_handoff_enqueue_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx,
-                         struct sl_counters *counters);
+                            struct sl_counters *counters);
 
 /*
  * Dequeue up to `count` inputs on the engine core, urgent ones first. Release them with
@@ -91,12 +92,14 @@ void sl_handoff_enqueue_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx
  */
 unsigned sl_handoff_dequeue(struct sl_handoff *h, struct sl_input **inputs, unsigned count);
 void sl_handoff_release_inputs(struct sl_handoff *h, struct sl_input **inputs, unsigned count);
-unsigned sl_handoff_dequeue_packets(struct sl_handoff *h, struct rte_mbuf **packets, unsigned count);
-unsigned sl_handoff_dequeue_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *packets, unsigned count);
+unsigned sl_handoff_dequeue_packets(struct sl_handoff *h, struct rte_mbuf **packets,
+                                    unsigned count);
+unsigned sl_handoff_dequeue_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *packets,
+                                unsigned count);
 
 /* Queue a copy of an input for the checker, or count a drop if it is full. Engine core only. */
 void sl_handoff_enqueue_unchecked(struct sl_handoff *h, const struct sl_input *input,
-                               struct sl_counters *counters);
+                                  struct sl_counters *counters);
 /* Dequeue the next input on the checker thread. Return NULL if there is none. */
 struct sl_input *sl_handoff_dequeue_unchecked(struct sl_handoff *h);
 /*

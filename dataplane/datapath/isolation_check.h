@@ -31,7 +31,7 @@ struct sl_isolation_ops {
     /* Return true if the target is on-link and can therefore be probed. */
     bool (*is_on_link)(const struct sl_isolation_check *check, const struct sl_endpoint *target);
     void (*send_probe)(struct sl_isolation_check *check, const struct sl_endpoint *target,
-                uint64_t now_ns);
+                       uint64_t now_ns);
     /*
      * Return true if the target replied in this round. A host that reports the gossip port as
      * unreachable counts as not replying.
@@ -50,7 +50,7 @@ struct sl_isolation_check {
     uint64_t wait_ns;               /* reply timeout */
     /* Internal. */
     uint64_t probed_ns; /* start of the current round, or 0 if idle */
-    bool is_evaluated;    /* this round's replies have been evaluated */
+    bool is_evaluated;  /* this round's replies have been evaluated */
     uint32_t member_count, host_count;
     struct sl_endpoint members[SL_ISOLATION_MEMBERS_MAX];
     struct sl_endpoint hosts[SL_ISOLATION_HOSTS_MAX]; /* hosts that are not members */

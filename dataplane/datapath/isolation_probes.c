@@ -39,8 +39,8 @@ static bool has_neighbor_replied(struct sl_isolation_check *c, const struct sl_e
     return sl_neighbor_confirmed_ns(c->neighbors, target->ip) >= c->probed_ns;
 }
 
-const struct sl_isolation_ops sl_isolation_neighbor_ops = {find_neighbors, is_on_link, probe_neighbor,
-                                                   has_neighbor_replied};
+const struct sl_isolation_ops sl_isolation_neighbor_ops = {find_neighbors, is_on_link,
+                                                           probe_neighbor, has_neighbor_replied};
 
 /* ---- ICMP echo ---- */
 
@@ -49,8 +49,9 @@ static uint32_t find_gateways(struct sl_isolation_check *c, bool are_members_kno
                               struct sl_endpoint out[SL_ISOLATION_HOSTS_MAX])
 {
     (void)are_members_known;
-    return c->member_count == 0 ? 0
-                                : sl_ping_find_gateways(c->ping, sl_ping_find_ifindex(&c->members[0]), out);
+    return c->member_count == 0
+               ? 0
+               : sl_ping_find_gateways(c->ping, sl_ping_find_ifindex(&c->members[0]), out);
 }
 
 /* Probe only members that are on the same link as the first one. */
@@ -74,4 +75,4 @@ static bool has_ping_reply(struct sl_isolation_check *c, const struct sl_endpoin
 }
 
 const struct sl_isolation_ops sl_isolation_ping_ops = {find_gateways, is_on_same_link, send_ping,
-                                              has_ping_reply};
+                                                       has_ping_reply};

@@ -35,7 +35,7 @@ static inline struct sl_packet_meta *sl_packet_meta(struct rte_mbuf *m)
 }
 
 static inline void sl_packet_set_rx_meta(struct rte_mbuf *m, enum sl_packet_reason reason,
-                                        const struct sl_net_l3 *l3, uint16_t plane)
+                                         const struct sl_net_l3 *l3, uint16_t plane)
 {
     sl_packet_meta(m)->plane = plane;
     sl_packet_meta(m)->reason = reason;

@@ -192,7 +192,8 @@ static void process_during_conflict(struct sl_receiver *r, struct rte_mbuf **pac
     }
 }
 
-void sl_receiver_process(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n, uint64_t now_ns)
+void sl_receiver_process(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
+                         uint64_t now_ns)
 {
     if (unlikely(sl_neighbors_address_state(r->neighbors) == SL_ADDRESS_DUPLICATE)) {
         process_during_conflict(r, packets, n);

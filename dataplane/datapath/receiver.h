@@ -34,14 +34,14 @@ struct sl_receiver {
     uint16_t ethdev_id;
     uint16_t queue;
     struct sl_predicted predicted;
-    uint32_t replied;    /* frames answered since the worker last recorded their latency */
+    uint32_t replied;     /* frames answered since the worker last recorded their latency */
     uint16_t freed_count; /* mbufs to free at the end of this burst */
     struct rte_mbuf *freed[SL_BURST];
 };
 
 /* Fill in the fast path's descriptor for a parsed gossip frame. */
 static inline void sl_receiver_init_frame_io(struct sl_frame_io *io, const struct rte_mbuf *m,
-                                     const struct sl_net_rx *rx)
+                                             const struct sl_net_rx *rx)
 {
     io->bytes = rx->payload;
     io->length_bytes = rx->payload_bytes;
@@ -77,6 +77,6 @@ unsigned sl_receiver_poll(struct sl_receiver *r, uint64_t now_ns);
 
 /* Handles up to SL_BURST packets that the caller has received. */
 void sl_receiver_process(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
-                      uint64_t now_ns);
+                         uint64_t now_ns);
 
 __END_DECLS

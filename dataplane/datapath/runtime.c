@@ -128,7 +128,7 @@ void sl_runtime_detach_port(struct sl_runtime *r, uint32_t plane)
 }
 
 void sl_runtime_attach_port(struct sl_runtime *r, uint32_t plane, const struct sl_port *port,
-                         const struct sl_net *net)
+                            const struct sl_net *net)
 {
     struct sl_net *own = plane_net(r, plane);
     const struct sl_net before = *own;

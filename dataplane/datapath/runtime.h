@@ -112,7 +112,7 @@ void sl_runtime_drop_packets(struct sl_runtime *r);
 
 /* Switch to a reopened port with the same queues and pools. The workers must be stopped. */
 void sl_runtime_attach_port(struct sl_runtime *r, uint32_t plane, const struct sl_port *port,
-                         const struct sl_net *net);
+                            const struct sl_net *net);
 
 /*
  * Stop using a plane's port and pools, so that the port can be closed while the other plane keeps

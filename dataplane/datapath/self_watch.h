@@ -24,8 +24,8 @@ struct sl_self_watch {
     uint64_t every_ns; /* check interval */
     /* Internal. */
     uint64_t checked_ns; /* time of the last check, or 0 before the first */
-    uint64_t lost;      /* internal drops as of the last check */
-    uint64_t links_ns;  /* time of the last per-plane link check */
+    uint64_t lost;       /* internal drops as of the last check */
+    uint64_t links_ns;   /* time of the last per-plane link check */
     struct sl_port_counts port_counts[SL_PLANES];
     uint64_t polls[SL_WORKERS_MAX];
     bool link_was_up[SL_PLANES];

@@ -11,8 +11,8 @@
 
 __BEGIN_DECLS
 
-#define SL_TX_CAPACITY  (2 * SL_BURST) /* the second half is for urgent packets */
-#define SL_TX_TRIES 4              /* TX attempts per flush while the queue is full */
+#define SL_TX_CAPACITY (2 * SL_BURST) /* the second half is for urgent packets */
+#define SL_TX_TRIES    4              /* TX attempts per flush while the queue is full */
 
 struct sl_transmitter {
     struct sl_counters *counters;

@@ -122,8 +122,8 @@ void sl_check_huge_pages(const struct sl_doctor *d, struct sl_findings *f)
 void sl_check_locked_memory(const struct sl_doctor *d, struct sl_findings *f)
 {
     uint64_t limit = sl_kernel_file_number(d->root, "/proc/self/limits", "Max locked memory");
-    if (d->options.port.kind == SL_PORT_PCI && !(d->has & SL_HAS_NODE_USER) && limit != UINT64_MAX &&
-        limit >> 20 < d->options.memory_mb)
+    if (d->options.port.kind == SL_PORT_PCI && !(d->has & SL_HAS_NODE_USER) &&
+        limit != UINT64_MAX && limit >> 20 < d->options.memory_mb)
         sl_finding_add(f, SL_LOG_WARNING,
                        "this user can lock only %" PRIu64
                        " MB of memory, but the port needs %u; start the node with systemd or as "

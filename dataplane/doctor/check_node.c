@@ -55,7 +55,8 @@ void sl_check_members(const struct sl_doctor *d, struct sl_findings *f)
         const json_t *problem = json_array_get(problems, i);
         char text[sizeof(f->list[0].text)];
         sl_text_format_problem(text, sizeof(text), problem);
-        if (!sl_json_has_field(problem, "kind") && !sl_json_field_equals(problem, "status", "unreachable") &&
+        if (!sl_json_has_field(problem, "kind") &&
+            !sl_json_field_equals(problem, "status", "unreachable") &&
             json_array_size(json_object_get(problem, "advice")) > 0)
             sl_finding_add(f, SL_LOG_WARNING, "%s", text);
     }

@@ -199,7 +199,7 @@ static void parse_route_oif(void *context, const struct nlmsghdr *message)
     const struct rtmsg *route = mnl_nlmsg_get_payload(message);
     if (message->nlmsg_type == RTM_NEWROUTE && route->rtm_type == RTN_UNICAST)
         sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*route), RTA_OIF), context,
-                       sizeof(uint32_t));
+                             sizeof(uint32_t));
 }
 
 /* Return the index of the egress interface from `port` to `to`, or 0 if there is no route. */

@@ -15,8 +15,8 @@ typedef void sl_doctor_check_fn(const struct sl_doctor *doctor, struct sl_findin
 /* check_host.c */
 sl_doctor_check_fn sl_check_memory, sl_check_huge_pages, sl_check_locked_memory, sl_check_clock,
     sl_check_clock_source;
-sl_doctor_check_fn sl_check_cpus, sl_check_cpu_isolation, sl_check_cpu_contention, sl_check_governor,
-    sl_check_numa, sl_check_cipher;
+sl_doctor_check_fn sl_check_cpus, sl_check_cpu_isolation, sl_check_cpu_contention,
+    sl_check_governor, sl_check_numa, sl_check_cipher;
 sl_doctor_check_fn sl_check_configuration, sl_check_key_file, sl_check_credentials,
     sl_check_control_socket;
 

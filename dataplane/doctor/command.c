@@ -55,8 +55,8 @@ static void load_options(struct sl_doctor *d, const char *file)
         a = (struct arguments){3, {(char *)"starlingd", (char *)"--config", (char *)file}, ""};
     else if ((d->has & SL_HAS_NODE) != 0)
         read_node_cmdline(d, &a);
-    if (sl_options_load(&d->options, a.count, a.value, stderr, d->load_error, sizeof(d->load_error)) ==
-        SL_OPTIONS_RUN)
+    if (sl_options_load(&d->options, a.count, a.value, stderr, d->load_error,
+                        sizeof(d->load_error)) == SL_OPTIONS_RUN)
         d->has |= SL_HAS_OPTIONS;
 }
 
@@ -130,7 +130,7 @@ static int fetch_neighbors(struct sl_doctor *d, struct sl_cli *cli)
         n->figures = (struct sl_fastprobe_stats){
             .state = sl_json_field_equals(json, "state", "down")       ? SL_FASTPROBE_DOWN
                      : sl_json_field_equals(json, "state", "degraded") ? SL_FASTPROBE_DEGRADED
-                                                             : SL_FASTPROBE_UP,
+                                                                       : SL_FASTPROBE_UP,
             .round_trip_ns = sl_json_number(json, "rtt_ns"),
             .usual_ns = sl_json_number(json, "baseline_rtt_ns"),
             .lost_ppm = sl_json_number(json, "loss_ppm"),
@@ -258,7 +258,7 @@ static void print_skipped(const struct sl_doctor *d)
         printf("; the node is in another network namespace, so use `nsenter -t %u -n`.\n", d->pid);
     else if (count > 0)
         puts((d->has & SL_HAS_NODE_USER) == 0 ? "; run this command as the node's user."
-                                             : "; the node did not respond.");
+                                              : "; the node did not respond.");
 }
 
 static void print_text(const struct sl_cli *cli, const struct sl_doctor *d,

@@ -22,12 +22,12 @@ __BEGIN_DECLS
 
 /* Prerequisites of a check. */
 enum sl_doctor_has {
-    SL_HAS_OPTIONS = 1 << 0,     /* the configuration could be read */
-    SL_HAS_NODE = 1 << 1,        /* a node is running and has responded */
-    SL_HAS_NO_NODE = 1 << 2,     /* no node is running, so its resources should be free */
-    SL_HAS_NODE_USER = 1 << 3,    /* this process runs as the user who started the node */
+    SL_HAS_OPTIONS = 1 << 0,    /* the configuration could be read */
+    SL_HAS_NODE = 1 << 1,       /* a node is running and has responded */
+    SL_HAS_NO_NODE = 1 << 2,    /* no node is running, so its resources should be free */
+    SL_HAS_NODE_USER = 1 << 3,  /* this process runs as the user who started the node */
     SL_HAS_NODE_NETNS = 1 << 4, /* the node is not known to be in another network namespace */
-    SL_HAS_PORT = 1 << 5,        /* the check runs once per plane */
+    SL_HAS_PORT = 1 << 5,       /* the check runs once per plane */
 };
 
 struct sl_doctor_member {
@@ -40,10 +40,10 @@ struct sl_doctor {
     uint32_t has;     /* bits of enum sl_doctor_has */
     struct sl_options options;
     char load_error[SL_OPTIONS_ERRBUF_SIZE]; /* load error, if SL_HAS_OPTIONS is not set */
-    uint32_t pid;                 /* the node's process */
-    struct sl_node_info info;     /* the node's sanitized `info` response */
-    uint64_t indirect;            /* live members reached only through others */
-    char indirect_names[256];     /* names and addresses of as many of them as fit */
+    uint32_t pid;                            /* the node's process */
+    struct sl_node_info info;                /* the node's sanitized `info` response */
+    uint64_t indirect;                       /* live members reached only through others */
+    char indirect_names[256];                /* names and addresses of as many of them as fit */
     uint32_t sample_count;
     struct sl_doctor_member sample[SL_SAMPLE_MAX]; /* other live members with two planes */
     struct {
@@ -52,7 +52,7 @@ struct sl_doctor {
     } neighbors;
     struct json_t *verdict;    /* the node's `problems` response */
     uint64_t received, missed; /* packets received and missed since the node started */
-    bool is_embedded;    /* the node runs inside another program, so it has no configuration file */
+    bool is_embedded; /* the node runs inside another program, so it has no configuration file */
     bool clock_is_unsynced; /* the kernel reports STA_UNSYNC */
     /*
      * Optional callbacks that test this process's resource limits, as the daemon does at startup.

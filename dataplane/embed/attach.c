@@ -17,9 +17,9 @@
 #include "lib/api/macros.h"
 #include "lib/base/metrics.h"
 #include "lib/crypto/seal/key_epoch.h"
+#include "lib/embed/ecmp_copy.h"
 #include "lib/embed/embedded.h"
 #include "lib/embed/node_options.h"
-#include "lib/embed/ecmp_copy.h"
 #include "ports/device/port_fault.h"
 #include "ports/os/signal_mask.h"
 
@@ -57,13 +57,14 @@ static int check_port(const struct sl_dpdk_options *o, uint16_t tx_queues, char 
     if (o->transmit != NULL)
         return 0;
     if (o->first_queue + o->workers > tx_queues)
-        return sl_node_fail_invalid(errbuf, "options.workers: the port needs one TX queue per worker, "
-                                      "starting at options.first_queue");
+        return sl_node_fail_invalid(errbuf,
+                                    "options.workers: the port needs one TX queue per worker, "
+                                    "starting at options.first_queue");
     for (uint16_t worker = 0; worker < o->workers; worker++) {
         if (mixes_pools(o, worker))
             return sl_node_fail_invalid(errbuf,
-                                  "options.packets is not the RX queues' pool, but the port "
-                                  "has RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE");
+                                        "options.packets is not the RX queues' pool, but the port "
+                                        "has RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE");
     }
     return 0;
 }
@@ -142,8 +143,8 @@ static int init_net(struct sl_net *net, const struct sl_port *port, const struct
     /* The link-local address derived from this MAC belongs to the application. */
     memcpy(net->link_local, net->v6.address, sizeof(net->link_local));
     if (config->frame_bytes + headers > port->mtu)
-        return sl_node_fail_invalid(errbuf,
-                              "options.node->max_udp_payload is too large for the port's MTU");
+        return sl_node_fail_invalid(
+            errbuf, "options.node->max_udp_payload is too large for the port's MTU");
     return 0;
 }
 
@@ -177,10 +178,11 @@ static int check_plane_options(const struct sl_dpdk_options *o, const struct sl_
 static int check_dpdk_options(const struct sl_dpdk_options *o, char *errbuf)
 {
     if (rte_eth_dev_count_total() == 0)
-        return sl_node_fail_invalid(errbuf,
-                              "options.port_id: there is no port; start EAL and the port first");
+        return sl_node_fail_invalid(
+            errbuf, "options.port_id: there is no port; start EAL and the port first");
     if (o->node == NULL)
-        return sl_node_fail_invalid(errbuf, "options.node is NULL: the node needs a name and an address");
+        return sl_node_fail_invalid(errbuf,
+                                    "options.node is NULL: the node needs a name and an address");
     if (o->workers == 0 || o->workers > SL_DPDK_WORKERS_MAX)
         return sl_node_fail_invalid(errbuf, "options.workers must be between 1 and 32");
     if (o->packets == NULL)
@@ -225,7 +227,7 @@ static int setup_planes(struct plane_setup planes[SL_PLANES], const struct sl_dp
     planes[0].options = *o;
     if (sl_endpoint_is_set(&config->second) != (o->second != NULL))
         return sl_node_fail_invalid(errbuf,
-                              "options.second and options.node->second must be set together");
+                                    "options.second and options.node->second must be set together");
     int rc = setup_plane(&planes[0], config, errbuf);
     if (rc != 0 || o->second == NULL)
         return rc;
@@ -685,7 +687,7 @@ static int copy_options(struct attachment *a, const struct sl_dpdk_options *opti
     if (options->second != NULL) {
         if (!SL_SIZED_LOAD(&a->second, options->second, 0, first_queue))
             return sl_node_fail_invalid(a->errbuf,
-                                  SL_SIZE_ERROR("options.second->", "sl_dpdk_second_port"));
+                                        SL_SIZE_ERROR("options.second->", "sl_dpdk_second_port"));
         a->options.second = &a->second;
     }
     return check_dpdk_options(&a->options, a->errbuf);

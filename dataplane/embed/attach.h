@@ -19,8 +19,8 @@ extern __thread const struct sl_dpdk *sl_dpdk_in_hook;
 bool sl_dpdk_is_memory_unmapped(const struct sl_dpdk *dpdk);
 
 /*
- * Go RCU-offline before waiting for other threads. Pass the result to sl_dpdk_rcu_restore() to restore
- * the previous state.
+ * Go RCU-offline before waiting for other threads. Pass the result to sl_dpdk_rcu_restore() to
+ * restore the previous state.
  */
 bool sl_dpdk_rcu_offline(void);
 void sl_dpdk_rcu_restore(bool was_online);

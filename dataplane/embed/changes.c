@@ -119,7 +119,8 @@ static int run_on_worker0(void *argument)
 {
     const struct sl_command *command = argument;
     const struct sl_changes *c = command->context;
-    return sl_engine_loop_run_command(c->first->loop, command->run, command->arguments, command->bytes);
+    return sl_engine_loop_run_command(c->first->loop, command->run, command->arguments,
+                                      command->bytes);
 }
 
 int sl_changes_run(struct sl_changes *c, sl_command_run_fn run, const void *arguments,

@@ -204,8 +204,8 @@ static int open_sources(struct sl_dpdk_control *c, const struct sl_dpdk_options 
     c->tick = (struct sl_source){.fd = -1, .run_on_wakeup = true, .run = on_tick, .context = c};
     int rc = sl_loop_add(&c->loop, &c->tick);
     if (rc == 0 && o->control_socket != NULL)
-        rc = sl_control_server_create(&server, &c->loop, &socket_config, SL_CONTROL_DEFAULT_TIMEOUTS,
-                                      &c->node);
+        rc = sl_control_server_create(&server, &c->loop, &socket_config,
+                                      SL_CONTROL_DEFAULT_TIMEOUTS, &c->node);
     return rc == 0 && o->has_telemetry ? sl_telemetry_open(&c->loop, &c->node) : rc;
 }
 

@@ -35,7 +35,7 @@ struct sl_dpdk_control {
     struct sl_guard guard; /* separate, so that a disabled node can still be inspected */
     struct sl_log_sink sink;
     void (*log)(void *context, int level, const char *line); /* optional */
-    char *errbuf;            /* receives log messages during sl_dpdk_attach(); otherwise NULL */
+    char *errbuf;         /* receives log messages during sl_dpdk_attach(); otherwise NULL */
     pthread_mutex_t lock; /* held while running the event loop */
     pthread_t thread;
     bool has_thread, is_running;

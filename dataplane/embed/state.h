@@ -56,7 +56,7 @@ struct sl_dpdk {
     struct sl_port_sampler samplers[SL_PLANES];
 
     struct sl_guard program_guard; /* reports the first failure to the application */
-    bool has_failed;              /* set with release ordering after `failure_reason` is written */
+    bool has_failed;               /* set with release ordering after `failure_reason` is written */
     char failure_reason[SL_ERRBUF_SIZE];
 };
 

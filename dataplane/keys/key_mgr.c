@@ -189,7 +189,8 @@ static void advertise_keys(struct sl_key_mgr *k, struct sl_runtime *runtime)
 static int poll_key_file(void *mgr)
 {
     struct sl_key_mgr *k = mgr;
-    const int rc = sl_key_follower_poll(&k->file, sl_loop_now_ns(), &k->store->file_ring, k->errbuf);
+    const int rc =
+        sl_key_follower_poll(&k->file, sl_loop_now_ns(), &k->store->file_ring, k->errbuf);
     return rc != 0 ? rc : check_suites(k, &k->store->file_ring, k->errbuf);
 }
 

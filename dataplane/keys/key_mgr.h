@@ -21,7 +21,7 @@ __BEGIN_DECLS
 struct sl_key_mgr {
     char path[PATH_MAX]; /* empty if encryption is off */
     struct sl_key_follower file;
-    bool is_advertised;              /* the current fingerprints have been submitted to the engine */
+    bool is_advertised;         /* the current fingerprints have been submitted to the engine */
     struct sl_key_store *store; /* NULL without encryption */
     struct sl_disk_thread disk; /* reads the key file and reports errors in `errbuf` */
     char errbuf[SL_KEY_FILE_ERRBUF_SIZE];

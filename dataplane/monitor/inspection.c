@@ -160,8 +160,8 @@ static int search_members(void *context, const struct sl_member_query *q,
             continue;
         sl_view_range_begin(&range, sl_engine_view(engine), after_id + 1, end_id);
         while (found < count && sl_view_range_next(&range, &item)) {
-            if (!q->only_unwell ||
-                sl_census_member_has_problem(engine, item.id, sl_census_member_status(engine, &item)))
+            if (!q->only_unwell || sl_census_member_has_problem(
+                                       engine, item.id, sl_census_member_status(engine, &item)))
                 fill_member_info(n, &out[found++], &item);
         }
     }
@@ -281,7 +281,8 @@ static int get_drop_source(void *context, enum sl_drop reason, struct sl_endpoin
     const struct sl_inspection *n = context;
     int found = 0;
     for (unsigned i = 0; i < n->runtime->worker_count; i++)
-        found |= sl_drop_sample_consume(&n->runtime->workers[i]->lane.refused[reason], from, key_id);
+        found |=
+            sl_drop_sample_consume(&n->runtime->workers[i]->lane.refused[reason], from, key_id);
     return found;
 }
 

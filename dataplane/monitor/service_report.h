@@ -26,10 +26,10 @@ struct sl_service_report {
     bool is_ready; /* the manager was notified */
     bool is_reloading;
     bool owes_reloading, owes_ready; /* messages still to be sent, in this order */
-    uint64_t keepalive_interval_ns;          /* 0 if the watchdog is disabled */
+    uint64_t keepalive_interval_ns;  /* 0 if the watchdog is disabled */
     uint64_t keepalive_due_ns;
     uint64_t polls[SL_WORKERS_MAX]; /* each worker's poll count at the last check */
-    bool has_stalled;                 /* a worker was stalled at the last check */
+    bool has_stalled;               /* a worker was stalled at the last check */
     char status[512];               /* as last sent */
 };
 

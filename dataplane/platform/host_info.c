@@ -158,7 +158,7 @@ static long read_ipv4_sysctl(const char *root, const struct if_address *if_addre
 }
 
 bool sl_has_shared_subnet_problem(const char *root, const struct sl_config *c, char *errbuf,
-                             size_t errbuf_size)
+                                  size_t errbuf_size)
 {
     const struct if_address a = find_interface_address(&c->v4, &c->bound_v4),
                             b = find_interface_address(&c->second, &c->bound_second);

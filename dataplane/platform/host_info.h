@@ -52,7 +52,7 @@ bool sl_huge_pages_are_free(uint32_t memory_mb);
  * arp_ignore would break one of them. Applies only to kernel addresses, not to poll-mode ports.
  */
 bool sl_has_shared_subnet_problem(const char *root, const struct sl_config *config, char *errbuf,
-                             size_t errbuf_size);
+                                  size_t errbuf_size);
 
 /* ---- VM clock ---- */
 

@@ -45,8 +45,8 @@ static int platform_check_address(const struct sl_options *o)
     if (!polls_interface || !sl_kernel_has_address(o->port.device, o->v4.set ? o->v4.address : NULL,
                                                    o->v6.set ? o->v6.address : NULL, address))
         return platform_check_host(o);
-    sl_options_format_source(o, "port", strchr(address, ':') != NULL ? "address6" : "address", where,
-                     sizeof(where));
+    sl_options_format_source(o, "port", strchr(address, ':') != NULL ? "address6" : "address",
+                             where, sizeof(where));
     SL_LOG(SL_LOG_ERROR, "%s: port %s: the kernel has %s as well; %s", where, o->port.text, address,
            o->bfd.bfdd[0] != '\0' ? "give the node another free address of that network, because "
                                     "the router needs this one"

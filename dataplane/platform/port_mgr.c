@@ -154,7 +154,8 @@ static void update_seed_addresses(struct sl_port_mgr *k, const struct sl_joiner 
     if (!k->options->auto_address || k->seed_results == joiner->results)
         return;
     k->seed_results = joiner->results;
-    const uint32_t configured = sl_resolver_get_seed_states(joiner->resolver, states) - joiner->added_count;
+    const uint32_t configured =
+        sl_resolver_get_seed_states(joiner->resolver, states) - joiner->added_count;
     sl_host_address_record_seeds(&k->search, k->options, states + joiner->added_count, configured);
     k->address_ns = 0;
 }
@@ -237,7 +238,8 @@ static bool poll_host_address(struct sl_port_mgr *k)
     uint64_t now_ns = sl_loop_now_ns();
     bool is_lost = k->plane->port->is_lost; /* the last attempt failed */
     if (o->port.kind != SL_PORT_UDP || now_ns < k->holdoff_ns ||
-        (!is_lost && !k->watch.addresses_changed && now_ns < RTE_MIN(k->address_ns, k->attempt_end_ns)))
+        (!is_lost && !k->watch.addresses_changed &&
+         now_ns < RTE_MIN(k->address_ns, k->attempt_end_ns)))
         return false;
     const uint64_t cpu_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID);
     bool has_moved = select_address(k) || if_nametoindex(o->port.device) != k->interface;
@@ -304,7 +306,7 @@ static int apply_addresses(struct sl_engine *engine, uint64_t now_ns, const void
     (void)bytes;
     sl_options_copy_plane_b_endpoints(k->options, c);
     const struct sl_engine_addresses addresses = {c->v4,       c->v6,     c->bound_v4,
-                                              c->bound_v6, c->second, c->bound_second};
+                                                  c->bound_v6, c->second, c->bound_second};
     return sl_engine_set_addresses(engine, now_ns, &addresses, sizeof(addresses));
 }
 

@@ -17,8 +17,8 @@
 __BEGIN_DECLS
 
 struct sl_port_mgr {
-    struct sl_options *options; /* this plane's options */
-    struct sl_config *config;   /* node configuration, covering both planes */
+    struct sl_options *options;   /* this plane's options */
+    struct sl_config *config;     /* node configuration, covering both planes */
     struct sl_engine_port *plane; /* this plane's state in the runtime */
     struct sl_platform *platform;
     struct sl_runtime *runtime;
@@ -27,23 +27,23 @@ struct sl_port_mgr {
     struct sl_port_sampler sampler;
     uint64_t address_ns;      /* udp: time of the next host address check */
     uint64_t address_wait_ns; /* current interval between those checks */
-    uint64_t holdoff_ns;         /* rate limit: no check before this time, even after a change */
+    uint64_t holdoff_ns;      /* rate limit: no check before this time, even after a change */
     struct sl_address_search search;
-    uint64_t attempt_end_ns;         /* when to try the next candidate address */
+    uint64_t attempt_end_ns;  /* when to try the next candidate address */
     uint32_t tries;           /* addresses abandoned because no member replied */
     uint64_t seed_results;    /* joiner->results when the seeds were last recorded */
     unsigned interface;       /* udp:IF: ifindex, used to detect a recreated interface */
     enum sl_port_fault fault; /* only a restart clears it */
     enum sl_link reported_link;
-    uint64_t reopen_ns;      /* earliest retry after a failed attempt */
-    uint64_t reopen_wait_ns; /* current retry backoff, or 0 if no attempt has failed */
-    uint64_t redial_ns;      /* memif: time of the next connection attempt */
-    uint64_t xdp_ns;         /* af_xdp: time of the next program and queue check */
+    uint64_t reopen_ns;         /* earliest retry after a failed attempt */
+    uint64_t reopen_wait_ns;    /* current retry backoff, or 0 if no attempt has failed */
+    uint64_t redial_ns;         /* memif: time of the next connection attempt */
+    uint64_t xdp_ns;            /* af_xdp: time of the next program and queue check */
     uint64_t reported_conflict; /* MAC address of the conflicting host, or 0 */
-    bool is_exiting;         /* the fault has been reported as fatal */
-    bool was_up;             /* the link has been up since the port was opened */
-    bool reported_small_mtu;     /* udp: the interface's MTU is too small */
-    bool reported_waiting;     /* the node was reported as waiting for its address */
+    bool is_exiting;            /* the fault has been reported as fatal */
+    bool was_up;                /* the link has been up since the port was opened */
+    bool reported_small_mtu;    /* udp: the interface's MTU is too small */
+    bool reported_waiting;      /* the node was reported as waiting for its address */
 };
 
 /* Call before the workers start. Return 0, or log the error and return -errno. */

@@ -445,7 +445,8 @@ int sl_sandbox_enter(const struct sl_sandbox *s, const struct sl_options *o,
                s->user, strerror(-rc), is_fatal ? "exits" : "stays root");
     if (is_fatal)
         return rc;
-    warn_on_failure("capabilities", sl_sandbox_limit_capabilities(required_capabilities(o), reclaim));
+    warn_on_failure("capabilities",
+                    sl_sandbox_limit_capabilities(required_capabilities(o), reclaim));
     warn_on_failure("core dumps", disable_dumps());
     warn_on_failure("system calls", sl_sandbox_limit_syscalls(ports));
     return 0;

@@ -97,7 +97,7 @@ struct sl_config {
     uint32_t probe_helper_rounds;   /* rounds of indirect probes, each with new helpers */
     uint64_t probe_helper_wait_ns;  /* minimum wait for each round */
     uint64_t max_pause_ns;          /* longest pause that a healthy member survives */
-    uint64_t dissemination_ns;             /* time for an update to reach nearly all members */
+    uint64_t dissemination_ns;      /* time for an update to reach nearly all members */
     uint64_t suspicion_min_ns;      /* timeout once confirmed: max_pause_ns + dissemination_ns */
     uint64_t suspicion_max_ns;      /* timeout with a single accuser */
     uint32_t suspicion_confirmations; /* confirmations that reduce the timeout to its minimum */

@@ -90,16 +90,17 @@ void sl_engine_prefetch_deep(const struct sl_engine *engine);
  * Engine command: add peers from the previous run as join targets, so that the node can rejoin
  * without seeds. Run it before sl_engine_join().
  *
- * The argument is an array of at most SL_FORMER_PEERS_MAX endpoints. An empty array means that all peers
- * have left, so a node that never had any must not call this. Return 0 or -EINVAL.
+ * The argument is an array of at most SL_FORMER_PEERS_MAX endpoints. An empty array means that all
+ * peers have left, so a node that never had any must not call this. Return 0 or -EINVAL.
  */
 int sl_engine_add_former_peers(struct sl_engine *engine, uint64_t now_ns, const void *endpoints,
-                     uint32_t bytes);
+                               uint32_t bytes);
 
 /* Report that this node left its cluster in an earlier run. It then ignores all frames until it
  * gets a seed, or is contacted as one. A command without arguments; run it before sl_engine_join().
  */
-int sl_engine_disable_rejoin(struct sl_engine *engine, uint64_t now_ns, const void *none, uint32_t bytes);
+int sl_engine_disable_rejoin(struct sl_engine *engine, uint64_t now_ns, const void *none,
+                             uint32_t bytes);
 
 /*
  * Replace the seeds and start joining, unless already a member. Without seeds or former peers, the
@@ -125,11 +126,11 @@ struct sl_engine_addresses {
 
 /*
  * Engine command: change this node's addresses and announce them in a new incarnation. The argument
- * is a struct sl_engine_addresses. Workers must be stopped. Return 0, -EINVAL if there is no address or
- * the number of planes changes, or an error of sl_engine_announce().
+ * is a struct sl_engine_addresses. Workers must be stopped. Return 0, -EINVAL if there is no
+ * address or the number of planes changes, or an error of sl_engine_announce().
  */
 int sl_engine_set_addresses(struct sl_engine *engine, uint64_t now_ns, const void *addresses,
-                   uint32_t bytes);
+                            uint32_t bytes);
 
 /*
  * Remove a member that is dead, has left, or is in maintenance. Nodes stop reconnecting to it and
@@ -147,7 +148,7 @@ int sl_engine_remove(struct sl_engine *engine, uint64_t now_ns, const char *name
  * one second. The argument is a uint64_t: the Unix time in microseconds at engine time 0.
  */
 int sl_engine_set_wall_clock(struct sl_engine *engine, uint64_t now_ns, const void *zero_us,
-                       uint32_t bytes);
+                             uint32_t bytes);
 
 /* Reasons why a node may have missed frames. */
 enum sl_stall {
@@ -163,7 +164,7 @@ enum sl_stall {
  * unless the link is down. Step the engine afterward, because its deadline may change.
  */
 void sl_engine_report_stall(struct sl_engine *engine, uint64_t now_ns, enum sl_stall evidence,
-                          uint64_t lasted_ns);
+                            uint64_t lasted_ns);
 
 /*
  * Return true if no peer has responded for unusually long. The host can then test whether this node
@@ -184,7 +185,7 @@ void sl_engine_report_peers_down(struct sl_engine *engine, uint64_t now_ns);
  * with unvalidated senders, and is charged only up to a fraction of the limit.
  */
 void sl_engine_charge_traffic(struct sl_engine *engine, uint64_t now_ns, uint64_t charged_bytes,
-                            uint64_t served_bytes);
+                              uint64_t served_bytes);
 
 /* Register a lane's counters, which must start at zero and outlive the engine. The engine polls
  * them to learn about packets that the fast path handles alone. Call it once for each lane, before

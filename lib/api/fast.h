@@ -20,16 +20,16 @@ struct sl_lane;  /* lib/fastpath/lane.h */
 __BEGIN_DECLS
 
 enum sl_verdict {
-    SL_VERDICT_DROP,   /* free the buffer; the reason is counted */
+    SL_VERDICT_DROP,  /* free the buffer; the reason is counted */
     SL_VERDICT_REPLY, /* the buffer holds a reply for the sender */
-    SL_VERDICT_RELAY,  /* the buffer now holds a frame for `to` */
-    SL_VERDICT_DONE,   /* nothing to send: free the buffer */
+    SL_VERDICT_RELAY, /* the buffer now holds a frame for `to` */
+    SL_VERDICT_DONE,  /* nothing to send: free the buffer */
 };
 
 struct sl_frame_io {
-    uint8_t *bytes;        /* the received frame, overwritten by the reply or relay */
-    uint32_t length_bytes; /* in and out */
-    uint32_t capacity_bytes;   /* buffer size, measured from `bytes` */
+    uint8_t *bytes;          /* the received frame, overwritten by the reply or relay */
+    uint32_t length_bytes;   /* in and out */
+    uint32_t capacity_bytes; /* buffer size, measured from `bytes` */
     struct sl_endpoint from;
     struct sl_endpoint to; /* out, RELAY only */
     bool to_engine;        /* out: `input` was filled and must reach the engine */
@@ -50,7 +50,8 @@ void sl_fast_prefetch(const struct sl_fast *fast, const uint8_t *frame, uint32_t
  * `input` must hold sl_input_bytes(fast->frame_bytes) bytes. Its contents are valid only if
  * io->to_engine is set on return, which never happens for DROP.
  */
-enum sl_verdict sl_fast_process_frame(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
-                              struct sl_frame_io *io, struct sl_input *input);
+enum sl_verdict sl_fast_process_frame(const struct sl_fast *fast, struct sl_lane *lane,
+                                      uint64_t now_ns, struct sl_frame_io *io,
+                                      struct sl_input *input);
 
 __END_DECLS

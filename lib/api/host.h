@@ -15,9 +15,9 @@
 struct sl_input; /* lib/wire/input.h */
 
 struct sl_buffer {
-    uint8_t *bytes;      /* start of the frame, after the headroom for lower-layer headers */
+    uint8_t *bytes;          /* start of the frame, after the headroom for lower-layer headers */
     uint32_t capacity_bytes; /* at least the maximum frame size */
-    void *host;          /* the host's handle of the buffer, e.g. its mbuf */
+    void *host;              /* the host's handle of the buffer, e.g. its mbuf */
     /*
      * Set by the engine. A nonzero value selects an additional ECMP source port
      * (lib/embed/ecmp_copy.h).

@@ -30,6 +30,6 @@ static inline uint16_t sl_key_id(uint32_t fingerprint)
  * -EINVAL, or -EAGAIN if the new claim cannot be stored yet, in which case nothing changes.
  */
 int sl_engine_advertise_keys(struct sl_engine *engine, uint64_t now_ns, const void *info,
-                        uint32_t bytes);
+                             uint32_t bytes);
 
 __END_DECLS

@@ -15,7 +15,7 @@
 #define SL_MEMBERS_MAX             (1u << 24)
 /* Above this number the table exceeds the caches, so its size matters. */
 #define SL_MEMBERS_MANY            65536
-#define SL_FORMER_PEERS_MAX              16   /* peers from the previous run used to rejoin */
+#define SL_FORMER_PEERS_MAX        16   /* peers from the previous run used to rejoin */
 #define SL_FANOUT_MAX              16   /* peers in one gossip round */
 #define SL_HELPERS_MAX             16   /* helpers per probe */
 #define SL_TRIES_MAX               16   /* attempts per probe; encoded in four bits */
@@ -43,7 +43,7 @@
 #define SL_RUMOR_BLOCK_BYTES 1024 /* records published for piggybacking on replies */
 
 /* Key-value state (soft_state.h). */
-#define SL_KEYS_MAX           (1u << 23) /* cluster-wide; leaves headroom in the largest table */
+#define SL_KEYS_MAX                (1u << 23) /* cluster-wide; leaves headroom in the largest table */
 /* User events (user_event.h). */
 #define SL_USER_EVENT_RETENTION_NS (300ull * SL_SECOND_NS) /* the longest partition tolerated */
 
@@ -51,13 +51,13 @@
 
 /* Ownership (ownership.h). */
 #define SL_OWNER_REQUESTERS_MAX 256  /* candidates per voter */
-#define SL_OWNER_VOTES_MAX  1024 /* groups per voter, summed over all candidates */
+#define SL_OWNER_VOTES_MAX      1024 /* groups per voter, summed over all candidates */
 
 /* Aggregates of key-value state (aggregate.h). */
-#define SL_AGGREGATES_MAX          4  /* keys aggregated concurrently */
-#define SL_AGGREGATE_KEY_BYTES_MAX 49 /* leaves space for a key prefix */
-#define SL_AGGREGATE_REQUEST_TTL_NS      (60ull * SL_SECOND_NS)
-#define SL_SAMPLES_MAX             768 /* sampled members per key */
+#define SL_AGGREGATES_MAX           4  /* keys aggregated concurrently */
+#define SL_AGGREGATE_KEY_BYTES_MAX  49 /* leaves space for a key prefix */
+#define SL_AGGREGATE_REQUEST_TTL_NS (60ull * SL_SECOND_NS)
+#define SL_SAMPLES_MAX              768 /* sampled members per key */
 
 #define SL_MAINTENANCE_NS_MAX (86400ull * SL_SECOND_NS)      /* service.h */
 #define SL_WATCHES_MAX        16                             /* key-value subscribers */

@@ -216,7 +216,7 @@ struct sl_event_cursor {
 
 enum sl_node_seed_state {
     SL_NODE_SEED_RESOLVING, /* its name is being resolved */
-    SL_NODE_SEED_ACTIVE,      /* contacted often while joining, and occasionally afterward */
+    SL_NODE_SEED_ACTIVE,    /* contacted often while joining, and occasionally afterward */
     SL_NODE_SEED_SKIPPED,   /* see `reason` */
 };
 
@@ -224,7 +224,7 @@ struct sl_node_seed {
     char text[264];     /* the seed as the operator wrote it */
     uint32_t state;     /* enum sl_node_seed_state */
     uint32_t addresses; /* addresses in use */
-    char reason[128];      /* empty unless the seed is skipped */
+    char reason[128];   /* empty unless the seed is skipped */
 };
 
 enum sl_node_change_type {
@@ -265,7 +265,7 @@ struct sl_capture; /* opaque queue of captured packets */
 
 /* The result of a configuration reload. Options are listed as "section.option, ...". */
 struct sl_node_reloaded {
-    char applied[SL_NODE_KEYS_TEXT_BYTES];   /* options that took effect */
+    char applied[SL_NODE_KEYS_TEXT_BYTES]; /* options that took effect */
     char waiting[SL_NODE_KEYS_TEXT_BYTES]; /* changed options that require a restart */
     char error[512];                       /* empty on success */
 };

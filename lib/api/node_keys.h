@@ -35,7 +35,7 @@ enum sl_keys_blocker {
 struct sl_node_keys {
     uint32_t count;                            /* 0 if encryption is off */
     struct sl_node_key keys[SL_NODE_KEYS_MAX]; /* the first is the primary key */
-    uint32_t blocker;                         /* enum sl_keys_blocker */
+    uint32_t blocker;                          /* enum sl_keys_blocker */
     uint32_t member_count; /* includes this node; excludes departed and revoked members */
     uint32_t left_count;   /* members that have left */
     uint32_t behind_count;

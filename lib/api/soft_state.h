@@ -69,9 +69,10 @@ struct sl_soft_item {
     uint8_t is_orphan; /* the originator is dead or has left */
     uint8_t key_bytes;
     uint8_t reserved[2];
-    char key[SL_KEY_BYTES_MAX + 1];         /* NUL-terminated */
-    char originator_name[SL_NAME_BYTES_MAX + 1]; /* Set only by the control socket. Empty if unknown. */
-    uint8_t value[SL_VALUE_BYTES_MAX + 1];  /* includes space for a terminator */
+    char key[SL_KEY_BYTES_MAX + 1]; /* NUL-terminated */
+    char originator_name[SL_NAME_BYTES_MAX +
+                         1];               /* Set only by the control socket. Empty if unknown. */
+    uint8_t value[SL_VALUE_BYTES_MAX + 1]; /* includes space for a terminator */
 };
 
 /* Return the key-value state, or NULL if it is disabled. */
@@ -107,9 +108,9 @@ uint32_t sl_engine_rejected_item_count(const struct sl_engine *engine, uint64_t 
 
 /* Item filter. A zeroed query matches all items. */
 struct sl_soft_query {
-    uint64_t originator_id;    /* 0 matches any originator */
-    uint64_t after_id;    /* pagination cursor: the last ID of the previous page */
-    uint8_t prefix_bytes; /* only keys that begin with `prefix` */
+    uint64_t originator_id; /* 0 matches any originator */
+    uint64_t after_id;      /* pagination cursor: the last ID of the previous page */
+    uint8_t prefix_bytes;   /* only keys that begin with `prefix` */
     char prefix[SL_KEY_BYTES_MAX];
 };
 

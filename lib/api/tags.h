@@ -20,7 +20,7 @@ struct sl_soft;
 /* Maximum tags listed in a claim. A member is not up until its listed tags have arrived. */
 #define SL_TAGS_NAMED_MAX    12
 /* How long a node waits for members' tags, if none of them arrives. */
-#define SL_TAGS_TIMEOUT_NS  5000000000ull
+#define SL_TAGS_TIMEOUT_NS   5000000000ull
 
 /*
  * Engine command: replace all of this node's tags with those in `text`. The cost is linear in this

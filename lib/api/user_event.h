@@ -4,9 +4,9 @@
  * User events: named broadcasts that each member delivers once, as a USER event (engine_event.h),
  * with a Lamport timestamp (Lamport 1978).
  *
- * Events are retained for SL_USER_EVENT_RETENTION_NS, so they survive shorter partitions. A new member
- * does not deliver events from before it joined. Senders use only half of the receivers' capacity,
- * but concurrent bursts can still cause SL_DROP_STATE_FULL.
+ * Events are retained for SL_USER_EVENT_RETENTION_NS, so they survive shorter partitions. A new
+ * member does not deliver events from before it joined. Senders use only half of the receivers'
+ * capacity, but concurrent bursts can still cause SL_DROP_STATE_FULL.
  */
 #include <stdint.h>
 

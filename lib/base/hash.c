@@ -149,7 +149,7 @@ uint64_t sl_item_hash(const struct sl_cluster *cluster, uint64_t id, uint64_t in
 }
 
 uint64_t sl_item_hash_delta(const struct sl_cluster *cluster, uint64_t id, uint64_t before,
-                             uint64_t after)
+                            uint64_t after)
 {
     const struct sip_state s = item_hash_init(cluster, id);
     return item_hash_final(s, after) - item_hash_final(s, before);

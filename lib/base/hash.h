@@ -60,6 +60,6 @@ uint64_t sl_item_hash(const struct sl_cluster *cluster, uint64_t id, uint64_t in
 
 /* Return sl_item_hash(after) - sl_item_hash(before), hashing the common prefix only once. */
 uint64_t sl_item_hash_delta(const struct sl_cluster *cluster, uint64_t id, uint64_t before,
-                             uint64_t after);
+                            uint64_t after);
 
 __END_DECLS

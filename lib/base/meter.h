@@ -15,17 +15,19 @@
 
 struct sl_meter {
     uint64_t intervals[SL_METER_INTERVALS]; /* bytes in each completed interval */
-    uint64_t completed_sum; /* total of the completed intervals; `sum` also includes the current one */
+    uint64_t
+        completed_sum; /* total of the completed intervals; `sum` also includes the current one */
     uint64_t sum;
     uint64_t interval_number; /* number of the current interval, counted from time 0 */
-    uint64_t end_ns;      /* end of the current interval */
+    uint64_t end_ns;          /* end of the current interval */
 };
 
 static inline void sl_meter_rotate(struct sl_meter *meter, uint64_t now_ns)
 {
     uint64_t number = now_ns / SL_METER_INTERVAL_NS;
     uint64_t steps = number - meter->interval_number;
-    meter->intervals[meter->interval_number % SL_METER_INTERVALS] = meter->sum - meter->completed_sum;
+    meter->intervals[meter->interval_number % SL_METER_INTERVALS] =
+        meter->sum - meter->completed_sum;
     if (steps >= SL_METER_INTERVALS) {
         memset(meter->intervals, 0, sizeof(meter->intervals));
         meter->sum = 0;

@@ -11,8 +11,8 @@ __BEGIN_DECLS
 struct sl_timer {
     uint64_t deadline_ns;
     uint32_t heap_pos; /* heap index plus 1, or 0 if the timer is not armed */
-    uint16_t kind;  /* caller-defined: selects the handler */
-    uint32_t index; /* caller-defined: identifies the object */
+    uint16_t kind;     /* caller-defined: selects the handler */
+    uint32_t index;    /* caller-defined: identifies the object */
 };
 
 /* The heap keeps a copy of each deadline, so comparisons do not incur a cache miss per timer. */

@@ -9,7 +9,7 @@
 #include "lib/starling/sizes.h"
 #include "lib/store/view/view.h"
 
-#define SL_ECMP_PORTS      2 /* default count: one per probe retry */
+#define SL_ECMP_PORTS          2 /* default count: one per probe retry */
 #define SL_ECMP_COPY_BYTES_MAX SL_FRAME_BYTES_MIN
 
 /*
@@ -17,8 +17,8 @@
  * addresses get no copy, because they may be spoofed.
  */
 static inline bool sl_ecmp_should_copy(const struct sl_view *view, const struct sl_buffer *buffer,
-                                      uint32_t length_bytes, const struct sl_endpoint *to,
-                                      uint64_t to_id)
+                                       uint32_t length_bytes, const struct sl_endpoint *to,
+                                       uint64_t to_id)
 {
     if (buffer->flow == 0 || length_bytes > SL_ECMP_COPY_BYTES_MAX || to_id == 0)
         return false;

@@ -221,7 +221,8 @@ static int start_engine(struct sl_node *node, struct sl_arena *arena, const stru
                         uint64_t now_ns)
 {
     const struct sl_host host = make_host_callbacks(node);
-    const uint64_t unix_ns = node->options.unix_time_ns, zero_us = sl_node_wall_offset_us(now_ns, unix_ns);
+    const uint64_t unix_ns = node->options.unix_time_ns,
+                   zero_us = sl_node_wall_offset_us(now_ns, unix_ns);
     struct sl_node_local *own = node->own;
     node->cluster = sl_cluster_from_name(c->cluster_name);
     own->now_ns = own->step.next_deadline_ns = now_ns;
@@ -237,7 +238,7 @@ static int start_engine(struct sl_node *node, struct sl_arena *arena, const stru
     sl_engine_add_lane(node->engine, &own->counters);
     if (own->trust != NULL)
         sl_node_trust_attach(own->trust, sl_engine_view(node->engine),
-                            node->sealing != NULL ? node->sealing->node.pairs : NULL);
+                             node->sealing != NULL ? node->sealing->node.pairs : NULL);
     return sl_engine_set_wall_clock(node->engine, now_ns, &zero_us, sizeof(zero_us));
 }
 
@@ -359,7 +360,8 @@ static struct sl_node_local *get_local_state(const struct sl_node *node)
 uint64_t sl_node_deadline(const struct sl_node *node)
 {
     const struct sl_node_local *own = get_local_state(node);
-    return own != NULL && !sl_guard_is_tripped(&node->guard) ? own->step.next_deadline_ns : UINT64_MAX;
+    return own != NULL && !sl_guard_is_tripped(&node->guard) ? own->step.next_deadline_ns
+                                                             : UINT64_MAX;
 }
 
 /* Clear the busy flag and deliver events. The event callback may destroy the node. */
@@ -421,7 +423,8 @@ static int verify_and_merge(void *argument)
 {
     struct sl_node *node = argument;
     struct sl_node_local *own = node->own;
-    const struct sl_input *input = sl_node_trust_verify_next(own->trust, own->zero_ns + own->now_ns);
+    const struct sl_input *input =
+        sl_node_trust_verify_next(own->trust, own->zero_ns + own->now_ns);
     if (!sl_guard_is_tripped(&node->guard) && enter_node(own, sl_node_now_ns(node)))
         step_engine(node, input);
     return 0;
@@ -452,8 +455,8 @@ static int run_command(void *argument)
     return rc;
 }
 
-int sl_node_run_command(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
-                uint32_t bytes)
+int sl_node_run_command(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run,
+                        const void *arguments, uint32_t bytes)
 {
     if (sl_node_engine(node) == NULL)
         return -EBADF;
@@ -463,7 +466,7 @@ int sl_node_run_command(struct sl_node *node, uint64_t now_ns, sl_command_run_fn
 }
 
 int sl_node_run_inline(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run,
-                     const void *arguments, uint32_t bytes)
+                       const void *arguments, uint32_t bytes)
 {
     struct command command = {node, run, arguments, bytes};
     if (!enter_node(node->own, now_ns))
@@ -530,7 +533,8 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRB
     if (keys == NULL)
         return sl_node_fail_invalid(errbuf, "argument 'keys' must not be NULL");
     if (sealing == NULL)
-        return sl_node_fail_invalid(errbuf, "cannot set keys on a node that was created without keys");
+        return sl_node_fail_invalid(errbuf,
+                                    "cannot set keys on a node that was created without keys");
     if (sl_retire_is_pending(&sealing->ticket))
         return -EAGAIN;
     int rc = sl_node_sealing_set(sealing, keys, sl_node_now_ns(node), errbuf);
@@ -568,10 +572,10 @@ static int process_frame(void *argument)
     struct sl_node_local *own = node->own;
     const uint64_t charged_bytes = own->counters.charged_bytes;
     const uint64_t served_bytes = own->counters.served_bytes;
-    enum sl_verdict verdict =
-        sl_fast_process_frame(sl_engine_fast(node->engine), &own->lane, own->now_ns, &a->io, own->input);
+    enum sl_verdict verdict = sl_fast_process_frame(sl_engine_fast(node->engine), &own->lane,
+                                                    own->now_ns, &a->io, own->input);
     sl_engine_charge_traffic(node->engine, own->now_ns, own->counters.charged_bytes - charged_bytes,
-                           own->counters.served_bytes - served_bytes);
+                             own->counters.served_bytes - served_bytes);
     if (verdict == SL_VERDICT_REPLY)
         o->send(o->context, a->io.bytes, a->io.length_bytes, &a->io.from);
     else if (verdict == SL_VERDICT_RELAY)

@@ -18,11 +18,11 @@ uint64_t sl_node_now_ns(const struct sl_node *node);
 void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket);
 
 /* Run an engine command, followed by a step. Return the command's result or -errno. */
-int sl_node_run_command(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
-                uint32_t bytes);
+int sl_node_run_command(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run,
+                        const void *arguments, uint32_t bytes);
 /* Like sl_node_run_command(), but always on the calling thread. node->own must be set. */
 int sl_node_run_inline(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run,
-                     const void *arguments, uint32_t bytes);
+                       const void *arguments, uint32_t bytes);
 
 /**
  * Queue signed records instead of verifying them on receipt, so that they do not delay the probes

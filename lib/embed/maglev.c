@@ -18,7 +18,7 @@ bool sl_maglev_is_valid_size(uint32_t size)
 struct sl_maglev_permutation sl_maglev_make_permutation(uint64_t id, uint32_t size)
 {
     return (struct sl_maglev_permutation){.next = (uint32_t)(sl_hash_mix(id, 1) % size),
-                                   .step = (uint32_t)(sl_hash_mix(id, 2) % (size - 1) + 1)};
+                                          .step = (uint32_t)(sl_hash_mix(id, 2) % (size - 1) + 1)};
 }
 
 bool sl_maglev_fill(struct sl_maglev *m, uint32_t *slots, uint32_t size,

@@ -137,8 +137,9 @@ static int build_config(const struct sl_node_options *o, struct sl_config *c,
     c->unsigned_for_ns = o->unsigned_for_ns;
     c->ownership = o->ownership;
     if (o->ownership != NULL && o->ownership->read_clock == NULL)
-        return sl_node_fail_invalid(errbuf, "options.ownership->read_clock is NULL; set it to a function "
-                                      "that reads CLOCK_BOOTTIME");
+        return sl_node_fail_invalid(errbuf,
+                                    "options.ownership->read_clock is NULL; set it to a function "
+                                    "that reads CLOCK_BOOTTIME");
     char scratch[SL_ERRBUF_SIZE];
     char *message = errbuf != NULL ? errbuf : scratch;
     int rc = sl_node_apply_settings(o, c, host, message);
@@ -179,14 +180,15 @@ static int copy_ownership(struct sl_node_options *o, struct sl_ownership_copy *c
 {
     struct sl_ownership_config *config = &copy->config;
     if (!SL_SIZED_LOAD(config, o->ownership, 0, set_deadline))
-        return sl_node_fail_invalid(errbuf, SL_SIZE_ERROR("options.ownership->", "sl_ownership_config"));
+        return sl_node_fail_invalid(errbuf,
+                                    SL_SIZE_ERROR("options.ownership->", "sl_ownership_config"));
     o->ownership = config;
     if (config->groups == NULL || config->group_count > SL_OWNER_GROUPS_MAX)
         return 0; /* sl_ownership_check() reports any error */
     for (uint32_t i = 0; i < config->group_count; i++) {
         if (!SL_SIZED_LOAD(&copy->groups[i], config->groups, i, address6))
-            return sl_node_fail_invalid(errbuf,
-                                  SL_SIZE_ERROR("options.ownership->groups[0].", "sl_owner_group"));
+            return sl_node_fail_invalid(
+                errbuf, SL_SIZE_ERROR("options.ownership->groups[0].", "sl_owner_group"));
     }
     config->groups = copy->groups;
     return 0;
@@ -205,8 +207,8 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
         copy->unix_time_ns = read_unix_time_ns();
     uint8_t sample;
     if (copy->random == NULL && getrandom(&sample, sizeof(sample), 0) != sizeof(sample))
-        return sl_node_fail_invalid(errbuf,
-                              "getrandom() failed; allow the system call, or set options.random");
+        return sl_node_fail_invalid(
+            errbuf, "getrandom() failed; allow the system call, or set options.random");
     const int rc = configure_fastprobe(copy, fastprobe, errbuf);
     return rc != 0 ? rc : build_config(copy, config, fastprobe, host, errbuf);
 }

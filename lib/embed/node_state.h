@@ -60,7 +60,7 @@ struct sl_node {
     struct sl_feed_reader cursor;
     struct sl_node_event event;   /* passed to the event callback */
     struct sl_key_store *sealing; /* NULL if encryption is off */
-    struct sl_node_local *own;      /* NULL if the engine runs on another thread */
+    struct sl_node_local *own;    /* NULL if the engine runs on another thread */
     /* An agent's recursive lock, called with options.context. NULL for other nodes. */
     void (*lock)(void *context, bool acquire);
     /* These are set if the engine runs in another thread. An agent sets read_clock and run. */

@@ -169,7 +169,8 @@ static int alloc_tables(struct sl_pool *pool)
     const uint32_t capacity = pool->max_members =
         known > SL_MEMBERS_DEFAULT ? known : SL_MEMBERS_DEFAULT;
     const size_t view_words = pool->table_size + count_buckets(capacity);
-    const size_t member_bytes = 3 * sizeof(struct sl_pool_member) + sizeof(struct sl_maglev_permutation);
+    const size_t member_bytes =
+        3 * sizeof(struct sl_pool_member) + sizeof(struct sl_maglev_permutation);
     struct sl_pool_tables *t = pool->tables = sl_node_allocate(
         &pool->options, sizeof(*t) + capacity * member_bytes + 2 * view_words * sizeof(uint32_t));
     if (t == NULL)
@@ -296,7 +297,8 @@ static int add_join_targets(struct sl_node *node, const struct sl_pool_member *m
     }
     if (found == 0)
         return 0;
-    return sl_node_run_command(node, 0, sl_engine_add_former_peers, former, found * (uint32_t)sizeof(*former));
+    return sl_node_run_command(node, 0, sl_engine_add_former_peers, former,
+                               found * (uint32_t)sizeof(*former));
 }
 
 int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, unsigned count)

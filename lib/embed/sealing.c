@@ -36,9 +36,9 @@ int sl_node_sealing_create(const struct sl_node_options *o, struct sl_config *co
                            struct sl_key_store **out, char errbuf[SL_ERRBUF_SIZE])
 {
     if (o->keys == NULL && !o->is_insecure)
-        return sl_node_fail_invalid(errbuf,
-                              "options.keys is NULL: pass the text of a key file from `starling "
-                              "keygen`, or set options.is_insecure to run without encryption");
+        return sl_node_fail_invalid(
+            errbuf, "options.keys is NULL: pass the text of a key file from `starling "
+                    "keygen`, or set options.is_insecure to run without encryption");
     if (o->keys == NULL)
         return 0;
     *out = sl_key_store_create(sl_node_generate_secret(o), o->unix_time_ns / SL_SECOND_NS);

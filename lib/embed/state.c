@@ -162,5 +162,6 @@ int sl_node_send_event(struct sl_node *node, uint64_t now_ns, const char *name, 
     memcpy(event.bytes, name, name_bytes);
     copy_bytes(event.bytes + name_bytes, payload, payload_bytes);
     int rc = sl_user_event_check(&event, sizeof(event));
-    return rc != 0 ? rc : sl_node_run_command(node, now_ns, sl_user_event_send, &event, sizeof(event));
+    return rc != 0 ? rc
+                   : sl_node_run_command(node, now_ns, sl_user_event_send, &event, sizeof(event));
 }

@@ -34,7 +34,7 @@ static int parse_credentials(const struct sl_node_options *o, struct sl_credenti
     set->has_authority = o->certificate != NULL;
     if (o->certificate != NULL && (o->authority_key == NULL || o->node_key == NULL))
         return sl_node_fail_invalid(errbuf, "options.certificate also needs options.node_key and "
-                                      "options.authority_key");
+                                            "options.authority_key");
     if (o->node_key != NULL)
         rc = parse_credential(o->node_key, set->names.node_key, SL_CREDENTIAL_NODE_KEY,
                               &set->node_key, errbuf);
@@ -75,8 +75,8 @@ int sl_node_trust_create(const struct sl_node_options *o, struct sl_config *conf
     if (o->node_key == NULL && o->authority_key == NULL && o->certificate == NULL)
         return 0;
     if (!sl_ed25519_init())
-        return sl_node_fail_invalid(errbuf,
-                              "cannot initialize libsodium; check that getrandom() is allowed");
+        return sl_node_fail_invalid(
+            errbuf, "cannot initialize libsodium; check that getrandom() is allowed");
     struct sl_secret_memory memory;
     if (sl_secret_memory_alloc(&memory, sizeof(**out)) != 0)
         return -ENOMEM;
@@ -131,7 +131,7 @@ bool sl_node_trust_enqueue(struct sl_node_trust *t, const struct sl_input *input
 }
 
 void sl_node_trust_attach(struct sl_node_trust *t, const struct sl_view *view,
-                         struct sl_pairs *pairs)
+                          struct sl_pairs *pairs)
 {
     t->check.view = view;
     t->pairing = (struct sl_pairing){.pairs = pairs,

@@ -40,7 +40,7 @@ int sl_node_trust_parse_renewal(const struct sl_config *config, const char *text
 
 /* Attach to the engine's view, once it exists. `pairs` may be NULL. */
 void sl_node_trust_attach(struct sl_node_trust *trust, const struct sl_view *view,
-                         struct sl_pairs *pairs);
+                          struct sl_pairs *pairs);
 
 /** Replace the empty queue with one for @p capacity inputs. Return 0 or -ENOMEM. */
 int sl_node_trust_resize(const struct sl_node_options *options, struct sl_node_trust *trust,

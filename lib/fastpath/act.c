@@ -105,7 +105,8 @@ static enum sl_verdict on_probe(struct sl_frame_ctx *ctx)
     case SL_FRAME_PING_REQ:
         if (body->prober_id != ctx->frame->header.sender_id)
             return sl_frame_ctx_drop(ctx, SL_DROP_WIRE_FIELD);
-        return body->target_id == ctx->fast->self_id ? reply_to_ping(ctx) : sl_frame_ctx_handle_ping_req(ctx);
+        return body->target_id == ctx->fast->self_id ? reply_to_ping(ctx)
+                                                     : sl_frame_ctx_handle_ping_req(ctx);
     case SL_FRAME_ACK:
         return on_ack(ctx);
     default: /* NACK */
@@ -298,14 +299,15 @@ static inline void count_records(struct sl_frame_ctx *ctx)
     }
 }
 
-/* Apply the per-sender quota. Unvalidated senders are limited by sl_frame_ctx_charge_unvalidated(). */
+/* Apply the per-sender quota. Unvalidated senders are limited by sl_frame_ctx_charge_unvalidated().
+ */
 static __attribute__((noinline)) bool exceeds_sender_quota(struct sl_frame_ctx *ctx)
 {
     const struct sl_header *header = &ctx->frame->header;
     uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
     return header->type > SL_FRAME_PING_REQ && sl_frame_ctx_sender_is_validated(ctx) &&
            sl_share_charge(&ctx->lane->shares, header->sender_id, ctx->now_ns, ctx->received_bytes,
-                         cap);
+                           cap);
 }
 
 static __attribute__((noinline)) enum sl_verdict handle_lease_frame(struct sl_frame_ctx *ctx)
@@ -333,7 +335,7 @@ static __attribute__((noinline)) enum sl_verdict handle_message(struct sl_frame_
                                            sl_share_id(&ctx->frame->header)};
     if (sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN || ctx->new_bytes != 0 ||
         !sl_frame_ctx_copy_record(ctx, ctx->io->bytes + SL_HEADER_BYTES,
-                           sl_be16_load(ctx->io->bytes + SL_HEADER_BYTES + 2)))
+                                  sl_be16_load(ctx->io->bytes + SL_HEADER_BYTES + 2)))
         return sl_frame_ctx_drop(ctx, SL_DROP_MESSAGE_REJECTED);
     if (!sl_cpu_has_credit(account, ctx->now_ns)) {
         sl_frame_drop(ctx->lane, ctx->frame, SL_DROP_MESSAGE_RATE);
@@ -355,8 +357,8 @@ static inline enum sl_verdict process_frame(struct sl_frame_ctx *ctx)
     if (__builtin_expect(is_message(ctx), 0))
         return handle_message(ctx);
     sl_backlog_detect(ctx->lane, ctx->now_ns);
-    ctx->is_load_low =
-        sl_frame_ctx_has_bandwidth(ctx, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_LOW_LOAD_SIXTEENTHS);
+    ctx->is_load_low = sl_frame_ctx_has_bandwidth(ctx, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES,
+                                                  SL_LOW_LOAD_SIXTEENTHS);
     if (!ctx->is_load_low && exceeds_sender_quota(ctx))
         return sl_frame_ctx_drop(ctx, SL_DROP_SENDER_RATE_LIMIT);
     enum sl_verdict verdict = dispatch_frame(ctx);

@@ -14,8 +14,8 @@ struct sl_drop_sample {
     struct sl_endpoint from;
 };
 
-static inline void sl_drop_sample_record(struct sl_drop_sample *refused, const struct sl_endpoint *from,
-                                   uint16_t key_id)
+static inline void sl_drop_sample_record(struct sl_drop_sample *refused,
+                                         const struct sl_endpoint *from, uint16_t key_id)
 {
     if (__atomic_load_n(&refused->is_full, __ATOMIC_ACQUIRE))
         return;
@@ -26,7 +26,7 @@ static inline void sl_drop_sample_record(struct sl_drop_sample *refused, const s
 
 /* Consume the sample. Return false if no frame was dropped since the last call. */
 static inline bool sl_drop_sample_consume(struct sl_drop_sample *refused, struct sl_endpoint *from,
-                                   uint16_t *key_id)
+                                          uint16_t *key_id)
 {
     if (!__atomic_load_n(&refused->is_full, __ATOMIC_ACQUIRE))
         return false;

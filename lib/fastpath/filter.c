@@ -164,7 +164,8 @@ static bool is_foreign_claim(const struct sl_fast *fast, const struct sl_record_
     if (record->type != SL_RECORD_ALIVE || !sl_record_next(&cursor, &claim, &error))
         return false;
     const struct sl_identity *claimed = &claim.identity;
-    const struct sl_endpoint second = sl_fields_second_endpoint(claimed->fields, claimed->fields_bytes);
+    const struct sl_endpoint second =
+        sl_fields_second_endpoint(claimed->fields, claimed->fields_bytes);
     return (sl_endpoint_is_set(&second) && !sl_ip_and_port_equal(&second, &fast->self_second)) ||
            (sl_endpoint_is_set(&claimed->v4) && !sl_endpoint_equal(&claimed->v4, &fast->self_v4)) ||
            (sl_endpoint_is_set(&claimed->v6) && !sl_endpoint_equal(&claimed->v6, &fast->self_v6));

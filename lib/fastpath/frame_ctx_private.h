@@ -37,7 +37,7 @@ struct sl_frame_ctx {
     bool urgent;
     bool has_transitives; /* the new records include transitive ones */
     bool has_prefetched;  /* the cells of the following records were prefetched */
-    uint16_t new_count; /* records copied to input->records */
+    uint16_t new_count;   /* records copied to input->records */
     uint16_t new_bytes;
     uint16_t digest_bytes; /* comparison records that follow the new records */
     uint32_t sent_bytes;
@@ -100,7 +100,8 @@ uint32_t sl_frame_ctx_max_reply_bytes(struct sl_frame_ctx *ctx);
  * Charge a reply to the budget for unvalidated senders, and return false if it does not fit. SYNCs
  * are always charged. ACKs have a separate budget that applies only under load.
  */
-bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes, enum sl_class traffic);
+bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes,
+                                     enum sl_class traffic);
 
 /* Reply to a SYNC_REQUEST from the membership view. */
 enum sl_verdict sl_frame_ctx_reply_sync(struct sl_frame_ctx *ctx);
@@ -116,7 +117,7 @@ uint32_t sl_frame_ctx_copy_digests(struct sl_frame_ctx *ctx);
  * uses larger frames than this node.
  */
 static inline bool sl_frame_ctx_copy_record(struct sl_frame_ctx *ctx, const uint8_t *record,
-                                     uint32_t length_bytes)
+                                            uint32_t length_bytes)
 {
     if (ctx->new_bytes + length_bytes > ctx->fast->frame_bytes)
         return false;
@@ -151,7 +152,7 @@ static inline void sl_frame_ctx_write_header(struct sl_frame_ctx *ctx, uint8_t t
 
 /* Set the length of the outgoing frame and update the TX counters. */
 static inline void sl_frame_ctx_finish_tx(struct sl_frame_ctx *ctx, uint32_t length_bytes,
-                                     enum sl_class traffic)
+                                          enum sl_class traffic)
 {
     struct sl_counters *counters = ctx->lane->counters;
     ctx->io->length_bytes = length_bytes;
@@ -162,7 +163,7 @@ static inline void sl_frame_ctx_finish_tx(struct sl_frame_ctx *ctx, uint32_t len
 
 /* Finish a reply built in place. act.c then charges it to the bandwidth limit. */
 static inline enum sl_verdict sl_frame_ctx_reply(struct sl_frame_ctx *ctx, uint8_t type,
-                                                  uint32_t length_bytes, enum sl_class traffic)
+                                                 uint32_t length_bytes, enum sl_class traffic)
 {
     SL_ASSERT(length_bytes <= ctx->received_bytes || sl_frame_ctx_sender_is_validated(ctx));
     sl_frame_ctx_write_header(ctx, type);
@@ -175,7 +176,7 @@ static inline enum sl_verdict sl_frame_ctx_reply(struct sl_frame_ctx *ctx, uint8
  * the bandwidth limit. Cross-multiplied to avoid a division per packet.
  */
 static inline bool sl_frame_ctx_has_bandwidth(struct sl_frame_ctx *ctx, uint32_t bytes,
-                                         uint32_t sixteenths)
+                                              uint32_t sixteenths)
 {
     struct sl_lane *lane = ctx->lane;
     uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);

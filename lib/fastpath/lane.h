@@ -37,7 +37,7 @@
  */
 enum sl_ping_rank {
     SL_PING_ANY,
-    SL_PING_PAIRED, /* authenticated with a pairwise key */
+    SL_PING_PAIRED,   /* authenticated with a pairwise key */
     SL_PING_LOW_RATE, /* likewise, and its sender's PING rate is low */
     SL_PING_RANKS
 };
@@ -60,7 +60,7 @@ struct sl_lane {
     uint64_t summary_reported_ns[SL_STORE_KINDS]; /* last time a summary of each kind was handed to
                                                      the engine */
     uint64_t samples_reported_ns;                 /* last time samples were handed to the engine */
-    uint64_t old_counter_sent_ns;                    /* time of the last OLD_COUNTER reply */
+    uint64_t old_counter_sent_ns;                 /* time of the last OLD_COUNTER reply */
     uint64_t old_epoch_refill_ns;
     uint64_t blocks_sent[SL_LANE_BLOCKS];  /* hashes from sl_lane_block_key() */
     uint64_t confirmed[SL_LANE_CONFIRMED]; /* hashes of accuser, member, and word */

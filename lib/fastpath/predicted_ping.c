@@ -83,8 +83,8 @@ static void load_rumor_block(struct sl_predicted *u)
     u->blocks_load_bytes = remaining_budget(u, SL_BLOCKS_SIXTEENTHS);
 }
 
-void sl_predicted_begin_burst(struct sl_predicted *u, const struct sl_fast *fast, struct sl_lane *lane,
-                        uint64_t now_ns)
+void sl_predicted_begin_burst(struct sl_predicted *u, const struct sl_fast *fast,
+                              struct sl_lane *lane, uint64_t now_ns)
 {
     u->fast = fast;
     u->lane = lane;
@@ -116,7 +116,7 @@ void sl_predicted_end_burst(struct sl_predicted *u)
 }
 
 bool sl_predicted_reserve_block(struct sl_predicted *u, uint64_t sender_id,
-                             const struct sl_frame_io *io, uint64_t key)
+                                const struct sl_frame_io *io, uint64_t key)
 {
     uint32_t length_bytes = SL_PREDICTED_BYTES + u->block->bytes;
     uint64_t load_bytes = u->received_bytes + u->sent_bytes + io->length_bytes;

@@ -56,8 +56,8 @@ struct sl_predicted_ping {
     bool is_settled;
 };
 
-void sl_predicted_begin_burst(struct sl_predicted *u, const struct sl_fast *fast, struct sl_lane *lane,
-                        uint64_t now_ns);
+void sl_predicted_begin_burst(struct sl_predicted *u, const struct sl_fast *fast,
+                              struct sl_lane *lane, uint64_t now_ns);
 
 /* Adds the burst's counts to the lane. */
 void sl_predicted_end_burst(struct sl_predicted *u);
@@ -96,7 +96,7 @@ sl_predicted_matches(const struct sl_predicted *u, const uint8_t *frame, uint32_
 /* Return true if all records are well-formed, stale membership records. */
 static inline __attribute__((always_inline)) bool
 sl_predicted_records_are_stale(const struct sl_predicted *u, const uint8_t *at, const uint8_t *end,
-                       uint64_t *stale_count)
+                               uint64_t *stale_count)
 {
     const struct sl_view *view = u->fast->view;
     const uint64_t self_id = u->fast->self_id;
@@ -138,12 +138,12 @@ static inline bool sl_predicted_has_block(const struct sl_predicted *u,
  * in which case sl_fast_act() must handle the frame.
  */
 bool sl_predicted_reserve_block(struct sl_predicted *u, uint64_t sender_id,
-                             const struct sl_frame_io *io, uint64_t key);
+                                const struct sl_frame_io *io, uint64_t key);
 
 /* Overwrite the PING with the ACK, optionally followed by the rumor block. Return the length. */
 static inline __attribute__((always_inline)) uint32_t
 sl_predicted_write_ack(struct sl_predicted *u, uint8_t *frame, const struct sl_predicted_ping *ping,
-                    bool with_block)
+                       bool with_block)
 {
     for (uint32_t i = 0; i < SL_PREDICTED_BYTES; i += sizeof(sl_predicted_chunk)) {
         sl_predicted_chunk chunk; /* a memcpy of all may become a slow string instruction */
@@ -186,7 +186,7 @@ static inline bool sl_predicted_try_reply(struct sl_predicted *u, struct sl_fram
     if (frame->header.type != SL_FRAME_PING || length_bytes < SL_PREDICTED_BYTES ||
         !sl_predicted_matches(u, io->bytes, length_bytes, &ping) ||
         !sl_predicted_records_are_stale(u, io->bytes + SL_PREDICTED_BYTES, io->bytes + length_bytes,
-                                &stale_count))
+                                        &stale_count))
         return false;
     const bool with_block = !sl_predicted_has_block(u, &ping, &io->from, &key);
     if (__builtin_expect(with_block, 0) && !sl_predicted_reserve_block(u, ping.sender_id, io, key))

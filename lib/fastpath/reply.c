@@ -34,7 +34,8 @@ uint32_t sl_frame_ctx_max_reply_bytes(struct sl_frame_ctx *ctx)
 #define UNVALIDATED_ACKS_SIXTEENTHS  2
 #define UNVALIDATED_SYNCS_SIXTEENTHS 3
 
-bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes, enum sl_class traffic)
+bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes,
+                                     enum sl_class traffic)
 {
     struct sl_lane *lane = ctx->lane;
     bool is_ack = traffic == SL_CLASS_PROBE;
@@ -134,8 +135,8 @@ static enum sl_ping_rank classify_ping(struct sl_frame_ctx *ctx, uint32_t bytes,
     if ((header->lane & SL_LANE_PAIR) == 0)
         return SL_PING_ANY;
     const bool is_over = sl_share_charge(&ctx->lane->ping_shares, header->sender_id, ctx->now_ns,
-                                       bytes * ctx->lane->lane_count,
-                                       cap * 16 / (SL_SHARE_SIXTEENTHS * LOW_RATE_DIVISOR));
+                                         bytes * ctx->lane->lane_count,
+                                         cap * 16 / (SL_SHARE_SIXTEENTHS * LOW_RATE_DIVISOR));
     return is_over ? SL_PING_PAIRED : SL_PING_LOW_RATE;
 }
 
@@ -225,7 +226,8 @@ enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint6
     if (!sl_endpoint_is_set(&ctx->io->to))
         return sl_frame_ctx_drop(ctx, SL_DROP_RELAY_UNREACHABLE);
     /* The engine validates the target's address first; see lib/gossip/detect/deferred_relays.h. */
-    if (type == SL_FRAME_PING && !sl_view_is_validated_in_plane(fast->view, slot, ctx->io->to.plane))
+    if (type == SL_FRAME_PING &&
+        !sl_view_is_validated_in_plane(fast->view, slot, ctx->io->to.plane))
         return SL_VERDICT_DONE;
     ctx->frame->relay_id = to_id;
     sl_frame_ctx_write_header(ctx, type);

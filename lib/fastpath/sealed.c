@@ -83,8 +83,8 @@ static void handle_old_counter(const struct sl_fast *fast, const struct sl_lane 
     if (from_s + CLOCK_SKEW_S <= max_s)
         sl_key_epoch_handle_old_counter(lane->seal->node, body.lane_counter, (uint32_t)from_s, tag);
     else
-        sl_key_epoch_handle_excessive_counter(lane->seal->node, body.lane_counter, lane->seal->rx_sas.now_s,
-                                   tag);
+        sl_key_epoch_handle_excessive_counter(lane->seal->node, body.lane_counter,
+                                              lane->seal->rx_sas.now_s, tag);
 }
 
 /* ---- Open stage ---- */
@@ -95,7 +95,7 @@ static inline bool exceeds_sender_quota(const struct sl_fast *fast, struct sl_la
 {
     return header->type > SL_FRAME_PING_REQ && header->type != SL_FRAME_OLD_COUNTER &&
            sl_share_is_exceeded(&lane->shares, sl_share_id(header), now_ns,
-                            __atomic_load_n(&fast->bandwidth_limit, __ATOMIC_RELAXED));
+                                __atomic_load_n(&fast->bandwidth_limit, __ATOMIC_RELAXED));
 }
 
 __attribute__((noinline)) void sl_sealed_count_unknown_key(const struct sl_fast *fast,
@@ -145,7 +145,7 @@ static void open_batch(const struct sl_fast *fast, struct sl_lane *lane, uint64_
 }
 
 void sl_sealed_decrypt_burst(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
-                    struct sl_frame *frames, uint32_t count)
+                             struct sl_frame *frames, uint32_t count)
 {
     refill_old_epoch_budget(fast, lane, now_ns);
     for (uint32_t at = 0; at < count; at += SL_SEAL_BURST_MAX)
@@ -173,8 +173,8 @@ static bool accepts_either_key(const struct sl_header *header)
 
 /*
  * Return true if the response to a cluster-keyed frame may use a pairwise key. An attacker could
- * have forged the request to collect authentic replies, so such ACKs carry SL_PROBE_HAS_PAIR_KEY. A SYNC
- * needs no flag, because it is not evidence of liveness.
+ * have forged the request to collect authentic replies, so such ACKs carry SL_PROBE_HAS_PAIR_KEY. A
+ * SYNC needs no flag, because it is not evidence of liveness.
  */
 static bool may_use_pair_key(const struct sl_lane *lane, const struct sl_frame *frame)
 {
@@ -220,5 +220,6 @@ static void seal_batch(struct sl_lane *lane, struct sl_frame *frames, uint32_t c
 void sl_sealed_encrypt_burst(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
 {
     for (uint32_t at = 0; at < count; at += SL_SEAL_BURST_MAX)
-        seal_batch(lane, frames + at, count - at < SL_SEAL_BURST_MAX ? count - at : SL_SEAL_BURST_MAX);
+        seal_batch(lane, frames + at,
+                   count - at < SL_SEAL_BURST_MAX ? count - at : SL_SEAL_BURST_MAX);
 }

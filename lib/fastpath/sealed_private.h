@@ -5,13 +5,12 @@
 #include "lib/fastpath/lane.h"
 
 /* Drop a frame: count it, sample its source, and make later stages skip it. */
-static inline void sl_frame_drop(struct sl_lane *lane, struct sl_frame *frame,
-                                   enum sl_drop reason)
+static inline void sl_frame_drop(struct sl_lane *lane, struct sl_frame *frame, enum sl_drop reason)
 {
     frame->verdict = SL_VERDICT_DROP;
     frame->header.suite = 0; /* no later stage opens it */
     sl_drop_sample_record(&lane->refused[reason], &frame->io->from,
-                    reason == SL_DROP_KEY_UNKNOWN ? frame->header.key_id : 0);
+                          reason == SL_DROP_KEY_UNKNOWN ? frame->header.key_id : 0);
     sl_count(&lane->counters->drops[reason], 1);
 }
 
@@ -25,7 +24,7 @@ void sl_sealed_count_unknown_key(const struct sl_fast *fast, struct sl_lane *lan
                                  const struct sl_frame *frame);
 
 void sl_sealed_decrypt_burst(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
-                    struct sl_frame *frames, uint32_t count);
+                             struct sl_frame *frames, uint32_t count);
 void sl_sealed_encrypt_burst(struct sl_lane *lane, struct sl_frame *frames, uint32_t count);
 
 /* Flag the input if it used the cluster key although pairwise keys are enabled. */

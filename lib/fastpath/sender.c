@@ -14,7 +14,7 @@ struct sl_sender sl_sender_find(const struct sl_fast *fast, uint64_t id,
     struct sl_endpoint known = sl_paths_address(fast, cold, from->plane);
     if (sl_endpoint_is_set(&known) && sl_ip_equal(&known, from))
         sender.trust = sl_view_is_validated_in_plane(fast->view, sender.slot, known.plane)
-                              ? SL_SENDER_VALIDATED
-                              : SL_SENDER_KNOWN;
+                           ? SL_SENDER_VALIDATED
+                           : SL_SENDER_KNOWN;
     return sender;
 }

@@ -2,7 +2,7 @@
 #include "lib/fastpath/share.h"
 
 bool sl_share_charge(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uint32_t bytes,
-                   uint64_t bandwidth_limit)
+                     uint64_t bandwidth_limit)
 {
     const uint32_t second = sl_share_second(now_ns);
     struct sl_share *share = sl_share_bucket(shares, id);

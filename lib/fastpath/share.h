@@ -14,7 +14,7 @@
 
 __BEGIN_DECLS
 
-#define SL_SHARE_BUCKETS     512
+#define SL_SHARE_BUCKETS    512
 #define SL_SHARE_SIXTEENTHS 12 /* per-sender quota, as a fraction of the bandwidth limit */
 
 struct sl_share {
@@ -51,11 +51,11 @@ static inline struct sl_share *sl_share_bucket(struct sl_shares *shares, uint64_
 
 /* Charge an authenticated frame to its sender. Return true if the quota is exceeded. */
 bool sl_share_charge(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uint32_t bytes,
-                   uint64_t bandwidth_limit);
+                     uint64_t bandwidth_limit);
 
 /* Return true if the sender has exceeded its quota. Skips the lookup if no sender has. */
 static inline bool sl_share_is_exceeded(struct sl_shares *shares, uint64_t id, uint64_t now_ns,
-                                    uint64_t bandwidth_limit)
+                                        uint64_t bandwidth_limit)
 {
     const uint32_t second = sl_share_second(now_ns);
     if (__builtin_expect(shares->over_second != second, 1))

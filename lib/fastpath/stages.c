@@ -83,8 +83,9 @@ void sl_fast_seal(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
     }
 }
 
-enum sl_verdict sl_fast_process_frame(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
-                              struct sl_frame_io *io, struct sl_input *input)
+enum sl_verdict sl_fast_process_frame(const struct sl_fast *fast, struct sl_lane *lane,
+                                      uint64_t now_ns, struct sl_frame_io *io,
+                                      struct sl_input *input)
 {
     struct sl_frame frame;
     frame.io = io;

@@ -180,7 +180,7 @@ static enum sl_verdict build_sync_reply(struct sl_frame_ctx *ctx, const struct s
     sl_sync_body_write(ctx->io->bytes, &body);
     sl_count(&ctx->lane->counters->syncs_answered, 1);
     return sl_frame_ctx_reply(ctx, is_membership ? SL_FRAME_SYNC : SL_FRAME_STATE,
-                               records_at + bytes, SL_CLASS_BULK);
+                              records_at + bytes, SL_CLASS_BULK);
 }
 
 enum sl_verdict sl_frame_ctx_reply_sync(struct sl_frame_ctx *ctx)

@@ -32,17 +32,17 @@ __BEGIN_DECLS
  * runs after the records are merged. Nodes drop frames of unknown types.
  */
 #define SL_FRAME_TYPES(X)                                                                          \
-    X(1, PING, PROBE, PROBE, sl_refute_handle_ping)           /* liveness probe */                        \
-    X(2, ACK, PROBE, PROBE, consume_ack)                  /* reply to a PING */                       \
-    X(3, NACK, PROBE, PROBE, sl_probe_handle_helper_nack)    /* helper confirms a PING_REQ */            \
-    X(4, PING_REQ, PROBE, PROBE, sl_probe_handle_ping_req) /* indirect probe request */                \
-    X(5, GOSSIP, NONE, MEMBERSHIP, NULL)               /* records */                               \
-    X(6, SYNC_REQUEST, SYNC, BULK, NULL)               /* pull or compare a range of member IDs */ \
-    X(7, SYNC, SYNC, BULK, sl_join_handle_sync)             /* reply to a SYNC_REQUEST */               \
-    X(8, PULL, NONE, MEMBERSHIP, NULL)                 /* records, and a request for updates */    \
-    X(9, STATE_REQUEST, SYNC, BULK, sl_sync_handle_state_request) /* compare a non-member store */          \
-    X(10, STATE, SYNC, BULK, sl_sync_handle_reply)             /* reply to a STATE_REQUEST */            \
-    X(11, OLD_COUNTER, OLD_COUNTER, PROBE, NULL)         /* reports a stale TX counter */
+    X(1, PING, PROBE, PROBE, sl_refute_handle_ping)        /* liveness probe */                    \
+    X(2, ACK, PROBE, PROBE, consume_ack)                   /* reply to a PING */                   \
+    X(3, NACK, PROBE, PROBE, sl_probe_handle_helper_nack)  /* helper confirms a PING_REQ */        \
+    X(4, PING_REQ, PROBE, PROBE, sl_probe_handle_ping_req) /* indirect probe request */            \
+    X(5, GOSSIP, NONE, MEMBERSHIP, NULL)                   /* records */                           \
+    X(6, SYNC_REQUEST, SYNC, BULK, NULL)        /* pull or compare a range of member IDs */        \
+    X(7, SYNC, SYNC, BULK, sl_join_handle_sync) /* reply to a SYNC_REQUEST */                      \
+    X(8, PULL, NONE, MEMBERSHIP, NULL)          /* records, and a request for updates */           \
+    X(9, STATE_REQUEST, SYNC, BULK, sl_sync_handle_state_request) /* compare a non-member store */ \
+    X(10, STATE, SYNC, BULK, sl_sync_handle_reply)                /* reply to a STATE_REQUEST */   \
+    X(11, OLD_COUNTER, OLD_COUNTER, PROBE, NULL)                  /* reports a stale TX counter */
 
 enum sl_frame_type {
 #define SL_FRAME_ENUM(number, name, ...) SL_FRAME_##name = number,
@@ -64,7 +64,7 @@ enum sl_frame_type {
 #define SL_COUNTER_MAX         ((1ull << 56) - 1)
 
 /* Flag in the lane field: the frame is sealed with a pairwise key. */
-#define SL_LANE_PAIR    0x80
+#define SL_LANE_PAIR          0x80
 /*
  * Flag in the probe number of a PING under the group key: the sender also has the pairwise key, so
  * the ACK may use either. The ACK echoes it. In a PING_REQ, it tells the helper to set the flag.
@@ -226,8 +226,8 @@ static inline bool sl_frame_is_state(uint8_t type)
 
 static inline bool sl_sync_body_is_valid(const struct sl_sync_body *body, uint8_t type)
 {
-    bool has_valid_fields = !sl_frame_is_state(type) ||
-                            (body->kind != 0 && body->salt != 0 && body->max_reply_bytes <= UINT16_MAX);
+    bool has_valid_fields = !sl_frame_is_state(type) || (body->kind != 0 && body->salt != 0 &&
+                                                         body->max_reply_bytes <= UINT16_MAX);
     return has_valid_fields && body->first_id <= body->last_id;
 }
 

@@ -49,7 +49,7 @@ static inline bool sl_probe_body_is_valid(const struct sl_probe_body *body, uint
  * sl_header_read(), this accepts sealed frames.
  */
 static inline enum sl_wire_error sl_header_parse(const uint8_t *frame, uint32_t length_bytes,
-                                                struct sl_header *out)
+                                                 struct sl_header *out)
 {
     if (length_bytes < SL_HEADER_BYTES)
         return SL_WIRE_SHORT;

@@ -213,7 +213,8 @@ struct sl_endpoint sl_fields_second_endpoint(const char *fields, uint32_t fields
     return (struct sl_endpoint){.port = 0};
 }
 
-uint8_t sl_fields_write_second_endpoint(char out[SL_FIELDS_BYTES_MAX], const struct sl_endpoint *second)
+uint8_t sl_fields_write_second_endpoint(char out[SL_FIELDS_BYTES_MAX],
+                                        const struct sl_endpoint *second)
 {
     const uint8_t ip_bytes = sl_endpoint_is_v4(second) ? 4 : 16;
     if (!sl_endpoint_is_set(second))

@@ -89,7 +89,8 @@ bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type);
  */
 struct sl_endpoint sl_fields_second_endpoint(const char *fields, uint32_t fields_bytes);
 /* Encode the second-plane endpoint, unless its port is 0. Returns the number of bytes written. */
-uint8_t sl_fields_write_second_endpoint(char out[SL_FIELDS_BYTES_MAX], const struct sl_endpoint *second);
+uint8_t sl_fields_write_second_endpoint(char out[SL_FIELDS_BYTES_MAX],
+                                        const struct sl_endpoint *second);
 
 /* Decode the key info of a valid identity. The count is 0 if the field is absent. */
 struct sl_key_info sl_identity_key_info(const struct sl_identity *identity);

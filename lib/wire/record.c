@@ -127,7 +127,7 @@ uint32_t sl_record_write_signed(uint8_t *out, uint32_t capacity, uint64_t id,
 }
 
 uint32_t sl_record_write_departed(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
-                                const struct sl_identity *identity)
+                                  const struct sl_identity *identity)
 {
     struct sl_identity alive = *identity;
     alive.signed_last.word = sl_word_with_status(word, SL_ALIVE);

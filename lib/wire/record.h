@@ -126,7 +126,7 @@ uint32_t sl_record_alive_bytes(const struct sl_identity *identity);
  * signature of the member's LEFT or last claim.
  */
 uint32_t sl_record_write_departed(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
-                                const struct sl_identity *identity);
+                                  const struct sl_identity *identity);
 
 /**
  * Hash the contents of a claim for anti-entropy.

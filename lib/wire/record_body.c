@@ -42,7 +42,7 @@ bool sl_record_body_is_valid(const struct sl_record_prefix *record)
 }
 
 bool sl_record_body_matches(const struct sl_record_prefix *claim,
-                              const struct sl_packed_identity *p)
+                            const struct sl_packed_identity *p)
 {
     const uint8_t *at = claim->at + SL_RECORD_AT_VARIABLE;
     if (claim->length_bytes != sl_record_body_bytes(p) ||

@@ -18,7 +18,7 @@ bool sl_record_body_is_valid(const struct sl_record_prefix *record);
  * no further validation.
  */
 bool sl_record_body_matches(const struct sl_record_prefix *claim,
-                              const struct sl_packed_identity *identity);
+                            const struct sl_packed_identity *identity);
 
 /* Decode the identity of a validated claim. The strings point into the claim. */
 struct sl_identity sl_record_body_identity(const struct sl_record_prefix *claim);

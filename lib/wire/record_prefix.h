@@ -42,7 +42,7 @@ struct sl_record_rule {
     ((SL_GENERATION_MAX << SL_REFUTATION_BITS | SL_REFUTATION_MAX) - (1ull << SL_REFUTATION_BITS))
 
 #define SL_RECORD_RULE(number, name, writer, min_bytes, max_bytes, status, ...) \
-    {min_bytes, (max_bytes) - (min_bytes), SL_RECORD_WORD_MIN(SL_##status),   \
+    {min_bytes, (max_bytes) - (min_bytes), SL_RECORD_WORD_MIN(SL_##status),     \
      SL_RECORD_WORD_SPAN - (SL_##status != SL_ALIVE)},
 
 /* Indexed by the type's low three bits. Unused types accept no length. */

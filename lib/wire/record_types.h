@@ -16,10 +16,10 @@
  */
 #define SL_MEMBER_RECORDS(X)                                                                  \
     X(1, ALIVE, SUBJECT, 33, SL_RECORD_ALIVE_BYTES_MAX, ALIVE, MEMBERSHIP, 0, sl_merge_claim) \
-    X(2, LEFT, SUBJECT, 20, 20, LEFT, MEMBERSHIP, 0, sl_accusation_handle_left)                      \
-    X(3, SUSPECT, OTHER, 28, 28, SUSPECT, SUSPICION, 1, sl_accusation_handle_suspect)              \
-    X(4, DEAD, OTHER, 28, 28, DEAD, SUSPICION, 0, sl_accusation_handle_dead)                         \
-    X(5, REMOVED, OTHER, 28, 28, LEFT, MEMBERSHIP, 1, sl_accusation_handle_removed)                  \
+    X(2, LEFT, SUBJECT, 20, 20, LEFT, MEMBERSHIP, 0, sl_accusation_handle_left)               \
+    X(3, SUSPECT, OTHER, 28, 28, SUSPECT, SUSPICION, 1, sl_accusation_handle_suspect)         \
+    X(4, DEAD, OTHER, 28, 28, DEAD, SUSPICION, 0, sl_accusation_handle_dead)                  \
+    X(5, REMOVED, OTHER, 28, 28, LEFT, MEMBERSHIP, 1, sl_accusation_handle_removed)           \
     SL_LATER_MEMBER_RECORDS(X)
 
 /*

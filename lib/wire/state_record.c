@@ -54,7 +54,8 @@ bool sl_manifest_part_omits(const struct sl_state_record *part, uint64_t id)
         if (sl_be32_load((const uint8_t *)part->text + at) == (uint32_t)id)
             return false;
     }
-    return sl_manifest_index_for_id(id, sl_manifest_part_bits(part)) == sl_manifest_part_index(part);
+    return sl_manifest_index_for_id(id, sl_manifest_part_bits(part)) ==
+           sl_manifest_part_index(part);
 }
 
 static bool is_manifest_part(const struct sl_state_record *r)
@@ -157,7 +158,8 @@ void sl_state_record_clear_mutable(uint8_t *record)
 /* Minimum clock skew to tolerate, even for items with a short TTL. */
 #define CLOCK_SKEW_MIN_MS 60000
 
-bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *parsed, uint64_t wall_us)
+bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *parsed,
+                               uint64_t wall_us)
 {
     if (!parsed->has_ttl)
         return true;

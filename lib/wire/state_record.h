@@ -93,7 +93,8 @@ void sl_state_record_clear_mutable(uint8_t *record);
  * most the original TTL, and at least half of the time that remains by this node's clock. Returns
  * false if the record expired so long ago that it must be a replay.
  */
-bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *parsed, uint64_t wall_us);
+bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *parsed,
+                               uint64_t wall_us);
 
 /*
  * The value of a manifest part (lib/gossip/items/manifest.h): log2 of the part count (1 byte), the

@@ -59,7 +59,8 @@ static bool await_lookups(struct sl_resolver *resolver, struct sl_seed_state *st
 }
 
 /* Resolve the seeds for address selection. If that fails, the default route is used instead. */
-static void resolve_seeds(const struct sl_agent *a, struct sl_seed_family_address (*seed_addresses)[2])
+static void resolve_seeds(const struct sl_agent *a,
+                          struct sl_seed_family_address (*seed_addresses)[2])
 {
     const uint64_t deadline_ns = sl_loop_now_ns() + DNS_TIMEOUT_NS;
     struct sl_seed_state states[SL_SEEDS_MAX] = {0};

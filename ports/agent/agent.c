@@ -232,8 +232,9 @@ static int copy_node_options(struct sl_agent *a, const struct sl_agent_options *
     if (sl_node_copy_options(o->node, n, errbuf) != 0)
         return -EINVAL;
     if ((o->key_file != NULL) + (n->keys != NULL) + o->is_insecure != 1)
-        return sl_node_fail_invalid(errbuf, "set exactly one of: a key file (create it with `starling "
-                                      "keygen FILE`), keys, or insecure mode");
+        return sl_node_fail_invalid(errbuf,
+                                    "set exactly one of: a key file (create it with `starling "
+                                    "keygen FILE`), keys, or insecure mode");
     if (n->v4.port != 0 || n->v6.port != 0 || n->second.port != 0)
         return sl_node_fail_invalid(errbuf, "an agent has one address; set it with options.listen");
     a->event = n->event;
@@ -273,8 +274,9 @@ static int publish_tags(struct sl_agent *a, const struct sl_tags_change *tags, c
 {
     const int rc = run_command(a->node, sl_tags_reconfigure, tags, sizeof(*tags));
     if (rc == -ENOTSUP || rc == -EDQUOT || rc == -ENOSPC)
-        return sl_node_fail_invalid(errbuf, "the tags exceed the quota for values; raise kv_max_keys, "
-                                      "kv_max_member_keys, kv_max_bytes, or kv_max_member_bytes");
+        return sl_node_fail_invalid(errbuf,
+                                    "the tags exceed the quota for values; raise kv_max_keys, "
+                                    "kv_max_member_keys, kv_max_bytes, or kv_max_member_bytes");
     return rc;
 }
 
@@ -339,7 +341,8 @@ static int init_agent(struct sl_agent *a, const struct sl_agent_options *options
     *a = (struct sl_agent){
         .memory = {a, sizeof(*a)},
         .event_fd = -1,
-        .socket = {.fd = -1, .events = POLLIN, .run_on_wakeup = true, .run = poll_node, .context = a},
+        .socket =
+            {.fd = -1, .events = POLLIN, .run_on_wakeup = true, .run = poll_node, .context = a},
         .tick = {.fd = -1, .run = run_housekeeping, .context = a},
         .mutex = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP,
         .changed = PTHREAD_COND_INITIALIZER,

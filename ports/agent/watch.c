@@ -60,7 +60,8 @@ static void reload_keys(struct sl_agent *a)
             SL_LOG(SL_LOG_NOTICE, "key file %s has changed; the primary key is %04x", a->key_path,
                    a->file_keys.keys[0].id);
     }
-    const char *error = is_hung ? "key file: its file system is not responding" : a->key_file_errbuf;
+    const char *error =
+        is_hung ? "key file: its file system is not responding" : a->key_file_errbuf;
     if (rc != -EINPROGRESS && rc != -EAGAIN)
         sl_monitor_report_key_file(&a->node->monitor->reporter.alarms, rc != 0 ? error : NULL);
     if (a->disk.began_ns == 0)

@@ -133,9 +133,9 @@ struct capture {
     const char *path; /* output file, or "-" for standard output */
     FILE *out;
     int signal_fd;
-    uint64_t duration_ns;            /* 0 to capture until interrupted */
-    uint64_t end_ns;                 /* CLOCK_MONOTONIC */
-    const char *key_file;            /* NULL unless --decrypt was given */
+    uint64_t duration_ns;               /* 0 to capture until interrupted */
+    uint64_t end_ns;                    /* CLOCK_MONOTONIC */
+    const char *key_file;               /* NULL unless --decrypt was given */
     struct sl_packet_decryptor *broker; /* NULL without a key file */
     uint64_t packets, lost, undecrypted;
 };

@@ -143,8 +143,8 @@ static int connect_and_request(struct sl_cli *cli, const char *request, json_t *
 {
     const int code = cli->client.fd < 0 ? sl_cli_open(cli) : SL_CLI_OK;
     if (code == SL_CLI_OK)
-        return check_connection(cli,
-                                sl_control_transact(&cli->client, request, arguments, items, result));
+        return check_connection(
+            cli, sl_control_transact(&cli->client, request, arguments, items, result));
     json_decref(arguments);
     return code;
 }

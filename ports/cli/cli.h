@@ -148,8 +148,8 @@ int sl_cli_request(struct sl_cli *cli, const char *request, json_t *arguments, j
 int sl_cli_request_list(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items);
 
 /*
- * Like sl_cli_request_list(), but a rejected request is not an error; it only sets client.refusal. `items`
- * may be NULL.
+ * Like sl_cli_request_list(), but a rejected request is not an error; it only sets client.refusal.
+ * `items` may be NULL.
  */
 int sl_cli_try_request(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items);
 

@@ -37,8 +37,10 @@ static void write_member_event(FILE *out, const json_t *e)
 {
     if (sl_json_has_field(e, "status"))
         write_field(out, "", e, "incarnation");
-    write_field(out, "accused by ", e, sl_json_has_field(e, "accuser_name") ? "accuser_name" : "accuser");
-    write_field(out, sl_json_field_equals(e, "type", "joined") ? "via seed " : "at ", e, "endpoint");
+    write_field(out, "accused by ", e,
+                sl_json_has_field(e, "accuser_name") ? "accuser_name" : "accuser");
+    write_field(out, sl_json_field_equals(e, "type", "joined") ? "via seed " : "at ", e,
+                "endpoint");
 }
 
 void sl_event_write(FILE *out, const json_t *e)

@@ -214,7 +214,8 @@ static const char *query_member_up(const struct sl_cli *cli, const json_t *event
      * A member is alive or suspect but not up only while this node is joining. Reporting "no" would
      * make handlers drop healthy members.
      */
-    return sl_member_status_from_name(sl_json_text(member, "status")) <= SL_STATUS_SUSPECT ? "" : "no";
+    return sl_member_status_from_name(sl_json_text(member, "status")) <= SL_STATUS_SUSPECT ? ""
+                                                                                           : "no";
 }
 
 static void set_environment(const struct sl_cli *cli, const json_t *event, uint64_t missed)
@@ -439,8 +440,9 @@ static int run_handler(struct events *e, json_t *event)
     int code = event_exec(e->cli, e->program, event, e->missed, &has_failed);
     update_retry_backoff(e, has_failed);
     /* A deferred message runs only after all other events so far have finished. */
-    const uint64_t finished =
-        sl_json_field_equals(event, "type", "message") ? e->last : sl_json_number(event, "sequence");
+    const uint64_t finished = sl_json_field_equals(event, "type", "message")
+                                  ? e->last
+                                  : sl_json_number(event, "sequence");
     __atomic_store_n(&e->follower->last, finished, __ATOMIC_RELAXED);
     e->missed = code == SL_CLI_OK ? 0 : e->missed + 1;
     e->needs_resync |= code != SL_CLI_OK;
@@ -478,8 +480,8 @@ static bool matches_filter(const struct events *e, json_t *event)
         return false;
     if (e->only_up_set)
         return sl_json_field_equals(event, "type", "up-set-changed");
-    const bool is_user_event =
-        sl_json_field_equals(event, "type", "user") || sl_json_field_equals(event, "type", "message");
+    const bool is_user_event = sl_json_field_equals(event, "type", "user") ||
+                               sl_json_field_equals(event, "type", "message");
     return is_user_event ? !e->no_users : !e->only_users;
 }
 

@@ -13,7 +13,8 @@
 
 /*
  * Both functions exit with a usage error if a key, prefix, or member name is invalid.
- * sl_item_build_filter() returns the request arguments that select matching items; `member` may be NULL.
+ * sl_item_build_filter() returns the request arguments that select matching items; `member` may be
+ * NULL.
  */
 void sl_item_check_key(const struct sl_cli *cli, const char *key);
 json_t *sl_item_build_filter(const struct sl_cli *cli, const char *member, const char *prefix);

@@ -285,8 +285,10 @@ static int run_set(struct sl_cli *cli, int argc, char **argv)
     const struct set_args set_args = parse_set_arguments(cli, argc, argv);
     if (set_args.from_stdin)
         return set_from_stdin(cli, &set_args);
-    const struct sl_payload_source source = {
-        .what = "value", .literal = set_args.value, .path = set_args.path, .max_bytes = SL_VALUE_BYTES_MAX};
+    const struct sl_payload_source source = {.what = "value",
+                                             .literal = set_args.value,
+                                             .path = set_args.path,
+                                             .max_bytes = SL_VALUE_BYTES_MAX};
     char value[SL_ITEM_VALUE_BYTES] = "";
     size_t bytes;
     int64_t number;
@@ -295,7 +297,8 @@ static int run_set(struct sl_cli *cli, int argc, char **argv)
         return code;
     const bool may_be_number = set_args.value != NULL && !set_args.is_text;
     const bool is_integer = may_be_number && parse_canonical_integer(value, &number);
-    code = sl_cli_request(cli, "set", build_set_request(&set_args, set_args.key, value, bytes), NULL);
+    code =
+        sl_cli_request(cli, "set", build_set_request(&set_args, set_args.key, value, bytes), NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
@@ -442,7 +445,8 @@ static int run_list(struct sl_cli *cli, int argc, char **argv)
 {
     json_auto_t *items = NULL, *shown = json_array();
     bool all = false;
-    const int code = sl_cli_request_list(cli, "list", parse_list_filter(cli, argc, argv, &all), &items);
+    const int code =
+        sl_cli_request_list(cli, "list", parse_list_filter(cli, argc, argv, &all), &items);
     if (code != SL_CLI_OK)
         return code;
     for (size_t i = 0; i < json_array_size(items); i++) {
@@ -474,8 +478,8 @@ const struct sl_cli_command sl_cli_kv_list = {
 
 static int print_change_text(const struct sl_cli *cli, const json_t *change)
 {
-    const bool has_value =
-        sl_json_field_equals(change, "change", "present") || sl_json_field_equals(change, "change", "set");
+    const bool has_value = sl_json_field_equals(change, "change", "present") ||
+                           sl_json_field_equals(change, "change", "set");
     char when[SL_TIME_TEXT_BYTES], left[SL_ITEM_TIME_BYTES];
     char member[SL_ITEM_MEMBER_BYTES], value[SL_ITEM_VALUE_BYTES], clean[10 * SL_ITEM_VALUE_BYTES];
     sl_text_time(when, sl_json_number(change, "time_ns"));

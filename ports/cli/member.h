@@ -23,8 +23,8 @@ const char *sl_member_status_name_at(size_t index);
 const char *sl_member_sort_field_at(size_t index);
 
 /*
- * A qsort() comparator for members, with ties broken by name. sl_member_find_comparator() returns the
- * comparator for a sort field, or NULL if the field is unknown.
+ * A qsort() comparator for members, with ties broken by name. sl_member_find_comparator() returns
+ * the comparator for a sort field, or NULL if the field is unknown.
  */
 typedef int (*sl_member_order)(const void *a, const void *b);
 sl_member_order sl_member_find_comparator(const char *word);

@@ -201,8 +201,8 @@ static int replace_tags(struct sl_cli *cli, int count, char **words)
 {
     char tags[SL_TAGS_BYTES_MAX + 1];
     parse_tags(cli, count, words, tags);
-    int code =
-        sl_cli_request(cli, "replace-tags", json_pack("{s:o}", "tags_text", sl_text_json(tags)), NULL);
+    int code = sl_cli_request(cli, "replace-tags",
+                              json_pack("{s:o}", "tags_text", sl_text_json(tags)), NULL);
     if (code != SL_CLI_OK || cli->json)
         return code != SL_CLI_OK ? code : print_tags(cli, tags);
     puts(tags[0] != '\0' ? "Replaced all tags." : "Removed all tags.");

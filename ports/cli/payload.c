@@ -39,7 +39,8 @@ int sl_payload_read(const struct sl_cli *cli, const struct sl_payload_source *fr
 {
     int code = SL_CLI_OK;
     if (from->literal != NULL && from->path != NULL)
-        sl_cli_usage(cli, "cannot use both '%.80s' and --file as the %s", from->literal, from->what);
+        sl_cli_usage(cli, "cannot use both '%.80s' and --file as the %s", from->literal,
+                     from->what);
     *count = from->literal != NULL ? strlen(from->literal) : 0;
     if (from->path != NULL)
         code = read_file(cli, from->path, out, from->max_bytes + 1, count);

@@ -110,9 +110,9 @@ static int set_service(struct sl_cli *cli, int argc, char **argv, enum sl_servic
     int code = sl_cli_check_revocation(cli, &info);
     if (code == SL_CLI_OK)
         code = sl_cli_request(cli, "set-service",
-                          json_pack("{s:b, s:s, s:I}", "force", force, "service", name,
-                                    "duration_ns", (json_int_t)duration_ns),
-                          NULL);
+                              json_pack("{s:b, s:s, s:I}", "force", force, "service", name,
+                                        "duration_ns", (json_int_t)duration_ns),
+                              NULL);
     if (code != SL_CLI_OK)
         return code;
     warn_if_unsaved(cli);

@@ -17,7 +17,8 @@
 #include "ports/cli/text.h"
 #include "ports/control/times.h"
 
-uint64_t sl_stats_value(const struct sl_stats_snapshot *snapshot, const char *name, const char *item)
+uint64_t sl_stats_value(const struct sl_stats_snapshot *snapshot, const char *name,
+                        const char *item)
 {
     for (uint32_t i = 0; snapshot != NULL && i < snapshot->count; i++) {
         const struct sl_control_metric *metric = &snapshot->metrics[i];
@@ -27,8 +28,9 @@ uint64_t sl_stats_value(const struct sl_stats_snapshot *snapshot, const char *na
     return 0;
 }
 
-static uint64_t counter_delta(const struct sl_stats_snapshot *from, const struct sl_stats_snapshot *to,
-                              const char *name, const char *item)
+static uint64_t counter_delta(const struct sl_stats_snapshot *from,
+                              const struct sl_stats_snapshot *to, const char *name,
+                              const char *item)
 {
     uint64_t before = sl_stats_value(from, name, item), after = sl_stats_value(to, name, item);
     return after > before ? after - before : 0;
@@ -55,7 +57,8 @@ static double worker_load(const struct sl_stats_interval *view, const char *work
  * Return the fraction of membership view comparisons that found a mismatch, or -1 if there were
  * none. If `from` is NULL, count from startup.
  */
-static double view_mismatch_ratio(const struct sl_stats_snapshot *from, const struct sl_stats_snapshot *to)
+static double view_mismatch_ratio(const struct sl_stats_snapshot *from,
+                                  const struct sl_stats_snapshot *to)
 {
     return ratio(counter_delta(from, to, "view.mismatches", ""),
                  counter_delta(from, to, "view.comparisons", ""));
@@ -77,8 +80,8 @@ int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_snapshot *snapshot)
     return code;
 }
 
-static int fetch_two_snapshots(struct sl_cli *cli, double interval_s, struct sl_stats_snapshot *before,
-                               struct sl_stats_snapshot *after)
+static int fetch_two_snapshots(struct sl_cli *cli, double interval_s,
+                               struct sl_stats_snapshot *before, struct sl_stats_snapshot *after)
 {
     struct timespec pause = {.tv_sec = (time_t)interval_s};
     pause.tv_nsec = (long)((interval_s - (double)pause.tv_sec) * 1e9);
@@ -98,7 +101,8 @@ static int fetch_two_snapshots(struct sl_cli *cli, double interval_s, struct sl_
 static int fetch_histogram(struct sl_cli *cli, const char *name, struct sl_histogram *into)
 {
     json_auto_t *slots = NULL;
-    const int code = sl_cli_request_list(cli, "histogram", json_pack("{s:s}", "name", name), &slots);
+    const int code =
+        sl_cli_request_list(cli, "histogram", json_pack("{s:s}", "name", name), &slots);
     for (size_t i = 0; i < json_array_size(slots); i++) {
         const json_t *slot = json_array_get(slots, i);
         sl_histogram_record_n(into, sl_json_number(slot, "up_to_ns"),
@@ -247,7 +251,8 @@ json_t *sl_stats_kv_json(const struct sl_stats_snapshot *snapshot)
         (json_int_t)sl_stats_value(snapshot, "state.throttle_delay_ns", ""));
 }
 
-void sl_stats_format_kv_size(char out[SL_STATS_LINE_BYTES], const struct sl_stats_snapshot *snapshot)
+void sl_stats_format_kv_size(char out[SL_STATS_LINE_BYTES],
+                             const struct sl_stats_snapshot *snapshot)
 {
     snprintf(out, SL_STATS_LINE_BYTES,
              "%" PRIu64 " keys, %" PRIu64 " bytes; %" PRIu64 " remote values rejected",
@@ -255,7 +260,8 @@ void sl_stats_format_kv_size(char out[SL_STATS_LINE_BYTES], const struct sl_stat
              sl_stats_value(snapshot, "state.bytes", ""), rejected_value_count(snapshot));
 }
 
-bool sl_stats_format_kv_ages(char out[SL_STATS_LINE_BYTES], const struct sl_stats_snapshot *snapshot)
+bool sl_stats_format_kv_ages(char out[SL_STATS_LINE_BYTES],
+                             const struct sl_stats_snapshot *snapshot)
 {
     char p50[24], p99[24];
     uint64_t count = sl_stats_value(snapshot, "state_age_ns.count", "");
@@ -268,7 +274,8 @@ bool sl_stats_format_kv_ages(char out[SL_STATS_LINE_BYTES], const struct sl_stat
     return count + ahead > 0;
 }
 
-bool sl_stats_format_propagation(char out[SL_STATS_LINE_BYTES], const struct sl_stats_snapshot *snapshot)
+bool sl_stats_format_propagation(char out[SL_STATS_LINE_BYTES],
+                                 const struct sl_stats_snapshot *snapshot)
 {
     char propagation[24], gap[24];
     const uint64_t propagation_ns = sl_stats_value(snapshot, "state.propagation_ns", "");
@@ -471,8 +478,8 @@ static int run_stats(struct sl_cli *cli, int argc, char **argv)
     if (code != SL_CLI_OK)
         return code;
     struct sl_stats_interval view = {.before = &before,
-                                 .after = &after,
-                                 .seconds = (double)(after.time_ns - before.time_ns) / 1e9};
+                                     .after = &after,
+                                     .seconds = (double)(after.time_ns - before.time_ns) / 1e9};
     if (cli->json)
         return sl_cli_print_json(cli, stats_json(&view), JSON_INDENT(2));
     stats_print(&view);

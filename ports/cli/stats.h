@@ -28,7 +28,8 @@ int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_snapshot *snapshot);
  * Return a metric's value, or 0 if it is missing or the snapshot is NULL. `item` is the label
  * value, or "" for a metric without a label.
  */
-uint64_t sl_stats_value(const struct sl_stats_snapshot *snapshot, const char *name, const char *item);
+uint64_t sl_stats_value(const struct sl_stats_snapshot *snapshot, const char *name,
+                        const char *item);
 
 /* Return the per-second rate of a counter. */
 double sl_stats_rate(const struct sl_stats_interval *view, const char *name, const char *item);
@@ -38,7 +39,10 @@ double sl_stats_rate(const struct sl_stats_interval *view, const char *name, con
  * sl_stats_format_kv_ages() returns false if no value has been received.
  */
 json_t *sl_stats_kv_json(const struct sl_stats_snapshot *snapshot);
-void sl_stats_format_kv_size(char out[SL_STATS_LINE_BYTES], const struct sl_stats_snapshot *snapshot);
-bool sl_stats_format_kv_ages(char out[SL_STATS_LINE_BYTES], const struct sl_stats_snapshot *snapshot);
+void sl_stats_format_kv_size(char out[SL_STATS_LINE_BYTES],
+                             const struct sl_stats_snapshot *snapshot);
+bool sl_stats_format_kv_ages(char out[SL_STATS_LINE_BYTES],
+                             const struct sl_stats_snapshot *snapshot);
 /* Format the estimated propagation time of an update. Returns false if there is no estimate. */
-bool sl_stats_format_propagation(char out[SL_STATS_LINE_BYTES], const struct sl_stats_snapshot *snapshot);
+bool sl_stats_format_propagation(char out[SL_STATS_LINE_BYTES],
+                                 const struct sl_stats_snapshot *snapshot);

@@ -98,7 +98,8 @@ static void truncate_cell(struct libscols_cell *cell, uint32_t width)
     char head[CELL_BYTES];
     if (text == NULL || sl_text_width(text) <= width)
         return;
-    snprintf(head, sizeof(head), "%.*s\u2026", (int)sl_text_fit_prefix(text, width - 1, &width), text);
+    snprintf(head, sizeof(head), "%.*s\u2026", (int)sl_text_fit_prefix(text, width - 1, &width),
+             text);
     scols_cell_set_data(cell, head);
 }
 

@@ -181,9 +181,9 @@ static void detach_call(struct sl_call *call)
 void sl_call_done(void *context, uint64_t token, int status)
 {
     struct sl_call *call = context;
-    const char *message = status == 0    ? "done"
+    const char *message = status == 0       ? "done"
                           : call->errbuf[0] ? call->errbuf
-                                         : default_error_text(-status);
+                                            : default_error_text(-status);
     (void)token;
     log_call(call, status, message);
     if (call->session != NULL) {
@@ -253,8 +253,7 @@ int sl_call_watch(struct sl_call *call)
     struct sl_node_watch *watch = NULL;
     end_watch(call);
     if (!call->is_admin && call->session->readers->watches == SL_WATCHES_MAX / 2)
-        return sl_call_fail(call, EMFILE,
-                              "too many watches by read-only clients; stop one first");
+        return sl_call_fail(call, EMFILE, "too many watches by read-only clients; stop one first");
     const int error = call->node->watch(call->node->context, &call->query, &watch);
     call->watch = error == 0 ? watch : NULL;
     call->session->readers->watches += call->watch != NULL && !call->is_admin;
@@ -336,9 +335,9 @@ static int parse_request(struct sl_call *call, const char *line, size_t bytes)
     call->request = find_request(name);
     if (call->request == NULL)
         return sl_call_fail(call, EBADRQC,
-                              "starlingd %s has no request '%.40s'; correct the name, "
-                              "or upgrade the daemon",
-                              sl_build_version, name);
+                            "starlingd %s has no request '%.40s'; correct the name, "
+                            "or upgrade the daemon",
+                            sl_build_version, name);
     snprintf(call->text, sizeof(call->text), "%s", name);
     return call->request->needs_admin && !call->is_admin ? -EACCES : 0;
 }

@@ -32,14 +32,14 @@ enum {
 struct sl_call {
     const struct sl_node_access *node;
     json_t *arguments; /* the parsed request line */
-    bool is_admin;   /* the client has write access */
+    bool is_admin;     /* the client has write access */
     bool is_first;     /* first invocation of the handler */
 
     /* Outputs that the handler may set: */
-    json_t *result;  /* fields for the last line of the reply */
-    bool is_stream; /* an unbounded stream, exempt from the read timeout */
-    char text[160];  /* description for the log; defaults to the request name */
-    char errbuf[512];   /* error message; if empty, the default text for the errno is used */
+    json_t *result;   /* fields for the last line of the reply */
+    bool is_stream;   /* an unbounded stream, exempt from the read timeout */
+    char text[160];   /* description for the log; defaults to the request name */
+    char errbuf[512]; /* error message; if empty, the default text for the errno is used */
 
     /* Handler state between invocations, initially zero: */
     uint64_t after;
@@ -149,8 +149,8 @@ struct sl_control_session {
     struct sl_control_readers *readers;
     const struct sl_node_access *node;
     uint32_t uid, pid;    /* peer credentials */
-    bool is_admin;      /* false for a read-only client */
-    bool has_request;       /* at least one complete request has arrived */
+    bool is_admin;        /* false for a read-only client */
+    bool has_request;     /* at least one complete request has arrived */
     uint64_t deadline_ns; /* timeout for the first request or a blocked reply, or UINT64_MAX */
     enum sl_control_end end;
     struct sl_call *call;          /* current request; later requests wait for it */

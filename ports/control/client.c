@@ -118,7 +118,7 @@ int sl_control_receive(struct sl_control_client *client, json_t **line)
 }
 
 int sl_control_transact(struct sl_control_client *client, const char *request, json_t *arguments,
-                   json_t *items, json_t **result)
+                        json_t *items, json_t **result)
 {
     json_t *line = NULL;
     int status = sl_control_send(client, request, arguments);

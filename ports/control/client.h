@@ -12,13 +12,13 @@
 __BEGIN_DECLS
 
 struct sl_control_client {
-    int fd;              /* -1 if closed */
-    uint32_t timeout_ms; /* send and receive timeout */
-    uint32_t pid, instance_id;  /* identify the daemon process */
-    int refusal;         /* errno that the node returned for the last request, or 0 */
-    char errbuf[512];       /* the node's message for `refusal` */
-    const char *line;    /* the last line, without its newline; valid until the next one */
-    char *in;            /* input buffer of SL_CONTROL_LINE_BYTES_MAX; [at, end) is unparsed */
+    int fd;                    /* -1 if closed */
+    uint32_t timeout_ms;       /* send and receive timeout */
+    uint32_t pid, instance_id; /* identify the daemon process */
+    int refusal;               /* errno that the node returned for the last request, or 0 */
+    char errbuf[512];          /* the node's message for `refusal` */
+    const char *line;          /* the last line, without its newline; valid until the next one */
+    char *in; /* input buffer of SL_CONTROL_LINE_BYTES_MAX; [at, end) is unparsed */
     size_t at, end;
 };
 
@@ -48,7 +48,7 @@ int sl_control_receive(struct sl_control_client *client, json_t **line);
  * if the node rejected the request.
  */
 int sl_control_transact(struct sl_control_client *client, const char *request, json_t *arguments,
-                   json_t *items, json_t **result);
+                        json_t *items, json_t **result);
 
 /* Return true if a complete line is buffered. poll() does not report such lines. */
 bool sl_control_has_line(const struct sl_control_client *client);

@@ -108,7 +108,8 @@ ssize_t sl_json_decode_base64(const json_t *string, void *out, size_t size)
 
 ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t size)
 {
-    const bool has_text = sl_json_has_field(object, name), is_encoded = sl_json_has_field(object, "base64");
+    const bool has_text = sl_json_has_field(object, name),
+               is_encoded = sl_json_has_field(object, "base64");
     const json_t *string = json_object_get(object, is_encoded ? "base64" : name);
     const size_t length = json_string_length(string);
     if (!has_text && !is_encoded)

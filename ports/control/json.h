@@ -53,7 +53,8 @@ ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t 
 
 const char *sl_json_text(const json_t *object, const char *name); /* valid as long as `object` */
 bool sl_json_field_equals(const json_t *object, const char *name, const char *text);
-bool sl_json_has_field(const json_t *object, const char *name); /* the field exists, and is not null */
+bool sl_json_has_field(const json_t *object,
+                       const char *name); /* the field exists, and is not null */
 bool sl_json_flag(const json_t *object, const char *name);
 uint64_t sl_json_number(const json_t *object, const char *name);
 uint64_t sl_json_id(const json_t *object, const char *name);

@@ -25,7 +25,7 @@
 /* ---- rights ---- */
 
 bool sl_control_user_is_admin(const struct sl_control_rights *rights, uid_t user,
-                             const gid_t *groups, size_t count)
+                              const gid_t *groups, size_t count)
 {
     bool is_admin = false;
     for (size_t i = 0; i < count; i++)
@@ -42,7 +42,8 @@ static bool has_supplementary_admin_group(const struct sl_control_rights *rights
     getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &bytes); /* fails, but returns the size */
     gid_t *groups = malloc(bytes + sizeof(*groups));
     bool has = groups != NULL && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &bytes) == 0;
-    bool allowed = sl_control_user_is_admin(rights, user, groups, has ? bytes / sizeof(*groups) : 0);
+    bool allowed =
+        sl_control_user_is_admin(rights, user, groups, has ? bytes / sizeof(*groups) : 0);
     free(groups);
     return allowed;
 }
@@ -170,7 +171,8 @@ static int set_file_permissions(const struct sl_control_socket_config *config, g
 
 /* bind() gives the file the socket's mode. listen() comes last, so that no client connects before
  * the file has its group. */
-static int bind_and_listen(struct sl_control_listener *l, const struct sl_control_socket_config *config)
+static int bind_and_listen(struct sl_control_listener *l,
+                           const struct sl_control_socket_config *config)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     strcpy(address.sun_path, l->path);
@@ -304,7 +306,8 @@ bool sl_control_listener_is_reachable(const struct sl_control_listener *l)
            file.st_ino == l->inode;
 }
 
-int sl_control_listener_reopen(struct sl_control_listener *l, const struct sl_control_socket_config *config)
+int sl_control_listener_reopen(struct sl_control_listener *l,
+                               const struct sl_control_socket_config *config)
 {
     struct stat file = {.st_ino = 0};
     const int fd = sl_broker_run(create_socket_job, l->path, config);

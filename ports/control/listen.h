@@ -19,7 +19,7 @@ struct sl_control_rights {
 
 /* Returns whether a user in these groups may change the node: root, the owner, or an admin. */
 bool sl_control_user_is_admin(const struct sl_control_rights *rights, uid_t user,
-                             const gid_t *groups, size_t count);
+                              const gid_t *groups, size_t count);
 
 /* Returns whether the socket's peer may change the node, by its credentials when it connected. */
 bool sl_control_peer_is_admin(const struct sl_control_rights *rights, int fd);
@@ -52,14 +52,15 @@ struct sl_control_listener {
  * Return 0, or log an error and return -EADDRINUSE if another process is listening, -EINVAL for an
  * unknown group, or another -errno.
  */
-int sl_control_listen(struct sl_control_listener *listener, const struct sl_control_socket_config *config);
+int sl_control_listen(struct sl_control_listener *listener,
+                      const struct sl_control_socket_config *config);
 
 /* Return false if the socket file has been removed or replaced. */
 bool sl_control_listener_is_reachable(const struct sl_control_listener *listener);
 
 /* Recreate the socket and its file, keeping the access rights. Return 0 or -errno. */
 int sl_control_listener_reopen(struct sl_control_listener *listener,
-                            const struct sl_control_socket_config *config);
+                               const struct sl_control_socket_config *config);
 
 /* Register the broker jobs (ports/os/broker.h) that find, create, and remove the socket file. */
 void sl_control_listen_add_jobs(const struct sl_control_socket_config *config);

@@ -27,7 +27,8 @@
 static int handle_hello(struct sl_call *call)
 {
     return sl_call_set_result(call, json_pack("{s:s, s:i, s:I}", "version", sl_build_version, "pid",
-                                          getpid(), "instance_id", (json_int_t)sl_control_instance_id()));
+                                              getpid(), "instance_id",
+                                              (json_int_t)sl_control_instance_id()));
 }
 
 static int handle_info(struct sl_call *call)
@@ -57,7 +58,8 @@ static int handle_histogram(struct sl_call *call)
 #define NAME(constant, name, help) name,
     static const char *const names[] = {SL_HISTOGRAMS(NAME)};
     uint32_t which = 0;
-    while (which < SL_HISTOGRAM_COUNT && !sl_json_field_equals(call->arguments, "name", names[which]))
+    while (which < SL_HISTOGRAM_COUNT &&
+           !sl_json_field_equals(call->arguments, "name", names[which]))
         which++;
     if (which == SL_HISTOGRAM_COUNT)
         return -ENOENT;
@@ -68,8 +70,8 @@ static int handle_histogram(struct sl_call *call)
     for (uint32_t i = 0; i < h->slots; i++) {
         if (sl_histogram_count(h, i) > 0)
             sl_call_send_item(call, json_pack("{s:I, s:I}", "up_to_ns",
-                                        (json_int_t)sl_histogram_slot_high(h, i), "count",
-                                        (json_int_t)sl_histogram_count(h, i)));
+                                              (json_int_t)sl_histogram_slot_high(h, i), "count",
+                                              (json_int_t)sl_histogram_count(h, i)));
     }
     free(h);
     return 0;
@@ -101,11 +103,12 @@ static int handle_set_service(struct sl_call *call)
     if (sl_call_unpack(call, "{s:s, s?I, s?b}", "service", &name, "duration_ns", &for_ns, "force",
                        &force) != 0)
         return -EBADMSG;
-    const struct sl_service_command service = {(uint64_t)for_ns, sl_service_from_name(name), !force};
+    const struct sl_service_command service = {(uint64_t)for_ns, sl_service_from_name(name),
+                                               !force};
     if (service.service >= SL_SERVICE_UNHEALTHY || service.for_ns > SL_MAINTENANCE_NS_MAX ||
         (service.service == SL_SERVICE_MAINTENANCE && for_ns == 0))
         return sl_call_fail(call, EINVAL,
-                              "invalid service state, or duration_ns is missing or too large");
+                            "invalid service state, or duration_ns is missing or too large");
     const int error =
         call->node->announce(call->node->context, &service, complete_set_service, call);
     return error != 0 ? error : SL_CALL_PENDING;
@@ -123,12 +126,12 @@ static json_t *split_to_json_array(const char *keys)
 
 static void complete_reload(void *call, const struct sl_node_reloaded *r)
 {
-    sl_call_done(
-        call, 0,
-        r->error[0] != '\0'
-            ? sl_call_fail(call, EINVAL, "%s", r->error)
-            : sl_call_set_result(call, json_pack("{s:o, s:o}", "applied", split_to_json_array(r->applied),
-                                             "needs_restart", split_to_json_array(r->waiting))));
+    sl_call_done(call, 0,
+                 r->error[0] != '\0'
+                     ? sl_call_fail(call, EINVAL, "%s", r->error)
+                     : sl_call_set_result(
+                           call, json_pack("{s:o, s:o}", "applied", split_to_json_array(r->applied),
+                                           "needs_restart", split_to_json_array(r->waiting))));
 }
 
 static int handle_reload(struct sl_call *call)
@@ -152,7 +155,7 @@ static int handle_join(struct sl_call *call)
         texts[count] = json_string_value(json_array_get(list, count));
     if (count == 0 || count != json_array_size(list))
         return sl_call_fail(call, EINVAL, "seeds must be an array of 1 to %d strings",
-                              SL_SEEDS_MAX);
+                            SL_SEEDS_MAX);
     const int error = call->node->join(call->node->context, texts, count);
     if (error == -EINVAL)
         return sl_call_fail(
@@ -169,10 +172,10 @@ static int handle_seeds(struct sl_call *call)
     const int count =
         sl_call_is_embedded(call) ? -ENOSYS : call->node->seeds(call->node->context, all);
     for (int i = 0; i < count; i++)
-        sl_call_send_item(call,
-                    json_pack("{s:o, s:s, s:i, s:o}", "seed", sl_text_json(all[i].text), "state",
-                              states[all[i].state], "addresses", (int)all[i].addresses, "reason",
-                              sl_text_json_or_null(all[i].reason)));
+        sl_call_send_item(call, json_pack("{s:o, s:s, s:i, s:o}", "seed", sl_text_json(all[i].text),
+                                          "state", states[all[i].state], "addresses",
+                                          (int)all[i].addresses, "reason",
+                                          sl_text_json_or_null(all[i].reason)));
     return count < 0 ? count : 0;
 }
 
@@ -222,9 +225,9 @@ static int parse_filter(struct sl_call *call, struct filter *f)
     }
     return fits ? 0
                 : sl_call_fail(call, EINVAL,
-                                 "invalid filter: expected a name and at most %d tags, each up to "
-                                 "%d bytes long",
-                                 SL_CONTROL_TAGS_MAX, PATTERN_BYTES_MAX);
+                               "invalid filter: expected a name and at most %d tags, each up to "
+                               "%d bytes long",
+                               SL_CONTROL_TAGS_MAX, PATTERN_BYTES_MAX);
 }
 
 /* The tags in the member record may be truncated, so fall back to the key-value state. */
@@ -278,8 +281,8 @@ static int start_member_listing(struct sl_call *call, const struct filter *filte
     /* A client would mistake a partial list for a complete one and drop the missing members. */
     if (filter->is_up && node.phase < SL_PHASE_MEMBER)
         return sl_call_fail(call, ENOTCONN,
-                              "this node has not joined yet, so it does not know which members are "
-                              "up; `starling info` says why");
+                            "this node has not joined yet, so it does not know which members are "
+                            "up; `starling info` says why");
     bool *slices = call->memory = calloc(SL_SLICES, sizeof(bool));
     if (slices == NULL)
         return -ENOMEM;
@@ -291,9 +294,9 @@ static int start_member_listing(struct sl_call *call, const struct filter *filte
             json_array_append_new(listed, json_integer(i));
     }
     return sl_call_set_result(call, json_pack("{s:I, s:I, s:I, s:o*}", "instance_id",
-                                          (json_int_t)sl_control_instance_id(), "sequence",
-                                          (json_int_t)node.last_event, "revision",
-                                          (json_int_t)revision, "slices", listed));
+                                              (json_int_t)sl_control_instance_id(), "sequence",
+                                              (json_int_t)node.last_event, "revision",
+                                              (json_int_t)revision, "slices", listed));
 }
 
 /* Return true if every field that the compact "row" form omits has its default value. */

@@ -363,5 +363,6 @@ int sl_problems_handle_request(struct sl_call *call)
         call->after = page[i].id;
         classify_member(s, &page[i]);
     }
-    return sl_call_page_status(count) != 0 ? sl_call_page_status(count) : sl_call_set_result(call, build_report(s));
+    return sl_call_page_status(count) != 0 ? sl_call_page_status(count)
+                                           : sl_call_set_result(call, build_report(s));
 }

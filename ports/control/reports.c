@@ -125,7 +125,8 @@ static void read_paths(const json_t *json, struct sl_member_info *m)
     m->v4 = sl_json_endpoint(json, "address4");
     m->v6 = sl_json_endpoint(json, "address6");
     m->second = sl_json_endpoint(json, "address_b");
-    if (m->second.port != 0 && sl_json_field_equals(json, "address", sl_json_text(json, "address_b"))) {
+    if (m->second.port != 0 &&
+        sl_json_field_equals(json, "address", sl_json_text(json, "address_b"))) {
         m->v4 = sl_placeholder_address(m->id, m->second.port);
         m->v6 = (struct sl_endpoint){.port = 0};
     }
@@ -384,13 +385,14 @@ json_t *sl_item_json(const struct sl_soft_item *item)
     /* The age is affected by clock skew between the two hosts. */
     const uint64_t now_us = sl_time_ns(CLOCK_REALTIME) / 1000;
     const uint64_t age_ns = now_us > item->version ? (now_us - item->version) * 1000 : 0;
-    json_t *json = json_pack(
-        "{s:o, s:o, s:o, s:s, s:n, s:n, s:I, s:I, s:o, s:b}", "member",
-        sl_text_json_or_null(item->originator_name), "member_id", sl_text_json_id(item->originator_id), "key",
-        sl_text_json(item->key), "type", is_number ? "number" : type, "value", "base64", "version",
-        (json_int_t)item->version, "age_ns", (json_int_t)age_ns, "ttl_ns",
-        item->left_ns != 0 ? json_integer((json_int_t)item->left_ns) : json_null(), "orphan",
-        item->is_orphan);
+    json_t *json =
+        json_pack("{s:o, s:o, s:o, s:s, s:n, s:n, s:I, s:I, s:o, s:b}", "member",
+                  sl_text_json_or_null(item->originator_name), "member_id",
+                  sl_text_json_id(item->originator_id), "key", sl_text_json(item->key), "type",
+                  is_number ? "number" : type, "value", "base64", "version",
+                  (json_int_t)item->version, "age_ns", (json_int_t)age_ns, "ttl_ns",
+                  item->left_ns != 0 ? json_integer((json_int_t)item->left_ns) : json_null(),
+                  "orphan", item->is_orphan);
     if (is_number)
         json_object_set_new(json, "value", json_integer(item->number));
     else

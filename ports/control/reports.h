@@ -16,13 +16,14 @@ void sl_text_incarnation(char out[SL_INCARNATION_TEXT_BYTES], uint64_t word);
 
 /* Return the member's advertised endpoint in a plane, preferring IPv4. */
 const struct sl_endpoint *sl_member_plane_endpoint(const struct sl_member_info *member,
-                                                uint32_t plane);
+                                                   uint32_t plane);
 
 /* Return the member's endpoint in plane a, or in plane b if the former is a placeholder. */
 const struct sl_endpoint *sl_member_endpoint(const struct sl_member_info *member);
 
 /* Like sl_member_endpoint(), for one address family. The port is 0 if there is no such endpoint. */
-const struct sl_endpoint *sl_member_family_endpoint(const struct sl_member_info *member, bool is_v6);
+const struct sl_endpoint *sl_member_family_endpoint(const struct sl_member_info *member,
+                                                    bool is_v6);
 
 /* Convert a name to its enum value. An unknown name yields the enum's _COUNT value. */
 uint32_t sl_member_status_from_name(const char *name);

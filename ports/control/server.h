@@ -16,8 +16,8 @@ __BEGIN_DECLS
  * Admin and read-only clients have separate connection limits. Their sum is well below the usual
  * limit of 1,024 descriptors.
  */
-#define SL_CONTROL_ADMINS_MAX   512
-#define SL_CONTROL_READERS_MAX  128
+#define SL_CONTROL_ADMINS_MAX       512
+#define SL_CONTROL_READERS_MAX      128
 #define SL_CONTROL_READERS_PER_USER 64 /* per user */
 
 struct sl_control_server; /* opaque */
@@ -27,7 +27,8 @@ struct sl_control_timeouts {
     uint32_t first_ms;  /* time to send the first request, unless the server is full */
     uint32_t unread_ms; /* time to read a reply; streams are exempt */
 };
-#define SL_CONTROL_DEFAULT_TIMEOUTS ((struct sl_control_timeouts){.first_ms = 30000, .unread_ms = 30000})
+#define SL_CONTROL_DEFAULT_TIMEOUTS \
+    ((struct sl_control_timeouts){.first_ms = 30000, .unread_ms = 30000})
 
 struct sl_control_server_counts {
     uint64_t accepted;

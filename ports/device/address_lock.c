@@ -127,7 +127,7 @@ static int acquire_lock(struct sl_address_lock *lock, const struct sl_port_spec 
 }
 
 int sl_address_lock_acquire(struct sl_address_lock *lock, const struct sl_port_spec *port,
-                         uint32_t vlan, const struct sl_endpoint *address)
+                            uint32_t vlan, const struct sl_endpoint *address)
 {
     lock->fd = -1;
     if (port->kind != SL_PORT_AF_PACKET && port->kind != SL_PORT_AF_XDP)
@@ -193,7 +193,7 @@ int sl_address_lock_acquire_fence(struct sl_address_lock *lock, const struct sl_
 }
 
 int sl_address_lock_acquire_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
-                              const char *path)
+                                 const char *path)
 {
     const size_t bytes = strlen(path), max_bytes = 90; /* only the tail of a long path fits */
     const struct name name =

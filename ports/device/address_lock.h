@@ -27,7 +27,7 @@ struct sl_address_lock {
  * has bound the socket name, this warns and succeeds without the lock.
  */
 int sl_address_lock_acquire(struct sl_address_lock *lock, const struct sl_port_spec *port,
-                         uint32_t vlan, const struct sl_endpoint *address);
+                            uint32_t vlan, const struct sl_endpoint *address);
 
 /*
  * Lock the device, before locking any address. AF_XDP and PCI ports are exclusive: merely opening
@@ -44,7 +44,7 @@ int sl_address_lock_acquire_fence(struct sl_address_lock *lock, const struct sl_
 
 /* Lock a VIP group's state file. Returns the same values as sl_address_lock_acquire(). */
 int sl_address_lock_acquire_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
-                              const char *path);
+                                 const char *path);
 
 /* Return true if a running node holds the fence lock, and identify it in *holder. */
 bool sl_address_lock_is_fence_held(struct sl_process_name *holder);

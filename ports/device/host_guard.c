@@ -58,18 +58,18 @@ static void add_link(void *context, const struct nlmsghdr *message)
     struct scan *scan = context;
     const struct ifinfomsg *info = mnl_nlmsg_get_payload(message);
     const struct nlattr *name = sl_netlink_find_attr(message, sizeof(*info), IFLA_IFNAME);
-    const struct nlattr *kind =
-        sl_netlink_find_nested(sl_netlink_find_attr(message, sizeof(*info), IFLA_LINKINFO), IFLA_INFO_KIND);
+    const struct nlattr *kind = sl_netlink_find_nested(
+        sl_netlink_find_attr(message, sizeof(*info), IFLA_LINKINFO), IFLA_INFO_KIND);
     struct link link = {.index = (uint32_t)info->ifi_index};
 
     snprintf(link.name, sizeof(link.name), "%s", name != NULL ? mnl_attr_get_str(name) : "");
     sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*info), IFLA_MASTER), &link.master,
-                   sizeof(link.master));
+                         sizeof(link.master));
     /* IFLA_LINK may also be a veth's peer, or an index in another namespace. */
     const bool is_veth = kind != NULL && strcmp(mnl_attr_get_str(kind), "veth") == 0;
     if (!is_veth && sl_netlink_find_attr(message, sizeof(*info), IFLA_LINK_NETNSID) == NULL)
         sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*info), IFLA_LINK), &link.parent,
-                       sizeof(link.parent));
+                             sizeof(link.parent));
 
     scan->links = reallocarray(scan->links, scan->link_count + 1, sizeof(link));
     SL_ASSERT(scan->links != NULL);
@@ -143,8 +143,10 @@ static void add_nexthop(void *context, const struct nlmsghdr *message)
     const struct nlattr *group = sl_netlink_find_attr(message, sizeof(struct nhmsg), NHA_GROUP);
     uint32_t id = 0, index = 0;
 
-    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(struct nhmsg), NHA_ID), &id, sizeof(id));
-    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(struct nhmsg), NHA_OIF), &index, sizeof(index));
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(struct nhmsg), NHA_ID), &id,
+                         sizeof(id));
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(struct nhmsg), NHA_OIF), &index,
+                         sizeof(index));
     const struct link *link = group != NULL ? find_group_link(scan, group) : find_link(scan, index);
     if (link == NULL)
         return;
@@ -220,7 +222,7 @@ static const struct link *find_route_link(const struct scan *scan, const struct 
     if (paths == NULL) {
         uint32_t index = 0;
         sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(struct rtmsg), RTA_OIF), &index,
-                       sizeof(index));
+                             sizeof(index));
         return find_link(scan, index);
     }
     const uint8_t *hops = mnl_attr_get_payload(paths);
@@ -246,7 +248,8 @@ static void handle_route(void *context, const struct nlmsghdr *message)
         (!is_v6 && route->rtm_family != AF_INET))
         return;
     const struct link *link = find_route_link(scan, message);
-    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*route), RTA_DST), prefix, is_v6 ? 16 : 4);
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*route), RTA_DST), prefix,
+                         is_v6 ? 16 : 4);
     if (link == NULL || (is_v6 && (sl_ip_is_link_local(prefix) || prefix[0] == 0xff)))
         return;
     inet_ntop(route->rtm_family, prefix, text, sizeof(text));

@@ -55,7 +55,7 @@ bool sl_kernel_has_address(const char *interface, const uint8_t *v4, const uint8
  * Advice for an address conflict with the kernel. It does not suggest removing the kernel's
  * address, because an SSH session or the default route may depend on it.
  */
-#define SL_KERNEL_ADDRESS_ADVICE                                                                          \
+#define SL_KERNEL_ADDRESS_ADVICE                                                                \
     "set port.device = udp to share the host's address, or give the node an unused address on " \
     "that network"
 

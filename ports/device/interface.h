@@ -24,7 +24,7 @@ uint32_t sl_interface_rx_queue_count(const char *name);
  * port would miss them. If the NIC has ntuple rules, they are assumed to be correct.
  */
 bool sl_interface_has_unread_queues(const char *name, uint32_t queues);
-#define SL_UNREAD_QUEUES_ADVICE                                                                         \
+#define SL_UNREAD_QUEUES_ADVICE                                                                  \
     "raise workers.count, steer the node's packets to its queues (`ethtool -N`), or reduce the " \
     "NIC's queue count (`ethtool -L`, which may interrupt its link)"
 

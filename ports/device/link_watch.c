@@ -103,9 +103,10 @@ static struct link_state parse_link_message(const struct nlmsghdr *header)
         .lower_up = info->ifi_flags & IFF_LOWER_UP,
         .name = name != NULL ? mnl_attr_get_str(name) : "",
     };
-    sl_netlink_copy_attr(sl_netlink_find_attr(header, sizeof(*info), IFLA_MTU), &state.mtu, sizeof(state.mtu));
+    sl_netlink_copy_attr(sl_netlink_find_attr(header, sizeof(*info), IFLA_MTU), &state.mtu,
+                         sizeof(state.mtu));
     sl_netlink_copy_attr(sl_netlink_find_nested(xdp, IFLA_XDP_PROG_ID), &state.program,
-                   sizeof(state.program));
+                         sizeof(state.program));
     if (mac != NULL && mnl_attr_get_payload_len(mac) == sizeof(*state.mac))
         state.mac = mnl_attr_get_payload(mac);
     return state;

@@ -15,11 +15,11 @@ struct sl_link_watch {
     char name[IF_NAMESIZE];      /* current name, which differs after a rename */
     unsigned index;              /* ifindex that the port was opened on */
     unsigned packet_bytes;       /* largest IP packet that the port uses */
-    bool mtu_too_small;               /* the interface's MTU is below packet_bytes */
+    bool mtu_too_small;          /* the interface's MTU is below packet_bytes */
     uint32_t own_program;        /* ID of the first XDP program seen on the interface, or 0 */
     uint32_t program;            /* ID of the XDP program currently attached, or 0 */
     struct rte_ether_addr mac;
-    bool is_host_wide;       /* udp port: monitor the addresses of all interfaces instead */
+    bool is_host_wide;      /* udp port: monitor the addresses of all interfaces instead */
     bool gone;              /* the interface was deleted, or moved to another network namespace */
     bool addresses_changed; /* set when kernel addresses change; the caller clears it */
     bool features_changed;  /* set when offloads may have changed; the caller clears it */

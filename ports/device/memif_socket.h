@@ -9,7 +9,7 @@
 #include "ports/device/spec.h"
 
 /* Advice for a rejected client. The driver does not report the server's reason. */
-#define SL_MEMIF_REFUSED_ADVICE                                                                       \
+#define SL_MEMIF_REFUSED_ADVICE                                                                \
     "check that the server has the same id and secret, at least as many queues, and no other " \
     "client"
 

@@ -237,7 +237,7 @@ static bool find_default_gateway(const char *path, uint32_t link,
 }
 
 uint32_t sl_ping_find_gateways(struct sl_ping *p, uint32_t link,
-                          struct sl_endpoint out[SL_PING_GATEWAYS_MAX])
+                               struct sl_endpoint out[SL_PING_GATEWAYS_MAX])
 {
     p->link = link;
     uint32_t count = find_default_gateway("/proc/net/route", link, read_v4_route, &out[0]);

@@ -44,7 +44,7 @@ bool sl_ping_has_reply(struct sl_ping *ping, const struct sl_endpoint *at, uint6
  * that interface the scope for link-local targets.
  */
 uint32_t sl_ping_find_gateways(struct sl_ping *ping, uint32_t link,
-                          struct sl_endpoint out[SL_PING_GATEWAYS_MAX]);
+                               struct sl_endpoint out[SL_PING_GATEWAYS_MAX]);
 
 /* Return the index of the interface whose subnet contains the address, or 0 if there is none. */
 uint32_t sl_ping_find_ifindex(const struct sl_endpoint *at);

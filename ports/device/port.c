@@ -295,7 +295,8 @@ static int start_device(struct sl_port *port, const struct sl_port_config *confi
      * a rule has its own redirection table, which cannot be read back.
      */
     if (is_pci_port(config) && !port->rss.known)
-        sl_steer_install_flow_rules(port->ethdev_id, config->spec.text, config->udp_port, port->queues);
+        sl_steer_install_flow_rules(port->ethdev_id, config->spec.text, config->udp_port,
+                                    port->queues);
     return 0;
 }
 

@@ -21,8 +21,10 @@ __BEGIN_DECLS
 struct rte_ring;
 struct rte_eth_rxtx_callback;
 
-#define SL_PORT_ECMP_SOCKETS_MAX 15 /* extra source ports, to vary the ECMP path of probe retries */
-#define SL_PORT_VIPS_MAX   90
+#define SL_PORT_ECMP_SOCKETS_MAX                                     \
+    15 /* extra source ports, to vary the ECMP path of probe retries \
+        */
+#define SL_PORT_VIPS_MAX 90
 
 /** Default ring size. mlx5 and i40e prefer 256, which lasts only 85 us at 3 Mpps. */
 #define SL_PORT_DESCRIPTORS 1024
@@ -67,7 +69,7 @@ struct sl_port {
     bool rx_checksum;      /* the device marks bad IPv4 and UDP checksums */
     bool tx_checksum_ipv4; /* the device fills in the IPv4 header checksum */
     bool tx_checksum_udp;  /* the device fills in the UDP checksum */
-    struct sl_rss rss;  /* predicts the RX queue of a reply */
+    struct sl_rss rss;     /* predicts the RX queue of a reply */
     /* The driver does not return all mbufs to the pool on close (af_xdp's fill ring). */
     bool keeps_mbufs;
     int doorbell_fd;         /* readable when a packet arrives; 0 if unavailable or multi-queue */

@@ -43,8 +43,7 @@ static bool read_reta(struct sl_rss *s, uint16_t ethdev_id, uint16_t size)
     if (rte_eth_dev_rss_reta_query(ethdev_id, groups, size) != 0)
         return false;
     for (unsigned i = 0; i < size; i++)
-        s->reta[i] =
-            (uint8_t)groups[i / RTE_ETH_RETA_GROUP_SIZE].reta[i % RTE_ETH_RETA_GROUP_SIZE];
+        s->reta[i] = (uint8_t)groups[i / RTE_ETH_RETA_GROUP_SIZE].reta[i % RTE_ETH_RETA_GROUP_SIZE];
     s->table_mask = (uint16_t)(size - 1);
     return true;
 }
@@ -91,8 +90,8 @@ static uint32_t compute_reply_hash(const struct sl_rss *s, const uint8_t *local,
     return rte_softrss_be(tuple, words, (const uint8_t *)s->key);
 }
 
-uint16_t sl_rss_select_source_port(const struct sl_rss *s, const uint8_t *local, const struct sl_endpoint *to,
-                     uint16_t queue)
+uint16_t sl_rss_select_source_port(const struct sl_rss *s, const uint8_t *local,
+                                   const struct sl_endpoint *to, uint16_t queue)
 {
     bool is_v4 = sl_endpoint_is_v4(to);
     const uint32_t *deltas = is_v4 ? s->hash_delta_v4 : s->hash_delta_v6;
@@ -147,7 +146,8 @@ static int add_flow_rule(uint16_t ethdev_id, enum rte_flow_item_type family, uin
     return rte_flow_create(ethdev_id, &attributes, pattern, actions, error) ? 0 : -rte_errno;
 }
 
-void sl_steer_install_flow_rules(uint16_t ethdev_id, const char *name, uint16_t first_port, uint16_t queues)
+void sl_steer_install_flow_rules(uint16_t ethdev_id, const char *name, uint16_t first_port,
+                                 uint16_t queues)
 {
     static const enum rte_flow_item_type families[] = {RTE_FLOW_ITEM_TYPE_IPV4,
                                                        RTE_FLOW_ITEM_TYPE_IPV6};

@@ -47,8 +47,8 @@ void sl_rss_read(struct sl_rss *rss, uint16_t ethdev_id, uint16_t queues, uint16
  * Return a source port for which replies from `to` arrive on `queue`, or first_port + queue if
  * there is none. `local` has 4 or 16 bytes, matching the family of `to`. Thread-safe.
  */
-uint16_t sl_rss_select_source_port(const struct sl_rss *rss, const uint8_t *local, const struct sl_endpoint *to,
-                     uint16_t queue);
+uint16_t sl_rss_select_source_port(const struct sl_rss *rss, const uint8_t *local,
+                                   const struct sl_endpoint *to, uint16_t queue);
 
 /* ---- RSS and rte_flow setup (control thread) ---- */
 
@@ -61,6 +61,7 @@ void sl_steer_configure(struct rte_eth_conf *conf, const struct rte_eth_dev_info
  * queues, for IPv4 and IPv6. Call this on a started device if sl_rss_read() failed. If the device
  * rejects a rule, all rules are removed and a message with `name` is logged.
  */
-void sl_steer_install_flow_rules(uint16_t ethdev_id, const char *name, uint16_t first_port, uint16_t queues);
+void sl_steer_install_flow_rules(uint16_t ethdev_id, const char *name, uint16_t first_port,
+                                 uint16_t queues);
 
 __END_DECLS

@@ -38,7 +38,8 @@ static int write_program(const uint8_t addresses[PLACEHOLDER_BYTES])
     return -error;
 }
 
-int sl_share_prepare_xdp_program(struct sl_port_spec *spec, const uint8_t v4[4], const uint8_t v6[16])
+int sl_share_prepare_xdp_program(struct sl_port_spec *spec, const uint8_t v4[4],
+                                 const uint8_t v6[16])
 {
     uint8_t addresses[PLACEHOLDER_BYTES] = {0};
     if (!spec->is_shared)

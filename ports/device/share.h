@@ -15,6 +15,7 @@ __BEGIN_DECLS
  * in spec->program. Call this before opening the port. Does nothing unless the port is shared.
  * Returns 0, or a negative errno value after logging the error.
  */
-int sl_share_prepare_xdp_program(struct sl_port_spec *spec, const uint8_t v4[4], const uint8_t v6[16]);
+int sl_share_prepare_xdp_program(struct sl_port_spec *spec, const uint8_t v4[4],
+                                 const uint8_t v6[16]);
 
 __END_DECLS

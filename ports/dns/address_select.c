@@ -5,7 +5,8 @@
 #include <string.h>
 
 /* Pick the lowest address for a stable result, because DNS servers rotate their records. */
-struct sl_seed_family_address sl_seed_pick_resolved_address(const struct sl_seed_state *state, bool is_v6)
+struct sl_seed_family_address sl_seed_pick_resolved_address(const struct sl_seed_state *state,
+                                                            bool is_v6)
 {
     struct sl_seed_family_address address = {.exists = false};
     uint32_t others = is_v6 ? state->v6 : state->v4;
@@ -22,16 +23,19 @@ struct sl_seed_family_address sl_seed_pick_resolved_address(const struct sl_seed
     return address;
 }
 
-struct sl_seed_family_address sl_address_locate_seed(const struct sl_address_query *q, uint32_t index,
-                                            bool is_v6, bool *has_numeric_seed)
+struct sl_seed_family_address sl_address_locate_seed(const struct sl_address_query *q,
+                                                     uint32_t index, bool is_v6,
+                                                     bool *has_numeric_seed)
 {
     char errbuf[256];
     struct sl_seed seed = {.numeric = false};
     (void)sl_seed_parse(q->seeds[index], q->udp_port, &seed, errbuf, sizeof(errbuf));
     *has_numeric_seed |= seed.numeric;
     if (seed.numeric)
-        return (struct sl_seed_family_address){sl_endpoint_is_v4(&seed.endpoint) != is_v6, seed.endpoint};
-    if (q->seed_addresses != NULL && (q->seed_addresses[index][0].exists || q->seed_addresses[index][1].exists))
+        return (struct sl_seed_family_address){sl_endpoint_is_v4(&seed.endpoint) != is_v6,
+                                               seed.endpoint};
+    if (q->seed_addresses != NULL &&
+        (q->seed_addresses[index][0].exists || q->seed_addresses[index][1].exists))
         return q->seed_addresses[index][is_v6];
     /* An unresolved name may turn out to have either family. */
     return (struct sl_seed_family_address){.exists = true};

@@ -19,7 +19,8 @@ struct sl_address_query {
     const char (*seeds)[SL_SEED_BYTES_MAX + 1];
     uint32_t seed_count;
     uint16_t udp_port;
-    const struct sl_seed_family_address (*seed_addresses)[2]; /**< DNS results for each seed, or NULL. */
+    const struct sl_seed_family_address (
+        *seed_addresses)[2]; /**< DNS results for each seed, or NULL. */
     uint32_t attempt; /**< Seed to try first. Larger values select a local address by index. */
     bool is_named;    /**< A seed's name resolves to loopback, and so denotes this host. */
 };
@@ -30,11 +31,13 @@ struct sl_address_choice {
 };
 
 /** Summarize a DNS result for sl_address_query::seed_addresses. */
-struct sl_seed_family_address sl_seed_pick_resolved_address(const struct sl_seed_state *state, bool is_v6);
+struct sl_seed_family_address sl_seed_pick_resolved_address(const struct sl_seed_state *state,
+                                                            bool is_v6);
 
 /** Return a seed's address in one family. Set @p has_numeric_seed if the seed is not a name. */
-struct sl_seed_family_address sl_address_locate_seed(const struct sl_address_query *query, uint32_t index,
-                                            bool is_v6, bool *has_numeric_seed);
+struct sl_seed_family_address sl_address_locate_seed(const struct sl_address_query *query,
+                                                     uint32_t index, bool is_v6,
+                                                     bool *has_numeric_seed);
 
 /**
  * Select an address of one family.

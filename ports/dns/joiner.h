@@ -2,8 +2,9 @@
 #pragma once
 /*
  * Resolves the seeds and submits their endpoints to the engine as they become known. Names are
- * re-resolved every SL_JOINER_REFRESH_NS. While a name is unresolved or the node is isolated, retries
- * use exponential backoff up to join_retry_max instead. Runs in the control thread's event loop.
+ * re-resolved every SL_JOINER_REFRESH_NS. While a name is unresolved or the node is isolated,
+ * retries use exponential backoff up to join_retry_max instead. Runs in the control thread's event
+ * loop.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,7 +18,8 @@ __BEGIN_DECLS
 
 #define SL_JOINER_REFRESH_NS (60ull * SL_SECOND_NS)
 
-/* The referenced data must outlive the joiner. Call sl_joiner_update_seeds() after the seeds change. */
+/* The referenced data must outlive the joiner. Call sl_joiner_update_seeds() after the seeds
+ * change. */
 struct sl_joiner_options {
     const struct sl_config *config;
     const char (*seeds)[SL_SEED_BYTES_MAX + 1];
@@ -33,7 +35,7 @@ struct sl_joiner {
     bool is_isolated;
     uint32_t added_count; /* seeds added at run time, which precede the configured ones */
     uint64_t results;     /* incremented each time resolver results are processed */
-    bool needs_submit;         /* the known endpoints still have to be submitted */
+    bool needs_submit;    /* the known endpoints still have to be submitted */
     uint64_t retry_ns;    /* current backoff interval */
     uint64_t refreshed_ns;
     uint64_t names_until_ns; /* deadline for waiting for seeds other than this node */

@@ -203,8 +203,8 @@ int sl_resolver_fd(const struct sl_resolver *r)
     return r->event_fd;
 }
 
-int sl_resolver_set_seeds(struct sl_resolver *r, const char *const *seeds, uint32_t count, char *errbuf,
-                    size_t errbuf_size)
+int sl_resolver_set_seeds(struct sl_resolver *r, const char *const *seeds, uint32_t count,
+                          char *errbuf, size_t errbuf_size)
 {
     struct sl_seed parsed[SL_SEEDS_MAX];
     if (count > SL_SEEDS_MAX) {

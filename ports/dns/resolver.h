@@ -43,7 +43,7 @@ int sl_resolver_fd(const struct sl_resolver *resolver);
  * which case nothing changes.
  */
 int sl_resolver_set_seeds(struct sl_resolver *resolver, const char *const *seeds, uint32_t count,
-                    char *errbuf, size_t errbuf_size);
+                          char *errbuf, size_t errbuf_size);
 
 /* Resolve all names again. */
 void sl_resolver_refresh(struct sl_resolver *resolver);
@@ -55,7 +55,8 @@ bool sl_resolver_has_unresolved(struct sl_resolver *resolver);
  * Copy all known endpoints, without duplicates, and return their number. Resets the descriptor. A
  * name keeps its previous endpoints if a lookup fails.
  */
-uint32_t sl_resolver_collect_endpoints(struct sl_resolver *resolver, struct sl_endpoint out[SL_SEEDS_MAX]);
+uint32_t sl_resolver_collect_endpoints(struct sl_resolver *resolver,
+                                       struct sl_endpoint out[SL_SEEDS_MAX]);
 
 /** Copy the known endpoints of one seed, and return their number. Any thread may call this. */
 uint32_t sl_resolver_find(struct sl_resolver *resolver, const char *seed,
@@ -72,7 +73,8 @@ struct sl_seed_state {
 };
 
 /* Copy the status of every seed, in order, and return the number of seeds. */
-uint32_t sl_resolver_get_seed_states(struct sl_resolver *resolver, struct sl_seed_state out[SL_SEEDS_MAX]);
+uint32_t sl_resolver_get_seed_states(struct sl_resolver *resolver,
+                                     struct sl_seed_state out[SL_SEEDS_MAX]);
 
 /* An sl_lookup_fn for DNS and /etc/hosts, through getaddrinfo(). Blocks. */
 int sl_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t max_count);

@@ -126,7 +126,7 @@ static void clear_cached_lookups(struct sl_kube_host *m)
 
 /* Returns NULL if the name is new and the table already has max_count entries. */
 static struct sl_kube_host *find_or_add_host(struct sl_kube_controller *k, const char *name,
-                                                size_t max_count)
+                                             size_t max_count)
 {
     for (size_t i = 0; i < k->count; i++) {
         if (strcmp(k->hosts[i].name, name) == 0)
@@ -266,8 +266,10 @@ static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_host *m
             json_array_append(m->pods, metadata);
     }
     SL_LOG(SL_LOG_NOTICE, "%s: %s %zu pods as not ready", m->name,
-           k->marks_pods ? "marking" : "without --dry-run, this would mark", json_array_size(m->pods));
-    m->event = !k->marks_pods && json_array_size(m->pods) > 0 ? SL_KUBE_EVENT_DUE : SL_KUBE_EVENT_NONE;
+           k->marks_pods ? "marking" : "without --dry-run, this would mark",
+           json_array_size(m->pods));
+    m->event =
+        !k->marks_pods && json_array_size(m->pods) > 0 ? SL_KUBE_EVENT_DUE : SL_KUBE_EVENT_NONE;
 }
 
 /* Mark one pod as not ready (R5). Pick it at random so that the replicas share the work. */
@@ -297,8 +299,8 @@ static void send_event(struct sl_kube_controller *k, struct sl_kube_host *m)
         "generateName", m->name, "-", "involvedObject", "kind", "Node", "name", m->name, "uid",
         m->name, "source", "component", "starling-kube", "host", k->own_name, "type", "Warning",
         "reason", REASON, "message", "The host is not responding; its pods ",
-        k->marks_pods ? "are marked as not ready" : "would be marked as not ready", "firstTimestamp",
-        timestamp_json(), "lastTimestamp", timestamp_json());
+        k->marks_pods ? "are marked as not ready" : "would be marked as not ready",
+        "firstTimestamp", timestamp_json(), "lastTimestamp", timestamp_json());
     json_decref(sl_kube_request(&k->api, "POST", event, "/api/v1/namespaces/default/events"));
     if (k->api.status != 429)
         m->event = SL_KUBE_EVENT_SENT;
@@ -308,7 +310,8 @@ static void apply_decision(struct sl_kube_controller *k, struct sl_kube_host *m)
 {
     if (m->state.may_write && m->pods == NULL && acquire_request_slot(k))
         list_ready_pods(k, m);
-    while (m->state.may_write && k->marks_pods && json_array_size(m->pods) > 0 && acquire_request_slot(k))
+    while (m->state.may_write && k->marks_pods && json_array_size(m->pods) > 0 &&
+           acquire_request_slot(k))
         mark_pod_not_ready(k, m);
     if (m->pods != NULL && (!k->marks_pods || json_array_size(m->pods) == 0))
         sl_kube_case_close(&m->state);

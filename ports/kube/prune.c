@@ -55,8 +55,8 @@ static int scan_dead_members(struct sl_kube_client *api, struct sl_control_clien
     int error = sl_control_transact(control, "info", NULL, NULL, &info);
     if (error != 0 || !should_scan(info))
         return error;
-    error = sl_control_transact(control, "members",
-                           json_pack("{s:s, s:s}", "status", "dead", "form", "name"), dead, NULL);
+    error = sl_control_transact(
+        control, "members", json_pack("{s:s, s:s}", "status", "dead", "form", "name"), dead, NULL);
     sl_kube_limit_begin_round(&api->limit, sl_loop_now_ns());
     while (error == 0 && json_array_size(dead) > 0 &&
            sl_kube_limit_try_acquire(&api->limit, sl_loop_now_ns())) {

@@ -37,7 +37,8 @@ static enum sl_kube_outcome step_open_case(struct sl_kube_case *c, const struct 
         c->stage = c->was_confirmed ? SL_KUBE_CLOSED : SL_KUBE_WATCHING;
         return SL_KUBE_KUBELET_REACHABLE;
     }
-    c->failed_probes = e->probe == SL_KUBE_NO_RESPONSE && e->reference_responded ? c->failed_probes + 1 : 0;
+    c->failed_probes =
+        e->probe == SL_KUBE_NO_RESPONSE && e->reference_responded ? c->failed_probes + 1 : 0;
     const enum sl_kube_outcome verdict = evaluate_rules(c, e, now_ns);
     if (now_ns - c->opened_ns >= CASE_NS) {
         sl_kube_case_close(c);

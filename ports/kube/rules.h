@@ -38,10 +38,10 @@ enum sl_kube_probe { SL_KUBE_NOT_PROBED, SL_KUBE_NO_RESPONSE, SL_KUBE_RESPONDED 
 /* Observations about one host in the current round. */
 struct sl_kube_evidence {
     bool is_unresponsive, is_dead; /* member status; is_dead implies is_unresponsive */
-    bool has_left;           /* the member left gracefully; excludes is_unresponsive */
+    bool has_left;                 /* the member left gracefully; excludes is_unresponsive */
     enum sl_kube_probe probe;
     bool reference_responded; /* the reference host responded in the same round */
-    size_t live, recent;  /* number of alive members and of recent failures */
+    size_t live, recent;      /* number of alive members and of recent failures */
 };
 
 enum sl_kube_stage {
@@ -57,7 +57,7 @@ struct sl_kube_case {
     enum sl_kube_stage stage;
     bool may_write; /* pods may be marked until the next step */
     bool was_opened, was_confirmed;
-    bool has_left;       /* the case is about a member that has left */
+    bool has_left;          /* the case is about a member that has left */
     uint32_t failed_probes; /* consecutive failed probes while the reference host responded */
     uint64_t opened_ns, next_probe_ns, cooldown_until_ns;
     uint64_t watch_until_ns; /* applies only if has_left is set */

@@ -130,7 +130,7 @@ struct sl_alarms {
     uint64_t now_ns, time_ns;
     uint32_t count;
     struct sl_active_alarm list[SL_NODE_ALARMS_MAX]; /* oldest first */
-    struct sl_log_rate lines[SL_ALARM_KINDS];     /* log rate limiter for each kind */
+    struct sl_log_rate lines[SL_ALARM_KINDS];        /* log rate limiter for each kind */
 };
 
 const char *sl_alarm_name(enum sl_alarm_kind kind);

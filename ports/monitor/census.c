@@ -22,7 +22,7 @@ static bool is_joining(const struct sl_engine *engine)
 }
 
 enum sl_member_status sl_census_member_status(const struct sl_engine *engine,
-                                       const struct sl_view_item *member)
+                                              const struct sl_view_item *member)
 {
     if (member->removed)
         return SL_STATUS_REMOVED;
@@ -48,7 +48,8 @@ enum sl_member_status sl_census_member_status(const struct sl_engine *engine,
     }
 }
 
-bool sl_census_member_has_problem(const struct sl_engine *engine, uint64_t id, enum sl_member_status status)
+bool sl_census_member_has_problem(const struct sl_engine *engine, uint64_t id,
+                                  enum sl_member_status status)
 {
     return status != SL_STATUS_ALIVE || sl_engine_path(engine, id, 0) == SL_PATH_DOWN ||
            sl_engine_path(engine, id, 1) == SL_PATH_DOWN;
@@ -69,7 +70,7 @@ static void fill_path_states(const struct sl_engine *engine, struct sl_member_in
 }
 
 void sl_census_describe_member(const struct sl_engine *engine, const struct sl_view_item *member,
-                        struct sl_member_info *m)
+                               struct sl_member_info *m)
 {
     const struct sl_identity identity = sl_cold_identity(member->cold);
     memset(m, 0, sizeof(*m));

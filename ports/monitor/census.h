@@ -16,7 +16,7 @@ struct sl_census_slice {
     uint32_t by_status[SL_NODE_STATUSES];
     uint64_t up;
     bool has_problem; /* see sl_census_member_has_problem() */
-    bool has_alarm;  /* a member has overdue tags or mismatched settings; always recount */
+    bool has_alarm;   /* a member has overdue tags or mismatched settings; always recount */
 };
 
 struct sl_census {
@@ -33,19 +33,20 @@ struct sl_census {
 
 /* Returns the member's status as users see it. The thread must be RCU-online. */
 enum sl_member_status sl_census_member_status(const struct sl_engine *engine,
-                                       const struct sl_view_item *member);
+                                              const struct sl_view_item *member);
 
 /*
  * Return true if the member's status is not "alive" or one of its paths is down. The thread must be
  * RCU-online.
  */
-bool sl_census_member_has_problem(const struct sl_engine *engine, uint64_t id, enum sl_member_status status);
+bool sl_census_member_has_problem(const struct sl_engine *engine, uint64_t id,
+                                  enum sl_member_status status);
 
 /* Recount the slices that have changed. Rate-limited to about 1% of the thread's time. */
 void sl_census_update(struct sl_census *census, const struct sl_engine_reader *reader);
 
 /** Clear @p out, and fill in a member's name, addresses, status, and paths. Requires RCU. */
 void sl_census_describe_member(const struct sl_engine *engine, const struct sl_view_item *member,
-                        struct sl_member_info *out);
+                               struct sl_member_info *out);
 
 __END_DECLS

@@ -240,7 +240,8 @@ static void log_drops(struct sl_drop_watch *w, enum sl_drop reason, uint64_t cou
 void sl_drop_watch_open(struct sl_drop_watch *w, const struct sl_node_access *node,
                         uint64_t join_retry_max_ns)
 {
-    *w = (struct sl_drop_watch){.node = node, .alarm_ttl_ns = ALARM_TTL_RETRIES * join_retry_max_ns};
+    *w =
+        (struct sl_drop_watch){.node = node, .alarm_ttl_ns = ALARM_TTL_RETRIES * join_retry_max_ns};
 }
 
 void sl_drop_watch_poll(struct sl_drop_watch *w, struct sl_alarms *alarms,

@@ -14,7 +14,8 @@ static void check_seeds(struct sl_monitor *m, uint64_t now_ns)
     const struct sl_view_summary *view = sl_view_summary(sl_engine_view(m->reader.engine));
     const struct sl_engine_stats *stats = sl_engine_stats(m->reader.engine);
     const enum sl_phase phase = (enum sl_phase)__atomic_load_n(&stats->phase, __ATOMIC_RELAXED);
-    const uint32_t count = m->joiner != NULL ? sl_resolver_get_seed_states(m->joiner->resolver, states) : 0;
+    const uint32_t count =
+        m->joiner != NULL ? sl_resolver_get_seed_states(m->joiner->resolver, states) : 0;
     m->seeds.is_manual = m->joiner == NULL;
     m->seeds.key_id = r->key_id;
     m->seeds.has_key_mismatch = __atomic_load_n(&stats->key_mismatch, __ATOMIC_RELAXED) != 0;

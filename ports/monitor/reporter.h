@@ -29,9 +29,9 @@ struct sl_reporter {
     uint64_t log_lost; /* lost lines, as of the last check */
     struct sl_drop_watch drops;
     uint32_t throttled_polls; /* consecutive polls in which key updates were throttled */
-    uint16_t key_id;    /* of the key that encrypts, or 0 */
-    bool all_peers_dead;         /* all other members are dead in this node's view */
-    bool has_no_peers;  /* the view has no other live member */
+    uint16_t key_id;          /* of the key that encrypts, or 0 */
+    bool all_peers_dead;      /* all other members are dead in this node's view */
+    bool has_no_peers;        /* the view has no other live member */
     struct sl_log_rate events[SL_EVENT_COUNT];
     uint64_t held_ids[SL_EVENT_COUNT]; /* the member that each deferred message refers to */
     uint64_t held_sequences[SL_EVENT_COUNT];

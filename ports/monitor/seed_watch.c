@@ -192,7 +192,8 @@ static void clear_removed_seeds(struct sl_alarms *t, const struct sl_seed_state 
 static bool is_join_blocked(const struct sl_alarms *t)
 {
     return sl_alarms_has_no_link(t) || sl_alarms_is_active(t, SL_ALARM_NAME_CONFLICT) ||
-           sl_alarms_is_active(t, SL_ALARM_ADDRESS_CONFLICT) || sl_alarms_is_active(t, SL_ALARM_REVOKED);
+           sl_alarms_is_active(t, SL_ALARM_ADDRESS_CONFLICT) ||
+           sl_alarms_is_active(t, SL_ALARM_REVOKED);
 }
 
 /* Return true if the node has been waiting for a seed for longer than the timeout. */

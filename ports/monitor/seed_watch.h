@@ -31,7 +31,7 @@ struct sl_seed_watch {
      * member, live or dead, is known, as when a seed has bootstrapped without finding the others.
      */
     bool has_no_known_peers;
-    bool has_reply;      /* a seed has responded */
+    bool has_reply;        /* a seed has responded */
     bool has_key_mismatch; /* the engine's key_mismatch gauge */
     bool gets_own_frames;  /* the node has received its own frames; the seed is unknown */
     uint16_t key_id;       /* active encryption key, or 0 */
@@ -45,11 +45,11 @@ void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_alarms *alarms, e
  * show the same reason. */
 struct sl_seed_verdict {
     enum sl_node_seed_state state;
-    uint32_t addresses;       /* number of addresses that this node can try */
+    uint32_t addresses;        /* number of addresses that this node can try */
     struct sl_endpoint target; /* one of them */
-    char problem[96];            /* description of the problem, or empty */
-    const char *advice;       /* what to do about it */
-    bool is_self;             /* the seed is skipped because it is this node */
+    char problem[96];          /* description of the problem, or empty */
+    const char *advice;        /* what to do about it */
+    bool is_self;              /* the seed is skipped because it is this node */
 };
 
 struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,

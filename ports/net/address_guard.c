@@ -150,7 +150,7 @@ static bool is_from_clone(const struct sl_neighbors *n, const struct sl_neighbor
 }
 
 void sl_address_guard_check_conflict(struct sl_neighbors *n, const struct sl_neighbor_msg *msg,
-                           uint64_t now_ns)
+                                     uint64_t now_ns)
 {
     struct sl_address_guard *g = &n->guard;
     bool uses_our_address = msg->has_mac && is_local_address(n->net, msg->ip);

@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 #include "lib/api/macros.h"
-#include "ports/net/neighbor_msg.h"
 #include "ports/net/neighbor.h"
+#include "ports/net/neighbor_msg.h"
 
 __BEGIN_DECLS
 
@@ -19,14 +19,14 @@ __BEGIN_DECLS
  * millisecond. To keep startup fast, we probe for only 150 ms, and still yield the address if an
  * ARP reply arrives within SL_ADDRESS_NEW_NS.
  */
-#define SL_ADDRESS_PROBES    3
-#define SL_ADDRESS_PROBE_NS  50000000ull
-#define SL_ADDRESS_NEW_NS    5000000000ull
-#define SL_ADDRESS_WAIT_NS   5000000000ull       /* delay before probing again after a conflict */
-#define SL_ADDRESS_ECHO_NS   500000000ull        /* time for our own probes to stop looping back */
-#define SL_ADDRESS_DEFEND_NS (10 * SL_SECOND_NS) /* RFC 5227's DEFEND_INTERVAL */
-#define SL_ADDRESS_CONFLICT_NS  60000000000ull      /* a conflict expires if not seen for this long */
-#define SL_ADDRESS_REPORT_NS SL_SECOND_NS        /* minimum interval between conflict reports */
+#define SL_ADDRESS_PROBES      3
+#define SL_ADDRESS_PROBE_NS    50000000ull
+#define SL_ADDRESS_NEW_NS      5000000000ull
+#define SL_ADDRESS_WAIT_NS     5000000000ull /* delay before probing again after a conflict */
+#define SL_ADDRESS_ECHO_NS     500000000ull  /* time for our own probes to stop looping back */
+#define SL_ADDRESS_DEFEND_NS   (10 * SL_SECOND_NS) /* RFC 5227's DEFEND_INTERVAL */
+#define SL_ADDRESS_CONFLICT_NS 60000000000ull /* a conflict expires if not seen for this long */
+#define SL_ADDRESS_REPORT_NS   SL_SECOND_NS   /* minimum interval between conflict reports */
 
 struct sl_address_guard {
     uint32_t state; /* enum sl_address_state; readable by any thread */
@@ -45,7 +45,7 @@ uint64_t sl_address_guard_tick(struct sl_neighbors *n, uint64_t now_ns);
 
 /* Check a received ARP or ND message for a conflict with this node's addresses. */
 void sl_address_guard_check_conflict(struct sl_neighbors *n, const struct sl_neighbor_msg *msg,
-                           uint64_t now_ns);
+                                     uint64_t now_ns);
 
 /* Safe to call from any thread. */
 enum sl_address_state sl_neighbors_address_state(const struct sl_neighbors *n);

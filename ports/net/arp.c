@@ -33,7 +33,7 @@ static struct rte_arp_hdr *build_request(const struct sl_net *net, struct rte_mb
 }
 
 void sl_arp_build_request(const struct sl_net *net, struct rte_mbuf *m, const uint8_t target[4],
-                const struct rte_ether_addr *to_mac)
+                          const struct rte_ether_addr *to_mac)
 {
     build_request(net, m, target, to_mac);
 }
@@ -54,7 +54,7 @@ static bool is_probe(const struct rte_ether_hdr *ether, const struct rte_arp_hdr
 }
 
 struct sl_neighbor_msg sl_arp_parse(const struct sl_net *net, const struct rte_mbuf *m,
-                                     const struct sl_net_l3 *l3)
+                                    const struct sl_net_l3 *l3)
 {
     const struct rte_arp_hdr *arp = rte_pktmbuf_mtod_offset(m, const struct rte_arp_hdr *, l3->at);
     struct sl_neighbor_msg msg;
@@ -64,12 +64,13 @@ struct sl_neighbor_msg sl_arp_parse(const struct sl_net *net, const struct rte_m
     msg.has_mac = rte_is_valid_assigned_ether_addr(&msg.mac);
     msg.is_v4 = true;
     msg.overrides = true;
-    msg.answers_probe = arp->arp_opcode == rte_cpu_to_be_16(RTE_ARP_OP_REPLY) &&
-                        arp->arp_data.arp_tip == 0 &&
-                        rte_is_same_ether_addr(&arp->arp_data.arp_tha, &net->mac);
+    msg.is_probe_reply = arp->arp_opcode == rte_cpu_to_be_16(RTE_ARP_OP_REPLY) &&
+                         arp->arp_data.arp_tip == 0 &&
+                         rte_is_same_ether_addr(&arp->arp_data.arp_tha, &net->mac);
     msg.needs_reply = msg.has_mac && arp->arp_opcode == rte_cpu_to_be_16(RTE_ARP_OP_REQUEST) &&
-                  memcmp(&arp->arp_data.arp_tip, net->v4.address, 4) == 0;
-    msg.is_probe = msg.needs_reply && is_probe(rte_pktmbuf_mtod(m, const struct rte_ether_hdr *), arp);
+                      memcmp(&arp->arp_data.arp_tip, net->v4.address, 4) == 0;
+    msg.is_probe =
+        msg.needs_reply && is_probe(rte_pktmbuf_mtod(m, const struct rte_ether_hdr *), arp);
     return msg;
 }
 

@@ -25,7 +25,7 @@ static inline rte_be16_t sl_link_vlan_tci(const struct sl_net *net)
 }
 
 static inline void sl_link_write_ether_header(const struct sl_net *net, uint8_t *frame,
-                               const struct rte_ether_addr *to, uint16_t ether_type)
+                                              const struct rte_ether_addr *to, uint16_t ether_type)
 {
     struct rte_ether_hdr *ether = (struct rte_ether_hdr *)frame;
     ether->dst_addr = *to;
@@ -40,8 +40,9 @@ static inline void sl_link_write_ether_header(const struct sl_net *net, uint8_t 
 }
 
 /* Writes all fields except the addresses. */
-static inline void sl_link_write_ipv6_header(const struct sl_net *net, struct rte_ipv6_hdr *ip, uint8_t proto,
-                                  uint16_t payload_bytes, uint8_t hop_limit)
+static inline void sl_link_write_ipv6_header(const struct sl_net *net, struct rte_ipv6_hdr *ip,
+                                             uint8_t proto, uint16_t payload_bytes,
+                                             uint8_t hop_limit)
 {
     ip->vtc_flow = rte_cpu_to_be_32(6u << 28 | (uint32_t)net->dscp << 22);
     ip->payload_len = rte_cpu_to_be_16(payload_bytes);

@@ -44,7 +44,8 @@ void sl_mld_send_report(const struct sl_net *net, const struct sl_neighbor_host 
     /* The checksum's pseudo-header describes the packet without its extension header. */
     sl_link_write_ipv6_header(net, &ip, IPPROTO_ICMPV6, sizeof(report), MLD_HOP_LIMIT);
     report.checksum = rte_ipv6_udptcp_cksum(&ip, &report);
-    sl_link_write_ipv6_header(net, &ip, IPPROTO_HOPOPTS, sizeof(router_alert) + sizeof(report), MLD_HOP_LIMIT);
+    sl_link_write_ipv6_header(net, &ip, IPPROTO_HOPOPTS, sizeof(router_alert) + sizeof(report),
+                              MLD_HOP_LIMIT);
 
     const struct rte_ether_addr mac = sl_nd_group_mac(report.group);
     sl_link_set_length(m, sl_link_header_bytes(net));

@@ -56,8 +56,8 @@ void sl_nd_solicited_group(uint8_t group[16], const uint8_t target[16]);
 struct rte_ether_addr sl_nd_group_mac(const uint8_t group[16]);
 
 /* Build a solicitation for `target` in an empty mbuf. If to_mac is NULL, it is multicast. */
-void sl_nd_build_solicitation(const struct sl_net *net, struct rte_mbuf *m, const uint8_t target[16],
-               const struct rte_ether_addr *to_mac);
+void sl_nd_build_solicitation(const struct sl_net *net, struct rte_mbuf *m,
+                              const uint8_t target[16], const struct rte_ether_addr *to_mac);
 
 /* Build a duplicate address detection probe in an empty mbuf (RFC 4862, section 5.4.2). */
 void sl_nd_build_probe(const struct sl_net *net, struct rte_mbuf *m, const uint8_t address[16]);
@@ -69,6 +69,7 @@ struct sl_neighbor_msg sl_nd_parse(const struct rte_mbuf *m, const struct sl_net
 void sl_nd_build_reply(const struct sl_net *net, struct rte_mbuf *m, const struct sl_net_l3 *l3);
 
 /* Build an unsolicited advertisement for `address` in an empty mbuf. */
-void sl_nd_build_announcement(const struct sl_net *net, struct rte_mbuf *m, const uint8_t address[16]);
+void sl_nd_build_announcement(const struct sl_net *net, struct rte_mbuf *m,
+                              const uint8_t address[16]);
 
 __END_DECLS

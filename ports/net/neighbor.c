@@ -170,7 +170,8 @@ static void handle_mac_mismatch(struct sl_neighbors *n, struct sl_neighbor_entry
     sl_neighbor_entry_start_soliciting(n, e, SL_NEIGHBOR_CONTESTED, now_ns);
 }
 
-uint32_t sl_neighbors_list_seen_hosts(const struct sl_neighbors *n, uint8_t out[SL_SEEN_HOSTS_MAX][16])
+uint32_t sl_neighbors_list_seen_hosts(const struct sl_neighbors *n,
+                                      uint8_t out[SL_SEEN_HOSTS_MAX][16])
 {
     uint32_t count = RTE_MIN(n->seen_host_count, (uint32_t)SL_SEEN_HOSTS_MAX);
     memcpy(out, n->seen_hosts, count * sizeof(out[0]));

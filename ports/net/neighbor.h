@@ -48,8 +48,8 @@ struct sl_neighbor_host {
 
 enum sl_address_state {
     SL_ADDRESS_HELD,
-    SL_ADDRESS_PROBING, /* duplicate address detection is in progress */
-    SL_ADDRESS_DUPLICATE,  /* another host uses it; the node only retries the probes */
+    SL_ADDRESS_PROBING,   /* duplicate address detection is in progress */
+    SL_ADDRESS_DUPLICATE, /* another host uses it; the node only retries the probes */
 };
 
 struct sl_neighbors *sl_neighbors_create(const struct sl_net *net,
@@ -83,7 +83,8 @@ void sl_neighbor_resolve(struct sl_neighbors *n, const uint8_t next_hop[16], uin
 void sl_neighbor_reverify(struct sl_neighbors *n, const uint8_t next_hop[16], uint64_t now_ns);
 
 /* List recently seen on-link hosts that had no cache entry, and return their number. */
-uint32_t sl_neighbors_list_seen_hosts(const struct sl_neighbors *n, uint8_t out[SL_SEEN_HOSTS_MAX][16]);
+uint32_t sl_neighbors_list_seen_hosts(const struct sl_neighbors *n,
+                                      uint8_t out[SL_SEEN_HOSTS_MAX][16]);
 
 /* Return when the next hop's MAC address was last confirmed, or 0 if it never was. */
 uint64_t sl_neighbor_confirmed_ns(struct sl_neighbors *n, const uint8_t next_hop[16]);

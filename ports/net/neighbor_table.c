@@ -144,7 +144,7 @@ void sl_neighbor_entry_cancel_retry(struct sl_neighbors *n, struct sl_neighbor_e
 }
 
 void sl_neighbor_entry_start_soliciting(struct sl_neighbors *n, struct sl_neighbor_entry *e,
-                                    enum sl_neighbor_state state, uint64_t now_ns)
+                                        enum sl_neighbor_state state, uint64_t now_ns)
 {
     sl_neighbor_entry_cancel_retry(n, e);
     e->state = state;
@@ -197,7 +197,7 @@ struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *n, const u
 }
 
 bool sl_neighbor_entry_hold_packet(struct sl_neighbor_entry *e, struct rte_mbuf *m,
-                            const struct sl_endpoint *to, uint8_t lane)
+                                   const struct sl_endpoint *to, uint8_t lane)
 {
     if (e->held_count == SL_NEIGHBOR_HOLD) {
         rte_pktmbuf_free(m);
@@ -218,7 +218,7 @@ void sl_neighbor_entry_drop_held(struct sl_neighbor_entry *e)
 }
 
 void sl_neighbor_entry_send_held(struct sl_neighbors *n, struct sl_neighbor_entry *e,
-                                    const struct rte_ether_addr *mac)
+                                 const struct rte_ether_addr *mac)
 {
     for (unsigned i = 0; i < e->held_count; i++) {
         struct sl_neighbor_held *h = &e->held[i];

@@ -85,7 +85,7 @@ struct sl_neighbor_entry {
     uint64_t retry_ns;
     uint64_t confirmed_ns;
     uint64_t last_used_ns;
-    uint64_t contested_ns;       /* when a conflicting message last triggered verification */
+    uint64_t contested_ns;              /* when a conflicting message last triggered verification */
     struct rte_ether_addr conflict_mac; /* all zero if there is no conflict */
     uint64_t conflict_reported_ns;
     struct sl_neighbor_held held[SL_NEIGHBOR_HOLD];
@@ -118,17 +118,18 @@ struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *n, const ui
 void sl_neighbor_entry_remove(struct sl_neighbors *n, struct sl_neighbor_entry *e);
 
 /* Sends one request, and appends the entry to its retry queue. */
-void sl_neighbor_entry_solicit(struct sl_neighbors *n, struct sl_neighbor_entry *e, uint64_t now_ns);
+void sl_neighbor_entry_solicit(struct sl_neighbors *n, struct sl_neighbor_entry *e,
+                               uint64_t now_ns);
 /* Removes the entry from its retry queue. Call it before changing the entry's state. */
 void sl_neighbor_entry_cancel_retry(struct sl_neighbors *n, struct sl_neighbor_entry *e);
 void sl_neighbor_entry_start_soliciting(struct sl_neighbors *n, struct sl_neighbor_entry *e,
-                                    enum sl_neighbor_state state, uint64_t now_ns);
+                                        enum sl_neighbor_state state, uint64_t now_ns);
 
 /* Queue a packet until the MAC is resolved. If the queue is full, free it and return false. */
 bool sl_neighbor_entry_hold_packet(struct sl_neighbor_entry *e, struct rte_mbuf *m,
-                            const struct sl_endpoint *to, uint8_t lane);
+                                   const struct sl_endpoint *to, uint8_t lane);
 void sl_neighbor_entry_send_held(struct sl_neighbors *n, struct sl_neighbor_entry *e,
-                                    const struct rte_ether_addr *mac);
+                                 const struct rte_ether_addr *mac);
 void sl_neighbor_entry_drop_held(struct sl_neighbor_entry *e);
 
 static inline uint32_t sl_neighbor_entry_slot(const struct sl_neighbors *n,

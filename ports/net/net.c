@@ -42,8 +42,8 @@ static inline bool is_checksum_verified(const struct sl_net *net, const struct r
 static inline bool is_bfd(const struct sl_net *net, const struct rte_udp_hdr *udp)
 {
     return net->accepts_bfd && (udp->dst_port == rte_cpu_to_be_16(SL_BFD_PORT) ||
-                              udp->dst_port == rte_cpu_to_be_16(SL_BFD_PORT_ECHO) ||
-                              udp->dst_port == rte_cpu_to_be_16(SL_BFD_PORT_MULTIHOP));
+                                udp->dst_port == rte_cpu_to_be_16(SL_BFD_PORT_ECHO) ||
+                                udp->dst_port == rte_cpu_to_be_16(SL_BFD_PORT_MULTIHOP));
 }
 
 /* Check whether a packet for a foreign IP address may be BFD. Session lookup validates it later. */
@@ -345,8 +345,8 @@ static inline void set_checksums_v6(const struct sl_net *net, struct rte_mbuf *m
 }
 
 /*
- * Write the header in words that match the loads in sl_cksum_after_write(). The IP ID can be zero because
- * DF is set (RFC 6864).
+ * Write the header in words that match the loads in sl_cksum_after_write(). The IP ID can be zero
+ * because DF is set (RFC 6864).
  */
 static inline void write_ipv4_header(const struct sl_net *net, struct rte_ipv4_hdr *ip,
                                      uint16_t udp_bytes, uint32_t from, uint32_t to)
@@ -407,7 +407,7 @@ static uint16_t select_source_port(const struct sl_net *net, const struct sl_end
 }
 
 void sl_net_encapsulate(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *to,
-                 const struct rte_ether_addr *next_hop, uint8_t lane)
+                        const struct rte_ether_addr *next_hop, uint8_t lane)
 {
     bool is_v4 = sl_endpoint_is_v4(to);
     uint16_t l2_bytes = sl_link_header_bytes(net);
@@ -420,7 +420,8 @@ void sl_net_encapsulate(const struct sl_net *net, struct rte_mbuf *m, const stru
 
     struct rte_udp_hdr *udp = (struct rte_udp_hdr *)(frame + l2_bytes + l3_bytes);
     write_udp_header(udp, select_source_port(net, to, is_v4, lane), to->port, udp_bytes);
-    sl_link_write_ether_header(net, frame, next_hop, is_v4 ? RTE_ETHER_TYPE_IPV4 : RTE_ETHER_TYPE_IPV6);
+    sl_link_write_ether_header(net, frame, next_hop,
+                               is_v4 ? RTE_ETHER_TYPE_IPV4 : RTE_ETHER_TYPE_IPV6);
     if (is_v4) {
         struct rte_ipv4_hdr *ip = (struct rte_ipv4_hdr *)(frame + l2_bytes);
         write_ipv4_header(net, ip, udp_bytes, sl_be32_load(net->v4.address),

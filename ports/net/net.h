@@ -39,8 +39,8 @@ struct sl_net {
     uint8_t hop_limit;
     /* First of udp_ports gossip ports. Lane i sends from udp_port + i, unless `rss` is set. */
     uint16_t udp_port;
-    uint16_t udp_ports;             /* at least one per lane, plus the ECMP ports */
-    const struct sl_rss *rss;    /* for source port selection; NULL if RSS is unknown */
+    uint16_t udp_ports;                    /* at least one per lane, plus the ECMP ports */
+    const struct sl_rss *rss;              /* for source port selection; NULL if RSS is unknown */
     const struct sl_vip_responder *served; /* VIPs served on this port, or NULL */
     uint16_t mtu;
     uint16_t plane; /* the port's network plane, as in struct sl_endpoint */
@@ -58,11 +58,11 @@ struct sl_net {
 };
 
 enum sl_net_kind {
-    SL_NET_GOSSIP,    /* payload is a gossip frame */
+    SL_NET_GOSSIP,   /* payload is a gossip frame */
     SL_NET_NEIGHBOR, /* ARP or neighbor discovery, for the engine thread */
-    SL_NET_BFD,       /* BFD, for the core that runs the sessions */
-    SL_NET_ECHO,      /* ICMP or ICMPv6 echo request for this node */
-    SL_NET_DROP,      /* reason in `drop` */
+    SL_NET_BFD,      /* BFD, for the core that runs the sessions */
+    SL_NET_ECHO,     /* ICMP or ICMPv6 echo request for this node */
+    SL_NET_DROP,     /* reason in `drop` */
 };
 
 /* The IP header or ARP message of a received packet. */
@@ -96,7 +96,7 @@ void sl_net_reply(const struct sl_net *net, struct rte_mbuf *m, const struct sl_
 
 /* Prepend Ethernet, IP, and UDP headers to the payload in `m`. `lane` selects the source port. */
 void sl_net_encapsulate(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *to,
-                 const struct rte_ether_addr *next_hop, uint8_t lane);
+                        const struct rte_ether_addr *next_hop, uint8_t lane);
 
 /* Strip the headers from a received gossip packet, so that sl_net_encapsulate() can relay it. */
 void sl_net_decapsulate(struct rte_mbuf *m, const struct sl_net_rx *rx, uint16_t payload_bytes);

@@ -39,7 +39,8 @@ static inline bool sl_net_is_gossip(const struct sl_net *net, uint8_t protocol, 
 static inline bool sl_net_is_my_ipv4(const struct sl_net *net, const uint8_t *l3, uint32_t bytes)
 {
     const struct rte_ipv4_hdr *ip = (const struct rte_ipv4_hdr *)l3;
-    if (likely(!sl_net_address_equal((const uint8_t *)&ip->dst_addr, net->v4.address, 4)) || !net->v4.set)
+    if (likely(!sl_net_address_equal((const uint8_t *)&ip->dst_addr, net->v4.address, 4)) ||
+        !net->v4.set)
         return false;
     return !net->shares_address ||
            (ip->version_ihl == RTE_IPV4_VHL_DEF &&

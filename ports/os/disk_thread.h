@@ -21,7 +21,7 @@ struct sl_disk_thread {
     pthread_t thread;
     sem_t doorbell;
     uint64_t began_ns; /* 0 if no job is running and no result is pending */
-    bool is_busy;     /* set by the submitter; cleared by the thread after it writes `result` */
+    bool is_busy;      /* set by the submitter; cleared by the thread after it writes `result` */
     int result;
 };
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Cluster key file I/O and permission checks. */
 #include "ports/os/key_file.h"
-#include "lib/base/hex.h"
 #include "lib/base/errorf.h"
+#include "lib/base/hex.h"
 #include "lib/base/secret_memory.h"
 #include "lib/crypto/seal/key_ring.h"
 #include "ports/os/directory_error.h"
@@ -83,7 +83,8 @@ static int read_keys(const char *path, int fd, struct sl_key_ring *ring, char *e
     const ssize_t bytes = read(fd, text, sizeof(text));
     if (bytes < 0)
         return report_read_error(path, errno, errbuf);
-    const int error = sl_key_ring_parse(text, (size_t)bytes, ring, parse_error, sizeof(parse_error));
+    const int error =
+        sl_key_ring_parse(text, (size_t)bytes, ring, parse_error, sizeof(parse_error));
     explicit_bzero(text, sizeof(text));
     if (error == 0)
         return 0;

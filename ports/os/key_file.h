@@ -11,10 +11,10 @@
 
 __BEGIN_DECLS
 
-#define SL_KEY_DIRECTORY     "/var/lib/starling"
-#define SL_KEY_FILE       SL_KEY_DIRECTORY "/keys" /* the default key file */
-#define SL_KEY_FILE_ERRBUF_SIZE   512                   /* bytes for the longest error message */
-#define SL_KEY_FILE_BYTES 4096                  /* maximum file size */
+#define SL_KEY_DIRECTORY        "/var/lib/starling"
+#define SL_KEY_FILE             SL_KEY_DIRECTORY "/keys" /* the default key file */
+#define SL_KEY_FILE_ERRBUF_SIZE 512                      /* bytes for the longest error message */
+#define SL_KEY_FILE_BYTES       4096                     /* maximum file size */
 
 #define SL_KEY_FILE_POLL_MS   250          /* interval for sl_key_follower_poll() */
 #define SL_KEY_FILE_SETTLE_NS 500000000ull /* how long a file must be unchanged */

@@ -18,13 +18,13 @@ __BEGIN_DECLS
  * Wakeups are coalesced over this interval, which limits the system calls made by a busy thread
  * such as the engine's.
  */
-#define SL_LOOP_COALESCE_NS     1000000ull
+#define SL_LOOP_COALESCE_NS 1000000ull
 
 struct sl_source {
-    int fd;          /* -1 if the source has no descriptor */
-    short events;    /* poll() events; errors and hangups are always reported */
+    int fd;             /* -1 if the source has no descriptor */
+    short events;       /* poll() events; errors and hangups are always reported */
     bool run_on_wakeup; /* runs after sl_loop.wake was called */
-    uint64_t due_ns; /* deadline in sl_loop_now_ns() time, or UINT64_MAX */
+    uint64_t due_ns;    /* deadline in sl_loop_now_ns() time, or UINT64_MAX */
     /* `ready` holds the poll() result, and is 0 for a deadline or wakeup. */
     void (*run)(struct sl_source *source, short ready);
     /* Called by sl_loop_close(); may be NULL. */
@@ -35,8 +35,8 @@ struct sl_source {
 struct sl_loop {
     struct sl_wake wake; /* for other threads: see lib/api/wake.h */
     int wakeup_fd;
-    uint64_t wakeup_ns;     /* time of the last wakeup */
-    uint64_t rearm_ns; /* end of the coalescing interval; UINT64_MAX while `wake` is armed */
+    uint64_t wakeup_ns; /* time of the last wakeup */
+    uint64_t rearm_ns;  /* end of the coalescing interval; UINT64_MAX while `wake` is armed */
     uint32_t count;
     /* NULL entries were removed in this iteration */
     struct sl_source *sources[SL_LOOP_SOURCES_MAX];

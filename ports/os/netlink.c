@@ -31,8 +31,8 @@ int sl_netlink_open(uint32_t groups)
     return error;
 }
 
-struct nlmsghdr *sl_netlink_init_request(struct sl_netlink_request *r, uint16_t type, uint16_t flags,
-                                  const void *fixed, size_t fixed_bytes)
+struct nlmsghdr *sl_netlink_init_request(struct sl_netlink_request *r, uint16_t type,
+                                         uint16_t flags, const void *fixed, size_t fixed_bytes)
 {
     struct nlmsghdr *m = memset(r, 0, sizeof(*r));
     m->nlmsg_len = (uint32_t)NLMSG_SPACE(fixed_bytes);
@@ -62,7 +62,8 @@ static int read_datagram(const union datagram *d, int64_t bytes, sl_netlink_each
     return bytes > 0 ? -EBADMSG : 1;
 }
 
-int sl_netlink_transact(int fd, struct sl_netlink_request *r, sl_netlink_each_fn each, void *context)
+int sl_netlink_transact(int fd, struct sl_netlink_request *r, sl_netlink_each_fn each,
+                        void *context)
 {
     union datagram reply;
     bool has_gap = false;
@@ -134,7 +135,8 @@ static const struct nlattr *find_attribute(const void *base, size_t at, size_t e
     return NULL;
 }
 
-const struct nlattr *sl_netlink_find_attr(const struct nlmsghdr *m, size_t fixed_bytes, uint16_t type)
+const struct nlattr *sl_netlink_find_attr(const struct nlmsghdr *m, size_t fixed_bytes,
+                                          uint16_t type)
 {
     return find_attribute(m, NLMSG_SPACE(fixed_bytes), m->nlmsg_len, type);
 }

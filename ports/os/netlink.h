@@ -28,18 +28,19 @@ int sl_netlink_open(uint32_t groups);
 
 /* Begins a request with the fixed part of its type, such as a struct ifaddrmsg. Returns the
  * message, for mnl_attr_put(). */
-struct nlmsghdr *sl_netlink_init_request(struct sl_netlink_request *request, uint16_t type, uint16_t flags,
-                                  const void *fixed, size_t fixed_bytes);
+struct nlmsghdr *sl_netlink_init_request(struct sl_netlink_request *request, uint16_t type,
+                                         uint16_t flags, const void *fixed, size_t fixed_bytes);
 
 /*
  * Send a request and call `each`, if not NULL, for every reply message. The callback must not use
  * the socket. Return 0, -EAGAIN if a dump was interrupted and must be repeated, or another -errno.
  */
 int sl_netlink_transact(int fd, struct sl_netlink_request *request, sl_netlink_each_fn each,
-                   void *context);
+                        void *context);
 
 /* Like sl_netlink_transact(), on a socket that exists only for this request. */
-int sl_netlink_transact_once(struct sl_netlink_request *request, sl_netlink_each_fn each, void *context);
+int sl_netlink_transact_once(struct sl_netlink_request *request, sl_netlink_each_fn each,
+                             void *context);
 
 /*
  * Dump the addresses of one family; a dump of all families can hide an interruption. Retry an
@@ -56,7 +57,7 @@ int sl_netlink_read_notifications(int fd, sl_netlink_each_fn each, void *context
 
 /* Both return the attribute of this type, or NULL. `nest` may be NULL. */
 const struct nlattr *sl_netlink_find_attr(const struct nlmsghdr *message, size_t fixed_bytes,
-                                     uint16_t type);
+                                          uint16_t type);
 const struct nlattr *sl_netlink_find_nested(const struct nlattr *nest, uint16_t type);
 
 /*

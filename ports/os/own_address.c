@@ -50,8 +50,10 @@ static void add_to_list(void *context, const struct nlmsghdr *message)
             one->interface.ifr_flags = 0;
     }
     one->about = *about;
-    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*about), IFA_ADDRESS), one->address.ip, bytes);
-    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*about), IFA_LOCAL), one->address.ip, bytes);
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*about), IFA_ADDRESS),
+                         one->address.ip, bytes);
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*about), IFA_LOCAL), one->address.ip,
+                         bytes);
     if (label != NULL)
         snprintf(one->interface.ifr_name, IFNAMSIZ, "%s", (const char *)(label + 1));
     if (l->list.count == l->capacity &&
@@ -265,7 +267,8 @@ bool sl_own_address_interface(const char *wanted, bool is_v6, const uint8_t *ip,
     return name[0] != '\0';
 }
 
-struct sl_own_address sl_own_address_on_same_interface(const struct sl_own_address *other, bool is_v6)
+struct sl_own_address sl_own_address_on_same_interface(const struct sl_own_address *other,
+                                                       bool is_v6)
 {
     char interface[IFNAMSIZ];
     if (!sl_own_address_interface("", !is_v6, other->ip, interface))
@@ -279,7 +282,8 @@ enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const 
     enum sl_own_state state = SL_OWN_MISSING;
     for (uint32_t i = 0; i < list.count && state != SL_OWN_USABLE; i++) {
         if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0)
-            state = list.all[i].interface.ifr_flags & IFF_RUNNING ? SL_OWN_USABLE : SL_OWN_NO_CARRIER;
+            state =
+                list.all[i].interface.ifr_flags & IFF_RUNNING ? SL_OWN_USABLE : SL_OWN_NO_CARRIER;
     }
     free(list.all);
     return can_bind(interface, is_v6, ip) ? state : SL_OWN_MISSING;

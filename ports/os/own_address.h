@@ -39,10 +39,11 @@ struct sl_own_address sl_own_address_by_index(const char *interface, bool is_v6,
 bool sl_own_address_is_deprecated(const uint8_t ip[16]);
 
 /* Returns the first address of that family on the interface that has the address `other`. */
-struct sl_own_address sl_own_address_on_same_interface(const struct sl_own_address *other, bool is_v6);
+struct sl_own_address sl_own_address_on_same_interface(const struct sl_own_address *other,
+                                                       bool is_v6);
 
 enum sl_own_state {
-    SL_OWN_MISSING,  /* no interface has it, or it may not be used (yet) */
+    SL_OWN_MISSING,    /* no interface has it, or it may not be used (yet) */
     SL_OWN_NO_CARRIER, /* its interface is down or has no carrier */
     SL_OWN_USABLE,
 };

@@ -61,8 +61,9 @@ static void set_checksum(const struct datagram *d)
     uint8_t *checksum = d->udp + offsetof(struct udphdr, check), rest[4] = {0, IPPROTO_UDP};
     memset(checksum, 0, 2);
     sl_be16_store(rest + 2, (uint16_t)d->bytes);
-    uint16_t sum = (uint16_t)~sl_cksum_fold(sl_cksum_raw(d->addresses, d->address_bytes) +
-                                          sl_cksum_raw(rest, sizeof(rest)) + sl_cksum_raw(d->udp, d->bytes));
+    uint16_t sum =
+        (uint16_t)~sl_cksum_fold(sl_cksum_raw(d->addresses, d->address_bytes) +
+                                 sl_cksum_raw(rest, sizeof(rest)) + sl_cksum_raw(d->udp, d->bytes));
     sum = sum == 0 ? UINT16_MAX : sum;
     memcpy(checksum, &sum, sizeof(sum));
 }
@@ -78,7 +79,7 @@ static void reload_keys(struct sl_packet_decryptor *decryptor, uint64_t now_ns)
 }
 
 bool sl_packet_decrypt(struct sl_packet_decryptor *decryptor, uint8_t *packet, uint32_t bytes,
-                    uint64_t time_ns)
+                       uint64_t time_ns)
 {
     struct datagram d;
     if (!find_datagram(packet, bytes, &d))
@@ -98,7 +99,7 @@ bool sl_packet_decrypt(struct sl_packet_decryptor *decryptor, uint8_t *packet, u
 }
 
 int sl_packet_decryptor_init(struct sl_packet_decryptor *decryptor, const char *key_file,
-                           char errbuf[SL_KEY_FILE_ERRBUF_SIZE])
+                             char errbuf[SL_KEY_FILE_ERRBUF_SIZE])
 {
     const uint32_t bytes = (sl_seal_reader_bytes() + 63) / 64 * 64;
     void *memory = aligned_alloc(64, bytes);

@@ -19,7 +19,7 @@ struct sl_packet_decryptor {
  * `errbuf`.
  */
 int sl_packet_decryptor_init(struct sl_packet_decryptor *decryptor, const char *key_file,
-                           char errbuf[SL_KEY_FILE_ERRBUF_SIZE]);
+                             char errbuf[SL_KEY_FILE_ERRBUF_SIZE]);
 void sl_packet_decryptor_destroy(struct sl_packet_decryptor *decryptor);
 
 /*
@@ -27,6 +27,6 @@ void sl_packet_decryptor_destroy(struct sl_packet_decryptor *decryptor);
  * Return false only for an encrypted packet that none of the keys can open.
  */
 bool sl_packet_decrypt(struct sl_packet_decryptor *decryptor, uint8_t *packet, uint32_t bytes,
-                    uint64_t time_ns);
+                       uint64_t time_ns);
 
 __END_DECLS

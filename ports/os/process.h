@@ -36,8 +36,8 @@ void sl_process_exit_on_signals(void);
 int sl_privilege_drop_except(uint64_t keep);
 
 /*
- * Like sl_privilege_drop_except(), but also leave `reserve` in the permitted set, so that a later call can
- * make it effective.
+ * Like sl_privilege_drop_except(), but also leave `reserve` in the permitted set, so that a later
+ * call can make it effective.
  */
 int sl_privilege_reserve(uint64_t keep, uint64_t reserve);
 

@@ -15,7 +15,7 @@
 
 /* `page` is the `next` field of the previous reply, or 0 to start. Returns 0 or -errno. */
 typedef int (*sl_telemetry_handler_fn)(const struct sl_node_access *node, uint64_t page,
-                                      struct rte_tel_data *out);
+                                       struct rte_tel_data *out);
 
 int sl_telemetry_info(const struct sl_node_access *node, uint64_t page, struct rte_tel_data *out);
 

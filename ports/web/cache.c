@@ -83,8 +83,8 @@ static void handle_completion_or_expiry(struct sl_source *source, short ready)
 }
 
 static struct sl_http_response *create_response(struct sl_http_cache *cache,
-                                              const struct sl_http_resource *resource,
-                                              uint64_t since)
+                                                const struct sl_http_resource *resource,
+                                                uint64_t since)
 {
     uint64_t now_ns = sl_loop_now_ns();
     struct sl_http_response *r = calloc(1, sizeof(*r));

@@ -11,10 +11,10 @@
 #include "ports/os/loop.h"
 #include "ports/web/reader.h"
 
-#define SL_HTTP_FRESH_NS     SL_SECOND_NS
-#define SL_HTTP_URGENT_NS    (SL_SECOND_NS / 10)
-#define SL_HTTP_READER_TIMEOUT_NS    30000000000ull /* a reader that runs longer is killed */
-#define SL_HTTP_CACHE_BYTES (64u << 20)    /* cache size; the oldest entries are evicted */
+#define SL_HTTP_FRESH_NS          SL_SECOND_NS
+#define SL_HTTP_URGENT_NS         (SL_SECOND_NS / 10)
+#define SL_HTTP_READER_TIMEOUT_NS 30000000000ull /* a reader that runs longer is killed */
+#define SL_HTTP_CACHE_BYTES       (64u << 20)    /* cache size; the oldest entries are evicted */
 
 struct sl_http_cache;
 

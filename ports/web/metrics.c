@@ -108,7 +108,8 @@ static void print_family(struct output *out, const struct sl_stats_snapshot *sta
 #define BUCKETS_SUFFIX "_buckets.count"
 #define SUMMARY_INFIX  "_ns."
 
-static void print_histogram(struct output *out, const struct sl_stats_snapshot *stats, uint32_t first)
+static void print_histogram(struct output *out, const struct sl_stats_snapshot *stats,
+                            uint32_t first)
 {
     char family[SL_METRIC_NAME_BYTES], total[sizeof(stats->metrics[0].name)];
     const struct sl_control_metric *m = &stats->metrics[first];

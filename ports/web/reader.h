@@ -17,7 +17,7 @@ __BEGIN_DECLS
 
 struct sl_http_reader {
     pid_t pid;    /* 0 if not running */
-    int pidfd;   /* readable once the process has exited */
+    int pidfd;    /* readable once the process has exited */
     int error_fd; /* memfd for stderr; holds a JSON error on failure */
 };
 

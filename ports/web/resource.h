@@ -14,9 +14,9 @@ struct sl_http_resource {
     const char *arguments[SL_HTTP_ARGUMENTS_MAX]; /* unused entries are NULL */
     const char *type;                             /* Content-Type */
     const char *policy;                           /* Content-Security-Policy */
-    bool is_stream;                              /* served as Server-Sent Events */
+    bool is_stream;                               /* served as Server-Sent Events */
     bool is_urgent;                               /* cached only for SL_HTTP_URGENT_NS */
-    bool accepts_since;    /* pass the ?since= value, or 0, as the command's argument */
+    bool accepts_since;  /* pass the ?since= value, or 0, as the command's argument */
     bool is_openmetrics; /* only for clients that accept this format */
 };
 

@@ -20,8 +20,8 @@
 #include "lib/api/macros.h"
 #include "ports/os/local_peer.h"
 #include "ports/web/cache.h"
-#include "ports/web/stream.h"
 #include "ports/web/request.h"
+#include "ports/web/stream.h"
 
 /* ---- Listening socket ---- */
 
@@ -288,8 +288,8 @@ static struct in6_addr identify_peer(int fd)
     getpeername(fd, &address.any, &bytes);
     if (address.any.sa_family == AF_INET6)
         return address.v6.sin6_addr;
-    peer.s6_addr32[0] =
-        address.any.sa_family == AF_INET ? address.v4.sin_addr.s_addr : sl_local_peer_credentials(fd).uid;
+    peer.s6_addr32[0] = address.any.sa_family == AF_INET ? address.v4.sin_addr.s_addr
+                                                         : sl_local_peer_credentials(fd).uid;
     return peer;
 }
 
@@ -508,7 +508,7 @@ static bool fetch_response(struct client *c, const struct sl_http_resource *reso
     const char *since = MHD_lookup_connection_value(c->connection, MHD_GET_ARGUMENT_KIND, "since");
     c->response =
         sl_http_cache_get(&server.cache, resource,
-                            resource->accepts_since && since != NULL ? strtoull(since, NULL, 10) : 0);
+                          resource->accepts_since && since != NULL ? strtoull(since, NULL, 10) : 0);
     if (c->response != NULL && c->response->status != 0)
         send_cached_response(c);
     return c->response != NULL;
@@ -630,8 +630,7 @@ int sl_http_serve(struct sl_loop *loop, int listen_fd, const struct sl_cli *cli,
     getsockopt(listen_fd, SOL_SOCKET, SO_DOMAIN, &server.family, &(socklen_t){sizeof(int)});
     server.loop = loop;
     server.names = names;
-    server.cache =
-        (struct sl_http_cache){.loop = loop, .cli = cli, .changed = handle_cache_change};
+    server.cache = (struct sl_http_cache){.loop = loop, .cli = cli, .changed = handle_cache_change};
     server.follow.loop = loop;
     server.follow.cli = cli;
     server.follow.changed = handle_stream_change;

@@ -44,8 +44,8 @@ static void append_event(struct sl_http_stream *f, const char *line)
     json_decref(json);
     if (line == NULL)
         return;
-    int bytes = asprintf(&event.text, "id: %" PRIu64 "-%" PRIu64 "\ndata: %s\n\n", event.instance_id,
-                         event.sequence, line);
+    int bytes = asprintf(&event.text, "id: %" PRIu64 "-%" PRIu64 "\ndata: %s\n\n",
+                         event.instance_id, event.sequence, line);
     free(redacted);
     if (bytes < 0)
         return;
@@ -153,7 +153,7 @@ static bool was_delivered(const struct sl_http_cursor *cursor, const struct sl_h
 }
 
 const struct sl_http_event *sl_http_stream_peek(const struct sl_http_stream *f,
-                                                 struct sl_http_cursor *cursor, bool *is_lost)
+                                                struct sl_http_cursor *cursor, bool *is_lost)
 {
     *is_lost = cursor->number < oldest_event_index(f);
     for (; !*is_lost && cursor->number < f->count; cursor->number++) {

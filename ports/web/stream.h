@@ -16,13 +16,13 @@
 
 struct sl_http_event {
     uint64_t instance_id, sequence; /* together, the SSE event ID */
-    char *text;              /* formatted as an SSE message */
+    char *text;                     /* formatted as an SSE message */
     size_t bytes;
 };
 
 /* A client's position in the event stream. */
 struct sl_http_cursor {
-    uint64_t number;         /* index of the next event to send */
+    uint64_t number;                /* index of the next event to send */
     uint64_t instance_id, sequence; /* from the Last-Event-ID header */
 };
 
@@ -47,7 +47,8 @@ struct sl_http_stream {
 };
 
 /* Add a subscriber, starting the reader if necessary. Returns 0 or a negative errno value. */
-int sl_http_stream_subscribe(struct sl_http_stream *stream, const struct sl_http_resource *resource);
+int sl_http_stream_subscribe(struct sl_http_stream *stream,
+                             const struct sl_http_resource *resource);
 void sl_http_stream_unsubscribe(struct sl_http_stream *stream);
 
 /* Return a cursor that resumes after Last-Event-ID `id`, or at the oldest event if it is empty. */
@@ -58,4 +59,4 @@ struct sl_http_cursor sl_http_stream_seek(const struct sl_http_stream *stream, c
  * it has already been overwritten.
  */
 const struct sl_http_event *sl_http_stream_peek(const struct sl_http_stream *stream,
-                                                 struct sl_http_cursor *cursor, bool *is_lost);
+                                                struct sl_http_cursor *cursor, bool *is_lost);

@@ -159,7 +159,8 @@ TEST_F(EtcdOutage, EndpointsOfDifferentClustersRaiseAlarm)
     EXPECT_TRUE(reader.await_alarm(SL_AUTHORITY_CLUSTER_MISMATCH, "different etcd clusters"));
     EXPECT_EQ(reader.policies.size(), 2u);
     list_again(etcds[!first]);
-    EXPECT_TRUE(reader.await_alarm_cleared(SL_AUTHORITY_CLUSTER_MISMATCH)); /* the other one does not answer */
+    EXPECT_TRUE(reader.await_alarm_cleared(
+        SL_AUTHORITY_CLUSTER_MISMATCH)); /* the other one does not answer */
     Authority one(etcds[!first].endpoints());
     Follower next(one.store);
     EXPECT_TRUE(next.until("has all of one", [&] { return !next.heartbeats.empty(); }));

@@ -5,9 +5,9 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/embed/invalid_calls.h"
 #include "tests/embed/network.h"
 #include "tests/embed/pools.h"
-#include "tests/embed/invalid_calls.h"
 
 /*
  * Applications do this after a name conflict. The three events originate from a received frame, a

@@ -52,9 +52,9 @@ class LanCluster : public testing::TestWithParam<bool>
             ASSERT_EQ(0, sl_engine_disable_rejoin(host.node->engine, network.now_ns, nullptr, 0));
         }
         if (!saved.empty()) {
-            ASSERT_EQ(0,
-                      sl_engine_add_former_peers(host.node->engine, network.now_ns, Endpoints(saved).data(),
-                                       saved.size() * sizeof(sl_endpoint)));
+            ASSERT_EQ(0, sl_engine_add_former_peers(host.node->engine, network.now_ns,
+                                                    Endpoints(saved).data(),
+                                                    saved.size() * sizeof(sl_endpoint)));
         }
         ASSERT_EQ(0,
                   sl_node_join(host.node, network.now_ns, Endpoints(seeds).data(), seeds.size()));

@@ -50,7 +50,8 @@ TEST_F(Owner, FullVoterIgnoresNewRequestersUntilVotesExpire)
             id++;
             for (uint32_t i = 0; i < groups; i++)
                 ask.groups.all[i] = {(uint32_t)id * 100 + i, 0, 0};
-        } while (id < 2000 && sl_voter_handle_ask(a.node->engine, id + groups * 10000, &ask, &grant));
+        } while (id < 2000 &&
+                 sl_voter_handle_ask(a.node->engine, id + groups * 10000, &ask, &grant));
         return id - 1;
     };
     Run(4100);

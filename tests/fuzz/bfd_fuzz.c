@@ -133,8 +133,10 @@ static void replay_input(struct sl_bfd_sessions *table, const uint8_t *at, const
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static uint8_t memory[16384] __attribute__((aligned(SL_CACHE_LINE)));
-    static const struct sl_bfd_host host = {
-        .alloc_buffer = alloc_buffer, .send = on_send, .send_echo = on_send_echo, .changed = on_change};
+    static const struct sl_bfd_host host = {.alloc_buffer = alloc_buffer,
+                                            .send = on_send,
+                                            .send_echo = on_send_echo,
+                                            .changed = on_change};
     struct sl_arena arena = {.base = memory, .size_bytes = sizeof(memory)};
     memset(memory, 0, sizeof(memory));
     echo_length_bytes = 0;

@@ -466,7 +466,7 @@ static void send_forgery(uint32_t to, uint64_t which)
     f.plane = run.mode & PLANES && choice & 8;
     if (run.mode & SEALED)
         sl_seal_encrypt(&adversary->sealing->seal, f.bytes, f.length_bytes,
-                          choice & 48 ? id_of(to) : 0);
+                        choice & 48 ? id_of(to) : 0);
     deliver(f);
 }
 
@@ -556,14 +556,15 @@ static void announce(struct host *h, uint64_t choice)
     if (run.mode & ADVERSARY) {
         sl_node_run_command(h->node, run.now_ns, write_unchecked, NULL, (uint32_t)choice);
         sl_node_run_command(h->node, run.now_ns, write_unchecked, keys[choice % SL_COUNT_OF(keys)],
-                    (uint32_t)choice);
+                            (uint32_t)choice);
     }
 }
 
 static void replace_tags(struct host *h, uint64_t choice)
 {
     static const char tags[] = "k0=v\nrole=cache\nk1=\n";
-    sl_node_run_command(h->node, run.now_ns, sl_tags_replace, tags, (uint32_t)(choice % sizeof(tags)));
+    sl_node_run_command(h->node, run.now_ns, sl_tags_replace, tags,
+                        (uint32_t)(choice % sizeof(tags)));
 }
 
 static void drain(struct host *h, uint64_t choice)
@@ -577,8 +578,9 @@ static void aggregate(struct host *h, uint64_t choice)
 {
     struct sl_aggregate result;
     const char *key = key_of(choice);
-    sl_node_run_command(h->node, run.now_ns, choice & 4 ? sl_aggregate_request : sl_aggregate_request_unprivileged,
-                key, (uint32_t)strlen(key));
+    sl_node_run_command(h->node, run.now_ns,
+                        choice & 4 ? sl_aggregate_request : sl_aggregate_request_unprivileged, key,
+                        (uint32_t)strlen(key));
     sl_aggregate_read(h->node->engine, key, strlen(key), choice & 8 ? "far" : NULL, &result);
 }
 
@@ -691,7 +693,7 @@ static void put_policy(struct host *h, uint64_t choice)
     if (!sl_policy_sign(&policy, cluster, &run.authority))
         return;
     sl_node_run_command(h->node, run.now_ns, sl_policies_put, record,
-                sl_policy_write(record, sizeof(record), cluster, &policy));
+                        sl_policy_write(record, sizeof(record), cluster, &policy));
     sl_node_run_command(h->node, run.now_ns, sl_policies_heartbeat, &heartbeat, sizeof(heartbeat));
     sl_policies_status(h->node->engine, run.now_ns, &status);
     sl_policies_list(h->node->engine, &after, &policy, 1);

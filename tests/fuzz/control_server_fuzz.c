@@ -315,9 +315,11 @@ static void start_server(void)
     SL_NODE_EXPOSE(&node, fastprobe, .neighbors = neighbors);
     snprintf(path, sizeof(path), "/tmp/starling-fuzz-%d.sock", (int)getpid());
     sl_log_set_level(SL_LOG_ERROR);
-    struct sl_control_socket_config options = {.path = path, .group = "", .mode = 0600, .admin_group = ""};
+    struct sl_control_socket_config options = {
+        .path = path, .group = "", .mode = 0600, .admin_group = ""};
     SL_ASSERT(sl_loop_open(&loop) == 0 && sl_loop_add(&loop, &results) == 0);
-    SL_ASSERT(sl_control_server_create(&server, &loop, &options, SL_CONTROL_DEFAULT_TIMEOUTS, &node) == 0);
+    SL_ASSERT(sl_control_server_create(&server, &loop, &options, SL_CONTROL_DEFAULT_TIMEOUTS,
+                                       &node) == 0);
     atexit(stop_server);
 }
 

@@ -185,7 +185,7 @@ static void command(struct run *r)
         break;
     case 3:
         sl_engine_report_stall(r->engine, r->now_ns, (enum sl_stall)(consume(r, 1) % 4),
-                             consume(r, 4));
+                               consume(r, 4));
         break;
     case 4:
         sl_engine_charge_traffic(r->engine, r->now_ns, consume(r, 3), consume(r, 3));

@@ -173,8 +173,10 @@ static void receive(struct run *r, uint64_t how)
         sl_be16_store(record + 2, (uint16_t)wanted);
         fix_up_record(r, record, (uint32_t)wanted);
     }
-    struct sl_frame_io io = {
-        .bytes = frame, .length_bytes = length, .capacity_bytes = length, .from = address_of(sender)};
+    struct sl_frame_io io = {.bytes = frame,
+                             .length_bytes = length,
+                             .capacity_bytes = length,
+                             .from = address_of(sender)};
     (void)sl_fast_process_frame(sl_engine_fast(r->engine), &r->lane, r->now_ns, &io, input);
     step(r, io.to_engine ? input : NULL);
     free(input);
@@ -207,8 +209,11 @@ static void command(struct run *r, uint64_t which)
 
 static void *create(struct run *r, const struct sl_ownership_config *ownership)
 {
-    const struct sl_host host = {
-        .context = r, .alloc_buffer = alloc_buffer, .send = on_send, .event = on_event, .retire = retire};
+    const struct sl_host host = {.context = r,
+                                 .alloc_buffer = alloc_buffer,
+                                 .send = on_send,
+                                 .event = on_event,
+                                 .retire = retire};
     struct sl_config config;
     SL_ASSERT(sl_profile_load(&config, "lan") == 0);
     strcpy(config.cluster_name, "murmuration");

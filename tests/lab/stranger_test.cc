@@ -93,7 +93,8 @@ TEST_F(Stranger, ForgedLeaveWithHighestIncarnationIsRefuted)
 {
     Bytes frame_left = frame(SL_FRAME_GOSSIP, "stranger"), record(SL_RECORD_LEFT_BYTES);
     /* Others' records about a member are accepted up to two minutes below the greatest word. */
-    uint64_t word = sl_word_with_status(sl_word_max_acceptable((uint64_t)time(nullptr) - 180), SL_LEFT);
+    uint64_t word =
+        sl_word_with_status(sl_word_max_acceptable((uint64_t)time(nullptr) - 180), SL_LEFT);
     sl_record_write_left(record.data(), SL_RECORD_LEFT_BYTES, id_of("n2"), word);
     frame_left.insert(frame_left.end(), record.begin(), record.end());
     send_as_stranger(frame_left, "10.77.0.1");

@@ -22,9 +22,10 @@ class Versions : public ::testing::Test
     {
         void *library = dlopen(SL_LATER_LIBRARY, RTLD_NOW | RTLD_LOCAL);
         EXPECT_NE(library, nullptr) << dlerror();
-        ClusterVersion later = {(decltype(&sl_engine_create))dlsym(library, "sl_engine_create"),
-                                (decltype(&sl_engine_step))dlsym(library, "sl_engine_step"),
-                                (decltype(&sl_fast_process_frame))dlsym(library, "sl_fast_process_frame")};
+        ClusterVersion later = {
+            (decltype(&sl_engine_create))dlsym(library, "sl_engine_create"),
+            (decltype(&sl_engine_step))dlsym(library, "sl_engine_step"),
+            (decltype(&sl_fast_process_frame))dlsym(library, "sl_fast_process_frame")};
         EXPECT_TRUE(later.step != nullptr && later.step != sl_engine_step);
         cluster.version = [=](int number) { return is_later(number) ? later : ClusterVersion(); };
         // The later ones never reach each other directly.

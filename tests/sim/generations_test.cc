@@ -16,7 +16,8 @@ struct Generations {
     {
         sim_history_destroy(&history);
     }
-    void silence(sim_blackout_kind kind, uint32_t a, uint32_t b, uint64_t from_ns, uint64_t until_ns)
+    void silence(sim_blackout_kind kind, uint32_t a, uint32_t b, uint64_t from_ns,
+                 uint64_t until_ns)
     {
         const sim_blackout s = {from_ns, until_ns, kind, a, b};
         sim_blackout_start(&history, &s);

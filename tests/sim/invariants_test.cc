@@ -148,7 +148,8 @@ TEST(SimInvariants, DetectsBfdTimingViolations)
     sim_timed_condition longer = exactly, shorter = exactly;
     longer.lasted_ns++;
     shorter.lasted_ns--;
-    EXPECT_TRUE(sim_check_bfd_late_timeout(&v, &exactly) && sim_check_bfd_early_timeout(&v, &exactly));
+    EXPECT_TRUE(sim_check_bfd_late_timeout(&v, &exactly) &&
+                sim_check_bfd_early_timeout(&v, &exactly));
     EXPECT_TRUE(sim_check_bfd_recovery(&v, &exactly) && sim_check_back_off(&v, &exactly));
     EXPECT_TRUE(sim_check_bfd_follows_peer(&v, 0, 0, 1, true));
     EXPECT_EQ(sim_count_violations(&v), 0u);

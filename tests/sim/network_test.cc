@@ -57,7 +57,7 @@ class Network : public ::testing::Test
     }
     // Return the fate of a packet sent from zone `from` to zone `to`.
     sim_delivery decide(uint32_t from, uint32_t to, uint32_t bytes = 100, uint64_t now_ns = 0,
-                    uint32_t node = 0)
+                        uint32_t node = 0)
     {
         sim_packet_info passage = {now_ns, 2 * from + node, 2 * to + 1, bytes, 0, 0};
         return sim_network_plan_delivery(&network, &passage);

@@ -47,7 +47,7 @@ ClusterNode &Cluster::start(int number, const std::vector<int> &seeds, const cha
     for (int one : former(number))
         known.push_back(address_of(one));
     EXPECT_EQ(sl_engine_add_former_peers(nodes[number]->engine, now_ns_, known.data(),
-                               (uint32_t)(known.size() * sizeof(sl_endpoint))),
+                                         (uint32_t)(known.size() * sizeof(sl_endpoint))),
               0);
     EXPECT_EQ(sl_engine_join(nodes[number]->engine, now_ns_, where.data(), (uint32_t)where.size()),
               0);
@@ -260,7 +260,7 @@ void ClusterNode::receive(const ClusterPacket &packet)
     uint64_t charged_before = counters_.charged_bytes, served_before = counters_.served_bytes;
     sl_verdict verdict = version_.frame(sl_engine_fast(engine), &lane_, cluster.now(), &io, input);
     sl_engine_charge_traffic(engine, cluster.now(), counters_.charged_bytes - charged_before,
-                           counters_.served_bytes - served_before);
+                             counters_.served_bytes - served_before);
     if (verdict == SL_VERDICT_REPLY)
         send_to(packet.from, io.bytes, io.length_bytes);
     if (verdict == SL_VERDICT_RELAY)

@@ -342,7 +342,8 @@ class FakeNode
         } else if (command.run == sl_service_announce) {
             memcpy(&service, arguments, sizeof(service));
             result = soft.write_status;
-        } else if (command.run == sl_aggregate_request || command.run == sl_aggregate_request_unprivileged) {
+        } else if (command.run == sl_aggregate_request ||
+                   command.run == sl_aggregate_request_unprivileged) {
             asked.emplace_back(arguments, command.bytes);
             requested_as_reader = command.run == sl_aggregate_request_unprivileged;
             result = soft.write_status;

@@ -17,7 +17,8 @@ struct sim_byte_window {
 };
 
 /* Add bytes to the current bucket and return the total for the window. */
-static inline uint32_t sim_byte_window_add(struct sim_byte_window *s, uint64_t now_ns, uint32_t bytes)
+static inline uint32_t sim_byte_window_add(struct sim_byte_window *s, uint64_t now_ns,
+                                           uint32_t bytes)
 {
     uint64_t number = now_ns / SIM_SECOND_PART_NS;
     if (number - s->part_number >= SIM_SECOND_PARTS) {

@@ -66,8 +66,8 @@ bool sim_generation_is_reused(const struct sim_history *l, uint32_t node, uint64
 
 void sim_blackout_start(struct sim_history *l, const struct sim_blackout *blackout)
 {
-    l->blackouts =
-        sim_array_grow(l->blackouts, l->blackout_count, &l->blackout_capacity, sizeof(*l->blackouts));
+    l->blackouts = sim_array_grow(l->blackouts, l->blackout_count, &l->blackout_capacity,
+                                  sizeof(*l->blackouts));
     uint32_t at = l->blackout_count++;
     for (; at > 0 && l->blackouts[at - 1].from_ns > blackout->from_ns; at--)
         l->blackouts[at] = l->blackouts[at - 1];
@@ -75,7 +75,7 @@ void sim_blackout_start(struct sim_history *l, const struct sim_blackout *blacko
 }
 
 void sim_blackout_end(struct sim_history *l, enum sim_blackout_kind kind, uint32_t a, uint32_t b,
-                     uint64_t at_ns)
+                      uint64_t at_ns)
 {
     for (uint32_t i = 0; i < l->blackout_count; i++) {
         struct sim_blackout *s = &l->blackouts[i];
@@ -91,7 +91,7 @@ static bool affects_zone(const struct sim_blackout *s, uint32_t zone)
 
 /* Blackouts may overlap, so at_ns tracks how far the interval has been accounted for. */
 uint64_t sim_history_connected_ns(const struct sim_history *l, uint32_t zone, uint64_t from_ns,
-                            uint64_t until_ns)
+                                  uint64_t until_ns)
 {
     uint64_t at_ns = from_ns, connected_ns = 0;
     for (uint32_t i = 0; i < l->blackout_count; i++) {

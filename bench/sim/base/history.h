@@ -10,7 +10,7 @@
 __BEGIN_DECLS
 
 #define SIM_GENERATION_NONE UINT32_MAX
-#define SIM_ENDLESS   UINT64_MAX
+#define SIM_ENDLESS         UINT64_MAX
 
 /*
  * One run of a node. Two runs that start in the same second share a generation number; lookups
@@ -24,9 +24,9 @@ struct sim_generation {
 
 /* A blackout is a period in which some nodes miss updates. They gossip stale state afterward. */
 enum sim_blackout_kind {
-    SIM_BLACKOUT_PARTITION,   /* zones a and b are partitioned in at least one direction */
+    SIM_BLACKOUT_PARTITION,  /* zones a and b are partitioned in at least one direction */
     SIM_BLACKOUT_EMPTY_ZONE, /* zone a (equal to b) has no running node, so it looks partitioned */
-    SIM_BLACKOUT_NODE,  /* node a is paused, starved or clogged */
+    SIM_BLACKOUT_NODE,       /* node a is paused, starved or clogged */
 };
 
 struct sim_blackout {
@@ -37,7 +37,7 @@ struct sim_blackout {
 
 struct sim_history {
     struct sim_generation *all;
-    uint32_t *latest;             /* each node's newest index in `all`, or SIM_GENERATION_NONE */
+    uint32_t *latest;               /* each node's newest index in `all`, or SIM_GENERATION_NONE */
     struct sim_blackout *blackouts; /* sorted by start time */
     uint32_t count, capacity, blackout_count, blackout_capacity, node_count;
     uint32_t ended; /* number of generations that have ended */
@@ -48,18 +48,20 @@ bool sim_history_create(struct sim_history *lives, uint32_t nodes);
 void sim_history_destroy(struct sim_history *lives);
 
 /* Make this the node's current generation, ending the previous one if it differs. */
-void sim_generation_start(struct sim_history *lives, uint32_t node, uint64_t generation, uint64_t at_ns);
+void sim_generation_start(struct sim_history *lives, uint32_t node, uint64_t generation,
+                          uint64_t at_ns);
 void sim_generation_end(struct sim_history *lives, uint32_t node, uint64_t at_ns);
 /* Return when a generation ended, SIM_ENDLESS if it is running, or 0 if it never existed. */
-uint64_t sim_generation_ended_ns(const struct sim_history *lives, uint32_t node, uint64_t generation);
+uint64_t sim_generation_ended_ns(const struct sim_history *lives, uint32_t node,
+                                 uint64_t generation);
 /* Return true if the node started more than once with this generation number. */
 bool sim_generation_is_reused(const struct sim_history *lives, uint32_t node, uint64_t generation);
 
 void sim_blackout_start(struct sim_history *lives, const struct sim_blackout *blackout);
-void sim_blackout_end(struct sim_history *lives, enum sim_blackout_kind kind, uint32_t a, uint32_t b,
-                     uint64_t at_ns);
+void sim_blackout_end(struct sim_history *lives, enum sim_blackout_kind kind, uint32_t a,
+                      uint32_t b, uint64_t at_ns);
 /* Return how much of the interval was outside all blackouts that affect the zone. */
 uint64_t sim_history_connected_ns(const struct sim_history *lives, uint32_t zone, uint64_t from_ns,
-                            uint64_t until_ns);
+                                  uint64_t until_ns);
 
 __END_DECLS

@@ -34,8 +34,8 @@ record_violation(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns, c
     return false;
 }
 
-void sim_record_violation(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns, uint32_t viewer,
-                     uint32_t member)
+void sim_record_violation(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns,
+                          uint32_t viewer, uint32_t member)
 {
     record_violation(v, rule, at_ns, "n%u, about n%u", viewer + 1, member + 1);
 }
@@ -60,8 +60,8 @@ bool sim_check_no_resurrection(struct sim_invariants *v, const struct sim_change
                             c->viewer + 1, c->member + 1, c->word, c->gone_ns / 1000000);
 }
 
-bool sim_check_word_monotonic(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer, uint32_t member,
-                    uint64_t before, uint64_t now)
+bool sim_check_word_monotonic(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer,
+                              uint32_t member, uint64_t before, uint64_t now)
 {
     if (now >= before || now == 0) /* 0 means that the member was reaped */
         return true;
@@ -95,7 +95,7 @@ bool sim_check_refuted(struct sim_invariants *v, uint64_t at_ns, uint32_t node, 
 #define SENT_MAX  ((SL_STEP_RECORDS_MAX + SL_STEP_TIMERS_MAX) * SL_FANOUT_MAX)
 
 bool sim_check_bounded_work(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t steps,
-                    uint32_t sent)
+                            uint32_t sent)
 {
     if (steps <= STEPS_MAX && sent <= steps * SENT_MAX)
         return true;
@@ -119,8 +119,8 @@ bool sim_check_queue(struct sim_invariants *v, uint64_t at_ns, uint32_t node, ui
  */
 #define PEAK_SHARE 4 /* a single second may exceed the limit by 1/PEAK_SHARE */
 
-bool sim_check_peak_bandwidth(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t bytes,
-                     uint64_t cap_bytes)
+bool sim_check_peak_bandwidth(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
+                              uint64_t bytes, uint64_t cap_bytes)
 {
     if (bytes <= cap_bytes + cap_bytes / PEAK_SHARE)
         return true;
@@ -138,8 +138,8 @@ bool sim_check_mean_bytes(struct sim_invariants *v, uint64_t at_ns, uint32_t nod
                             mean_bytes, SIM_MEAN_SECONDS, cap_bytes);
 }
 
-bool sim_check_bytes_to_stopped_node(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t bytes,
-                          uint64_t cap_bytes)
+bool sim_check_bytes_to_stopped_node(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
+                                     uint64_t bytes, uint64_t cap_bytes)
 {
     if (bytes <= cap_bytes)
         return true;
@@ -148,8 +148,8 @@ bool sim_check_bytes_to_stopped_node(struct sim_invariants *v, uint64_t at_ns, u
                             cap_bytes);
 }
 
-bool sim_check_sync_duration(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t took_ns,
-                       uint64_t bound_ns)
+bool sim_check_sync_duration(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
+                             uint64_t took_ns, uint64_t bound_ns)
 {
     if (took_ns <= bound_ns)
         return true;
@@ -211,7 +211,7 @@ bool sim_check_item_change(struct sim_invariants *v, const struct sim_item_chang
 }
 
 bool sim_check_event_once(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer,
-                        uint32_t originator, bool is_duplicate)
+                          uint32_t originator, bool is_duplicate)
 {
     return !is_duplicate || record_violation(v, SIM_RULE_EVENT_TWICE, at_ns, "n%u, an event of n%u",
                                              viewer + 1, originator + 1);
@@ -227,14 +227,16 @@ static bool record_timing_violation(struct sim_invariants *v, enum sim_rule rule
         l->node + 1, what, l->other + 1, l->lasted_ns / 1000, l->bound_ns / 1000);
 }
 
-bool sim_check_bfd_late_timeout(struct sim_invariants *v, const struct sim_timed_condition *deafness)
+bool sim_check_bfd_late_timeout(struct sim_invariants *v,
+                                const struct sim_timed_condition *deafness)
 {
     return deafness->lasted_ns <= deafness->bound_ns ||
            record_timing_violation(v, SIM_RULE_SESSION_DEAF, deafness,
                                    "is up, but receives nothing from");
 }
 
-bool sim_check_bfd_early_timeout(struct sim_invariants *v, const struct sim_timed_condition *silence)
+bool sim_check_bfd_early_timeout(struct sim_invariants *v,
+                                 const struct sim_timed_condition *silence)
 {
     return silence->lasted_ns >= silence->bound_ns ||
            record_timing_violation(v, SIM_RULE_SESSION_HASTY, silence, "timed out too early on");
@@ -246,8 +248,8 @@ bool sim_check_bfd_pause(struct sim_invariants *v, uint64_t at_ns, uint32_t node
                             other + 1);
 }
 
-bool sim_check_bfd_follows_peer(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t other,
-                         bool agrees)
+bool sim_check_bfd_follows_peer(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
+                                uint32_t other, bool agrees)
 {
     return agrees ||
            record_violation(v, SIM_RULE_SESSION_SPLIT, at_ns,

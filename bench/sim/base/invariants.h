@@ -90,16 +90,17 @@ struct sim_item_change {
 
 /* Record a violation of a rule about a viewer's knowledge of a member. */
 void sim_record_violation(struct sim_invariants *invariants, enum sim_rule rule, uint64_t at_ns,
-                     uint32_t viewer, uint32_t member);
+                          uint32_t viewer, uint32_t member);
 
 /* Each check below returns true if its rule holds, and records a violation otherwise. */
-bool sim_check_item_change(struct sim_invariants *invariants, const struct sim_item_change *holding);
+bool sim_check_item_change(struct sim_invariants *invariants,
+                           const struct sim_item_change *holding);
 /* `is_duplicate` is true if the viewer has already reported this event since it started. */
 bool sim_check_event_once(struct sim_invariants *invariants, uint64_t at_ns, uint32_t viewer,
-                        uint32_t originator, bool is_duplicate);
+                          uint32_t originator, bool is_duplicate);
 bool sim_check_change(struct sim_invariants *invariants, const struct sim_change *change);
 bool sim_check_word_monotonic(struct sim_invariants *invariants, uint64_t at_ns, uint32_t viewer,
-                    uint32_t member, uint64_t before, uint64_t now);
+                              uint32_t member, uint64_t before, uint64_t now);
 /*
  * Check that a viewer does not consider a generation alive long after it ended (by a crash, a leave
  * or a newer generation). gone_ns counts from that end, or from the viewer's join if later. It
@@ -108,25 +109,25 @@ bool sim_check_word_monotonic(struct sim_invariants *invariants, uint64_t at_ns,
 bool sim_check_no_resurrection(struct sim_invariants *invariants, const struct sim_change *change);
 /* Check the bytes sent and received in the last second against the bandwidth limit. */
 bool sim_check_peak_bandwidth(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
-                     uint64_t bytes, uint64_t cap_bytes);
+                              uint64_t bytes, uint64_t cap_bytes);
 /* Length of the window over which sim_check_mean_bytes() expects the rate to be averaged. */
 #define SIM_MEAN_SECONDS 3
 bool sim_check_mean_bytes(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                           uint64_t mean_bytes, uint64_t cap_bytes);
 /* Check the bytes sent to a stopped node in the last second against the bandwidth limit. */
-bool sim_check_bytes_to_stopped_node(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
-                          uint64_t bytes, uint64_t cap_bytes);
+bool sim_check_bytes_to_stopped_node(struct sim_invariants *invariants, uint64_t at_ns,
+                                     uint32_t node, uint64_t bytes, uint64_t cap_bytes);
 /* Check that the node's state word, `now`, supersedes the accusation that it just received. */
 bool sim_check_refuted(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                        uint64_t accused, uint64_t now);
 /* Check the number of consecutive engine steps without input, and the frames that they sent. */
 bool sim_check_bounded_work(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
-                    uint32_t steps, uint32_t sent);
+                            uint32_t steps, uint32_t sent);
 bool sim_check_queue(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                      uint64_t waiting, uint64_t capacity);
 /* Check that an anti-entropy session has not run for longer than `bound_ns`. */
 bool sim_check_sync_duration(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
-                       uint64_t took_ns, uint64_t bound_ns);
+                             uint64_t took_ns, uint64_t bound_ns);
 /*
  * Check that an anti-entropy session reduced the number of members on which two views differ. This
  * is valid only for a session that completed while the cluster was stable.
@@ -145,19 +146,23 @@ struct sim_timed_condition {
 };
 
 /* Check that a BFD session that is up has received a packet within its detection time. */
-bool sim_check_bfd_late_timeout(struct sim_invariants *invariants, const struct sim_timed_condition *deafness);
+bool sim_check_bfd_late_timeout(struct sim_invariants *invariants,
+                                const struct sim_timed_condition *deafness);
 /* Check that a BFD session did not time out before its detection time. */
-bool sim_check_bfd_early_timeout(struct sim_invariants *invariants, const struct sim_timed_condition *silence);
+bool sim_check_bfd_early_timeout(struct sim_invariants *invariants,
+                                 const struct sim_timed_condition *silence);
 /* Record a violation: a BFD session timed out during a peer pause that its timers allow. */
 bool sim_check_bfd_pause(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
-                     uint32_t other);
+                         uint32_t other);
 /* Check that a BFD session followed the state that its peer signaled. */
 bool sim_check_bfd_follows_peer(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
-                         uint32_t other, bool agrees);
+                                uint32_t other, bool agrees);
 /* Check that a BFD session does not stay down too long after the last fault. */
-bool sim_check_bfd_recovery(struct sim_invariants *invariants, const struct sim_timed_condition *wait);
+bool sim_check_bfd_recovery(struct sim_invariants *invariants,
+                            const struct sim_timed_condition *wait);
 /* Check that a flapping fast neighbor stayed down for its whole backoff time. */
-bool sim_check_back_off(struct sim_invariants *invariants, const struct sim_timed_condition *absence);
+bool sim_check_back_off(struct sim_invariants *invariants,
+                        const struct sim_timed_condition *absence);
 
 /* Record a violation if `is_duplicate`, which means that both nodes serve the group. */
 bool sim_check_one_owner(struct sim_invariants *invariants, uint64_t at_ns, const char *group,

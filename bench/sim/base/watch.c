@@ -8,7 +8,7 @@
 #include "bench/sim/language/scenario.h"
 
 uint32_t sim_record_incident(struct sim_watch *w, enum sim_incident_kind kind,
-                        const struct sim_incident *incident)
+                             const struct sim_incident *incident)
 {
     struct sim_incident_list *list = &w->incidents[kind];
     list->all = sim_array_grow(list->all, list->count, &list->capacity, sizeof(*list->all));
@@ -25,13 +25,15 @@ uint32_t sim_record_node_start(struct sim_watch *w, uint64_t at_ns, uint32_t nod
 
 void sim_record_observation(struct sim_incident *n, uint64_t at_ns, uint32_t viewer)
 {
-    n->observations = sim_array_grow(n->observations, n->count, &n->capacity, sizeof(*n->observations));
+    n->observations =
+        sim_array_grow(n->observations, n->count, &n->capacity, sizeof(*n->observations));
     n->observations[n->count++] = (struct sim_observation){at_ns, viewer};
 }
 
 void sim_incident_exclude_viewer(struct sim_incident *n, uint32_t viewer)
 {
-    n->excluded = sim_array_grow(n->excluded, n->excluded_count, &n->excluded_capacity, sizeof(*n->excluded));
+    n->excluded =
+        sim_array_grow(n->excluded, n->excluded_count, &n->excluded_capacity, sizeof(*n->excluded));
     n->excluded[n->excluded_count++] = viewer;
 }
 
@@ -58,7 +60,7 @@ void sim_watch_destroy(struct sim_watch *w)
 }
 
 uint64_t sim_incident_latency(const struct sim_incident *n, uint8_t *counts, uint32_t total,
-                          uint32_t millionths)
+                              uint32_t millionths)
 {
     uint64_t wanted = ((uint64_t)total * millionths + SIM_MILLION - 1) / SIM_MILLION;
     uint64_t seen = 0, latency_ns = SIM_NEVER;
@@ -88,7 +90,7 @@ void sim_record_action_time(struct sim_watch *w, uint64_t at_ns)
 }
 
 uint64_t sim_convergence_time_ns(const struct sim_watch *w, const struct sim_samples *samples,
-                         uint32_t millionths)
+                                 uint32_t millionths)
 {
     uint64_t took_ns = SIM_NEVER;
     for (uint32_t i = 0; i < samples->count; i++) {

@@ -9,7 +9,7 @@
 
 __BEGIN_DECLS
 
-#define SIM_NEVER     UINT64_MAX
+#define SIM_NEVER         UINT64_MAX
 #define SIM_INCIDENT_NONE UINT32_MAX
 
 struct sim_observation {
@@ -33,7 +33,7 @@ struct sim_incident {
     uint64_t word; /* for updates and removals, the lowest state word that reflects it */
     uint32_t node; /* affected node, or zone index if of_zone is set */
     bool of_zone;
-    uint32_t earlier;         /* index of the node's previous incident, or SIM_INCIDENT_NONE */
+    uint32_t earlier; /* index of the node's previous incident, or SIM_INCIDENT_NONE */
     struct sim_observation *observations; /* sorted by time */
     uint32_t count, capacity;
     /*
@@ -76,7 +76,7 @@ struct sim_watch {
 
 /* These two functions return the index of the new entry. */
 uint32_t sim_record_incident(struct sim_watch *watch, enum sim_incident_kind kind,
-                        const struct sim_incident *incident);
+                             const struct sim_incident *incident);
 uint32_t sim_record_node_start(struct sim_watch *watch, uint64_t at_ns, uint32_t node);
 void sim_record_observation(struct sim_incident *incident, uint64_t at_ns, uint32_t viewer);
 void sim_incident_exclude_viewer(struct sim_incident *incident, uint32_t viewer);
@@ -88,7 +88,7 @@ void sim_watch_destroy(struct sim_watch *watch);
  * `counts` is 1 for each of the `total` viewers to include. It is modified temporarily.
  */
 uint64_t sim_incident_latency(const struct sim_incident *incident, uint8_t *counts, uint32_t total,
-                          uint32_t millionths);
+                              uint32_t millionths);
 
 /* Advance the time of the last action, from which convergence is measured. */
 void sim_record_action_time(struct sim_watch *watch, uint64_t at_ns);
@@ -98,7 +98,7 @@ void sim_record_action_time(struct sim_watch *watch, uint64_t at_ns);
  * 100%, they must also stay converged until the end of the run.
  */
 uint64_t sim_convergence_time_ns(const struct sim_watch *watch, const struct sim_samples *samples,
-                         uint32_t millionths);
+                                 uint32_t millionths);
 
 /* Sort the values and return the nearest-rank percentile, or SIM_NEVER if there are none. */
 uint64_t sim_percentile(uint64_t *values, uint32_t count, uint32_t percentile);

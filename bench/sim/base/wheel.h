@@ -46,7 +46,7 @@ struct sim_wheel {
     void **slabs;
     uint32_t slab_count;
     uint32_t consumed; /* entries consumed from the current tick's first chunk */
-    uint64_t tick;  /* current time */
+    uint64_t tick;     /* current time */
 };
 
 static inline uint64_t sim_tick_ns(uint64_t tick)

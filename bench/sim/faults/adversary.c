@@ -46,8 +46,8 @@ static void replay_record(struct sim_forgery *l, uint32_t topic)
     }
     if (!sim_forgery_should_fuzz(l))
         return;
-    uint8_t *changed =
-        out + SL_RECORD_HEAD_BYTES + sim_forgery_rand_below(l, r->length_bytes - SL_RECORD_HEAD_BYTES);
+    uint8_t *changed = out + SL_RECORD_HEAD_BYTES +
+                       sim_forgery_rand_below(l, r->length_bytes - SL_RECORD_HEAD_BYTES);
     *changed = (uint8_t)sim_forgery_fuzz(l, *changed + 1u, UINT8_MAX);
     if (topic != 1 && sl_record_is_signed(out) && r->length_bytes > SL_SIGNATURE_BYTES + 20 &&
         sim_forgery_chance(l, 50))
@@ -56,8 +56,9 @@ static void replay_record(struct sim_forgery *l, uint32_t topic)
 
 static void add_records(struct sim_forgery *l)
 {
-    static void (*const invent[])(struct sim_forgery * l) = {
-        sim_forgery_add_member_record, sim_forgery_add_skippable_record, sim_forgery_add_state_record};
+    static void (*const invent[])(struct sim_forgery * l) = {sim_forgery_add_member_record,
+                                                             sim_forgery_add_skippable_record,
+                                                             sim_forgery_add_state_record};
     uint32_t topic = (uint32_t)l->attack->topic - SIM_ABOUT_MEMBERS;
     if (l->attack->topic > SIM_ABOUT_STATE)
         topic = sim_forgery_rand_below(l, 3);
@@ -93,7 +94,8 @@ static void write_header(struct sim_forgery *l, uint8_t type, uint32_t probe)
 static void write_probe(struct sim_forgery *l, uint32_t target, uint32_t prober)
 {
     const bool is_ack = l->frame[SL_HEADER_TYPE_AT] == SL_FRAME_ACK;
-    const uint32_t status = is_ack && !sim_forgery_should_fuzz(l) ? SL_ALIVE : sim_forgery_rand_below(l, 4);
+    const uint32_t status =
+        is_ack && !sim_forgery_should_fuzz(l) ? SL_ALIVE : sim_forgery_rand_below(l, 4);
     const struct sl_probe_body body = {
         .target_id = sim_forgery_id(l, target),
         .prober_id = sim_forgery_id(l, prober),
@@ -106,8 +108,8 @@ static void write_probe(struct sim_forgery *l, uint32_t target, uint32_t prober)
 static void write_sync(struct sim_forgery *l, struct sl_sync_body body)
 {
     const bool is_of_state = sl_frame_is_state(l->frame[SL_HEADER_TYPE_AT]);
-    body.first_id = sim_forgery_chance(l, 30) ? sim_forgery_fuzz(l, body.first_id, UINT64_MAX)
-                                              : body.first_id;
+    body.first_id =
+        sim_forgery_chance(l, 30) ? sim_forgery_fuzz(l, body.first_id, UINT64_MAX) : body.first_id;
     body.last_id =
         sim_forgery_fuzz(l, body.last_id, sim_forgery_chance(l, 50) ? body.first_id : UINT64_MAX);
     body.live_count = (uint32_t)sim_forgery_fuzz(l, body.live_count, UINT32_MAX);
@@ -193,9 +195,11 @@ static void send_forgery(struct sim_forgery *l)
         sim_sealing_forge(adversary, &envelope, l->frame, l->length_bytes, to_id);
     }
     sim_metric_add(w, SIM_METRIC_forgeries_sent, 1);
-    sim_world_send_unmetered(
-        w, sim_forgery_should_fuzz(l) && sim_forgery_chance(l, 20) ? sim_forgery_pick_member(l) : l->sender,
-        &to, l->frame, l->length_bytes);
+    sim_world_send_unmetered(w,
+                             sim_forgery_should_fuzz(l) && sim_forgery_chance(l, 20)
+                                 ? sim_forgery_pick_member(l)
+                                 : l->sender,
+                             &to, l->frame, l->length_bytes);
 }
 
 /* ---- attacks ---- */
@@ -209,7 +213,8 @@ static bool is_valid_target(const struct sim_world *w, const struct sim_attack *
 static void send_unsolicited(struct sim_world *w, const struct sim_attack *p)
 {
     struct sim_forgery l = {.world = w, .attack = p};
-    l.to = sim_forgery_chance(&l, 20) ? p->victim : sim_forgery_rand_below(&l, w->scenario->node_count);
+    l.to = sim_forgery_chance(&l, 20) ? p->victim
+                                      : sim_forgery_rand_below(&l, w->scenario->node_count);
     if (!is_valid_target(w, p, l.to))
         return;
     l.sender = sim_forgery_chance(&l, p->spoof_percent) ? sim_forgery_pick_member(&l) : p->node;

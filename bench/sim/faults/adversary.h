@@ -19,7 +19,7 @@ struct sim_world;
  */
 #define SIM_FORGERIES_ECHO_NS 60000000000ull
 
-#define SIM_ATTACKS_MAX      32
+#define SIM_ATTACKS_MAX    32
 #define SIM_RECORDED_EACH  64 /* records that are kept for each topic */
 #define SIM_RECORDED_BYTES 400
 
@@ -32,7 +32,7 @@ struct sim_attack {
     enum sim_forgery_mode topic;
     uint64_t every_ns, next_ns, until_ns;
     uint32_t frame_types, record_kinds; /* bitmasks of the types to send */
-    uint32_t fuzz_percent;      /* probability that a field gets a boundary or random value */
+    uint32_t fuzz_percent;  /* probability that a field gets a boundary or random value */
     uint32_t spoof_percent; /* probability that a frame has a spoofed sender */
 };
 

@@ -31,7 +31,8 @@ uint64_t sim_forgery_wall_s(const struct sim_forgery *forgery);
 
 static inline bool sim_forgery_has_planes(const struct sim_forgery *forgery, uint32_t node)
 {
-    const struct sl_endpoint second = sl_cold_second_endpoint(forgery->world->directory.entries[node].cold);
+    const struct sl_endpoint second =
+        sl_cold_second_endpoint(forgery->world->directory.entries[node].cold);
     return sl_endpoint_is_set(&second);
 }
 

@@ -77,7 +77,8 @@ static void fill_fuzz_bytes(struct sim_forgery *l, void *out, size_t bytes)
 uint32_t sim_forgery_pick_member(struct sim_forgery *l)
 {
     const uint32_t random = sim_forgery_rand_below(l, l->world->scenario->node_count);
-    const uint32_t choices[] = {l->attack->node, l->attack->victim, l->attack->victim, l->to, random};
+    const uint32_t choices[] = {l->attack->node, l->attack->victim, l->attack->victim, l->to,
+                                random};
     return choices[sim_forgery_rand_below(l, SL_COUNT_OF(choices))];
 }
 
@@ -109,8 +110,7 @@ uint64_t sim_forgery_word(struct sim_forgery *l, uint32_t member, enum sl_status
     if (word == 0 || sim_forgery_chance(l, 50))
         word = node->issued != 0 ? node->issued : sl_word(sim_forgery_wall_s(l), 0, SL_ALIVE);
     const uint64_t usual = sl_word_refutations(word) + sim_forgery_chance(l, 40);
-    const uint64_t refutations =
-        sim_forgery_fuzz(l, usual, SL_REFUTATION_MAX) & SL_REFUTATION_MAX;
+    const uint64_t refutations = sim_forgery_fuzz(l, usual, SL_REFUTATION_MAX) & SL_REFUTATION_MAX;
     return sl_word(draw_generation(l, sl_word_generation(word)), (uint32_t)refutations, status);
 }
 
@@ -140,8 +140,9 @@ static void fuzz_identity(struct sim_forgery *l, struct sl_identity *identity, c
         text[0] = (char)('a' + sim_forgery_rand_below(l, 26));
         text[1] = (char)('a' + sim_forgery_rand_below(l, 26));
         text[2] = '\0';
-        identity->zone =
-            sim_forgery_chance(l, 50) ? text : s->zones[sim_forgery_rand_below(l, s->zone_count)].name;
+        identity->zone = sim_forgery_chance(l, 50)
+                             ? text
+                             : s->zones[sim_forgery_rand_below(l, s->zone_count)].name;
         identity->zone_bytes = (uint8_t)strlen(identity->zone);
     }
     if (sim_forgery_should_fuzz(l)) {
@@ -156,9 +157,9 @@ static void fuzz_identity(struct sim_forgery *l, struct sl_identity *identity, c
 static void fuzz_second_address(struct sim_forgery *l, struct sl_identity *identity, char *fields)
 {
     const uint32_t whose = sim_forgery_pick_member(l);
-    const struct sl_endpoint second = sim_forgery_chance(l, 80)
-                                          ? sim_make_second_endpoint(whose, sim_forgery_chance(l, 30))
-                                          : sim_make_endpoint(whose, 0);
+    const struct sl_endpoint second =
+        sim_forgery_chance(l, 80) ? sim_make_second_endpoint(whose, sim_forgery_chance(l, 30))
+                                  : sim_make_endpoint(whose, 0);
     identity->fields = fields;
     identity->fields_bytes = sl_fields_write_second_endpoint(fields, &second);
 }
@@ -232,7 +233,7 @@ void sim_forgery_add_member_record(struct sim_forgery *l)
 static uint8_t draw_store(struct sim_forgery *l)
 {
     return (uint8_t)sim_forgery_fuzz(l, 1 + sim_forgery_rand_below(l, SL_STORE_KINDS - 1),
-                                       SL_STORE_KINDS);
+                                     SL_STORE_KINDS);
 }
 
 static uint32_t write_zone_report(struct sim_forgery *l)
@@ -252,15 +253,16 @@ static uint32_t write_digest(struct sim_forgery *l)
     const bool has_parts = d.type == SL_RECORD_DIGESTS || d.type == SL_RECORD_DIFFERS;
     d.bits = (uint8_t)(has_parts ? 3 + sim_forgery_rand_below(l, SL_DIGEST_BITS_MAX - 2) : 0);
     d.count = has_parts ? 1u << d.bits : sim_forgery_rand_below(l, 40);
-    d.live_count = (uint16_t)(d.type == SL_RECORD_ITEMS ? sim_forgery_rand_below(l, d.count + 1) : 0);
+    d.live_count =
+        (uint16_t)(d.type == SL_RECORD_ITEMS ? sim_forgery_rand_below(l, d.count + 1) : 0);
     uint8_t *out = sim_forgery_tail(l);
     const uint32_t length = sl_digest_write(out, sim_forgery_tailroom(l), &d);
     if (length == 0)
         return 0;
     const uint32_t depth = sim_forgery_rand_below(l, 4);
     out[4] = (uint8_t)sim_forgery_fuzz(l, depth, SL_DIGEST_DEPTH_MAX - d.bits);
-    sl_be32_store(out + 8,
-                  (uint32_t)sim_forgery_fuzz(l, sim_forgery_rand_below(l, 1u << depth), UINT32_MAX));
+    sl_be32_store(
+        out + 8, (uint32_t)sim_forgery_fuzz(l, sim_forgery_rand_below(l, 1u << depth), UINT32_MAX));
     fill_fuzz_bytes(l, out + SL_DIGEST_HEAD_BYTES, length - SL_DIGEST_HEAD_BYTES);
     return length;
 }
@@ -288,7 +290,8 @@ static uint32_t write_store_summary(struct sim_forgery *l, uint8_t kind)
 {
     struct sl_summary s = {.kind = kind, .unsettled = (uint32_t)sim_forgery_fuzz(l, 0, 0xffffff)};
     fill_fuzz_bytes(l, &s.hash, sizeof(s.hash));
-    return sim_forgery_tailroom(l) < SL_SUMMARY_BYTES ? 0 : sl_summary_write(sim_forgery_tail(l), &s);
+    return sim_forgery_tailroom(l) < SL_SUMMARY_BYTES ? 0
+                                                      : sl_summary_write(sim_forgery_tail(l), &s);
 }
 
 static uint32_t write_summary(struct sim_forgery *l)
@@ -360,9 +363,11 @@ static uint32_t write_filler(struct sim_forgery *l)
     if (sim_forgery_tailroom(l) <= SL_RECORD_HEAD_BYTES)
         return 0;
     const uint32_t length =
-        SL_RECORD_HEAD_BYTES + sim_forgery_rand_below(l, sim_forgery_tailroom(l) - SL_RECORD_HEAD_BYTES);
+        SL_RECORD_HEAD_BYTES +
+        sim_forgery_rand_below(l, sim_forgery_tailroom(l) - SL_RECORD_HEAD_BYTES);
     fill_fuzz_bytes(l, sim_forgery_tail(l), length);
-    sl_be32_store(sim_forgery_tail(l), (SL_RECORD_PAD + sim_forgery_rand_below(l, 16)) << 24 | length);
+    sl_be32_store(sim_forgery_tail(l),
+                  (SL_RECORD_PAD + sim_forgery_rand_below(l, 16)) << 24 | length);
     if (*sim_forgery_tail(l) == SL_RECORD_MESSAGE && length >= SL_RECORD_PREFIX_BYTES) {
         const uint64_t generation = sl_word_generation(l->world->nodes[l->to].word);
         sl_be64_store(sim_forgery_tail(l) + SL_RECORD_AT_ID, l->world->directory.entries[l->to].id);
@@ -437,8 +442,9 @@ static void init_item(struct sim_forgery *l, struct item *item)
 static void set_item_id(struct sim_forgery *l, struct item *item)
 {
     struct sl_state_record *r = &item->record;
-    const uint64_t owner_id =
-        sim_forgery_should_fuzz(l) ? sim_forgery_id(l, sim_forgery_pick_member(l)) : r->originator_id;
+    const uint64_t owner_id = sim_forgery_should_fuzz(l)
+                                  ? sim_forgery_id(l, sim_forgery_pick_member(l))
+                                  : r->originator_id;
     r->id = sl_item_id(&l->world->directory.cluster, owner_id, r->text, r->key_bytes);
     if (sim_forgery_should_fuzz(l) && sim_forgery_chance(l, 30))
         r->id = owner_id;
@@ -503,7 +509,8 @@ static uint32_t write_manifest(struct sim_forgery *l)
     struct item item;
     init_item(l, &item);
     struct sl_state_record *r = &item.record;
-    const uint32_t bits = sim_forgery_rand_below(l, 3), index = sim_forgery_rand_below(l, 1u << bits);
+    const uint32_t bits = sim_forgery_rand_below(l, 3),
+                   index = sim_forgery_rand_below(l, 1u << bits);
     r->id = sl_manifest_part_id(&l->world->directory.cluster, r->originator_id, index);
     r->value_bytes = sl_manifest_write_header((uint8_t *)item.text, bits, index);
     if (sim_forgery_should_fuzz(l))
@@ -542,7 +549,7 @@ static uint32_t write_policy(struct sim_forgery *l)
     uint8_t key[SL_PUBLIC_KEY_BYTES] = {0};
     sl_be64_store(key, l->attack->node + 1);
     sl_policy_set_member_key(&policy, cluster, name,
-                          sim_node_name(&w->nodes[sim_forgery_pick_member(l)], name));
+                             sim_node_name(&w->nodes[sim_forgery_pick_member(l)], name));
     policy.signer_id = sl_signer_id(sim_forgery_chance(l, 70) ? sim_authority_keys.first : key);
     const uint32_t length =
         sl_policy_write(sim_forgery_tail(l), sim_forgery_tailroom(l), cluster, &policy);
@@ -555,7 +562,8 @@ static uint32_t write_transitive(struct sim_forgery *l)
 {
     uint8_t *out = sim_forgery_tail(l);
     const uint32_t type = (sim_forgery_chance(l, 50) ? 193u : 226u) + sim_forgery_rand_below(l, 30);
-    const uint32_t length = SL_RECORD_PREFIX_BYTES + sim_forgery_rand_below(l, SL_TRANSITIVE_BYTES_MAX);
+    const uint32_t length =
+        SL_RECORD_PREFIX_BYTES + sim_forgery_rand_below(l, SL_TRANSITIVE_BYTES_MAX);
     if (length > sim_forgery_tailroom(l))
         return 0;
     fill_fuzz_bytes(l, out, length);

@@ -45,7 +45,8 @@ static uint32_t write_record(struct sim_world *w, struct sim_node *member,
         return at + sim_signer_forge(w, a->from == SIM_FROM_STRANGER ? 0 : a->from, member->number,
                                      word, w->tx_buffer + at, capacity);
     uint32_t signer = a->from == SIM_FROM_STRANGER ? SIM_NODE_NONE : a->from;
-    return at + sim_signer_accuse(w, signer, entry->id, word, sender_id, w->tx_buffer + at, capacity);
+    return at +
+           sim_signer_accuse(w, signer, entry->id, word, sender_id, w->tx_buffer + at, capacity);
 }
 
 static void send_forged_record(struct sim_world *w, struct sim_node *member,
@@ -170,7 +171,8 @@ static void send_forgery_round(struct sim_world *w, const struct sim_adversary *
         /* Spoofed accusers all target one victim, so that they confirm each other. */
         if (i == 0 || adversary->forgery_mode < SIM_INVENTING)
             victim = sl_prng_below(&w->forgeries.prng, w->scenario->node_count);
-        length += write_forgery(w, adversary, victim, w->tx_buffer + length, c->frame_bytes - length);
+        length +=
+            write_forgery(w, adversary, victim, w->tx_buffer + length, c->frame_bytes - length);
     }
     sl_lane_seal(node->lane, w->tx_buffer, length, 0);
     for (uint32_t i = 0; i < c->gossip_fanout; i++) {

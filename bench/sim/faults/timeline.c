@@ -170,7 +170,8 @@ static void schedule_task(struct sim_node *node, enum sim_task chore, uint64_t i
  * Exclude viewers that do not consider the node alive. If a running node has the same name, exclude
  * all viewers.
  */
-static void exclude_unaffected_viewers(const struct sim_node *crashed, struct sim_incident *incident)
+static void exclude_unaffected_viewers(const struct sim_node *crashed,
+                                       struct sim_incident *incident)
 {
     const struct sim_world *w = crashed->world;
     uint64_t id = w->directory.entries[crashed->number].id;
@@ -373,22 +374,38 @@ static void change_groups(struct sim_node *node, const struct sim_action *a, str
 static void act_on_node(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     static void (*const acts[])(struct sim_node *, const struct sim_action *, struct sim_rank) = {
-        [SIM_CRASH] = crash_node,        [SIM_RESTART] = schedule_start,
-        [SIM_PAUSE] = pause_node,        [SIM_LEAVE] = leave_cluster,
-        [SIM_JOIN] = schedule_start,     [SIM_CLOCK] = change_clock,
-        [SIM_DRIFT] = set_clock_drift,   [SIM_UPDATE] = change_claim,
-        [SIM_FAIL_CHECK] = change_claim, [SIM_MOVE] = change_claim,
-        [SIM_CLOG] = clog_links,         [SIM_STARVE] = starve_node,
-        [SIM_RING] = set_rx_ring_size,   [SIM_KEY] = change_key,
-        [SIM_FORGERY] = start_adversary, [SIM_SET] = change_state,
-        [SIM_DELETE] = change_state,     [SIM_EVENT] = send_event,
-        [SIM_REQUEST_AGGREGATE] = request_aggregate,   [SIM_REVOKE] = commit_policy,
-        [SIM_ALLOW] = commit_policy,     [SIM_OUTAGE] = start_store_outage,
-        [SIM_REWIND] = rewind_counter,   [SIM_FREEZE] = pause_node,
-        [SIM_UNFIT] = change_groups,     [SIM_FIT] = change_groups,
-        [SIM_HANDOVER] = change_groups,      [SIM_RELIST] = change_groups,
-        [SIM_EDIT] = change_groups,      [SIM_DRAIN] = stop_serving,
-        [SIM_MAINTAIN] = stop_serving,   [SIM_MISADVERTISE] = misadvertise,
+        [SIM_CRASH] = crash_node,
+        [SIM_RESTART] = schedule_start,
+        [SIM_PAUSE] = pause_node,
+        [SIM_LEAVE] = leave_cluster,
+        [SIM_JOIN] = schedule_start,
+        [SIM_CLOCK] = change_clock,
+        [SIM_DRIFT] = set_clock_drift,
+        [SIM_UPDATE] = change_claim,
+        [SIM_FAIL_CHECK] = change_claim,
+        [SIM_MOVE] = change_claim,
+        [SIM_CLOG] = clog_links,
+        [SIM_STARVE] = starve_node,
+        [SIM_RING] = set_rx_ring_size,
+        [SIM_KEY] = change_key,
+        [SIM_FORGERY] = start_adversary,
+        [SIM_SET] = change_state,
+        [SIM_DELETE] = change_state,
+        [SIM_EVENT] = send_event,
+        [SIM_REQUEST_AGGREGATE] = request_aggregate,
+        [SIM_REVOKE] = commit_policy,
+        [SIM_ALLOW] = commit_policy,
+        [SIM_OUTAGE] = start_store_outage,
+        [SIM_REWIND] = rewind_counter,
+        [SIM_FREEZE] = pause_node,
+        [SIM_UNFIT] = change_groups,
+        [SIM_FIT] = change_groups,
+        [SIM_HANDOVER] = change_groups,
+        [SIM_RELIST] = change_groups,
+        [SIM_EDIT] = change_groups,
+        [SIM_DRAIN] = stop_serving,
+        [SIM_MAINTAIN] = stop_serving,
+        [SIM_MISADVERTISE] = misadvertise,
     };
     acts[a->verb](node, a, rank);
 }
@@ -517,7 +534,8 @@ static void queue_staggered_action(struct sim_node *node, const struct sim_actio
 {
     struct sim_world *w = node->world;
     uint64_t at_ns = sim_world_ns(w) + a->duration_ns * rank.index / rank.count;
-    w->staggered = sim_array_grow(w->staggered, w->staggered_count, &w->staggered_capacity, sizeof(*w->staggered));
+    w->staggered = sim_array_grow(w->staggered, w->staggered_count, &w->staggered_capacity,
+                                  sizeof(*w->staggered));
     uint32_t i = w->staggered_count++;
     for (; i > 0 && w->staggered[i - 1].at_ns > at_ns; i--)
         w->staggered[i] = w->staggered[i - 1];

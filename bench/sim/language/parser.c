@@ -14,7 +14,8 @@ void sim_tokenize_line(struct sim_parser *w, const char *line, size_t length)
 {
     w->count = w->next = 0;
     if (length >= sizeof(w->text)) {
-        sim_parse_error(w, "a line of %zu bytes, expected at most %zu", length, sizeof(w->text) - 1);
+        sim_parse_error(w, "a line of %zu bytes, expected at most %zu", length,
+                        sizeof(w->text) - 1);
         return;
     }
     memcpy(w->text, line, length);
@@ -110,8 +111,8 @@ bool sim_parse_u32(struct sim_parser *w, const char *expected, uint64_t max, uin
     if (!sim_parse_number(w, expected, &number))
         return false;
     *value = (uint32_t)number;
-    return number <= max || sim_parse_error(w, "%llu, expected at most %llu", (unsigned long long)number,
-                                       (unsigned long long)max);
+    return number <= max || sim_parse_error(w, "%llu, expected at most %llu",
+                                            (unsigned long long)number, (unsigned long long)max);
 }
 
 static bool parse_with_unit(const char *word, const char *const *units, const uint64_t *factors,
@@ -188,12 +189,14 @@ bool sim_parse_percentage(struct sim_parser *w, uint32_t *millionths)
     const char *word = sim_next_word(w, expected);
     if (word == NULL)
         return false;
-    return parse_percentage(word, millionths) || sim_parse_error(w, "'%s', expected %s", word, expected);
+    return parse_percentage(word, millionths) ||
+           sim_parse_error(w, "'%s', expected %s", word, expected);
 }
 
 bool sim_require_line_end(struct sim_parser *w)
 {
-    return sim_at_line_end(w) || sim_parse_error(w, "'%s', expected the end of the line", w->words[w->next]);
+    return sim_at_line_end(w) ||
+           sim_parse_error(w, "'%s', expected the end of the line", w->words[w->next]);
 }
 
 /* ---- node selectors ---- */
@@ -269,15 +272,15 @@ static bool check_ranges(struct sim_parser *w, const struct sim_scenario *s,
     for (uint32_t i = 0; i < selector->count; i++) {
         if (selector->ranges[i].last >= s->node_count)
             return sim_parse_error(w, "n%u does not exist, expected n1 to n%u",
-                              selector->ranges[i].last + 1, s->node_count);
+                                   selector->ranges[i].last + 1, s->node_count);
         for (uint32_t j = 0; j < i; j++) {
             if (selector->ranges[i].first <= selector->ranges[j].last &&
                 selector->ranges[j].first <= selector->ranges[i].last)
                 return sim_parse_error(w, "a list with n%u twice, expected each node once",
-                                  (selector->ranges[i].first > selector->ranges[j].first
-                                       ? selector->ranges[i].first
-                                       : selector->ranges[j].first) +
-                                      1);
+                                       (selector->ranges[i].first > selector->ranges[j].first
+                                            ? selector->ranges[i].first
+                                            : selector->ranges[j].first) +
+                                           1);
         }
     }
     return true;
@@ -297,8 +300,9 @@ static bool invert_ranges(struct sim_parser *w, const struct sim_scenario *s,
             all.ranges[all.count++] = (struct sim_range){first, node - 1};
     }
     *selector = all;
-    return all.count > 0 || sim_parse_error(w, "all but all nodes, of which there are none; expected "
-                                          "fewer nodes after 'but'");
+    return all.count > 0 ||
+           sim_parse_error(w, "all but all nodes, of which there are none; expected "
+                              "fewer nodes after 'but'");
 }
 
 /* Return true if the word starts a fixed selector. *good reports whether that is valid. */
@@ -390,7 +394,7 @@ bool sim_parse_range(struct sim_parser *w, const struct sim_scenario *s, struct 
 }
 
 bool sim_parse_node(struct sim_parser *w, const struct sim_scenario *s, const char *expected,
-                   uint32_t *node)
+                    uint32_t *node)
 {
     struct sim_pick selector;
     if (!sim_parse_range(w, s, &selector))
@@ -400,12 +404,14 @@ bool sim_parse_node(struct sim_parser *w, const struct sim_scenario *s, const ch
            sim_parse_error(w, "several nodes, expected %s", expected);
 }
 
-bool sim_parse_node_set(struct sim_parser *w, const struct sim_scenario *s, struct sim_pick *selector)
+bool sim_parse_node_set(struct sim_parser *w, const struct sim_scenario *s,
+                        struct sim_pick *selector)
 {
     return parse_selector(w, s, ALLOW_NAMED, FIXED " or a pick's name", selector);
 }
 
-bool sim_parse_selector(struct sim_parser *w, const struct sim_scenario *s, struct sim_pick *selector)
+bool sim_parse_selector(struct sim_parser *w, const struct sim_scenario *s,
+                        struct sim_pick *selector)
 {
     return parse_selector(w, s, ALLOW_NAMED | ALLOW_STATE | ALLOW_RANDOM, NODES, selector);
 }
@@ -423,7 +429,8 @@ bool sim_word_is_selector(const char *word)
            strspn(word, "0123456789") == strlen(word);
 }
 
-static bool parse_side(struct sim_parser *w, const struct sim_scenario *s, struct sim_pick *selector)
+static bool parse_side(struct sim_parser *w, const struct sim_scenario *s,
+                       struct sim_pick *selector)
 {
     uint32_t zone;
     if (sim_at_line_end(w) || !find_zone(s, w->words[w->next], &zone))

@@ -26,7 +26,8 @@ struct sim_parser {
 void sim_tokenize_line(struct sim_parser *w, const char *line, size_t length);
 
 /* Record an error, prefixed with the file name and line number. Always return false. */
-bool sim_parse_error(struct sim_parser *w, const char *format, ...) __attribute__((format(printf, 2, 3)));
+bool sim_parse_error(struct sim_parser *w, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
 bool sim_at_line_end(const struct sim_parser *w);
 /* Consume the next word if it equals `word`. */
@@ -52,11 +53,13 @@ bool sim_parse_zone(struct sim_parser *w, const struct sim_scenario *s, uint32_t
 bool sim_parse_range(struct sim_parser *w, const struct sim_scenario *s, struct sim_pick *selector);
 /* Parse exactly one node. `expected` describes it in error messages. */
 bool sim_parse_node(struct sim_parser *w, const struct sim_scenario *s, const char *expected,
-                   uint32_t *node);
+                    uint32_t *node);
 /* Parse a fixed set of nodes or a name defined by `pick`. */
-bool sim_parse_node_set(struct sim_parser *w, const struct sim_scenario *s, struct sim_pick *selector);
+bool sim_parse_node_set(struct sim_parser *w, const struct sim_scenario *s,
+                        struct sim_pick *selector);
 /* Parse any node selector, including dynamic ones such as "1%", "5 nodes" and "crashed". */
-bool sim_parse_selector(struct sim_parser *w, const struct sim_scenario *s, struct sim_pick *selector);
+bool sim_parse_selector(struct sim_parser *w, const struct sim_scenario *s,
+                        struct sim_pick *selector);
 /*
  * Parse the optional sides of a network fault: "A", "A B" or "A -> B". An omitted side means all
  * nodes. Zone names do not need the `zone` keyword.

@@ -27,9 +27,9 @@ struct sim_range {
 
 struct sim_pick {
     enum sim_pick_kind kind;
-    bool is_inverted;        /* invert the selection; valid for the last four kinds */
-    uint32_t number; /* COUNT: nodes; SHARE: millionths; NAMED: the name's index */
-    uint32_t count;  /* number of entries in `ranges` */
+    bool is_inverted; /* invert the selection; valid for the last four kinds */
+    uint32_t number;  /* COUNT: nodes; SHARE: millionths; NAMED: the name's index */
+    uint32_t count;   /* number of entries in `ranges` */
     /* the complement of a list needs one extra range */
     struct sim_range ranges[SIM_RANGES_MAX + 1];
 };

@@ -27,7 +27,8 @@ static bool has_shared_name(const struct sim_scenario *s, uint32_t node)
 static bool parse_name(struct sim_parser *w, struct sim_scenario *s)
 {
     struct sim_shared_name shared = {.line = w->line};
-    if (!sim_parse_node(w, s, "the node to rename", &shared.node) || !sim_require_keyword(w, "as") ||
+    if (!sim_parse_node(w, s, "the node to rename", &shared.node) ||
+        !sim_require_keyword(w, "as") ||
         !sim_parse_node(w, s, "the node whose name to use", &shared.first))
         return false;
     if (shared.node == shared.first)
@@ -76,17 +77,18 @@ static bool check_zone_name(struct sim_parser *w, const struct sim_scenario *s, 
         .zone_bytes = (uint8_t)strlen(name),
     };
     if (strlen(name) > SL_ZONE_BYTES_MAX)
-        return sim_parse_error(w, "'%s', expected a name of at most %d bytes", name, SL_ZONE_BYTES_MAX);
+        return sim_parse_error(w, "'%s', expected a name of at most %d bytes", name,
+                               SL_ZONE_BYTES_MAX);
     if (!sl_identity_is_valid(&identity))
         return sim_parse_error(w, "invalid zone name, expected UTF-8 without control "
-                             "characters");
+                                  "characters");
     for (uint32_t i = 0; i < s->zone_count; i++) {
         if (strcmp(s->zones[i].name, name) == 0)
             return sim_parse_error(w, "zone '%s' a second time, expected each zone once", name);
     }
     return !sim_word_is_selector(name) ||
            sim_parse_error(w, "a zone named '%s', which is a node selector; expected another name",
-                      name);
+                           name);
 }
 
 static bool add_zone(struct sim_parser *w, struct sim_scenario *s, const char *name)
@@ -98,7 +100,7 @@ static bool add_zone(struct sim_parser *w, struct sim_scenario *s, const char *n
         return sim_parse_error(w, "too many zones, expected at most %d", SIM_ZONES_MAX);
     if (count == 0 || s->node_count + count > SIM_NODES_MAX)
         return sim_parse_error(w, "%llu nodes, expected 1 to %d in all", (unsigned long long)count,
-                          SIM_NODES_MAX);
+                               SIM_NODES_MAX);
     if (!check_zone_name(w, s, name))
         return false;
     struct sim_zone *zone = &s->zones[s->zone_count++];
@@ -251,16 +253,16 @@ static bool parse_statement(struct sim_parser *w, struct sim_scenario *s, size_t
     const struct statement *statement = &statements[i];
     if (statement->needs_nodes && s->node_count == 0)
         return sim_parse_error(w, "'%s' before any node, expected 'nodes' or 'zone' first",
-                          statement->word);
+                               statement->word);
     if (statement->comes_once && lines[i] != 0)
         return sim_parse_error(w, "'%s' a second time (first in line %u), expected it once",
-                          statement->word, lines[i]);
+                               statement->word, lines[i]);
     lines[i] = w->line;
     return statement->parse(w, s) && sim_require_line_end(w);
 }
 
-static bool parse_line(struct sim_parser *w, struct sim_scenario *s, const char *line, size_t length,
-                       uint32_t *lines)
+static bool parse_line(struct sim_parser *w, struct sim_scenario *s, const char *line,
+                       size_t length, uint32_t *lines)
 {
     sim_tokenize_line(w, line, length);
     if (w->has_error || w->count == 0)
@@ -297,7 +299,8 @@ static bool starts_any_node(const struct sim_scenario *s)
     bool starts = s->is_formed;
     for (uint32_t i = 0; i < s->action_count; i++) {
         const struct sim_action *a = &s->actions[i];
-        starts |= a->verb == SIM_JOIN || (a->verb == SIM_RESTART && a->selector.kind <= SIM_PICK_RANGES);
+        starts |=
+            a->verb == SIM_JOIN || (a->verb == SIM_RESTART && a->selector.kind <= SIM_PICK_RANGES);
     }
     return starts;
 }
@@ -309,9 +312,10 @@ static bool check_action_time(struct sim_parser *w, const struct sim_scenario *s
     if (last_ns <= s->run_ns)
         return true;
     w->line = a->line;
-    return sim_parse_error(w, "'%s' at %llu ms, but the run ends at %llu ms; expected a longer 'run'",
-                      sim_verb_name(a->verb), (unsigned long long)last_ns / 1000000,
-                      (unsigned long long)s->run_ns / 1000000);
+    return sim_parse_error(w,
+                           "'%s' at %llu ms, but the run ends at %llu ms; expected a longer 'run'",
+                           sim_verb_name(a->verb), (unsigned long long)last_ns / 1000000,
+                           (unsigned long long)s->run_ns / 1000000);
 }
 
 static bool check_duplicate_names(struct sim_parser *w, const struct sim_scenario *s)
@@ -321,7 +325,7 @@ static bool check_duplicate_names(struct sim_parser *w, const struct sim_scenari
         w->line = shared->line;
         if (sim_pick_has(&s->formed, shared->node) && sim_pick_has(&s->formed, shared->first))
             return sim_parse_error(w, "n%u and n%u run from the start, expected one to join later",
-                              shared->node + 1, shared->first + 1);
+                                   shared->node + 1, shared->first + 1);
     }
     return true;
 }
@@ -333,8 +337,8 @@ static bool validate_scenario(struct sim_parser *w, struct sim_scenario *s)
     if (s->node_count == 0)
         return sim_parse_error(w, "no nodes are declared, expected 'nodes' or 'zone' somewhere");
     if (!starts_any_node(s))
-        return sim_parse_error(w,
-                          "no node is ever started, expected 'start formed', or 'join' somewhere");
+        return sim_parse_error(
+            w, "no node is ever started, expected 'start formed', or 'join' somewhere");
     if (s->seeds.count == 0)
         s->seeds = sim_pick_range(0, s->node_count < 3 ? s->node_count - 1 : 2);
     for (uint32_t i = 0; i < s->action_count; i++) {
@@ -349,11 +353,11 @@ static bool validate_scenario(struct sim_parser *w, struct sim_scenario *s)
             x->within_ns = x->within_rounds * s->options.config.gossip_interval_ns;
         w->line = x->line;
         if (x->has_moment && x->at_ns > s->run_ns)
-            return sim_parse_error(w,
-                              "a moment at %llu ms, but the run ends at %llu ms; expected a longer "
-                              "'run'",
-                              (unsigned long long)x->at_ns / 1000000,
-                              (unsigned long long)s->run_ns / 1000000);
+            return sim_parse_error(
+                w,
+                "a moment at %llu ms, but the run ends at %llu ms; expected a longer "
+                "'run'",
+                (unsigned long long)x->at_ns / 1000000, (unsigned long long)s->run_ns / 1000000);
     }
     return true;
 }

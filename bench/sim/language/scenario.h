@@ -35,8 +35,8 @@ struct sim_zone {
 };
 
 /*
- * Order matters: verbs from SIM_PARTITION on act on the network (timeline.c), and verbs from SIM_FORGE on
- * do not need a running node (picking.c).
+ * Order matters: verbs from SIM_PARTITION on act on the network (timeline.c), and verbs from
+ * SIM_FORGE on do not need a running node (picking.c).
  */
 enum sim_verb {
     SIM_CRASH,
@@ -153,17 +153,17 @@ struct sim_action {
 };
 
 enum sim_expect_kind {
-    SIM_EXPECT_DEAD,        /* time to detect a crash */
-    SIM_EXPECT_REMOVED,     /* time to disseminate a removal */
-    SIM_EXPECT_REVOKED,     /* time to enforce a revocation */
-    SIM_EXPECT_DISSEMINATED,      /* time to disseminate an update */
-    SIM_EXPECT_UNREACHABLE, /* time to report a zone as unreachable */
-    SIM_EXPECT_REACHABLE,   /* time to report it as reachable again */
-    SIM_EXPECT_JOINED,      /* time to join */
-    SIM_EXPECT_STATE,       /* time to disseminate a kv write */
-    SIM_EXPECT_STATES,      /* convergence time of kv state */
-    SIM_EXPECT_POLICIES,    /* convergence time of policy records */
-    SIM_EXPECT_EQUAL,       /* convergence time of membership views */
+    SIM_EXPECT_DEAD,         /* time to detect a crash */
+    SIM_EXPECT_REMOVED,      /* time to disseminate a removal */
+    SIM_EXPECT_REVOKED,      /* time to enforce a revocation */
+    SIM_EXPECT_DISSEMINATED, /* time to disseminate an update */
+    SIM_EXPECT_UNREACHABLE,  /* time to report a zone as unreachable */
+    SIM_EXPECT_REACHABLE,    /* time to report it as reachable again */
+    SIM_EXPECT_JOINED,       /* time to join */
+    SIM_EXPECT_STATE,        /* time to disseminate a kv write */
+    SIM_EXPECT_STATES,       /* convergence time of kv state */
+    SIM_EXPECT_POLICIES,     /* convergence time of policy records */
+    SIM_EXPECT_EQUAL,        /* convergence time of membership views */
     SIM_EXPECT_METRIC,
     SIM_EXPECT_COUNT,   /* DEAD events for selected members and viewers */
     SIM_EXPECT_FLAPS,   /* maximum recoveries per viewer and member */
@@ -177,8 +177,8 @@ struct sim_expect {
     enum sim_expect_kind kind;
     struct sim_pick selector; /* selected members, or the zone index for zone expectations */
     struct sim_pick viewers;  /* selected viewers */
-    bool has_moment;     /* evaluate at at_ns instead of at the end */
-    bool after_first;    /* measure from the first detection instead of the crash */
+    bool has_moment;          /* evaluate at at_ns instead of at the end */
+    bool after_first;         /* measure from the first detection instead of the crash */
     uint64_t at_ns;
     uint32_t millionths; /* share of the viewers */
     uint32_t percentile; /* latency percentile, from 1 to 100 */
@@ -194,7 +194,7 @@ struct sim_expect {
 /* set KEY VALUE [for RANGE] */
 struct sim_setting {
     struct sim_pick selector; /* SIM_PICK_ALL or SIM_PICK_RANGES */
-    uint32_t option;     /* see option_at() in settings.c */
+    uint32_t option;          /* see option_at() in settings.c */
     uint32_t line;
     char value[32];
 };

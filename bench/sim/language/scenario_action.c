@@ -14,8 +14,9 @@ static bool parse_partition(struct sim_parser *w, struct sim_scenario *s, struct
     if (!sim_parse_sides(w, s, a))
         return false;
     if (sim_pick_is_all(&a->a, s->node_count) && sim_pick_is_all(&a->b, s->node_count))
-        return sim_parse_error(w, "a cut between all nodes and all others, of which there are none; "
-                             "expected some of the nodes");
+        return sim_parse_error(w,
+                               "a cut between all nodes and all others, of which there are none; "
+                               "expected some of the nodes");
     return true;
 }
 
@@ -36,8 +37,9 @@ static bool parse_rtt(struct sim_parser *w, struct sim_scenario *s, struct sim_a
         return false;
     a->duration_ns /= 2;
     return !a->one_way ||
-           sim_parse_error(w, "a round trip has no direction, expected 'delay A -> B TIME', which is "
-                         "the time of that one way");
+           sim_parse_error(w,
+                           "a round trip has no direction, expected 'delay A -> B TIME', which is "
+                           "the time of that one way");
 }
 
 static bool parse_loss(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
@@ -68,7 +70,8 @@ static bool parse_plane(struct sim_parser *w, const struct sim_scenario *s, stru
     if (s->planes.count == 0)
         return sim_parse_error(w, "a fault of one plane, expected 'planes' first");
     a->number = sim_accept_keyword(w, "b");
-    return a->number != 0 || sim_accept_keyword(w, "a") || sim_parse_error(w, "no plane, expected 'a' or 'b'");
+    return a->number != 0 || sim_accept_keyword(w, "a") ||
+           sim_parse_error(w, "no plane, expected 'a' or 'b'");
 }
 
 static bool parse_block(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
@@ -91,7 +94,8 @@ static bool parse_plug(struct sim_parser *w, struct sim_scenario *s, struct sim_
 static bool parse_status(struct sim_parser *w, enum sl_status *status)
 {
     static const char *const names[] = {"alive", "suspect", "dead", "left"}; /* enum sl_status */
-    const char *expected = "'alive', 'suspect', 'dead' or 'left'", *word = sim_next_word(w, expected);
+    const char *expected = "'alive', 'suspect', 'dead' or 'left'",
+               *word = sim_next_word(w, expected);
     if (word == NULL)
         return false;
     for (uint32_t i = 0; i < SL_COUNT_OF(names); i++) {
@@ -106,7 +110,8 @@ static bool parse_status(struct sim_parser *w, enum sl_status *status)
 static bool parse_sender(struct sim_parser *w, const struct sim_scenario *s, struct sim_action *a)
 {
     a->from = SIM_FROM_STRANGER;
-    return sim_accept_keyword(w, "stranger") || sim_parse_node(w, s, "one node or 'stranger'", &a->from);
+    return sim_accept_keyword(w, "stranger") ||
+           sim_parse_node(w, s, "one node or 'stranger'", &a->from);
 }
 
 static bool parse_remove(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
@@ -117,7 +122,8 @@ static bool parse_remove(struct sim_parser *w, struct sim_scenario *s, struct si
 
 static bool parse_forge(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    if (!parse_status(w, &a->status) || !sim_require_keyword(w, "of") || !sim_parse_selector(w, s, &a->selector))
+    if (!parse_status(w, &a->status) || !sim_require_keyword(w, "of") ||
+        !sim_parse_selector(w, s, &a->selector))
         return false;
     if (sim_accept_keyword(w, "up") &&
         !sim_parse_u32(w, "a number of incarnations", FORGED_UP_MAX, &a->number))
@@ -138,7 +144,8 @@ static bool parse_topic(struct sim_parser *w, struct sim_scenario *s, struct sim
         a->forgery_mode = (enum sim_forgery_mode)(SIM_ABOUT_MEMBERS + i);
         if (strcmp(word, topics[i]) == 0)
             return sim_require_keyword(w, "every") && sim_parse_duration(w, &a->interval_ns) &&
-                   (a->interval_ns != 0 || sim_parse_error(w, "every 0, expected a longer duration"));
+                   (a->interval_ns != 0 ||
+                    sim_parse_error(w, "every 0, expected a longer duration"));
     }
     return word != NULL && sim_parse_error(w, "'%s', expected %s", word, expected);
 }
@@ -176,9 +183,10 @@ static bool parse_key(struct sim_parser *w, struct sim_action *a)
     if (is_list && (!sim_parse_digits(key + length + 1, &keys, &rest) || *rest != '\0' ||
                     keys == 0 || keys > SL_KEYS_MAX))
         return sim_parse_error(w, "'%s', expected a number of keys after '*', at most %u", key,
-                          SL_KEYS_MAX);
+                               SL_KEYS_MAX);
     if (length == 0 || length + 8 > SL_KEY_BYTES_MAX) /* a number has 8 digits at most */
-        return sim_parse_error(w, "'%s', expected a key of at most %d bytes", key, SL_KEY_BYTES_MAX - 8);
+        return sim_parse_error(w, "'%s', expected a key of at most %d bytes", key,
+                               SL_KEY_BYTES_MAX - 8);
     memcpy(a->text, key, length);
     a->text[length] = '\0';
     a->keys = (uint32_t)keys;
@@ -211,20 +219,22 @@ static bool parse_state(struct sim_parser *w, struct sim_scenario *s, struct sim
         return false;
     if (a->verb == SIM_SET && !parse_values(w, a))
         return false;
-    if (a->verb == SIM_SET && sim_accept_keyword(w, "for") && !sim_parse_duration(w, &a->duration_ns))
+    if (a->verb == SIM_SET && sim_accept_keyword(w, "for") &&
+        !sim_parse_duration(w, &a->duration_ns))
         return false;
     return sim_at_line_end(w) || (sim_parse_u32(w, "a number of times", TIMES_MAX, &a->times) &&
-                             sim_require_keyword(w, "times"));
+                                  sim_require_keyword(w, "times"));
 }
 
 static bool parse_event(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    const char *name = sim_parse_selector(w, s, &a->selector) ? sim_next_word(w, "the event's name") : NULL;
+    const char *name =
+        sim_parse_selector(w, s, &a->selector) ? sim_next_word(w, "the event's name") : NULL;
     if (name == NULL)
         return false;
     if (strlen(name) >= sizeof(a->text))
         return sim_parse_error(w, "'%s', expected a name of at most %zu bytes", name,
-                          sizeof(a->text) - 1);
+                               sizeof(a->text) - 1);
     strcpy(a->text, name);
     return true;
 }
@@ -236,7 +246,7 @@ static bool parse_aggregate_key(struct sim_parser *w, struct sim_scenario *s, st
         return false;
     if (strlen(key) > SL_AGGREGATE_KEY_BYTES_MAX)
         return sim_parse_error(w, "'%s', expected a key of at most %d bytes", key,
-                          SL_AGGREGATE_KEY_BYTES_MAX);
+                               SL_AGGREGATE_KEY_BYTES_MAX);
     strcpy(a->text, key);
     return true;
 }
@@ -304,7 +314,8 @@ static bool parse_move(struct sim_parser *w, struct sim_scenario *s, struct sim_
     s->changes_identities = true;
     if (!sim_parse_selector(w, s, &a->selector))
         return false;
-    return !sim_accept_keyword(w, "to") || (sim_require_keyword(w, "zone") && sim_parse_zone(w, s, &a->number));
+    return !sim_accept_keyword(w, "to") ||
+           (sim_require_keyword(w, "zone") && sim_parse_zone(w, s, &a->number));
 }
 
 static bool parse_misadvertise(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
@@ -313,7 +324,8 @@ static bool parse_misadvertise(struct sim_parser *w, struct sim_scenario *s, str
     return sim_parse_selector(w, s, &a->selector);
 }
 
-static bool parse_failover_action(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_failover_action(struct sim_parser *w, struct sim_scenario *s,
+                                  struct sim_action *a)
 {
     a->from = SIM_FROM_STRANGER;
     if (s->owners.group_count == 0)
@@ -339,8 +351,8 @@ static bool parse_decision(struct sim_parser *w, struct sim_scenario *s, struct 
 /* Parses `WHO for TIME`. */
 static bool parse_outage(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return require_authority(w, s) && sim_parse_selector(w, s, &a->selector) && sim_require_keyword(w, "for") &&
-           sim_parse_duration(w, &a->duration_ns);
+    return require_authority(w, s) && sim_parse_selector(w, s, &a->selector) &&
+           sim_require_keyword(w, "for") && sim_parse_duration(w, &a->duration_ns);
 }
 
 static bool parse_restore(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
@@ -385,17 +397,19 @@ static bool parse_pick(struct sim_parser *w, struct sim_scenario *s, struct sim_
     if (name == NULL)
         return false;
     if (strlen(name) >= SIM_NAME_BYTES)
-        return sim_parse_error(w, "'%s', expected a name of at most %d bytes", name, SIM_NAME_BYTES - 1);
+        return sim_parse_error(w, "'%s', expected a name of at most %d bytes", name,
+                               SIM_NAME_BYTES - 1);
     if (sim_word_is_selector(name))
-        return sim_parse_error(w, "a pick named '%s', which is a node selector; expected another name",
-                          name);
+        return sim_parse_error(
+            w, "a pick named '%s', which is a node selector; expected another name", name);
     for (uint32_t i = 0; i < s->zone_count; i++) {
         if (strcmp(s->zones[i].name, name) == 0)
             return sim_parse_error(w, "a pick named as zone '%s', expected another name", name);
     }
     for (uint32_t i = 0; i < s->name_count; i++) {
         if (strcmp(s->names[i].text, name) == 0)
-            return sim_parse_error(w, "a pick named '%s' a second time, expected another name", name);
+            return sim_parse_error(w, "a pick named '%s' a second time, expected another name",
+                                   name);
     }
     if (s->name_count == SIM_NAMES_MAX)
         return sim_parse_error(w, "too many picks, expected at most %d", SIM_NAMES_MAX);
@@ -441,7 +455,8 @@ static bool parse_starve(struct sim_parser *w, struct sim_scenario *s, struct si
 {
     return sim_parse_selector(w, s, &a->selector) && sim_require_keyword(w, "to") &&
            sim_parse_percentage(w, &a->millionths) &&
-           (a->millionths != 0 || sim_parse_error(w, "starved to 0%%, expected a share above it")) &&
+           (a->millionths != 0 ||
+            sim_parse_error(w, "starved to 0%%, expected a share above it")) &&
            sim_require_keyword(w, "for") && sim_parse_duration(w, &a->duration_ns);
 }
 
@@ -614,7 +629,8 @@ static bool add_path(struct sim_parser *w, struct sim_scenario *s, const struct 
 {
     bool fixed = a->a.kind <= SIM_PICK_RANGES && a->b.kind <= SIM_PICK_RANGES;
     if (!fixed)
-        return sim_parse_error(w, "dynamically selected nodes, expected fixed ones, or 'at 0s' first");
+        return sim_parse_error(w,
+                               "dynamically selected nodes, expected fixed ones, or 'at 0s' first");
     if (s->path_count == SIM_PATHS_MAX)
         return sim_parse_error(w, "too many delays, expected at most %d", SIM_PATHS_MAX);
     s->paths[s->path_count++] = *a;
@@ -627,8 +643,8 @@ static bool check_name_defined(struct sim_parser *w, const struct sim_scenario *
     if (selector->kind != SIM_PICK_NAMED || at_ns >= s->names[selector->number].from_ns)
         return true;
     return sim_parse_error(w, "'%s' is picked at %llu ms, expected a time from then on",
-                      s->names[selector->number].text,
-                      (unsigned long long)s->names[selector->number].from_ns / 1000000);
+                           s->names[selector->number].text,
+                           (unsigned long long)s->names[selector->number].from_ns / 1000000);
 }
 
 static bool check_names_defined(struct sim_parser *w, const struct sim_scenario *s,

@@ -79,15 +79,16 @@ static bool parse_revoked(struct sim_parser *w, const struct sim_scenario *s, st
            sim_parse_percentage(w, &x->millionths) && parse_percentile(w, x);
 }
 
-static bool parse_zone(struct sim_parser *w, const struct sim_scenario *s, enum sim_expect_kind kind,
-                       struct sim_expect *x)
+static bool parse_zone(struct sim_parser *w, const struct sim_scenario *s,
+                       enum sim_expect_kind kind, struct sim_expect *x)
 {
     x->kind = kind;
     uint32_t number;
     if (!sim_require_keyword(w, "zone") || !sim_parse_zone(w, s, &number))
         return false;
     x->selector = sim_pick_range(number, number);
-    return sim_require_keyword(w, "at") && sim_parse_percentage(w, &x->millionths) && parse_percentile(w, x);
+    return sim_require_keyword(w, "at") && sim_parse_percentage(w, &x->millionths) &&
+           parse_percentile(w, x);
 }
 
 static bool parse_dead(struct sim_parser *w, const struct sim_scenario *s, struct sim_expect *x)
@@ -118,7 +119,8 @@ static bool parse_members_and_viewers(struct sim_parser *w, const struct sim_sce
                                       struct sim_expect *x)
 {
     x->viewers.kind = SIM_PICK_ALL;
-    return sim_parse_node_set(w, s, &x->selector) && (!sim_accept_keyword(w, "by") || sim_parse_node_set(w, s, &x->viewers));
+    return sim_parse_node_set(w, s, &x->selector) &&
+           (!sim_accept_keyword(w, "by") || sim_parse_node_set(w, s, &x->viewers));
 }
 
 static bool parse_revived(struct sim_parser *w, const struct sim_scenario *s, struct sim_expect *x)
@@ -217,9 +219,9 @@ static bool parse_metric(struct sim_parser *w, const struct sim_scenario *s, str
         x->kind = SIM_EXPECT_COUNT;
         if (!sim_metric_counts_deaths((enum sim_metric)x->metric))
             return sim_parse_error(w,
-                              "'%s' of some members, expected a count of deaths, such as "
-                              "false_dead",
-                              name);
+                                   "'%s' of some members, expected a count of deaths, such as "
+                                   "false_dead",
+                                   name);
         return parse_members_and_viewers(w, s, x) && parse_comparison(w, x);
     }
     if (!parse_comparison(w, x))

@@ -31,7 +31,8 @@ static bool parse_multiplier(struct sim_parser *w, uint32_t max, uint32_t *multi
     uint64_t value;
     if (word == NULL)
         return false;
-    if (word[0] != 'x' || !sim_parse_digits(word + 1, &value, &rest) || *rest != '\0' || value > max)
+    if (word[0] != 'x' || !sim_parse_digits(word + 1, &value, &rest) || *rest != '\0' ||
+        value > max)
         return sim_parse_error(w, "'%s', expected %s", word, expected);
     *multiplier = (uint32_t)value;
     return true;
@@ -41,11 +42,12 @@ bool sim_parse_fastprobe(struct sim_parser *w, struct sim_scenario *s)
 {
     if (s->fastprobe_count == SIM_FASTPROBE_MAX)
         return sim_parse_error(w, "too many 'fastprobe' statements, expected at most %d",
-                          SIM_FASTPROBE_MAX);
+                               SIM_FASTPROBE_MAX);
     struct sim_fastprobe *fastprobe = &s->fastprobe[s->fastprobe_count++];
     fastprobe->line = w->line;
-    return sim_parse_range(w, s, &fastprobe->selector) && parse_neighbors(w, s, &fastprobe->config) &&
-           sim_require_keyword(w, "every") && sim_parse_duration(w, &fastprobe->config.interval_ns) &&
+    return sim_parse_range(w, s, &fastprobe->selector) &&
+           parse_neighbors(w, s, &fastprobe->config) && sim_require_keyword(w, "every") &&
+           sim_parse_duration(w, &fastprobe->config.interval_ns) &&
            parse_multiplier(w, UINT32_MAX, &fastprobe->config.multiplier);
 }
 
@@ -75,7 +77,7 @@ static bool parse_bfd_timers(struct sim_parser *w, struct sim_bfd *bfd)
         return false;
     return (bfd->interval_ns >= INTERVAL_NS_MIN && bfd->interval_ns <= INTERVAL_NS_MAX) ||
            sim_parse_error(w, "an interval of %llu us, expected 3ms to 60s",
-                      (unsigned long long)bfd->interval_ns / 1000);
+                           (unsigned long long)bfd->interval_ns / 1000);
 }
 
 bool sim_parse_bfd(struct sim_parser *w, struct sim_scenario *s)
@@ -142,7 +144,8 @@ bool sim_parse_voters(struct sim_parser *w, struct sim_scenario *s)
     for (uint32_t i = 0; i < list->count; i++)
         snprintf(list->names[i], sizeof(list->names[i]), "n%u", nodes[i] + 1);
     return list->count > 0 &&
-           (!sim_accept_keyword(w, "lease_duration") || sim_parse_duration(w, &o->lease_duration_ns)) &&
+           (!sim_accept_keyword(w, "lease_duration") ||
+            sim_parse_duration(w, &o->lease_duration_ns)) &&
            check_failover_config(w, s);
 }
 

@@ -15,7 +15,7 @@
 #define KNOB(kind, name, field)                                                         \
     {                                                                                   \
         .key = name, .type = kind, .offset = offsetof(struct sl_options, config.field), \
-        .most = UINT64_MAX                                                              \
+        .max = UINT64_MAX                                                               \
     }
 #define NUMBER(name)   KNOB(SL_OPTION_NUMBER, #name, name)
 #define SIZE(name)     KNOB(SL_OPTION_SIZE, #name, name)
@@ -84,7 +84,7 @@ static bool reject_duplicate(struct sim_parser *w, const struct sim_scenario *s,
         if (s->settings[i].selector.kind == SIM_PICK_ALL &&
             strcmp(option_at(s->settings[i].option)->key, key) == 0)
             return !sim_parse_error(w, "%s a second time (first in line %u), expected it once", key,
-                               s->settings[i].line);
+                                    s->settings[i].line);
     }
     return false;
 }
@@ -142,7 +142,8 @@ bool sim_parse_set(struct sim_parser *w, struct sim_scenario *s)
     if (!parse_for_clause(w, s, key, &selector))
         return false;
     if (s->setting_count == SIM_SETTINGS_MAX)
-        return sim_parse_error(w, "too many 'set' statements, expected at most %d", SIM_SETTINGS_MAX);
+        return sim_parse_error(w, "too many 'set' statements, expected at most %d",
+                               SIM_SETTINGS_MAX);
     struct sim_setting *setting = &s->settings[s->setting_count++];
     setting->option = (uint32_t)index;
     setting->line = w->line;
@@ -170,7 +171,8 @@ static void apply_settings(const struct sim_scenario *s, uint32_t node, uint32_t
     char errbuf[SL_OPTIONS_ERRBUF_SIZE];
     for (uint32_t i = 0; i < s->setting_count; i++) {
         const struct sim_setting *setting = &s->settings[i];
-        bool applies = setting->selector.kind == SIM_PICK_ALL || sim_pick_has(&setting->selector, node);
+        bool applies =
+            setting->selector.kind == SIM_PICK_ALL || sim_pick_has(&setting->selector, node);
         if (i != skipped && applies && is_base_setting(setting) == is_base)
             sl_option_parse(option_at(setting->option), setting->value, options, errbuf,
                             sizeof(errbuf));
@@ -244,7 +246,8 @@ void sim_build_node_config(const struct sim_scenario *s, uint32_t node, struct s
 {
     bool own = false;
     for (uint32_t i = 0; i < s->setting_count; i++)
-        own |= s->settings[i].selector.kind != SIM_PICK_ALL && sim_pick_has(&s->settings[i].selector, node);
+        own |= s->settings[i].selector.kind != SIM_PICK_ALL &&
+               sim_pick_has(&s->settings[i].selector, node);
     *config = s->options.config;
     if (own) {
         struct sl_options options = s->options;
@@ -277,7 +280,8 @@ static bool check_config(struct sim_parser *w, const struct sim_scenario *s, uin
         return sim_parse_error(w, "%s", errbuf);
     const struct sim_setting *setting = &s->settings[find_invalid_setting(s, node)];
     w->line = setting->line;
-    return sim_parse_error(w, "set %s %s: %s", option_at(setting->option)->key, setting->value, errbuf);
+    return sim_parse_error(w, "set %s %s: %s", option_at(setting->option)->key, setting->value,
+                           errbuf);
 }
 
 static bool check_fastprobe(struct sim_parser *w, const struct sim_scenario *s)

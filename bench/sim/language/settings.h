@@ -10,7 +10,7 @@ bool sim_parse_set(struct sim_parser *words, struct sim_scenario *scenario);
 
 /* Writes the node's configuration: the scenario's, with the node's own settings. */
 void sim_build_node_config(const struct sim_scenario *scenario, uint32_t node,
-                          struct sl_config *config);
+                           struct sl_config *config);
 
 /* How long views may differ after the last fault. */
 uint64_t sim_settle_ns(const struct sim_scenario *scenario);

@@ -149,7 +149,7 @@ void sim_node_count_bytes(struct sim_node *node, uint32_t bytes, bool is_exempt)
     if (node->is_adversary)
         return;
     sim_check_peak_bandwidth(&w->invariants, sim_world_ns(w), node->number, sum,
-                    current_bandwidth_limit(node));
+                             current_bandwidth_limit(node));
     if (!is_exempt)
         check_mean_bandwidth(node, bytes);
 }
@@ -162,5 +162,5 @@ void sim_node_count_bytes_while_down(struct sim_node *node, uint32_t bytes)
     if (sum > *max)
         *max = sum;
     sim_check_bytes_to_stopped_node(&w->invariants, sim_world_ns(w), node->number, sum,
-                         current_bandwidth_limit(node));
+                                    current_bandwidth_limit(node));
 }

@@ -9,9 +9,10 @@
 /* ---- segments ---- */
 
 bool sim_segments_create(struct sim_segments *p, const uint32_t *zone_of_node, uint32_t node_count,
-                       uint32_t zone_count)
+                         uint32_t zone_count)
 {
-    *p = (struct sim_segments){.count = zone_count, .capacity = zone_count, .node_count = node_count};
+    *p = (struct sim_segments){
+        .count = zone_count, .capacity = zone_count, .node_count = node_count};
     p->of_node = calloc(node_count, sizeof(*p->of_node));
     p->paths = calloc((size_t)zone_count * zone_count, sizeof(*p->paths));
     p->zones = calloc(zone_count, sizeof(*p->zones));
@@ -109,8 +110,8 @@ static bool paths_equal(const struct sim_path *a, const struct sim_path *b)
 {
     return a->delay_ns == b->delay_ns && a->jitter_ns == b->jitter_ns && a->loss == b->loss &&
            a->burst == b->burst && (a->burst == 0 || a->burst_ns == b->burst_ns) &&
-           a->mtu_bytes == b->mtu_bytes && a->is_partitioned == b->is_partitioned && a->blocked == b->blocked &&
-           a->flows == b->flows;
+           a->mtu_bytes == b->mtu_bytes && a->is_partitioned == b->is_partitioned &&
+           a->blocked == b->blocked && a->flows == b->flows;
 }
 
 static bool can_merge_segments(const struct sim_segments *p, uint32_t a, uint32_t b)
@@ -248,14 +249,16 @@ static bool is_in_lost_flow(const struct sim_network *n, const struct sim_path *
     return path->flows != 0 && salted_hash(~n->burst_salt, flow) % SIM_MILLION < path->flows;
 }
 
-static bool is_lost(struct sim_network *n, const struct sim_path *path, const struct sim_packet_info *p)
+static bool is_lost(struct sim_network *n, const struct sim_path *path,
+                    const struct sim_packet_info *p)
 {
     /* A corrupt frame counts as lost: it would fail authentication or the UDP checksum. */
     return draw_chance(n, path->loss) || draw_chance(n, n->corrupt) ||
            (path->mtu_bytes != 0 && p->length_bytes > path->mtu_bytes) || is_in_burst(n, path, p);
 }
 
-struct sim_delivery sim_network_plan_delivery(struct sim_network *n, const struct sim_packet_info *p)
+struct sim_delivery sim_network_plan_delivery(struct sim_network *n,
+                                              const struct sim_packet_info *p)
 {
     struct sim_delivery delivery = {.copies = 0};
     const struct sim_path *path = sim_path_between_nodes(&n->segments, p->from, p->to);
@@ -287,7 +290,8 @@ bool sim_path_is_healthy(const struct sim_network *n, uint32_t a, uint32_t b)
 bool sim_network_is_healthy(const struct sim_network *n)
 {
     for (uint32_t i = 0; i < n->segments.count * n->segments.count; i++) {
-        struct sim_path path = *sim_segment_path(&n->segments, i / n->segments.count, i % n->segments.count);
+        struct sim_path path =
+            *sim_segment_path(&n->segments, i / n->segments.count, i % n->segments.count);
         path.loss = path.loss > SIM_MILLION / 100 ? path.loss : 0;
         if (!is_path_healthy(&path) || path.flows != 0 || path.blocked != 0 || path.mtu_bytes != 0)
             return false;
@@ -361,8 +365,8 @@ static void update_paths(struct sim_network *n, const struct sim_action *a, cons
     }
 }
 
-void sim_network_apply_action(struct sim_network *n, const struct sim_action *a, const uint8_t *set_a,
-                     const uint8_t *set_b, uint64_t now_ns)
+void sim_network_apply_action(struct sim_network *n, const struct sim_action *a,
+                              const uint8_t *set_a, const uint8_t *set_b, uint64_t now_ns)
 {
     switch (a->verb) {
     case SIM_DUPLICATE:

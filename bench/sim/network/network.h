@@ -19,12 +19,12 @@ __BEGIN_DECLS
 
 /* Conditions on the one-way path between two segments, or within one. */
 struct sim_path {
-    uint64_t delay_ns, jitter_ns; /* a uniform 0 to jitter_ns is added to the delay */
-    uint64_t burst_ns;            /* length of a burst */
-    uint64_t partition_ns, healed_ns;   /* start and end of the last partition, or 0 */
-    uint32_t loss, burst;         /* packet loss and fraction of time in a burst, in ppm */
-    uint32_t flows;               /* ppm of flows that are blackholed, as by a failed ECMP link */
-    uint32_t mtu_bytes;           /* longer packets are dropped; 0 disables the limit */
+    uint64_t delay_ns, jitter_ns;     /* a uniform 0 to jitter_ns is added to the delay */
+    uint64_t burst_ns;                /* length of a burst */
+    uint64_t partition_ns, healed_ns; /* start and end of the last partition, or 0 */
+    uint32_t loss, burst;             /* packet loss and fraction of time in a burst, in ppm */
+    uint32_t flows;     /* ppm of flows that are blackholed, as by a failed ECMP link */
+    uint32_t mtu_bytes; /* longer packets are dropped; 0 disables the limit */
     bool is_partitioned;
     uint8_t blocked; /* bitmask of blocked planes */
 };
@@ -32,13 +32,13 @@ struct sim_path {
 struct sim_segments {
     uint16_t *of_node;
     struct sim_path *paths; /* matrix indexed by from * capacity + to */
-    uint32_t *zones;      /* zone of each segment */
+    uint32_t *zones;        /* zone of each segment */
     uint32_t count, capacity, node_count;
 };
 
 /* Create one segment per zone. Return false if out of memory. */
 bool sim_segments_create(struct sim_segments *segments, const uint32_t *zone_of_node,
-                       uint32_t node_count, uint32_t zone_count);
+                         uint32_t node_count, uint32_t zone_count);
 void sim_segments_destroy(struct sim_segments *segments);
 
 /*
@@ -49,13 +49,14 @@ void sim_segments_split(struct sim_segments *segments, const uint8_t *set);
 /* Merge segments of the same zone that have identical paths. */
 void sim_segments_merge(struct sim_segments *segments);
 
-static inline struct sim_path *sim_segment_path(const struct sim_segments *p, uint32_t from, uint32_t to)
+static inline struct sim_path *sim_segment_path(const struct sim_segments *p, uint32_t from,
+                                                uint32_t to)
 {
     return &p->paths[from * p->capacity + to];
 }
 
-static inline struct sim_path *sim_path_between_nodes(const struct sim_segments *p, uint32_t from_node,
-                                                 uint32_t to_node)
+static inline struct sim_path *sim_path_between_nodes(const struct sim_segments *p,
+                                                      uint32_t from_node, uint32_t to_node)
 {
     return sim_segment_path(p, p->of_node[from_node], p->of_node[to_node]);
 }
@@ -88,13 +89,14 @@ struct sim_packet_info {
 int sim_network_create(struct sim_network *network, const struct sim_scenario *scenario,
                        uint64_t seed);
 void sim_network_destroy(struct sim_network *network);
-struct sim_delivery sim_network_plan_delivery(struct sim_network *network, const struct sim_packet_info *info);
+struct sim_delivery sim_network_plan_delivery(struct sim_network *network,
+                                              const struct sim_packet_info *info);
 /* Return whether nothing is lost, late or repeated between two nodes. */
 bool sim_path_is_healthy(const struct sim_network *network, uint32_t a, uint32_t b);
 /* Return true if the network has no fault other than up to 1% loss. */
 bool sim_network_is_healthy(const struct sim_network *network);
 /* Apply a network action. `a` and `b` have one flag per node and select its two sides. */
-void sim_network_apply_action(struct sim_network *network, const struct sim_action *action, const uint8_t *a,
-                     const uint8_t *b, uint64_t now_ns);
+void sim_network_apply_action(struct sim_network *network, const struct sim_action *action,
+                              const uint8_t *a, const uint8_t *b, uint64_t now_ns);
 
 __END_DECLS

@@ -12,7 +12,7 @@ struct sim_world;
 struct sim_node;
 
 struct sim_overhead {
-    uint64_t window_end_ns;       /* end of the measurement window */
+    uint64_t window_end_ns;  /* end of the measurement window */
     uint64_t received_bytes; /* gossip and anti-entropy frames, including headers */
     uint64_t new_bytes;
 };

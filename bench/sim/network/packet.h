@@ -12,7 +12,7 @@ __BEGIN_DECLS
 #define SIM_SIDE_NONE UINT32_MAX
 
 struct sim_packet {
-    struct sim_timer link;    /* must be first; its `owner` is the destination node */
+    struct sim_timer link;   /* must be first; its `owner` is the destination node */
     struct sim_packet *next; /* in a queue */
     uint64_t sent_ns;        /* simulator time */
     uint32_t from;           /* the sending node */
@@ -62,7 +62,8 @@ struct sim_replay {
 };
 
 /* Exits if out of memory. */
-void sim_replay_add(struct sim_replay *replay, const struct sim_replay_entry *head, const uint8_t *bytes);
+void sim_replay_add(struct sim_replay *replay, const struct sim_replay_entry *head,
+                    const uint8_t *bytes);
 /* Return the head of the queue if it is due, or NULL. */
 const struct sim_replay_entry *sim_replay_due(const struct sim_replay *replay, uint64_t now_ns);
 void sim_replay_drop(struct sim_replay *replay); /* removes the head of the queue */

@@ -118,8 +118,8 @@ int sim_sealing_start(struct sim_node *node, uint64_t wall_s)
     const struct sim_scenario *scenario = node->world->scenario;
     if (!scenario->is_sealed)
         return 0;
-    s->node =
-        (struct sl_seal_node){.aeads = aeads, .ring = &s->ring, .epoch = sl_key_epoch_initial(wall_s)};
+    s->node = (struct sl_seal_node){
+        .aeads = aeads, .ring = &s->ring, .epoch = sl_key_epoch_initial(wall_s)};
     install_initial_key(&s->ring);
     struct sl_arena arena = sl_arena_dry();
     create_seal_state(node, &arena);
@@ -185,7 +185,7 @@ static void prepare_key(struct sim_sealing *s, const struct sl_group_key *group,
     const bool is_pair = (frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0 && s->node.pairs != NULL &&
                          peer_id != s->pairs.self_id && sl_pairs_read(&s->pairs, peer_id, secret);
     sl_envelope_prepare_key(aeads, group, is_pair ? secret : NULL, frame, sl_key_number(counter),
-                    s->seal.trial_key);
+                            s->seal.trial_key);
 }
 
 void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *e, uint8_t *frame,

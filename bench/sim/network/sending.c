@@ -58,7 +58,7 @@ static bool is_unplugged(const struct sim_world *w, uint32_t from, uint32_t to, 
 }
 
 static struct sim_delivery plan_delivery(struct sim_world *w, uint32_t from, uint32_t to,
-                                     uint32_t plane, uint32_t length_bytes)
+                                         uint32_t plane, uint32_t length_bytes)
 {
     struct sim_delivery delivery = {.copies = 0};
     struct sim_packet_info info = {
@@ -78,12 +78,14 @@ void sim_world_send(struct sim_world *w, uint32_t from, const struct sl_endpoint
 {
     sim_node_count_bytes(&w->nodes[from], length_bytes, false);
     sim_overhead_count_tx(&w->nodes[from], bytes, length_bytes);
-    sim_tap_put(&w->adversaries.tap, from, sim_find_node_by_address(w, endpoint), bytes, length_bytes);
+    sim_tap_put(&w->adversaries.tap, from, sim_find_node_by_address(w, endpoint), bytes,
+                length_bytes);
     sim_world_send_unmetered(w, from, endpoint, bytes, length_bytes);
 }
 
-void sim_world_send_unmetered(struct sim_world *w, uint32_t from, const struct sl_endpoint *endpoint,
-                          const uint8_t *bytes, uint32_t length_bytes)
+void sim_world_send_unmetered(struct sim_world *w, uint32_t from,
+                              const struct sl_endpoint *endpoint, const uint8_t *bytes,
+                              uint32_t length_bytes)
 {
     uint32_t to = sim_find_node_by_address(w, endpoint);
     struct sim_delivery delivery = plan_delivery(w, from, to, endpoint->plane, length_bytes);
@@ -92,7 +94,8 @@ void sim_world_send_unmetered(struct sim_world *w, uint32_t from, const struct s
             (uint8_t)endpoint->plane;
     if (!delivery.is_replayed)
         return;
-    struct sim_replay_entry old = {w->now_ns + delivery.replay_delay_ns, from, to, length_bytes, endpoint->plane};
+    struct sim_replay_entry old = {w->now_ns + delivery.replay_delay_ns, from, to, length_bytes,
+                                   endpoint->plane};
     sim_replay_add(&w->replay, &old, bytes);
 }
 
@@ -109,7 +112,7 @@ struct sim_delivery sim_world_send_bfd(struct sim_world *w, uint32_t from, uint3
 }
 
 void sim_world_send_from_outside(struct sim_world *w, uint32_t to, const uint8_t *bytes,
-                            uint32_t length_bytes)
+                                 uint32_t length_bytes)
 {
     schedule_arrival(w, w->scenario->node_count, to, bytes, length_bytes, SIM_STRANGE_NS);
 }

@@ -15,7 +15,8 @@ __BEGIN_DECLS
 struct sim_world;
 
 /* Return the node that currently has this address, or SIM_NODE_NONE. */
-uint32_t sim_find_node_by_address(const struct sim_world *world, const struct sl_endpoint *endpoint);
+uint32_t sim_find_node_by_address(const struct sim_world *world,
+                                  const struct sl_endpoint *endpoint);
 /* Return a node's current address. An index beyond the last node yields an outside address. */
 struct sl_endpoint sim_world_endpoint(const struct sim_world *world, uint32_t node);
 /* Send a copy of the frame and charge it to the sender's bandwidth. */
@@ -23,13 +24,13 @@ void sim_world_send(struct sim_world *world, uint32_t from, const struct sl_endp
                     const uint8_t *bytes, uint32_t length_bytes);
 /* Send a frame without charging it to the sender. Used for forged frames and lease traffic. */
 void sim_world_send_unmetered(struct sim_world *world, uint32_t from, const struct sl_endpoint *to,
-                          const uint8_t *bytes, uint32_t length_bytes);
+                              const uint8_t *bytes, uint32_t length_bytes);
 /* Send a BFD packet to the given session side. Address changes do not affect BFD. */
 struct sim_delivery sim_world_send_bfd(struct sim_world *world, uint32_t from, uint32_t side,
                                        const uint8_t *bytes, uint32_t length_bytes);
 /* Sends from an address without a node; the network's faults do not apply. */
 void sim_world_send_from_outside(struct sim_world *world, uint32_t to, const uint8_t *bytes,
-                            uint32_t length_bytes);
+                                 uint32_t length_bytes);
 /* Deliver the replayed packets that are due. */
 void sim_world_replay(struct sim_world *world);
 
@@ -42,7 +43,7 @@ struct sim_capture {
 
 /* Exits if the file cannot be written. */
 void sim_capture_open(struct sim_capture *capture, const char *path, struct sim_world *world,
-                       uint32_t node);
+                      uint32_t node);
 void sim_capture_close(struct sim_capture *capture, const char *path);
 
 /* Records a frame that node `to` has received, if that is the captured node. */

@@ -120,7 +120,7 @@ void sim_signer_sign(const struct sim_world *w, uint32_t signer, uint8_t *record
 }
 
 void sim_signer_sign_claim(const struct sim_world *w, uint32_t node, uint64_t word,
-                      struct sl_identity *identity, uint8_t *tail)
+                           struct sl_identity *identity, uint8_t *tail)
 {
     uint8_t record[SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX];
     if (w->signer.credentials == NULL)
@@ -162,8 +162,8 @@ uint32_t sim_signer_accuse(const struct sim_world *w, uint32_t signer, uint64_t 
     return length;
 }
 
-uint32_t sim_signer_invent_member(struct sim_world *w, uint32_t adversary, uint32_t invented, uint8_t *out,
-                           uint32_t capacity_bytes)
+uint32_t sim_signer_invent_member(struct sim_world *w, uint32_t adversary, uint32_t invented,
+                                  uint8_t *out, uint32_t capacity_bytes)
 {
     const struct sim_entry *entry = &w->directory.entries[invented];
     struct sl_identity identity = sl_cold_identity(entry->cold);

@@ -38,7 +38,7 @@ void sim_signer_sign(const struct sim_world *world, uint32_t signer, uint8_t *re
 
 /* Adds the node's signature of `word` to `identity`. `tail` needs SL_TAIL_BYTES_MAX bytes. */
 void sim_signer_sign_claim(const struct sim_world *world, uint32_t node, uint64_t word,
-                      struct sl_identity *identity, uint8_t *tail);
+                           struct sl_identity *identity, uint8_t *tail);
 
 /*
  * Forge an ALIVE or LEFT record for the victim, and return its length. It is either unsigned, or
@@ -54,7 +54,7 @@ uint32_t sim_signer_accuse(const struct sim_world *world, uint32_t signer, uint6
                            uint32_t capacity_bytes);
 
 /* Write a self-signed ALIVE for a member that never ran, reusing the adversary's certificate. */
-uint32_t sim_signer_invent_member(struct sim_world *w, uint32_t adversary, uint32_t invented, uint8_t *out,
-                           uint32_t capacity_bytes);
+uint32_t sim_signer_invent_member(struct sim_world *w, uint32_t adversary, uint32_t invented,
+                                  uint8_t *out, uint32_t capacity_bytes);
 
 __END_DECLS

@@ -241,8 +241,8 @@ static void set_initial_tags(struct sim_node *node)
     char text[SL_TAGS_BYTES_MAX];
     size_t bytes = 0;
     for (uint32_t i = 0; i < node->world->scenario->tag_count; i++)
-        bytes +=
-            (size_t)snprintf(text + bytes, sizeof(text) - bytes, "t%u=life %u\n", i, node->start_count);
+        bytes += (size_t)snprintf(text + bytes, sizeof(text) - bytes, "t%u=life %u\n", i,
+                                  node->start_count);
     node->has_tags = bytes > 0 && sl_tags_replace(node->engine, sim_node_now_ns(node), text,
                                                   (uint32_t)bytes) == 0;
 }
@@ -343,16 +343,16 @@ void sim_node_collect_stats(struct sim_node *node)
     sim_metric_add(w, SIM_METRIC_syncs_updates_received, stats->syncs_updates_received);
     sim_metric_add(w, SIM_METRIC_sync_bytes, counters->tx_bytes[SL_CLASS_BULK]);
     sim_metric_add(w, SIM_METRIC_refused,
-                    counters->drops[SL_DROP_RUMOR_QUEUE_FULL] +
-                        counters->drops[SL_DROP_SUSPICIONS_FULL]);
+                   counters->drops[SL_DROP_RUMOR_QUEUE_FULL] +
+                       counters->drops[SL_DROP_SUSPICIONS_FULL]);
     sim_metric_add(w, SIM_METRIC_state_sent, counters->tx_frames[SL_CLASS_STATE]);
     sim_metric_add(w, SIM_METRIC_state_refused, counters->drops[SL_DROP_STATE_FULL]);
     const uint64_t *drops = node->counters->drops;
     sim_metric_add(w, SIM_METRIC_seal_refused,
-                    drops[SL_DROP_UNENCRYPTED] + drops[SL_DROP_KEY_UNKNOWN] +
-                        drops[SL_DROP_PAIR_KEY_UNKNOWN] + drops[SL_DROP_AUTH_FAILED]);
+                   drops[SL_DROP_UNENCRYPTED] + drops[SL_DROP_KEY_UNKNOWN] +
+                       drops[SL_DROP_PAIR_KEY_UNKNOWN] + drops[SL_DROP_AUTH_FAILED]);
     sim_metric_add(w, SIM_METRIC_replays_refused,
-                    drops[SL_DROP_REPLAYED] + drops[SL_DROP_OLD_KEY_EPOCH]);
+                   drops[SL_DROP_REPLAYED] + drops[SL_DROP_OLD_KEY_EPOCH]);
     sim_leases_collect_stats(node);
     w->state_bytes += counters->tx_bytes[SL_CLASS_STATE];
     w->node_ns += w->now_ns - node->started_ns;
@@ -506,7 +506,7 @@ static bool accept_packet(struct sim_node *node, struct sim_packet *packet)
     enum sl_verdict verdict =
         sl_fast_process_frame(sl_engine_fast(node->engine), node->lane, own_ns, &io, w->input);
     sl_engine_charge_traffic(node->engine, own_ns, node->counters->charged_bytes - charged_before,
-                           node->counters->served_bytes - served_before);
+                             node->counters->served_bytes - served_before);
     if (verdict == SL_VERDICT_REPLY && io.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC)
         sim_metric_add(w, SIM_METRIC_sync_bytes, io.length_bytes);
     w->flow = verdict == SL_VERDICT_REPLY ? packet->flow : 0;
@@ -529,10 +529,11 @@ static void process_packet(struct sim_node *node, struct sim_packet *packet)
         sim_bfd_receive(node, packet);
     } else {
         bool is_accepted = accept_packet(node, packet);
-        bool is_lease = is_accepted && sim_leases_count_frame(node, packet->bytes, length_bytes, true);
+        bool is_lease =
+            is_accepted && sim_leases_count_frame(node, packet->bytes, length_bytes, true);
         if (!packet->is_metered)
             sim_node_count_bytes(node, length_bytes,
-                           !is_accepted || is_lease || node->world->scenario->has_adversary);
+                                 !is_accepted || is_lease || node->world->scenario->has_adversary);
     }
     sim_packet_free(&node->world->pool, packet);
 }

@@ -48,7 +48,7 @@ struct sim_node {
     uint64_t started_ns;
     uint64_t join_limit_until_ns; /* end of the join bandwidth limit; SIM_NEVER while joining */
     struct sim_byte_window meter; /* TX and RX bytes; also counts RX while the node is down */
-    bool has_left;           /* it left or lost a name conflict; stop it after this step */
+    bool has_left;                /* it left or lost a name conflict; stop it after this step */
     bool is_starved;
     bool has_events; /* gossip-driven BFD sessions need a refresh */
     bool is_seed;
@@ -72,19 +72,19 @@ struct sim_node {
     uint32_t overflowed; /* packets lost since its last poll */
     uint64_t poll_every_ns, next_poll_ns, starved_until_ns;
     uint64_t clog_from_ns, clog_until_ns; /* interval in which all its traffic is dropped */
-    uint32_t start_count;                        /* number of starts */
+    uint32_t start_count;                 /* number of starts */
     uint64_t joined_ns;                   /* when it last joined; SIM_NEVER while joining */
     uint64_t down_ns, paused_ns, resumed_ns;
     /* Until this time, declaring it dead is not a false positive: it was unresponsive too long. */
     uint64_t exempt_until_ns;
-    uint64_t issued;     /* highest state word in any generation */
-    uint64_t partition_word;   /* highest state word declared dead because of a partition */
-    uint32_t crash;      /* index of its last crash incident, or SIM_INCIDENT_NONE */
-    uint32_t update;     /* index of its last update incident */
-    uint32_t removal;    /* index of its last removal incident */
-    uint32_t revocation; /* index of its last revocation incident */
-    uint32_t start;      /* index of its last entry in watch.starts */
-    uint64_t forged;     /* highest state word that an adversary forged for it */
+    uint64_t issued;         /* highest state word in any generation */
+    uint64_t partition_word; /* highest state word declared dead because of a partition */
+    uint32_t crash;          /* index of its last crash incident, or SIM_INCIDENT_NONE */
+    uint32_t update;         /* index of its last update incident */
+    uint32_t removal;        /* index of its last removal incident */
+    uint32_t revocation;     /* index of its last revocation incident */
+    uint32_t start;          /* index of its last entry in watch.starts */
+    uint64_t forged;         /* highest state word that an adversary forged for it */
     bool has_forged;
     bool is_adversary; /* it sends arbitrary frames, so most checks skip it */
     bool was_full;     /* its member table has overflowed since it started */

@@ -37,8 +37,9 @@ void sim_saved_state_load(struct sim_node *node)
     const uint64_t now_ns = sim_node_now_ns(node);
     int error = 0;
     if (state->member_count > 0)
-        error = sl_engine_add_former_peers(node->engine, now_ns, state->members,
-                                 state->member_count * (uint32_t)sizeof(state->members[0]));
+        error =
+            sl_engine_add_former_peers(node->engine, now_ns, state->members,
+                                       state->member_count * (uint32_t)sizeof(state->members[0]));
     SL_ASSERT(error == 0);
     if (node->maintained_ns <= node->world->now_ns)
         return;

@@ -38,7 +38,8 @@ static void collect_incident_latencies(struct pool *p, const struct sim_world *w
     }
 }
 
-static void collect_latencies(struct pool *p, const struct sim_world *w, enum sim_incident_kind kind)
+static void collect_latencies(struct pool *p, const struct sim_world *w,
+                              enum sim_incident_kind kind)
 {
     uint8_t *counts = sim_check_alloc(malloc(w->scenario->node_count));
     for (uint32_t i = 0; i < w->watch.incidents[kind].count; i++)
@@ -122,7 +123,8 @@ bool sim_curve_make(const struct sim_world *w, enum sim_curve_kind kind, struct 
     if (kind == SIM_CURVE_JOINS)
         collect_join_latencies(&pool, w);
     else
-        collect_latencies(&pool, w, kind == SIM_CURVE_DEATHS ? SIM_INCIDENT_CRASH : SIM_INCIDENT_UPDATE);
+        collect_latencies(&pool, w,
+                          kind == SIM_CURVE_DEATHS ? SIM_INCIDENT_CRASH : SIM_INCIDENT_UPDATE);
     bool any = build_cdf(&pool, c);
     free(pool.after_ns);
     return any;

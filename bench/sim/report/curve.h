@@ -39,7 +39,8 @@ uint32_t sim_curve_at(const struct sim_curve *curve, uint64_t after_ns);
 
 /* Returns, sorted, the time from each crash until `millionths` of its viewers knew of it. Crashes
  * that never reached that share are left out. The caller frees. */
-uint64_t *sim_detection_latencies(const struct sim_world *world, uint32_t millionths, uint32_t *count);
+uint64_t *sim_detection_latencies(const struct sim_world *world, uint32_t millionths,
+                                  uint32_t *count);
 
 /* Print the first available curve as a bar chart. */
 void sim_curve_print(const struct sim_world *world, FILE *out);

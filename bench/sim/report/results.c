@@ -12,8 +12,8 @@ uint32_t sim_mark_viewers(const struct sim_world *w, const struct sim_incident *
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         const struct sim_node *node = &w->nodes[i];
         bool concerned = n->of_zone ? w->directory.entries[i].zone == n->node : i == n->node;
-        counts[i] =
-            node->state != SIM_NODE_DOWN && node->started_ns <= w->start_ns + n->at_ns && !concerned;
+        counts[i] = node->state != SIM_NODE_DOWN && node->started_ns <= w->start_ns + n->at_ns &&
+                    !concerned;
         total += counts[i];
     }
     for (uint32_t i = 0; i < n->excluded_count; i++) {
@@ -145,12 +145,18 @@ void sim_world_finish(struct sim_world *w)
     set_metric(w, SIM_METRIC_misdirected, sim_nodes_misdirected(w));
     set_metric(w, SIM_METRIC_nodes_up, w->up_count);
     set_metric(w, SIM_METRIC_violations, sim_count_violations(&w->invariants));
-    set_metric(w, SIM_METRIC_detect_p50, incident_percentile(w, SIM_INCIDENT_CRASH, &all, 990000, 50));
-    set_metric(w, SIM_METRIC_detect_p99, incident_percentile(w, SIM_INCIDENT_CRASH, &all, 990000, 99));
-    set_metric(w, SIM_METRIC_detect_max, incident_percentile(w, SIM_INCIDENT_CRASH, &all, 990000, 100));
-    set_metric(w, SIM_METRIC_detect_first_p50, incident_percentile(w, SIM_INCIDENT_CRASH, &all, 1, 50));
-    set_metric(w, SIM_METRIC_update_p50, incident_percentile(w, SIM_INCIDENT_UPDATE, &all, 990000, 50));
-    set_metric(w, SIM_METRIC_update_p99, incident_percentile(w, SIM_INCIDENT_UPDATE, &all, 990000, 99));
+    set_metric(w, SIM_METRIC_detect_p50,
+               incident_percentile(w, SIM_INCIDENT_CRASH, &all, 990000, 50));
+    set_metric(w, SIM_METRIC_detect_p99,
+               incident_percentile(w, SIM_INCIDENT_CRASH, &all, 990000, 99));
+    set_metric(w, SIM_METRIC_detect_max,
+               incident_percentile(w, SIM_INCIDENT_CRASH, &all, 990000, 100));
+    set_metric(w, SIM_METRIC_detect_first_p50,
+               incident_percentile(w, SIM_INCIDENT_CRASH, &all, 1, 50));
+    set_metric(w, SIM_METRIC_update_p50,
+               incident_percentile(w, SIM_INCIDENT_UPDATE, &all, 990000, 50));
+    set_metric(w, SIM_METRIC_update_p99,
+               incident_percentile(w, SIM_INCIDENT_UPDATE, &all, 990000, 99));
     set_metric(w, SIM_METRIC_update_max,
                incident_percentile(w, SIM_INCIDENT_UPDATE, &all, 990000, 100));
     set_metric(w, SIM_METRIC_update_all_p50,

@@ -9,7 +9,8 @@ __BEGIN_DECLS
 void sim_world_finish(struct sim_world *world);
 
 /* Measures an expectation on a finished run: a latency, or the metric. Returns whether it held. */
-bool sim_expect_evaluate(struct sim_world *world, const struct sim_expect *expect, uint64_t *measured);
+bool sim_expect_evaluate(struct sim_world *world, const struct sim_expect *expect,
+                         uint64_t *measured);
 
 /* These tell scripts/dev/long_report.py how to combine the results of several runs. */
 bool sim_expect_is_comparison(const struct sim_expect *expect);

@@ -60,14 +60,14 @@ struct sim_draft {
     char knobs[SIM_DRAFT_KNOBS_MAX][48];
     struct sim_draft_event events[SIM_DRAFT_EVENTS_MAX];
     uint64_t faults_ms; /* how long the faults last */
-    bool is_mild;      /* faults are within the profile's limits, so false deaths are errors */
+    bool is_mild;       /* faults are within the profile's limits, so false deaths are errors */
     bool settles;       /* heals and waits for the views to agree */
 };
 
 /* Generate a draft deterministically from a seed. */
 void sim_draft_generate(struct sim_draft *draft, uint64_t seed);
 void sim_draft_generate_adversary(struct sim_draft *draft, uint64_t seed,
-                              enum sim_draft_adversary adversary);
+                                  enum sim_draft_adversary adversary);
 void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed);
 void sim_draft_add(struct sim_draft *draft, const struct sim_draft_event *event);
 

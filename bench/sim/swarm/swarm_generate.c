@@ -838,7 +838,7 @@ static void gen_attacks(struct generator *d, bool is_silent)
 }
 
 void sim_draft_generate_adversary(struct sim_draft *draft, uint64_t seed,
-                              enum sim_draft_adversary adversary)
+                                  enum sim_draft_adversary adversary)
 {
     struct generator d = {.prng = {seed}, .draft = draft, .limits = &lan};
     memset(draft, 0, sizeof(*draft));

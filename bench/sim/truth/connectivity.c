@@ -56,7 +56,7 @@ static void check_merged(struct sim_world *w)
         for (const struct sim_node *member = w->nodes; member < end; member++) {
             if (has_run_for(member, timeout_ns) && !knows_current_generation(viewer, member))
                 sim_record_violation(&w->invariants, SIM_RULE_ONE_CLUSTER, sim_world_ns(w),
-                                viewer->number, member->number);
+                                     viewer->number, member->number);
         }
     }
 }
@@ -73,7 +73,7 @@ static void check_unreachable(struct sim_world *w)
             if (viewer != member && has_run_for(viewer, timeout_ns) &&
                 sl_engine_member_is_up(viewer->engine, id))
                 sim_record_violation(&w->invariants, SIM_RULE_UNREACHABLE_DOWN, sim_world_ns(w),
-                                viewer->number, member->number);
+                                     viewer->number, member->number);
         }
     }
 }
@@ -90,7 +90,8 @@ void sim_connectivity_check_join(const struct sim_node *node)
 {
     struct sim_world *w = node->world;
     const struct sim_node *overlooked = NULL, *end = w->nodes + w->scenario->node_count;
-    if (w->scenario->merge_timeout_ns == 0 || w->disconnected_ns >= node->started_ns || !can_merge(w))
+    if (w->scenario->merge_timeout_ns == 0 || w->disconnected_ns >= node->started_ns ||
+        !can_merge(w))
         return;
     for (const struct sim_node *other = w->nodes; other < end; other++) {
         if (other == node || !has_run_for(other, 0))
@@ -102,5 +103,5 @@ void sim_connectivity_check_join(const struct sim_node *node)
     }
     if (overlooked != NULL)
         sim_record_violation(&w->invariants, SIM_RULE_BOOTSTRAP, sim_world_ns(w), node->number,
-                        overlooked->number);
+                             overlooked->number);
 }

@@ -78,7 +78,7 @@ static bool should_have_received(const struct sim_world *w, const struct sim_nod
     uint64_t from_ns = w->start_ns + at_ns;
     from_ns = node->joined_ns > from_ns ? node->joined_ns : from_ns;
     return sim_history_connected_ns(&w->history, w->directory.entries[originator].zone, from_ns,
-                              w->now_ns) > delivery_timeout_ns(w);
+                                    w->now_ns) > delivery_timeout_ns(w);
 }
 
 static bool has_stale_version(const struct sim_node *node, const struct sim_item *item,
@@ -150,11 +150,12 @@ bool sim_event_is_missed(const struct sim_world *w, const struct sim_item *item,
 {
     const struct sim_version *sent = &w->items.versions[item->latest];
     uint64_t sent_ns = w->start_ns + sent->at_ns;
-    uint64_t connected_ns =
-        sim_history_connected_ns(&w->history, w->directory.entries[item->originator].zone, sent_ns, w->now_ns);
+    uint64_t connected_ns = sim_history_connected_ns(
+        &w->history, w->directory.entries[item->originator].zone, sent_ns, w->now_ns);
     return sent->held > 0 && !w->nodes[item->originator].is_adversary &&
            (item->reported[node->number / 64] >> node->number % 64 & 1) == 0 &&
-           should_have_received(w, node, item->originator, sent->at_ns) && node->joined_ns <= sent_ns &&
+           should_have_received(w, node, item->originator, sent->at_ns) &&
+           node->joined_ns <= sent_ns &&
            w->now_ns - sent_ns - connected_ns < SL_USER_EVENT_RETENTION_NS;
 }
 

@@ -100,7 +100,8 @@ bool sim_item_is_manifest(const struct sim_world *w, const struct sim_item *item
     return w->items.versions[item->latest].cold->key_bytes == 0;
 }
 
-const struct sim_version *sim_item_find_invalidation(const struct sim_world *w, const struct sim_item *item)
+const struct sim_version *sim_item_find_invalidation(const struct sim_world *w,
+                                                     const struct sim_item *item)
 {
     const struct sim_version *latest = &w->items.versions[item->latest];
     if (latest->word & SL_ITEM_DELETED)
@@ -207,7 +208,7 @@ static void on_item_written(void *host, enum sl_store_kind kind, uint64_t word,
     items->versions =
         sim_array_grow(items->versions, number, &items->version_capacity, sizeof(*items->versions));
     items->reached_ns = sim_array_grow(items->reached_ns, number, &items->reached_capacity,
-                                 items->share_count * sizeof(*items->reached_ns));
+                                       items->share_count * sizeof(*items->reached_ns));
     items->versions[number] = (struct sim_version){
         .word = word,
         .at_ns = sim_world_ns(w),
@@ -289,8 +290,8 @@ static uint64_t time_since_invalidation(const struct sim_world *w, const struct 
     uint64_t from_ns = w->start_ns + end->at_ns;
     if (w->replayed_ns > from_ns)
         from_ns = w->replayed_ns;
-    uint64_t connected_ns =
-        sim_history_connected_ns(&w->history, w->directory.entries[item->originator].zone, from_ns, w->now_ns);
+    uint64_t connected_ns = sim_history_connected_ns(
+        &w->history, w->directory.entries[item->originator].zone, from_ns, w->now_ns);
     uint64_t busy_ns = w->items.total_tx_ns - end->prior_tx_ns;
     return connected_ns > busy_ns ? connected_ns - busy_ns : 0;
 }
@@ -309,14 +310,15 @@ static void check_ttl(const struct sim_node *node, const struct sim_item *item, 
     if (version == NULL || !version->cold->has_ttl || item->is_event)
         return;
     const uint64_t originator_ns = sim_node_now_ns(&w->nodes[item->originator]);
-    const int32_t remaining_ms = (int32_t)(version->cold->expires_ms - sl_items_time_ms(originator_ns));
+    const int32_t remaining_ms =
+        (int32_t)(version->cold->expires_ms - sl_items_time_ms(originator_ns));
     if (is_live(version->word) && !is_live(word) && remaining_ms > TTL_EARLY_TOLERANCE_MS)
         sim_record_violation(&w->invariants, SIM_RULE_EXPIRES_EARLY, sim_world_ns(w), node->number,
-                        item->originator);
+                             item->originator);
     if (is_live(word) && !is_live(before) && remaining_ms < -TTL_LATE_TOLERANCE_MS &&
         w->now_ns - node->resumed_ns > QUEUE_DRAIN_NS)
-        sim_record_violation(&w->invariants, SIM_RULE_EXPIRED_RETURNS, sim_world_ns(w), node->number,
-                        item->originator);
+        sim_record_violation(&w->invariants, SIM_RULE_EXPIRED_RETURNS, sim_world_ns(w),
+                             node->number, item->originator);
 }
 
 static void check_item_change(const struct sim_node *node, const struct sim_item *item,
@@ -368,7 +370,7 @@ static void check_dropped_item(const struct sim_node *node, const struct sim_ite
         sl_word_is_live(sl_view_word(sl_engine_view(node->engine), originator_id)) &&
         !sim_world_may_be_forged(w, item->originator) && is_still_valid(w, item, before))
         sim_record_violation(&w->invariants, SIM_RULE_STATE_STAYS, sim_world_ns(w), node->number,
-                        item->originator);
+                             item->originator);
 }
 
 /* An item that no engine wrote must belong to a member that the adversary can impersonate. */
@@ -382,8 +384,10 @@ static void check_unknown_item(const struct sim_node *node, uint64_t id, uint64_
             continue;
         const struct sl_items_cold *cold = sl_store_cold(store, slot);
         const uint32_t originator = sim_directory_find(&w->directory, cold->originator_id);
-        const struct sim_item_change holding = {
-            .at_ns = sim_world_ns(w), .viewer = node->number, .originator = originator, .word = word};
+        const struct sim_item_change holding = {.at_ns = sim_world_ns(w),
+                                                .viewer = node->number,
+                                                .originator = originator,
+                                                .word = word};
         if (originator == SIM_NODE_NONE || !sim_world_may_be_forged(w, originator))
             sim_check_item_change(&w->invariants, &holding);
     }
@@ -486,7 +490,8 @@ void sim_items_event(struct sim_node *viewer, const struct sl_event *event)
     bool is_duplicate = (*word & bit) != 0 && !sim_world_may_be_forged(w, item->originator);
     *word |= bit;
     sim_metric_add(w, SIM_METRIC_events_twice, is_duplicate);
-    sim_check_event_once(&w->invariants, sim_world_ns(w), viewer->number, item->originator, is_duplicate);
+    sim_check_event_once(&w->invariants, sim_world_ns(w), viewer->number, item->originator,
+                         is_duplicate);
 }
 
 /* If more than half of the hashes are equal, one pass finds that hash (Boyer and Moore 1981). */

@@ -20,7 +20,8 @@ struct sim_scenario;
 struct sl_event;
 
 #define SIM_VERSION_NONE UINT32_MAX
-#define SIM_DEFAULT_COVERAGE_PPM  990000u /* coverage at which latency metrics are measured, in ppm */
+#define SIM_DEFAULT_COVERAGE_PPM \
+    990000u /* coverage at which latency metrics are measured, in ppm */
 
 struct sim_version {
     uint64_t word;  /* version word as the originator wrote it */
@@ -36,10 +37,10 @@ struct sim_version {
 
 struct sim_item {
     uint64_t id;
-    uint32_t latest;    /* its latest version */
-    uint32_t originator;     /* node that writes the item */
-    uint32_t live;      /* running nodes that hold it, not deleted */
-    uint32_t voided_by; /* manifest version that invalidated it, or SIM_VERSION_NONE */
+    uint32_t latest;     /* its latest version */
+    uint32_t originator; /* node that writes the item */
+    uint32_t live;       /* running nodes that hold it, not deleted */
+    uint32_t voided_by;  /* manifest version that invalidated it, or SIM_VERSION_NONE */
     bool is_event;
     uint64_t *reported; /* bitmap of nodes that reported this event since they started */
 };
@@ -53,9 +54,9 @@ struct sim_items {
     /* Coverage thresholds (ppm of the running nodes) to measure, in ascending order. */
     uint32_t *shares;
     uint32_t share_count;
-    uint32_t first_open;    /* versions before it are closed */
-    uint32_t seen_up;       /* number of running nodes at the last sample */
-    uint64_t total_tx_ns;   /* time needed to gossip all writes within the bandwidth limit */
+    uint32_t first_open;     /* versions before it are closed */
+    uint32_t seen_up;        /* number of running nodes at the last sample */
+    uint64_t total_tx_ns;    /* time needed to gossip all writes within the bandwidth limit */
     uint64_t backlog_end_ns; /* when that backlog will have drained */
 };
 
@@ -74,7 +75,8 @@ void sim_items_event(struct sim_node *viewer, const struct sl_event *event);
 /* Return true if the item is part of a manifest (lib/gossip/items/manifest.h). */
 bool sim_item_is_manifest(const struct sim_world *world, const struct sim_item *item);
 /* Return the deletion or manifest that invalidated the item, or NULL. */
-const struct sim_version *sim_item_find_invalidation(const struct sim_world *world, const struct sim_item *item);
+const struct sim_version *sim_item_find_invalidation(const struct sim_world *world,
+                                                     const struct sim_item *item);
 /*
  * Return how many nodes have the same kv state, provided that they are a majority. *total is the
  * number of running nodes that are not revoked.

@@ -46,7 +46,7 @@ void sim_planes_report_links(struct sim_node *node)
     node->reported_unplugged = node->unplugged;
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
         sl_engine_set_link(node->engine, sim_node_now_ns(node), plane,
-                            (node->unplugged >> plane & 1) == 0);
+                           (node->unplugged >> plane & 1) == 0);
 }
 
 static void handle_plane_event(struct sim_world *w, const struct sl_event *event)
@@ -94,7 +94,8 @@ void sim_planes_destroy(struct sim_planes *p)
 static bool is_path_partitioned(const struct sim_world *w, uint32_t from, uint32_t to)
 {
     const struct sim_path *path = sim_path_between_nodes(&w->network.segments, from, to);
-    bool is_recent = path->healed_ns != 0 && w->now_ns - path->healed_ns < sim_fault_aftermath_ns(w);
+    bool is_recent =
+        path->healed_ns != 0 && w->now_ns - path->healed_ns < sim_fault_aftermath_ns(w);
     return path->is_partitioned || is_recent;
 }
 
@@ -112,8 +113,8 @@ static bool is_still_denied(const struct sim_world *w, uint32_t node, uint32_t m
 static bool are_partitioned(const struct sim_world *w, uint32_t a, uint32_t b)
 {
     uint32_t zone_a = w->directory.entries[a].zone, zone_b = w->directory.entries[b].zone;
-    bool is_recent =
-        w->healed_ns != 0 && zone_a != zone_b && w->now_ns - w->healed_ns < sim_fault_aftermath_ns(w);
+    bool is_recent = w->healed_ns != 0 && zone_a != zone_b &&
+                     w->now_ns - w->healed_ns < sim_fault_aftermath_ns(w);
     return is_recent || is_path_partitioned(w, a, b) || is_path_partitioned(w, b, a) ||
            sim_is_recently_revoked(w, a) || sim_is_recently_revoked(w, b) ||
            is_still_denied(w, a, b) || is_still_denied(w, b, a);
@@ -165,7 +166,7 @@ static bool is_known_gone(const struct sim_world *w, uint32_t member, uint64_t w
 }
 
 uint64_t sim_time_since_generation_end(const struct sim_world *w, uint32_t viewer, uint32_t member,
-                           uint64_t word)
+                                       uint64_t word)
 {
     uint64_t ended_ns = generation_end_ns(w, member, word);
     uint64_t joined_ns = w->nodes[viewer].joined_ns;
@@ -184,7 +185,8 @@ uint64_t sim_time_since_generation_end(const struct sim_world *w, uint32_t viewe
     /* A replayed packet restarts the grace period if the viewer has no way to know it is stale. */
     if (w->replayed_ns > from_ns && (joined_ns > ended_ns || !is_known_gone(w, member, word)))
         return w->now_ns - w->replayed_ns;
-    return sim_history_connected_ns(&w->history, w->directory.entries[member].zone, from_ns, w->now_ns);
+    return sim_history_connected_ns(&w->history, w->directory.entries[member].zone, from_ns,
+                                    w->now_ns);
 }
 
 static void count_death(struct sim_world *w, const struct sim_node *viewer,
@@ -212,8 +214,8 @@ static void handle_member_dead(struct sim_world *w, const struct sim_node *viewe
     count_death(w, viewer, member, SIM_METRIC_dead_seen);
     if (member->state == SIM_NODE_DOWN) {
         if (member->crash != SIM_INCIDENT_NONE)
-            sim_record_observation(&w->watch.incidents[SIM_INCIDENT_CRASH].all[member->crash], sim_world_ns(w),
-                            viewer->number);
+            sim_record_observation(&w->watch.incidents[SIM_INCIDENT_CRASH].all[member->crash],
+                                   sim_world_ns(w), viewer->number);
         return;
     }
     if (is_previous_generation(w, member, event->word))
@@ -259,11 +261,10 @@ static void handle_member_removed(struct sim_world *w, const struct sim_node *vi
     /* A forged removal of a crashed member counts as a detection. */
     if (w->scenario->has_adversary && member->state == SIM_NODE_DOWN &&
         member->crash != SIM_INCIDENT_NONE)
-        sim_record_observation(&w->watch.incidents[SIM_INCIDENT_CRASH].all[member->crash], sim_world_ns(w),
-                        viewer->number);
+        sim_record_observation(&w->watch.incidents[SIM_INCIDENT_CRASH].all[member->crash],
+                               sim_world_ns(w), viewer->number);
     sim_metric_add(w, SIM_METRIC_removed_seen, 1);
-    sim_metric_add(w, SIM_METRIC_removed_living,
-                    is_alive && sl_word_is_live(event->previous_word));
+    sim_metric_add(w, SIM_METRIC_removed_living, is_alive && sl_word_is_live(event->previous_word));
     for (uint32_t i = member->removal; i != SIM_INCIDENT_NONE; i = all[i].earlier) {
         if (all[i].word < event->previous_word)
             return;
@@ -303,12 +304,12 @@ static void check_out_of_service(struct sim_world *w, const struct sim_node *vie
         return;
     if (event->type == SL_EVENT_MEMBER_UP)
         sim_record_violation(&w->invariants, SIM_RULE_STAYS_AWAY, sim_world_ns(w), viewer->number,
-                        member->number);
+                             member->number);
     /* A forged accusation that names the viewer as accuser looks like the viewer's own. */
     if (event->type == SL_EVENT_MEMBER_SUSPECT && away->service == SL_SERVICE_MAINTENANCE &&
         event->accuser_id == w->directory.entries[viewer->number].id && !viewer->has_forged)
         sim_record_violation(&w->invariants, SIM_RULE_EXEMPT, sim_world_ns(w), viewer->number,
-                        member->number);
+                             member->number);
 }
 
 static void handle_member_change(struct sim_world *w, const struct sim_node *viewer,
@@ -327,8 +328,8 @@ static void handle_member_change(struct sim_world *w, const struct sim_node *vie
     bool forged = sl_word_incarnation(event->word) > sl_word_incarnation(member->issued);
     sim_metric_add(w, SIM_METRIC_forged_held, forged && member->forged != 0);
     if (sim_world_may_be_forged(w, member->number))
-        sim_check_word_monotonic(&w->invariants, change.at_ns, change.viewer, change.member, change.previous,
-                       change.word);
+        sim_check_word_monotonic(&w->invariants, change.at_ns, change.viewer, change.member,
+                                 change.previous, change.word);
     else
         sim_check_change(&w->invariants, &change);
     if (viewer->is_adversary || member->is_adversary)
@@ -354,7 +355,8 @@ static void handle_zone_event(struct sim_world *w, const struct sim_node *viewer
                               const struct sl_event *event)
 {
     bool gone = event->type == SL_EVENT_ZONE_UNREACHABLE;
-    struct sim_incident_list *list = &w->watch.incidents[gone ? SIM_INCIDENT_UNREACHABLE : SIM_INCIDENT_REACHABLE];
+    struct sim_incident_list *list =
+        &w->watch.incidents[gone ? SIM_INCIDENT_UNREACHABLE : SIM_INCIDENT_REACHABLE];
     if (event->cold == NULL) /* the viewer has forgotten all members of that zone */
         return;
     uint32_t zone = w->directory.entries[sim_directory_find(&w->directory, event->cold->id)].zone;
@@ -377,7 +379,8 @@ static struct sim_node *find_member(const struct sim_world *w, uint64_t id)
     return other->state != SIM_NODE_DOWN || other->down_ns > first->down_ns ? other : first;
 }
 
-void sim_oracle_handle_event(struct sim_world *w, struct sim_node *viewer, const struct sl_event *event)
+void sim_oracle_handle_event(struct sim_world *w, struct sim_node *viewer,
+                             const struct sl_event *event)
 {
     w->trace = sim_trace_mix(w->trace, w->now_ns ^ (uint64_t)viewer->number << 40);
     w->trace = sim_trace_mix(w->trace, event->word ^ (uint64_t)event->type << 56);

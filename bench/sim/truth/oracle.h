@@ -17,8 +17,8 @@ struct sim_world;
 
 struct sim_planes {
     uint64_t broken_ns, recovered_ns; /* times of the last plane failure and recovery */
-    uint32_t broken;               /* a bit for each plane that has had a fault */
-    struct sim_times down, up;     /* latencies from those times to the events */
+    uint32_t broken;                  /* a bit for each plane that has had a fault */
+    struct sim_times down, up;        /* latencies from those times to the events */
     struct {
         struct sim_node *from; /* NULL unless a plane was blocked for one pair of nodes */
         uint64_t to_id, blocked_ns, moved_ns;
@@ -40,13 +40,13 @@ void sim_planes_destroy(struct sim_planes *planes);
 
 /* Check an event that an engine reported, and add it to the trace and the metrics. */
 void sim_oracle_handle_event(struct sim_world *world, struct sim_node *viewer,
-                     const struct sl_event *event);
+                             const struct sl_event *event);
 
 /*
  * Return how long the viewer has had to learn that this generation ended, or 0 if the check does
  * not apply. Results within the grace period are upper bounds.
  */
-uint64_t sim_time_since_generation_end(const struct sim_world *world, uint32_t viewer, uint32_t member,
-                           uint64_t word);
+uint64_t sim_time_since_generation_end(const struct sim_world *world, uint32_t viewer,
+                                       uint32_t member, uint64_t word);
 
 __END_DECLS

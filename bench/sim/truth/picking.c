@@ -36,7 +36,8 @@ bool sim_selector_matches(const struct sim_world *w, const struct sim_pick *sele
     case SIM_PICK_CRASHED:
         return (down && n->crash != SIM_INCIDENT_NONE) != selector->is_inverted;
     case SIM_PICK_LEAVERS:
-        return (down && n->crash == SIM_INCIDENT_NONE && n->start_count > 0) != selector->is_inverted;
+        return (down && n->crash == SIM_INCIDENT_NONE && n->start_count > 0) !=
+               selector->is_inverted;
     case SIM_PICK_OWNERS:
         return sim_fences_is_owner(n) != selector->is_inverted;
     case SIM_PICK_NAMED:

@@ -6,7 +6,8 @@
 __BEGIN_DECLS
 
 /* Return true if the selector currently matches the node. Random selectors are not supported. */
-bool sim_selector_matches(const struct sim_world *world, const struct sim_pick *selector, uint32_t node);
+bool sim_selector_matches(const struct sim_world *world, const struct sim_pick *selector,
+                          uint32_t node);
 /* Return whether the verb can be applied to the node now. */
 bool sim_verb_applies_to_node(const struct sim_node *node, enum sim_verb verb);
 /* Store the selected nodes to which the verb applies in `chosen`, and return their number. */

@@ -52,8 +52,7 @@ static bool are_partitioned(const struct sim_world *w, uint32_t a, uint32_t b)
 static bool involves_revoked_node(const struct sim_world *w, const struct sim_repair *r,
                                   uint32_t member)
 {
-    return sim_is_revoked(w, member) || sim_is_revoked(w, r->node) ||
-           sim_is_revoked(w, r->peer);
+    return sim_is_revoked(w, member) || sim_is_revoked(w, r->node) || sim_is_revoked(w, r->peer);
 }
 
 /*
@@ -163,8 +162,9 @@ static bool is_capacity_limited(const struct sim_world *w, const struct sim_repa
 static bool evaluate_session(struct sim_world *w, struct sim_repair *r)
 {
     const struct sim_node *node = &w->nodes[r->node], *peer = &w->nodes[r->peer];
-    if (node->state != SIM_NODE_UP || peer->state != SIM_NODE_UP || node->start_count != r->start_count ||
-        peer->start_count != r->peer_start_count || !is_quiet(w) || is_capacity_limited(w, r))
+    if (node->state != SIM_NODE_UP || peer->state != SIM_NODE_UP ||
+        node->start_count != r->start_count || peer->start_count != r->peer_start_count ||
+        !is_quiet(w) || is_capacity_limited(w, r))
         return true;
     const struct sl_engine_stats *stats = sl_engine_stats(node->engine);
     if (stats->syncs_finished < r->number)
@@ -206,7 +206,7 @@ void sim_repairs_check_termination(struct sim_world *w)
         if (node->state == SIM_NODE_PAUSED || node->is_starved)
             node->sync_began_ns = w->now_ns;
         else if (is_over || !sim_check_sync_duration(&w->invariants, sim_world_ns(w), i,
-                                               w->now_ns - node->sync_began_ns, bound_ns))
+                                                     w->now_ns - node->sync_began_ns, bound_ns))
             node->sync_began_ns = 0; /* reported once */
     }
 }

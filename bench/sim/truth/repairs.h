@@ -16,7 +16,8 @@ struct sim_node;
 
 struct sim_repair {
     uint32_t node, peer;
-    uint32_t start_count, peer_start_count;    /* start counts, to detect a restart during the session */
+    uint32_t start_count,
+        peer_start_count;        /* start counts, to detect a restart during the session */
     uint64_t number;             /* the node's sequence number for this session */
     uint64_t failed;             /* its sessions that had failed before this one */
     uint64_t began_ns, ended_ns; /* ended_ns is 0 while the session is running */

@@ -52,8 +52,8 @@ static void start_false_death(struct sim_tally *t, uint64_t at_ns, const struct 
                               const struct sim_node *member)
 {
     t->now = sim_array_grow(t->now, t->now_count, &t->now_capacity, sizeof(*t->now));
-    t->now[t->now_count++] =
-        (struct sim_false_death){at_ns, viewer->number, member->number, viewer->start_count, member->start_count};
+    t->now[t->now_count++] = (struct sim_false_death){at_ns, viewer->number, member->number,
+                                                      viewer->start_count, member->start_count};
 }
 
 void sim_tallies_count(struct sim_world *w, const struct sim_node *viewer,
@@ -85,9 +85,10 @@ static void end_false_death(struct sim_world *w, struct sim_tally *t, const stru
         const struct sim_false_death *f = &t->now[i];
         if (f->viewer != viewer->number || f->member != member->number)
             continue;
-        if (is_alive && f->viewer_start_count == viewer->start_count && f->member_start_count == member->start_count) {
-            t->lasted_ns =
-                sim_array_grow(t->lasted_ns, t->lasted_count, &t->lasted_capacity, sizeof(*t->lasted_ns));
+        if (is_alive && f->viewer_start_count == viewer->start_count &&
+            f->member_start_count == member->start_count) {
+            t->lasted_ns = sim_array_grow(t->lasted_ns, t->lasted_count, &t->lasted_capacity,
+                                          sizeof(*t->lasted_ns));
             t->lasted_ns[t->lasted_count++] = sim_world_ns(w) - f->at_ns;
         }
         t->now[i] = t->now[--t->now_count];
@@ -157,7 +158,8 @@ uint64_t *sim_tally_latencies(const struct sim_world *w, uint32_t expect, uint32
 static uint64_t current_value(const struct sim_world *w, const struct sim_expect *x)
 {
     if (x->kind == SIM_EXPECT_EQUAL)
-        return w->up_count == 0 ? 0 : (uint64_t)sim_count_correct_views(w) * SIM_MILLION / w->up_count;
+        return w->up_count == 0 ? 0
+                                : (uint64_t)sim_count_correct_views(w) * SIM_MILLION / w->up_count;
     switch ((enum sim_metric)x->metric) {
     case SIM_METRIC_nodes_up:
         return w->up_count;

@@ -20,11 +20,11 @@ struct sim_false_death {
 };
 
 struct sim_tally {
-    uint64_t value;       /* running count, maximum over all pairs, or sampled value */
-    bool is_sampled;           /* the `at TIME` sample has been recorded */
-    uint16_t *pairs;      /* counts indexed by viewer * nodes + member */
+    uint64_t value;              /* running count, maximum over all pairs, or sampled value */
+    bool is_sampled;             /* the `at TIME` sample has been recorded */
+    uint16_t *pairs;             /* counts indexed by viewer * nodes + member */
     struct sim_false_death *now; /* false deaths that have not been corrected yet */
-    uint64_t *lasted_ns;  /* durations of the corrected ones */
+    uint64_t *lasted_ns;         /* durations of the corrected ones */
     uint32_t now_count, now_capacity, lasted_count, lasted_capacity;
 };
 

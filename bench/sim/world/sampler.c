@@ -63,11 +63,11 @@ static void check_member_up(struct sim_world *w, const struct sim_node *viewer,
     if (!sl_engine_member_is_up(viewer->engine, id)) {
         if (has_been_stable(w, viewer, bound_ns) && has_been_stable(w, member, bound_ns))
             sim_record_violation(&w->invariants, SIM_RULE_UP_AGAIN, sim_world_ns(w), viewer->number,
-                            member->number);
+                                 member->number);
     } else if (member->has_tags && !has_tags(viewer, member) && !has_forged_claim(member) &&
                !sim_generation_is_reused(&w->history, member->number, sl_word_generation(held))) {
         sim_record_violation(&w->invariants, SIM_RULE_UP_IS_WHOLE, sim_world_ns(w), viewer->number,
-                        member->number);
+                             member->number);
     }
 }
 
@@ -87,14 +87,15 @@ static void check_last_crash(struct sim_world *w)
         sim_node_namesake(&w->nodes[crash->node]) != NULL ||
         (crashes->count > FEW_CRASHES &&
          crash->at_ns - crash[-FEW_CRASHES].at_ns < sim_fault_aftermath_ns(w)) ||
-        sim_world_ns(w) - crash->observations[0].at_ns < c->repair_delay_ns + 2 * c->dissemination_ns ||
+        sim_world_ns(w) - crash->observations[0].at_ns <
+            c->repair_delay_ns + 2 * c->dissemination_ns ||
         w->disturbed_ns + sim_fault_aftermath_ns(w) + since_ns > w->now_ns)
         return;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (has_been_stable(w, &w->nodes[i], since_ns) &&
             sl_engine_member_is_up(w->nodes[i].engine, w->directory.entries[crash->node].id))
             sim_record_violation(&w->invariants, SIM_RULE_CRASH_LEARNED, sim_world_ns(w), i,
-                            crash->node);
+                                 crash->node);
     }
 }
 
@@ -106,8 +107,8 @@ static void check_events(struct sim_world *w, const struct sim_node *viewer)
     for (uint32_t i = 0; i < w->items.count; i++) {
         const struct sim_item *item = &w->items.all[i];
         if (item->is_event && sim_event_is_missed(w, item, viewer))
-            sim_record_violation(&w->invariants, SIM_RULE_EVENT_ARRIVES, sim_world_ns(w), viewer->number,
-                            item->originator);
+            sim_record_violation(&w->invariants, SIM_RULE_EVENT_ARRIVES, sim_world_ns(w),
+                                 viewer->number, item->originator);
     }
 }
 
@@ -133,7 +134,7 @@ static void check_up_events(struct sim_world *w, const struct sim_node *viewer)
         sum += sl_engine_member_is_up(viewer->engine, member.id) ? member.id : 0;
     if (sum != viewer->up_sum)
         sim_record_violation(&w->invariants, SIM_RULE_UP_BY_EVENTS, sim_world_ns(w), viewer->number,
-                        viewer->number);
+                             viewer->number);
 }
 
 /* `is_second` is true once per second and enables the more expensive checks. */

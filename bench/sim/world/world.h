@@ -5,8 +5,8 @@
  * schedules packets and node wakeups, and one seed determines all random numbers. now_ns starts at
  * a nonzero value; sim_world_ns() returns the time since the start of the run.
  */
-#include "bench/sim/base/invariants.h"
 #include "bench/sim/base/history.h"
+#include "bench/sim/base/invariants.h"
 #include "bench/sim/base/metrics.h"
 #include "bench/sim/base/watch.h"
 #include "bench/sim/faults/adversary.h"
@@ -16,9 +16,9 @@
 #include "bench/sim/modules/bfd/bfd.h"
 #include "bench/sim/modules/fastprobe/fastprobe.h"
 #include "bench/sim/modules/lease/leases.h"
-#include "bench/sim/network/overhead.h"
 #include "bench/sim/network/directory.h"
 #include "bench/sim/network/network.h"
+#include "bench/sim/network/overhead.h"
 #include "bench/sim/network/packet.h"
 #include "bench/sim/network/sending.h"
 #include "bench/sim/network/signer.h"
@@ -68,10 +68,10 @@ struct sim_world {
     uint64_t disconnected_ns;        /* latest sample at which the nodes were unable to merge */
     /* Set if any path between the two zones is partitioned. */
     bool is_partitioned[SIM_ZONES_MAX][SIM_ZONES_MAX];
-    uint32_t zone_up[SIM_ZONES_MAX]; /* running nodes in each zone */
-    struct sl_prng prng;             /* for the timeline, and for nodes' seeds */
-    uint64_t *action_due_ns;         /* next run time of each action, or SIM_NEVER */
-    struct sim_staggered_action *staggered;          /* in the order of time */
+    uint32_t zone_up[SIM_ZONES_MAX];        /* running nodes in each zone */
+    struct sl_prng prng;                    /* for the timeline, and for nodes' seeds */
+    uint64_t *action_due_ns;                /* next run time of each action, or SIM_NEVER */
+    struct sim_staggered_action *staggered; /* in the order of time */
     uint32_t staggered_count, staggered_capacity;
     uint64_t next_action_ns;
     uint8_t *named[SIM_NAMES_MAX]; /* node sets defined by `pick`; NULL until it runs */
@@ -102,7 +102,7 @@ struct sim_world {
     uint32_t watched[SIM_WATCHED_MAX];
     uint32_t watched_generations[SIM_WATCHED_MAX];
 
-    uint8_t *tx_buffer;          /* TX buffer shared by all engines */
+    uint8_t *tx_buffer;     /* TX buffer shared by all engines */
     struct sl_input *input; /* input buffer shared by all engines */
     struct sim_memory memory;
     uint64_t strange_frames; /* TX counter for forged frames from outside */
@@ -129,8 +129,8 @@ static inline bool sim_world_may_be_forged(const struct sim_world *world, uint32
 {
     const struct sim_scenario *s = world->scenario;
     const struct sim_node *node = &world->nodes[member];
-    return s->has_adversary &&
-           (node->is_adversary || !s->signs_claims || (node->start_count == 0 && !s->has_authority));
+    return s->has_adversary && (node->is_adversary || !s->signs_claims ||
+                                (node->start_count == 0 && !s->has_authority));
 }
 
 static inline void sim_metric_add(struct sim_world *world, enum sim_metric metric, uint64_t by)

@@ -172,9 +172,9 @@ static void on_store_alarm(void *context, enum sl_authority_alarm alarm, const c
 static void open_source(struct sl_authority_mgr *k)
 {
     const struct sl_authority_callbacks callbacks = {.context = k,
-                                                .policy = on_store_policy,
-                                                .heartbeat = on_store_heartbeat,
-                                                .alarm = on_store_alarm};
+                                                     .policy = on_store_policy,
+                                                     .heartbeat = on_store_heartbeat,
+                                                     .alarm = on_store_alarm};
     k->is_refused = k->has_heartbeat = false;
     k->reread_ns = sl_loop_now_ns() + REREAD_DELAY_NS;
     int error = sl_authority_source_open(&k->source, k->loop, k->store, &callbacks);

@@ -60,12 +60,13 @@ static int check_options(const struct sl_option_check *c)
             c, "authority", "store",
             "expected file:/PATH or a comma-separated list of https://HOST:PORT");
     if (o->authority[0] == '\0')
-        return sl_option_check_error(c, "authority", "store",
-                               "policy records cannot be verified without the authority's public "
-                               "key; set [security] authority_key_file");
+        return sl_option_check_error(
+            c, "authority", "store",
+            "policy records cannot be verified without the authority's public "
+            "key; set [security] authority_key_file");
     if ((o->store.user[0] == '\0') != (o->store.password_file[0] == '\0'))
         return sl_option_check_error(c, "authority", "user",
-                               "user and password_file must be set together");
+                                     "user and password_file must be set together");
     return 0;
 }
 

@@ -36,8 +36,8 @@ static int load_key(struct sl_daemon *d)
     if (o->authority[0] == '\0')
         return 0;
     int error = sl_ed25519_init() ? sl_credential_load(o->authority, SL_CREDENTIAL_AUTHORITY,
-                                                        &authority, errbuf, sizeof(errbuf))
-                                   : -EIO;
+                                                       &authority, errbuf, sizeof(errbuf))
+                                  : -EIO;
     if (error != 0) {
         SL_LOG(SL_LOG_ERROR, "%s", error == -EIO ? "cannot initialize libsodium" : errbuf);
         return error;

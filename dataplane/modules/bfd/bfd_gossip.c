@@ -38,10 +38,10 @@ static void queue_state_event(struct sl_bfd_gossip *g, struct sl_bfd_gossip_sess
 {
     const struct sl_bfd_notice notice = {
         .transition = {.remote = sl_endpoint_v6(f->remote, f->port),
-                 .is_up = status->state == SL_BFD_UP,
-                 .diagnostic = status->diagnostic,
-                 .is_remote_admin_down = status->is_remote_admin_down,
-                 .lasted_ns = now_ns - f->changed_ns},
+                       .is_up = status->state == SL_BFD_UP,
+                       .diagnostic = status->diagnostic,
+                       .is_remote_admin_down = status->is_remote_admin_down,
+                       .lasted_ns = now_ns - f->changed_ns},
         .member_id = f->member_id,
     };
     if (notice.transition.is_up == f->was_up ||
@@ -84,13 +84,14 @@ static void apply_request(struct sl_bfd_gossip *g, const struct sl_bfd_config *r
         g->order[at] = g->order[--g->count];
     else if (request->discriminator != 0 && at == g->count)
         g->order[g->count++] = request->slot;
-    *f = (struct sl_bfd_gossip_session){.discriminator = request->discriminator,
-                                .port = sl_bfd_remote_endpoint(&request->path).port,
-                                .plane = (uint16_t)sl_net_bfd_plane(request->path.interface),
-                                .state = UINT8_MAX,
-                                .is_admin_down = request->is_admin_down,
-                                .was_up = f->was_up,
-                                .changed_ns = f->changed_ns};
+    *f =
+        (struct sl_bfd_gossip_session){.discriminator = request->discriminator,
+                                       .port = sl_bfd_remote_endpoint(&request->path).port,
+                                       .plane = (uint16_t)sl_net_bfd_plane(request->path.interface),
+                                       .state = UINT8_MAX,
+                                       .is_admin_down = request->is_admin_down,
+                                       .was_up = f->was_up,
+                                       .changed_ns = f->changed_ns};
     memcpy(f->remote, request->path.remote, sizeof(f->remote));
 }
 

@@ -33,7 +33,7 @@ struct sl_bfd_gossip_session {
     uint64_t claimed_ns; /* when that member was last seen to have the address */
     uint8_t state;       /* enum sl_bfd_state last written to the mailbox */
     bool is_admin_down;
-    bool was_up;        /* state reported by the last event */
+    bool was_up;         /* state reported by the last event */
     uint64_t changed_ns; /* time of the latest event, or of the session's start */
 };
 
@@ -42,7 +42,7 @@ struct sl_bfd_gossip {
     struct sl_bfd_notices notices;
     struct sl_bfd_mailbox *mailbox;
     struct sl_bfd_gossip_session *all; /* indexed by mailbox slot */
-    uint32_t *order;           /* slots in use, sorted by remote address */
+    uint32_t *order;                   /* slots in use, sorted by remote address */
     uint32_t count;
     uint64_t search_ns; /* time of the next scan */
     uint64_t searched_ns;

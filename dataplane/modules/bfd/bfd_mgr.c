@@ -423,10 +423,10 @@ int sl_bfd_mgr_serve_bfdd(struct sl_bfd_mgr *k, struct sl_loop *loop)
 {
     const char *path = k->options->bfd.bfdd;
     k->bfdd_ops = (struct sl_bfd_provider){.context = k,
-                                        .set = set_session,
-                                        .remove = remove_session,
-                                        .status = get_session_status,
-                                        .next_changed = next_changed_session};
+                                           .set = set_session,
+                                           .remove = remove_session,
+                                           .status = get_session_status,
+                                           .next_changed = next_changed_session};
     int error = 0;
     if (path[0] != '\0')
         error = sl_bfdd_open(&k->bfdd, loop, path, k->bfdd_fd, &k->bfdd_ops);

@@ -39,10 +39,10 @@ struct sl_bfd_mgr {
     struct sl_bfd_providers providers;
     struct sl_bfd_provider bfdd_ops; /* callbacks for the bfdd connection */
     struct sl_bfdd *bfdd;
-    struct sl_bfd_refusals refusals; /* sessions of bfdd that the port cannot serve */
-    int bfdd_fd;                     /* socket to bfdd until `bfdd` owns it, or negative */
-    struct sl_bfd_auth auth;         /* authentication settings of the static sessions */
-    uint32_t discriminators[SL_PREFIXES_MAX];   /* discriminators of the static sessions */
+    struct sl_bfd_refusals refusals;          /* sessions of bfdd that the port cannot serve */
+    int bfdd_fd;                              /* socket to bfdd until `bfdd` owns it, or negative */
+    struct sl_bfd_auth auth;                  /* authentication settings of the static sessions */
+    uint32_t discriminators[SL_PREFIXES_MAX]; /* discriminators of the static sessions */
 };
 
 /* starlingd's instance, defined in module.c. */

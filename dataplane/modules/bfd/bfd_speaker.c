@@ -117,7 +117,8 @@ static void apply_request(struct sl_bfd_speaker *s, const struct sl_bfd_config *
         detach_slot(s, same->slot); /* the request to free that slot is still queued */
     const struct sl_bfd_status *known =
         sl_bfd_status(s->sessions, sl_bfd_find(s->sessions, &request->path));
-    if (s->requested[slot] != 0 && (request->discriminator == 0 || !is_slot_attached(s, slot, known)))
+    if (s->requested[slot] != 0 &&
+        (request->discriminator == 0 || !is_slot_attached(s, slot, known)))
         detach_slot(s, slot);
     if (request->discriminator == 0)
         return;
@@ -175,8 +176,8 @@ static const char *down_reason(const struct sl_bfd_transition *transition)
     return is_off ? "neighbor-admin-down" : sl_bfd_diagnostic_name(transition->diagnostic);
 }
 
-void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_transition *transition, uint64_t id,
-                   const struct sl_cold *member)
+void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_transition *transition,
+                   uint64_t id, const struct sl_cold *member)
 {
     const char *cause = down_reason(transition);
     const struct sl_event event = {

@@ -19,11 +19,11 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_POLL_REQUESTS  64         /* maximum session changes per poll */
-#define SL_BFD_LINGER_NS  200000000u /* how long a session lingers without clients */
-#define SL_BFD_POLL_REPORTS 256        /* slots whose counters are published at a time */
-#define SL_BFD_WORKER_STALL_NS     2000000u   /* a worker without a poll in this time has stalled */
-#define SL_BFD_REPORTS_NS   10000000u  /* minimum interval between counter updates */
+#define SL_BFD_POLL_REQUESTS   64         /* maximum session changes per poll */
+#define SL_BFD_LINGER_NS       200000000u /* how long a session lingers without clients */
+#define SL_BFD_POLL_REPORTS    256        /* slots whose counters are published at a time */
+#define SL_BFD_WORKER_STALL_NS 2000000u   /* a worker without a poll in this time has stalled */
+#define SL_BFD_REPORTS_NS      10000000u  /* minimum interval between counter updates */
 
 /* A worker that receives BFD packets, tracked for stall detection. */
 struct sl_bfd_source {
@@ -35,9 +35,9 @@ struct sl_bfd_speaker {
     struct sl_bfd_mailbox *mailbox;
     struct sl_bfd_sessions *sessions;
     struct sl_engine_host *host;
-    uint32_t *requested;     /* discriminator requested in each mailbox slot, or 0 */
-    uint32_t *next;     /* circular list of the slots that share a session */
-    uint32_t *unwanted; /* discriminators of sessions queued for removal */
+    uint32_t *requested; /* discriminator requested in each mailbox slot, or 0 */
+    uint32_t *next;      /* circular list of the slots that share a session */
+    uint32_t *unwanted;  /* discriminators of sessions queued for removal */
     uint32_t unwanted_count;
     uint64_t unwanted_ns; /* when the last unwanted session was queued */
     uint32_t capacity;
@@ -46,7 +46,7 @@ struct sl_bfd_speaker {
     uint64_t now_ns;
     struct sl_bfd_source sources[SL_WORKERS_MAX];
     unsigned source_count;
-    uint64_t lost;      /* sl_handoff.bfd_lost at the last check */
+    uint64_t lost;       /* sl_handoff.bfd_lost at the last check */
     uint64_t checked_ns; /* when the sources were last checked */
     void *memory;
 };
@@ -76,7 +76,7 @@ uint64_t sl_bfd_speaker_deadline(const struct sl_bfd_speaker *speaker);
  * Raise a bfd-up or bfd-down event. `id` and `member` identify the member behind a gossip-backed
  * session; otherwise pass 0 and NULL.
  */
-void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_transition *transition, uint64_t id,
-                   const struct sl_cold *member);
+void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_transition *transition,
+                   uint64_t id, const struct sl_cold *member);
 
 __END_DECLS

@@ -74,7 +74,7 @@ static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry
     const size_t length = strspn(name, NAME_CHARACTERS);
     if (length == 0 || length >= SL_CHECK_NAME_SIZE || name[length] != '\0')
         return sl_option_error(errbuf, size, "invalid name: use 1 to %d letters, digits, or -_.",
-                                SL_CHECK_NAME_SIZE - 1);
+                               SL_CHECK_NAME_SIZE - 1);
     if (sl_check_find(&o->checks, name) < 0) {
         if (o->checks.count == SL_CHECKS_MAX)
             return sl_option_error(errbuf, size, "too many checks: at most %d", SL_CHECKS_MAX);
@@ -115,7 +115,7 @@ static int validate(const struct sl_option_check *all)
         const char *error = find_error(o, &o->checks.all[i]);
         if (error != NULL)
             return sl_option_error(all->errbuf, all->errbuf_size, "%s: [check %s] %s", o->file,
-                                    o->checks.all[i].name, error);
+                                   o->checks.all[i].name, error);
     }
     return 0;
 }

@@ -40,7 +40,8 @@ static void check_interface_fence(const struct sl_doctor *d, struct sl_findings 
             "interface %s has the fence (tc priority %u), but another program runs before it and "
             "may let packets bypass it; see `tc filter show dev %s ingress`",
             link, filter.priority, link);
-    else if (!is_wanted && filter.state != SL_FILTER_MISSING && !sl_address_lock_is_fence_held(&holder))
+    else if (!is_wanted && filter.state != SL_FILTER_MISSING &&
+             !sl_address_lock_is_fence_held(&holder))
         sl_finding_add(f, SL_LOG_WARNING,
                        "interface %s has the fence of a node that no longer runs, which blocks its "
                        "VIPs on this host; start the node, or run `starling vip remove-fence` if "

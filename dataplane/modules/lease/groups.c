@@ -32,12 +32,12 @@ static int parse_candidates(const char *text, void *field, char *errbuf, size_t 
         uint64_t priority = FIRST_PRIORITY - g->candidate_count;
         if (g->candidate_count == SL_OWNER_CANDIDATES_MAX)
             return sl_option_error(errbuf, errbuf_size, "cannot list more than %d candidates",
-                                    SL_OWNER_CANDIDATES_MAX);
+                                   SL_OWNER_CANDIDATES_MAX);
         if (colon != NULL &&
             (!sl_digits_parse(&end, &priority) || end != text || priority > PRIORITY_MAX))
             return sl_option_error(errbuf, errbuf_size,
-                                    "expected NAME or NAME:PRIORITY, with a priority of 0 to %d",
-                                    PRIORITY_MAX);
+                                   "expected NAME or NAME:PRIORITY, with a priority of 0 to %d",
+                                   PRIORITY_MAX);
         struct sl_owner_candidate *one = &g->candidates[g->candidate_count++];
         one->priority = (uint32_t)priority;
         error = sl_option_parse_name(
@@ -54,8 +54,8 @@ static int parse_uplinks(const char *text, void *field, char *errbuf, size_t err
     while ((word = sl_option_next_word(&text, &length)) != NULL) {
         if (u->count == SL_GROUP_UPLINKS || length >= sizeof(u->names[0]))
             return sl_option_error(errbuf, errbuf_size,
-                                    "expected up to %d interfaces, such as eth0, eth1",
-                                    SL_GROUP_UPLINKS);
+                                   "expected up to %d interfaces, such as eth0, eth1",
+                                   SL_GROUP_UPLINKS);
         memcpy(u->names[u->count++], word, length);
     }
     return 0;
@@ -215,15 +215,15 @@ static int find_group(struct sl_options *o, const char *section, char *errbuf, s
     uint32_t *count = &o->ownership.group_count;
     if (!sl_name_is_valid(name, strlen(name)) || name[strcspn(name, " \t")] != '\0')
         return sl_option_error(errbuf, errbuf_size,
-                                "a group needs a name without spaces, as in [vip web]; options for "
-                                "all groups belong in [failover]");
+                               "a group needs a name without spaces, as in [vip web]; options for "
+                               "all groups belong in [failover]");
     for (uint32_t i = 0; i < *count; i++) {
         if (strcmp(o->leases[i].name, name) == 0)
             return (int)i;
     }
     if (*count == SL_OWNER_GROUPS_MAX)
         return sl_option_error(errbuf, errbuf_size, "a node can have at most %d groups",
-                                SL_OWNER_GROUPS_MAX);
+                               SL_OWNER_GROUPS_MAX);
     strcpy(o->leases[*count].name, name);
     sl_section_set_defaults(&group_section, o, *count);
     return (int)(*count)++;
@@ -238,11 +238,11 @@ static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry
     const struct sl_rename *renamed = sl_renamed_option(SECTION_KIND, entry->key);
     if (renamed != NULL)
         return sl_option_error(errbuf, errbuf_size, "unknown option '%s'; it was renamed to '%s'",
-                                entry->key, renamed->new_name);
+                               entry->key, renamed->new_name);
     if (sl_option_find("failover", entry->key) >= 0)
         return sl_option_error(errbuf, errbuf_size,
-                                "'%s' belongs in [failover], which applies to all groups",
-                                entry->key);
+                               "'%s' belongs in [failover], which applies to all groups",
+                               entry->key);
     return sl_section_parse(&group_section, o, (uint32_t)group, o->groups[group].lines, entry,
                             errbuf, errbuf_size);
 }
@@ -292,7 +292,7 @@ group_error(const struct check *c, const char *key, const char *format, ...)
             line = lines[i];
     }
     return sl_option_error(c->errbuf, c->errbuf_size, "%s:%u: [vip %s] %s: %s", c->options->file,
-                            line, c->options->leases[c->group].name, key, message);
+                           line, c->options->leases[c->group].name, key, message);
 }
 
 static bool is_same_address(const struct sl_options_family *a, const struct sl_options_family *b)

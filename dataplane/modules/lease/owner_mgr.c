@@ -370,7 +370,7 @@ static void describe_group(const struct sl_owner_mgr *k, uint32_t group,
 }
 
 int sl_owner_mgr_list_groups(const struct sl_owner_mgr *k,
-                         struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
+                             struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
 {
     struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
     if (k->options->ownership.group_count == 0)
@@ -395,7 +395,7 @@ void sl_owner_mgr_fill_info(const struct sl_owner_mgr *k, struct sl_node_info *i
 }
 
 int sl_owner_mgr_move_group(const struct sl_owner_mgr *k, const struct sl_node_move *wanted,
-                         sl_command_done_fn done, void *done_context)
+                            sl_command_done_fn done, void *done_context)
 {
     const uint32_t count = k->options->ownership.group_count;
     struct sl_owner_move move = {.group = 0};

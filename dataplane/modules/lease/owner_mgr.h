@@ -23,11 +23,11 @@ struct sl_owner_mgr {
     struct sl_vip_proc vip_proc;
     bool has_vip_proc_ended;
     struct sl_source source;
-    struct sl_owner_voters voters;        /* the list that the engine uses */
+    struct sl_owner_voters voters;          /* the list that the engine uses */
     uint32_t blockers[SL_OWNER_GROUPS_MAX]; /* bitmasks last sent to the engine */
-    uint32_t commands;                       /* commands in flight */
-    uint64_t started_ns;                     /* CLOCK_BOOTTIME */
-    int vm_clock;                            /* descriptor from sl_vm_clock_open(), or -errno */
+    uint32_t commands;                      /* commands in flight */
+    uint64_t started_ns;                    /* CLOCK_BOOTTIME */
+    int vm_clock;                           /* descriptor from sl_vm_clock_open(), or -errno */
     uint64_t vm_generation;
     struct sl_options *const *planes; /* each plane's options, or NULL with a single plane */
     /* a standby treats its plane as down until this time */
@@ -60,9 +60,9 @@ void sl_owner_mgr_close(struct sl_owner_mgr *mgr);
 
 /* Implementations of `owners` and `move` in struct sl_lease_access. */
 int sl_owner_mgr_list_groups(const struct sl_owner_mgr *mgr,
-                         struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
+                             struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
 int sl_owner_mgr_move_group(const struct sl_owner_mgr *mgr, const struct sl_node_move *move,
-                         sl_command_done_fn done, void *done_context);
+                            sl_command_done_fn done, void *done_context);
 
 /* Sets `waits_for` and `needed_for`. */
 void sl_owner_mgr_fill_info(const struct sl_owner_mgr *mgr, struct sl_node_info *info);

@@ -39,7 +39,7 @@ struct sl_aead_key;
 struct sl_aead_op {
     const struct sl_aead_key *key;
     const uint8_t *nonce; /* SL_AEAD_NONCE_BYTES; must never be reused with the same key */
-    const uint8_t *aad;  /* authenticated but not encrypted */
+    const uint8_t *aad;   /* authenticated but not encrypted */
     uint8_t *text;
     uint8_t *tag; /* SL_AEAD_TAG_BYTES */
     uint32_t aad_bytes, text_bytes;
@@ -52,7 +52,7 @@ struct sl_aead;
 struct sl_aead_backend {
     const char *name;
     uint32_t struct_bytes; /* size of the backend's expanded key struct */
-    bool can_trim_key;   /* the tail of that struct is unused unless key_set writes it */
+    bool can_trim_key;     /* the tail of that struct is unused unless key_set writes it */
     /* Returns false if the backend is not usable on this host. */
     bool (*init)(struct sl_aead *aead);
     void (*key_set)(const struct sl_aead *aead, struct sl_aead_key *key, const uint8_t *raw);
@@ -101,20 +101,20 @@ static inline void sl_aead_key_set(const struct sl_aead *aead, struct sl_aead_ke
 }
 
 static inline void sl_aead_seal_burst(const struct sl_aead *aead, struct sl_aead_op *ops,
-                                  uint32_t count)
+                                      uint32_t count)
 {
     aead->library->seal_burst(aead, ops, count);
 }
 
 static inline void sl_aead_open_burst(const struct sl_aead *aead, struct sl_aead_op *ops,
-                                  uint32_t count)
+                                      uint32_t count)
 {
     aead->library->open_burst(aead, ops, count);
 }
 
 /* Compare two authentication tags in constant time. */
 static inline bool sl_aead_tags_equal(const uint8_t a[SL_AEAD_TAG_BYTES],
-                                     const uint8_t b[SL_AEAD_TAG_BYTES])
+                                      const uint8_t b[SL_AEAD_TAG_BYTES])
 {
     uint64_t x[2], y[2];
     memcpy(x, a, sizeof(x));
@@ -131,10 +131,10 @@ static inline bool sl_aead_tags_equal(const uint8_t a[SL_AEAD_TAG_BYTES],
  * keys can skip this step (section 3.3). `salt` is a NUL-terminated string.
  */
 void sl_hkdf_extract(const char *salt, const uint8_t shared[SL_SECRET_BYTES],
-                uint8_t secret[SL_SECRET_BYTES]);
+                     uint8_t secret[SL_SECRET_BYTES]);
 
 /* HKDF-Expand. `out_bytes` must not exceed 255 * 32. Deriving one key takes about 0.4 us. */
 void sl_hkdf_expand(const uint8_t secret[SL_SECRET_BYTES], const void *info, uint32_t info_bytes,
-               uint8_t *out, uint32_t out_bytes);
+                    uint8_t *out, uint32_t out_bytes);
 
 __END_DECLS

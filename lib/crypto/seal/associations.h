@@ -27,8 +27,8 @@
 
 __BEGIN_DECLS
 
-#define SL_ASSOCIATION_BUCKET_SIZE     4
-#define SL_PREPARED_KEYS_MAX 16384
+#define SL_ASSOCIATION_BUCKET_SIZE 4
+#define SL_PREPARED_KEYS_MAX       16384
 
 /*
  * A key epoch that starts more than this many seconds (12 days) ahead is "far-future": it is
@@ -46,9 +46,9 @@ struct sl_association {
      */
     uint16_t key_id;
     uint8_t lane;
-    bool is_far_future : 1;  /* far-future key epoch */
-    bool is_recent : 1; /* reference bit for clock eviction */
-    uint32_t slot;      /* index into `replays` and `keys`; slot_count if none is assigned */
+    bool is_far_future : 1; /* far-future key epoch */
+    bool is_recent : 1;     /* reference bit for clock eviction */
+    uint32_t slot;          /* index into `replays` and `keys`; slot_count if none is assigned */
 };
 
 /* The key of an association's newest frame, before the cipher's key schedule. */
@@ -92,14 +92,14 @@ static inline struct sl_aead_key *sl_association_key(const struct sl_association
 }
 
 static inline struct sl_replay *sl_association_replay_window(const struct sl_associations *table,
-                                                      const struct sl_association *a)
+                                                             const struct sl_association *a)
 {
     return &table->replays[a->slot];
 }
 
 /** Return the association's entry in the cache of derived keys, or NULL if there is no cache. */
 static inline struct sl_derived_key *sl_association_derived_key(const struct sl_associations *table,
-                                                            const struct sl_association *a)
+                                                                const struct sl_association *a)
 {
     return table->derived != NULL ? &table->derived[a - table->entries] : NULL;
 }
@@ -144,14 +144,15 @@ static inline struct sl_association *sl_associations_find(const struct sl_associ
  * epochs are tracked separately, so a forged far-future epoch cannot lock out the real sender.
  */
 uint64_t sl_associations_max_counter(const struct sl_associations *table,
-                                const struct sl_header *header);
+                                     const struct sl_header *header);
 
 /*
  * Return whether an honest sender could have reached the frame's counter. `a` is the frame's
  * association, or NULL if there is none yet.
  */
-bool sl_associations_is_counter_plausible(const struct sl_associations *table, const struct sl_association *a,
-                           const struct sl_header *header);
+bool sl_associations_is_counter_plausible(const struct sl_associations *table,
+                                          const struct sl_association *a,
+                                          const struct sl_header *header);
 
 /*
  * Create an association for a frame. This may move another association or evict an idle one, which

@@ -9,7 +9,8 @@
 #define SENDER_BYTES (SL_HEADER_LANE_AT - AT_CLUSTER) /* cluster, sender, boot salt */
 
 void sl_envelope_derive_key(const struct sl_group_key *group, const uint8_t *pair_secret,
-                        const uint8_t *frame, uint32_t number, uint8_t raw[SL_AEAD_KEY_BYTES_MAX])
+                            const uint8_t *frame, uint32_t number,
+                            uint8_t raw[SL_AEAD_KEY_BYTES_MAX])
 {
     struct {
         uint8_t label[LABEL_BYTES], suite, sender[SENDER_BYTES], number[4];
@@ -29,8 +30,8 @@ void sl_envelope_derive_key(const struct sl_group_key *group, const uint8_t *pai
 }
 
 void sl_envelope_prepare_key(const struct sl_aead *aeads, const struct sl_group_key *group,
-                     const uint8_t *pair_secret, const uint8_t *frame, uint32_t number,
-                     struct sl_aead_key *key)
+                             const uint8_t *pair_secret, const uint8_t *frame, uint32_t number,
+                             struct sl_aead_key *key)
 {
     uint8_t raw[SL_AEAD_KEY_BYTES_MAX];
     sl_envelope_derive_key(group, pair_secret, frame, number, raw);

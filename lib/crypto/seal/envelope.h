@@ -32,14 +32,14 @@ static inline uint32_t sl_key_number(uint64_t counter)
  * without decrypting it. It is a filter, not authentication.
  */
 static inline uint16_t sl_envelope_check_value(const struct sl_group_key *group, uint64_t sender_id,
-                                         uint64_t lane_counter)
+                                               uint64_t lane_counter)
 {
     return (uint16_t)((sender_id ^ group->check[0]) * (lane_counter * 2 ^ group->check[1]) >> 48);
 }
 
 /* Fill in the header's security fields. Encryption adds the tag. */
 static inline void sl_envelope_write_header(uint8_t *frame, const struct sl_group_key *group,
-                                     uint64_t boot_salt, uint8_t lane, uint64_t counter)
+                                            uint64_t boot_salt, uint8_t lane, uint64_t counter)
 {
     uint64_t lane_counter = (uint64_t)lane << 56 | counter;
     uint64_t sender_id = sl_be64_load(frame + SL_HEADER_SENDER_AT);
@@ -52,7 +52,7 @@ static inline void sl_envelope_write_header(uint8_t *frame, const struct sl_grou
 
 /* Set up the AEAD operation for a frame. The header up to the tag is the associated data. */
 static inline void sl_envelope_init_op(struct sl_aead_op *op, const struct sl_aead_key *key,
-                                    uint8_t *frame, uint32_t length_bytes)
+                                       uint8_t *frame, uint32_t length_bytes)
 {
     op->key = key;
     op->nonce = frame + SL_NONCE_AT;
@@ -69,11 +69,12 @@ static inline void sl_envelope_init_op(struct sl_aead_op *op, const struct sl_ae
  * member can open.
  */
 void sl_envelope_prepare_key(const struct sl_aead *aeads, const struct sl_group_key *group,
-                     const uint8_t *pair_secret, const uint8_t *frame, uint32_t number,
-                     struct sl_aead_key *key);
+                             const uint8_t *pair_secret, const uint8_t *frame, uint32_t number,
+                             struct sl_aead_key *key);
 
 /** Derive the key that sl_envelope_prepare_key() prepares. The caller must wipe @p raw. */
 void sl_envelope_derive_key(const struct sl_group_key *group, const uint8_t *pair_secret,
-                        const uint8_t *frame, uint32_t number, uint8_t raw[SL_AEAD_KEY_BYTES_MAX]);
+                            const uint8_t *frame, uint32_t number,
+                            uint8_t raw[SL_AEAD_KEY_BYTES_MAX]);
 
 __END_DECLS

@@ -35,8 +35,8 @@ static bool exceeds_tx_counter(const struct sl_seal_node *node, uint64_t lane_co
            reported > __atomic_load_n(&lane->counter, __ATOMIC_RELAXED);
 }
 
-void sl_key_epoch_handle_old_counter(struct sl_seal_node *node, uint64_t lane_counter, uint32_t count_from,
-                             uint64_t entropy)
+void sl_key_epoch_handle_old_counter(struct sl_seal_node *node, uint64_t lane_counter,
+                                     uint32_t count_from, uint64_t entropy)
 {
     if (count_from > sl_key_epoch_load(node).count_from && exceeds_tx_counter(node, lane_counter))
         sl_key_epoch_renew(node, count_from, entropy);
@@ -55,8 +55,8 @@ static bool allow_counter_reset(struct sl_seal_node *node, uint64_t now_s)
     return true;
 }
 
-void sl_key_epoch_handle_excessive_counter(struct sl_seal_node *node, uint64_t lane_counter, uint64_t now_s,
-                                uint64_t entropy)
+void sl_key_epoch_handle_excessive_counter(struct sl_seal_node *node, uint64_t lane_counter,
+                                           uint64_t now_s, uint64_t entropy)
 {
     const struct sl_key_epoch current = sl_key_epoch_load(node);
     if (current.count_from > now_s + SL_KEY_EPOCH_AHEAD_S &&

@@ -31,16 +31,16 @@ void sl_key_epoch_renew(struct sl_seal_node *node, uint32_t count_from, uint64_t
  * from key number `count_from`. The report is ignored if the lane has already reached that counter,
  * because replayed frames trigger such reports too.
  */
-void sl_key_epoch_handle_old_counter(struct sl_seal_node *node, uint64_t lane_counter, uint32_t count_from,
-                             uint64_t entropy);
+void sl_key_epoch_handle_old_counter(struct sl_seal_node *node, uint64_t lane_counter,
+                                     uint32_t count_from, uint64_t entropy);
 
 /*
  * Handle an OLD_COUNTER report whose counter is too high for other peers to accept. Any holder of
  * the group key can provoke one. If the current key epoch is far-future, restart from the present
  * time, because receivers track far-future epochs separately.
  */
-void sl_key_epoch_handle_excessive_counter(struct sl_seal_node *node, uint64_t lane_counter, uint64_t now_s,
-                                uint64_t entropy);
+void sl_key_epoch_handle_excessive_counter(struct sl_seal_node *node, uint64_t lane_counter,
+                                           uint64_t now_s, uint64_t entropy);
 
 /*
  * Start a new key epoch if the wall clock has jumped since the last call. `zero_us` is the wall

@@ -7,11 +7,12 @@
 #include <strings.h>
 
 #include "lib/base/bytes.h"
-#include "lib/base/hex.h"
 #include "lib/base/errorf.h"
+#include "lib/base/hex.h"
 #include "lib/base/secret_memory.h"
 
-struct sl_group_key sl_group_key_from_secret(enum sl_suite suite, const uint8_t secret[SL_SECRET_BYTES])
+struct sl_group_key sl_group_key_from_secret(enum sl_suite suite,
+                                             const uint8_t secret[SL_SECRET_BYTES])
 {
     static const char label[] = "starling 1 group";
     uint8_t info[sizeof(label)], out[20];
@@ -44,7 +45,8 @@ bool sl_key_ring_equal(const struct sl_key_ring *a, const struct sl_key_ring *b)
     return is_equal;
 }
 
-void sl_key_ring_prepare_successor(struct sl_key_ring *next, const struct sl_key_ring *ring, uint64_t now_ns)
+void sl_key_ring_prepare_successor(struct sl_key_ring *next, const struct sl_key_ring *ring,
+                                   uint64_t now_ns)
 {
     const struct sl_group_key *kept = sl_key_ring_find(next, ring->keys[0].id);
     next->number = ring->number + 1;
@@ -156,7 +158,7 @@ static __attribute__((noinline)) const char *parse_line(const char *line, size_t
 }
 
 int sl_key_ring_parse(const char *text, size_t bytes, struct sl_key_ring *ring, char *errbuf,
-                     size_t errbuf_size)
+                      size_t errbuf_size)
 {
     const char *end = text + bytes;
     for (uint32_t number = 1; text < end; number++) {

@@ -33,7 +33,8 @@ struct sl_key_ring {
     struct sl_group_key keys[SL_RING_KEYS_MAX]; /* primary key first; IDs are distinct */
 };
 
-struct sl_group_key sl_group_key_from_secret(enum sl_suite suite, const uint8_t secret[SL_SECRET_BYTES]);
+struct sl_group_key sl_group_key_from_secret(enum sl_suite suite,
+                                             const uint8_t secret[SL_SECRET_BYTES]);
 
 /* Return the key with this ID, or NULL. */
 static inline const struct sl_group_key *sl_key_ring_find(const struct sl_key_ring *ring,
@@ -50,7 +51,8 @@ static inline const struct sl_group_key *sl_key_ring_find(const struct sl_key_ri
 bool sl_key_ring_equal(const struct sl_key_ring *a, const struct sl_key_ring *b);
 
 /* Set the version and skipped_ns of `next` before it replaces `ring`. `now_ns` is engine time. */
-void sl_key_ring_prepare_successor(struct sl_key_ring *next, const struct sl_key_ring *ring, uint64_t now_ns);
+void sl_key_ring_prepare_successor(struct sl_key_ring *next, const struct sl_key_ring *ring,
+                                   uint64_t now_ns);
 
 /* Return the key fingerprints that the node advertises in its claim. */
 struct sl_key_info sl_key_ring_fingerprints(const struct sl_key_ring *ring);
@@ -72,6 +74,6 @@ int sl_key_ring_retire(struct sl_key_ring *ring, uint16_t id);
  * message never contains key material.
  */
 int sl_key_ring_parse(const char *text, size_t bytes, struct sl_key_ring *ring, char *errbuf,
-                     size_t errbuf_size);
+                      size_t errbuf_size);
 
 __END_DECLS

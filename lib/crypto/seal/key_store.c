@@ -16,8 +16,8 @@ struct sl_key_store *sl_key_store_create(struct sl_hash_key secret, uint64_t wal
         return NULL;
     struct sl_key_store *s = memory.addr;
     s->memory = memory;
-    s->node =
-        (struct sl_seal_node){.aeads = s->aeads, .secret = secret, .epoch = sl_key_epoch_initial(wall_s)};
+    s->node = (struct sl_seal_node){
+        .aeads = s->aeads, .secret = secret, .epoch = sl_key_epoch_initial(wall_s)};
     /* An unsupported suite is an error only if a key uses it. */
     uint8_t *at = (uint8_t *)memory.addr + head_bytes;
     for (int suite = SL_SUITE_NONE + 1; suite < SL_SUITE_COUNT; suite++, at += aead_bytes)

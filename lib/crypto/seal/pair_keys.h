@@ -21,8 +21,8 @@ struct sl_pair_key {
 
 struct sl_pair_keys {
     struct sl_pair_key *entries; /* by slot; slots are allocated sequentially */
-    uint8_t *keys;            /* by slot: a struct sl_aead_key every key_bytes bytes */
-    uint32_t *slots;          /* hash buckets; each entry is slot + 1, or 0 if free */
+    uint8_t *keys;               /* by slot: a struct sl_aead_key every key_bytes bytes */
+    uint32_t *slots;             /* hash buckets; each entry is slot + 1, or 0 if free */
     uint32_t slots_used;
     uint32_t key_bytes;
     uint32_t bucket_mask;

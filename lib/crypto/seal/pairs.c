@@ -22,7 +22,8 @@ bool sl_pairs_create(struct sl_pairs *pairs, struct sl_arena *arena, uint64_t se
 
 void sl_pairs_wipe(struct sl_pairs *pairs)
 {
-    explicit_bzero(pairs->entries, (pairs->bucket_mask + 1ull) * BUCKET_SIZE * sizeof(pairs->entries[0]));
+    explicit_bzero(pairs->entries,
+                   (pairs->bucket_mask + 1ull) * BUCKET_SIZE * sizeof(pairs->entries[0]));
 }
 
 /* IDs are already hashes, so their two halves select the two buckets. */
@@ -80,7 +81,8 @@ bool sl_pairs_contain(const struct sl_pairs *pairs, uint64_t id)
     return find_entry(pairs, id, id) != NULL;
 }
 
-bool sl_pairs_should_derive(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start, bool is_wanted)
+bool sl_pairs_should_derive(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
+                            bool is_wanted)
 {
     const struct sl_pair *p = find_entry(pairs, id, id);
     return p != NULL ? p->key_start != key_start : is_wanted || find_entry(pairs, id, 0) != NULL;

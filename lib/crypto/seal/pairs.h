@@ -58,7 +58,8 @@ bool sl_pairs_contain(const struct sl_pairs *pairs, uint64_t id);
  * Return whether a secret should be derived for the public key that starts with `key_start`. A
  * missing secret justifies an eviction only if `is_wanted` is set.
  */
-bool sl_pairs_should_derive(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start, bool is_wanted);
+bool sl_pairs_should_derive(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
+                            bool is_wanted);
 void sl_pairs_put(struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
                   const uint8_t secret[SL_SECRET_BYTES]);
 

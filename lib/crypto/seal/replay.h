@@ -63,7 +63,7 @@ static inline bool sl_replay_is_new(struct sl_replay *replay, struct sl_replay_h
  * because a duplicate was recorded after the sl_replay_is_new() check.
  */
 static inline bool sl_replay_update(struct sl_replay *replay, struct sl_replay_head *head,
-                                  uint64_t counter)
+                                    uint64_t counter)
 {
     const uint64_t newest = head->newest;
     if (sl_replay_is_beyond_window(*head, counter)) {

@@ -154,7 +154,7 @@ static uint32_t prepare_pairwise_tx_ops(struct sl_seal *s, const struct sl_group
         }
         sl_envelope_init_op(&ops[i], pair != NULL ? pair : s->tx_key, f->frame, f->length_bytes);
         sl_envelope_write_header(f->frame, group, s->boot_salt,
-                          s->lane | (pair != NULL ? SL_LANE_PAIR : 0), ++counter);
+                                 s->lane | (pair != NULL ? SL_LANE_PAIR : 0), ++counter);
     }
     return sealed;
 }
@@ -217,9 +217,9 @@ static inline bool uses_pair_key(const struct sl_sealed *f)
 static inline enum sl_drop update_replay_window(const struct candidate *c, struct sl_association *a)
 {
     struct sl_sealed *f = c->frame;
-    if (__builtin_expect(
-            sl_replay_update(sl_association_replay_window(c->sas, a), &a->accepted, f->header->counter),
-            1)) {
+    if (__builtin_expect(sl_replay_update(sl_association_replay_window(c->sas, a), &a->accepted,
+                                          f->header->counter),
+                         1)) {
         a->is_recent = true;
         return SL_DROP_COUNT;
     }
@@ -245,7 +245,7 @@ static bool derive_trial_key(struct sl_seal *s, const struct candidate *c)
     if (is_pair && !sl_pairs_read(s->node->pairs, header->sender_id, secret))
         return false;
     sl_envelope_derive_key(c->group, is_pair ? secret : NULL, c->frame->frame,
-                       sl_key_number(header->counter), s->trial_raw);
+                           sl_key_number(header->counter), s->trial_raw);
     sl_aead_key_set(&s->node->aeads[c->group->suite], s->trial_key, s->trial_raw);
     explicit_bzero(secret, sizeof(secret));
     return true;
@@ -398,8 +398,9 @@ static inline enum sl_drop check_header(const struct sl_seal *s, const struct sl
         return SL_DROP_PAIR_KEY_UNKNOWN;
     *group = key;
     uint16_t check = sl_be16_load(f->frame + AT_CHECK);
-    return sl_envelope_check_value(key, header->sender_id, lane_counter) == check ? SL_DROP_COUNT
-                                                                            : SL_DROP_AUTH_FAILED;
+    return sl_envelope_check_value(key, header->sender_id, lane_counter) == check
+               ? SL_DROP_COUNT
+               : SL_DROP_AUTH_FAILED;
 }
 
 static void open_batch(struct sl_seal *s, struct batch *b)
@@ -432,7 +433,8 @@ open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
     if (__builtin_expect(b->has_changed, 0))
         c->association = sl_associations_find(c->sas, c->frame->header);
     const struct sl_association *a = c->association;
-    if (a != NULL && !sl_replay_is_new(sl_association_replay_window(c->sas, a), a->accepted, counter)) {
+    if (a != NULL &&
+        !sl_replay_is_new(sl_association_replay_window(c->sas, a), a->accepted, counter)) {
         c->frame->drop_reason = open_replayed(s, c);
         return;
     }

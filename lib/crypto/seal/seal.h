@@ -40,7 +40,7 @@ struct sl_key_epoch {
 struct sl_seal_node {
     const struct sl_aead *aeads;    /* SL_SUITE_COUNT entries, by suite; fixed */
     const struct sl_key_ring *ring; /* RCU-published by the host; load with acquire */
-    struct sl_key_epoch epoch;       /* replaced atomically by key_epoch.c */
+    struct sl_key_epoch epoch;      /* replaced atomically by key_epoch.c */
     /* High half of sl_key_epoch_salt(). It is written before `epoch`. */
     uint32_t salt_high;
     /* Wall clock minus monotonic clock at the last check, or 0 before the first. */
@@ -48,7 +48,7 @@ struct sl_seal_node {
     struct sl_seal *lanes;     /* linked list; constant once the lanes run */
     struct sl_pairs *pairs;    /* NULL if signing is off; set before creating lanes */
     struct sl_hash_key secret; /* random and constant; makes salts unpredictable */
-    uint64_t reset_count;          /* resets from a far-future epoch; relaxed atomic */
+    uint64_t reset_count;      /* resets from a far-future epoch; relaxed atomic */
     uint64_t next_reset_s;     /* earliest time of the next reset; relaxed atomic */
 };
 
@@ -89,7 +89,7 @@ struct sl_seal {
     uint64_t boot_salt; /* on the wire */
     uint64_t ring_number;
     uint32_t epoch_start, key_number;
-    struct sl_aead_key *tx_key;       /* expanded key for frames under the group key */
+    struct sl_aead_key *tx_key;    /* expanded key for frames under the group key */
     struct sl_aead_key *trial_key; /* scratch key for a frame that is not authenticated yet */
     uint8_t *trial_raw;            /* the same key before expansion */
 
@@ -146,8 +146,8 @@ static inline void sl_seal_refresh_pairs(struct sl_seal *seal)
 
 /*
  * Encrypt frames in place, setting their lane, counter, and boot salt. A frame with a to_id falls
- * back to the group key if the pairwise secret is missing, or if it is a PING with SL_PROBE_HAS_PAIR_KEY.
- * Call inside an RCU read-side critical section.
+ * back to the group key if the pairwise secret is missing, or if it is a PING with
+ * SL_PROBE_HAS_PAIR_KEY. Call inside an RCU read-side critical section.
  */
 void sl_seal_encrypt_burst(struct sl_seal *seal, struct sl_sealed *frames, uint32_t count);
 

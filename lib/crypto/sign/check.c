@@ -32,7 +32,8 @@ static uint32_t next_record(struct sl_record_cursor *cursor)
     return length;
 }
 
-uint32_t sl_sign_count_signatures(const struct sl_input *input, const struct sl_credentials *credentials)
+uint32_t sl_sign_count_signatures(const struct sl_input *input,
+                                  const struct sl_credentials *credentials)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     const bool has_certificates = credentials != NULL && credentials->has_authority;
@@ -206,7 +207,8 @@ void sl_sign_check_input(struct sl_sign_check *c, uint64_t wall_us, struct sl_in
     bool keep_unsigned = sl_sign_must_defer_frame(input->header.type);
     uint8_t *out = input->records;
     uint32_t length;
-    const uint64_t max_verified = c->verified_count + sl_sign_count_signatures(input, c->credentials);
+    const uint64_t max_verified =
+        c->verified_count + sl_sign_count_signatures(input, c->credentials);
     input->refused_count = 0;
     while ((length = next_record(&cursor)) != 0) {
         uint8_t *record = input->records + (cursor.at - length - input->records);

@@ -58,6 +58,7 @@ bool sl_sign_must_defer_frame(uint8_t frame_type);
  */
 bool sl_sign_must_check(const uint8_t *record, bool members_sign);
 /** Count the signatures to verify in an input. @p credentials is NULL if members do not sign. */
-uint32_t sl_sign_count_signatures(const struct sl_input *input, const struct sl_credentials *credentials);
+uint32_t sl_sign_count_signatures(const struct sl_input *input,
+                                  const struct sl_credentials *credentials);
 
 __END_DECLS

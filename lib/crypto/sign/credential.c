@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "lib/api/macros.h"
-#include "lib/base/hex.h"
 #include "lib/base/errorf.h"
+#include "lib/base/hex.h"
 #include "lib/wire/identity.h"
 
 static const char *const kinds[] = {

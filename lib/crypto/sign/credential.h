@@ -22,8 +22,8 @@
 
 __BEGIN_DECLS
 
-#define SL_CREDENTIAL_BYTES 4096 /* maximum file size */
-#define SL_CREDENTIAL_ERRBUF_SIZE   512  /* fits any error message */
+#define SL_CREDENTIAL_BYTES       4096 /* maximum file size */
+#define SL_CREDENTIAL_ERRBUF_SIZE 512  /* fits any error message */
 
 enum sl_credential_kind {
     SL_CREDENTIAL_NODE_KEY,      /* private */

@@ -30,7 +30,8 @@ void sl_ed25519_sign(const struct sl_private_key *key, const uint8_t *message, s
     sl_secret_scrub();
 }
 
-bool sl_ed25519_key_exchange(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES], uint8_t shared[32])
+bool sl_ed25519_key_exchange(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES],
+                             uint8_t shared[32])
 {
     const struct sl_private_key *private_key = own;
     uint8_t scalar[crypto_scalarmult_SCALARBYTES], point[crypto_scalarmult_BYTES];

@@ -26,6 +26,7 @@ bool sl_ed25519_verify(const uint8_t key[SL_PUBLIC_KEY_BYTES], const uint8_t *me
 /*
  * X25519 key agreement on Ed25519 keys. Implements sl_agree_fn; `own` is a struct sl_private_key.
  */
-bool sl_ed25519_key_exchange(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES], uint8_t shared[32]);
+bool sl_ed25519_key_exchange(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES],
+                             uint8_t shared[32]);
 
 __END_DECLS

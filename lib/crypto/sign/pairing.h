@@ -17,8 +17,8 @@ struct sl_view;
 
 /*
  * Compute a Diffie-Hellman shared secret from the private key `own` and a peer's public key.
- * Returns false if the peer's key is invalid. The simulator replaces sl_ed25519_key_exchange() with a
- * cheap stub.
+ * Returns false if the peer's key is invalid. The simulator replaces sl_ed25519_key_exchange() with
+ * a cheap stub.
  */
 typedef bool (*sl_agree_fn)(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES],
                             uint8_t shared[SL_SECRET_BYTES]);

@@ -34,7 +34,7 @@ static void normalize_to_suspect(uint8_t *accusation)
 }
 
 void sl_signing_input_from_record(struct sl_message *out, const struct sl_cluster *cluster,
-                          const uint8_t *record, uint32_t record_bytes)
+                                  const uint8_t *record, uint32_t record_bytes)
 {
     init_message(out, "starling record", cluster);
     append_bytes(out, record, record_bytes - SL_SIGNATURE_BYTES);
@@ -70,8 +70,8 @@ bool sl_certificate_read(const uint8_t *at, struct sl_certificate *out)
 }
 
 void sl_signing_input_from_certificate(struct sl_message *out, const struct sl_cluster *cluster,
-                               const struct sl_certificate *certificate,
-                               const struct sl_cert_subject *c)
+                                       const struct sl_certificate *certificate,
+                                       const struct sl_cert_subject *c)
 {
     static const char default_zone[] = "default";
     const bool is_default = c->zone_bytes == 0;

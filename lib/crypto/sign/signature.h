@@ -34,7 +34,7 @@ struct sl_message {
  * change in transit normalized. `record_bytes` includes the signature.
  */
 void sl_signing_input_from_record(struct sl_message *out, const struct sl_cluster *cluster,
-                          const uint8_t *record, uint32_t record_bytes);
+                                  const uint8_t *record, uint32_t record_bytes);
 
 /* The subject of a certificate. Strings need not be NUL-terminated. An empty zone is "default". */
 struct sl_cert_subject {
@@ -44,8 +44,8 @@ struct sl_cert_subject {
 };
 /* Build the signing input for a certificate. Its `signature` field is ignored. */
 void sl_signing_input_from_certificate(struct sl_message *out, const struct sl_cluster *cluster,
-                               const struct sl_certificate *certificate,
-                               const struct sl_cert_subject *certified);
+                                       const struct sl_certificate *certificate,
+                                       const struct sl_cert_subject *certified);
 
 /* Encode a certificate in its wire format, which takes SL_CERTIFICATE_BYTES. */
 void sl_certificate_write(uint8_t *out, const struct sl_certificate *certificate);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A node marks a member DEAD for one of three reasons: its own final probe failed
- * (sl_suspicion_handle_final_probe()), it received a DEAD record that the rules below accept, or the member's
- * zone was unreachable for zone_timeout_ns (zone.c). See README.md for an overview.
+ * (sl_suspicion_handle_final_probe()), it received a DEAD record that the rules below accept, or
+ * the member's zone was unreachable for zone_timeout_ns (zone.c). See README.md for an overview.
  */
 #include "lib/gossip/detect/detect_state.h"
 
@@ -93,7 +93,7 @@ static uint32_t find_accused(struct sl_engine *e, const struct sl_record *r, uin
  * its own probes and refutes it.
  */
 void sl_accusation_handle_left(struct sl_engine *e, const struct sl_member_source *source,
-                        const struct sl_record *r)
+                               const struct sl_record *r)
 {
     uint64_t stored = 0;
     uint32_t slot = find_accused(e, r, &stored);
@@ -166,7 +166,7 @@ static void hold_dead_record(struct sl_engine *e, const struct sl_member_source 
  * the chance to refute the removal.
  */
 void sl_accusation_handle_removed(struct sl_engine *e, const struct sl_member_source *source,
-                           const struct sl_record *r)
+                                  const struct sl_record *r)
 {
     uint64_t stored = 0;
     uint32_t slot = find_accused(e, r, &stored);
@@ -209,12 +209,13 @@ static struct sl_accuser get_accuser(const struct sl_engine *e,
 }
 
 void sl_accusation_handle_suspect(struct sl_engine *e, const struct sl_member_source *source,
-                             const struct sl_record *r)
+                                  const struct sl_record *r)
 {
     uint64_t stored = 0;
     uint32_t slot = find_accused(e, r, &stored);
     struct sl_accuser accuser = get_accuser(e, source, r);
-    if (slot != SL_SLOT_NONE && accuser.is_authentic && !sl_signing_is_future_incarnation(e, stored, r->word))
+    if (slot != SL_SLOT_NONE && accuser.is_authentic &&
+        !sl_signing_is_future_incarnation(e, stored, r->word))
         sl_suspicion_handle_accusation(e, slot, r->word, accuser);
 }
 
@@ -252,7 +253,7 @@ static void verify_rejected_dead(struct sl_engine *e, const struct sl_member_sou
 }
 
 void sl_accusation_handle_dead(struct sl_engine *e, const struct sl_member_source *source,
-                        const struct sl_record *r)
+                               const struct sl_record *r)
 {
     uint64_t stored = 0;
     uint32_t slot = find_accused(e, r, &stored);
@@ -262,8 +263,9 @@ void sl_accusation_handle_dead(struct sl_engine *e, const struct sl_member_sourc
         return;
     struct sl_accuser accuser = get_accuser(e, source, r);
     const int conditions = LIVE * sl_word_is_live(stored) |
-                           OPEN * sl_zones_is_responsive(&e->zones, slot) | BY_SYNC * source->via_sync |
-                           AUTHENTIC * accuser.is_authentic | SIGNED * e->evidence.is_signed |
+                           OPEN * sl_zones_is_responsive(&e->zones, slot) |
+                           BY_SYNC * source->via_sync | AUTHENTIC * accuser.is_authentic |
+                           SIGNED * e->evidence.is_signed |
                            UNCLAIMED * sl_signing_is_future_incarnation(e, stored, r->word) |
                            MASS_FAILURE * is_after_mass_failure(e);
     const enum verdict verdict = evaluate_rules(conditions);
@@ -277,5 +279,5 @@ void sl_accusation_handle_dead(struct sl_engine *e, const struct sl_member_sourc
         hold_dead_record(e, source, slot, r->word, accuser);
     else if (verdict != IGNORE)
         sl_merge_dead_or_left(e, slot, r->word, r->accuser_id,
-                      verdict == DEAD ? sl_merge_rumor_mode(source) : SL_RUMOR_NONE);
+                              verdict == DEAD ? sl_merge_rumor_mode(source) : SL_RUMOR_NONE);
 }

@@ -148,11 +148,12 @@ bool sl_accusers_meet_threshold(const struct sl_engine *e, const struct sl_suspi
 
 bool sl_accusers_allow_dead(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    return e->evidence.accusers_needed == 0 || s->has_failed_probe || sl_accusers_meet_threshold(e, s);
+    return e->evidence.accusers_needed == 0 || s->has_failed_probe ||
+           sl_accusers_meet_threshold(e, s);
 }
 
 void sl_accusers_probe_to_confirm(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
-                      bool from_accuser)
+                                  bool from_accuser)
 {
     if (!sl_accusers_allow_dead(e, s) && sl_zones_is_responsive(&e->zones, slot) &&
         (from_accuser || sl_select_self_as_verifier(e, SL_VERIFIERS)))
@@ -229,8 +230,8 @@ static uint32_t write_accusation(const struct accuser_list *k, uint32_t index, u
                                              k->signatures->bytes[index]);
 }
 
-uint32_t sl_accusers_write_record(struct sl_engine *e, uint8_t *out, uint32_t capacity, uint32_t slot,
-                           uint8_t record_type, uint64_t accuser_id)
+uint32_t sl_accusers_write_record(struct sl_engine *e, uint8_t *out, uint32_t capacity,
+                                  uint32_t slot, uint8_t record_type, uint64_t accuser_id)
 {
     if (!e->evidence.keeps_signatures ||
         (record_type != SL_RECORD_SUSPECT && record_type != SL_RECORD_DEAD))

@@ -41,7 +41,8 @@ static void relay_in_other_plane(struct sl_engine *e, const struct sl_input *inp
     const struct sl_endpoint to = sl_engine_plane_endpoint(e, slot, plane);
     if (!sl_endpoint_is_set(&to) || !sl_view_is_validated_in_plane(e->view, slot, plane) ||
         sl_paths_is_down(&e->planes->paths, slot, plane) ||
-        !sl_engine_is_from_validated(e, input) || !sl_budget_allows_member_sync(e, DEFERRED_RELAY_BYTES))
+        !sl_engine_is_from_validated(e, input) ||
+        !sl_budget_allows_member_sync(e, DEFERRED_RELAY_BYTES))
         return;
     const struct sl_deferred_relay entry = make_relay(e, input);
     (void)send_relayed_ping(e, &entry, &to);

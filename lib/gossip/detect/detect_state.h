@@ -6,7 +6,6 @@
 #include "lib/api/histogram.h"
 #include "lib/gossip/detect/accusation.h"
 #include "lib/gossip/detect/accusers.h"
-#include "lib/gossip/detect/reply_auth.h"
 #include "lib/gossip/detect/deferred_relays.h"
 #include "lib/gossip/detect/evict.h"
 #include "lib/gossip/detect/indirect.h"
@@ -15,6 +14,7 @@
 #include "lib/gossip/detect/probe.h"
 #include "lib/gossip/detect/reachability.h"
 #include "lib/gossip/detect/refute.h"
+#include "lib/gossip/detect/reply_auth.h"
 #include "lib/gossip/detect/stall.h"
 #include "lib/gossip/detect/suspicion.h"
 #include "lib/gossip/detect/zone.h"
@@ -43,12 +43,12 @@ struct sl_detect_state {
     struct sl_reachability reachability;
 
     uint64_t step_deadline_ns; /* deadline that the last step returned */
-    uint64_t last_rx_ns;         /* time of the last frame from another node */
-    uint64_t last_reply_ns;      /* time of the last reply to one of this node's requests */
+    uint64_t last_rx_ns;       /* time of the last frame from another node */
+    uint64_t last_reply_ns;    /* time of the last reply to one of this node's requests */
     uint64_t others_down_ns;   /* time of the last sl_engine_report_peers_down() */
     uint64_t stalled_ns;       /* time of the last local stall */
     uint64_t accused_ns;       /* when an accusation last raised the health score */
-    uint64_t declared_dead_ns;     /* when sl_stall_handle_declared_dead() last had an effect */
+    uint64_t declared_dead_ns; /* when sl_stall_handle_declared_dead() last had an effect */
 
     struct sl_timer zone_timer;
     struct sl_zone_watch *zone_watches; /* per zone */

@@ -28,7 +28,8 @@ static bool is_dual_stack_peer(const struct sl_engine *e, const struct sl_dual_s
     return (mask & s->own_networks) != 0 && (mask & s->target_networks) != 0;
 }
 
-void sl_dual_stack_start_search(struct sl_engine *e, struct sl_dual_stack_search *s, uint32_t target_slot)
+void sl_dual_stack_start_search(struct sl_engine *e, struct sl_dual_stack_search *s,
+                                uint32_t target_slot)
 {
     const struct sl_config *c = &e->config;
     *s = (struct sl_dual_stack_search){
@@ -38,7 +39,8 @@ void sl_dual_stack_start_search(struct sl_engine *e, struct sl_dual_stack_search
         .target_networks = member_network_mask(e, target_slot)};
 }
 
-bool sl_dual_stack_continue_search(struct sl_engine *e, struct sl_dual_stack_search *s, bool needs_help)
+bool sl_dual_stack_continue_search(struct sl_engine *e, struct sl_dual_stack_search *s,
+                                   bool needs_help)
 {
     for (uint32_t i = 0; i < SLOTS_PER_STEP && s->slots_left > 0; i++, s->slots_left--) {
         if (is_dual_stack_peer(e, s, s->slot)) {
@@ -53,7 +55,7 @@ bool sl_dual_stack_continue_search(struct sl_engine *e, struct sl_dual_stack_sea
 }
 
 uint32_t sl_dual_stack_pick_helpers(const struct sl_engine *e, const struct sl_dual_stack_search *s,
-                            uint32_t *out, uint32_t count)
+                                    uint32_t *out, uint32_t count)
 {
     uint32_t picked = 0;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && i < s->slots_left && picked < count; i++) {

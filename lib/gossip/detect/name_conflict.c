@@ -89,7 +89,7 @@ static void supersede_stale_claim(struct sl_engine *e, uint64_t word)
 #define HOLDER_TIMEOUT_NS    (8 * HOLDER_PROBE_NS)
 
 void sl_name_conflict_handle_timeout(struct sl_engine *e, const struct sl_endpoint *endpoint,
-                              uint64_t word)
+                                     uint64_t word)
 {
     struct sl_name_holder *holder = &e->detect->name_holder;
     if (holder->replies >= REPLIES_TO_YIELD && sl_endpoint_equal(&holder->endpoint, endpoint)) {
@@ -128,7 +128,8 @@ void sl_name_conflict_handle_claim(struct sl_engine *e, const struct sl_record *
         has_v4 || !sl_endpoint_is_set(&other->v6) ? &other->v4 : &other->v6;
     const struct sl_endpoint second = usable_second_endpoint(e, other);
     /* Placeholder addresses are unroutable, and identical for all nodes with the same name. */
-    const bool has_first_plane = (has_v4 || has_v6) && !sl_is_placeholder_address(&other->v4, e->self_id) &&
+    const bool has_first_plane = (has_v4 || has_v6) &&
+                                 !sl_is_placeholder_address(&other->v4, e->self_id) &&
                                  !sl_is_placeholder_address(&e->config.v4, e->self_id);
     if (!has_first_plane && sl_endpoint_is_set(&second))
         address = &second;
@@ -230,7 +231,7 @@ static bool may_be_replayed(const struct sl_engine *e, const struct sl_probe *pr
 }
 
 void sl_name_conflict_handle_ack(struct sl_engine *e, const struct sl_probe *probe,
-                             const struct sl_input *input)
+                                 const struct sl_input *input)
 {
     uint64_t other_initial_word = input->body.probe.target_word;
     uint32_t replies = 0;

@@ -26,7 +26,7 @@ struct sl_name_holder {
  */
 struct sl_duplicate_node {
     uint32_t superseded; /* foreign claims that this node superseded recently */
-    uint64_t since_ns;  /* time of the last one */
+    uint64_t since_ns;   /* time of the last one */
 };
 
 /*
@@ -49,10 +49,10 @@ void sl_name_conflict_handle_claim(struct sl_engine *e, const struct sl_record *
 /* Handle a frame that has this node's ID but a different source address. */
 void sl_name_conflict_handle_frame(struct sl_engine *e, const struct sl_input *input);
 void sl_name_conflict_handle_ack(struct sl_engine *e, const struct sl_probe *probe,
-                             const struct sl_input *input);
+                                 const struct sl_input *input);
 /* Handle a conflicting address that does not reply. Its claim is presumed to be obsolete. */
 void sl_name_conflict_handle_timeout(struct sl_engine *e, const struct sl_endpoint *endpoint,
-                              uint64_t word);
+                                     uint64_t word);
 /*
  * Count a foreign claim that this node would supersede. Return true if that happens so often that a
  * live duplicate must exist and the claim should be left alone. Accusations always return false.

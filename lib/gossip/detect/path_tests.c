@@ -170,11 +170,12 @@ void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena)
 bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
 {
     if (e->is_revoked || e->phase >= SL_PHASE_LEAVING || !sl_endpoint_is_set(at) ||
-        sl_paths_state(&e->planes->paths, at->plane) == SL_PLANE_NO_LINK || !sl_budget_allows_ping(e))
+        sl_paths_state(&e->planes->paths, at->plane) == SL_PLANE_NO_LINK ||
+        !sl_budget_allows_ping(e))
         return false;
     return slot == SL_SLOT_NONE || sl_engine_is_validated_at(e, slot, at) ||
-           (sl_addr_limiter_admit_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot), e->now_ns,
-                                      SL_URGENCY_NONE) &&
+           (sl_addr_limiter_admit_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot),
+                                        e->now_ns, SL_URGENCY_NONE) &&
             sl_addr_limiter_admit_ping(&e->addr_limiter, at, e->now_ns, false));
 }
 
@@ -210,8 +211,8 @@ static bool send_ping(struct sl_engine *e, const struct sl_path_test *t)
     struct sl_buffer buffer;
     uint32_t length;
     if (!sl_path_tests_may_ping(e, t->slot, &t->at) ||
-        !sl_engine_alloc_frame(e, SL_FRAME_PING, t->number | sl_reply_auth_key_flag(e, t->slot), &buffer,
-                         &length))
+        !sl_engine_alloc_frame(e, SL_FRAME_PING, t->number | sl_reply_auth_key_flag(e, t->slot),
+                               &buffer, &length))
         return false;
     const struct sl_probe_body body = {t->id, e->self_id, sl_view_slot_word(e->view, t->slot)};
     sl_probe_body_write(buffer.bytes, &body);
@@ -240,7 +241,8 @@ static bool is_path_failure(const struct sl_engine *e, const struct sl_path_test
 static void handle_path_failure(struct sl_engine *e, const struct sl_path_test *t)
 {
     const struct sl_plane *plane = &e->planes->all[t->at.plane];
-    const bool is_first = t->kind == SL_TEST_VERIFY && plane->is_doubted && (plane->recent & 1) == 0;
+    const bool is_first =
+        t->kind == SL_TEST_VERIFY && plane->is_doubted && (plane->recent & 1) == 0;
     const bool was_down = sl_paths_is_plane_down(&e->planes->paths, t->at.plane);
     uint32_t slots[EXTRA_PROBES];
     sl_planes_record_failure(e, t->slot, t->at.plane);
@@ -346,7 +348,7 @@ void sl_path_tests_validate(struct sl_engine *e, uint32_t slot, uint32_t plane)
 }
 
 void sl_path_tests_continue_probe(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at,
-                         uint32_t number)
+                                  uint32_t number)
 {
     const bool is_known =
         sl_paths_is_down(&e->planes->paths, slot, at->plane) || is_test_active(e, slot, at->plane);

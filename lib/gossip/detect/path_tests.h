@@ -19,9 +19,9 @@ struct sl_input;
 #define SL_PATH_TESTS 32 /* maximum concurrent tests */
 
 enum sl_path_test_kind {
-    SL_TEST_VERIFY,  /* the member replies in the other plane, so a timeout is a path failure */
-    SL_TEST_RETRY,   /* one PING on a path that is down */
-    SL_TEST_SAMPLE,   /* one PING to a random member in a plane that is down */
+    SL_TEST_VERIFY, /* the member replies in the other plane, so a timeout is a path failure */
+    SL_TEST_RETRY,  /* one PING on a path that is down */
+    SL_TEST_SAMPLE, /* one PING to a random member in a plane that is down */
     SL_TEST_LISTEN, /* sends nothing; only matches a late ACK of a probe */
 };
 
@@ -29,7 +29,7 @@ enum sl_path_test_kind {
 struct sl_path_test {
     uint64_t id;
     uint64_t valid_since_ns; /* a local stall after this time invalidates the test */
-    uint64_t due_ns;    /* time of the next step, or 0 when finished */
+    uint64_t due_ns;         /* time of the next step, or 0 when finished */
     uint32_t slot;
     uint32_t number; /* nonce for this address only; 0 once acknowledged */
     uint32_t pings_left;
@@ -40,9 +40,9 @@ struct sl_path_test {
 /* Per-plane schedule for retesting failed paths. */
 struct sl_path_retest {
     uint64_t due_ns;
-    uint32_t count;  /* completed rounds */
-    uint32_t cursor; /* next slot to scan */
-    uint32_t sampled;  /* consecutive sampled members that replied */
+    uint32_t count;   /* completed rounds */
+    uint32_t cursor;  /* next slot to scan */
+    uint32_t sampled; /* consecutive sampled members that replied */
     bool is_searching;
 };
 
@@ -63,7 +63,7 @@ void sl_path_tests_start(struct sl_engine *e, uint32_t slot, uint32_t plane,
 void sl_path_tests_validate(struct sl_engine *e, uint32_t slot, uint32_t plane);
 /* Continue as a path test where a finished probe has unacknowledged PINGs to `at`. */
 void sl_path_tests_continue_probe(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at,
-                         uint32_t number);
+                                  uint32_t number);
 /* Return false if the ACK does not match a test. */
 bool sl_path_tests_handle_ack(struct sl_engine *e, const struct sl_input *input);
 void sl_path_tests_handle_timer(struct sl_engine *e);

@@ -64,8 +64,8 @@ bool sl_probe_is_active(const struct sl_engine *e, uint32_t slot, enum sl_probe_
 
 struct sl_round_trip *sl_probe_round_trip(struct sl_engine *e, uint32_t slot)
 {
-    return &e->detect
-                ->round_trips[sl_zones_get_index(&e->zones, slot == SL_SLOT_NONE ? e->self_slot : slot)];
+    return &e->detect->round_trips[sl_zones_get_index(&e->zones,
+                                                      slot == SL_SLOT_NONE ? e->self_slot : slot)];
 }
 
 static struct sl_probe_plan make_plan(struct sl_engine *e, uint32_t slot,
@@ -139,8 +139,8 @@ static bool admit_probe(struct sl_engine *e, uint32_t slot, enum sl_probe_purpos
     const enum sl_probe_urgency urgency = purpose == SL_PROBE_FINAL   ? SL_URGENCY_FINAL
                                           : purpose == SL_PROBE_CHECK ? SL_URGENCY_REPORTED_DEAD
                                                                       : SL_URGENCY_NONE;
-    return sl_addr_limiter_admit_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot), e->now_ns,
-                                     urgency);
+    return sl_addr_limiter_admit_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot),
+                                       e->now_ns, urgency);
 }
 
 /* If the address in one plane is rate-limited, fall back to the other plane. */
@@ -245,7 +245,7 @@ static int32_t health_penalty(const struct sl_probe *p)
     uint32_t all = (1u << p->helper_count) - 1;
     uint32_t due = p->near_helpers != 0 ? p->near_helpers : all;
     return sl_health_failure_penalty((uint32_t)__builtin_popcount(due),
-                                (uint32_t)__builtin_popcount(due & p->nacks));
+                                     (uint32_t)__builtin_popcount(due & p->nacks));
 }
 
 static bool has_same_addresses(const struct sl_engine *e, const struct sl_probe *p)
@@ -316,7 +316,8 @@ static void handle_probe_failure(struct sl_engine *e, struct sl_probe *p)
         return;
     }
     SL_STAT(e, probes_failed);
-    if (ended.purpose == SL_PROBE_ROUND && !ended.is_lightweight && sl_accusers_is_credible(e, ended.slot))
+    if (ended.purpose == SL_PROBE_ROUND && !ended.is_lightweight &&
+        sl_accusers_is_credible(e, ended.slot))
         sl_health_record_probe(&e->health, false);
     if (sl_probe_affects_health(&ended))
         sl_stall_adjust_health(e, health_penalty(&ended));
@@ -344,7 +345,8 @@ static uint32_t required_missed_pings(struct sl_engine *e, const struct sl_probe
     const uint32_t usual = e->config.probe_tries;
     if (p->purpose != SL_PROBE_FINAL || are_probes_scarce(e))
         return usual;
-    const uint32_t tries = sl_round_trip_tries_needed(sl_probe_round_trip(e, p->slot), usual, 2 * usual);
+    const uint32_t tries =
+        sl_round_trip_tries_needed(sl_probe_round_trip(e, p->slot), usual, 2 * usual);
     return sl_suspicion_is_unconfirmed(e, p->slot) ? 2 * tries : tries;
 }
 

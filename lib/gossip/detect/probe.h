@@ -48,7 +48,7 @@ struct sl_probe {
     uint32_t sent_us[SL_TRIES_MAX]; /* send time of each try, relative to first_try_ns */
     uint32_t zone;                  /* the target's zone when the probe began */
     uint32_t first_bytes;           /* length of the first try's frame */
-    bool is_unvalidated;                   /* the address is rate-limited and gets no rumors */
+    bool is_unvalidated;            /* the address is rate-limited and gets no rumors */
     bool is_lightweight; /* one try and no accusation: a reconnect, or a target in a silent zone */
     struct sl_dual_stack_search dual_stack_peers; /* only if `endpoint` is not set */
     uint32_t tries;
@@ -107,9 +107,10 @@ void sl_probe_ping_other_plane(struct sl_engine *e, struct sl_probe *p);
 bool sl_probe_awaits_other_plane(const struct sl_engine *e, const struct sl_probe *p);
 /* Return true if the frame acknowledges a PING that was sent in the other plane. */
 bool sl_probe_is_other_plane_ack(const struct sl_engine *e, const struct sl_probe *p,
-                          const struct sl_input *input);
+                                 const struct sl_input *input);
 /* After an ACK in one plane, start a path test of the remaining plane if necessary. */
-void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *p, bool via_other_plane);
+void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *p,
+                                  bool via_other_plane);
 
 /* ---- Probe scheduling (probe_schedule.c) ---- */
 
@@ -125,8 +126,8 @@ void sl_probe_validate_address(struct sl_engine *e, uint32_t slot);
  * Send one PING, with rumors or padding if may_be_long is set. Return its length, or 0 if no buffer
  * is available.
  */
-uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
-                       uint32_t number, bool may_be_long);
+uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *p,
+                            const struct sl_endpoint *to, uint32_t number, bool may_be_long);
 /* Handle a PING_REQ as a helper: send a NACK, and any relay that the worker could not. */
 void sl_probe_handle_ping_req(struct sl_engine *e, const struct sl_input *input);
 

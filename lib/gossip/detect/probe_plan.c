@@ -23,8 +23,9 @@ struct sl_probe_plan sl_probe_plan_make(const struct sl_config *c, const struct 
         .helpers = helpers == 0 ? 0 : sl_round_trip_helpers_needed(trip, helpers, SL_HELPERS_MAX),
         .helper_rounds = rounds,
         .try_interval_ns = try_ns,
-        .last_wait_ns = clamp_timeout(sl_round_trip_timeout_ns(trip),
-                                      sl_health_scale_duration(health, try_ns), c->probe_try_interval_ns),
+        .last_wait_ns =
+            clamp_timeout(sl_round_trip_timeout_ns(trip), sl_health_scale_duration(health, try_ns),
+                          c->probe_try_interval_ns),
         .helper_wait_ns =
             clamp_timeout(0, sl_health_scale_duration(health, helper_ns), c->probe_helper_wait_ns),
     };

@@ -12,8 +12,8 @@ struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot)
 {
     if (e->planes == NULL)
         return sl_engine_endpoint(e, slot);
-    return sl_paths_choose(&e->fast, slot, sl_view_cold(e->view, slot), sl_planes_next_probe_plane(e->planes),
-                           true);
+    return sl_paths_choose(&e->fast, slot, sl_view_cold(e->view, slot),
+                           sl_planes_next_probe_plane(e->planes), true);
 }
 
 /*
@@ -60,12 +60,13 @@ bool sl_probe_awaits_other_plane(const struct sl_engine *e, const struct sl_prob
 }
 
 bool sl_probe_is_other_plane_ack(const struct sl_engine *e, const struct sl_probe *p,
-                          const struct sl_input *input)
+                                 const struct sl_input *input)
 {
     return sl_reply_auth_request_number(e, input) / SL_TRIES_MAX != p->number / SL_TRIES_MAX;
 }
 
-void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *p, bool via_other_plane)
+void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *p,
+                                  bool via_other_plane)
 {
     if (!has_other_address(e, p) || p->slot == SL_SLOT_NONE)
         return;

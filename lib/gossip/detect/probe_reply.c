@@ -47,7 +47,8 @@ static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t 
     bool should_fetch = p->purpose == SL_PROBE_RECONNECT ||
                         sl_word_generation(acked_word) != sl_word_generation(stored) ||
                         sl_select_self_as_verifier(e, SL_VERIFIERS);
-    if (is_newer && should_fetch && sl_view_is_validated_in_plane(e->view, p->slot, p->endpoint.plane) &&
+    if (is_newer && should_fetch &&
+        sl_view_is_validated_in_plane(e->view, p->slot, p->endpoint.plane) &&
         sl_endpoint_is_set(&p->endpoint))
         sl_request_range(e, &p->endpoint, p->target_id, p->target_id, 0, true,
                          SL_CLAIM_REQUEST_BYTES);
@@ -185,7 +186,9 @@ static uint32_t find_helper(const struct sl_engine *e, const struct sl_probe *p,
     uint64_t word;
     uint32_t slot = index == SL_HELPERS_MAX ? SL_SLOT_NONE
                                             : sl_view_find(e->view, input->header.sender_id, &word);
-    return slot != SL_SLOT_NONE && sl_engine_member_has_address(e, slot, &input->from) ? index : SL_HELPERS_MAX;
+    return slot != SL_SLOT_NONE && sl_engine_member_has_address(e, slot, &input->from)
+               ? index
+               : SL_HELPERS_MAX;
 }
 
 void sl_probe_handle_ack(struct sl_engine *e, const struct sl_input *input)

@@ -40,15 +40,16 @@ static bool admit_ping(struct sl_engine *e, struct sl_probe *p)
     if (p->first_bytes == 0)
         p->started_ns = e->now_ns;
     return sl_addr_limiter_admit_ping(&e->addr_limiter, &p->endpoint, e->now_ns,
-                                    p->purpose != SL_PROBE_RECONNECT);
+                                      p->purpose != SL_PROBE_RECONNECT);
 }
 
-uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
-                       uint32_t number, bool may_be_long)
+uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *p,
+                            const struct sl_endpoint *to, uint32_t number, bool may_be_long)
 {
     struct sl_buffer buffer;
     uint32_t length;
-    if (!sl_engine_alloc_frame(e, SL_FRAME_PING, number | sl_reply_auth_key_flag(e, p->slot), &buffer, &length))
+    if (!sl_engine_alloc_frame(e, SL_FRAME_PING, number | sl_reply_auth_key_flag(e, p->slot),
+                               &buffer, &length))
         return 0;
     struct sl_probe_body body = {p->target_id, e->self_id, ping_target_word(e, p)};
     sl_probe_body_write(buffer.bytes, &body);
@@ -60,7 +61,7 @@ uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *p, const
                                  e->self_slot, SL_RECORD_ALIVE, 0);
     buffer.flow = number % SL_TRIES_MAX;
     sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, to,
-                       p->slot != SL_SLOT_NONE ? p->target_id : 0);
+                             p->slot != SL_SLOT_NONE ? p->target_id : 0);
     sl_meter_add(&e->ping_meter, e->now_ns, length);
     sl_gossip_count_sends(e, &payload, 1);
     return length;
@@ -68,13 +69,15 @@ uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *p, const
 
 static bool send_ping(struct sl_engine *e, struct sl_probe *p)
 {
-    bool is_mute = e->is_revoked && !p->is_lightweight; /* avoid accusing peers that ignore this node */
+    bool is_mute =
+        e->is_revoked && !p->is_lightweight; /* avoid accusing peers that ignore this node */
     if (is_mute || !sl_budget_allows_ping(e) || !admit_ping(e, p))
         return false;
     /* Retries stay small in case of a PMTU black hole. Unvalidated addresses get no rumors. */
     const bool may_be_long =
         p->purpose == SL_PROBE_ROUND && !p->is_lightweight && p->tries == 0 && !p->is_unvalidated;
-    const uint32_t length = sl_probe_send_ping(e, p, &p->endpoint, p->number + p->tries, may_be_long);
+    const uint32_t length =
+        sl_probe_send_ping(e, p, &p->endpoint, p->number + p->tries, may_be_long);
     if (length == 0)
         return false;
     if (sl_probe_needs_both_planes(p))
@@ -121,8 +124,9 @@ static uint32_t pick_helpers(struct sl_engine *e, const struct sl_probe *p, uint
 {
     if (!sl_endpoint_is_set(&p->endpoint))
         return sl_dual_stack_pick_helpers(e, &p->dual_stack_peers, slots, wanted);
-    uint32_t picked = p->purpose == SL_PROBE_CANARY ? sl_select_helpers_outside_zone(e, p->slot, slots, wanted)
-                                                    : sl_select_helpers(e, p->slot, slots, wanted);
+    uint32_t picked = p->purpose == SL_PROBE_CANARY
+                          ? sl_select_helpers_outside_zone(e, p->slot, slots, wanted)
+                          : sl_select_helpers(e, p->slot, slots, wanted);
     return sl_select_replace_unvalidated(e, p->slot, slots, picked);
 }
 
@@ -159,8 +163,8 @@ static bool send_ping_req(struct sl_engine *e, const struct sl_probe *p,
     const uint64_t id = p->helper_ids[index];
     struct sl_buffer buffer;
     uint32_t length;
-    if (!sl_engine_alloc_frame(e, SL_FRAME_PING_REQ, p->number | sl_reply_auth_key_flag(e, p->slot), &buffer,
-                         &length))
+    if (!sl_engine_alloc_frame(e, SL_FRAME_PING_REQ, p->number | sl_reply_auth_key_flag(e, p->slot),
+                               &buffer, &length))
         return false;
     struct sl_probe_body body = {p->target_id, e->self_id, ping_target_word(e, p)};
     sl_probe_body_write(buffer.bytes, &body);
@@ -169,7 +173,8 @@ static bool send_ping_req(struct sl_engine *e, const struct sl_probe *p,
         length = SL_PING_REQ_PADDED_BYTES;
     }
     sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, to,
-                       sl_reply_auth_key_flag(e, sl_view_find(e->view, id, NULL)) == 0 ? id : 0);
+                             sl_reply_auth_key_flag(e, sl_view_find(e->view, id, NULL)) == 0 ? id
+                                                                                             : 0);
     return true;
 }
 
@@ -220,10 +225,11 @@ void sl_probe_handle_ping_req(struct sl_engine *e, const struct sl_input *input)
     if (e->planes != NULL)
         prefer_plane(e, input);
     sl_deferred_relays_handle_request(e, input);
-    if (sl_engine_max_reply_bytes(e, input, SL_CLASS_PROBE) < sl_frame_records_offset(SL_FRAME_NACK) ||
+    if (sl_engine_max_reply_bytes(e, input, SL_CLASS_PROBE) <
+            sl_frame_records_offset(SL_FRAME_NACK) ||
         !sl_engine_alloc_frame(e, SL_FRAME_NACK, input->header.probe, &buffer, &length))
         return;
     sl_probe_body_write(buffer.bytes, &input->body.probe);
     sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_PROBE,
-                     input->used_group_key ? 0 : input->header.sender_id);
+                         input->used_group_key ? 0 : input->header.sender_id);
 }

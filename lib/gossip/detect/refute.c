@@ -123,7 +123,8 @@ bool sl_refute_admit_word(struct sl_engine *e, uint64_t word)
         return false;
     if (!needs_generation_jump(e, word))
         return true;
-    if (d->generation_jump_ns != 0 && e->now_ns - d->generation_jump_ns < GENERATION_JUMP_INTERVAL_NS)
+    if (d->generation_jump_ns != 0 &&
+        e->now_ns - d->generation_jump_ns < GENERATION_JUMP_INTERVAL_NS)
         return false;
     d->generation_jump_ns = e->now_ns;
     return true;

@@ -24,9 +24,9 @@ struct sl_reply_auth {
      * signing is off.
      */
     uint32_t *members;
-    uint32_t cursor; /* scan position of sl_reply_auth_next_paired_peer() */
-    bool should_pick_paired;    /* toggles so that every other probe goes to a paired member */
-    bool has_paired; /* some member has replied under a pair key */
+    uint32_t cursor;         /* scan position of sl_reply_auth_next_paired_peer() */
+    bool should_pick_paired; /* toggles so that every other probe goes to a paired member */
+    bool has_paired;         /* some member has replied under a pair key */
 };
 
 void sl_reply_auth_create(struct sl_engine *e, struct sl_arena *arena);
@@ -40,7 +40,8 @@ void sl_reply_auth_observe(struct sl_engine *e, uint32_t slot, uint64_t word, ui
  */
 void sl_reply_auth_handle_dead(struct sl_engine *e, uint32_t slot);
 
-/* Like sl_generate_request_number(), but keep the SL_PROBE_HAS_PAIR_KEY bit clear if signing is enabled. */
+/* Like sl_generate_request_number(), but keep the SL_PROBE_HAS_PAIR_KEY bit clear if signing is
+ * enabled. */
 uint32_t sl_reply_auth_generate_number(struct sl_engine *e, uint32_t entries, uint32_t index);
 /* Return the request number that a reply echoes, without the key flag. */
 uint32_t sl_reply_auth_request_number(const struct sl_engine *e, const struct sl_input *input);

@@ -64,7 +64,7 @@ static void record_backlog(struct sl_engine *e, enum sl_stall evidence, uint64_t
 }
 
 void sl_engine_report_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall evidence,
-                          uint64_t lasted_ns)
+                            uint64_t lasted_ns)
 {
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
@@ -160,7 +160,7 @@ static void publish_isolated(struct sl_engine *e, bool is_isolated)
 {
     __atomic_store_n(&e->stats.isolated, is_isolated, __ATOMIC_RELAXED);
     sl_member_emit_event(e, is_isolated ? SL_EVENT_ISOLATED : SL_EVENT_RECONNECTED, SL_SLOT_NONE,
-                     e->self_word, 0, 0);
+                         e->self_word, 0, 0);
 }
 
 void sl_stall_record_rx(struct sl_engine *e)

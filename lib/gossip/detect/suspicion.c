@@ -102,7 +102,8 @@ static uint64_t fallback_timeout_ns(const struct sl_engine *e, const struct sl_s
     uint64_t max_ns = e->config.suspicion_max_ns;
     if (s->death_accuser_id != 0 && !sl_accusers_allow_dead(e, s))
         return hold_time_ns(e, s) + jitter_ns / FALLBACK_SPEEDUP;
-    return (s->death_accuser_id != 0 ? max_ns : 2 * max_ns + e->config.dissemination_ns) + jitter_ns;
+    return (s->death_accuser_id != 0 ? max_ns : 2 * max_ns + e->config.dissemination_ns) +
+           jitter_ns;
 }
 
 /*
@@ -130,13 +131,15 @@ static uint64_t hold_deadline_ns(const struct sl_engine *e, const struct sl_susp
     return s->started_ns + hold_time_ns(e, s);
 }
 
-uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot)
+uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *s,
+                                          uint32_t slot)
 {
     const struct sl_config *c = &e->config;
     uint64_t timeout_ns =
-        s->has_failed_probe ? sl_suspicion_timeout(c->suspicion_min_ns, c->suspicion_max_ns,
-                                       s->accuser_count - 1, sl_suspicion_expected_confirmations(e))
-                : fallback_timeout_ns(e, s);
+        s->has_failed_probe
+            ? sl_suspicion_timeout(c->suspicion_min_ns, c->suspicion_max_ns, s->accuser_count - 1,
+                                   sl_suspicion_expected_confirmations(e))
+            : fallback_timeout_ns(e, s);
     uint64_t window_ns = sl_probe_window_ns(e, slot, SL_PROBE_FINAL);
     return s->started_ns + (timeout_ns > window_ns ? timeout_ns - window_ns : 0);
 }
@@ -221,7 +224,7 @@ bool sl_suspicion_is_unconfirmed(const struct sl_engine *e, uint32_t slot)
 }
 
 void sl_suspicion_handle_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
-                        struct sl_accuser accuser)
+                                    struct sl_accuser accuser)
 {
     bool is_new = word > sl_view_slot_word(e->view, slot);
     struct sl_suspicion *s = merge_accusation(e, slot, word, accuser);
@@ -232,7 +235,7 @@ void sl_suspicion_handle_accusation(struct sl_engine *e, uint32_t slot, uint64_t
 }
 
 bool sl_suspicion_defer_dead(struct sl_engine *e, uint32_t slot, uint64_t word,
-                              struct sl_accuser accuser, bool from_accuser, bool *is_new)
+                             struct sl_accuser accuser, bool from_accuser, bool *is_new)
 {
     uint64_t suspect_word = sl_word_with_status(word, SL_SUSPECT);
     *is_new = suspect_word > sl_view_slot_word(e->view, slot);
@@ -284,8 +287,8 @@ static bool should_suppress_accusation(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_suspicion *s = sl_suspicion_find(e, slot);
     bool many_suspects = e->detect->suspicion_map.count > e->peers.count / MANY_SUSPECTS_DIVISOR;
-    return s != NULL && !s->has_failed_probe && !many_suspects && sl_suspicion_expected_confirmations(e) > 0 &&
-           sl_accusers_meet_threshold(e, s);
+    return s != NULL && !s->has_failed_probe && !many_suspects &&
+           sl_suspicion_expected_confirmations(e) > 0 && sl_accusers_meet_threshold(e, s);
 }
 
 void sl_suspicion_raise_local(struct sl_engine *e, uint32_t slot, uint64_t probed_word)
@@ -327,7 +330,7 @@ void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uin
 }
 
 void sl_merge_dead_or_left(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
-                   enum sl_merge_rumor rumor)
+                           enum sl_merge_rumor rumor)
 {
     SL_ASSERT(!sl_word_is_live(word));
     const struct sl_suspicion *s = sl_suspicion_find(e, slot);
@@ -351,7 +354,7 @@ void sl_suspicion_handle_timer(struct sl_engine *e, uint32_t entry)
         return;
     if (hold_deadline_ns(e, s) <= e->now_ns) {
         sl_merge_dead_or_left(e, slot, sl_word_with_status(s->word, SL_DEAD), s->death_accuser_id,
-                      SL_RUMOR);
+                              SL_RUMOR);
         return;
     }
     if (s->death_accuser_id != 0 && sl_suspicion_final_probe_time_ns(e, s, slot) > e->now_ns) {
@@ -403,7 +406,8 @@ static bool is_probe_premature(const struct sl_engine *e, const struct sl_suspic
            e->now_ns - s->started_ns < e->config.suspicion_min_ns;
 }
 
-void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns, bool acked)
+void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns,
+                                     bool acked)
 {
     struct sl_suspicion *s = sl_suspicion_find(e, slot);
     if (s == NULL)

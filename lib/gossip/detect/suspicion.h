@@ -28,10 +28,10 @@ struct sl_suspicion {
     uint32_t accuser_count;
     uint64_t death_accuser_id;   /* accuser of the pending DEAD, or 0 if none is pending */
     uint64_t death_accuser_word; /* that accuser's state word when the record arrived */
-    bool is_death_forwarded;        /* a node other than its accuser has forwarded the DEAD record */
+    bool is_death_forwarded;     /* a node other than its accuser has forwarded the DEAD record */
     uint64_t removed_word, remover_id; /* the pending removal, or 0 */
     bool is_gone_elsewhere; /* a failed local probe was verifying a DEAD or REMOVED record */
-    bool has_failed_probe;              /* a local probe of the member has failed */
+    bool has_failed_probe;  /* a local probe of the member has failed */
 };
 
 /* Return the member's suspicion, or NULL. */
@@ -50,13 +50,13 @@ bool sl_suspicion_is_unconfirmed(const struct sl_engine *e, uint32_t slot);
  */
 void sl_suspicion_raise_local(struct sl_engine *e, uint32_t slot, uint64_t probed_word);
 void sl_suspicion_handle_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
-                        struct sl_accuser accuser);
+                                    struct sl_accuser accuser);
 /*
  * Handle a DEAD record about a live member. Return false if the caller must apply it now, and true
  * if it is pending or was discarded. Set *is_new if it started a new suspicion.
  */
 bool sl_suspicion_defer_dead(struct sl_engine *e, uint32_t slot, uint64_t word,
-                              struct sl_accuser accuser, bool from_accuser, bool *is_new);
+                             struct sl_accuser accuser, bool from_accuser, bool *is_new);
 /*
  * Start a pending removal of a live member, which takes effect only if the member is declared dead.
  * Return true if this started a new suspicion.
@@ -65,7 +65,7 @@ bool sl_suspicion_defer_removal(struct sl_engine *e, uint32_t slot, uint64_t wor
                                 uint64_t remover_id);
 /* Apply a DEAD or LEFT word, or the member's pending removal if that supersedes it. */
 void sl_merge_dead_or_left(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
-                   enum sl_merge_rumor rumor);
+                           enum sl_merge_rumor rumor);
 /* Member observer that ends a suspicion when the state word changes. */
 void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 void sl_suspicion_handle_timer(struct sl_engine *e, uint32_t entry);
@@ -73,7 +73,8 @@ void sl_suspicion_handle_timer(struct sl_engine *e, uint32_t entry);
  * Handle the result of a final probe. A failure is ignored if this node has been isolated since the
  * probe started.
  */
-void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns, bool acked);
+void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns,
+                                     bool acked);
 /*
  * Handle a final probe's ACK that could be forged, because it was relayed or used the cluster key.
  * Restart the timeout and disregard the local probe failure, but keep the accuser list.
@@ -98,6 +99,7 @@ uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirm
  */
 uint32_t sl_suspicion_expected_confirmations(const struct sl_engine *e);
 /* Return when to start the final probe so that it fails at the end of the timeout. */
-uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot);
+uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *s,
+                                          uint32_t slot);
 
 __END_DECLS

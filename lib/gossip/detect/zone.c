@@ -82,7 +82,8 @@ uint64_t sl_zone_probe_interval_ns(const struct sl_engine *e, uint32_t zone, uin
 /* Return the minimum interval between checks. */
 static uint64_t check_interval_ns(struct sl_engine *e, uint32_t zone)
 {
-    return sl_zone_probe_interval_ns(e, zone, CANARIES_PROBED * sl_probe_canary_ping_count(e, zone));
+    return sl_zone_probe_interval_ns(e, zone,
+                                     CANARIES_PROBED * sl_probe_canary_ping_count(e, zone));
 }
 
 uint32_t sl_zone_count_reports(const struct sl_engine *e, const struct sl_zone_watch *w)
@@ -136,11 +137,13 @@ static void check_after_holdoff(struct sl_engine *e, uint32_t zone)
 {
     struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     uint64_t pause_ns = check_interval_ns(e, zone);
-    uint64_t last_ns = w->holdoff_until_ns > w->next_probe_ns ? w->holdoff_until_ns : w->next_probe_ns;
+    uint64_t last_ns =
+        w->holdoff_until_ns > w->next_probe_ns ? w->holdoff_until_ns : w->next_probe_ns;
     if (e->now_ns >= last_ns &&
         e->now_ns - last_ns >=
             pause_ns + SL_ZONE_REPORT_INTERVALS * e->config.gossip_idle_interval_ns)
-        w->holdoff_until_ns = e->now_ns + (pause_ns > 0 ? sl_random_next(&e->random) % pause_ns : 0);
+        w->holdoff_until_ns =
+            e->now_ns + (pause_ns > 0 ? sl_random_next(&e->random) % pause_ns : 0);
     const bool may_burst =
         pause_ns <= BURST_WINDOW_NS && sl_zone_count_reports(e, w) == SL_ZONE_REPORTS_WANTED;
     if (may_burst || e->now_ns >= w->holdoff_until_ns)
@@ -164,7 +167,8 @@ static void apply_deferred_accusation(struct sl_engine *e, const struct sl_zone_
         sl_word_incarnation(current) != sl_word_incarnation(deferred->word))
         return;
     if (deferred->final)
-        sl_suspicion_handle_final_probe(e, deferred->slot, e->now_ns, false); /* this node just got a reply */
+        sl_suspicion_handle_final_probe(e, deferred->slot, e->now_ns,
+                                        false); /* this node just got a reply */
     else
         sl_suspicion_raise_local(e, deferred->slot, deferred->word);
 }

@@ -25,7 +25,7 @@ struct sl_input;
  * node receives one frame per interval, so it has two valid reports 99.7% of the time.
  */
 #define SL_ZONE_REPORT_INTERVALS 8
-#define SL_ZONE_DEFERRED_MAX         4 /* deferred accusations per zone; 1 or 2 is typical */
+#define SL_ZONE_DEFERRED_MAX     4 /* deferred accusations per zone; 1 or 2 is typical */
 /* Helpers per canary probe: one in a third zone, plus one for redundancy. */
 #define SL_CANARY_HELPERS        2
 
@@ -48,13 +48,13 @@ struct sl_zone_deferred {
 };
 
 struct sl_zone_watch {
-    uint64_t zone_id;       /* 0 if the entry is unused */
-    uint64_t last_reply_ns;   /* time of the last reply from the zone, or 0 */
-    uint64_t checked_ns;    /* start of the latest check */
-    uint64_t silent_ns;     /* when the zone became silent */
-    uint64_t next_probe_ns; /* earliest next probe, or check if OPEN */
-    uint64_t holdoff_until_ns;       /* earliest time at which a single report triggers a check */
-    uint64_t repaired_ns;   /* deadline for resuming traffic after the zone reopens */
+    uint64_t zone_id;          /* 0 if the entry is unused */
+    uint64_t last_reply_ns;    /* time of the last reply from the zone, or 0 */
+    uint64_t checked_ns;       /* start of the latest check */
+    uint64_t silent_ns;        /* when the zone became silent */
+    uint64_t next_probe_ns;    /* earliest next probe, or check if OPEN */
+    uint64_t holdoff_until_ns; /* earliest time at which a single report triggers a check */
+    uint64_t repaired_ns;      /* deadline for resuming traffic after the zone reopens */
     enum sl_zone_state state;
     uint32_t probing; /* active canary probes */
     uint32_t deferred_count;

@@ -35,9 +35,9 @@ static void compare_summary(struct sl_engine *e, const struct sl_input *input)
     if (sl_summary_read(input->records, input->records + input->records_bytes, &summary) &&
         summary.kind > SL_STORE_MEMBERS && summary.kind < SL_STORE_KINDS &&
         (o = sl_items_get_store(e, (enum sl_store_kind)summary.kind)) != NULL)
-        sl_sync_check_store_hash(e, (enum sl_store_kind)summary.kind, input->header.sender_id,
-                           &input->from, summary.hash,
-                           summary.unsettled + (uint32_t)sl_meter_sum(&o->changes, e->now_ns));
+        sl_sync_check_store_hash(
+            e, (enum sl_store_kind)summary.kind, input->header.sender_id, &input->from,
+            summary.hash, summary.unsettled + (uint32_t)sl_meter_sum(&o->changes, e->now_ns));
 }
 
 static bool has_signed_records(const struct sl_engine *e)
@@ -168,8 +168,8 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
     }
     bool more = sl_view_reclaim(e->view, SL_STEP_RETURNS_MAX);
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
-        more |=
-            sl_items_needs_reclaim(e->stores[kind]) && sl_items_reclaim(e, (enum sl_store_kind)kind);
+        more |= sl_items_needs_reclaim(e->stores[kind]) &&
+                sl_items_reclaim(e, (enum sl_store_kind)kind);
     more |= e->is_expired != NULL && sl_cert_expiry_poll(e);
     more |= sl_up_events_report(e);
     if (e->has_changed) {
@@ -187,13 +187,14 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
 }
 
 void sl_engine_charge_traffic(struct sl_engine *e, uint64_t now_ns, uint64_t charged_bytes,
-                            uint64_t served_bytes)
+                              uint64_t served_bytes)
 {
     sl_meter_add(&e->meter, now_ns, charged_bytes);
     sl_meter_add(&e->served_meter, now_ns, served_bytes);
 }
 
-int sl_engine_set_wall_clock(struct sl_engine *e, uint64_t now_ns, const void *zero_us, uint32_t bytes)
+int sl_engine_set_wall_clock(struct sl_engine *e, uint64_t now_ns, const void *zero_us,
+                             uint32_t bytes)
 {
     (void)now_ns;
     SL_ASSERT(bytes == sizeof(e->wall_us));

@@ -86,10 +86,10 @@ static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
         sl_arena_alloc(arrays, c->max_suspicions, sizeof(e->detect->suspicions[0]));
     e->detect->signatures =
         sl_arena_alloc(arrays, e->evidence.keeps_signatures ? c->max_suspicions : 0,
-                      sizeof(e->detect->signatures[0]));
+                       sizeof(e->detect->signatures[0]));
     e->detect->accusers =
         sl_arena_alloc(arrays, e->evidence.keeps_signatures ? SL_ACCUSER_LISTS_MAX : 0,
-                      sizeof(e->detect->accusers[0]));
+                       sizeof(e->detect->accusers[0]));
     e->detect->reachability.unreachable =
         sl_arena_alloc(arrays, (c->max_members + 63) / 64, sizeof(uint64_t));
     sl_reply_auth_create(e, arrays);

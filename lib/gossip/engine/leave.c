@@ -20,7 +20,8 @@
 static uint64_t estimate_notified_members(const struct sl_engine *e)
 {
     uint64_t lasted_ns = e->now_ns - e->leave->started_ns;
-    if (e->now_ns - e->detect->last_rx_ns > lasted_ns + RX_WINDOW_PERIODS * e->config.probe_period_ns)
+    if (e->now_ns - e->detect->last_rx_ns >
+        lasted_ns + RX_WINDOW_PERIODS * e->config.probe_period_ns)
         return 0;
     return e->gossip->leave_sends < e->peers.count ? e->gossip->leave_sends : e->peers.count;
 }

@@ -34,7 +34,8 @@ static bool shares_address_family(const struct sl_engine *e, const struct sl_col
 static bool has_direct_path(const struct sl_engine *e, uint64_t id)
 {
     enum sl_fastprobe_state state = sl_fastprobe_state(e, id);
-    return state == SL_FASTPROBE_NONE ? !sl_indirect_is_only_path(e, id) : state != SL_FASTPROBE_DOWN;
+    return state == SL_FASTPROBE_NONE ? !sl_indirect_is_only_path(e, id)
+                                      : state != SL_FASTPROBE_DOWN;
 }
 
 /* Fast path: if no zone or path has a problem, the per-member checks can be skipped. */
@@ -130,7 +131,8 @@ static void emit_if_changed(struct sl_engine *e, uint32_t slot, bool is_up_now)
         return;
     const uint64_t word = sl_view_slot_word(e->view, slot);
     e->up.is_up[slot] = is_up_now;
-    sl_member_emit_event(e, is_up_now ? SL_EVENT_MEMBER_UP : SL_EVENT_MEMBER_DOWN, slot, word, word, 0);
+    sl_member_emit_event(e, is_up_now ? SL_EVENT_MEMBER_UP : SL_EVENT_MEMBER_DOWN, slot, word, word,
+                         0);
 }
 
 static void reevaluate_member(struct sl_engine *e, uint32_t slot)

@@ -84,8 +84,8 @@ void sl_message_deliver(struct sl_engine *e, const struct sl_input *input)
     if (!is_well_formed(input->records, length))
         sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
     else if (may_be_forged || slot == SL_SLOT_NONE || slot == e->self_slot ||
-             !sl_engine_member_has_address(e, slot, &input->from) || !is_addressed_to_self(e, input->records) ||
-             !is_supported(input->records))
+             !sl_engine_member_has_address(e, slot, &input->from) ||
+             !is_addressed_to_self(e, input->records) || !is_supported(input->records))
         sl_engine_count_drop(e, SL_DROP_MESSAGE_REJECTED);
     else
         deliver_message(e, slot, input->records + HEAD_BYTES, length - HEAD_BYTES);
@@ -143,8 +143,8 @@ int sl_message_send(struct sl_engine *e, uint64_t now_ns, const void *message, u
         return -ESHUTDOWN;
     if (slot == SL_SLOT_NONE)
         return e->phase == SL_PHASE_MEMBER ? -ENXIO : -EAGAIN;
-    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_id_is_revoked(e, m->to_id) ||
-        sl_engine_slot_is_expired(e, slot))
+    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) ||
+        sl_engine_id_is_revoked(e, m->to_id) || sl_engine_slot_is_expired(e, slot))
         return -EHOSTUNREACH;
     if (slot != e->self_slot)
         return send_frame(e, slot, m);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/engine/records.h"
 #include "lib/gossip/engine/engine_state.h"
-#include "lib/wire/record_prefix.h"
 #include "lib/wire/placeholder.h"
+#include "lib/wire/record_prefix.h"
 
 static bool is_my_identity(const struct sl_engine *e, const struct sl_record *r)
 {
@@ -15,7 +15,8 @@ static bool is_at_my_address(const struct sl_engine *e, const struct sl_identity
 {
     if (!sl_is_placeholder_address(&claimed->v4, e->self_id))
         return sl_self_has_endpoint(e, &claimed->v4) || sl_self_has_endpoint(e, &claimed->v6);
-    const struct sl_endpoint second = sl_fields_second_endpoint(claimed->fields, claimed->fields_bytes);
+    const struct sl_endpoint second =
+        sl_fields_second_endpoint(claimed->fields, claimed->fields_bytes);
     return sl_self_has_endpoint(e, &second);
 }
 
@@ -204,7 +205,7 @@ void sl_records_merge(struct sl_engine *e, const struct sl_input *input)
         .via_sync = is_sync_frame(input),
         .is_solicited = is_reply && sl_sync_is_solicited(e, input),
         .is_from_sync_peer = is_reply && e->evidence.is_signed && sl_sync_is_from_peer(e, input) &&
-                           !sl_engine_id_is_expired(e, input->header.sender_id),
+                             !sl_engine_id_is_expired(e, input->header.sender_id),
     };
     const uint32_t changes_before = e->member->settle.changes;
     merge_member_records(e, &source);

@@ -30,7 +30,8 @@ static bool request_next_unsigned_claim(struct sl_engine *e, struct sl_signing_c
 {
     for (uint32_t i = 0; i < SLOTS_PER_STEP && c->next_slot < e->config.max_members; i++) {
         uint32_t slot = c->next_slot++;
-        if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || !sl_signing_is_claim_unsigned(e, slot))
+        if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) ||
+            !sl_signing_is_claim_unsigned(e, slot))
             continue;
         c->has_found = true;
         if (request_claim(e, slot))

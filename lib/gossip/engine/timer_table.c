@@ -61,10 +61,13 @@ static void run_item_sweep(struct sl_engine *e, uint32_t kind)
 }
 
 static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
-    [PROBE] = sl_probe_handle_timer,  [SESSION] = sl_sync_handle_session_timer,
-    [PULL] = sl_sync_handle_exchange_timer,    [SUSPICION] = sl_suspicion_handle_timer,
+    [PROBE] = sl_probe_handle_timer,
+    [SESSION] = sl_sync_handle_session_timer,
+    [PULL] = sl_sync_handle_exchange_timer,
+    [SUSPICION] = sl_suspicion_handle_timer,
     [ROUND] = run_item_round, /* indexed by kind of store, like SWEEP */
-    [SWEEP] = run_item_sweep, [EXTRA_ROUND] = run_extra_item_round,
+    [SWEEP] = run_item_sweep,
+    [EXTRA_ROUND] = run_extra_item_round,
 };
 
 uint32_t sl_engine_timer_count(const struct sl_engine *e)

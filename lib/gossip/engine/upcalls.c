@@ -16,7 +16,8 @@ const struct sl_piggyback sl_piggybacks[] = {
 #define MODULE(name, state) &sl_##name##_module,
 const struct sl_module *const sl_modules[] = {SL_MODULES(MODULE) NULL};
 
-void (*const sl_items_validate_peer)(struct sl_engine *e, uint32_t slot) = sl_probe_validate_address;
+void (*const sl_items_validate_peer)(struct sl_engine *e,
+                                     uint32_t slot) = sl_probe_validate_address;
 
 static void notify_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
@@ -25,7 +26,7 @@ static void notify_modules(struct sl_engine *e, uint32_t slot, uint64_t word, ui
 }
 
 const sl_member_observer_fn sl_member_observers[] = {sl_cert_expiry_observe,  sl_up_events_observe,
-                                                     sl_reply_auth_observe,      sl_suspicion_observe,
+                                                     sl_reply_auth_observe,   sl_suspicion_observe,
                                                      sl_join_observe,         notify_modules,
                                                      sl_service_observe,      sl_pending_observe,
                                                      sl_reachability_observe, NULL};

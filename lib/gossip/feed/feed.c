@@ -76,7 +76,8 @@ static struct sl_endpoint event_endpoint(const struct sl_event *event)
     if (sl_endpoint_is_set(&event->endpoint) || !is_member_event)
         return event->endpoint;
     const struct sl_endpoint first = sl_cold_endpoint(event->cold, true, true);
-    return sl_is_placeholder_address(&first, event->cold->id) ? sl_cold_second_endpoint(event->cold) : first;
+    return sl_is_placeholder_address(&first, event->cold->id) ? sl_cold_second_endpoint(event->cold)
+                                                              : first;
 }
 
 /* Append the user name and payload, and return their combined length. */

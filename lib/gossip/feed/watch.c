@@ -65,8 +65,8 @@ bool sl_watch_next(struct sl_watch *watch, struct sl_node_change *out)
     return true;
 }
 
-bool sl_soft_query_matches(const struct sl_soft_query *query, uint64_t originator_id, const char *key,
-                         size_t key_bytes)
+bool sl_soft_query_matches(const struct sl_soft_query *query, uint64_t originator_id,
+                           const char *key, size_t key_bytes)
 {
     return key_bytes > 0 && key_bytes >= query->prefix_bytes &&
            (query->originator_id == 0 || query->originator_id == originator_id) &&

@@ -35,8 +35,8 @@ void sl_watch_close(struct sl_watches *watches, const struct sl_watch *watch);
 bool sl_watch_next(struct sl_watch *watch, struct sl_node_change *out);
 
 /* Return true if the key matches the query. Empty keys are internal and never match. */
-bool sl_soft_query_matches(const struct sl_soft_query *query, uint64_t originator_id, const char *key,
-                         size_t key_bytes);
+bool sl_soft_query_matches(const struct sl_soft_query *query, uint64_t originator_id,
+                           const char *key, size_t key_bytes);
 
 /* ---- the engine's thread ---- */
 

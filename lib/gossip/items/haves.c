@@ -10,8 +10,8 @@ static void send_wanted_items(struct sl_engine *e, struct sl_items *o, const str
 {
     struct sl_buffer buffer;
     uint32_t length, limit = sl_engine_max_reply_bytes(e, input, sl_items_traffic_class(o));
-    const bool has_budget =
-        limit > 0 && (sl_items_is_policy(o) ? sl_budget_policy_bytes(e) > 0 : sl_budget_allows_kv_reply(e));
+    const bool has_budget = limit > 0 && (sl_items_is_policy(o) ? sl_budget_policy_bytes(e) > 0
+                                                                : sl_budget_allows_kv_reply(e));
     o->pace.was_throttled |= !has_budget;
     if (!has_budget || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;

@@ -6,7 +6,8 @@
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/node/core.h"
 
-void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record *r, uint64_t now_ns)
+void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record *r,
+                        uint64_t now_ns)
 {
     cold->id = r->id;
     cold->link = 0;
@@ -211,7 +212,7 @@ void sl_items_erase(struct sl_engine *e, struct sl_items *o, uint32_t slot)
 /* ---- Reading and encoding ---- */
 
 struct sl_state_record sl_items_to_record(const struct sl_items_cold *cold, uint64_t word,
-                                       uint64_t now_ns)
+                                          uint64_t now_ns)
 {
     bool is_deleted = (word & SL_ITEM_DELETED) != 0;
     bool is_expired = is_deleted && cold->has_ttl; /* an expiry has no signature */
@@ -255,7 +256,7 @@ const struct sl_items_cold *sl_items_read(const struct sl_items *o, uint64_t id,
 }
 
 uint32_t sl_items_encode_slot(const struct sl_engine *e, const struct sl_items *o, uint32_t slot,
-                             uint8_t *out, uint32_t capacity)
+                              uint8_t *out, uint32_t capacity)
 {
     uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
     const struct sl_items_cold *cold = sl_items_cold(o, slot, id, word);
@@ -263,8 +264,8 @@ uint32_t sl_items_encode_slot(const struct sl_engine *e, const struct sl_items *
     return sl_state_record_write(out, capacity, o->config.record_type, &record);
 }
 
-uint32_t sl_items_encode(const struct sl_store *store, const struct sl_item *item,
-                             uint64_t self_id, uint64_t now_ns, uint8_t *out, uint32_t capacity)
+uint32_t sl_items_encode(const struct sl_store *store, const struct sl_item *item, uint64_t self_id,
+                         uint64_t now_ns, uint8_t *out, uint32_t capacity)
 {
     (void)self_id;
     const struct sl_items *o = (const struct sl_items *)(const void *)store;

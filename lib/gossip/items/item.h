@@ -13,7 +13,7 @@ enum sl_items_result {
     SL_ITEMS_STORED,
     SL_ITEMS_OVER_QUOTA, /* the originator's item or byte quota is used up */
     SL_ITEMS_FULL,
-    SL_ITEMS_TRY_AGAIN, /* no space until a sweep or an RCU grace period completes */
+    SL_ITEMS_TRY_AGAIN,   /* no space until a sweep or an RCU grace period completes */
     SL_ITEMS_ID_CONFLICT, /* the ID belongs to another item */
 };
 
@@ -44,18 +44,19 @@ static inline uint32_t sl_items_text_bytes(const struct sl_items_cold *cold, uin
 static inline uint32_t sl_items_digest(const struct sl_engine *e, const struct sl_items *o,
                                        const struct sl_items_cold *cold, uint64_t word)
 {
-    return o->config.digest_of != NULL && sl_items_is_present(word) ? o->config.digest_of(e, cold) : 0;
+    return o->config.digest_of != NULL && sl_items_is_present(word) ? o->config.digest_of(e, cold)
+                                                                    : 0;
 }
 
-void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record *r, uint64_t now_ns);
+void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record *r,
+                        uint64_t now_ns);
 
 /*
  * Store an item without checking quotas (see merge.h), and set ref->slot if it is new. `before` is
  * the cold record that it replaces, or NULL.
  */
 enum sl_items_result sl_items_store(struct sl_engine *e, struct sl_items *o,
-                                    struct sl_item_ref *ref,
-                                    const struct sl_state_record *record,
+                                    struct sl_item_ref *ref, const struct sl_state_record *record,
                                     const struct sl_items_cold *before);
 /* Turn an expired item into a tombstone. */
 void sl_items_expire(struct sl_engine *e, struct sl_items *o, uint32_t slot);
@@ -66,7 +67,7 @@ void sl_items_erase(struct sl_engine *e, struct sl_items *o, uint32_t slot);
 
 /* Convert a stored item to a wire record, whose text points into the cold record. */
 struct sl_state_record sl_items_to_record(const struct sl_items_cold *cold, uint64_t word,
-                                       uint64_t now_ns);
+                                          uint64_t now_ns);
 
 /* Return true if the record fits in every type of frame that may have to carry it. */
 bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record *r,
@@ -80,9 +81,9 @@ const struct sl_items_cold *sl_items_read(const struct sl_items *o, uint64_t id,
 
 /* Encode the item in `slot`. Return the length, or 0 if it does not fit. */
 uint32_t sl_items_encode_slot(const struct sl_engine *e, const struct sl_items *o, uint32_t slot,
-                             uint8_t *out, uint32_t capacity);
+                              uint8_t *out, uint32_t capacity);
 /* The `write` callback of struct sl_kind, which workers also call. */
-uint32_t sl_items_encode(const struct sl_store *store, const struct sl_item *item,
-                             uint64_t self_id, uint64_t now_ns, uint8_t *out, uint32_t capacity);
+uint32_t sl_items_encode(const struct sl_store *store, const struct sl_item *item, uint64_t self_id,
+                         uint64_t now_ns, uint8_t *out, uint32_t capacity);
 
 __END_DECLS

@@ -77,17 +77,20 @@ bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
     o->originator_count = originator_count;
     o->walk.originator_slot = SL_SLOT_NONE;
     sl_wants_create(&o->wants);
-    o->next_by_originator = sl_arena_alloc(arena, store_config.max_items, sizeof(*o->next_by_originator));
+    o->next_by_originator =
+        sl_arena_alloc(arena, store_config.max_items, sizeof(*o->next_by_originator));
     o->next_to_expire = sl_arena_alloc(arena, store_config.max_items, sizeof(*o->next_to_expire));
     o->previous_to_expire = sl_arena_alloc(arena, store_config.max_items, sizeof(uint32_t));
     o->originators = sl_arena_alloc(arena, originator_count, sizeof(*o->originators));
-    o->due_originators = sl_arena_alloc(arena, (originator_count + 63) / 64, sizeof(*o->due_originators));
+    o->due_originators =
+        sl_arena_alloc(arena, (originator_count + 63) / 64, sizeof(*o->due_originators));
     o->gone.bits = sl_arena_alloc(arena, (originator_count + 63) / 64, sizeof(*o->gone.bits));
     if (config->kept_ms == 0 && config->sole_originator_id == 0) {
         const uint32_t each = config->max_items_each + config->urgent_items;
         o->manifest.parts_max =
             1u << sl_manifest_bits(each < store_config.max_items ? each : store_config.max_items);
-        o->manifest.parts = sl_arena_alloc(arena, o->manifest.parts_max, sizeof(*o->manifest.parts));
+        o->manifest.parts =
+            sl_arena_alloc(arena, o->manifest.parts_max, sizeof(*o->manifest.parts));
     }
     sl_rumors_create(&o->rumors, arena, config->max_rumors);
     ok &= o->due_originators != NULL && o->rumors.all != NULL;

@@ -75,8 +75,9 @@ typedef void (*sl_items_changed_fn)(struct sl_engine *e, struct sl_items *o,
 
 struct sl_items_config {
     enum sl_store_kind kind;
-    uint8_t record_type;    /* type of its records on the wire */
-    uint64_t sole_originator_id; /* originator and signer of all items, or 0 if members write them */
+    uint8_t record_type; /* type of its records on the wire */
+    uint64_t
+        sole_originator_id; /* originator and signer of all items, or 0 if members write them */
     uint32_t max_items;
     uint32_t max_items_each; /* per originator, excluding tombstones */
     uint32_t urgent_items;   /* extra quota for urgent items, per originator and in total */
@@ -108,7 +109,7 @@ struct sl_originator {
     uint32_t digest;          /* the sum of the kind's digest_of() over its live items */
     uint32_t refused;         /* rejected records; any thread may read this */
     bool is_evicted;          /* the sweep will remove its items unless it has returned */
-    bool needs_regossip;         /* it is gone, and its items are due to be gossiped once more */
+    bool needs_regossip;      /* it is gone, and its items are due to be gossiped once more */
     bool was_quiet;           /* it had no recent updates when it died or left */
     uint16_t second, changes; /* rumors queued for its items in that second */
     uint32_t latest;          /* sl_items_coarse_timestamp() of its latest change */
@@ -127,10 +128,10 @@ struct sl_eviction {
 
 /* Progress of the sweep over originators' item lists. */
 struct sl_originators_walk {
-    uint32_t next_word;  /* scan position in due_originators */
+    uint32_t next_word;       /* scan position in due_originators */
     uint32_t originator_slot; /* current originator, or SL_SLOT_NONE */
-    uint32_t previous;   /* slot + 1 of the last retained item, or 0 at the start */
-    bool should_regossip;          /* gossip this originator's items again */
+    uint32_t previous;        /* slot + 1 of the last retained item, or 0 at the start */
+    bool should_regossip;     /* gossip this originator's items again */
 };
 
 /* Under load, only updates this close to a departed originator's last one are announced again. */
@@ -169,15 +170,15 @@ struct sl_items {
     uint64_t expired_s; /* next second to process */
 
     /* This node's own items. */
-    uint64_t version;  /* the latest version of this node's items that it wrote or received */
+    uint64_t version; /* the latest version of this node's items that it wrote or received */
     uint32_t local_tombstones; /* local tombstones */
     struct sl_manifest manifest;
 
     uint64_t lamport_time; /* the greatest seen in any event */
 
     struct sl_rumors rumors;
-    uint32_t leftover;          /* slot + 1 of a record that did not fit in the last frame, or 0 */
-    bool has_local_updates;        /* a local update was queued since the last round */
+    uint32_t leftover;         /* slot + 1 of a record that did not fit in the last frame, or 0 */
+    bool has_local_updates;    /* a local update was queued since the last round */
     uint64_t initial_burst_ns; /* virtual time of the initial burst rate limiter (rounds.c) */
     struct sl_pace pace;
     struct sl_ring ring;
@@ -261,8 +262,9 @@ static inline uint32_t sl_items_ttl_left_ms(const struct sl_items_cold *cold, ui
 }
 
 /* Return true if the item expired at least kept_ms ago, so that its tombstone can be removed. */
-static inline bool sl_items_is_past_retention(const struct sl_items *o, const struct sl_items_cold *cold,
-                                    uint64_t word, uint64_t now_ns)
+static inline bool sl_items_is_past_retention(const struct sl_items *o,
+                                              const struct sl_items_cold *cold, uint64_t word,
+                                              uint64_t now_ns)
 {
     return o->config.kept_ms != 0 && word & SL_ITEM_DELETED && cold->has_ttl &&
            sl_items_time_ms(now_ns) - cold->expires_ms >= o->config.kept_ms;
@@ -291,7 +293,7 @@ static inline bool sl_items_is_originator_live(const struct sl_items *o, uint32_
  * because nodes reap them at different times. Stores whose items all expire do not need that.
  */
 static inline uint64_t sl_items_local_word(const struct sl_items *o, uint64_t word,
-                                          bool is_originator_live)
+                                           bool is_originator_live)
 {
     return is_originator_live || o->config.kept_ms != 0 ? word & ~(uint64_t)SL_ITEM_HIDDEN
                                                         : word | SL_ITEM_HIDDEN;
@@ -306,16 +308,17 @@ static inline uint32_t sl_items_coarse_timestamp(uint64_t word)
 /* Result of an item lookup. */
 struct sl_item_ref {
     uint32_t originator_slot;
-    uint32_t slot; /* SL_SLOT_NONE if the item is not stored */
+    uint32_t slot;        /* SL_SLOT_NONE if the item is not stored */
     uint64_t stored_word; /* the stored word, or 0 */
 };
 
 /* Look up an item. slot_hint is the result of an earlier lookup, or SL_SLOT_NONE. */
 static inline struct sl_item_ref sl_items_find(const struct sl_items *o, uint64_t id,
-                                                  uint32_t originator_slot, uint32_t slot_hint)
+                                               uint32_t originator_slot, uint32_t slot_hint)
 {
     struct sl_item_ref ref = {originator_slot, slot_hint, 0};
-    if (slot_hint == SL_SLOT_NONE || !sl_store_slot_has_id(&o->store, slot_hint, id, &ref.stored_word))
+    if (slot_hint == SL_SLOT_NONE ||
+        !sl_store_slot_has_id(&o->store, slot_hint, id, &ref.stored_word))
         ref.slot = sl_store_find(&o->store, id, &ref.stored_word);
     return ref;
 }

@@ -65,8 +65,9 @@ static void start_manifest(struct sl_engine *e, struct sl_items *o)
 void sl_manifest_start_if_needed(struct sl_engine *e, struct sl_items *o)
 {
     const struct sl_originator *self = &o->originators[e->self_slot];
-    if (o->config.kept_ms == 0 && o->manifest.version == 0 && o->local_tombstones >= SL_MANIFEST_GONE_MIN &&
-        o->local_tombstones > self->live_count && !sl_originators_is_sweep_pending(o, e->self_slot))
+    if (o->config.kept_ms == 0 && o->manifest.version == 0 &&
+        o->local_tombstones >= SL_MANIFEST_GONE_MIN && o->local_tombstones > self->live_count &&
+        !sl_originators_is_sweep_pending(o, e->self_slot))
         start_manifest(e, o);
 }
 
@@ -80,7 +81,8 @@ void sl_manifest_republish_all(struct sl_engine *e, struct sl_items *o)
 }
 
 /* The previous run's clock may have been ahead, so republish live keys above its versions. */
-void sl_manifest_supersede_item(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *r)
+void sl_manifest_supersede_item(struct sl_engine *e, struct sl_items *o,
+                                const struct sl_state_record *r)
 {
     const uint64_t version = sl_item_version(r->word);
     if (version > o->version)
@@ -100,10 +102,12 @@ static bool list_item(struct sl_engine *e, struct sl_items *o, uint32_t slot, ui
 {
     const uint64_t id = sl_store_slot_id(&o->store, slot);
     const uint64_t word = sl_store_slot_word(&o->store, slot);
-    struct sl_state_record r = sl_items_to_record(sl_items_cold(o, slot, id, word), word, e->now_ns);
+    struct sl_state_record r =
+        sl_items_to_record(sl_items_cold(o, slot, id, word), word, e->now_ns);
     if (word & SL_ITEM_DELETED || sl_state_record_is_manifest(&r))
         return true;
-    struct sl_manifest_part *part = &o->manifest.parts[sl_manifest_index_for_id(id, o->manifest.bits)];
+    struct sl_manifest_part *part =
+        &o->manifest.parts[sl_manifest_index_for_id(id, o->manifest.bits)];
     const bool fits = part->bytes < sizeof(part->value);
     if (!fits || sl_item_version(word) < o->manifest.rewrite_below) {
         *cost = sl_items_publish_cost(e);

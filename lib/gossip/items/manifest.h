@@ -39,7 +39,7 @@ struct sl_manifest {
     uint32_t next;          /* slot + 1 of the next local item to list, or 0 */
     uint32_t bits;
     uint32_t parts_left; /* parts still to publish, in descending order */
-    uint32_t parts_max; /* parts needed at the maximum key count */
+    uint32_t parts_max;  /* parts needed at the maximum key count */
     struct sl_manifest_part *parts;
 };
 
@@ -54,7 +54,8 @@ void sl_manifest_start_if_needed(struct sl_engine *e, struct sl_items *o);
 /* Republish all local items, because peers may lack their signatures. */
 void sl_manifest_republish_all(struct sl_engine *e, struct sl_items *o);
 /* Supersede a received item that names this node as its originator but is not its current state. */
-void sl_manifest_supersede_item(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *r);
+void sl_manifest_supersede_item(struct sl_engine *e, struct sl_items *o,
+                                const struct sl_state_record *r);
 /*
  * Continue building the manifest, decrementing the work budget *items. Return true if unfinished.
  */

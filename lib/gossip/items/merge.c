@@ -32,7 +32,8 @@ static uint32_t tombstone_quota(const struct sl_items *o)
                : 0;
 }
 
-static bool is_within_originator_quota(const struct sl_items *o, const struct sl_originator *originator,
+static bool is_within_originator_quota(const struct sl_items *o,
+                                       const struct sl_originator *originator,
                                        const struct sl_state_record *r, uint64_t stored,
                                        uint32_t before_bytes)
 {
@@ -75,8 +76,8 @@ static bool is_within_store_quota(const struct sl_items *o, const struct sl_stat
                           o->config.bytes + o->config.bytes / more);
 }
 
-enum sl_items_result sl_items_put(struct sl_engine *e, struct sl_items *o,
-                                  struct sl_item_ref *ref, const struct sl_state_record *r)
+enum sl_items_result sl_items_put(struct sl_engine *e, struct sl_items *o, struct sl_item_ref *ref,
+                                  const struct sl_state_record *r)
 {
     SL_ASSERT((r->word | SL_ITEM_HIDDEN) >= ref->stored_word);
     const struct sl_items_cold *before =
@@ -88,12 +89,13 @@ enum sl_items_result sl_items_put(struct sl_engine *e, struct sl_items *o,
     if (!is_within_originator_quota(o, originator, r, ref->stored_word, before_bytes))
         return SL_ITEMS_OVER_QUOTA;
     /* Unless the TTL is only extended, the slot may be in too late a bucket of the timer wheel. */
-    const bool is_renewed = r->has_ttl && sl_items_is_present(ref->stored_word) && before->has_ttl &&
+    const bool is_renewed = r->has_ttl && sl_items_is_present(ref->stored_word) &&
+                            before->has_ttl &&
                             sl_items_ttl_left_ms(before, e->now_ns) <= r->left_ms;
     enum sl_items_result result = SL_ITEMS_FULL;
     /* A full store must not keep a new member's tags out, because it is not up without them. */
-    const bool is_pending =
-        o->config.kind == SL_STORE_SOFT && e->pending.states[ref->originator_slot] != SL_PENDING_NOT;
+    const bool is_pending = o->config.kind == SL_STORE_SOFT &&
+                            e->pending.states[ref->originator_slot] != SL_PENDING_NOT;
     if (is_urgent(o, originator, r) ||
         is_within_store_quota(o, r, ref->stored_word, before_bytes,
                               is_pending ||
@@ -137,7 +139,8 @@ static bool is_valid_item(const struct sl_engine *e, const struct sl_items *o,
 {
     if (sl_state_record_is_manifest(r))
         return o->manifest.parts_max != 0 &&
-               r->id == sl_manifest_part_id(&e->cluster, r->originator_id, sl_manifest_part_index(r));
+               r->id ==
+                   sl_manifest_part_id(&e->cluster, r->originator_id, sl_manifest_part_index(r));
     return r->id == sl_item_id(&e->cluster, r->originator_id, r->text, r->key_bytes) &&
            sl_items_fits_frame(e, r, r->tail != NULL) &&
            (o->config.is_within_limits == NULL || o->config.is_within_limits(r));
@@ -208,10 +211,11 @@ static void forward_item(struct sl_engine *e, struct sl_items *o, const struct s
         return;
     if (via != VIA_SYNC)
         sl_pace_add_update(e, &o->pace,
-                      sl_state_record_bytes(r->key_bytes, r->value_bytes, r->tail != NULL));
+                           sl_state_record_bytes(r->key_bytes, r->value_bytes, r->tail != NULL));
     /* A HAVE has a resolution of 65 ms, so it cannot distinguish versions closer than that. */
-    const bool allows_have = sl_items_is_policy(o) || ref->stored_word == 0 ||
-                             sl_have_version_delta(sl_have_from_item(r->id, r->word), ref->stored_word) != 0;
+    const bool allows_have =
+        sl_items_is_policy(o) || ref->stored_word == 0 ||
+        sl_have_version_delta(sl_have_from_item(r->id, r->word), ref->stored_word) != 0;
     if (via != VIA_GOSSIP && allows_have && is_probably_known(e, o, r))
         sl_updates_queue_have(e, o, ref);
     else
@@ -286,7 +290,8 @@ static void merge_item(struct sl_engine *e, const struct incoming *in, bool is_r
     if (is_new && r->has_ttl && r->left_ms == 0) /* expired, but not yet swept by the sender */
         return;
     /* A stored item can be invalid only while the sweep for a new manifest is pending. */
-    const bool may_be_invalid = is_new || sl_originators_is_sweep_pending(in->o, in->originator_slot);
+    const bool may_be_invalid =
+        is_new || sl_originators_is_sweep_pending(in->o, in->originator_slot);
     if (!is_update(e, in->o, &ref, r) || (may_be_invalid && sl_manifest_invalidates(in->o, r)))
         return;
     /*

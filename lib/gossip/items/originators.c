@@ -23,7 +23,8 @@ uint32_t sl_engine_rejected_item_count(const struct sl_engine *e, uint64_t origi
     return refused;
 }
 
-void sl_originators_schedule_sweep(struct sl_engine *e, struct sl_items *o, uint32_t originator_slot)
+void sl_originators_schedule_sweep(struct sl_engine *e, struct sl_items *o,
+                                   uint32_t originator_slot)
 {
     if (originator_slot == SL_SLOT_NONE || o->originators[originator_slot].first == 0)
         return;
@@ -128,8 +129,9 @@ static void regossip_item(struct sl_engine *e, struct sl_items *o, const struct 
 {
     const bool is_deleted = (ref->stored_word & SL_ITEM_DELETED) != 0;
     const struct sl_originator *originator = &o->originators[ref->originator_slot];
-    const bool is_recent = !originator->was_quiet &&
-                           originator->latest - sl_items_coarse_timestamp(ref->stored_word) <= SL_LAST_CHANGES_S;
+    const bool is_recent =
+        !originator->was_quiet &&
+        originator->latest - sl_items_coarse_timestamp(ref->stored_word) <= SL_LAST_CHANGES_S;
     if (!is_deleted && sl_rumors_count(&o->rumors) < o->config.max_rumors / REGOSSIP_SHARE)
         sl_updates_forward(e, o, ref, cold->hops, true);
     else if (is_recent && !(is_deleted && cold->has_ttl))

@@ -18,7 +18,8 @@ struct sl_items;
 /* Count a record of this originator that could not be stored. */
 void sl_originators_count_rejected(struct sl_items *o, uint32_t originator_slot);
 /* Schedule a sweep of the originator's items. */
-void sl_originators_schedule_sweep(struct sl_engine *e, struct sl_items *o, uint32_t originator_slot);
+void sl_originators_schedule_sweep(struct sl_engine *e, struct sl_items *o,
+                                   uint32_t originator_slot);
 /* Return true if any sweep is pending, which may free space. */
 bool sl_originators_any_sweep_pending(const struct sl_items *o);
 /* Return true if a sweep of this originator is pending or running. */

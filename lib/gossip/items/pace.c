@@ -66,8 +66,8 @@ static uint64_t saturating_sub(uint64_t value, uint64_t by)
  */
 static uint64_t update_drain_rate(struct sl_engine *e, struct sl_pace *pace)
 {
-    pace->throttle_rate =
-        pace->throttle_rate - pace->throttle_rate / THROTTLE_ROUNDS + (pace->was_throttled ? ONE / THROTTLE_ROUNDS : 0);
+    pace->throttle_rate = pace->throttle_rate - pace->throttle_rate / THROTTLE_ROUNDS +
+                          (pace->was_throttled ? ONE / THROTTLE_ROUNDS : 0);
     pace->was_throttled = false;
     const uint64_t bytes = sl_budget_kv_sustainable_rate(e);
     return pace->throttle_rate > THROTTLE_THRESHOLD
@@ -84,7 +84,8 @@ static uint64_t max_backlog(struct sl_engine *e, uint32_t item_count, uint64_t r
     uint64_t bytes = forwarding_cost(item_count, records_bytes);
     if (item_count > 0 && item_count <= e->peers.count)
         bytes = bytes * (e->peers.count + 1) / item_count;
-    const uint64_t gap_us = (bytes + bytes / SPARE_SHARE) * SECOND_US / sl_budget_kv_sustainable_rate(e);
+    const uint64_t gap_us =
+        (bytes + bytes / SPARE_SHARE) * SECOND_US / sl_budget_kv_sustainable_rate(e);
     const uint64_t drain_us = gap_us / GAIN + SLACK_ROUNDS * e->config.gossip_interval_ns / 1000;
     return drain_us * (e->config.bandwidth_limit / USUAL_SHARE) / SECOND_US;
 }

@@ -23,7 +23,7 @@ static bool pack_record(struct sl_engine *e, struct sl_items *o, struct sl_packe
 {
     uint8_t *record = packer->frame + packer->length_bytes;
     uint32_t bytes = sl_items_encode_slot(e, o, sl_rumor_item(&o->rumors, entry), record,
-                                         limit_bytes - packer->length_bytes);
+                                          limit_bytes - packer->length_bytes);
     if (bytes == 0)
         return false;
     record[SL_STATE_AT_HOPS] = o->rumors.all[entry].hops; /* simulated nodes share cold records */
@@ -80,7 +80,7 @@ static uint32_t pack_class(struct sl_engine *e, struct sl_items *o, struct sl_pa
 }
 
 void sl_packer_add_local_updates(struct sl_engine *e, struct sl_items *o, struct sl_packer *packer,
-                 uint32_t limit_bytes)
+                                 uint32_t limit_bytes)
 {
     uint32_t left = SL_STEP_RECORDS_MAX;
     for (int traffic = SL_CLASS_POLICY; traffic <= SL_CLASS_BULK; traffic++) {
@@ -118,8 +118,8 @@ static void pack_haves(struct sl_items *o, struct sl_packer *packer, uint32_t li
         struct sl_haves haves = {.type = SL_RECORD_HAVE, .kind = (uint8_t)o->config.kind};
         for (; i < packer->announced_count && haves.count < SL_HAVES_MAX; i++) {
             const uint32_t slot = sl_rumor_item(&o->rumors, packer->announced[i]);
-            haves.all[haves.count++] =
-                sl_have_from_item(sl_store_slot_id(&o->store, slot), sl_store_slot_word(&o->store, slot));
+            haves.all[haves.count++] = sl_have_from_item(sl_store_slot_id(&o->store, slot),
+                                                         sl_store_slot_word(&o->store, slot));
         }
         packer->length_bytes += sl_haves_write(packer->frame + packer->length_bytes,
                                                limit_bytes - packer->length_bytes, &haves);
@@ -129,7 +129,7 @@ static void pack_haves(struct sl_items *o, struct sl_packer *packer, uint32_t li
 /* ---- a round's frame ---- */
 
 void sl_packer_add_updates(struct sl_engine *e, struct sl_items *o, struct sl_packer *packer,
-                  uint32_t limit_bytes, bool is_whole_frame)
+                           uint32_t limit_bytes, bool is_whole_frame)
 {
     uint32_t leftover = find_leftover(o);
     /*
@@ -177,16 +177,17 @@ static uint32_t retransmit_limit(const struct sl_engine *e, const struct sl_item
 }
 
 void sl_packer_count_sends(struct sl_engine *e, struct sl_items *o, const struct sl_packer *packer,
-                    uint32_t sends)
+                           uint32_t sends)
 {
     for (uint32_t i = 0; i < packer->announced_count; i++)
         sl_rumors_add_sends(&o->rumors, packer->announced[i], sends,
-                         retransmit_limit(e, o, packer->announced[i]), e->now_ns);
+                            retransmit_limit(e, o, packer->announced[i]), e->now_ns);
     /* Cap the count so that every item still gets a round of HAVEs. */
     for (uint32_t i = 0; i < packer->records.count; i++) {
         const uint32_t entry = packer->records.entries[i];
         const uint32_t left = SL_SENDS_EAGER - o->rumors.all[entry].sends;
-        sl_rumors_add_sends(&o->rumors, entry, sends < left ? sends : left, SL_SENDS_MAX, e->now_ns);
+        sl_rumors_add_sends(&o->rumors, entry, sends < left ? sends : left, SL_SENDS_MAX,
+                            e->now_ns);
     }
     sl_rumors_expire(&o->rumors, e->now_ns, SL_PACKER_HAVES_MAX);
 }

@@ -46,7 +46,8 @@ static enum sl_items_result store_and_gossip(struct sl_engine *e, struct sl_item
                                              struct sl_item_ref *ref,
                                              const struct sl_state_record *record)
 {
-    if (record->word <= ref->stored_word) /* only a forged item can have this id and a greater word */
+    if (record->word <=
+        ref->stored_word) /* only a forged item can have this id and a greater word */
         return SL_ITEMS_ID_CONFLICT;
     if (o->config.shared != NULL)
         share_with_simulator(e, o, record);
@@ -57,7 +58,7 @@ static enum sl_items_result store_and_gossip(struct sl_engine *e, struct sl_item
 }
 
 enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *o,
-                                  const struct sl_state_record *unsigned_record)
+                                      const struct sl_state_record *unsigned_record)
 {
     struct sl_state_record record = *unsigned_record;
     uint8_t tail[SL_STATE_TAIL_BYTES] = {0};
@@ -70,13 +71,15 @@ enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *o,
 static int result_to_errno(enum sl_items_result result)
 {
     static const int errors[] = {
-        [SL_ITEMS_STORED] = 0,         [SL_ITEMS_ID_CONFLICT] = -EINVAL, [SL_ITEMS_OVER_QUOTA] = -EDQUOT,
-        [SL_ITEMS_TRY_AGAIN] = -EAGAIN, [SL_ITEMS_FULL] = -ENOSPC,
+        [SL_ITEMS_STORED] = 0,           [SL_ITEMS_ID_CONFLICT] = -EINVAL,
+        [SL_ITEMS_OVER_QUOTA] = -EDQUOT, [SL_ITEMS_TRY_AGAIN] = -EAGAIN,
+        [SL_ITEMS_FULL] = -ENOSPC,
     };
     return errors[result];
 }
 
-int sl_items_set_local(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *record)
+int sl_items_set_local(struct sl_engine *e, struct sl_items *o,
+                       const struct sl_state_record *record)
 {
     if (!sl_items_fits_frame(e, record, o->keeps_signatures))
         return -EMSGSIZE;

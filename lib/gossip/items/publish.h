@@ -13,13 +13,16 @@ uint64_t sl_items_next_version(const struct sl_engine *e, struct sl_items *o);
 uint32_t sl_items_publish_cost(const struct sl_engine *e);
 /* Store and gossip a local item, signing it if signing is enabled. */
 enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *o,
-                                  const struct sl_state_record *record);
+                                      const struct sl_state_record *record);
 
 /*
- * Like sl_items_publish(), but return 0 or a negative errno value: -EMSGSIZE if no frame can hold it.
+ * Like sl_items_publish(), but return 0 or a negative errno value: -EMSGSIZE if no frame can hold
+ * it.
  */
-int sl_items_set_local(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *record);
-/* Store and gossip a signed policy record unless it is known. Returns the same as sl_items_set_local(). */
+int sl_items_set_local(struct sl_engine *e, struct sl_items *o,
+                       const struct sl_state_record *record);
+/* Store and gossip a signed policy record unless it is known. Returns the same as
+ * sl_items_set_local(). */
 int sl_items_inject(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *record);
 
 __END_DECLS

@@ -11,8 +11,8 @@
 
 static bool is_eligible_successor(const struct sl_engine *e, const struct sl_item *member)
 {
-    if (sl_word_status(member->word) != SL_ALIVE || !sl_zones_is_responsive(&e->zones, member->slot) ||
-        sl_engine_id_is_revoked(e, member->id))
+    if (sl_word_status(member->word) != SL_ALIVE ||
+        !sl_zones_is_responsive(&e->zones, member->slot) || sl_engine_id_is_revoked(e, member->id))
         return false;
     const struct sl_endpoint endpoint = sl_engine_endpoint(e, member->slot);
     return sl_endpoint_is_set(&endpoint);
@@ -56,7 +56,7 @@ static uint32_t get_successor(struct sl_engine *e, struct sl_ring *ring)
 }
 
 void sl_ring_add_successor(struct sl_engine *e, struct sl_ring *ring, uint32_t fanout,
-                      struct sl_gossip_peers *peers)
+                           struct sl_gossip_peers *peers)
 {
     /* Keep at least one random peer. The ring by itself would take one round per member. */
     if (fanout < 2 || peers->count == 0)

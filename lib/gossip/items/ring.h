@@ -24,6 +24,6 @@ extern void (*const sl_items_validate_peer)(struct sl_engine *e, uint32_t slot);
 
 /* Add the successor to `peers`, replacing the last one if there are already `fanout`. */
 void sl_ring_add_successor(struct sl_engine *e, struct sl_ring *ring, uint32_t fanout,
-                      struct sl_gossip_peers *peers);
+                           struct sl_gossip_peers *peers);
 
 __END_DECLS

@@ -2,8 +2,8 @@
 #include "lib/gossip/items/rounds.h"
 
 #include "lib/api/macros.h"
-#include "lib/gossip/items/packer.h"
 #include "lib/gossip/items/items_state.h"
+#include "lib/gossip/items/packer.h"
 
 /* Fanout at high update rates: one random peer and the ring successor (ring.h). */
 #define BUSY_PEERS 2
@@ -165,7 +165,7 @@ static bool is_widely_known(const struct sl_engine *e, const struct sl_items *o,
 }
 
 void sl_updates_forward(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref,
-                     uint8_t hops, bool allows_have)
+                        uint8_t hops, bool allows_have)
 {
     const enum sl_class traffic = classify_update(e, o, ref);
     const bool is_lazy = allows_have && traffic != SL_CLASS_POLICY && is_widely_known(e, o, hops) &&
@@ -236,7 +236,7 @@ void sl_updates_release_batch(struct sl_engine *e, struct sl_items *o)
         return;
     for (uint32_t i = 0; i < BATCH_ITEMS && delayed->tail != SL_ENTRY_NONE; i++) {
         const struct sl_item_ref ref = {.originator_slot = e->self_slot,
-                                           .slot = sl_rumor_item(&o->rumors, delayed->tail)};
+                                        .slot = sl_rumor_item(&o->rumors, delayed->tail)};
         o->pace.batch_bytes += release_update(e, o, &ref);
         if (o->pace.batch_bytes >= e->config.bandwidth_limit / BATCH_SHARE)
             return;
@@ -348,7 +348,8 @@ static bool send_frame(struct sl_engine *e, struct sl_items *o, const struct sl_
     if (limit > packer.length_bytes)
         sl_packer_add_updates(e, o, &packer, limit, limit == peers->pmtu_bytes);
     sl_items_charge_budget(e, o, (uint64_t)(packer.length_bytes - piggyback_bytes) * peers->count);
-    sl_engine_send(e, &buffer, packer.length_bytes, sl_items_traffic_class(o), peers->to, peers->count);
+    sl_engine_send(e, &buffer, packer.length_bytes, sl_items_traffic_class(o), peers->to,
+                   peers->count);
     sl_packer_count_sends(e, o, &packer, sl_items_is_busy(e, o) ? SL_SENDS_EAGER : peers->count);
     return sl_packer_is_full(o, &packer);
 }
@@ -425,7 +426,8 @@ static uint64_t estimate_propagation_ns(const struct sl_engine *e, const struct 
 {
     const uint64_t measured_ns = sl_delays_p99_ns(&o->delays);
     const uint64_t wait_ns = o->pace.gap_ns / 2;
-    const uint64_t min_ns = wait_ns == 0 ? 0 : wait_ns + BUSY_DISSEMINATIONS * e->config.dissemination_ns;
+    const uint64_t min_ns =
+        wait_ns == 0 ? 0 : wait_ns + BUSY_DISSEMINATIONS * e->config.dissemination_ns;
     return measured_ns > min_ns + wait_ns ? measured_ns - wait_ns : min_ns;
 }
 

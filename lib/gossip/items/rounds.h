@@ -49,7 +49,7 @@ void sl_updates_queue_local(struct sl_engine *e, struct sl_items *o, const struc
  * from the previous one.
  */
 void sl_updates_forward(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref,
-                     uint8_t hops, bool allows_have);
+                        uint8_t hops, bool allows_have);
 /* Queue only a HAVE for an item that most members probably have. */
 void sl_updates_queue_have(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref);
 

@@ -205,7 +205,7 @@ static uint32_t write_wants(struct sl_engine *e, struct sl_items *o, struct sl_b
 }
 
 void sl_wants_request_missing(struct sl_engine *e, struct sl_items *o, uint32_t member_slot,
-                  const struct sl_input *input, struct sl_haves *announced)
+                              const struct sl_input *input, struct sl_haves *announced)
 {
     struct sl_buffer buffer;
     uint32_t affordable = affordable_items(e, o);
@@ -223,7 +223,8 @@ void sl_wants_request_missing(struct sl_engine *e, struct sl_items *o, uint32_t 
             announced->all[due++] = announced->all[i];
     }
     const uint32_t bytes = request_frame_bytes(e, o, due);
-    announced->count = bytes <= sl_engine_max_reply_bytes(e, input, sl_items_traffic_class(o)) ? due : 0;
+    announced->count =
+        bytes <= sl_engine_max_reply_bytes(e, input, sl_items_traffic_class(o)) ? due : 0;
     const uint32_t length = write_wants(e, o, &buffer, announced, &affordable);
     if (length > 0)
         sl_engine_send_reply(e, input, &buffer, length, sl_items_traffic_class(o), 0);
@@ -231,7 +232,7 @@ void sl_wants_request_missing(struct sl_engine *e, struct sl_items *o, uint32_t 
 }
 
 void sl_wants_request_once(struct sl_engine *e, struct sl_items *o, const struct sl_endpoint *to,
-                       struct sl_haves *wanted)
+                           struct sl_haves *wanted)
 {
     struct sl_buffer buffer;
     uint32_t affordable = affordable_items(e, o);

@@ -19,9 +19,9 @@ struct sl_items;
 struct sl_state_record;
 
 /* Maximum outstanding WANTs. */
-#define SL_WANTS_MAX      1024
+#define SL_WANTS_MAX            1024
 /* 1.0 in Q16 fixed point. */
-#define SL_WANTS_ALL      65536u
+#define SL_WANTS_ALL            65536u
 /* Number of per-member retry counters, which are indexed by slot modulo this. */
 #define SL_WANTS_RETRY_COUNTERS 256
 
@@ -36,10 +36,10 @@ struct sl_want {
 };
 
 struct sl_wants {
-    uint64_t open[SL_WANTS_MAX / 64];    /* bitmap of entries in use */
-    uint32_t loss_rate;                 /* moving average of requests without a reply, in Q16 */
-    uint32_t in_flight;                    /* WANTs in flight; recounted every round */
-    uint32_t next_word;                  /* where the retry scan starts in `open` */
+    uint64_t open[SL_WANTS_MAX / 64]; /* bitmap of entries in use */
+    uint32_t loss_rate;               /* moving average of requests without a reply, in Q16 */
+    uint32_t in_flight;               /* WANTs in flight; recounted every round */
+    uint32_t next_word;               /* where the retry scan starts in `open` */
     uint8_t retries[SL_WANTS_RETRY_COUNTERS]; /* retries to a member since its last reply */
     struct sl_want all[SL_WANTS_MAX];
 };
@@ -52,13 +52,13 @@ static inline void sl_wants_create(struct sl_wants *wants)
 
 /* Request the announced items that this node lacks from the sender of `input`. */
 void sl_wants_request_missing(struct sl_engine *e, struct sl_items *o, uint32_t member_slot,
-                  const struct sl_input *input, struct sl_haves *announced);
+                              const struct sl_input *input, struct sl_haves *announced);
 /*
  * Request any version of items that the peer has not announced. It may not have them, so these
  * WANTs are not retried.
  */
 void sl_wants_request_once(struct sl_engine *e, struct sl_items *o, const struct sl_endpoint *to,
-                       struct sl_haves *wanted);
+                           struct sl_haves *wanted);
 /* Send deferred and timed-out WANTs. Return true if any were outstanding. Call this every round. */
 bool sl_wants_retry(struct sl_engine *e, struct sl_items *o);
 /* Complete the WANT that this record satisfies. Return true if one had been sent. */

@@ -42,13 +42,15 @@ static struct sl_tag_info build_tag_info(const struct sl_engine *e, uint32_t slo
     const struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
     struct sl_tag_info info = {.since = UINT32_MAX, .digest = o->originators[slot].digest};
     uint32_t found = 0;
-    for (uint32_t next = o->originators[slot].first; next != 0; next = o->next_by_originator[next - 1]) {
+    for (uint32_t next = o->originators[slot].first; next != 0;
+         next = o->next_by_originator[next - 1]) {
         const uint64_t id = sl_store_slot_id(&o->store, next - 1);
         const uint64_t word = sl_store_slot_word(&o->store, next - 1);
         if (!sl_items_is_present(word) || !is_advertised_tag(sl_items_cold(o, next - 1, id, word)))
             continue;
         info.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_have_from_item(id, word).id_high;
-        info.since = sl_items_coarse_timestamp(word) < info.since ? sl_items_coarse_timestamp(word) : info.since;
+        info.since = sl_items_coarse_timestamp(word) < info.since ? sl_items_coarse_timestamp(word)
+                                                                  : info.since;
     }
     info.count = found < SL_TAGS_NAMED_MAX ? found : SL_TAGS_NAMED_MAX;
     return info;
@@ -57,7 +59,8 @@ static struct sl_tag_info build_tag_info(const struct sl_engine *e, uint32_t slo
 /* Return false if there is no space for the new claim. */
 static bool advertise_tags(struct sl_engine *e)
 {
-    if (sl_items_get_store(e, SL_STORE_SOFT)->originators[e->self_slot].digest == e->member->tags.digest)
+    if (sl_items_get_store(e, SL_STORE_SOFT)->originators[e->self_slot].digest ==
+        e->member->tags.digest)
         return true;
     const struct sl_tag_info info = build_tag_info(e, e->self_slot);
     e->pending.claim_ns = e->now_ns + (e->phase < SL_PHASE_MEMBER ? 0 : CLAIM_INTERVAL_NS);
@@ -86,7 +89,8 @@ static void add_if_missing(const struct sl_items *o, uint32_t id_high, uint32_t 
 {
     const struct sl_have have = {.id_high = id_high};
     struct sl_table_item stored;
-    if (!sl_have_find_item(&o->store, have, &stored) || sl_items_coarse_timestamp(stored.word) < since)
+    if (!sl_have_find_item(&o->store, have, &stored) ||
+        sl_items_coarse_timestamp(stored.word) < since)
         missing->all[missing->count++] = have;
 }
 

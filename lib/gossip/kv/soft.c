@@ -406,7 +406,8 @@ uint32_t sl_soft_list(const struct sl_soft *soft, const struct sl_soft_query *qu
     while (found < count && sl_store_range_next(&range, &item)) {
         uint64_t word;
         const struct sl_items_cold *cold = sl_items_read(o, item.id, &word);
-        if (cold != NULL && sl_soft_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
+        if (cold != NULL &&
+            sl_soft_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
             found += copy_item(cold, word, now_ns, &out[found]);
     }
     return found;

@@ -54,7 +54,8 @@ static bool is_claim_fresh(const struct sl_engine *e, const struct sl_member_sou
            sl_engine_is_from_validated(e, source->input);
 }
 
-uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id, const struct sl_endpoint *at)
+uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id,
+                                     const struct sl_endpoint *at)
 {
     const uint64_t peer[] = {id, sl_be64_load(at->ip), sl_be64_load(at->ip + 8)};
     return (uint32_t)sl_hash(&e->member->admission.secret, peer, sizeof(peer)) | 1;
@@ -75,8 +76,8 @@ void sl_admission_request_claim(struct sl_engine *e, const struct sl_input *inpu
     a->requested_ns = e->now_ns;
     a->requested_id = id;
     (void)sl_request_range(e, &input->from, id, id,
-                           sl_admission_request_cookie(e, input->header.sender_id, &input->from), true,
-                           SL_CLAIM_REQUEST_BYTES);
+                           sl_admission_request_cookie(e, input->header.sender_id, &input->from),
+                           true, SL_CLAIM_REQUEST_BYTES);
 }
 
 static bool is_within_provisional_quota(const struct sl_engine *e, enum trust trust,

@@ -30,13 +30,13 @@ struct sl_admission {
     uint32_t count;        /* provisional members */
     uint64_t cold_bytes;   /* bytes of their cold records */
     uint64_t cold_bytes_max;
-    uint64_t evict_probe_ns;         /* time of the last eviction probe, or 0 */
+    uint64_t evict_probe_ns;   /* time of the last eviction probe, or 0 */
     uint64_t refused_ns;       /* when a claim was last rejected for lack of space, or 0 */
     uint64_t second;           /* current rate limit window, in units of 2^30 ns */
     uint32_t newcomers;        /* members added from gossip in that window */
-    bool needs_eviction;           /* a direct claim was rejected because the table is full */
+    bool needs_eviction;       /* a direct claim was rejected because the table is full */
     struct sl_hash_key secret; /* random key for claim request cookies */
-    uint64_t requested_ns;    /* time of the last claim request, or 0 */
+    uint64_t requested_ns;     /* time of the last claim request, or 0 */
     uint64_t requested_id;     /* the member whose claim was requested last */
 };
 
@@ -47,7 +47,7 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
                       const struct sl_record *r, uint32_t *slot);
 /* Return the request number for a claim request: a keyed hash of the peer's ID and address. */
 uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id,
-                               const struct sl_endpoint *at);
+                                     const struct sl_endpoint *at);
 /* Count a claim that did not fit. If the table is full, also emit a rate-limited event. */
 void sl_admission_report_full(struct sl_engine *e, int error);
 bool sl_admission_is_provisional(const struct sl_engine *e, uint32_t slot);

@@ -12,7 +12,7 @@
  * records in stages: hash cells, per-slot data, and then cold records.
  */
 void sl_merge_prefetch(const struct sl_engine *e, const struct sl_record_prefix *records,
-                    uint32_t count, uint32_t *slots)
+                       uint32_t count, uint32_t *slots)
 {
     const struct sl_store *store = sl_view_store(e->view);
     for (uint32_t i = 0; i < count; i++)
@@ -30,8 +30,8 @@ void sl_merge_prefetch(const struct sl_engine *e, const struct sl_record_prefix 
         sl_store_prefetch_cold(store, slots[i]);
 }
 
-void sl_member_emit_event(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,
-                      uint64_t previous_word, uint64_t accuser_id)
+void sl_member_emit_event(struct sl_engine *e, enum sl_event_type type, uint32_t slot,
+                          uint64_t word, uint64_t previous_word, uint64_t accuser_id)
 {
     uint32_t accuser = accuser_id == 0 ? SL_SLOT_NONE : sl_view_find(e->view, accuser_id, NULL);
     struct sl_event event = {
@@ -106,9 +106,9 @@ static void handle_member_alive(struct sl_engine *e, uint32_t slot, uint64_t wor
     sl_engine_add_peer(e, slot);
     update_rumor(e, slot, SL_RECORD_ALIVE,
                  was_accused ? SL_CLASS_REFUTATION : sl_record_class(SL_RECORD_ALIVE), 0, rumor);
-    sl_member_emit_event(e,
-                     is_arrival(word, previous) ? SL_EVENT_MEMBER_ALIVE : SL_EVENT_MEMBER_UPDATED,
-                     slot, word, previous, 0);
+    sl_member_emit_event(
+        e, is_arrival(word, previous) ? SL_EVENT_MEMBER_ALIVE : SL_EVENT_MEMBER_UPDATED, slot, word,
+        previous, 0);
 }
 
 static enum sl_event_type departure_event_type(uint64_t word, bool removed)
@@ -206,7 +206,7 @@ static void add_member(struct sl_engine *e, const struct sl_member_source *sourc
 }
 
 void sl_merge_tombstone(struct sl_engine *e, const struct sl_member_source *source,
-                     const struct sl_record *r)
+                        const struct sl_record *r)
 {
     /* No signature proves a death, so a peer must not be able to preempt the claims of live members
      * with it. Accept it only once the view is complete, and only for the requested member. */
@@ -295,7 +295,8 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
         return;
     }
     const bool is_tie = r->word == stored;
-    if (r->word < stored || (is_tie && !wins_tie(e, slot, r)) || !sl_signing_accepts_key(e, slot, r))
+    if (r->word < stored || (is_tie && !wins_tie(e, slot, r)) ||
+        !sl_signing_accepts_key(e, slot, r))
         return;
     const bool is_conflict = is_tie && !sl_cold_equal(sl_view_cold(e->view, slot), &r->identity);
     const bool has_moved = sl_view_address_differs(e->view, slot, &r->identity);
@@ -319,7 +320,8 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
 void sl_member_validate_address(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from)
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);
-    const bool address_matches = slot != SL_SLOT_NONE && sl_engine_member_has_address(e, slot, from);
+    const bool address_matches =
+        slot != SL_SLOT_NONE && sl_engine_member_has_address(e, slot, from);
     sl_addr_limiter_reset(&e->addr_limiter, from);
     if (slot == SL_SLOT_NONE || address_matches)
         sl_responders_add(&e->responders, id, from);

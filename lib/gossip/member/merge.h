@@ -21,10 +21,10 @@ struct sl_record_prefix;
 /* Origin of a membership record. */
 struct sl_member_source {
     const struct sl_input *input;
-    bool via_sync;         /* part of a sync request or reply */
-    bool is_solicited;       /* part of a reply to this node's request */
+    bool via_sync;          /* part of a sync request or reply */
+    bool is_solicited;      /* part of a reply to this node's request */
     bool is_from_sync_peer; /* the sender is the member to which the request was sent */
-    uint32_t slot_hint;   /* lookup hint from sl_merge_prefetch(), or SL_SLOT_NONE */
+    uint32_t slot_hint;     /* lookup hint from sl_merge_prefetch(), or SL_SLOT_NONE */
 };
 
 /* Whether to gossip a change to a member's state word. */
@@ -50,7 +50,7 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
                     const struct sl_record *r);
 /* Adds an unknown LEFT or DEAD member (sl_record_write_departed()), if this node requested it. */
 void sl_merge_tombstone(struct sl_engine *e, const struct sl_member_source *source,
-                     const struct sl_record *r);
+                        const struct sl_record *r);
 /* Replace a member's cold record. Return 0 or -ENOBUFS. */
 int sl_merge_set_identity(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity);
 /*
@@ -63,7 +63,7 @@ bool sl_merge_id_matches_name(const struct sl_engine *e, const struct sl_record 
  * `slots` to save a second lookup.
  */
 void sl_merge_prefetch(const struct sl_engine *e, const struct sl_record_prefix *records,
-                    uint32_t count, uint32_t *slots);
+                       uint32_t count, uint32_t *slots);
 /*
  * Advance a known member's state word and update all dependent state. LEFT with a nonzero
  * accuser_id is a removal, which may have the same word as the current LEFT.
@@ -72,8 +72,8 @@ void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t a
                    enum sl_merge_rumor rumor);
 
 /* Emit an event about the member in `slot`, or about this node if that is SL_SLOT_NONE. */
-void sl_member_emit_event(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,
-                      uint64_t previous_word, uint64_t accuser_id);
+void sl_member_emit_event(struct sl_engine *e, enum sl_event_type type, uint32_t slot,
+                          uint64_t word, uint64_t previous_word, uint64_t accuser_id);
 
 /*
  * Mark `from` as validated if it is the member's address. Call this only for a reply that echoes

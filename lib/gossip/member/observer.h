@@ -23,7 +23,7 @@ extern const sl_member_observer_fn sl_member_observers[];
 extern const sl_member_observer_fn sl_member_liveness_observers[];
 
 static inline void sl_member_call_observers(struct sl_engine *e, uint32_t slot, uint64_t word,
-                                     uint64_t previous)
+                                            uint64_t previous)
 {
     for (const sl_member_observer_fn *observer = sl_member_observers; *observer != NULL; observer++)
         (*observer)(e, slot, word, previous);

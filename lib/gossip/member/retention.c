@@ -77,7 +77,7 @@ void sl_retention_sweep(struct sl_engine *e)
     };
     uint32_t slots = SLOTS_PER_SWEEP, slot;
     while ((slot = sl_ages_next_expired(&e->member->ages, sl_view_store(e->view), keep_ns,
-                                     e->now_ns - e->started_ns, &slots)) != SL_SLOT_NONE) {
+                                        e->now_ns - e->started_ns, &slots)) != SL_SLOT_NONE) {
         if (slot != e->self_slot)
             sl_retention_reap_member(e, slot);
     }

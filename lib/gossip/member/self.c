@@ -117,8 +117,9 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
         sl_signing_sign_claim(e);
     int error = sl_view_add(e->view, e->self_id, e->self_word, &e->member->identity, &e->self_slot);
     SL_ASSERT(error == 0);
-    sl_zones_assign_member(&e->zones, e->self_slot,
-                 sl_engine_intern_zone(e, e->member->identity.zone, e->member->identity.zone_bytes));
+    sl_zones_assign_member(
+        &e->zones, e->self_slot,
+        sl_engine_intern_zone(e, e->member->identity.zone, e->member->identity.zone_bytes));
     e->fast = (struct sl_fast){
         .view = e->view,
         .summary = sl_view_summary(e->view),
@@ -250,7 +251,8 @@ bool sl_self_advertise_tags(struct sl_engine *e, const struct sl_tag_info *info)
     return false;
 }
 
-int sl_engine_set_addresses(struct sl_engine *e, uint64_t now_ns, const void *addresses, uint32_t bytes)
+int sl_engine_set_addresses(struct sl_engine *e, uint64_t now_ns, const void *addresses,
+                            uint32_t bytes)
 {
     const struct sl_engine_addresses *to = addresses;
     struct sl_config *c = &e->config;
@@ -306,8 +308,9 @@ uint32_t sl_request_alloc(struct sl_engine *e, struct sl_buffer *buffer, uint32_
     bool is_state = body->kind != SL_STORE_MEMBERS;
     bool is_mute =
         sl_engine_is_muted(e) && (is_state ? body->kind != SL_STORE_POLICIES : body->salt != 0);
-    if (is_mute || !sl_engine_alloc_frame(e, is_state ? SL_FRAME_STATE_REQUEST : SL_FRAME_SYNC_REQUEST,
-                                    number, buffer, &length))
+    if (is_mute ||
+        !sl_engine_alloc_frame(e, is_state ? SL_FRAME_STATE_REQUEST : SL_FRAME_SYNC_REQUEST, number,
+                               buffer, &length))
         return 0;
     sl_sync_body_write(buffer->bytes, body);
     if (with_claim)

@@ -48,7 +48,7 @@ void sl_signing_begin_step(struct sl_engine *e)
 }
 
 bool sl_signing_sign_accusation(struct sl_engine *e, uint64_t id, uint64_t word,
-                       uint8_t signature[SL_SIGNATURE_BYTES])
+                                uint8_t signature[SL_SIGNATURE_BYTES])
 {
     uint8_t record[SL_RECORD_SIGNED_ACCUSATION_BYTES];
     struct sl_message message;
@@ -103,7 +103,8 @@ bool sl_signing_accepts_key(struct sl_engine *e, uint32_t slot, const struct sl_
     return false;
 }
 
-bool sl_signing_store_left_signature(struct sl_engine *e, uint32_t slot, const struct sl_record *left)
+bool sl_signing_store_left_signature(struct sl_engine *e, uint32_t slot,
+                                     const struct sl_record *left)
 {
     uint8_t tail[SL_TAIL_BYTES_MAX];
     if (!e->evidence.keeps_signatures)

@@ -40,7 +40,7 @@ void sl_signing_begin_step(struct sl_engine *e);
 
 /* Sign an accusation by this node. Return false if the per-step limit has been reached. */
 bool sl_signing_sign_accusation(struct sl_engine *e, uint64_t id, uint64_t word,
-                       uint8_t signature[SL_SIGNATURE_BYTES]);
+                                uint8_t signature[SL_SIGNATURE_BYTES]);
 
 /*
  * Return true if the claim's key is acceptable for the member. The signature must already have been
@@ -52,7 +52,8 @@ bool sl_signing_accepts_key(struct sl_engine *e, uint32_t slot, const struct sl_
 bool sl_signing_is_claim_unsigned(const struct sl_engine *e, uint32_t slot);
 
 /* Store the signature of a LEFT record for forwarding. Return false if there is no space. */
-bool sl_signing_store_left_signature(struct sl_engine *e, uint32_t slot, const struct sl_record *left);
+bool sl_signing_store_left_signature(struct sl_engine *e, uint32_t slot,
+                                     const struct sl_record *left);
 
 /*
  * Return true if signing is enabled and the accused incarnation is newer than the stored one. Such

@@ -27,8 +27,7 @@ static void reset_backoff(struct sl_addr_limit *a)
     a->probes = 0;
 }
 
-static struct sl_addr_limit *acquire_entry(struct sl_addr_limiter *s,
-                                               const struct sl_endpoint *at)
+static struct sl_addr_limit *acquire_entry(struct sl_addr_limiter *s, const struct sl_endpoint *at)
 {
     const uint64_t ip_hash = hash_address(at);
     struct sl_addr_limit *a = get_entry(s, ip_hash);
@@ -45,14 +44,14 @@ static bool is_busy(const struct sl_addr_limit *a, uint64_t now_ns)
 }
 
 bool sl_addr_limiter_is_idle(struct sl_addr_limiter *s, const struct sl_endpoint *to,
-                                 uint64_t now_ns)
+                             uint64_t now_ns)
 {
     const struct sl_addr_limit *a = get_entry(s, hash_address(to));
     return now_ns >= a->free_ns;
 }
 
 bool sl_addr_limiter_is_contested(struct sl_addr_limiter *s, const struct sl_endpoint *to,
-                                    uint64_t now_ns)
+                                  uint64_t now_ns)
 {
     const uint64_t ip_hash = hash_address(to);
     const struct sl_addr_limit *a = get_entry(s, ip_hash);
@@ -60,7 +59,7 @@ bool sl_addr_limiter_is_contested(struct sl_addr_limiter *s, const struct sl_end
 }
 
 bool sl_addr_limiter_admit_probe(struct sl_addr_limiter *s, const struct sl_endpoint *to,
-                               uint64_t member_id, uint64_t now_ns, enum sl_probe_urgency urgency)
+                                 uint64_t member_id, uint64_t now_ns, enum sl_probe_urgency urgency)
 {
     struct sl_addr_limit *a = acquire_entry(s, to);
     a->is_shared |= a->probes != 0 && a->member_id != member_id;
@@ -80,7 +79,7 @@ bool sl_addr_limiter_admit_probe(struct sl_addr_limiter *s, const struct sl_endp
 }
 
 bool sl_addr_limiter_admit_ping(struct sl_addr_limiter *s, const struct sl_endpoint *to,
-                              uint64_t now_ns, bool is_probe)
+                                uint64_t now_ns, bool is_probe)
 {
     const uint64_t ip_hash = hash_address(to);
     struct sl_addr_limit *a = get_entry(s, ip_hash);

@@ -16,7 +16,7 @@ static bool may_send(const struct sl_engine *e, enum sl_frame_type type)
 }
 
 bool sl_engine_alloc_frame(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
-                     struct sl_buffer *buffer, uint32_t *length_bytes)
+                           struct sl_buffer *buffer, uint32_t *length_bytes)
 {
     if (!may_send(e, type) || !e->host.alloc_buffer(e->host.context, buffer))
         return false;
@@ -56,7 +56,7 @@ void sl_engine_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t leng
 }
 
 void sl_engine_send_to_member(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
-                        enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id)
+                              enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id)
 {
     send_metered(e, buffer, length_bytes, traffic, to, 1, to_id);
 }
@@ -76,7 +76,7 @@ bool sl_engine_is_from_validated(const struct sl_engine *e, const struct sl_inpu
 }
 
 uint32_t sl_engine_max_reply_bytes(struct sl_engine *e, const struct sl_input *input,
-                                enum sl_class traffic)
+                                   enum sl_class traffic)
 {
     if (!sl_engine_is_from_validated(e, input))
         return sl_budget_unvalidated_reply_bytes(e, input->reply_credit_bytes - e->replied_bytes);
@@ -84,8 +84,9 @@ uint32_t sl_engine_max_reply_bytes(struct sl_engine *e, const struct sl_input *i
     return sl_budget_allows_reply(e, traffic) ? sl_pmtu_bytes(e, sl_pmtu_zone(e, slot)) : 0;
 }
 
-void sl_engine_send_reply(struct sl_engine *e, const struct sl_input *input, struct sl_buffer *buffer,
-                      uint32_t length_bytes, enum sl_class traffic, uint64_t to_id)
+void sl_engine_send_reply(struct sl_engine *e, const struct sl_input *input,
+                          struct sl_buffer *buffer, uint32_t length_bytes, enum sl_class traffic,
+                          uint64_t to_id)
 {
     const bool is_validated = sl_engine_is_from_validated(e, input);
     SL_ASSERT(length_bytes <= sl_engine_max_reply_bytes(e, input, traffic));
@@ -174,12 +175,14 @@ struct sl_endpoint sl_engine_endpoint(const struct sl_engine *e, uint32_t slot)
     return sl_paths_default_address(&e->fast, slot, sl_view_cold(e->view, slot));
 }
 
-struct sl_endpoint sl_engine_plane_endpoint(const struct sl_engine *e, uint32_t slot, uint32_t plane)
+struct sl_endpoint sl_engine_plane_endpoint(const struct sl_engine *e, uint32_t slot,
+                                            uint32_t plane)
 {
     return sl_paths_address(&e->fast, sl_view_cold(e->view, slot), plane);
 }
 
-bool sl_engine_member_has_address(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
+bool sl_engine_member_has_address(const struct sl_engine *e, uint32_t slot,
+                                  const struct sl_endpoint *at)
 {
     const struct sl_endpoint stored = sl_engine_plane_endpoint(e, slot, at->plane);
     return sl_endpoint_is_set(&stored) && sl_ip_equal(&stored, at);

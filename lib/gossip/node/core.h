@@ -19,16 +19,16 @@
 #include "lib/base/meter.h"
 #include "lib/base/random.h"
 #include "lib/base/timers.h"
+#include "lib/gossip/node/addr_limiter.h"
 #include "lib/gossip/node/budget.h"
-#include "lib/gossip/node/peer_select.h"
 #include "lib/gossip/node/evidence.h"
 #include "lib/gossip/node/health.h"
 #include "lib/gossip/node/module.h"
+#include "lib/gossip/node/peer_select.h"
 #include "lib/gossip/node/peers.h"
 #include "lib/gossip/node/pending_state.h"
 #include "lib/gossip/node/plane_state.h"
 #include "lib/gossip/node/pmtu.h"
-#include "lib/gossip/node/addr_limiter.h"
 #include "lib/gossip/node/up_events.h"
 #include "lib/gossip/node/work.h"
 #include "lib/gossip/node/zones.h"
@@ -100,7 +100,7 @@ struct sl_engine {
     struct sl_pmtu *pmtu; /* per zone */
     struct sl_responders responders;
     struct sl_addr_limiter addr_limiter;
-    struct sl_timer join_timer;    /* retries the seeds */
+    struct sl_timer join_timer;             /* retries the seeds */
     uint64_t resumed_ns, stall_duration_ns; /* end and duration of the last local stall */
     /* Until backlog_until_ns, a received frame may have been queued for up to backlog_age_ns. */
     uint64_t backlog_until_ns, backlog_age_ns;
@@ -110,16 +110,16 @@ struct sl_engine {
     struct sl_meter meter;         /* total RX and TX bytes, including the workers' */
     struct sl_meter served_meter;  /* the workers' served_bytes; not in `meter` */
     struct sl_meter rumor_meter;   /* part of `meter`: gossiped and piggybacked rumors */
-    struct sl_meter kv_meter;    /* part of `meter`: kv gossip */
+    struct sl_meter kv_meter;      /* part of `meter`: kv gossip */
     struct sl_meter policy_meter;  /* part of `meter`: policy gossip */
     struct sl_meter repair_meter;  /* part of `meter`: kv sync requests */
     struct sl_meter message_meter; /* part of `meter`: probes of message recipients */
     struct sl_meter ping_meter;    /* part of `meter`: own PINGs */
     struct sl_meter
-        reply_meters[SL_CLASS_COUNT]; /* part of `meter`: replies to validated members */
+        reply_meters[SL_CLASS_COUNT];  /* part of `meter`: replies to validated members */
     struct sl_meter unvalidated_meter; /* part of `meter`: replies to unvalidated senders */
     uint64_t messages_paid_ns;         /* virtual finish time of the message rate limiter */
-    uint32_t replied_bytes;           /* sent in reply to the current frame, if unvalidated */
+    uint32_t replied_bytes;            /* sent in reply to the current frame, if unvalidated */
 
     const struct sl_counters *lanes[SL_WORKERS_MAX]; /* written by the workers; load relaxed */
     uint32_t lane_count;
@@ -134,7 +134,8 @@ struct sl_engine {
  * entries. The low bits hold the index, for matching the reply. The high bits are a random nonce,
  * so a reply that echoes them validates its source address.
  */
-static inline uint32_t sl_generate_request_number(struct sl_random *random, uint32_t entries, uint32_t index)
+static inline uint32_t sl_generate_request_number(struct sl_random *random, uint32_t entries,
+                                                  uint32_t index)
 {
     uint32_t high;
     do {
@@ -172,13 +173,13 @@ void sl_engine_mark_member_dirty(struct sl_engine *e, uint32_t slot);
  * record. Return false if no buffer is available or a revoked node may not send this type.
  */
 bool sl_engine_alloc_frame(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
-                     struct sl_buffer *buffer, uint32_t *length_bytes);
+                           struct sl_buffer *buffer, uint32_t *length_bytes);
 /* Send an unsolicited frame. Use sl_engine_send_reply() for replies. */
 void sl_engine_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                     enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count);
 /* Send a frame to one member. See struct sl_host for the meaning of to_id. */
 void sl_engine_send_to_member(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
-                        enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id);
+                              enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id);
 /** Like sl_engine_send_to_member(), for traffic that is exempt from the bandwidth limit. */
 void sl_engine_send_unmetered(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                               enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id);
@@ -189,10 +190,11 @@ bool sl_engine_is_from_validated(const struct sl_engine *e, const struct sl_inpu
  * amplification, an unvalidated source gets no more bytes than it sent.
  */
 uint32_t sl_engine_max_reply_bytes(struct sl_engine *e, const struct sl_input *input,
-                                enum sl_class traffic);
+                                   enum sl_class traffic);
 /* Send a reply of at most sl_engine_max_reply_bytes() to the source of `input`. */
-void sl_engine_send_reply(struct sl_engine *e, const struct sl_input *input, struct sl_buffer *buffer,
-                      uint32_t length_bytes, enum sl_class traffic, uint64_t to_id);
+void sl_engine_send_reply(struct sl_engine *e, const struct sl_input *input,
+                          struct sl_buffer *buffer, uint32_t length_bytes, enum sl_class traffic,
+                          uint64_t to_id);
 void sl_engine_count_drop(struct sl_engine *e, enum sl_drop reason);
 void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase);
 /* Publish the number of recent view changes and the joining flag, for use in frame headers. */
@@ -203,9 +205,11 @@ void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes);
  */
 struct sl_endpoint sl_engine_endpoint(const struct sl_engine *e, uint32_t slot);
 /* Return the member's address in a plane, with port 0 if none is usable. */
-struct sl_endpoint sl_engine_plane_endpoint(const struct sl_engine *e, uint32_t slot, uint32_t plane);
+struct sl_endpoint sl_engine_plane_endpoint(const struct sl_engine *e, uint32_t slot,
+                                            uint32_t plane);
 /* Return true if the member has this IP address in the plane of `at`. The port is ignored. */
-bool sl_engine_member_has_address(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at);
+bool sl_engine_member_has_address(const struct sl_engine *e, uint32_t slot,
+                                  const struct sl_endpoint *at);
 /* Return true if this is the member's address and a reply has validated it. */
 bool sl_engine_is_validated_at(const struct sl_engine *e, uint32_t slot,
                                const struct sl_endpoint *at);

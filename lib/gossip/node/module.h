@@ -89,7 +89,7 @@ extern const struct sl_module *const sl_modules[];
 
 /* Bind a timer to the module's `fire` hook. Call this before arming the timer. */
 static inline void sl_module_timer_init(struct sl_timer *timer, enum sl_module_number module,
-                                   uint32_t index)
+                                        uint32_t index)
 {
     timer->kind = (uint16_t)(SL_TIMER_KIND_MODULES + module);
     timer->index = index;

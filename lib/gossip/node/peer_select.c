@@ -162,7 +162,8 @@ static uint32_t pick_substitute(struct sl_engine *e, uint32_t zone, uint32_t exc
     return other;
 }
 
-uint32_t sl_select_replace_unvalidated(struct sl_engine *e, uint32_t except, uint32_t *slots, uint32_t count)
+uint32_t sl_select_replace_unvalidated(struct sl_engine *e, uint32_t except, uint32_t *slots,
+                                       uint32_t count)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -253,10 +254,12 @@ uint32_t sl_select_helpers(struct sl_engine *e, uint32_t target, uint32_t *out, 
     return mix_in_responder(e, target, out, choose_helpers(e, target, out, count));
 }
 
-uint32_t sl_select_helpers_outside_zone(struct sl_engine *e, uint32_t target, uint32_t *out, uint32_t count)
+uint32_t sl_select_helpers_outside_zone(struct sl_engine *e, uint32_t target, uint32_t *out,
+                                        uint32_t count)
 {
     uint32_t target_zone = sl_zones_get_index(&e->zones, target);
-    const struct filter third = {ANY_ZONE, target_zone, sl_zones_get_index(&e->zones, e->self_slot)};
+    const struct filter third = {ANY_ZONE, target_zone,
+                                 sl_zones_get_index(&e->zones, e->self_slot)};
     const struct filter outside = {ANY_ZONE, target_zone, ANY_ZONE};
     uint32_t picked = 0;
     for (uint32_t i = 0; i < count && e->peers.count > 0; i++)

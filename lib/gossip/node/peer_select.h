@@ -18,7 +18,8 @@ uint32_t sl_select_gossip_peers(struct sl_engine *e, uint32_t *out, uint32_t cou
 /* Select helpers from the target's zone, a third zone, and the local zone. */
 uint32_t sl_select_helpers(struct sl_engine *e, uint32_t target, uint32_t *out, uint32_t count);
 /* Select helpers, preferably outside the target's zone and with the first in a third zone. */
-uint32_t sl_select_helpers_outside_zone(struct sl_engine *e, uint32_t target, uint32_t *out, uint32_t count);
+uint32_t sl_select_helpers_outside_zone(struct sl_engine *e, uint32_t target, uint32_t *out,
+                                        uint32_t count);
 /* Pick a recent responder. Return SL_SLOT_NONE if there is none or it is no longer usable. */
 uint32_t sl_select_responder(struct sl_engine *e);
 /*
@@ -26,7 +27,8 @@ uint32_t sl_select_responder(struct sl_engine *e);
  * zone, or remove it. Return the new count. `except` is the probe target or SL_SLOT_NONE. If there
  * is a target, members with expired certificates are also replaced.
  */
-uint32_t sl_select_replace_unvalidated(struct sl_engine *e, uint32_t except, uint32_t *slots, uint32_t count);
+uint32_t sl_select_replace_unvalidated(struct sl_engine *e, uint32_t except, uint32_t *slots,
+                                       uint32_t count);
 /* Return a random peer in the zone, or SL_SLOT_NONE if none is found. */
 uint32_t sl_select_zone_member(struct sl_engine *e, uint32_t zone, uint32_t except);
 

@@ -7,8 +7,7 @@
 #include "lib/base/assert.h"
 #include "lib/store/view/view.h"
 
-static void alloc_array(struct sl_peer_array *numbers, struct sl_arena *arena,
-                        uint32_t max_members)
+static void alloc_array(struct sl_peer_array *numbers, struct sl_arena *arena, uint32_t max_members)
 {
     if (max_members <= UINT16_MAX)
         numbers->narrow = sl_arena_alloc(arena, max_members, sizeof(numbers->narrow[0]));
@@ -18,7 +17,8 @@ static void alloc_array(struct sl_peer_array *numbers, struct sl_arena *arena,
 
 static uint32_t get_position(const struct sl_peers *peers, uint32_t slot)
 {
-    return peers->positions.narrow != NULL ? peers->positions.narrow[slot] : peers->positions.wide[slot];
+    return peers->positions.narrow != NULL ? peers->positions.narrow[slot]
+                                           : peers->positions.wide[slot];
 }
 
 static void set_element(struct sl_peer_array *numbers, uint32_t at, uint32_t number)

@@ -24,7 +24,7 @@ struct sl_peer_array {
 };
 
 struct sl_peers {
-    struct sl_peer_array slots;  /* entries before `cursor` were probed in this cycle */
+    struct sl_peer_array slots;     /* entries before `cursor` were probed in this cycle */
     struct sl_peer_array positions; /* per slot: index into `slots` plus 1, or 0 if absent */
     uint32_t count;
     uint32_t cursor;

@@ -31,7 +31,8 @@ void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_are
 
 uint32_t sl_planes_next_probe_plane(struct sl_planes *planes)
 {
-    if (!planes->all[planes->probe_plane].is_doubted || planes->all[planes->probe_plane ^ 1].is_doubted)
+    if (!planes->all[planes->probe_plane].is_doubted ||
+        planes->all[planes->probe_plane ^ 1].is_doubted)
         planes->probe_plane ^= 1;
     return planes->probe_plane;
 }
@@ -140,8 +141,8 @@ void sl_planes_record_reply(struct sl_engine *e, uint32_t slot, uint32_t plane)
     }
     /* Require half of the failed paths to clear. Replies on other paths do not prove recovery. */
     const enum sl_plane_state state = sl_paths_state(paths, plane);
-    if ((state == SL_PLANE_SILENT || state == SL_PLANE_PARTIAL) && 2 * p->unreported <= p->unreported_peak &&
-        !is_majority_down(e, plane))
+    if ((state == SL_PLANE_SILENT || state == SL_PLANE_PARTIAL) &&
+        2 * p->unreported <= p->unreported_peak && !is_majority_down(e, plane))
         set_state(e, plane, SL_PLANE_UP);
 }
 
@@ -192,7 +193,8 @@ void sl_planes_record_failure(struct sl_engine *e, uint32_t slot, uint32_t plane
     if (fail_count == 0) {
         set_fail_count(e, slot, plane, 1);
         p->recent = p->recent << 1 | 1;
-        p->unreported_peak = p->unreported > p->unreported_peak ? p->unreported : p->unreported_peak;
+        p->unreported_peak =
+            p->unreported > p->unreported_peak ? p->unreported : p->unreported_peak;
     }
     if (sl_paths_is_plane_down(&e->planes->paths, plane))
         return;
@@ -227,13 +229,15 @@ enum sl_path_state sl_engine_path(const struct sl_engine *e, uint64_t id, uint32
         return SL_PATH_NONE;
     if (!sl_word_is_live(word) || sl_paths_is_down(paths, slot, plane))
         return SL_PATH_DOWN;
-    return id == e->self_id || sl_view_is_validated_in_plane(e->view, slot, plane) ? SL_PATH_UP
-                                                                             : SL_PATH_UNKNOWN;
+    return id == e->self_id || sl_view_is_validated_in_plane(e->view, slot, plane)
+               ? SL_PATH_UP
+               : SL_PATH_UNKNOWN;
 }
 
 struct sl_endpoint sl_engine_address(const struct sl_engine *e, uint64_t id)
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);
     const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(e->view, slot) : NULL;
-    return cold != NULL ? sl_paths_default_address(&e->fast, slot, cold) : (struct sl_endpoint){.port = 0};
+    return cold != NULL ? sl_paths_default_address(&e->fast, slot, cold)
+                        : (struct sl_endpoint){.port = 0};
 }

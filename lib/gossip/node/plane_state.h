@@ -20,11 +20,11 @@ struct sl_engine;
 
 struct sl_plane {
     uint32_t unreported;      /* failed paths without a path-down event yet */
-    uint32_t reported;   /* failed paths with a path-down event */
+    uint32_t reported;        /* failed paths with a path-down event */
     uint32_t unreported_peak; /* peak of `unreported` since the plane went down */
-    uint32_t recent;     /* result history, newest in bit 0; 1 is a new path failure, 0 a reply */
-    uint64_t last_reply_ns;   /* time of the last reply in this plane */
-    bool is_doubted;     /* since then, a member has replied only in the other plane */
+    uint32_t recent; /* result history, newest in bit 0; 1 is a new path failure, 0 a reply */
+    uint64_t last_reply_ns; /* time of the last reply in this plane */
+    bool is_doubted;        /* since then, a member has replied only in the other plane */
 };
 
 struct sl_planes {

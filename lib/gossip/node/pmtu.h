@@ -18,13 +18,14 @@ __BEGIN_DECLS
 struct sl_engine;
 
 struct sl_pmtu {
-    uint32_t bytes;        /* current frame size limit for the zone */
-    uint32_t search_max_bytes;   /* upper bound of the search: the smallest size that was lost */
-    uint32_t long_lost;    /* consecutive probes in which only the large PING was lost */
-    bool needs_test;       /* a full-size test PING is needed */
-    uint8_t confirmations; /* test PINGs lost since the fallback; see sl_pmtu_confirm_black_hole() */
-    uint64_t test_ns;      /* earliest time of the next padded PING */
-    uint64_t wait_ns;      /* backoff between searches */
+    uint32_t bytes;            /* current frame size limit for the zone */
+    uint32_t search_max_bytes; /* upper bound of the search: the smallest size that was lost */
+    uint32_t long_lost;        /* consecutive probes in which only the large PING was lost */
+    bool needs_test;           /* a full-size test PING is needed */
+    uint8_t
+        confirmations; /* test PINGs lost since the fallback; see sl_pmtu_confirm_black_hole() */
+    uint64_t test_ns;  /* earliest time of the next padded PING */
+    uint64_t wait_ns;  /* backoff between searches */
 };
 
 void sl_pmtu_create(struct sl_engine *e);

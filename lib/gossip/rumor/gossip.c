@@ -271,7 +271,7 @@ static uint32_t round_budget(struct sl_engine *e)
 }
 
 uint32_t sl_gossip_append_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
-                        uint32_t limit_bytes, struct sl_payload *payload)
+                                 uint32_t limit_bytes, struct sl_payload *payload)
 {
     length_bytes = write_piggybacks(e, frame, length_bytes);
     if (sl_rumors_count(&e->gossip->rumors) == 0)

@@ -35,7 +35,7 @@ void sl_gossip_pick_peers(struct sl_engine *e, uint32_t fanout, struct sl_gossip
  * sending it, pass *payload to sl_gossip_count_sends().
  */
 uint32_t sl_gossip_append_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
-                        uint32_t limit_bytes, struct sl_payload *payload);
+                                 uint32_t limit_bytes, struct sl_payload *payload);
 void sl_gossip_count_sends(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends);
 
 /* The rumors that were packed into one frame. */

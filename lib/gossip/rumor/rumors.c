@@ -176,7 +176,7 @@ static void make_pull_only(struct sl_rumors *r, uint32_t entry, uint64_t pull_on
 }
 
 void sl_rumors_add_sends(struct sl_rumors *r, uint32_t entry, uint32_t sends, uint32_t limit,
-                      uint64_t pull_only_until_ns)
+                         uint64_t pull_only_until_ns)
 {
     struct sl_rumor *rumor = &r->all[entry];
     uint32_t total = rumor->sends + sends;

@@ -97,7 +97,7 @@ uint32_t sl_rumors_walk_pull_only(const struct sl_rumors *rumors, uint32_t entry
 
 /* Add to a rumor's send count. At `limit`, it becomes pull-only until pull_only_until_ns. */
 void sl_rumors_add_sends(struct sl_rumors *rumors, uint32_t entry, uint32_t sends, uint32_t limit,
-                      uint64_t pull_only_until_ns);
+                         uint64_t pull_only_until_ns);
 void sl_rumors_make_pull_only(struct sl_rumors *rumors, uint32_t item, uint64_t pull_only_until_ns);
 /* Remove up to `max` expired pull-only rumors. */
 void sl_rumors_expire(struct sl_rumors *rumors, uint64_t now_ns, uint32_t max);

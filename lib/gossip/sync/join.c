@@ -271,7 +271,8 @@ static bool is_listed(const struct sl_endpoint *list, uint32_t count,
     return false;
 }
 
-int sl_engine_add_former_peers(struct sl_engine *e, uint64_t now_ns, const void *endpoints, uint32_t bytes)
+int sl_engine_add_former_peers(struct sl_engine *e, uint64_t now_ns, const void *endpoints,
+                               uint32_t bytes)
 {
     const struct sl_endpoint *members = endpoints;
     struct sl_join *join = &e->sync->join;
@@ -400,7 +401,8 @@ static void query_members(struct sl_engine *e)
 {
     uint32_t slots[SL_PICK_MAX];
     const uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, SL_PICK_MAX);
-    for (uint32_t i = 0; i < count && sl_budget_allows_member_sync(e, SL_CLAIM_REQUEST_BYTES); i++) {
+    for (uint32_t i = 0; i < count && sl_budget_allows_member_sync(e, SL_CLAIM_REQUEST_BYTES);
+         i++) {
         const struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
         if (sl_addr_limiter_admit_ping(&e->addr_limiter, &endpoint, e->now_ns, false))
             query_own_record(e, &endpoint);

@@ -31,7 +31,7 @@ struct sl_join {
     uint32_t next_seed;
     uint32_t query_count; /* contacts queried since the backoff was reset */
     uint64_t wait_ns;
-    uint32_t query_number;                      /* nonce of the query for this node's own record */
+    uint32_t query_number; /* nonce of the query for this node's own record */
     struct sl_endpoint former[SL_FORMER_PEERS_MAX]; /* members saved by the previous run */
     uint32_t former_count;
     bool had_peers;       /* in an earlier run, even if all of them have left since */
@@ -70,7 +70,8 @@ bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync);
 /* Enter the joining phase, if necessary, and query all contacts again without backoff. */
 void sl_join_restart(struct sl_engine *e);
 
-/* Return false if sl_engine_disable_rejoin() excludes this frame. A query to a seed ends that state. */
+/* Return false if sl_engine_disable_rejoin() excludes this frame. A query to a seed ends that
+ * state. */
 bool sl_join_admit(struct sl_engine *e, const struct sl_input *input);
 
 void sl_join_handle_timer(struct sl_engine *e);

@@ -200,12 +200,14 @@ void sl_reconnect_handle_timer(struct sl_engine *e)
         start_round(e);
     probe_next_dead_member(e);
     send_hellos(e);
-    uint64_t next_ns = r->slots_left + r->contacts_left > 0 ? e->now_ns + STEP_NS : r->next_round_ns;
+    uint64_t next_ns =
+        r->slots_left + r->contacts_left > 0 ? e->now_ns + STEP_NS : r->next_round_ns;
     sl_timer_set(&e->timers, &r->timer, next_ns > e->now_ns ? next_ns : e->now_ns + STEP_NS);
 }
 
 /* The old keys may be why nobody replies, so retry immediately when they change. */
-int sl_engine_advertise_keys(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
+int sl_engine_advertise_keys(struct sl_engine *e, uint64_t now_ns, const void *arguments,
+                             uint32_t bytes)
 {
     const struct sl_key_info *info = arguments;
     if (bytes != sizeof(*info) || info->count > SL_RING_KEYS_MAX)

@@ -69,7 +69,8 @@ static bool record_mismatch(struct sl_engine *e, struct sl_mismatch *m, uint64_t
 
 void sl_sync_start(struct sl_engine *e, const struct sl_endpoint *peer, uint32_t slot, bool joining)
 {
-    sl_sync_start_run(e, sl_sync_get_run(e, SL_STORE_MEMBERS), peer, sl_pmtu_zone(e, slot), joining);
+    sl_sync_start_run(e, sl_sync_get_run(e, SL_STORE_MEMBERS), peer, sl_pmtu_zone(e, slot),
+                      joining);
 }
 
 void sl_sync_check_view_hash(struct sl_engine *e, const struct sl_input *input)
@@ -115,7 +116,8 @@ void sl_sync_state_start(struct sl_engine *e, enum sl_store_kind kind)
 }
 
 void sl_sync_check_store_hash(struct sl_engine *e, enum sl_store_kind kind, uint64_t sender_id,
-                        const struct sl_endpoint *from, uint64_t their_hash, uint32_t unsettled)
+                              const struct sl_endpoint *from, uint64_t their_hash,
+                              uint32_t unsettled)
 {
     struct sl_sync *sync = sl_sync_get_run(e, kind);
     const struct sl_store *store = e->stores[kind];

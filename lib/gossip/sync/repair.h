@@ -32,7 +32,8 @@ void sl_sync_state_start(struct sl_engine *e, enum sl_store_kind kind);
  * sides, which gossip may still deliver.
  */
 void sl_sync_check_store_hash(struct sl_engine *e, enum sl_store_kind kind, uint64_t sender_id,
-                        const struct sl_endpoint *from, uint64_t their_hash, uint32_t unsettled);
+                              const struct sl_endpoint *from, uint64_t their_hash,
+                              uint32_t unsettled);
 /* Restart the mismatch timer, because a peer's session is already repairing this store. */
 void sl_sync_clear_mismatch(struct sl_sync *sync);
 /* Handle a STATE_REQUEST that the workers did not serve, by validating its sender. */

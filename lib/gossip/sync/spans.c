@@ -57,7 +57,8 @@ void sl_spans_start_next_region(struct sl_engine *e, struct sl_sync *sync, struc
     open_span(e, sync, pull, first);
 }
 
-void sl_spans_write_request(const struct sl_sync *sync, struct sl_pull *pull, struct sl_compare *compare)
+void sl_spans_write_request(const struct sl_sync *sync, struct sl_pull *pull,
+                            struct sl_compare *compare)
 {
     uint64_t width = pull->last_id - pull->first_id;
     uint32_t depth = width == 0 ? SL_BUCKETS_DEPTH_MAX : (uint32_t)__builtin_clzll(width);
@@ -163,12 +164,13 @@ static bool continue_exchange(struct sl_engine *e, struct sl_sync *sync, struct 
 }
 
 void sl_spans_handle_reply(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
-                     const struct sl_input *input)
+                           const struct sl_input *input)
 {
     if (input->body.sync.last_id < pull->last_id)
         pull->last_id = input->body.sync.last_id;
     pull->span.found += input->record_count;
-    if (pull->round_trips++ == 0 && sync->spans.width == UINT64_MAX && pull->last_id != UINT64_MAX) {
+    if (pull->round_trips++ == 0 && sync->spans.width == UINT64_MAX &&
+        pull->last_id != UINT64_MAX) {
         pull->span.region_last_id = pull->last_id;
         sync->spans.width = pull->last_id;
         split_into_regions(e, sync, pull->last_id + 1);

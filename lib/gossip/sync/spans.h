@@ -35,8 +35,9 @@ struct sl_spans {
 void sl_spans_start(struct sl_engine *e, struct sl_sync *sync);
 void sl_spans_start_next_region(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull);
 /* Write an exchange's first request, and shrink its range to what the request covers. */
-void sl_spans_write_request(const struct sl_sync *sync, struct sl_pull *pull, struct sl_compare *compare);
+void sl_spans_write_request(const struct sl_sync *sync, struct sl_pull *pull,
+                            struct sl_compare *compare);
 void sl_spans_handle_reply(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
-                     const struct sl_input *input);
+                           const struct sl_input *input);
 
 __END_DECLS

@@ -31,14 +31,15 @@ static bool should_reuse_peer(const struct sl_engine *e, const struct sl_pull *p
 }
 
 void sl_sync_start_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
-                  enum sl_pull_kind kind, uint64_t first_id, uint64_t last_id)
+                            enum sl_pull_kind kind, uint64_t first_id, uint64_t last_id)
 {
     const bool has_peer = should_reuse_peer(e, pull);
     pull->kind = kind;
     pull->is_send_pending = true;
     pull->failures = 0;
     pull->round_trips = 0;
-    pull->number = sl_generate_request_number(&e->random, sync->pull_count, (uint32_t)(pull - sync->pulls));
+    pull->number =
+        sl_generate_request_number(&e->random, sync->pull_count, (uint32_t)(pull - sync->pulls));
     pull->first_id = first_id;
     pull->last_id = last_id;
     if (!has_peer)
@@ -107,7 +108,7 @@ static void open_session(struct sl_engine *e, struct sl_sync *sync)
 }
 
 void sl_sync_start_run(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *peer,
-                   uint32_t zone, bool joining)
+                       uint32_t zone, bool joining)
 {
     SL_ASSERT(!sync->active);
     sync->active = true;

@@ -44,9 +44,9 @@ struct sl_pull {
     uint64_t first_id, last_id;
     struct sl_span span;
     struct sl_endpoint to;
-    uint32_t zone;        /* the zone of `to` (pmtu.h) */
+    uint32_t zone;          /* the zone of `to` (pmtu.h) */
     uint32_t request_bytes; /* length of the last request's frame */
-    uint32_t max_bytes;  /* frame size limit in both directions */
+    uint32_t max_bytes;     /* frame size limit in both directions */
     uint64_t requested_ns;
     uint32_t failures;
     uint32_t round_trips;
@@ -98,18 +98,18 @@ struct sl_sync {
     struct sl_timer timer;  /* session timeout, or start of the next session */
     bool active;
     bool joining;
-    bool failed;             /* a reply was lost, or records did not fit */
-    bool is_peer_established;        /* the session's peer already has a complete view */
-    bool is_quiet;           /* the last session succeeded with few changes */
-    bool is_validated_by_peer;           /* peers appear to have validated this node */
-    uint32_t window;         /* parallel exchanges; see sl_sync_fill_window() */
-    uint64_t slowest_ns;     /* highest reply latency in this run */
-    uint32_t sessions;       /* sessions started in this run */
-    uint32_t agreed;         /* consecutive sessions with few changes */
-    uint32_t learned_first;  /* sl_engine.learned at the start of this run */
-    uint32_t learned_before; /* sl_engine.learned at the start of this session */
-    uint32_t records_sent;   /* in this session */
-    uint32_t their_count;    /* live items in the other store */
+    bool failed;               /* a reply was lost, or records did not fit */
+    bool is_peer_established;  /* the session's peer already has a complete view */
+    bool is_quiet;             /* the last session succeeded with few changes */
+    bool is_validated_by_peer; /* peers appear to have validated this node */
+    uint32_t window;           /* parallel exchanges; see sl_sync_fill_window() */
+    uint64_t slowest_ns;       /* highest reply latency in this run */
+    uint32_t sessions;         /* sessions started in this run */
+    uint32_t agreed;           /* consecutive sessions with few changes */
+    uint32_t learned_first;    /* sl_engine.learned at the start of this run */
+    uint32_t learned_before;   /* sl_engine.learned at the start of this session */
+    uint32_t records_sent;     /* in this session */
+    uint32_t their_count;      /* live items in the other store */
     uint64_t salt;
     struct sl_endpoint peer;
     uint32_t peer_zone;
@@ -141,6 +141,6 @@ void sl_sync_handle_exchange_timer(struct sl_engine *e, uint32_t index);
 void sl_sync_handle_session_timer(struct sl_engine *e, uint32_t kind);
 /* Start an exchange with the session's peer, or with a random member during a bulk transfer. */
 void sl_sync_start_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
-                  enum sl_pull_kind kind, uint64_t first_id, uint64_t last_id);
+                            enum sl_pull_kind kind, uint64_t first_id, uint64_t last_id);
 
 __END_DECLS

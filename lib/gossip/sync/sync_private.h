@@ -7,21 +7,21 @@ __BEGIN_DECLS
 
 /* Start a sync run of any store. No run of that store may be active. */
 void sl_sync_start_run(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *peer,
-                   uint32_t zone, bool joining);
+                       uint32_t zone, bool joining);
 void sl_sync_release_exchange(struct sl_engine *e, struct sl_pull *pull);
 
 /* Return the reply timeout, adapted to the slowest reply so far. */
 uint64_t sl_sync_timeout_ns(const struct sl_engine *e, const struct sl_sync *sync);
 struct sl_compare sl_sync_init_compare(const struct sl_engine *e, const struct sl_sync *sync,
-                                     const struct sl_pull *pull, uint8_t *frame,
-                                     uint32_t length_bytes);
+                                       const struct sl_pull *pull, uint8_t *frame,
+                                       uint32_t length_bytes);
 /* Allocate a request and write its header and body. Return their length, or 0 on failure. */
 uint32_t sl_sync_alloc_request(struct sl_engine *e, const struct sl_sync *sync,
                                const struct sl_pull *pull, struct sl_buffer *buffer,
                                bool with_claim);
 /* Change a request into the exchange's final frame, which carries records and gets no reply. */
-void sl_sync_mark_final_frame(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull,
-                      uint8_t *frame, uint32_t length_bytes);
+void sl_sync_mark_final_frame(struct sl_engine *e, const struct sl_sync *sync,
+                              const struct sl_pull *pull, uint8_t *frame, uint32_t length_bytes);
 /*
  * Pick a peer for a request that has timed out `timeouts` times. Membership syncs avoid the seeds,
  * except on a joiner that knows few members. Return false if there is no usable peer.
@@ -33,7 +33,7 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
 void sl_walk_start(struct sl_engine *e, struct sl_sync *sync);
 void sl_walk_request_next_range(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull);
 void sl_walk_handle_reply(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
-                    const struct sl_input *input);
+                          const struct sl_input *input);
 
 static inline bool sl_sync_is_membership(const struct sl_sync *sync)
 {

@@ -107,7 +107,7 @@ static void update_pmtu(struct sl_engine *e, const struct sl_pull *pull,
 {
     uint32_t reply_bytes = sl_frame_records_offset(SL_FRAME_SYNC) + input->records_bytes;
     sl_pmtu_record_delivery(e, pull->zone,
-                   reply_bytes > pull->request_bytes ? reply_bytes : pull->request_bytes);
+                            reply_bytes > pull->request_bytes ? reply_bytes : pull->request_bytes);
 }
 
 /* The peer's item count determines the range width. Clamp it to the local capacity. */
@@ -129,7 +129,8 @@ static bool matches_exchange(const struct sl_sync *sync, const struct sl_input *
 /* Return true if the frame replies to a claim request (gossip/member/admission.h). */
 static bool is_claim_reply(const struct sl_engine *e, const struct sl_input *input)
 {
-    return input->header.probe == sl_admission_request_cookie(e, input->header.sender_id, &input->from);
+    return input->header.probe ==
+           sl_admission_request_cookie(e, input->header.sender_id, &input->from);
 }
 
 bool sl_sync_is_solicited(const struct sl_engine *e, const struct sl_input *input)
@@ -203,7 +204,8 @@ void sl_sync_handle_reply(struct sl_engine *e, const struct sl_input *input)
         sl_sync_fill_window(e, sync);
         return;
     }
-    if (pull->kind == SL_PULL_OPENING && pull->round_trips == 0 && record_differing_parts(sync, input)) {
+    if (pull->kind == SL_PULL_OPENING && pull->round_trips == 0 &&
+        record_differing_parts(sync, input)) {
         sl_sync_release_exchange(e, pull);
         sl_walk_start(e, sync);
         sl_sync_fill_window(e, sync);

@@ -22,8 +22,8 @@ uint64_t sl_sync_timeout_ns(const struct sl_engine *e, const struct sl_sync *syn
 }
 
 struct sl_compare sl_sync_init_compare(const struct sl_engine *e, const struct sl_sync *sync,
-                                     const struct sl_pull *pull, uint8_t *frame,
-                                     uint32_t length_bytes)
+                                       const struct sl_pull *pull, uint8_t *frame,
+                                       uint32_t length_bytes)
 {
     uint32_t live = sl_sync_totals(e, sync)->live_count;
     return (struct sl_compare){
@@ -86,7 +86,8 @@ static void write_request_records(struct sl_sync *sync, struct sl_pull *pull,
  */
 static bool may_be_unvalidated(const struct sl_sync *sync, const struct sl_pull *pull)
 {
-    return sl_sync_is_membership(sync) && (pull->failures > 0 || sync->joining || !sync->is_validated_by_peer);
+    return sl_sync_is_membership(sync) &&
+           (pull->failures > 0 || sync->joining || !sync->is_validated_by_peer);
 }
 
 /*
@@ -124,8 +125,9 @@ static bool has_budget(struct sl_engine *e, const struct sl_sync *sync, const st
             frames += is_membership ? 4 : 1;
     }
     uint64_t bytes = frames * e->config.frame_bytes;
-    return is_membership ? sl_budget_allows_member_sync(e, bytes)
-                         : sl_budget_allows_state_sync(e, bytes, sync->subject->kind == SL_STORE_POLICIES);
+    return is_membership
+               ? sl_budget_allows_member_sync(e, bytes)
+               : sl_budget_allows_state_sync(e, bytes, sync->subject->kind == SL_STORE_POLICIES);
 }
 
 /*
@@ -151,14 +153,14 @@ uint32_t sl_sync_alloc_request(struct sl_engine *e, const struct sl_sync *sync,
                                const struct sl_pull *pull, struct sl_buffer *buffer,
                                bool with_claim)
 {
-    struct sl_sync_body body = {pull->first_id,   pull->last_id,
-                                sync->salt,       sl_sync_totals(e, sync)->live_count,
+    struct sl_sync_body body = {pull->first_id,  pull->last_id,
+                                sync->salt,      sl_sync_totals(e, sync)->live_count,
                                 pull->max_bytes, (uint8_t)sync->subject->kind};
     return sl_request_alloc(e, buffer, pull->number, &body, with_claim);
 }
 
-void sl_sync_mark_final_frame(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull,
-                      uint8_t *frame, uint32_t length_bytes)
+void sl_sync_mark_final_frame(struct sl_engine *e, const struct sl_sync *sync,
+                              const struct sl_pull *pull, uint8_t *frame, uint32_t length_bytes)
 {
     frame[SL_HEADER_TYPE_AT] = (uint8_t)sync->subject->reply_type;
     if (length_bytes > SL_FRAME_BYTES_MIN)

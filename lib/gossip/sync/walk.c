@@ -25,7 +25,8 @@ void sl_walk_start(struct sl_engine *e, struct sl_sync *sync)
     walk->opened = sync->their_count != 0;
     /* The range width depends on the peer's member count, so wait for the first reply. */
     if (!walk->opened)
-        sl_sync_start_exchange(e, sync, &sync->pulls[0], SL_PULL_WALK_OPENING, walk->begin_id, UINT64_MAX);
+        sl_sync_start_exchange(e, sync, &sync->pulls[0], SL_PULL_WALK_OPENING, walk->begin_id,
+                               UINT64_MAX);
 }
 
 static uint64_t range_width(const struct sl_engine *e, const struct sl_sync *sync)
@@ -68,7 +69,7 @@ static void adapt_range_size(struct sl_walk *walk, const struct sl_input *input,
 }
 
 void sl_walk_handle_reply(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
-                    const struct sl_input *input)
+                          const struct sl_input *input)
 {
     struct sl_walk *walk = &sync->walk;
     uint64_t covered = input->body.sync.last_id;

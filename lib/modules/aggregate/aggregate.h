@@ -23,14 +23,16 @@ struct sl_engine;
  * request. The key is not NUL-terminated. Return 0, -EINVAL for an invalid key, -EBUSY if
  * SL_AGGREGATES_MAX other keys are active, or an error of sl_soft_set().
  */
-int sl_aggregate_request(struct sl_engine *engine, uint64_t now_ns, const void *key, uint32_t bytes);
+int sl_aggregate_request(struct sl_engine *engine, uint64_t now_ns, const void *key,
+                         uint32_t bytes);
 
 /*
- * Like sl_aggregate_request(), for read-only clients. It never uses the last free slot, so they cannot
- * lock out other requests. It does nothing while more than half of the request's TTL remains.
+ * Like sl_aggregate_request(), for read-only clients. It never uses the last free slot, so they
+ * cannot lock out other requests. It does nothing while more than half of the request's TTL
+ * remains.
  */
 int sl_aggregate_request_unprivileged(struct sl_engine *engine, uint64_t now_ns, const void *key,
-                               uint32_t bytes);
+                                      uint32_t bytes);
 
 struct sl_aggregate {
     uint32_t member_count; /* live members, whether they have the key or not */

@@ -305,7 +305,7 @@ static uint32_t count_free(const struct sl_engine *e)
 }
 
 int sl_aggregate_request_unprivileged(struct sl_engine *e, uint64_t now_ns, const void *key,
-                               uint32_t bytes)
+                                      uint32_t bytes)
 {
     const struct sl_interest *one = e->aggregates != NULL ? find_interest(e, key, bytes) : NULL;
     if (one != NULL && one->until_ns <= e->now_ns && count_free(e) == 1)
@@ -470,7 +470,8 @@ static uint32_t piggyback_samples(struct sl_engine *e, uint8_t *frame, uint32_t 
     uint32_t overhead = is_samples_only_frame(e, length_bytes, copies) ? length_bytes : 0;
     if (copies == 1)
         capacity -= overhead;
-    if (length_bytes + capacity > limit_bytes || !sl_budget_allows_samples(e, (uint64_t)capacity * copies))
+    if (length_bytes + capacity > limit_bytes ||
+        !sl_budget_allows_samples(e, (uint64_t)capacity * copies))
         return length_bytes;
     uint32_t written =
         samples_write_record(e, &e->aggregates->interests[a->current], s, a->records[a->current]++,

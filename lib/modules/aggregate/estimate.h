@@ -13,8 +13,10 @@ __BEGIN_DECLS
  * Estimate from local samples only. `zone` is an index or SL_ZONE_ALL. Return false if there are no
  * samples or no members.
  */
-bool sl_estimate_from_samples(const struct sl_samples *samples, uint32_t zone, struct sl_aggregate *out);
-/* Like sl_estimate_from_samples(), but refine cluster-wide estimates with the sketch and the extremes. */
+bool sl_estimate_from_samples(const struct sl_samples *samples, uint32_t zone,
+                              struct sl_aggregate *out);
+/* Like sl_estimate_from_samples(), but refine cluster-wide estimates with the sketch and the
+ * extremes. */
 bool sl_estimate(const struct sl_samples *samples, uint32_t zone, struct sl_aggregate *out);
 
 __END_DECLS

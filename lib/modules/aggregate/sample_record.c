@@ -21,7 +21,8 @@ uint32_t sl_samples_bytes(const uint8_t *at, const uint8_t *end)
     return length >= SL_SAMPLES_HEAD_BYTES && *at == SL_RECORD_SAMPLES ? length : 0;
 }
 
-bool sl_samples_cursor_init(struct sl_samples_cursor *cursor, const uint8_t *record, uint32_t length)
+bool sl_samples_cursor_init(struct sl_samples_cursor *cursor, const uint8_t *record,
+                            uint32_t length)
 {
     const uint8_t *key = record + SL_SAMPLES_HEAD_BYTES;
     const struct sl_samples_head head = {

@@ -43,7 +43,7 @@ struct sl_samples_cursor {
 uint32_t sl_samples_bytes(const uint8_t *at, const uint8_t *end);
 /* Parse the header and initialize the cursor. Return false if the record is malformed. */
 bool sl_samples_cursor_init(struct sl_samples_cursor *cursor, const uint8_t *record,
-                      uint32_t length_bytes);
+                            uint32_t length_bytes);
 /* Return false if the sketch is absent or malformed. */
 bool sl_samples_read_sketch(const struct sl_samples_cursor *cursor, struct sl_wire_sketch *out);
 /* Read the next sample. Return false at the end or if it is malformed. */

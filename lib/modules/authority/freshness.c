@@ -136,7 +136,8 @@ void sl_freshness_poll(struct sl_engine *e)
 static bool is_eligible_relay(const struct sl_engine *e, const struct sl_item *item)
 {
     return sl_word_is_live(item->word) &&
-           sl_zones_get_index(&e->zones, item->slot) == sl_zones_get_index(&e->zones, e->self_slot) &&
+           sl_zones_get_index(&e->zones, item->slot) ==
+               sl_zones_get_index(&e->zones, e->self_slot) &&
            !sl_engine_id_is_revoked(e, item->id);
 }
 
@@ -227,5 +228,5 @@ void sl_relays_check_peer_revision(struct sl_engine *e, const struct sl_input *i
         __atomic_store_n(&r->unseen, revision, __ATOMIC_RELAXED);
     /* Report a hash that is guaranteed to differ from ours. */
     sl_sync_check_store_hash(e, SL_STORE_POLICIES, input->header.sender_id, &input->from,
-                       ~e->stores[SL_STORE_POLICIES]->totals.hash, 0);
+                             ~e->stores[SL_STORE_POLICIES]->totals.hash, 0);
 }

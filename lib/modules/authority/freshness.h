@@ -22,7 +22,7 @@ __BEGIN_DECLS
 #define SL_HEARTBEAT_MISSED_NS  4000000000ull
 
 struct sl_freshness_state {
-    uint64_t announce_ns;     /* when to announce the current state, or 0 if not scheduled */
+    uint64_t announce_ns;      /* when to announce the current state, or 0 if not scheduled */
     bool is_stale, must_drain; /* as of the last poll; revocation also sets must_drain */
     bool announced_stale, announced_drain;
 };
@@ -54,9 +54,9 @@ struct sl_relays {
     uint32_t found;   /* eligible members with lower IDs found so far */
     bool is_elected;
     uint64_t join_delay_ns; /* random delay before a joining node may be a relay; set lazily */
-    uint64_t until_ns;    /* end of this node's term as a temporary relay */
-    bool is_relay;        /* elected or temporary; other threads use relaxed loads */
-    uint64_t unseen;      /* highest advertised revision that this node lacks, or 0 */
+    uint64_t until_ns;      /* end of this node's term as a temporary relay */
+    bool is_relay;          /* elected or temporary; other threads use relaxed loads */
+    uint64_t unseen;        /* highest advertised revision that this node lacks, or 0 */
     uint64_t unseen_since_ns;
 };
 

@@ -22,9 +22,9 @@ __BEGIN_DECLS
 /* The latest heartbeat: a member, perhaps this one, reached the authority's store. Other
  * threads may load the fields relaxed. */
 struct sl_heartbeat {
-    uint64_t at_ns;    /* engine time, or 0 if there was none */
-    uint64_t announced_ns;  /* time of the latest gossiped heartbeat */
-    uint64_t revision; /* greatest revision in the store */
+    uint64_t at_ns;        /* engine time, or 0 if there was none */
+    uint64_t announced_ns; /* time of the latest gossiped heartbeat */
+    uint64_t revision;     /* greatest revision in the store */
 };
 
 /* The module's key_changed hook: record a heartbeat. */

@@ -7,7 +7,7 @@
 #include "lib/api/limits.h"
 #include "lib/modules/authority/policy_api.h"
 
-#define SL_STORE_URL_BYTES  512 /* these sizes include the terminating zero */
+#define SL_STORE_URL_BYTES    512 /* these sizes include the terminating zero */
 #define SL_STORE_PREFIX_BYTES 64
 #define SL_STORE_PATH_BYTES   256
 #define SL_STORE_USER_BYTES   64

@@ -201,7 +201,8 @@ bool sl_policies_get(const struct sl_engine *e, const char *key, uint32_t key_by
     const struct sl_items *o = sl_items_get_store(e, SL_STORE_POLICIES);
     if (o == NULL || key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
         return false;
-    return copy_policy(o, sl_item_id(&e->cluster, o->config.sole_originator_id, key, key_bytes), out);
+    return copy_policy(o, sl_item_id(&e->cluster, o->config.sole_originator_id, key, key_bytes),
+                       out);
 }
 
 /* ---- the module ---- */

@@ -53,7 +53,7 @@ static void set_key(struct sl_policy *policy, const char *prefix, const char *te
 }
 
 bool sl_policy_set_member_key(struct sl_policy *policy, const struct sl_cluster *cluster,
-                           const char *name, size_t name_bytes)
+                              const char *name, size_t name_bytes)
 {
     char text[ID_DIGITS];
     if (!sl_name_is_valid(name, name_bytes))
@@ -207,7 +207,7 @@ bool sl_policy_sign(struct sl_policy *policy, const struct sl_cluster *cluster,
 }
 
 bool sl_policy_verify(const struct sl_policy *policy, const struct sl_cluster *cluster,
-                       const struct sl_authority_keys *authority)
+                      const struct sl_authority_keys *authority)
 {
     const uint8_t *key = sl_authority_key(authority, policy->signer_id);
     struct sl_message message;

@@ -31,7 +31,7 @@ static inline uint64_t sl_policy_revision(uint64_t word)
  * too long. Return false if the name is invalid.
  */
 bool sl_policy_set_member_key(struct sl_policy *policy, const struct sl_cluster *cluster,
-                           const char *name, size_t name_bytes);
+                              const char *name, size_t name_bytes);
 /* Return true if the key refers to a member. */
 bool sl_policy_is_member_key(const char *key, uint32_t key_bytes);
 /* Return the ID of the member that the record refers to, or 0 if there is none. */
@@ -55,6 +55,6 @@ bool sl_policy_sign(struct sl_policy *policy, const struct sl_cluster *cluster,
                     const struct sl_private_key *authority);
 /* Return true if one of the authority's keys signed the record for this cluster. */
 bool sl_policy_verify(const struct sl_policy *policy, const struct sl_cluster *cluster,
-                       const struct sl_authority_keys *authority);
+                      const struct sl_authority_keys *authority);
 
 __END_DECLS

@@ -88,7 +88,7 @@ enum sl_freshness {
 };
 
 struct sl_authority_status {
-    uint64_t revision;       /* highest revision stored on this node */
+    uint64_t revision;            /* highest revision stored on this node */
     uint64_t advertised_revision; /* greatest revision that any member has reported */
     /*
      * From the last heartbeat. A value below `revision` suggests that the store lost records, for

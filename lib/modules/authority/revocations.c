@@ -10,7 +10,8 @@
 
 static uint32_t policy_slot_count(const struct sl_engine *e)
 {
-    return e->config.max_policy_records + sl_revocations_reserved_slots(e->config.max_policy_records);
+    return e->config.max_policy_records +
+           sl_revocations_reserved_slots(e->config.max_policy_records);
 }
 
 bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena)
@@ -162,7 +163,7 @@ bool sl_revocations_poll(struct sl_engine *e)
 /* ---- notifying the member ---- */
 
 void sl_revocations_notify_member(struct sl_engine *e, uint64_t member_id, const void *record,
-                         uint32_t bytes)
+                                  uint32_t bytes)
 {
     struct sl_buffer buffer;
     uint32_t length, slot = sl_view_find(e->view, member_id, NULL);

@@ -48,6 +48,6 @@ void sl_revocations_update(struct sl_engine *e, uint32_t slot, const struct sl_p
 bool sl_revocations_poll(struct sl_engine *e);
 /* Send a policy record directly to its subject, because revoked members receive no gossip. */
 void sl_revocations_notify_member(struct sl_engine *e, uint64_t member_id, const void *record,
-                         uint32_t bytes);
+                                  uint32_t bytes);
 
 __END_DECLS

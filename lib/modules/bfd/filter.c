@@ -54,7 +54,7 @@ void sl_bfd_filter_remove(struct sl_bfd_filter *f, const uint8_t remote[16], uin
 }
 
 enum sl_bfd_sender sl_bfd_filter_classify(const struct sl_bfd_filter *f, const uint8_t remote[16],
-                                      const uint8_t *bytes)
+                                          const uint8_t *bytes)
 {
     uint32_t discriminator = sl_be32_load(bytes + YOUR_AT);
     if (discriminator == 0)
@@ -65,8 +65,9 @@ enum sl_bfd_sender sl_bfd_filter_classify(const struct sl_bfd_filter *f, const u
                : SL_BFD_SENDER_UNKNOWN;
 }
 
-enum sl_bfd_sender sl_bfd_filter_classify_echo(const struct sl_bfd_filter *f, const uint8_t from[16],
-                                           const uint8_t to[16], const uint8_t *bytes)
+enum sl_bfd_sender sl_bfd_filter_classify_echo(const struct sl_bfd_filter *f,
+                                               const uint8_t from[16], const uint8_t to[16],
+                                               const uint8_t *bytes)
 {
     uint32_t discriminator = sl_be32_load(bytes);
     if (test_bit(f, hash_to_bit(f, &discriminator, sizeof(discriminator))))

@@ -17,8 +17,8 @@ __BEGIN_DECLS
 
 enum sl_bfd_sender {
     SL_BFD_SENDER_UNKNOWN,
-    SL_BFD_SENDER_BY_ADDRESS, /* matches only a peer's address */
-    SL_BFD_SENDER_BY_DISCRIMINATOR,  /* matches a local discriminator */
+    SL_BFD_SENDER_BY_ADDRESS,       /* matches only a peer's address */
+    SL_BFD_SENDER_BY_DISCRIMINATOR, /* matches a local discriminator */
 };
 
 struct sl_bfd_filter {
@@ -40,15 +40,15 @@ void sl_bfd_filter_remove(struct sl_bfd_filter *filter, const uint8_t remote[16]
                           uint32_t discriminator);
 
 /* Classify a Control packet of at least SL_BFD_PACKET_BYTES. Thread-safe. */
-enum sl_bfd_sender sl_bfd_filter_classify(const struct sl_bfd_filter *filter, const uint8_t remote[16],
-                                      const uint8_t *bytes);
+enum sl_bfd_sender sl_bfd_filter_classify(const struct sl_bfd_filter *filter,
+                                          const uint8_t remote[16], const uint8_t *bytes);
 
 /*
  * Classify an Echo packet of at least four bytes. This node's echoes start with a discriminator; a
  * peer's have its address as the source or destination.
  */
 enum sl_bfd_sender sl_bfd_filter_classify_echo(const struct sl_bfd_filter *filter,
-                                           const uint8_t from[16], const uint8_t to[16],
-                                           const uint8_t *bytes);
+                                               const uint8_t from[16], const uint8_t to[16],
+                                               const uint8_t *bytes);
 
 __END_DECLS

@@ -32,7 +32,7 @@ static inline struct sl_endpoint sl_bfd_remote_endpoint(const struct sl_bfd_path
 struct sl_bfd_config {
     struct sl_bfd_path path;
     uint32_t discriminator; /* unique on this host, and not 0 */
-    uint32_t slot;         /* chosen by the host and returned in struct sl_bfd_status */
+    uint32_t slot;          /* chosen by the host and returned in struct sl_bfd_status */
     uint32_t min_tx_us;     /* not 0 */
     uint32_t min_rx_us;     /* not 0 */
     /*
@@ -72,12 +72,12 @@ struct sl_bfd_traffic {
 
 struct sl_bfd_status {
     uint32_t discriminator;
-    uint32_t slot;     /* see struct sl_bfd_config */
+    uint32_t slot;      /* see struct sl_bfd_config */
     uint8_t state;      /* enum sl_bfd_state */
     uint8_t diagnostic; /* enum sl_bfd_diagnostic: why it changed */
     struct sl_bfd_remote remote;
     bool is_remote_admin_down; /* the peer is AdminDown, which is not a failure (RFC 5882, 4.2) */
-    uint32_t echo_us;  /* Echo interval, or 0 until an echo has returned */
+    uint32_t echo_us;          /* Echo interval, or 0 until an echo has returned */
     struct sl_bfd_traffic received, sent;
     struct sl_bfd_traffic echo_received, echo_sent; /* locally originated echoes only */
 };
@@ -94,8 +94,8 @@ struct sl_bfd_transition {
     struct sl_endpoint remote; /* peer address and BFD UDP port */
     bool is_up;
     uint8_t diagnostic;
-    bool is_remote_admin_down;  /* see struct sl_bfd_status */
-    uint64_t lasted_ns; /* how long it was down or up before this change */
+    bool is_remote_admin_down; /* see struct sl_bfd_status */
+    uint64_t lasted_ns;        /* how long it was down or up before this change */
     uint32_t interface;
 };
 

@@ -193,7 +193,7 @@ static void report_transition(struct sl_bfd_sessions *t, struct sl_bfd_session *
 }
 
 void sl_bfd_set_state(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_bfd_state state,
-                  enum sl_bfd_diagnostic diagnostic, uint64_t now_ns)
+                      enum sl_bfd_diagnostic diagnostic, uint64_t now_ns)
 {
     bool was_up = s->status.state == SL_BFD_UP;
     s->status.state = (uint8_t)state;
@@ -401,7 +401,7 @@ static bool set_admin_down(struct sl_bfd_sessions *t, struct sl_bfd_session *s, 
     if (is_down == (s->status.state == SL_BFD_ADMIN_DOWN))
         return false;
     sl_bfd_set_state(t, s, is_down ? SL_BFD_ADMIN_DOWN : SL_BFD_DOWN,
-                 is_down ? SL_BFD_DIAGNOSTIC_ADMIN_DOWN : SL_BFD_DIAGNOSTIC_NONE, now_ns);
+                     is_down ? SL_BFD_DIAGNOSTIC_ADMIN_DOWN : SL_BFD_DIAGNOSTIC_NONE, now_ns);
     return true;
 }
 
@@ -586,8 +586,8 @@ static bool update_remote_state(struct sl_bfd_session *s, const struct sl_bfd_pa
         .control_plane_independent = packet->control_plane_independent,
     };
     bool is_off = packet->state == SL_BFD_ADMIN_DOWN;
-    bool is_new =
-        memcmp(&s->status.remote, &remote, sizeof(remote)) != 0 || s->status.is_remote_admin_down != is_off;
+    bool is_new = memcmp(&s->status.remote, &remote, sizeof(remote)) != 0 ||
+                  s->status.is_remote_admin_down != is_off;
     s->status.remote = remote;
     s->status.is_remote_admin_down = is_off;
     s->remote_state = packet->state;

@@ -5,8 +5,8 @@
  * It is single-threaded, and the caller supplies a monotonic time. Section numbers refer to RFC
  * 5880.
  *
- * Drain the RX queue with sl_bfd_receive() before calling sl_bfd_run_timers(). A late call is treated as
- * a local stall, which extends the Detection Time.
+ * Drain the RX queue with sl_bfd_receive() before calling sl_bfd_run_timers(). A late call is
+ * treated as a local stall, which extends the Detection Time.
  *
  * Demand mode (6.6) is honored but never requested.
  *

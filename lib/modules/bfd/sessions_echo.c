@@ -177,7 +177,7 @@ static enum sl_bfd_drop loop_back_echo(struct sl_bfd_sessions *t, const uint8_t 
         return SL_BFD_DROP_ECHO_FAST;
     if (!t->host.alloc_buffer(t->host.context, &buffer))
         return SL_BFD_ACCEPTED; /* the host counts the allocation failure */
-    head.ttl--;              /* FRR recognizes returned packets by their TTL */
+    head.ttl--;                 /* FRR recognizes returned packets by their TTL */
     head.interface = s->config.path.interface;
     memcpy(buffer.bytes, bytes, length_bytes);
     t->host.send_echo(t->host.context, &buffer, length_bytes, s->config.path.remote, &head);

@@ -24,12 +24,12 @@ struct sl_bfd_poll {
 };
 
 struct sl_bfd_echo {
-    uint32_t interval_us; /* before jitter; 0 if Echo is off */
+    uint32_t interval_us;    /* before jitter; 0 if Echo is off */
     uint32_t sent, received; /* last sequence numbers sent and returned */
     uint64_t due_ns;
     uint64_t last_rx_ns;
-    uint64_t stalled_ns; /* the table's stalled_ns at last_rx_ns */
-    uint64_t peer_limiter_ns;  /* virtual time of the rate limiter for the peer's echoes */
+    uint64_t stalled_ns;      /* the table's stalled_ns at last_rx_ns */
+    uint64_t peer_limiter_ns; /* virtual time of the rate limiter for the peer's echoes */
     struct sl_timer timer;
 };
 
@@ -37,14 +37,14 @@ struct sl_bfd_session {
     struct sl_bfd_status status;
     struct sl_bfd_config config;
     uint8_t remote_state;        /* enum sl_bfd_state */
-    uint8_t learned_local[16];        /* destination address of the peer's packets, or zeros */
+    uint8_t learned_local[16];   /* destination address of the peer's packets, or zeros */
     uint32_t desired_min_tx_us;  /* bfd.DesiredMinTxInterval, as sent in packets */
     uint32_t required_min_rx_us; /* bfd.RequiredMinRxInterval, as sent in packets */
     uint32_t tx_us, rx_us;       /* the two intervals in force: some changes wait for a Final */
     uint32_t interval_us;        /* TX interval before jitter, or 0 if not sending */
-    uint64_t transition_ns;          /* time of creation or of the last up/down transition */
+    uint64_t transition_ns;      /* time of creation or of the last up/down transition */
     uint64_t sent_ns;            /* last packet sent, excluding Finals */
-    uint64_t last_rx_ns;           /* last valid packet received */
+    uint64_t last_rx_ns;         /* last valid packet received */
     uint64_t detection_ns;       /* the Detection Time (6.8.4) */
     uint64_t stalled_ns;         /* the table's stalled_ns at last_rx_ns */
     struct sl_bfd_poll poll;
@@ -87,7 +87,7 @@ struct sl_bfd_session *sl_bfd_find_neighbor(const struct sl_bfd_sessions *t,
 
 /* Change state, update the intervals, and notify the host. The caller sends the packet. */
 void sl_bfd_set_state(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_bfd_state state,
-                  enum sl_bfd_diagnostic diagnostic, uint64_t now_ns);
+                      enum sl_bfd_diagnostic diagnostic, uint64_t now_ns);
 
 /* Applies the configured intervals, as far as the state allows it. */
 void sl_bfd_set_intervals(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);

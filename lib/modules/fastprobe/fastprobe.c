@@ -119,8 +119,10 @@ static bool send_ping(struct sl_engine *e, struct sl_fastprobe_peer *p)
         return true;
     struct sl_fastprobe_ping *ping = &p->pings[p->quality.sent % SL_QUALITY_PINGS];
     uint32_t ping_slot = (uint32_t)(ping - p->pings);
-    uint32_t number = sl_reply_auth_generate_number(e, PING_IDS, index * SL_QUALITY_PINGS + ping_slot);
-    if (!sl_engine_alloc_frame(e, SL_FRAME_PING, number | sl_reply_auth_key_flag(e, p->slot), &buffer, &length))
+    uint32_t number =
+        sl_reply_auth_generate_number(e, PING_IDS, index * SL_QUALITY_PINGS + ping_slot);
+    if (!sl_engine_alloc_frame(e, SL_FRAME_PING, number | sl_reply_auth_key_flag(e, p->slot),
+                               &buffer, &length))
         return false;
     const struct sl_probe_body body = {p->id, e->self_id, sl_view_slot_word(e->view, p->slot)};
     sl_probe_body_write(buffer.bytes, &body);
@@ -138,9 +140,9 @@ static uint64_t next_ping_ns(struct sl_engine *e, struct sl_fastprobe_peer *p, u
 {
     uint64_t interval_ns = e->fastprobe->config->interval_ns,
              tick_ns = interval_ns / TICKS_PER_INTERVAL;
-    bool is_doubtful =
-        sl_fastprobe_is_up(e->fastprobe, p) &&
-        (sl_fastprobe_is_ack_overdue(e, p) || sl_quality_has_unconfirmed_loss(&p->quality, e->now_ns));
+    bool is_doubtful = sl_fastprobe_is_up(e->fastprobe, p) &&
+                       (sl_fastprobe_is_ack_overdue(e, p) ||
+                        sl_quality_has_unconfirmed_loss(&p->quality, e->now_ns));
     set_boosted(e->fastprobe, p, is_doubtful && may_boost_rate(e->fastprobe, p));
     if (p->is_boosted) {
         interval_ns /= BOOST_FACTOR;
@@ -262,7 +264,8 @@ static bool has_tag(const struct sl_engine *e, uint64_t id)
     if (slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
         return false;
     const struct sl_items_cold *cold = sl_items_cold(o, slot, item_id, word);
-    if (cold->has_ttl && sl_items_ttl_left_ms(cold, e->now_ns) == 0) /* the tag is just being deleted */
+    if (cold->has_ttl &&
+        sl_items_ttl_left_ms(cold, e->now_ns) == 0) /* the tag is just being deleted */
         return false;
     return cold->value_bytes == strlen(equals + 1) &&
            memcmp(cold->text + cold->key_bytes, equals + 1, cold->value_bytes) == 0;
@@ -322,8 +325,9 @@ static bool add_neighbor(struct sl_engine *e, uint32_t slot)
     struct sl_fastprobe *fastprobe = e->fastprobe;
     if (fastprobe->map.count >= fastprobe->capacity && fastprobe->dead > 0)
         evict_dead_neighbor(e);
-    uint32_t entry = fastprobe->map.count < fastprobe->capacity ? sl_slot_map_add(&fastprobe->map, slot)
-                                                            : SL_ENTRY_NONE;
+    uint32_t entry = fastprobe->map.count < fastprobe->capacity
+                         ? sl_slot_map_add(&fastprobe->map, slot)
+                         : SL_ENTRY_NONE;
     if (entry == SL_ENTRY_NONE)
         return false;
     struct sl_fastprobe_peer *p = &fastprobe->peers[entry];
@@ -453,11 +457,11 @@ uint32_t sl_fastprobe_list(const struct sl_engine *e,
         if (id == 0)
             continue;
         out[count++] = (struct sl_fastprobe_stats){id,
-                                                     load_relaxed(&f->state),
-                                                     load_relaxed(&f->round_trip_ns),
-                                                     load_relaxed(&f->usual_ns),
-                                                     load_relaxed(&f->lost_ppm),
-                                                     load_relaxed(&f->flaps)};
+                                                   load_relaxed(&f->state),
+                                                   load_relaxed(&f->round_trip_ns),
+                                                   load_relaxed(&f->usual_ns),
+                                                   load_relaxed(&f->lost_ppm),
+                                                   load_relaxed(&f->flaps)};
     }
     return count;
 }
@@ -582,7 +586,7 @@ static bool handle_ack(struct sl_engine *e, const struct sl_input *input)
     ping->number = 0;
     sl_round_trip_add_sample(&p->round_trip, rtt_ns);
     if (sl_quality_record_ack(&p->quality, p->quality.sent - 1 - age, ping->is_boosted ? 0 : rtt_ns,
-                            e->now_ns))
+                              e->now_ns))
         SL_STAT(e, fastprobe_lost);
     sl_fastprobe_on_ack(e, p, rtt_ns, input->body.probe.target_word);
     return true;

@@ -27,17 +27,17 @@ struct sl_fastprobe_peer {
     struct sl_fastprobe_ping pings[SL_QUALITY_PINGS];
     struct sl_quality quality;
     struct sl_round_trip round_trip;
-    bool is_boosted;      /* probed at the increased rate */
-    bool has_switched;    /* an ACK was missed, and the next PING used the other plane */
-    uint8_t missed_plane; /* the plane of the missed ACK */
-    uint32_t boost_credit;       /* boosted PINGs still allowed */
-    bool is_dead;         /* the entry and its history are kept until it is evicted */
+    bool is_boosted;       /* probed at the increased rate */
+    bool has_switched;     /* an ACK was missed, and the next PING used the other plane */
+    uint8_t missed_plane;  /* the plane of the missed ACK */
+    uint32_t boost_credit; /* boosted PINGs still allowed */
+    bool is_dead;          /* the entry and its history are kept until it is evicted */
 
     uint64_t silent_since_ns; /* the last ACK, or the end of a local stall */
-    uint64_t stalled_ns; /* sl_fastprobe.stalled_ns at silent_since_ns */
-    uint32_t restarts;  /* timeout restarts since the last ACK */
+    uint64_t stalled_ns;      /* sl_fastprobe.stalled_ns at silent_since_ns */
+    uint32_t restarts;        /* timeout restarts since the last ACK */
 
-    uint32_t acks; /* consecutive ACKs while not up */
+    uint32_t acks;    /* consecutive ACKs while not up */
     uint64_t up_ns;   /* when it came up, or when `backoff` last decreased */
     uint64_t hold_ns; /* end of the hold-down period */
     uint32_t backoff; /* exponent of the hold-down time */
@@ -46,31 +46,31 @@ struct sl_fastprobe_peer {
 struct sl_fastprobe {
     const struct sl_fastprobe_config *config;
     uint64_t listed[SL_FASTPROBE_MAX]; /* ids of the names in the configuration */
-    uint32_t capacity;                     /* neighbors that the bandwidth limit allows */
+    uint32_t capacity;                 /* neighbors that the bandwidth limit allows */
     uint32_t boosted;                  /* number of boosted neighbors */
     uint32_t dead;                     /* neighbors that are dead */
     struct sl_slot_map map;
     struct sl_fastprobe_peer peers[SL_FASTPROBE_MAX];
     uint64_t stall_check_ns; /* time of the last stall check */
-    uint64_t stalled_ns;  /* cumulative local stall time */
+    uint64_t stalled_ns;     /* cumulative local stall time */
 
     struct sl_timer scan_timer;
     uint32_t cursor;   /* next member slot to scan */
-    uint32_t skipped; /* matching members without an entry, in the current scan */
-    bool needs_rescan;  /* something changed during the scan */
+    uint32_t skipped;  /* matching members without an entry, in the current scan */
+    bool needs_rescan; /* something changed during the scan */
 
     /* parallel to `peers`; free if id is 0 */
     struct sl_fastprobe_stats figures[SL_FASTPROBE_MAX];
 };
 
-static inline struct sl_fastprobe_stats *
-sl_fastprobe_peer_stats(struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *p)
+static inline struct sl_fastprobe_stats *sl_fastprobe_peer_stats(struct sl_fastprobe *fastprobe,
+                                                                 const struct sl_fastprobe_peer *p)
 {
     return &fastprobe->figures[p - fastprobe->peers];
 }
 
 static inline enum sl_fastprobe_state sl_fastprobe_peer_state(const struct sl_fastprobe *fastprobe,
-                                                            const struct sl_fastprobe_peer *p)
+                                                              const struct sl_fastprobe_peer *p)
 {
     return (enum sl_fastprobe_state)fastprobe->figures[p - fastprobe->peers].state;
 }

@@ -37,8 +37,8 @@ static bool detect_losses(struct sl_quality *q, uint64_t until)
     if (q->next_to_classify < oldest)
         q->next_to_classify = oldest;
     for (; q->next_to_classify < until; q->next_to_classify++) {
-        bool is_lost =
-            is_acked(q, q->next_to_classify - 1) && !is_acked(q, q->next_to_classify) && is_acked(q, q->next_to_classify + 1);
+        bool is_lost = is_acked(q, q->next_to_classify - 1) && !is_acked(q, q->next_to_classify) &&
+                       is_acked(q, q->next_to_classify + 1);
         q->lost -= q->lost >> LOST_SHIFT;
         q->lost += is_lost ? LOST_ONE >> LOST_SHIFT : 0;
         found |= is_lost;

@@ -38,7 +38,8 @@ static uint64_t detection_time_ns(const struct sl_engine *e, const struct sl_fas
 
 static uint64_t time_without_ack_ns(const struct sl_engine *e, const struct sl_fastprobe_peer *p)
 {
-    uint64_t all_ns = e->now_ns - p->silent_since_ns, stalled_ns = e->fastprobe->stalled_ns - p->stalled_ns;
+    uint64_t all_ns = e->now_ns - p->silent_since_ns,
+             stalled_ns = e->fastprobe->stalled_ns - p->stalled_ns;
     return all_ns > stalled_ns ? all_ns - stalled_ns : 0;
 }
 
@@ -175,7 +176,8 @@ static void reset_detection_timer(struct sl_engine *e, struct sl_fastprobe_peer 
     p->stalled_ns = e->fastprobe->stalled_ns;
 }
 
-void sl_fastprobe_restart_timeout(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t from_ns)
+void sl_fastprobe_restart_timeout(struct sl_engine *e, struct sl_fastprobe_peer *p,
+                                  uint64_t from_ns)
 {
     if (p->restarts == RESTARTS_MAX)
         return;
@@ -213,7 +215,7 @@ static void publish_quality(struct sl_engine *e, const struct sl_fastprobe_peer 
 }
 
 void sl_fastprobe_on_ack(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t rtt_ns,
-                        uint64_t word)
+                         uint64_t word)
 {
     account_late_step(e);
     reset_detection_timer(e, p, e->now_ns);

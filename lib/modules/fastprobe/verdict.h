@@ -15,11 +15,12 @@ struct sl_fastprobe_peer;
 void sl_fastprobe_check_timeout(struct sl_engine *e, struct sl_fastprobe_peer *p);
 /* Handle an ACK. `word` is the state word that the neighbor reported in it. */
 void sl_fastprobe_on_ack(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t rtt_ns,
-                        uint64_t word);
+                         uint64_t word);
 /*
  * Restart the detection time at `from_ns`, because this node could not send or receive until then.
  */
-void sl_fastprobe_restart_timeout(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t from_ns);
+void sl_fastprobe_restart_timeout(struct sl_engine *e, struct sl_fastprobe_peer *p,
+                                  uint64_t from_ns);
 /* Return true if an ACK is overdue. */
 bool sl_fastprobe_is_ack_overdue(const struct sl_engine *e, const struct sl_fastprobe_peer *p);
 /* Return when the detection time expires, or UINT64_MAX if the neighbor is not up. */

@@ -203,8 +203,8 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, const struct sl
     struct sl_lease *l = e->lease;
     struct sl_voter *voter = sl_voters_find(l, id);
     struct sl_contender *contender = sl_contenders_find(l, id);
-    if ((voter == NULL && contender == NULL && id != l->newcomer.id) || grant->instance_id != l->instance_id ||
-        l->number - grant->number >= SL_LEASE_ASKS ||
+    if ((voter == NULL && contender == NULL && id != l->newcomer.id) ||
+        grant->instance_id != l->instance_id || l->number - grant->number >= SL_LEASE_ASKS ||
         l->sent_ns[grant->number % SL_LEASE_ASKS] == 0) {
         sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
         return;
@@ -284,7 +284,8 @@ void sl_handover_send(struct sl_engine *e)
     for (uint32_t i = 0; i < l->config->group_count; i++) {
         const struct sl_group *g = &l->groups[i];
         while (waiting[i] != 0)
-            send_handover_to(e, g->handover_step, g->candidates[__builtin_ctz(waiting[i])], waiting);
+            send_handover_to(e, g->handover_step, g->candidates[__builtin_ctz(waiting[i])],
+                             waiting);
     }
 }
 
@@ -421,7 +422,8 @@ static bool must_yield(const struct sl_lease *l, const struct sl_group *g,
 static void extend_lease_unconditionally(struct sl_engine *e, struct sl_group *g,
                                          enum sl_owner_reason reason)
 {
-    sl_group_open_fence(e, g, sl_lease_last_ask_ns(e->lease) + sl_lease_validity_ns(e->lease), reason);
+    sl_group_open_fence(e, g, sl_lease_last_ask_ns(e->lease) + sl_lease_validity_ns(e->lease),
+                        reason);
 }
 
 /* ---- Acquiring and renewing ---- */
@@ -444,7 +446,8 @@ static void check_lease_expiry(struct sl_engine *e, struct sl_group *g)
 }
 
 /* Allow enough time for the contenders to reply. */
-static uint64_t attempt_deadline_ns(const struct sl_group *g, const struct sl_contention *contention)
+static uint64_t attempt_deadline_ns(const struct sl_group *g,
+                                    const struct sl_contention *contention)
 {
     return sl_lease_max(g->try_end_ns, g->wanted_ns + 2 * contention->round_trip_ns);
 }
@@ -454,7 +457,8 @@ static void evaluate_lease(struct sl_engine *e, struct sl_group *g, const struct
 {
     struct sl_lease *l = e->lease;
     uint32_t vote_count;
-    const uint64_t voted_until_ns = sl_voters_majority_expiry_ns(l, sl_lease_index(l, g), &vote_count);
+    const uint64_t voted_until_ns =
+        sl_voters_majority_expiry_ns(l, sl_lease_index(l, g), &vote_count);
     const bool serves_anyway = g->until_ns != 0 && g->config->quorum == SL_QUORUM_OPTIONAL;
     const bool is_over = g->until_ns == 0 && l->now_ns >= attempt_deadline_ns(g, contention);
     const bool is_ask_recent = l->now_ns - sl_lease_last_ask_ns(l) < sl_lease_validity_ns(l);
@@ -523,8 +527,8 @@ static bool is_preempt_backoff_over(const struct sl_lease *l, const struct sl_gr
                                     uint32_t times)
 {
     return g->preempt_count == 0 || (l->now_ns - g->preempted_ns) >>
-                                     PREEMPT_BACKOFF_SHIFT * g->preempt_count >=
-                                     times * g->config->preempt_delay_ns;
+                                        PREEMPT_BACKOFF_SHIFT * g->preempt_count >=
+                                        times * g->config->preempt_delay_ns;
 }
 
 static void maybe_preempt(struct sl_lease *l, struct sl_group *g)
@@ -554,8 +558,9 @@ static void run_standby(struct sl_engine *e, struct sl_group *g, const struct sl
      * The outage may have affected the previous owner too. It retries every quarter of the lease
      * duration, so let it win and preserve its connections.
      */
-    if (g->config->quorum == SL_QUORUM_REQUIRED && sl_lease_lacks_quorum_for(l, l->duration_ns / 4) &&
-        g->last_owner_id != 0 && g->last_owner_id != e->self_id)
+    if (g->config->quorum == SL_QUORUM_REQUIRED &&
+        sl_lease_lacks_quorum_for(l, l->duration_ns / 4) && g->last_owner_id != 0 &&
+        g->last_owner_id != e->self_id)
         g->holdoff_ns = l->now_ns + l->duration_ns / 2;
     if (contention->owner_id != 0 || contention->is_silent)
         g->try_ns = 0;

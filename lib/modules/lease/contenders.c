@@ -34,8 +34,8 @@ void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_reques
                                     !l->is_confirmed(l->config->context, sl_lease_index(l, g));
         for (uint32_t position = 0; role != SL_ROLE_NONE && position < requester->count;
              position++) {
-            if (!sl_group_ids_overlap(&g->id,
-                                      &l->vote_table.all[requester->vote_indexes[position]].group_id))
+            if (!sl_group_ids_overlap(
+                    &g->id, &l->vote_table.all[requester->vote_indexes[position]].group_id))
                 continue;
             if (sl_group_is_impaired(g))
                 sl_group_bits_add(&grant->impaired, position);
@@ -82,7 +82,7 @@ static void record_voter_list_match(const struct sl_lease *l, struct sl_contende
 }
 
 void sl_contender_handle_grant(const struct sl_lease *l, struct sl_contender *r,
-                       const struct sl_grant *grant)
+                               const struct sl_grant *grant)
 {
     const uint64_t ask_sent_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
     if (ask_sent_ns < r->ask_sent_ns ||
@@ -163,7 +163,8 @@ static void check_competing_owner(const struct sl_engine *e, const struct sl_con
     out->owner_id = r->id;
     out->owner_ns = r->ask_sent_ns + sl_lease_validity_ns(e->lease);
     out->may_begin = false;
-    out->must_stop |= r->ask_sent_ns > g->wanted_ns && (role != own ? role > own : r->id < e->self_id);
+    out->must_stop |=
+        r->ask_sent_ns > g->wanted_ns && (role != own ? role > own : r->id < e->self_id);
 }
 
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const struct sl_group *g)

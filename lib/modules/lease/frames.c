@@ -16,7 +16,8 @@ static void send_record(struct sl_engine *e, const uint8_t *record, uint32_t byt
 {
     struct sl_buffer buffer;
     uint32_t length;
-    if (sl_engine_id_is_revoked(e, id) || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+    if (sl_engine_id_is_revoked(e, id) ||
+        !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     SL_ASSERT(length + bytes <= e->config.frame_bytes);
     memcpy(buffer.bytes + length, record, bytes);
@@ -93,8 +94,8 @@ static struct sl_cpu_account sender_cpu_account(struct sl_lease *l, uint64_t id)
 /* A frame can trigger an update, in which each configured group may scan the whole vote table. */
 static uint64_t frame_cost_ns(const struct sl_lease *l)
 {
-    return COST_FRAME_NS +
-           COST_COMPARISON_NS * l->config->group_count * (l->vote_table.count + SL_OWNER_GROUPS_MAX);
+    return COST_FRAME_NS + COST_COMPARISON_NS * l->config->group_count *
+                               (l->vote_table.count + SL_OWNER_GROUPS_MAX);
 }
 
 /*

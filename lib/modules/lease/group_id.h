@@ -24,7 +24,7 @@ static inline bool sl_group_has_v6(const struct sl_owner_group *g)
 /* The last 32 bits of an IPv6 address are added to the hash of the others, so that addresses which
  * differ only there never collide. */
 static inline struct sl_group_id sl_group_id_from_config(const struct sl_cluster *cluster,
-                                                const struct sl_owner_group *g)
+                                                         const struct sl_owner_group *g)
 {
     const uint32_t name =
         (uint32_t)sl_cluster_hash(cluster, SL_HASH_GROUP_NAME, g->name, strlen(g->name));

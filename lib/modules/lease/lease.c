@@ -22,7 +22,8 @@ static void report_event(struct sl_engine *e, const struct sl_group *g, enum sl_
                          uint64_t id, enum sl_owner_reason reason)
 {
     uint64_t word = 0;
-    const uint32_t slot = sl_view_find(e->view, id, &word), candidate = sl_group_candidate_index(g, id);
+    const uint32_t slot = sl_view_find(e->view, id, &word),
+                   candidate = sl_group_candidate_index(g, id);
     const char *text = sl_owner_reason_name(reason);
     const struct sl_event event = {
         .type = type,
@@ -100,9 +101,9 @@ uint32_t sl_ownership_voters(const struct sl_engine *e,
         e->lease == NULL ? 0 : __atomic_load_n(&e->lease->report_count, __ATOMIC_ACQUIRE);
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_owner_voter_report *r = &e->lease->reports[i];
-        out[i] = (struct sl_owner_voter_report){load_relaxed(&r->id), load_relaxed(&r->last_reply_ns),
-                                                load_relaxed(&r->round_trip_ns),
-                                                load_relaxed(&r->version)};
+        out[i] = (struct sl_owner_voter_report){
+            load_relaxed(&r->id), load_relaxed(&r->last_reply_ns), load_relaxed(&r->round_trip_ns),
+            load_relaxed(&r->version)};
     }
     return count;
 }
@@ -208,7 +209,7 @@ static void set_deadline(struct sl_lease *l, struct sl_group *g, uint64_t until_
 }
 
 void sl_group_open_fence(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
-                    enum sl_owner_reason reason)
+                         enum sl_owner_reason reason)
 {
     const bool is_new = g->until_ns == 0;
     if (until_ns > g->until_ns)
@@ -274,8 +275,8 @@ static void start_module(struct sl_engine *e)
     SL_ASSERT(c->read_clock != NULL && c->group_count <= SL_OWNER_GROUPS_MAX);
     sl_lease_read_clock(l);
     l->duration_ns = c->lease_duration_ns != 0
-                        ? c->lease_duration_ns
-                        : sl_ownership_default_lease_ns(e->config.max_pause_ns);
+                         ? c->lease_duration_ns
+                         : sl_ownership_default_lease_ns(e->config.max_pause_ns);
     start_instance(e);
     sl_voters_set(e, &c->voters);
     for (uint32_t i = 0; i < c->group_count; i++) {
@@ -377,14 +378,15 @@ int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *a
     for (uint32_t i = 0; i < count; i++) {
         uint32_t *blockers = &e->lease->groups[i].blockers;
         if (o->group == i || o->group == SL_OWNER_ALL_GROUPS)
-            *blockers = o->is_present ? *blockers | 1u << o->reason : *blockers & ~(1u << o->reason);
+            *blockers =
+                o->is_present ? *blockers | 1u << o->reason : *blockers & ~(1u << o->reason);
     }
     sl_lease_update(e);
     return 0;
 }
 
 int sl_ownership_reemit_acquired(struct sl_engine *e, uint64_t now_ns, const void *group,
-                              uint32_t bytes)
+                                 uint32_t bytes)
 {
     const uint32_t *index = group;
     if (e->lease == NULL)
@@ -399,7 +401,7 @@ int sl_ownership_reemit_acquired(struct sl_engine *e, uint64_t now_ns, const voi
 }
 
 int sl_ownership_report_snapshot(struct sl_engine *e, uint64_t now_ns, const void *none,
-                               uint32_t bytes)
+                                 uint32_t bytes)
 {
     (void)none;
     (void)bytes;

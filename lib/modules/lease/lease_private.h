@@ -66,7 +66,7 @@ struct sl_contender {
     bool lacks_groups;
     uint64_t same_list_ns; /* when its voter list counts as ours; 0 if different or unknown */
     uint64_t silent_ns;    /* send time of the first ASK since its last reply, or 0 */
-    uint64_t ask_sent_ns;     /* send time of the ASK that returned `roles`, or 0 */
+    uint64_t ask_sent_ns;  /* send time of the ASK that returned `roles`, or 0 */
     uint32_t number;       /* sequence number of that ASK */
     uint64_t round_trip_ns;
     uint8_t roles[SL_OWNER_GROUPS_MAX];         /* enum sl_role, by group */
@@ -78,11 +78,11 @@ struct sl_voter {
     uint64_t id;
     struct sl_contender as_contender;
     bool refuses_list;
-    bool has_agreed;       /* it has accepted our list, or the list came from a checked reload */
-    uint64_t last_reply_ns;     /* time of its latest reply of any kind */
-    struct sl_grant grant; /* its latest reply without SL_GRANT_NO_VOTE */
-    uint64_t ask_sent_ns;     /* send time of the ASK that returned `grant`, or 0 */
-    uint64_t grant_rx_ns;  /* arrival time of `grant` */
+    bool has_agreed;        /* it has accepted our list, or the list came from a checked reload */
+    uint64_t last_reply_ns; /* time of its latest reply of any kind */
+    struct sl_grant grant;  /* its latest reply without SL_GRANT_NO_VOTE */
+    uint64_t ask_sent_ns;   /* send time of the ASK that returned `grant`, or 0 */
+    uint64_t grant_rx_ns;   /* arrival time of `grant` */
     uint64_t round_trip_ns;
     uint64_t has_list_ns; /* when it was first seen with our list, or 0 */
     uint16_t version;
@@ -95,7 +95,7 @@ struct sl_group {
     struct sl_group_id id;
     uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
     uint32_t self;                                /* this node's index there, or SL_LEASE_NOBODY */
-    uint32_t blockers;                           /* bitmask of enum sl_owner_reason */
+    uint32_t blockers;                            /* bitmask of enum sl_owner_reason */
     struct sl_contender *contenders[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
     bool is_wanted;         /* ASKs request this group */
@@ -106,11 +106,11 @@ struct sl_group {
     uint64_t until_ns;      /* fence deadline, or 0 if not serving; read by any thread */
     uint64_t try_ns;        /* time of the next attempt, or 0 if none is scheduled */
     uint64_t try_end_ns;    /* when an unsuccessful attempt releases its votes */
-    uint64_t holdoff_ns;       /* earliest time for the next attempt */
-    uint64_t preempt_ns;  /* when to preempt a lower-priority owner */
-    uint32_t preempt_count;    /* consecutive preemptions that did not last */
-    bool is_preempting;    /* the last REQUEST was a preemption */
-    uint64_t preempted_ns; /* when the last preemption was accepted */
+    uint64_t holdoff_ns;    /* earliest time for the next attempt */
+    uint64_t preempt_ns;    /* when to preempt a lower-priority owner */
+    uint32_t preempt_count; /* consecutive preemptions that did not last */
+    bool is_preempting;     /* the last REQUEST was a preemption */
+    uint64_t preempted_ns;  /* when the last preemption was accepted */
     uint64_t offer_ns;      /* when an impaired owner next offers the group */
     uint64_t last_owner_id;
     bool needs_successor; /* this node was eligible when the pending drain began */
@@ -173,10 +173,10 @@ struct sl_lease {
     uint32_t number;                 /* sequence number of the latest ASK */
     uint64_t sent_ns[SL_LEASE_ASKS]; /* ring indexed by sequence number; 0 if unused */
     uint64_t renew_ns;               /* when an owner sends the next ASK */
-    uint64_t step_ns;  /* protocol time unit: about 1.5 times the slowest voter's RTT */
+    uint64_t step_ns;        /* protocol time unit: about 1.5 times the slowest voter's RTT */
     uint64_t quorum_lost_ns; /* when a majority stopped replying, or 0 while it replies */
-    uint32_t retries;  /* backoff exponent for unsuccessful ASKs */
-    uint32_t repeats;  /* remaining ASKs that announce a release */
+    uint32_t retries;        /* backoff exponent for unsuccessful ASKs */
+    uint32_t repeats;        /* remaining ASKs that announce a release */
     bool must_send_ask;
     uint64_t handover_ns; /* when to send queued HANDOVERs, or 0 */
 
@@ -295,7 +295,7 @@ enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl
 void sl_group_start_acquire(struct sl_lease *l, struct sl_group *g);
 /* Open the fence, or extend it, until `until_ns`. The deadline is never shortened. */
 void sl_group_open_fence(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
-                    enum sl_owner_reason reason);
+                         enum sl_owner_reason reason);
 /* Closes the host's fence. */
 void sl_group_close_fence(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason);
 /* Close the fence and then release the votes. */
@@ -310,7 +310,7 @@ void sl_report_voters(struct sl_lease *l);
 void sl_voter_start(struct sl_lease *l);
 /* Process an ASK and fill in the GRANT. Return false if no reply should be sent. */
 bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
-                     struct sl_grant *grant);
+                         struct sl_grant *grant);
 /** Return an upper bound on the group IDs that sl_voter_handle_ask() compares for this ASK. */
 uint32_t sl_voter_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
 /* Shorten a GRANT by merging multiple holders into one with ID 0 and the earliest expiry. */
@@ -320,7 +320,7 @@ void sl_voter_merge_holders(struct sl_grant *grant);
  * or NULL.
  */
 const struct sl_requester *sl_voter_holder(const struct sl_lease *l, uint32_t group,
-                                       const struct sl_requester *except);
+                                           const struct sl_requester *except);
 
 void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list);
 /* Return NULL if the member is not a voter. */
@@ -345,7 +345,7 @@ void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_reques
                                struct sl_grant *grant);
 void sl_contenders_handle_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
 void sl_contender_handle_grant(const struct sl_lease *l, struct sl_contender *r,
-                       const struct sl_grant *grant);
+                               const struct sl_grant *grant);
 struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const struct sl_group *g);
 
 /* candidate.c */

@@ -45,8 +45,8 @@ struct sl_group_ids {
 };
 
 struct sl_ask {
-    uint64_t voter_id; /* the recipient, which prevents replay to another voter */
-    uint64_t instance_id;     /* random; voters treat each instance as a separate candidate */
+    uint64_t voter_id;    /* the recipient, which prevents replay to another voter */
+    uint64_t instance_id; /* random; voters treat each instance as a separate candidate */
     uint32_t number;
     uint16_t version; /* version of the voter list */
     uint16_t lease_duration_ms;

@@ -41,7 +41,7 @@ void sl_ownership_require_confirmation(struct sl_engine *engine, sl_owner_confir
 
 struct sl_owner_blocker {
     uint32_t group;      /* or SL_OWNER_ALL_GROUPS */
-    uint32_t reason;        /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE */
+    uint32_t reason;     /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE */
     uint32_t is_present; /* 0 clears the blocker */
 };
 
@@ -84,11 +84,11 @@ int sl_ownership_propose_voters(struct sl_engine *engine, uint64_t now_ns, const
  * instance, and grants no votes for 4 s. Takes no arguments.
  */
 int sl_ownership_report_snapshot(struct sl_engine *engine, uint64_t now_ns, const void *none,
-                               uint32_t bytes);
+                                 uint32_t bytes);
 
 /* Emit VIP_ACQUIRED again if this node serves the group. The argument is a uint32_t group index. */
 int sl_ownership_reemit_acquired(struct sl_engine *engine, uint64_t now_ns, const void *group,
-                              uint32_t bytes);
+                                 uint32_t bytes);
 
 /* ---- reports; any thread ---- */
 

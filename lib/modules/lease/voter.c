@@ -13,12 +13,14 @@
 
 #define NO_VOTE SL_OWNER_VOTES_MAX
 
-static uint16_t encode_holder(const struct sl_granted_votes *p, const struct sl_requester *requester)
+static uint16_t encode_holder(const struct sl_granted_votes *p,
+                              const struct sl_requester *requester)
 {
     return (uint16_t)(1 + (requester - p->requesters));
 }
 
-static const struct sl_requester *unexpired_holder(const struct sl_lease *l, const struct sl_vote *vote)
+static const struct sl_requester *unexpired_holder(const struct sl_lease *l,
+                                                   const struct sl_vote *vote)
 {
     const struct sl_requester *holder =
         vote->holder == 0 ? NULL : &l->vote_table.requesters[vote->holder - 1];
@@ -26,7 +28,7 @@ static const struct sl_requester *unexpired_holder(const struct sl_lease *l, con
 }
 
 const struct sl_requester *sl_voter_holder(const struct sl_lease *l, uint32_t vote,
-                                       const struct sl_requester *except)
+                                           const struct sl_requester *except)
 {
     const struct sl_granted_votes *p = &l->vote_table;
     const struct sl_vote *own = &p->all[vote];
@@ -70,7 +72,7 @@ static void free_expired_requesters(struct sl_lease *l, uint64_t id)
 }
 
 static struct sl_requester *find_requester(struct sl_granted_votes *p, uint64_t id,
-                                       uint64_t instance_id)
+                                           uint64_t instance_id)
 {
     for (struct sl_requester *a = p->requesters; a < p->requesters + SL_OWNER_REQUESTERS_MAX; a++) {
         if (a->id == id && a->instance_id == instance_id)
@@ -114,7 +116,7 @@ static uint32_t ref_vote_entry(struct sl_granted_votes *p, const struct sl_group
 
 /* Return NULL if a table is full or the member has too many instances. */
 static struct sl_requester *add_requester(struct sl_granted_votes *p, uint64_t id,
-                                      const struct sl_ask *ask)
+                                          const struct sl_ask *ask)
 {
     struct sl_requester *requester = find_requester(p, 0, 0);
     uint32_t instances = 0;
@@ -145,7 +147,8 @@ static bool has_overlapping_groups(const struct sl_group_ids *groups)
     return false;
 }
 
-static struct sl_requester *admit_requester(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
+static struct sl_requester *admit_requester(struct sl_lease *l, uint64_t id,
+                                            const struct sl_ask *ask)
 {
     /* No valid configuration has such a list, and each overlap costs a scan of the vote table. */
     if (has_overlapping_groups(&ask->groups))
@@ -221,8 +224,8 @@ static bool is_allowed_candidate(const struct sl_lease *l, uint32_t vote, uint64
     return true;
 }
 
-static void grant_votes(struct sl_lease *l, struct sl_requester *requester, const struct sl_ask *ask,
-                        struct sl_grant *grant)
+static void grant_votes(struct sl_lease *l, struct sl_requester *requester,
+                        const struct sl_ask *ask, struct sl_grant *grant)
 {
     const uint64_t duration_ns = ask->lease_duration_ms * SL_LEASE_MS;
     /* Release first, so that extending until_ns does not revive an expired vote. */
@@ -274,13 +277,12 @@ static bool accept_voter_list(struct sl_lease *l, const struct sl_ask *ask)
     }
     if (ask->version != p->version || ask->voters_hash != p->voters_hash)
         return ask->version == p->version + 1;
-    p->in_use_ns =
-        sl_lease_max(p->in_use_ns, l->now_ns + 2 * ask->lease_duration_ms * SL_LEASE_MS);
+    p->in_use_ns = sl_lease_max(p->in_use_ns, l->now_ns + 2 * ask->lease_duration_ms * SL_LEASE_MS);
     return true;
 }
 
 bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
-                     struct sl_grant *grant)
+                         struct sl_grant *grant)
 {
     struct sl_lease *l = e->lease;
     struct sl_granted_votes *p = &l->vote_table;
@@ -288,7 +290,8 @@ bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *
     if (e->phase == SL_PHASE_JOINING && !e->name_is_free)
         return false;
     const bool is_accepted = accept_voter_list(l, ask);
-    *grant = (struct sl_grant){.instance_id = ask->instance_id, .number = ask->number, .version = p->version};
+    *grant = (struct sl_grant){
+        .instance_id = ask->instance_id, .number = ask->number, .version = p->version};
     grant->flags |= is_accepted ? 0 : SL_GRANT_OTHER_LIST;
     grant->flags |= ask->voters_hash == l->voters_hash ? SL_GRANT_SAME_LIST : 0;
     struct sl_requester *requester = find_requester(p, id, ask->instance_id);

@@ -299,8 +299,9 @@ static void handle_digests(struct sl_compare *c, const struct sl_digest *d)
         map[i / 8] |= (uint8_t)(0x80 >> i % 8);
         unequal++;
     }
-    uint32_t each_bytes = SL_DIGEST_HEAD_BYTES +
-                          4 * (should_list_items(c, depth) ? ITEMS_LISTED : 1u << SL_COMPARE_SPLIT_BITS);
+    uint32_t each_bytes =
+        SL_DIGEST_HEAD_BYTES +
+        4 * (should_list_items(c, depth) ? ITEMS_LISTED : 1u << SL_COMPARE_SPLIT_BITS);
     if (d->depth == 0 && d->bits >= 3 && unequal * each_bytes > c->capacity - c->length_bytes)
         write_diff_bitmap(c, d, map);
     uint32_t bits = choose_split_bits(c, depth, unequal);

@@ -44,20 +44,20 @@ struct sl_compare {
     uint32_t capacity;
 
     /* results */
-    uint32_t length_bytes; /* written to out */
-    uint32_t request_bytes;   /* bytes of written records that expect a reply */
-    uint32_t written;      /* number of item records written */
-    bool is_truncated;         /* an item record did not fit */
-    uint64_t covered_id;   /* last ID compared; below last_id if space or budget ran out */
-    uint32_t searched;     /* WANT entries searched */
+    uint32_t length_bytes;  /* written to out */
+    uint32_t request_bytes; /* bytes of written records that expect a reply */
+    uint32_t written;       /* number of item records written */
+    bool is_truncated;      /* an item record did not fit */
+    uint64_t covered_id;    /* last ID compared; below last_id if space or budget ran out */
+    uint32_t searched;      /* WANT entries searched */
 };
 
 /* Write the reply to all DIGESTS, ITEMS, and WANT records. Other records are skipped. */
 void sl_compare_build_reply(struct sl_compare *c, const uint8_t *records, uint32_t bytes);
 
 /*
- * Like sl_compare_build_reply(), for the BUCKETS records of non-member stores (WIRE.md, "Comparison of
- * state"). Sets live_count.
+ * Like sl_compare_build_reply(), for the BUCKETS records of non-member stores (WIRE.md, "Comparison
+ * of state"). Sets live_count.
  */
 void sl_compare_buckets_build_reply(struct sl_compare *c, const uint8_t *records, uint32_t bytes);
 /*

@@ -15,8 +15,8 @@ static inline bool sl_compare_charge_work(struct sl_compare *c, uint32_t items)
 }
 
 /* Initialize an iterator over the items of a bucket that are within first_id..last_id. */
-static inline void sl_compare_range_init(const struct sl_compare *c, uint32_t depth, uint32_t bucket,
-                                    struct sl_store_range *range)
+static inline void sl_compare_range_init(const struct sl_compare *c, uint32_t depth,
+                                         uint32_t bucket, struct sl_store_range *range)
 {
     uint64_t first = sl_bucket_first_id(depth, bucket), last = sl_bucket_last_id(depth, bucket);
     if (first < c->first_id)
@@ -37,7 +37,7 @@ static inline uint32_t sl_compare_estimate_work(const struct sl_compare *c, uint
 
 /* Compute the sums of a bucket's sub-buckets. Returns false if that exceeds the work budget. */
 static inline bool sl_compare_get_sums(struct sl_compare *c, uint32_t depth, uint32_t bucket,
-                                   uint32_t bits, uint64_t *sums)
+                                       uint32_t bits, uint64_t *sums)
 {
     if (!sl_store_has_cached_sums(c->store, depth + bits) &&
         !sl_compare_charge_work(c, sl_compare_estimate_work(c, depth)))

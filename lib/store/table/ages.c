@@ -11,7 +11,7 @@ bool sl_ages_create(struct sl_ages *ages, struct sl_arena *arena, uint32_t max_i
 }
 
 uint32_t sl_ages_next_expired(struct sl_ages *ages, const struct sl_store *store,
-                           const uint64_t *keep_ns, uint64_t now_ns, uint32_t *slots)
+                              const uint64_t *keep_ns, uint64_t now_ns, uint32_t *slots)
 {
     const struct sl_kind *kind = store->config.kind;
     while (*slots > 0) {

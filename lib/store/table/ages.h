@@ -28,6 +28,6 @@ static inline void sl_ages_touch(struct sl_ages *ages, uint32_t slot, uint64_t n
  * each. Returns the tombstone's slot, or SL_SLOT_NONE.
  */
 uint32_t sl_ages_next_expired(struct sl_ages *ages, const struct sl_store *store,
-                           const uint64_t *keep_ns, uint64_t now_ns, uint32_t *slots);
+                              const uint64_t *keep_ns, uint64_t now_ns, uint32_t *slots);
 
 __END_DECLS

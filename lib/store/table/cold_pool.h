@@ -19,10 +19,10 @@
 
 __BEGIN_DECLS
 
-#define SL_COLD_UNIT_BYTES  8
-#define SL_COLD_SIZE_WORDS  3
-#define SL_COLD_UNITS_MAX   (SL_COLD_SIZE_WORDS * 64 - 5) /* maximum record size */
-#define SL_COLD_PREV_FREE 0x80000000u /* link flag: the preceding block is free */
+#define SL_COLD_UNIT_BYTES 8
+#define SL_COLD_SIZE_WORDS 3
+#define SL_COLD_UNITS_MAX  (SL_COLD_SIZE_WORDS * 64 - 5) /* maximum record size */
+#define SL_COLD_PREV_FREE  0x80000000u /* link flag: the preceding block is free */
 
 /* Records are addressed by reference: an offset in units, below 2^31. Reference 0 is null. */
 struct sl_cold_pool {

@@ -31,9 +31,9 @@ struct sl_item {
 };
 
 struct sl_kind {
-    uint64_t tombstone_bits;   /* any of these state word bits marks a tombstone */
-    uint32_t status_bits; /* number of low bits that hold the status */
-    uint64_t local_bits;  /* status bits that are never transmitted */
+    uint64_t tombstone_bits; /* any of these state word bits marks a tombstone */
+    uint32_t status_bits;    /* number of low bits that hold the status */
+    uint64_t local_bits;     /* status bits that are never transmitted */
 
     /* Return the size of a cold record. NULL if this kind has no cold records. */
     size_t (*cold_bytes)(const void *cold);

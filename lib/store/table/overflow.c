@@ -92,7 +92,7 @@ static uint32_t first_leaf(const struct sl_overflow *tree, uint32_t node, uint64
 }
 
 bool sl_overflow_find_first(const struct sl_overflow *tree, uint64_t first_id, uint64_t last_id,
-                       uint32_t *slot)
+                            uint32_t *slot)
 {
     const uint32_t root = LOAD(tree->root);
     const uint32_t leaf = root == 0 ? 0 : first_leaf(tree, root, first_id);

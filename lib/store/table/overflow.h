@@ -36,7 +36,7 @@ void sl_overflow_add_hash(struct sl_overflow *tree, uint64_t id, uint64_t change
 
 /* Find the slot of the lowest ID in first_id..last_id. Returns false if the range is empty. */
 bool sl_overflow_find_first(const struct sl_overflow *tree, uint64_t first_id, uint64_t last_id,
-                       uint32_t *slot);
+                            uint32_t *slot);
 /* Return the hash sum of first_id..last_id. A concurrent update may make the result inaccurate. */
 uint64_t sl_overflow_sum(const struct sl_overflow *tree, uint64_t first_id, uint64_t last_id);
 

@@ -35,11 +35,11 @@ struct sl_retired {
     void *retire_host;
     struct sl_retired_batch gathering, waiting;
     bool is_waiting;
-    bool has_work;                     /* some objects have not been reclaimed yet */
-    struct sl_retire_ticket ticket;    /* tracks the grace period of `waiting` */
-    struct sl_retired_list free_slots; /* `last` is unused */
+    bool has_work;                      /* some objects have not been reclaimed yet */
+    struct sl_retire_ticket ticket;     /* tracks the grace period of `waiting` */
+    struct sl_retired_list free_slots;  /* `last` is unused */
     struct sl_retired_list reclaimable; /* past their grace period, but not yet freed */
-    uint64_t returned_count;           /* total cold records freed */
+    uint64_t returned_count;            /* total cold records freed */
 };
 
 /* Retires a slot or a cold record that new readers can no longer find. */

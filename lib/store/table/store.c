@@ -176,8 +176,8 @@ int sl_store_reserve(struct sl_store *store, uint64_t id, size_t cold_bytes,
     return 0;
 }
 
-void sl_store_add(struct sl_store *store, const struct sl_store_reservation *reservation, uint64_t id,
-                  uint64_t word)
+void sl_store_add(struct sl_store *store, const struct sl_store_reservation *reservation,
+                  uint64_t id, uint64_t word)
 {
     SL_ASSERT(word != 0);
     if (store->cold != NULL)
@@ -312,8 +312,8 @@ static void sub_bucket_sums_add(void *context, uint64_t id, uint64_t word)
             sl_store_item_hash(ctx->store, id, word);
 }
 
-void sl_store_bucket_sums(const struct sl_store *store, uint32_t depth, uint32_t bucket, uint32_t bits,
-                   uint64_t *sums)
+void sl_store_bucket_sums(const struct sl_store *store, uint32_t depth, uint32_t bucket,
+                          uint32_t bits, uint64_t *sums)
 {
     uint32_t count = 1u << bits;
     if (sl_store_has_cached_sums(store, depth + bits)) {
@@ -325,6 +325,6 @@ void sl_store_bucket_sums(const struct sl_store *store, uint32_t depth, uint32_t
         sums[i] = sl_overflow_sum(&store->table.overflow, sl_bucket_first_id(depth + bits, part),
                                   sl_bucket_last_id(depth + bits, part));
     struct sub_bucket_sums ctx = {store, sums, depth + bits, count - 1};
-    sl_table_visit(&store->table, sl_bucket_first_id(depth, bucket), sl_bucket_last_id(depth, bucket),
-                   sub_bucket_sums_add, &ctx);
+    sl_table_visit(&store->table, sl_bucket_first_id(depth, bucket),
+                   sl_bucket_last_id(depth, bucket), sub_bucket_sums_add, &ctx);
 }

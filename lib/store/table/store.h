@@ -38,7 +38,7 @@ struct sl_store_config {
     uint32_t max_items;        /* number of slots, for live items and tombstones */
     uint32_t load_percent;     /* 5..95: cells = max_items * 100 / load_percent */
     uint32_t cold_bytes_mean;  /* pool space per item; 0 disables cold records */
-    uint32_t cold_bytes_max;  /* maximum cold record size; 0 selects the default */
+    uint32_t cold_bytes_max;   /* maximum cold record size; 0 selects the default */
     /*
      * Extra pool space for replaced records that await a grace period. 0 selects enough for one
      * engine step.
@@ -211,8 +211,8 @@ static inline bool sl_store_range_next(struct sl_store_range *range, struct sl_i
  * Get the hash sums of the live items in each of a bucket's 2^bits sub-buckets. Levels deeper than
  * the hash tree require a scan of the bucket. Requires bits <= 8 and depth + bits <= 32.
  */
-void sl_store_bucket_sums(const struct sl_store *store, uint32_t depth, uint32_t bucket, uint32_t bits,
-                   uint64_t *sums);
+void sl_store_bucket_sums(const struct sl_store *store, uint32_t depth, uint32_t bucket,
+                          uint32_t bits, uint64_t *sums);
 static inline bool sl_store_has_cached_sums(const struct sl_store *store, uint32_t depth)
 {
     return depth <= store->tree.depth;
@@ -241,8 +241,8 @@ struct sl_store_reservation {
  */
 int sl_store_reserve(struct sl_store *store, uint64_t id, size_t cold_bytes,
                      struct sl_store_reservation *reservation);
-void sl_store_add(struct sl_store *store, const struct sl_store_reservation *reservation, uint64_t id,
-                  uint64_t word);
+void sl_store_add(struct sl_store *store, const struct sl_store_reservation *reservation,
+                  uint64_t id, uint64_t word);
 
 /* Set an item's state word, which must be greater than the current one. */
 void sl_store_advance_word(struct sl_store *store, uint32_t slot, uint64_t word);
@@ -264,7 +264,7 @@ void sl_store_erase(struct sl_store *store, uint32_t slot);
 
 /* Return whether `slot` (below max_items) holds this ID and, if so, set *word to its state word. */
 static inline bool sl_store_slot_has_id(const struct sl_store *store, uint32_t slot, uint64_t id,
-                                       uint64_t *word)
+                                        uint64_t *word)
 {
     const struct sl_cell *cell = sl_table_cell(&store->table, slot);
     if (cell == NULL || cell->id != id)

@@ -56,7 +56,8 @@ static inline size_t sl_cold_text_bytes(const struct sl_cold *cold)
 /* Return the member's endpoint in the second plane. The port is 0 if it has none. */
 static inline struct sl_endpoint sl_cold_second_endpoint(const struct sl_cold *cold)
 {
-    return sl_fields_second_endpoint(cold->text + cold->name_bytes + cold->zone_bytes, cold->fields_bytes);
+    return sl_fields_second_endpoint(cold->text + cold->name_bytes + cold->zone_bytes,
+                                     cold->fields_bytes);
 }
 
 /* Return the member's public key, or NULL if its claim is unsigned. */

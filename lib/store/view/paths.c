@@ -40,7 +40,7 @@ struct sl_endpoint sl_paths_choose(const struct sl_fast *fast, uint32_t slot,
 }
 
 struct sl_endpoint sl_paths_choose_latest(const struct sl_fast *fast, uint32_t slot,
-                                   const struct sl_cold *cold)
+                                          const struct sl_cold *cold)
 {
     const struct sl_paths *paths = fast->paths;
     const uint32_t preferred =

@@ -15,7 +15,7 @@ __BEGIN_DECLS
 enum sl_plane_state {
     SL_PLANE_UP,
     SL_PLANE_PARTIAL, /* reported down, but some members reply, so paths are rated individually */
-    SL_PLANE_SILENT, /* many members are unresponsive in this plane */
+    SL_PLANE_SILENT,  /* many members are unresponsive in this plane */
     SL_PLANE_NO_LINK,
 };
 
@@ -80,11 +80,11 @@ struct sl_endpoint sl_paths_choose(const struct sl_fast *fast, uint32_t slot,
 
 /* Like sl_paths_choose(), preferring the plane of the latest reply. */
 struct sl_endpoint sl_paths_choose_latest(const struct sl_fast *fast, uint32_t slot,
-                                   const struct sl_cold *cold);
+                                          const struct sl_cold *cold);
 
 /* Return the destination for frames other than probes. The port is 0 if there is none. */
 static inline struct sl_endpoint sl_paths_default_address(const struct sl_fast *fast, uint32_t slot,
-                                                const struct sl_cold *cold)
+                                                          const struct sl_cold *cold)
 {
     return fast->paths == NULL ? sl_paths_address(fast, cold, 0)
                                : sl_paths_choose_latest(fast, slot, cold);

@@ -31,9 +31,9 @@ struct sl_fast {
     const struct sl_view *view;
     /* Indexed by enum sl_store_kind. An entry is NULL if the node has no such store. */
     const struct sl_store *stores[SL_STORE_KINDS];
-    const struct sl_view_summary *summary;  /* the view's summary */
-    const struct sl_rumor_block *block; /* RCU-published; load with acquire; NULL = no rumors */
-    const struct sl_denied *denied;     /* load with acquire; NULL until a member is denied */
+    const struct sl_view_summary *summary; /* the view's summary */
+    const struct sl_rumor_block *block;    /* RCU-published; load with acquire; NULL = no rumors */
+    const struct sl_denied *denied;        /* load with acquire; NULL until a member is denied */
     uint64_t self_id;
     /*
      * First state word of this generation or, if the name's previous holder was dead at join time,
@@ -53,7 +53,7 @@ struct sl_fast {
     uint32_t pmtu_bytes_min; /* smallest frame size limit of any zone; load relaxed */
     uint64_t
         bandwidth_limit; /* current bandwidth limit, RX plus TX bytes per second; load relaxed */
-    uint64_t word_max;  /* highest state word currently accepted; load relaxed */
+    uint64_t word_max;   /* highest state word currently accepted; load relaxed */
     uint32_t piggyback_bytes_per_second; /* piggyback budget shared by all lanes */
     uint32_t message_bandwidth_limit;    /* bytes per second, or 0 if there is no limit */
     /*

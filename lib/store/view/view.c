@@ -401,7 +401,8 @@ static bool address_differs(const struct sl_cold *stored, const struct sl_identi
 {
     if (plane != 0) {
         const struct sl_endpoint before = sl_cold_second_endpoint(stored);
-        const struct sl_endpoint now = sl_fields_second_endpoint(identity->fields, identity->fields_bytes);
+        const struct sl_endpoint now =
+            sl_fields_second_endpoint(identity->fields, identity->fields_bytes);
         return !sl_endpoint_equal(&before, &now);
     }
     struct sl_identity before = sl_cold_identity(stored);
@@ -410,7 +411,7 @@ static bool address_differs(const struct sl_cold *stored, const struct sl_identi
 }
 
 bool sl_view_address_differs(const struct sl_view *view, uint32_t slot,
-                       const struct sl_identity *identity)
+                             const struct sl_identity *identity)
 {
     const struct sl_cold *stored = sl_view_cold(view, slot);
     return address_differs(stored, identity, 0) || address_differs(stored, identity, 1);

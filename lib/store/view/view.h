@@ -194,8 +194,8 @@ int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
 /* Set a member's state word, which must be greater than the current one, and update the summary. */
 void sl_view_advance_word(struct sl_view *view, uint32_t slot, uint64_t word);
 
-/* Like sl_view_advance_word(), for a member that an operator removed. The word has status LEFT and may
- * equal the one that the member itself set. */
+/* Like sl_view_advance_word(), for a member that an operator removed. The word has status LEFT and
+ * may equal the one that the member itself set. */
 void sl_view_mark_removed(struct sl_view *view, uint32_t slot, uint64_t word);
 
 /*
@@ -220,7 +220,7 @@ void sl_view_erase(struct sl_view *view, uint32_t slot);
 
 /* Return whether `slot` (below max_members) holds this ID and, if so, set *word. */
 static inline bool sl_view_slot_has_id(const struct sl_view *view, uint32_t slot, uint64_t id,
-                                      uint64_t *word)
+                                       uint64_t *word)
 {
     return sl_store_slot_has_id(sl_view_store(view), slot, id, word);
 }
@@ -246,6 +246,6 @@ struct sl_view_summary *sl_view_summary_mutable(struct sl_view *view);
 
 /* Return whether the identity's addresses differ from those stored for this slot. */
 bool sl_view_address_differs(const struct sl_view *view, uint32_t slot,
-                       const struct sl_identity *identity);
+                             const struct sl_identity *identity);
 
 __END_DECLS

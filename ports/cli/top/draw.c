@@ -11,8 +11,8 @@
 #include "lib/api/word.h"
 #include "ports/cli/member.h"
 #include "ports/cli/text.h"
-#include "ports/cli/top/summary.h"
 #include "ports/cli/top/screen.h"
+#include "ports/cli/top/summary.h"
 #include "ports/os/clocks.h"
 
 #define LABEL_COLUMNS    9
@@ -73,8 +73,8 @@ static int draw_metrics(const struct sl_top_node *node, int row)
         if (label == NULL)
             continue;
         sl_screen_put(row + used, 0, LABEL_COLUMNS, SL_STYLE_BOLD, label);
-        sl_screen_put(row + used, LABEL_COLUMNS, sl_screen_columns() - LABEL_COLUMNS, SL_STYLE_PLAIN,
-                      text);
+        sl_screen_put(row + used, LABEL_COLUMNS, sl_screen_columns() - LABEL_COLUMNS,
+                      SL_STYLE_PLAIN, text);
         used++;
     }
     return used;
@@ -116,9 +116,9 @@ static void draw_headings(int row, enum sl_top_column order, const int widths[SL
 static enum sl_style member_style(const struct sl_member_info *m)
 {
     static const enum sl_style styles[] = {[SL_TEXT_GREEN] = SL_STYLE_OK,
-                                          [SL_TEXT_YELLOW] = SL_STYLE_WARNING,
-                                          [SL_TEXT_RED] = SL_STYLE_ERROR,
-                                          [SL_TEXT_FAINT] = SL_STYLE_PLAIN};
+                                           [SL_TEXT_YELLOW] = SL_STYLE_WARNING,
+                                           [SL_TEXT_RED] = SL_STYLE_ERROR,
+                                           [SL_TEXT_FAINT] = SL_STYLE_PLAIN};
     return styles[sl_member_color(m)];
 }
 
@@ -183,7 +183,8 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
     if (rows == NULL || lines < 2)
         return free(rows);
     const size_t wanted = view->selected + 2 * (size_t)lines;
-    size_t count = sl_top_roster_select_rows(&node->roster, view->filter, view->order, wanted, rows);
+    size_t count =
+        sl_top_roster_select_rows(&node->roster, view->filter, view->order, wanted, rows);
     uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
     update_selection(view, rows, count, (size_t)lines - 2);
     if (view->first + view->page > wanted) { /* the selection moved beyond the sorted rows */

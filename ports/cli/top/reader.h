@@ -17,7 +17,7 @@ struct sl_top_node {
     struct sl_stats_snapshot before, after; /* `before` is empty until the second poll */
     struct sl_top_roster roster;
     struct sl_top_events events;
-    json_t *problems;              /* reply to the "problems" request */
+    json_t *problems;             /* reply to the "problems" request */
     json_t *neighbors, *sessions; /* arrays of fast-probe neighbors and BFD sessions */
 };
 

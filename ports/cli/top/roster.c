@@ -19,7 +19,8 @@ void sl_top_events_add(struct sl_top_events *events, const json_t *event)
     *e = (struct sl_top_event){
         .id = sl_json_id(event, "id"),
         .time_ns = sl_json_number(event, "time_ns"),
-        .status = sl_member_status_from_name(sl_json_field_equals(event, "previous_status", status) ? "" : status),
+        .status = sl_member_status_from_name(
+            sl_json_field_equals(event, "previous_status", status) ? "" : status),
     };
     FILE *out = fmemopen(e->text, sizeof(e->text) - 1, "w");
     if (out == NULL)
@@ -157,7 +158,7 @@ static void partial_sort(struct sl_top_row *rows, size_t count, size_t wanted,
 }
 
 size_t sl_top_roster_select_rows(const struct sl_top_roster *roster, const char *filter,
-                          enum sl_top_column order, size_t wanted, struct sl_top_row *rows)
+                                 enum sl_top_column order, size_t wanted, struct sl_top_row *rows)
 {
     size_t count = 0;
     for (const struct sl_top_slice *s = roster->slices; s < roster->slices + SL_SLICES; s++) {

@@ -30,7 +30,8 @@ struct sl_top_events {
 void sl_top_events_add(struct sl_top_events *events, const json_t *event);
 
 /* Return the event `back` positions before the newest, or NULL if the ring does not hold it. */
-const struct sl_top_event *sl_top_events_get_recent(const struct sl_top_events *events, size_t back);
+const struct sl_top_event *sl_top_events_get_recent(const struct sl_top_events *events,
+                                                    size_t back);
 
 struct sl_top_entry {
     uint64_t since_ns; /* CLOCK_REALTIME of the last status change, or 0 if unknown */
@@ -74,6 +75,6 @@ struct sl_top_row {
  * first `wanted` rows are sorted; `wanted` must be at least 1.
  */
 size_t sl_top_roster_select_rows(const struct sl_top_roster *roster, const char *filter,
-                          enum sl_top_column order, size_t wanted, struct sl_top_row *rows);
+                                 enum sl_top_column order, size_t wanted, struct sl_top_row *rows);
 
 __END_DECLS

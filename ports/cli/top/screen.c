@@ -24,8 +24,9 @@ static void init_styles(void)
     styles[SL_STYLE_REVERSE] = A_REVERSE;
     if (!has_colors() || (no_color != NULL && no_color[0] != '\0'))
         return;
-    static const short colors[SL_STYLE_COUNT] = {
-        [SL_STYLE_OK] = COLOR_GREEN, [SL_STYLE_WARNING] = COLOR_YELLOW, [SL_STYLE_ERROR] = COLOR_RED};
+    static const short colors[SL_STYLE_COUNT] = {[SL_STYLE_OK] = COLOR_GREEN,
+                                                 [SL_STYLE_WARNING] = COLOR_YELLOW,
+                                                 [SL_STYLE_ERROR] = COLOR_RED};
     start_color();
     use_default_colors();
     for (short style = SL_STYLE_OK; style < SL_STYLE_COUNT; style++) {

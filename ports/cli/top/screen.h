@@ -10,8 +10,8 @@
 enum sl_style {
     SL_STYLE_PLAIN,
     SL_STYLE_BOLD,
-    SL_STYLE_REVERSE,  /* reverse video, for headings and the selected member */
-    SL_STYLE_OK, /* green */
+    SL_STYLE_REVERSE, /* reverse video, for headings and the selected member */
+    SL_STYLE_OK,      /* green */
     SL_STYLE_WARNING,
     SL_STYLE_ERROR,
     SL_STYLE_COUNT

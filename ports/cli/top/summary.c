@@ -34,7 +34,8 @@ static double total_rate(const struct sl_stats_interval *v, const char *name)
     return sum;
 }
 
-static void write_traffic(FILE *out, const struct sl_top_node *node, const struct sl_stats_interval *v)
+static void write_traffic(FILE *out, const struct sl_top_node *node,
+                          const struct sl_stats_interval *v)
 {
     (void)node;
     fputs("received ", out);
@@ -66,7 +67,8 @@ static const struct sl_control_metric *next_drop_reason(const struct sl_stats_in
     return best;
 }
 
-static void write_drops(FILE *out, const struct sl_top_node *node, const struct sl_stats_interval *v)
+static void write_drops(FILE *out, const struct sl_top_node *node,
+                        const struct sl_stats_interval *v)
 {
     const struct sl_control_metric *drop = next_drop_reason(v, NULL);
     (void)node;
@@ -78,7 +80,8 @@ static void write_drops(FILE *out, const struct sl_top_node *node, const struct 
     }
 }
 
-static void write_workers(FILE *out, const struct sl_top_node *node, const struct sl_stats_interval *v)
+static void write_workers(FILE *out, const struct sl_top_node *node,
+                          const struct sl_stats_interval *v)
 {
     const char *comma = "load ";
     (void)node;
@@ -91,7 +94,8 @@ static void write_workers(FILE *out, const struct sl_top_node *node, const struc
     }
 }
 
-static void write_latency(FILE *out, const struct sl_top_node *node, const struct sl_stats_interval *v)
+static void write_latency(FILE *out, const struct sl_top_node *node,
+                          const struct sl_stats_interval *v)
 {
     static const struct {
         const char *label, *p50, *p99;
@@ -146,7 +150,8 @@ static void write_session(FILE *out, const json_t *s)
     fprintf(out, "%s %s for %s", address, sl_json_text(s, "state"), duration);
 }
 
-static void write_sessions(FILE *out, const struct sl_top_node *node, const struct sl_stats_interval *v)
+static void write_sessions(FILE *out, const struct sl_top_node *node,
+                           const struct sl_stats_interval *v)
 {
     (void)v;
     write_list(out, node->sessions, write_session);
@@ -163,7 +168,7 @@ static const struct {
 };
 
 const char *sl_top_format_summary(const struct sl_top_node *node, size_t number,
-                          char text[SL_TOP_LINE_BYTES])
+                                  char text[SL_TOP_LINE_BYTES])
 {
     struct sl_stats_interval view = {
         .before = &node->before,

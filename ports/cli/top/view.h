@@ -14,7 +14,7 @@ struct sl_top_view {
     char filter[SL_TOP_FILTER_BYTES];
     bool is_typing;  /* the filter is being edited */
     bool shows_help; /* the help screen is displayed */
-    size_t selected;   /* index of the selected row */
+    size_t selected; /* index of the selected row */
     uint64_t id;     /* selected member; the selection follows it, except in the first row */
     size_t first;    /* index of the first visible row */
     size_t page;     /* number of visible rows */

@@ -80,10 +80,10 @@ static void wrap_burst_function(struct direction *direction, eth_rx_burst_t *bur
 void sl_memif_guard_start(uint16_t ethdev_id)
 {
     struct rte_eth_fp_ops *ops = &rte_eth_fp_ops[ethdev_id];
-    wrap_burst_function(&directions[ethdev_id * SL_MEMIF_DIRECTIONS + SL_MEMIF_RX], &ops->rx_pkt_burst,
-                        &ops->rxq);
-    wrap_burst_function(&directions[ethdev_id * SL_MEMIF_DIRECTIONS + SL_MEMIF_TX], &ops->tx_pkt_burst,
-                        &ops->txq);
+    wrap_burst_function(&directions[ethdev_id * SL_MEMIF_DIRECTIONS + SL_MEMIF_RX],
+                        &ops->rx_pkt_burst, &ops->rxq);
+    wrap_burst_function(&directions[ethdev_id * SL_MEMIF_DIRECTIONS + SL_MEMIF_TX],
+                        &ops->tx_pkt_burst, &ops->txq);
 }
 
 static void close_device(void *argument)

@@ -19,7 +19,8 @@ static int handle_sample(struct sl_call *call)
     const char *key = sl_json_text(call->arguments, "key");
     if (!is_valid_key(key))
         return -EILSEQ;
-    return sl_call_submit(call, call->is_admin ? sl_aggregate_request : sl_aggregate_request_unprivileged,
+    return sl_call_submit(call,
+                          call->is_admin ? sl_aggregate_request : sl_aggregate_request_unprivileged,
                           key, strlen(key));
 }
 

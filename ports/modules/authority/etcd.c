@@ -273,8 +273,9 @@ static void fail_session(struct sl_etcd *e, const char *failure)
     cancel_all_calls(e);
     e->failures++;
     if (should_report_outage(e, now_ns))
-        sl_intake_report_unreachable(e->in, e->reason != NULL ? e->reason : failure,
-                       "check that etcd is running and accepts the credentials in [authority]");
+        sl_intake_report_unreachable(
+            e->in, e->reason != NULL ? e->reason : failure,
+            "check that etcd is running and accepts the credentials in [authority]");
     e->reason = NULL;
     e->server = (e->server + 1) % e->server_count;
     e->list_ns = e->beat_ns = SL_ETCD_NEVER;

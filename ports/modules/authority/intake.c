@@ -139,7 +139,8 @@ static bool verify_record(struct sl_intake *in, const char *where, const char *t
     return false;
 }
 
-uint64_t sl_intake_process_record(struct sl_intake *in, const char *where, const char *text, size_t bytes)
+uint64_t sl_intake_process_record(struct sl_intake *in, const char *where, const char *text,
+                                  size_t bytes)
 {
     struct sl_policy policy;
     uint64_t digest = sl_hash(&in->secret, text, bytes) | 1; /* 0 marks a free slot */
@@ -178,7 +179,8 @@ void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
         clear_alarm(in, SL_AUTHORITY_BAD_POLICY);
     if (count > in->max_count)
         in->max_count = count;
-    in->has_lost = revision < in->list_min_revision || revision > in->max_revision || count < in->list_min_count;
+    in->has_lost = revision < in->list_min_revision || revision > in->max_revision ||
+                   count < in->list_min_count;
     if (!in->has_lost) {
         clear_alarm(in, SL_AUTHORITY_LOST);
         return;

@@ -22,11 +22,11 @@ struct sl_intake {
     struct sl_intake_seen *seen;
     uint32_t seen_count, seen_capacity; /* the capacity is a power of two, or 0 */
     uint64_t max_revision;              /* highest revision of any verified record */
-    uint32_t max_count;                  /* highest record count seen; records are never deleted */
-    uint64_t list_min_revision;  /* max_revision at the start of the listing, which must reach it */
-    uint32_t list_min_count; /* max_count at the start of the listing */
-    bool has_lost;        /* the last listing was missing records */
-    bool list_has_bad;    /* an invalid record was seen since the listing started */
+    uint32_t max_count;                 /* highest record count seen; records are never deleted */
+    uint64_t list_min_revision; /* max_revision at the start of the listing, which must reach it */
+    uint32_t list_min_count;    /* max_count at the start of the listing */
+    bool has_lost;              /* the last listing was missing records */
+    bool list_has_bad;          /* an invalid record was seen since the listing started */
     bool raised[SL_AUTHORITY_ALARMS];
 };
 
@@ -41,7 +41,8 @@ void sl_intake_begin_list(struct sl_intake *in);
  * Verify and deliver a JSON record. `where` identifies it in messages. Return its revision, or
  * raise an alarm and return 0 if it is invalid.
  */
-uint64_t sl_intake_process_record(struct sl_intake *in, const char *where, const char *text, size_t bytes);
+uint64_t sl_intake_process_record(struct sl_intake *in, const char *where, const char *text,
+                                  size_t bytes);
 
 /*
  * Finish a listing of `count` valid records. `revision` is the maximum of their revisions and the

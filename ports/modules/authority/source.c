@@ -38,7 +38,8 @@ int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *l
 }
 
 /* A file store is local to one host, so it may legitimately lag behind other members. */
-void sl_authority_source_expect_records(struct sl_authority_source *source, uint64_t revision, uint32_t count)
+void sl_authority_source_expect_records(struct sl_authority_source *source, uint64_t revision,
+                                        uint32_t count)
 {
     struct sl_intake *in = &source->intake;
     if (source->etcd != NULL && revision > in->max_revision)

@@ -12,10 +12,10 @@ __BEGIN_DECLS
 
 /* Store alarms. Each remains active until the source clears it. */
 enum sl_authority_alarm {
-    SL_AUTHORITY_UNREACHABLE, /* the store cannot be read */
-    SL_AUTHORITY_BAD_POLICY,  /* a record is malformed or not signed by the authority */
-    SL_AUTHORITY_LOST,        /* records have disappeared */
-    SL_AUTHORITY_CLUSTER_MISMATCH,       /* the servers belong to different etcd clusters */
+    SL_AUTHORITY_UNREACHABLE,      /* the store cannot be read */
+    SL_AUTHORITY_BAD_POLICY,       /* a record is malformed or not signed by the authority */
+    SL_AUTHORITY_LOST,             /* records have disappeared */
+    SL_AUTHORITY_CLUSTER_MISMATCH, /* the servers belong to different etcd clusters */
     SL_AUTHORITY_ALARMS
 };
 
@@ -42,7 +42,7 @@ int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *l
  * source can detect that etcd has lost some.
  */
 void sl_authority_source_expect_records(struct sl_authority_source *source, uint64_t revision,
-                              uint32_t count);
+                                        uint32_t count);
 
 /* Close the source, which may be NULL. Must not be called from a callback. */
 void sl_authority_source_close(struct sl_authority_source *source);

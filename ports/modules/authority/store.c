@@ -60,7 +60,7 @@ bool sl_store_is_valid(const char *url)
 }
 
 void sl_store_format_key(const struct sl_authority_store *store, const char *name,
-                  char out[SL_ETCD_KEY_BYTES])
+                         char out[SL_ETCD_KEY_BYTES])
 {
     snprintf(out, SL_ETCD_KEY_BYTES, "%s/%s/%s", store->prefix, store->cluster, name);
 }

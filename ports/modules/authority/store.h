@@ -35,6 +35,6 @@ int sl_store_parse_servers(const char *url, char out[SL_ETCD_SERVERS][SL_ETCD_SE
 
 /* Format the etcd key "PREFIX/CLUSTER/NAME". */
 void sl_store_format_key(const struct sl_authority_store *store, const char *name,
-                  char out[SL_ETCD_KEY_BYTES]);
+                         char out[SL_ETCD_KEY_BYTES]);
 
 __END_DECLS

@@ -83,7 +83,8 @@ static void process_records(struct sl_watched_file *f, const json_t *root)
         char where[SL_STORE_URL_BYTES + 32];
         char *text = json_dumps(policy, JSON_COMPACT | JSON_ENCODE_ANY);
         snprintf(where, sizeof(where), "record %zu of %s", i + 1, f->path);
-        uint64_t revision = text != NULL ? sl_intake_process_record(f->in, where, text, strlen(text)) : 0;
+        uint64_t revision =
+            text != NULL ? sl_intake_process_record(f->in, where, text, strlen(text)) : 0;
         greatest = revision > greatest ? revision : greatest;
         count += revision != 0;
         free(text);

@@ -154,7 +154,8 @@ static int sign_with_next_revision(struct sl_writer *writer, const struct snapsh
                                    const struct timespec *now, struct sl_policy *policy)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(writer->store->cluster);
-    uint64_t last = writer->known_revision > snapshot->greatest ? writer->known_revision : snapshot->greatest;
+    uint64_t last =
+        writer->known_revision > snapshot->greatest ? writer->known_revision : snapshot->greatest;
     policy->revision = sl_revision_next(last, (uint64_t)now->tv_sec);
     if (policy->revision == 0)
         return report_invalid_clock(writer, now);
@@ -221,7 +222,8 @@ static int lock_store(struct sl_writer *writer, struct file_store *o)
     const char *directory = dirname(path);
     struct sl_process_name holder;
     o->directory = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    o->lock = o->directory < 0 ? -errno : sl_lock_file_acquire(o->lock_path, LOCK_TIMEOUT_MS, &holder);
+    o->lock =
+        o->directory < 0 ? -errno : sl_lock_file_acquire(o->lock_path, LOCK_TIMEOUT_MS, &holder);
     if (o->lock == -EBUSY)
         return set_writer_error(writer, EBUSY, "%s has held %s for %d s; end it, and try again",
                                 holder.text, o->lock_path, LOCK_TIMEOUT_MS / 1000);

@@ -26,9 +26,9 @@ struct sl_writer {
     bool is_right_key;
 
     /* Results. */
-    bool is_first;           /* the store had no records for this cluster */
-    uint8_t replaced;        /* operation of the replaced record, or SL_POLICY_OPERATIONS if none */
-    uint64_t sent_ns;        /* when it was written, CLOCK_REALTIME */
+    bool is_first;    /* the store had no records for this cluster */
+    uint8_t replaced; /* operation of the replaced record, or SL_POLICY_OPERATIONS if none */
+    uint64_t sent_ns; /* when it was written, CLOCK_REALTIME */
     char errbuf[SL_WRITER_ERRBUF_SIZE]; /* error message */
 };
 

@@ -13,15 +13,15 @@
 
 __BEGIN_DECLS
 
-#define SL_BFDD_RETRY_NS   SL_SECOND_NS   /* interval between connection attempts */
-#define SL_BFDD_BURST_NS   10000000ull    /* time for bfdd to fill a link with sessions */
-#define SL_BFDD_QUIET_NS   5000000000ull  /* a bfdd that is silent this long is logged */
-#define SL_BFDD_START_NS   60000000000ull /* sessions wait this long for bfdd to start */
-#define SL_BFDD_ROUND_NS   5000000000ull  /* pause between rounds that resend all states */
+#define SL_BFDD_RETRY_NS        SL_SECOND_NS   /* interval between connection attempts */
+#define SL_BFDD_BURST_NS        10000000ull    /* time for bfdd to fill a link with sessions */
+#define SL_BFDD_QUIET_NS        5000000000ull  /* a bfdd that is silent this long is logged */
+#define SL_BFDD_START_NS        60000000000ull /* sessions wait this long for bfdd to start */
+#define SL_BFDD_ROUND_NS        5000000000ull  /* pause between rounds that resend all states */
 #define SL_BFDD_RESENDS_PER_SEC 100            /* states resent per second during a round */
-#define SL_BFDD_LINKS_MAX  200
-#define SL_BFDD_DESCRIPTOR 1000 /* descriptor of the first link; later links count down */
-#define SL_BFDD_LINK_FILL  58   /* sessions per link that fit in FRR's 8 KB buffer */
+#define SL_BFDD_LINKS_MAX       200
+#define SL_BFDD_DESCRIPTOR      1000 /* descriptor of the first link; later links count down */
+#define SL_BFDD_LINK_FILL       58   /* sessions per link that fit in FRR's 8 KB buffer */
 
 struct sl_bfdd; /* opaque */
 

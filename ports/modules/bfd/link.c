@@ -96,7 +96,8 @@ static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *c
         log_refused(link, config, error);
         return;
     }
-    sl_bfd_registry_schedule_report(link->wanted, config->discriminator, sl_loop_now_ns() + SL_BFD_DOWN_HELD_NS);
+    sl_bfd_registry_schedule_report(link->wanted, config->discriminator,
+                                    sl_loop_now_ns() + SL_BFD_DOWN_HELD_NS);
     link->handed_over++;
     error = provider->set(provider->context, config);
     if (replaced != 0) /* after set(), so that the new session can inherit from the old one */

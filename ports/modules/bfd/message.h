@@ -14,7 +14,7 @@
 __BEGIN_DECLS
 
 #define SL_BFDD_MESSAGE_BYTES_MAX 8192 /* size of bfdd's buffer */
-#define SL_BFDD_REPLY_BYTES_MAX  80   /* longest message that this codec writes */
+#define SL_BFDD_REPLY_BYTES_MAX   80   /* longest message that this codec writes */
 
 enum sl_bfdd_type {
     SL_BFDD_ECHO_REQUEST = 0,

@@ -65,8 +65,8 @@ static uint32_t evict_slot(struct sl_bfd_registry *w, uint32_t slot)
     return discriminator;
 }
 
-int sl_bfd_registry_add(struct sl_bfd_registry *w, const struct sl_bfd_config *config, const void *link,
-                      uint32_t *replaced)
+int sl_bfd_registry_add(struct sl_bfd_registry *w, const struct sl_bfd_config *config,
+                        const void *link, uint32_t *replaced)
 {
     *replaced = 0;
     sl_bfd_registry_remove(w, config->discriminator);
@@ -80,7 +80,8 @@ int sl_bfd_registry_add(struct sl_bfd_registry *w, const struct sl_bfd_config *c
     uint32_t slot = sl_slot_map_add(&w->map, config->discriminator);
     if (slot == SL_ENTRY_NONE)
         return -ENOSPC;
-    w->entries[slot] = (struct sl_bfd_registry_entry){.in_use = true, .link = link, .path = config->path};
+    w->entries[slot] =
+        (struct sl_bfd_registry_entry){.in_use = true, .link = link, .path = config->path};
     return 0;
 }
 
@@ -121,13 +122,15 @@ uint32_t sl_bfd_registry_pop_expired(struct sl_bfd_registry *w, uint64_t now_ns)
 
 /* ---- Scheduled state reports ---- */
 
-static void schedule_report(struct sl_bfd_registry *w, struct sl_bfd_registry_entry *entry, uint64_t at_ns)
+static void schedule_report(struct sl_bfd_registry *w, struct sl_bfd_registry_entry *entry,
+                            uint64_t at_ns)
 {
     w->pending_reports += entry->report_due_ns == 0;
     entry->report_due_ns = at_ns;
 }
 
-void sl_bfd_registry_schedule_report(struct sl_bfd_registry *w, uint32_t discriminator, uint64_t at_ns)
+void sl_bfd_registry_schedule_report(struct sl_bfd_registry *w, uint32_t discriminator,
+                                     uint64_t at_ns)
 {
     uint32_t slot = sl_slot_map_find(&w->map, discriminator);
     if (slot != SL_ENTRY_NONE)

@@ -18,10 +18,10 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_REGISTRY_MAX     10000
+#define SL_BFD_REGISTRY_MAX      10000
 /* How long sessions survive without a link. watchfrr needs 10 s to restart a crashed bfdd. */
 #define SL_BFD_REGISTRY_GRACE_NS 15000000000ull
-#define SL_BFD_DOWN_HELD_NS   5000000000ull /* delay of a Down report after a handover */
+#define SL_BFD_DOWN_HELD_NS      5000000000ull /* delay of a Down report after a handover */
 
 struct sl_bfd_registry_entry {
     bool in_use;
@@ -34,10 +34,10 @@ struct sl_bfd_registry_entry {
 struct sl_bfd_registry {
     struct sl_slot_map map; /* from discriminators to indexes */
     struct sl_bfd_registry_entry entries[SL_BFD_REGISTRY_MAX];
-    uint32_t unlinked;   /* number of sessions without a link */
-    uint32_t pending_reports;       /* number of scheduled state reports */
-    uint32_t next;       /* cursor of the expiry scan */
-    uint64_t awaited_ns; /* when bfdd was last seen to start; set by the caller */
+    uint32_t unlinked;        /* number of sessions without a link */
+    uint32_t pending_reports; /* number of scheduled state reports */
+    uint32_t next;            /* cursor of the expiry scan */
+    uint64_t awaited_ns;      /* when bfdd was last seen to start; set by the caller */
     void *memory;
 };
 
@@ -53,7 +53,7 @@ void sl_bfd_registry_destroy(struct sl_bfd_registry *wanted);
  * bfdd requests the same path twice only in different VRFs, which its messages do not identify.
  */
 int sl_bfd_registry_add(struct sl_bfd_registry *wanted, const struct sl_bfd_config *config,
-                      const void *link, uint32_t *replaced);
+                        const void *link, uint32_t *replaced);
 void sl_bfd_registry_remove(struct sl_bfd_registry *wanted, uint32_t discriminator);
 
 void sl_bfd_registry_detach_link(struct sl_bfd_registry *wanted, const void *link, uint64_t now_ns);
@@ -63,10 +63,12 @@ void sl_bfd_registry_detach_link(struct sl_bfd_registry *wanted, const void *lin
 uint32_t sl_bfd_registry_pop_expired(struct sl_bfd_registry *wanted, uint64_t now_ns);
 
 /* Schedules the session's state to be sent to bfdd at `at_ns`, unless it is sent earlier. */
-void sl_bfd_registry_schedule_report(struct sl_bfd_registry *wanted, uint32_t discriminator, uint64_t at_ns);
+void sl_bfd_registry_schedule_report(struct sl_bfd_registry *wanted, uint32_t discriminator,
+                                     uint64_t at_ns);
 /* Schedules the states of all sessions that still have a link, for `at_ns`. */
 void sl_bfd_registry_schedule_all_reports(struct sl_bfd_registry *wanted, uint64_t at_ns);
-bool sl_bfd_registry_has_pending_report(const struct sl_bfd_registry *wanted, uint32_t discriminator);
+bool sl_bfd_registry_has_pending_report(const struct sl_bfd_registry *wanted,
+                                        uint32_t discriminator);
 /* Records that the session's state was sent to bfdd. */
 void sl_bfd_registry_mark_reported(struct sl_bfd_registry *wanted, uint32_t discriminator);
 /* Return the discriminator of a session whose report is due, or 0. */

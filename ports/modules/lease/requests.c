@@ -21,8 +21,8 @@ static json_t *group_to_json(const struct sl_node_owner *o)
         "reason", sl_owner_reason_name(o->reason), "address4", sl_text_json_or_null(o->address4),
         "address6", sl_text_json_or_null(o->address6), "require_quorum",
         o->prefer == SL_QUORUM_REQUIRED, "candidates", candidates, "votes", (json_int_t)o->votes,
-        "voters", (json_int_t)o->voters, "uptime_ns", (json_int_t)o->for_ns,
-        "lease_remaining_ns", (json_int_t)o->left_ns, "changes", (json_int_t)o->changes);
+        "voters", (json_int_t)o->voters, "uptime_ns", (json_int_t)o->for_ns, "lease_remaining_ns",
+        (json_int_t)o->left_ns, "changes", (json_int_t)o->changes);
 }
 
 static int handle_vip(struct sl_call *call)

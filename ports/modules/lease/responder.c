@@ -31,8 +31,8 @@ static struct sl_endpoint get_target_address(const uint8_t *l3, uint32_t bytes)
         return sl_endpoint_v4(l3 + offsetof(struct rte_ipv4_hdr, dst_addr), 0);
     const struct rte_ipv6_hdr *ip = (const struct rte_ipv6_hdr *)l3;
     const struct sl_nd_message *nd = (const struct sl_nd_message *)(ip + 1);
-    const bool is_solicitation =
-        bytes >= SL_NET_PREFILTER_BYTES && ip->proto == IPPROTO_ICMPV6 && nd->type == SL_ND_SOLICITATION;
+    const bool is_solicitation = bytes >= SL_NET_PREFILTER_BYTES && ip->proto == IPPROTO_ICMPV6 &&
+                                 nd->type == SL_ND_SOLICITATION;
     return sl_endpoint_v6(is_solicitation ? nd->target : sl_ipv6_destination(ip), 0);
 }
 
@@ -46,8 +46,8 @@ static bool has_valid_lease(const struct sl_vip_responder *s, const struct sl_en
     return false;
 }
 
-bool sl_vip_responder_reply(const struct sl_vip_responder *s, const struct sl_net *net, struct rte_mbuf *m,
-                      const struct sl_net_l3 *l3)
+bool sl_vip_responder_reply(const struct sl_vip_responder *s, const struct sl_net *net,
+                            struct rte_mbuf *m, const struct sl_net_l3 *l3)
 {
     const struct sl_endpoint at = get_target_address(
         rte_pktmbuf_mtod_offset(m, const uint8_t *, l3->at), (uint32_t)m->data_len - l3->at);
@@ -67,7 +67,8 @@ bool sl_vip_responder_reply(const struct sl_vip_responder *s, const struct sl_ne
     return true;
 }
 
-void sl_vip_responder_announce(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *at)
+void sl_vip_responder_announce(const struct sl_net *net, struct rte_mbuf *m,
+                               const struct sl_endpoint *at)
 {
     const struct sl_net other = copy_net_with_address(net, at);
     if (sl_endpoint_is_v4(at))

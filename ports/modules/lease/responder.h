@@ -27,10 +27,11 @@ struct sl_vip_responder {
  * Handle a packet that sl_net_classify() rejected as IP_NOT_LOCAL. Return true if it was rewritten
  * into a reply.
  */
-bool sl_vip_responder_reply(const struct sl_vip_responder *served, const struct sl_net *net, struct rte_mbuf *m,
-                      const struct sl_net_l3 *l3);
+bool sl_vip_responder_reply(const struct sl_vip_responder *served, const struct sl_net *net,
+                            struct rte_mbuf *m, const struct sl_net_l3 *l3);
 
 /* Build a gratuitous ARP or unsolicited neighbor advertisement in an empty mbuf. */
-void sl_vip_responder_announce(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *at);
+void sl_vip_responder_announce(const struct sl_net *net, struct rte_mbuf *m,
+                               const struct sl_endpoint *at);
 
 __END_DECLS

@@ -31,8 +31,7 @@ TEST_F(DaemonRestart, DrainStateSurvivesCrashAndShutdown)
     EXPECT_EQ(run_cli("drain"), "State: draining\n");
     for (int signal : {SIGKILL, SIGTERM}) {
         restart(signal);
-        EXPECT_NE(log_text.find("starts in the draining state"), log_text.npos)
-            << log_text;
+        EXPECT_NE(log_text.find("starts in the draining state"), log_text.npos) << log_text;
         EXPECT_EQ(run_cli("health"), "State: draining\n");
     }
     EXPECT_EQ(run_cli("resume"), "State: serving\n");

@@ -59,7 +59,8 @@ class Joiner : public testing::Test
     Texts seeds()
     {
         Texts texts;
-        for (uint32_t i = 0, count = sl_resolver_get_seed_states(joiner.resolver, states); i < count; i++)
+        for (uint32_t i = 0, count = sl_resolver_get_seed_states(joiner.resolver, states);
+             i < count; i++)
             texts.push_back(states[i].text);
         return texts;
     }

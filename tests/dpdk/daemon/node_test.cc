@@ -110,7 +110,8 @@ class Traffic : public Node
     void leave(uint64_t number)
     {
         const uint32_t slot = find_slot(number);
-        sl_view_mark_removed(view(), slot, sl_word_with_status(sl_view_slot_word(view(), slot), SL_LEFT));
+        sl_view_mark_removed(view(), slot,
+                             sl_word_with_status(sl_view_slot_word(view(), slot), SL_LEFT));
     }
     void raise(uint64_t number, sl_status status)
     {

@@ -59,21 +59,21 @@ void sl_engine_report_peers_down(struct sl_engine *, uint64_t)
 namespace
 {
 const sl_isolation_ops OPS = {[](sl_isolation_check *, bool are_members_known, sl_endpoint *out) {
-                              current_link->are_members_known = are_members_known;
-                              uint32_t count = 0;
-                              for (int host : current_link->hosts)
-                                  out[count++] = at(host);
-                              return count;
-                          },
-                          [](const sl_isolation_check *, const sl_endpoint *address) {
-                              return !has(current_link->off_link, address);
-                          },
-                          [](sl_isolation_check *, const sl_endpoint *address, uint64_t) {
-                              current_link->probed.push_back(address->ip[15]);
-                          },
-                          [](sl_isolation_check *, const sl_endpoint *address) {
-                              return current_link->responding.count(address->ip[15]) != 0;
-                          }};
+                                  current_link->are_members_known = are_members_known;
+                                  uint32_t count = 0;
+                                  for (int host : current_link->hosts)
+                                      out[count++] = at(host);
+                                  return count;
+                              },
+                              [](const sl_isolation_check *, const sl_endpoint *address) {
+                                  return !has(current_link->off_link, address);
+                              },
+                              [](sl_isolation_check *, const sl_endpoint *address, uint64_t) {
+                                  current_link->probed.push_back(address->ip[15]);
+                              },
+                              [](sl_isolation_check *, const sl_endpoint *address) {
+                                  return current_link->responding.count(address->ip[15]) != 0;
+                              }};
 
 class IsolationCheck : public testing::Test
 {

@@ -6,7 +6,7 @@
 
 /* Returns whether the packet was answered. Otherwise the packet and the lane are unchanged. */
 static inline bool reply_if_predicted(struct sl_predicted *predicted, const struct sl_net *net,
-                                       struct rte_mbuf *m)
+                                      struct rte_mbuf *m)
 {
     static struct sl_lane scratch; /* counts refused frames */
     static struct sl_counters counters;

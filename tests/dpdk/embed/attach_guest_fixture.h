@@ -4,8 +4,8 @@
 #include "dataplane/embed/state.h"
 #include "ports/os/clocks.h"
 #include "tests/dpdk/embed/attach_fixture.h"
-#include "tests/embed/pools.h"
 #include "tests/embed/invalid_calls.h"
+#include "tests/embed/pools.h"
 
 namespace attach_test
 {

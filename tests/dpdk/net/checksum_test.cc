@@ -32,7 +32,8 @@ TEST(Sum, MatchesRfc1071AtEveryLength)
             for (auto &byte : bytes) /* all ones carry out of every addition */
                 byte = pattern == 0 ? 0xff : pattern == 1 ? random() % 2 * 0xff : random() & 0xff;
             uint16_t expected = sum_of_sixteen_bits(bytes);
-            EXPECT_EQ(sl_cksum_fold(sl_cksum_raw(bytes.data(), (uint32_t)length)), expected) << length;
+            EXPECT_EQ(sl_cksum_fold(sl_cksum_raw(bytes.data(), (uint32_t)length)), expected)
+                << length;
             EXPECT_EQ(sl_cksum_fold(sl_cksum_after_write(bytes.data(), (uint32_t)length)), expected)
                 << length;
         }

@@ -362,7 +362,8 @@ TEST_F(Neighbor, EvictsFewEntriesAtNominalCapacity)
     net.v4.prefix_bits = 8;
     for (unsigned i = 0; i < SL_NEIGHBORS_MAX; i++)
         ASSERT_TRUE(send("10.1." + std::to_string(i / 256) + "." + std::to_string(i % 256)));
-    EXPECT_LT(sl_neighbors_unresolved_drops(table), SL_NEIGHBORS_MAX / 20) << "full buckets are rare";
+    EXPECT_LT(sl_neighbors_unresolved_drops(table), SL_NEIGHBORS_MAX / 20)
+        << "full buckets are rare";
     sl_neighbors_destroy(table); /* with thousands of packets held */
     table = nullptr;
 }

@@ -97,11 +97,11 @@ TEST_F(CliState, GetReportsUnknownKeyOrMember)
 TEST_F(CliState, GetRefusesUnsafeValueOnTerminal)
 {
     fake_.soft.change(FakeKv::item("me", "hides",
-                                     "a\xe2\x80\xae"
-                                     "b"));
+                                   "a\xe2\x80\xae"
+                                   "b"));
     fake_.soft.change(FakeKv::item("me", "plain",
-                                     "k\xc3\xbc"
-                                     "che"));
+                                   "k\xc3\xbc"
+                                   "che"));
     serve();
     const std::tuple<const char *, const char *, int> cases[] = {
         {"hides", nullptr, 1}, {"hides", "--file=-", 1}, {"plain", nullptr, 0}};

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "lib/api/word.h"
-#include "ports/cli/top/summary.h"
 #include "ports/cli/top/roster.h"
+#include "ports/cli/top/summary.h"
 #include "ports/cli/top/view.h"
 
 #define NCURSES_NOMACROS /* such as clear and move */
@@ -71,7 +71,8 @@ class Top : public testing::Test
     {
         std::vector<sl_top_row> rows(node_->roster.count + 1);
         std::string all;
-        rows.resize(sl_top_roster_select_rows(&node_->roster, filter, order, rows.size(), rows.data()));
+        rows.resize(
+            sl_top_roster_select_rows(&node_->roster, filter, order, rows.size(), rows.data()));
         for (const sl_top_row &row : rows)
             all += std::string(all.empty() ? "" : " ") + row.member->name;
         return all;
@@ -120,7 +121,8 @@ TEST_F(Top, PartialSortReturnsFirstRows)
     read(members, SECOND);
     std::vector<sl_top_row> rows(500);
     for (size_t wanted : {1u, 7u, 250u, 499u}) {
-        ASSERT_EQ(sl_top_roster_select_rows(&node_->roster, "", SL_TOP_NAME, wanted, rows.data()), 500u);
+        ASSERT_EQ(sl_top_roster_select_rows(&node_->roster, "", SL_TOP_NAME, wanted, rows.data()),
+                  500u);
         for (size_t i = 0; i < wanted; i++)
             ASSERT_EQ(rows[i].member->name, std::to_string(1000 + i));
     }

@@ -22,8 +22,9 @@
 namespace options_test
 {
 
-inline const char *const kMinimalConfig = "[cluster]\nname = c\n[node]\nname = n\n[port]\ndevice = ring\n"
-                                  "address = 10.0.0.2/24\n"; // 7 lines
+inline const char *const kMinimalConfig =
+    "[cluster]\nname = c\n[node]\nname = n\n[port]\ndevice = ring\n"
+    "address = 10.0.0.2/24\n"; // 7 lines
 
 inline std::string printed(void (*print)(FILE *))
 {

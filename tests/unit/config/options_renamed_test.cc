@@ -62,9 +62,9 @@ TEST_F(Options, RenamedFlagsNameTheirReplacements)
 
 TEST_F(Options, RatesAndMemoryHaveUnits)
 {
-    ASSERT_EQ(
-        load(kMinimalConfig, {"--bandwidth_limit=1MB/s", "--join_bandwidth_limit=2MiB/s", "--memory=8GiB"}),
-        0)
+    ASSERT_EQ(load(kMinimalConfig,
+                   {"--bandwidth_limit=1MB/s", "--join_bandwidth_limit=2MiB/s", "--memory=8GiB"}),
+              0)
         << last_error();
     EXPECT_EQ(o_->config.bandwidth_limit, 1000000u);
     EXPECT_EQ(o_->config.join_bandwidth_limit, 2u << 20);

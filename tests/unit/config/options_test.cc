@@ -57,7 +57,8 @@ TEST_F(Options, RejectsUnusableAddresses)
     EXPECT_NE(last_error().find("own address"), std::string::npos) << last_error();
     EXPECT_LT(load(kMinimalConfig, {"--port.address=192.0.2.4/24", "--port.gateway=192.0.3.1"}), 0);
     EXPECT_NE(last_error().find("not in the same subnet"), std::string::npos) << last_error();
-    EXPECT_EQ(load(kMinimalConfig, {"--port.address=192.0.2.4/32", "--port.gateway=192.0.2.254"}), 0)
+    EXPECT_EQ(load(kMinimalConfig, {"--port.address=192.0.2.4/32", "--port.gateway=192.0.2.254"}),
+              0)
         << "a host route to its router: " << last_error();
 }
 
@@ -103,7 +104,8 @@ TEST_F(Options, RejectsNamesWithSurroundingSpaces)
 
 TEST_F(Options, StripsQuotesAndByteOrderMark)
 {
-    ASSERT_EQ(load("\xef\xbb\xbf" + std::string(kMinimalConfig) + "[node]\nzone = \"north east\"\n"), 0)
+    ASSERT_EQ(
+        load("\xef\xbb\xbf" + std::string(kMinimalConfig) + "[node]\nzone = \"north east\"\n"), 0)
         << last_error();
     EXPECT_STREQ(o_->config.zone, "north east");
     ASSERT_EQ(load(std::string(kMinimalConfig) + "[node]\nzone = 'north'\n"), 0) << last_error();
@@ -114,22 +116,26 @@ TEST_F(Options, StripsQuotesAndByteOrderMark)
 
 TEST_F(Options, OptionsOverrideProfileRegardlessOfOrder)
 {
-    ASSERT_EQ(
-        load(std::string(kMinimalConfig) + "[protocol]\nmax_pause = 200ms\n[cluster]\nprofile = fast\n"), 0)
+    ASSERT_EQ(load(std::string(kMinimalConfig) +
+                   "[protocol]\nmax_pause = 200ms\n[cluster]\nprofile = fast\n"),
+              0)
         << last_error();
     EXPECT_EQ(o_->config.probe_period_ns, 20000000u);
     EXPECT_EQ(o_->config.max_pause_ns, 200000000u);
     EXPECT_EQ(o_->config.suspicion_min_ns, 260000000u); // derived from the new pause
-    ASSERT_EQ(load(std::string(kMinimalConfig) + "[protocol]\nzone_timeout = 20s\nmax_pause = 200ms\n"), 0)
+    ASSERT_EQ(
+        load(std::string(kMinimalConfig) + "[protocol]\nzone_timeout = 20s\nmax_pause = 200ms\n"),
+        0)
         << last_error();
     EXPECT_EQ(o_->config.zone_timeout_ns, 20000000000u);
 }
 
 TEST_F(Options, FlagsWinOverTheFileInEveryForm)
 {
-    ASSERT_EQ(load(std::string(kMinimalConfig) + "[protocol]\ngossip_fanout = 2\n[workers]\ncount = 1\n",
-                   {"--protocol.gossip_fanout=5", "--workers.count", "2", "--max_pause=1s"}),
-              0)
+    ASSERT_EQ(
+        load(std::string(kMinimalConfig) + "[protocol]\ngossip_fanout = 2\n[workers]\ncount = 1\n",
+             {"--protocol.gossip_fanout=5", "--workers.count", "2", "--max_pause=1s"}),
+        0)
         << last_error();
     EXPECT_EQ(o_->config.gossip_fanout, 5u);
     EXPECT_EQ(o_->workers, 2u);
@@ -167,7 +173,9 @@ TEST_F(Options, ParsesListsAndUnits)
 
 TEST_F(Options, LeftRetentionFollowsDeadRetention)
 {
-    ASSERT_EQ(load(kMinimalConfig + std::string("[protocol]\nzone_timeout = 2h\ndead_retention = 3h\n")), 0)
+    ASSERT_EQ(
+        load(kMinimalConfig + std::string("[protocol]\nzone_timeout = 2h\ndead_retention = 3h\n")),
+        0)
         << last_error();
     EXPECT_EQ(o_->config.left_retention_ns, o_->config.dead_retention_ns);
 }
@@ -175,7 +183,8 @@ TEST_F(Options, LeftRetentionFollowsDeadRetention)
 // The timeouts derived from max_pause are not options, so errors must not mention them.
 TEST_F(Options, ExcessiveMaxPauseErrorNamesMaxPause)
 {
-    EXPECT_EQ(load(kMinimalConfig + std::string("[protocol]\nmax_pause = 6h\ndead_retention = 48h\n")), 0)
+    EXPECT_EQ(
+        load(kMinimalConfig + std::string("[protocol]\nmax_pause = 6h\ndead_retention = 48h\n")), 0)
         << last_error();
     EXPECT_EQ(complaint("[protocol]\nmax_pause = 20h\n"),
               "FILE:9: [protocol] max_pause: max_pause is 20h, must be between 0 and 6h");
@@ -204,7 +213,8 @@ TEST_F(Options, PrefixListMatchesAddresses)
 
 TEST_F(Options, ParsesAndValidatesTags)
 {
-    ASSERT_EQ(load(std::string(kMinimalConfig) + "[node]\ntags = role=edge, rack=12\n"), 0) << last_error();
+    ASSERT_EQ(load(std::string(kMinimalConfig) + "[node]\ntags = role=edge, rack=12\n"), 0)
+        << last_error();
     EXPECT_STREQ(o_->tags, "role=edge\nrack=12");
     EXPECT_EQ(complaint("[node]\ntags = a=1, b=2 a=3\n"),
               "FILE:9: [node] tags = a=1, b=2 a=3: duplicate tag 'a'");
@@ -218,7 +228,8 @@ TEST_F(Options, TagsRequireKvStore)
     EXPECT_EQ(complaint("[node]\ntags = role=edge\n[protocol]\nkv_max_keys = 0\n"),
               "FILE:9: [node] tags: tags require the key-value store; remove them or set "
               "protocol.kv_max_keys above 0");
-    EXPECT_EQ(load(std::string(kMinimalConfig) + "[protocol]\nkv_max_keys = 0\n"), 0) << last_error();
+    EXPECT_EQ(load(std::string(kMinimalConfig) + "[protocol]\nkv_max_keys = 0\n"), 0)
+        << last_error();
 }
 
 TEST_F(Options, AuthorityStoreRequiresKeyAndValidUrl)
@@ -248,7 +259,8 @@ TEST_F(Options, FastProbeSelectsByNameZoneOrTag)
         "[protocol]\nbandwidth_limit = 50MB\njoin_bandwidth_limit = 50MB\n[fast_probe]\n";
     ASSERT_EQ(load(kMinimalConfig), 0) << last_error();
     EXPECT_EQ(o_->config.fastprobe, nullptr);
-    ASSERT_EQ(load(kMinimalConfig + caps + "members = n2, n3\ninterval = 3300us\n"), 0) << last_error();
+    ASSERT_EQ(load(kMinimalConfig + caps + "members = n2, n3\ninterval = 3300us\n"), 0)
+        << last_error();
     ASSERT_EQ(o_->config.fastprobe, &o_->fastprobe);
     EXPECT_EQ(o_->fastprobe.name_count, 2u);
     EXPECT_STREQ(o_->fastprobe.names[1], "n3");
@@ -280,7 +292,8 @@ TEST_F(Options, AListOfNeighborsIsBounded)
                 caps = "[protocol]\nbandwidth_limit = 100MB\njoin_bandwidth_limit = 100MB\n";
     for (int i = 1; i < SL_FASTPROBE_MAX; i++)
         names += ",n";
-    EXPECT_EQ(load(kMinimalConfig + caps + "[fast_probe]\nmembers = " + names + "\n"), 0) << last_error();
+    EXPECT_EQ(load(kMinimalConfig + caps + "[fast_probe]\nmembers = " + names + "\n"), 0)
+        << last_error();
     EXPECT_NE(complaint("[fast_probe]\nmembers = " + names + ",n\n").find("more than 256 members"),
               std::string::npos);
     std::string tag = "k=" + std::string(SL_FASTPROBE_TAG_BYTES_MAX - 2, 'v');

@@ -196,13 +196,13 @@ TEST(Aead, KeyStaysWithinMeasuredSize)
         for (uint32_t bytes = 0; bytes < 9000; bytes += 37) {
             Bytes text = pseudorandom_bytes(bytes, bytes), tag(SL_AEAD_TAG_BYTES);
             sl_aead_op one = {(sl_aead_key *)keys[0],
-                                nonce.data(),
-                                raw.data(),
-                                text.data(),
-                                tag.data(),
-                                32,
-                                bytes,
-                                false};
+                              nonce.data(),
+                              raw.data(),
+                              text.data(),
+                              tag.data(),
+                              32,
+                              bytes,
+                              false};
             sl_aead_seal_burst(&aead, &one, 1);
             one.key = (sl_aead_key *)keys[1];
             sl_aead_open_burst(&aead, &one, 1);

@@ -23,7 +23,7 @@ class Certificates : public SignedCluster
     {
         sl_credentials &c = keys.credentials;
         const sl_cert_subject certified = {name.data(), zone.data(), (uint8_t)name.size(),
-                                        (uint8_t)zone.size(), c.key};
+                                           (uint8_t)zone.size(), c.key};
         sl_message message;
         c.certificate.until_s = until_s;
         c.certificate.signer_id = sl_signer_id(keys_of(authority).credentials.key);

@@ -32,7 +32,7 @@ uint64_t frame_tag(const Bytes &frame)
 void deliver_nack(Node &a, Node &member, uint64_t received)
 {
     sl_key_epoch_handle_old_counter(&a.shared, received, sl_key_number(received) + 1,
-                            frame_tag(member.send()));
+                                    frame_tag(member.send()));
 }
 
 TEST(KeyEpoch, RolledBackSenderRecoversAfterNack)

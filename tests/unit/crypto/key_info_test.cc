@@ -16,9 +16,9 @@ class KeyInfo : public ::testing::Test
     }
     void set_keys(int number, const sl_key_info &info)
     {
-        ASSERT_EQ(
-            sl_engine_advertise_keys(cluster.node(number).engine, cluster.now(), &info, sizeof(info)),
-            0);
+        ASSERT_EQ(sl_engine_advertise_keys(cluster.node(number).engine, cluster.now(), &info,
+                                           sizeof(info)),
+                  0);
         cluster.node(number).step(nullptr);
     }
     // The fingerprints in the claim that node 1 holds of a member.

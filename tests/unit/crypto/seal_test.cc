@@ -53,7 +53,7 @@ TEST(Seal, DerivesUnrelatedKeysForTwoSuitesFromOneSecret)
         const struct sl_group_key group = group_key(9, suite);
         aeads[suite].library = &raw;
         sl_envelope_prepare_key(aeads, &group, nullptr, frame.data(), 1,
-                        (sl_aead_key *)keys[suite - 1].data());
+                                (sl_aead_key *)keys[suite - 1].data());
     }
     EXPECT_NE(keys[0], keys[1]);
 }
@@ -197,7 +197,8 @@ TEST(Replay, LargeJumpKeepsWindowExactWithoutClearingRing)
     const uint64_t first = 5000, jumped = first + SL_REPLAY_FRAMES;
     sl_replay replay{};
     sl_replay_head head{};
-    ASSERT_TRUE(sl_replay_update(&replay, &head, first - 1) && sl_replay_update(&replay, &head, first));
+    ASSERT_TRUE(sl_replay_update(&replay, &head, first - 1) &&
+                sl_replay_update(&replay, &head, first));
     const sl_replay before = replay;
     ASSERT_TRUE(sl_replay_update(&replay, &head, jumped));
     EXPECT_EQ(memcmp(&before, &replay, sizeof(replay)), 0);
@@ -482,8 +483,10 @@ Bytes make_frame(uint32_t sender, uint64_t count)
     any.id = sl_hash(&any.shared.secret, &sender, sizeof(sender));
     Bytes frame = any.send();
     sl_aead_op text;
-    sl_envelope_write_header(frame.data(), &any.ring.keys[0], 1, 0, (BORN << SL_KEY_FRAMES_BITS) + count);
-    sl_envelope_prepare_key(suites(), &any.ring.keys[0], nullptr, frame.data(), BORN, any.seal.trial_key);
+    sl_envelope_write_header(frame.data(), &any.ring.keys[0], 1, 0,
+                             (BORN << SL_KEY_FRAMES_BITS) + count);
+    sl_envelope_prepare_key(suites(), &any.ring.keys[0], nullptr, frame.data(), BORN,
+                            any.seal.trial_key);
     sl_envelope_init_op(&text, any.seal.trial_key, frame.data(), (uint32_t)frame.size());
     sl_aead_seal_burst(&suites()[any.ring.keys[0].suite], &text, 1);
     return frame;

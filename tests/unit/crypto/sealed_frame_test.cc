@@ -108,7 +108,8 @@ struct SealedFrame : ::testing::Test {
 
     void SetUp() override
     {
-        const struct sl_group_key key = sl_group_key_from_secret(SL_SUITE_AES_128_GCM, secret().data());
+        const struct sl_group_key key =
+            sl_group_key_from_secret(SL_SUITE_AES_128_GCM, secret().data());
         node.ring = {};
         ASSERT_EQ(sl_key_ring_install(&node.ring, &key), 0);
         sl_pairs_put(&node.all, Vectors{}.merlin, 1, pair_secret().data());

@@ -227,7 +227,8 @@ TEST(StateRecordBound, ClampsForgedRemainingTtl)
         uint32_t length = sl_state_record_write(record, sizeof(record), SL_RECORD_STATE, &r);
         sl_state_record read;
         ASSERT_TRUE(sl_state_record_read(record, length, &read));
-        EXPECT_EQ(sl_state_record_clamp_ttl(record, &read, written_us + c.age_ms * 1000), c.is_kept);
+        EXPECT_EQ(sl_state_record_clamp_ttl(record, &read, written_us + c.age_ms * 1000),
+                  c.is_kept);
         ASSERT_TRUE(sl_state_record_read(record, length, &read));
         EXPECT_EQ(read.left_ms, c.expected_ms) << c.claimed_ms << " " << c.age_ms;
     }

@@ -69,7 +69,8 @@ class Resolver : public ::testing::Test
     }
     int set(std::vector<const char *> seeds)
     {
-        return sl_resolver_set_seeds(r_, seeds.data(), (uint32_t)seeds.size(), errbuf_, sizeof(errbuf_));
+        return sl_resolver_set_seeds(r_, seeds.data(), (uint32_t)seeds.size(), errbuf_,
+                                     sizeof(errbuf_));
     }
     bool readable(int timeout_ms)
     {

@@ -59,9 +59,9 @@ TEST_F(Burst, DroppedFrameDoesNotAffectOthers)
                 no_target = probe(SL_FRAME_PING, A, 0, A);
     admit({ping(), version, ping(), flagged, cluster, truncated, no_target, ping()});
     act();
-    const std::vector<sl_verdict> expected = {
-        SL_VERDICT_REPLY, SL_VERDICT_DROP, SL_VERDICT_REPLY, SL_VERDICT_DROP,
-        SL_VERDICT_DROP,   SL_VERDICT_DROP, SL_VERDICT_DROP,   SL_VERDICT_REPLY};
+    const std::vector<sl_verdict> expected = {SL_VERDICT_REPLY, SL_VERDICT_DROP, SL_VERDICT_REPLY,
+                                              SL_VERDICT_DROP,  SL_VERDICT_DROP, SL_VERDICT_DROP,
+                                              SL_VERDICT_DROP,  SL_VERDICT_REPLY};
     for (size_t i = 0; i < frames.size(); i++) {
         EXPECT_EQ(frames[i].verdict, expected[i]) << i;
         EXPECT_FALSE(ios[i].to_engine) << i;

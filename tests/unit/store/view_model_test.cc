@@ -125,8 +125,8 @@ struct Model {
         sl_store_bucket_sums(sl_view_store(view.v), depth, bucket, bits, sums);
         for (uint32_t i = 0; i < 1u << bits; i++) {
             uint32_t part = (bucket << bits) + i;
-            ASSERT_EQ(sums[i],
-                      hash(sl_bucket_first_id(depth + bits, part), sl_bucket_last_id(depth + bits, part)))
+            ASSERT_EQ(sums[i], hash(sl_bucket_first_id(depth + bits, part),
+                                    sl_bucket_last_id(depth + bits, part)))
                 << depth << " + " << bits << ", part " << part;
         }
     }

@@ -133,7 +133,7 @@ TEST_F(WireSpec, GroupKeyDerivationMatchesVectors)
         sl_aead aeads[SL_SUITE_COUNT] = {};
         aeads[suite] = {&raw, (sl_suite)suite, nullptr, 0, 0};
         sl_envelope_prepare_key(aeads, &key, nullptr, ping().data(), START_S,
-                        (sl_aead_key *)frame_key.data());
+                                (sl_aead_key *)frame_key.data());
         EXPECT_EQ(frame_key, read_table_row("frame key with suite " + number));
         EXPECT_EQ(sealed(suite, ping()),
                   read_spec_vector(suite == 1 ? "sealed" : "sealed-" + number));
@@ -173,7 +173,8 @@ TEST_F(WireSpec, PairwiseSecretMatchesVector)
     ASSERT_EQ(sl_view_add(view, merlin, merlin_alive, &claim, &slot), 0);
     seal_test::Pairs pairs(kestrel);
     sl_pairing pairing = {
-        &pairs.all, view, sl_ed25519_key_exchange, &kestrel_key, sl_ed25519_public(&kestrel_key), slot, 0};
+        &pairs.all, view, sl_ed25519_key_exchange, &kestrel_key, sl_ed25519_public(&kestrel_key),
+        slot,       0};
     ASSERT_TRUE(sl_pairing_derive_next(&pairing, true));
     ASSERT_TRUE(sl_pairs_read(&pairs.all, merlin, secret.data()));
     EXPECT_EQ(secret, read_table_row("secret of kestrel and merlin"));

@@ -85,8 +85,8 @@ static uint64_t rank_error(const struct truth *t, const struct sl_aggregate *rea
 
 static void add_error(struct sim_readings *r, enum sim_reading which, uint64_t error)
 {
-    r->errors[which] =
-        sim_array_grow(r->errors[which], r->count, &r->capacities[which], sizeof(*r->errors[which]));
+    r->errors[which] = sim_array_grow(r->errors[which], r->count, &r->capacities[which],
+                                      sizeof(*r->errors[which]));
     r->errors[which][r->count] = error;
 }
 
@@ -116,12 +116,14 @@ static void record_missing_estimate(struct sim_readings *r)
 static void add_summary(struct sim_readings *r, const struct sim_world *w,
                         const struct sim_action *a, uint32_t first)
 {
-    struct sim_reading_summary m = {.at_ns = sim_world_ns(w), .line = a->line, .count = r->count - first};
+    struct sim_reading_summary m = {
+        .at_ns = sim_world_ns(w), .line = a->line, .count = r->count - first};
     for (int i = 0; i < SIM_READINGS; i++) {
         m.p50[i] = sim_percentile(r->errors[i] + first, m.count, 50);
         m.p99[i] = sim_percentile(r->errors[i] + first, m.count, 99);
     }
-    r->moments = sim_array_grow(r->moments, r->moment_count, &r->moment_capacity, sizeof(*r->moments));
+    r->moments =
+        sim_array_grow(r->moments, r->moment_count, &r->moment_capacity, sizeof(*r->moments));
     r->moments[r->moment_count++] = m;
 }
 

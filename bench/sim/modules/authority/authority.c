@@ -184,7 +184,8 @@ static void record_revocation(struct sim_world *w, uint32_t member)
         if (sim_is_revoked(w, i) && i != member)
             sim_incident_exclude_viewer(&incident, i);
     }
-    w->nodes[member].revocation = sim_record_incident(&w->watch, SIM_INCIDENT_REVOCATION, &incident);
+    w->nodes[member].revocation =
+        sim_record_incident(&w->watch, SIM_INCIDENT_REVOCATION, &incident);
 }
 
 /* Nodes hash contents only if they keep their own records; see sim_items_shared(). */

@@ -40,7 +40,8 @@ static struct sim_bfd_side *peer_side(const struct sim_world *w, const struct si
     return &w->sessions.sides[(side - w->sessions.sides) ^ 1];
 }
 
-static const struct sim_path *inbound_path(const struct sim_world *w, const struct sim_bfd_side *side)
+static const struct sim_path *inbound_path(const struct sim_world *w,
+                                           const struct sim_bfd_side *side)
 {
     return sim_path_between_nodes(&w->network.segments, side->other, side->node);
 }
@@ -112,10 +113,11 @@ static uint64_t fault_since_ns(const struct sim_world *w, const struct sim_bfd_s
 /* ---- changes ---- */
 
 static struct sim_timed_condition make_timed_condition(const struct sim_world *w,
-                                               const struct sim_bfd_side *side, uint64_t lasted_ns,
-                                               uint64_t bound_ns)
+                                                       const struct sim_bfd_side *side,
+                                                       uint64_t lasted_ns, uint64_t bound_ns)
 {
-    return (struct sim_timed_condition){sim_world_ns(w), side->node, side->other, lasted_ns, bound_ns};
+    return (struct sim_timed_condition){sim_world_ns(w), side->node, side->other, lasted_ns,
+                                        bound_ns};
 }
 
 /* Returns how long the side has received nothing, without the time that its own node was paused. */
@@ -134,7 +136,8 @@ static uint64_t silent_ns(const struct sim_world *w, const struct sim_bfd_side *
 static void check_false_timeout(struct sim_world *w, const struct sim_bfd_side *side)
 {
     bool by_gossip = sim_bfd_follows_gossip(side);
-    uint64_t echo_ns = by_gossip ? sim_fault_aftermath_ns(w) : side->detection_ns + 2 * side->delay_ns;
+    uint64_t echo_ns =
+        by_gossip ? sim_fault_aftermath_ns(w) : side->detection_ns + 2 * side->delay_ns;
     if (w->now_ns < good_since_ns(w, side) + echo_ns || (!by_gossip && !peer_side(w, side)->is_up))
         return;
     if (w->nodes[side->other].has_left || sim_is_revoked(w, side->other))
@@ -288,8 +291,8 @@ static void add_side(struct sim_sessions *s, const struct sim_bfd *params, uint3
                      uint32_t other)
 {
     struct sim_speaker *speaker = &s->speakers[node];
-    s->sides[s->count] =
-        (struct sim_bfd_side){.params = params, .node = node, .other = other, .next = speaker->first};
+    s->sides[s->count] = (struct sim_bfd_side){
+        .params = params, .node = node, .other = other, .next = speaker->first};
     speaker->first = s->count++;
 }
 
@@ -429,8 +432,10 @@ static uint32_t count_packet_sessions(const struct sim_node *node)
 static struct sl_bfd_sessions *create_table(struct sim_node *node, struct sim_speaker *speaker,
                                             uint32_t count)
 {
-    const struct sl_bfd_host host = {
-        .context = node, .alloc_buffer = alloc_packet, .send = send_packet, .changed = on_state_change};
+    const struct sl_bfd_host host = {.context = node,
+                                     .alloc_buffer = alloc_packet,
+                                     .send = send_packet,
+                                     .changed = on_state_change};
     const struct sl_hash_key secret = {sl_prng_next(&node->world->prng), 0};
     struct sl_arena arena = sl_arena_dry();
     sl_bfd_sessions_create(&arena, count, &host, secret);
@@ -508,7 +513,8 @@ void sim_bfd_run_timers(struct sim_node *node)
 }
 
 /* Records the packet's arrival and the detection time that it implies. */
-static void record_rx(struct sim_bfd_side *side, const struct sl_bfd_packet *packet, uint64_t now_ns)
+static void record_rx(struct sim_bfd_side *side, const struct sl_bfd_packet *packet,
+                      uint64_t now_ns)
 {
     uint64_t desired_ns = 1000ull * packet->desired_min_tx_us, own_ns = side->params->interval_ns;
     side->last_rx_ns = now_ns;
@@ -546,7 +552,7 @@ void sim_bfd_receive(struct sim_node *node, const struct sim_packet *packet)
     SL_ASSERT(sl_bfd_packet_read(packet->bytes, packet->length_bytes, &parsed) == SL_BFD_ACCEPTED);
     record_rx(side, &parsed, w->now_ns);
     sim_check_bfd_follows_peer(&w->invariants, sim_world_ns(w), side->node, side->other,
-                        parsed.state >= SL_BFD_INIT ? !was_up || side->is_up : !side->is_up);
+                               parsed.state >= SL_BFD_INIT ? !was_up || side->is_up : !side->is_up);
     arm_timer(node, speaker);
 }
 

@@ -14,7 +14,8 @@ __BEGIN_DECLS
 struct sim_node;
 struct sim_world;
 
-/* Sessions tolerate a delay of 1/SIM_BFD_SLACK_DIVISOR of the interval, which is less than the TX jitter. */
+/* Sessions tolerate a delay of 1/SIM_BFD_SLACK_DIVISOR of the interval, which is less than the TX
+ * jitter. */
 #define SIM_BFD_SLACK_DIVISOR 32
 
 /* One endpoint of a session. All times are on the simulator's clock. */
@@ -24,7 +25,7 @@ struct sim_bfd_side {
     uint32_t next; /* next side of this node, or SIM_SIDE_NONE */
     bool is_up;
     uint64_t changed_ns;   /* time of the last state change, or 0 */
-    uint64_t last_rx_ns;     /* when it last accepted a packet */
+    uint64_t last_rx_ns;   /* when it last accepted a packet */
     uint64_t detection_ns; /* silence after which it times out (RFC 5880, 6.8.4) */
     uint64_t lost_ns;      /* when a packet to it was last lost */
     uint64_t late_ns;      /* when a packet to it was last late, reordered or refused */
@@ -41,7 +42,7 @@ struct sim_speaker {
 };
 
 struct sim_sessions {
-    struct sim_bfd_side *sides;       /* entries 2i and 2i + 1 form one session */
+    struct sim_bfd_side *sides;   /* entries 2i and 2i + 1 form one session */
     uint32_t count;               /* number of sides */
     struct sim_speaker *speakers; /* indexed by node; NULL without sessions */
     struct sim_times down;        /* latency from a fault to session down */

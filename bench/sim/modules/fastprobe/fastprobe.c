@@ -69,7 +69,7 @@ static void handle_neighbor_up(struct sim_world *w, const struct sim_node *viewe
 }
 
 void sim_fastprobe_reset_flaps(struct sim_world *w, const struct sim_node *viewer,
-                             const struct sim_node *member)
+                               const struct sim_node *member)
 {
     if (w->fastprobe.flaps != NULL)
         *get_flap_state(w, viewer, member) = (struct sim_flaps){.start_count = viewer->start_count};

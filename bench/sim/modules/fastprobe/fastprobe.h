@@ -33,7 +33,7 @@ void sim_fastprobe_event(struct sim_world *world, const struct sim_node *viewer,
                          const struct sim_node *member, const struct sl_event *event);
 /* Reset the flap history when the viewer sees the member leave. */
 void sim_fastprobe_reset_flaps(struct sim_world *world, const struct sim_node *viewer,
-                             const struct sim_node *member);
+                               const struct sim_node *member);
 /* Sets the metrics, at the end of a run. */
 void sim_fastprobe_finish(struct sim_world *world);
 void sim_fastprobe_destroy(struct sim_fastprobe_oracle *fastprobe, uint32_t node_count);

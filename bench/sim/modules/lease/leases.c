@@ -231,7 +231,7 @@ const struct sl_ownership_config *sim_leases_config(struct sim_node *node)
 }
 
 bool sim_leases_count_frame(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes,
-                      bool is_received)
+                            bool is_received)
 {
     if (frame[SL_HEADER_TYPE_AT] != SL_FRAME_GOSSIP ||
         !sl_is_lease_record(frame + SL_HEADER_BYTES, length_bytes - SL_HEADER_BYTES))
@@ -251,8 +251,7 @@ void sim_leases_collect_stats(struct sim_node *node)
         sim_metric_add(w, SIM_METRIC_bystander_bytes, max);
     else if (rate > *owner_bytes && sim_fences_is_owner(node))
         *owner_bytes = rate;
-    sim_metric_add(w, SIM_METRIC_leases_expired,
-                    sl_engine_stats(node->engine)->vip_leases_expired);
+    sim_metric_add(w, SIM_METRIC_leases_expired, sl_engine_stats(node->engine)->vip_leases_expired);
     bytes[0] = bytes[1] = 0;
 }
 

@@ -31,7 +31,7 @@ struct sim_leases {
 const struct sl_ownership_config *sim_leases_config(struct sim_node *node);
 /* If this plaintext frame carries lease records, count its bytes and return true. */
 bool sim_leases_count_frame(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes,
-                      bool is_received);
+                            bool is_received);
 /* Add the node's lease statistics to the run's metrics. */
 void sim_leases_collect_stats(struct sim_node *node);
 /* After a freeze, exempt leases that were requested earlier from the single-owner invariant. */

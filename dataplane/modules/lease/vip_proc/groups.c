@@ -288,7 +288,8 @@ uint32_t sl_vip_proc_groups_poll(struct sl_vip_proc_child *p, bool may_add)
          * Announce every new acquisition, because another node may have owned the group between
          * polls.
          */
-        const uint64_t openings = __atomic_load_n(&p->node.mailbox->acquisitions[i], __ATOMIC_ACQUIRE);
+        const uint64_t openings =
+            __atomic_load_n(&p->node.mailbox->acquisitions[i], __ATOMIC_ACQUIRE);
         if (serves != g->serves || (serves && may_add && openings != g->acquisitions))
             set_serving(p, g, serves);
         g->acquisitions = openings;

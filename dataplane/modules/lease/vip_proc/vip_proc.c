@@ -61,8 +61,8 @@ uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
     for (int is_v6 = 0; is_v6 < 2 && g->link_count > 0; is_v6++) {
         const struct sl_options_family *f = is_v6 ? &g->options->v6 : &g->options->v4;
         const struct sl_endpoint at = sl_options_endpoint(f->address, is_v6);
-        out[count] =
-            (struct sl_link_address){.prefix_bits = f->prefix_bits, .link = g->links[0]->info.index};
+        out[count] = (struct sl_link_address){.prefix_bits = f->prefix_bits,
+                                              .link = g->links[0]->info.index};
         memcpy(out[count].ip, at.ip, sizeof(at.ip));
         count += f->set;
     }

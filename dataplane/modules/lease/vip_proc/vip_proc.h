@@ -15,10 +15,11 @@
 
 __BEGIN_DECLS
 
-#define SL_VIP_PROC_TICK_NS   SL_SECOND_NS  /* maximum interval between heartbeats */
+#define SL_VIP_PROC_TICK_NS  SL_SECOND_NS  /* maximum interval between heartbeats */
 #define SL_VIP_PROC_PROBE_NS 4000000000ull /* interval between duplicate VIP probes */
 
-/* Problems in order of priority. All after SL_VIP_PROC_FENCE_NOT_FIRST set the SL_OWNER_NO_FENCE blocker. */
+/* Problems in order of priority. All after SL_VIP_PROC_FENCE_NOT_FIRST set the SL_OWNER_NO_FENCE
+ * blocker. */
 enum sl_vip_proc_problem {
     SL_VIP_PROC_OK,
     SL_VIP_PROC_FENCE_NOT_FIRST, /* another program runs before the fence */
@@ -49,7 +50,7 @@ struct sl_vip_proc_mailbox {
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* times that a removed VIP was restored */
     bool lacks_gateway[SL_OWNER_GROUPS_MAX];    /* track_ip is down, by the owner's threshold */
     /* Written by the daemon. */
-    uint64_t is_ending;                     /* graceful shutdown */
+    uint64_t is_ending;                         /* graceful shutdown */
     uint64_t acquisitions[SL_OWNER_GROUPS_MAX]; /* times that each lease was acquired */
 };
 

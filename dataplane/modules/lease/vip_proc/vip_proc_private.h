@@ -33,9 +33,9 @@ struct sl_vip_proc_check {
     struct sl_endpoint gateway;
     const struct sl_vip_proc_link *link; /* interface of a link-local gateway, or NULL */
     uint64_t interval_ns, due_ns;
-    uint32_t replies_needed;                   /* replies needed before a standby considers the address up */
+    uint32_t replies_needed;         /* replies needed before a standby considers the address up */
     uint32_t failures, failures_max; /* consecutive lost pings */
-    bool is_pending;                    /* a ping is outstanding */
+    bool is_pending;                 /* a ping is outstanding */
     struct sl_ping ping;
 };
 
@@ -45,7 +45,7 @@ struct sl_vip_proc_group {
     struct sl_vip_proc_link *links[SL_VIP_PROC_GROUP_LINKS]; /* `interface` comes first */
     struct sl_vip_proc_check *checks[SL_VIP_PROC_GROUP_CHECKS];
     bool serves;
-    uint64_t acquisitions;      /* last value read from the mailbox */
+    uint64_t acquisitions;  /* last value read from the mailbox */
     uint32_t announcements; /* index into ANNOUNCE_MS */
     uint64_t renew_ns, announce_ns;
     /* Only with manage_address = no: */

@@ -36,7 +36,8 @@ struct sl_authority_args {
 };
 
 /* Parse one of SL_AUTHORITY_OPTIONS. Return false for any other option. */
-bool sl_authority_parse_option(const struct sl_cli *cli, int letter, struct sl_authority_args *args);
+bool sl_authority_parse_option(const struct sl_cli *cli, int letter,
+                               struct sl_authority_args *args);
 
 /* Error text callback for struct sl_cli_command. Explains that no authority is configured. */
 const char *sl_authority_describe_error(int error);

@@ -221,8 +221,7 @@ static int sign_with_new_key(const struct sl_cli *cli, struct sl_writer *writer,
         return sl_cli_print_json(cli, json_pack("{s:I}", "records", (json_int_t)policies->count),
                                  0);
     printf("The key %04x now signs all %zu policy records in %s.\n",
-           sl_signer_id(sl_ed25519_public(writer->authority)), policies->count,
-           writer->store->url);
+           sl_signer_id(sl_ed25519_public(writer->authority)), policies->count, writer->store->url);
     return SL_CLI_OK;
 }
 

@@ -36,8 +36,8 @@ static void warn_unknown_member(const struct sl_member_match *member)
 }
 
 int sl_cli_print_policy_result(const struct sl_cli *cli, const struct sl_cli_writer *w,
-                          const struct sl_policy *policy, const char *done,
-                          const struct sl_member_match *member)
+                               const struct sl_policy *policy, const char *done,
+                               const struct sl_member_match *member)
 {
     const struct sl_authority_store *store = &w->args->store;
     char cluster[SL_TEXT_CLEAN_BYTES];

@@ -23,9 +23,10 @@ static void add_row(struct sl_cli_table *table, const json_t *b)
     if (detection_us != 0)
         sl_text_duration(detection, sizeof(detection), detection_us * 1000);
     sl_cli_table_add_field(table, b, "peer");
-    sl_cli_table_add(table,
-                     sl_text_ansi_color(sl_json_field_equals(b, "state", "up") ? SL_TEXT_GREEN : SL_TEXT_RED),
-                     "%s", sl_json_text(b, "state"));
+    sl_cli_table_add(
+        table,
+        sl_text_ansi_color(sl_json_field_equals(b, "state", "up") ? SL_TEXT_GREEN : SL_TEXT_RED),
+        "%s", sl_json_text(b, "state"));
     sl_cli_table_add(table, NULL, "%s", age);
     sl_cli_table_add_field(table, b, "reason");
     sl_cli_table_add(table, NULL, "%s", detection);

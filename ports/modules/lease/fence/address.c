@@ -95,8 +95,9 @@ static void parse_promote_secondaries(void *value, const struct nlmsghdr *messag
     const struct nlattr *families =
         sl_netlink_find_attr(message, sizeof(struct ifinfomsg), IFLA_AF_SPEC);
     uint32_t settings[IPV4_DEVCONF_PROMOTE_SECONDARIES] = {0}; /* numbered from 1 */
-    sl_netlink_copy_attr(sl_netlink_find_nested(sl_netlink_find_nested(families, AF_INET), IFLA_INET_CONF),
-                   settings, sizeof(settings));
+    sl_netlink_copy_attr(
+        sl_netlink_find_nested(sl_netlink_find_nested(families, AF_INET), IFLA_INET_CONF), settings,
+        sizeof(settings));
     *(bool *)value = settings[IPV4_DEVCONF_PROMOTE_SECONDARIES - 1] != 0;
 }
 
@@ -182,7 +183,8 @@ static int dump_addresses(int netlink, struct search *s)
                       : sl_netlink_list_addresses(netlink, AF_INET6, collect_address, s, &s->count);
 }
 
-bool sl_address_is_foreign_secondary(const struct nlmsghdr *message, const struct sl_link_address *ours)
+bool sl_address_is_foreign_secondary(const struct nlmsghdr *message,
+                                     const struct sl_link_address *ours)
 {
     struct kernel_address other;
     return parse_address(message, &other) && other.is_secondary && !other.is_short_lived &&
@@ -336,7 +338,7 @@ void sl_vip_link_announce(const struct sl_vip_link *l, int announcer, const uint
  * would redirect all hosts to the responder.
  */
 void sl_vip_link_probe_duplicate(const struct sl_vip_link *l, int announcer, bool is_v6,
-                        const uint8_t *ip)
+                                 const uint8_t *ip)
 {
     static const uint8_t unspecified[4] = {0}; /* RFC 5227, 2.1.1 */
     if (!is_v6) {

@@ -40,7 +40,8 @@ bool sl_address_promotes_secondaries(int netlink, uint32_t link);
  * Return true if an RTM_NEWADDR message adds a foreign secondary address in the IPv4 subnet of
  * `ours`.
  */
-bool sl_address_is_foreign_secondary(const struct nlmsghdr *message, const struct sl_link_address *ours);
+bool sl_address_is_foreign_secondary(const struct nlmsghdr *message,
+                                     const struct sl_link_address *ours);
 
 /*
  * Outgoing connections use a subnet's primary IPv4 address, which should not be a VIP. Remove VIPs
@@ -82,11 +83,10 @@ int sl_vip_link_open_announce_socket(void);
  * Send a gratuitous ARP request (RFC 5227, 3) or an unsolicited neighbor advertisement (RFC 4861,
  * 7.2.6). The fence applies to it like any other packet.
  */
-void sl_vip_link_announce(const struct sl_vip_link *link, int announcer,
-                             const uint8_t ip[16]);
+void sl_vip_link_announce(const struct sl_vip_link *link, int announcer, const uint8_t ip[16]);
 
 /* Probe for another host that uses `ip` (4 or 16 bytes). Any reply is unicast to this interface. */
 void sl_vip_link_probe_duplicate(const struct sl_vip_link *link, int announcer, bool is_v6,
-                        const uint8_t *ip);
+                                 const uint8_t *ip);
 
 __END_DECLS

@@ -220,17 +220,19 @@ static void collect_filter(void *context, const struct nlmsghdr *message)
     const struct nlattr *options = sl_netlink_find_attr(message, sizeof(*t), TCA_OPTIONS);
     uint32_t chain = 0;
     s->has_filters = true;
-    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*t), TCA_CHAIN), &chain, sizeof(chain));
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*t), TCA_CHAIN), &chain,
+                         sizeof(chain));
     if (mnl_nlmsg_get_payload_len(message) < sizeof(*t) || chain != 0)
         return;
-    const bool is_bpf = attribute_equals(sl_netlink_find_attr(message, sizeof(*t), TCA_KIND), "bpf");
+    const bool is_bpf =
+        attribute_equals(sl_netlink_find_attr(message, sizeof(*t), TCA_KIND), "bpf");
     struct fence_filter one = {t->tcm_info >> 16, t->tcm_handle, 0, s->foreign == 0};
     s->used[one.priority / 8] |= (uint8_t)(1u << one.priority % 8);
     if (is_bpf && one.handle == 0) /* the header entry of a priority, not a filter */
         return;
     if (is_bpf && attribute_equals(sl_netlink_find_nested(options, TCA_BPF_NAME), SL_FENCE_NAME)) {
         sl_netlink_copy_attr(sl_netlink_find_nested(options, TCA_BPF_ID), &one.program_id,
-                       sizeof(one.program_id));
+                             sizeof(one.program_id));
         if (s->count < FENCES_MAX)
             s->fences[s->count++] = one;
     } else if (s->foreign == 0) {
@@ -328,8 +330,8 @@ static int add_filter(const struct filter_dump *s, const struct sl_fence *fence,
         struct sl_netlink_request request;
         const struct tcmsg header =
             make_tcmsg(s, priority, FIRST_HANDLE + (fence->mark << MARK_AT) + i);
-        struct nlmsghdr *m = sl_netlink_init_request(&request, RTM_NEWTFILTER, NLM_F_CREATE | NLM_F_EXCL,
-                                              &header, sizeof(header));
+        struct nlmsghdr *m = sl_netlink_init_request(
+            &request, RTM_NEWTFILTER, NLM_F_CREATE | NLM_F_EXCL, &header, sizeof(header));
         mnl_attr_put_strz(m, TCA_KIND, "bpf");
         struct nlattr *options = mnl_attr_nest_start(m, TCA_OPTIONS);
         mnl_attr_put_u32(m, TCA_BPF_FD, (uint32_t)fence->programs[s->direction]);
@@ -350,7 +352,8 @@ static int remove_other_fences(const struct filter_dump *s, const struct fence_f
         const struct tcmsg header = make_tcmsg(s, s->fences[i].priority, s->fences[i].handle);
         if (&s->fences[i] == kept)
             continue;
-        struct nlmsghdr *m = sl_netlink_init_request(&request, RTM_DELTFILTER, 0, &header, sizeof(header));
+        struct nlmsghdr *m =
+            sl_netlink_init_request(&request, RTM_DELTFILTER, 0, &header, sizeof(header));
         mnl_attr_put_strz(m, TCA_KIND, "bpf");
         error = sl_netlink_transact(s->netlink, &request, NULL, NULL);
     }

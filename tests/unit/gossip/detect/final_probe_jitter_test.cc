@@ -18,7 +18,7 @@ class FinalProbeJitter : public SingleEngine
         e->self_id = viewer_id;
         uint32_t slot = sl_view_find(sl_engine_view(e), id_of(7), nullptr);
         sl_suspicion_handle_accusation(e, slot, sl_word_with_status(kWord, SL_SUSPECT),
-                           {id_of(9), nullptr, true});
+                                       {id_of(9), nullptr, true});
         uint32_t entry = sl_slot_map_find(&e->detect->suspicion_map, slot);
         EXPECT_NE(entry, SL_ENTRY_NONE);
         uint64_t at_ns = e->detect->suspicions[entry].timer.deadline_ns - e->now_ns;

@@ -25,7 +25,8 @@ class FutureWord : public SignedCluster, public ::testing::WithParamInterface<bo
         const uint64_t start_ns = cluster.now();
         for (int i = 0; i < 100; i++) {
             uint64_t elapsed_s = (cluster.now() - start_ns) / kS;
-            uint64_t word = sl_word_with_status(sl_word_max_acceptable(cluster.wall_s + elapsed_s), status);
+            uint64_t word =
+                sl_word_with_status(sl_word_max_acceptable(cluster.wall_s + elapsed_s), status);
             for (int receiver : receivers)
                 adversary.gossip(cluster.node(receiver),
                                  {adversary.accusation("n2", word - 4, "n5")});
@@ -38,7 +39,8 @@ class FutureWord : public SignedCluster, public ::testing::WithParamInterface<bo
 TEST_P(FutureWord, AccusationDoesNotKillMember)
 {
     for (sl_status status : {SL_SUSPECT, SL_DEAD, SL_LEFT})
-        accuse({1, 3, 4}, status, [&] { ASSERT_TRUE(all_peers_see(cluster, "n2", SL_ALIVE)) << status; });
+        accuse({1, 3, 4}, status,
+               [&] { ASSERT_TRUE(all_peers_see(cluster, "n2", SL_ALIVE)) << status; });
 }
 
 TEST_P(FutureWord, MemberWordStaysAcceptableToPeers)
@@ -89,8 +91,9 @@ TEST_P(FutureWord, DelaysRejoinByLessThanFiveSeconds)
     for (bool leaves : {true, false}) {
         Puppet adversary(cluster, 9, "liar");
         for (int receiver : {1, 2, 3, 4})
-            adversary.gossip(cluster.node(receiver),
-                             {adversary.alive("n2", sl_word_max_acceptable(cluster.wall_s - 2) & ~3ull, 2)});
+            adversary.gossip(
+                cluster.node(receiver),
+                {adversary.alive("n2", sl_word_max_acceptable(cluster.wall_s - 2) & ~3ull, 2)});
         const uint64_t start_ns = cluster.now();
         cluster.run(1 * kS);
         if (leaves)
@@ -101,7 +104,8 @@ TEST_P(FutureWord, DelaysRejoinByLessThanFiveSeconds)
             [&] { return all_peers_see(cluster, "n2", leaves ? SL_LEFT : SL_DEAD); }, 20 * kS));
         cluster.wall_s += (cluster.now() - start_ns) / kS;
         cluster.start(2, {1});
-        EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n2", SL_ALIVE); }, 5 * kS))
+        EXPECT_TRUE(
+            cluster.run_until([&] { return all_peers_see(cluster, "n2", SL_ALIVE); }, 5 * kS))
             << (leaves ? "after it left" : "after a crash");
     }
 }

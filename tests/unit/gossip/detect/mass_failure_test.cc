@@ -44,8 +44,9 @@ class MassFailure : public SingleEngine
     {
         for (uint32_t i = 1; i <= count; i++) {
             for (uint32_t a = 0; a < accusers; a++)
-                sl_suspicion_handle_accusation(e, slot_of(i), sl_word_with_status(kWord, SL_SUSPECT),
-                                   {id_of(kMembers - a), nullptr, true});
+                sl_suspicion_handle_accusation(e, slot_of(i),
+                                               sl_word_with_status(kWord, SL_SUSPECT),
+                                               {id_of(kMembers - a), nullptr, true});
         }
     }
 

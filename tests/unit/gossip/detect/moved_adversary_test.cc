@@ -42,8 +42,9 @@ class MovedAdversary : public testing::Test
         sl_engine_addresses addresses = {};
         addresses.v4 = Cluster::address_of(kVictim);
         ClusterNode &adversary = cluster.node(kAdversary);
-        ASSERT_EQ(sl_engine_set_addresses(adversary.engine, cluster.now(), &addresses, sizeof(addresses)),
-                  0);
+        ASSERT_EQ(
+            sl_engine_set_addresses(adversary.engine, cluster.now(), &addresses, sizeof(addresses)),
+            0);
         adversary.step(nullptr);
         ASSERT_TRUE(cluster.run_until([&] { return !IsValidated(); }, kS));
         cluster.run(15 * kMs);

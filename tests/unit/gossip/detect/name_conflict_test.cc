@@ -250,7 +250,8 @@ TEST(NameConflict, RestartInSameSecondPropagatesNewIdentity)
         form(cluster, 3);
         cluster.wall_s += 100;
         cluster.start(4, {1}, "twice");
-        ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "twice", SL_ALIVE); }, 5 * kS));
+        ASSERT_TRUE(
+            cluster.run_until([&] { return all_peers_see(cluster, "twice", SL_ALIVE); }, 5 * kS));
         cluster.kill(4);
         cluster.configure = [](sl_config &config) { strcpy(config.zone, "new"); };
         ClusterNode &now = cluster.start(moves ? 5 : 4, {1}, "twice");

@@ -68,7 +68,8 @@ class PlanesAdversary : public Planes
         sl_engine_addresses addresses = {};
         addresses.v4 = n.config.v4;
         addresses.second = second;
-        ASSERT_EQ(sl_engine_set_addresses(n.engine, cluster.now(), &addresses, sizeof(addresses)), 0);
+        ASSERT_EQ(sl_engine_set_addresses(n.engine, cluster.now(), &addresses, sizeof(addresses)),
+                  0);
         n.step(nullptr);
     }
 };

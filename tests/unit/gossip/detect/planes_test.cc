@@ -15,12 +15,13 @@ TEST(SecondField, RoundTripsAndRejectsInvalidAddresses)
     const uint8_t ip6[16] = {0xfd, 1}, group[4] = {224, 0, 0, 1};
     for (sl_endpoint at : {second_of(7), sl_endpoint_v6(ip6, 9)}) {
         at.plane = 1;
-        const sl_endpoint read =
-            sl_fields_second_endpoint(fields, 2u + sl_fields_write_second_endpoint(fields + 2, &at));
+        const sl_endpoint read = sl_fields_second_endpoint(
+            fields, 2u + sl_fields_write_second_endpoint(fields + 2, &at));
         EXPECT_TRUE(sl_endpoint_equal(&read, &at));
     }
     const sl_endpoint many = sl_endpoint_v4(group, 9);
-    EXPECT_EQ(sl_fields_second_endpoint(fields, sl_fields_write_second_endpoint(fields, &many)).port, 0);
+    EXPECT_EQ(
+        sl_fields_second_endpoint(fields, sl_fields_write_second_endpoint(fields, &many)).port, 0);
     const char odd[] = {SL_FIELD_SECOND, 3, 1, 1, 10};
     EXPECT_EQ(sl_fields_second_endpoint(odd, sizeof(odd)).port, 0);
 }
@@ -83,7 +84,8 @@ class PlanesProbe : public Planes
         do {
             cluster.run(kMs);
         } while (engine()->detect->probes_used != 0 ||
-                 engine()->planes->all[engine()->planes->probe_plane].last_reply_ns == cluster.now());
+                 engine()->planes->all[engine()->planes->probe_plane].last_reply_ns ==
+                     cluster.now());
         cluster.node(1).step(nullptr); // the probe begins at the time of the last step
         cluster.reachable = [](int, int to) { return to != 2; };
         cluster.tap = [&](const ClusterPacket &p) {
@@ -150,7 +152,8 @@ TEST_F(PlanesProbe, DoesNotWaitForUnvalidatedPathIfOwnPlaneWorks)
     sl_engine_addresses addresses = {};
     addresses.v4 = cluster.node(2).config.v4;
     addresses.second = second_of(kVictim);
-    ASSERT_EQ(sl_engine_set_addresses(cluster.node(2).engine, cluster.now(), &addresses, sizeof(addresses)),
+    ASSERT_EQ(sl_engine_set_addresses(cluster.node(2).engine, cluster.now(), &addresses,
+                                      sizeof(addresses)),
               0);
     cluster.node(2).step(nullptr);
     ASSERT_TRUE(cluster.run_until([&] { return Path(1, 2, 1) == SL_PATH_UNKNOWN; }, kS));
@@ -227,7 +230,8 @@ TEST_F(Planes, AddressChangeKeepsOtherPlaneValidated)
     ClusterNode &n2 = cluster.node(2);
     sl_engine_addresses addresses = {};
     addresses.v4 = n2.config.v4;
-    EXPECT_EQ(sl_engine_set_addresses(n2.engine, cluster.now(), &addresses, sizeof(addresses)), -EINVAL);
+    EXPECT_EQ(sl_engine_set_addresses(n2.engine, cluster.now(), &addresses, sizeof(addresses)),
+              -EINVAL);
     addresses.second = second_of(kVictim);
     ASSERT_EQ(sl_engine_set_addresses(n2.engine, cluster.now(), &addresses, sizeof(addresses)), 0);
     ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 5 * kS));

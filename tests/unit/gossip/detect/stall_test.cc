@@ -78,9 +78,7 @@ TEST_F(Stall, RestartsFinalProbeOfOwnSuspicion)
         h.nacks = h.acks = true;
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 5 * kS));
-    auto final_is_on = [&] {
-        return sl_probe_is_active(&engine(), SlotOf("m"), SL_PROBE_FINAL);
-    };
+    auto final_is_on = [&] { return sl_probe_is_active(&engine(), SlotOf("m"), SL_PROBE_FINAL); };
     ASSERT_TRUE(cluster.run_until(final_is_on, 5 * kS));
     cluster.run(200 * kMs);
     uint64_t from = cluster.now();

@@ -157,8 +157,8 @@ TEST_F(ZoneRule, ChecksRotateThroughMembers)
     passive = 1;
     form(10, 10, 0);
     sl_engine *e = cluster.node(1).engine;
-    const uint32_t zone =
-        sl_zones_get_index(&e->zones, sl_view_find(e->view, cluster.node(1).id_of("n105"), nullptr));
+    const uint32_t zone = sl_zones_get_index(
+        &e->zones, sl_view_find(e->view, cluster.node(1).id_of("n105"), nullptr));
     std::map<int, int> pings;
     cluster.tap = [&](const ClusterPacket &p) {
         if (p.from.ip[15] == 1 && p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING)
@@ -167,7 +167,8 @@ TEST_F(ZoneRule, ChecksRotateThroughMembers)
     for (int i = 0; i < 60; i++) {
         cluster.node(1).step(nullptr);
         sl_zone_check(e, zone, SL_SLOT_NONE);
-        cluster.run(2 * sl_zone_probe_interval_ns(e, zone, 3 * sl_probe_canary_ping_count(e, zone)));
+        cluster.run(2 *
+                    sl_zone_probe_interval_ns(e, zone, 3 * sl_probe_canary_ping_count(e, zone)));
     }
     for (int number = 101; number <= 110; number++) {
         EXPECT_GT(pings[number], 0) << number;
@@ -194,7 +195,8 @@ TEST_F(ZoneRule, CheckProbesTwoOfLastThreeResponders)
         for (int number : {101, 102, 103})
             probed += sl_probe_is_active(e, slot_of(number), SL_PROBE_CANARY);
         EXPECT_GE(probed, 2) << i;
-        cluster.run(2 * sl_zone_probe_interval_ns(e, zone, 3 * sl_probe_canary_ping_count(e, zone)));
+        cluster.run(2 *
+                    sl_zone_probe_interval_ns(e, zone, 3 * sl_probe_canary_ping_count(e, zone)));
     }
 }
 

@@ -109,7 +109,8 @@ TEST(Engine, SuspectedMemberRefutesWithAHigherIncarnation)
     form(cluster, 5);
     uint64_t before = cluster.node(3).word();
     cluster.pause(3);
-    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_SUSPECT); }, 5 * kS));
+    ASSERT_TRUE(
+        cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_SUSPECT); }, 5 * kS));
     cluster.resume(3);
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 5 * kS));
     EXPECT_GT(cluster.node(3).word(), before);

@@ -116,8 +116,8 @@ TEST(Foca, MemberDeclaredDeadDuringPauseRecoversOnResume)
     cluster.run(5 * kS);
     cluster.resume(3);
     const sl_config &c = cluster.node(3).config;
-    EXPECT_TRUE(
-        cluster.run_until([&] { return cluster.converged(); }, c.dissemination_ns + c.probe_period_ns));
+    EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); },
+                                  c.dissemination_ns + c.probe_period_ns));
 }
 
 TEST_F(FocaMember, NodeSendsNothingAfterLeaving)

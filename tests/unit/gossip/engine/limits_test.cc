@@ -126,7 +126,7 @@ Outcome offer_former(uint64_t count)
     for (uint64_t i = 0; i < count; i++)
         members.push_back(Cluster::address_of(100 + (int)i));
     int error = sl_engine_add_former_peers(n.node->engine, n.now(), members.data(),
-                                 (uint32_t)(members.size() * sizeof(sl_endpoint)));
+                                           (uint32_t)(members.size() * sizeof(sl_endpoint)));
     return {error == 0 ? n.node->engine->sync->join.former_count : SL_FORMER_PEERS_MAX, error != 0};
 }
 
@@ -150,7 +150,7 @@ Outcome offer_accusers(uint64_t count)
     sl_engine *e = n.node->engine;
     for (uint64_t i = 0; i < count; i++)
         sl_suspicion_handle_accusation(e, n.slot(0), sl_word(1000, 0, SL_SUSPECT),
-                           {1000ull + i, nullptr, true});
+                                       {1000ull + i, nullptr, true});
     uint64_t confirmations = e->stats.confirmations;
     uint32_t entry = sl_slot_map_find(&e->detect->suspicion_map, n.slot(0));
     EXPECT_EQ(confirmations + 1, e->detect->suspicions[entry].accuser_count);
@@ -394,25 +394,25 @@ const std::set<std::string> elsewhere = {
     "SL_FRAME_BYTES",
     "SL_MEMBERS_DEFAULT",
     "SL_MEMBERS_MANY",
-    "SL_STEP_RETURNS_MAX",        // Maintenance.StepFreesBoundedNumberOfRetiredRecords
-    "SL_CELL_PROBE_MAX",          // View.CollidingMembersOverflowAndAreListedInOrder
-    "SL_WORKERS_MAX",             // Options.OneWorkerMoreThanThereMayBeIsRefused
-    "SL_OWNER_REQUESTERS_MAX",        // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
-    "SL_OWNER_VOTES_MAX",         // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
-    "SL_FASTPROBE_MAX",           // Options.AListOfNeighborsIsBounded
-    "SL_FASTPROBE_TAG_BYTES_MAX", // Options.AListOfNeighborsIsBounded
-    "SL_UNVALIDATED_SHARE",       // Admission.UnvalidatedSenderFillsLimitedShareOfTable
-    "SL_PROVISIONAL_SHARE",       // Admission.ValidatedSenderHasLargerButLimitedShare
-    "SL_NEWCOMERS_FEW",           // Admission.AdmitsAtMostQuarterOfTablePerSecond
-    "SL_NEWCOMERS_SHARE",         // Admission.AdmitsAtMostQuarterOfTablePerSecond
-    "SL_PROVISIONAL_FEW",         // Admission.SmallTableAllowsMinimumOfProvisionalMembers
-    "SL_TRANSITIVE_SHARE",        // Transitives.UseBoundedShareOfBandwidth
-    "SL_RUMOR_BLOCK_BYTES",       // SingleEngine.RumorBlockIsFilledToSizeLimit
-    "SL_USER_EVENT_RETENTION_NS",      // UserEvents.AreDeliveredAfterPartitionShorterThanRetention
-    "SL_AGGREGATES_MAX",          // Aggregate.NumberOfKeysIsBounded
-    "SL_AGGREGATE_KEY_BYTES_MAX", // Aggregate.NumberOfKeysIsBounded
-    "SL_AGGREGATE_REQUEST_TTL_NS",      // Aggregate.SamplesAreSentOnlyWhileRequested
-    "SL_SAMPLES_MAX",             // Samples.FullSetEvictsOldest
+    "SL_STEP_RETURNS_MAX",         // Maintenance.StepFreesBoundedNumberOfRetiredRecords
+    "SL_CELL_PROBE_MAX",           // View.CollidingMembersOverflowAndAreListedInOrder
+    "SL_WORKERS_MAX",              // Options.OneWorkerMoreThanThereMayBeIsRefused
+    "SL_OWNER_REQUESTERS_MAX",     // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
+    "SL_OWNER_VOTES_MAX",          // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
+    "SL_FASTPROBE_MAX",            // Options.AListOfNeighborsIsBounded
+    "SL_FASTPROBE_TAG_BYTES_MAX",  // Options.AListOfNeighborsIsBounded
+    "SL_UNVALIDATED_SHARE",        // Admission.UnvalidatedSenderFillsLimitedShareOfTable
+    "SL_PROVISIONAL_SHARE",        // Admission.ValidatedSenderHasLargerButLimitedShare
+    "SL_NEWCOMERS_FEW",            // Admission.AdmitsAtMostQuarterOfTablePerSecond
+    "SL_NEWCOMERS_SHARE",          // Admission.AdmitsAtMostQuarterOfTablePerSecond
+    "SL_PROVISIONAL_FEW",          // Admission.SmallTableAllowsMinimumOfProvisionalMembers
+    "SL_TRANSITIVE_SHARE",         // Transitives.UseBoundedShareOfBandwidth
+    "SL_RUMOR_BLOCK_BYTES",        // SingleEngine.RumorBlockIsFilledToSizeLimit
+    "SL_USER_EVENT_RETENTION_NS",  // UserEvents.AreDeliveredAfterPartitionShorterThanRetention
+    "SL_AGGREGATES_MAX",           // Aggregate.NumberOfKeysIsBounded
+    "SL_AGGREGATE_KEY_BYTES_MAX",  // Aggregate.NumberOfKeysIsBounded
+    "SL_AGGREGATE_REQUEST_TTL_NS", // Aggregate.SamplesAreSentOnlyWhileRequested
+    "SL_SAMPLES_MAX",              // Samples.FullSetEvictsOldest
 };
 
 TEST(LimitsPage, EveryBoundHasATest)

@@ -75,8 +75,8 @@ class MemberUpByChecks : public MemberUpByService
         const ClusterNode &node = cluster.node(at);
         char names[SL_FAILED_CHECKS_SIZE];
         sl_service_get_failed_checks(node.engine, node.id_of("n3"), cluster.now(), names);
-        return sl_service_name(sl_service_get_state(node.engine, node.id_of("n3"))) + std::string(":") +
-               names;
+        return sl_service_name(sl_service_get_state(node.engine, node.id_of("n3"))) +
+               std::string(":") + names;
     }
     bool comes_up_within(uint64_t ns)
     {

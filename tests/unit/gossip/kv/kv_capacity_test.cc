@@ -74,12 +74,14 @@ TEST_F(KvCapacity, AccountingSurvivesUpdatesDuringEviction)
         ASSERT_EQ(sl_soft_delete(originator, cluster.now(), &w, sizeof(w)), 0);
         uint64_t id = sl_item_id(&originator->cluster, originator->self_id, w.bytes, w.key_bytes);
         uint32_t slot = sl_store_find(&kv_items(3)->store, id, nullptr);
-        uint32_t bytes = sl_items_encode_slot(originator, kv_items(3), slot, record, sizeof(record));
+        uint32_t bytes =
+            sl_items_encode_slot(originator, kv_items(3), slot, record, sizeof(record));
         if (i == 0)
             fill(1, 20); // triggers eviction
         sl_items_merge(reader, record, bytes, {false, true});
     }
-    const sl_originator &counted = kv_items(1)->originators[sl_view_find(reader->view, id_of(3), nullptr)];
+    const sl_originator &counted =
+        kv_items(1)->originators[sl_view_find(reader->view, id_of(3), nullptr)];
     EXPECT_LE(counted.live_count, 99u);
     EXPECT_LE(counted.bytes, 99u * 6);
 }

@@ -70,7 +70,8 @@ class KvRate : public KvCluster
         input.header.sender_id = id_of(from);
         input.from = cluster.node(from).endpoint;
         input.reply_credit_bytes = SL_FRAME_BYTES;
-        sl_wants_request_missing(e, kv_items(to), sl_view_find(e->view, id_of(from), nullptr), &input, &haves);
+        sl_wants_request_missing(e, kv_items(to), sl_view_find(e->view, id_of(from), nullptr),
+                                 &input, &haves);
         cluster.node(to).step(nullptr);
     }
     // Writes enough data that transferring it takes seconds at the bandwidth limit.

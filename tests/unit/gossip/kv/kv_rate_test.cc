@@ -82,7 +82,8 @@ TEST_F(KvRate, LastUpdateOfCrashedMemberReachesAllSurvivors)
         sl_items_encode_slot(cluster.node(1).engine, kv_items(1), slot, record, sizeof(record));
     const uint64_t owner_id = id_of(1);
     cluster.kill(1);
-    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n1", SL_SUSPECT); }, 10 * kS));
+    ASSERT_TRUE(
+        cluster.run_until([&] { return all_peers_see(cluster, "n1", SL_SUSPECT); }, 10 * kS));
     sl_items_merge(cluster.node(2).engine, record, bytes, {false, false});
     sl_rumors_remove_class(&kv_items(2)->rumors, SL_CLASS_STATE);
     sl_timer_set(&cluster.node(2).engine->timers, &kv_items(2)->round_timer,
@@ -159,7 +160,8 @@ TEST_F(KvRate, PropagationEstimateIncludesHalfOfThrottleDelay)
         return cluster.node(1).stats().state_propagation_ns;
     };
     const uint64_t of_quick_ns = estimate_beside(1000);
-    EXPECT_EQ(of_quick_ns, kv_items(1)->pace.gap_ns / 2 + 2 * cluster.node(1).config.dissemination_ns);
+    EXPECT_EQ(of_quick_ns,
+              kv_items(1)->pace.gap_ns / 2 + 2 * cluster.node(1).config.dissemination_ns);
     const uint64_t of_slow_ns = estimate_beside(30000000);
     EXPECT_EQ(of_slow_ns, sl_delays_p99_ns(&kv_items(1)->delays) - kv_items(1)->pace.gap_ns / 2);
 }

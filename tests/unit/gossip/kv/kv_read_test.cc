@@ -91,8 +91,8 @@ TEST_F(KvRead, RejectedItemsAreCountedPerOriginator)
         set(2, std::to_string(i), "x");
     set(3, "load", "1");
     sl_engine *small = cluster.node(1).engine;
-    EXPECT_TRUE(
-        cluster.run_until([&] { return sl_engine_rejected_item_count(small, id_of(2)) >= 16; }, 20 * kS));
+    EXPECT_TRUE(cluster.run_until(
+        [&] { return sl_engine_rejected_item_count(small, id_of(2)) >= 16; }, 20 * kS));
     EXPECT_EQ(get(1, 3, "load"), "1");
     EXPECT_EQ(sl_engine_rejected_item_count(small, id_of(3)), 0u);
     EXPECT_EQ(sl_engine_rejected_item_count(cluster.node(3).engine, id_of(2)), 0u);

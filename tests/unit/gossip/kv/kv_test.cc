@@ -110,8 +110,9 @@ TEST_F(Kv, VersionsFollowHostWallClock)
 {
     form(cluster, 2);
     const uint64_t zero_us = 1700000000123456;
-    EXPECT_EQ(sl_engine_set_wall_clock(cluster.node(1).engine, cluster.now(), &zero_us, sizeof(zero_us)),
-              0);
+    EXPECT_EQ(
+        sl_engine_set_wall_clock(cluster.node(1).engine, cluster.now(), &zero_us, sizeof(zero_us)),
+        0);
     set(1, "load", "1");
     sl_soft_item item;
     ASSERT_TRUE(sl_soft_get(sl_engine_soft(cluster.node(1).engine), id_of(1), "load", 4,
@@ -140,7 +141,8 @@ TEST_F(Kv, RepairedItemIsGossipedInFullOnlyIfRecent)
     form(cluster, 2);
     cluster.reachable = [](int, int) { return false; };
     sl_engine *from = cluster.node(1).engine, *to = cluster.node(2).engine;
-    sl_items *held = sl_items_get_store(from, SL_STORE_SOFT), *lacks = sl_items_get_store(to, SL_STORE_SOFT);
+    sl_items *held = sl_items_get_store(from, SL_STORE_SOFT),
+             *lacks = sl_items_get_store(to, SL_STORE_SOFT);
     auto sends_after = [&](const char *key, uint64_t age_ns) {
         uint8_t record[SL_FRAME_BYTES];
         set(1, key, "17");

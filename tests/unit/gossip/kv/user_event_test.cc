@@ -87,7 +87,8 @@ TEST_F(UserEvents, LaterEventHasHigherLamportTime)
     for (int i = 0; i < 5; i++)
         send(3, "deploy");
     ASSERT_TRUE(cluster.run_until([&] { return all_have(5); }, 2 * kS));
-    uint64_t lamport_before = sl_items_get_store(cluster.node(1).engine, SL_STORE_EVENTS)->lamport_time;
+    uint64_t lamport_before =
+        sl_items_get_store(cluster.node(1).engine, SL_STORE_EVENTS)->lamport_time;
     EXPECT_GE(lamport_before, 5u);
     send(1, "deploy");
     ASSERT_TRUE(cluster.run_until([&] { return all_have(6); }, 2 * kS));

@@ -246,7 +246,8 @@ TEST(Merge, AccusationAtTheHighestGenerationIsStillRefuted)
         sl_cluster c = sl_cluster_from_name("test");
         ClusterNode &node = cluster.start(1, {});
         Update u;
-        uint64_t accused = sl_word(sl_word_generation(sl_word_max_acceptable(wall_s) - kMinute), 5, SL_DEAD);
+        uint64_t accused =
+            sl_word(sl_word_generation(sl_word_max_acceptable(wall_s) - kMinute), 5, SL_DEAD);
         u.length = sl_record_write_accusation(u.bytes, sizeof(u.bytes),
                                               sl_engine_self_id(node.engine), accused, id_of(c, 1));
         feed(node, {u}, random);
@@ -268,7 +269,7 @@ TEST(Merge, SuspectsThatOverflowTableGetExtraProbes)
         uint64_t word = 0;
         slots.push_back(sl_view_find(e->view, cluster.node(number).engine->self_id, &word));
         sl_suspicion_handle_accusation(e, slots.back(), sl_word_with_status(word, SL_SUSPECT),
-                           {cluster.node(kNodes).engine->self_id, nullptr, true});
+                                       {cluster.node(kNodes).engine->self_id, nullptr, true});
     }
     sl_rumors_remove_class(&e->gossip->rumors, SL_CLASS_SUSPICION);
     sl_gossip_publish_block(e);
@@ -305,8 +306,9 @@ TEST(Merge, ScanForOverflowedSuspectsIsRateLimited)
     cluster.run(10 * kS);
     const auto suspect = [&](int i) {
         const uint32_t slot = sl_view_find(node.engine->view, node.id_of(all[i].name), nullptr);
-        sl_suspicion_handle_accusation(node.engine, slot, sl_word_with_status(all[i].word, SL_SUSPECT),
-                           {node.id_of("m9"), nullptr, true});
+        sl_suspicion_handle_accusation(node.engine, slot,
+                                       sl_word_with_status(all[i].word, SL_SUSPECT),
+                                       {node.id_of("m9"), nullptr, true});
     };
     for (int i = 0; i < 4; i++)
         suspect(i);

@@ -179,8 +179,8 @@ TEST_F(SingleEngine, KvBorrowsBandwidthUntilMembershipChurns)
     start();
     run(2 * kS);
     sl_budget_charge_kv(e, config.bandwidth_limit / 4);
-    sl_engine_charge_traffic(e, now, config.bandwidth_limit * 11 / 16 - sl_meter_sum(&e->meter, now),
-                           0);
+    sl_engine_charge_traffic(e, now,
+                             config.bandwidth_limit * 11 / 16 - sl_meter_sum(&e->meter, now), 0);
     EXPECT_GT(sl_budget_kv_bytes(e), 0u);
     sl_engine_charge_traffic(e, now, config.bandwidth_limit / 16, 0);
     EXPECT_EQ(sl_budget_kv_bytes(e), 0u);
@@ -196,7 +196,7 @@ TEST_F(SingleEngine, StateRepairBorrowsBandwidthUnderKvLoad)
     start();
     run(2 * kS);
     sl_engine_charge_traffic(e, now, config.bandwidth_limit * 9 / 16 - sl_meter_sum(&e->meter, now),
-                           0);
+                             0);
     EXPECT_FALSE(sl_budget_allows_state_sync(e, 1, false));
     sl_budget_charge_kv(e, config.bandwidth_limit / 4);
     EXPECT_TRUE(sl_budget_allows_state_sync(e, config.bandwidth_limit / 32, false));

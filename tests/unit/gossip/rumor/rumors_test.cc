@@ -42,7 +42,7 @@ class Rumors : public ::testing::Test
     void charge(uint32_t slot, uint32_t sends, uint32_t limit, uint64_t pull_only_until_ns = 1000)
     {
         sl_rumors_add_sends(&rumors, sl_slot_map_find(&rumors.map, slot), sends, limit,
-                         pull_only_until_ns);
+                            pull_only_until_ns);
     }
 
     ArenaMemory memory;

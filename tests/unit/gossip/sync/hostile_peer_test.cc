@@ -26,7 +26,8 @@ class HostilePeer : public KvCluster
             edit(body);
             sl_header_write(frame.data(), &header);
             sl_sync_body_write(frame.data(), &body);
-            cluster.send(adversary, request.from, frame.data(), sl_frame_records_offset(SL_FRAME_SYNC));
+            cluster.send(adversary, request.from, frame.data(),
+                         sl_frame_records_offset(SL_FRAME_SYNC));
         };
         sl_sync_start(cluster.node(1).engine, &adversary, SL_SLOT_NONE, false);
         cluster.node(1).step(nullptr);

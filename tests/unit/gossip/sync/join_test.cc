@@ -103,8 +103,8 @@ TEST(Join, SwitchesSeedIfItFailsMidSession)
         int silent = 0;
         cluster.reachable = [&](int from, int to) { return from != silent && to != silent; };
         sl_engine *joiner = cluster.start(9, {1, 2}).engine;
-        ASSERT_TRUE(
-            cluster.run_until([&] { return sl_sync_get_run(joiner, SL_STORE_MEMBERS)->active; }, kS));
+        ASSERT_TRUE(cluster.run_until(
+            [&] { return sl_sync_get_run(joiner, SL_STORE_MEMBERS)->active; }, kS));
         silent = sl_sync_get_run(joiner, SL_STORE_MEMBERS)->peer.ip[15];
         EXPECT_TRUE(cluster.run_until([&] { return joiner->phase == SL_PHASE_MEMBER; }, 3500 * kMs))
             << seed;

@@ -34,7 +34,8 @@ class Reconnect : public ::testing::Test
     void pause_until_dead()
     {
         cluster.pause(kLost);
-        ASSERT_TRUE(cluster.run_until([this] { return all_peers_see(cluster, "n5", SL_DEAD); }, 20 * kS));
+        ASSERT_TRUE(
+            cluster.run_until([this] { return all_peers_see(cluster, "n5", SL_DEAD); }, 20 * kS));
         dead_ns = cluster.now();
         pings_ns.clear();
         requests = 0;

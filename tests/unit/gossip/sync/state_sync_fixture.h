@@ -139,7 +139,7 @@ class StateSync : public testing::Test
     {
         for (uint64_t i = 0; i < duration_ns / (100 * kMs); i++) {
             sl_sync_check_store_hash(engine(at), SL_STORE_SOFT, sl_engine_self_id(engine(from)),
-                               &cluster.node(from).endpoint, hash(from), unsettled);
+                                     &cluster.node(from).endpoint, hash(from), unsettled);
             cluster.node(at).step(nullptr);
             cluster.run(100 * kMs);
         }

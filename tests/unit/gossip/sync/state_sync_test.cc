@@ -85,7 +85,8 @@ TEST_F(StateSync, WaitsAboveHalfOfBandwidthLimit)
     add(2, 7);
     sl_meter_add(&engine(1)->meter, cluster.now(), sl_budget_current_limit(engine(1)) / 2);
     sl_budget_charge_kv(engine(1), sl_budget_current_limit(engine(1)) / 4);
-    EXPECT_TRUE(sl_budget_allows_member_sync(engine(1), SL_FRAME_BYTES)) << "state leaves some to members";
+    EXPECT_TRUE(sl_budget_allows_member_sync(engine(1), SL_FRAME_BYTES))
+        << "state leaves some to members";
     sl_sync_state_start(engine(1), SL_STORE_SOFT);
     EXPECT_EQ(frames, 0u);
     cluster.node(1).step(nullptr);

@@ -14,7 +14,8 @@ namespace
 uint32_t active_pulls(const sl_engine *e)
 {
     uint32_t count = 0;
-    for (const sl_pull &pull : *(sl_pull(*)[SL_PULLS_MIN])sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls)
+    for (const sl_pull &pull :
+         *(sl_pull(*)[SL_PULLS_MIN])sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls)
         count += pull.kind != SL_PULL_FREE;
     return count;
 }
@@ -259,15 +260,20 @@ TEST(SyncPace, ReplyFromEarlierSessionIsIgnored)
     late.header.sender_id = walk.cluster.node(1).id_of("n2");
     late.header.probe = pull.number;
     late.from = walk.cluster.node(2).endpoint;
-    late.body.sync = {
-        pull.first_id, pull.last_id, sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->salt + 2, 101, 0, 0};
+    late.body.sync = {pull.first_id,
+                      pull.last_id,
+                      sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->salt + 2,
+                      101,
+                      0,
+                      0};
     uint64_t due_ns = pull.timer.deadline_ns;
     walk.cluster.node(1).step(&late);
     EXPECT_EQ(sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->window, 1u);
     EXPECT_EQ(pull.timer.deadline_ns, due_ns);
     late.body.sync.salt = sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->salt;
     walk.cluster.node(1).step(&late);
-    EXPECT_GT(sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->window, 1u) << "the same of this session does";
+    EXPECT_GT(sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->window, 1u)
+        << "the same of this session does";
 }
 
 } // namespace

@@ -180,7 +180,7 @@ TEST_F(Policy, SupportsAllMemberNameLengths)
     }
     EXPECT_FALSE(sl_policy_set_member_key(&policy_, &cluster_, "", 0));
     EXPECT_FALSE(sl_policy_set_member_key(&policy_, &cluster_, std::string(64, 'n').data(),
-                                       SL_NAME_BYTES_MAX + 1));
+                                          SL_NAME_BYTES_MAX + 1));
 }
 
 TEST_F(Policy, IdKeyMustBeCanonical)

@@ -263,12 +263,13 @@ TEST_F(BfdEchoes, FilterAcceptsOnlyKnownSessions)
     run_with_peer(100);
     auto classify = [&](uint8_t from, uint8_t to, const std::vector<uint8_t> &bytes) {
         return sl_bfd_filter_classify_echo(sl_bfd_filter(table), bfd_path(from, to).local,
-                                       bfd_path(from, to).remote, bytes.data());
+                                           bfd_path(from, to).remote, bytes.data());
     };
     EXPECT_EQ(classify(1, 1, echoes[0].bytes), SL_BFD_SENDER_BY_DISCRIMINATOR);
     EXPECT_EQ(classify(2, 2, PAYLOAD), SL_BFD_SENDER_BY_ADDRESS);
     EXPECT_EQ(classify(2, 1, PAYLOAD), SL_BFD_SENDER_BY_ADDRESS);
-    EXPECT_EQ(classify(9, 2, PAYLOAD), SL_BFD_SENDER_BY_ADDRESS) << "from another address of its own";
+    EXPECT_EQ(classify(9, 2, PAYLOAD), SL_BFD_SENDER_BY_ADDRESS)
+        << "from another address of its own";
     int passed = 0;
     for (uint8_t host = 3; host < 253; host++)
         passed += classify(host, host, PAYLOAD) != SL_BFD_SENDER_UNKNOWN;

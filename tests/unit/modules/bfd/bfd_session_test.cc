@@ -181,7 +181,8 @@ TEST_F(BfdSession, InitialPacketIsMatchedByAddressAndInterface) // 6.8.6
     config.path.interface = 0;
     set(config); // another path: this is a new session
     from_neighbor = bfd_path(9, 4);
-    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_ACCEPTED) << "any address and interface of this host";
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_ACCEPTED)
+        << "any address and interface of this host";
 }
 
 // A router also sees packets for others, whose discriminators may be the same.
@@ -397,7 +398,8 @@ TEST(BfdFilter, FalsePositiveRateStaysLowWithManySessions)
     for (uint32_t i = kSessions + 1; i <= 2 * kSessions; i++) {
         uint8_t with_discriminator[SL_BFD_PACKET_BYTES] = {};
         sl_be32_store(&with_discriminator[8], i);
-        passed += sl_bfd_filter_classify(&filter, remote, with_discriminator) != SL_BFD_SENDER_UNKNOWN;
+        passed +=
+            sl_bfd_filter_classify(&filter, remote, with_discriminator) != SL_BFD_SENDER_UNKNOWN;
     }
     EXPECT_LT(passed, kSessions / 10);
 }

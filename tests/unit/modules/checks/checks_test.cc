@@ -8,8 +8,9 @@ namespace
 {
 TEST_F(Options, InvalidCheckIsRejectedWithItsName)
 {
-    EXPECT_EQ(load(kMinimalConfig + std::string("[check a]\ntcp = [::1]:80\n[check b]\ntcp = db:5432\n")),
-              0)
+    EXPECT_EQ(
+        load(kMinimalConfig + std::string("[check a]\ntcp = [::1]:80\n[check b]\ntcp = db:5432\n")),
+        0)
         << last_error();
     const std::pair<std::string, std::string> cases[] = {
         {"rise = 1", "FILE: [check x] set exactly one of"},

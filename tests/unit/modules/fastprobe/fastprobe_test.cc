@@ -269,7 +269,8 @@ TEST_F(Fastprobe, RxOverflowDefersDetectionForBoundedTime)
     cluster.reachable = [](int from, int to) { return from != 2 || to != 1; };
     auto lose = [&] {
         cluster.run(20 * kMs);
-        sl_engine_report_stall(cluster.node(1).engine, cluster.now(), SL_STALL_RX_OVERFLOW, 20 * kMs);
+        sl_engine_report_stall(cluster.node(1).engine, cluster.now(), SL_STALL_RX_OVERFLOW,
+                               20 * kMs);
         cluster.node(1).step(nullptr);
     };
     for (int i = 0; i < 5; i++)
