@@ -92,6 +92,14 @@ esac
             with self.assertRaises(subprocess.CalledProcessError):
                 self.run_hook(example, "up-set-changed")
 
+    def test_haproxy_keeps_last_owner_while_group_has_none(self):
+        groups = [{"group": group, "owner": owner, "candidates": ["a", "b"]} for group, owner in (("db", None), ("web", "b"))]
+        (self.directory / "starling").write_text(f"#!/bin/sh\necho '{json.dumps({'groups': groups})}'\n")
+        (self.directory / "socat").write_text(f'#!/bin/sh\ncat >>"{self.directory}/commands"\n')
+        (self.directory / "socat").chmod(0o755)
+        self.assertEqual(self.run_hook("haproxy-owner", "resync"),
+                         ["set server web/a state maint; shutdown sessions server web/a; set server web/b state ready"])
+
     def test_other_events_change_nothing(self):
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):
             self.assertEqual(self.run_hook(example, "dead"), [])
