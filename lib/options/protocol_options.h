@@ -36,7 +36,8 @@ __BEGIN_DECLS
       "kv_max_member_keys.")                                                                     \
     X(NUMBER, max_events, max_events, NULL,                                                      \
       "Maximum number of user events stored, across all members, with 128 bytes reserved for "   \
-      "each. Events are kept for 10 minutes. The node stops sending events when the store is "   \
+      "each. An event is delivered for up to 5 minutes and occupies the store for 10. "          \
+      "The node stops sending events when the store is "                                         \
       "half full, or when its own events fill an eighth of it. Use 0 to disable user events on " \
       "this node.")                                                                              \
     X(NUMBER, max_policy_records, max_policy_records, NULL,                                      \
