@@ -38,16 +38,13 @@ static int print_service(const struct sl_cli *cli, const char *name, uint64_t du
 }
 
 /* Warn if the state could not be saved to disk. It still applies until the node restarts. */
-static void warn_if_unsaved(struct sl_cli *cli)
+static void warn_if_unsaved(struct sl_cli *cli, const struct sl_node_info *info)
 {
-    struct sl_node_info info;
-    if (sl_cli_fetch_info(cli, &info) != SL_CLI_OK)
-        return;
-    for (uint32_t i = 0; i < info.alarm_count; i++) {
-        if (strcmp(info.alarms[i].kind, "drain-save-failed") == 0)
+    for (uint32_t i = 0; i < info->alarm_count; i++) {
+        if (strcmp(info->alarms[i].kind, "drain-save-failed") == 0)
             fprintf(stderr, "starling %s: %s; %s\n", cli->command->name,
-                    sl_text_sanitized(info.alarms[i].text).text,
-                    sl_text_sanitized(info.alarms[i].advice).text);
+                    sl_text_sanitized(info->alarms[i].text).text,
+                    sl_text_sanitized(info->alarms[i].advice).text);
     }
 }
 
@@ -115,7 +112,11 @@ static int set_service(struct sl_cli *cli, int argc, char **argv, enum sl_servic
                               NULL);
     if (code != SL_CLI_OK)
         return code;
-    warn_if_unsaved(cli);
+    if (sl_cli_fetch_info(cli, &info) == SL_CLI_OK) {
+        warn_if_unsaved(cli, &info);
+        if (service == SL_SERVICE_SERVING && info.self.service == SL_SERVICE_UNHEALTHY)
+            name = sl_service_name(SL_SERVICE_UNHEALTHY);
+    }
     return print_service(cli, name, duration_ns);
 }
 
@@ -144,8 +145,8 @@ const struct sl_cli_command sl_cli_health = {
     .group = SL_CLI_GROUP_NODE,
     .arguments = "",
     .summary = "Show this node's service state, or check that it is ready",
-    .help = "The state is serving, draining, or maintenance. The command fails if the node is\n"
-            "revoked.\n"
+    .help = "The state is serving, unhealthy, draining, or maintenance. The command fails if\n"
+            "the node is revoked.\n"
             "\n"
             "Options:\n"
             "  --check              Fail unless the node has joined and is serving. Use this\n"

@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -20,23 +21,39 @@
 #include "ports/os/clocks.h"
 
 #define START_TIME_FIELD 22 /* in /proc/PID/stat */
-#define MTIME_SLACK_S    1  /* both times are rounded to seconds */
+#define SECOND_MS        INT64_C(1000)
+#define MTIME_SLACK_MS   (2 * SECOND_MS) /* some file systems round timestamps to seconds */
 
-/* Read the start of a file into a zeroed buffer. Return its modification time, or -errno. */
-static time_t read_file(const char *path, char *text, size_t size)
+/* Init or the container runtime mounts this directory, and its timestamp never changes afterward.
+ * The mount follows the creation of PID 1 by the time that the kernel needs to initialize. */
+#define BOOT_MOUNT              "/dev/pts"
+#define BOOT_MOUNT_DELAY_MS_MAX (30 * SECOND_MS)
+
+static int64_t now_ms(clockid_t clock)
+{
+    return (int64_t)(sl_time_ns(clock) / 1000000);
+}
+
+static int64_t mtime_ms(const struct stat *file)
+{
+    return file->st_mtim.tv_sec * SECOND_MS + file->st_mtim.tv_nsec / 1000000;
+}
+
+/* Read the start of a file into a zeroed buffer. Return its modification time in ms, or -errno. */
+static int64_t read_file(const char *path, char *text, size_t size)
 {
     struct stat file;
     const int fd = sl_privilege_open(path, O_RDONLY, SL_ANY_USER);
     if (fd < 0)
         return fd;
-    const time_t rc =
-        read(fd, text, size - 1) < 0 || fstat(fd, &file) != 0 ? -errno : file.st_mtime;
+    const int64_t rc =
+        read(fd, text, size - 1) < 0 || fstat(fd, &file) != 0 ? -errno : mtime_ms(&file);
     close(fd);
     return rc;
 }
 
-/* A process that started after the PID file was written has merely reused the PID. */
-static const char *verify_start_time(pid_t pid, time_t written_s)
+/* Return the CLOCK_BOOTTIME at which a process started, or -1. */
+static int64_t read_start_ms(pid_t pid)
 {
     char path[32], text[1024] = "";
     snprintf(path, sizeof(path), "/proc/%d/stat", pid);
@@ -44,25 +61,50 @@ static const char *verify_start_time(pid_t pid, time_t written_s)
     const char *field = strrchr(text, ')'); /* ends field 2, which may contain spaces */
     for (int i = 2; i < START_TIME_FIELD && field != NULL; i++)
         field = strchr(field + 1, ' ');
-    if (field == NULL)
-        return "the process is not visible in /proc";
-    const uint64_t tick_ns = SL_SECOND_NS / (uint64_t)sysconf(_SC_CLK_TCK);
-    const uint64_t boot_ns = sl_time_ns(CLOCK_REALTIME) - sl_time_ns(CLOCK_BOOTTIME);
-    const time_t start_s = (time_t)((boot_ns + strtoull(field, NULL, 10) * tick_ns) / SL_SECOND_NS);
-    return start_s > written_s + MTIME_SLACK_S ? "stale: the process is newer than the file" : NULL;
+    return field != NULL ? strtoll(field, NULL, 10) * SECOND_MS / sysconf(_SC_CLK_TCK) : -1;
 }
 
-int sl_check_open_process(const char *pid_file, const char **reason)
+/*
+ * Return the earliest time that the wall clock may have shown at a given CLOCK_BOOTTIME. The clock
+ * may have been stepped forward since, even before this daemon started, and the kernel keeps no
+ * record of steps. So count both backward from now and forward from the wall time of the boot.
+ */
+static int64_t earliest_wall_time_ms(int64_t boottime_ms)
+{
+    struct stat boot;
+    const int64_t from_now_ms = now_ms(CLOCK_REALTIME) - now_ms(CLOCK_BOOTTIME) + boottime_ms;
+    if (stat(BOOT_MOUNT, &boot) != 0)
+        return from_now_ms;
+    const int64_t mounted_ms = read_start_ms(1) + BOOT_MOUNT_DELAY_MS_MAX;
+    return MIN(from_now_ms, mtime_ms(&boot) + MAX(boottime_ms - mounted_ms, 0));
+}
+
+/* A process that started after the PID file was written has merely reused the PID. The time at
+ * which the runner first saw the file proves this regardless of the wall clock. */
+static const char *verify_start_time(const struct sl_pid_file *file)
+{
+    const int64_t start_ms = read_start_ms(file->pid);
+    if (start_ms < 0)
+        return "the process is not visible in /proc";
+    if (start_ms > file->first_seen_ms ||
+        earliest_wall_time_ms(start_ms) > file->written_ms + MTIME_SLACK_MS)
+        return "stale: the process is newer than the file";
+    return NULL;
+}
+
+int sl_check_open_process(const char *path, struct sl_pid_file *file, const char **reason)
 {
     char text[16] = "";
-    const time_t written_s = read_file(pid_file, text, sizeof(text));
+    const int64_t written_ms = read_file(path, text, sizeof(text));
     const long pid = strtol(text, NULL, 10);
-    if (written_s < 0 || pid <= 0 || pid > INT_MAX) {
-        *reason = written_s < 0 ? strerror((int)-written_s) : "the file contains no PID";
+    if (written_ms < 0 || pid <= 0 || pid > INT_MAX) {
+        *reason = written_ms < 0 ? strerror((int)-written_ms) : "the file contains no PID";
         return -1;
     }
+    if (file->pid != pid || file->written_ms != written_ms)
+        *file = (struct sl_pid_file){(pid_t)pid, written_ms, now_ms(CLOCK_BOOTTIME)};
     struct pollfd process = {.fd = (int)syscall(SYS_pidfd_open, pid, 0), .events = POLLIN};
-    *reason = process.fd < 0 ? strerror(errno) : verify_start_time((pid_t)pid, written_s);
+    *reason = process.fd < 0 ? strerror(errno) : verify_start_time(file);
     if (poll(&process, 1, 0) > 0) /* a zombie */
         *reason = strerror(ESRCH);
     if (*reason != NULL && process.fd >= 0)

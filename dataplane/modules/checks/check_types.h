@@ -10,8 +10,15 @@
 #define SL_CHECK_CAPABILITIES \
     (SL_CAN(NET_RAW) | SL_CAN(DAC_OVERRIDE) | SL_CAN(KILL) | SL_CAN(SETUID) | SL_CAN(SETGID))
 
+/* The last version of a PID file that was read. Zero it before the first use. */
+struct sl_pid_file {
+    pid_t pid;
+    int64_t written_ms;    /* CLOCK_REALTIME */
+    int64_t first_seen_ms; /* CLOCK_BOOTTIME */
+};
+
 /** Return a pidfd for the running process that a PID file names, or -1 and set *reason. */
-int sl_check_open_process(const char *pid_file, const char **reason);
+int sl_check_open_process(const char *path, struct sl_pid_file *file, const char **reason);
 
 /** Run a TCP, HTTP, or command check in a new child process, which exits with 0 on success. */
 _Noreturn void sl_check_exec(const struct sl_check_config *config, int output_fd);

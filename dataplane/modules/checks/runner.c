@@ -25,6 +25,7 @@ struct check {
     struct sl_check_config config;
     struct sl_check_verdict verdict;
     struct sl_check_status status;
+    struct sl_pid_file pid_file;
     uint64_t started_ns, due_ns;
     pid_t child;   /* the current run, or 0 */
     int pidfd;     /* of the child or of the watched process, or -1 */
@@ -83,7 +84,7 @@ static void poll_process(struct check *c, bool has_exited)
     else if (runner.now_ns < c->due_ns)
         return;
     if (c->pidfd < 0)
-        c->pidfd = sl_check_open_process(c->config.pid_file, &reason);
+        c->pidfd = sl_check_open_process(c->config.pid_file, &c->pid_file, &reason);
     record_result(c, c->pidfd >= 0, c->config.pid_file, reason);
     c->due_ns = runner.now_ns + c->config.interval_ns;
 }
@@ -144,6 +145,7 @@ static void finish_run(struct check *c, int status)
 {
     const bool has_timed_out = c->due_ns != c->started_ns + c->config.timeout_ns;
     char summary[40] = "";
+    kill(-c->child, SIGKILL); /* background processes would pile up with every run */
     read_output(c);
     if (WIFSIGNALED(status))
         snprintf(summary, sizeof(summary), "signal %d", WTERMSIG(status));

@@ -62,6 +62,16 @@ class HealthChecks : public LabTest
         return std::regex_search(node().run_cli({"--json", "stats"})->out(),
                                  std::regex(name_and_value));
     }
+    /* Returns a wrapper under which the wall clock appears to have shown `date` at boot. */
+    static Process::Command booted_at(const std::string &date)
+    {
+        return {"unshare",
+                "-m",
+                "sh",
+                "-c",
+                "mount -t tmpfs none /dev/pts && touch -d \"$0\" /dev/pts && exec \"$@\"",
+                date};
+    }
     static pid_t child_of(pid_t parent)
     {
         return std::stoi(run({"pgrep", "-P", std::to_string(parent), "starling-check"}));
@@ -107,16 +117,27 @@ TEST_F(HealthChecks, NodeWithStalePidFileIsNeverUpEvenAcrossRestart)
     Process unrelated({"sleep", "600"});
     std::ofstream(file) << unrelated.pid();
     run({"touch", "-d", "1 minute ago", file});
-    start("[check web]\npid_file = " + file);
+    start("[check web]\npid_file = " + file, booted_at("now"));
     ASSERT_TRUE(becomes("unhealthy"));
     /* A restart within the same second keeps the generation, and refutes instead. */
     const Incarnation before = cluster[0]->incarnation_of("n2");
     node().crash();
-    node().start(SLOW_PROBES);
+    node().start(SLOW_PROBES, booted_at("now"));
     EXPECT_TRUE(await("n2 is back", [&] { return cluster[0]->incarnation_of("n2") > before; }));
     EXPECT_TRUE(shows("newer than the file"));
     EXPECT_FALSE(cluster[0]->reported("up", "n2"));
     run({"touch", file});
+    EXPECT_TRUE(becomes("alive"));
+}
+
+TEST_F(HealthChecks, PidFileWrittenBeforeForwardClockStepIsValid)
+{
+    Process service({"sleep", "600"});
+    std::ofstream(file) << service.pid();
+    run({"touch", "-d", "1999-12-31", file});
+    start("[check web]\npid_file = " + file, booted_at("2000-01-01"));
+    EXPECT_TRUE(shows("newer than the file")) << "the file is from an earlier boot";
+    run({"touch", "-d", "1 hour ago", file});
     EXPECT_TRUE(becomes("alive"));
 }
 
@@ -160,6 +181,20 @@ TEST_F(HealthChecks, UnhealthyNodeCompletesItsStart)
     start("[check a]\ncommand = false\n");
     EXPECT_TRUE(await("n2 is ready", [&] { return manager.heard().find("READY=1") == 0; }));
     EXPECT_EQ(node().run_cli({"health", "--check"})->wait_exit(), 1);
+}
+
+TEST_F(HealthChecks, ResumeReportsThatNodeIsStillUnhealthy)
+{
+    start("[check a]\ncommand = false\n");
+    ASSERT_TRUE(becomes("unhealthy"));
+    EXPECT_EQ(node().run_cli({"drain"})->out(), "State: draining\n");
+    EXPECT_EQ(node().run_cli({"resume"})->out(), "State: unhealthy\n");
+}
+
+TEST_F(HealthChecks, BackgroundProcessDoesNotOutliveItsCommand)
+{
+    start("[check a]\ncommand = sleep 600 &\n");
+    EXPECT_TRUE(becomes("alive")); /* TearDown() looks for leftover processes */
 }
 
 TEST_F(HealthChecks, HungOrDeadRunnerFailsTheChecks)
