@@ -54,7 +54,7 @@ std::vector<Update> draw_history(const sl_cluster &c, std::mt19937_64 &random)
     std::vector<Update> history;
     for (int member = 0; member < kMembers; member++) {
         for (int i = 0; i < 8; i++) {
-            uint64_t generation = 100 + random() % 2;
+            uint64_t generation = 1100 + random() % 2;
             uint32_t refutations = (uint32_t)(random() % 3);
             Update u;
             switch (random() % 4) {

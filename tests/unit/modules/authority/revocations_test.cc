@@ -236,7 +236,7 @@ TEST_F(Revocations, UnreadableNewerRecordDoesNotLiftRevocation)
     form(cluster, 1);
     EXPECT_EQ(revoke(1, "n2", 7), 0);
     Bytes later = record_of(policy(SL_POLICY_REVOKE, "member/n2", 8), authority);
-    later[SL_STATE_HEAD_BYTES + 9] = 77; // its operation
+    later[SL_STATE_HEAD_BYTES + strlen("member/n2") + 2] = 77; // its operation
     sl_state_record r;
     ASSERT_TRUE(sl_state_record_read(later.data(), (uint32_t)later.size(), &r));
     sl_engine *e = cluster.node(1).engine;
