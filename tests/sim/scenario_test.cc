@@ -321,7 +321,7 @@ TEST_F(Scenario, OutOfRangeSettingIsReportedOnItsLine)
     EXPECT_EQ(parse_error("nodes 3\nset max_udp_payload 100\nstart formed\n\n"),
               "f:2: set max_udp_payload 100: max_udp_payload is 100, must be between 722 and 8952");
     EXPECT_EQ(parse_error("nodes 3\nstart formed\nset probe_tries 2\nset dead_retention 10000ms\n"
-                          "set spread 1s\n"),
+                          "set dissemination 1s\n"),
               "f:4: set dead_retention 10000ms: dead_retention is 10s, must be between 307s and "
               "8760h: at least zone_timeout plus suspicion_max, so that dead and left members are "
               "retained through a partition");
