@@ -31,7 +31,7 @@ struct sl_config_module {
     bool (*has_section)(const char *section);
     /* Return 0, or -EINVAL with a message in `errbuf`. The caller adds the file and line. */
     int (*parse_entry)(struct sl_options *options, const struct sl_config_entry *entry,
-                       char *errbuf, size_t why_bytes);
+                       char *errbuf, size_t errbuf_size);
     void (*print_section)(FILE *out); /* for the example file */
 };
 

@@ -37,7 +37,7 @@ enum sl_option_type {
 /* Callbacks for a module-defined list type. */
 struct sl_option_list {
     /* Return 0, or -EINVAL with a message in `errbuf`. */
-    int (*parse)(const char *text, void *field, char *errbuf, size_t why_bytes);
+    int (*parse)(const char *text, void *field, char *errbuf, size_t errbuf_size);
     bool (*is_equal)(const void *one, const void *other);
 };
 

@@ -98,7 +98,7 @@ TEST_F(Machine, NodeWaitsForConfiguredAddress)
         late.start();
         EXPECT_TRUE(late.logs("the address configured in port.address"));
         EXPECT_TRUE(await("it asks for more time", [&] {
-            return manager.heard().find("EXTEND_TIMEOUT_USEC=") != std::string::npos;
+            return manager.receive().find("EXTEND_TIMEOUT_USEC=") != std::string::npos;
         }));
         unlink((run_dir() + "/notify").c_str());
     }

@@ -162,10 +162,10 @@ TEST_F(State, HungDiskDoesNotBlockCliEventsOrWatchdog)
     EXPECT_NE(node.run_cli({"keyring"})->out().find("its key file"), std::string::npos);
     other.crash();
     EXPECT_TRUE(await("n1 reports it", [&] { return node.reported("dead", "n2"); }));
-    while (!manager.heard().empty())
+    while (!manager.receive().empty())
         continue;
     EXPECT_TRUE(await("a keep-alive comes",
-                      [&] { return manager.heard().find("WATCHDOG=1") != std::string::npos; }));
+                      [&] { return manager.receive().find("WATCHDOG=1") != std::string::npos; }));
     cli_output(node, {"maintenance"}); /* while the first write still waits */
 
     disk.hangs(false);

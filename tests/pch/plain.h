@@ -36,15 +36,15 @@ template <class A, class... B> void compare_with(A a, B... b)
 
 template <class T> void fill(T value)
 {
-    std::vector<T> some = {value}, more(1), most(1, value);
+    std::vector<T> some = {value}, more(1), filled(1, value);
     some.push_back(value);
     some.push_back(T());
     some.insert(some.end(), more.begin(), more.end());
     some.erase(some.begin());
     some.resize(1);
     more = some;
-    most = std::move(more);
-    compare(some, most);
+    filled = std::move(more);
+    compare(some, filled);
 }
 
 inline void use_templates(std::string text)

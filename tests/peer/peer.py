@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A member that does what lib/wire/WIRE.md, "What a node does", demands, and little more: it joins, keeps a view, answers
+"""A member that implements the "Node behavior" section of lib/wire/WIRE.md, and little more: it joins, keeps a view, answers
 and refutes. It neither probes nor gossips, and it accepts each accusation that it can verify.
 
 Tests may also attack with it: `frame()` makes any frame, `send()` seals it, and `watch` sees all that opens.

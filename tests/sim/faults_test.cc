@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "bench/sim/language/settings.h"
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "tests/sim/scenario_run.h"
 
 namespace

@@ -2,7 +2,7 @@
 // Members that change their address or zone, and two nodes that claim the same name.
 #include <gtest/gtest.h>
 
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "tests/sim/scenario_run.h"
 
 namespace

@@ -4,7 +4,7 @@
 
 #include <cstring>
 
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "lib/wire/frame.h"
 #include "tests/sim/scenario_run.h"
 

@@ -273,7 +273,7 @@ class FakeNode
     std::string reason;
     struct sl_aggregate aggregate = {}; // returned for every key
     // Aggregate keys that were requested, and those that were read (as "key@zone").
-    std::vector<std::string> asked, read;
+    std::vector<std::string> requested, read;
     bool requested_as_reader = false;
     std::atomic<int> submit_status{0}; // if nonzero, every command fails with this error
     std::atomic<bool> holds_results{false};
@@ -344,7 +344,7 @@ class FakeNode
             result = soft.write_status;
         } else if (command.run == sl_aggregate_request ||
                    command.run == sl_aggregate_request_unprivileged) {
-            asked.emplace_back(arguments, command.bytes);
+            requested.emplace_back(arguments, command.bytes);
             requested_as_reader = command.run == sl_aggregate_request_unprivileged;
             result = soft.write_status;
         } else if (command.run != sl_command_leave) {

@@ -143,7 +143,7 @@ unit_sources = files(
 configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_SOURCE_ROOT': '"@0@"'.format(meson.project_source_root()),
     'SL_CLI_PROGRAM': '"@0@"'.format(starling_cli.full_path()),
-    'SL_COMPLETION_FOLDER': '"@0@"'.format(fs.parent(bash_completion.full_path())),
+    'SL_COMPLETION_DIR': '"@0@"'.format(fs.parent(bash_completion.full_path())),
     'SL_WEB_PROGRAM': '"@0@"'.format(starling_web.full_path())}))
 unit_tests = executable('unit-tests', unit_sources,
   dependencies: [dep_starling, dep_ports_plain, gtest], kwargs: test_program)
@@ -155,7 +155,7 @@ seal_tests = executable('seal-tests', files('crypto/aead_test.cc', 'crypto/count
 test('seal', seal_tests, protocol: 'gtest', suite: 'unit', timeout: 120)
 
 foreach name, folder : {'view': 'store', 'store': 'store', 'engine': 'gossip/engine', 'feed': 'gossip/feed',
-    'soft': 'gossip/kv', 'bfd': 'modules/bfd'}
+    'kv': 'gossip/kv', 'bfd': 'modules/bfd'}
   test(name + '-race', executable(name + '-race', files(folder / name + '_race_test.cc'),
     dependencies: [dep_starling, dep_urcu, dep_threads, gtest], kwargs: test_program), protocol: 'gtest', suite: 'race')
 endforeach

@@ -37,7 +37,7 @@ class ServiceManager
     ServiceManager &operator=(const ServiceManager &) = delete;
 
     // Returns the next message, or an empty string if none is queued.
-    std::string heard() const
+    std::string receive() const
     {
         char text[1024];
         ssize_t bytes = recv(fd_, text, sizeof(text), MSG_DONTWAIT);

@@ -44,24 +44,25 @@ struct sim_history {
 };
 
 /* Return false if out of memory. Later allocation failures exit the process. */
-bool sim_history_create(struct sim_history *lives, uint32_t nodes);
-void sim_history_destroy(struct sim_history *lives);
+bool sim_history_create(struct sim_history *history, uint32_t nodes);
+void sim_history_destroy(struct sim_history *history);
 
 /* Make this the node's current generation, ending the previous one if it differs. */
-void sim_generation_start(struct sim_history *lives, uint32_t node, uint64_t generation,
+void sim_generation_start(struct sim_history *history, uint32_t node, uint64_t generation,
                           uint64_t at_ns);
-void sim_generation_end(struct sim_history *lives, uint32_t node, uint64_t at_ns);
+void sim_generation_end(struct sim_history *history, uint32_t node, uint64_t at_ns);
 /* Return when a generation ended, SIM_ENDLESS if it is running, or 0 if it never existed. */
-uint64_t sim_generation_ended_ns(const struct sim_history *lives, uint32_t node,
+uint64_t sim_generation_ended_ns(const struct sim_history *history, uint32_t node,
                                  uint64_t generation);
 /* Return true if the node started more than once with this generation number. */
-bool sim_generation_is_reused(const struct sim_history *lives, uint32_t node, uint64_t generation);
+bool sim_generation_is_reused(const struct sim_history *history, uint32_t node,
+                              uint64_t generation);
 
-void sim_blackout_start(struct sim_history *lives, const struct sim_blackout *blackout);
-void sim_blackout_end(struct sim_history *lives, enum sim_blackout_kind kind, uint32_t a,
+void sim_blackout_start(struct sim_history *history, const struct sim_blackout *blackout);
+void sim_blackout_end(struct sim_history *history, enum sim_blackout_kind kind, uint32_t a,
                       uint32_t b, uint64_t at_ns);
 /* Return how much of the interval was outside all blackouts that affect the zone. */
-uint64_t sim_history_connected_ns(const struct sim_history *lives, uint32_t zone, uint64_t from_ns,
-                                  uint64_t until_ns);
+uint64_t sim_history_connected_ns(const struct sim_history *history, uint32_t zone,
+                                  uint64_t from_ns, uint64_t until_ns);
 
 __END_DECLS

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "bench/sim/faults/adversary_frame.h"
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "lib/api/macros.h"
 #include "lib/gossip/member/signing.h"
 #include "lib/modules/aggregate/sample_record.h"

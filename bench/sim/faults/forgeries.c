@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "bench/sim/truth/picking.h"
 #include "bench/sim/world/world.h"
 #include "lib/fastpath/lane.h"

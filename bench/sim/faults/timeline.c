@@ -7,7 +7,7 @@
 
 #include "bench/sim/base/grow.h"
 #include "bench/sim/faults/forgeries.h"
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "bench/sim/truth/joins.h"
 #include "bench/sim/truth/picking.h"
 #include "lib/api/macros.h"

@@ -5,7 +5,7 @@
 #include <netinet/in.h>
 #include <string.h>
 
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
 #include "lib/base/bytes.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "bench/sim/base/grow.h"
-#include "bench/sim/truth/items.h"
+#include "bench/sim/truth/item_versions.h"
 #include "bench/sim/truth/picking.h"
 #include "bench/sim/world/world.h"
 

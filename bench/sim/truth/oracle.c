@@ -2,7 +2,7 @@
 #include "bench/sim/truth/oracle.h"
 
 #include "bench/sim/base/trace.h"
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "bench/sim/truth/connectivity.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/planes.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "bench/sim/truth/repairs.h"
 
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
 
@@ -29,10 +29,10 @@ uint64_t sim_repair_bound_ns(const struct sim_world *w)
 /* Return true if the effects of the last action have had time to propagate. */
 static bool is_quiet(const struct sim_world *w)
 {
-    uint64_t spread_ns = w->scenario->options.config.dissemination_ns;
+    uint64_t dissemination_ns = w->scenario->options.config.dissemination_ns;
     if (w->scenario->has_adversary && !w->scenario->signs_claims)
-        spread_ns += SIM_FORGERIES_ECHO_NS;
-    return sim_world_ns(w) > w->watch.last_action_ns + spread_ns;
+        dissemination_ns += SIM_FORGERIES_ECHO_NS;
+    return sim_world_ns(w) > w->watch.last_action_ns + dissemination_ns;
 }
 
 static uint64_t live_incarnation(const struct sim_world *w, uint32_t viewer, uint32_t member)

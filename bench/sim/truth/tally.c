@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "bench/sim/base/grow.h"
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "bench/sim/truth/picking.h"
 #include "bench/sim/world/world.h"
 

@@ -11,7 +11,7 @@
 
 #include "bench/sim/base/grow.h"
 #include "bench/sim/language/settings.h"
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "bench/sim/truth/connectivity.h"
 #include "lib/api/service.h"
 #include "lib/api/soft_state.h"

@@ -24,7 +24,7 @@
 #include "bench/sim/network/signer.h"
 #include "bench/sim/node/memory.h"
 #include "bench/sim/node/node.h"
-#include "bench/sim/truth/items.h"
+#include "bench/sim/truth/item_versions.h"
 #include "bench/sim/truth/oracle.h"
 #include "bench/sim/truth/repairs.h"
 #include "bench/sim/truth/tally.h"

@@ -33,7 +33,7 @@ struct sl_service_command;
 /* All hooks are optional. */
 struct sl_module {
     /* Validate the configuration. Return 0, or -EINVAL with a message in `errbuf`. */
-    int (*check)(const struct sl_config *config, char *errbuf, size_t why_bytes);
+    int (*check)(const struct sl_config *config, char *errbuf, size_t errbuf_size);
     /* Return the maximum number of timers that the module arms at once. */
     uint32_t (*count_timers)(const struct sl_config *config);
     /*

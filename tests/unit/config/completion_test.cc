@@ -3,8 +3,8 @@
 #include "tests/unit/cli/cli_fixture.h"
 #include "tests/unit/cli/terminal.h"
 
-#ifndef SL_COMPLETION_FOLDER
-#define SL_COMPLETION_FOLDER "."
+#ifndef SL_COMPLETION_DIR
+#define SL_COMPLETION_DIR "."
 #endif
 
 namespace
@@ -90,9 +90,9 @@ TEST_P(Completion, CompletesRemovableMembersFromDaemon)
 
 INSTANTIATE_TEST_SUITE_P(Shells, Completion,
                          testing::Values(Shell{{"bash", "--norc", "--noprofile", "-i"},
-                                               ". " SL_COMPLETION_FOLDER "/starling"},
+                                               ". " SL_COMPLETION_DIR "/starling"},
                                          Shell{{"zsh", "-f", "-i"},
-                                               "fpath=(" SL_COMPLETION_FOLDER
+                                               "fpath=(" SL_COMPLETION_DIR
                                                " $fpath); autoload -U compinit; compinit -u -D"}),
                          [](const testing::TestParamInfo<Shell> &info) {
                              return info.param.command[0];

@@ -21,9 +21,9 @@ TEST_F(Service, NotifiesThroughPathSocket)
 {
     ServiceManager manager(dir_.file("notify"));
     sl_service_notify(SL_SERVICE_READY);
-    EXPECT_EQ(manager.heard(), "READY=1");
+    EXPECT_EQ(manager.receive(), "READY=1");
     sl_service_notify(SL_SERVICE_STOPPING);
-    EXPECT_EQ(manager.heard(), "STOPPING=1");
+    EXPECT_EQ(manager.receive(), "STOPPING=1");
     EXPECT_TRUE(lines().empty());
 }
 
@@ -34,7 +34,7 @@ TEST_F(Service, NotifiesReloadTimeThroughAbstractSocket)
     clock_gettime(CLOCK_MONOTONIC, &now);
     sl_service_notify_reloading();
     unsigned long long began_us = 0;
-    ASSERT_EQ(sscanf(manager.heard().c_str(), "RELOADING=1\nMONOTONIC_USEC=%llu", &began_us), 1);
+    ASSERT_EQ(sscanf(manager.receive().c_str(), "RELOADING=1\nMONOTONIC_USEC=%llu", &began_us), 1);
     EXPECT_GE(began_us, (unsigned long long)now.tv_sec * 1000000 + now.tv_nsec / 1000);
     clock_gettime(CLOCK_MONOTONIC, &now);
     EXPECT_LE(began_us, (unsigned long long)now.tv_sec * 1000000 + now.tv_nsec / 1000);

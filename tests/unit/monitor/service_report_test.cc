@@ -31,7 +31,7 @@ class ServiceReport : public CapturedLog
     std::string poll_at(uint64_t ns)
     {
         sl_service_report_poll(&r_, ns);
-        return manager_.heard();
+        return manager_.receive();
     }
     // Advance the poll counters of the two workers.
     void poll(uint64_t of_0 = 1, uint64_t of_1 = 1)
@@ -124,7 +124,7 @@ TEST_F(ServiceReport, RetriesWhenManagerQueueIsFull)
     // Returns the messages that come once the queue is read again.
     auto later = [&](uint64_t ns) {
         std::string output;
-        while ((output = manager_.heard()) == "FILLER")
+        while ((output = manager_.receive()) == "FILLER")
             continue;
         return output + poll_at(ns);
     };
@@ -139,7 +139,7 @@ TEST_F(ServiceReport, RetriesWhenManagerQueueIsFull)
     sl_service_report_reload(&r_, true);
     sl_service_report_reload(&r_, false);
     EXPECT_EQ(later(100 * S + 2).substr(0, 12), "RELOADING=1\n");
-    EXPECT_EQ(manager_.heard(), "READY=1");
+    EXPECT_EQ(manager_.receive(), "READY=1");
     EXPECT_EQ(poll_at(100 * S + 3), "");
 }
 
@@ -149,13 +149,13 @@ TEST_F(ServiceReport, ReloadIsReportedOnlyAfterReady)
     poll_at(100 * S);
     sl_service_report_reload(&r_, true);
     sl_service_report_reload(&r_, false);
-    EXPECT_EQ(manager_.heard(), "");
+    EXPECT_EQ(manager_.receive(), "");
     fake_.phase = SL_PHASE_MEMBER;
     poll_at(101 * S);
     sl_service_report_reload(&r_, true);
-    EXPECT_EQ(manager_.heard().substr(0, 27), "RELOADING=1\nMONOTONIC_USEC=");
+    EXPECT_EQ(manager_.receive().substr(0, 27), "RELOADING=1\nMONOTONIC_USEC=");
     sl_service_report_reload(&r_, false);
-    EXPECT_EQ(manager_.heard(), "READY=1");
+    EXPECT_EQ(manager_.receive(), "READY=1");
 }
 
 } // namespace

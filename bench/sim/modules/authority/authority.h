@@ -3,7 +3,7 @@
 /*
  * Models the authority and the external store from which relay nodes read its policy records. The
  * store can become unreachable, or lose recent records as if restored from a backup. Nodes share
- * one copy of each record, as they do for kv items (truth/items.h).
+ * one copy of each record, as they do for kv items (truth/item_versions.h).
  */
 #include <stdbool.h>
 #include <stdint.h>

@@ -6,7 +6,7 @@
 
 #include "bench/sim/base/trace.h"
 #include "bench/sim/language/settings.h"
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/command.h"
 #include "lib/modules/lease/lease_record.h"

@@ -179,7 +179,7 @@ TEST_F(HealthChecks, UnhealthyNodeCompletesItsStart)
     const ServiceManager manager(file);
     run({"chmod", "777", file});
     start("[check a]\ncommand = false\n");
-    EXPECT_TRUE(await("n2 is ready", [&] { return manager.heard().find("READY=1") == 0; }));
+    EXPECT_TRUE(await("n2 is ready", [&] { return manager.receive().find("READY=1") == 0; }));
     EXPECT_EQ(node().run_cli({"health", "--check"})->wait_exit(), 1);
 }
 

@@ -462,7 +462,7 @@ TEST_F(Owners, VoterIsNotReadyUntilItCanVote)
     const ServiceManager manager(path);
     chmod(path.c_str(), 0777);
     add_node("udp", "interface = eth0\n");
-    EXPECT_TRUE(await("n1 is ready", [&] { return manager.heard().find("READY=1") == 0; }));
+    EXPECT_TRUE(await("n1 is ready", [&] { return manager.receive().find("READY=1") == 0; }));
     EXPECT_GE(cluster[0]->uptime_ns(), 4000000000);
     unlink(path.c_str());
     add_node("udp", "interface = eth0\n");

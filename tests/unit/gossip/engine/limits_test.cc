@@ -396,9 +396,9 @@ const std::set<std::string> elsewhere = {
     "SL_MEMBERS_MANY",
     "SL_STEP_RETURNS_MAX",         // Maintenance.StepFreesBoundedNumberOfRetiredRecords
     "SL_CELL_PROBE_MAX",           // View.CollidingMembersOverflowAndAreListedInOrder
-    "SL_WORKERS_MAX",              // Options.OneWorkerMoreThanThereMayBeIsRefused
-    "SL_OWNER_REQUESTERS_MAX",     // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
-    "SL_OWNER_VOTES_MAX",          // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
+    "SL_WORKERS_MAX",              // Options.RejectsTooManyWorkers
+    "SL_OWNER_REQUESTERS_MAX",     // Owner.FullVoterIgnoresNewRequestersUntilVotesExpire
+    "SL_OWNER_VOTES_MAX",          // Owner.FullVoterIgnoresNewRequestersUntilVotesExpire
     "SL_FASTPROBE_MAX",            // Options.AListOfNeighborsIsBounded
     "SL_FASTPROBE_TAG_BYTES_MAX",  // Options.AListOfNeighborsIsBounded
     "SL_UNVALIDATED_SHARE",        // Admission.UnvalidatedSenderFillsLimitedShareOfTable

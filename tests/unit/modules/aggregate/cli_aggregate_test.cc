@@ -44,7 +44,7 @@ TEST_F(CliAggregate, ExactResultHasNoErrorMargins)
     ASSERT_EQ(json_array_size(percentiles), 101u);
     EXPECT_EQ(json_integer_value(json_array_get(percentiles, 99)), 148);
     server_.reset();
-    EXPECT_EQ(fake_.asked, (std::vector<std::string>{"load", "load"}));
+    EXPECT_EQ(fake_.requested, (std::vector<std::string>{"load", "load"}));
     EXPECT_EQ(fake_.read, (std::vector<std::string>{"load@", "load@west"}));
 }
 
@@ -112,7 +112,7 @@ TEST_F(CliAggregate, InvalidArgumentsAreRejectedLocally)
         EXPECT_NE(err_.find(complaint), std::string::npos) << err_;
     }
     server_.reset();
-    EXPECT_TRUE(fake_.asked.empty());
+    EXPECT_TRUE(fake_.requested.empty());
 }
 
 } // namespace

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 
 #include <string.h>
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "bench/sim/truth/items.h"
+#include "bench/sim/truth/item_versions.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "bench/sim/base/grow.h"
-#include "bench/sim/network/host.h"
+#include "bench/sim/network/node_host.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
 #include "lib/gossip/items/item.h"
