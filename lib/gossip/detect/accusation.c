@@ -19,7 +19,10 @@ enum {
 
 enum verdict {
     IGNORE,
-    /* A few nodes probe the member. Their PINGs carry the DEAD word, so it can refute. */
+    /*
+     * A few nodes probe the member. Their PINGs carry the DEAD state word, so that the member can
+     * refute it.
+     */
     PROBE,
     /*
      * Treat the record as a pending DEAD, which takes effect after the hold time unless the member
@@ -35,7 +38,10 @@ static const struct {
     int when, unless;
     enum verdict then;
 } rules[] = {
-    /* This node may have missed the member's last claim, and a dead member does not repeat it. */
+    /*
+     * Probe the member: this node may have missed its last ALIVE record, which a dead member does
+     * not repeat.
+     */
     {.when = UNCLAIMED | LIVE | OPEN, .then = PROBE},
     /* The accusation is early or forged. Anti-entropy redelivers a genuine one. */
     {.when = UNCLAIMED, .then = IGNORE},
@@ -54,12 +60,16 @@ static const struct {
      */
     {.when = BY_SYNC | OPEN, .unless = MASS_FAILURE, .then = PROBE},
     /*
-     * A probe would fail anyway. The accuser either can reach the zone or has waited for
-     * zone_timeout_ns. With signing enforced, one accuser is still not enough.
+     * The zone is silent, so skip the probe, which would fail anyway. The accuser either can reach
+     * the zone or has waited for zone_timeout_ns. With signing enforced, one accuser is still not
+     * enough.
      */
     {.when = BY_SYNC, .unless = OPEN | SIGNED, .then = DEAD_QUIETLY},
     {.unless = OPEN | SIGNED, .then = DEAD},
-    /* The accuser may be wrong, and the member may not know yet that it is accused. */
+    /*
+     * Hold any other DEAD record, because the accuser may be wrong and the member may not know yet
+     * that it is accused.
+     */
     {.then = SUSPECT},
 };
 
@@ -101,9 +111,12 @@ void sl_accusation_handle_left(struct sl_engine *e, const struct sl_member_sourc
         sl_merge_dead_or_left(e, slot, r->word, 0, sl_merge_rumor_mode(source));
 }
 
-/* Returns how many nodes should verify a reported death. If all peers agree with this view, or none
- * does, this node may be the only one that receives the report, so the number doubles while that
- * lasts. With a constant, found/accusers_of_a_leaver needs 75% longer to converge. */
+/*
+ * Return how many nodes should verify a reported death. If all peers agree with the local view, or
+ * none does, this node may be the only one that receives the report. The count therefore doubles
+ * periodically while that lasts. With a constant count, the found/accusers_of_a_leaver scenario
+ * takes 75% longer to converge.
+ */
 static uint32_t verifier_count(const struct sl_engine *e, const struct sl_member_source *source)
 {
     const struct sl_settle *s = &e->member->settle;
@@ -114,7 +127,10 @@ static uint32_t verifier_count(const struct sl_engine *e, const struct sl_member
     return doublings < 24 ? SL_VERIFIERS << doublings : UINT32_MAX; /* SL_MEMBERS_MAX is 2^24 */
 }
 
-/* Bytes to verify a DEAD record: a PING, an ACK with rumors, a claim request, and the claim. */
+/*
+ * Bytes to verify a DEAD record: a PING, an ACK with rumors, a request for the member's ALIVE
+ * record, and the reply.
+ */
 #define CHECK_BYTES (SL_RUMOR_BLOCK_BYTES + 2 * SL_SMALL_FRAME_BYTES)
 
 /* Return true for a verification probe that is recent enough for a reply to be likely. */
@@ -173,7 +189,10 @@ void sl_accusation_handle_removed(struct sl_engine *e, const struct sl_member_so
     if (slot == SL_SLOT_NONE || sl_signing_is_future_incarnation(e, stored, r->word) ||
         (r->word == stored && sl_view_is_removed(e->view, slot)))
         return;
-    /* A REMOVED rumor would replace the DEAD rumor, which carries the accusers' signatures. */
+    /*
+     * Ignore the removal while the DEAD rumor is being gossiped. A REMOVED rumor would replace it
+     * and lose the accusers' signatures.
+     */
     if (e->evidence.accusers_needed != 0 && sl_word_status(stored) == SL_DEAD &&
         sl_rumors_class(&e->gossip->rumors, slot) == SL_CLASS_SUSPICION)
         return;
@@ -220,9 +239,10 @@ void sl_accusation_handle_suspect(struct sl_engine *e, const struct sl_member_so
 }
 
 /*
- * By forcing constant refutations, an adversary can make this node miss claims and exhaust its
- * budget for verification. A signed DEAD for a later incarnation of the same generation is then
- * applied to the known incarnation, which its accuser could equally have accused.
+ * Return true if a signed DEAD for an unknown later incarnation should be applied to the known one,
+ * which its accuser could equally have accused. This is the fallback when there is no bandwidth to
+ * verify the record. By forcing constant refutations, an adversary can both exhaust that bandwidth
+ * and make this node miss ALIVE records.
  */
 static bool should_accuse_known_incarnation(struct sl_engine *e, const struct sl_record *r,
                                             uint64_t stored)

@@ -31,7 +31,10 @@ static uint32_t zone_set_add(uint32_t zones, uint32_t zone)
     return zones == SL_ZONE_NONE ? zone : SEVERAL;
 }
 
-/* Small zones do not count, because they may have no accuser. */
+/*
+ * Return the set of zones that are not silent. Small zones are left out, because they may have no
+ * accuser.
+ */
 static uint32_t reachable_zones(const struct sl_engine *e)
 {
     uint32_t zones = SL_ZONE_NONE;

@@ -26,9 +26,9 @@ struct sl_signatures {
     uint8_t bytes[SL_ACCUSERS_NEEDED][SL_SIGNATURE_BYTES];
 };
 
-/* Accusers of a DEAD member, kept for forwarding to nodes that have not accepted that yet. */
+/* Accusers of a DEAD member, kept for forwarding to nodes that have not accepted the death yet. */
 struct sl_accusers {
-    uint64_t id, word; /* with status SUSPECT */
+    uint64_t id, word; /* the member's ID, and its state word with status SUSPECT */
     uint64_t accusers[SL_ACCUSERS_NEEDED];
     struct sl_signatures signatures;
     uint32_t count;
@@ -40,7 +40,11 @@ struct sl_accusers {
  * not indicate a mass failure.
  */
 bool sl_accusers_is_credible(const struct sl_engine *e, uint32_t slot);
-/* Add an accuser. Return false if it is a duplicate or ineligible, or if the list is full. */
+/*
+ * Add an accuser. Return false if it is a duplicate or ineligible, or if the list is full. If
+ * accusers from two zones are required, one that adds a missing zone replaces an entry of a full
+ * list.
+ */
 bool sl_accusers_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_accuser accuser);
 /* Return true if the suspicion has the required number of accusers and zones. */
 bool sl_accusers_meet_threshold(const struct sl_engine *e, const struct sl_suspicion *s);

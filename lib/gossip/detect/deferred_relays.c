@@ -31,7 +31,8 @@ static bool send_relayed_ping(struct sl_engine *e, const struct sl_deferred_rela
 
 /*
  * Repeat a worker's relay in the other plane, because the requester and the target may have lost
- * different planes. Skip unvalidated requesters, for which two ACKs would be amplification.
+ * different planes. Skip unvalidated requesters: sending them two ACKs would allow traffic
+ * amplification.
  */
 static void relay_in_other_plane(struct sl_engine *e, const struct sl_input *input, uint32_t slot)
 {

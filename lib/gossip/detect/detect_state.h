@@ -29,12 +29,12 @@ struct sl_detect_state {
     struct sl_indirect indirect[SL_INDIRECT_MEMBERS_MAX];
     struct sl_deferred_relays deferred_relays;
     struct sl_path_tests tests;
-    uint64_t validating_ns; /* time of the last sl_probe_validate_address() */
+    uint64_t validating_ns; /* when sl_probe_validate_address() last tried to probe */
     struct sl_slot_map suspicion_map;
     struct sl_suspicion *suspicions;
     uint32_t unsearched_slots; /* slots left in the scan for untracked suspects */
-    uint32_t search_cursor;    /* next slot of that scan */
-    uint64_t search_ns;        /* start time of that scan */
+    uint32_t search_cursor;    /* next slot to scan for untracked suspects */
+    uint64_t search_ns;        /* start time of the scan for untracked suspects */
     uint64_t next_search_ns;   /* start time of a follow-up scan, or 0 */
     /* The next two arrays exist only if signing is enabled. */
     struct sl_signatures *signatures; /* the accusers' signatures, per suspicion */
@@ -58,10 +58,11 @@ struct sl_detect_state {
     struct sl_endpoint silent_holder; /* unresponsive address that claimed this node's name */
     uint64_t silent_since_ns;
     struct sl_name_holder name_holder;
-    struct sl_endpoint conflict_second; /* plane b address in the latest conflicting claim */
+    /* plane b address of the latest node to use this node's name */
+    struct sl_endpoint conflict_second;
     struct sl_name_check name_check;
     struct sl_duplicate_node duplicate;
-    uint64_t generation_jump_ns; /* when a generation jump was last allowed */
+    uint64_t generation_jump_ns; /* when a refutation was last allowed to start a new generation */
     uint64_t name_conflict_notified_ns;
 
     struct sl_histogram *probe_rtt, *convergence;

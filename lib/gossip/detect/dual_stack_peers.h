@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Search for dual-stack peers, which can probe a member that shares no address family with this
- * node. If there is no such peer, the member counts as failed. There may be only one among
- * thousands, so the whole table is scanned incrementally. Engine thread only.
+ * node. If there is no such peer, the member counts as failed. A cluster of thousands may have just
+ * one dual-stack peer, so the whole table is scanned incrementally. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>

@@ -5,7 +5,7 @@
 /* Maximum random samples when looking for an unvalidated member. */
 #define DRAWS 8
 
-/* Eviction stays enabled for this long after a claim was rejected. */
+/* Eviction stays enabled for this long after a member was rejected for lack of space. */
 #define EVICTION_WINDOW_NS (10 * SL_SECOND_NS)
 
 /*
@@ -24,7 +24,10 @@ void sl_evict_probe_candidate(struct sl_engine *e)
         if (sl_view_is_validated(e->view, slot) || !sl_zones_is_responsive(&e->zones, slot))
             continue;
         a->evict_probe_ns = e->now_ns;
-        /* At one PING per second, probing every member at a shared address would take too long. */
+        /*
+         * Evict a member at a contested address without a probe. At one PING per second, probing
+         * every member at that address would take too long.
+         */
         const struct sl_endpoint at = sl_engine_endpoint(e, slot);
         if (sl_addr_limiter_is_contested(&e->addr_limiter, &at, e->now_ns))
             sl_retention_reap_member(e, slot);

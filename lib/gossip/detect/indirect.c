@@ -71,7 +71,10 @@ void sl_indirect_record_result(struct sl_engine *e, const struct sl_probe *p, bo
             handle_direct_ack(e, d);
         return;
     }
-    /* After a local stall, the direct ACKs may still be in the RX queue. */
+    /*
+     * Ignore single-PING probes, and probes that span a local stall, whose direct ACKs may still be
+     * in the RX queue.
+     */
     if (p->is_lightweight || p->first_try_ns < e->detect->stalled_ns)
         return;
     if (d == NULL)

@@ -23,7 +23,7 @@ struct sl_indirect {
      * threads.
      */
     uint32_t lost_tries;
-    uint64_t since_ns; /* when the first of these probes ended */
+    uint64_t since_ns; /* when the first of the consecutive indirect probes ended */
     uint64_t due_ns;   /* time of the next extra probe */
 };
 

@@ -29,14 +29,16 @@ static void notify_conflict(struct sl_engine *e, enum sl_event_type type,
 }
 
 /*
- * Maximum foreign claims to supersede in a row. One or two are normal if a previous run had a
- * faster clock. A live duplicate would respond each time and flood the cluster with rumors.
+ * Maximum consecutive times that this node supersedes an ALIVE record that another run issued under
+ * its name. One or two are normal if a previous run had a faster clock. A live duplicate would
+ * respond each time and flood the cluster with rumors.
  */
 #define SUPERSEDE_MAX       2
 #define SUPERSEDE_WINDOW_NS 60000000000ull
 
 /* Return true if a conflict probe of this address failed recently. */
-static bool was_silent(const struct sl_engine *e, const struct sl_endpoint *address)
+static bool failed_conflict_probe_recently(const struct sl_engine *e,
+                                           const struct sl_endpoint *address)
 {
     return sl_endpoint_equal(address, &e->detect->silent_holder) &&
            e->now_ns - e->detect->silent_since_ns < e->config.join_retry_max_ns;
@@ -46,7 +48,7 @@ static bool was_silent(const struct sl_engine *e, const struct sl_endpoint *addr
 static const struct sl_endpoint *duplicate_endpoint(const struct sl_engine *e)
 {
     const struct sl_endpoint *holder = &e->detect->silent_holder;
-    if (sl_endpoint_is_set(holder) && was_silent(e, holder))
+    if (sl_endpoint_is_set(holder) && failed_conflict_probe_recently(e, holder))
         return holder;
     return sl_endpoint_is_set(&e->config.v4) ? &e->config.v4 : &e->config.v6;
 }
@@ -68,8 +70,9 @@ bool sl_name_conflict_detect_duplicate(struct sl_engine *e, uint64_t word)
 }
 
 /*
- * Supersede the claim of an unresponsive node. Limit the attempts, in case it is alive but
- * unreachable. sl_refute_claim() applies that limit only to later generations.
+ * Supersede the ALIVE record of an unresponsive node with the same name. Limit the attempts, in
+ * case that node is alive but unreachable. sl_refute_claim() applies the limit only to later
+ * generations.
  */
 static void supersede_stale_claim(struct sl_engine *e, uint64_t word)
 {
@@ -105,8 +108,8 @@ void sl_name_conflict_handle_timeout(struct sl_engine *e, const struct sl_endpoi
 }
 
 /*
- * Return the claim's plane b address if this node can probe it. The address may be this node's own
- * if the claim is from a previous run.
+ * Return the conflicting node's plane b address, or an unset endpoint if this node cannot probe it.
+ * A record from a previous run may contain this node's own address.
  */
 static struct sl_endpoint usable_second_endpoint(const struct sl_engine *e,
                                                  const struct sl_identity *other)
@@ -127,14 +130,17 @@ void sl_name_conflict_handle_claim(struct sl_engine *e, const struct sl_record *
     const struct sl_endpoint *address =
         has_v4 || !sl_endpoint_is_set(&other->v6) ? &other->v4 : &other->v6;
     const struct sl_endpoint second = usable_second_endpoint(e, other);
-    /* Placeholder addresses are unroutable, and identical for all nodes with the same name. */
+    /*
+     * Prefer plane b if plane a has only a placeholder address, which is unroutable and identical
+     * for all nodes with the same name.
+     */
     const bool has_first_plane = (has_v4 || has_v6) &&
                                  !sl_is_placeholder_address(&other->v4, e->self_id) &&
                                  !sl_is_placeholder_address(&e->config.v4, e->self_id);
     if (!has_first_plane && sl_endpoint_is_set(&second))
         address = &second;
     e->detect->conflict_second = second;
-    if (was_silent(e, address))
+    if (failed_conflict_probe_recently(e, address))
         supersede_stale_claim(e, claim->word);
     else if (has_v4 || has_v6 || address == &second)
         sl_probe_start_conflict(e, address, claim->word, 0);
@@ -193,7 +199,9 @@ bool sl_name_conflict_is_newcomer(const struct sl_engine *e)
 
 void sl_name_conflict_handle_frame(struct sl_engine *e, const struct sl_input *input)
 {
-    /* While joining, this node's own probe decides. */
+    /*
+     * A joining node does not report the conflict yet, but waits for the result of its own probe.
+     */
     if (e->phase == SL_PHASE_MEMBER)
         notify_conflict(e, SL_EVENT_NAME_CONFLICT, &input->from, 0);
 }
@@ -210,7 +218,9 @@ static uint32_t count_holder_reply(struct sl_engine *e, const struct sl_endpoint
     return other->replies;
 }
 
-/* Stop gossiping the local claim, and return to the joining phase until the name is free. */
+/*
+ * Stop gossiping this node's ALIVE record, and return to the joining phase until the name is free.
+ */
 static void wait_for_name(struct sl_engine *e)
 {
     e->name_is_free = false;
@@ -222,8 +232,9 @@ static void wait_for_name(struct sl_engine *e)
 }
 
 /*
- * An attacker can replay a signed claim from this node's previous address and reply from there. A
- * genuine holder of the name would see the local claim in the PING and sign a greater one.
+ * Return true if the conflict may be staged. An attacker can replay a signed ALIVE record with this
+ * node's previous address and reply from there. A genuine holder of the name would see the current
+ * record in the PING and sign a greater state word.
  */
 static bool may_be_replayed(const struct sl_engine *e, const struct sl_probe *probe)
 {

@@ -25,7 +25,7 @@ static uint64_t retest_interval_ns(const struct sl_engine *e)
     return e->config.probe_period_ns > RETEST_NS_MIN ? e->config.probe_period_ns : RETEST_NS_MIN;
 }
 
-static void set_timer(struct sl_engine *e)
+static void arm_retest_timer(struct sl_engine *e)
 {
     struct sl_path_tests *tests = &e->detect->tests;
     const uint64_t a_ns = tests->retests[0].due_ns, b_ns = tests->retests[1].due_ns;
@@ -37,7 +37,7 @@ void sl_path_retests_start(struct sl_engine *e)
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
         e->detect->tests.retests[plane].due_ns =
             e->now_ns + sl_random_next(&e->random) % retest_interval_ns(e);
-    set_timer(e);
+    arm_retest_timer(e);
 }
 
 static void retest_now(struct sl_engine *e, uint32_t plane)
@@ -45,12 +45,12 @@ static void retest_now(struct sl_engine *e, uint32_t plane)
     struct sl_path_retest *retest = &e->detect->tests.retests[plane];
     retest->due_ns = e->now_ns;
     retest->count -= retest->count % RETEST_CYCLE;
-    set_timer(e);
+    arm_retest_timer(e);
 }
 
 /*
- * Test the next reported or unreported failed path; one must exist. Return false if the scan has to
- * continue in another step.
+ * Retest the next failed path that has or has not been reported, according to is_reported. Such a
+ * path must exist. Return false if the scan has to continue in another step.
  */
 static bool test_next_failed_path(struct sl_engine *e, uint32_t plane, bool is_reported)
 {
@@ -111,7 +111,10 @@ static bool should_retest_reported_path(struct sl_engine *e, const struct sl_pla
                                   RETEST_RATE_FACTOR * retest_interval_ns(e) * p->reported;
 }
 
-/* Return false if the round needs another step. */
+/*
+ * Retest one failed path, or sample a plane that is down. Return false if the round needs another
+ * step.
+ */
 static bool run_retest_round(struct sl_engine *e, uint32_t plane, struct sl_path_retest *retest)
 {
     const struct sl_plane *p = &e->planes->all[plane];
@@ -138,7 +141,7 @@ void sl_path_retests_handle_timer(struct sl_engine *e)
         retest->count += !retest->is_searching;
         retest->due_ns = e->now_ns + (retest->is_searching ? STEP_NS : retest_interval_ns(e));
     }
-    set_timer(e);
+    arm_retest_timer(e);
 }
 
 void sl_engine_set_link(struct sl_engine *e, uint64_t now_ns, uint32_t plane, bool has_link)
@@ -153,7 +156,10 @@ void sl_engine_set_link(struct sl_engine *e, uint64_t now_ns, uint32_t plane, bo
 
 /* ---- Running a test ---- */
 
-/* Lost PINGs that fail a standalone test, and a test that continues a probe. */
+/*
+ * Number of PINGs in a standalone path test, and in one that continues a probe. The test fails if
+ * all are lost.
+ */
 #define PINGS_STANDALONE     3
 #define PINGS_AFTER_PROBE    2
 /* Extra members probed after a path failure, to find out whether the whole plane is down. */
@@ -225,8 +231,9 @@ static bool send_ping(struct sl_engine *e, const struct sl_path_test *t)
 }
 
 /*
- * A retest uses only one plane and cannot tell a path failure from a crash, so it never counts as
- * the first failure. After a local stall, the ACK may still be in the RX queue.
+ * Return true if the path test's timeout counts as a path failure. A retest uses only one plane and
+ * cannot tell a path failure from a crash, so it never counts as the first failure. A test that
+ * spans a local stall does not count, because its ACK may still be in the RX queue.
  */
 static bool is_path_failure(const struct sl_engine *e, const struct sl_path_test *t)
 {
@@ -235,8 +242,9 @@ static bool is_path_failure(const struct sl_engine *e, const struct sl_path_test
 }
 
 /*
- * If the plane has been silent since, probe a few more members to see whether it is down. If it has
- * just been marked down, verify that by sampling, since a few members could have caused it.
+ * Record a path failure. If the plane has had no reply since the path test began, probe a few more
+ * members to see whether the plane is down. If this failure marks the plane down, verify that by
+ * sampling, since a few broken members could be the cause.
  */
 static void handle_path_failure(struct sl_engine *e, const struct sl_path_test *t)
 {
@@ -256,7 +264,10 @@ static void handle_path_failure(struct sl_engine *e, const struct sl_path_test *
         (void)sl_probe_start(e, slots[i], SL_PROBE_ROUND, sl_view_slot_word(e->view, slots[i]));
 }
 
-/* A test whose PING cannot be sent ends without a result. */
+/*
+ * Send the path test's next PING, or handle its timeout. A test whose PING cannot be sent ends
+ * without a result.
+ */
 static void advance_test(struct sl_engine *e, struct sl_path_test *t)
 {
     t->due_ns = 0;
@@ -285,7 +296,10 @@ void sl_path_tests_handle_timer(struct sl_engine *e)
         if (t->due_ns != 0 && t->due_ns <= e->now_ns)
             advance_test(e, t);
     }
-    /* A step may have begun a test in any entry. */
+    /*
+     * Find the next deadline in a second loop, because advance_test() may have started a path test
+     * in any entry.
+     */
     for (struct sl_path_test *t = tests->all; t < tests->all + SL_PATH_TESTS; t++) {
         if (t->due_ns != 0 && t->due_ns < next_ns)
             next_ns = t->due_ns;

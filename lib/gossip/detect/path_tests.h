@@ -25,7 +25,7 @@ enum sl_path_test_kind {
     SL_TEST_LISTEN, /* sends nothing; only matches a late ACK of a probe */
 };
 
-/* Entries remain valid after the test ends, so that late ACKs can be matched. */
+/* One path test. The entry is kept until it is reused, so that late ACKs can be matched. */
 struct sl_path_test {
     uint64_t id;
     uint64_t valid_since_ns; /* a local stall after this time invalidates the test */
@@ -54,17 +54,29 @@ struct sl_path_tests {
 };
 
 void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena);
-/* Return true if a PING may be sent to this address now. Consumes a token if it is unvalidated. */
+/*
+ * Return true if a PING may be sent to this address now. For an unvalidated address, this consumes
+ * a rate limiter token.
+ */
 bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at);
-/* Start a test, unless this path is already being tested or the table is full. */
+/*
+ * Start a path test, unless the member has no address in the plane, the path is already being
+ * tested, or the table is full.
+ */
 void sl_path_tests_start(struct sl_engine *e, uint32_t slot, uint32_t plane,
                          enum sl_path_test_kind kind);
-/* Test this path if it is unvalidated. Call this after a reply in the other plane. */
+/*
+ * Test this path if it is unvalidated and not known to be down. Call this after a reply in the
+ * other plane.
+ */
 void sl_path_tests_validate(struct sl_engine *e, uint32_t slot, uint32_t plane);
-/* Continue as a path test where a finished probe has unacknowledged PINGs to `at`. */
+/*
+ * Start a path test for a finished probe whose PINGs to `at` are still unacknowledged. If the path
+ * is already down or being tested, only listen for a late ACK.
+ */
 void sl_path_tests_continue_probe(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at,
                                   uint32_t number);
-/* Return false if the ACK does not match a test. */
+/* Complete the path test that the ACK belongs to. Return false if there is none. */
 bool sl_path_tests_handle_ack(struct sl_engine *e, const struct sl_input *input);
 void sl_path_tests_handle_timer(struct sl_engine *e);
 

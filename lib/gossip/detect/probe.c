@@ -8,7 +8,10 @@
 
 #include "lib/gossip/detect/probe_private.h"
 
-/* The lowest bits of a wire number hold the try, and the next ones the probe's index. */
+/*
+ * Number of (probe, try) pairs. The lowest bits of a PING's request number hold the try, and the
+ * next ones the probe's index.
+ */
 #define NUMBERS (SL_PROBES_MAX * SL_TRIES_MAX)
 
 _Static_assert(SL_PROBES_MAX == 64, "probes_used is a 64-bit bitmap");
@@ -237,8 +240,8 @@ void sl_probe_postpone_all(struct sl_engine *e, uint64_t delay_ns, bool replies_
 /* ---- Timeouts and failure ---- */
 
 /*
- * If there were helpers in the local zone, count only their missing NACKs. The others may have been
- * lost between zones.
+ * Return the local health penalty for a failed probe, based on missing NACKs. If there were helpers
+ * in the local zone, count only those, because other NACKs may have been lost between zones.
  */
 static int32_t health_penalty(const struct sl_probe *p)
 {
@@ -291,8 +294,11 @@ static void accuse_target(struct sl_engine *e, const struct sl_probe *p)
         sl_suspicion_raise_local(e, p->slot, p->word);
 }
 
-/* A member that has restarted cannot open a PING under the pair key until it has this node's claim
- * again. Waiting for its death would not help if it is exempt from failure detection. */
+/*
+ * Send this node's ALIVE record to the target of a failed probe. A member that has restarted needs
+ * the record to decrypt PINGs under the pair key. This cannot wait until the member is declared
+ * dead, because it may be exempt from failure detection.
+ */
 static void resend_own_claim(struct sl_engine *e, const struct sl_probe *p)
 {
     if (!e->evidence.keeps_signatures || p->is_unvalidated || !is_target_unchanged(e, p))
@@ -329,7 +335,10 @@ static void handle_probe_failure(struct sl_engine *e, struct sl_probe *p)
         accuse_target(e, &ended);
 }
 
-/* Extended final probes must not fill the probe table and delay the detection of real crashes. */
+/*
+ * Return true if the probe table is nearly full. Final probes are then not extended, so that they
+ * do not delay the detection of real crashes.
+ */
 static bool are_probes_scarce(const struct sl_engine *e)
 {
     return __builtin_popcountll(e->detect->probes_used) > SL_PROBES_MAX / 4 * 3;
@@ -337,8 +346,9 @@ static bool are_probes_scarce(const struct sl_engine *e)
 
 /*
  * Return how many direct and relayed PINGs the target must miss. A suspicion requires probe_tries.
- * DEAD requires more on a lossy path, and twice that without confirmation; otherwise
- * found/joiners_accuse_joiners has a false positive in 3 of 20 seeds.
+ * DEAD requires more on a lossy path, and the count doubles if no other node has confirmed the
+ * suspicion. Without this, the found/joiners_accuse_joiners scenario has a false positive in 3 of
+ * 20 seeds.
  */
 static uint32_t required_missed_pings(struct sl_engine *e, const struct sl_probe *p)
 {
@@ -373,8 +383,9 @@ static void finish_dual_stack_probe(struct sl_engine *e, struct sl_probe *p)
 }
 
 /*
- * Dual-stack peers probe the member themselves, so routine probes only check that one exists. If
- * none does, wait for the normal probe duration before failing.
+ * Advance the probe of a member that shares no address family with this node. Dual-stack peers
+ * probe the member themselves, so a routine probe only checks that such a peer exists. If none
+ * does, wait for the normal probe duration before failing.
  */
 static void advance_dual_stack_probe(struct sl_engine *e, struct sl_probe *p)
 {

@@ -49,8 +49,8 @@ struct sl_probe {
     uint32_t zone;                  /* the target's zone when the probe began */
     uint32_t first_bytes;           /* length of the first try's frame */
     bool is_unvalidated;            /* the address is rate-limited and gets no rumors */
-    bool is_lightweight; /* one try and no accusation: a reconnect, or a target in a silent zone */
-    struct sl_dual_stack_search dual_stack_peers; /* only if `endpoint` is not set */
+    bool is_lightweight; /* one try and no accusation, for reconnects and targets in silent zones */
+    struct sl_dual_stack_search dual_stack_peers; /* used only if `endpoint` is not set */
     uint32_t tries;
     uint32_t helper_rounds;
     uint32_t helper_count;
@@ -62,14 +62,15 @@ struct sl_probe {
 
 void sl_probe_handle_ack(struct sl_engine *e, const struct sl_input *input);
 /*
- * Start a probe of a known member. Return false if one with this purpose is active, the probe table
- * is full, the member is revoked, or its address cannot be probed now.
+ * Start a probe of a known member. Return false if the member already has an active probe with this
+ * purpose, the probe table is full, the member is revoked, or its address cannot be probed now.
  */
 bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
                     uint64_t word);
 /*
- * After wait_ns, probe an address that claims this node's name. If it does not reply, this node
- * supersedes the claim's `word`.
+ * After wait_ns, probe the address of another node that uses this node's name with the state word
+ * `word`. The result goes to name_conflict.h. Return false if a conflict probe is already active or
+ * the probe table is full.
  */
 bool sl_probe_start_conflict(struct sl_engine *e, const struct sl_endpoint *endpoint, uint64_t word,
                              uint64_t wait_ns);
@@ -101,7 +102,10 @@ void sl_probe_handle_timer(struct sl_engine *e, uint32_t index);
 struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot);
 /* Return true if the next try should use both planes. */
 bool sl_probe_needs_both_planes(const struct sl_probe *p);
-/* Send a PING in the other plane, unless its tries are used up. */
+/*
+ * Send a PING in the other plane, if the target has an address there, tries remain, and the rate
+ * limits allow it.
+ */
 void sl_probe_ping_other_plane(struct sl_engine *e, struct sl_probe *p);
 /* Return true if the probe needs more tries in the other plane before it may fail. */
 bool sl_probe_awaits_other_plane(const struct sl_engine *e, const struct sl_probe *p);
@@ -115,7 +119,10 @@ void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *p,
 /* ---- Probe scheduling (probe_schedule.c) ---- */
 
 void sl_probe_run_period(struct sl_engine *e);
-/* Schedule a scan for untracked suspects, because this one did not fit in the suspicion table. */
+/*
+ * Schedule a scan for untracked suspects, because the member in `slot` did not fit in the suspicion
+ * table.
+ */
 void sl_probe_schedule_suspect_scan(struct sl_engine *e, uint32_t slot, uint64_t word);
 /* Send a PING to validate a member's address. Limited to one per gossip interval. */
 void sl_probe_validate_address(struct sl_engine *e, uint32_t slot);

@@ -15,7 +15,10 @@ struct sl_probe_plan sl_probe_plan_make(const struct sl_config *c, const struct 
 {
     uint64_t try_ns = c->probe_try_interval_ns / (is_final ? 2 : 1);
     uint64_t helper_ns = c->probe_helper_wait_ns / (is_final ? 2 : 1);
-    /* During a mass failure many helpers are dead too, and gossip needs the bandwidth. */
+    /*
+     * Use only one round of helpers during a mass failure, when many helpers are dead too and
+     * gossip needs the bandwidth.
+     */
     uint32_t rounds = sl_health_is_mass_failure(health) ? 1 : c->probe_helper_rounds;
     uint32_t helpers = c->probe_helpers * rounds;
     struct sl_probe_plan plan = {

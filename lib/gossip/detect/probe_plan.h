@@ -24,13 +24,13 @@ struct sl_probe_plan {
     uint32_t helpers; /* total over all rounds */
     uint32_t helper_rounds;
     uint64_t try_interval_ns;
-    uint64_t last_wait_ns;   /* after the last try */
+    uint64_t last_wait_ns;   /* wait for an ACK after the last direct PING */
     uint64_t helper_wait_ns; /* minimum wait after each round of helpers */
 };
 
 /*
- * A final probe uses half the configured times if the RTT allows, because a paused member has
- * already had time to resume.
+ * Compute the plan of one probe. A final probe uses half the configured times if the RTT allows,
+ * because a paused member has already had time to resume.
  */
 struct sl_probe_plan sl_probe_plan_make(const struct sl_config *config,
                                         const struct sl_round_trip *trip,

@@ -38,12 +38,15 @@ static void pull_updates(struct sl_engine *e, const struct sl_probe *p, const st
     sl_engine_send(e, &buffer, SL_SMALL_FRAME_BYTES, SL_CLASS_MEMBERSHIP, &p->endpoint, 1);
 }
 
-/* If the ACK reveals a newer incarnation, request the claim, which the ACK does not contain. */
+/*
+ * If the ACK reveals a newer incarnation, request the member's ALIVE record, which the ACK does not
+ * contain.
+ */
 static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t acked_word)
 {
     const uint64_t stored = sl_view_slot_word(e->view, p->slot);
     bool is_newer = sl_word_status(acked_word) == SL_ALIVE && acked_word > stored;
-    /* Always fetch after a reconnect or restart, since gossip may not deliver that claim. */
+    /* Always fetch after a reconnect or restart, since gossip may not deliver that ALIVE record. */
     bool should_fetch = p->purpose == SL_PROBE_RECONNECT ||
                         sl_word_generation(acked_word) != sl_word_generation(stored) ||
                         sl_select_self_as_verifier(e, SL_VERIFIERS);
@@ -76,7 +79,7 @@ static void update_pmtu(struct sl_engine *e, const struct sl_probe *p, uint32_t 
 static void update_path_estimates(struct sl_engine *e, const struct sl_probe *p,
                                   const struct sl_input *input)
 {
-    /* A local stall may have delayed the ACK in the RX queue. */
+    /* Skip the sample if a local stall may have delayed the ACK in the RX queue. */
     if (p->first_try_ns < e->detect->stalled_ns)
         return;
     struct sl_round_trip *trip = sl_probe_round_trip(e, p->slot);
@@ -128,7 +131,10 @@ static void apply_probe_success(struct sl_engine *e, const struct sl_probe *p,
     if (!same_member)
         return;
     fetch_claim(e, p, input->body.probe.target_word);
-    /* A dead member that replies without the pair key has forgotten this node. */
+    /*
+     * A member that was considered DEAD and replies without the pair key has forgotten this node,
+     * so resend this node's ALIVE record.
+     */
     if (direct && input->used_group_key && sl_word_status(p->word) == SL_DEAD)
         sl_self_introduce(e, &p->endpoint);
     if (p->purpose != SL_PROBE_FINAL)

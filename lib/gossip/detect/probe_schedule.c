@@ -25,8 +25,9 @@ static bool should_skip_suspect(struct sl_engine *e, uint32_t slot)
 }
 
 /*
- * During a mass failure, a node with at most FEW_PEERS peers speeds up to PROBES_AMONG_FEW probes
- * per period at once. It would run out of peers before its average failure rate reached 75%.
+ * During a mass failure, a node with at most FEW_PEERS peers immediately speeds up to
+ * PROBES_AMONG_FEW probes per period. It would otherwise run out of peers before its average
+ * failure rate reached the 75% that this speed normally requires.
  */
 #define FEW_PEERS        16
 #define PROBES_AMONG_FEW 4
@@ -38,7 +39,7 @@ static uint32_t probes_per_period(const struct sl_engine *e)
                : sl_health_probes_per_period(&e->health);
 }
 
-#define SEARCHED_SLOTS_MAX 1024 /* in one period */
+#define SEARCHED_SLOTS_MAX 1024 /* slots scanned for untracked suspects per probe period */
 
 static void start_queued_scan(struct sl_engine *e)
 {

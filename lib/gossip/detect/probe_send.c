@@ -23,8 +23,8 @@ static uint32_t append_ping_payload(struct sl_engine *e, const struct sl_probe *
 }
 
 /*
- * In a name conflict, peers may not forward this node's claim because they hold the other node's
- * claim or key. The PING therefore delivers it directly.
+ * Return true if the PING should carry this node's ALIVE record. In a name conflict, peers may not
+ * forward that record because they hold the other node's record or key.
  */
 static bool should_attach_claim(const struct sl_engine *e, const struct sl_probe *p)
 {
@@ -32,7 +32,10 @@ static bool should_attach_claim(const struct sl_engine *e, const struct sl_probe
            p->word <= e->self_word;
 }
 
-/* Applies the rate limit of an unvalidated address. A probe starts only with its first PING. */
+/*
+ * Apply the rate limit of an unvalidated address. The probe's start time is moved forward until its
+ * first PING has been sent.
+ */
 static bool admit_ping(struct sl_engine *e, struct sl_probe *p)
 {
     if (!p->is_unvalidated)
@@ -92,8 +95,11 @@ static bool send_ping(struct sl_engine *e, struct sl_probe *p)
 
 void sl_probe_send_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns)
 {
-    /* A PING that cannot be sent is postponed. With an empty token bucket that would delay
-     * detection by seconds, so the helpers go first (found/made_up_suspects). */
+    /*
+     * A PING that cannot be sent is normally postponed. Waiting for an unvalidated address's token
+     * bucket would delay detection by seconds, so skip ahead to the helpers (scenario
+     * found/made_up_suspects).
+     */
     if (!send_ping(e, p) && p->is_unvalidated && p->tries > 0 && p->helper_rounds == 0)
         p->plan.tries = p->tries;
     const bool is_last = p->tries == p->plan.tries;
@@ -208,7 +214,7 @@ uint64_t sl_probe_send_indirect(struct sl_engine *e, struct sl_probe *p)
  * Relay the ACK in the plane of the request, which may be the requester's only working one. If that
  * path is marked down, retest it immediately.
  */
-static void prefer_plane(struct sl_engine *e, const struct sl_input *input)
+static void prefer_request_plane(struct sl_engine *e, const struct sl_input *input)
 {
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     if (slot == SL_SLOT_NONE)
@@ -223,7 +229,7 @@ void sl_probe_handle_ping_req(struct sl_engine *e, const struct sl_input *input)
     struct sl_buffer buffer;
     uint32_t length;
     if (e->planes != NULL)
-        prefer_plane(e, input);
+        prefer_request_plane(e, input);
     sl_deferred_relays_handle_request(e, input);
     if (sl_engine_max_reply_bytes(e, input, SL_CLASS_PROBE) <
             sl_frame_records_offset(SL_FRAME_NACK) ||

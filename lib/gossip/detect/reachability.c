@@ -5,16 +5,22 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
-/* A node receives one probe per period on average, whatever the cluster's size, so this many
- * periods without one have a probability of e^-10. More would delay the detection. */
+/*
+ * Probe periods without an incoming PING before this node considers itself unreachable. A node
+ * receives one probe per period on average in a cluster of any size, so this happens by chance with
+ * a probability of e^-10. A higher value would delay detection.
+ */
 #define SILENT_PERIODS    10
-/* ACKs to its own probes that show that the node was not partitioned during that time. */
+/* ACKs that this node must receive while no PINGs arrive, to rule out a partition. */
 #define ACKS_NEEDED       4
 /* Consecutive periods without an ACK that indicate a partition, and restart the observation. */
 #define PARTITION_PERIODS 3
 
-/* How long one claim exempts a member, in maximum suspicion timeouts (32 s for `lan`). A longer
- * time saves renewals, but delays the death of an unreachable member that crashes. */
+/*
+ * How long one ALIVE record with SL_FIELD_UNREACHABLE protects its member from accusations, in
+ * maximum suspicion timeouts (32 s for `lan`). A longer time saves renewals, but delays detection
+ * if the member crashes.
+ */
 #define EXEMPT_TIMEOUTS        20
 #define RENEWALS_PER_EXEMPTION 3
 
@@ -72,9 +78,12 @@ bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot)
            e->now_ns - claimed_ns < exemption_ns(e);
 }
 
-/* Without an authority, peers refuse a node that restarts with a new signing key. It still gets
- * their view, but their ACKs use the old pair key and fail authentication. Anybody can send such
- * packets, so the evidence expires, and one ACK under a valid pair key ends it for good. */
+/*
+ * Return true if peers appear to reject this node's signing key. Without an authority, they refuse
+ * a node that restarts with a new key. The node still gets their view, but their ACKs use the old
+ * pair key and fail authentication. Anybody can send such packets, so this evidence expires, and
+ * one reply under a valid pair key disables the check.
+ */
 static bool is_key_rejected(const struct sl_engine *e, struct sl_reachability *r)
 {
     if (!e->evidence.is_signed || e->evidence.is_certified || e->detect->reply_auth.has_paired)
@@ -108,9 +117,11 @@ static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *r)
     /* Until the join completes, peers may still probe the address of the previous generation. */
     if (e->phase == SL_PHASE_JOINING)
         r->pings_at_join = pings;
-    /* Peers with slower timers would be silent too, but would not accuse this node. A node that has
-     * never been probed, although a peer shares its view, does not wait for an accusation. Nor does
-     * an unsigned node among signing peers, which never admit it and so never accuse it. */
+    /*
+     * Require an accusation as confirmation, because peers with slower timers would also be silent.
+     * A node that has not been probed since its join needs none if a peer shares its view. The same
+     * applies to an unsigned node among signing peers, which never admit it and so never accuse it.
+     */
     const bool expects_probes = e->member->settle.agreed_ns != 0 || sl_engine_awaits_admission(e);
     const bool is_confirmed =
         e->stats.refutations > r->refutations || (pings == r->pings_at_join && expects_probes);
@@ -126,7 +137,7 @@ static void update_damping(const struct sl_engine *e, struct sl_reachability *r)
         r->pings_needed *= 2;
 }
 
-static void update_claim(struct sl_engine *e, struct sl_reachability *r)
+static void update_unreachable_field(struct sl_engine *e, struct sl_reachability *r)
 {
     const bool is_unreachable = is_self_unreachable(e, r);
     const bool has_changed = is_unreachable != e->member->is_unreachable;
@@ -143,10 +154,13 @@ void sl_reachability_poll(struct sl_engine *e)
 {
     if (e->lane_count == 0 || e->phase >= SL_PHASE_LEAVING)
         return;
-    /* A node without peers serves, but keeps its claim for the peers that return. */
+    /*
+     * A node without peers counts as reachable locally, but leaves its ALIVE record unchanged for
+     * peers that return.
+     */
     const bool has_peers = e->peers.count > 0;
     if (has_peers)
-        update_claim(e, &e->detect->reachability);
+        update_unreachable_field(e, &e->detect->reachability);
     const bool is_unreachable =
         (has_peers && e->member->is_unreachable) || is_key_rejected(e, &e->detect->reachability);
     set_unreachable(e, e->self_slot, is_unreachable);

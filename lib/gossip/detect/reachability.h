@@ -20,33 +20,38 @@ __BEGIN_DECLS
 struct sl_engine;
 
 struct sl_reachability {
-    /* One bit per slot for the members whose claim has the field. Other threads load relaxed. */
+    /*
+     * Bitmap of the slots whose member reports itself unreachable. Other threads use relaxed loads.
+     */
     uint64_t *unreachable;
 
     /* This node's counters when it was last known to be reachable. */
     uint64_t pings, acks, refutations;
-    uint64_t silent_since_ns; /* the last poll before the first ACK since then */
-    uint64_t claimed_ns;      /* when the field was last added, renewed, or removed */
+    uint64_t silent_since_ns; /* start of the current period with ACKs but no incoming PINGs */
+    uint64_t claimed_ns;      /* when SL_FIELD_UNREACHABLE was last added, renewed, or removed */
     uint64_t polled_acks;     /* the ACK counter at the previous poll */
     uint64_t pings_at_join;   /* the PING counter at the last poll before the join completed */
     uint64_t auth_failures;   /* packets that failed authentication, at the previous poll */
-    uint64_t auth_failed_ns;  /* when that count last grew */
+    uint64_t auth_failed_ns;  /* when auth_failures last grew */
     uint32_t polls_without_ack;
-    uint32_t pings_needed;  /* to count as reachable again */
+    uint32_t pings_needed;  /* incoming PINGs required to count as reachable again */
     bool is_joiner;         /* this node has seeds, and is not one of them */
     bool has_signing_peers; /* see sl_engine_is_unsigned_among_signers(); loaded relaxed */
 };
 
-/* Update this node's claim and the unreachable gauge. Call it once per probe period. */
+/*
+ * Update SL_FIELD_UNREACHABLE in this node's ALIVE record, and the unreachable gauge. Call this
+ * once per probe period.
+ */
 void sl_reachability_poll(struct sl_engine *e);
 
-/* Track the field in other members' claims. This is a member observer. */
+/* Member observer that tracks SL_FIELD_UNREACHABLE in other members' ALIVE records. */
 void sl_reachability_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
 /* Return true if the member reported recently that it is unreachable, and must not be accused. */
 bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot);
 
-/* Return true if the member's claim says that it is unreachable. Any thread may call this. */
+/* Return true if the member reports itself unreachable. Any thread may call this. */
 static inline bool sl_reachability_is_lost(const struct sl_reachability *r, uint32_t slot)
 {
     return (__atomic_load_n(&r->unreachable[slot / 64], __ATOMIC_RELAXED) >> slot % 64 & 1) != 0;

@@ -2,17 +2,17 @@
 #include "lib/gossip/detect/detect_state.h"
 
 /*
- * Return the greatest word to refute. Peers would reject a refutation beyond it, leaving this node
- * unable to refute later accusations. The margin for clock skew is waived for claims, for the
- * current generation, and for a joiner without enforced signing, whose name may already be DEAD at
- * a forged maximum word.
+ * Return the greatest state word to refute. Peers would reject a refutation beyond it, leaving this
+ * node unable to refute later accusations. The margin for clock skew is waived for ALIVE words and
+ * for the current generation. It is also waived for a joiner without enforced signing, whose name
+ * may already be DEAD at a forged maximum word.
  */
 static uint64_t max_refutable_word(const struct sl_engine *e, uint64_t word)
 {
     bool is_own = sl_word_status(word) == SL_ALIVE ||
                   sl_word_generation(word) <= sl_word_generation(e->self_word);
-    bool is_claimed = !e->evidence.is_signed && e->phase == SL_PHASE_JOINING;
-    return is_own || is_claimed ? sl_self_max_word(e) : sl_self_max_refutable_word(e);
+    bool is_unsigned_joiner = !e->evidence.is_signed && e->phase == SL_PHASE_JOINING;
+    return is_own || is_unsigned_joiner ? sl_self_max_word(e) : sl_self_max_refutable_word(e);
 }
 
 /*
@@ -66,7 +66,10 @@ static void supersede_word(struct sl_engine *e, uint64_t word)
         (is_jump || generation > sl_word_generation(previous)) && generation < SL_GENERATION_MAX;
     if (is_new_generation && sl_name_conflict_detect_duplicate(e, word))
         return;
-    /* A jump starts the refutation counter at 1, so that peers do not report a restart. */
+    /*
+     * A generation that was forced by needs_generation_jump() starts its refutation counter at 1,
+     * so that peers do not report a restart.
+     */
     uint64_t raised =
         is_new_generation ? sl_word(generation + 1, is_jump, SL_ALIVE) : sl_word_refute(word);
     sl_self_publish_word(e, raised);
@@ -96,12 +99,15 @@ void sl_refute_claim(struct sl_engine *e, uint64_t word)
 }
 
 /*
- * Minimum interval between generation jumps. Each one reopens the grace period in which peers
- * accept replies under the cluster key (reply_auth.h).
+ * Minimum interval between refutations that start a new generation. Each one reopens the grace
+ * period in which peers accept replies under the cluster key (reply_auth.h).
  */
 #define GENERATION_JUMP_INTERVAL_NS 600000000000ull
 
-/* Startup window in join grace periods: by default 10 minutes, twice the zone timeout. */
+/*
+ * How long after startup this node may still learn of a previous run's incarnation, in join grace
+ * periods. The default is 10 minutes, twice the zone timeout.
+ */
 #define STARTUP_GRACE_PERIODS 10
 
 /*
@@ -132,13 +138,13 @@ bool sl_refute_admit_word(struct sl_engine *e, uint64_t word)
 
 void sl_refute_handle_ping(struct sl_engine *e, const struct sl_input *input)
 {
-    /* Ignore the word if any holder of the cluster key could have sent it. */
+    /* Ignore the PING's state word if any holder of the cluster key could have sent it. */
     uint64_t accused = input->used_group_key ? 0 : input->body.probe.target_word;
     uint64_t stored = 0;
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, &stored);
     bool am_accused = input->body.probe.target_id == e->self_id && accused >= e->self_word &&
                       sl_word_status(accused) != SL_ALIVE;
-    /* The word in a PING is not signed. */
+    /* The state word in a PING is not signed, so ignore one that is too far in the future. */
     if (e->evidence.is_signed && accused > sl_self_max_refutable_word(e))
         return;
     if (!sl_work_admit_refutation(e, input, accused) || !sl_refute_admit_word(e, accused))
@@ -148,7 +154,10 @@ void sl_refute_handle_ping(struct sl_engine *e, const struct sl_input *input)
     bool gone = slot != SL_SLOT_NONE && !sl_word_is_live(stored);
     if (slot == SL_SLOT_NONE || !(am_accused || gone))
         return;
-    /* The ACK has already used up the reply allowance of an unvalidated address. */
+    /*
+     * Validate an unvalidated sender instead of replying, because the ACK has already used up its
+     * anti-amplification allowance.
+     */
     if (!sl_engine_is_from_validated(e, input)) {
         sl_probe_validate_address(e, slot);
         return;
@@ -162,7 +171,10 @@ void sl_refute_handle_ping(struct sl_engine *e, const struct sl_input *input)
         sl_claim_write(e, buffer.bytes + length, limit - length, e->self_slot, SL_RECORD_ALIVE, 0);
     if (gone) {
         bool left = sl_word_status(stored) == SL_LEFT && !sl_view_is_removed(e->view, slot);
-        /* A DEAD with a LEFT word is written as REMOVED. */
+        /*
+         * sl_claim_write() turns SL_RECORD_DEAD into a REMOVED record if the member's status is
+         * LEFT.
+         */
         uint8_t type = left ? SL_RECORD_LEFT : SL_RECORD_DEAD;
         length += sl_claim_write(e, buffer.bytes + length, limit - length, slot, type, e->self_id);
     }

@@ -9,22 +9,28 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_input;
 
-/* If `word` is greater than the local state word, move past it and gossip the new claim. */
+/*
+ * If `word` is greater than this node's state word, supersede it and gossip a new ALIVE record. Do
+ * nothing if this node is leaving, `word` is too far in the future, or a live duplicate node issued
+ * it.
+ */
 void sl_refute(struct sl_engine *e, uint64_t word);
 /*
- * Like sl_refute(), for a claim from another run of this node. An equal word is also superseded,
- * because two runs that start in the same second share a generation.
+ * Like sl_refute(), for an ALIVE record from another run of this node. An equal state word is also
+ * superseded, because two runs that start in the same second share a generation.
  */
 void sl_refute_claim(struct sl_engine *e, uint64_t word);
 /*
- * Return true if this node should react to a received word about itself. With signing, jumps to a
- * new generation are rate-limited so that an adversary cannot force them at will. Words of the
- * current incarnation are always admitted.
+ * Return true if this node should react to a received state word about itself. With signing, words
+ * whose refutation requires a new generation are rate-limited, so that an adversary cannot force
+ * one at will. If signing is enforced, later incarnations are admitted only after startup or a mass
+ * failure. The current incarnation is always admitted.
  */
 bool sl_refute_admit_word(struct sl_engine *e, uint64_t word);
 /*
- * Handle the state word in a PING. If it accuses this node, or if the sender is DEAD or LEFT in the
- * local view, reply with the local claim and, in the latter case, the sender's record.
+ * Refute any accusation in a PING's state word, and reply to it with this node's ALIVE record. A
+ * sender that is DEAD or LEFT in the local view gets that reply too, along with its own record.
+ * Only validated members get a reply.
  */
 void sl_refute_handle_ping(struct sl_engine *e, const struct sl_input *input);
 

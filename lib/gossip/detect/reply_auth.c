@@ -35,7 +35,10 @@ void sl_reply_auth_observe(struct sl_engine *e, uint32_t slot, uint64_t word, ui
         members[slot] &= ~IS_REPORTED_DEAD;
 }
 
-/* Newer members keep their grace period: they may not know this node or its helpers yet. */
+/*
+ * Members that started after this node joined keep their grace period, because they may not know
+ * this node or its helpers yet.
+ */
 void sl_reply_auth_handle_dead(struct sl_engine *e, uint32_t slot)
 {
     uint32_t *members = e->detect->reply_auth.members;
@@ -45,8 +48,9 @@ void sl_reply_auth_handle_dead(struct sl_engine *e, uint32_t slot)
 }
 
 /*
- * A DEAD or LEFT member may have reaped this node and lost the pair key, so it always qualifies.
- * That is safe because only a signed claim can revive it.
+ * Return true if the member is in the grace period for replies under the cluster key. A DEAD or
+ * LEFT member always is, since it may have reaped this node and lost the pair key. That is safe
+ * because only a signed ALIVE record can revive the member.
  */
 static bool is_in_grace_period(const struct sl_engine *e, uint32_t slot)
 {

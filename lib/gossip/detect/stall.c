@@ -51,8 +51,11 @@ void sl_stall_check_step_delay(struct sl_engine *e)
 /* Running time in which a node drains the frames that were queued during a stall. */
 #define BACKLOG_DRAIN_NS SL_SECOND_NS
 
-/* A short stall must not hide a longer one whose backlog is still queued. Durations are not summed,
- * because the bound would then grow without limit on a node that is starved of CPU time. */
+/*
+ * Update the bound on how long received frames may have been queued. Keep the longest stall whose
+ * backlog is not yet drained. Durations are not summed, because the bound would then grow without
+ * limit on a node that is starved of CPU time.
+ */
 static void record_backlog(struct sl_engine *e, enum sl_stall evidence, uint64_t lasted_ns)
 {
     if (evidence == SL_STALL_LATE_STEP)
@@ -101,7 +104,7 @@ void sl_stall_handle_declared_dead(struct sl_engine *e)
     sl_probe_postpone_all(e, 0, true, max_postponement_ns(e));
     sl_suspicion_restart(e, SL_ZONES_MAX);
     sl_rumors_remove_class(&e->gossip->rumors, SL_CLASS_SUSPICION);
-    sl_gossip_publish_block(e); /* remove them from the workers' replies too */
+    sl_gossip_publish_block(e); /* also remove the accusations from the workers' replies */
 }
 
 /* ---- Isolation ---- */

@@ -13,8 +13,9 @@ void sl_stall_adjust_health(struct sl_engine *e, int32_t delta);
 void sl_engine_record_local_fault(struct sl_engine *e);
 void sl_engine_publish_path_stats(struct sl_engine *e);
 /*
- * Return true if nothing has been received since since_ns, so that this node is probably isolated.
- * This times out, so that a sole survivor eventually declares its peers dead.
+ * Return true if nothing has been received since since_ns, which suggests that this node is
+ * isolated. The result is false with fewer than two peers, or if sl_stall_are_others_down().
+ * Isolation also times out, so that a sole survivor eventually declares its peers dead.
  */
 bool sl_engine_is_isolated(const struct sl_engine *e, uint64_t since_ns);
 /* Return true if the host recently found that the local link works but the peers are down. */

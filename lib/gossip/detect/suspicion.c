@@ -147,7 +147,7 @@ uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_s
 /* ---- State transitions ---- */
 
 /* Arm the timer for at_ns or the hold deadline, whichever is earlier. */
-static void set_timer(struct sl_engine *e, struct sl_suspicion *s, uint64_t at_ns)
+static void arm_suspicion_timer(struct sl_engine *e, struct sl_suspicion *s, uint64_t at_ns)
 {
     uint64_t hold_end_ns = hold_deadline_ns(e, s);
     at_ns = at_ns < hold_end_ns ? at_ns : hold_end_ns;
@@ -156,7 +156,7 @@ static void set_timer(struct sl_engine *e, struct sl_suspicion *s, uint64_t at_n
 
 static void rearm_timer(struct sl_engine *e, struct sl_suspicion *s, uint32_t slot)
 {
-    set_timer(e, s, sl_suspicion_final_probe_time_ns(e, s, slot));
+    arm_suspicion_timer(e, s, sl_suspicion_final_probe_time_ns(e, s, slot));
 }
 
 struct sl_suspicion *sl_suspicion_find(const struct sl_engine *e, uint32_t slot)
@@ -369,7 +369,7 @@ void sl_suspicion_handle_timer(struct sl_engine *e, uint32_t entry)
     bool probing = sl_probe_is_active(e, slot, SL_PROBE_FINAL) ||
                    sl_probe_start(e, slot, SL_PROBE_FINAL, s->word);
     uint64_t wait_ns = probing ? 2 * e->config.suspicion_max_ns : e->config.probe_try_interval_ns;
-    set_timer(e, s, e->now_ns + wait_ns);
+    arm_suspicion_timer(e, s, e->now_ns + wait_ns);
 }
 
 static void add_self_as_accuser(struct sl_engine *e, struct sl_suspicion *s)
@@ -464,6 +464,6 @@ void sl_suspicion_postpone_all(struct sl_engine *e, uint64_t delay_ns, uint64_t 
             continue;
         uint64_t new_start_ns = s->started_ns + delay_ns;
         s->started_ns = new_start_ns < e->now_ns ? new_start_ns : e->now_ns;
-        set_timer(e, s, s->timer.deadline_ns + delay_ns);
+        arm_suspicion_timer(e, s, s->timer.deadline_ns + delay_ns);
     }
 }

@@ -21,13 +21,13 @@ struct sl_accuser {
 
 struct sl_suspicion {
     struct sl_timer timer;
-    uint64_t word; /* with status SUSPECT */
+    uint64_t word; /* the accused state word, with status SUSPECT */
     uint64_t raised_ns;
     uint64_t started_ns;                /* start of the timeout; moved by stalls and restarts */
     uint64_t accusers[SL_ACCUSERS_MAX]; /* distinct member IDs */
     uint32_t accuser_count;
     uint64_t death_accuser_id;   /* accuser of the pending DEAD, or 0 if none is pending */
-    uint64_t death_accuser_word; /* that accuser's state word when the record arrived */
+    uint64_t death_accuser_word; /* state word of death_accuser_id when the DEAD arrived */
     bool is_death_forwarded;     /* a node other than its accuser has forwarded the DEAD record */
     uint64_t removed_word, remover_id; /* the pending removal, or 0 */
     bool is_gone_elsewhere; /* a failed local probe was verifying a DEAD or REMOVED record */

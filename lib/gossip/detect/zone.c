@@ -14,13 +14,15 @@
 /* ---- Zone checks ---- */
 
 /*
- * Canaries per check. At 20% loss each way, a check of three live ones fails less than once in 10^6
- * times.
+ * Members (canaries) probed per zone check. At 20% loss each way, a check of three live members
+ * fails less than once in 10^6 times.
  */
 #define CANARIES_PROBED 3
 
-/* Two canaries suffice if two other nodes report the zone's silence: both of these would have to
- * be wrong, too. */
+/*
+ * Members probed per zone check if two other nodes already report the zone as silent. Fewer
+ * suffice, because both reporters would also have to be wrong.
+ */
 #define CANARIES_REPORTED 2
 
 /*
@@ -29,8 +31,9 @@
  */
 #define CHECK_SHARE     4
 /*
- * If all nodes' checks fit in this time at the normal rate, two reports trigger them without
- * jitter. With two canaries each, that burst uses up to half of the bandwidth limit.
+ * If the zone can serve a check by every node within this time, two reports of its silence trigger
+ * a check without jitter. With two canaries per check, the resulting burst uses up to half of the
+ * bandwidth limit.
  */
 #define BURST_WINDOW_NS 3000000000ull
 /* A PING and its ACK. */
@@ -39,7 +42,7 @@
 struct sl_zone_watch *sl_zone_get_watch(struct sl_engine *e, uint32_t zone)
 {
     struct sl_zone_watch *w = &e->detect->zone_watches[zone];
-    /* The entry belonged to another zone, which has no members any more. */
+    /* Reset an entry that belonged to another zone, which no longer has members. */
     if (w->zone_id != e->zones.all[zone].id) {
         bool was_silent = w->state != SL_ZONE_OPEN;
         SL_ASSERT(was_silent == e->zones.all[zone].is_silent);
@@ -226,7 +229,10 @@ void sl_zone_handle_reply(struct sl_engine *e, uint32_t slot)
  */
 #define SLOTS_PER_STEP     4096
 #define DEATHS_PER_STEP    32
-/* Interval between those steps. A million members take about 30 seconds at low CPU load. */
+/*
+ * Interval between batches of deaths in timed-out zones. A million members take about 30 seconds at
+ * low CPU load.
+ */
 #define DEATHS_INTERVAL_NS 1000000ull
 
 static void emit_zone_event(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
@@ -347,7 +353,10 @@ static void store_report(struct sl_engine *e, struct sl_zone_watch *w, uint64_t 
     *entry = (struct sl_zone_report){reporter_id, e->now_ns};
 }
 
-/* Return the duration of a check. Reports trigger none if the zone replied within this time. */
+/*
+ * Return the duration of a zone check. Other nodes' reports trigger no check if the zone replied
+ * within this time.
+ */
 static uint64_t check_duration_ns(const struct sl_engine *e)
 {
     const struct sl_config *c = &e->config;
@@ -377,7 +386,7 @@ static bool has_zone_timed_out(const struct sl_engine *e, uint32_t zone)
 }
 
 /* Declare members of timed-out zones dead. Every affected node does so itself, without gossip. */
-static void declare_deaths(struct sl_engine *e)
+static void declare_zone_members_dead(struct sl_engine *e)
 {
     uint32_t declared = 0;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && declared < DEATHS_PER_STEP; i++) {
@@ -420,7 +429,7 @@ void sl_zone_handle_timer(struct sl_engine *e)
         timed_out |= w->state != SL_ZONE_OPEN && poll_silent_zone(e, zone);
     }
     if (timed_out)
-        declare_deaths(e);
+        declare_zone_members_dead(e);
     bool is_scanning = timed_out && e->detect->death_cursor != 0;
     if (e->zones.silent_count != 0 || e->stats.zones_unreachable != 0)
         sl_timer_set(&e->timers, &e->detect->zone_timer,

@@ -4,9 +4,10 @@
  * Zone failure detection, which handles a partitioned zone as a whole instead of suspecting each
  * member.
  *
- * A zone is silent if none of its probed members reply; this node then accuses none of them. It is
- * unreachable once two other nodes report the same. Any reply reopens it. If it is still
- * unreachable after zone_timeout, its members are declared dead. Engine thread only.
+ * A zone is silent if none of its probed members reply; this node then accuses none of them. The
+ * zone is unreachable once two other nodes report the same, or all reachable peers if there are
+ * fewer. Any reply reopens it. If it is still unreachable after zone_timeout, its members are
+ * declared dead. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -21,8 +22,9 @@ struct sl_input;
 #define SL_ZONE_RULE_MEMBERS_MIN 8 /* in smaller zones, all members may have crashed */
 #define SL_ZONE_REPORTS_WANTED   2 /* reports by other nodes that make a zone unreachable */
 /*
- * Lifetime of a report, in idle gossip intervals. With two thirds of the cluster unreachable, a
- * node receives one frame per interval, so it has two valid reports 99.7% of the time.
+ * Lifetime of another node's report that a zone is silent, in idle gossip intervals. With two
+ * thirds of the cluster unreachable, a node receives one frame per interval, so it has two valid
+ * reports 99.7% of the time.
  */
 #define SL_ZONE_REPORT_INTERVALS 8
 #define SL_ZONE_DEFERRED_MAX     4 /* deferred accusations per zone; 1 or 2 is typical */
@@ -44,7 +46,7 @@ struct sl_zone_report {
 struct sl_zone_deferred {
     uint32_t slot;
     uint64_t word;
-    bool final; /* it came from a final probe */
+    bool final; /* the accusation came from a final probe */
 };
 
 struct sl_zone_watch {
@@ -52,14 +54,15 @@ struct sl_zone_watch {
     uint64_t last_reply_ns;    /* time of the last reply from the zone, or 0 */
     uint64_t checked_ns;       /* start of the latest check */
     uint64_t silent_ns;        /* when the zone became silent */
-    uint64_t next_probe_ns;    /* earliest next probe, or check if OPEN */
+    uint64_t next_probe_ns;    /* earliest time of the next canary probe or zone check */
     uint64_t holdoff_until_ns; /* earliest time at which a single report triggers a check */
     uint64_t repaired_ns;      /* deadline for resuming traffic after the zone reopens */
     enum sl_zone_state state;
     uint32_t probing; /* active canary probes */
     uint32_t deferred_count;
     struct sl_zone_deferred deferred[SL_ZONE_DEFERRED_MAX];
-    struct sl_zone_report reports[SL_ZONE_REPORTS_WANTED]; /* the latest of each reporter */
+    /* the latest reports from distinct nodes */
+    struct sl_zone_report reports[SL_ZONE_REPORTS_WANTED];
 };
 
 /* Mark a zone as silent after a failed check. */
@@ -101,7 +104,10 @@ void sl_zone_handle_probe_end(struct sl_engine *e, uint32_t zone);
 /* ---- Zone reports ---- */
 
 void sl_zone_handle_reports(struct sl_engine *e, const struct sl_input *input);
-/* Writes this node's reports into a frame that has no records yet. Returns its new length. */
+/*
+ * Write this node's reports of silent zones into a frame that has no records yet. Return the
+ * frame's new length.
+ */
 uint32_t sl_zone_reports_write(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes);
 /* Return true if a zone became silent recently enough to justify extra gossip rounds. */
 bool sl_zone_has_new_reports(const struct sl_engine *e);

@@ -13,7 +13,10 @@ static struct sl_command_slot *get_slot(struct sl_command_ring *ring, uint64_t n
     return &ring->slots[number & (SL_COMMANDS_MAX - 1)];
 }
 
-/* The submitter's loop rate-limits its wake-ups, but a result must not wait for that timer. */
+/*
+ * Request a wake-up for the next result. The submitter's loop rate-limits its wake-ups, but a
+ * result must not wait for that limit.
+ */
 static void arm_wake(struct sl_command_ring *ring)
 {
     if (ring->wake != NULL)

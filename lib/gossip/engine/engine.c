@@ -10,7 +10,9 @@
 static void consume_ack(struct sl_engine *e, const struct sl_input *input)
 {
     const uint64_t sender_id = input->header.sender_id;
-    /* An expired member may reply for itself, but not vouch for another. */
+    /*
+     * A member whose certificate has expired may send its own ACK, but not relay another member's.
+     */
     if (sender_id != input->body.probe.target_id && sl_cert_expiry_refuses(e, sender_id))
         return;
     SL_MODULES_WITH (sl_modules, consume_ack, m) {
@@ -28,7 +30,7 @@ static void (*const frame_handlers[SL_FRAME_TYPE_END])(struct sl_engine *e,
 };
 
 /* Item gossip carries a summary of the sender's store, which can trigger anti-entropy. */
-static void compare_summary(struct sl_engine *e, const struct sl_input *input)
+static void compare_store_summary(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_summary summary;
     struct sl_items *o;
@@ -45,7 +47,7 @@ static bool has_signed_records(const struct sl_engine *e)
     return e->evidence.keeps_signatures || e->stores[SL_STORE_POLICIES] != NULL;
 }
 
-/* A cached or skipped signature still has to be parsed and hashed. */
+/* CPU cost of a cached or skipped signature, which still has to be parsed and hashed. */
 #define COST_SKIPPED_NS 2000
 
 /* The part of a CPU budget's burst that gossip of keys and events cannot use. Otherwise a high
@@ -61,8 +63,11 @@ static bool is_state_gossip(const struct sl_input *input)
            (*record == SL_RECORD_STATE || *record == SL_RECORD_EVENT);
 }
 
-/* Charge the worst case in advance, so that the host's queue cannot hold more than the budget. A
- * joining node serves nobody yet and paces its own requests, so the replies are not limited. */
+/*
+ * Hand the input to the host for signature verification. Charge the worst-case CPU cost in advance,
+ * so that the host's queue cannot hold more work than the budget allows. Sync replies to a joining
+ * node are exempt, because it serves nobody yet and paces its own requests.
+ */
 static void submit_verification(struct sl_engine *e, const struct sl_input *input,
                                 uint32_t signatures)
 {
@@ -140,7 +145,7 @@ static void handle_input(struct sl_engine *e, const struct sl_input *input)
     sl_zone_check_convergence(e, input);
     /* Summaries, HAVEs, and messages precede any member records, so test only the first type. */
     if (input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE) {
-        compare_summary(e, input);
+        compare_store_summary(e, input);
         sl_haves_handle_frame(e, input);
         if (input->records[0] == SL_RECORD_MESSAGE &&
             !sl_cert_expiry_refuses(e, input->header.sender_id))

@@ -104,7 +104,8 @@ static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
     sl_planes_create(e, arena, arrays);
     sl_path_tests_create(e, arena);
     bool ok = sl_soft_create(e, arena, layout->shared_items);
-    ok &= sl_events_create(e, arena, layout->shared_items); /* also in a dry run */
+    /* runs even after a failure, so that a sizing run counts it */
+    ok &= sl_events_create(e, arena, layout->shared_items);
     SL_MODULES_WITH (sl_modules, create, m)
         ok &= m->create(e, arena, layout->shared_items);
     ok &= !sl_endpoint_is_set(&c->second) || (e->planes != NULL && e->detect->tests.all != NULL);

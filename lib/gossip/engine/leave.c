@@ -12,8 +12,9 @@
 #define LEAVE_NS_MAX SL_SECOND_NS
 
 /*
- * LEFT is not acknowledged. Assume that it was lost if nothing has arrived since this many probe
- * periods before the leave, not even an ACK of the PING sent at its start.
+ * LEFT is not acknowledged, so its delivery is inferred from incoming traffic. It is assumed lost
+ * if no frame arrived during the leave, which starts with a PING, or in this many probe periods
+ * before.
  */
 #define RX_WINDOW_PERIODS 2
 

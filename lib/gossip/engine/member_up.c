@@ -62,7 +62,10 @@ static uint8_t load_service(const struct sl_engine *e, uint32_t slot)
     return __atomic_load_n(&e->services[slot], __ATOMIC_RELAXED);
 }
 
-/* A joining node learns of members before it learns which of them drain. */
+/*
+ * Return false for other members while this node is joining, because it does not know yet which of
+ * them are draining.
+ */
 static bool is_service_known(const struct sl_engine *e, uint32_t slot)
 {
     return __atomic_load_n(&e->stats.phase, __ATOMIC_RELAXED) != SL_PHASE_JOINING ||
@@ -90,7 +93,10 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *e)
     return __atomic_load_n(&e->pending.tag_changes, __ATOMIC_RELAXED);
 }
 
-/* Every condition for being up, except the announced service. */
+/*
+ * Return true if the member meets every condition for being up, ignoring its service state (such as
+ * draining).
+ */
 static inline bool is_usable(const struct sl_engine *e, uint64_t id, uint32_t slot, uint64_t word)
 {
     return sl_word_is_live(word) && is_service_known(e, slot) &&
@@ -160,7 +166,7 @@ static void report_joined(struct sl_engine *e)
         .user = {.name = detail, .name_bytes = (uint8_t)strlen(detail)},
     };
     e->up.is_join_unreported = false;
-    if (e->phase == SL_PHASE_MEMBER) /* it may have left, or lost its name, in between */
+    if (e->phase == SL_PHASE_MEMBER) /* this node may have left or lost its name since the join */
         e->host.event(e->host.context, &joined);
 }
 

@@ -16,8 +16,10 @@ enum { AT_GENERATION = 12, AT_FLAGS = 17, AT_TOPIC_BYTES = 19, HEAD_BYTES = 20 }
 #define CRITICAL_FLAGS   0xff00u
 #define TOPIC_BYTES_MAX  63
 
-/* An idle sender may burst this much of its bandwidth limit. A longer burst could overflow the
- * receiver's queue, which probes share. */
+/*
+ * Burst allowance of an idle sender, as time at its message rate limit. A longer burst could
+ * overflow the receiver's queue, which probes share.
+ */
 #define BURST_NS 100000000ull
 
 _Static_assert(SL_HEADER_BYTES + HEAD_BYTES + TOPIC_BYTES_MAX + SL_MESSAGE_BYTES_MAX +
@@ -43,15 +45,21 @@ static bool is_supported(const uint8_t *record)
 /* Tolerated clock skew. The sender widens the receiver's start second by this margin. */
 #define CLOCK_MARGIN_US 100000
 
-/* Runs that start in the same second share a generation. No message is delivered during that
- * second, so only the last of these runs can deliver any. */
+/*
+ * Return true during the wall-clock second in which the generation of `word` started. Runs of a
+ * node that start in the same second share a generation. No message is delivered during that
+ * second, so only the last of these runs can receive any.
+ */
 static bool is_in_start_second(const struct sl_engine *e, uint64_t word, uint64_t margin_us)
 {
     const uint64_t now_us = sl_engine_wall_us(e), start_us = sl_word_generation(word) * 1000000;
     return now_us + margin_us >= start_us && now_us < start_us + 1000000 + margin_us;
 }
 
-/* A restart clears the replay windows, so the generation is what rejects a recorded message. */
+/*
+ * Return true if the message names this node's ID and generation. A restart clears the replay
+ * windows, so the generation check is needed to reject replayed messages.
+ */
 static bool is_addressed_to_self(const struct sl_engine *e, const uint8_t *record)
 {
     return sl_be64_load(record + SL_RECORD_AT_ID) == e->self_id &&
@@ -101,7 +109,7 @@ static int validate_recipient(struct sl_engine *e, uint32_t slot)
     return -EAGAIN;
 }
 
-static int send_frame(struct sl_engine *e, uint32_t slot, const struct sl_user_message *m)
+static int send_message_frame(struct sl_engine *e, uint32_t slot, const struct sl_user_message *m)
 {
     const struct sl_endpoint to = sl_engine_endpoint(e, slot);
     const uint64_t generation = sl_word_generation(sl_view_slot_word(e->view, slot));
@@ -119,7 +127,7 @@ static int send_frame(struct sl_engine *e, uint32_t slot, const struct sl_user_m
         return -EAGAIN;
     if (!sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &at))
         return -EAGAIN;
-    if (e->evidence.is_signed) /* if the secret is missing, sealing then erases the payload */
+    if (e->evidence.is_signed) /* without a pair key, sealing then erases the payload */
         buffer.bytes[SL_HEADER_LANE_AT] = SL_LANE_PAIR;
     sl_be32_store(buffer.bytes + at, (uint32_t)SL_RECORD_MESSAGE << 24 | record_bytes);
     sl_be64_store(buffer.bytes + at + SL_RECORD_AT_ID, m->to_id);
@@ -147,7 +155,7 @@ int sl_message_send(struct sl_engine *e, uint64_t now_ns, const void *message, u
         sl_engine_id_is_revoked(e, m->to_id) || sl_engine_slot_is_expired(e, slot))
         return -EHOSTUNREACH;
     if (slot != e->self_slot)
-        return send_frame(e, slot, m);
+        return send_message_frame(e, slot, m);
     deliver_message(e, slot, m->payload, m->payload_bytes);
     return 0;
 }

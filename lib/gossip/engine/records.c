@@ -10,7 +10,10 @@ static bool is_my_identity(const struct sl_engine *e, const struct sl_record *r)
     return mine == NULL || sl_cold_equal(mine, &r->identity);
 }
 
-/* Nodes with the same name share a placeholder address, so compare the plane b address instead. */
+/*
+ * Return true if the identity has one of this node's addresses. Nodes with the same name share a
+ * placeholder address, so in that case compare the plane b address.
+ */
 static bool is_at_my_address(const struct sl_engine *e, const struct sl_identity *claimed)
 {
     if (!sl_is_placeholder_address(&claimed->v4, e->self_id))
@@ -41,15 +44,21 @@ static void merge_about_self(struct sl_engine *e, const struct sl_member_source 
         sl_engine_count_drop(e, SL_DROP_WIRE_FIELD);
         return;
     }
-    /* An expired key has no right to the name. Refute its claim only if a peer holds it, so that
-     * the key's holder cannot choose this node's generation. */
+    /*
+     * Drop an ALIVE record for this node's name that has an expired, replaced key. Refute it only
+     * if an unexpired peer forwarded it, so that the old key's holder cannot choose this node's
+     * generation.
+     */
     if (r->type == SL_RECORD_ALIVE && sl_cert_expiry_is_superseded(e, e->self_slot, r)) {
         sl_engine_count_drop(e, SL_DROP_CERT_EXPIRED);
         if (is_from_unexpired_peer(e, source))
             sl_refute_claim(e, r->word);
         return;
     }
-    /* A newcomer must process claims with a foreign key, to learn that the name is in use. */
+    /*
+     * Ignore ALIVE records with a foreign key, except around the join, when they reveal that the
+     * name is in use.
+     */
     if (r->type == SL_RECORD_ALIVE && !sl_name_conflict_is_newcomer(e) &&
         !sl_signing_accepts_key(e, e->self_slot, r))
         return;
@@ -103,14 +112,16 @@ static bool needs_verification(const struct sl_engine *e, const struct sl_record
            (!sl_record_is_accusation(r->type) || r->id != e->self_id);
 }
 
-/* Return true for a claim that lacks a signature although signing is enforced. */
+/* Return true for an ALIVE or LEFT record that lacks a signature although signing is enforced. */
 static bool is_unsigned_claim(const struct sl_engine *e, const struct sl_record_prefix *r)
 {
     return e->evidence.is_signed && !sl_record_is_accusation(r->type) &&
            !sl_record_is_signed(r->at);
 }
 
-/* Return whether the record has a signature or a certificate, and this node's claims do not. */
+/*
+ * Return true if the record has a signature or a certificate, and this node's own records do not.
+ */
 static bool has_stronger_credentials(const struct sl_engine *e, const struct sl_record *r)
 {
     if (!e->evidence.keeps_signatures)

@@ -16,7 +16,10 @@
  */
 #define SCANS_PER_SECOND 8
 
-/* Only the member itself is sure to have its signed claim. */
+/*
+ * Request a member's ALIVE record from the member itself, since only it is sure to have the
+ * signature.
+ */
 static bool request_claim(struct sl_engine *e, uint32_t slot)
 {
     uint64_t id = sl_view_slot_id(e->view, slot);
@@ -25,7 +28,7 @@ static bool request_claim(struct sl_engine *e, uint32_t slot)
            sl_request_range(e, &to, id, id, 0, true, SL_CLAIM_REQUEST_BYTES);
 }
 
-/* Continue the scan for unsigned claims. Return true if a request was sent. */
+/* Continue the scan for unsigned ALIVE records. Return true if a request was sent. */
 static bool request_next_unsigned_claim(struct sl_engine *e, struct sl_signing_change *c)
 {
     for (uint32_t i = 0; i < SLOTS_PER_STEP && c->next_slot < e->config.max_members; i++) {
@@ -60,7 +63,7 @@ static uint64_t scan_interval_ns(const struct sl_engine *e)
     return paced_ns > SCAN_INTERVAL_MIN_NS ? paced_ns : SCAN_INTERVAL_MIN_NS;
 }
 
-/* Restart all suspicions, because their accusers were not authenticated. */
+/* End permissive mode. Restart all suspicions, because their accusers were not authenticated. */
 static void enforce_signing(struct sl_engine *e)
 {
     sl_evidence_configure(&e->evidence, e->config.credentials, false);

@@ -18,9 +18,10 @@ struct sl_engine;
 
 struct sl_signing_change {
     struct sl_timer timer;
-    uint32_t next_slot;     /* scan position */
-    bool has_found;         /* this scan found an unsigned claim */
-    bool has_written_state; /* kv state was republished since all claims became signed */
+    uint32_t next_slot; /* scan position */
+    bool has_found;     /* this scan found an unsigned ALIVE record */
+    /* kv state was republished after the last unsigned record was replaced */
+    bool has_written_state;
 };
 
 /* Start the migration if the engine is in permissive mode. */

@@ -175,7 +175,10 @@ bool sl_feed_next(const struct sl_feed *feed, struct sl_event_cursor *cursor,
 {
     struct packed event, message;
     uint64_t newest, next_event, next_message, sequence;
-    /* An entry that is added between the two peeks may have a predecessor in the other ring. */
+    /*
+     * Retry if an entry was added between the two peeks, because its predecessor in the other ring
+     * may have been missed.
+     */
     do {
         newest = sl_feed_sequence(feed);
         if (newest <= cursor->sequence)

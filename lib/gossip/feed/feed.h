@@ -14,16 +14,18 @@
 
 __BEGIN_DECLS
 
-/* The size of the event ring: 4 MB, which remembers at least 4,096 events. */
+/* Log2 of the event ring's size in 64-bit words: 4 MB, which holds at least 4,096 events. */
 #define SL_FEED_BITS         19
-/* The size of the message ring: 1 MB. A reader that gets everything in order may have to read all
- * of it before the next membership event. */
+/*
+ * Log2 of the message ring's size in 64-bit words: 1 MB. It is small because an in-order reader may
+ * have to drain it before reaching the next membership event.
+ */
 #define SL_FEED_MESSAGE_BITS 17
 
 struct sl_feed {
     struct sl_broadcast *events, *messages;
-    struct sl_wake *wake; /* called after each entry; may be NULL */
-    uint64_t sequence;    /* of the newest entry; written by the engine, read by any thread */
+    struct sl_wake *wake; /* signaled after each entry; may be NULL */
+    uint64_t sequence;    /* number of the newest entry; any thread may read it */
     uint64_t last_event;  /* sequence number of the newest entry of `events`; engine only */
 };
 

@@ -22,7 +22,7 @@ __BEGIN_DECLS
 #define SL_WATCH_BITS 18
 
 struct sl_watch {
-    struct sl_soft_query query;    /* constant while it is open */
+    struct sl_soft_query query;    /* constant while the watch is open */
     struct sl_event_cursor cursor; /* read position */
     struct sl_broadcast *ring;
 };

@@ -13,8 +13,11 @@ __BEGIN_DECLS
 
 struct sl_items_cold {
     uint64_t id;
-    uint32_t link; /* used by the pool */
-    /* Low bits of the version. Readers use them to check that the record matches the word. */
+    uint32_t link; /* list link, owned by the cold pool allocator */
+    /*
+     * Low bits of the version. Readers use them to check that the record matches the item's state
+     * word.
+     */
     uint32_t version_low;
     uint64_t originator_id;
     uint32_t expires_ms; /* engine time modulo 2^32; valid only if has_ttl */

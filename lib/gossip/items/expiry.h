@@ -2,7 +2,8 @@
 #pragma once
 /*
  * TTL expiry, using a timer wheel of 64 one-second buckets. Items with longer TTLs are requeued.
- * Readers check the expiry time themselves, so they never see an expired value. Engine thread only.
+ * The kv read functions also check the expiry time, so they do not return a value that has expired
+ * but is not yet swept. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>

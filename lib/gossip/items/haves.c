@@ -44,13 +44,13 @@ void sl_haves_handle_frame(struct sl_engine *e, const struct sl_input *input)
         struct sl_items *o = is_kind ? sl_items_get_store(e, (enum sl_store_kind)haves.kind) : NULL;
         if (o == NULL)
             continue;
-        /* Each of a frame's many records can cause a frame in reply. */
+        /* Charge the CPU budget per record, because each one can cause a reply frame. */
         if (!sl_work_admit(e, sl_work_account(e, input, false), SL_COST_REPLY_NS))
             return;
         if (haves.type == SL_RECORD_HAVE)
             sl_wants_request_missing(e, o, slot, input, &haves);
         else if (!sl_engine_is_from_validated(e, input))
-            sl_items_validate_peer(e, slot); /* its retry will then be served */
+            sl_items_validate_peer(e, slot); /* so that the sender's retry is served */
         else if (!is_draining_backlog(e))
             send_wanted_items(e, o, input, &haves);
     }

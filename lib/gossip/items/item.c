@@ -44,7 +44,10 @@ static void notify_simulator(const struct sl_items *o, uint64_t id, uint64_t bef
         shared->held(shared->host, id, before, word);
 }
 
-/* Count this node's tombstones, which trigger a new manifest. A word of 0 means no item. */
+/*
+ * Update the count of this node's tombstones, which trigger a new manifest. `before` and `after`
+ * are the item's state words, or 0 if it does not exist.
+ */
 static void count_local_tombstones(const struct sl_engine *e, struct sl_items *o,
                                    uint64_t originator_id, uint64_t before, uint64_t after)
 {
@@ -190,7 +193,10 @@ void sl_items_expire(struct sl_engine *e, struct sl_items *o, uint32_t slot)
     count_local_tombstones(e, o, cold->originator_id, word, word | SL_ITEM_DELETED);
     sl_rumors_remove(&o->rumors, slot);
     notify_change(e, o, (struct sl_items_change){.type = SL_ITEMS_EXPIRE, cold, word});
-    /* Mark it first, so that no reader mistakes the empty record for a live item. */
+    /*
+     * Mark the item deleted before shrinking it, so that no reader mistakes the empty record for a
+     * live item.
+     */
     sl_store_set_local_status(&o->store, slot, word | SL_ITEM_DELETED);
     notify_simulator(o, id, word, word | SL_ITEM_DELETED);
     shrink_tombstone(e, o, slot, word);
@@ -233,7 +239,7 @@ struct sl_state_record sl_items_to_record(const struct sl_items_cold *cold, uint
     };
 }
 
-/* Sync replies have the largest overhead. */
+/* Check against the overhead of a sync reply, which is the largest of any frame type. */
 bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record *r, bool is_signed)
 {
     const size_t bytes = sl_state_record_bytes(r->key_bytes, r->value_bytes, is_signed) +
@@ -241,7 +247,10 @@ bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record
     return SL_FRAME_OVERHEAD_BYTES + bytes <= e->config.frame_bytes;
 }
 
-/* The cold record and the word are not updated atomically, so retry until their versions match. */
+/*
+ * The cold record and the state word are not updated atomically, so retry until their versions
+ * match.
+ */
 const struct sl_items_cold *sl_items_read(const struct sl_items *o, uint64_t id, uint64_t *word)
 {
     sl_store_prefetch_item(&o->store, id); /* overlap the cell and slot cache misses */
@@ -270,7 +279,10 @@ uint32_t sl_items_encode(const struct sl_store *store, const struct sl_item *ite
     (void)self_id;
     const struct sl_items *o = (const struct sl_items *)(const void *)store;
     const struct sl_items_cold *cold = sl_items_cold(o, item->slot, item->id, item->word);
-    /* A worker reads the time once per burst, possibly before the item was written. */
+    /*
+     * Use at least the time of the last write. A worker reads the clock once per burst, possibly
+     * before the item was written, which would inflate the remaining TTL.
+     */
     const uint64_t written_ns = __atomic_load_n(&o->clock_ns, __ATOMIC_RELAXED);
     if (now_ns < written_ns)
         now_ns = written_ns;

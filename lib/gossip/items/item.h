@@ -74,8 +74,9 @@ bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record
                          bool is_signed);
 
 /*
- * Return an item's cold record and word, or NULL if it is unknown or deleted. Safe on any thread
- * inside an RCU read-side critical section.
+ * Return an item's cold record and store its state word in *word. Return NULL if the item is
+ * unknown or deleted; the TTL is not checked. Safe on any thread inside an RCU read-side critical
+ * section.
  */
 const struct sl_items_cold *sl_items_read(const struct sl_items *o, uint64_t id, uint64_t *word);
 

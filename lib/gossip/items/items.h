@@ -40,7 +40,10 @@ struct sl_items_shared {
      * stores its own records, which is necessary when an adversary reuses versions.
      */
     const struct sl_items_cold *(*find)(void *host, uint64_t id, uint64_t word);
-    /* Called when the node's word for an item changes. A word of 0 means that it has no item. */
+    /*
+     * Called when the node's state word for an item changes. A word of 0 means that the node does
+     * not have the item.
+     */
     void (*held)(void *host, uint64_t id, uint64_t before, uint64_t word);
 };
 
@@ -83,13 +86,16 @@ struct sl_items_config {
     uint32_t urgent_items;   /* extra quota for urgent items, per originator and in total */
     uint32_t bytes;          /* limit of all keys and values, plus 32 bytes per item */
     uint32_t bytes_each;     /* limit of one originator's keys and values */
-    uint32_t spare_bytes;    /* for replaced records that await an RCU grace period */
+    uint32_t spare_bytes;    /* extra space for replaced records that await an RCU grace period */
     uint32_t max_rumors;
     uint32_t kept_ms; /* retention of expired items, or 0 to use manifests */
     sl_items_changed_fn changed;
     /* Return true if a received record meets the same limits as local writes. May be NULL. */
     bool (*is_within_limits)(const struct sl_state_record *record);
-    /* Return an item's term in its originator's `digest`, which is 0 with a TTL. May be NULL. */
+    /*
+     * Return an item's contribution to its originator's `digest`, which must be 0 for an item with
+     * a TTL. May be NULL.
+     */
     uint32_t (*digest_of)(const struct sl_engine *e, const struct sl_items_cold *cold);
     /* Return true if the key is gossiped first and may exceed the normal quotas. May be NULL. */
     bool (*is_urgent)(const char *key, uint32_t key_bytes);
@@ -102,17 +108,17 @@ struct sl_items_config {
 
 /* Per-originator state, indexed by member slot. A sole originator has index 0. */
 struct sl_originator {
-    uint32_t first, last;     /* item list, as slot + 1 or 0; any thread may read `first` */
-    uint32_t item_count;      /* includes tombstones */
-    uint32_t live_count;      /* live keys; this and `bytes` exclude manifest parts */
-    uint32_t bytes;           /* bytes of keys and values */
-    uint32_t digest;          /* the sum of the kind's digest_of() over its live items */
-    uint32_t refused;         /* rejected records; any thread may read this */
-    bool is_evicted;          /* the sweep will remove its items unless it has returned */
-    bool needs_regossip;      /* it is gone, and its items are due to be gossiped once more */
-    bool was_quiet;           /* it had no recent updates when it died or left */
-    uint16_t second, changes; /* rumors queued for its items in that second */
-    uint32_t latest;          /* sl_items_coarse_timestamp() of its latest change */
+    uint32_t first, last; /* item list, as slot + 1 or 0; any thread may read `first` */
+    uint32_t item_count;  /* includes tombstones */
+    uint32_t live_count;  /* live keys; this and `bytes` exclude manifest parts */
+    uint32_t bytes;       /* bytes of keys and values */
+    uint32_t digest;      /* sum of config.digest_of() over the live items */
+    uint32_t refused;     /* rejected records; any thread may read this */
+    bool is_evicted;      /* the sweep will remove the items, unless the originator is live again */
+    bool needs_regossip;  /* the originator has departed, and its items await a final gossip */
+    bool was_quiet;       /* the originator had no recent updates when it died or left */
+    uint16_t second, changes; /* second of the latest rumor, and rumors queued in that second */
+    uint32_t latest;          /* sl_items_coarse_timestamp() of the newest item */
     /* Slot + 1 of the item at which a search for tags starts, or 0. The list is ordered newest
      * first, so this skips all keys that were added after the last tag. Any thread reads it. */
     uint32_t tags_from;
@@ -171,10 +177,10 @@ struct sl_items {
 
     /* This node's own items. */
     uint64_t version; /* the latest version of this node's items that it wrote or received */
-    uint32_t local_tombstones; /* local tombstones */
+    uint32_t local_tombstones; /* number of this node's deleted or expired items */
     struct sl_manifest manifest;
 
-    uint64_t lamport_time; /* the greatest seen in any event */
+    uint64_t lamport_time; /* Lamport clock of the user event store */
 
     struct sl_rumors rumors;
     uint32_t leftover;         /* slot + 1 of a record that did not fit in the last frame, or 0 */
@@ -184,14 +190,14 @@ struct sl_items {
     struct sl_ring ring;
     uint64_t text_bytes;         /* bytes of all keys and values */
     struct sl_histogram *age_ns; /* age of gossiped values on arrival; may be NULL */
-    struct sl_meter changes;     /* counts changes, not bytes */
+    struct sl_meter changes;     /* rate of item writes; counts items, not bytes */
     uint64_t last_round_ns;
     struct sl_timer round_timer, sweep_timer;
     struct sl_timer extra_timer; /* for extra rounds (rounds.h) */
-    uint64_t next_extra_ns;      /* when the bandwidth limit allows the next one */
-    uint32_t queued_bytes;       /* of the records that were queued since the last round */
+    uint64_t next_extra_ns;      /* when the bandwidth limit allows the next extra round */
+    uint32_t queued_bytes;       /* size of the records queued since the last round */
     uint64_t clock_ns;           /* time of the last write; workers use relaxed loads */
-    struct sl_delays delays;     /* kv store only */
+    struct sl_delays delays;     /* propagation delays; recorded only for the kv store */
     struct sl_wants wants;
     uint64_t piggyback_ns; /* earliest time of the next piggyback-only frame */
 };
@@ -289,8 +295,9 @@ static inline bool sl_items_is_originator_live(const struct sl_items *o, uint32_
 /* ---- items ---- */
 
 /*
- * Return the word to store locally. Items of departed originators are hidden from anti-entropy,
- * because nodes reap them at different times. Stores whose items all expire do not need that.
+ * Return the item's state word as it is stored locally. Items of departed originators get
+ * SL_ITEM_HIDDEN, which excludes them from anti-entropy, because nodes reap them at different
+ * times. Stores whose items all expire do not use the flag.
  */
 static inline uint64_t sl_items_local_word(const struct sl_items *o, uint64_t word,
                                            bool is_originator_live)
@@ -309,7 +316,7 @@ static inline uint32_t sl_items_coarse_timestamp(uint64_t word)
 struct sl_item_ref {
     uint32_t originator_slot;
     uint32_t slot;        /* SL_SLOT_NONE if the item is not stored */
-    uint64_t stored_word; /* the stored word, or 0 */
+    uint64_t stored_word; /* the stored state word, or 0 */
 };
 
 /* Look up an item. slot_hint is the result of an earlier lookup, or SL_SLOT_NONE. */

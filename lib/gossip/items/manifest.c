@@ -98,7 +98,8 @@ void sl_manifest_supersede_item(struct sl_engine *e, struct sl_items *o,
  * Add a live key to its part. If the part is full, republish the key with a version newer than the
  * manifest instead. Return false if the store has no space for a rewrite.
  */
-static bool list_item(struct sl_engine *e, struct sl_items *o, uint32_t slot, uint32_t *cost)
+static bool add_item_to_manifest(struct sl_engine *e, struct sl_items *o, uint32_t slot,
+                                 uint32_t *cost)
 {
     const uint64_t id = sl_store_slot_id(&o->store, slot);
     const uint64_t word = sl_store_slot_word(&o->store, slot);
@@ -120,10 +121,13 @@ static bool list_item(struct sl_engine *e, struct sl_items *o, uint32_t slot, ui
     return true;
 }
 
-/* Items added meanwhile are skipped. They are newer than the manifest and need no entry. */
-static bool list_next_item(struct sl_engine *e, struct sl_items *o, uint32_t *cost)
+/*
+ * Add the next local item to the manifest. Items created since the manifest was started are not
+ * visited, because they are newer than it and need no entry.
+ */
+static bool add_next_item_to_manifest(struct sl_engine *e, struct sl_items *o, uint32_t *cost)
 {
-    if (!list_item(e, o, o->manifest.next - 1, cost))
+    if (!add_item_to_manifest(e, o, o->manifest.next - 1, cost))
         return false;
     o->manifest.next = o->next_by_originator[o->manifest.next - 1];
     return true;
@@ -153,7 +157,8 @@ bool sl_manifest_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items)
 {
     while (o->manifest.version != 0 && *items > 0) {
         uint32_t cost = 1;
-        if (!(o->manifest.next != 0 ? list_next_item(e, o, &cost) : write_part(e, o, &cost)))
+        if (!(o->manifest.next != 0 ? add_next_item_to_manifest(e, o, &cost)
+                                    : write_part(e, o, &cost)))
             break;
         *items -= *items < cost ? *items : cost;
     }

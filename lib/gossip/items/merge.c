@@ -62,7 +62,8 @@ static bool is_light_user(const struct sl_items *o, const struct sl_originator *
 }
 
 /*
- * Capacity beyond these limits is reserved for urgent items and for records awaiting reclamation.
+ * Return true if the record fits within the store's item and byte limits. Capacity beyond them is
+ * reserved for urgent items and for records awaiting reclamation.
  */
 static bool is_within_store_quota(const struct sl_items *o, const struct sl_state_record *r,
                                   uint64_t stored, uint32_t before_bytes, bool may_use_reserve)
@@ -88,12 +89,18 @@ enum sl_items_result sl_items_put(struct sl_engine *e, struct sl_items *o, struc
     const struct sl_originator *originator = &o->originators[ref->originator_slot];
     if (!is_within_originator_quota(o, originator, r, ref->stored_word, before_bytes))
         return SL_ITEMS_OVER_QUOTA;
-    /* Unless the TTL is only extended, the slot may be in too late a bucket of the timer wheel. */
+    /*
+     * An item whose TTL is only extended can stay in its timer wheel bucket. Any other must be
+     * rescheduled, because its bucket may be too late.
+     */
     const bool is_renewed = r->has_ttl && sl_items_is_present(ref->stored_word) &&
                             before->has_ttl &&
                             sl_items_ttl_left_ms(before, e->now_ns) <= r->left_ms;
     enum sl_items_result result = SL_ITEMS_FULL;
-    /* A full store must not keep a new member's tags out, because it is not up without them. */
+    /*
+     * A member whose tags are pending may use the store's reserve, because it is not reported as up
+     * until they arrive.
+     */
     const bool is_pending = o->config.kind == SL_STORE_SOFT &&
                             e->pending.states[ref->originator_slot] != SL_PENDING_NOT;
     if (is_urgent(o, originator, r) ||
@@ -151,7 +158,10 @@ static enum sl_drop result_to_drop_reason(enum sl_items_result result)
     return result == SL_ITEMS_ID_CONFLICT ? SL_DROP_RECORD_MALFORMED : SL_DROP_STATE_FULL;
 }
 
-/* A timestamp in the future indicates clock skew. The hop count does not depend on clocks. */
+/*
+ * Record the age and hop count of a gossiped update. A timestamp in the future is counted
+ * separately, as a sign of clock skew.
+ */
 static void record_age(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *r)
 {
     uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(r->word);
@@ -165,7 +175,10 @@ static void record_age(struct sl_engine *e, struct sl_items *o, const struct sl_
         SL_STAT(e, state_future_timestamps);
 }
 
-/* Skip items written before this node started, whose age is not a propagation delay. */
+/*
+ * Record an update's propagation delay. Skip items written before this node started, whose age is
+ * not such a delay.
+ */
 static void record_delay(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *r)
 {
     const uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(r->word);
@@ -187,25 +200,34 @@ static bool is_probably_known(const struct sl_engine *e, struct sl_items *o,
     return sl_items_is_busy(e, o) || sl_item_version(r->word) + recent_us < sl_engine_wall_us(e);
 }
 
-/* Error in a TTL that is accepted like network delay. It matches the resolution of expiry. */
+/*
+ * Maximum RX queueing delay at which items with a TTL are still forwarded. It matches the
+ * resolution of the expiry timer wheel.
+ */
 #define TTL_TOLERANCE_NS SL_SECOND_NS
 
 /* How a record came to this node. */
 enum via { VIA_GOSSIP, VIA_WANT, VIA_SYNC };
 
 /*
- * While pacing is active, do not forward what anti-entropy finds. That would bypass the delay that
- * the originator is applying.
+ * Queue a received item for gossip. While pacing is active, skip items found by anti-entropy,
+ * because forwarding them would bypass the originator's pacing delay.
  */
 static void forward_item(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref,
                          const struct sl_state_record *r, enum via via)
 {
     if (via == VIA_SYNC && o->pace.gap_ns != 0)
         return;
-    /* This copy's TTL may be too long by the stall, so leave gossip to nodes that kept running. */
+    /*
+     * After a local stall, this copy's TTL may be too long, so leave gossip to nodes that kept
+     * running.
+     */
     if (r->has_ttl && sl_engine_max_queue_delay_ns(e) > TTL_TOLERANCE_NS)
         return;
-    /* Otherwise each joiner would offer the whole store to members that have it. */
+    /*
+     * A joiner does not forward old items, or it would offer the whole store to members that
+     * already have it.
+     */
     if (via == VIA_SYNC && e->phase == SL_PHASE_JOINING && !sl_items_is_policy(o) &&
         is_probably_known(e, o, r))
         return;
@@ -251,7 +273,10 @@ static void store_and_forward(struct sl_engine *e, struct sl_items *o, struct sl
     record_delay(e, o, r);
     if (sl_state_record_is_manifest(r))
         sl_originators_schedule_sweep(e, o, ref->originator_slot);
-    /* Receivers drop a rumor whose word they already have, unless its originator is gone. */
+    /*
+     * Do not forward a tie-break between equal versions, which receivers would drop as a duplicate.
+     * Items of departed originators are the exception.
+     */
     if (r->word > ref->stored_word || (ref->stored_word & SL_ITEM_HIDDEN) != 0)
         forward_item(e, o, ref, r, via);
 }
@@ -311,8 +336,11 @@ static void merge_item(struct sl_engine *e, const struct incoming *in, bool is_r
 
 /* ---- Batch processing ---- */
 
-/* After a stall, queued records cannot be told from fresh ones, so a TTL is never reduced. A record
- * that may have expired in the queue is dropped; anti-entropy fetches it again if it is live. */
+/*
+ * Return true if the record may have expired in the RX queue during a stall. It is then dropped,
+ * and anti-entropy fetches it again if it is live. Reducing the TTL is not an option, because
+ * queued records cannot be told from fresh ones.
+ */
 static bool may_have_expired(const struct sl_engine *e, const struct sl_state_record *r)
 {
     return r->has_ttl && r->left_ms * 1000000ull < sl_engine_max_queue_delay_ns(e);

@@ -12,8 +12,9 @@ struct sl_engine;
 
 /* Where records come from. */
 struct sl_merge_source {
-    bool is_checked; /* signatures are verified; otherwise records that need that are skipped */
-    bool is_repair;  /* received through anti-entropy */
+    /* signatures are verified; if false, records that need verification are skipped */
+    bool is_checked;
+    bool is_repair; /* received through anti-entropy */
 };
 
 /* Merge the records whose types are in SL_STATE_RECORDS, and skip all others. */
@@ -21,8 +22,8 @@ void sl_items_merge(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
                     struct sl_merge_source source);
 
 /*
- * Check the quotas and store an item without gossiping it. Its word must not be lower than the
- * stored one. If the store is full, this fails and starts an eviction (originators.h).
+ * Check the quotas and store an item without gossiping it. Its state word must not be lower than
+ * the stored one. If the store is full, this fails and calls sl_eviction_start().
  */
 enum sl_items_result sl_items_put(struct sl_engine *e, struct sl_items *o, struct sl_item_ref *ref,
                                   const struct sl_state_record *record);

@@ -66,7 +66,7 @@ static void detach_items(struct sl_engine *e, struct sl_items *o, uint32_t origi
 
 /* ---- Regossiping the items of departed originators ---- */
 
-/* Maximum delay while departures continue, in maximum suspicion timeouts. */
+/* Maximum delay before regossiping while members keep departing, in maximum suspicion timeouts. */
 #define REGOSSIP_DELAY_TIMEOUTS 4
 
 /* After this many seconds without updates, an originator's items are assumed to have converged. */
@@ -91,7 +91,10 @@ static void record_departure(struct sl_engine *e, struct sl_items *o, uint32_t o
         o->gone.first_ns = e->now_ns;
 }
 
-/* Wait for simultaneous failures to be detected, since they break the ring (ring.h) until then. */
+/*
+ * Regossip only after departures have paused, because undetected failures break the dissemination
+ * ring (ring.h).
+ */
 static bool is_regossip_due(const struct sl_engine *e, const struct sl_gone_originators *gone)
 {
     return gone->first_ns != 0 &&
@@ -123,7 +126,10 @@ static bool consume_regossip_flag(struct sl_items *o, uint32_t originator_slot)
     return true;
 }
 
-/* A HAVE carries only the version, so it takes the whole record to reveal conflicting contents. */
+/*
+ * Gossip a departed originator's item again. Prefer the full record, because a HAVE carries only
+ * the version and cannot reveal conflicting contents.
+ */
 static void regossip_item(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref,
                           const struct sl_items_cold *cold)
 {
@@ -181,8 +187,8 @@ static void unlink_item(struct sl_items *o, struct sl_originator *originator, ui
 }
 
 /*
- * Remove the item if it is evicted, invalidated, or past retention. Otherwise update its hidden
- * flag to match the originator's liveness.
+ * Remove the item if it is evicted, invalidated, or past retention. Otherwise update SL_ITEM_HIDDEN
+ * to match the originator's liveness.
  */
 static void sweep_item(struct sl_engine *e, struct sl_items *o, uint32_t slot)
 {
@@ -224,7 +230,10 @@ static void sweep_originator(struct sl_engine *e, struct sl_items *o, uint32_t *
     }
 }
 
-/* Each empty word of the bitmap costs one unit of the work budget. */
+/*
+ * Start sweeping the next originator in due_originators. Each empty word of that bitmap costs one
+ * unit of the work budget.
+ */
 static void start_next_originator(struct sl_items *o, uint32_t *items)
 {
     uint32_t words = (o->originator_count + 63) / 64;
@@ -261,7 +270,7 @@ bool sl_originators_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *ite
 /* Minimum interval between eviction scans. */
 #define PAUSE_NS SL_SECOND_NS
 
-/* A search ends once it has freed 1/FREED_SHARE of the store. */
+/* An eviction scan ends once it has marked 1/FREED_SHARE of the store for removal. */
 #define FREED_SHARE 16
 
 /* Originators scanned per unit of the work budget. */

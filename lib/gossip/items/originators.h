@@ -2,10 +2,11 @@
 #pragma once
 /*
  * Per-originator maintenance. When an originator dies, returns, is reaped, or publishes a manifest,
- * an incremental sweep hides, unhides, or removes its items. Engine thread only.
+ * an incremental sweep removes its items or updates their SL_ITEM_HIDDEN flag. Engine thread only.
  *
- * A dead member's items stay readable until it is reaped, unless their space is needed.
- * Anti-entropy ignores them, so evicted items come back only if the member does.
+ * A dead member's keys stay readable until it is reaped, unless their space is needed.
+ * SL_ITEM_HIDDEN excludes them from anti-entropy, which therefore restores evicted keys only if the
+ * member returns.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -37,7 +38,10 @@ bool sl_originators_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *ite
 
 /* ---- Eviction of departed members' items ---- */
 
-/* Start an eviction scan because an item did not fit. This is rate-limited. */
+/*
+ * Start an eviction scan because an item did not fit. This is rate-limited, and does nothing for
+ * the user event store.
+ */
 void sl_eviction_start(struct sl_engine *e, struct sl_items *o);
 /* Continue the eviction scan, decrementing the work budget *items. Return true if work remains. */
 bool sl_eviction_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items);

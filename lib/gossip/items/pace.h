@@ -22,11 +22,11 @@ struct sl_pace {
     struct sl_meter cost;   /* estimated bytes to forward the last second's updates */
     uint64_t backlog_bytes; /* length of the virtual queue */
     uint64_t drained_ns;    /* when the backlog was last updated */
-    bool was_throttled;     /* the budget has delayed a frame since then */
+    bool was_throttled;     /* the byte budget has delayed a frame since drained_ns */
     uint32_t throttle_rate; /* fraction of recent rounds that were throttled, in Q16 */
     uint64_t gap_ns;        /* mean time between batches, or 0 if pacing is inactive */
     uint64_t batch_ns;      /* start of this node's last batch */
-    uint32_t batch_bytes;   /* cost of the updates in that batch */
+    uint32_t batch_bytes;   /* cost of the updates in the last batch */
     bool is_batch_open;     /* the batch hit the per-step work limit and may continue */
     uint32_t gap_percent;   /* jitter factor for the next gap */
 };

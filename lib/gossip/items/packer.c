@@ -163,8 +163,9 @@ bool sl_packer_is_full(const struct sl_items *o, const struct sl_packer *packer)
 }
 
 /*
- * Without loss, one HAVE to the ring successor is enough. Use the maximum for items of departed
- * originators, which anti-entropy does not repair.
+ * Return the send count at which a rumor is retired. Without loss, one round of HAVEs is enough,
+ * because it includes the ring successor. Use the maximum during a mass failure, and for items of
+ * departed originators, which anti-entropy does not repair.
  */
 static uint32_t retransmit_limit(const struct sl_engine *e, const struct sl_items *o,
                                  uint32_t entry)

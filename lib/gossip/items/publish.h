@@ -16,8 +16,9 @@ enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *o,
                                       const struct sl_state_record *record);
 
 /*
- * Like sl_items_publish(), but return 0 or a negative errno value: -EMSGSIZE if no frame can hold
- * it.
+ * Like sl_items_publish(), but return 0 or a negative errno value: -EMSGSIZE if the record is too
+ * large for a frame, -EDQUOT if this node's quota is used up, -ENOSPC if the store is full, -EAGAIN
+ * if space is being freed, or -EINVAL for an ID conflict.
  */
 int sl_items_set_local(struct sl_engine *e, struct sl_items *o,
                        const struct sl_state_record *record);

@@ -14,7 +14,7 @@ struct sl_gossip_peers;
 
 struct sl_ring {
     uint32_t next_slot;  /* cached successor, or SL_SLOT_NONE */
-    uint64_t generation; /* sl_engine.generation when it was cached */
+    uint64_t generation; /* sl_engine.generation when next_slot was cached */
     uint64_t until_ns;   /* expiry time of the cache */
     uint64_t ping_ns;    /* earliest time of the next PING to an unvalidated member */
 };
@@ -22,7 +22,11 @@ struct sl_ring {
 /* Send a PING to validate a member's address. Defined in gossip/engine/upcalls.c. */
 extern void (*const sl_items_validate_peer)(struct sl_engine *e, uint32_t slot);
 
-/* Add the successor to `peers`, replacing the last one if there are already `fanout`. */
+/*
+ * Add the ring successor to `peers`, replacing the last one if there are already `fanout`. Do
+ * nothing if `fanout` is below 2, `peers` is empty or contains the successor, or no successor is
+ * eligible.
+ */
 void sl_ring_add_successor(struct sl_engine *e, struct sl_ring *ring, uint32_t fanout,
                            struct sl_gossip_peers *peers);
 

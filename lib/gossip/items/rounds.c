@@ -16,7 +16,10 @@
 /* Bounds the work of an engine step, and the burst after a late one. */
 #define STEP_ROUNDS_MAX 4
 
-/* Sending signatures faster than a receiver verifies them for one sender only causes drops. */
+/*
+ * Return the minimum time between rounds. It is set by the bandwidth limit and by the rate at which
+ * a receiver verifies one sender's signatures, since sending faster only causes drops.
+ */
 static uint64_t round_spacing_ns(const struct sl_engine *e, const struct sl_items *o,
                                  uint64_t frame_bytes)
 {
@@ -29,8 +32,11 @@ static uint64_t round_spacing_ns(const struct sl_engine *e, const struct sl_item
     return send_ns > verify_ns ? send_ns : verify_ns;
 }
 
-/* Jitter already shortens the gossip interval by up to an eighth. The profiles are tuned for one
- * round per interval, so a small max_udp_payload alone does not enable extra rounds. */
+/*
+ * Extra rounds need a spacing below 7/8 of the gossip interval, which jitter already reaches. The
+ * spacing assumes frames of at least the default size, so that a small max_udp_payload does not
+ * enable them: the profiles are tuned for one round per interval.
+ */
 bool sl_rounds_allow_extra(const struct sl_engine *e, const struct sl_items *o)
 {
     const uint32_t bytes =
@@ -39,7 +45,10 @@ bool sl_rounds_allow_extra(const struct sl_engine *e, const struct sl_items *o)
            round_spacing_ns(e, o, bytes) < e->config.gossip_interval_ns * 7 / 8;
 }
 
-/* The deadline is in the future, so the host handles received frames before the next round. */
+/*
+ * Arm the extra round timer for a future time, so that the host handles received frames before that
+ * round.
+ */
 static void schedule_extra_round(struct sl_engine *e, struct sl_items *o)
 {
     if (!sl_timer_is_set(&o->extra_timer) && sl_rounds_allow_extra(e, o))
@@ -47,7 +56,10 @@ static void schedule_extra_round(struct sl_engine *e, struct sl_items *o)
                      o->next_extra_ns > e->now_ns ? o->next_extra_ns : e->now_ns + 1);
 }
 
-/* Regular rounds count too, but they never wait, so they must not accumulate debt. */
+/*
+ * Postpone the next extra round to account for a round that was just sent. Regular rounds are
+ * charged too, but they never wait, so the debt is capped.
+ */
 static void charge_round(struct sl_engine *e, struct sl_items *o)
 {
     const uint64_t spacing_ns = round_spacing_ns(e, o, e->config.frame_bytes);
@@ -120,8 +132,11 @@ static uint32_t record_bytes(const struct sl_items *o, uint32_t slot)
     return sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed);
 }
 
-/* The last third of a frame is for its header and HAVEs. */
-static void count_queued(struct sl_engine *e, struct sl_items *o, uint32_t slot)
+/*
+ * Schedule an extra round once the queued records fill two thirds of a frame. The rest is for the
+ * header and HAVEs.
+ */
+static void count_queued_bytes(struct sl_engine *e, struct sl_items *o, uint32_t slot)
 {
     if (sl_timer_is_set(&o->extra_timer))
         return;
@@ -135,7 +150,7 @@ static struct sl_rumor *queue_rumor(struct sl_engine *e, struct sl_items *o, uin
                                     enum sl_class traffic, uint32_t sends)
 {
     sl_rounds_expedite(e, o);
-    count_queued(e, o, slot);
+    count_queued_bytes(e, o, slot);
     if (!sl_rumors_add(&o->rumors, slot, o->config.record_type, traffic, 0, sends)) {
         sl_engine_count_drop(e, SL_DROP_RUMOR_QUEUE_FULL);
         return NULL;
@@ -157,7 +172,10 @@ uint32_t sl_updates_initial_fanout(const struct sl_engine *e, const struct sl_it
     return count < SL_FANOUT_MAX ? count : SL_FANOUT_MAX;
 }
 
-/* Estimate from the hop count, assuming that copies double per hop, whether most have the item. */
+/*
+ * Return true if most members probably have the item, assuming that the number of copies doubles
+ * with each hop.
+ */
 static bool is_widely_known(const struct sl_engine *e, const struct sl_items *o, uint8_t hops)
 {
     const uint64_t first = sl_updates_initial_fanout(e, o);

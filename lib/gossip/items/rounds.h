@@ -37,8 +37,8 @@ bool sl_rounds_allow_extra(const struct sl_engine *e, const struct sl_items *o);
 /* ---- Queueing updates ---- */
 
 /*
- * Full copies that each node pushes. These miss about e^-3, or 5%, of the members. HAVEs reach the
- * rest, so the number is independent of the cluster size.
+ * Full copies of an item that each node pushes. These miss about e^-3, or 5%, of the members. HAVEs
+ * reach the rest, so the number is independent of the cluster size.
  */
 #define SL_SENDS_EAGER 3
 

@@ -68,7 +68,10 @@ static bool would_displace(const struct sl_wants *wants, uint32_t id_high)
     return find_want(wants, id_high) != NONE || is_open(wants, pick_entry(wants, id_high));
 }
 
-/* If the set is full, overwrite an entry. Anti-entropy recovers the displaced item. */
+/*
+ * Find or create the WANT for an announced item. If its hash set is full, overwrite an entry;
+ * anti-entropy recovers the displaced item.
+ */
 static struct sl_want *open_want(struct sl_wants *wants, struct sl_have have)
 {
     uint32_t index = find_want(wants, have.id_high);
@@ -115,8 +118,11 @@ static uint32_t now_us(const struct sl_engine *e)
     return (uint32_t)(e->now_ns / 1000);
 }
 
-/* The timeout is 3/4 of a gossip interval or 5/4 of the highest RTT, whichever is longer. */
-static bool is_due(const struct sl_engine *e, const struct sl_want *want)
+/*
+ * Return true if the WANT is unsent or has timed out. The timeout is 3/4 of a gossip interval or
+ * 5/4 of the highest RTT, whichever is longer.
+ */
+static bool is_want_due(const struct sl_engine *e, const struct sl_want *want)
 {
     const uint64_t round_ns = e->config.gossip_interval_ns * 3 / 4;
     const uint64_t path_ns = e->stats.path_rtt_ns * 5 / 4;
@@ -219,7 +225,7 @@ void sl_wants_request_missing(struct sl_engine *e, struct sl_items *o, uint32_t 
             continue;
         struct sl_want *want = open_want(&o->wants, announced->all[i]);
         want->member_slot = member_slot;
-        if (is_due(e, want))
+        if (is_want_due(e, want))
             announced->all[due++] = announced->all[i];
     }
     const uint32_t bytes = request_frame_bytes(e, o, due);
@@ -292,7 +298,7 @@ static bool collect_retries(const struct sl_engine *e, struct sl_items *o, struc
         for (uint64_t bits = wants->open[word]; bits != 0; bits &= bits - 1) {
             const uint32_t index = word * 64 + (uint32_t)__builtin_ctzll(bits);
             const struct sl_want *want = &wants->all[index];
-            if (!is_due(e, want))
+            if (!is_want_due(e, want))
                 wants->in_flight++;
             else if (may_retry(e, want) && !is_unresponsive(wants, want->member_slot))
                 add_retry(o, retries, want);

@@ -27,12 +27,12 @@ struct sl_state_record;
 
 struct sl_want {
     uint32_t id_high;
-    uint16_t time;  /* id_high and time are the item's HAVE */
-    uint8_t tries;  /* 0 until it is first sent */
-    bool is_sample; /* its outcome updates `loss_rate` */
+    uint16_t time;  /* id_high and time identify the item and version, as in a HAVE */
+    uint8_t tries;  /* times that the WANT has been sent */
+    bool is_sample; /* the outcome of this WANT updates `loss_rate` */
     /* Last member to announce the item, or SL_SLOT_NONE if none did and any version will do. */
     uint32_t member_slot;
-    uint32_t sent_us; /* modulo 2^32 */
+    uint32_t sent_us; /* time of the last send, modulo 2^32 */
 };
 
 struct sl_wants {
@@ -44,7 +44,7 @@ struct sl_wants {
     struct sl_want all[SL_WANTS_MAX];
 };
 
-/* Assume 20% loss until there are measurements. */
+/* Initialize the table, assuming 20% loss until there are measurements. */
 static inline void sl_wants_create(struct sl_wants *wants)
 {
     wants->loss_rate = SL_WANTS_ALL / 5;

@@ -14,15 +14,19 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-/* Return false in a sizing run or if the arena is too small. */
+/*
+ * Create the user event store, if it is enabled. Return false in a sizing run or if the arena is
+ * too small.
+ */
 bool sl_events_create(struct sl_engine *e, struct sl_arena *arena,
                       const struct sl_items_shared *shared);
 
 struct sl_input;
 
 /*
- * Request the member record for events whose originator is unknown. Membership syncs omit dead and
- * left members, but event syncs include their events. The next sync redelivers those.
+ * Request the member record of each unknown originator of an event in a sync frame. Membership
+ * syncs omit dead and left members, but event syncs include their events. Such events are dropped
+ * now and redelivered by the next sync.
  */
 void sl_events_request_unknown_originator(struct sl_engine *e, const struct sl_input *input);
 

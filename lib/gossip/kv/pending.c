@@ -10,13 +10,17 @@
 /* Peers queried per round, each for different tags. */
 #define REQUEST_PEERS 4
 
-/* Minimum interval between claims caused by tag changes, since each is gossiped to all members. */
+/*
+ * Minimum interval between ALIVE records caused by tag changes, since each is gossiped to all
+ * members.
+ */
 #define CLAIM_INTERVAL_NS SL_SECOND_NS
 
 /* ---- Local tag info ---- */
 
 /*
- * Claims omit tags with a TTL, which may vanish, and oversized ones, which may exceed a path MTU.
+ * Return true for a tag that is listed in its member's ALIVE record. This excludes tags with a TTL,
+ * which may vanish, and oversized ones, which may exceed a path MTU.
  */
 static bool is_advertised_tag(const struct sl_items_cold *cold)
 {
@@ -56,7 +60,10 @@ static struct sl_tag_info build_tag_info(const struct sl_engine *e, uint32_t slo
     return info;
 }
 
-/* Return false if there is no space for the new claim. */
+/*
+ * Update the tag info in this node's ALIVE record. Return false if there is no space for the new
+ * record.
+ */
 static bool advertise_tags(struct sl_engine *e)
 {
     if (sl_items_get_store(e, SL_STORE_SOFT)->originators[e->self_slot].digest ==
@@ -94,7 +101,10 @@ static void add_if_missing(const struct sl_items *o, uint32_t id_high, uint32_t 
         missing->all[missing->count++] = have;
 }
 
-/* Add the items that the claim requires and this node lacks. Return true if there are any. */
+/*
+ * Add the items that the member's ALIVE record lists and this node lacks. Return true if there are
+ * any.
+ */
 static bool find_missing(const struct sl_engine *e, uint32_t slot, struct sl_haves *missing)
 {
     const struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
@@ -118,7 +128,10 @@ static bool lacks_items(const struct sl_engine *e, uint32_t slot)
     return find_missing(e, slot, &missing);
 }
 
-/* Tags that change faster than claims never match the digest, so ignore it once overdue. */
+/*
+ * Return true if the stored tags differ from the digest in the member's ALIVE record. Overdue
+ * members are exempt, because tags that change faster than that record never match.
+ */
 static bool has_digest_mismatch(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_identity identity = sl_cold_identity(sl_view_cold(e->view, slot));
@@ -145,7 +158,7 @@ static void end_wait(struct sl_engine *e)
         sl_timer_set(&e->timers, &e->join_timer, e->now_ns);
 }
 
-static void set_state(struct sl_engine *e, uint32_t slot, enum sl_pending_state state)
+static void set_pending_state(struct sl_engine *e, uint32_t slot, enum sl_pending_state state)
 {
     struct sl_pending *p = &e->pending;
     const enum sl_pending_state before = p->states[slot];
@@ -159,7 +172,9 @@ static void set_state(struct sl_engine *e, uint32_t slot, enum sl_pending_state 
         end_wait(e);
 }
 
-/* Tags are gossiped at the same time as the claim, so wait one round before requesting them. */
+/*
+ * Tags are gossiped at the same time as the ALIVE record, so wait one round before requesting them.
+ */
 static void schedule_request(struct sl_engine *e)
 {
     struct sl_timer *timer = &e->pending.timer;
@@ -170,7 +185,7 @@ static void schedule_request(struct sl_engine *e)
 
 /*
  * A member that is up stays up while its tags change. Recheck after a suspicion, which may have
- * introduced a new generation before its claim arrived.
+ * introduced a new generation before its ALIVE record arrived.
  */
 void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
@@ -183,11 +198,13 @@ void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
         return;
     const bool is_pending = sl_word_is_live(word) &&
                             (lacks_items(e, slot) || (!was_up && has_digest_mismatch(e, slot)));
-    /* An expired member's tags are refused, so a join must not wait for them. */
+    /*
+     * Tags of a member with an expired certificate are refused, so a join must not wait for them.
+     */
     const enum sl_pending_state first =
         sl_engine_slot_is_expired(e, slot) ? SL_PENDING_OVERDUE : SL_PENDING_NEW;
     if (is_pending != was_pending)
-        set_state(e, slot, is_pending ? first : SL_PENDING_NOT);
+        set_pending_state(e, slot, is_pending ? first : SL_PENDING_NOT);
     if (is_pending)
         schedule_request(e);
 }
@@ -202,7 +219,7 @@ void sl_pending_handle_tag_change(struct sl_engine *e, const struct sl_items_cha
                      e->pending.claim_ns > e->now_ns ? e->pending.claim_ns : e->now_ns);
     if (e->pending.states[slot] != SL_PENDING_NOT) {
         if (!lacks_items(e, slot) && !has_digest_mismatch(e, slot))
-            set_state(e, slot, SL_PENDING_NOT);
+            set_pending_state(e, slot, SL_PENDING_NOT);
     } else if (!change->is_same && sl_word_is_live(sl_view_slot_word(e->view, slot))) {
         sl_count(&e->pending.tag_changes, 1);
     }
@@ -210,7 +227,10 @@ void sl_pending_handle_tag_change(struct sl_engine *e, const struct sl_items_cha
 
 /* ---- Waiting and requesting ---- */
 
-/* Return the number of members changed. This bypasses set_state(), which is too slow for a join. */
+/*
+ * Move all members from one pending state to another, and return their number. This bypasses
+ * set_pending_state(), which is too slow for a join.
+ */
 static uint32_t transition_all(struct sl_engine *e, enum sl_pending_state from,
                                enum sl_pending_state to)
 {
@@ -242,7 +262,7 @@ static void collect_missing(struct sl_engine *e, struct sl_haves *missing, uint3
             continue;
         --*members_left;
         if (!find_missing(e, p->next_slot, missing) && !find_outdated(e, p->next_slot, missing))
-            set_state(e, p->next_slot, SL_PENDING_NOT);
+            set_pending_state(e, p->next_slot, SL_PENDING_NOT);
     }
 }
 

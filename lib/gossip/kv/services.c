@@ -10,14 +10,17 @@
 #include "lib/gossip/kv/soft.h"
 #include "lib/gossip/member/merge.h"
 
-#define WRITE_RETRY_NS (SL_SECOND_NS / 10) /* while the store has no space for the key */
+#define WRITE_RETRY_NS (SL_SECOND_NS / 10) /* retry interval if the store is full */
 
 bool sl_service_is_key(const char *key, uint32_t key_bytes)
 {
     return key_bytes == sizeof(SL_SERVICE_KEY) - 1 && memcmp(key, SL_SERVICE_KEY, key_bytes) == 0;
 }
 
-/* The value is the name of a service, optionally followed by a space and the failed checks. */
+/*
+ * Parse the service key's value: the name of a state, optionally followed by a space and the failed
+ * checks.
+ */
 static enum sl_service parse_service(const char *value, uint32_t value_bytes)
 {
     const char *space = memchr(value, ' ', value_bytes);
@@ -63,9 +66,11 @@ static enum sl_service apply_health_checks(const struct sl_engine *e, enum sl_se
     return e->failed_checks[0] != '\0' ? SL_SERVICE_UNHEALTHY : SL_SERVICE_SERVING;
 }
 
-/* The claim can arrive before the key. BFD must tell a failure from a drain right away, so the
- * claim distinguishes the two. */
-static uint8_t entry_from_claim(const struct sl_engine *e, uint32_t slot)
+/*
+ * Derive the service state from the member's ALIVE record, which can arrive before the service key.
+ * The record distinguishes unhealthy from draining, because BFD must tell them apart right away.
+ */
+static uint8_t service_from_claim(const struct sl_engine *e, uint32_t slot)
 {
     const bool was_in_maintenance =
         (e->services[slot] & ~SL_SERVICE_BY_CLAIM) == SL_SERVICE_MAINTENANCE;
@@ -85,7 +90,7 @@ static void update_service(struct sl_engine *e, uint32_t slot, enum sl_service b
         by_key = apply_health_checks(e, by_key);
     uint8_t entry = (uint8_t)by_key;
     if (by_key == SL_SERVICE_SERVING && slot != e->self_slot)
-        entry = entry_from_claim(e, slot);
+        entry = service_from_claim(e, slot);
     if (entry == stored)
         return;
     __atomic_store_n(&e->services[slot], entry, __ATOMIC_RELAXED);
@@ -100,13 +105,16 @@ void sl_service_handle_key_change(struct sl_engine *e, const struct sl_items_cha
 {
     const char *value = change->cold->text + change->cold->key_bytes;
     const uint32_t slot = sl_view_find(e->view, change->cold->originator_id, NULL);
-    sl_engine_mark_changed(e, change->cold->originator_id); /* only the list of checks may differ */
+    sl_engine_mark_changed(e, change->cold->originator_id); /* the failed checks may have changed */
     if (slot != SL_SLOT_NONE)
         update_service(e, slot,
                        change->type == SL_ITEMS_SET
                            ? parse_service(value, change->cold->value_bytes)
                            : SL_SERVICE_SERVING);
-    /* A timed drain has expired. The store cannot be written from its own callback. */
+    /*
+     * A timed drain has expired while health checks are failing, so rewrite the service key. Use
+     * the timer, because the store cannot be written from its own callback.
+     */
     if (slot == e->self_slot && change->type != SL_ITEMS_SET && e->failed_checks[0] != '\0') {
         e->is_service_key_stale = true;
         sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns);
@@ -122,7 +130,8 @@ void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
         update_service(e, slot, SL_SERVICE_SERVING);
 }
 
-static int write_key(struct sl_engine *e, uint64_t now_ns, enum sl_service service, uint64_t ttl_ns)
+static int write_service_key(struct sl_engine *e, uint64_t now_ns, enum sl_service service,
+                             uint64_t ttl_ns)
 {
     struct sl_soft_write write = {.ttl_ns = ttl_ns, .key_bytes = sizeof(SL_SERVICE_KEY) - 1};
     const int bytes = snprintf(write.bytes, sizeof(write.bytes), SL_SERVICE_KEY "%s%s%s",
@@ -132,8 +141,8 @@ static int write_key(struct sl_engine *e, uint64_t now_ns, enum sl_service servi
     return sl_soft_write(e, now_ns, &write);
 }
 
-static bool get_key(const struct sl_engine *e, uint64_t id, uint64_t now_ns,
-                    struct sl_soft_item *item)
+static bool read_service_key(const struct sl_engine *e, uint64_t id, uint64_t now_ns,
+                             struct sl_soft_item *item)
 {
     return sl_engine_soft(e) != NULL && sl_soft_get(sl_engine_soft(e), id, SL_SERVICE_KEY,
                                                     sizeof(SL_SERVICE_KEY) - 1, now_ns, item);
@@ -145,13 +154,14 @@ void sl_service_refresh(struct sl_engine *e)
     if (!e->is_service_key_stale || e->phase >= SL_PHASE_LEAVING)
         return;
     struct sl_soft_item item;
-    const bool has_key = get_key(e, e->self_id, e->now_ns, &item);
+    const bool has_key = read_service_key(e, e->self_id, e->now_ns, &item);
     const enum sl_service service =
         has_key ? parse_service((const char *)item.value, item.value_bytes) : SL_SERVICE_SERVING;
-    e->is_service_key_stale = write_key(e, e->now_ns, service, has_key ? item.left_ns : 0) != 0;
+    e->is_service_key_stale =
+        write_service_key(e, e->now_ns, service, has_key ? item.left_ns : 0) != 0;
     if (e->is_service_key_stale) {
         update_service(e, e->self_slot,
-                       service); /* the claim alone takes the node out of rotation */
+                       service); /* the ALIVE record is enough to take the node out of rotation */
         sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns + WRITE_RETRY_NS);
     }
 }
@@ -176,7 +186,8 @@ void sl_service_get_failed_checks(const struct sl_engine *e, uint64_t id, uint64
 {
     struct sl_soft_item item;
     names[0] = '\0';
-    if (sl_service_get_state(e, id) == SL_SERVICE_SERVING || !get_key(e, id, now_ns, &item))
+    if (sl_service_get_state(e, id) == SL_SERVICE_SERVING ||
+        !read_service_key(e, id, now_ns, &item))
         return;
     item.value[item.value_bytes] = '\0';
     const char *space = strchr((const char *)item.value, ' ');
@@ -186,7 +197,7 @@ void sl_service_get_failed_checks(const struct sl_engine *e, uint64_t id, uint64
 
 int sl_service_write(struct sl_engine *e, uint64_t now_ns, const struct sl_service_command *command)
 {
-    int error = write_key(e, now_ns, (enum sl_service)command->service, command->for_ns);
+    int error = write_service_key(e, now_ns, (enum sl_service)command->service, command->for_ns);
     if (error == 0)
         e->is_drained = false; /* a new announcement ends the automatic draining */
     return error;

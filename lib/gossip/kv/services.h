@@ -4,8 +4,9 @@
  * Service states: serving, draining, in maintenance, or unhealthy (lib/api/service.h).
  *
  * A reserved key holds the state and its duration. That key may arrive long after the view, so the
- * claim also carries SL_FIELD_NOT_SERVING. Only the member clears that field, so one that dies
- * during maintenance gets no traffic when its key expires. Engine thread only.
+ * member's ALIVE record also carries SL_FIELD_NOT_SERVING or SL_FIELD_UNHEALTHY. Only the member
+ * clears that field, so one that dies during maintenance gets no traffic when its key expires.
+ * Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -24,14 +25,17 @@ bool sl_service_is_valid_record(const struct sl_state_record *record);
 /* Handle a change to a member's service key. */
 void sl_service_handle_key_change(struct sl_engine *e, const struct sl_items_change *change);
 
-/* Like sl_service_announce(), but only sets the key. The command must be valid. */
+/* Like sl_service_announce(), but skip validation and the modules' prepare_service hooks. */
 int sl_service_write(struct sl_engine *e, uint64_t now_ns,
                      const struct sl_service_command *command);
 
-/* Handler of the claim timer: bring this node's service key and its claim up to date. */
+/*
+ * Bring this node's service key and ALIVE record up to date. This is the handler of
+ * pending.claim_timer.
+ */
 void sl_service_refresh(struct sl_engine *e);
 
-/* Member observer that derives the service state from the claim if no key determines it. */
+/* Member observer that derives the service state from the ALIVE record if no key determines it. */
 void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
 __END_DECLS

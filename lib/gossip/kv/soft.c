@@ -102,7 +102,7 @@ static void handle_item_change(struct sl_engine *e, struct sl_items *o,
 #define URGENT_ITEMS 16
 #define URGENT_SHARE 32 /* 1/32 of kv_max_keys */
 
-/* 1 ms to an hour; one digit keeps it small. */
+/* Age of updates on arrival: 1 ms to one hour. One significant digit keeps the histogram small. */
 static const struct sl_histogram_config age_histogram = {
     .lowest = 1000000, .highest = 3600000000000, .decimal_digits = 1};
 
@@ -163,7 +163,10 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
         .is_within_limits = is_within_limits,
         .is_tag = is_tag_key,
         .is_urgent = is_urgent, /* user writes must not starve these keys */
-        /* All nodes drain without the heartbeats of the member that reads the authority's store. */
+        /*
+         * Accept authority heartbeats even if the certificate of the member that publishes them has
+         * expired. Without them, all nodes would drain.
+         */
         .ignores_cert_expiry = is_heartbeat,
         .urgent_items = URGENT_ITEMS + c->kv_max_keys / URGENT_SHARE,
         .shared = shared,

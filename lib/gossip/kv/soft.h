@@ -17,7 +17,10 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-/* Return false in a sizing run or if the arena is too small. */
+/*
+ * Create the kv store, if it is enabled, and the per-member service states. Return false in a
+ * sizing run or if the arena is too small.
+ */
 bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
                     const struct sl_items_shared *shared);
 

@@ -42,9 +42,10 @@ static enum trust classify_source(const struct sl_engine *e, const struct sl_mem
 }
 
 /*
- * A restart loses the replay windows and tombstones, so replayed frames could resurrect old
- * members. A claim is fresh if it was requested, if its generation is no older than this node's, or
- * if its sender is validated, after which that sender's older frames are rejected.
+ * Return false if the ALIVE record may be a replay. A restart loses the replay windows and
+ * tombstones, so replayed frames could resurrect old members. A record is fresh if it was requested
+ * or its generation is no older than this node's. It is also fresh if its sender is validated,
+ * because that sender's older frames are then rejected. The check applies only in the member phase.
  */
 static bool is_claim_fresh(const struct sl_engine *e, const struct sl_member_source *source,
                            const struct sl_record *r)
@@ -62,8 +63,8 @@ uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id,
 }
 
 /*
- * Minimum interval between claim requests, which replayed frames could direct at any address. Each
- * request also consumes a token of that address (gossip/node/addr_limiter.h).
+ * Minimum interval between requests for ALIVE records, which replayed frames could direct at any
+ * address. Each request also consumes a token of that address (gossip/node/addr_limiter.h).
  */
 #define REQUEST_INTERVAL_NS 10000000ull
 
@@ -165,7 +166,10 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
 {
     enum trust trust = classify_source(e, source, r);
     if (!is_claim_fresh(e, source, r)) {
-        /* A reply will validate the sender, so that its later gossip is accepted. */
+        /*
+         * Request the sender's own record. The reply validates the sender, so that its later gossip
+         * is accepted.
+         */
         sl_engine_count_drop(e, SL_DROP_POSSIBLE_REPLAY);
         sl_admission_request_claim(e, source->input, source->input->header.sender_id);
         return false;

@@ -3,10 +3,11 @@
 /*
  * Admission control for new members.
  *
- * A claim is direct if it comes from the member itself or in a sync reply. A member learned from
- * unsolicited gossip is provisional until it replies. Any node can invent members, so provisional
- * ones are limited in table slots, cold record memory, and arrival rate. Anti-entropy later
- * delivers real members that were rejected.
+ * A claim (ALIVE record) is direct if it comes from the member itself or in a sync reply. A member
+ * learned from unsolicited gossip is provisional until it replies. If signing is enforced, so is
+ * one that sends its own claim unrequested. Any node can invent members, so gossiped ones are
+ * limited in table slots, cold record memory, and arrival rate. Anti-entropy later delivers real
+ * members that were rejected.
  *
  * A full table evicts LEFT and DEAD members first, then provisional ones. As a last resort, members
  * that never replied are probed and evicted if they stay silent. Engine thread only.
@@ -28,27 +29,35 @@ struct sl_record;
 struct sl_admission {
     uint64_t *provisional; /* bitmap, indexed by slot */
     uint32_t count;        /* provisional members */
-    uint64_t cold_bytes;   /* bytes of their cold records */
+    uint64_t cold_bytes;   /* size of the provisional members' cold records */
     uint64_t cold_bytes_max;
     uint64_t evict_probe_ns;   /* time of the last eviction probe, or 0 */
-    uint64_t refused_ns;       /* when a claim was last rejected for lack of space, or 0 */
+    uint64_t refused_ns;       /* when needs_eviction was last handled, or 0 */
     uint64_t second;           /* current rate limit window, in units of 2^30 ns */
-    uint32_t newcomers;        /* members added from gossip in that window */
-    bool needs_eviction;       /* a direct claim was rejected because the table is full */
-    struct sl_hash_key secret; /* random key for claim request cookies */
-    uint64_t requested_ns;     /* time of the last claim request, or 0 */
-    uint64_t requested_id;     /* the member whose claim was requested last */
+    uint32_t newcomers;        /* members added from gossip in the current window */
+    bool needs_eviction;       /* a direct ALIVE record did not fit in the table */
+    struct sl_hash_key secret; /* random key for sl_admission_request_cookie() */
+    uint64_t requested_ns;     /* time of the last request for an ALIVE record, or 0 */
+    uint64_t requested_id;     /* the member whose ALIVE record was requested last */
 };
 
 void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_t max_members,
                          uint64_t cold_bytes);
-/* Add the claim's member to the view. If it is rejected, count a drop and return false. */
+/*
+ * Add the member of an ALIVE record to the view. If it is rejected, count a drop and return false.
+ */
 bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source,
                       const struct sl_record *r, uint32_t *slot);
-/* Return the request number for a claim request: a keyed hash of the peer's ID and address. */
+/*
+ * Return the request number to use when asking a peer for an ALIVE record: a keyed hash of the
+ * peer's ID and address.
+ */
 uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id,
                                      const struct sl_endpoint *at);
-/* Count a claim that did not fit. If the table is full, also emit a rate-limited event. */
+/*
+ * Count an ALIVE record that did not fit. If the member table is full, also emit a rate-limited
+ * event.
+ */
 void sl_admission_report_full(struct sl_engine *e, int error);
 bool sl_admission_is_provisional(const struct sl_engine *e, uint32_t slot);
 /*
@@ -58,7 +67,7 @@ bool sl_admission_is_provisional(const struct sl_engine *e, uint32_t slot);
 bool sl_admission_clear_provisional(struct sl_engine *e, uint32_t slot);
 void sl_admission_mark_provisional(struct sl_engine *e, uint32_t slot);
 
-/* Request the claim of member `id` from the frame's sender, subject to rate limits. */
+/* Request the ALIVE record of member `id` from the frame's sender, subject to rate limits. */
 void sl_admission_request_claim(struct sl_engine *e, const struct sl_input *input, uint64_t id);
 
 __END_DECLS

@@ -11,9 +11,11 @@
 #define SLOTS_PER_STEP 256
 #define DAY_S          86400
 
-/* Certificates that were issued in one batch expire moments apart. Counting those that expire
- * within this time detects the mass expiry at the first of them, before half of the cluster is
- * excluded. */
+/*
+ * Certificates that expire within this many seconds already count toward a mass expiry. A batch of
+ * certificates expires moments apart, so this detects the mass expiry at the first one, before half
+ * of the cluster is excluded.
+ */
 #define BATCH_S 600
 
 static uint64_t wall_s(const struct sl_engine *e)
@@ -31,7 +33,7 @@ static bool read_certificate(const struct sl_engine *e, uint32_t slot, struct sl
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
     if (cold == NULL || cold->tail_bytes != SL_TAIL_BYTES_MAX)
         return false;
-    /* The view's copy of this node's claim can lag behind a renewal. */
+    /* For this node, read the signing state, because the view's copy can lag behind a renewal. */
     const uint8_t *tail = slot == e->self_slot ? e->member->signing.tail : sl_cold_key(cold);
     return sl_certificate_read(tail + SL_PUBLIC_KEY_BYTES, out);
 }
@@ -52,7 +54,10 @@ static void schedule_scan(struct sl_cert_expiry *expiry, uint64_t due_s)
 
 void sl_cert_expiry_create(struct sl_engine *e, struct sl_arena *arena)
 {
-    /* Hosts may size the arena with placeholder credentials that lack the certificate. */
+    /*
+     * Allocate even without a certificate, because hosts may size the arena with placeholder
+     * credentials that lack one.
+     */
     const uint32_t count = e->evidence.keeps_signatures ? e->config.max_members : 0;
     bool *flags = sl_arena_alloc(arena, count, sizeof(*flags));
     if (!e->evidence.is_certified)
@@ -69,7 +74,7 @@ void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
     struct sl_certificate certificate;
     if (e->is_expired == NULL)
         return;
-    if (expiry->live_or_dead.invalid > 0) /* the majority may have changed */
+    if (expiry->live_or_dead.invalid > 0) /* a mass expiry may have begun or ended */
         schedule_scan(expiry, expiry->scan_s + 1);
     if (word == 0 || !read_certificate(e, slot, &certificate)) {
         set_expired(e, slot, false);
@@ -77,7 +82,10 @@ void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
         set_expired(e, slot, false);
         schedule_scan(expiry, certificate.until_s + 1ull);
     } else {
-        /* A mass expiry protects only the members that this node already had. */
+        /*
+         * Exclude a new member immediately. Known members wait for the scan, which spares them
+         * during a mass expiry.
+         */
         if (previous == 0)
             set_expired(e, slot, true);
         schedule_scan(expiry, expiry->scan_s + 1);
@@ -106,8 +114,8 @@ static bool is_mostly_expired(const struct sl_cert_tally *tally)
  * part of the majority. Dead members therefore count in a second tally. Those that are already
  * excluded cannot start a mass expiry, or decommissioned hosts would eventually trigger one.
  */
-static void count_member(struct sl_engine *e, uint32_t slot,
-                         const struct sl_certificate *certificate)
+static void tally_member_certificate(struct sl_engine *e, uint32_t slot,
+                                     const struct sl_certificate *certificate)
 {
     struct sl_cert_expiry *expiry = &e->member->cert_expiry;
     const uint64_t word = sl_view_slot_word(e->view, slot);
@@ -126,14 +134,20 @@ static void apply_validity_period(struct sl_engine *e, uint32_t slot,
         set_expired(e, slot, false);
         schedule_scan(expiry, certificate->until_s + 1ull);
     } else if (expiry->scan_s < certificate->from_s) {
-        /* A clock that is behind must not exclude a member for having renewed. */
+        /*
+         * The certificate is not valid yet. Only recheck it later, so that a slow local clock does
+         * not exclude a member that has renewed.
+         */
         schedule_scan(expiry, certificate->from_s);
     } else if (!expiry->status.is_mass_expiry) {
         set_expired(e, slot, true);
     }
 }
 
-/* A clock that was set back can make certificates valid again. */
+/*
+ * Start a scan if one is due, or if the clock was set back, which can make certificates valid
+ * again.
+ */
 static bool start_scan(struct sl_cert_expiry *expiry, uint64_t now_s)
 {
     if (now_s < expiry->due_s && now_s >= expiry->scan_s)
@@ -166,7 +180,7 @@ bool sl_cert_expiry_poll(struct sl_engine *e)
         if (!read_certificate(e, slot, &certificate))
             continue;
         if (expiry->scan == SL_CERT_SCAN_COUNT)
-            count_member(e, slot, &certificate);
+            tally_member_certificate(e, slot, &certificate);
         else
             apply_validity_period(e, slot, &certificate);
     }

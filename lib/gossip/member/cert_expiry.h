@@ -31,19 +31,25 @@ struct sl_cert_expiry {
     struct sl_cert_tally live, live_or_dead;
 };
 
-/** Allocate the per-member flags if the node has a certificate. */
+/**
+ * Allocate the per-member expiry flags if signing is enabled. They are used only if this node has a
+ * certificate.
+ */
 void sl_cert_expiry_create(struct sl_engine *e, struct sl_arena *arena);
 
-/** Evaluate a member that has changed. One of sl_member_observers. */
+/** Member observer that reevaluates the certificate of a member that has changed. */
 void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
 /** Advance the scan, if one is due. Return true if work is left for the next step. */
 bool sl_cert_expiry_poll(struct sl_engine *e);
 
-/** Return true and count a drop if the member @p id is expired. */
+/** Return true and count a drop if member @p id is excluded for an invalid certificate. */
 bool sl_cert_expiry_refuses(struct sl_engine *e, uint64_t id);
 
-/** Return whether @p claim has an expired key that the member in @p slot has replaced. */
+/**
+ * Return true if the ALIVE record @p claim has an expired key that the member in @p slot has
+ * replaced.
+ */
 bool sl_cert_expiry_is_superseded(const struct sl_engine *e, uint32_t slot,
                                   const struct sl_record *claim);
 

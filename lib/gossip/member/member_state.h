@@ -14,7 +14,7 @@
 #include "lib/store/table/ages.h"
 
 struct sl_member_state {
-    struct sl_identity identity;      /* contents of the local claim */
+    struct sl_identity identity;      /* contents of this node's ALIVE record */
     char fields[SL_FIELDS_BYTES_MAX]; /* storage for identity.fields */
     uint8_t service_field;            /* SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or 0 */
     bool is_unreachable;
