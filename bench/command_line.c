@@ -41,7 +41,7 @@ static void print_valid_values(const struct bench_option *option, FILE *out)
             fprintf(out, "%s%s", i > 0 ? "|" : "", option->words[i]);
         break;
     case BENCH_OPTION_TEXT:
-        fprintf(out, "a text");
+        fprintf(out, "a string");
         break;
     case BENCH_OPTION_U64:
         fprintf(out, "a whole number");

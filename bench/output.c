@@ -11,7 +11,7 @@ static void output_check(void)
 {
     if (fflush(stdout) == 0 && !ferror(stdout))
         return;
-    warnx("standard output is incomplete; is its disk full, or has its reader gone away?");
+    warnx("cannot write to standard output; check for a full disk or a closed pipe");
     _exit(1);
 }
 

@@ -21,7 +21,7 @@ static const char *const texts[SYSTEMS] = {
     "one worker over a ring", "a minimal responder over the same ring",
     "the same worker over a kernel socket (port.device = udp)",
     "one socket, recvmmsg and sendmmsg of 32, a canned reply",
-    "HashiCorp memberlist, its defaults"};
+    "HashiCorp memberlist with default settings"};
 
 struct row {
     double acks_per_s[BENCH_TRIALS_MAX], cpu_ns[BENCH_TRIALS_MAX];
@@ -47,13 +47,13 @@ static const struct bench_option option_table[] = {
      "members known to Starling"},
     {"records", BENCH_OPTION_NUMBER, &options.records, 0, 24, NULL, "known records in each PING"},
     {"clear", BENCH_OPTION_FLAG, &options.clear, 0, 0, NULL,
-     "Starling and memberlist do not encrypt; by default they use AES-128-GCM"},
+     "disable encryption in Starling and memberlist (default: AES-128-GCM)"},
     {"trial-time", BENCH_OPTION_DURATION, &options.trial_ms, 20, 60000, NULL,
      "duration of each trial"},
     {"repetitions", BENCH_OPTION_NUMBER, &options.repetitions, 1, BENCH_TRIALS_MAX, NULL,
      "trials of each responder"},
-    {"json", BENCH_OPTION_FLAG, &options.json, 0, 0, NULL, "one JSON object"},
-    {"no-huge", BENCH_OPTION_FLAG, &options.no_huge, 0, 0, NULL, "use no hugepages"},
+    {"json", BENCH_OPTION_FLAG, &options.json, 0, 0, NULL, "print the result as JSON"},
+    {"no-huge", BENCH_OPTION_FLAG, &options.no_huge, 0, 0, NULL, "do not use hugepages"},
     {NULL, BENCH_OPTION_FLAG, NULL, 0, 0, NULL, NULL},
 };
 
@@ -154,7 +154,7 @@ static void print_json(const struct comparison *c)
 
 static void print_table(const struct comparison *c)
 {
-    printf("PING answered%s, %u members, %u known records each; median [min .. max] of %u trials "
+    printf("PINGs answered%s, %u members, %u known records each; median [min .. max] of %u trials "
            "of %u ms\n\n  %-24s %11s  %26s  %8s\n",
            !options.clear ? ", encrypted with AES-128-GCM (except kernel_udp)" : "",
            options.members, options.records, options.repetitions, options.trial_ms, "", "acks/s",
@@ -167,7 +167,7 @@ static void print_table(const struct comparison *c)
                    bench_summarize(row->acks_per_s, row->trials).median, cpu.median, cpu.min,
                    cpu.max, median_cpu_ratio(c, (enum system)i), texts[i]);
     }
-    printf("\n  ratio: CPU time per ack over Starling's\n  %s\n", bench_host_description());
+    printf("\n  ratio: CPU time per ack relative to Starling\n  %s\n", bench_host_description());
 }
 
 static int run_on_node(struct comparison *c)

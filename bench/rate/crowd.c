@@ -360,8 +360,8 @@ static void run_tick(struct crowd *c)
         send_from_member(c, sender, frame, bytes);
 }
 
-#define COMMAND_HELP                                                                             \
-    "Type `crash N`, `restart N`, or `visit N` for a frame from each of N members. Ctrl-D ends " \
+#define COMMAND_HELP                                                                              \
+    "Type `crash N`, `restart N`, or `visit N` for a packet from each of N members. Ctrl-D ends " \
     "the crowd."
 
 /* Read one command from stdin. Return false at end of file. */
@@ -429,11 +429,9 @@ static int run_crowd(char **argv)
     create_members(&c);
     setvbuf(stdin, NULL, _IONBF, 0); /* poll() cannot see buffered input */
     setvbuf(stdout, NULL, _IOLBF, 0);
-    printf(
-        "%u members wait for a node with these flags:\n"
-        "--cluster.name=bench --port.address=127.0.0.1/8 --join.seeds=127.1.0.1:%u\n" COMMAND_HELP
-        "\n",
-        member_count, udp_port);
+    printf("%u members are waiting for a node with these flags:\n--cluster.name=bench "
+           "--port.address=127.0.0.1/8 --join.seeds=127.1.0.1:%u\n" COMMAND_HELP "\n",
+           member_count, udp_port);
     run_event_loop(&c);
     return 0;
 }
@@ -443,12 +441,12 @@ static const struct bench_option options[] = {
      "size of the crowd; default 130000"},
     {"keys", BENCH_OPTION_TEXT, &key_file, 0, 0, NULL, "the node's key file; default " SL_KEY_FILE},
     {"zones", BENCH_OPTION_NUMBER, &zone_count, 0, BENCH_MEMBERS_MAX, NULL,
-     "racks among which the members are divided"},
+     "number of racks to divide the members among"},
     {"tag-bytes", BENCH_OPTION_NUMBER, &tag_bytes, 0, 128, NULL,
-     "each member has a tag with a value of this length"},
-    {"rtt", BENCH_OPTION_DURATION, &rtt_ms, 0, 300, NULL, "delay of each frame to the node"},
+     "length of each member's tag value"},
+    {"rtt", BENCH_OPTION_DURATION, &rtt_ms, 0, 300, NULL, "delay of each packet to the node"},
     {"udp-port", BENCH_OPTION_NUMBER, &udp_port, 0, UINT16_MAX, NULL,
-     "the members' port; default: any free one"},
+     "UDP port of the members; default: any free port"},
     {0},
 };
 

@@ -220,7 +220,7 @@ static void subscribe(struct flow *f)
     reset_trial(f);
     while (f->counts.delivered == 0 || has_pending_replies(f) || f->is_listing) {
         if (error != 0 || f->now_ns > SETUP_TIMEOUT_MS * MS_NS)
-            errx(1, "nothing arrives at %s; check that both nodes are in one cluster",
+            errx(1, "nothing was delivered to %s; check that both nodes are in the same cluster",
                  options.receiver);
         if (!has_pending_replies(f) && f->now_ns >= f->counts.sent * MARKER_RETRY_NS)
             queue_request(f, f->now_ns);

@@ -183,7 +183,7 @@ static int await_link(struct bench_generator *g)
     }
     warnx("the link of %s is down; %s", g->config.spec.text,
           g->config.spec.kind == SL_PORT_MEMIF ? SL_MEMIF_REFUSED_ADVICE
-                                               : "check the cable, and that the node runs");
+                                               : "check the cable, and that the node is running");
     return -1;
 }
 
@@ -202,7 +202,7 @@ static int resolve_addresses(struct bench_generator *g)
         rte_pktmbuf_free(poll_queues(g));
         sl_neighbor_tick(g->neighbors, now_ns);
         if (sl_neighbors_address_state(g->neighbors) == SL_ADDRESS_DUPLICATE) {
-            warnx("another host has the address of %s; name a free one with --from",
+            warnx("another host has the address of %s; specify a free one with --from",
                   sl_endpoint_text(&g->config.from).text);
             return -1;
         }
@@ -213,8 +213,8 @@ static int resolve_addresses(struct bench_generator *g)
             return 0;
         sl_neighbor_resolve(g->neighbors, g->config.to.ip, now_ns);
     }
-    warnx("%s does not reply to ARP or neighbor discovery on %s; check that the node "
-          "runs there, with that address",
+    warnx("%s does not reply to ARP or neighbor discovery on %s; check that the node is running on "
+          "that link with that address",
           sl_endpoint_text(&g->config.to).text, g->config.spec.text);
     return -1;
 }
@@ -319,14 +319,13 @@ static bool find_record(const struct request *q, uint8_t type, struct sl_record 
 /* A node silently drops frames that it cannot decrypt, so list all likely causes. */
 static int report_no_reply(const struct bench_generator *g)
 {
-    char sealed[48] = "in the clear";
+    char sealed[48] = "unencrypted";
     if (g->config.key != NULL)
         snprintf(sealed, sizeof(sealed), "encrypted with key %04x", g->config.key->id);
-    warnx(
-        "%s answers no frame of cluster '%s' that is %s. It has stopped, or has another first key, "
-        "cluster, UDP port or MAC address: see `starling info` there. Give a copy of its "
-        "configuration with --config, or use --keys, --cluster and --to",
-        sl_endpoint_text(&g->config.to).text, g->config.cluster, sealed);
+    warnx("%s does not reply to packets for cluster '%s' that are %s. It has stopped, or uses a "
+          "different primary key, cluster, UDP port or MAC address: check `starling info` on the "
+          "node. Pass a copy of its configuration with --config, or use --keys, --cluster and --to",
+          sl_endpoint_text(&g->config.to).text, g->config.cluster, sealed);
     return -1;
 }
 
@@ -450,9 +449,9 @@ int bench_generator_introduce(struct bench_generator *g)
     g->senders.gap = count;
     bench_progress_end();
     if (t->is_in_use || t->live_count > 1)
-        warnx("%s is not alone; use --records 0, which invents no members", t->name);
+        warnx("%s has other members; use --records 0, which adds no emulated members", t->name);
     else if (!is_done)
-        warnx("%s does not take %u invented members: its protocol.max_members is too low, or it "
+        warnx("%s did not accept %u emulated members: its protocol.max_members is too low, or it "
               "accepts only signed claims; use fewer --members, or --records 0",
               t->name, count);
     return is_done && !is_interrupted ? 0 : -1;
@@ -602,8 +601,8 @@ int bench_generator_prepare(struct bench_generator *g)
     }
     const uint32_t max = g->port.mtu + sl_link_header_bytes(&g->net);
     if (g->frame_bytes > max) {
-        warnx("port %s: its MTU of %u allows frames of %u bytes, not %u; lower --frame-bytes or "
-              "--records",
+        warnx("port %s: its MTU of %u allows Ethernet frames of %u bytes, not %u; lower "
+              "--frame-bytes or --records",
               g->config.spec.text, g->port.mtu, max + BENCH_FCS_BYTES,
               g->frame_bytes + BENCH_FCS_BYTES);
         return -1;
@@ -612,7 +611,7 @@ int bench_generator_prepare(struct bench_generator *g)
         q->frames = malloc((size_t)g->config.ahead * g->frame_bytes);
         q->due_tsc = calloc(g->config.ahead, sizeof(*q->due_tsc));
         if (q->frames == NULL || q->due_tsc == NULL) {
-            warnx("--ahead %u: no memory for the frames", g->config.ahead);
+            warnx("--ahead %u: no memory for the packets", g->config.ahead);
             return -1;
         }
     }

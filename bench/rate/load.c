@@ -9,13 +9,13 @@ const char *const bench_case_names[] = {"ping-ack",    "stale-updates", "novel-u
 const char *const bench_suite_names[] = {"none", "AES-128-GCM", "AES-256-GCM", "ChaCha20-Poly1305",
                                          NULL};
 
-const char *const bench_suite_phrases[] = {"in the clear", "encrypted with AES-128-GCM",
+const char *const bench_suite_phrases[] = {"unencrypted", "encrypted with AES-128-GCM",
                                            "encrypted with AES-256-GCM",
                                            "encrypted with ChaCha20-Poly1305"};
 
-const char *const bench_case_counts[] = {"PINGs answered",    "frames filtered", "frames merged",
-                                         "requests answered", "frames filtered", "frames merged",
-                                         "frames handled"};
+const char *const bench_case_counts[] = {"PINGs answered",    "packets filtered", "packets merged",
+                                         "requests answered", "packets filtered", "packets merged",
+                                         "packets handled"};
 
 /* Header and body of the frames that carry a case's records. */
 static uint32_t fixed_bytes(enum bench_case what)
@@ -53,8 +53,8 @@ int bench_load_apply_defaults(struct bench_load *load, bool has_record_count)
     uint32_t min = bench_header_bytes(load->v6) + fixed_bytes(load->what) + BENCH_FCS_BYTES;
     if (load->frame_bytes != 0 && load->frame_bytes < min) {
         fprintf(stderr,
-                "starling-bench: --frame-bytes %u: a frame of %s over IPv%c takes %u bytes or more "
-                "(Ethernet %d, IP and UDP, frame header and body, check sequence %d)\n",
+                "starling-bench: --frame-bytes %u: a %s packet over IPv%c takes %u bytes or more "
+                "(Ethernet %d, IP and UDP, Starling header and body, FCS %d)\n",
                 load->frame_bytes, bench_case_names[load->what], load->v6 ? '6' : '4', min,
                 BENCH_ETHER_BYTES, BENCH_FCS_BYTES);
         return -1;

@@ -70,7 +70,8 @@ static int client_open(struct bench_client *client, uint16_t port, const uint8_t
     if (client->fd >= 0 && connect(client->fd, (struct sockaddr *)&to, sizeof(to)) == 0 &&
         setsockopt(client->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) == 0)
         return 0;
-    fprintf(stderr, "starling-bench: a socket to 127.0.0.1 port %u: %s\n", port, strerror(errno));
+    fprintf(stderr, "starling-bench: cannot connect to 127.0.0.1 port %u: %s\n", port,
+            strerror(errno));
     return -1;
 }
 
@@ -223,7 +224,8 @@ struct bench_kernel_peer *bench_kernel_peer_start(int cpu, const uint8_t *ping, 
         error = start_thread(serve_canned_reply, p, cpu, &p->thread, &p->clock);
     if (error == 0 && client_open(&p->client, port, ping, ping_bytes) == 0)
         return p;
-    fprintf(stderr, "starling-bench: no UDP server on 127.0.0.1: %s\n", strerror(-error));
+    fprintf(stderr, "starling-bench: cannot start a UDP server on 127.0.0.1: %s\n",
+            strerror(-error));
     free(p);
     return NULL;
 }
@@ -328,12 +330,11 @@ static int start_program(struct bench_memberlist_peer *p, int cpu, bool is_seale
     char path[640], line[64];
     int to[2], from[2];
     if (find_program(path, sizeof(path)) != 0) {
-        fprintf(
-            stderr,
-            "starling-bench: memberlist skipped: no %s below this program; in the source's "
-            "directory run `scripts/install-deps --optional`, `meson setup --reconfigure build` "
-            "and `ninja -C build programs`, then build/starling-bench\n",
-            PROGRAM);
+        fprintf(stderr,
+                "starling-bench: memberlist skipped: no %s in this program's directory; in the "
+                "source tree, run `scripts/install-deps --optional`, `meson setup --reconfigure "
+                "build` and `ninja -C build programs`, then build/starling-bench\n",
+                PROGRAM);
         return -1;
     }
     if (pipe2(to, O_CLOEXEC) != 0 || pipe2(from, O_CLOEXEC) != 0)
@@ -349,7 +350,7 @@ static int start_program(struct bench_memberlist_peer *p, int cpu, bool is_seale
         fgets(line, sizeof(line), p->from) != NULL)
         return client_open(&p->client, (uint16_t)atoi(line), is_sealed ? p->sealed : minimal_ping,
                            is_sealed ? seal_ping(p->sealed) : (uint32_t)sizeof(minimal_ping));
-    fprintf(stderr, "starling-bench: memberlist skipped: %s does not start\n", path);
+    fprintf(stderr, "starling-bench: memberlist skipped: %s failed to start\n", path);
     return -1;
 }
 
@@ -503,7 +504,7 @@ int bench_node_peer_run(struct bench_node *node, const struct bench_node_ping *p
     if (error == 0)
         error = start_thread(serve_as_node, &p, cpu, &p.thread, &p.clock);
     if (error != 0) {
-        fprintf(stderr, "starling-bench: no node on 127.0.0.1: %s\n", strerror(-error));
+        fprintf(stderr, "starling-bench: cannot start a node on 127.0.0.1: %s\n", strerror(-error));
         return -1;
     }
     uint64_t before_ns = sl_time_ns(p.clock);

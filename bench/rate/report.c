@@ -262,7 +262,7 @@ int bench_files_check(const struct bench_files *files)
         return option_error("hdr", files->hdr, "expected a name that ends in " SL_HDR_EXTENSIONS);
     if (files->svg != NULL && system("gnuplot --version >/dev/null 2>&1") != 0)
         return option_error("svg", files->svg,
-                            "this needs gnuplot; install it with: apt-get install gnuplot-nox");
+                            "gnuplot is required; install it with: apt-get install gnuplot-nox");
     if (files->hdr != NULL && check_path("hdr", files->hdr) != 0)
         return -1;
     return files->svg != NULL ? check_path("svg", files->svg) : 0;
@@ -278,7 +278,7 @@ static int write_svg(const char *path, const struct bench_report *report)
         put_script(gnuplot, report, fd);
     const bool is_drawn = gnuplot != NULL && pclose(gnuplot) == 0;
     close(fd);
-    return is_drawn ? 0 : option_error("svg", path, "gnuplot has failed; see its lines above");
+    return is_drawn ? 0 : option_error("svg", path, "gnuplot failed; see its output above");
 }
 
 int bench_files_write(const struct bench_files *files, const struct bench_report *r)

@@ -36,7 +36,8 @@ static int choose_lcores(unsigned lcores, char *out, size_t out_bytes)
                 chosen++;
     if (chosen == lcores)
         return 0;
-    fprintf(stderr, "starling-bench: %u workers or queues: expected at most %u: each takes a CPU\n",
+    fprintf(stderr,
+            "starling-bench: %u workers or queues: expected at most %u, because each needs a CPU\n",
             lcores, chosen);
     return -1;
 }
@@ -95,14 +96,15 @@ int bench_eal_start(const struct bench_eal *eal, char **argv, bool *hugepages)
     if (choose_lcores(eal->lcores, lcores, sizeof(lcores)) != 0)
         return -1;
     if (*hugepages && !sl_huge_pages_are_free(eal->memory_mb)) {
-        fprintf(stderr, "starling-bench: fewer than %u MB of hugepages free: using none\n",
+        fprintf(stderr,
+                "starling-bench: fewer than %u MB of hugepages free; continuing without them\n",
                 eal->memory_mb);
         *hugepages = false;
     }
     if (init_eal(eal, lcores, *hugepages) >= 0)
         return 0;
     if (*hugepages) {
-        fprintf(stderr, "starling-bench: hugepages are not usable (%s): using none\n",
+        fprintf(stderr, "starling-bench: hugepages are not usable (%s); continuing without them\n",
                 rte_strerror(rte_errno));
         restart_without_hugepages(argv);
     }

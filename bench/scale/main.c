@@ -42,14 +42,14 @@ static const struct bench_option options[] = {
     {"members", BENCH_OPTION_NUMBER, &member_count, 100, BENCH_MEMBERS_MAX, NULL,
      "size of the cluster; default 130000"},
     {"fold", BENCH_OPTION_NUMBER, &engine_count, 10, 1000, NULL,
-     "engines that stand for all members; default: one for each"},
+     "number of engines that represent the members; default: one per member"},
     {"crash", BENCH_OPTION_NUMBER, &crash_count, 0, BENCH_MEMBERS_MAX, NULL,
      "members that crash at once; default 1"},
     {"duration", BENCH_OPTION_DURATION, &duration_ms, 1000, 3600000, NULL,
-     "longest simulated time; default 60s"},
+     "maximum simulated time; default 60s"},
     {"seed", BENCH_OPTION_NUMBER, &seed, 1, UINT32_MAX, NULL, "random seed; default 1"},
     {"time-steps", BENCH_OPTION_FLAG, &times_steps, 0, 0, NULL,
-     "also measures the CPU time of each step of an engine"},
+     "also measure the CPU time of each engine step"},
     {0},
 };
 
@@ -182,7 +182,7 @@ static struct event *schedule_event(uint32_t at_tick, uint32_t to, uint32_t byte
 {
     struct event *e = malloc(sizeof(*e) + bytes);
     if (e == NULL)
-        err(1, "memory for a frame");
+        err(1, "memory for a packet");
     *e = (struct event){.next = calendar[at_tick], .to = to, .bytes = bytes};
     return calendar[at_tick] = e;
 }
@@ -412,7 +412,7 @@ static bool run_simulation(void)
     }
     printf("false deaths: %" PRIu64 "\n", seen.false_deaths);
     printf("mean traffic: %.2f KB/s\n", (double)seen.bytes / survivors / tick * TICKS_PER_S / 1e3);
-    printf("most traffic: %.1f KB/s\n", (double)seen.peak_bytes / 1e3);
+    printf("peak traffic: %.1f KB/s\n", (double)seen.peak_bytes / 1e3);
     if (times_steps)
         printf("longest step: %.2f ms\n", (double)seen.longest_step_ns / 1e6);
     printf("trace: %016" PRIx64 "\n", seen.trace);

@@ -99,8 +99,8 @@ static bool run_and_report(const struct sim_scenario *s, const struct request *r
 static void parse_options(int argc, char **argv, struct request *r)
 {
     const struct bench_option options[] = {
-        {"seed", BENCH_OPTION_U64, &r->seed, .help = "overrides the scenario's seed"},
-        {"json", BENCH_OPTION_FLAG, &r->json, .help = "prints one JSON object"},
+        {"seed", BENCH_OPTION_U64, &r->seed, .help = "override the scenario's seed"},
+        {"json", BENCH_OPTION_FLAG, &r->json, .help = "print the result as JSON"},
         {"capture", BENCH_OPTION_TEXT, &r->capture,
          .help = "pcap file for the packets that the last node receives"},
         {.name = NULL},
@@ -142,7 +142,7 @@ int main(int argc, char **argv)
         return 0;
     }
     if (argc > 1)
-        errx(2, "'%s', expected run, plot or swarm; `starling-sim --help` shows how", command);
+        errx(2, "'%s', expected run, plot or swarm; see `starling-sim --help`", command);
     fputs(usage, stderr);
     return 2;
 }

@@ -38,7 +38,7 @@
     X(up, "traffic may go to it; if not, its status says why")            \
     X(tags_truncated, "it has more tags: STATE has them all, under tag/") \
     X(self, "the node that answers")                                      \
-    X(indirect, "it lives, but only other members reach it from the node that answers")
+    X(indirect, "alive, but this node can only reach it through other members")
 
 #define SL_MEMBER_FLAG_FIELD(name, help) uint8_t name;
 

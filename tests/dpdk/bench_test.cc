@@ -45,7 +45,7 @@ TEST(Bench, OutputErrorExitsWith1)
                              "--members 1000 --in-flight 64 --trial-time 20ms"}) {
         Outcome run = bench(std::string(what) + " 2>&1 >/dev/full #");
         EXPECT_EQ(run.code, 1) << what << run.output;
-        EXPECT_TRUE(has(run, "standard output is incomplete")) << run.output;
+        EXPECT_TRUE(has(run, "cannot write to standard output")) << run.output;
     }
 }
 

@@ -20,7 +20,7 @@ TEST(Authority, ActionsRequireAuthorityLine)
 {
     for (const char *line : {"revoke n1", "allow n1", "outage n1 for 1s", "restore 1s"})
         EXPECT_EQ(parse_error(std::string("nodes 5\nstart formed\nat 1s ") + line),
-                  "f:3: this action needs an authority; expected a line 'authority' before");
+                  "f:3: this action needs an authority; expected an earlier 'authority' line");
 }
 
 TEST(Authority, RevocationReachesAllMembersWithinSeconds)

@@ -113,7 +113,7 @@ TEST(SimInvariants, DetectsExceededBandwidthLimit)
 {
     sim_invariants v = {};
     EXPECT_FALSE(sim_check_peak_bandwidth(&v, 0, 6, 62501, 50000));
-    EXPECT_STREQ(v.first[SIM_RULE_BYTE_CAP], "at 0 ms: n7: 62501 bytes, cap 50000");
+    EXPECT_STREQ(v.first[SIM_RULE_BYTE_CAP], "at 0 ms: n7: 62501 bytes, limit 50000");
 }
 
 TEST(SimInvariants, DetectsExcessTrafficToDownNode)
@@ -121,7 +121,8 @@ TEST(SimInvariants, DetectsExcessTrafficToDownNode)
     sim_invariants v = {};
     EXPECT_TRUE(sim_check_bytes_to_stopped_node(&v, 0, 6, 50000, 50000));
     EXPECT_FALSE(sim_check_bytes_to_stopped_node(&v, 0, 6, 50001, 50000));
-    EXPECT_STREQ(v.first[SIM_RULE_DOWN_CAP], "at 0 ms: n7 is down and got 50001 bytes, cap 50000");
+    EXPECT_STREQ(v.first[SIM_RULE_DOWN_CAP],
+                 "at 0 ms: n7 is down and got 50001 bytes, limit 50000");
 }
 
 TEST(SimInvariants, DetectsInconsistentDigests)
@@ -137,7 +138,7 @@ TEST(SimInvariants, KeepsFirstViolationMessage)
     sim_invariants v = {};
     sim_check_peak_bandwidth(&v, 0, 6, 2, 1);
     sim_check_peak_bandwidth(&v, 0, 7, 3, 1);
-    EXPECT_STREQ(v.first[SIM_RULE_BYTE_CAP], "at 0 ms: n7: 2 bytes, cap 1");
+    EXPECT_STREQ(v.first[SIM_RULE_BYTE_CAP], "at 0 ms: n7: 2 bytes, limit 1");
     EXPECT_EQ(sim_count_violations(&v), 2u);
 }
 

@@ -99,13 +99,13 @@ TEST_F(Program, OutputErrorExitsWith1)
     for (std::string what : {"run " + path, std::string("swarm --seeds 1"),
                              std::string("--version"), std::string("swarm --help")}) {
         EXPECT_EQ(run(SL_SIM_PROGRAM, what + " 2>&1 >/dev/full #"), 1) << what;
-        EXPECT_NE(output.find("standard output is incomplete"), std::string::npos) << output;
+        EXPECT_NE(output.find("cannot write to standard output"), std::string::npos) << output;
         EXPECT_EQ(
             run("bash -c 'exec 3> >(exec true); wait $!; exec \"$@\" >&3' bash " SL_SIM_PROGRAM,
                 what),
             1)
             << what;
-        EXPECT_NE(output.find("standard output is incomplete"), std::string::npos) << output;
+        EXPECT_NE(output.find("cannot write to standard output"), std::string::npos) << output;
     }
 }
 
@@ -266,7 +266,7 @@ TEST_F(Program, InterruptedSwarmPrintsSummary)
     FILE *out = fdopen(ends[0], "r");
     char line[512] = "";
     ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
-    EXPECT_EQ(std::string(line), "swarm: from seed 1; Ctrl-C ends it with what it has found\n");
+    EXPECT_EQ(std::string(line), "swarm: from seed 1; Ctrl-C stops and prints the results\n");
     kill(child, SIGTERM);
     while (fgets(line, sizeof(line), out) != nullptr)
         output += line;
@@ -303,7 +303,7 @@ TEST_F(Program, PlotWritesSvgNamedAfterScenario)
     std::ifstream file(svg);
     std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
     EXPECT_NE(text.find("viewers that know of a death"), std::string::npos);
-    EXPECT_NE(text.find("time since it happened (s)"), std::string::npos);
+    EXPECT_NE(text.find("time since the event (s)"), std::string::npos);
     unlink(svg.c_str());
     unlink((path.substr(0, path.find(".scenario")) + "-detection.svg").c_str());
 }

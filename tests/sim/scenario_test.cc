@@ -134,7 +134,7 @@ TEST_F(Scenario, ParsesNodeLists)
     EXPECT_TRUE(sim_pick_is_all(&s->actions[1].selector, 9));
     EXPECT_NE(parse_error("nodes 9\ncrash n1,").find("'n1,'"), std::string::npos);
     EXPECT_EQ(parse_error("nodes 9\ncrash n1-n5,n4"),
-              "f:2: a list with n4 twice, expected each node once");
+              "f:2: n4 is listed twice, expected each node once");
     EXPECT_NE(parse_error("nodes 9\ncrash n1,n10").find("n10 does not exist"), std::string::npos);
 }
 
@@ -151,7 +151,7 @@ TEST_F(Scenario, AllButSelectsComplement)
         EXPECT_EQ(sim_pick_has(&s->actions[1].selector, node), node < 4);
     }
     EXPECT_EQ(parse_error("nodes 9\ncrash all but n1-n9"),
-              "f:2: all but all nodes, of which there are none; expected fewer nodes after 'but'");
+              "f:2: the selection is empty; expected fewer nodes after 'but'");
     EXPECT_NE(parse_error("nodes 9\ncrash all but 1%").find("'1%', expected"), std::string::npos);
 }
 
@@ -173,13 +173,13 @@ TEST_F(Scenario, ParsesNamedPicks)
     EXPECT_NE(parse_error("nodes 9\ncrash bad\npick bad n1").find("f:2: 'bad', expected nodes"),
               std::string::npos);
     EXPECT_EQ(parse_error("nodes 9\nat 5s pick bad n1\nat 4s crash bad"),
-              "f:3: 'bad' is picked at 5000 ms, expected a time from then on");
+              "f:3: 'bad' is picked at 5000 ms, expected that time or later");
     EXPECT_EQ(parse_error("nodes 9\npick n1 n2"),
               "f:2: a pick named 'n1', which is a node selector; expected another name");
     EXPECT_EQ(parse_error("zone a 9\npick a n2"),
-              "f:2: a pick named as zone 'a', expected another name");
+              "f:2: a pick has the same name as zone 'a', expected another name");
     EXPECT_EQ(parse_error("nodes 9\npick a n2\npick a n3"),
-              "f:3: a pick named 'a' a second time, expected another name");
+              "f:3: duplicate pick 'a', expected another name");
 }
 
 TEST_F(Scenario, ParsesExpectationTimeMemberAndObserverFilters)
@@ -200,11 +200,12 @@ TEST_F(Scenario, ParsesExpectationTimeMemberAndObserverFilters)
     EXPECT_EQ(parse_error("nodes 9\nexpect probes of n1 == 0"),
               "f:2: 'probes' of some members, expected a count of deaths, such as false_dead");
     EXPECT_EQ(parse_error("nodes 9\nexpect join_max <= 5s at 3s"),
-              "f:2: 'join_max' at a moment, but it is known at the end only");
+              "f:2: 'join_max' is only known at the end of the run, not at a given time");
     EXPECT_EQ(parse_error("nodes 9\nexpect dead n1 at 99% after 5s"),
               "f:2: '5s', expected 'first'");
-    EXPECT_EQ(parse_error("nodes 9\nstart formed\nrun 5s\nexpect nodes_up == 9 at 6s"),
-              "f:4: a moment at 6000 ms, but the run ends at 5000 ms; expected a longer 'run'");
+    EXPECT_EQ(
+        parse_error("nodes 9\nstart formed\nrun 5s\nexpect nodes_up == 9 at 6s"),
+        "f:4: an expectation at 6000 ms, but the run ends at 5000 ms; expected a longer 'run'");
 }
 
 TEST_F(Scenario, ParsesExpectations)
@@ -239,7 +240,7 @@ TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
     EXPECT_EQ(parse_error(""), "f: no nodes are declared, expected 'nodes' or 'zone' somewhere");
     EXPECT_EQ(parse_error("run 5s\ncrash n1"), "f:2: 'crash', expected 'nodes' or 'zone' first");
     EXPECT_EQ(parse_error("nodes many"), "f:1: 'many', expected a number of nodes");
-    EXPECT_EQ(parse_error("nodes 20000"), "f:1: 20000 nodes, expected 1 to 16384 in all");
+    EXPECT_EQ(parse_error("nodes 20000"), "f:1: 20000 nodes, expected 1 to 16384 in total");
     EXPECT_EQ(parse_error("nodes 3\nrun 60"),
               "f:2: '60', expected a whole number and its unit (us, ms, s, m, h), such as 200ms");
     EXPECT_EQ(parse_error("nodes 3\nrun 6s 7s"), "f:2: '7s', expected the end of the line");
@@ -254,7 +255,7 @@ TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
               "f:2: probe_tries is 'x', expected a non-negative integer");
     EXPECT_EQ(parse_error("nodes 3\nat 5s crash n4"), "f:2: n4 does not exist, expected n1 to n3");
     EXPECT_EQ(parse_error("nodes 3\nat 5s crash"),
-              "f:2: the line ends, expected nodes: n7, n3-n10, "
+              "f:2: unexpected end of line, expected nodes: n7, n3-n10, "
               "n1,n5-n9, zone NAME, 1%, 5 nodes, crashed, leavers, owners, all, all but n7, or a "
               "pick's name");
     EXPECT_EQ(parse_error("nodes 3\nat 5s crash 101%"),
@@ -267,36 +268,37 @@ TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
         "move, clock, drift, clog, starve, ring, lie, set, delete, event, ask, read, revoke, "
         "allow, outage, restore, forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, "
         "reorder, replay, corrupt, key, rewind, freeze, unfit, fit, hand, relist, block, unblock, "
-        "unplug, plug, flows, edit, drain, maintain, misadvertise, expect or a topology line");
+        "unplug, plug, flows, edit, fail_check, drain, maintain, misadvertise, expect or a "
+        "topology line");
     EXPECT_EQ(parse_error("nodes 3\ncut mars"),
               "f:2: 'mars', expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, 1%, 5 nodes, "
               "crashed, leavers, owners, all, all but n7, or a pick's name");
     EXPECT_EQ(parse_error("nodes 3\ncut default"),
-              "f:2: a cut between all nodes and all others, of which there are none; expected some "
+              "f:2: cannot partition all nodes from the rest; expected a subset "
               "of the nodes");
     EXPECT_EQ(parse_error("nodes 3\nrtt n1 -> n2 5ms"),
-              "f:2: a round trip has no direction, expected 'delay A -> B TIME', which is the time "
-              "of that one way");
+              "f:2: a round trip has no direction, expected 'delay A -> B TIME' for a "
+              "one-way delay");
     EXPECT_EQ(parse_error("nodes 3\ndelay 1% 5ms"),
               "f:2: dynamically selected nodes, expected fixed ones, or 'at 0s' first");
     EXPECT_EQ(parse_error("nodes 3\npause n1 5s"), "f:2: '5s', expected 'for'");
     EXPECT_EQ(parse_error("nodes 3\nexpect dead n1 within 5s"), "f:2: 'within', expected 'at'");
-    EXPECT_EQ(parse_error("nodes 3\nburst 5%"), "f:2: the line ends, expected 'for'");
+    EXPECT_EQ(parse_error("nodes 3\nburst 5%"), "f:2: unexpected end of line, expected 'for'");
     EXPECT_EQ(parse_error("nodes 3\nburst 5% for 0s"),
-              "f:2: bursts for 0, expected a longer duration");
+              "f:2: burst duration is 0, expected a longer duration");
     EXPECT_EQ(parse_error("nodes 3\nmtu wide"), "f:2: 'wide', expected a number of bytes");
     EXPECT_EQ(parse_error("nodes 3\nmtu 9000"), "f:2: 9000, expected at most 8952");
     EXPECT_EQ(parse_error("nodes 3\nclock n1 -1h"), "f:2: '-1h', expected 'forward' or 'back'");
     EXPECT_EQ(parse_error("nodes 3\ndrift n1 by 11% faster"),
-              "f:2: a clock that drifts by more than 10%, expected less");
+              "f:2: clock drift is too large, expected at most 10%");
     EXPECT_EQ(parse_error("nodes 3\ndrift n1 by 1%"),
-              "f:2: the line ends, expected 'faster' or 'slower'");
+              "f:2: unexpected end of line, expected 'faster' or 'slower'");
     EXPECT_EQ(parse_error("nodes 3\nat 0 crash n1"),
               "f:2: '0', expected a whole number and its unit "
               "(us, ms, s, m, h), such as 200ms");
-    EXPECT_EQ(parse_error("nodes 3\nclog n1"), "f:2: the line ends, expected 'for'");
+    EXPECT_EQ(parse_error("nodes 3\nclog n1"), "f:2: unexpected end of line, expected 'for'");
     EXPECT_EQ(parse_error("nodes 3\nstarve n1 to 0% for 5s"),
-              "f:2: starved to 0%, expected a share above it");
+              "f:2: starved to 0%, expected a larger share");
     EXPECT_EQ(parse_error("nodes 3\nring n1 to 2000 packets"), "f:2: 2000, expected at most 1024");
     EXPECT_EQ(parse_error("nodes 3\nlie n1 loudly"), "f:2: 'loudly', expected 'for'");
     EXPECT_EQ(parse_error("nodes 3\nexpect unreachable zone mars at 99% within 5s"),
@@ -361,10 +363,11 @@ TEST_F(Scenario, ParsesForgeAction)
     EXPECT_EQ(s->actions[1].a.kind, SIM_PICK_ALL);
     EXPECT_EQ(parse_error("nodes 9\nforge gone of n7 from n2"),
               "f:2: 'gone', expected 'alive', 'suspect', 'dead' or 'left'");
-    EXPECT_EQ(parse_error("nodes 9\nforge dead of n7"), "f:2: the line ends, expected 'from'");
+    EXPECT_EQ(parse_error("nodes 9\nforge dead of n7"),
+              "f:2: unexpected end of line, expected 'from'");
     EXPECT_EQ(parse_error("nodes 9\nremove n7 by n2-n3"),
               "f:2: several nodes, expected the node that issues the removal");
-    EXPECT_EQ(parse_error("nodes 9\nremove n7"), "f:2: the line ends, expected 'by'");
+    EXPECT_EQ(parse_error("nodes 9\nremove n7"), "f:2: unexpected end of line, expected 'by'");
     EXPECT_EQ(parse_error("nodes 9\nforge dead of n7 from n2-n3"),
               "f:2: several nodes, expected one node or 'stranger'");
 }
@@ -382,15 +385,15 @@ TEST_F(Scenario, RejectsDuplicateOrIneffectiveLines)
     EXPECT_EQ(parse_error("nodes 3\nstart empty\nrestart crashed\n"),
               "f: no node is ever started, expected 'start formed', or 'join' somewhere");
     EXPECT_EQ(parse_error("nodes 5\nnodes 5"),
-              "f:2: 'nodes' a second time (first in line 1), expected it once");
+              "f:2: 'nodes' is repeated (first in line 1), expected it once");
     EXPECT_EQ(parse_error("zone a 5\nzone a 5"),
-              "f:2: zone 'a' a second time, expected each zone once");
+              "f:2: zone 'a' is repeated, expected each zone once");
     EXPECT_EQ(parse_error("nodes 5\nzone default 5"),
-              "f:2: zone 'default' a second time, expected each zone once");
+              "f:2: zone 'default' is repeated, expected each zone once");
     EXPECT_EQ(parse_error("nodes 5\nrun 5s\n\nrun 6s"),
-              "f:4: 'run' a second time (first in line 2), expected it once");
+              "f:4: 'run' is repeated (first in line 2), expected it once");
     EXPECT_EQ(parse_error("nodes 5\nset probe_tries 2\nset probe_tries 3"),
-              "f:3: probe_tries a second time (first in line 2), expected it once");
+              "f:3: probe_tries is repeated (first in line 2), expected it once");
     EXPECT_EQ(parse_error("nodes 5\nstart formed\nat 90s crash n1\nrun 60s"),
               "f:3: 'crash' at 90000 ms, but the run ends at 60000 ms; expected a longer 'run'");
     EXPECT_EQ(parse_error("nodes 5\nstart empty\nat 30s join n1-n5 over 31s"),
@@ -453,9 +456,10 @@ TEST_F(Scenario, ParsesDuplicateNodeNames)
     EXPECT_EQ(s->expects[0].kind, SIM_EXPECT_CHANGES);
     EXPECT_EQ(parse_error("nodes 9\nname n9 as n3\nstart formed"),
               "f:2: n9 and n3 run from the start, expected one to join later");
-    EXPECT_EQ(parse_error("nodes 9\nname n9 as n9"), "f:2: n9 as itself, expected another node");
+    EXPECT_EQ(parse_error("nodes 9\nname n9 as n9"),
+              "f:2: n9 cannot share a name with itself, expected another node");
     EXPECT_EQ(parse_error("nodes 9\nname n9 as n3\nname n8 as n3"),
-              "f:3: a node that shares a name already, expected two others");
+              "f:3: a node already shares a name, expected two other nodes");
     EXPECT_EQ(parse_error("nodes 9\nname n8-n9 as n3"),
               "f:2: several nodes, expected the node to rename");
 }

@@ -53,8 +53,8 @@ TEST_F(StateLanguage, AllocatesStateOnlyWhenUsed)
 
 TEST_F(StateLanguage, RejectsInvalidLines)
 {
-    EXPECT_EQ(parse_error("at 1s set n1"),
-              "f:6: the line ends, expected a key, such as load, or load*100 for load0 to load99");
+    EXPECT_EQ(parse_error("at 1s set n1"), "f:6: unexpected end of line, expected a key, such as "
+                                           "load, or load*100 for load0 to load99");
     EXPECT_EQ(parse_error("at 1s set n1 load*0"),
               "f:6: 'load*0', expected a number of keys after '*', at most 8388608");
     EXPECT_EQ(parse_error("at 1s set n1 load of 2000 bytes"), "f:6: 2000, expected at most 1024");

@@ -246,7 +246,7 @@ TEST(SimSwarm, FailsIfViewsDivergeAtEnd)
 
 TEST(SimSwarm, AbnormalExitIsReportedAsFailure)
 {
-    EXPECT_STREQ(run_scenario("nodes 3\nexplode\n").what, "the program runs to its end");
+    EXPECT_STREQ(run_scenario("nodes 3\nexplode\n").what, "the program runs to completion");
 }
 
 } // namespace

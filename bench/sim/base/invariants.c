@@ -55,7 +55,7 @@ bool sim_check_no_resurrection(struct sim_invariants *v, const struct sim_change
     if (!sl_word_is_live(c->word) || c->gone_ns <= c->grace_ns)
         return true;
     return record_violation(v, SIM_RULE_RESURRECTION, c->at_ns,
-                            "n%u holds n%u alive (word %016" PRIx64
+                            "n%u considers n%u alive (word %016" PRIx64
                             ") although it has been gone for %" PRIu64 " ms",
                             c->viewer + 1, c->member + 1, c->word, c->gone_ns / 1000000);
 }
@@ -99,7 +99,7 @@ bool sim_check_bounded_work(struct sim_invariants *v, uint64_t at_ns, uint32_t n
 {
     if (steps <= STEPS_MAX && sent <= steps * SENT_MAX)
         return true;
-    return record_violation(v, SIM_RULE_WORK, at_ns, "n%u: %u frames in %u steps", node + 1, sent,
+    return record_violation(v, SIM_RULE_WORK, at_ns, "n%u: %u packets in %u steps", node + 1, sent,
                             steps);
 }
 
@@ -124,7 +124,7 @@ bool sim_check_peak_bandwidth(struct sim_invariants *v, uint64_t at_ns, uint32_t
 {
     if (bytes <= cap_bytes + cap_bytes / PEAK_SHARE)
         return true;
-    return record_violation(v, SIM_RULE_BYTE_CAP, at_ns, "n%u: %" PRIu64 " bytes, cap %" PRIu64,
+    return record_violation(v, SIM_RULE_BYTE_CAP, at_ns, "n%u: %" PRIu64 " bytes, limit %" PRIu64,
                             node + 1, bytes, cap_bytes);
 }
 
@@ -134,7 +134,7 @@ bool sim_check_mean_bytes(struct sim_invariants *v, uint64_t at_ns, uint32_t nod
     if (mean_bytes <= cap_bytes)
         return true;
     return record_violation(v, SIM_RULE_BYTE_CAP, at_ns,
-                            "n%u: %" PRIu64 " bytes a second for %d s, cap %" PRIu64, node + 1,
+                            "n%u: %" PRIu64 " bytes per second for %d s, limit %" PRIu64, node + 1,
                             mean_bytes, SIM_MEAN_SECONDS, cap_bytes);
 }
 
@@ -144,8 +144,8 @@ bool sim_check_bytes_to_stopped_node(struct sim_invariants *v, uint64_t at_ns, u
     if (bytes <= cap_bytes)
         return true;
     return record_violation(v, SIM_RULE_DOWN_CAP, at_ns,
-                            "n%u is down and got %" PRIu64 " bytes, cap %" PRIu64, node + 1, bytes,
-                            cap_bytes);
+                            "n%u is down and got %" PRIu64 " bytes, limit %" PRIu64, node + 1,
+                            bytes, cap_bytes);
 }
 
 bool sim_check_sync_duration(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
@@ -163,10 +163,9 @@ bool sim_check_repair(struct sim_invariants *v, uint64_t at_ns, uint32_t node, u
 {
     if (after < before)
         return true;
-    return record_violation(
-        v, SIM_RULE_REPAIR_SHRINKS, at_ns,
-        "n%u repaired with n%u: they differed in %u members, and still do in %u", node + 1,
-        peer + 1, before, after);
+    return record_violation(v, SIM_RULE_REPAIR_SHRINKS, at_ns,
+                            "n%u synced with n%u: they differed in %u members, and still do in %u",
+                            node + 1, peer + 1, before, after);
 }
 
 bool sim_check_digest(struct sim_invariants *v, uint64_t at_ns, uint32_t a, uint32_t b,
@@ -193,10 +192,11 @@ static bool check_item_not_resurrected(struct sim_invariants *v, const struct si
 {
     if (h->gone_ns <= h->grace_ns)
         return true;
-    return record_violation(v, SIM_RULE_STATE_RETURNS, h->at_ns,
-                            "n%u takes word %016" PRIx64 " of a key of n%u"
-                            ", and all could have known of its end for %" PRIu64 " ms",
-                            h->viewer + 1, h->word, h->originator + 1, h->gone_ns / 1000000);
+    return record_violation(
+        v, SIM_RULE_STATE_RETURNS, h->at_ns,
+        "n%u accepted word %016" PRIx64
+        " of a key of n%u, whose removal all nodes could have known for %" PRIu64 " ms",
+        h->viewer + 1, h->word, h->originator + 1, h->gone_ns / 1000000);
 }
 
 bool sim_check_item_change(struct sim_invariants *v, const struct sim_item_change *h)

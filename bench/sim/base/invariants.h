@@ -28,12 +28,12 @@ __BEGIN_DECLS
     X(STATE_RETURNS, "a deleted key never returns")                                        \
     X(STATE_STAYS, "a live key never disappears")                                          \
     X(EXPIRES_EARLY, "no key expires before its TTL has elapsed")                          \
-    X(EXPIRED_RETURNS, "an expired key does not spread")                                   \
+    X(EXPIRED_RETURNS, "an expired key is not gossiped")                                   \
     X(ONE_CLUSTER, "nodes that can reach each other merge in time")                        \
     X(BOOTSTRAP, "no node bootstraps alone while one of its seeds is reachable")           \
     X(UNREACHABLE_DOWN, "a member that cannot be reached gets no traffic")                 \
     X(UP_IS_WHOLE, "a member is up only with its tags")                                    \
-    X(UP_AGAIN, "a member that is held alive is up soon after the last fault")             \
+    X(UP_AGAIN, "a member that is considered alive is up soon after the last fault")       \
     X(UP_BY_EVENTS, "the events `up` and `down` give the list of the members that are up") \
     X(STAYS_AWAY, "a member that is known to be out of service is not reported up")        \
     X(EXEMPT, "no joiner accuses a member that is known to be in maintenance")             \
@@ -45,7 +45,7 @@ __BEGIN_DECLS
     X(SESSION_PAUSE, "no BFD session goes down in a pause that its timers allow")          \
     X(SESSION_SPLIT, "a BFD session follows the state that its peer signals")              \
     X(SESSION_RETURNS, "a BFD session is up soon after its last fault")                    \
-    X(BACK_OFF, "each flap of a fast neighbor lasts longer than the one before")           \
+    X(BACK_OFF, "each flap of a fast neighbor lasts longer than the previous one")         \
     X(ONE_OWNER, "a group that requires a quorum never has two owners")
 
 enum sim_rule {

@@ -9,129 +9,129 @@ __BEGIN_DECLS
 enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* millionths */ };
 
 /* name, unit, meaning */
-#define SIM_METRICS(X)                                                                         \
-    X(events, COUNT, "packets delivered and timers fired")                                     \
-    X(frames_sent, COUNT, "packets sent")                                                      \
-    X(frames_lost, COUNT, "packets dropped by the network or sent to stopped nodes")           \
-    X(overflows, COUNT, "packets dropped because an RX ring was full")                         \
-    X(replayed, COUNT, "packets replayed")                                                     \
-    X(resurrection_chances, COUNT, "crashes, starts and replayed packets")                     \
-    X(dead_seen, COUNT, "DEAD events on all nodes")                                            \
-    X(false_dead, COUNT, "DEAD events for healthy, reachable members")                         \
-    X(false_declared, COUNT, "false deaths that the viewer declared itself")                   \
-    X(partition_dead, COUNT, "DEAD events for running members, caused by a partition")         \
-    X(forged_dead, COUNT, "DEAD events for running members, caused by an adversary")           \
-    X(forgeries_sent, COUNT, "arbitrary packets sent by adversaries")                          \
-    X(removed_seen, COUNT, "times that a viewer saw a member removed")                         \
-    X(removed_living, COUNT, "removals of running members that were considered alive")         \
-    X(forged_held, COUNT, "forged claims accepted")                                            \
-    X(unreachable_seen, COUNT, "times that a viewer saw a zone unreachable")                   \
-    X(reachable_seen, COUNT, "times that a viewer saw a zone reachable again")                 \
-    X(suspicions, COUNT, "suspicions raised by nodes' own probes")                             \
-    X(refutations, COUNT, "accusations that the accused refuted")                              \
-    X(probes, COUNT, "probes started")                                                         \
-    X(stalls, COUNT, "times that a node detected a stall of its own")                          \
-    X(probes_failed, COUNT, "probes that failed both directly and indirectly")                 \
-    X(rumors_sent, COUNT, "records gossiped or piggybacked on PINGs")                          \
-    X(syncs, COUNT, "anti-entropy sessions, including joins")                                  \
-    X(syncs_failed, COUNT, "sessions that timed out or were incomplete")                       \
-    X(syncs_updates_received, COUNT, "view changes learned through anti-entropy")              \
-    X(repairs_checked, COUNT, "anti-entropy sessions whose result was checked")                \
-    X(sync_bytes, BYTES, "anti-entropy bytes sent")                                            \
-    X(refused, COUNT, "rumors and suspicions dropped because a table was full")                \
-    X(seal_refused, COUNT, "packets that were unencrypted or failed authentication")           \
-    X(replays_refused, COUNT, "packets dropped by replay protection")                          \
-    X(bytes_per_node_1s, BYTES, "peak bytes that a node sent and received in 1 s")             \
-    X(bytes_to_down_1s, BYTES, "peak bytes sent to a stopped node in 1 s")                     \
-    X(bytes_per_node_mean, BYTES, "sent and received per second, mean over nodes and the run") \
-    X(packets_per_node_mean, COUNT, "frames sent and received per node and second, mean")      \
-    X(detect_p50, NS, "crash to DEAD at 99% of the viewers")                                   \
-    X(detect_p99, NS, "crash to DEAD at 99% of the viewers")                                   \
-    X(detect_max, NS, "crash to DEAD at 99% of the viewers")                                   \
-    X(detect_first_p50, NS, "crash to DEAD at the first viewer")                               \
-    X(update_p50, NS, "time for an update to reach 99% of the viewers")                        \
-    X(update_p99, NS, "time for an update to reach 99% of the viewers")                        \
-    X(update_max, NS, "time for an update to reach 99% of the viewers")                        \
-    X(update_all_p50, NS, "time for an update to reach all viewers")                           \
-    X(update_all_p99, NS, "time for an update to reach all viewers")                           \
-    X(update_all_max, NS, "time for an update to reach all viewers")                           \
-    X(join_p50, NS, "time from start to a completed join")                                     \
-    X(join_max, NS, "time from start to a completed join")                                     \
-    X(state_written, COUNT, "kv writes and deletions")                                         \
-    X(state_refused, COUNT, "local and received kv writes that were rejected")                 \
-    X(state_lost, COUNT, "keys of which some node lacked the latest version at the end")       \
-    X(state_split, COUNT, "keys of stopped nodes that have diverged at the end")               \
-    X(state_age_p50, NS, "time for a write to reach 99% of the nodes")                         \
-    X(state_age_p99, NS, "time for a write to reach 99% of the nodes")                         \
-    X(state_age_max, NS, "time for a write to reach 99% of the nodes")                         \
-    X(state_estimate_p1, NS, "nodes' own estimates of that time")                              \
-    X(state_estimate_p50, NS, "nodes' own estimates of that time")                             \
-    X(state_estimate_p99, NS, "nodes' own estimates of that time")                             \
-    X(state_copies, SHARE, "kv bytes received, relative to the bytes of new records")          \
-    X(state_busiest, SHARE, "kv bytes sent by the busiest node, relative to the mean")         \
-    X(state_sent, COUNT, "kv and user event packets sent")                                     \
-    X(state_bytes_mean, BYTES, "kv and user event bytes per node and second")                  \
-    X(aggregates_read, COUNT, "times that a node read the aggregate of a key")                 \
-    X(count_error_p50, SHARE, "error of an aggregate, as a share of the true count")           \
-    X(count_error_p99, SHARE, "error of an aggregate, as a share of the true count")           \
-    X(sum_error_p50, SHARE, "error of an aggregate, as a share of the true sum")               \
-    X(sum_error_p99, SHARE, "error of an aggregate, as a share of the true sum")               \
-    X(mean_error_p50, SHARE, "error of an aggregate, as a share of the true mean")             \
-    X(mean_error_p99, SHARE, "error of an aggregate, as a share of the true mean")             \
-    X(rank_error_p50, SHARE, "worst rank error of an aggregate's p50, p90 and p99")            \
-    X(rank_error_p99, SHARE, "worst rank error of an aggregate's p50, p90 and p99")            \
-    X(sample_bytes_mean, BYTES, "for aggregates, sent and received per node and second")       \
-    X(policies_committed, COUNT, "policy records committed by the authority")                  \
-    X(policies_refused, COUNT, "policy records that a relay could not store")                  \
-    X(policies_readers, COUNT, "peak number of nodes reading the authority's store")           \
-    X(policies_stale, COUNT, "times that a node's policy became stale")                        \
-    X(unrevoked, COUNT, "revocations that a node lifted without the authority")                \
-    X(neighbor_down_p50, NS, "crash of a fast neighbor until it is known")                     \
-    X(neighbor_down_p99, NS, "crash of a fast neighbor until it is known")                     \
-    X(neighbor_down_max, NS, "crash of a fast neighbor until it is known")                     \
-    X(neighbors_false_down, COUNT, "times that a healthy fast neighbor was reported down")     \
-    X(neighbors_degraded, COUNT, "times that a neighbor's path was reported degraded")         \
-    X(neighbor_degraded_p50, NS, "last action until a path is reported degraded")              \
-    X(neighbor_degraded_p99, NS, "last action until a path is reported degraded")              \
-    X(planes_down, COUNT, "times that a node reported a plane down")                           \
-    X(planes_up, COUNT, "times that a node reported a plane up again")                         \
-    X(paths_down, COUNT, "times that a node reported one path to a member down")               \
-    X(paths_up, COUNT, "times that a node reported such a path up again")                      \
-    X(planes_false_down, COUNT, "planes and paths reported down in a plane without a fault")   \
-    X(planes_left_down, COUNT, "at the end: planes that nodes consider down")                  \
-    X(plane_down_p50, NS, "last fault of a plane until a node reports it")                     \
-    X(plane_down_max, NS, "last fault of a plane until a node reports it")                     \
-    X(pair_moved, NS, "time from `block a n1 n2` until n1 stays on the other plane")           \
-    X(plane_up_max, NS, "end of that fault until a node reports the plane up")                 \
-    X(probes_indirect, COUNT, "probes that were answered only through a helper")               \
-    X(sessions_up, COUNT, "at the end: sides of BFD sessions that are up")                     \
-    X(sessions_false_down, COUNT, "times that a BFD session went down without a fault")        \
-    X(session_down_p50, NS, "a fault of path or node until a side is down")                    \
-    X(session_down_p99, NS, "a fault of path or node until a side is down")                    \
-    X(session_down_max, NS, "a fault of path or node until a side is down")                    \
-    X(session_up_p50, NS, "end of the fault until the side is up again")                       \
-    X(session_up_max, NS, "end of the fault until the side is up again")                       \
-    X(failovers, COUNT, "failovers to another candidate")                                      \
-    X(leases_expired, COUNT, "times that an owner stopped because it could not renew")         \
-    X(voter_changes, COUNT, "voter list changes accepted")                                     \
-    X(owner_gap_p50, NS, "time without an owner during a failover")                            \
-    X(owner_gap_p99, NS, "time without an owner during a failover")                            \
-    X(owner_gap_max, NS, "time without an owner during a failover")                            \
-    X(two_owners_max, NS, "longest time for which a group had two owners")                     \
-    X(owner_bytes, BYTES, "peak lease traffic of an owner, per second")                        \
-    X(bystander_bytes, BYTES, "lease traffic of nodes that are not candidates or voters")      \
-    X(groups_unserved, COUNT, "at the end: groups without an owner")                           \
-    X(groups_doubled, COUNT, "at the end: groups with two owners")                             \
-    X(groups_at_best, COUNT, "at the end: groups that their first candidate serves")           \
-    X(events_sent, COUNT, "events that users sent")                                            \
-    X(event_age_p50, NS, "time for a user event to reach 99% of the nodes")                    \
-    X(event_age_p99, NS, "time for a user event to reach 99% of the nodes")                    \
-    X(events_missed, COUNT, "times that a running, reachable node missed an event")            \
-    X(events_twice, COUNT, "times that a node reported an event again")                        \
-    X(views_wrong, COUNT, "at the end: views that differ from the running nodes")              \
-    X(misdirected, COUNT, "at the end: nodes that consider a stopped node up")                 \
-    X(nodes_up, COUNT, "at the end: nodes that run")                                           \
-    X(violations, COUNT, "violations of invariants")
+#define SIM_METRICS(X)                                                                          \
+    X(events, COUNT, "packets delivered and timers fired")                                      \
+    X(frames_sent, COUNT, "packets sent")                                                       \
+    X(frames_lost, COUNT, "packets dropped by the network or sent to stopped nodes")            \
+    X(overflows, COUNT, "packets dropped because an RX ring was full")                          \
+    X(replayed, COUNT, "packets replayed")                                                      \
+    X(resurrection_chances, COUNT, "crashes, starts and replayed packets")                      \
+    X(dead_seen, COUNT, "DEAD events on all nodes")                                             \
+    X(false_dead, COUNT, "DEAD events for healthy, reachable members")                          \
+    X(false_declared, COUNT, "false deaths that the viewer declared itself")                    \
+    X(partition_dead, COUNT, "DEAD events for running members, caused by a partition")          \
+    X(forged_dead, COUNT, "DEAD events for running members, caused by an adversary")            \
+    X(forgeries_sent, COUNT, "arbitrary packets sent by adversaries")                           \
+    X(removed_seen, COUNT, "times that a viewer saw a member removed")                          \
+    X(removed_living, COUNT, "removals of running members that were considered alive")          \
+    X(forged_held, COUNT, "forged claims accepted")                                             \
+    X(unreachable_seen, COUNT, "times that a viewer saw a zone unreachable")                    \
+    X(reachable_seen, COUNT, "times that a viewer saw a zone reachable again")                  \
+    X(suspicions, COUNT, "suspicions raised by nodes' own probes")                              \
+    X(refutations, COUNT, "accusations that the accused refuted")                               \
+    X(probes, COUNT, "probes started")                                                          \
+    X(stalls, COUNT, "times that a node detected a stall of its own")                           \
+    X(probes_failed, COUNT, "probes that failed both directly and indirectly")                  \
+    X(rumors_sent, COUNT, "records gossiped or piggybacked on PINGs")                           \
+    X(syncs, COUNT, "anti-entropy sessions, including joins")                                   \
+    X(syncs_failed, COUNT, "sessions that timed out or were incomplete")                        \
+    X(syncs_updates_received, COUNT, "view changes learned through anti-entropy")               \
+    X(repairs_checked, COUNT, "anti-entropy sessions whose result was checked")                 \
+    X(sync_bytes, BYTES, "anti-entropy bytes sent")                                             \
+    X(refused, COUNT, "rumors and suspicions dropped because a table was full")                 \
+    X(seal_refused, COUNT, "packets that were unencrypted or failed authentication")            \
+    X(replays_refused, COUNT, "packets dropped by replay protection")                           \
+    X(bytes_per_node_1s, BYTES, "peak bytes that a node sent and received in 1 s")              \
+    X(bytes_to_down_1s, BYTES, "peak bytes sent to a stopped node in 1 s")                      \
+    X(bytes_per_node_mean, BYTES, "sent and received per second, mean over nodes and the run")  \
+    X(packets_per_node_mean, COUNT, "packets sent and received per node and second, mean")      \
+    X(detect_p50, NS, "crash to DEAD at 99% of the viewers")                                    \
+    X(detect_p99, NS, "crash to DEAD at 99% of the viewers")                                    \
+    X(detect_max, NS, "crash to DEAD at 99% of the viewers")                                    \
+    X(detect_first_p50, NS, "crash to DEAD at the first viewer")                                \
+    X(update_p50, NS, "time for an update to reach 99% of the viewers")                         \
+    X(update_p99, NS, "time for an update to reach 99% of the viewers")                         \
+    X(update_max, NS, "time for an update to reach 99% of the viewers")                         \
+    X(update_all_p50, NS, "time for an update to reach all viewers")                            \
+    X(update_all_p99, NS, "time for an update to reach all viewers")                            \
+    X(update_all_max, NS, "time for an update to reach all viewers")                            \
+    X(join_p50, NS, "time from start to a completed join")                                      \
+    X(join_max, NS, "time from start to a completed join")                                      \
+    X(state_written, COUNT, "kv writes and deletions")                                          \
+    X(state_refused, COUNT, "local and received kv writes that were rejected")                  \
+    X(state_lost, COUNT, "keys of which some node lacked the latest version at the end")        \
+    X(state_split, COUNT, "keys of stopped nodes that have diverged at the end")                \
+    X(state_age_p50, NS, "time for a write to reach 99% of the nodes")                          \
+    X(state_age_p99, NS, "time for a write to reach 99% of the nodes")                          \
+    X(state_age_max, NS, "time for a write to reach 99% of the nodes")                          \
+    X(state_estimate_p1, NS, "nodes' own estimates of that time")                               \
+    X(state_estimate_p50, NS, "nodes' own estimates of that time")                              \
+    X(state_estimate_p99, NS, "nodes' own estimates of that time")                              \
+    X(state_copies, SHARE, "kv bytes received, relative to the bytes of new records")           \
+    X(state_busiest, SHARE, "kv bytes sent by the busiest node, relative to the mean")          \
+    X(state_sent, COUNT, "kv and user event packets sent")                                      \
+    X(state_bytes_mean, BYTES, "kv and user event bytes per node and second")                   \
+    X(aggregates_read, COUNT, "times that a node read the aggregate of a key")                  \
+    X(count_error_p50, SHARE, "error of an aggregate, as a share of the true count")            \
+    X(count_error_p99, SHARE, "error of an aggregate, as a share of the true count")            \
+    X(sum_error_p50, SHARE, "error of an aggregate, as a share of the true sum")                \
+    X(sum_error_p99, SHARE, "error of an aggregate, as a share of the true sum")                \
+    X(mean_error_p50, SHARE, "error of an aggregate, as a share of the true mean")              \
+    X(mean_error_p99, SHARE, "error of an aggregate, as a share of the true mean")              \
+    X(rank_error_p50, SHARE, "worst rank error of an aggregate's p50, p90 and p99")             \
+    X(rank_error_p99, SHARE, "worst rank error of an aggregate's p50, p90 and p99")             \
+    X(sample_bytes_mean, BYTES, "for aggregates, sent and received per node and second")        \
+    X(policies_committed, COUNT, "policy records committed by the authority")                   \
+    X(policies_refused, COUNT, "policy records that a relay could not store")                   \
+    X(policies_readers, COUNT, "peak number of nodes reading the authority's store")            \
+    X(policies_stale, COUNT, "times that a node's policy became stale")                         \
+    X(unrevoked, COUNT, "revocations that a node lifted without the authority")                 \
+    X(neighbor_down_p50, NS, "time to detect the crash of a fast neighbor")                     \
+    X(neighbor_down_p99, NS, "time to detect the crash of a fast neighbor")                     \
+    X(neighbor_down_max, NS, "time to detect the crash of a fast neighbor")                     \
+    X(neighbors_false_down, COUNT, "times that a healthy fast neighbor was reported down")      \
+    X(neighbors_degraded, COUNT, "times that a neighbor's path was reported degraded")          \
+    X(neighbor_degraded_p50, NS, "time from the last action until a path is reported degraded") \
+    X(neighbor_degraded_p99, NS, "time from the last action until a path is reported degraded") \
+    X(planes_down, COUNT, "times that a node reported a plane down")                            \
+    X(planes_up, COUNT, "times that a node reported a plane up again")                          \
+    X(paths_down, COUNT, "times that a node reported one path to a member down")                \
+    X(paths_up, COUNT, "times that a node reported such a path up again")                       \
+    X(planes_false_down, COUNT, "planes and paths reported down in a plane without a fault")    \
+    X(planes_left_down, COUNT, "at the end: planes that nodes consider down")                   \
+    X(plane_down_p50, NS, "time from a plane's last fault until a node reports it")             \
+    X(plane_down_max, NS, "time from a plane's last fault until a node reports it")             \
+    X(pair_moved, NS, "time from `block a n1 n2` until n1 stays on the other plane")            \
+    X(plane_up_max, NS, "time from the end of that fault until a node reports the plane up")    \
+    X(probes_indirect, COUNT, "probes that were answered only through a helper")                \
+    X(sessions_up, COUNT, "at the end: BFD endpoints that are up")                              \
+    X(sessions_false_down, COUNT, "times that a BFD session went down without a fault")         \
+    X(session_down_p50, NS, "time from a path or node fault until an endpoint is down")         \
+    X(session_down_p99, NS, "time from a path or node fault until an endpoint is down")         \
+    X(session_down_max, NS, "time from a path or node fault until an endpoint is down")         \
+    X(session_up_p50, NS, "time from the end of a fault until the endpoint is up")              \
+    X(session_up_max, NS, "time from the end of a fault until the endpoint is up")              \
+    X(failovers, COUNT, "failovers to another candidate")                                       \
+    X(leases_expired, COUNT, "times that an owner stopped because it could not renew")          \
+    X(voter_changes, COUNT, "voter list changes accepted")                                      \
+    X(owner_gap_p50, NS, "time without an owner during a failover")                             \
+    X(owner_gap_p99, NS, "time without an owner during a failover")                             \
+    X(owner_gap_max, NS, "time without an owner during a failover")                             \
+    X(two_owners_max, NS, "longest time for which a group had two owners")                      \
+    X(owner_bytes, BYTES, "peak lease traffic of an owner, per second")                         \
+    X(bystander_bytes, BYTES, "lease traffic of nodes that are not candidates or voters")       \
+    X(groups_unserved, COUNT, "at the end: groups without an owner")                            \
+    X(groups_doubled, COUNT, "at the end: groups with two owners")                              \
+    X(groups_at_best, COUNT, "at the end: groups that their first candidate serves")            \
+    X(events_sent, COUNT, "user events sent")                                                   \
+    X(event_age_p50, NS, "time for a user event to reach 99% of the nodes")                     \
+    X(event_age_p99, NS, "time for a user event to reach 99% of the nodes")                     \
+    X(events_missed, COUNT, "times that a running, reachable node missed an event")             \
+    X(events_twice, COUNT, "times that a node reported an event again")                         \
+    X(views_wrong, COUNT, "at the end: views that differ from the running nodes")               \
+    X(misdirected, COUNT, "at the end: nodes that consider a stopped node up")                  \
+    X(nodes_up, COUNT, "at the end: running nodes")                                             \
+    X(violations, COUNT, "invariant violations")
 
 /*
  * When runs with several seeds are combined, these metrics are summed. For the others, the worst

@@ -70,7 +70,7 @@ const char *sim_next_word(struct sim_parser *w, const char *expected)
 {
     if (!sim_at_line_end(w))
         return w->words[w->next++];
-    sim_parse_error(w, "the line ends, expected %s", expected);
+    sim_parse_error(w, "unexpected end of line, expected %s", expected);
     return NULL;
 }
 
@@ -79,7 +79,7 @@ bool sim_require_keyword(struct sim_parser *w, const char *word)
     if (sim_accept_keyword(w, word))
         return true;
     if (sim_at_line_end(w))
-        return sim_parse_error(w, "the line ends, expected '%s'", word);
+        return sim_parse_error(w, "unexpected end of line, expected '%s'", word);
     return sim_parse_error(w, "'%s', expected '%s'", w->words[w->next], word);
 }
 
@@ -276,7 +276,7 @@ static bool check_ranges(struct sim_parser *w, const struct sim_scenario *s,
         for (uint32_t j = 0; j < i; j++) {
             if (selector->ranges[i].first <= selector->ranges[j].last &&
                 selector->ranges[j].first <= selector->ranges[i].last)
-                return sim_parse_error(w, "a list with n%u twice, expected each node once",
+                return sim_parse_error(w, "n%u is listed twice, expected each node once",
                                        (selector->ranges[i].first > selector->ranges[j].first
                                             ? selector->ranges[i].first
                                             : selector->ranges[j].first) +
@@ -301,8 +301,7 @@ static bool invert_ranges(struct sim_parser *w, const struct sim_scenario *s,
     }
     *selector = all;
     return all.count > 0 ||
-           sim_parse_error(w, "all but all nodes, of which there are none; expected "
-                              "fewer nodes after 'but'");
+           sim_parse_error(w, "the selection is empty; expected fewer nodes after 'but'");
 }
 
 /* Return true if the word starts a fixed selector. *good reports whether that is valid. */
@@ -374,7 +373,7 @@ static bool parse_selector(struct sim_parser *w, const struct sim_scenario *s, u
         *selector = sim_pick_range(0, s->node_count - 1);
         return true;
     }
-    if (but && (word = sim_next_word(w, "the nodes that are left out")) == NULL)
+    if (but && (word = sim_next_word(w, "the nodes to exclude")) == NULL)
         return false;
     if (match_fixed_selector(w, s, word, selector, &good))
         return good && (!but || invert_ranges(w, s, selector));

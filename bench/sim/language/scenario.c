@@ -32,9 +32,10 @@ static bool parse_name(struct sim_parser *w, struct sim_scenario *s)
         !sim_parse_node(w, s, "the node whose name to use", &shared.first))
         return false;
     if (shared.node == shared.first)
-        return sim_parse_error(w, "n%u as itself, expected another node", shared.node + 1);
+        return sim_parse_error(w, "n%u cannot share a name with itself, expected another node",
+                               shared.node + 1);
     if (has_shared_name(s, shared.node) || has_shared_name(s, shared.first))
-        return sim_parse_error(w, "a node that shares a name already, expected two others");
+        return sim_parse_error(w, "a node already shares a name, expected two other nodes");
     if (s->shared_count == SIM_SHARED_MAX)
         return sim_parse_error(w, "too many shared names, expected at most %d", SIM_SHARED_MAX);
     s->shared[s->shared_count++] = shared;
@@ -84,7 +85,7 @@ static bool check_zone_name(struct sim_parser *w, const struct sim_scenario *s, 
                                   "characters");
     for (uint32_t i = 0; i < s->zone_count; i++) {
         if (strcmp(s->zones[i].name, name) == 0)
-            return sim_parse_error(w, "zone '%s' a second time, expected each zone once", name);
+            return sim_parse_error(w, "zone '%s' is repeated, expected each zone once", name);
     }
     return !sim_word_is_selector(name) ||
            sim_parse_error(w, "a zone named '%s', which is a node selector; expected another name",
@@ -99,8 +100,8 @@ static bool add_zone(struct sim_parser *w, struct sim_scenario *s, const char *n
     if (s->zone_count == SIM_ZONES_MAX)
         return sim_parse_error(w, "too many zones, expected at most %d", SIM_ZONES_MAX);
     if (count == 0 || s->node_count + count > SIM_NODES_MAX)
-        return sim_parse_error(w, "%llu nodes, expected 1 to %d in all", (unsigned long long)count,
-                               SIM_NODES_MAX);
+        return sim_parse_error(w, "%llu nodes, expected 1 to %d in total",
+                               (unsigned long long)count, SIM_NODES_MAX);
     if (!check_zone_name(w, s, name))
         return false;
     struct sim_zone *zone = &s->zones[s->zone_count++];
@@ -255,7 +256,7 @@ static bool parse_statement(struct sim_parser *w, struct sim_scenario *s, size_t
         return sim_parse_error(w, "'%s' before any node, expected 'nodes' or 'zone' first",
                                statement->word);
     if (statement->comes_once && lines[i] != 0)
-        return sim_parse_error(w, "'%s' a second time (first in line %u), expected it once",
+        return sim_parse_error(w, "'%s' is repeated (first in line %u), expected it once",
                                statement->word, lines[i]);
     lines[i] = w->line;
     return statement->parse(w, s) && sim_require_line_end(w);
@@ -355,8 +356,7 @@ static bool validate_scenario(struct sim_parser *w, struct sim_scenario *s)
         if (x->has_moment && x->at_ns > s->run_ns)
             return sim_parse_error(
                 w,
-                "a moment at %llu ms, but the run ends at %llu ms; expected a longer "
-                "'run'",
+                "an expectation at %llu ms, but the run ends at %llu ms; expected a longer 'run'",
                 (unsigned long long)x->at_ns / 1000000, (unsigned long long)s->run_ns / 1000000);
     }
     return true;

@@ -14,9 +14,8 @@ static bool parse_partition(struct sim_parser *w, struct sim_scenario *s, struct
     if (!sim_parse_sides(w, s, a))
         return false;
     if (sim_pick_is_all(&a->a, s->node_count) && sim_pick_is_all(&a->b, s->node_count))
-        return sim_parse_error(w,
-                               "a cut between all nodes and all others, of which there are none; "
-                               "expected some of the nodes");
+        return sim_parse_error(
+            w, "cannot partition all nodes from the rest; expected a subset of the nodes");
     return true;
 }
 
@@ -37,9 +36,9 @@ static bool parse_rtt(struct sim_parser *w, struct sim_scenario *s, struct sim_a
         return false;
     a->duration_ns /= 2;
     return !a->one_way ||
-           sim_parse_error(w,
-                           "a round trip has no direction, expected 'delay A -> B TIME', which is "
-                           "the time of that one way");
+           sim_parse_error(
+               w,
+               "a round trip has no direction, expected 'delay A -> B TIME' for a one-way delay");
 }
 
 static bool parse_loss(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
@@ -53,7 +52,7 @@ static bool parse_burst(struct sim_parser *w, struct sim_scenario *s, struct sim
         !sim_parse_duration(w, &a->duration_ns))
         return false;
     if (a->duration_ns == 0)
-        return sim_parse_error(w, "bursts for 0, expected a longer duration");
+        return sim_parse_error(w, "burst duration is 0, expected a longer duration");
     return parse_heal(w, s, a);
 }
 
@@ -68,7 +67,7 @@ static bool parse_mtu(struct sim_parser *w, struct sim_scenario *s, struct sim_a
 static bool parse_plane(struct sim_parser *w, const struct sim_scenario *s, struct sim_action *a)
 {
     if (s->planes.count == 0)
-        return sim_parse_error(w, "a fault of one plane, expected 'planes' first");
+        return sim_parse_error(w, "plane fault without planes, expected 'planes' first");
     a->number = sim_accept_keyword(w, "b");
     return a->number != 0 || sim_accept_keyword(w, "a") ||
            sim_parse_error(w, "no plane, expected 'a' or 'b'");
@@ -207,7 +206,7 @@ static bool parse_values(struct sim_parser *w, struct sim_action *a)
     a->values = strcmp(word, "uniform") == 0 ? SIM_VALUES_UNIFORM : SIM_VALUES_SKEWED;
     if (a->values == SIM_VALUES_SKEWED && strcmp(word, "skewed") != 0)
         return sim_parse_error(w, "'%s', expected %s", word, expected);
-    return sim_parse_u32(w, "the greatest number", INT32_MAX, &a->number);
+    return sim_parse_u32(w, "the maximum value", INT32_MAX, &a->number);
 }
 
 /* Parses `WHO KEY [of N bytes|to uniform|skewed N] [for TIME] [N times]`. */
@@ -329,7 +328,7 @@ static bool parse_failover_action(struct sim_parser *w, struct sim_scenario *s,
 {
     a->from = SIM_FROM_STRANGER;
     if (s->owners.group_count == 0)
-        return sim_parse_error(w, "'%s', expected a line 'group' before", sim_verb_name(a->verb));
+        return sim_parse_error(w, "'%s', expected an earlier 'group' line", sim_verb_name(a->verb));
     return sim_parse_selector(w, s, &a->selector) &&
            (a->verb != SIM_HANDOVER || !sim_accept_keyword(w, "by") ||
             sim_parse_node(w, s, "the node whose operator moves the groups", &a->from));
@@ -340,7 +339,8 @@ static bool parse_failover_action(struct sim_parser *w, struct sim_scenario *s,
 static bool require_authority(struct sim_parser *w, const struct sim_scenario *s)
 {
     return s->decides_policies ||
-           sim_parse_error(w, "this action needs an authority; expected a line 'authority' before");
+           sim_parse_error(w,
+                           "this action needs an authority; expected an earlier 'authority' line");
 }
 
 static bool parse_decision(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
@@ -369,7 +369,7 @@ static bool parse_restore(struct sim_parser *w, struct sim_scenario *s, struct s
     "starve, ring, lie, set, delete, event, ask, read, revoke, allow, outage, restore, "     \
     "forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, reorder, replay, "     \
     "corrupt, key, rewind, freeze, unfit, fit, hand, relist, block, unblock, unplug, plug, " \
-    "flows, edit, drain, maintain, misadvertise, expect or a topology line"
+    "flows, edit, fail_check, drain, maintain, misadvertise, expect or a topology line"
 
 typedef bool (*parse_fn)(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a);
 
@@ -404,12 +404,12 @@ static bool parse_pick(struct sim_parser *w, struct sim_scenario *s, struct sim_
             w, "a pick named '%s', which is a node selector; expected another name", name);
     for (uint32_t i = 0; i < s->zone_count; i++) {
         if (strcmp(s->zones[i].name, name) == 0)
-            return sim_parse_error(w, "a pick named as zone '%s', expected another name", name);
+            return sim_parse_error(
+                w, "a pick has the same name as zone '%s', expected another name", name);
     }
     for (uint32_t i = 0; i < s->name_count; i++) {
         if (strcmp(s->names[i].text, name) == 0)
-            return sim_parse_error(w, "a pick named '%s' a second time, expected another name",
-                                   name);
+            return sim_parse_error(w, "duplicate pick '%s', expected another name", name);
     }
     if (s->name_count == SIM_NAMES_MAX)
         return sim_parse_error(w, "too many picks, expected at most %d", SIM_NAMES_MAX);
@@ -429,7 +429,7 @@ static bool parse_drift(struct sim_parser *w, struct sim_scenario *s, struct sim
         !sim_parse_percentage(w, &a->millionths))
         return false;
     if (a->millionths > DRIFT_MAX)
-        return sim_parse_error(w, "a clock that drifts by more than 10%%, expected less");
+        return sim_parse_error(w, "clock drift is too large, expected at most 10%%");
     const char *direction = sim_next_word(w, expected);
     if (direction == NULL)
         return false;
@@ -455,8 +455,7 @@ static bool parse_starve(struct sim_parser *w, struct sim_scenario *s, struct si
 {
     return sim_parse_selector(w, s, &a->selector) && sim_require_keyword(w, "to") &&
            sim_parse_percentage(w, &a->millionths) &&
-           (a->millionths != 0 ||
-            sim_parse_error(w, "starved to 0%%, expected a share above it")) &&
+           (a->millionths != 0 || sim_parse_error(w, "starved to 0%%, expected a larger share")) &&
            sim_require_keyword(w, "for") && sim_parse_duration(w, &a->duration_ns);
 }
 
@@ -470,14 +469,14 @@ static bool parse_ring(struct sim_parser *w, struct sim_scenario *s, struct sim_
 static bool require_sealed(struct sim_parser *w, const struct sim_scenario *s, const char *what)
 {
     return s->is_sealed ||
-           sim_parse_error(w, "%s, but encryption is off; expected a line 'sealed' before", what);
+           sim_parse_error(w, "%s, but encryption is off; expected an earlier 'sealed' line", what);
 }
 
 static bool parse_rewind(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     return require_sealed(w, s, "a counter") && sim_parse_selector(w, s, &a->selector) &&
            sim_require_keyword(w, "by") &&
-           sim_parse_u32(w, "a number of frames", UINT32_MAX, &a->number) &&
+           sim_parse_u32(w, "a number of packets", UINT32_MAX, &a->number) &&
            sim_require_keyword(w, "frames");
 }
 
@@ -642,7 +641,7 @@ static bool check_name_defined(struct sim_parser *w, const struct sim_scenario *
 {
     if (selector->kind != SIM_PICK_NAMED || at_ns >= s->names[selector->number].from_ns)
         return true;
-    return sim_parse_error(w, "'%s' is picked at %llu ms, expected a time from then on",
+    return sim_parse_error(w, "'%s' is picked at %llu ms, expected that time or later",
                            s->names[selector->number].text,
                            (unsigned long long)s->names[selector->number].from_ns / 1000000);
 }

@@ -228,7 +228,8 @@ static bool parse_metric(struct sim_parser *w, const struct sim_scenario *s, str
         return false;
     if (sim_at_line_end(w) || parse_at_time(w, x))
         return !x->has_moment || sim_metric_is_live((enum sim_metric)x->metric) ||
-               sim_parse_error(w, "'%s' at a moment, but it is known at the end only", name);
+               sim_parse_error(w, "'%s' is only known at the end of the run, not at a given time",
+                               name);
     return !x->has_moment && sim_require_line_end(w);
 }
 

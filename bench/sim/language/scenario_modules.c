@@ -177,7 +177,7 @@ bool sim_parse_group(struct sim_parser *w, struct sim_scenario *s)
     struct sl_owner_group group = {.quorum = SL_QUORUM_REQUIRED};
     uint32_t nodes[SL_OWNER_CANDIDATES_MAX] = {0};
     if (s->owners.list_count == 0)
-        return sim_parse_error(w, "a group, expected a line 'voters' before");
+        return sim_parse_error(w, "a group, expected an earlier 'voters' line");
     const char *name = sim_next_word(w, "a group's name");
     if (name == NULL)
         return false;

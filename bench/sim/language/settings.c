@@ -71,7 +71,7 @@ static bool reject_duplicate(struct sim_parser *w, const struct sim_scenario *s,
     for (uint32_t i = 0; i < s->setting_count; i++) {
         if (s->settings[i].selector.kind == SIM_PICK_ALL &&
             strcmp(option_at(s->settings[i].option)->key, key) == 0)
-            return !sim_parse_error(w, "%s a second time (first in line %u), expected it once", key,
+            return !sim_parse_error(w, "%s is repeated (first in line %u), expected it once", key,
                                     s->settings[i].line);
     }
     return false;

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-_Static_assert(SIM_NODES_MAX < 1 << 16, "two bytes of an address say which node");
+_Static_assert(SIM_NODES_MAX < 1 << 16, "the node index must fit in two address bytes");
 
 struct sl_endpoint sim_make_endpoint(uint32_t node, uint8_t moves)
 {

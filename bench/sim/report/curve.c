@@ -108,7 +108,7 @@ const char *sim_curve_name(enum sim_curve_kind kind)
 {
     static const char *const names[] = {
         "viewers that know of a death", "viewers that hold an update",
-        "started nodes that have a view", "views that are right, after the last action"};
+        "started nodes that have a view", "correct views after the last action"};
     return names[kind];
 }
 
@@ -202,7 +202,7 @@ void sim_curve_print(const struct sim_world *w, FILE *out)
         if (!sim_curve_make(w, (enum sim_curve_kind)kind, &curve))
             continue;
         write_thousands(curve.total, total, sizeof(total));
-        fprintf(out, "%s, of %s, by the time since:\n", sim_curve_name((enum sim_curve_kind)kind),
+        fprintf(out, "%s, of %s, by elapsed time:\n", sim_curve_name((enum sim_curve_kind)kind),
                 total);
         write_rows(&curve, out);
         return;

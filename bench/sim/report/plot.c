@@ -126,8 +126,8 @@ static void write_lines(const struct line *lines, uint32_t count, const char *ti
     until_s = until_s * 1.15 + 0.01;
     FILE *out = open_script(dir, svg, title);
     fprintf(out,
-            "set xlabel 'time since it happened (s)'\nset ylabel 'share (%%)'\n"
-            "set xrange [0:%.6f]\nset yrange [0:103]\nset ytics 20\nplot",
+            "set xlabel 'time since the event (s)'\nset ylabel 'share (%%)'\nset xrange "
+            "[0:%.6f]\nset yrange [0:103]\nset ytics 20\nplot",
             until_s);
     for (uint32_t i = 0; i < count; i++) {
         char name[32];
@@ -234,7 +234,7 @@ struct request {
 static void parse_options(int argc, char **argv, struct request *r)
 {
     const struct bench_option options[] = {
-        {"seed", BENCH_OPTION_U64, &r->seed, .help = "overrides the scenario's seed"},
+        {"seed", BENCH_OPTION_U64, &r->seed, .help = "override the scenario's seed"},
         {"out", BENCH_OPTION_TEXT, &r->out_dir,
          .help = "output directory (default: the current one)"},
         {.name = NULL},
@@ -328,7 +328,7 @@ static bool draw_all(const struct request *r, const struct sim_world *w)
         count++;
     }
     if (count == 0)
-        warnx("%s: nothing to draw: nobody crashed, joined or was updated", w->scenario->path);
+        warnx("%s: nothing to plot: no node crashed, joined or was updated", w->scenario->path);
     remove_dir(dir);
     return drawn;
 }

@@ -118,12 +118,13 @@ void sim_swarm_run_scenario(const char *text, struct sim_verdict *verdict)
     int number = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
     verdict->interrupted = number == SIGINT || number == SIGTERM;
     if (number == SIGPROF)
-        snprintf(verdict->what, sizeof(verdict->what), "it ends within %d s of CPU time", HANGS_S);
+        snprintf(verdict->what, sizeof(verdict->what), "the run ends within %d s of CPU time",
+                 HANGS_S);
     else if (number != 0)
         snprintf(verdict->what, sizeof(verdict->what), "the simulator does not crash: %s",
                  strsignal(number));
     else
-        snprintf(verdict->what, sizeof(verdict->what), "the program runs to its end");
+        snprintf(verdict->what, sizeof(verdict->what), "the program runs to completion");
 }
 
 /* ---- minimization ---- */
@@ -358,7 +359,7 @@ static void print_failures(const struct sim_swarm *s, FILE *out)
 {
     for (uint32_t i = 0; i < s->kind_count; i++) {
         const struct sim_failure_kind *kind = &s->kinds[i];
-        fprintf(out, "%" PRIu64 " failed: %s: %s\n  small: %s run %s\n", kind->failures,
+        fprintf(out, "%" PRIu64 " failed: %s: %s\n  minimized: %s run %s\n", kind->failures,
                 kind->verdict.what, kind->verdict.detail, s->program, kind->file);
     }
 }
@@ -481,15 +482,15 @@ static void parse_options(int argc, char **argv, struct request *r)
     uint32_t adversary = SIM_ADVERSARY_NONE;
     const struct bench_option options[] = {
         {"duration", BENCH_OPTION_DURATION, &r->duration_ms, 1000, 1000 * 3600000u,
-         .help = "real time in which to start seeds"},
+         .help = "wall-clock time after which no more seeds are started"},
         {"seeds", BENCH_OPTION_NUMBER, &r->seeds, 1, UINT32_MAX, .help = "seeds to run"},
         {"seed", BENCH_OPTION_U64, &r->seed, .help = "the first seed (default: 1)"},
         {"liar", BENCH_OPTION_WORD, &adversary, .words = adversaries,
          .help = "the kind of adversary"},
         {"operations", BENCH_OPTION_FLAG, &r->only_operations,
-         .help = "runs only the scenarios of operations"},
+         .help = "run only the operations scenarios"},
         {"out", BENCH_OPTION_TEXT, &r->out_dir, .help = "directory for failed scenarios"},
-        {"json", BENCH_OPTION_FLAG, &r->json, .help = "prints one JSON object at the end"},
+        {"json", BENCH_OPTION_FLAG, &r->json, .help = "print the result as JSON"},
         {.name = NULL},
     };
     *r = (struct request){.seed.value = 1, .out_dir = "."};
@@ -624,7 +625,7 @@ int sim_swarm_main(int argc, char **argv, const char *program)
     sigaction(SIGTERM, &on_stop, NULL);
     swarm.program = program;
     swarm.first_seed = r.seed.value;
-    fprintf(stderr, "swarm: from seed %" PRIu64 "; Ctrl-C ends it with what it has found\n",
+    fprintf(stderr, "swarm: from seed %" PRIu64 "; Ctrl-C stops and prints the results\n",
             r.seed.value);
     bool watched = isatty(STDERR_FILENO) != 0;
     uint64_t began_ms = sim_wall_ms();

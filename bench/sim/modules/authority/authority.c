@@ -165,7 +165,7 @@ static void encode_policy(struct sim_world *w, struct sim_policy *f, struct sl_p
     f->bytes = (uint16_t)sl_policy_write(f->record, sizeof(f->record), cluster, policy);
     sign_policy(w, f);
     if (!sl_state_record_read(f->record, f->bytes, &r))
-        errx(1, "the authority wrote a malformed fact");
+        errx(1, "the authority wrote a malformed policy record");
     f->cold = sim_check_alloc(malloc(sl_items_cold_bytes_needed(&r)));
     sl_items_init_cold(f->cold, &r, w->now_ns);
     f->id = r.id;
