@@ -21,21 +21,21 @@ static const struct sl_option core[] = {
         "cluster", "name", STRING, config.cluster_name, 1, SL_NAME_BYTES_MAX, NULL, NULL, "example",
         "Cluster name. Must be the same on all nodes; packets from other clusters are dropped."),
     SL_OPTION("cluster", "profile", WORD, profile, 0, 7, "lan|wan|fast|metered", "lan", NULL,
-              "Selects the defaults for [protocol]. Use lan for one data center, wan for several "
-              "sites, fast for low-latency networks whose hosts never pause, and metered for links "
-              "that are billed by volume."),
+              "Selects the default values of the [protocol] options. Use lan for one data center, "
+              "wan for several sites, fast for low-latency networks whose hosts never pause, and "
+              "metered for links that are billed by volume."),
     SL_OPTION("node", "name", STRING, config.name, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
               "Node name, which must be unique in the cluster. Defaults to the hostname."),
     SL_OPTION("node", "zone", STRING, config.zone, 1, SL_ZONE_BYTES_MAX, NULL, "default", NULL,
               "Failure domain, such as a rack or site. If an entire zone of 8 or more members "
-              "stops responding, they are marked unreachable instead of dead."),
+              "stops responding, its members are marked unreachable instead of dead."),
     SL_OPTION("node", "tags", TAGS, tags, 0, SL_TAGS_BYTES_MAX, NULL, "", NULL,
               "Up to 12 comma-separated key=value pairs, published in the key-value store under "
               "tag/. Another member considers this node up only after it has received the tags."),
-    SL_OPTION(
-        "node", "start_drained", CHOICE, start_drained, 0, 0, "no|yes", "no", NULL,
-        "Start in the draining state until you run `starling resume`. Applies only if the node has "
-        "no saved state, as on its first start. Later starts restore the last announced state."),
+    SL_OPTION("node", "start_drained", CHOICE, start_drained, 0, 0, "no|yes", "no", NULL,
+              "Start in the draining state until you run `starling resume`. Applies only if the "
+              "node has no saved state, as on its first start. After a restart, the node restores "
+              "the state that it last announced."),
     SL_OPTION("port", "device", PORT, port, 0, 0, NULL, "udp", NULL,
               "Packet I/O backend and device. udp uses unprivileged kernel sockets on the host's "
               "address, and udp:IF uses the address of interface IF. The poll-mode devices are "
@@ -44,7 +44,7 @@ static const struct sl_option core[] = {
     SL_OPTION("port", "address", PREFIX4, v4, 0, 0, NULL, "", NULL,
               "IPv4 address and prefix length. With udp, it must be one of the host's addresses, "
               "and defaults to the source address of the route to the first seed. A poll-mode "
-              "device requires a dedicated address, here or in address6."),
+              "device requires a dedicated address, set with this option or with address6."),
     SL_OPTION("port", "address6", PREFIX6, v6, 0, 0, NULL, "", NULL,
               "IPv6 address and prefix length."),
     SL_OPTION("port", "gateway", GATEWAY4, v4, 0, 0, NULL, "", NULL,
@@ -71,8 +71,8 @@ static const struct sl_option core[] = {
     SL_OPTION("port", "ecmp_ports", NUMBER, ecmp_ports, 0, 15, NULL, "2", NULL,
               "Number of extra UDP source ports on each plane. Probe retries are also sent from "
               "these ports, so that ECMP can hash them onto other paths and avoid a failed link. "
-              "They need no firewall rules. With udp, the kernel assigns them; otherwise they "
-              "follow the workers' ports."),
+              "These ports need no firewall rules. With the udp device, the kernel assigns the "
+              "port numbers. Other devices use the numbers just above the workers' UDP ports."),
     SL_OPTION("port", "rx_descriptors", NUMBER, rx_descriptors, 64, 32768, NULL, "1024", NULL,
               "Descriptors per RX ring of a PCI device on either plane, adjusted to the device's "
               "limits. Larger rings absorb longer bursts but need more eal.memory."),
@@ -109,10 +109,10 @@ static const struct sl_option core[] = {
     SL_OPTION("security", "encryption", CHOICE, security, 0, 0, "on|off", "on", NULL,
               "Encrypt and authenticate packets. If this is off, anyone who can reach the UDP port "
               "can modify the cluster. Must be the same on all nodes."),
-    SL_OPTION(
-        "security", "permissive_for", DURATION, permissive_for_ns, SL_SECOND_NS, UINT64_MAX, NULL,
-        "24h", NULL,
-        "How long after startup the node accepts unsigned claims when signing is permissive."),
+    SL_OPTION("security", "permissive_for", DURATION, permissive_for_ns, SL_SECOND_NS, UINT64_MAX,
+              NULL, "24h", NULL,
+              "How long after startup the node accepts unsigned claims (the records in which "
+              "members describe themselves) when signing is permissive."),
     SL_OPTION(
         "security", "key_file", STRING, key_file, 1, 255, NULL, SL_KEY_FILE, NULL,
         "Cluster key file, shared by all members. Create it with `starling keygen`. The node "
@@ -124,9 +124,9 @@ static const struct sl_option core[] = {
               "User name or ID to switch to after startup. By default, a node started as root "
               "switches to `starling`, or to `nobody` if that user does not exist."),
     SL_OPTION("security", "signing", CHOICE, signing_mode, 0, 0, "off|on|permissive", "off", NULL,
-              "Require each member to sign its own claims, so that members cannot impersonate each "
-              "other. Must be the same on all nodes. Use permissive to enable signing in a running "
-              "cluster, one node at a time; see starlingd(8)."),
+              "Require each member to sign its own membership records (claims), so that members "
+              "cannot impersonate each other. Must be the same on all nodes. Use permissive to "
+              "enable signing in a running cluster, one node at a time; see starlingd(8)."),
     SL_OPTION("security", "node_key_file", STRING, node_key, 1, 255, NULL, SL_NODE_KEY_FILE, NULL,
               "This node's private signing key, required unless signing is off. Create it with "
               "`starling cert keygen`."),
@@ -148,24 +148,25 @@ static const struct sl_option core[] = {
     SL_OPTION("control", "mode", MODE, control_mode, 0, 0777, NULL, "0660", NULL,
               "Permissions of the control socket. Any user who can connect can read the node's "
               "state. To control write access, use admin_group."),
-    SL_OPTION(
-        "control", "admin_group", STRING, control_admin_group, 0, 63, NULL, "", NULL,
-        "Group that can make changes, such as joining, leaving, removing members, setting keys and "
-        "tags, and sending events. Root and the user who started the daemon always can. Defaults "
-        "to the socket's group. `group` and `mode` must allow its members to connect."),
+    SL_OPTION("control", "admin_group", STRING, control_admin_group, 0, 63, NULL, "", NULL,
+              "Group that can make changes, such as joining, leaving, removing members, setting "
+              "keys and tags, and sending events. Root and the user who started the daemon can "
+              "always make changes. Defaults to the socket's group. control.group and control.mode "
+              "must allow this group to connect."),
     SL_OPTION("hook", "program", STRING, hook_program, 0, 255, NULL, "", NULL,
               "Program to run for each event, such as a member failure; see `starling events "
               "--exec`. It runs with the privileges that the daemon had at startup."),
-    SL_OPTION(
-        "hook", "events", CHOICE, hook_events, 0, 0, "members|user|all|up-set", "members", NULL,
-        "Events that trigger the hook. `members` selects membership and local node events, and "
-        "`user` selects those from `starling send-event`. With `all`, a burst of user events can "
-        "delay the hook for a failure. `up-set` runs the hook only when the set of up members or "
-        "their tags change, so that many simultaneous failures cause a single run."),
+    SL_OPTION("hook", "events", CHOICE, hook_events, 0, 0, "members|user|all|up-set", "members",
+              NULL,
+              "Events that trigger the hook. `members` selects membership and local node events, "
+              "and `user` selects those from `starling send-event`. With `all`, a burst of user "
+              "events can delay the hook's response to a member failure. `up-set` runs the hook "
+              "only when the set of up members or their tags change, so that many simultaneous "
+              "failures cause a single run."),
 
     SL_OPTION(
         "eal", "hugepages", CHOICE, huge, 0, 0, "auto|yes|no", "auto", NULL,
-        "Allocate packet memory from hugepages. With auto, they are used if enough are free."),
+        "Allocate packet memory from hugepages. With auto, hugepages are used if enough are free."),
     SL_OPTION("eal", "memory", MEMORY, memory_mb, 64, 1u << 20, NULL, "256MiB", NULL,
               "Amount of packet memory, rounded down to a whole MiB."),
     SL_OPTION("eal", "telemetry", CHOICE, telemetry, 0, 0, "no|yes", "no", NULL,
@@ -180,7 +181,7 @@ static const struct sl_option core[] = {
               "Whether an idle core sleeps briefly (adaptive) or keeps polling (busy)."),
     SL_OPTION("log", "level", CHOICE, log_level, 0, 0, "error|warning|notice|info|debug", "notice",
               NULL,
-              "Minimum severity to log. `warning` adds member failures and alarms to the errors, "
+              "Minimum severity to log. `warning` logs errors, member failures, and alarms. "
               "`notice` adds joins, leaves, and commands, and `info` adds suspicions."),
     SL_OPTION("log", "format", CHOICE, log_form, 0, 0, "text|json|rfc5424", "text", NULL,
               "Log format. json and rfc5424 (syslog) are structured formats that include event IDs "

@@ -211,7 +211,8 @@ static void log_memory_usage(const struct sl_daemon *d)
                    accuser_bytes;
     for (unsigned i = 0; i < d->runtime.worker_count; i++)
         bytes += d->runtime.secrets[i].bytes;
-    SL_LOG(SL_LOG_NOTICE, "tables, keys and packets take at most %zu MB, with max_members = %u",
+    SL_LOG(SL_LOG_NOTICE,
+           "tables, keys, and packet buffers use at most %zu MB, with max_members = %u",
            (bytes >> 20) + 1, max_members);
 }
 
@@ -313,7 +314,7 @@ static int check_keys(struct sl_daemon *d)
     else if (rc == 0)
         SL_LOG(SL_LOG_WARNING,
                "security.key_file = %s is not checked: a name without a slash is a systemd "
-               "credential, which only the service sees",
+               "credential, which is available only inside the service",
                d->options->key_file);
     sl_key_mgr_close(&d->keys);
     return rc;

@@ -169,8 +169,8 @@ bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *
         hook->give_up_ns = now_ns + SHUTDOWN_TIMEOUT_NS;
     if (now_ns >= hook->give_up_ns)
         SL_LOG(SL_LOG_WARNING,
-               "the program %s (hook.program) has not finished vip-released; check whether the "
-               "services that it started are still running",
+               "the program %s (hook.program) has not finished handling vip-released; check "
+               "whether the services that it started are still running",
                hook->program);
     return now_ns < hook->give_up_ns;
 }

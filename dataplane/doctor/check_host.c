@@ -213,8 +213,8 @@ void sl_check_cpus(const struct sl_doctor *d, struct sl_findings *f)
         d->find_usable_cpus(&set);
         if (list_missing_cpus(d, &set, missing) > 0)
             sl_finding_add(f, SL_LOG_WARNING,
-                           "this cgroup may not use CPUs %s of workers.cpus; add them to its "
-                           "cpuset (AllowedCPUs= in a unit), or choose others",
+                           "this cgroup may not use CPUs %s, which workers.cpus lists; add them to "
+                           "its cpuset (AllowedCPUs= in a unit), or choose others",
                            missing);
     }
 }
@@ -384,8 +384,8 @@ void sl_check_configuration(const struct sl_doctor *d, struct sl_findings *f)
         sl_finding_add(f, SL_LOG_ERROR, "%s", d->load_error);
     else if (d->options.lacks_name)
         sl_finding_add(f, SL_LOG_ERROR,
-                       "the hostname is still '%s', so the node waits for a real one; set "
-                       "node.name, or set the hostname with hostnamectl",
+                       "the hostname is still '%s', so the node waits until a hostname is "
+                       "assigned; set node.name, or set the hostname with hostnamectl",
                        d->options.config.name);
 }
 

@@ -68,7 +68,7 @@ void sl_check_paths(const struct sl_doctor *d, struct sl_findings *f)
         sl_finding_add(f, SL_LOG_WARNING,
                        "this node cannot reach %" PRIu64
                        " live member%s, although others can%s%s; check the routes, firewalls, and "
-                       "ARP between them and this host",
+                       "ARP between those members and this host",
                        d->indirect, d->indirect > 1 ? "s" : "",
                        d->indirect_names[0] != '\0' ? ": " : "", d->indirect_names);
 }

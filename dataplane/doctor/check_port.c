@@ -129,8 +129,8 @@ void sl_check_address(const struct sl_doctor *d, struct sl_findings *f)
         sl_kernel_has_address(o->port.device, o->v4.set ? o->v4.address : NULL,
                               o->v6.set ? o->v6.address : NULL, address))
         sl_finding_add(f, SL_LOG_ERROR,
-                       "the kernel has the node's address %s, and would answer "
-                       "instead; " SL_KERNEL_ADDRESS_ADVICE,
+                       "the kernel has the node's address %s and would reply in place of the "
+                       "node; " SL_KERNEL_ADDRESS_ADVICE,
                        address);
     else if (sl_host_guard_check(&o->port, errbuf, sizeof(errbuf)) != 0)
         sl_finding_add(f, SL_LOG_ERROR, "%s", errbuf);

@@ -255,7 +255,9 @@ static void print_skipped(const struct sl_doctor *d)
             printf("%s%s", count++ == 0 ? "Skipped: " : ", ", sl_doctor_checks[i].name);
     }
     if (count > 0 && (d->has & SL_HAS_NODE_NETNS) == 0)
-        printf("; the node is in another network namespace, so use `nsenter -t %u -n`.\n", d->pid);
+        printf("; the node is in another network namespace, so run this command under `nsenter -t "
+               "%u -n`.\n",
+               d->pid);
     else if (count > 0)
         puts((d->has & SL_HAS_NODE_USER) == 0 ? "; run this command as the node's user."
                                               : "; the node did not respond.");

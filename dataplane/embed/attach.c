@@ -420,7 +420,7 @@ static int on_port_destroyed(uint16_t port, enum rte_eth_event_type type, void *
     if (sl_node_engine(&d->node) == NULL || !mark_port_lost(d, port))
         return 0;
     if (has_worker_except(d, 0))
-        sl_guard_trip(&d->node.guard, "its port was closed; call sl_dpdk_detach() first");
+        sl_guard_trip(&d->node.guard, "the node's port was closed; call sl_dpdk_detach() first");
     stop_node(d);
     return 0;
 }
@@ -609,8 +609,8 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
     rc = sl_runtime_open(&d->runtime, &runtime);
     if (rc != 0)
         return set_error(rc, errbuf,
-                         "cannot allocate memory for the node: give the EAL more (-m), or lower "
-                         "options.node->max_members");
+                         "cannot allocate memory for the node: increase the EAL memory (-m), or "
+                         "lower options.node->max_members");
     attach_ports(d, planes);
     return 0;
 }

@@ -124,8 +124,9 @@ void sl_key_mgr_log_status(const struct sl_key_mgr *k)
     }
     const struct sl_key_ring *ring = k->store->node.ring;
     const struct sl_group_key *used = &ring->keys[0];
-    SL_LOG(SL_LOG_NOTICE, "packets are encrypted: key %04x of %s, %s by %s", used->id, k->path,
-           sl_suite_name((enum sl_suite)used->suite), sl_aead_name(&k->store->aeads[used->suite]));
+    SL_LOG(SL_LOG_NOTICE, "packets are encrypted: key %04x from %s, cipher %s, provided by %s",
+           used->id, k->path, sl_suite_name((enum sl_suite)used->suite),
+           sl_aead_name(&k->store->aeads[used->suite]));
 }
 
 struct sl_seal_node *sl_key_mgr_seal_node(struct sl_key_mgr *k)

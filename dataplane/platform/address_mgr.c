@@ -64,7 +64,7 @@ void sl_address_mgr_poll(struct sl_address_mgr *k, struct sl_alarms *alarms,
         if (!is_known)
             node->submit(node->context, &command);
         sl_alarms_raise(alarms, SL_ALARM_ADDRESS_CONFLICT, "local", ALARM_TTL_NS,
-                        "no action is needed if it was started by mistake",
+                        "no action is needed if the other process was started by mistake",
                         "%s on this host tried to use this node's address %s or its whole "
                         "interface, and was refused",
                         refusal.contender, sl_endpoint_text(&k->addresses[i]).text);

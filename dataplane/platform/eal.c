@@ -203,7 +203,7 @@ static void log_eal_output(int rc, char *lines)
     const char *line = strtok_r(lines, "\n", &rest);
     if (rc != 0) {
         SL_LOG(SL_LOG_ERROR, "DPDK did not start (%s): %s", rte_strerror(-rc),
-               line != NULL ? line : "no reason given; run as root, or see eal.memory");
+               line != NULL ? line : "no reason given; run as root, or check eal.memory");
         line = strtok_r(NULL, "\n", &rest);
     }
     for (; line != NULL; line = strtok_r(NULL, "\n", &rest))

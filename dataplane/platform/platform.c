@@ -47,9 +47,10 @@ static int platform_check_address(const struct sl_options *o)
         return platform_check_host(o);
     sl_options_format_source(o, "port", strchr(address, ':') != NULL ? "address6" : "address",
                              where, sizeof(where));
-    SL_LOG(SL_LOG_ERROR, "%s: port %s: the kernel has %s as well; %s", where, o->port.text, address,
-           o->bfd.bfdd[0] != '\0' ? "give the node another free address of that network, because "
-                                    "the router needs this one"
+    SL_LOG(SL_LOG_ERROR, "%s: port %s: the kernel has %s, which is also this node's address; %s",
+           where, o->port.text, address,
+           o->bfd.bfdd[0] != '\0' ? "give the node another free address in the same subnet, "
+                                    "because FRR needs the kernel's address"
                                   : SL_KERNEL_ADDRESS_ADVICE);
     return -EADDRINUSE;
 }

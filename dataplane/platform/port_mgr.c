@@ -54,7 +54,7 @@ static struct cause find_down_cause(const struct sl_options *o, const struct sl_
         return find_udp_down_cause(o, port);
     if (o->port.kind == SL_PORT_MEMIF)
         return (struct cause){"the link is down",
-                              "start the program at the other end of its socket"};
+                              "start the program at the other end of the memif socket"};
     return (struct cause){"the link is down", o->port.kind == SL_PORT_PCI
                                                   ? "check the cable and the switch"
                                                   : "check `ip link`, the cable, and the switch"};
@@ -86,7 +86,7 @@ static void update_link_alarm(struct sl_alarms *alarms, const struct sl_options 
         char missing[128];
         sl_host_address_describe_missing(options, missing, sizeof(missing));
         sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_subject(options), 0,
-                        "the node opens the port as soon as that becomes available",
+                        "the node opens the port as soon as the interface or address is available",
                         "port %s: this host does not yet have %s; %s", spec, missing,
                         link_consequence(options));
         return;
@@ -368,7 +368,8 @@ static int reattach_port(struct sl_port_mgr *k, struct sl_joiner *joiner)
     if (spec->kind == SL_PORT_UDP)
         advertise_new_address(k, joiner);
     else if (spec->kind == SL_PORT_MEMIF)
-        SL_LOG(SL_LOG_NOTICE, "port %s: reopened, because its server is available", spec->text);
+        SL_LOG(SL_LOG_NOTICE, "port %s: reopened, because its memif server is available",
+               spec->text);
     else
         SL_LOG(SL_LOG_NOTICE, "port %s: reopened on interface %s with index %u", spec->text,
                spec->device, k->watch.index);
@@ -599,9 +600,10 @@ static void report_xdp_bypass(struct sl_port_mgr *k)
     k->xdp_ns = sl_loop_now_ns() + XDP_POLL_NS;
     if (k->watch.program != 0 && k->watch.program != k->watch.own_program)
         sl_alarms_raise(k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0,
-                        "configure the program that attached it (see `ip link`) to skip this "
-                        "interface, or use af_packet",
-                        "port %s: another XDP program has replaced the node's", o->port.text);
+                        "configure the program that attached the other XDP program (see `ip link`) "
+                        "to skip this interface, or use af_packet",
+                        "port %s: another XDP program has replaced the node's own program",
+                        o->port.text);
     else if (sl_interface_has_unread_queues(k->watch.name, o->workers + 1))
         sl_alarms_raise(
             k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0, SL_UNREAD_QUEUES_ADVICE,

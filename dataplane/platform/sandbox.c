@@ -410,7 +410,7 @@ static void warn_on_failure(const char *what, int rc)
 {
     if (rc != 0)
         SL_LOG(SL_LOG_WARNING,
-               "sandbox: cannot limit %s: %s; continuing without this limit, see SANDBOX in "
+               "sandbox: cannot limit %s: %s; continuing without this limit; see SANDBOX in "
                "starlingd(8)",
                what, strerror(-rc));
 }

@@ -24,7 +24,7 @@
     X(WIRE_FLAGS, "unknown or unsupported flags")                                             \
     X(WIRE_FIELD, "field out of range")                                                       \
     X(RECORD_MALFORMED, "malformed record")                                                   \
-    X(TOO_MANY_RECORDS, "too many new records for one handoff to the engine")                 \
+    X(TOO_MANY_RECORDS, "too many new records to pass to the engine at once")                 \
     X(CLUSTER_MISMATCH, "packet from a different cluster")                                    \
     X(FROM_SELF, "this node's own packet looped back")                                        \
     X(TARGET_MISMATCH, "probe addressed to a different member")                               \
@@ -84,7 +84,7 @@
     X(MESSAGE_REJECTED, "message: unknown sender or wrong recipient")                         \
     X(MESSAGE_RATE, "message: bandwidth limit exceeded")                                      \
     X(LEFT_CLUSTER, "this node left the cluster and has no seeds")                            \
-    X(PING_REDUNDANT, "redundant PING from a backlog: its sender already has replies")
+    X(PING_REDUNDANT, "redundant queued PING: its sender has already been answered")
 
 enum sl_drop {
 #define SL_DROP_ENUM(name, text) SL_DROP_##name,

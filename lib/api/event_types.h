@@ -18,7 +18,7 @@
     X(SELF_LEFT, "self-left", "This node finished leaving the cluster.")                           \
     X(NAME_CONFLICT, "name-conflict", "Another node is using this node's name.")                   \
     X(NAME_IN_USE, "name-in-use",                                                                  \
-      "This node is waiting to join because another node had its name first.")                     \
+      "This node is waiting to join because another node is already using the same name.")         \
     X(MEMBER_LIMIT, "member-limit", "A new member was rejected because the member table is full.") \
     X(ZONE_UNREACHABLE, "zone-unreachable", "An entire zone stopped responding.")                  \
     X(ZONE_REACHABLE, "zone-reachable", "A zone is reachable again.")                              \
@@ -49,7 +49,8 @@
     X(ISOLATED, "isolated", "No other member responds to this node.")                              \
     X(RECONNECTED, "reconnected", "This node is no longer isolated.")                              \
     X(UP_SET_CHANGED, "up-set-changed",                                                            \
-      "The members that should receive traffic changed, or their addresses or tags did.")          \
+      "The set of members that should receive traffic changed, or their addresses or tags "        \
+      "changed.")                                                                                  \
     X(VIP_ACQUIRED, "vip-acquired", "This node became the owner of a VIP group.")                  \
     X(VIP_RELEASED, "vip-released", "This node no longer owns a VIP group.")                       \
     X(VIP_MOVED, "vip-moved", "Another member became the owner of a VIP group.")                   \
@@ -57,7 +58,7 @@
       "A plane lost its link, or many members stopped responding on it.")                          \
     X(PLANE_UP, "plane-up", "A plane recovered.")                                                  \
     X(PATH_DOWN, "path-down", "A member responds on only one of the two planes.")                  \
-    X(PATH_UP, "path-up", "A member responds again on a plane where its path was down.")           \
+    X(PATH_UP, "path-up", "A member is responding again on the plane where it was unreachable.")   \
     X(MEMBER_UP, "up", "A member should now receive traffic.")                                     \
     X(MEMBER_DOWN, "down", "A member should no longer receive traffic.")                           \
     X(MESSAGE, "message", "A member sent a direct message to this node.")                          \

@@ -36,7 +36,7 @@
     X(deaths_declared, "deaths.declared", COUNTER, "", "members declared dead by this node")       \
     X(deaths_received, "deaths.received", COUNTER, "", "members declared dead by other nodes")     \
     X(false_positives, "deaths.false_positives", COUNTER, "",                                      \
-      "members declared dead that refuted it within 10 seconds")                                   \
+      "members declared dead that proved to be alive within 10 seconds")                           \
     X(refutations, "refutations", COUNTER, "",                                                     \
       "times this node refuted a report that it was suspect or dead")                              \
     X(removals_issued, "removals_issued", COUNTER, "",                                             \
@@ -113,7 +113,7 @@
     X(vip_rx_bytes, "vip.rx_bytes", COUNTER, "bytes", "lease protocol bytes received")             \
     X(vip_tx_bytes, "vip.tx_bytes", COUNTER, "bytes", "lease protocol bytes sent")                 \
     X(leave_incomplete, "leave_incomplete", GAUGE, "",                                             \
-      "1 if this node left before all of its events were sent")                                    \
+      "1 if this node left the cluster before all user events were sent")                          \
     X(leave_notified_members, "leave_notified_members", GAUGE, "",                                 \
       "members notified that this node is leaving")
 
@@ -124,12 +124,13 @@
     X(held, "keys.installed", GAUGE, "", "keys accepted for incoming packets")
 
 /* Metrics of starlingd's modules: struct sl_daemon_stats. They are 0 in the libraries. */
-#define SL_DAEMON_METRICS(X)                                                                   \
-    X(checks, "checks.configured", GAUGE, "", "health checks of this node")                    \
-    X(checks_failing, "checks.failing", GAUGE, "", "health checks that are not passing")       \
-    X(check_failures, "checks.failures", COUNTER, "", "times that a passing check has failed") \
-    X(bfd_up, "bfd.sessions_up", GAUGE, "", "BFD sessions of starlingd that are up")           \
-    X(bfd_down, "bfd.sessions_down", GAUGE, "", "enabled BFD sessions of starlingd that are down")
+#define SL_DAEMON_METRICS(X)                                                             \
+    X(checks, "checks.configured", GAUGE, "", "health checks configured on this node")   \
+    X(checks_failing, "checks.failing", GAUGE, "", "health checks that are not passing") \
+    X(check_failures, "checks.failures", COUNTER, "",                                    \
+      "times a health check changed from passing to failing")                            \
+    X(bfd_up, "bfd.sessions_up", GAUGE, "", "starlingd BFD sessions that are up")        \
+    X(bfd_down, "bfd.sessions_down", GAUGE, "", "enabled starlingd BFD sessions that are down")
 
 /* Metrics that both workers and the engine count: struct sl_counters. */
 #define SL_TRAFFIC_METRICS(X)                                                                  \
@@ -139,9 +140,9 @@
     X(pings_answered, "records.pings_answered", COUNTER, "",                                   \
       "PINGs from other nodes that this node answered")                                        \
     X(pings_fastpath, "records.pings_fastpath", COUNTER, "",                                   \
-      "PINGs without updates that were answered from a template")                              \
+      "PINGs without updates that were answered with a prebuilt reply")                        \
     X(seed_key_unknown, "keys.unknown_from_seeds", COUNTER, "",                                \
-      "packets from seeds with an unknown key, before any peer was seen")                      \
+      "seed packets with an unknown key, received before any peer was seen")                   \
     X(relays, "records.relays", COUNTER, "", "indirect probes relayed for other members")      \
     X(syncs_answered, "records.syncs_answered", COUNTER, "", "anti-entropy requests answered") \
     X(view_comparisons, "view.comparisons", COUNTER, "",                                       \
@@ -176,10 +177,11 @@
     X(lcore, "workers.lcore", GAUGE, "", "DPDK lcore ID of the worker")
 
 /* Latency histograms: X(constant, name, help). */
-#define SL_HISTOGRAMS(X)                                                                           \
-    X(PACKET_LATENCY, "packet_latency", "time from receiving a packet to transmitting its reply")  \
-    X(PROBE_RTT, "probe_rtt", "round-trip time of direct probes")                                  \
-    X(CONVERGENCE, "convergence_lag", "time from a change until another member has the same view") \
+#define SL_HISTOGRAMS(X)                                                                          \
+    X(PACKET_LATENCY, "packet_latency", "time from receiving a packet to transmitting its reply") \
+    X(PROBE_RTT, "probe_rtt", "round-trip time of direct probes")                                 \
+    X(CONVERGENCE, "convergence_lag",                                                             \
+      "time from a membership change until another member's view matches")                        \
     X(STATE_AGE, "state_age", "age of key-value updates on arrival")
 
 #define SL_HISTOGRAM_CONSTANT(constant, name, help) SL_HISTOGRAM_##constant,

@@ -15,59 +15,59 @@ __BEGIN_DECLS
  * bounds from sl_config_check(). Options are applied in this order, so max_members and max_pause
  * must precede those whose defaults are derived from them.
  */
-#define SL_PROTOCOL_OPTIONS(X)                                                                   \
-    X(NUMBER, max_members, max_members, NULL,                                                    \
-      "Capacity of the member table, including dead members. It is allocated at startup. Use "   \
-      "the same value on all nodes. The defaults of kv_max_keys, kv_max_bytes, the bandwidth "   \
-      "limits, and eal.memory scale with it.")                                                   \
-    X(SIZE, max_udp_payload, frame_bytes, NULL,                                                  \
-      "Largest UDP payload that this node sends. Use the same value on all nodes, because a "    \
-      "node with a lower limit cannot forward the largest values.")                              \
-    X(NUMBER, kv_max_keys, kv_max_keys, NULL,                                                    \
-      "Maximum number of keys in the key-value store, across all members. Use 0 to disable the " \
-      "store on this node. All nodes should have the same limits.")                              \
-    X(NUMBER, kv_max_member_keys, kv_max_member_keys, NULL,                                      \
-      "Maximum number of keys per member. Must not exceed kv_max_keys.")                         \
-    X(SIZE, kv_max_bytes, kv_max_bytes, NULL,                                                    \
-      "Capacity of the key-value store, across all members. Each key has 32 bytes of overhead. " \
-      "Must be at least 64 times kv_max_keys.")                                                  \
-    X(SIZE, kv_max_member_bytes, kv_max_member_bytes, NULL,                                      \
-      "Maximum total size of one member's keys and values. Must be at least 64 times "           \
-      "kv_max_member_keys.")                                                                     \
-    X(NUMBER, max_events, max_events, NULL,                                                      \
-      "Maximum number of user events stored, across all members, with 128 bytes reserved for "   \
-      "each. An event is delivered for up to 5 minutes and occupies the store for 10. "          \
-      "The node stops sending events when the store is "                                         \
-      "half full, or when its own events fill an eighth of it. Use 0 to disable user events on " \
-      "this node.")                                                                              \
-    X(NUMBER, max_policy_records, max_policy_records, NULL,                                      \
-      "Maximum number of policy records, such as revocations, that this node stores.")           \
-    X(DURATION, max_pause, max_pause_ns, NULL,                                                   \
-      "How long a healthy member can pause without being declared dead.")                        \
-    X(DURATION, zone_timeout, zone_timeout_ns, NULL,                                             \
-      "How long a zone can be unreachable before its members are declared dead. Defaults to "    \
-      "slightly more than 5 minutes.")                                                           \
-    X(CHOICE, gossip_mode, gossip_mode, "push|pull|push-pull",                                   \
-      "Whether a gossip round sends updates (push), requests them (pull), or requests them "     \
-      "only when it has none to send (push-pull).")                                              \
-    X(NUMBER, gossip_fanout, gossip_fanout, NULL,                                                \
-      "Number of peers contacted in each gossip round.")                                         \
-    X(RATE_LIMIT, bandwidth_limit, bandwidth_limit, NULL,                                        \
-      "Maximum rate at which this node sends and receives, averaged over any 3 seconds. A "      \
-      "single second can occasionally exceed it by 25%. Gossip is deferred above half of the "   \
-      "limit, and key-value updates and events get a quarter of it. For benchmarks, `none` "     \
-      "disables both this limit and join_bandwidth_limit.")                                      \
-    X(RATE, join_bandwidth_limit, join_bandwidth_limit, NULL,                                    \
-      "Replaces bandwidth_limit until the node has joined, and during its first minute.")        \
-    X(RATE_LIMIT, message_bandwidth_limit, message_bandwidth_limit, NULL,                        \
-      "Maximum rate at which this node sends messages, in addition to bandwidth_limit. Each "    \
-      "worker accepts 1.25 times this rate from one sender, and 5 times this rate in total. "    \
-      "Use the same value on all nodes.")                                                        \
-    X(DURATION, join_retry_max, join_retry_max_ns, NULL,                                         \
-      "Maximum interval between attempts to reach a seed. The exponential backoff starts at "    \
-      "200ms.")                                                                                  \
-    X(DURATION, dead_retention, dead_retention_ns, NULL,                                         \
-      "How long to remember members that failed, left, or were removed. Must exceed the "        \
+#define SL_PROTOCOL_OPTIONS(X)                                                                     \
+    X(NUMBER, max_members, max_members, NULL,                                                      \
+      "Capacity of the member table, including dead members. The table is allocated at startup. "  \
+      "Use the same value on all nodes. The defaults of kv_max_keys, kv_max_bytes, the bandwidth " \
+      "limits, and eal.memory scale with it.")                                                     \
+    X(SIZE, max_udp_payload, frame_bytes, NULL,                                                    \
+      "Largest UDP payload that this node sends. Use the same value on all nodes, because a "      \
+      "node with a lower limit cannot forward the largest values.")                                \
+    X(NUMBER, kv_max_keys, kv_max_keys, NULL,                                                      \
+      "Maximum number of keys in the key-value store, across all members. Use 0 to disable the "   \
+      "store on this node. All nodes should have the same limits.")                                \
+    X(NUMBER, kv_max_member_keys, kv_max_member_keys, NULL,                                        \
+      "Maximum number of keys per member. Must not exceed kv_max_keys.")                           \
+    X(SIZE, kv_max_bytes, kv_max_bytes, NULL,                                                      \
+      "Capacity of the key-value store, across all members. Each key has 32 bytes of overhead. "   \
+      "Must be at least 64 times kv_max_keys.")                                                    \
+    X(SIZE, kv_max_member_bytes, kv_max_member_bytes, NULL,                                        \
+      "Maximum total size of one member's keys and values. Must be at least 64 times "             \
+      "kv_max_member_keys.")                                                                       \
+    X(NUMBER, max_events, max_events, NULL,                                                        \
+      "Maximum number of user events stored, across all members, with 128 bytes reserved for "     \
+      "each. An event is delivered for up to 5 minutes and occupies the store for 10 minutes. "    \
+      "The node stops sending events when the store is half full, or when its own events fill an " \
+      "eighth of it. Use 0 to disable user events on this node.")                                  \
+    X(NUMBER, max_policy_records, max_policy_records, NULL,                                        \
+      "Maximum number of policy records, such as revocations, that this node stores.")             \
+    X(DURATION, max_pause, max_pause_ns, NULL,                                                     \
+      "How long a healthy member can pause without being declared dead.")                          \
+    X(DURATION, zone_timeout, zone_timeout_ns, NULL,                                               \
+      "How long a zone can be unreachable before its members are declared dead. Defaults to "      \
+      "slightly more than 5 minutes.")                                                             \
+    X(CHOICE, gossip_mode, gossip_mode, "push|pull|push-pull",                                     \
+      "Whether a gossip round sends updates (push), requests them (pull), or requests them "       \
+      "only when it has none to send (push-pull).")                                                \
+    X(NUMBER, gossip_fanout, gossip_fanout, NULL,                                                  \
+      "Number of peers contacted in each gossip round.")                                           \
+    X(RATE_LIMIT, bandwidth_limit, bandwidth_limit, NULL,                                          \
+      "Maximum rate at which this node sends and receives, averaged over any 3 seconds. Within a " \
+      "single second, traffic can occasionally exceed the limit by 25%. Gossip is deferred while " \
+      "traffic exceeds half of the limit. Key-value updates and events can use a quarter of the "  \
+      "limit. For benchmarks, `none` disables both this limit and join_bandwidth_limit.")          \
+    X(RATE, join_bandwidth_limit, join_bandwidth_limit, NULL,                                      \
+      "Limit that applies instead of bandwidth_limit until the node has joined, and during the "   \
+      "node's first minute.")                                                                      \
+    X(RATE_LIMIT, message_bandwidth_limit, message_bandwidth_limit, NULL,                          \
+      "Maximum rate at which this node sends direct messages, which do not count toward "          \
+      "bandwidth_limit. Each worker accepts 1.25 times this rate from one sender, and 5 times "    \
+      "this rate in total. Use the same value on all nodes.")                                      \
+    X(DURATION, join_retry_max, join_retry_max_ns, NULL,                                           \
+      "Maximum interval between attempts to reach a seed. The exponential backoff starts at "      \
+      "200ms.")                                                                                    \
+    X(DURATION, dead_retention, dead_retention_ns, NULL,                                           \
+      "How long to remember members that failed, left, or were removed. Must exceed the "          \
       "longest network partition that the cluster should recover from.")
 
 enum sl_protocol_option {

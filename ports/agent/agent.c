@@ -236,7 +236,8 @@ static int copy_node_options(struct sl_agent *a, const struct sl_agent_options *
                                     "set exactly one of: a key file (create it with `starling "
                                     "keygen FILE`), keys, or insecure mode");
     if (n->v4.port != 0 || n->v6.port != 0 || n->second.port != 0)
-        return sl_node_fail_invalid(errbuf, "an agent has one address; set it with options.listen");
+        return sl_node_fail_invalid(errbuf,
+                                    "an agent has only one address; set it with options.listen");
     a->event = n->event;
     a->context = n->context;
     n->is_insecure = o->is_insecure;
@@ -265,8 +266,8 @@ static int parse_tags(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *
         count += *at == '\n';
     if (count > SL_TAGS_NAMED_MAX)
         return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
-                         "%u tags exceed the limit of %d; publish the others as values", count,
-                         SL_TAGS_NAMED_MAX);
+                         "%u tags exceed the limit of %d; publish the rest as key-value entries",
+                         count, SL_TAGS_NAMED_MAX);
     return rc;
 }
 
@@ -275,7 +276,7 @@ static int publish_tags(struct sl_agent *a, const struct sl_tags_change *tags, c
     const int rc = run_command(a->node, sl_tags_reconfigure, tags, sizeof(*tags));
     if (rc == -ENOTSUP || rc == -EDQUOT || rc == -ENOSPC)
         return sl_node_fail_invalid(errbuf,
-                                    "the tags exceed the quota for values; raise kv_max_keys, "
+                                    "the tags exceed the key-value quota; raise kv_max_keys, "
                                     "kv_max_member_keys, kv_max_bytes, or kv_max_member_bytes");
     return rc;
 }
@@ -452,8 +453,9 @@ static const char *describe_join_error(const struct sl_agent *a, int error)
     if (error == a->join_error)
         return a->join_errbuf;
     if (error == -EKEYREJECTED)
-        return "no member probes this node, which lacks the signature or certificate that they "
-               "have; give it a node key and, if they use an authority, a certificate";
+        return "no member probes this node because it lacks the signature or certificate that "
+               "other members have; give it a node key and, if the cluster uses an authority, a "
+               "certificate";
     return error == -EINPROGRESS ? "the node is still joining" : "the node has stopped";
 }
 

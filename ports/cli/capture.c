@@ -241,7 +241,7 @@ static int print_summary(const struct capture *c)
     if (c->undecrypted > 0)
         fprintf(stderr,
                 "; %" PRIu64 " not decrypted, because their key is not in %s or is a pairwise key "
-                "of signing members",
+                "between two members",
                 c->undecrypted, c->key_file);
     fputc('\n', stderr);
     return SL_CLI_OK;
@@ -309,8 +309,8 @@ static int run_capture(struct sl_cli *cli, int argc, char **argv)
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind]);
     if (output_is_stdout(&c) && (cli->json || isatty(STDOUT_FILENO)))
-        sl_cli_usage(cli, "cannot write packets here: use --output FILE, or pipe the output to "
-                          "`tshark -r -` without --json");
+        sl_cli_usage(cli, "cannot write packets to a terminal or as JSON; use --output FILE, or "
+                          "pipe the output to `tshark -r -` without --json");
     sigemptyset(&mask);
     sigaddset(&mask, SIGINT);
     sigaddset(&mask, SIGTERM);

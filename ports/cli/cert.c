@@ -175,8 +175,8 @@ static int show_certificate(const struct sl_cli *cli, const struct sl_credential
     sl_text_sanitize(cluster, sizeof(cluster), c->cluster);
     sl_text_sanitize(name, sizeof(name), c->name);
     sl_text_sanitize(zone, sizeof(zone), c->zone);
-    printf("Member '%s' in zone '%s' of cluster '%s', until %s%s\n", name, zone, cluster, until,
-           sl_credential_is_signed(c) ? "" : "; the signature is invalid");
+    printf("Member '%s' in zone '%s' of cluster '%s', valid until %s%s\n", name, zone, cluster,
+           until, sl_credential_is_signed(c) ? "" : "; the signature is invalid");
     printf("key     %s\nsigner  %s\n", key, signer);
     return SL_CLI_OK;
 }

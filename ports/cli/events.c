@@ -733,7 +733,7 @@ const struct sl_cli_command sl_cli_events = {
             "this node is joining.\n"
             "\n"
             "When following, a 'resync' event tells the program that it may have missed events\n"
-            "and should read `starling members`. With --up-set, one is also sent after each\n"
+            "and should read `starling members`. With --up-set, 'resync' also follows each\n"
             "failed run. To see which tag changed, use `starling kv watch tag/`.\n"
             "\n"
             "Options:\n"

@@ -83,7 +83,7 @@ const struct sl_cli_command sl_cli_keygen = {
             "\n"
             "Options:\n"
             "  --cipher NAME        AES-128-GCM (default), AES-256-GCM, or ChaCha20-Poly1305.\n"
-            "                       Use the last on CPUs without AES instructions.\n",
+            "                       Use ChaCha20-Poly1305 on CPUs without AES instructions.\n",
     .examples = "  starling keygen new.keys\n",
     .options = keygen_options,
     .run = run_keygen,

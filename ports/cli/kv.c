@@ -44,8 +44,8 @@ static int check_printable(const struct sl_cli *cli, const struct value *value)
     if (!isatty(STDOUT_FILENO) || sl_payload_is_printable(value->bytes, value->count))
         return SL_CLI_OK;
     return sl_cli_fail(cli, SL_CLI_REFUSED,
-                       "a terminal cannot show this value of %zu bytes; write it to a file with "
-                       "--file PATH, or use --json",
+                       "cannot display this value of %zu bytes on a terminal; write it to a file "
+                       "with --file PATH, or use --json",
                        value->count);
 }
 

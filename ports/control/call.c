@@ -90,12 +90,13 @@ static const char *default_error_text(int error)
                  "kv_max_member_bytes, max_events)"},
         {EHOSTUNREACH, "that member is not alive"},
         {EILSEQ, "invalid name: expected UTF-8 without control characters"},
-        {EINPROGRESS, "the previous change is still running"},
+        {EINPROGRESS, "the previous change is still in progress"},
         {EMSGSIZE, "the data does not fit in one packet"},
         {ENOENT, "name not found"},
         {ENOLINK, "the node is neither a candidate nor a voter of the group"},
         {ENOSPC, "this node's key-value table is full ([protocol] kv_max_keys, max_events)"},
-        {ENOSYS, "the node runs inside another program, and only that program can do this"},
+        {ENOSYS,
+         "the node runs inside another program, and only that program can perform this operation"},
         {ENOTCONN, "the node has not joined yet"},
         {ENXIO, "unknown member"},
         {EOPNOTSUPP, "the feature is not enabled on this node"},
@@ -253,7 +254,8 @@ int sl_call_watch(struct sl_call *call)
     struct sl_node_watch *watch = NULL;
     end_watch(call);
     if (!call->is_admin && call->session->readers->watches == SL_WATCHES_MAX / 2)
-        return sl_call_fail(call, EMFILE, "too many watches by read-only clients; stop one first");
+        return sl_call_fail(call, EMFILE,
+                            "too many watches from read-only clients; stop one first");
     const int error = call->node->watch(call->node->context, &call->query, &watch);
     call->watch = error == 0 ? watch : NULL;
     call->session->readers->watches += call->watch != NULL && !call->is_admin;

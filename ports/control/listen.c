@@ -135,11 +135,11 @@ static void add_read_group_acl(const struct sl_control_socket_config *config, co
              permissions[config->mode & 7]);
     acl_t acl = acl_from_text(text);
     if (acl == NULL || acl_set_file(name, ACL_TYPE_ACCESS, acl) != 0)
-        SL_LOG(
-            SL_LOG_NOTICE,
-            "control socket %s: cannot admit the group " READ_GROUP
-            ": %s; if starling-web is to read it, set [control] socket to a file system with ACLs",
-            config->path, strerror(errno));
+        SL_LOG(SL_LOG_NOTICE,
+               "control socket %s: cannot grant access to the group " READ_GROUP
+               ": %s; if starling-web needs access, set [control] socket to a path on a file "
+               "system with ACLs",
+               config->path, strerror(errno));
     acl_free(acl);
 }
 
@@ -229,8 +229,8 @@ static int lock_socket(const struct sl_control_listener *l, char name[LOCK_BYTES
     int fd = sl_lock_file_acquire(name, LOCK_TIMEOUT_MS, &holder);
     if (fd == -EBUSY)
         SL_LOG(SL_LOG_ERROR,
-               "control socket %s: %s has held %s for %d s; end it, or choose another path with "
-               "[control] socket",
+               "control socket %s: %s has held %s for %d s; stop that process, or choose another "
+               "path with [control] socket",
                l->path, holder.text, name, LOCK_TIMEOUT_MS / 1000);
     else if (fd < 0 && fd != -EPERM)
         return log_failure(l->path, "lock it", -fd);

@@ -282,7 +282,7 @@ static int start_member_listing(struct sl_call *call, const struct filter *filte
     if (filter->is_up && node.phase < SL_PHASE_MEMBER)
         return sl_call_fail(call, ENOTCONN,
                             "this node has not joined yet, so it does not know which members are "
-                            "up; `starling info` says why");
+                            "up; run `starling info` for the reason");
     bool *slices = call->memory = calloc(SL_SLICES, sizeof(bool));
     if (slices == NULL)
         return -ENOMEM;
@@ -417,10 +417,11 @@ static const char *check_rotation_safety(const struct sl_node_keys *keys, const 
         return "this node's active key was just removed, so members may no longer respond; try "
                "again in 10 s";
     if (keys->blocker != SL_KEYS_NO_BLOCKER)
-        return "this node has not reached its cluster; `starling info` says why";
+        return "this node has not reached its cluster; run `starling info` for the reason";
     if (keys->behind_count > 0)
         return "some members have different keys or are not responding; install the same key file "
-               "on each and start it, or run `starling remove NAME` if it is permanently down";
+               "on each member and start it, or run `starling remove NAME` for a member that is "
+               "permanently down";
     return NULL;
 }
 

@@ -205,7 +205,7 @@ static void add_path_problems(json_t *list, const struct survey *s)
 {
     json_t *problem = add_problem(list, "unreachable", &s->lost, ARE_LOST);
     append_text(json_object_get(problem, "advice"),
-                "check the routes and firewalls between them and this host: ");
+                "check the routes and firewalls between those members and this host: ");
     append_span(json_object_get(problem, "advice"), "code", "starling doctor");
     /* A plane-down alarm makes per-member reports redundant. */
     for (uint32_t plane = 0; plane < SL_PLANES && !has_alarm(&s->info, ALARM_PLANE, NULL);

@@ -62,7 +62,7 @@ static void close_client(struct sl_control_server *server, struct client *client
     if (client->session.end == SL_CONTROL_END_SLOW) {
         server->counts.ended_slow++;
         SL_LOG(SL_LOG_WARNING,
-               "control socket %s: a reader of events was too slow and was disconnected",
+               "control socket %s: an event subscriber was too slow and was disconnected",
                server->listener.path);
     }
     sl_loop_remove(server->loop, &client->session.source);

@@ -59,8 +59,9 @@ bool sl_service_notify(const char *state)
     int error = send_notification(path, state);
     if (error != 0 && !has_failed)
         SL_LOG(SL_LOG_WARNING,
-               "service manager at %s: cannot send %s: %s; see NotifyAccess of the service", path,
-               state, strerror(error));
+               "service manager at %s: cannot send %s: %s; check NotifyAccess in the service's "
+               "unit file",
+               path, state, strerror(error));
     has_failed = error != 0;
     return error == 0;
 }

@@ -285,7 +285,7 @@ static int check_interface(const struct sl_port_spec *spec, const char *interfac
                            size_t errbuf_size)
 {
     struct scan scan = {.links = NULL};
-    char advice[96] = "use an SR-IOV VF of this NIC, or the port udp";
+    char advice[96] = "use an SR-IOV VF of this NIC, or the udp device";
     const int rc = scan_interface(&scan, interface);
     free(scan.nexthops);
     free(scan.links);
@@ -297,8 +297,8 @@ static int check_interface(const struct sl_port_spec *spec, const char *interfac
     if (!is_in_use(&scan))
         return 0;
     if (spec->kind == SL_PORT_AF_XDP)
-        snprintf(advice, sizeof(advice),
-                 "use af_packet, or for starlingd write af_xdp:%.15s,shared", interface);
+        snprintf(advice, sizeof(advice), "use af_packet, or af_xdp:%.15s,shared (starlingd only)",
+                 interface);
     return sl_errorf(
         EADDRINUSE, errbuf, errbuf_size,
         "port %s: the kernel has %s, and would lose the traffic that arrives on %s; %s", spec->text,

@@ -118,8 +118,8 @@ static const char *receive_queue_hint(const struct sl_port_config *config, int e
     if (error == -EBUSY)
         return "another process is using it";
     return config->spec.kind == SL_PORT_AF_XDP
-               ? "if the MTU is above 3300, set the interface's MTU to 1500 (with a veth, also at "
-                 "its other end), or use af_packet; else try fewer workers"
+               ? "if the MTU is above 3300, set the interface's MTU to 1500 (on both ends of a "
+                 "veth), or use af_packet; otherwise try fewer workers"
                : "try fewer workers";
 }
 
@@ -177,7 +177,7 @@ static int set_mtu(struct sl_port *port, const struct sl_port_config *config)
         error = rte_eth_dev_set_mtu(port->ethdev_id, config->mtu);
     if (error != 0 && error != -ENOTSUP)
         return log_port_error(config, error, "cannot set the MTU",
-                              "choose a smaller one or leave it 0");
+                              "choose a smaller MTU, or use 0 for the device's MTU");
     return 0;
 }
 
@@ -270,9 +270,9 @@ static int start_device(struct sl_port *port, const struct sl_port_config *confi
         rte_eth_promiscuous_enable(port->ethdev_id);
     int error = rte_eth_dev_start(port->ethdev_id);
     if (error == -1 && config->spec.kind == SL_PORT_MEMIF) /* the driver gives no errno */
-        return log_port_error(
-            config, -ENOTCONN, "cannot reach a server at this socket",
-            "start it first and let this user write the socket, or add ,role=server");
+        return log_port_error(config, -ENOTCONN, "cannot reach a server at this socket",
+                              "start the server first and give this user write access to the "
+                              "socket, or add ,role=server");
     if (error)
         return log_port_error(config, error, "cannot start the device",
                               "see the driver's errors above");

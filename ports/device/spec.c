@@ -21,9 +21,9 @@
 #include "ports/device/xdp_program.h"
 #include "ports/os/plain_text.h"
 
-#define FORMS                                                          \
-    "write udp, eth0, pci:0000:3b:00.0, af_packet:eth1, af_xdp:eth1, " \
-    "memif:/run/x.sock or ring, then ,option=value..."
+#define FORMS                                                                                  \
+    "expected udp, eth0, pci:0000:3b:00.0, af_packet:eth1, af_xdp:eth1, memif:/run/x.sock or " \
+    "ring, then ,option=value..."
 
 static const struct {
     const char *name;
@@ -214,10 +214,10 @@ int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *errbuf
     if (length >= sizeof(spec->text) ||
         copy_part(spec->device, sizeof(spec->device), device, device_bytes) ||
         copy_part(spec->options, sizeof(spec->options), options, strlen(options)))
-        return sl_errorf(
-            EINVAL, errbuf, errbuf_size,
-            "port \"%.64s...\": too long; a device has at most %zu characters, options %zu", shown,
-            sizeof(spec->device) - 1, sizeof(spec->options) - 1);
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
+                         "port \"%.64s...\": too long; the limit is %zu characters for the device "
+                         "and %zu for options",
+                         shown, sizeof(spec->device) - 1, sizeof(spec->options) - 1);
     const char *wrong = check_device(spec);
     if (wrong) {
         sl_port_spec_redact(spec->device);
@@ -519,7 +519,7 @@ static int check_packet_size(const struct check_context *a)
     if (spec->kind == SL_PORT_AF_PACKET && given != NULL &&
         strtoul(given + strlen("framesz="), NULL, 10) < sl_port_spec_mbuf_data_size(spec))
         return fail_check(a, EMSGSIZE,
-                          "framesz is too small for packets of %u bytes; leave it out or set %u",
+                          "framesz is too small for packets of %u bytes; omit it or set it to %u",
                           spec->packet_bytes, sl_port_spec_mbuf_data_size(spec));
     return 0;
 }

@@ -65,9 +65,9 @@ static struct sl_address_choice select_by_route(const struct sl_address_query *q
     if (q->is_named && q->attempt >= q->seed_count)
         c = (struct sl_address_choice){
             sl_own_address_by_index(q->interface, is_v6, q->attempt - q->seed_count),
-            "a seed name refers to this host, possibly on that network", ""};
+            "a seed name refers to this host, possibly in this subnet", ""};
     else if (c.own.is_guess)
-        c = (struct sl_address_choice){c.own, "no route suggests a better one", ""};
+        c = (struct sl_address_choice){c.own, "no route indicates a better address", ""};
     if (!needs_family)
         c.own = (struct sl_own_address){.set = false};
     return c;

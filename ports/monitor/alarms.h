@@ -88,7 +88,7 @@ __BEGIN_DECLS
       "The policy cache cannot be written, so a restart could lose revocations.")                  \
     X(DRAIN_SAVE_FAILED, "drain-save-failed", WARNING,                                             \
       "The drain or maintenance state cannot be saved and would not survive a restart.")           \
-    X(CHECK_FAILED, "check-failed", ERROR, "A health check of this node is failing.")              \
+    X(CHECK_FAILED, "check-failed", ERROR, "A health check on this node is failing.")              \
     X(BFD_SESSION_DOWN, "bfd-session-down", WARNING,                                               \
       "A BFD session has been down for three seconds.")                                            \
     X(HOOK_FAILED, "hook-failed", WARNING, "The hook program cannot be started or keeps failing.") \
@@ -105,7 +105,7 @@ __BEGIN_DECLS
       "A configured candidate or voter is not a known member.")                                    \
     X(NO_OWNER, "no-owner", ERROR, "No node is serving a VIP group.")                              \
     X(DUPLICATE_VIP, "duplicate-vip", ERROR,                                                       \
-      "Another host responds for a VIP that this node owns.")                                      \
+      "Another host is also using a VIP that this node owns.")                                     \
     X(FAILOVER_MISMATCH, "failover-mismatch", WARNING,                                             \
       "A candidate or voter has different failover settings.")                                     \
     X(POLICY_STALE, "policy-stale", WARNING,                                                       \

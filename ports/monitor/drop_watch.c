@@ -74,10 +74,11 @@ struct rule {
 #define TABLE_FULL_ADVICE "raise protocol.max_members on every node with a rolling restart"
 
 static const struct rule rules[SL_DROP_COUNT] = {
-    [SL_DROP_CLUSTER_MISMATCH] = {SL_ALARM_CLUSTER_MISMATCH, false, "",
-                                  "dropping packets from a cluster with a different name",
-                                  "compare cluster.name on both nodes; if the sender belongs to "
-                                  "another cluster, correct its join.seeds; then restart it"},
+    [SL_DROP_CLUSTER_MISMATCH] =
+        {SL_ALARM_CLUSTER_MISMATCH, false, "",
+         "dropping packets from a cluster with a different name",
+         "compare cluster.name on both nodes; if the sender belongs to another cluster, correct "
+         "its join.seeds; then restart the changed node"},
     [SL_DROP_UNENCRYPTED] = {SL_ALARM_ENCRYPTION_MISMATCH, false, "",
                              "dropping unencrypted packets",
                              "the sender has security.encryption = off; turn encryption on, copy a "
@@ -90,13 +91,13 @@ static const struct rule rules[SL_DROP_COUNT] = {
     [SL_DROP_AUTH_FAILED] =
         {SL_ALARM_AUTH_FAILED, true, "",
          "dropping forged or corrupted packets that fail authentication",
-         "find the sending program on that host (`ss -uapn`) and stop it; if there is none, a "
-         "device on the path is corrupting packets or another host is using that address"},
+         "find the sending program on the source host (`ss -uapn`) and stop it; if there is none, "
+         "a device on the path is corrupting packets or another host is using that address"},
     [SL_DROP_CLAIM_UNSIGNED] = {SL_ALARM_SIGNING_INCOMPLETE, false, "others",
                                 "this node cannot join because it requires signatures and the "
                                 "responding members do not sign",
                                 "set security.signing = permissive on this node and restart it, "
-                                "then do the same on each of the others"},
+                                "then do the same on every other member"},
     [SL_DROP_GRO_COALESCED] =
         {SL_ALARM_GRO_ENABLED, false, "path",
          "GRO on the path is coalescing UDP packets, and the node drops coalesced packets",
@@ -114,7 +115,7 @@ static const struct rule rules[SL_DROP_COUNT] = {
     [SL_DROP_STATE_FULL] =
         {SL_ALARM_STATE_FULL, false, "",
          "this node reached a storage limit and is rejecting keys, events, or policy records",
-         "`starling members` shows the affected members; write less, or raise max_events, "
+         "`starling members` shows the affected members; store less data, or raise max_events, "
          "kv_max_keys, kv_max_bytes, kv_max_member_keys, kv_max_member_bytes or max_policy_records "
          "in [protocol] on every node with a rolling restart"},
     [SL_DROP_MESSAGE_RATE] = {SL_ALARM_MESSAGES_DROPPED, false, "",

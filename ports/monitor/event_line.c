@@ -238,11 +238,10 @@ static bool format_identity_event(struct sl_event_line *line, const struct sl_fe
                     e->name);
         return true;
     case SL_EVENT_NAME_IN_USE:
-        set_message(
-            line, SL_LOG_ERROR,
-            "the name '%s' is already in use at %s; this node will join once that node is gone, or "
-            "you can give it a unique node.name",
-            e->name, sl_endpoint_text(&e->endpoint).text);
+        set_message(line, SL_LOG_ERROR,
+                    "the name '%s' is already in use at %s; this node will join once the other "
+                    "node is gone; to join now, set a unique node.name",
+                    e->name, sl_endpoint_text(&e->endpoint).text);
         return true;
     case SL_EVENT_ADDRESS_CONFLICT:
         format_address_conflict(line, e);

@@ -34,11 +34,11 @@ static void check_own_signature(const struct sl_engine *engine, struct sl_alarms
 {
     if (sl_alarms_is_active(alarms, SL_ALARM_INBOUND_BLOCKED) &&
         sl_engine_is_unsigned_among_signers(engine))
-        sl_alarms_raise(
-            alarms, SL_ALARM_SIGNING_INCOMPLETE, "self", 0,
-            "give it a signing key (`starling cert keygen`), and a certificate if they "
-            "have an authority; for starlingd, set security.signing = on",
-            "this node lacks the signature or certificate that others have, so they may reject it");
+        sl_alarms_raise(alarms, SL_ALARM_SIGNING_INCOMPLETE, "self", 0,
+                        "give this node a signing key (`starling cert keygen`), and a certificate "
+                        "if the cluster has an authority; for starlingd, set security.signing = on",
+                        "this node lacks the signature or certificate that other members have, so "
+                        "they may reject this node");
     else
         sl_alarms_clear(alarms, SL_ALARM_SIGNING_INCOMPLETE, "self");
 }
@@ -90,11 +90,11 @@ void sl_monitor_report_pools(struct sl_alarms *alarms, uint32_t outgrown_count)
     if (outgrown_count == 0)
         sl_alarms_clear(alarms, SL_ALARM_POOL_UNDERSIZED, NULL);
     else
-        sl_alarms_raise(
-            alarms, SL_ALARM_POOL_UNDERSIZED, "", 0,
-            "recreate the pool with a larger table size, the same on all nodes; this remaps all "
-            "hashes once",
-            "a pool has more members than a quarter of its table size, so its load is uneven");
+        sl_alarms_raise(alarms, SL_ALARM_POOL_UNDERSIZED, "", 0,
+                        "recreate the pool with a larger table size, using the same size on all "
+                        "nodes; resizing remaps all hashes once",
+                        "a pool's load is uneven because its lookup table has fewer than four "
+                        "entries per member");
 }
 
 void sl_monitor_report_failure(struct sl_alarms *alarms, const char *reason)

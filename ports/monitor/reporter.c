@@ -147,9 +147,10 @@ static void report_left(struct sl_reporter *r, const struct sl_feed_event *event
     uint64_t informed = stats.engine.leave_notified_members;
     uint32_t others = sl_node_live_count(&info);
     if (stats.engine.leave_incomplete != 0)
-        sl_log_event_line(SL_LOG_WARNING, &fields,
-                          "left before all user events were sent, so the last ones are lost; after "
-                          "a burst of events, wait a few seconds before stopping the node");
+        sl_log_event_line(
+            SL_LOG_WARNING, &fields,
+            "left the cluster before all user events were sent, so the last ones are lost; after a "
+            "burst of events, wait a few seconds before stopping the node");
     if (informed > 0)
         sl_log_event_line(SL_LOG_NOTICE, &fields,
                           "left the cluster: %" PRIu64 " of %u other members were informed",
@@ -227,8 +228,8 @@ static void check_state_throttling(struct sl_reporter *r, uint64_t gap_ns)
     if (r->throttled_polls >= THROTTLE_POLLS)
         sl_alarms_raise(
             &r->alarms, SL_ALARM_STATE_THROTTLED, "", THROTTLE_ALARM_TTL_NS,
-            "write less often, use smaller values, or raise protocol.bandwidth_limit on every node "
-            "with a rolling restart",
+            "update keys less often, use smaller values, or raise protocol.bandwidth_limit on "
+            "every node with a rolling restart",
             "key updates are delayed because members write faster than the bandwidth limit allows");
 }
 

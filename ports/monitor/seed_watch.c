@@ -115,9 +115,9 @@ struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,
 
 /* ---- alarms ---- */
 
-#define MANUAL_JOIN_ADVICE                                                                 \
-    "check that the seeds run with this key and cluster name, and that the program calls " \
-    "sl_node_join() and passes all received packets to sl_node_receive() or sl_dpdk_rx()"
+#define MANUAL_JOIN_ADVICE                                                                       \
+    "check that the seeds are running with the same key and cluster name, and that the program " \
+    "calls sl_node_join() and passes all received packets to sl_node_receive() or sl_dpdk_rx()"
 
 /*
  * Members ignore frames sealed with an unknown key, so a wrong key is indistinguishable from

@@ -54,8 +54,8 @@ void sl_swap_watch_poll(struct sl_alarms *alarms, const struct sl_node_access *n
         sl_alarms_raise(alarms, SL_ALARM_PLANES_SWAPPED, "", 0,
                         "swap the [port] and [port.b] sections on the node that differs from the "
                         "others, and restart it; `starling members --paths` shows each path",
-                        "the two ports seem swapped: this node's address in plane b, %s, is in "
-                        "the network of plane a of member '%s', which has %s in plane b",
+                        "the two ports seem swapped: this node's address in plane b, %s, is in the "
+                        "plane a subnet of member '%s', whose plane b address is %s",
                         sl_endpoint_text(&self->second).text, swapped->name,
                         sl_endpoint_text(&swapped->second).text);
 }

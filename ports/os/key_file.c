@@ -44,8 +44,8 @@ static int report_read_error(const char *path, int error, char *errbuf)
                          path, path);
     if (error == EACCES)
         return sl_errorf(EACCES, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
-                         "key file %s: user %u may not read it; run as root, or make this user the "
-                         "owner of the file and its directory (`chown %u`)",
+                         "key file %s: user %u is not permitted to read it; run as root, or make "
+                         "this user the owner of the file and its directory (`chown %u`)",
                          path, geteuid(), geteuid());
     const char *reason =
         error == EISDIR      ? SL_EISDIR_TEXT

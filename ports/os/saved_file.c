@@ -68,5 +68,5 @@ const char *sl_saved_file_strerror(int error)
 {
     if (error == -ETIMEDOUT)
         return "the disk is not responding";
-    return error == -EWOULDBLOCK ? "another node uses it" : strerror(-error);
+    return error == -EWOULDBLOCK ? "another node is using the file" : strerror(-error);
 }

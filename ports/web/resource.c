@@ -64,8 +64,8 @@ static int check_enough_peers(struct sl_cli *cli)
         return SL_CLI_OK;
     return sl_cli_fail(
         cli, SL_CLI_REFUSED,
-        "this node knows %u other members, but its seeds resolve to %u other addresses; check that "
-        "the key and cluster.name match and that UDP is not blocked",
+        "this node knows of %u other members, but its seeds resolve to %u other addresses; check "
+        "that the key and cluster.name match and that UDP is not blocked",
         (unsigned)others, (unsigned)addresses);
 }
 

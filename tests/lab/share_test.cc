@@ -91,7 +91,7 @@ TEST_F(Share, ExclusiveModeRejectsInterfaceWithHostAddress)
         node.start({EXCLUSIVE});
         EXPECT_EQ(node.process().wait_exit(), 1);
         EXPECT_TRUE(node.logs("the kernel has " + address));
-        EXPECT_TRUE(node.logs("write af_xdp:eth0,shared"));
+        EXPECT_TRUE(node.logs("or af_xdp:eth0,shared"));
         net().bash("ip -n ${LAB}1 address flush dev eth0 to " + address);
     }
     node.start({EXCLUSIVE});

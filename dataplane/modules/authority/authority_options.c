@@ -30,24 +30,25 @@ static const struct sl_option options[] = {
               "File that caches policy records, so that they survive a restart while the store is "
               "unreachable. Each node needs its own file. Leave it empty to disable the cache."),
     SL_OPTION("authority", "on_revoked", CHOICE, on_revoked, 0, 0, "drain|exit", "drain", NULL,
-              "Action to take when this node is revoked. `drain` drains until the revocation is "
-              "lifted. `exit` drains and then exits with status 5 after 10 seconds, or after 1 "
-              "minute if the node has just started."),
-    SL_OPTION("authority", "on_stale", CHOICE, config.on_stale, 0, 0, "grace|drain|serve", "grace",
-              NULL,
-              "Action to take when no member has reached the store for stale_after. `grace` keeps "
-              "serving until grace_period ends, `drain` drains immediately, and `serve` keeps "
-              "serving indefinitely. Known revocations are always enforced."),
+              "Action to take when this node is revoked. `drain` keeps the node drained until the "
+              "revocation is lifted. `exit` drains and then exits with status 5 after 10 seconds, "
+              "or after 1 minute if the node has just started."),
+    SL_OPTION(
+        "authority", "on_stale", CHOICE, config.on_stale, 0, 0, "grace|drain|serve", "grace", NULL,
+        "Action to take when no member has reached the policy store for the time set in "
+        "stale_after. `grace` keeps serving until grace_period ends, `drain` drains immediately, "
+        "and `serve` keeps serving indefinitely. Known revocations are always enforced."),
     SL_OPTION(
         "authority", "degraded_after", DURATION, config.fresh_ns, 0, UINT64_MAX, NULL, "5s", NULL,
-        "Time without contact with the store after which the policy is reported as degraded."),
+        "How long the policy store can be unreachable before the policy is reported as degraded."),
     SL_OPTION("authority", "stale_after", DURATION, config.stale_ns, 0, UINT64_MAX, NULL, "60s",
               NULL,
-              "Time without contact with the store after which the policy is stale and on_stale "
-              "applies."),
-    SL_OPTION(
-        "authority", "grace_period", DURATION, config.grace_ns, 0, UINT64_MAX, NULL, "5m", NULL,
-        "Time without contact with the store after which the node drains, if on_stale is grace."),
+              "How long the policy store can be unreachable before the policy is considered stale "
+              "and the node takes the on_stale action."),
+    SL_OPTION("authority", "grace_period", DURATION, config.grace_ns, 0, UINT64_MAX, NULL, "5m",
+              NULL,
+              "How long the policy store can be unreachable before the node drains. Applies only "
+              "if on_stale is grace."),
 };
 
 static int check_options(const struct sl_option_check *c)

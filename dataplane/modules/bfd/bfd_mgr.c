@@ -120,8 +120,8 @@ static void report_wrong_interface(const struct sl_options *options, uint32_t in
              upper, options->vlan != 0 ? " and port.vlan = 0" : "");
     sl_alarms_raise(
         alarms, SL_ALARM_BFD_REJECTED, "", 0, advice,
-        "bfdd peer %s has no BFD session because it is on %s, an upper interface of port %s", peer,
-        upper, options->port.text);
+        "bfdd peer %s has no BFD session because it is on %s, an interface stacked on port %s",
+        peer, upper, options->port.text);
 }
 
 void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_options *options,

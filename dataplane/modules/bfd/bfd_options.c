@@ -26,7 +26,7 @@ static const struct sl_option options[] = {
         "bfd", "peers", prefixes, bfd.peers, "", NULL,
         "Addresses of directly connected BFD peers, for static sessions that do not involve FRR."),
     SL_OPTION("bfd", "interval", DURATION, bfd.interval_ns, 0, UINT64_MAX, NULL, "300ms", NULL,
-              "Transmit and receive interval of the sessions with `peers`."),
+              "Transmit and receive interval of the static sessions listed in bfd.peers."),
     SL_OPTION("bfd", "multiplier", NUMBER, bfd.multiplier, 1, 255, NULL, "3", NULL,
               "Detection multiplier: the number of intervals without a BFD packet before a session "
               "goes down."),
@@ -35,17 +35,17 @@ static const struct sl_option options[] = {
               "Interval between echo packets, which the forwarding plane of each peer loops back. "
               "Use 0 to disable echo mode; see starlingd(8)."),
     SL_OPTION("bfd", "auth", CHOICE, bfd.auth, 0, 0, "none|sha1|meticulous_sha1", "none", NULL,
-              "Authentication type of the sessions with `peers` (RFC 5880, section 6.7.4). "
-              "meticulous_sha1 also prevents replay attacks."),
+              "Authentication type of the static sessions listed in bfd.peers (RFC 5880, section "
+              "6.7.4). meticulous_sha1 also prevents replay attacks."),
     SL_OPTION("bfd", "key_id", NUMBER, bfd.key_id, 0, 255, NULL, "1", NULL,
               "Authentication key ID, which must match on both ends. Change it whenever you change "
               "the password."),
     SL_OPTION("bfd", "password_file", STRING, bfd.password_file, 0, 255, NULL, "", NULL,
               "File whose first line is the authentication password, 1 to 20 bytes long."),
-    SL_OPTION_OF_LIST(
-        "bfd", "gossip_peers", prefixes, bfd.by_gossip, "", NULL,
-        "Addresses or prefixes of peers whose session state comes from gossip instead of BFD "
-        "packets. Such a session is up while the peer is an up member; see starlingd(8)."),
+    SL_OPTION_OF_LIST("bfd", "gossip_peers", prefixes, bfd.by_gossip, "", NULL,
+                      "Addresses or prefixes of peers whose session state comes from gossip "
+                      "instead of BFD packets. Each of these sessions is up as long as the peer is "
+                      "a cluster member that is up; see starlingd(8)."),
 };
 
 #define BFD_INTERVAL_MIN_NS 1000000ull

@@ -18,18 +18,23 @@
 
 static const struct sl_option keys[SL_CHECK_KEYS] = {
     OPTION("pid_file", STRING, pid_file, 0, 255, NULL, "",
-           "PID file of a process that must be running. Its exit fails the check immediately."),
+           "PID file of a process that must be running. The check fails as soon as the process "
+           "exits."),
     OPTION("tcp", STRING, tcp, 0, 255, NULL, "", "HOST:PORT that must accept a TCP connection."),
     OPTION("http", STRING, http, 0, 255, NULL, "", "URL that must return a 2xx or 3xx status."),
-    OPTION("command", STRING, command, 0, 255, NULL, "", "Shell command that must exit with 0."),
+    OPTION("command", STRING, command, 0, 255, NULL, "",
+           "Shell command that must exit with status 0."),
     OPTION("user", STRING, user, 0, 63, NULL, "",
-           "User who runs the check. See CHECKS in starlingd(8) for the default."),
+           "User to run the check as. See CHECKS in starlingd(8) for the default."),
     OPTION("interval", DURATION, interval_ns, 0, UINT64_MAX, NULL, "1s",
-           "Time between two runs, from 50ms to 1h."),
+           "Interval between runs of the check, from 50ms to 1h."),
     OPTION("timeout", DURATION, timeout_ns, 0, UINT64_MAX, NULL, "1s",
-           "Time after which a run is killed and counts as failed, from 50ms to 1h."),
-    OPTION("rise", NUMBER, rise, 1, 100, NULL, "2", "Consecutive successes needed to recover."),
-    OPTION("fall", NUMBER, fall, 1, 100, NULL, "3", "Consecutive failures that fail the check."),
+           "Time limit for one run of the check, from 50ms to 1h. A run that takes longer is "
+           "killed and counts as a failure."),
+    OPTION("rise", NUMBER, rise, 1, 100, NULL, "2",
+           "Number of consecutive successful runs before a failing check is considered healthy."),
+    OPTION("fall", NUMBER, fall, 1, 100, NULL, "3",
+           "Number of consecutive failed runs before the check is considered failing."),
     OPTION("scope", CHOICE, is_vip_only, 0, 0, "node|vip", "node",
            "What a failure affects: the whole node, or only the VIP groups that list the check."),
 };
@@ -104,7 +109,7 @@ static const char *find_error(const struct sl_options *o, const struct sl_check_
     if (c->timeout_ns < DURATION_NS_MIN || c->timeout_ns > DURATION_NS_MAX)
         return "timeout: must be between 50ms and 1h";
     if (!c->is_vip_only && o->config.kv_max_keys == 0)
-        return "cannot announce the result with protocol.kv_max_keys = 0; raise it";
+        return "cannot announce check results with protocol.kv_max_keys = 0; set it above 0";
     return NULL;
 }
 

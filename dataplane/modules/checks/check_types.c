@@ -126,7 +126,7 @@ static void become_user(const char *name)
         fail(name, "no such user");
     if (user->pw_uid != geteuid() && (initgroups(name, user->pw_gid) != 0 ||
                                       setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0))
-        fail("cannot change the user", strerror(errno));
+        fail("cannot switch to the check's user", strerror(errno));
     setenv("HOME", user->pw_dir, 1);
     setenv("USER", name, 1);
     setenv("LOGNAME", name, 1);

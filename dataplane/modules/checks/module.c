@@ -70,7 +70,8 @@ static int start_runner(struct sl_daemon *d)
     source.fd = sl_check_runner_start(checks, d->reload.argc, d->reload.argv);
     if (source.fd >= 0)
         return 0;
-    SL_LOG(SL_LOG_ERROR, "cannot start the check runner: %s; raise the limits of this process",
+    SL_LOG(SL_LOG_ERROR,
+           "cannot start the check runner: %s; raise the resource limits of this process",
            strerror(-source.fd));
     return source.fd;
 }
@@ -126,10 +127,10 @@ static void update_alarms(struct sl_alarms *alarms)
         if (c->is_passing)
             sl_alarms_clear(alarms, SL_ALARM_CHECK_FAILED, c->name);
         else if (c->output[0] != '\0' && raised++ < ALARMS_MAX)
-            sl_alarms_raise(alarms, SL_ALARM_CHECK_FAILED, c->name,
-                            MISSED_HEARTBEATS_MAX * SL_SECOND_NS,
-                            "repair the service; if it works, see CHECKS in starlingd(8)",
-                            "check '%s' failed: %s", c->name, c->output);
+            sl_alarms_raise(
+                alarms, SL_ALARM_CHECK_FAILED, c->name, MISSED_HEARTBEATS_MAX * SL_SECOND_NS,
+                "repair the service; if the service is healthy, see CHECKS in starlingd(8)",
+                "check '%s' failed: %s", c->name, c->output);
     }
 }
 
@@ -150,7 +151,7 @@ static void poll_runner(struct sl_source *s, short ready)
     if (ready != 0)
         receive_report();
     else if (s->fd >= 0 && ++missed_heartbeats >= MISSED_HEARTBEATS_MAX)
-        fail_all("the check runner does not respond");
+        fail_all("the check runner is not responding");
     s->due_ns = sl_loop_now_ns() + SL_CHECK_HEARTBEAT_MS * 1000000ull;
     announce_failed_checks(d); /* if the command ring is full, the next run retries */
     update_alarms(&d->reporter.alarms);

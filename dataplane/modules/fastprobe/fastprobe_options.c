@@ -35,8 +35,8 @@ static const struct sl_option options[] = {
               "Interval between probes to each neighbor, from 3ms to 50ms. bandwidth_limit and "
               "join_bandwidth_limit must allow for this traffic on both ends."),
     SL_OPTION("fast_probe", "multiplier", NUMBER, fastprobe.multiplier, 2, 50, NULL, "3", NULL,
-              "Number of intervals without a reply before a neighbor is declared down. A pause "
-              "that is one interval shorter is tolerated."),
+              "Number of intervals without a reply before a neighbor is declared down. A neighbor "
+              "can pause for one interval less than this number without being declared down."),
 };
 
 static int check_options(const struct sl_option_check *c)

@@ -30,10 +30,10 @@ static void check_interface_fence(const struct sl_doctor *d, struct sl_findings 
     struct sl_process_name holder;
     const bool is_wanted = (d->has & SL_HAS_NODE) != 0 && needs_fence(&d->options, link);
     if (filter.state == SL_FILTER_MISSING && is_wanted)
-        sl_finding_add(
-            f, SL_LOG_ERROR,
-            "interface %s has no fence, but a VIP requires one; restart the node and check its log",
-            link);
+        sl_finding_add(f, SL_LOG_ERROR,
+                       "interface %s has no fence (tc filter), but a VIP requires one; restart the "
+                       "node and check its log",
+                       link);
     else if (filter.state == SL_FILTER_BEHIND && is_wanted)
         sl_finding_add(
             f, SL_LOG_WARNING,
@@ -43,9 +43,9 @@ static void check_interface_fence(const struct sl_doctor *d, struct sl_findings 
     else if (!is_wanted && filter.state != SL_FILTER_MISSING &&
              !sl_address_lock_is_fence_held(&holder))
         sl_finding_add(f, SL_LOG_WARNING,
-                       "interface %s has the fence of a node that no longer runs, which blocks its "
-                       "VIPs on this host; start the node, or run `starling vip remove-fence` if "
-                       "no other host can have these addresses",
+                       "interface %s has the fence of a node that no longer runs, and the fence "
+                       "blocks that node's VIPs on this host; start the node, or run `starling vip "
+                       "remove-fence` if no other host can have these addresses",
                        link);
 }
 

@@ -115,9 +115,9 @@ static const struct sl_option options[] = {
               "starlingd(8)."),
     SL_OPTION("failover", "lease_duration", DURATION, ownership.lease_duration_ns, 0, UINT64_MAX,
               NULL, "0", NULL,
-              "Lease duration, from 100ms to 4s. This is the approximate failover time, and an "
-              "owner tolerates pauses of half this value. Use 0 for the profile's default: 300ms "
-              "for fast, 1s for lan, and 4s for wan."),
+              "Lease duration, from 100ms to 4s. This is the approximate failover time. The owner "
+              "can pause for up to half this time without losing the lease. Use 0 for the "
+              "profile's default: 300ms for fast, 1s for lan, and 4s for wan."),
 };
 
 /* Options of a [vip NAME] section. The offsets refer to group 0. */
@@ -131,11 +131,11 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
               "partition elects its own owner, as in VRRP."),
     SL_OPTION("vip", "preempt_delay", DURATION, leases[0].preempt_delay_ns, 0, UINT64_MAX, NULL,
               "0", NULL,
-              "How long a higher-priority candidate waits after it recovers before it preempts the "
-              "owner. Use 0 to disable preemption."),
+              "Time that a recovered higher-priority candidate waits before taking the group from "
+              "the current owner. Use 0 to disable preemption."),
     SL_OPTION("vip", "address", PREFIX4, groups[0].v4, 0, 0, NULL, "", NULL,
-              "Virtual IPv4 address. A group without an address only elects an owner, which other "
-              "programs can act on."),
+              "Virtual IPv4 address. A group without an address only elects an owner, and other "
+              "programs can act on the result."),
     SL_OPTION("vip", "address6", PREFIX6, groups[0].v6, 0, 0, NULL, "", NULL,
               "Virtual IPv6 address."),
     SL_OPTION("vip", "interface", STRING, groups[0].interface, 0, 15, NULL, "", NULL,
@@ -144,8 +144,8 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
               "discovery, and ping for the addresses."),
     SL_OPTION_OF_LIST("vip", "uplinks", uplinks, groups[0].uplinks, "", NULL,
                       "Other interfaces that receive traffic for the addresses, for example when "
-                      "they are on lo and advertised with BGP. These interfaces are also fenced, "
-                      "and at least one must have carrier."),
+                      "the addresses are on lo and advertised with BGP. These interfaces are also "
+                      "fenced, and at least one must have carrier."),
     SL_OPTION("vip", "manage_address", CHOICE, groups[0].assign, 0, 0, "no|yes", "yes", NULL,
               "Add and remove the addresses on the interface. Disable this if another program, "
               "such as keepalived, manages them. The fence still blocks the addresses while this "
@@ -159,12 +159,13 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
     SL_OPTION("vip", "track_ip6", GATEWAY6, groups[0].v6, 0, 0, NULL, "", NULL,
               "IPv6 address to ping; see track_ip."),
     SL_OPTION("vip", "track_interval", DURATION, groups[0].track_interval_ns, 0, UINT64_MAX, NULL,
-              "1s", NULL, "Time between two pings to a tracked address, from 50ms to 1h."),
-    SL_OPTION("vip", "track_fall", NUMBER, groups[0].track_fall, 3, 100, NULL, "3", NULL,
-              "Consecutive lost pings after which the owner considers a tracked address down."),
+              "1s", NULL, "Interval between pings to a tracked address, from 50ms to 1h."),
+    SL_OPTION(
+        "vip", "track_fall", NUMBER, groups[0].track_fall, 3, 100, NULL, "3", NULL,
+        "Number of consecutive lost pings after which the owner considers a tracked address down."),
     SL_OPTION_OF_LIST("vip", "checks", checks, groups[0].checks, "", NULL,
-                      "Names of [check NAME] sections. If one fails, the node releases the group, "
-                      "even if no other candidate can take it."),
+                      "Names of [check NAME] sections. If any of these checks fails, the node "
+                      "releases the group, even if no other candidate can take it."),
 };
 
 /* Return the option's index in group_keys, or -1. */
@@ -338,10 +339,9 @@ static int check_interfaces(const struct check *c)
             "list the interfaces that receive traffic for the address on lo, such as eth0, eth1");
     if (sl_group_is_fenced(g) && port->kind == SL_PORT_AF_XDP && !port->is_shared &&
         strcmp(g->interface, port->device) == 0)
-        return group_error(
-            c, "interface",
-            "AF_XDP takes all traffic on this interface from the kernel; remove this "
-            "option or add ',shared' to port.device");
+        return group_error(c, "interface",
+                           "AF_XDP diverts all traffic on this interface away from the kernel; "
+                           "remove this option or add ',shared' to port.device");
     return 0;
 }
 

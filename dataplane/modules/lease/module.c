@@ -120,7 +120,7 @@ static const char *voter_change_advice(int refusal)
         return "add or remove one name, and raise voters_version by 1; restart a node that has "
                "skipped a version";
     if (refusal == -EHOSTUNREACH)
-        return "too few of them respond; start the new voter with this list, wait 4 s, and reload "
+        return "too few voters respond; start the new voter with this list, wait 4 s, and reload "
                "again. Remove a voter only if a majority remains without it";
     return "all candidates and a majority of voters must have had the current list for 4 s; reload "
            "them first, then reload this node again";

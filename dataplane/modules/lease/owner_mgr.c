@@ -419,8 +419,8 @@ static const struct {
 } PROBLEMS[] = {
     [SL_VIP_PROC_FENCE_NOT_FIRST] =
         {"another filter runs before the fence and may let packets bypass it on",
-         "check `tc filter show dev INTERFACE ingress` (and `egress`) and `bpftool "
-         "net`; that filter must pass packets on to the next one"},
+         "check `tc filter show dev INTERFACE ingress` (and `egress`) and `bpftool net`; the other "
+         "filter must pass packets on to the fence"},
     [SL_VIP_PROC_FENCE_LOST] = {"the fence was removed and has been reinstalled on",
                                 "find the program that removes tc filters or the clsact qdisc"},
     [SL_VIP_PROC_FENCE_REFUSED] = {"the kernel rejected the fence on",
@@ -430,7 +430,8 @@ static const struct {
     [SL_VIP_PROC_ADDRESS_REFUSED] =
         {"the kernel rejected an address change on",
          "check `ip address` and, for address6, the disable_ipv6 sysctl"},
-    [SL_VIP_PROC_FILE_REFUSED] = {"the node cannot write", "check that its directory exists"},
+    [SL_VIP_PROC_FILE_REFUSED] = {"the node cannot write",
+                                  "check that the file's directory exists"},
 };
 
 static void report_fence(const struct sl_owner_mgr *k)
@@ -468,13 +469,13 @@ static const struct {
     {SL_OWNER_NO_CARRIER, "its interface is missing or has no carrier",
      "check `ip link` and the cable"},
     {SL_OWNER_NO_GATEWAY, "its tracked IP address does not respond to pings",
-     "ping that address from this host"},
+     "ping the tracked address from this host"},
     {SL_OWNER_NOT_ASSIGNED,
      "no other program has added the VIP to the interface (manage_address = no)",
      "check the log of the program that manages the VIP, such as keepalived; the node retries "
      "automatically"},
     {SL_OWNER_CHECK_FAILED, "this check is not passing: ",
-     "fix the service that it checks; if the check passes when run manually, see CHECKS in "
+     "fix the monitored service; if the check passes when run manually, see CHECKS in "
      "starlingd(8)"},
 };
 
@@ -503,7 +504,8 @@ static void report_blockers(const struct sl_owner_mgr *k, uint64_t now_ns)
         const char *check = sl_checks_first_failing(&k->options->groups[group].checks);
         sl_alarms_raise(k->alarms, SL_ALARM_NOT_ELIGIBLE, subject, 0, BLOCKERS[i].advice,
                         "this node %s group '%s', because %s%s",
-                        reason == SL_OWNER_NO_GATEWAY ? "is the last choice for" : "cannot own",
+                        reason == SL_OWNER_NO_GATEWAY ? "is the least preferred owner of"
+                                                      : "cannot own",
                         k->options->leases[group].name, BLOCKERS[i].text,
                         reason == SL_OWNER_CHECK_FAILED && check != NULL ? check : "");
     }
@@ -519,7 +521,7 @@ static void report_conflict(const struct sl_owner_mgr *k)
             continue;
         sl_alarms_raise(
             k->alarms, SL_ALARM_DUPLICATE_VIP, "", SL_VIP_PROC_PROBE_NS + SL_VIP_PROC_TICK_NS,
-            "locate that host by its MAC address and remove the VIP from it",
+            "locate the other host by its MAC address and remove the VIP from it",
             "another host on %s, %02x:%02x:%02x:%02x:%02x:%02x, responds for the VIP of group '%s'",
             k->options->groups[i].interface, mac[0], mac[1], mac[2], mac[3], mac[4], mac[5],
             k->options->leases[i].name);

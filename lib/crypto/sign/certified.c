@@ -52,12 +52,12 @@ static int check_binding(const struct sl_credential_names *names,
     if (!sl_authority_has_key(&own->authority, certificate->authority) ||
         !sl_credential_is_signed(certificate))
         return sl_errorf(EKEYREJECTED, errbuf, errbuf_size,
-                         "%s: the authority of %s did not sign this certificate; issue a new one "
+                         "%s: the authority in %s did not sign this certificate; issue a new one "
                          "with `starling cert sign`",
                          names->certificate, names->authority);
     if (memcmp(certificate->key, own->key, sizeof(own->key)) != 0)
         return sl_errorf(EKEYREJECTED, errbuf, errbuf_size,
-                         "%s: the certificate does not match the key of %s; issue a new one with "
+                         "%s: the certificate does not match the key in %s; issue a new one with "
                          "`starling cert sign`",
                          names->certificate, names->node_key);
     if (certificate->certificate.roles != 0)

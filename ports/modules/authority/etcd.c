@@ -526,7 +526,7 @@ static bool handle_watch_reply(void *context, const json_t *reply)
     e->watch_rx_ns = sl_loop_now_ns();
     if (json_is_true(json_object_get(reply, "canceled"))) {
         e->reason = sl_etcd_get_u64(reply, "compact_revision") != 0
-                        ? "the revisions after the last one seen were compacted away"
+                        ? "etcd has compacted revisions that this node has not read yet"
                         : "the server has canceled the watch";
         return false;
     }
@@ -558,7 +558,7 @@ static void start_watch(struct sl_etcd *e)
 static void check_watch(struct sl_etcd *e)
 {
     if (!sl_etcd_call_is_busy(&e->watch))
-        fail_session(e, "no memory for a watch");
+        fail_session(e, "out of memory for an etcd watch");
     else if (sl_loop_now_ns() - e->watch_rx_ns > WATCH_TIMEOUT_NS)
         start_watch(e);
     else

@@ -132,9 +132,9 @@ static int check_key(struct sl_writer *writer, const struct snapshot *snapshot)
     if (writer->is_right_key || snapshot->good > 0 || snapshot->bad == 0)
         return 0;
     return set_writer_error(writer, EPERM,
-                            "the records in %s were signed by another authority's key, or not for "
-                            "cluster '%s', so nothing was written; check --authority, --cluster, "
-                            "and --store, or run this command on a member",
+                            "the records in %s were signed by another authority's key, or are not "
+                            "for cluster '%s', so nothing was written; check --authority, "
+                            "--cluster, and --store, or run this command on a member",
                             writer->store->url, writer->store->cluster);
 }
 
@@ -225,7 +225,8 @@ static int lock_store(struct sl_writer *writer, struct file_store *o)
     o->lock =
         o->directory < 0 ? -errno : sl_lock_file_acquire(o->lock_path, LOCK_TIMEOUT_MS, &holder);
     if (o->lock == -EBUSY)
-        return set_writer_error(writer, EBUSY, "%s has held %s for %d s; end it, and try again",
+        return set_writer_error(writer, EBUSY,
+                                "%s has held %s for %d s; stop that process and try again",
                                 holder.text, o->lock_path, LOCK_TIMEOUT_MS / 1000);
     if (o->lock < 0)
         return set_writer_error(writer, -o->lock,

@@ -152,7 +152,7 @@ static void handle_link_failure(struct sl_bfdd *b, struct sl_bfdd_link *link, in
     schedule_poll(b, is_new ? b->added_ns + SL_BFDD_RETRY_NS : now_ns);
     if (b->count == 0 || error == -EPROTO)
         SL_LOG(SL_LOG_WARNING,
-               "bfdd: the connection at %s has ended: %s; sessions keep running for %u s", b->path,
+               "bfdd: the connection at %s was closed: %s; sessions keep running for %u s", b->path,
                error == -EPROTO ? "protocol error" : strerror(-error),
                (unsigned)(SL_BFD_REGISTRY_GRACE_NS / SL_SECOND_NS));
 }

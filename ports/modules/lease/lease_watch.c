@@ -113,8 +113,8 @@ static void report_voters(const struct snapshot *s)
         sl_alarms_clear(s->alarms, SL_ALARM_VOTER_UNREACHABLE, "");
     else
         sl_alarms_raise(s->alarms, SL_ALARM_VOTER_UNREACHABLE, "", 0,
-                        "check that it is running and has failover.voters set; groups lose their "
-                        "owner without a majority of the voters",
+                        "check that the voter is running and has failover.voters set; groups lose "
+                        "their owner without a majority of the voters",
                         "voter '%s' is not responding", voter_name(s, silent_id).text);
 }
 

@@ -39,9 +39,8 @@ static int check_time_namespace(void)
     if (s == 0 && ns == 0)
         return 0;
     SL_LOG(SL_LOG_ERROR,
-           "[vip]: this time namespace shifts CLOCK_BOOTTIME by %lld s, so the fence would close "
-           "at the wrong "
-           "time; start the node in the host's time namespace",
+           "[vip]: this time namespace shifts CLOCK_BOOTTIME by %lld s, so the fence would block "
+           "the VIP at the wrong time; start the node in the host's time namespace",
            s);
     return -EINVAL;
 }

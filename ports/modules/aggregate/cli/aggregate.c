@@ -105,8 +105,8 @@ static int explain_empty_result(struct sl_cli *cli, const char *key)
         sl_item_format_value(value, text);
         sl_item_format_member(member, text);
         code = sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "key '%s' has the non-integer value '%.40s' on %s; store fractions as "
-                           "integers, such as percentages",
+                           "key '%s' has the non-integer value '%.40s' on %s; scale fractions to "
+                           "integers, such as 75 for 0.75",
                            key, value, member);
     }
     return code;
@@ -176,7 +176,7 @@ const struct sl_cli_command sl_cli_aggregate = {
             "interval. JSON output includes every percentile.\n"
             "\n"
             "A cluster can sample 4 keys at a time, each up to 49 bytes long. Read-only users\n"
-            "can start 3 of them.\n"
+            "can start sampling up to 3 keys.\n"
             "\n"
             "Options:\n"
             "  --zone NAME          Include only members in this zone.\n"

@@ -63,9 +63,10 @@ static int apply_store_defaults(const struct sl_cli *cli, struct sl_authority_st
                                 const struct sl_authority_store *known)
 {
     if (store->url[0] == '\0' && (sl_store_path(known->url) != NULL || store->user[0] != '\0'))
-        return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "--store is required for a file store or with --user, because the node "
-                           "is not trusted to supply it; pass the value of authority.store");
+        return sl_cli_fail(
+            cli, SL_CLI_REFUSED,
+            "--store is required for a file store or with --user, because the node is not trusted "
+            "to supply the store's location; pass the value of authority.store");
     set_default(store->cluster, known->cluster);
     set_default(store->prefix, known->prefix);
     set_default(store->prefix, SL_ETCD_PREFIX);

@@ -209,8 +209,8 @@ static int sign_with_new_key(const struct sl_cli *cli, struct sl_writer *writer,
         if (!sl_policy_verify(&policies->all[i], &cluster, &writer->store->authority))
             return sl_cli_fail(
                 cli, SL_CLI_REFUSED,
-                "a policy record is not signed by any key in that file, so nothing was written; "
-                "pass a file that contains both the old and the new public key");
+                "a policy record is not signed by any key in the public key file, so nothing was "
+                "written; pass a file that contains both the old and the new public key");
     }
     for (size_t i = 0; i < policies->count; i++) {
         writer->renewed_revision = policies->all[i].revision;

@@ -47,9 +47,9 @@ int sl_cli_print_policy_result(const struct sl_cli *cli, const struct sl_cli_wri
     if (member != NULL)
         warn_unknown_member(member);
     if (policy->operation == SL_POLICY_ALLOW && w->writer.replaced != SL_POLICY_REVOKE)
-        puts("It was not revoked in this store.");
+        puts("The member was not revoked in this store.");
     if (policy->until_s == SL_POLICY_UNSET_S && w->writer.replaced == SL_POLICY_OPERATIONS)
-        puts("It had no value in this store; `starling policy` lists all keys.");
+        puts("The key had no value in this store; `starling policy` lists all keys.");
     sl_text_sanitize(cluster, sizeof(cluster), store->cluster);
     if (w->writer.is_first)
         printf(

@@ -81,7 +81,7 @@ TEST_F(CliAggregate, DistinguishesNonIntegerFromMissingKey)
     serve();
     EXPECT_EQ(run({"kv", "aggregate", "load"}), 1);
     expect_one_line_of_error();
-    EXPECT_NE(err_.find("'load' has the non-integer value '0.75' on me; store fractions"),
+    EXPECT_NE(err_.find("'load' has the non-integer value '0.75' on me; scale fractions"),
               std::string::npos)
         << err_;
     for (const char *key : {"loads", "depth"}) {

@@ -150,7 +150,8 @@ TEST_F(CliPolicies, RevokingUnknownMemberWarns)
     ASSERT_EQ(run_as_authority({"revoke", "west"}), 0) << err_;
     EXPECT_EQ(std::count(out_.begin(), out_.end(), '\n'), 1) << out_;
     ASSERT_EQ(run_as_authority({"unrevoke", "east"}), 0) << err_;
-    EXPECT_NE(out_.find("\nIt was not revoked in this store.\n"), std::string::npos) << out_;
+    EXPECT_NE(out_.find("\nThe member was not revoked in this store.\n"), std::string::npos)
+        << out_;
 }
 
 TEST_F(CliPolicies, TrailingSpaceIsRejectedUnlessMemberExists)
@@ -292,7 +293,7 @@ TEST_F(CliPolicies, UnsetWritesExpiredRecord)
     ASSERT_EQ(run_as_authority({"policy", "unset", "limit"}), 0) << err_;
     EXPECT_EQ(out_without_time(), "'limit' is unset (revision NOW of " + store_ + ").\n");
     ASSERT_EQ(run_as_authority({"policy", "unset", "limits"}), 0) << err_;
-    EXPECT_NE(out_.find("It had no value in this store"), std::string::npos) << out_;
+    EXPECT_NE(out_.find("The key had no value in this store"), std::string::npos) << out_;
     std::ifstream file(store_.substr(5));
     Json whole = parse({std::istreambuf_iterator<char>(file), {}});
     json_t *policy = json_array_get(json_object_get(whole.get(), "facts"), 0);
