@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The greater state word wins. Claims with equal words are ordered by wins_tie(). */
+/*
+ * Merge rule: the greater state word wins. ALIVE records with equal state words are ordered by
+ * wins_tie().
+ */
 #include <errno.h>
 
 #include "lib/api/macros.h"
@@ -89,7 +92,10 @@ static bool is_false_positive(const struct sl_engine *e, uint32_t slot, uint64_t
            (e->now_ns - e->started_ns) / SL_SECOND_NS - died_s < FALSE_DEATH_S;
 }
 
-/* Return true for a join, restart, or refutation, and false if only the claim has changed. */
+/*
+ * Return true for a join, restart, or refutation, and false if an ALIVE member has only updated its
+ * record.
+ */
 static bool is_arrival(uint64_t word, uint64_t previous)
 {
     return sl_word_generation(previous) != sl_word_generation(word) ||
@@ -132,7 +138,10 @@ static void handle_member_gone(struct sl_engine *e, uint32_t slot, uint64_t word
     sl_member_emit_event(e, departure_event_type(word, removed), slot, word, previous, accuser_id);
 }
 
-/* A LEFT with an accuser is an operator's removal. */
+/*
+ * Store a member's new state word, notify the observers, and emit the event. A LEFT with an accuser
+ * is an operator's removal.
+ */
 static void advance_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
                          enum sl_merge_rumor rumor)
 {
@@ -159,8 +168,8 @@ static void advance_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint
         return;
     case SL_SUSPECT:
         /*
-         * The suspicion may be about a newer generation of a member that was gone. Make it a peer
-         * again; its claim will follow.
+         * The suspicion may be about a newer generation of a member that was gone. Make the member
+         * a peer again; its ALIVE record will follow.
          */
         sl_engine_add_peer(e, slot);
         sl_rumors_remove(&e->gossip->rumors, slot);
@@ -187,7 +196,9 @@ void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t a
 
 bool sl_merge_id_matches_name(const struct sl_engine *e, const struct sl_record *r, uint32_t slot)
 {
-    /* The name in the view was checked against the id when it was added. */
+    /*
+     * Skip hashing if the name equals the stored one, which was checked when the member was added.
+     */
     const struct sl_cold *stored = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot);
     return (stored != NULL && sl_cold_name_equal(stored, &r->identity)) ||
            r->id == sl_member_id(&e->cluster, r->identity.name, r->identity.name_bytes);
@@ -208,8 +219,11 @@ static void add_member(struct sl_engine *e, const struct sl_member_source *sourc
 void sl_merge_tombstone(struct sl_engine *e, const struct sl_member_source *source,
                         const struct sl_record *r)
 {
-    /* No signature proves a death, so a peer must not be able to preempt the claims of live members
-     * with it. Accept it only once the view is complete, and only for the requested member. */
+    /*
+     * Accept a DEAD tombstone only once the view is complete, and only for the requested member. No
+     * signature proves the death, so a peer could otherwise shut out live members that this node
+     * does not know yet.
+     */
     const bool is_dead = sl_word_status(r->word) == SL_DEAD;
     if (is_dead && (e->phase != SL_PHASE_MEMBER || r->id != e->member->admission.requested_id))
         return;
@@ -249,7 +263,10 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
                         ? find_member(e, source->slot_hint, claim->id, &stored)
                         : SL_SLOT_NONE;
     const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot);
-    /* A signature is valid for one word only, so an unsigned claim must replace a signed record. */
+    /*
+     * Use the general path if the stored record is signed. Its signature is valid for one state
+     * word only, so the whole record must be replaced.
+     */
     if (cold == NULL || cold->tail_bytes != 0)
         return false;
     struct sl_packed_identity identity = sl_cold_packed_identity(cold);
@@ -260,9 +277,11 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
     return true;
 }
 
-/* Decides between a claim and the stored claim with the same word. A signed claim wins over an
- * unsigned one, because members that do not sign strip signatures. Otherwise, the greater content
- * hash wins. */
+/*
+ * Return true if an ALIVE record beats the stored one with the same state word. A signed record
+ * wins over an unsigned one, because members that do not sign strip signatures. Otherwise, the
+ * greater content hash wins.
+ */
 static bool wins_tie(const struct sl_engine *e, uint32_t slot, const struct sl_record *r)
 {
     const bool is_signed = r->signature != NULL;
@@ -272,7 +291,7 @@ static bool wins_tie(const struct sl_engine *e, uint32_t slot, const struct sl_r
                                     sl_claim_content_hash(&e->cluster, &r->identity)) > 0;
 }
 
-/* Reports that a member's claim changed while its word did not. */
+/* Report that a member's ALIVE record changed while its state word did not. */
 static void report_replaced_claim(struct sl_engine *e, uint32_t slot, uint64_t word)
 {
     sl_settle_record_change(e);
@@ -305,14 +324,16 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
         sl_admission_report_full(e, error);
         return;
     }
-    if (is_tie) /* the certificate may have changed without the word */
+    if (is_tie) /* the certificate may differ even if the state word does not */
         sl_cert_expiry_observe(e, slot, stored, stored);
     if (is_conflict)
         report_replaced_claim(e, slot, stored);
     else if (!is_tie)
         sl_merge_word(e, slot, r->word, 0, sl_merge_rumor_mode(source));
-    /* A member that restarts before it is declared dead stays up, so no `up` event carries its new
-     * address. */
+    /*
+     * Emit an `updated` event for the new address. A member that restarts before it is declared
+     * dead stays up, so no `up` event would carry that address.
+     */
     if (has_moved && sl_word_is_live(stored) && is_arrival(r->word, stored))
         sl_member_emit_event(e, SL_EVENT_MEMBER_UPDATED, slot, r->word, r->word, 0);
 }

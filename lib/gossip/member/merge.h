@@ -21,10 +21,11 @@ struct sl_record_prefix;
 /* Origin of a membership record. */
 struct sl_member_source {
     const struct sl_input *input;
-    bool via_sync;          /* part of a sync request or reply */
-    bool is_solicited;      /* part of a reply to this node's request */
-    bool is_from_sync_peer; /* the sender is the member to which the request was sent */
-    uint32_t slot_hint;     /* lookup hint from sl_merge_prefetch(), or SL_SLOT_NONE */
+    bool via_sync;     /* part of a sync request or reply */
+    bool is_solicited; /* part of a reply to this node's request */
+    /* signing is enforced, and sl_sync_is_from_peer() authenticates the sender */
+    bool is_from_sync_peer;
+    uint32_t slot_hint; /* lookup hint from sl_merge_prefetch(), or SL_SLOT_NONE */
 };
 
 /* Whether to gossip a change to a member's state word. */
@@ -40,12 +41,12 @@ static inline enum sl_merge_rumor sl_merge_rumor_mode(const struct sl_member_sou
 }
 
 /*
- * Fast path for the common case of an unsigned claim whose contents match the stored ones, which
- * avoids parsing it. Return false if the record needs the general path.
+ * Fast path for the common case of an unsigned ALIVE record whose contents match the stored ones,
+ * which avoids parsing it. Return false if the record needs the general path.
  */
 bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *source,
                           const struct sl_record_prefix *claim);
-/* Merge a fully parsed claim. */
+/* Merge a fully parsed ALIVE record about another member. */
 void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
                     const struct sl_record *r);
 /* Adds an unknown LEFT or DEAD member (sl_record_write_departed()), if this node requested it. */
@@ -54,8 +55,8 @@ void sl_merge_tombstone(struct sl_engine *e, const struct sl_member_source *sour
 /* Replace a member's cold record. Return 0 or -ENOBUFS. */
 int sl_merge_set_identity(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity);
 /*
- * Return true if the claim's ID is the hash of its name. `slot` is the slot that holds this ID, or
- * SL_SLOT_NONE.
+ * Return true if the ALIVE record's ID is the hash of its name. `slot` is the slot that holds this
+ * ID, or SL_SLOT_NONE.
  */
 bool sl_merge_id_matches_name(const struct sl_engine *e, const struct sl_record *r, uint32_t slot);
 /*
@@ -81,7 +82,7 @@ void sl_member_emit_event(struct sl_engine *e, enum sl_event_type type, uint32_t
  */
 void sl_member_validate_address(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from);
 
-/* Return true if the member's claim has a field of this type. */
+/* Return true if the member's ALIVE record has an optional field of this type. */
 bool sl_member_has_field(const struct sl_engine *e, uint32_t slot, uint8_t type);
 
 __END_DECLS

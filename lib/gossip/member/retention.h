@@ -17,9 +17,10 @@ void sl_retention_sweep(struct sl_engine *e);
 /* Removes the slot's member from the view. */
 void sl_retention_reap_member(struct sl_engine *e, uint32_t slot);
 /*
- * Evict one member, preferring the oldest LEFT one, then a DEAD one, and then, if or_provisional is
- * set, a provisional one. Departures that are still being gossiped are kept. The slot is reusable
- * after an RCU grace period. Return false if the scan found no candidate.
+ * Evict one member, found by a bounded scan. Prefer the oldest LEFT one, then a DEAD one, and then,
+ * if or_provisional is set, a provisional one. Departures that are still being gossiped to peers
+ * are kept. The slot is reusable after an RCU grace period. Return false if the scan found no
+ * candidate.
  */
 bool sl_retention_evict_one(struct sl_engine *e, bool or_provisional);
 
@@ -32,12 +33,12 @@ struct sl_settle {
     struct sl_timer timer;
     uint32_t parts[SL_SETTLE_PARTS];
     uint32_t sum;
-    uint32_t changes; /* since the engine was created */
+    uint32_t changes; /* view changes since the engine was created */
     uint64_t part_number;
     uint64_t changed_ns;     /* time of the last change */
-    bool awaiting_agreement; /* no reply has had a matching view hash since the last change */
-    uint64_t agreed_ns;      /* time of the last reply with a matching view hash */
-    uint64_t differed_ns;    /* time of the last reply with a different view hash */
+    bool awaiting_agreement; /* no probe ACK has had a matching view hash since the last change */
+    uint64_t agreed_ns;      /* time of the last probe ACK with a matching view hash */
+    uint64_t differed_ns;    /* time of the last probe ACK with a different view hash */
 };
 
 void sl_settle_record_change(struct sl_engine *e);

@@ -19,7 +19,7 @@ bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *e
             sl_ip_and_port_equal(endpoint, &c->bound_second));
 }
 
-/* Encode the optional fields of the local claim and return their length. */
+/* Encode the optional fields of this node's ALIVE record and return their length. */
 static uint8_t write_fields(struct sl_engine *e, uint8_t service_field)
 {
     char *fields = e->member->fields;
@@ -168,7 +168,10 @@ void sl_self_handle_dead(struct sl_engine *e, uint64_t word)
         inherit_name(e, word);
 }
 
-/* If a refutation is still being gossiped, the new claim inherits its traffic class. */
+/*
+ * Gossip this node's new ALIVE record. If it replaces a refutation that is still being gossiped,
+ * keep that traffic class.
+ */
 static void disseminate_update(struct sl_engine *e)
 {
     enum sl_class traffic = SL_CLASS_MEMBERSHIP;
@@ -213,7 +216,10 @@ bool sl_self_advertise_service(struct sl_engine *e, uint8_t service_field)
 {
     if (service_field == e->member->service_field)
         return true;
-    /* Gossip the claim no later than the service key, since the host may shut down right away. */
+    /*
+     * Run a gossip round now, so that the ALIVE record goes out no later than the service key. The
+     * host may shut down right away.
+     */
     sl_timer_set(&e->timers, &e->gossip->gossip_timer, e->now_ns);
     return advertise_fields(e, service_field);
 }
@@ -236,7 +242,7 @@ bool sl_self_advertise_keys(struct sl_engine *e, const struct sl_key_info *info)
     if (advertise_fields(e, e->member->service_field))
         return true;
     e->config.keys = before;
-    (void)write_fields(e, e->member->service_field); /* the identity points to them */
+    (void)write_fields(e, e->member->service_field); /* restore the old encoded fields */
     return false;
 }
 

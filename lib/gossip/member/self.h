@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The local state word and claim, plus encoding of member records and sync requests. Engine thread
- * only.
+ * This node's state word and claim (the record that a member issues about itself), plus encoding of
+ * member records and sync requests. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,26 +19,29 @@ struct sl_tag_info;
 
 void sl_self_create(struct sl_engine *e, uint64_t wall_s);
 /*
- * Return the highest accusation that this node refutes. Members whose clocks are a minute behind
- * still accept the refutation.
+ * Return the highest state word whose refutation is still accepted by members whose clocks are a
+ * minute behind.
  */
 uint64_t sl_self_max_refutable_word(const struct sl_engine *e);
 /*
- * Return the highest accusation accepted for an incarnation that its member has not claimed. The
- * member can refute it even if its clock is a minute behind.
+ * Return the highest state word accepted in an accusation of an incarnation that this node does not
+ * know yet. The accused member can refute it even if its clock is a minute behind.
  */
 uint64_t sl_self_max_accusation_word(const struct sl_engine *e);
 /* Return the highest state word that is acceptable at the current time. */
 uint64_t sl_self_max_word(const struct sl_engine *e);
 /* Publishes sl_self_max_word() for the workers. */
 void sl_self_publish_max_word(struct sl_engine *e);
-/* Handle a DEAD record about a previous generation of this node. */
+/*
+ * Handle a DEAD or REMOVED record with this node's name. A joining node then takes precedence over
+ * that previous holder in any later name conflict.
+ */
 void sl_self_handle_dead(struct sl_engine *e, uint64_t word);
-/* Sets this node's word, and publishes it for the workers. */
+/* Set this node's state word, and publish it to the workers. */
 void sl_self_publish_word(struct sl_engine *e, uint64_t word);
 /*
- * Publish a new incarnation with SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or neither (0). Return
- * false if there is no space for the record.
+ * Publish a new incarnation with SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or neither (0), unless
+ * that field is unchanged. Return false if there is no space for the record.
  */
 bool sl_self_advertise_service(struct sl_engine *e, uint8_t service_field);
 /* Publish a new incarnation with or without SL_FIELD_UNREACHABLE. Return false if there is no space
@@ -58,8 +61,8 @@ uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, ui
                         uint8_t record_type, uint64_t accuser_id);
 
 /*
- * Allocate a sync request and write its header, body, and optionally the local claim. Return the
- * length so far, or 0 if there is no buffer or a revoked node may not send this request.
+ * Allocate a sync request and write its header, body, and optionally this node's ALIVE record.
+ * Return the length so far, or 0 if there is no buffer or a revoked node may not send this request.
  */
 uint32_t sl_request_alloc(struct sl_engine *e, struct sl_buffer *buffer, uint32_t number,
                           const struct sl_sync_body *body, bool with_claim);
@@ -73,8 +76,11 @@ uint32_t sl_request_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t
 bool sl_request_range(struct sl_engine *e, const struct sl_endpoint *to, uint64_t first_id,
                       uint64_t last_id, uint32_t number, bool with_claim, uint32_t pad_to_bytes);
 
-/* Send this node's claim under the cluster key to a node that may have forgotten it, and request
- * that node's record of it. This counts against the address's limit of one packet per second. */
+/*
+ * Send this node's ALIVE record under the cluster key to a peer that may have forgotten it, and
+ * request the peer's record of this node. Nothing is sent if the budget, or the address's limit of
+ * one packet per second, is used up.
+ */
 void sl_self_introduce(struct sl_engine *e, const struct sl_endpoint *to);
 
 __END_DECLS

@@ -64,7 +64,10 @@ bool sl_signing_sign_accusation(struct sl_engine *e, uint64_t id, uint64_t word,
 
 /* ---- Other members' claims ---- */
 
-/* Events are rate-limited, because a second node with the name keeps claiming it. */
+/*
+ * Minimum interval between key mismatch events, because a second node with the same name keeps
+ * resending its record.
+ */
 #define NOTIFY_INTERVAL_NS 60000000000ull
 
 static void report_key_mismatch(struct sl_engine *e, uint32_t slot, const struct sl_record *claim)

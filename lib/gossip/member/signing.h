@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Signs local claims and accusations, and pins other members' keys. Engine thread only. */
+/*
+ * Signs this node's ALIVE and LEFT records and its accusations, and pins other members' keys.
+ * Engine thread only.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -13,7 +16,7 @@ struct sl_engine;
 struct sl_record;
 
 struct sl_signing {
-    uint64_t word; /* the word of this node's latest signed claim */
+    uint64_t word; /* state word covered by the current signature */
     uint8_t tail[SL_TAIL_BYTES_MAX];
     uint8_t tail_bytes;
     uint64_t notified_ns;  /* when a key mismatch was last reported, or 0 */
@@ -30,8 +33,8 @@ struct sl_signing {
 uint8_t sl_signing_write_tail(uint8_t *tail, const struct sl_credentials *credentials);
 
 /*
- * Sign the local claim if its state word has changed. Signing is lazy, because one step may change
- * the word several times. Requires credentials.
+ * Sign this node's own record if its state word has changed. Signing is lazy, because one step may
+ * change the word several times. Requires credentials.
  */
 void sl_signing_sign_claim(struct sl_engine *e);
 
@@ -43,12 +46,13 @@ bool sl_signing_sign_accusation(struct sl_engine *e, uint64_t id, uint64_t word,
                                 uint8_t signature[SL_SIGNATURE_BYTES]);
 
 /*
- * Return true if the claim's key is acceptable for the member. The signature must already have been
- * verified. Without an authority, keys are trusted on first use. Rejections count as drops.
+ * Return true if the key in an ALIVE record is acceptable for the member, or if the record is
+ * unsigned. A signature must already have been verified. Without an authority, keys are trusted on
+ * first use. Rejections count as drops.
  */
 bool sl_signing_accepts_key(struct sl_engine *e, uint32_t slot, const struct sl_record *claim);
 
-/* Return true if signing is enabled but the member's stored claim is unsigned. */
+/* Return true if signing is enabled but the member's stored record is unsigned. */
 bool sl_signing_is_claim_unsigned(const struct sl_engine *e, uint32_t slot);
 
 /* Store the signature of a LEFT record for forwarding. Return false if there is no space. */

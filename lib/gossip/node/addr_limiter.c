@@ -5,8 +5,8 @@
 #include "lib/base/bytes.h"
 #include "lib/base/mix.h"
 
-#define REFILL_NS   SL_SECOND_NS /* to refill one token */
-/* Capacity of the token bucket: enough for the first probe to be an ordinary one. */
+#define REFILL_NS   SL_SECOND_NS /* time to refill one token */
+/* Capacity of the token bucket: enough for all three PINGs of a default probe. */
 #define BURST_PINGS 3
 /* The pause between probes of a shared address grows fourfold, this many times. */
 #define GROWTH_MAX  2
@@ -37,8 +37,8 @@ static struct sl_addr_limit *acquire_entry(struct sl_addr_limiter *s, const stru
     return a;
 }
 
-/* The bucket has not refilled since the last probe. */
-static bool is_busy(const struct sl_addr_limit *a, uint64_t now_ns)
+/* Return true if the token bucket has not refilled since a probe last used it. */
+static bool is_refilling_after_probe(const struct sl_addr_limit *a, uint64_t now_ns)
 {
     return a->was_probe && now_ns < a->free_ns;
 }
@@ -64,7 +64,7 @@ bool sl_addr_limiter_admit_probe(struct sl_addr_limiter *s, const struct sl_endp
     struct sl_addr_limit *a = acquire_entry(s, to);
     a->is_shared |= a->probes != 0 && a->member_id != member_id;
     const bool may_queue = urgency == SL_URGENCY_FINAL && !a->is_shared;
-    if (!may_queue && is_busy(a, now_ns))
+    if (!may_queue && is_refilling_after_probe(a, now_ns))
         return false;
     /* Urgent probes skip the backoff, which would otherwise delay convergence. */
     if (a->is_shared && urgency != SL_URGENCY_NONE)

@@ -17,12 +17,12 @@ __BEGIN_DECLS
 
 /* Addresses that hash to the same entry share its token bucket. */
 struct sl_addr_limit {
-    uint64_t pinged_hash; /* the address that used all missing tokens, or 0 if several did */
+    uint64_t pinged_hash; /* hash of the address that drained the bucket, or 0 if several did */
     uint64_t free_ns;     /* when the bucket is full again */
-    bool was_probe;       /* the last PING was sent with is_probe */
+    bool was_probe;       /* the last token was used by a probe */
 
     /* The remaining fields apply only to the address in ip_hash. */
-    bool is_shared; /* several members claim it */
+    bool is_shared; /* several members advertise this address */
     bool was_synced;
     uint32_t probes;
     uint64_t ip_hash;
@@ -50,8 +50,10 @@ bool sl_addr_limiter_is_idle(struct sl_addr_limiter *s, const struct sl_endpoint
 /* Return true if several members claim the address and its last probe got no reply. */
 bool sl_addr_limiter_is_contested(struct sl_addr_limiter *s, const struct sl_endpoint *to,
                                   uint64_t now_ns);
-/* Consumes a token, or returns false. Probes have priority: they may drain the bucket, while other
- * traffic needs a full one. */
+/*
+ * Consume a token for one packet to the address, or return false. Probes have priority: they may
+ * drain the bucket, while other traffic needs a full one.
+ */
 bool sl_addr_limiter_admit_ping(struct sl_addr_limiter *s, const struct sl_endpoint *to,
                                 uint64_t now_ns, bool is_probe);
 /* Allow a joining node one sync request to an address that it has not probed yet. */

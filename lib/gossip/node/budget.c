@@ -5,7 +5,7 @@
 enum traffic {
     RUMORS,       /* membership updates, gossiped or piggybacked on PINGs */
     MEMBERS,      /* membership sync requests */
-    STATE,        /* kv sync requests */
+    STATE,        /* kv and event sync requests */
     KV,           /* gossip of kv items and user events */
     KV_REQUESTED, /* items that this node requests */
     KV_PRIORITY,  /* first transmissions, requested items, and small batches of events */
@@ -28,7 +28,7 @@ enum traffic {
 static const struct rule {
     uint8_t share;    /* maximum for this kind, or 0 if only `load` applies */
     uint8_t load;     /* stop sending while total RX and TX traffic exceeds this */
-    uint8_t reserved; /* may be sent regardless of load */
+    uint8_t reserved; /* amount that may be sent regardless of load */
     bool preempts_kv; /* kv traffic, up to its share, does not count toward `load` */
     uint8_t rounds;   /* burst size, in gossip rounds */
     uint8_t borrows;  /* added to `load` while kv traffic borrows headroom */
@@ -41,8 +41,8 @@ static const struct rule {
         {.share = 4, .load = 8, .reserved = 2, .preempts_kv = true, .rounds = 1, .borrows = 2},
     [MEMBERS] = {.load = 8, .preempts_kv = true, .borrows = 2},
     /*
-     * Anti-entropy borrows too, or continuous writes would starve it. It borrows less than gossip
-     * so that it does not delay new updates.
+     * Anti-entropy also borrows headroom, or continuous writes would starve it. It borrows less
+     * than gossip so that it does not delay new updates.
      */
     [STATE] = {.load = 8, .borrows = 2},
     /*
@@ -55,12 +55,15 @@ static const struct rule {
     /* Policy records are rare, and must get through when the kv budget is exhausted. */
     [POLICY] = {.share = 2, .load = 12, .rounds = 2, .borrows = 2},
     [SAMPLES] = {.load = 12, .borrows = 3},
-    /* These probes stop first, so they never displace protocol traffic. */
+    /*
+     * Probes of message recipients have the lowest load threshold, so that they stop before
+     * protocol traffic does.
+     */
     [MESSAGES] = {.share = 3, .load = 7},
     /*
-     * An isolated node probes many members per second, and after it reconnects each reply may be
-     * ten times the size of the PING. The share also bounds the burst of final probes after a mass
-     * failure.
+     * Cap PINGs, because an isolated node probes many members per second, and after it reconnects
+     * each reply may be ten times the size of the PING. The cap also bounds the burst of final
+     * probes after a mass failure.
      */
     [PINGS] = {.share = 4, .load = 12, .reserved = 2, .borrows = 2},
     [HELPERS] = {.load = 12, .borrows = 3},
@@ -86,7 +89,7 @@ static bool is_in_join_grace(const struct sl_engine *e)
 /* Stands in for "unlimited". Small enough that multiplying by shares or lanes cannot overflow. */
 #define UNLIMITED_BYTES (1ull << 48)
 
-static uint64_t normal_limit(const struct sl_engine *e)
+static uint64_t steady_bandwidth_limit(const struct sl_engine *e)
 {
     return e->config.bandwidth_limit == SL_BANDWIDTH_UNLIMITED ? UNLIMITED_BYTES
                                                                : e->config.bandwidth_limit;
@@ -107,7 +110,10 @@ uint64_t sl_budget_current_limit(const struct sl_engine *e)
  */
 #define KV_SIXTEENTHS_MAX 7
 
-/* The factor of 2 assumes that a node receives about as much kv traffic as it sends. */
+/*
+ * Estimate kv traffic in sixteenths of the limit. The factor of 2 assumes that a node receives
+ * about as much as it sends.
+ */
 static uint32_t kv_traffic_share(struct sl_engine *e)
 {
     const uint64_t sent = sl_meter_sum(&e->kv_meter, e->now_ns);
@@ -135,8 +141,9 @@ static uint8_t borrowable_share(struct sl_engine *e, enum traffic kind)
 }
 
 /*
- * Return the headroom in use. Under heavy kv traffic the other kinds borrow too, to keep their
- * priority. New nodes do not borrow, because they all send to the same few validated members.
+ * Return the sixteenths of headroom that this kind borrows now. Borrowing happens only under heavy
+ * kv traffic, and includes the other kinds so that they keep their priority. New nodes do not
+ * borrow, because they all send to the same few validated members.
  */
 static uint8_t borrowed_share(struct sl_engine *e, enum traffic kind)
 {
@@ -184,8 +191,9 @@ bool sl_budget_allows_member_sync(struct sl_engine *e, uint64_t bytes)
 bool sl_budget_allows_state_sync(struct sl_engine *e, uint64_t bytes, bool is_policy)
 {
     uint64_t cap = sl_budget_current_limit(e), age_ns = e->now_ns - e->started_ns;
-    if (cap > normal_limit(e) && !e->is_seed && age_ns + GRACE_MARGIN_NS >= e->config.join_grace_ns)
-        cap = normal_limit(e);
+    if (cap > steady_bandwidth_limit(e) && !e->is_seed &&
+        age_ns + GRACE_MARGIN_NS >= e->config.join_grace_ns)
+        cap = steady_bandwidth_limit(e);
     return bytes <= available_bytes_under_limit(e, is_policy ? POLICY : STATE, cap);
 }
 
@@ -196,8 +204,8 @@ void sl_budget_charge_reply(struct sl_engine *e, const struct sl_input *input)
 
 /*
  * Return the byte budget for one gossip round, given the bytes `used` in the last second. Shares
- * are based on the normal limit even while joining, because that is the receivers' limit. The burst
- * size is at least min_bytes, and large enough for any claim.
+ * are based on bandwidth_limit even while joining, because that is the receivers' limit. The burst
+ * size is at least min_bytes, and large enough for any ALIVE record.
  */
 static uint32_t round_budget(struct sl_engine *e, enum traffic kind, uint64_t used,
                              uint64_t min_bytes)
@@ -291,7 +299,7 @@ bool sl_budget_allows_samples(struct sl_engine *e, uint64_t bytes)
 bool sl_budget_allows_message_probe(struct sl_engine *e, uint64_t bytes)
 {
     const uint64_t sent = sl_meter_sum(&e->message_meter, e->now_ns);
-    return sent + bytes <= share_to_bytes(normal_limit(e), rules[MESSAGES].share) &&
+    return sent + bytes <= share_to_bytes(steady_bandwidth_limit(e), rules[MESSAGES].share) &&
            bytes <= available_bytes(e, MESSAGES);
 }
 

@@ -20,7 +20,7 @@ uint64_t sl_budget_current_limit(const struct sl_engine *e);
 void sl_budget_publish(struct sl_engine *e);
 /* Return true if the budget allows a membership sync exchange of this total size. */
 bool sl_budget_allows_member_sync(struct sl_engine *e, uint64_t bytes);
-/* Return true if the budget allows a kv or policy sync exchange of this total size. */
+/* Return true if the budget allows a kv, event, or policy sync exchange of this total size. */
 bool sl_budget_allows_state_sync(struct sl_engine *e, uint64_t bytes, bool is_policy);
 /* Charge a reply to one of this node's requests, even if its sender is unvalidated. */
 void sl_budget_charge_reply(struct sl_engine *e, const struct sl_input *input);
@@ -31,8 +31,8 @@ uint32_t sl_budget_kv_bytes(struct sl_engine *e);
 /* Return the bytes available for a policy gossip round, which has priority over kv traffic. */
 uint32_t sl_budget_policy_bytes(struct sl_engine *e);
 /*
- * Return the bytes available for the first transmission of a kv update, or for a few user events.
- * This budget lasts longer than the ordinary kv budget.
+ * Return the bytes available for the initial burst of a kv update, urgent keys, or a few user
+ * events. This budget remains available at a higher load than the ordinary kv budget.
  */
 uint32_t sl_budget_kv_priority_bytes(struct sl_engine *e);
 /* Return how many bytes of items this node may request now. */
@@ -41,9 +41,9 @@ uint32_t sl_budget_kv_request_bytes(struct sl_engine *e);
 bool sl_budget_allows_kv_reply(struct sl_engine *e);
 /* Estimate the kv send rate, in bytes per second, that this node can sustain. */
 uint32_t sl_budget_kv_sustainable_rate(struct sl_engine *e);
-/* Account for a transmitted kv anti-entropy request. */
+/* Account for a transmitted anti-entropy frame of any item store. */
 void sl_budget_charge_repair(struct sl_engine *e, uint64_t bytes);
-/* Account for transmitted kv gossip or requested items. */
+/* Account for transmitted kv items or user events, whether gossiped or requested. */
 void sl_budget_charge_kv(struct sl_engine *e, uint64_t bytes);
 void sl_budget_charge_policy(struct sl_engine *e, uint64_t bytes);
 /* Return true if the budget allows sending this many bytes of aggregate samples. */
@@ -59,7 +59,7 @@ uint32_t sl_budget_unvalidated_reply_bytes(struct sl_engine *e, uint32_t wanted_
 /* Reduce the wanted number of helpers to what the budget allows, but not below one. */
 uint32_t sl_budget_limit_helpers(struct sl_engine *e, uint32_t wanted);
 
-/** Size that budgets assume for a frame with a typical claim or a few rumors. */
+/** Size that budgets assume for a frame with a typical ALIVE record or a few rumors. */
 #define SL_SMALL_FRAME_BYTES 576
 
 __END_DECLS

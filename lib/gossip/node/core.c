@@ -9,7 +9,7 @@
  * records, validate a peer with a PING, and introduce itself to a peer that has reaped it. Nodes
  * that still consider it revoked drop these frames.
  */
-static bool may_send(const struct sl_engine *e, enum sl_frame_type type)
+static bool may_send_frame_type(const struct sl_engine *e, enum sl_frame_type type)
 {
     return !sl_engine_is_muted(e) || type == SL_FRAME_STATE_REQUEST ||
            type == SL_FRAME_SYNC_REQUEST || type == SL_FRAME_PING;
@@ -18,7 +18,7 @@ static bool may_send(const struct sl_engine *e, enum sl_frame_type type)
 bool sl_engine_alloc_frame(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
                            struct sl_buffer *buffer, uint32_t *length_bytes)
 {
-    if (!may_send(e, type) || !e->host.alloc_buffer(e->host.context, buffer))
+    if (!may_send_frame_type(e, type) || !e->host.alloc_buffer(e->host.context, buffer))
         return false;
     SL_ASSERT(buffer->capacity_bytes >= e->config.frame_bytes);
     buffer->flow = 0;
@@ -131,7 +131,10 @@ void sl_engine_track_slices(struct sl_engine *e, struct sl_slices *slices)
     e->slices = slices;
 }
 
-/* Store the next generation, so that a reader that races with this step rereads the slice. */
+/*
+ * Store the value that the view's change counter will have after this step, so that a reader that
+ * races with the step rereads the slice.
+ */
 void sl_engine_mark_slice(struct sl_engine *e, uint64_t id)
 {
     if (e->slices != NULL)
@@ -165,7 +168,7 @@ void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase)
 {
     uint32_t changes = sl_view_summary(e->view)->unsettled & ~SL_UNSETTLED_JOINING;
     e->phase = phase;
-    sl_engine_mark_member_dirty(e, SL_SLOT_NONE); /* no member is up while this node joins */
+    sl_engine_mark_member_dirty(e, SL_SLOT_NONE); /* the phase affects which members are up */
     sl_engine_set_unsettled(e, changes);
     __atomic_store_n(&e->stats.phase, (uint64_t)phase, __ATOMIC_RELEASE);
 }

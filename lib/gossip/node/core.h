@@ -40,8 +40,9 @@
 __BEGIN_DECLS
 
 /*
- * Flag in sl_engine.services, whose entries are otherwise enum sl_service values. It is set while a
- * member's claim says that it is not serving but no service key gives the reason.
+ * Flag in sl_engine.services, whose entries are otherwise enum sl_service values. It is set while
+ * the state comes only from the member's ALIVE record, which says not serving or unhealthy, and no
+ * service key confirms it.
  */
 #define SL_SERVICE_BY_CLAIM 0x08
 
@@ -61,7 +62,7 @@ struct sl_engine {
     struct sl_signing_change *signing_change;
     enum sl_phase phase;
     bool is_seed;      /* this node's address is in the seed list */
-    bool name_is_free; /* no name conflict was found, so the local claim may be gossiped */
+    bool name_is_free; /* no name conflict was found, so this node may gossip its own record */
     bool has_view;     /* still joining, but the membership sync is complete */
 
     struct sl_evidence evidence;
@@ -72,8 +73,8 @@ struct sl_engine {
     /* Records that could not be stored since the last sync run. */
     uint32_t refused[SL_STORE_KINDS];
     uint32_t learned[SL_STORE_KINDS]; /* total changes learned through anti-entropy */
-    uint8_t *services;                /* per member slot; other threads use relaxed loads */
-    bool *is_expired;                 /* likewise; NULL without certificates */
+    uint8_t *services; /* service state per member slot; other threads load it relaxed */
+    bool *is_expired;  /* per slot: certificate is invalid; NULL without certificates */
     struct sl_pending pending;
     struct sl_watches watches; /* kv subscriptions */
 #define SL_MODULE_STATE(name, state) struct sl_##state *state;
@@ -87,7 +88,7 @@ struct sl_engine {
     struct sl_slices *slices; /* NULL unless the host tracks changes per slice */
 
     char failed_checks[SL_FAILED_CHECKS_SIZE]; /* this node's failed health checks */
-    bool is_service_key_stale;                 /* the key does not reflect failed_checks yet */
+    bool is_service_key_stale;                 /* the service key does not reflect failed_checks */
 
     /* Workers read this for every frame, so it is aligned to avoid false sharing. */
     struct sl_fast fast __attribute__((aligned(SL_CACHE_LINE)));
@@ -110,16 +111,16 @@ struct sl_engine {
     struct sl_meter meter;         /* total RX and TX bytes, including the workers' */
     struct sl_meter served_meter;  /* the workers' served_bytes; not in `meter` */
     struct sl_meter rumor_meter;   /* part of `meter`: gossiped and piggybacked rumors */
-    struct sl_meter kv_meter;      /* part of `meter`: kv gossip */
+    struct sl_meter kv_meter;      /* part of `meter`: kv and event gossip */
     struct sl_meter policy_meter;  /* part of `meter`: policy gossip */
-    struct sl_meter repair_meter;  /* part of `meter`: kv sync requests */
+    struct sl_meter repair_meter;  /* part of `meter`: item store sync requests */
     struct sl_meter message_meter; /* part of `meter`: probes of message recipients */
     struct sl_meter ping_meter;    /* part of `meter`: own PINGs */
     struct sl_meter
         reply_meters[SL_CLASS_COUNT];  /* part of `meter`: replies to validated members */
     struct sl_meter unvalidated_meter; /* part of `meter`: replies to unvalidated senders */
     uint64_t messages_paid_ns;         /* virtual finish time of the message rate limiter */
-    uint32_t replied_bytes;            /* sent in reply to the current frame, if unvalidated */
+    uint32_t replied_bytes;            /* reply bytes sent for the current unvalidated frame */
 
     const struct sl_counters *lanes[SL_WORKERS_MAX]; /* written by the workers; load relaxed */
     uint32_t lane_count;
@@ -250,7 +251,10 @@ static inline bool sl_engine_slot_is_revoked(const struct sl_engine *e, uint32_t
 {
     return e->fast.denied != NULL && sl_engine_id_is_revoked(e, sl_view_slot_id(e->view, slot));
 }
-/** Return whether a member is excluded for its certificate's dates. Any thread. */
+/**
+ * Return true if a member is excluded because its certificate has expired or is not valid yet. Safe
+ * on any thread.
+ */
 static inline bool sl_engine_slot_is_expired(const struct sl_engine *e, uint32_t slot)
 {
     return e->is_expired != NULL && slot != SL_SLOT_NONE &&
@@ -260,7 +264,11 @@ static inline bool sl_engine_id_is_expired(const struct sl_engine *e, uint64_t i
 {
     return e->is_expired != NULL && sl_engine_slot_is_expired(e, sl_view_find(e->view, id, NULL));
 }
-/* Return true if the member is exempt from failure detection (in maintenance or revoked). */
+/*
+ * Return true if the member is exempt from failure detection. That applies if it is revoked or in
+ * maintenance, or if it is not serving and the service key that would give the reason is still
+ * awaited.
+ */
 bool sl_engine_is_exempt(const struct sl_engine *e, uint32_t slot);
 /* Returns the duration plus or minus up to 1/8, so that nodes do not act at the same time. */
 uint64_t sl_engine_jitter(struct sl_engine *e, uint64_t duration_ns);

@@ -16,11 +16,11 @@
 
 struct sl_evidence {
     bool keeps_signatures;   /* this node creates, verifies, and forwards signatures */
-    bool is_signed;          /* signing is enforced for claims, items, and accusations */
+    bool is_signed;          /* signing is enforced for member records and items */
     bool is_certified;       /* signing keys must be certified by the authority */
     bool requires_two_zones; /* accusers must span two zones, if two are reachable */
     uint8_t accusers_needed; /* distinct accusers required for DEAD, or 0 for no minimum */
-    uint8_t accusers_kept;   /* per suspicion */
+    uint8_t accusers_kept;   /* maximum accusers stored per suspicion */
 };
 
 /* `credentials` is NULL if signing is off. Permissive mode also accepts unsigned records. */

@@ -5,8 +5,8 @@
  * fault. The score ranges from 0 (healthy) to 7. Successful probes lower it; refutations, stalls,
  * and missing NACKs raise it. A higher score lengthens the probe period and timeouts.
  *
- * Unlike in Lifeguard, they grow only as far as there is direct evidence of a local fault. A mass
- * failure also raises the score, but must not slow down probing. Not thread-safe.
+ * Unlike in Lifeguard, these times grow only as far as there is direct evidence of a local fault. A
+ * mass failure also raises the score, but must not slow down probing. Not thread-safe.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -46,15 +46,16 @@ void sl_health_record_probe(struct sl_health *health, bool acked);
 bool sl_health_is_mass_failure(const struct sl_health *health);
 
 /*
- * Return true during a mass failure and for about 20 successful probes afterward, while DEAD
- * records may still be propagating. Without this hysteresis, the half_dead_lan scenario detects the
- * last failures 17% later.
+ * Like sl_health_is_mass_failure(), but stay true for about 20 successful probes afterward, while
+ * DEAD records may still be propagating. Without this hysteresis, the half_dead_lan scenario
+ * detects the last failures 17% later.
  */
 bool sl_health_had_mass_failure(const struct sl_health *health);
 
 /*
- * Return true with a probability equal to the probe failure rate, if that exceeds 25%. Using
- * sl_health_is_mass_failure() instead adds 5% false positives in found/back_from_a_clog.
+ * Decide whether to replace a random peer with one that replied recently. The probability equals
+ * the probe failure rate if that exceeds 25%, and is 0 otherwise. Using sl_health_is_mass_failure()
+ * instead adds 5% false positives in the found/back_from_a_clog scenario.
  */
 bool sl_health_should_prefer_responder(const struct sl_health *health, struct sl_random *random);
 

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Interface between the engine and its modules (docs/architecture.md). Hooks run on the engine
- * thread in the order of SL_MODULES, even for modules that are disabled on this node.
+ * Interface between the engine and its modules (docs/architecture.md). Hooks are called in the
+ * order of SL_MODULES, even for modules that are disabled on this node. `check`, `count_timers`,
+ * `create`, and `start` run on the thread that configures or creates the engine; the others run on
+ * the engine thread.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -62,13 +64,22 @@ struct sl_module {
     uint32_t (*piggyback)(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                           uint32_t limit_bytes, uint32_t copies);
 
-    /* A state word changed. `previous` is 0 for a new member, and `word` is 0 for a reaped one. */
+    /*
+     * Another member's state word or ALIVE record changed, so `word` may equal `previous`.
+     * `previous` is 0 for a new member, and `word` is 0 for one that is about to be reaped.
+     */
     void (*member_changed)(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
     /* A member's tag, or a key that starts with SL_RESERVED_PREFIX, changed. */
     void (*key_changed)(struct sl_engine *e, const struct sl_items_change *change);
-    /* Members have gone up or down in this step, or this node has begun to leave. */
+    /*
+     * Called at the end of a step that changed any member's state, tags, or paths, so that members
+     * may have gone up or down. Also called when this node begins to leave.
+     */
     void (*traffic_changed)(struct sl_engine *e);
-    /* Called before the service state changes. Return 0 to allow it, or a negative errno value. */
+    /*
+     * Called before sl_service_announce() changes this node's service state. Return 0 to allow the
+     * change, or a negative errno value.
+     */
     int (*prepare_service)(struct sl_engine *e, uint64_t now_ns,
                            const struct sl_service_command *command);
     /* Return true while frames remain to be sent. A leave waits for them until it times out. */

@@ -137,9 +137,12 @@ uint32_t sl_select_responder(struct sl_engine *e)
     return find_responder_slot(e, sl_responders_pick(&e->responders, &e->random));
 }
 
-/* An ACK that an expired member relays is refused, so it cannot help to probe a target. It remains
- * a peer for anti-entropy, which has no target, because that is how its renewal may arrive. */
-static bool is_eligible(const struct sl_engine *e, uint32_t slot, uint32_t target)
+/*
+ * Return true if the member is validated and, as a helper for probing `target`, has a valid
+ * certificate. ACKs that an expired member relays would be refused. Anti-entropy passes no target
+ * and still uses expired members, because it may deliver their renewed certificates.
+ */
+static bool is_eligible_peer(const struct sl_engine *e, uint32_t slot, uint32_t target)
 {
     return sl_view_is_validated(e->view, slot) &&
            (target == SL_SLOT_NONE || !sl_engine_slot_is_expired(e, slot));
@@ -153,7 +156,7 @@ static uint32_t pick_substitute(struct sl_engine *e, uint32_t zone, uint32_t exc
     for (uint32_t i = 0; i < r->count; i++) {
         uint32_t slot = find_responder_slot(e, &r->all[(start + i) % r->count]);
         if (slot == SL_SLOT_NONE || slot == except || contains(chosen, count, slot) ||
-            !is_eligible(e, slot, except))
+            !is_eligible_peer(e, slot, except))
             continue;
         if (sl_zones_get_index(&e->zones, slot) == zone)
             return slot;
@@ -168,7 +171,7 @@ uint32_t sl_select_replace_unvalidated(struct sl_engine *e, uint32_t except, uin
     uint32_t kept = 0;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = slots[i];
-        if (!is_eligible(e, slot, except))
+        if (!is_eligible_peer(e, slot, except))
             slot = pick_substitute(e, sl_zones_get_index(&e->zones, slot), except, slots, count);
         kept = append_slot(slots, kept, slot);
     }

@@ -20,7 +20,10 @@ uint32_t sl_select_helpers(struct sl_engine *e, uint32_t target, uint32_t *out, 
 /* Select helpers, preferably outside the target's zone and with the first in a third zone. */
 uint32_t sl_select_helpers_outside_zone(struct sl_engine *e, uint32_t target, uint32_t *out,
                                         uint32_t count);
-/* Pick a recent responder. Return SL_SLOT_NONE if there is none or it is no longer usable. */
+/*
+ * Pick a random member that replied recently. Return SL_SLOT_NONE if there is none, or if the one
+ * picked is no longer live and validated.
+ */
 uint32_t sl_select_responder(struct sl_engine *e);
 /*
  * Replace each unvalidated member in `slots` with a recent responder, preferably from the same
@@ -36,7 +39,10 @@ uint32_t sl_select_zone_member(struct sl_engine *e, uint32_t zone, uint32_t exce
  * periodic checks, that do so per second. Enough to tolerate loss, too few to overload it. */
 #define SL_VERIFIERS 8u
 
-/* Returns true on `verifiers` nodes of the cluster, on average. */
+/*
+ * Decide at random whether this node verifies a report, such that `verifiers` nodes in the cluster
+ * do so on average.
+ */
 bool sl_select_self_as_verifier(struct sl_engine *e, uint32_t verifiers);
 
 __END_DECLS

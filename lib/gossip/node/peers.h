@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * List of live members other than this node, for probing and random selection.
+ * List of live members, except this node and revoked ones, for probing and random selection.
  *
  * Probe targets follow SWIM's randomized round-robin order (section 4.3), which bounds detection
  * time. The list is shuffled incrementally, with one swap per probe. Engine thread only.
@@ -19,7 +19,7 @@ __BEGIN_DECLS
 
 /* Array of values up to max_members, with 16-bit elements if they fit. */
 struct sl_peer_array {
-    uint16_t *narrow; /* only one of the two is used */
+    uint16_t *narrow; /* NULL if `wide` is used instead */
     uint32_t *wide;
 };
 

@@ -8,7 +8,10 @@
 #define HISTORY_LEN            5
 /* Consecutive new path failures that take a partially down plane fully down again. */
 #define PARTIAL_DOWN_THRESHOLD 8
-/* With up to this many peers, those without an address in a plane are left out of its majority. */
+/*
+ * With up to this many peers, is_majority_down() does not count those that have no address in the
+ * plane.
+ */
 #define FEW_PEERS              16
 /* A plane failure is assumed to be detected within DETECT_NS plus DETECT_PERIODS probe periods. */
 #define DETECT_NS              (10 * SL_SECOND_NS)
@@ -92,7 +95,7 @@ void sl_planes_prefer(struct sl_planes *planes, uint32_t slot, uint32_t plane)
 
 /* ---- whole planes ---- */
 
-static void set_state(struct sl_engine *e, uint32_t plane, enum sl_plane_state state)
+static void set_plane_state(struct sl_engine *e, uint32_t plane, enum sl_plane_state state)
 {
     const bool was_up = sl_paths_state(&e->planes->paths, plane) == SL_PLANE_UP;
     const bool is_up = state == SL_PLANE_UP;
@@ -139,16 +142,19 @@ void sl_planes_record_reply(struct sl_engine *e, uint32_t slot, uint32_t plane)
         if (was_reported)
             notify_path(e, SL_EVENT_PATH_UP, slot, plane);
     }
-    /* Require half of the failed paths to clear. Replies on other paths do not prove recovery. */
+    /*
+     * Mark the plane up only once half of its failed paths have cleared. Replies on other paths do
+     * not prove recovery.
+     */
     const enum sl_plane_state state = sl_paths_state(paths, plane);
     if ((state == SL_PLANE_SILENT || state == SL_PLANE_PARTIAL) &&
         2 * p->unreported <= p->unreported_peak && !is_majority_down(e, plane))
-        set_state(e, plane, SL_PLANE_UP);
+        set_plane_state(e, plane, SL_PLANE_UP);
 }
 
 void sl_planes_set_partial(struct sl_engine *e, uint32_t plane)
 {
-    set_state(e, plane, SL_PLANE_PARTIAL);
+    set_plane_state(e, plane, SL_PLANE_PARTIAL);
 }
 
 /* One flapping path can appear in the history several times, so count distinct paths too. */
@@ -199,7 +205,7 @@ void sl_planes_record_failure(struct sl_engine *e, uint32_t slot, uint32_t plane
     if (sl_paths_is_plane_down(&e->planes->paths, plane))
         return;
     if (has_plane_failed(e, plane))
-        set_state(e, plane, SL_PLANE_SILENT);
+        set_plane_state(e, plane, SL_PLANE_SILENT);
     else if (fail_count != 0)
         record_repeated_failure(e, slot, plane, fail_count);
 }
@@ -207,7 +213,7 @@ void sl_planes_record_failure(struct sl_engine *e, uint32_t slot, uint32_t plane
 void sl_planes_set_link(struct sl_engine *e, uint32_t plane, bool has_link)
 {
     if (has_link == (sl_paths_state(&e->planes->paths, plane) == SL_PLANE_NO_LINK))
-        set_state(e, plane, has_link ? SL_PLANE_SILENT : SL_PLANE_NO_LINK);
+        set_plane_state(e, plane, has_link ? SL_PLANE_SILENT : SL_PLANE_NO_LINK);
 }
 
 /* ---- Queries, safe on any thread ---- */

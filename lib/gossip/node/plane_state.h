@@ -15,7 +15,7 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-/* Failed tests before a path-down event. A path is avoided from its first failure on. */
+/* Failed path tests before a path-down event. A path is avoided from its first failure on. */
 #define SL_PATH_FAILURES_REPORTED 5
 
 struct sl_plane {
@@ -24,7 +24,7 @@ struct sl_plane {
     uint32_t unreported_peak; /* peak of `unreported` since the plane went down */
     uint32_t recent; /* result history, newest in bit 0; 1 is a new path failure, 0 a reply */
     uint64_t last_reply_ns; /* time of the last reply in this plane */
-    bool is_doubted;        /* since then, a member has replied only in the other plane */
+    bool is_doubted;        /* a member replied only in the other plane since last_reply_ns */
 };
 
 struct sl_planes {
@@ -33,9 +33,12 @@ struct sl_planes {
     uint32_t probe_plane; /* plane in which the latest probe started */
 };
 
-/* Does nothing for a node with one plane. */
+/* Allocate the path state. Do nothing on a single-plane node. */
 void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_arena *arrays);
-/* Return the plane for the next probe. Planes alternate unless exactly one is in doubt. */
+/*
+ * Return the plane for the next probe. Planes alternate, but if exactly one has is_doubted set,
+ * probes stay in that one.
+ */
 uint32_t sl_planes_next_probe_plane(struct sl_planes *planes);
 /* Record a reply in a plane. `slot` is SL_SLOT_NONE if the source is not the member's address. */
 void sl_planes_record_reply(struct sl_engine *e, uint32_t slot, uint32_t plane);
@@ -47,7 +50,10 @@ void sl_planes_prefer(struct sl_planes *planes, uint32_t slot, uint32_t plane);
 void sl_planes_record_failure(struct sl_engine *e, uint32_t slot, uint32_t plane);
 /* Reset a path's failure count, because the member or its address is gone. */
 void sl_planes_reset_path(struct sl_engine *e, uint32_t slot, uint32_t plane);
-/* Record a link state change. After link up, the plane stays down until a member replies in it. */
+/*
+ * Record a link state change. After link up, the plane stays down until replies show that it has
+ * recovered.
+ */
 void sl_planes_set_link(struct sl_engine *e, uint32_t plane, bool has_link);
 
 __END_DECLS

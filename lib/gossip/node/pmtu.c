@@ -9,11 +9,14 @@
 /* Resolution of the search, about two records. A smaller gain is not worth a lost PING. */
 #define SEARCH_BYTES_MIN 64
 
-/* At any rate of random loss, a reply to a full-size PING is likelier than a confirmation. At 40%
- * loss each way, three in ten million needless fallbacks collect this many confirmations first. */
+/*
+ * Lost test PINGs required to report a black hole after a fallback. At any rate of random loss, a
+ * full-size PING is more likely to be acknowledged than to add to this count. At 40% loss each way,
+ * three in ten million needless fallbacks reach it.
+ */
 #define CONFIRMATIONS_MIN 16
 
-static bool is_confirmed(const struct sl_pmtu *pmtu)
+static bool is_black_hole_confirmed(const struct sl_pmtu *pmtu)
 {
     return pmtu->confirmations == CONFIRMATIONS_MIN;
 }
@@ -101,10 +104,10 @@ void sl_pmtu_record_large_loss(struct sl_engine *e, uint32_t zone)
 void sl_pmtu_confirm_black_hole(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
-    if (bytes <= pmtu->bytes || is_confirmed(pmtu))
+    if (bytes <= pmtu->bytes || is_black_hole_confirmed(pmtu))
         return;
     pmtu->confirmations++;
-    if (is_confirmed(pmtu))
+    if (is_black_hole_confirmed(pmtu))
         emit_pmtu_event(e, SL_EVENT_PMTU_REDUCED, zone);
 }
 
@@ -112,8 +115,9 @@ uint32_t sl_pmtu_test_bytes(struct sl_engine *e, uint32_t zone)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
     if (e->now_ns < pmtu->test_ns)
-        return pmtu->bytes < e->config.frame_bytes && !is_confirmed(pmtu) ? e->config.frame_bytes
-                                                                          : 0;
+        return pmtu->bytes < e->config.frame_bytes && !is_black_hole_confirmed(pmtu)
+                   ? e->config.frame_bytes
+                   : 0;
     if (pmtu->bytes == e->config.frame_bytes)
         return pmtu->needs_test ? pmtu->bytes : 0;
     uint32_t span = pmtu->search_max_bytes - pmtu->bytes;
@@ -144,7 +148,7 @@ void sl_pmtu_record_test_result(struct sl_engine *e, uint32_t zone, uint32_t byt
     if (bytes < e->config.frame_bytes)
         return;
     pmtu->wait_ns = TEST_NS_MIN;
-    if (is_confirmed(pmtu))
+    if (is_black_hole_confirmed(pmtu))
         emit_pmtu_event(e, SL_EVENT_PMTU_RESTORED, zone);
     pmtu->confirmations = 0;
 }

@@ -23,7 +23,7 @@ static void load_common(struct sl_config *c)
     c->max_rumors = 4096;
     c->max_suspicions = 1024;
     c->frame_bytes = SL_FRAME_BYTES;
-    c->max_events = 8192; /* senders use half of them */
+    c->max_events = 8192; /* senders stop at half of this limit */
     c->max_policy_records = 4096;
     c->fresh_ns = 5 * S;
     c->stale_ns = 60 * S;
@@ -179,7 +179,7 @@ int sl_profile_load(struct sl_config *c, const char *profile)
 }
 
 /* Reduce a value to a nonzero byte. The prime modulus makes round values unlikely to collide. */
-static uint8_t digest(uint64_t value)
+static uint8_t digest_to_byte(uint64_t value)
 {
     return (uint8_t)(1 + value % 251);
 }
@@ -189,8 +189,8 @@ void sl_config_fill_setup_info(struct sl_config *c)
     uint8_t *version = c->setup.version;
     (void)sscanf(sl_build_version, "%hhu.%hhu.%hhu", &version[0], &version[1], &version[2]);
     c->setup.digests[SL_SETUP_PROFILE] = c->profile_number;
-    c->setup.digests[SL_SETUP_MAX_PAUSE] = digest(c->max_pause_ns);
-    c->setup.digests[SL_SETUP_FRAME_BYTES] = digest(c->frame_bytes);
+    c->setup.digests[SL_SETUP_MAX_PAUSE] = digest_to_byte(c->max_pause_ns);
+    c->setup.digests[SL_SETUP_FRAME_BYTES] = digest_to_byte(c->frame_bytes);
 }
 
 #define COUNT SL_BOUND_COUNT
@@ -255,7 +255,7 @@ static int check_times(const struct sl_config *c, char *errbuf, size_t errbuf_si
         {"probe_period", c->probe_period_ns, 1 * MS, day, TIME, NULL},
         {"probe_try_interval", c->probe_try_interval_ns, MS / 10, day, TIME, NULL},
         {"probe_helper_wait", c->probe_helper_wait_ns, MS / 10, day, TIME, NULL},
-        /* The times that are derived from it must stay within a day. */
+        /* Times derived from max_pause must stay within a day. */
         {"max_pause", c->max_pause_ns, 0, day / 4, TIME, NULL},
         {"spread", c->dissemination_ns, 1 * MS, day, TIME, NULL},
         {"suspicion_min", c->suspicion_min_ns, 1 * MS, day, TIME, NULL},
@@ -271,7 +271,7 @@ static int check_times(const struct sl_config *c, char *errbuf, size_t errbuf_si
         {"join_grace", c->join_grace_ns, 0, day, TIME, NULL},
         {"join_retry_min", c->join_retry_min_ns, 1 * MS, day, TIME, NULL},
         {"join_retry_max", c->join_retry_max_ns, c->join_retry_min_ns, day, TIME, NULL},
-        /* Otherwise the other side of a partition could resurrect a reaped member. */
+        /* Retention must outlast a partition, or its other side could resurrect a reaped member. */
         {"dead_retention", c->dead_retention_ns, max_partition_ns, 365 * day, TIME, retention_hint},
         {"left_retention", c->left_retention_ns, max_partition_ns, 365 * day, TIME, retention_hint},
         {"reconnect_interval", c->reconnect_interval_ns, 10 * MS, day, TIME, NULL},

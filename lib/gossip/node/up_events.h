@@ -17,7 +17,10 @@ struct sl_up_events {
     uint32_t dirty_count;
     uint32_t next_slot, slots_left; /* progress of a full scan, which spans several steps */
 
-    /* `joined` is emitted after the initial `up` events, which could push it out of the feed. */
+    /*
+     * The `joined` event is still to be emitted. It waits for the initial `up` events, which could
+     * otherwise push it out of the feed.
+     */
     bool is_join_unreported;
-    struct sl_endpoint joined_by; /* the seed that replied, if any */
+    struct sl_endpoint joined_by; /* the join's last sync peer; unset if this node bootstrapped */
 };

@@ -2,7 +2,8 @@
 #pragma once
 /*
  * CPU budgets for the expensive work that a frame can cause in the engine or the signature checker.
- * Probes, their replies, and timers are never charged. Engine thread only.
+ * Probing and timers are not charged, but signatures that a PING or ACK causes to be verified or
+ * created are. Engine thread only.
  */
 #include "lib/base/cpu_budget.h"
 

@@ -29,9 +29,9 @@ struct sl_zone {
 };
 
 struct sl_zones {
-    struct sl_zone *all;      /* 1..count-1 are in use */
+    struct sl_zone *all;      /* indexed by zone; entries 1 to count - 1 are named zones */
     uint16_t *chains;         /* hash chain heads, indexed by id % capacity */
-    uint32_t count, capacity; /* SL_ZONE_NONE included */
+    uint32_t count, capacity; /* both include the SL_ZONE_NONE entry */
     uint32_t silent_count;
     /* Zone index per member slot, or 0 if not live. Other threads may use relaxed loads. */
     uint16_t *of_slot;
@@ -46,8 +46,9 @@ void sl_zones_finish_clone(struct sl_zones *zones, const struct sl_zones *from);
 uint32_t sl_zones_find_or_add(struct sl_zones *zones, uint64_t id);
 
 /*
- * Return the zone's index, or SL_ZONE_NONE if it is unknown. Safe on any thread, but a lookup that
- * races with the replacement of an entry may miss.
+ * Return the zone's index, or SL_ZONE_NONE if it is unknown. Other threads may call this, but must
+ * check the result: a lookup that races with a change to the table may miss or return another
+ * zone's index.
  */
 uint32_t sl_zones_find(const struct sl_zones *zones, uint64_t id);
 

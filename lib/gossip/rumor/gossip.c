@@ -91,9 +91,9 @@ static uint32_t pack_class(struct sl_engine *e, struct packer *packer, enum sl_c
 }
 
 /*
- * With signing enforced, accusations get a guaranteed spot ahead of refutations. One adversary can
- * flood gossip with refutations, while a DEAD needs several accusers to get through. In a mass
- * failure, the accusations are themselves the flood.
+ * Return true if each frame should carry one accusation ahead of the refutations. With signing
+ * enforced, a DEAD needs several accusers to get through, while one adversary can flood gossip with
+ * refutations. A mass failure is the exception, because accusations are then the flood.
  */
 static bool should_prioritize_accusations(const struct sl_engine *e)
 {
@@ -107,7 +107,7 @@ static uint32_t pack_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length
     uint32_t reached[SL_CLASS_COUNT];
     const struct sl_rumors *rumors = &e->gossip->rumors;
     struct packer packer = init_packer(e, frame, length_bytes, limit_bytes, payload);
-    /* The local claim goes first, because no other node can originate it. */
+    /* This node's own record goes first, because no other node can originate it. */
     packer.first = sl_slot_map_find(&rumors->map, e->gossip->own_item);
     if (sl_rumors_class(rumors, e->gossip->own_item) != SL_CLASS_COUNT)
         pack_rumor(e, &packer, packer.first);
@@ -227,7 +227,7 @@ void sl_gossip_disseminate(struct sl_engine *e, uint32_t item, uint8_t record_ty
         sl_engine_count_drop(e, SL_DROP_RUMOR_QUEUE_FULL);
         return;
     }
-    /* A leaving node cannot wait until others pull. */
+    /* A leaving node pushes even in pull mode, because it cannot wait for others to pull. */
     if (e->config.gossip_mode == SL_GOSSIP_PULL && e->phase < SL_PHASE_LEAVING)
         sl_rumors_make_pull_only(rumors, item, e->now_ns + e->config.repair_delay_ns);
     __atomic_store_n(&e->stats.rumors_queued, sl_rumors_count(rumors), __ATOMIC_RELAXED);
@@ -353,8 +353,8 @@ struct round {
 };
 
 /*
- * Fill a frame for `count` peers, dividing the budget equally but allowing for at least one claim.
- * Return the number of copies that the budget covers, which may be less than `count`.
+ * Fill a frame for `count` peers, dividing the budget equally but allowing for at least one ALIVE
+ * record. Return the number of copies that the budget covers, which may be less than `count`.
  */
 static uint32_t fill_frame(struct sl_engine *e, const struct round *round, uint8_t *frame,
                            uint32_t *length_bytes, uint32_t count, struct sl_payload *payload)
@@ -424,7 +424,10 @@ void sl_gossip_run_round(struct sl_engine *e)
     sl_transitives_expire(e);
     sl_gossip_publish_block(e);
     bool pushing = sl_rumors_count(&e->gossip->rumors) > 0;
-    /* A node that only pulls cannot know when there is something to pull. */
+    /*
+     * In pull mode, always run at the active rate, because a node cannot know when there is
+     * something to pull.
+     */
     bool busy = pushing || e->config.gossip_mode == SL_GOSSIP_PULL;
     bool should_pull = e->config.gossip_mode != SL_GOSSIP_PUSH && !pushing;
     /* An idle round still sends the view hash to one peer, so that divergence is detected. */

@@ -19,7 +19,7 @@ struct sl_payload;
 struct sl_gossip_peers {
     struct sl_endpoint to[SL_FANOUT_MAX];
     uint32_t count;
-    uint32_t pmtu_bytes; /* smallest path MTU among them */
+    uint32_t pmtu_bytes; /* smallest path MTU among the peers */
 };
 
 /* Schedule the next round as early as gossip_interval allows. */
@@ -54,7 +54,10 @@ struct sl_block_slot {
     struct sl_retire_ticket ticket;
 };
 
-/* Publishes a block of the current rumors, if they have changed. */
+/*
+ * Publish a block of the current rumors to the workers, if the rumors have changed and a block is
+ * free.
+ */
 void sl_gossip_publish_block(struct sl_engine *e);
 
 __END_DECLS

@@ -14,7 +14,7 @@ struct sl_engine;
 
 enum sl_item_kind {
     SL_ITEM_MEMBER,     /* its number is the member's slot */
-    SL_ITEM_TRANSITIVE, /* transitives.h */
+    SL_ITEM_TRANSITIVE, /* its number indexes sl_transitives.all */
     SL_ITEM_KIND_COUNT
 };
 

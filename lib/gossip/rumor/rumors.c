@@ -57,7 +57,10 @@ static void remove_entry(struct sl_rumors *r, uint32_t entry)
     r->version++;
 }
 
-/* No other member has a delayed rumor yet, so evict any that has been sent before it. */
+/*
+ * Return the send count of the list to evict from. Prefer rumors that have been sent to delayed
+ * ones, which no other member has yet.
+ */
 static uint32_t victim_send_count(const struct sl_rumors *r, int traffic)
 {
     const uint64_t used = r->used_lists[traffic], sent = used & ~(1ull << SL_SENDS_DELAYED | 1);

@@ -56,9 +56,10 @@ struct sl_rumors {
 void sl_rumors_create(struct sl_rumors *rumors, struct sl_arena *arena, uint32_t capacity);
 
 /*
- * Add or replace an item's rumor, with an initial send count of `sends`. A full table evicts a
- * pull-only rumor or else the most-sent rumor of a lower-priority class. Classes other than
- * membership may also evict their own. Return false if nothing can be evicted.
+ * Add or replace an item's rumor, with an initial send count of `sends`. A full table evicts the
+ * oldest pull-only rumor or else the most-sent rumor of a lower-priority class. Non-membership
+ * rumors never evict membership rumors, but may evict one of their own class that has been sent
+ * more often. Return false if nothing can be evicted.
  */
 bool sl_rumors_add(struct sl_rumors *rumors, uint32_t item, uint8_t record_type,
                    enum sl_class traffic, uint64_t accuser_id, uint32_t sends);

@@ -159,7 +159,7 @@ void sl_join_try_complete(struct sl_engine *e)
         complete_join(e);
 }
 
-/* Called when the view is complete. */
+/* Start the kv, event, and policy syncs of a join, once the view is complete. */
 static void start_state_syncs(struct sl_engine *e)
 {
     e->has_view = true;
@@ -209,7 +209,9 @@ static void set_seeds(struct sl_engine *e, const struct sl_endpoint *seeds, uint
     sl_budget_publish(e);
 }
 
-/* A seed whose member is known needs no reconnecting. */
+/*
+ * Remember the member's ID if it has a seed's address, so that reconnect rounds can skip that seed.
+ */
 static void record_seed_id(struct sl_engine *e, struct sl_join *join, uint32_t slot)
 {
     for (uint32_t i = 0; i < join->seed_count; i++) {
@@ -226,7 +228,7 @@ static void mark_saved_member_seen(struct sl_engine *e, struct sl_join *join, ui
 
 static void end_standalone(struct sl_engine *e)
 {
-    if (e->fast.has_cluster) /* workers share the cache line */
+    if (e->fast.has_cluster) /* avoid writing to a cache line that workers read */
         return;
     __atomic_store_n(&e->fast.has_cluster, true, __ATOMIC_RELAXED);
     __atomic_store_n(&e->fast.stays_out, false, __ATOMIC_RELAXED);
@@ -422,7 +424,7 @@ static bool continue_sweep(struct sl_engine *e, bool in_session)
     const uint32_t seeds = batch_size(join, join->seed_count, join->seeds_left);
     const uint32_t saved = batch_size(join, join->former_count, join->former_left);
     for (uint32_t i = 0; i < seeds; i++) {
-        /* The sessions already prefer the seeds that are in the view. */
+        /* During a sync run, skip live seeds, because the run already prefers them as peers. */
         if (!in_session || !sl_join_seed_is_live(e, join->next_seed))
             query_contact(e, join->seeds, join->seed_count, join->next_seed);
         join->next_seed = (join->next_seed + 1) % join->seed_count;
@@ -505,8 +507,11 @@ bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync)
     if (!sync->joining || sync->is_peer_established)
         return false;
     if (sl_ip_and_port_equal(&sync->peer, &join->established) || sync->failed)
-        join->established.port = 0; /* It has failed or restarted, so resume the search. */
-    /* While the view is still changing, other joiners will do, which spares the seeds. */
+        join->established.port = 0; /* the contact failed or restarted, so search again */
+    /*
+     * While the view is still changing, keep syncing with other joiners to reduce the load on the
+     * seeds.
+     */
     if (!sync->is_quiet || !sl_endpoint_is_set(&join->established))
         return false;
     sync->peer = join->established;

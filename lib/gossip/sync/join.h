@@ -34,7 +34,7 @@ struct sl_join {
     uint32_t query_number; /* nonce of the query for this node's own record */
     struct sl_endpoint former[SL_FORMER_PEERS_MAX]; /* members saved by the previous run */
     uint32_t former_count;
-    bool had_peers;       /* in an earlier run, even if all of them have left since */
+    bool had_peers;       /* an earlier run had peers, even if all have left since */
     uint32_t former_seen; /* bitmap of saved members seen since startup */
     uint32_t next_former;
     uint32_t seeds_left, former_left; /* contacts that the current sweep has yet to query */
@@ -46,8 +46,9 @@ struct sl_join {
 };
 
 /*
- * Return true if the join may complete although it has met only other joiners. This requires a full
- * sweep, and either a timeout or the presence of all saved members.
+ * Return true if the join may complete although it has met only other joiners. Every contact must
+ * have been queried, and no established one may be known. In addition, a timeout must have passed
+ * or all saved members must be present.
  */
 bool sl_join_may_complete(const struct sl_engine *e);
 
@@ -63,19 +64,26 @@ bool sl_join_seed_is_live(const struct sl_engine *e, uint32_t index);
 void sl_join_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t id, uint32_t number,
                    uint32_t pad_to_bytes);
 
-/* Direct a joiner's next session to an established member, if its last one only met joiners.
- * Return false to leave the choice to the caller. */
+/*
+ * Direct a joiner's next session to an established contact, if its last session was with another
+ * joiner and found few changes. Return false to leave the choice to the caller.
+ */
 bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync);
 
 /* Enter the joining phase, if necessary, and query all contacts again without backoff. */
 void sl_join_restart(struct sl_engine *e);
 
-/* Return false if sl_engine_disable_rejoin() excludes this frame. A query to a seed ends that
- * state. */
+/*
+ * Return false if the frame must be ignored because of sl_engine_disable_rejoin(). A join query
+ * that addresses this node as a seed is admitted, and lifts the restriction.
+ */
 bool sl_join_admit(struct sl_engine *e, const struct sl_input *input);
 
 void sl_join_handle_timer(struct sl_engine *e);
-/* Handle a SYNC frame, passing it to the sync session unless it replies to a join or hello. */
+/*
+ * Handle a SYNC frame. It goes to the sync session, unless it replies to a join query or a
+ * reconnect attempt.
+ */
 void sl_join_handle_sync(struct sl_engine *e, const struct sl_input *input);
 /*
  * Callback for the end of a membership sync run. A joiner proceeds to fetch the other stores or,

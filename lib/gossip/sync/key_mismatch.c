@@ -3,8 +3,10 @@
 
 #include "lib/gossip/sync/sync_state.h"
 
-/* The evidence lasts this many of the seeds' retry intervals, so that one lost packet does not end
- * it. */
+/*
+ * A key mismatch is reported for this many of the seeds' retry intervals after their last packet,
+ * so that one lost packet does not clear it.
+ */
 #define EXPIRY_INTERVALS 3
 
 void sl_key_mismatch_publish_seeds(struct sl_engine *e)
@@ -16,7 +18,10 @@ void sl_key_mismatch_publish_seeds(struct sl_engine *e)
     __atomic_store_n(&e->fast.seed_count, count, __ATOMIC_RELAXED);
 }
 
-/* A seed address behind a load balancer can return this node's own packets, which prove nothing. */
+/*
+ * Return true if a frame from another node has been accepted. Exclude this node's own frames, which
+ * a load balancer at a seed address can send back.
+ */
 static bool has_authenticated_peer(const struct sl_engine *e)
 {
     uint64_t frames = 0;

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Detects that a new node has a different key than its seeds. Runs on the engine thread.
+ * Detects that a new node has a different cluster key than its seeds. Runs on the engine thread.
  *
  * Members do not reply to packets that they cannot authenticate, so a seed with the wrong key would
- * bootstrap its own cluster and assign all work to itself. The other seeds keep retrying it,
- * though. While their packets arrive, it stays in the joining phase, or returns to it.
+ * bootstrap its own cluster and assign all work to itself. The other seeds keep trying to contact
+ * it, though. While packets with an unknown key arrive from seed addresses, this node therefore
+ * stays in or returns to the joining phase.
  *
  * Anyone can forge such packets. The evidence therefore expires, and is ignored by a node that has
  * ever authenticated a peer, in this run or an earlier one.

@@ -73,8 +73,11 @@ static void probe_next_dead_member(struct sl_engine *e)
 /* Contacts that are queried in one step. */
 #define CONTACTS_PER_STEP 8
 
-/* A hello requests an ID that no member has. It needs no padding and changes no view, so a long
- * list of dead contacts costs little, and the reply only shows who is there. */
+/*
+ * A hello is a sync request for an ID that no member has, so its reply only identifies the
+ * responder. It needs no padding and changes no view, which keeps a long list of dead contacts
+ * cheap.
+ */
 #define HELLO_ID    UINT64_MAX
 #define HELLO_BYTES (SL_HEADER_BYTES + SL_SYNC_BODY_BYTES)
 
@@ -86,8 +89,10 @@ static bool is_seed_monitored(const struct sl_engine *e, uint32_t index)
     return !sl_engine_is_exempt(e, sl_view_find(e->view, e->sync->join.seed_ids[index], NULL));
 }
 
-/* Other nodes cannot be relied on to find a seed that is not in the view: this node may be the only
- * one that lists it. The time limit ends the extra traffic to an obsolete seed that all nodes list.
+/*
+ * Return true if the seed is not in the view and must be tried in every round, since this node may
+ * be the only one that lists it. The time limit ends the extra traffic to an obsolete seed that all
+ * nodes list.
  */
 static bool is_seed_undiscovered(const struct sl_engine *e, uint32_t index)
 {
@@ -140,8 +145,11 @@ bool sl_reconnect_handle_reply(struct sl_engine *e, const struct sl_input *input
     return true;
 }
 
-/* A revoked node sends no probes or gossip, and members that have forgotten it cannot notify it
- * when it is allowed again. Members that still enforce the revocation drop this request. */
+/*
+ * Send this revoked node's record to a random peer. Members that have forgotten the node could not
+ * otherwise notify it when the revocation is lifted. Members that still enforce the revocation drop
+ * the request.
+ */
 static void request_readmission(struct sl_engine *e)
 {
     uint32_t slot;
@@ -162,9 +170,11 @@ static void start_round(struct sl_engine *e)
     r->wait_ns *= 2;
     if (e->phase != SL_PHASE_MEMBER)
         return;
-    /* In a large cluster, only a few nodes try all contacts in each interval. Seeds always do: they
-     * are few, and a seed with the wrong key can only detect that from their packets. So does a
-     * node with new seeds, because it may be the only one that knows them. */
+    /*
+     * In a large cluster, only a few random nodes try all contacts in each interval. Seeds always
+     * do, because a seed with the wrong key detects the mismatch from their packets. Revoked nodes
+     * do too, as does a node with new seeds, which no other node may know.
+     */
     r->tries_all_contacts = e->is_seed || e->is_revoked || r->has_new_seeds ||
                             sl_random_next(&e->random) % scan_period_ns(e) < interval_ns;
     r->contacts_left = e->sync->join.seed_count + e->sync->join.former_count;

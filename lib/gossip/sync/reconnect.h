@@ -20,9 +20,9 @@ struct sl_reconnect {
     uint32_t cursor;         /* next slot to search for a dead member */
     uint32_t slots_left;     /* slots left to scan in this round */
     uint32_t contacts_left;  /* seeds and saved members left in this round */
-    uint64_t wait_ns;        /* between rounds; doubles up to the reconnect interval */
-    bool has_new_seeds;      /* until wait_ns reaches that interval */
-    bool tries_all_contacts; /* in this round; otherwise only undiscovered seeds */
+    uint64_t wait_ns;        /* time between rounds; doubles up to the reconnect interval */
+    bool has_new_seeds;      /* the seeds were replaced, and wait_ns is still growing */
+    bool tries_all_contacts; /* this round tries all missing contacts, not just unknown seeds */
 };
 
 /* Schedule the first round, at a random time and starting slot. */

@@ -146,5 +146,5 @@ void sl_sync_handle_state_request(struct sl_engine *e, const struct sl_input *in
 {
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     if (slot != SL_SLOT_NONE)
-        sl_probe_validate_address(e, slot); /* its retry will then be served */
+        sl_probe_validate_address(e, slot); /* so that the sender's retry is served */
 }

@@ -28,8 +28,8 @@ void sl_sync_check_view_hash(struct sl_engine *e, const struct sl_input *input);
 /* Start a sync run of this store with a random member, unless one is active. */
 void sl_sync_state_start(struct sl_engine *e, enum sl_store_kind kind);
 /*
- * Compare a member's store hash with the local one. `unsettled` counts the recent changes on both
- * sides, which gossip may still deliver.
+ * Compare a member's store hash with the local one, and start a sync run if they have differed for
+ * long enough. `unsettled` counts the recent changes on both sides, which gossip may still deliver.
  */
 void sl_sync_check_store_hash(struct sl_engine *e, enum sl_store_kind kind, uint64_t sender_id,
                               const struct sl_endpoint *from, uint64_t their_hash,

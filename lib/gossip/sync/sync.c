@@ -60,7 +60,10 @@ void sl_sync_start_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl
 /* Consecutive converged sessions that end a join and a repair. */
 #define AGREEMENTS_JOINING      2
 #define AGREEMENTS_REPAIRING    1
-/* Maximum sessions per run, so that churn cannot prolong it forever. Item stores use the first. */
+/*
+ * Maximum sessions per run, so that churn cannot prolong it forever. Item stores always use
+ * SESSIONS_MAX_JOINING.
+ */
 #define SESSIONS_MAX_JOINING    64
 #define SESSIONS_MAX_REPAIRING  8
 /* Retries of one request, each with another member if possible. */
@@ -167,8 +170,9 @@ static void close_session(struct sl_engine *e, struct sl_sync *sync)
     if (wanted > e->peers.count)
         wanted = e->peers.count;
     /*
-     * Sent records count only in a membership repair. A joiner's will also reach the peer through
-     * other nodes, and the peer may be rejecting items for lack of space.
+     * Records sent to the peer count as changes only in a membership repair. A joiner's records
+     * also reach the peer through other nodes. For item stores, the peer may keep rejecting the
+     * same items for lack of space.
      */
     bool counts_sent = sl_sync_is_membership(sync) && !sync->joining;
     bool has_many_changes = session_change_count(e, sync) > threshold ||
@@ -311,7 +315,10 @@ void sl_sync_handle_exchange_timer(struct sl_engine *e, uint32_t index)
         return;
     }
     sync->window = (sync->window + 1) / 2;
-    /* The cause may be a PMTU black hole. A probe can test that by sending both sizes. */
+    /*
+     * The timeout may be due to a PMTU black hole, so request a probe with both large and small
+     * PINGs.
+     */
     if (pull->max_bytes > SL_FRAME_BYTES_MIN)
         sl_pmtu_request_test(e, pull->zone);
     /* An interrupted membership exchange is left to the next session. A span is restarted. */

@@ -40,7 +40,7 @@ enum sl_pull_kind {
 struct sl_pull {
     struct sl_timer timer;
     enum sl_pull_kind kind;
-    uint32_t number; /* on the wire; its low bits are this pull's index */
+    uint32_t number; /* request number; its low bits are this exchange's index */
     uint64_t first_id, last_id;
     struct sl_span span;
     struct sl_endpoint to;
@@ -86,7 +86,7 @@ struct sl_sync_peer {
     uint32_t zone;               /* index of its zone (pmtu.h) */
 };
 
-#define SL_SYNC_UNEQUAL 4 /* a power of two */
+#define SL_SYNC_UNEQUAL 4 /* size of sl_sync.unequal; a power of two */
 
 /* State of a sync run. */
 struct sl_sync {
@@ -108,8 +108,8 @@ struct sl_sync {
     uint32_t agreed;           /* consecutive sessions with few changes */
     uint32_t learned_first;    /* sl_engine.learned at the start of this run */
     uint32_t learned_before;   /* sl_engine.learned at the start of this session */
-    uint32_t records_sent;     /* in this session */
-    uint32_t their_count;      /* live items in the other store */
+    uint32_t records_sent;     /* records sent to peers in this session */
+    uint32_t their_count;      /* live items in the peer's store */
     uint64_t salt;
     struct sl_endpoint peer;
     uint32_t peer_zone;
@@ -127,7 +127,10 @@ uint32_t sl_sync_max_exchanges(uint32_t items);
 /** Return whether a frame of any type is the reply that a join or a sync session is waiting for. */
 bool sl_sync_is_reply(const struct sl_engine *e, const struct sl_input *input);
 
-/* Return true if this SYNC replies to a join query, claim request, or membership exchange. */
+/*
+ * Return true if this SYNC replies to a join query, sl_admission_request_claim(), or a membership
+ * exchange.
+ */
 bool sl_sync_is_solicited(const struct sl_engine *e, const struct sl_input *input);
 /*
  * Return true if the reply's sender is the member to which the exchange's request went. Only that

@@ -34,7 +34,8 @@ static bool pick_responder(struct sl_engine *e, struct sl_endpoint *out, uint32_
 }
 
 /*
- * An unvalidated address may be a third party's. A joiner may still use each one once, or the few
+ * Return true if a sync request may go to this member. An unvalidated address may be a third
+ * party's. A joiner may still use each such address once, and seeds without limit, or the few
  * members that it has validated would have to serve all joiners.
  */
 static bool admit_sync_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t slot)
@@ -77,7 +78,10 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
 {
     if (pick_mismatched_peer(e, sync, out, zone))
         return true;
-    /* During a mass failure, all random picks may be dead or invented. */
+    /*
+     * During a mass failure, prefer a recent responder, because all random picks may be dead or
+     * fake.
+     */
     if (sl_health_is_mass_failure(&e->health) && pick_responder(e, out, zone))
         return true;
     bool wants_seed =

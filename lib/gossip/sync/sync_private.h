@@ -23,8 +23,9 @@ uint32_t sl_sync_alloc_request(struct sl_engine *e, const struct sl_sync *sync,
 void sl_sync_mark_final_frame(struct sl_engine *e, const struct sl_sync *sync,
                               const struct sl_pull *pull, uint8_t *frame, uint32_t length_bytes);
 /*
- * Pick a peer for a request that has timed out `timeouts` times. Membership syncs avoid the seeds,
- * except on a joiner that knows few members. Return false if there is no usable peer.
+ * Pick a peer for a request that has timed out `timeouts` times. Membership syncs prefer non-seeds,
+ * except on a joiner that knows few members or whose view has stopped changing. Return false if no
+ * usable peer was found.
  */
 bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t timeouts,
                        struct sl_endpoint *out, uint32_t *zone);

@@ -101,7 +101,10 @@ static void infer_validation(struct sl_sync *sync, const struct sl_pull *pull,
         sync->is_validated_by_peer = false;
 }
 
-/* The reply's size is only a lower bound, because workers strip records that are already known. */
+/*
+ * Report the larger of the request and the reply as a working frame size. The reply's size is only
+ * a lower bound, because workers strip records that are already known.
+ */
 static void update_pmtu(struct sl_engine *e, const struct sl_pull *pull,
                         const struct sl_input *input)
 {
@@ -126,7 +129,7 @@ static bool matches_exchange(const struct sl_sync *sync, const struct sl_input *
            body->salt == sync->salt && body->first_id == pull->first_id;
 }
 
-/* Return true if the frame replies to a claim request (gossip/member/admission.h). */
+/* Return true if the frame replies to sl_admission_request_claim(). */
 static bool is_claim_reply(const struct sl_engine *e, const struct sl_input *input)
 {
     return input->header.probe ==

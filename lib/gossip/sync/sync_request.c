@@ -14,7 +14,10 @@ uint64_t sl_sync_timeout_ns(const struct sl_engine *e, const struct sl_sync *syn
         max_ns = 2 * c->probe_try_interval_ns;
         rtt_factor = 2;
     }
-    /* Workers reply immediately, and a reply after the timeout is still accepted. */
+    /*
+     * The timeout can be tight, because workers reply immediately and a late reply is still
+     * accepted.
+     */
     uint64_t adaptive_ns = rtt_factor * sync->slowest_ns;
     if (adaptive_ns < 2 * c->gossip_interval_ns)
         adaptive_ns = 2 * c->gossip_interval_ns;
@@ -59,7 +62,10 @@ static void write_part_digests(struct sl_sync *sync, struct sl_compare *compare)
 static void write_root_digests(struct sl_compare *compare)
 {
     uint32_t bits = SL_DIGEST_BITS_MAX;
-    /* More parts than members are a waste; the smallest frame holds 2^6. */
+    /*
+     * Use as many parts as fit in the frame (2^6 in the smallest), but no more than there are
+     * members.
+     */
     while (bits > SL_FOLLOW_BITS &&
            (compare->live_count >> bits == 0 || !sl_compare_write_digests(compare, 0, 0, bits)))
         bits--;
@@ -91,8 +97,9 @@ static bool may_be_unvalidated(const struct sl_sync *sync, const struct sl_pull 
 }
 
 /*
- * Return the size to pad a request to, so that the reply can hold any claim. Full-size requests
- * save round trips but load the peers, so use them only once the window shows a large cluster.
+ * Return the size to pad a request to, so that the reply can hold any ALIVE record. Full-size
+ * requests save round trips but load the peers, so use them only once the window shows a large
+ * cluster.
  */
 static uint32_t padded_bytes(const struct sl_sync *sync, const struct sl_pull *pull)
 {
@@ -103,8 +110,11 @@ static uint32_t padded_bytes(const struct sl_sync *sync, const struct sl_pull *p
     return pull->max_bytes < SL_FRAME_BYTES ? pull->max_bytes : SL_FRAME_BYTES;
 }
 
-/* This node may be the only member that the other view lacks. So opening requests, and all requests
- * of a joiner, carry its claim. */
+/*
+ * Return true if the request should carry this node's ALIVE record, which may be the only one that
+ * the peer lacks. That applies to the opening request of a membership session, and whenever the
+ * peer may not have validated this node.
+ */
 static bool needs_claim(const struct sl_sync *sync, const struct sl_pull *pull)
 {
     bool is_opening = pull->kind == SL_PULL_OPENING || pull->kind == SL_PULL_WALK_OPENING;
@@ -112,8 +122,8 @@ static bool needs_claim(const struct sl_sync *sync, const struct sl_pull *pull)
 }
 
 /*
- * Reserve budget for this exchange and for the remainder of those in flight. State requests also
- * leave headroom for serving other nodes' requests.
+ * Return true if the budget covers this exchange and the remainder of those in flight. State
+ * requests also leave headroom for serving other nodes' requests.
  */
 static bool has_budget(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull)
 {
