@@ -257,7 +257,7 @@ static int check_times(const struct sl_config *c, char *errbuf, size_t errbuf_si
         {"probe_helper_wait", c->probe_helper_wait_ns, MS / 10, day, TIME, NULL},
         /* Times derived from max_pause must stay within a day. */
         {"max_pause", c->max_pause_ns, 0, day / 4, TIME, NULL},
-        {"spread", c->dissemination_ns, 1 * MS, day, TIME, NULL},
+        {"dissemination", c->dissemination_ns, 1 * MS, day, TIME, NULL},
         {"suspicion_min", c->suspicion_min_ns, 1 * MS, day, TIME, NULL},
         {"suspicion_max", c->suspicion_max_ns, c->suspicion_min_ns, day, TIME,
          "at least suspicion_min"},
@@ -275,7 +275,8 @@ static int check_times(const struct sl_config *c, char *errbuf, size_t errbuf_si
         {"dead_retention", c->dead_retention_ns, max_partition_ns, 365 * day, TIME, retention_hint},
         {"left_retention", c->left_retention_ns, max_partition_ns, 365 * day, TIME, retention_hint},
         {"reconnect_interval", c->reconnect_interval_ns, 10 * MS, day, TIME, NULL},
-        {"repair_delay", c->repair_delay_ns, c->dissemination_ns, day, TIME, "at least spread"},
+        {"repair_delay", c->repair_delay_ns, c->dissemination_ns, day, TIME,
+         "at least dissemination"},
     };
     return sl_bounds_check(bounds, SL_COUNT_OF(bounds), errbuf, errbuf_size);
 }
