@@ -10,7 +10,7 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-/** Early enough for operators who renew certificates once a month. */
+/** Warn this many seconds before expiry, which suits operators who renew once a month. */
 #define SL_CERTIFICATE_WARNING_S (30u * 86400)
 
 #define SL_CERTIFICATE_WARNING_BYTES 64
@@ -23,13 +23,19 @@ struct sl_certificate_status {
 /** Return the current status. Any thread. */
 struct sl_certificate_status sl_engine_certificate_status(const struct sl_engine *engine);
 
-/** Return whether the member in @p slot is excluded for its certificate's dates. Any thread. */
+/**
+ * Return whether the member in @p slot is excluded because its certificate is not valid at this
+ * time. Thread-safe.
+ */
 bool sl_engine_is_expired(const struct sl_engine *engine, uint32_t slot);
 
 /** Return whether this node lacks a signature or certificate that a peer has. Any thread. */
 bool sl_engine_is_unsigned_among_signers(const struct sl_engine *engine);
 
-/** Return whether such peers may be rejecting this node: none has probed it. Engine thread only. */
+/**
+ * Return whether peers may be rejecting this node because it lacks the signature or certificate
+ * that they have. The evidence is that it has not answered any PING yet. Engine thread only.
+ */
 bool sl_engine_awaits_admission(const struct sl_engine *engine);
 
 /** Describe in @p text an expiry that is near or past. Return false if no warning is due. */
@@ -37,7 +43,7 @@ bool sl_certificate_format_warning(uint32_t until_s, uint64_t now_s,
                                    char text[SL_CERTIFICATE_WARNING_BYTES]);
 
 /**
- * Engine command: replace this node's certificate and announce it in a new claim.
+ * Engine command: replace this node's certificate and announce it in a new ALIVE record.
  *
  * @param certificate
  *   A struct sl_certificate that has passed sl_certificate_check_renewal().

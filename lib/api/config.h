@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Protocol configuration. Load a profile (profile.h), then override individual fields. The values
- * are fixed once the engine is created.
+ * Protocol configuration. Load a profile (profile.h), then override individual fields. The engine
+ * keeps its own copy. Only engine commands, such as sl_engine_set_addresses(), change that copy.
  */
 #include <stdint.h>
 
@@ -50,7 +50,7 @@ struct sl_config {
     struct sl_key_info keys; /* initial keys; see sl_engine_advertise_keys() */
 
     uint8_t profile_number; /* as advertised in the setup info (lib/wire/WIRE.md) */
-    /* Set by sl_config_fill_setup_info(). Omitted from claims if all zero. */
+    /* Set by sl_config_fill_setup_info(). Omitted from this node's ALIVE record if all zero. */
     struct sl_setup_info setup;
 
     /*
@@ -59,21 +59,21 @@ struct sl_config {
      */
     const struct sl_credentials *credentials;
     /*
-     * How long after startup a signing node still accepts unsigned claims. This allows a rolling
-     * migration to signing.
+     * How long after startup a signing node still accepts unsigned records from other members. This
+     * allows a rolling migration to signing.
      */
     uint64_t unsigned_for_ns;
 
     /* Memory. */
     uint32_t max_members;
-    uint32_t table_load_percent;  /* 0 derives it from max_members */
+    uint32_t table_load_percent;  /* hash table load factor; 0 derives it from max_members */
     uint32_t member_record_bytes; /* average space for name, zone, and addresses; 0 selects 128 */
     uint32_t max_rumors;          /* updates gossiped concurrently */
     uint32_t max_suspicions;      /* members under suspicion at once */
     uint32_t frame_bytes;         /* UDP payload limit of frames sent */
 
     /* Key-value state (soft_state.h). All members should use the same limits. */
-    uint32_t kv_max_keys;         /* cluster-wide; 0 disables key-value state */
+    uint32_t kv_max_keys;         /* limit for all members together; 0 disables key-value state */
     uint32_t kv_max_member_keys;  /* keys of one member */
     uint32_t kv_max_bytes;        /* keys and values of all members, with 32 bytes for each key */
     uint32_t kv_max_member_bytes; /* keys and values of one member */
@@ -90,16 +90,20 @@ struct sl_config {
     uint32_t max_events; /* recent user events retained (user_event.h); 0 disables them */
 
     /* Failure detection. */
-    uint64_t probe_period_ns;       /* one member is probed per period */
-    uint32_t probe_tries;           /* PINGs of one probe, probe_try_interval_ns apart */
-    uint64_t probe_try_interval_ns; /* need not cover a round trip: a late ACK of any try counts */
-    uint32_t probe_helpers;         /* helpers per round of indirect probes */
-    uint32_t probe_helper_rounds;   /* rounds of indirect probes, each with new helpers */
-    uint64_t probe_helper_wait_ns;  /* minimum wait for each round */
-    uint64_t max_pause_ns;          /* longest pause that a healthy member survives */
-    uint64_t dissemination_ns;      /* time for an update to reach nearly all members */
-    uint64_t suspicion_min_ns;      /* timeout once confirmed: max_pause_ns + dissemination_ns */
-    uint64_t suspicion_max_ns;      /* timeout with a single accuser */
+    uint64_t probe_period_ns; /* one member is probed per period */
+    uint32_t probe_tries;     /* PINGs of one probe, probe_try_interval_ns apart */
+    /*
+     * Time between the PINGs of one probe. It may be shorter than a round trip, because a late ACK
+     * to an earlier PING still counts.
+     */
+    uint64_t probe_try_interval_ns;
+    uint32_t probe_helpers;        /* helpers per round of indirect probes */
+    uint32_t probe_helper_rounds;  /* rounds of indirect probes, each with new helpers */
+    uint64_t probe_helper_wait_ns; /* minimum wait for a reply to each round of indirect probes */
+    uint64_t max_pause_ns;         /* longest pause that a healthy member survives */
+    uint64_t dissemination_ns;     /* time for an update to reach nearly all members */
+    uint64_t suspicion_min_ns;     /* timeout once confirmed: max_pause_ns + dissemination_ns */
+    uint64_t suspicion_max_ns;     /* timeout with a single accuser */
     uint32_t suspicion_confirmations; /* confirmations that reduce the timeout to its minimum */
 
     uint64_t zone_timeout_ns; /* how long members of an unreachable zone are not declared dead: the
@@ -115,10 +119,11 @@ struct sl_config {
     const struct sl_ownership_config *ownership;
 
     /* Dissemination. */
-    uint32_t gossip_mode;             /* enum sl_gossip_mode */
-    uint64_t gossip_interval_ns;      /* while updates are pending */
-    uint64_t gossip_idle_interval_ns; /* while none are pending; unused in pull modes */
-    uint32_t gossip_fanout;           /* peers per round */
+    uint32_t gossip_mode;        /* enum sl_gossip_mode */
+    uint64_t gossip_interval_ns; /* time between gossip rounds while updates are pending */
+    /* Time between gossip rounds while no updates are pending. Unused in the pull modes. */
+    uint64_t gossip_idle_interval_ns;
+    uint32_t gossip_fanout; /* peers per round */
     /* Percentage of peers chosen from this node's zone, if it is in a named zone. */
     uint32_t gossip_near_percent;
     uint32_t transmit_multiplier; /* sends per rumor and node: multiplier * ceil(log10(n + 1)) */
@@ -136,14 +141,17 @@ struct sl_config {
     /* Joining, retention, repair. */
     uint64_t join_retry_min_ns; /* initial retry interval; doubles up to the maximum */
     uint64_t join_retry_max_ns;
-    /* Must exceed the longest partition, or dead members can reappear when it heals. */
+    /*
+     * How long dead members are remembered. It must exceed the longest partition, or they can
+     * reappear when the partition heals.
+     */
     uint64_t dead_retention_ns;
     uint64_t left_retention_ns;
-    uint64_t reconnect_interval_ns; /* between attempts to reach dead members and seeds, so that a
-                                       healed partition merges */
+    /* Time between attempts to reach dead members and seeds, so that a healed partition merges. */
+    uint64_t reconnect_interval_ns;
     /*
-     * How long settled view hashes may differ before anti-entropy starts. At least
-     * dissemination_ns.
+     * How long the view hashes of nodes without recent changes may differ before anti-entropy
+     * starts. At least dissemination_ns.
      */
     uint64_t repair_delay_ns;
 };

@@ -16,7 +16,7 @@ struct sl_contact {
     uint64_t last_reply_ns;    /* time of the last reply from any member */
     uint64_t reply_timeout_ns; /* a connected node receives a reply within this time */
     uint64_t recovery_ns;      /* time for members declared dead to return after a partition */
-    bool is_joining;           /* the node does not have the view yet */
+    bool is_joining;           /* the node has not joined or bootstrapped a cluster yet */
     bool is_isolated;          /* between the events ISOLATED and RECONNECTED */
     bool are_others_down;      /* the network works, but the members' hosts do not respond */
 };

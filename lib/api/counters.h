@@ -9,7 +9,7 @@
 
 #include "lib/api/metrics.h"
 
-/* name, text in `starling stats` */
+/* Drop reasons: X(name, description that `starling stats` shows). */
 #define SL_DROP_REASONS(X)                                                                    \
     X(NOT_GOSSIP, "not for the gossip port")                                                  \
     X(L2_MALFORMED, "malformed Ethernet or VLAN header")                                      \

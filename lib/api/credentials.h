@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Public keys and certificates that authenticate claims. Private keys stay with the host (host.h).
+ * Public keys and certificates that authenticate members' records. The engine never sees a private
+ * key: it signs through a callback (host.h).
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -48,7 +49,7 @@ static inline bool sl_authority_has_key(const struct sl_authority_keys *keys,
 
 /* An authority's statement that a key belongs to a name and a zone of a cluster. */
 struct sl_certificate {
-    uint32_t from_s, until_s; /* seconds since 1970 */
+    uint32_t from_s, until_s; /* validity period, in Unix time */
     uint16_t roles;           /* bitmask; no roles are defined yet */
     uint16_t signer_id;       /* sl_signer_id() of the authority's key */
     uint8_t signature[SL_SIGNATURE_BYTES];

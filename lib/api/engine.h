@@ -37,7 +37,7 @@ struct sl_step {
 };
 
 enum sl_phase {
-    SL_PHASE_STANDALONE, /* created; it has no seeds, or none yet */
+    SL_PHASE_STANDALONE, /* created, but has not started joining */
     SL_PHASE_JOINING,    /* fetching the view from seeds, or waiting for a name conflict to end */
     SL_PHASE_MEMBER,
     SL_PHASE_LEAVING, /* gossiping LEFT */
@@ -90,14 +90,17 @@ void sl_engine_prefetch_deep(const struct sl_engine *engine);
  * Engine command: add peers from the previous run as join targets, so that the node can rejoin
  * without seeds. Run it before sl_engine_join().
  *
- * The argument is an array of at most SL_FORMER_PEERS_MAX endpoints. An empty array means that all
- * peers have left, so a node that never had any must not call this. Return 0 or -EINVAL.
+ * The argument is an array of at most SL_FORMER_PEERS_MAX endpoints. An empty array means that the
+ * node had peers and all of them left, so do not run this for a node that never had peers. Return 0
+ * or -EINVAL.
  */
 int sl_engine_add_former_peers(struct sl_engine *engine, uint64_t now_ns, const void *endpoints,
                                uint32_t bytes);
 
-/* Report that this node left its cluster in an earlier run. It then ignores all frames until it
- * gets a seed, or is contacted as one. A command without arguments; run it before sl_engine_join().
+/*
+ * Engine command without arguments: report that this node left its cluster in an earlier run. The
+ * node then ignores frames until it is given a seed or former peers, or until another node contacts
+ * it as a seed. Run this before sl_engine_join().
  */
 int sl_engine_disable_rejoin(struct sl_engine *engine, uint64_t now_ns, const void *none,
                              uint32_t bytes);
@@ -114,8 +117,9 @@ int sl_engine_join(struct sl_engine *engine, uint64_t now_ns, const struct sl_en
 int sl_engine_leave(struct sl_engine *engine, uint64_t now_ns);
 
 /*
- * Increment this node's incarnation and, if it has joined, gossip a new claim. Return 0, -EOVERFLOW
- * if incarnations are exhausted, or -ESHUTDOWN if leaving or left.
+ * Increment this node's incarnation and gossip a new ALIVE record. A joining node gossips it only
+ * if its name is known to be free. Return 0, -EOVERFLOW if incarnations are exhausted, or
+ * -ESHUTDOWN if leaving or left.
  */
 int sl_engine_announce(struct sl_engine *engine, uint64_t now_ns);
 
@@ -127,7 +131,8 @@ struct sl_engine_addresses {
 /*
  * Engine command: change this node's addresses and announce them in a new incarnation. The argument
  * is a struct sl_engine_addresses. Workers must be stopped. Return 0, -EINVAL if there is no
- * address or the number of planes changes, or an error of sl_engine_announce().
+ * address or the number of planes changes, or an error of sl_view_set_identity() or
+ * sl_engine_announce().
  */
 int sl_engine_set_addresses(struct sl_engine *engine, uint64_t now_ns, const void *addresses,
                             uint32_t bytes);
@@ -138,7 +143,7 @@ int sl_engine_set_addresses(struct sl_engine *engine, uint64_t now_ns, const voi
  * again.
  *
  * Return 0, -EINVAL for this node, -ENOENT for an unknown name, -EBUSY if the member is alive or
- * suspect, or -ESHUTDOWN if leaving or left.
+ * suspect and not exempt from failure detection, or -ESHUTDOWN if this node is leaving or has left.
  */
 int sl_engine_remove(struct sl_engine *engine, uint64_t now_ns, const char *name,
                      uint32_t name_bytes);
@@ -196,14 +201,20 @@ const struct sl_fast *sl_engine_fast(const struct sl_engine *engine);
 const struct sl_view *sl_engine_view(const struct sl_engine *engine);
 const struct sl_engine_stats *sl_engine_stats(const struct sl_engine *engine);
 const struct sl_counters *sl_engine_counters(const struct sl_engine *engine);
-/* Return true if the zone is unreachable, which "default" never is. Thread-safe. */
+/* Return true if the zone is unreachable. Always false for the zone "default". Thread-safe. */
 bool sl_engine_zone_is_unreachable(const struct sl_engine *engine, const char *zone,
                                    size_t zone_bytes);
 /* Return true if the configured tags of a live member have not arrived yet. Thread-safe. */
 bool sl_engine_tags_pending(const struct sl_engine *engine, uint32_t slot);
-/* Return true if the wait for a member's tags has exceeded SL_TAGS_TIMEOUT_NS. Thread-safe. */
+/*
+ * Return true if this node has timed out waiting for the member's tags (SL_TAGS_TIMEOUT_NS).
+ * Thread-safe.
+ */
 bool sl_engine_tags_overdue(const struct sl_engine *engine, uint32_t slot);
-/* Return the number of tag changes of live, non-pending members. Thread-safe. */
+/*
+ * Return how often live members have changed their tags, not counting members whose initial tags
+ * were still pending. Thread-safe.
+ */
 uint64_t sl_engine_tag_changes(const struct sl_engine *engine);
 /*
  * Return true if the member should receive traffic. This is the only definition of "up":
@@ -218,7 +229,10 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *engine);
  * Each transition emits MEMBER_UP or MEMBER_DOWN. Callable from any thread that may read the view.
  */
 bool sl_engine_member_is_up(const struct sl_engine *engine, uint64_t id);
-/** Return true if only a failed health check keeps the member from being up. Same threads. */
+/**
+ * Return true if only a failed health check keeps the member from being up. Callable from any
+ * thread that may read the view.
+ */
 bool sl_engine_member_is_unhealthy(const struct sl_engine *engine, uint64_t id);
 /* Return true if the member reports that probes do not reach it. Any thread that may read the view.
  */
@@ -230,7 +244,7 @@ bool sl_engine_is_revoked(const struct sl_engine *engine, uint64_t id);
  * changed. It is updated at the end of the step, once the changes are visible. Thread-safe.
  */
 uint64_t sl_engine_view_version(const struct sl_engine *engine);
-/* This node's published word, and its id. */
+/* Return this node's published state word, or its member ID. */
 uint64_t sl_engine_self_word(const struct sl_engine *engine);
 uint64_t sl_engine_self_id(const struct sl_engine *engine);
 /*
@@ -244,7 +258,7 @@ const struct sl_histogram *sl_engine_convergence(const struct sl_engine *engine)
 struct sl_probe_counts {
     uint64_t started_v4, acked_v4, acked;
 };
-/* Thread-safe. */
+/* Return the current probe counts. Thread-safe. */
 struct sl_probe_counts sl_engine_probe_counts(const struct sl_engine *engine);
 
 __END_DECLS

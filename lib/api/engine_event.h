@@ -12,11 +12,14 @@
 
 struct sl_cold; /* lib/store/view/cold.h */
 
-/* The contents of a user event or message. */
+/*
+ * The contents of a user event or message. Many other event types also use `name` and `payload`,
+ * which become `detail` and `payload` in lib/starling/event.h.
+ */
 struct sl_event_user_data {
-    uint64_t event_id; /* the same on every node */
+    uint64_t event_id; /* identifies a user event; the same on every node */
     uint64_t lamport_time;
-    const char *name; /* event or service name; not NUL-terminated */
+    const char *name; /* event name or other detail; not NUL-terminated */
     const void *payload;
     uint16_t payload_bytes;
     uint8_t name_bytes;
@@ -27,17 +30,23 @@ struct sl_event {
     enum sl_event_type type;
     /* Member ID, or the hash of a zone's name or of a non-member BFD peer's address. */
     uint64_t id;
-    uint64_t word;          /* new state word, or 0 for zone events */
-    uint64_t previous_word; /* 0 if the member was unknown */
+    uint64_t word;          /* the member's new state word, or 0 if the event reports none */
+    uint64_t previous_word; /* state word before the change, or 0 if unknown or not reported */
     uint64_t accuser_id;    /* the accuser (SUSPECT, DEAD) or the issuing node (REMOVED) */
-    /* The conflicting node, or for SELF_JOINED the seed that replied. Otherwise unset. */
+    /*
+     * An address specific to the event, if any: for example, the conflicting or rejected node, the
+     * seed that replied, the BFD peer, or the member's address on the affected plane.
+     */
     struct sl_endpoint endpoint;
-    /* The member's identity, or NULL for this node. Zone events use any member of the zone. */
+    /*
+     * The member's name and addresses, or NULL if the event supplies none. Zone events use any
+     * member of the zone.
+     */
     const struct sl_cold *cold;
     const char *text;              /* the subject's name if it has no cold record, or NULL */
     const struct sl_cold *accuser; /* NULL if the accuser is unknown */
     uint64_t lasted_ns; /* BFD events: how long the session was down or up before this change */
-    struct sl_event_user_data user; /* USER; `id` and `cold` are the sender's */
+    struct sl_event_user_data user; /* for USER and MESSAGE, `id` and `cold` are the sender's */
 };
 
 /* A self-contained copy of an event, as read from the feed. lib/embed/events.c converts it to the
@@ -49,12 +58,12 @@ struct sl_feed_event {
     bool is_pair_key_required; /* as in struct sl_event_user_data */
     uint64_t id, word, previous_word, accuser_id; /* as in struct sl_event */
     struct sl_endpoint endpoint;
-    char name[SL_NAME_BYTES_MAX + 1];    /* empty for this node */
+    char name[SL_NAME_BYTES_MAX + 1];    /* the subject's name; may be empty for this node */
     char accuser[SL_NAME_BYTES_MAX + 1]; /* empty if there is none or it is unknown */
     uint64_t lasted_ns;    /* BFD: how long the session was down or up before this change */
-    uint64_t lamport_time; /* USER: greater than those of events that its sender had seen */
-    char detail[SL_NAME_BYTES_MAX + 1];           /* USER: the event's name */
-    uint16_t payload_bytes;                       /* USER, MESSAGE, LOG */
+    uint64_t lamport_time; /* for USER, the sender's Lamport timestamp */
+    char detail[SL_NAME_BYTES_MAX + 1]; /* depends on the type; for USER, the event's name */
+    uint16_t payload_bytes;             /* 0 if the event has no payload */
     uint8_t payload[SL_USER_EVENT_BYTES_MAX + 6]; /* zero-padded */
 };
 

@@ -20,7 +20,7 @@ struct sl_lane;  /* lib/fastpath/lane.h */
 __BEGIN_DECLS
 
 enum sl_verdict {
-    SL_VERDICT_DROP,  /* free the buffer; the reason is counted */
+    SL_VERDICT_DROP,  /* free the buffer; a rejected frame was already counted */
     SL_VERDICT_REPLY, /* the buffer holds a reply for the sender */
     SL_VERDICT_RELAY, /* the buffer now holds a frame for `to` */
     SL_VERDICT_DONE,  /* nothing to send: free the buffer */
@@ -28,10 +28,10 @@ enum sl_verdict {
 
 struct sl_frame_io {
     uint8_t *bytes;          /* the received frame, overwritten by the reply or relay */
-    uint32_t length_bytes;   /* in and out */
+    uint32_t length_bytes;   /* in: received length; out: length of the reply or relay */
     uint32_t capacity_bytes; /* buffer size, measured from `bytes` */
     struct sl_endpoint from;
-    struct sl_endpoint to; /* out, RELAY only */
+    struct sl_endpoint to; /* out: the destination, if the verdict is RELAY */
     bool to_engine;        /* out: `input` was filled and must reach the engine */
 };
 

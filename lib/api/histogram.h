@@ -30,7 +30,7 @@ struct sl_histogram_config {
 
 struct sl_histogram {
     uint64_t mask;    /* bits of a value that the first bucket resolves */
-    uint64_t clamped; /* values above `highest`; written and read like `counts` */
+    uint64_t clamped; /* number of recorded values that exceeded `highest` */
     uint32_t slots;
     uint32_t bucket_base; /* bucket of a value = bucket_base - its leading zeros */
     uint32_t unit_shift;  /* log2 of `lowest`, rounded down */

@@ -38,9 +38,12 @@ struct sl_host {
                  enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,
                  uint64_t to_id);
     void (*event)(void *context, const struct sl_event *event);
-    sl_retire_fn retire; /* called with `context` */
+    sl_retire_fn retire; /* starts an RCU grace period; called with `context` */
 
-    /* The remaining callbacks are required only with credentials (config.h). */
+    /*
+     * `check` is required if sl_config has `credentials` or `authority`, and `sign` if it has
+     * `credentials`.
+     */
     /*
      * Queue a copy of `input` for signature verification. The host later calls
      * sl_sign_check_input() on any thread and steps the engine with the result. It may drop inputs

@@ -17,7 +17,7 @@ static inline bool sl_ip_and_port_equal(const struct sl_endpoint *a, const struc
     return sl_ip_equal(a, b) && a->port == b->port;
 }
 
-/* fe80::/10: routers do not forward it (RFC 4291, 2.5.6). */
+/* Return true for an IPv6 link-local address, fe80::/10 (RFC 4291, section 2.5.6). */
 static inline bool sl_ip_is_link_local(const uint8_t ip[16])
 {
     return ip[0] == 0xfe && (ip[1] & 0xc0) == 0x80;

@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Key info lists the cluster keys that a member has installed, so that an operator can tell when
- * the next step of a rotation is safe. It is a field of the member's claim (lib/wire/WIRE.md),
- * omitted if the member has only one key.
+ * the next step of a rotation is safe. It is a field of the member's ALIVE record
+ * (lib/wire/WIRE.md), omitted if the member has only one key.
  */
 #include <stdint.h>
 #include <sys/cdefs.h>
@@ -27,7 +27,8 @@ static inline uint16_t sl_key_id(uint32_t fingerprint)
 
 /*
  * Engine command: advertise this node's keys. The argument is a struct sl_key_info. Return 0,
- * -EINVAL, or -EAGAIN if the new claim cannot be stored yet, in which case nothing changes.
+ * -EINVAL, or -EAGAIN if the new ALIVE record cannot be stored yet, in which case the previous keys
+ * remain advertised.
  */
 int sl_engine_advertise_keys(struct sl_engine *engine, uint64_t now_ns, const void *info,
                              uint32_t bytes);

@@ -13,7 +13,7 @@
 #define SL_TAGS_BYTES_MAX          256   /* all tags as key=value lines (tags.h) */
 #define SL_MEMBERS_DEFAULT         16384 /* default max_members */
 #define SL_MEMBERS_MAX             (1u << 24)
-/* Above this number the table exceeds the caches, so its size matters. */
+/* A table for more members than this exceeds the CPU caches, so it gets a higher load factor. */
 #define SL_MEMBERS_MANY            65536
 #define SL_FORMER_PEERS_MAX        16   /* peers from the previous run used to rejoin */
 #define SL_FANOUT_MAX              16   /* peers in one gossip round */
@@ -35,17 +35,20 @@
 #define SL_CELL_PROBE_MAX          64 /* maximum hash table probe length */
 #define SL_UNVALIDATED_SHARE \
     4 /* eighths of the table for members that only unvalidated senders reported */
-#define SL_PROVISIONAL_SHARE 7    /* eighths of the table for provisional members */
-#define SL_NEWCOMERS_SHARE   4    /* provisional members may fill 1/N of the table per second */
-#define SL_NEWCOMERS_FEW     1024 /* lower bound of that rate, for small tables */
-#define SL_PROVISIONAL_FEW   16   /* provisional members allowed in any table */
+#define SL_PROVISIONAL_SHARE 7 /* eighths of the table for provisional members */
+#define SL_NEWCOMERS_SHARE   4 /* provisional members may fill 1/N of the table per second */
+/* provisional members per second that even a small table admits */
+#define SL_NEWCOMERS_FEW     1024
+#define SL_PROVISIONAL_FEW   16 /* provisional members allowed in any table */
 #define SL_WORKERS_MAX       32
 #define SL_RUMOR_BLOCK_BYTES 1024 /* records published for piggybacking on replies */
 
 /* Key-value state (soft_state.h). */
-#define SL_KEYS_MAX                (1u << 23) /* cluster-wide; leaves headroom in the largest table */
+/* upper bound of kv_max_keys; leaves headroom in the table */
+#define SL_KEYS_MAX                (1u << 23)
 /* User events (user_event.h). */
-#define SL_USER_EVENT_RETENTION_NS (300ull * SL_SECOND_NS) /* the longest partition tolerated */
+/* How long a user event remains deliverable, and thus the longest partition that it survives. */
+#define SL_USER_EVENT_RETENTION_NS (300ull * SL_SECOND_NS)
 
 #define SL_POLICIES_MAX 16384 /* policy records; one step may scan all of them */
 
@@ -59,6 +62,6 @@
 #define SL_AGGREGATE_REQUEST_TTL_NS (60ull * SL_SECOND_NS)
 #define SL_SAMPLES_MAX              768 /* sampled members per key */
 
-#define SL_MAINTENANCE_NS_MAX (86400ull * SL_SECOND_NS)      /* service.h */
+#define SL_MAINTENANCE_NS_MAX (86400ull * SL_SECOND_NS)      /* longest maintenance (service.h) */
 #define SL_WATCHES_MAX        16                             /* key-value subscribers */
 #define SL_SOFT_TTL_NS_MAX    (24ull * 86400 * SL_SECOND_NS) /* 24 days */

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Pools that an agent refreshes (lib/embed/pool.c). The caller holds the node's lock. */
+/*
+ * Load-balancing pools that an agent refreshes in the background (lib/embed/pool.c). The caller
+ * holds the node's lock.
+ */
 #include "lib/starling/pool.h"
 
 /** Do one step of a refresh. Returns like sl_pool_refresh() for an unmanaged pool. */

@@ -88,15 +88,18 @@ struct sl_member_info {
     uint64_t accuser_id;
     struct sl_endpoint v4, v6;
     struct sl_endpoint second; /* address on the second plane, if any */
-    uint32_t refused;          /* its key-value and event records rejected for lack of capacity */
-    uint8_t status;            /* enum sl_member_status */
-    uint8_t service;           /* enum sl_service: what it announces */
-    uint8_t revoked;           /* revoked by the authority */
+    /*
+     * Number of the member's key-value and event records that were rejected for lack of capacity.
+     */
+    uint32_t refused;
+    uint8_t status;  /* enum sl_member_status */
+    uint8_t service; /* enum sl_service, as announced by the member */
+    uint8_t revoked; /* revoked by the authority */
     SL_MEMBER_FLAGS(SL_MEMBER_FLAG_FIELD)
     uint8_t paths[SL_PLANES]; /* enum sl_path_state, as seen by the reporting node */
     char version[12];         /* software version, or empty if unknown */
     char name[SL_NAME_BYTES_MAX + 1];
-    char zone[SL_ZONE_BYTES_MAX + 1];          /* never empty: "default" */
+    char zone[SL_ZONE_BYTES_MAX + 1];          /* "default" if the member has no configured zone */
     char accuser[SL_NAME_BYTES_MAX + 1];       /* empty if there is none or it is unknown */
     char tags[SL_TAGS_BYTES_MAX + 1];          /* key=value lines */
     char failed_checks[SL_FAILED_CHECKS_SIZE]; /* comma-separated names */
@@ -106,7 +109,7 @@ struct sl_member_info {
 struct sl_member_query {
     uint64_t after_id;  /* pagination cursor: the last ID of the previous page */
     const char *name;   /* only the member of this name */
-    const bool *slices; /* SL_SLICES flags: only members of these slices */
+    const bool *slices; /* optional SL_SLICES flags that select ID ranges (slices.h) */
     bool only_unwell;   /* only members whose status is not "alive", or that have a path down */
 };
 
@@ -126,7 +129,8 @@ struct sl_node_info {
     struct sl_member_info self;
     uint64_t uptime_ns;
     uint64_t view_hash;
-    uint64_t last_event; /* sequence number; later member reads reflect this event */
+    /* Sequence number of the latest event. Members that are read afterward reflect that event. */
+    uint64_t last_event;
     uint64_t revocation; /* revision of the record that revoked this node, or 0 */
     uint32_t phase;      /* enum sl_phase */
     uint32_t members_by_status[SL_NODE_STATUSES]; /* this node included */
@@ -139,7 +143,7 @@ struct sl_node_info {
     char version[32];
     char link[8];         /* the port's link: "up", "down", "gone" */
     char second_port[64]; /* device of [port.b], or empty with a single plane */
-    char second_link[8];  /* that port's link */
+    char second_link[8];  /* link state of second_port, with the same values as `link` */
     char security[80];    /* cipher suite, library, and key ID, or "off" */
     char waits_for[80];   /* what blocks readiness, or empty if nothing does */
     char needed_for[80];  /* what blocked the latest drain; empty if unknown */
@@ -211,13 +215,13 @@ struct sl_event_cursor {
     uint64_t sequence;         /* number of the last event that was read */
     uint64_t position;         /* ring position of the next event, or 0 */
     uint64_t lost;             /* events overwritten between the last two reads */
-    uint64_t message_position; /* like `position`, in a feed's ring of messages */
+    uint64_t message_position; /* position of the next entry in the feed's message ring */
 };
 
 enum sl_node_seed_state {
     SL_NODE_SEED_RESOLVING, /* its name is being resolved */
     SL_NODE_SEED_ACTIVE,    /* contacted often while joining, and occasionally afterward */
-    SL_NODE_SEED_SKIPPED,   /* see `reason` */
+    SL_NODE_SEED_SKIPPED,   /* not contacted; sl_node_seed.reason explains why */
 };
 
 struct sl_node_seed {
@@ -274,7 +278,7 @@ typedef void (*sl_node_reloaded_fn)(void *context, const struct sl_node_reloaded
 
 #define SL_NODE_MODULES_MAX 16
 
-/* Each function returns 0 or a count, or -errno. */
+/* Accessors for a running node. Those that return an int return 0, a count, or -errno. */
 struct sl_node_access {
     void *context;
     int (*info)(void *context, struct sl_node_info *info);
@@ -296,8 +300,8 @@ struct sl_node_access {
     int (*search)(void *context, const struct sl_member_query *query, struct sl_member_info *out,
                   uint32_t count);
     /*
-     * Flag the slices that changed after revision `since`, or all if it is 0. Return the current
-     * revision.
+     * Flag the slices (ranges of member IDs) that changed after revision `since`, or all of them if
+     * `since` is 0. Return the current revision.
      */
     uint64_t (*changes)(void *context, uint64_t since, bool slices[SL_SLICES]);
     /* Copy the next event and advance the cursor. Return 1, or 0 if there is none. */
@@ -307,7 +311,7 @@ struct sl_node_access {
      * -EINVAL if one is malformed or there are too many.
      */
     int (*join)(void *context, const char *const *seeds, uint32_t count);
-    /* Copies the state of these seeds, SL_SEEDS_MAX at most; returns how many. */
+    /* Copy the state of the seeds passed to `join`, at most SL_SEEDS_MAX. Return how many. */
     int (*seeds)(void *context, struct sl_node_seed *out);
     /* Queue an engine command; its `done` is called later. Return -EAGAIN if the queue is full. */
     int (*submit)(void *context, const struct sl_command *command);

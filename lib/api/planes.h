@@ -15,7 +15,7 @@ __BEGIN_DECLS
 struct sl_engine;
 
 enum sl_path_state {
-    SL_PATH_NONE,    /* single-plane node, or no common address family on this plane */
+    SL_PATH_NONE,    /* single-plane node, unknown member, or no usable address on this plane */
     SL_PATH_UNKNOWN, /* no reply on this plane yet */
     SL_PATH_UP,
     SL_PATH_DOWN, /* the member is unresponsive or gone, or the plane is down */

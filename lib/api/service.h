@@ -43,12 +43,14 @@ struct sl_service_command {
      */
     uint64_t for_ns;
     uint32_t service;    /* enum sl_service */
-    uint32_t is_guarded; /* nonzero: fail rather than leave a group without an owner */
+    uint32_t is_guarded; /* nonzero to fail rather than leave a failover group without an owner */
 };
 
-/* Announces this node's service. A command (command.h) with a struct sl_service_command. 0 or an
- * error of sl_soft_set(). A guarded command may also return -EINPROGRESS or -EBUSY, as described
- * for sl_node_drain(). */
+/*
+ * Engine command: announce this node's service state. The argument is a struct sl_service_command.
+ * Return 0, -EINVAL for an invalid state or duration, or an error of sl_soft_set(). With
+ * is_guarded, it may also return -EINPROGRESS or -EBUSY, as described for sl_node_drain().
+ */
 int sl_service_announce(struct sl_engine *engine, uint64_t now_ns, const void *command,
                         uint32_t bytes);
 

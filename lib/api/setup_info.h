@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Setup info: a member's software version and a digest of each setting that must match across the
- * cluster. It is a claim field (lib/wire/WIRE.md) with the layout of this struct, used only for
- * diagnostics. Other settings may differ or have their own alarms.
+ * cluster. It is a field of the member's ALIVE record (lib/wire/WIRE.md) with the layout of this
+ * struct, used only for diagnostics. Other settings may differ or have their own alarms.
  */
 #include <stdint.h>
 

@@ -12,9 +12,12 @@ __BEGIN_DECLS
 #define SL_SLICES    1024u
 #define SL_SLICE_IDS (UINT64_MAX / SL_SLICES + 1) /* a member's slice is its id divided by this */
 
-/* Values of sl_engine_view_version(). The engine stores them relaxed; any thread loads them. */
+/*
+ * The sl_engine_view_version() at which each slice last changed. The engine writes with relaxed
+ * stores, and any thread may read.
+ */
 struct sl_slices {
-    uint64_t all; /* the last change that may concern any member */
+    uint64_t all; /* version of the last change that may affect every slice */
     uint64_t each[SL_SLICES];
 };
 
@@ -22,7 +25,7 @@ struct sl_slices {
 void sl_engine_track_slices(struct sl_engine *engine, struct sl_slices *slices);
 
 /*
- * Return true if the slice's members, or their claims, status, tags, or paths, may have changed.
+ * Return true if the slice's members, or their identity, status, tags, or paths, may have changed.
  * `since` is sl_engine_view_version() from before the previous read, or 0 for the first read.
  */
 static inline bool sl_slice_has_changed(const struct sl_slices *s, uint32_t slice, uint64_t since)

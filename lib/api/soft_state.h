@@ -30,10 +30,10 @@ enum sl_value_type {
 /* Arguments of the two commands below. The key comes first, then the value, without gaps. */
 struct sl_soft_write {
     uint64_t ttl_ns;      /* rounded up to ms, at most SL_SOFT_TTL_NS_MAX; 0 never expires */
-    int64_t number;       /* SL_VALUE_NUMBER */
+    int64_t number;       /* the value, if `type` is SL_VALUE_NUMBER */
     uint8_t type;         /* enum sl_value_type */
     uint8_t key_bytes;    /* 1..SL_KEY_BYTES_MAX; UTF-8 without control characters */
-    uint16_t value_bytes; /* SL_VALUE_BYTES: 0..SL_VALUE_BYTES_MAX; a number has none */
+    uint16_t value_bytes; /* at most SL_VALUE_BYTES_MAX; 0 for SL_VALUE_NUMBER */
     char bytes[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
 };
 
@@ -63,7 +63,7 @@ struct sl_soft_item {
     uint64_t originator_id;
     uint64_t version; /* the originator's Unix time of the write, in microseconds */
     uint64_t left_ns; /* remaining TTL, or 0 if the value never expires */
-    int64_t number;   /* SL_VALUE_NUMBER */
+    int64_t number;   /* the value, if `type` is SL_VALUE_NUMBER */
     uint16_t value_bytes;
     uint8_t type;      /* enum sl_value_type */
     uint8_t is_orphan; /* the originator is dead or has left */

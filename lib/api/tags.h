@@ -17,9 +17,9 @@ struct sl_soft;
 #define SL_TAG_PREFIX        "tag/"
 #define SL_TAG_PREFIX_BYTES  4
 #define SL_TAG_KEY_BYTES_MAX (SL_KEY_BYTES_MAX - SL_TAG_PREFIX_BYTES)
-/* Maximum tags listed in a claim. A member is not up until its listed tags have arrived. */
+/* Maximum tags that an ALIVE record lists. A member is not up until those tags have arrived. */
 #define SL_TAGS_NAMED_MAX    12
-/* How long a node waits for members' tags, if none of them arrives. */
+/* A node stops waiting for members' tags once it has made no progress for this long. */
 #define SL_TAGS_TIMEOUT_NS   5000000000ull
 
 /*

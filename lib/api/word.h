@@ -26,8 +26,10 @@ enum sl_status {
 #define SL_REFUTATION_BITS 22
 #define SL_REFUTATION_MAX  ((1u << SL_REFUTATION_BITS) - 1)
 #define SL_GENERATION_BITS 40
-/* Higher generations are refused on the wire, so that a member can always exceed any word that it
- * receives. */
+/*
+ * The highest generation that is valid on the wire. It is below the field's maximum, so
+ * incrementing a received state word cannot overflow.
+ */
 #define SL_GENERATION_MAX  ((1ull << SL_GENERATION_BITS) - (1ull << 20))
 
 /*
@@ -44,7 +46,7 @@ static inline enum sl_status sl_word_status(uint64_t word)
     return (enum sl_status)(word & 3);
 }
 
-/* The word without its status. Only the member itself may raise it. */
+/* Return the incarnation: the state word without its status. Only the member may raise it. */
 static inline uint64_t sl_word_incarnation(uint64_t word)
 {
     return word >> 2;
@@ -73,7 +75,8 @@ static inline bool sl_word_is_live(uint64_t word)
 }
 
 /*
- * Return true if `word` is a DEAD that the stored word `held` refutes within the same generation.
+ * Return true if `word` is DEAD and the stored state word `held` has already refuted it within the
+ * same generation.
  */
 static inline bool sl_word_is_refuted_death(uint64_t word, uint64_t held)
 {
@@ -99,9 +102,10 @@ static inline bool sl_word_is_acceptable(uint64_t word)
 }
 
 /*
- * Generations are start times, so those far in the future are rejected. The margin is large because
- * clocks can be wrong by decades. The limit advances with time, so any accepted word can be refuted
- * within a second. Clock readings before the epoch are clamped to it.
+ * Generations are start times, so those more than SL_GENERATION_AHEAD_S in the future are rejected.
+ * The margin is large because clocks can be wrong by decades. The limit advances with time, so any
+ * accepted state word can be refuted within a second. A clock that reads less than
+ * SL_GENERATION_EPOCH_S is clamped to that value.
  */
 #define SL_GENERATION_EPOCH_S 1767225600ull /* 2026-01-01 */
 #define SL_GENERATION_AHEAD_S (1ull << 30)  /* 34 years */
@@ -112,7 +116,7 @@ static inline bool sl_word_is_acceptable(uint64_t word)
  */
 #define SL_GENERATION_START_MAX (SL_GENERATION_EPOCH_S + SL_GENERATION_AHEAD_S - (1ull << 20))
 
-/* Return the highest word that is acceptable at Unix time `wall_s`. */
+/* Return the highest state word that is acceptable at Unix time `wall_s`. */
 static inline uint64_t sl_word_max_acceptable(uint64_t wall_s)
 {
     uint64_t now_s = wall_s > SL_GENERATION_EPOCH_S ? wall_s : SL_GENERATION_EPOCH_S;
@@ -127,7 +131,7 @@ static inline uint64_t sl_word_merge(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-/* A member's refutation of an accusation: one incarnation above it, ALIVE. */
+/* Return the state word that refutes an accusation: ALIVE, with the next incarnation. */
 static inline uint64_t sl_word_refute(uint64_t accused)
 {
     return sl_word_with_status((sl_word_incarnation(accused) + 1) << 2, SL_ALIVE);

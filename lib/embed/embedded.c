@@ -128,7 +128,10 @@ struct listing {
     unsigned capacity, count;
 };
 
-/* Histogram buckets are skipped because their `item` strings are temporary. */
+/*
+ * Append a metric to the caller's array. Skip histogram buckets, because their `item` strings are
+ * temporary.
+ */
 static void append_counter(void *context, const struct sl_metric *metric)
 {
     struct listing *to = context;
@@ -216,7 +219,7 @@ static void alloc_buffers(struct sl_node *node, struct sl_arena *arena, const st
     node->feed = sl_feed_init(feed, SL_EMBED_FEED_BITS, SL_EMBED_FEED_BITS, NULL);
 }
 
-/* Creates the engine in what is left of the arena. 0 or -errno. */
+/* Create the engine in the rest of the arena. Return 0 or -errno. */
 static int start_engine(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c,
                         uint64_t now_ns)
 {
@@ -398,7 +401,10 @@ static void step_engine(struct sl_node *node, const struct sl_input *input)
     own->spare_bytes = 0;
 }
 
-/* Holds the largest burst of full-size packets that the CPU budgets admit, about 120. */
+/*
+ * Capacity of the signature verification queue. It must hold the largest burst of full-size packets
+ * that the CPU budgets admit, about 120.
+ */
 #define VERIFY_QUEUE_INPUTS 256
 
 int sl_node_defer_verification(struct sl_node *node)
@@ -418,7 +424,10 @@ bool sl_node_has_unverified(const struct sl_node *node)
            !sl_guard_is_tripped(&node->guard);
 }
 
-/* Other threads use the node during the verification, so it is entered only afterward. */
+/*
+ * Verify the oldest queued input and pass it to the engine. Other threads may use the node during
+ * the verification, so call enter_node() only afterward.
+ */
 static int verify_and_merge(void *argument)
 {
     struct sl_node *node = argument;
@@ -527,7 +536,8 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRB
         return -EBADF;
     if (sl_guard_is_tripped(&node->guard))
         return -ENOTRECOVERABLE;
-    if (node->own != NULL && node->own->is_working) /* a caller may be using the keys */
+    /* The call came from a callback, and the interrupted operation may be using the keys. */
+    if (node->own != NULL && node->own->is_working)
         return -EDEADLK;
     struct sl_key_store *sealing = node->sealing;
     if (keys == NULL)

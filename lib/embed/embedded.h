@@ -13,7 +13,8 @@ void sl_node_read_stats(const struct sl_node *node, const struct sl_engine *engi
 uint64_t sl_node_now_ns(const struct sl_node *node);
 
 /*
- * Start an RCU grace period through the application's callback. Without one, it ends immediately.
+ * Start an RCU grace period through the application's `retire` callback. If there is no callback,
+ * complete the ticket immediately.
  */
 void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket);
 

@@ -41,7 +41,7 @@ static bool copy_string(char *out, size_t out_bytes, const char *text)
     return text != NULL && (size_t)snprintf(out, out_bytes, "%s", text) < out_bytes;
 }
 
-/* Other members would refuse an invalid identity silently. */
+/* Validate the name, zone, and addresses now, because peers would reject them silently. */
 static int check_identity(const struct sl_config *c, char *errbuf)
 {
     const struct sl_identity identity = {.v4 = c->v4,
@@ -160,7 +160,7 @@ struct sl_hash_key sl_node_generate_secret(const struct sl_node_options *o)
     struct sl_hash_key secret;
     if (o->random != NULL)
         o->random(o->context, &secret, sizeof(secret));
-    else /* tested by sl_node_configure(); small reads are never interrupted */
+    else /* sl_node_configure() checked that getrandom() works; small reads are never interrupted */
         SL_ASSERT(getrandom(&secret, sizeof(secret), 0) == sizeof(secret));
     return secret;
 }

@@ -21,7 +21,7 @@
 
 __BEGIN_DECLS
 
-/* A 256 KB feed, which holds at least 256 events. */
+/* Size of the event feed, as log2 of its 8-byte words: 256 KB, or at least 256 events. */
 #define SL_EMBED_FEED_BITS 15
 
 /* An engine has one retire ticket per store and one per rumor block. */
@@ -38,7 +38,7 @@ struct sl_node_local {
     bool is_working;             /* guards against reentry from callbacks */
     bool is_reporting;           /* the event callback is running */
     bool must_end;               /* destruction was requested, possibly by the event callback */
-    bool defers_verification;    /* until sl_node_verify_next() */
+    bool defers_verification;    /* signed records stay queued until sl_node_verify_next() */
     struct sl_input *input;      /* handoff buffer from the fast path to the engine */
     uint8_t *frame;              /* TX buffer, or NULL if the application allocates frames */
     struct sl_node_trust *trust; /* NULL without credentials */
@@ -68,17 +68,21 @@ struct sl_node {
     void (*add_counters)(const struct sl_node *node,
                          struct sl_counters *sum); /* adds the workers' counters */
     int (*run)(struct sl_node *node, sl_command_run_fn run, const void *arguments, uint32_t bytes);
-    int (*copy_alarms)(struct sl_node *node, struct sl_alarm *out); /* a count, or -errno */
+    /* Copies the active alarms. Returns their number, or -errno. */
+    int (*copy_alarms)(struct sl_node *node, struct sl_alarm *out);
     void (*settle)(void); /* waits for all pending grace periods */
     /* Optional. Reports the state of a non-member next hop. Thread-safe. */
     bool (*is_peer_up)(const struct sl_node *node, uint64_t id);
-    uint64_t peer_changes; /* the engine's thread writes, any thread loads */
+    /* Counts changes in the results of is_peer_up. Written by the engine thread; any may read. */
+    uint64_t peer_changes;
     struct sl_fastprobe_config fastprobe;
     struct sl_ownership_copy ownership;
     struct sl_host_settings settings;
     struct sl_node_monitor *monitor; /* set by ports/agent/node_monitor.h, or NULL */
-    /* Number of pools that have outgrown their table. Threads that refresh or destroy a pool update
-     * it atomically; any thread loads it. */
+    /*
+     * Number of load-balancing pools that have too many members for their Maglev table. Threads
+     * that refresh or destroy a pool update it atomically, and any thread may read it.
+     */
     uint32_t outgrown_pools;
     /* Set by an agent, which refreshes all pools. Its lock protects the two fields that follow. */
     void (*adopt_pool)(void *context, struct sl_pool *pool);
@@ -111,7 +115,10 @@ static inline void sl_node_unlock(const struct sl_node *const *locked)
     const struct sl_node *locked_ __attribute__((cleanup(sl_node_unlock), unused)) = \
         sl_node_lock(node)
 
-/* Microseconds since 1970 when the node's clock was 0, which may be before 1970. */
+/*
+ * Return the Unix time in microseconds at which the node's clock was 0. The result wraps if that
+ * was before 1970.
+ */
 static inline uint64_t sl_node_wall_offset_us(uint64_t now_ns, uint64_t unix_time_ns)
 {
     return unix_time_ns / 1000 - now_ns / 1000;

@@ -22,7 +22,10 @@
 #include "lib/starling/pool.h"
 #include "lib/starling/state.h"
 
-/* Shares differ by one slot, so with fewer slots than this they differ by more than 25%. */
+/*
+ * Members' shares of the Maglev table differ by up to one slot. With fewer slots per member than
+ * this, their loads differ by more than 25%.
+ */
 #define MIN_SLOTS_PER_MEMBER 4
 
 struct sl_pool_list {
@@ -41,7 +44,7 @@ struct sl_pool_view {
 
 struct sl_pool_tables {
     struct sl_pool_view views[2];
-    struct sl_pool_list lists[3]; /* the published one, the settled one, the next one */
+    struct sl_pool_list lists[3]; /* storage for the published, settled, and next member lists */
     struct sl_maglev_permutation *orders;
 };
 
@@ -53,11 +56,11 @@ enum sl_pool_verdict {
 };
 
 struct sl_pool_silence {
-    uint32_t count;    /* silent members in the settled list */
+    uint32_t count;    /* members of sl_pool.settled that have stopped responding */
     uint32_t up;       /* members that are up and match the pool's filter */
     bool has_self;     /* `up` includes this node */
     uint64_t grown_ns; /* when `count` last increased */
-    bool had_reason;   /* a hold was required from first_ns to last_ns */
+    bool had_reason;   /* should_hold_pool() was true from first_ns to last_ns */
     uint64_t first_ns, last_ns;
     enum sl_pool_verdict verdict;
 };
@@ -79,25 +82,27 @@ struct sl_pool_work {
     uint32_t silent, up;
     bool has_self;
     bool is_fallback;  /* second pass, which also accepts unhealthy members */
-    bool differs;      /* `list` is not the published list */
+    bool differs;      /* the contents of `list` differ from the published list */
     bool is_too_small; /* the list overflowed */
     struct sl_maglev maglev;
 };
 
 struct sl_pool {
-    /* Equal to `now`, or NULL if readers need an agent's lock. This lets the lock-free path share
-     * one test for both a destroyed and a managed pool. */
+    /*
+     * The published view, for lock-free readers. It is NULL if the pool is destroyed or if readers
+     * need an agent's lock, so one check covers both cases.
+     */
     const struct sl_pool_view *lock_free;
     const struct sl_pool_view *now; /* published view, or NULL once destroyed */
-    bool is_held;                   /* the refreshing thread stores, readers load */
+    bool is_held; /* unresponsive members are being retained; any thread may read this */
     struct sl_node *node;
     struct sl_node_options options; /* a copy, because the node may be destroyed first */
     struct sl_pool_tables *tables;  /* one allocation, with all arrays behind the struct */
     uint32_t max_members, table_size;
-    bool is_managed;                /* an agent refreshes it */
-    bool is_outgrown;               /* the refreshing thread stores, readers load */
-    struct sl_pool *next;           /* in the list of an agent's pools */
-    struct sl_retire_ticket ticket; /* retires the view that is not `now` */
+    bool is_managed;      /* an agent refreshes it */
+    bool is_outgrown;     /* the table has too few slots per member; any thread may read this */
+    struct sl_pool *next; /* next pool of the same agent */
+    struct sl_retire_ticket ticket; /* RCU grace period of the previously published view */
     bool has_self;                  /* the include_self option */
     bool has_fallback;
     bool was_refreshed;
@@ -160,8 +165,8 @@ static void publish_view(struct sl_pool *pool, const struct sl_pool_view *view)
 
 /*
  * Allocate the tables and prefault the views, so that a refresh does not stall on page faults. The
- * capacity can exceed max_members, because a held pool may contain members that the node does not
- * know.
+ * capacity can exceed the node's max_members, because a pool can retain members that the node no
+ * longer knows.
  */
 static int alloc_tables(struct sl_pool *pool)
 {
@@ -350,14 +355,20 @@ static const struct sl_pool_view *lock_free_view(const struct sl_pool *pool)
     return pool != NULL ? __atomic_load_n(&pool->lock_free, __ATOMIC_ACQUIRE) : NULL;
 }
 
-/* The caller holds the node's lock, if it has one. */
+/*
+ * Return the published view, or NULL if the pool is destroyed or its agent has stopped. The caller
+ * holds the node's lock, if it has one.
+ */
 static const struct sl_pool_view *locked_view(const struct sl_pool *pool)
 {
     const struct sl_pool_view *view = current_view(pool);
     return view != NULL && !pool->node->are_pools_closed ? view : NULL;
 }
 
-/* An agent can overwrite a view as soon as its lock is released, so readers get a copy. */
+/*
+ * Return a thread-local copy of `member`, because an agent can overwrite the original as soon as
+ * its lock is released.
+ */
 static const struct sl_pool_member *copy_for_thread(const struct sl_pool_member *member)
 {
     static __thread struct sl_pool_member copy;
@@ -498,9 +509,12 @@ unsigned sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out,
 #define STEP_MEMBERS 16 /* members per step; each may cost several cache misses */
 
 /*
- * Hold the pool while this node is joining or may be isolated. Missing replies count too, because
- * the engine does not report isolation if only outbound frames are lost. An isolated node that is
- * in its own pool serves the traffic itself, because it may be the last survivor.
+ * Return true if unresponsive members should stay in the pool, because this node is joining or may
+ * be isolated. Overdue replies also suggest isolation, because the engine does not report it if
+ * only outbound frames are lost.
+ *
+ * An isolated node that is in its own pool drops them and serves the traffic itself, because it may
+ * be the last survivor.
  */
 static bool should_hold_pool(const struct sl_pool_silence *s, const struct sl_contact *contact,
                              uint64_t now_ns)
@@ -512,8 +526,8 @@ static bool should_hold_pool(const struct sl_pool_silence *s, const struct sl_co
 }
 
 /*
- * Members return gradually after a partition, so extend the hold by the partition's duration, up to
- * recovery_ns.
+ * Return true if unresponsive members should stay in the pool because a partition has just healed.
+ * Members return gradually, so wait as long as the partition lasted, up to recovery_ns.
  */
 static bool is_recovering(const struct sl_pool_silence *s, const struct sl_contact *contact,
                           uint64_t now_ns)
@@ -629,8 +643,8 @@ static void scan_member(struct sl_pool *pool, const struct sl_engine *engine,
 /* ---- collecting all members ---- */
 
 /*
- * Count settled members below `id` that are missing from the view as silent. Return false if the
- * budget runs out first.
+ * Treat entries of pool->settled with IDs below `id` as unresponsive, because the scan did not find
+ * them in the node's member table. Return false if the budget runs out first.
  */
 static bool scan_missing_members(struct sl_pool *pool, uint64_t id, uint32_t *budget)
 {
@@ -686,8 +700,9 @@ static int start_refresh(struct sl_pool *pool)
 }
 
 /*
- * A held list includes the silent members, so it can become the settled list. This preserves joins
- * and leaves that occur during a hold.
+ * End a refresh and return its result. Unless unresponsive members were provisionally left out, the
+ * published list becomes pool->settled, the baseline for the next refresh. This preserves joins and
+ * leaves that occur while unresponsive members are retained.
  */
 static int finish_refresh(struct sl_pool *pool)
 {
@@ -701,7 +716,10 @@ static int finish_refresh(struct sl_pool *pool)
     return w->is_too_small ? -E2BIG : w->differs;
 }
 
-/* Continue the scan. It uses the previous verdict, so restart it if a hold begins or ends. */
+/*
+ * Continue scanning members. The scan keeps or omits unresponsive members according to the previous
+ * verdict, so restart it if the verdict changes to or from SL_POOL_HOLD.
+ */
 static int collect_members(struct sl_pool *pool, const struct sl_engine *engine)
 {
     struct sl_pool_work *w = &pool->work;
@@ -735,7 +753,7 @@ static int collect_members(struct sl_pool *pool, const struct sl_engine *engine)
     return -EINPROGRESS;
 }
 
-static void clear_part(uint32_t *table, uint32_t count, uint32_t from, int byte)
+static void clear_table_chunk(uint32_t *table, uint32_t count, uint32_t from, int byte)
 {
     if (from < count)
         memset(table + from, byte,
@@ -744,8 +762,8 @@ static void clear_part(uint32_t *table, uint32_t count, uint32_t from, int byte)
 
 static void clear_tables(struct sl_pool_work *w, struct sl_pool_view *view)
 {
-    clear_part(view->slots, view->slot_count, w->at, SL_MAGLEV_FREE & 0xff);
-    clear_part(view->buckets, view->bucket_mask + 1, w->at, 0);
+    clear_table_chunk(view->slots, view->slot_count, w->at, SL_MAGLEV_FREE & 0xff);
+    clear_table_chunk(view->buckets, view->bucket_mask + 1, w->at, 0);
     w->at += STEP_CLEARED;
     if (w->at < view->slot_count || w->at <= view->bucket_mask)
         return;
@@ -790,7 +808,10 @@ static int fill_and_publish(struct sl_pool *pool, struct sl_pool_view *view)
     return finish_refresh(pool);
 }
 
-/* The verdict depends on time and replies, so it can change even if the view does not. */
+/*
+ * Return true if the pool may be out of date. The verdict on unresponsive members depends on time
+ * and replies, so it can change even if the membership does not.
+ */
 static bool needs_refresh(struct sl_pool *pool, const struct sl_engine *engine)
 {
     struct sl_pool_silence *s = &pool->silence;

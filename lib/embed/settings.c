@@ -25,8 +25,8 @@ static bool has_prefix(const char *text, const char *prefix, char separator)
     return strncmp(text, prefix, strlen(prefix)) == 0 && text[strlen(prefix)] == separator;
 }
 
-/* As in the daemon's flags, the section is optional. */
-static bool matches(const char *setting, const char *section, const char *name)
+/* Return true if `setting` starts with "section.name=" or "name=". */
+static bool setting_has_name(const char *setting, const char *section, const char *name)
 {
     if (has_prefix(setting, section, '.'))
         setting += strlen(section) + 1;
@@ -36,15 +36,15 @@ static bool matches(const char *setting, const char *section, const char *name)
 static const char **find_value(struct values *values, const char *setting)
 {
     for (enum sl_protocol_option i = 0; i < SL_PROTOCOL_OPTION_COUNT; i++) {
-        if (matches(setting, "protocol", sl_protocol_option_name(i)))
+        if (setting_has_name(setting, "protocol", sl_protocol_option_name(i)))
             return &values->protocol[i];
     }
-    if (matches(setting, "port", "dscp"))
+    if (setting_has_name(setting, "port", "dscp"))
         return &values->dscp;
-    return matches(setting, "node", "start_drained") ? &values->start_drained : NULL;
+    return setting_has_name(setting, "node", "start_drained") ? &values->start_drained : NULL;
 }
 
-static int refuse_unknown(const char *setting, char *errbuf)
+static int report_unknown_setting(const char *setting, char *errbuf)
 {
     const char *start = has_prefix(setting, "protocol", '.') ? strchr(setting, '.') + 1 : setting;
     char name[64];
@@ -64,7 +64,7 @@ static int collect_values(const char *const *settings, struct values *values, ch
     for (; settings != NULL && *settings != NULL; settings++) {
         const char **value = find_value(values, *settings);
         if (value == NULL)
-            return refuse_unknown(*settings, errbuf);
+            return report_unknown_setting(*settings, errbuf);
         if (*value != NULL)
             return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE, "duplicate setting '%.60s'; keep one",
                              *settings);
@@ -73,7 +73,8 @@ static int collect_values(const char *const *settings, struct values *values, ch
     return 0;
 }
 
-static int refuse_value(const char *name, const char *value, const char *reason, char *errbuf)
+static int report_invalid_value(const char *name, const char *value, const char *reason,
+                                char *errbuf)
 {
     return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE, "invalid setting %s=%.60s: %s", name, value,
                      reason);
@@ -88,15 +89,16 @@ static int apply_host_values(const struct values *values, const struct sl_config
     const char *drained = values->start_drained != NULL ? values->start_drained : "no";
     char reason[REASON_BYTES];
     if (sl_value_parse(code_point, dscp, &host->dscp, reason, sizeof(reason)) != 0)
-        return refuse_value("dscp", dscp, reason, errbuf);
+        return report_invalid_value("dscp", dscp, reason, errbuf);
     if (sl_value_parse(flag, drained, &host->start_drained, reason, sizeof(reason)) != 0)
-        return refuse_value("start_drained", drained, reason, errbuf);
+        return report_invalid_value("start_drained", drained, reason, errbuf);
     if (host->start_drained && config->kv_max_keys == 0)
-        return refuse_value("start_drained", drained, "requires kv_max_keys above 0", errbuf);
+        return report_invalid_value("start_drained", drained, "requires kv_max_keys above 0",
+                                    errbuf);
     return 0;
 }
 
-/* A nonzero field of the options stands in for a setting that is absent. */
+/* If a setting is absent, use the corresponding field of sl_node_options, unless that is 0. */
 static void default_to_field(const char **value, uint64_t field, const char *unit,
                              char text[NUMBER_BYTES])
 {
@@ -117,12 +119,12 @@ int sl_node_apply_settings(const struct sl_node_options *o, struct sl_config *co
     default_to_field(&values.protocol[SL_PROTOCOL_max_udp_payload], o->max_udp_payload, "", frame);
     default_to_field(&values.protocol[SL_PROTOCOL_max_pause], o->max_pause_ns, "ns", pause);
     if (sl_protocol_options_apply(config, values.protocol, &failed, reason, sizeof(reason)) != 0)
-        return refuse_value(sl_protocol_option_name(failed), values.protocol[failed], reason,
-                            errbuf);
+        return report_invalid_value(sl_protocol_option_name(failed), values.protocol[failed],
+                                    reason, errbuf);
     return apply_host_values(&values, config, host, errbuf);
 }
 
-/* Unguarded, because a new node owns no group that it would have to hand over. */
+/* The drain does not set is_guarded, because a new node has no failover group to hand over. */
 int sl_node_start_drained(struct sl_engine *engine, uint64_t now_ns, const void *none,
                           uint32_t bytes)
 {

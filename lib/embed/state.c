@@ -11,7 +11,7 @@
 #include "lib/embed/embedded.h"
 #include "lib/gossip/kv/soft.h"
 
-/* Embedders may pass NULL with 0 bytes, which memcpy() forbids. */
+/* Like memcpy(), but allows NULL with a length of 0, which applications may pass. */
 static void copy_bytes(void *to, const void *from, size_t bytes)
 {
     if (bytes > 0)

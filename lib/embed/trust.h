@@ -46,7 +46,7 @@ void sl_node_trust_attach(struct sl_node_trust *trust, const struct sl_view *vie
 int sl_node_trust_resize(const struct sl_node_options *options, struct sl_node_trust *trust,
                          uint32_t capacity);
 
-/** Copy an input to the queue. Return false if that is full. */
+/** Copy an input to the verification queue. Return false if the queue is full. */
 bool sl_node_trust_enqueue(struct sl_node_trust *trust, const struct sl_input *input);
 
 /*

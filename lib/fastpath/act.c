@@ -56,9 +56,9 @@ static inline enum sl_verdict reply_to_ping(struct sl_frame_ctx *ctx)
     if (is_accused)
         ctx->to_engine = ctx->urgent = true;
     /*
-     * Piggyback rumors only on replies to direct probes without an accusation, because large
-     * packets may be lost on the path. An accused node may also have wrongly declared others dead,
-     * and should not gossip that.
+     * Piggyback rumors only if the probe is direct and does not accuse this node. Otherwise, an
+     * earlier probe has failed, possibly because the path loses large packets. An accused node may
+     * also have wrongly declared others dead, and should not gossip that.
      */
     bool may_piggyback = !is_accused && ctx->frame->header.sender_id == body->prober_id;
     /*
@@ -150,7 +150,10 @@ static enum sl_verdict dispatch_frame(struct sl_frame_ctx *ctx)
     return sl_frame_ctx_reply_pull(ctx);
 }
 
-/* Two members without recent changes must agree; if they do not, records were lost. */
+/*
+ * Compare view hashes if neither node has recent changes. A mismatch then means that records were
+ * lost, so report it to the engine, at a limited rate.
+ */
 static void compare_views(struct sl_frame_ctx *ctx)
 {
     const struct sl_view_summary *own = ctx->own;
@@ -214,7 +217,7 @@ static inline bool read_body(struct sl_frame_ctx *ctx, uint8_t type)
     memset(&ctx->body, 0, sizeof(ctx->body));
     if (sl_frame_is_gossip(type))
         return true;
-    /* valid only if encrypted, and then consumed by the open stage */
+    /* An encrypted OLD_COUNTER is consumed by the open stage, and any other is invalid. */
     if (type == SL_FRAME_OLD_COUNTER)
         return false;
     sl_sync_body_read(ctx->io->bytes, sync);
@@ -247,14 +250,17 @@ static inline enum sl_drop validate_frame(struct sl_frame_ctx *ctx)
     if (__builtin_expect(__atomic_load_n(&ctx->fast->stays_out, __ATOMIC_RELAXED), 0)) {
         if (!sl_frame_is_seed_query(type, &ctx->body.sync))
             return SL_DROP_LEFT_CLUSTER;
-        ctx->to_engine = true; /* for sl_join_admit() */
+        ctx->to_engine = true; /* sl_join_admit() must see that this node is being used as a seed */
     }
 
     struct sl_counters *counters = ctx->lane->counters;
     sl_count(&counters->rx_frames[class_of_type[type]], 1);
     sl_count(&counters->rx_bytes[class_of_type[type]], ctx->received_bytes);
     if (__builtin_expect(header->sender_id == ctx->fast->self_id, 0)) {
-        /* An attacker can replay this node's own frames from any address. */
+        /*
+         * Recognize this node's own frames by their boot salt, because an attacker can replay them
+         * from any address.
+         */
         if (header->boot_salt == sl_lane_boot_salt(ctx->lane, ctx->fast))
             return SL_DROP_FROM_SELF;
         if (is_own_address(ctx->fast, &ctx->io->from) && !is_conflict_probe(ctx, type))
@@ -266,8 +272,9 @@ static inline enum sl_drop validate_frame(struct sl_frame_ctx *ctx)
 }
 
 /*
- * Joining nodes concentrate their gossip on the few members that have replied to them. Those
- * members must account for this traffic even though the senders are not yet validated.
+ * Return true for gossip from a member whose address is not yet validated. This traffic must be
+ * accounted for, because joining nodes concentrate their gossip on the few members that have
+ * replied to them.
  */
 static inline bool is_member_gossip(struct sl_frame_ctx *ctx)
 {
@@ -342,7 +349,8 @@ static __attribute__((noinline)) enum sl_verdict handle_message(struct sl_frame_
         return SL_VERDICT_DROP;
     }
     sl_cpu_charge(account, ctx->now_ns, sl_message_cost_ns(ctx->fast, ctx->received_bytes));
-    ctx->is_load_low = true; /* so that the engine does not charge it to the bandwidth limit */
+    /* Keep the engine from charging this frame to the bandwidth limit: messages have their own. */
+    ctx->is_load_low = true;
     fill_engine_input(ctx);
     return SL_VERDICT_DONE;
 }

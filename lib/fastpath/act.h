@@ -19,16 +19,16 @@ enum sl_sender_trust {
 struct sl_sender {
     enum sl_sender_trust trust;
     uint32_t slot; /* SL_SLOT_NONE for a non-member */
-    uint64_t word; /* 0 for a non-member */
+    uint64_t word; /* state word, or 0 for a non-member */
 };
 
 /* A frame in the pipeline. */
 struct sl_frame {
-    struct sl_frame_io *io;  /* set by the caller before admit */
+    struct sl_frame_io *io;  /* set by the caller before sl_fast_admit() */
     struct sl_header header; /* a copy, because the reply overwrites the buffer */
     struct sl_sender sender;
     uint64_t relay_id;       /* RELAY only: the member that the frame goes to */
-    enum sl_verdict verdict; /* DONE until act, unless an earlier stage decides */
+    enum sl_verdict verdict; /* stays SL_VERDICT_DONE until a stage drops or answers the frame */
 };
 
 /*

@@ -6,8 +6,9 @@
 #define ACKS_MAX 2
 
 /*
- * PINGs under a pairwise key are counted separately, so that an impersonator cannot use up their
- * quota. So is each plane, because one may have a broken return path.
+ * Count ACKs per sender, key type, and plane. The key type keeps an impersonator with only the
+ * cluster key from using up the quota of pairwise-keyed PINGs. Planes are separate because one may
+ * have a broken return path.
  */
 bool sl_backlog_may_ack(struct sl_frame_ctx *ctx)
 {

@@ -27,11 +27,13 @@ static void filter_summary(struct sl_frame_ctx *ctx, struct sl_record_cursor cur
     ctx->to_engine |= sl_frame_ctx_copy_record(ctx, cursor.at, SL_SUMMARY_BYTES);
 }
 
-/* This interval keeps the merging of samples at less than a hundredth of the engine's time. Losing
- * some does no harm. */
+/*
+ * Minimum interval between forwarding aggregate samples to the engine. It keeps merging below 1% of
+ * the engine's time, and losing some samples does no harm.
+ */
 #define SAMPLES_INTERVAL_NS 2000000ull
 
-/* Samples follow the summary. */
+/* Forward the record of aggregate samples, if one follows the summary record at `cursor`. */
 static void filter_samples(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
 {
     struct sl_lane *lane = ctx->lane;
@@ -90,15 +92,18 @@ static __attribute__((noinline)) void copy_new_item(struct sl_frame_ctx *ctx, co
     ctx->has_transitives = true;
 }
 
-/* Anti-entropy frames are checked for conflicting contents. Most records in other frames are
- * duplicates, which must cost no more than a lookup. */
+/*
+ * Return true for an anti-entropy frame, whose records are also checked for conflicting contents.
+ * Other frames normally skip that check, because most of their records are duplicates, which must
+ * cost no more than a lookup.
+ */
 static bool is_anti_entropy(const struct sl_frame_ctx *ctx)
 {
     const uint8_t type = ctx->frame->header.type;
     return type >= SL_FRAME_SYNC_REQUEST && type != SL_FRAME_PULL;
 }
 
-/* Checks whether a live item differs from the stored item with the same word. */
+/* Return true if a live item has the same version as the stored item but different contents. */
 static __attribute__((noinline)) bool is_conflicting_item(const struct sl_store *store,
                                                           const uint8_t *at, uint32_t length)
 {
@@ -127,7 +132,10 @@ static const uint8_t *filter_item_run(struct sl_frame_ctx *ctx, const uint8_t *a
         uint64_t id = sl_be64_load(at + SL_RECORD_AT_ID);
         uint64_t word = sl_be64_load(at + SL_RECORD_AT_WORD);
         const uint64_t stored = store != NULL ? sl_table_word(&store->table, id) : 0;
-        /* Anti-entropy skips the items of a dead originator, so gossip has to break their ties. */
+        /*
+         * Anti-entropy skips the items of a dead originator (SL_ITEM_HIDDEN), so check those for
+         * conflicting contents in gossip frames too.
+         */
         const bool may_conflict = checks_content || (stored & SL_ITEM_HIDDEN) != 0;
         if (store == NULL ||
             (word <= stored && !(may_conflict && is_conflicting_item(store, at, length))))
@@ -155,7 +163,10 @@ static const uint8_t *filter_items(struct sl_frame_ctx *ctx, const uint8_t *at, 
 
 /* ---- Membership records and the main filter loop ---- */
 
-/* A claim for this node's ID with a different address comes from a conflicting node. */
+/*
+ * Return true if an ALIVE record with this node's ID has a different address, which suggests a name
+ * conflict.
+ */
 static bool is_foreign_claim(const struct sl_fast *fast, const struct sl_record_prefix *record)
 {
     struct sl_record_cursor cursor = {record->at, record->at + record->length_bytes};
@@ -171,7 +182,10 @@ static bool is_foreign_claim(const struct sl_fast *fast, const struct sl_record_
            (sl_endpoint_is_set(&claimed->v6) && !sl_endpoint_equal(&claimed->v6, &fast->self_v6));
 }
 
-/* Checks whether a record is a claim that differs from the stored one. The words must be equal. */
+/*
+ * Return true if an ALIVE record in an anti-entropy frame differs from the stored one. The caller
+ * has checked that their state words are equal.
+ */
 static bool is_conflicting_claim(const struct sl_frame_ctx *ctx,
                                  const struct sl_record_prefix *record)
 {
@@ -186,8 +200,8 @@ static bool is_conflicting_claim(const struct sl_frame_ctx *ctx,
 static bool is_update_about_self(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record)
 {
     /*
-     * A SYNC sent to a joining node may describe its previous run: either its death, or a claim
-     * with an identical word if both runs started in the same second.
+     * Forward SYNC records that may describe this node's previous run: either its death, or an
+     * ALIVE record with an identical state word if both runs started in the same second.
      */
     bool is_gone = record->type == SL_RECORD_DEAD || record->type == SL_RECORD_REMOVED;
     bool is_predecessor =
@@ -208,11 +222,14 @@ static bool is_first_occurrence(struct sl_frame_ctx *ctx, uint64_t key)
     return true;
 }
 
-/* For a known accusation, each distinct accuser is a confirmation and is forwarded once. */
+/*
+ * Return true if a known accusation comes from an accuser that is not in this lane's duplicate
+ * cache. Each distinct accuser is a confirmation.
+ */
 static bool is_new_confirmation(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record)
 {
     uint64_t key = sl_hash_mix(sl_hash_mix(sl_record_accuser_id(record), record->id), record->word);
-    /* A forged signature must not hide the real one. */
+    /* Hash the signature too, so that a forged copy cannot make the real one a duplicate. */
     for (uint32_t at = SL_RECORD_ACCUSATION_BYTES; at < record->length_bytes; at += 8)
         key = sl_hash_mix(key, sl_be64_load(record->at + at));
     return is_first_occurrence(ctx, key);
@@ -224,8 +241,9 @@ static bool is_removed(const struct sl_view *view, uint64_t id)
     return slot == SL_SLOT_NONE || sl_view_is_removed(view, slot);
 }
 
-/* Return true if the claim supplies a signature that the stored claim lacks. */
-static bool adds_signature(const struct sl_fast *fast, const struct sl_record_prefix *claim)
+/* Return true if the ALIVE record supplies a signature that the stored one lacks. */
+static bool supplies_missing_signature(const struct sl_fast *fast,
+                                       const struct sl_record_prefix *claim)
 {
     const struct sl_view *view = fast->view;
     if (!sl_record_is_signed(claim->at) || !(fast->signed_update_if_equal & 1u << SL_RECORD_ALIVE))
@@ -245,13 +263,13 @@ static bool is_new_record(struct sl_frame_ctx *ctx, const struct sl_record_prefi
     if (record->word > stored)
         return true;
     if (record->type == SL_RECORD_ALIVE)
-        return adds_signature(ctx->fast, record) || is_conflicting_claim(ctx, record);
+        return supplies_missing_signature(ctx->fast, record) || is_conflicting_claim(ctx, record);
     if (record->type == SL_RECORD_REMOVED)
         return !is_removed(ctx->fast->view, record->id);
     return is_new_confirmation(ctx, record);
 }
 
-/* Prefetches the cells of the members that these records are about. */
+/* Prefetch the hash table entries of the members that these records describe. */
 static void prefetch_cells(const struct sl_view *view, const uint8_t *at, const uint8_t *end)
 {
     while (end - at >= SL_RECORD_PREFIX_BYTES) {
@@ -353,7 +371,7 @@ static uint32_t filter_skippable(struct sl_frame_ctx *ctx, const uint8_t *at, si
 #define DEFERRED_MAX 24
 
 /*
- * A record is stale if its word is below the stored one, or equal and its type is not in
+ * A record is stale if its state word is below the stored one, or equal and its type is not in
  * `new_if_equal`. This is branchless, because a branch on the type would be mispredicted.
  */
 static inline bool is_stale(uint32_t new_if_equal, uint8_t type, uint64_t word, uint64_t stored)
@@ -361,7 +379,7 @@ static inline bool is_stale(uint32_t new_if_equal, uint8_t type, uint64_t word, 
     return word < stored + (~(new_if_equal >> type) & 1);
 }
 
-/* Returns a bit for each record type that can be an update even if its word is already known. */
+/* Return a bitmask of the record types that can be new even if their state word is known. */
 static inline uint32_t types_new_if_equal(const struct sl_frame_ctx *ctx)
 {
     return SL_RECORDS_UPDATE_IF_EQUAL | (is_anti_entropy(ctx) ? 1u << SL_RECORD_ALIVE : 0);
@@ -383,8 +401,8 @@ static bool filter_deferred(struct sl_frame_ctx *ctx, const struct sl_record_pre
 }
 
 /*
- * Filter a run of membership records. It is specialized on `is_far`, because deferring lookups
- * helps only if the table exceeds the CPU caches.
+ * Filter a run of membership records. `is_far` is a compile-time constant that is true if the
+ * member table exceeds the CPU caches. Only then does it help to prefetch and defer lookups.
  */
 static inline __attribute__((always_inline)) bool
 filter_member_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor, bool is_far)
@@ -413,11 +431,11 @@ filter_member_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor,
             continue;
         }
         /*
-         * Updates tend to come in batches, and merging them evicts even a small table from the
-         * cache.
+         * Prefetch for the remaining records, even if the table is small. Updates tend to come in
+         * batches, and merging them evicts the table from the cache.
          */
         if (!is_far && !ctx->has_prefetched) {
-            ctx->has_prefetched = true; /* once a frame, because this walks the rest of it */
+            ctx->has_prefetched = true; /* prefetch_cells() covers the whole rest of the frame */
             prefetch_cells(view, next, end);
         }
         struct sl_record_prefix record = {at, id, word, length, type};

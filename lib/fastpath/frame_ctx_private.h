@@ -35,8 +35,8 @@ struct sl_frame_ctx {
     /* The fields through confirmed_count are adjacent so that a few stores clear them. */
     bool to_engine;
     bool urgent;
-    bool has_transitives; /* the new records include transitive ones */
-    bool has_prefetched;  /* the cells of the following records were prefetched */
+    bool has_transitives; /* the copied records include item or transitive records */
+    bool has_prefetched;  /* table entries for the remaining records were prefetched */
     uint16_t new_count;   /* records copied to input->records */
     uint16_t new_bytes;
     uint16_t digest_bytes; /* comparison records that follow the new records */
@@ -105,7 +105,7 @@ bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes,
 
 /* Reply to a SYNC_REQUEST from the membership view. */
 enum sl_verdict sl_frame_ctx_reply_sync(struct sl_frame_ctx *ctx);
-/* Reply to a STATE_REQUEST if its sender is a validated member. */
+/* Reply to a STATE_REQUEST from a validated member, if the bandwidth and CPU budgets allow. */
 enum sl_verdict sl_frame_ctx_reply_state(struct sl_frame_ctx *ctx);
 /* Prefetch the first table entries needed for a SYNC_REQUEST, which may be malformed. */
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame);
@@ -113,8 +113,8 @@ void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame);
 uint32_t sl_frame_ctx_copy_digests(struct sl_frame_ctx *ctx);
 
 /*
- * Append a record to the engine input. Return false if it is full, which can happen if the sender
- * uses larger frames than this node.
+ * Append a record to the engine input. Return false if the input is full, which can happen if the
+ * sender uses larger frames than this node.
  */
 static inline bool sl_frame_ctx_copy_record(struct sl_frame_ctx *ctx, const uint8_t *record,
                                             uint32_t length_bytes)

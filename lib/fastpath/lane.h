@@ -16,15 +16,15 @@
 #include "lib/wire/frame.h"
 
 #define SL_LANE_BLOCKS \
-    1024 /* (peer, block) pairs remembered; a collision costs one repeated block */
+    1024 /* entries in `blocks_sent`; a collision only causes a rumor block to be resent */
 #define SL_LANE_CONFIRMED 256 /* size of the cache that suppresses duplicate confirmations */
 
 #define SL_LANE_ACKED 256 /* probes remembered while ACKs are limited */
 
 /*
- * Below this fraction of the bandwidth limit, all accepted traffic is charged, which avoids a
- * sender lookup per frame. Above it, only validated members are charged, so that unvalidated
- * senders cannot exhaust the rest.
+ * Low-load threshold, in sixteenths of the bandwidth limit. Below it, traffic is charged to the
+ * limit regardless of its sender, which avoids a lookup per frame. Above it, only validated members
+ * are charged, so that unvalidated senders cannot exhaust the rest.
  */
 #define SL_LOW_LOAD_SIXTEENTHS 4
 
@@ -38,7 +38,7 @@
 enum sl_ping_rank {
     SL_PING_ANY,
     SL_PING_PAIRED,   /* authenticated with a pairwise key */
-    SL_PING_LOW_RATE, /* likewise, and its sender's PING rate is low */
+    SL_PING_LOW_RATE, /* uses a pairwise key, and its sender's PING rate is low */
     SL_PING_RANKS
 };
 
@@ -47,27 +47,30 @@ struct sl_lane {
     struct sl_counters *counters;
     struct sl_seal *seal;                /* NULL if encryption is off */
     uint64_t counter;                    /* TX counter for unencrypted frames */
-    uint64_t backlog_end_ns;             /* until then, frames may have waited for over a second */
+    uint64_t backlog_end_ns;             /* until this time, frames may be a backlog from a stall */
     struct sl_meter meter;               /* RX and reply bytes charged to the bandwidth limit */
-    struct sl_meter acks[SL_PING_RANKS]; /* to members, while the load is not low */
+    struct sl_meter acks[SL_PING_RANKS]; /* bytes of ACKs sent to validated members under load */
     struct sl_meter
-        unvalidated_acks; /* ACKs to unvalidated senders, once `meter` no longer counts them */
+        unvalidated_acks; /* bytes of ACKs and relays for unvalidated senders under load */
     struct sl_meter unvalidated_syncs;
     struct sl_meter piggybacked; /* rumor bytes in replies */
     uint8_t id;
-    uint8_t lane_count;            /* lanes of the node: each has an equal share of every limit */
-    uint64_t mismatch_reported_ns; /* last time a settled mismatch was handed to the engine */
+    uint8_t lane_count;            /* number of lanes, which share the bandwidth limit equally */
+    uint64_t mismatch_reported_ns; /* last time a view hash mismatch was handed to the engine */
     uint64_t summary_reported_ns[SL_STORE_KINDS]; /* last time a summary of each kind was handed to
                                                      the engine */
     uint64_t samples_reported_ns;                 /* last time samples were handed to the engine */
     uint64_t old_counter_sent_ns;                 /* time of the last OLD_COUNTER reply */
     uint64_t old_epoch_refill_ns;
-    uint64_t blocks_sent[SL_LANE_BLOCKS];  /* hashes from sl_lane_block_key() */
-    uint64_t confirmed[SL_LANE_CONFIRMED]; /* hashes of accuser, member, and word */
+    /* Which rumor blocks were sent to which peers, as hashes from sl_lane_block_key(). */
+    uint64_t blocks_sent[SL_LANE_BLOCKS];
+    /* Duplicate cache: hashes of the accusations and transitive records handed to the engine. */
+    uint64_t confirmed[SL_LANE_CONFIRMED];
     uint64_t acked[SL_LANE_ACKED]; /* hash of the probe, with an ACK count in the low byte */
     struct sl_shares shares;       /* per-sender bytes, tracked only under load */
     struct sl_shares ping_shares;  /* per-sender bytes of pairwise-keyed PINGs */
-    struct sl_drop_sample refused[SL_DROP_COUNT]; /* one sampled source per drop reason */
+    /* One sampled source per drop reason. Only sl_frame_drop() records samples. */
+    struct sl_drop_sample refused[SL_DROP_COUNT];
     struct sl_cpu_budget comparisons, unvalidated_comparisons;
     struct sl_cpu_budget messages; /* charged with sl_message_cost_ns() */
 };

@@ -25,9 +25,9 @@ typedef uint64_t sl_predicted_chunk __attribute__((vector_size(16)));
 /* Per-worker state. */
 struct sl_predicted {
     /* Templates, rebuilt when one of the cached values below changes. */
-    uint8_t match[SL_PREDICTED_BYTES]; /* a predicted frame's bytes where `mask` has ones */
+    uint8_t match[SL_PREDICTED_BYTES]; /* expected bytes of the PING, where `mask` has ones */
     uint8_t mask[SL_PREDICTED_BYTES];
-    uint8_t ack[SL_PREDICTED_BYTES]; /* zeros where it repeats the PING's bytes */
+    uint8_t ack[SL_PREDICTED_BYTES]; /* the ACK, with zeros in fields copied from the PING */
     uint64_t view_hash, authority_revision, self_word;
     uint32_t unsettled;
     bool is_made;
@@ -108,7 +108,7 @@ sl_predicted_records_are_stale(const struct sl_predicted *u, const uint8_t *at, 
         length = sl_record_prefix_read(at, (size_t)(end - at), &type, &id, &word);
         if (__builtin_expect(length == 0, 0))
             return false;
-        /* A record is stale if its word is below the held one or, for most types, equal to it. */
+        /* A record is stale if its state word is below the stored one or, for most types, equal. */
         word += SL_RECORDS_UPDATE_IF_EQUAL >> type & 1;
         if (__builtin_expect(id == self_id, 0))
             return false;

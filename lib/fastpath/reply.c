@@ -50,7 +50,8 @@ bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes,
         return false;
     }
     sl_meter_add(meter, ctx->now_ns, bytes);
-    if (!ctx->is_load_low) /* count the equally large request; the reply is counted when sent */
+    /* Count the request too, which is as large as the reply. The reply is counted when sent. */
+    if (!ctx->is_load_low)
         sl_count(&lane->counters->served_bytes, bytes);
     return true;
 }
@@ -112,8 +113,9 @@ uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_
 #define ACKS_DIRECT      1
 #define ACKS_RELAYED     2
 /*
- * Key-value traffic can keep the load above a quarter indefinitely, and two helpers are too few
- * under packet loss. So ACK all helpers while ACKs use less than 1/N of the bandwidth limit.
+ * While ACKs use at most 1/N of the bandwidth limit, ACK every helper instead of only ACKS_RELAYED.
+ * Two helpers are too few under packet loss, and key-value traffic can keep the node under load
+ * indefinitely.
  */
 #define FEW_ACKS_DIVISOR 32
 /*
@@ -124,8 +126,8 @@ uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_
 #define ACK_SIXTEENTHS   3
 
 /*
- * A sender is low-rate up to 1/N of the bandwidth limit. At 32, three adversaries can use only half
- * of the ACK budget.
+ * A sender's PINGs rank as SL_PING_LOW_RATE while they use at most 1/N of the bandwidth limit. At
+ * 32, three adversaries can use only half of that rank's ACK budget.
  */
 #define LOW_RATE_DIVISOR 32
 
@@ -225,7 +227,10 @@ enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint6
     ctx->io->to = select_relay_address(ctx, type, slot, cold);
     if (!sl_endpoint_is_set(&ctx->io->to))
         return sl_frame_ctx_drop(ctx, SL_DROP_RELAY_UNREACHABLE);
-    /* The engine validates the target's address first; see lib/gossip/detect/deferred_relays.h. */
+    /*
+     * Leave a PING to an unvalidated address to the engine, which validates the address before it
+     * relays; see lib/gossip/detect/deferred_relays.h.
+     */
     if (type == SL_FRAME_PING &&
         !sl_view_is_validated_in_plane(fast->view, slot, ctx->io->to.plane))
         return SL_VERDICT_DONE;
@@ -252,8 +257,10 @@ static bool may_relay_for_sender(struct sl_frame_ctx *ctx)
            sl_frame_ctx_sender(ctx)->trust == SL_SENDER_KNOWN;
 }
 
-/* The target's address comes from this node's table, so no packet can make it send to an address of
- * its choice. */
+/*
+ * The target's address comes from this node's member table, so a requester cannot direct the PING
+ * to an arbitrary address.
+ */
 enum sl_verdict sl_frame_ctx_handle_ping_req(struct sl_frame_ctx *ctx)
 {
     const struct sl_probe_body *body = &ctx->body.probe;

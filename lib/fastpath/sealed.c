@@ -14,7 +14,10 @@
  * because not every frame is large enough for a reply.
  */
 #define OLD_EPOCH_BUDGET        8
-/* Long enough that one sender's quota is well below the lane's budget. */
+/*
+ * Period of the per-sender quota for decrypting frames from old key epochs. It is long enough to
+ * keep one sender well below the lane's budget.
+ */
 #define OLD_QUOTA_PERIOD_NS     (10 * OLD_COUNTER_INTERVAL_NS)
 
 static inline void refill_old_epoch_budget(const struct sl_fast *fast, struct sl_lane *lane,
@@ -44,7 +47,10 @@ static void reply_old_counter(const struct sl_fast *fast, struct sl_lane *lane, 
     const uint8_t lane_id = frame->header.lane & (uint8_t)~SL_LANE_PAIR;
     bool reply_fits =
         type == SL_FRAME_PING || type == SL_FRAME_ACK || type == SL_FRAME_SYNC_REQUEST;
-    /* Pairwise-keyed probes use separate counters, so they do not reveal that gossip is dropped. */
+    /*
+     * With pairwise keys, reply to gossip too. Probes then use separate counters, so they keep
+     * working and would not reveal that the sender's gossip is being dropped.
+     */
     if (lane->seal->node->pairs != NULL && sl_frame_is_gossip(type))
         reply_fits = frame->io->length_bytes >= bytes;
     if (!reply_fits || newest == 0 || sender_id == fast->self_id ||

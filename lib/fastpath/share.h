@@ -25,7 +25,7 @@ struct sl_share {
 
 struct sl_shares {
     struct sl_share buckets[SL_SHARE_BUCKETS];
-    uint32_t over_second; /* the last second in which a member went beyond its share */
+    uint32_t over_second; /* the last second in which any sender exceeded its quota */
 };
 
 static inline uint32_t sl_share_second(uint64_t now_ns)
@@ -43,7 +43,7 @@ static inline uint64_t sl_share_id(const struct sl_header *header)
            (header->type == SL_FRAME_GOSSIP && (header->lane & SL_LANE_PAIR) != 0);
 }
 
-/* Ids are hashes already. */
+/* Return the sender's bucket. Member IDs are already hashes, so they need no mixing. */
 static inline struct sl_share *sl_share_bucket(struct sl_shares *shares, uint64_t id)
 {
     return &shares->buckets[id % SL_SHARE_BUCKETS];

@@ -14,9 +14,9 @@
  */
 #define SL_SYNC_SIXTEENTHS             6
 /*
- * The threshold is lower for unvalidated senders, because thousands of joining nodes may send
- * padded requests to a few members. When 1,000 nodes join 1,000, they overshoot by up to 35 KB
- * before backing off.
+ * Load threshold for SYNC replies to unvalidated senders. It is lower because thousands of joining
+ * nodes may send padded requests to a few members. When 1,000 nodes join a cluster of 1,000, they
+ * overshoot by up to 35 KB before backing off.
  */
 #define SL_SYNC_SIXTEENTHS_UNVALIDATED 5
 /*
@@ -24,7 +24,10 @@
  * in one reply can trigger six frames of records.
  */
 #define SL_STATE_SIXTEENTHS            6
-/* Higher, so that revocations propagate even while an adversary floods other sync requests. */
+/*
+ * Load threshold for replies with policy records. It is the highest, so that revocations propagate
+ * even while an adversary floods other sync requests.
+ */
 #define SL_POLICIES_SIXTEENTHS         12
 
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
@@ -141,8 +144,13 @@ static uint32_t unvalidated_load_bytes(struct sl_frame_ctx *ctx)
     return (uint32_t)(served < max_bytes ? served : max_bytes);
 }
 
-/* A numbered request for one other member comes from a node that does not know it. Requests about
- * known dead members are frequent and have no number, so their replies stay short. */
+/*
+ * Write the records in the requested ID range and return their length.
+ *
+ * A request for a single other member with a nonzero probe number means that the requester does not
+ * know that member. If the member is dead, also append its name and addresses. The frequent
+ * requests about known dead members have probe number 0, so their replies stay short.
+ */
 static uint32_t write_range(const struct sl_frame_ctx *ctx, uint8_t *out, uint32_t capacity,
                             struct sl_sync_body *body)
 {

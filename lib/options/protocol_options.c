@@ -35,7 +35,10 @@ int sl_protocol_options_apply(struct sl_config *c,
         if (i == SL_PROTOCOL_max_pause)
             sl_config_derive(c);
     }
-    /* The default may exceed kv_max_keys, in which case the lower limit applies. */
+    /*
+     * Check only an explicit kv_max_member_keys. Its default may exceed kv_max_keys, in which case
+     * the lower limit applies.
+     */
     if (values[SL_PROTOCOL_kv_max_member_keys] != NULL && c->kv_max_keys != 0 &&
         c->kv_max_member_keys > c->kv_max_keys) {
         *failed = SL_PROTOCOL_kv_max_member_keys;
@@ -44,7 +47,8 @@ int sl_protocol_options_apply(struct sl_config *c,
                          "raise that limit",
                          c->kv_max_keys);
     }
-    c->left_retention_ns = c->dead_retention_ns; /* a partition can revive either kind */
+    /* Remember departed members as long as dead ones: a healed partition could revive either. */
+    c->left_retention_ns = c->dead_retention_ns;
     sl_config_fill_setup_info(c);
     return 0;
 }

@@ -16,7 +16,7 @@ struct sl_unit {
 /* Each list is terminated by an entry with a NULL name. */
 extern const struct sl_unit sl_time_units[]; /* h, m, s, ms, us, ns; values are nanoseconds */
 extern const struct sl_unit sl_size_units[]; /* KB to GB, KiB to GiB, B or none; values are bytes */
-extern const struct sl_unit sl_rate_units[]; /* the same, with an optional "/s" */
+extern const struct sl_unit sl_rate_units[]; /* the size units, with an optional "/s" */
 
 /*
  * Parse decimal digits and advance *text. Unlike strtoull(), reject signs and leading spaces.

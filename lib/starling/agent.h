@@ -190,9 +190,9 @@ int sl_agent_wait_joined(struct sl_agent *agent, int timeout_ms, char errbuf[SL_
  * Get the agent's node.
  *
  * Any thread can pass the node to the functions in members.h, pool.h, state.h, and owner.h, and to
- * sl_node_counters(), sl_node_set_keys(), sl_node_set_certificate(), sl_node_join(), and
- * sl_node_leave(). These functions acquire the agent's lock and ignore any `now_ns` argument. Do
- * not call other node.h functions on this node.
+ * sl_node_alarms(), sl_node_counters(), sl_node_set_keys(), sl_node_set_certificate(),
+ * sl_node_join(), and sl_node_leave(). These functions acquire the agent's lock and ignore any
+ * `now_ns` argument. Do not call other node.h functions on this node.
  *
  * @note If `key_file` is set, its contents override keys installed with sl_node_set_keys().
  *

@@ -384,7 +384,7 @@ bool sl_dpdk_poll(struct sl_dpdk *dpdk, uint16_t worker);
  * Get the time by which a sleeping worker must call sl_dpdk_poll().
  *
  * An arriving packet must also wake the worker. Worker 0 can sleep for up to 20 ms, or 1 ms if
- * other workers pass frames to it.
+ * the node has other workers or verifies signatures.
  *
  * @param dpdk
  *   Handle from sl_dpdk_attach().
@@ -406,7 +406,8 @@ uint64_t sl_dpdk_deadline(const struct sl_dpdk *dpdk, uint16_t worker);
  * @param[out] mac
  *   Receives the MAC address of the destination or of the gateway.
  * @return
- *   True on success. If false, the node starts resolving the address, so retry later.
+ *   True on success. False if there is no route or the next hop is unresolved. In the latter case,
+ *   retry later: unless sl_dpdk_options::resolve is set, the node starts resolving it.
  */
 bool sl_dpdk_mac(const struct sl_dpdk *dpdk, const struct sl_endpoint *to, uint8_t mac[6]);
 

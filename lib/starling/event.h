@@ -19,7 +19,7 @@ extern "C" {
 /**
  * Event types. Later versions may append more, so ignore those that you do not know.
  *
- * Link, address conflict, BFD, and traffic events require libstarling-dpdk.
+ * Link, address conflict, and BFD events, and #SL_EVENT_UP_SET_CHANGED, require libstarling-dpdk.
  */
 enum sl_event_type {
     /** A member was discovered, came back, or refuted a suspicion. */
@@ -98,11 +98,11 @@ enum sl_event_type {
     SL_EVENT_RECONNECTED,
     /** The set of members or addresses that should receive traffic has changed. */
     SL_EVENT_UP_SET_CHANGED,
-    /** This node now owns the group `detail`. `payload` is the reason; see owner.h. */
+    /** This node now owns the failover group `detail`. `payload` is the reason; see owner.h. */
     SL_EVENT_VIP_ACQUIRED,
-    /** This node no longer owns the group `detail`. */
+    /** This node no longer owns the failover group `detail`. */
     SL_EVENT_VIP_RELEASED,
-    /** The member `name` now owns the group `detail`. */
+    /** The member `name` now owns the failover group `detail`. */
     SL_EVENT_VIP_MOVED,
     /** The plane `detail` has no link, or many members do not respond in it. */
     SL_EVENT_PLANE_DOWN,
@@ -141,8 +141,9 @@ struct sl_node_event {
     /** For BFD events, the time that the session spent in its previous state, in nanoseconds. */
     uint64_t lasted_ns;
     /**
-     * For #SL_EVENT_USER, a Lamport timestamp: it exceeds those of all events that the sender had
-     * seen.
+     * For #SL_EVENT_USER, a Lamport timestamp: it exceeds those of the user events that the sender
+     * had seen since it started. The exception is an implausibly high timestamp, which the sender
+     * clamps so that a forged event cannot exhaust its Lamport clock.
      */
     uint64_t lamport_time;
     /** A value of #sl_event_type. */

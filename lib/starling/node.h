@@ -138,14 +138,15 @@ struct sl_node_options {
     void (*event)(void *context, const struct sl_node_event *event);
 
     /**
-     * Start a grace period, and call sl_retire_done() when it ends. Required if other threads read
-     * the node. Threads that refresh pools also invoke this callback.
+     * Start an RCU grace period, and call sl_retire_done() when it ends. Required if other threads
+     * read the node. Threads that refresh pools also invoke this callback.
      */
     void (*retire)(void *context, struct sl_retire_ticket *ticket);
 
     /**
-     * Return zeroed memory that is aligned for any type, when a node or pool is created. Defaults
-     * to calloc() if NULL. Keys are kept in separate mappings, which are excluded from core dumps.
+     * Return zeroed memory that is aligned for any type. Called when a node or pool is created, and
+     * by the first sl_node_alarms(). Defaults to calloc() if NULL. Keys are kept in separate
+     * mappings, which are excluded from core dumps.
      */
     void *(*allocate)(void *context, size_t bytes);
     /** Free memory from `allocate`. Set both callbacks or neither. */
@@ -267,7 +268,8 @@ int sl_node_destroy(struct sl_node *node);
 
 /**
  * Start joining a cluster. The node retries until a seed responds, and reports
- * #SL_EVENT_SELF_JOINED.
+ * #SL_EVENT_SELF_JOINED. With no seeds and no members from sl_pool_restore(), it bootstraps a new
+ * cluster.
  *
  * @param node
  *   Node handle.

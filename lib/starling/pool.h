@@ -14,8 +14,8 @@
  * members dead. Unresponsive members therefore stay in the pool, or return to it, while no member
  * at all responds. Once replies resume, they have as long as the outage lasted to recover, up to 5
  * seconds with the "fast" profile and 25 seconds with "lan". Members that leave, drain, or are
- * revoked are removed immediately. So are all members if a node with its own address on a DPDK port
- * finds that they do not reply to ARP while other hosts do.
+ * revoked are removed immediately. A node with its own address on a DPDK port also removes
+ * unresponsive members if they do not reply to ARP while other hosts do.
  *
  * @par Thread safety
  * Any reader thread (see node.h) can call the functions that take a const pool. One reader at a
@@ -61,8 +61,8 @@ struct sl_pool_options {
     uint32_t table_size;
     /**
      * Make the local node eligible too, except while it is joining. Use this for members that share
-     * work among themselves. A pool that contains the local node does not fail static, because the
-     * last survivor must take over.
+     * work among themselves. A pool that contains the local node drops unresponsive members even if
+     * the node is isolated, because the last survivor must take over.
      */
     bool include_self;
     /**
@@ -158,7 +158,8 @@ int sl_pool_destroy(struct sl_pool *pool);
  *   value:
  *   - -EINPROGRESS: An update is in progress. Call again soon.
  *   - -EAGAIN: The retire ticket of the previous update is still pending.
- *   - -E2BIG: Held and new members together exceed the pool's capacity, so some were omitted.
+ *   - -E2BIG: Retained unresponsive members and new members together exceed the pool's capacity,
+ *     so some were omitted.
  */
 int sl_pool_refresh(struct sl_pool *pool);
 
@@ -168,8 +169,8 @@ int sl_pool_refresh(struct sl_pool *pool);
  * @param pool
  *   Pool handle.
  * @return
- *   True while the pool fails static, while the node of a restored pool is joining, and once the
- *   node is disabled or destroyed.
+ *   True while the pool retains unresponsive members (see "Failing static"), while the node of a
+ *   restored pool is joining, and once the node is disabled or destroyed.
  */
 bool sl_pool_is_held(const struct sl_pool *pool);
 

@@ -42,6 +42,7 @@ extern "C" {
  *   - -ENOSPC: The table of all members' values is full.
  *   - -EMSGSIZE: The value does not fit in a frame.
  *   - -EAGAIN: There is temporarily no space.
+ *   - -EOPNOTSUPP: Values are disabled, because protocol.kv_max_keys is 0.
  *   - -ESHUTDOWN: The node is leaving.
  */
 int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *name, const void *value,
@@ -137,9 +138,9 @@ unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
 /**
  * Start or stop draining. A draining node stays a member, but is not up and is in no pool.
  *
- * An eligible candidate of a group (owner.h) drains only once another candidate serves that group.
- * The call does not wait for this. To drain regardless, first make the node ineligible with
- * sl_owner_set_blocker().
+ * An eligible candidate of a failover group (owner.h) drains only once another candidate serves
+ * that group. The call does not wait for this. To drain regardless, first make the node ineligible
+ * with sl_owner_set_blocker().
  *
  * @param node
  *   The node.
@@ -180,11 +181,11 @@ int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains);
  *   Must be 0. No flags are defined yet.
  * @return
  *   0 if the message was sent, or a negative errno value:
- *   - -EAGAIN: Retry in a few milliseconds. The budget is exhausted, this node is joining, or the
+ *   - -EAGAIN: Retry in a few milliseconds. The rate limit is reached, this node is joining, or the
  *     member has just started or its address is still being validated.
  *   - -ENXIO: The member is unknown.
- *   - -EHOSTUNREACH: The member is dead, has left, is revoked, or shares no address family with
- *     this node.
+ *   - -EHOSTUNREACH: The member is dead, has left, is revoked, has an expired certificate, or
+ *     shares no address family with this node.
  *   - -EMSGSIZE: The payload exceeds #SL_MESSAGE_BYTES_MAX.
  *   - -EINVAL: An unknown flag is set.
  *   - -ESHUTDOWN: The node is leaving.
@@ -210,6 +211,7 @@ int sl_node_send(struct sl_node *node, uint64_t now_ns, uint64_t member_id, cons
  *   - -EINVAL: The name is malformed, or the payload exceeds #SL_USER_EVENT_BYTES_MAX.
  *   - -EDQUOT: This node has sent too many events recently.
  *   - -ENOSPC: The cluster has sent too many events recently.
+ *   - -EOPNOTSUPP: User events are disabled, because protocol.max_events is 0.
  */
 int sl_node_send_event(struct sl_node *node, uint64_t now_ns, const char *name, const void *payload,
                        size_t payload_bytes);
