@@ -27,9 +27,9 @@ int sl_aggregate_request(struct sl_engine *engine, uint64_t now_ns, const void *
                          uint32_t bytes);
 
 /*
- * Like sl_aggregate_request(), for read-only clients. It never uses the last free slot, so they
- * cannot lock out other requests. It does nothing while more than half of the request's TTL
- * remains.
+ * Like sl_aggregate_request(), for read-only clients. It returns -EBUSY rather than use the last
+ * free slot, so those clients cannot lock out others. It does nothing while more than half of the
+ * request's TTL remains.
  */
 int sl_aggregate_request_unprivileged(struct sl_engine *engine, uint64_t now_ns, const void *key,
                                       uint32_t bytes);
@@ -44,7 +44,7 @@ struct sl_aggregate {
      * members dominate the sum, or if values changed in the last few seconds.
      */
     double count_error, sum_error, mean_error;
-    double rank_error; /* error of the percentiles, in points of rank */
+    double rank_error; /* error bound of the percentiles, in percentage points of rank */
     /*
      * Indexed by percentile, so [0] is the minimum and [100] the maximum. All zero if no sample has
      * a value.

@@ -31,8 +31,8 @@ struct sl_interest {
     (SL_SAMPLES_HEAD_BYTES + SL_AGGREGATE_KEY_BYTES_MAX + 3 * SL_SAMPLE_BYTES_MAX)
 
 /*
- * Added to a sample's age at each hop. Otherwise, an extreme that is forwarded immediately would
- * barely age and would circulate long after the value changed.
+ * Added to a sample's age at each hop. Otherwise, a minimum or maximum that is forwarded
+ * immediately would barely age and would circulate long after the value changed.
  */
 #define HOP_MS 64
 
@@ -44,7 +44,10 @@ struct sl_interest {
 
 _Static_assert(SL_SKETCH_PARTS == SL_WIRE_SKETCH_PARTS, "all parts are sent");
 
-/* Fixed-point units of the sketch on the wire: 1/32,767 for the share and 1/256 for the mean. */
+/*
+ * Fixed-point units of the sketch on the wire: 1/32,767 for the fraction of members that have the
+ * key, 1/256 for the mean, and 1 for the percentiles.
+ */
 static const double units[SL_SKETCH_PARTS] = {1.0 / INT16_MAX, 1.0 / 256, 1, 1, 1, 1, 1};
 
 static uint32_t now_ms(const struct sl_engine *e)
@@ -127,7 +130,7 @@ static uint32_t samples_write_record(const struct sl_engine *e, const struct sl_
     struct writer w = {out, SL_SAMPLES_HEAD_BYTES, capacity, 0};
     struct sl_samples_head head = {.key_hash = interest->key_hash};
     bool is_large_cluster =
-        e->peers.count >= SL_SAMPLES_MAX; /* otherwise every member is sampled */
+        e->peers.count >= SL_SAMPLES_MAX; /* smaller clusters are sampled completely */
     bool has_more_extremes = number % 4 == 2;
     if (number % 4 == 0)
         write_key(e, &w, interest, &head);
@@ -143,7 +146,7 @@ static uint32_t samples_write_record(const struct sl_engine *e, const struct sl_
 
 /* ---- reading a record of samples ---- */
 
-/* The live member whose id has this upper half; SL_SLOT_NONE if there is none. */
+/* Return the slot of a live member whose ID has these upper 32 bits, or SL_SLOT_NONE. */
 static uint32_t find_member(const struct sl_engine *e, uint32_t upper_half)
 {
     struct sl_view_range range;
@@ -202,8 +205,11 @@ struct sl_published_samples {
 
 _Static_assert(sizeof(struct sl_samples) % sizeof(uint64_t) == 0, "copied by words");
 
-/* Words are stored with release and loaded with acquire order, which costs nothing on x86. So a
- * reader that sees one of the writer's words also sees its odd sequence number. */
+/*
+ * Copy the samples for readers under the seqlock. The data uses release stores and acquire loads,
+ * which are free on x86, so a reader that sees any new data also sees that the sequence number has
+ * changed.
+ */
 static void publish_samples(struct sl_published_samples *p, const struct sl_samples *samples)
 {
     const uint8_t *from = (const uint8_t *)samples;
@@ -244,7 +250,7 @@ struct sl_aggregates {
     uint64_t next_round_ns;
     uint32_t current;                             /* index of the key that was sent last */
     uint32_t records[SL_AGGREGATES_MAX];          /* number of records written for each key */
-    struct sl_samples samples[SL_AGGREGATES_MAX]; /* by the index of the interest */
+    struct sl_samples samples[SL_AGGREGATES_MAX]; /* parallel to `interests` */
     struct sl_published_samples published[SL_AGGREGATES_MAX];
 };
 
@@ -296,7 +302,7 @@ static void on_key_changed(struct sl_engine *e, const struct sl_items_change *ch
                  sl_items_ttl_left_ms(cold, e->now_ns) * 1000000ull);
 }
 
-static uint32_t count_free(const struct sl_engine *e)
+static uint32_t count_free_interests(const struct sl_engine *e)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < SL_AGGREGATES_MAX; i++)
@@ -308,9 +314,12 @@ int sl_aggregate_request_unprivileged(struct sl_engine *e, uint64_t now_ns, cons
                                       uint32_t bytes)
 {
     const struct sl_interest *one = e->aggregates != NULL ? find_interest(e, key, bytes) : NULL;
-    if (one != NULL && one->until_ns <= e->now_ns && count_free(e) == 1)
+    if (one != NULL && one->until_ns <= e->now_ns && count_free_interests(e) == 1)
         return -EBUSY;
-    /* Each write goes to all members, so a reader must not choose how often that happens. */
+    /*
+     * Skip early renewals. Each one is gossiped to all members, so a read-only client must not
+     * control their rate.
+     */
     if (one != NULL && one->until_ns > now_ns + SL_AGGREGATE_REQUEST_TTL_NS / 2)
         return 0;
     return sl_aggregate_request(e, now_ns, key, bytes);
@@ -428,7 +437,10 @@ static void clear_expired_requests(struct sl_engine *e)
     }
 }
 
-/* If the frame is sent only to carry samples, its header is charged to them too. */
+/*
+ * Return true if the frame is sent only to carry samples, in which case its header also counts
+ * against their byte budget.
+ */
 static bool is_samples_only_frame(struct sl_engine *e, uint32_t length_bytes, uint32_t copies)
 {
     return copies == 1 || sl_budget_kv_bytes(e) / copies <= length_bytes;

@@ -110,7 +110,7 @@ static void radix_sort(struct weighted *all, uint32_t count)
         memcpy(all, from, count * sizeof(*all));
 }
 
-/* Compacts and sorts `all` as a side effect. */
+/* Compute the weighted percentiles. This compacts and sorts `all` in place. */
 static void estimate_percentiles(struct weighted *all, uint32_t count, struct sl_aggregate *out)
 {
     uint32_t with_value = 0;
@@ -152,7 +152,7 @@ bool sl_estimate(const struct sl_samples *s, uint32_t zone, struct sl_aggregate 
         return false;
     if (zone != SL_ZONE_ALL || out->sample_count == out->member_count)
         return true;
-    /* The extremes of all members are seldom among the samples. */
+    /* Use the gossiped minimum and maximum, because the samples rarely include the true ones. */
     if (s->minima.count > 0 && s->minima.all[0].value < out->percentiles[0])
         out->percentiles[0] = s->minima.all[0].value;
     if (s->maxima.count > 0 && s->maxima.all[0].value > out->percentiles[100])

@@ -15,8 +15,10 @@ __BEGIN_DECLS
  */
 bool sl_estimate_from_samples(const struct sl_samples *samples, uint32_t zone,
                               struct sl_aggregate *out);
-/* Like sl_estimate_from_samples(), but refine cluster-wide estimates with the sketch and the
- * extremes. */
+/*
+ * Like sl_estimate_from_samples(), but refine cluster-wide estimates with the gossiped sketch,
+ * minima, and maxima.
+ */
 bool sl_estimate(const struct sl_samples *samples, uint32_t zone, struct sl_aggregate *out);
 
 __END_DECLS

@@ -13,7 +13,7 @@
 /* A sample: member (4 bytes), age (1), length of the value (1), value. */
 #define SAMPLE_HEAD_BYTES 6
 #define AGE_UNIT_MS       32
-#define NO_VALUE          0xff /* in place of the length */
+#define NO_VALUE          0xff /* value length for a member that has not set the key */
 
 uint32_t sl_samples_bytes(const uint8_t *at, const uint8_t *end)
 {

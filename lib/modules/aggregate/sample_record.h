@@ -18,7 +18,7 @@ struct sl_wire_sketch {
 };
 
 struct sl_wire_sample {
-    uint32_t member; /* upper half of its id */
+    uint32_t member; /* upper 32 bits of the member ID */
     uint32_t age_ms; /* rounded to 32 ms */
     int64_t value;   /* meaningless unless has_value */
     bool has_value;  /* false if the member has not set the key */

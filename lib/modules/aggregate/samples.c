@@ -3,7 +3,10 @@
 
 #include <string.h>
 
-/* Lifetime of an extreme. It reaches 99% of 10,000 members in under two seconds. */
+/*
+ * Lifetime of a gossiped minimum or maximum, which needs under two seconds to reach 99% of 10,000
+ * members.
+ */
 #define EXTREME_MS 3000
 
 static bool is_newer(const struct sl_sample *a, const struct sl_sample *b)
@@ -17,7 +20,7 @@ static bool is_newer(const struct sl_sample *a, const struct sl_sample *b)
  */
 #define DIRECT_MS 5000
 
-/* One sender's relayed samples may cover at most 1/N of the sampled members. */
+/* A sender may add relayed samples for at most 1/N of the members that the table can sample. */
 #define RELAYED_DIVISOR 16
 
 static bool is_direct(const struct sl_sample *sample)
@@ -83,17 +86,17 @@ void sl_samples_put(struct sl_samples *s, const struct sl_sample *sample)
 
 /* ---- extremes ---- */
 
-static void remove_at(struct sl_extremes *x, uint64_t at)
+static void remove_extreme_at(struct sl_extremes *x, uint64_t at)
 {
     x->count--;
     memmove(&x->all[at], &x->all[at + 1], (x->count - at) * sizeof(x->all[0]));
 }
 
-static void remove_slot(struct sl_extremes *x, uint32_t slot)
+static void remove_member_extreme(struct sl_extremes *x, uint32_t slot)
 {
     for (uint64_t i = 0; i < x->count; i++) {
         if (x->all[i].slot == slot) {
-            remove_at(x, i);
+            remove_extreme_at(x, i);
             return;
         }
     }
@@ -112,7 +115,7 @@ static void insert_extreme(struct sl_extremes *x, const struct sl_sample *sample
 {
     if (has_newer_sample(x, sample))
         return;
-    remove_slot(x, sample->slot);
+    remove_member_extreme(x, sample->slot);
     uint64_t at = 0;
     while (at < x->count &&
            (greatest ? x->all[at].value >= sample->value : x->all[at].value <= sample->value))
@@ -136,7 +139,7 @@ static void expire_extremes(struct sl_extremes *x, uint32_t now_ms)
 {
     for (uint64_t i = x->count; i-- > 0;) {
         if ((int32_t)(now_ms - x->all[i].born_ms) > EXTREME_MS)
-            remove_at(x, i);
+            remove_extreme_at(x, i);
     }
 }
 
@@ -150,8 +153,8 @@ void sl_samples_expire(struct sl_samples *s, uint32_t now_ms)
 
 void sl_samples_remove(struct sl_samples *s, uint32_t slot)
 {
-    remove_slot(&s->minima, slot);
-    remove_slot(&s->maxima, slot);
+    remove_member_extreme(&s->minima, slot);
+    remove_member_extreme(&s->maxima, slot);
     for (uint32_t i = 0; i < s->count; i++) {
         if (s->all[i].slot == slot) {
             s->all[i] = s->all[--s->count];

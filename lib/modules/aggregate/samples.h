@@ -19,9 +19,10 @@
 
 __BEGIN_DECLS
 
-#define SL_EXTREMES_MAX 2 /* per end; the runner-up replaces an expired extreme */
+/* Number of minima, and of maxima, to keep. The runner-up takes over when the first expires. */
+#define SL_EXTREMES_MAX 2
 
-/* More zones would have too few samples each, so the later ones count as "default". */
+/* Zones with a higher index count as "default", because they would have too few samples each. */
 #define SL_SAMPLE_ZONES_MAX 64
 
 static inline uint32_t sl_sample_zone(uint32_t zone)
@@ -31,11 +32,11 @@ static inline uint32_t sl_sample_zone(uint32_t zone)
 
 struct sl_sample {
     int64_t value;
-    uint32_t born_ms; /* on this node's clock, modulo 2^32 */
+    uint32_t born_ms; /* when the value was sampled, on this node's clock, modulo 2^32 */
     uint32_t slot : 24;
     uint32_t zone : 7; /* zone index */
     uint32_t has_value : 1;
-    uint32_t sender_slot; /* the member that sent it */
+    uint32_t sender_slot; /* the member that sent the sample; equals `slot` unless relayed */
     uint32_t unused;
 };
 
@@ -59,16 +60,17 @@ struct sl_samples {
 
 /*
  * Store a sample unless a newer one exists for its member. A relayed sample never replaces a recent
- * direct one. A sender at its quota evicts its own oldest relayed sample.
+ * one from the member itself. If a relayed sample needs a new entry and its sender is at its quota,
+ * it can only evict that sender's oldest relayed sample.
  */
 void sl_samples_put(struct sl_samples *s, const struct sl_sample *sample);
 /* Store the sample if it is among the smallest or largest values. */
 void sl_samples_put_extreme(struct sl_samples *s, const struct sl_sample *sample);
 /* Removes the samples of a member that is gone. */
 void sl_samples_remove(struct sl_samples *s, uint32_t slot);
-/* Removes extremes that their members have not renewed. */
+/* Remove the minima and maxima that their members have not refreshed. */
 void sl_samples_expire(struct sl_samples *s, uint32_t now_ms);
-/* Copy up to `count` direct samples, newest first. Return how many. */
+/* Copy up to `count` samples that were not relayed, newest first. Return how many. */
 uint32_t sl_samples_get_newest(const struct sl_samples *s, struct sl_sample *out, uint32_t count);
 
 __END_DECLS

@@ -4,8 +4,8 @@
 #include <math.h>
 
 /*
- * Gain of each correction with a full sample table. A lower gain is more precise but tracks changes
- * more slowly.
+ * Fraction by which sl_sketch_correct() moves the sketch toward the local estimate, if the sample
+ * table is full. A lower value is more precise but tracks changes more slowly.
  */
 #define CORRECTION 0.2
 
@@ -15,8 +15,10 @@
  */
 #define SAMPLES_MIN 128
 
-/* Errors of improved estimates as a fraction of those from the node's own samples; measured with
- * 10,000 members. */
+/*
+ * Factor by which the sketch reduces the error of a local estimate, as measured with 10,000
+ * members.
+ */
 #define PRECISION 0.5
 
 static const int marks[SL_SKETCH_MARK_COUNT] = {10, 25, 50, 75, 90};

@@ -87,7 +87,9 @@ static bool announce_service(struct sl_engine *e, bool must_drain)
     return true;
 }
 
-/* A failed announcement is rescheduled by the next poll. */
+/*
+ * Publish changes to the freshness and drain state. If a write fails, the next poll reschedules it.
+ */
 static void announce_changes(struct sl_engine *e, struct sl_freshness_state *f)
 {
     if (f->announced_stale != f->is_stale && sl_freshness_write(e, f->is_stale ? "stale" : "fresh"))
@@ -181,8 +183,8 @@ static void maybe_volunteer_as_relay(struct sl_engine *e, struct sl_relays *r)
 }
 
 /*
- * A joining node knows no peers and would elect itself. Wait one to three times this long, so that
- * nodes do not all hit the store after a power outage.
+ * A joining node waits one to three times this long before it may become a relay. It knows no peers
+ * and would elect itself, so after a power outage all nodes would hit the policy store at once.
  */
 #define JOINING_NS (10 * SL_SECOND_NS)
 
@@ -226,7 +228,7 @@ void sl_relays_check_peer_revision(struct sl_engine *e, const struct sl_input *i
         r->unseen_since_ns = e->now_ns;
     if (revision > r->unseen)
         __atomic_store_n(&r->unseen, revision, __ATOMIC_RELAXED);
-    /* Report a hash that is guaranteed to differ from ours. */
+    /* Signal a mismatch to anti-entropy by reporting a hash that differs from the local one. */
     sl_sync_check_store_hash(e, SL_STORE_POLICIES, input->header.sender_id, &input->from,
                              ~e->stores[SL_STORE_POLICIES]->totals.hash, 0);
 }

@@ -16,8 +16,10 @@
 
 __BEGIN_DECLS
 
-/* A relay announces a heartbeat when no member has done so for SL_HEARTBEAT_SILENCE_NS. Any other
- * node that reads the store waits for SL_HEARTBEAT_MISSED_NS. */
+/*
+ * An elected relay gossips a heartbeat if no member has done so for SL_HEARTBEAT_SILENCE_NS. Any
+ * other node that reads the policy store waits for SL_HEARTBEAT_MISSED_NS.
+ */
 #define SL_HEARTBEAT_SILENCE_NS SL_SECOND_NS
 #define SL_HEARTBEAT_MISSED_NS  4000000000ull
 
@@ -55,12 +57,12 @@ struct sl_relays {
     bool is_elected;
     uint64_t join_delay_ns; /* random delay before a joining node may be a relay; set lazily */
     uint64_t until_ns;      /* end of this node's term as a temporary relay */
-    bool is_relay;          /* elected or temporary; other threads use relaxed loads */
-    uint64_t unseen;        /* highest advertised revision that this node lacks, or 0 */
+    bool is_relay;   /* this node is an elected or temporary relay; any thread may read this */
+    uint64_t unseen; /* highest advertised revision that this node lacks, or 0 */
     uint64_t unseen_since_ns;
 };
 
-/* Reevaluate whether this node is a relay. Call it once per second. */
+/* Reevaluate whether this node should read the policy store. Call it once per second. */
 void sl_relays_poll(struct sl_engine *e);
 /*
  * Check the policy revision in a member's frame header. If this node stays behind, it starts

@@ -19,7 +19,10 @@ void sl_heartbeats_on_key_changed(struct sl_engine *e, const struct sl_items_cha
         return;
     uint64_t left_ns = sl_items_ttl_left_ms(cold, e->now_ns) * 1000000ull;
     uint64_t age_ns = left_ns < SL_HEARTBEAT_TTL_NS ? SL_HEARTBEAT_TTL_NS - left_ns : 0;
-    /* A heartbeat that was queued during a stall must not make the policy look fresher. */
+    /*
+     * Add the time that the heartbeat may have spent queued during a stall, so that it does not
+     * make the policy look fresher than it is.
+     */
     if (cold->originator_id != e->self_id)
         age_ns += sl_engine_max_queue_delay_ns(e);
     uint64_t at_ns = e->now_ns > age_ns ? e->now_ns - age_ns : 1;

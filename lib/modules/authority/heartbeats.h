@@ -19,8 +19,10 @@ __BEGIN_DECLS
 
 #define SL_HEARTBEAT_TTL_NS (60ull * SL_SECOND_NS)
 
-/* The latest heartbeat: a member, perhaps this one, reached the authority's store. Other
- * threads may load the fields relaxed. */
+/*
+ * The latest heartbeat: a member, perhaps this one, reached the policy store. Other threads may
+ * read `at_ns` and `revision` with relaxed loads.
+ */
 struct sl_heartbeat {
     uint64_t at_ns;        /* engine time, or 0 if there was none */
     uint64_t announced_ns; /* time of the latest gossiped heartbeat */

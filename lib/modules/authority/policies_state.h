@@ -13,7 +13,7 @@
 
 /* sl_policies_status() reads some fields from other threads with relaxed loads. */
 struct sl_policies {
-    struct sl_timer timer; /* once a second */
+    struct sl_timer timer; /* fires once per second, or sooner to continue a scan */
     struct sl_heartbeat heartbeat;
     struct sl_revocations revocations;
     struct sl_relays relays;

@@ -69,7 +69,10 @@ bool sl_policy_set_member_key(struct sl_policy *policy, const struct sl_cluster 
     return true;
 }
 
-/* Return 0 for the one ID that the deny list reserves. A name is very unlikely to hash to it. */
+/*
+ * Return `id`, or 0 if it equals the deny list's tombstone value. A name is very unlikely to hash
+ * to that value.
+ */
 static uint64_t reject_reserved_id(uint64_t id)
 {
     return id == SL_DENIED_TOMBSTONE ? 0 : id;
@@ -115,7 +118,7 @@ static bool has_valid_key(const struct sl_policy *policy)
 
 /* ---- the record ---- */
 
-static bool is_valid(const struct sl_policy *policy)
+static bool is_valid_policy(const struct sl_policy *policy)
 {
     return policy->revision != 0 && policy->revision <= SL_REVISION_MAX &&
            policy->operation < SL_POLICY_OPERATIONS && policy->key_bytes <= SL_KEY_BYTES_MAX &&
@@ -129,7 +132,7 @@ uint32_t sl_policy_write(uint8_t *out, uint32_t capacity, const struct sl_cluste
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
     uint8_t tail[SL_STATE_TAIL_BYTES] = {0}; /* no time to live */
     const uint64_t authority_id = sl_authority_id(cluster);
-    if (!is_valid(policy))
+    if (!is_valid_policy(policy))
         return 0;
     uint8_t *value = (uint8_t *)text + policy->key_bytes;
     memcpy(text, policy->key, policy->key_bytes);
@@ -171,7 +174,7 @@ bool sl_policy_from_record(const struct sl_state_record *r, struct sl_policy *ou
     out->key[r->key_bytes] = '\0';
     memcpy(out->value, value + SL_POLICY_HEAD_BYTES, out->value_bytes);
     memcpy(out->signature, r->tail + SL_STATE_TAIL_BYTES - SL_SIGNATURE_BYTES, SL_SIGNATURE_BYTES);
-    return is_valid(out);
+    return is_valid_policy(out);
 }
 
 bool sl_policy_read(const uint8_t *record, uint32_t length_bytes, struct sl_policy *out)

@@ -38,13 +38,12 @@ enum sl_policy_operation {
 #define SL_POLICY_VALUE_BYTES_MAX (SL_VALUE_BYTES_MAX - SL_POLICY_HEAD_BYTES)
 
 struct sl_policy {
-    uint64_t revision;        /* 1 to SL_REVISION_MAX, chosen by the signer */
-    uint8_t operation;        /* enum sl_policy_operation */
-    uint8_t key_bytes;        /* without the key's terminating zero */
-    uint16_t value_bytes;     /* for REVOKE and ALLOW, the value is an optional reason */
-    uint32_t from_s, until_s; /* validity period in Unix time; 0 leaves that end open */
-    char
-        key[SL_KEY_BYTES_MAX + 1]; /* "member/NAME" or "set/KEY" (lib/modules/authority/policy.h) */
+    uint64_t revision;              /* 1 to SL_REVISION_MAX, chosen by the signer */
+    uint8_t operation;              /* enum sl_policy_operation */
+    uint8_t key_bytes;              /* without the key's terminating zero */
+    uint16_t value_bytes;           /* for REVOKE and ALLOW, the value is an optional reason */
+    uint32_t from_s, until_s;       /* validity period in Unix time; 0 leaves that end open */
+    char key[SL_KEY_BYTES_MAX + 1]; /* "member/NAME", "id/HEX", or "set/KEY" (policy.h) */
     uint8_t value[SL_POLICY_VALUE_BYTES_MAX];
     uint8_t signature[SL_SIGNATURE_BYTES];
     uint16_t signer_id; /* the first two bytes of the public key that checks the signature */
@@ -72,8 +71,9 @@ struct sl_authority_heartbeat {
 };
 
 /*
- * Engine command: report a read of the store, which refreshes the cluster's policy age. The
- * argument is a struct sl_authority_heartbeat. Return 0, -EINVAL, -EOPNOTSUPP, or -ESHUTDOWN.
+ * Engine command: report a read of the policy store. If the read was complete, the policy becomes
+ * fresh. The argument is a struct sl_authority_heartbeat. Return 0, -EINVAL, -EOPNOTSUPP, or
+ * -ESHUTDOWN.
  */
 int sl_policies_heartbeat(struct sl_engine *engine, uint64_t now_ns, const void *heartbeat,
                           uint32_t bytes);
@@ -91,8 +91,8 @@ struct sl_authority_status {
     uint64_t revision;            /* highest revision stored on this node */
     uint64_t advertised_revision; /* greatest revision that any member has reported */
     /*
-     * From the last heartbeat. A value below `revision` suggests that the store lost records, for
-     * example in a restore from backup.
+     * The policy store's highest revision, according to the last heartbeat. A value below
+     * `revision` suggests that the store lost records, for example in a restore from backup.
      */
     uint64_t store_revision;
     uint64_t heartbeat_age_ns;  /* UINT64_MAX if there was no heartbeat */
@@ -117,7 +117,8 @@ uint32_t sl_policies_list(const struct sl_engine *engine, uint64_t *after, struc
                           uint32_t count);
 
 /*
- * Copy the record with this key, even outside its validity period. Return false if there is none.
+ * Copy the record with this key, even outside its validity period. Return false if there is none or
+ * this version cannot parse it.
  */
 bool sl_policies_get(const struct sl_engine *engine, const char *key, uint32_t key_bytes,
                      struct sl_policy *out);

@@ -57,7 +57,7 @@ static void set_revoked(struct sl_engine *e, uint64_t id, bool is_revoked)
     uint64_t word;
     uint32_t slot = sl_view_find(e->view, id, &word);
     bool is_stored = sl_denied_set(&e->policies->revocations.denied, id, is_revoked);
-    SL_ASSERT(is_stored); /* the deny list has an entry for every record */
+    SL_ASSERT(is_stored); /* the deny list has capacity for every policy record */
     __atomic_store_n(&e->fast.denied, &e->policies->revocations.denied, __ATOMIC_RELEASE);
     uint64_t revoked = e->policies->revocations.denied.count;
     __atomic_store_n(&e->stats.policy_revoked_members, revoked, __ATOMIC_RELAXED);
@@ -71,7 +71,7 @@ static void set_revoked(struct sl_engine *e, uint64_t id, bool is_revoked)
         sl_engine_add_peer(e, slot);
 }
 
-/* A member can have two records: one by name and one by ID. */
+/* Return true if any record revokes the member. It can have two: one by name and one by ID. */
 static bool is_revoked_by_any(const struct sl_engine *e, uint64_t member_id)
 {
     const struct sl_revocation *all = e->policies->revocations.all;
@@ -102,7 +102,9 @@ static bool evaluate_revocation(struct sl_engine *e, uint32_t slot, uint64_t wal
 
 /* ---- times ---- */
 
-/* A backward clock step can put an expired revocation back in force. */
+/*
+ * Return true if the wall clock went backward, which can put an expired revocation back in force.
+ */
 static bool detect_clock_rollback(struct sl_revocations *revocations, uint64_t wall_s)
 {
     bool is_back = wall_s < revocations->latest_s;

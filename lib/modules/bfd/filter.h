@@ -22,7 +22,7 @@ enum sl_bfd_sender {
 };
 
 struct sl_bfd_filter {
-    struct sl_hash_key key; /* constant, like `mask` */
+    struct sl_hash_key key; /* `key` and `mask` do not change after initialization */
     uint32_t mask;
     uint64_t *bits; /* written by the session thread; others use relaxed loads */
     /*

@@ -58,7 +58,10 @@ bool sl_bfd_mailbox_next(const struct sl_bfd_mailbox *mailbox, uint32_t slot,
  */
 bool sl_bfd_mailbox_next_request(struct sl_bfd_mailbox *mailbox, struct sl_bfd_config *out);
 
-/* Publish a session's status, and wake the configuring thread if `notify` is set. */
+/*
+ * Publish a session's status. If `notify` is set, also queue the session for
+ * sl_bfd_mailbox_next_changed() and wake the configuring thread.
+ */
 void sl_bfd_mailbox_write(struct sl_bfd_mailbox *mailbox, const struct sl_bfd_status *status,
                           uint64_t now_ns, bool notify);
 

@@ -8,7 +8,7 @@
 struct sl_node_bfd {
     struct sl_endpoint remote; /* peer address and BFD UDP port */
     uint32_t discriminator, remote_discriminator;
-    uint8_t state;             /* numbered as in RFC 5880, 4.1, like the diagnostics */
+    uint8_t state;             /* session state, numbered as in RFC 5880, section 4.1 */
     uint8_t diagnostic;        /* reason for the last state change */
     uint8_t remote_diagnostic; /* all `remote_` fields are 0 while the peer is silent */
     uint8_t by_gossip;         /* the state follows cluster membership, without BFD packets */

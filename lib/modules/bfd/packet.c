@@ -12,7 +12,7 @@
 #define DIAGNOSTIC_MASK 0x1f
 #define AUTH_HEAD_BYTES 2 /* type and length */
 
-/* Flags of the second byte; the state is above them. */
+/* Flags in the second byte of a packet. Its top two bits hold the state. */
 enum {
     FLAG_MULTIPOINT = 0x01,
     FLAG_DEMAND = 0x02,
@@ -36,7 +36,10 @@ const char *sl_bfd_diagnostic_name(uint8_t number)
     return number < SL_COUNT_OF(names) ? names[number] : "?";
 }
 
-/* Lengths must match exactly, although 6.8.6 only bounds them. */
+/*
+ * Return true if the Length field fits the buffer and equals the header plus any authentication
+ * section. RFC 5880, section 6.8.6, requires only a minimum.
+ */
 static bool lengths_match(const uint8_t *bytes, uint32_t length_bytes)
 {
     uint32_t own_bytes = bytes[3];
@@ -48,7 +51,7 @@ static bool lengths_match(const uint8_t *bytes, uint32_t length_bytes)
            own_bytes - SL_BFD_PACKET_BYTES == bytes[SL_BFD_PACKET_BYTES + 1];
 }
 
-/* Checks the fields as in 6.8.6. P and F exclude each other (6.5). */
+/* Check the fields as in RFC 5880, section 6.8.6. Poll and Final exclude each other (6.5). */
 static bool fields_are_allowed(const struct sl_bfd_packet *p, uint8_t flags)
 {
     return p->detect_multiplier != 0 && p->my_discriminator != 0 &&

@@ -11,7 +11,7 @@ __BEGIN_DECLS
 
 #define SL_BFD_VERSION          1
 #define SL_BFD_PACKET_BYTES     24 /* without an authentication section */
-#define SL_BFD_AUTH_BYTES_MAX   28 /* the longest section that is written */
+#define SL_BFD_AUTH_BYTES_MAX   28 /* longest authentication section that this node sends */
 #define SL_BFD_PACKET_BYTES_MAX (SL_BFD_PACKET_BYTES + SL_BFD_AUTH_BYTES_MAX)
 
 enum sl_bfd_state {
@@ -38,10 +38,14 @@ enum sl_bfd_drop {
     SL_BFD_ACCEPTED,
     SL_BFD_DROP_VERSION,
     SL_BFD_DROP_LENGTH,
-    SL_BFD_DROP_FIELD,      /* zero where that is forbidden, or a bit that must not be set */
+    SL_BFD_DROP_FIELD,      /* a field or flag has a forbidden value */
     SL_BFD_DROP_TTL,        /* below the session's minimum */
     SL_BFD_DROP_NO_SESSION, /* unknown discriminator or address */
-    SL_BFD_DROP_AUTH,       /* missing, unexpected, wrong, or replayed */
+    /*
+     * Authentication is missing, unexpected, wrong, or replayed. Also used for a packet without
+     * Your Discriminator on an unauthenticated multihop session that is Up.
+     */
+    SL_BFD_DROP_AUTH,
     SL_BFD_DROP_ADMIN_DOWN, /* the local session is AdminDown */
     SL_BFD_DROP_ECHO_OFF,   /* Echo is disabled locally */
     SL_BFD_DROP_ECHO_FAST,  /* Echo rate limit exceeded */
@@ -50,7 +54,7 @@ enum sl_bfd_drop {
 };
 
 struct sl_bfd_packet {
-    uint32_t my_discriminator;   /* the sender's; never 0 */
+    uint32_t my_discriminator;   /* the sender's discriminator; never 0 */
     uint32_t your_discriminator; /* 0 until learned */
     uint32_t desired_min_tx_us;
     uint32_t required_min_rx_us;      /* 0 disables periodic transmission by the peer */

@@ -33,8 +33,8 @@ struct sl_bfd_config {
     struct sl_bfd_path path;
     uint32_t discriminator; /* unique on this host, and not 0 */
     uint32_t slot;          /* chosen by the host and returned in struct sl_bfd_status */
-    uint32_t min_tx_us;     /* not 0 */
-    uint32_t min_rx_us;     /* not 0 */
+    uint32_t min_tx_us;     /* Desired Min TX Interval; must be nonzero */
+    uint32_t min_rx_us;     /* Required Min RX Interval; must be nonzero */
     /*
      * Minimum Echo intervals (RFC 5880, 6.4), single-hop only. A zero echo_tx_us disables sending,
      * and a zero min_echo_rx_us disables looping back the peer's packets.
@@ -74,7 +74,7 @@ struct sl_bfd_status {
     uint32_t discriminator;
     uint32_t slot;      /* see struct sl_bfd_config */
     uint8_t state;      /* enum sl_bfd_state */
-    uint8_t diagnostic; /* enum sl_bfd_diagnostic: why it changed */
+    uint8_t diagnostic; /* enum sl_bfd_diagnostic: reason for the last state change */
     struct sl_bfd_remote remote;
     bool is_remote_admin_down; /* the peer is AdminDown, which is not a failure (RFC 5882, 4.2) */
     uint32_t echo_us;          /* Echo interval, or 0 until an echo has returned */
@@ -95,7 +95,7 @@ struct sl_bfd_transition {
     bool is_up;
     uint8_t diagnostic;
     bool is_remote_admin_down; /* see struct sl_bfd_status */
-    uint64_t lasted_ns;        /* how long it was down or up before this change */
+    uint64_t lasted_ns;        /* time that the session was down or up before this change */
     uint32_t interface;
 };
 

@@ -63,7 +63,7 @@ static bool send_control_packet(struct sl_bfd_sessions *t, struct sl_bfd_session
 }
 
 /* Reply to a Poll without affecting the periodic schedule. */
-static void bfd_send_final(struct sl_bfd_sessions *t, struct sl_bfd_session *s)
+static void send_final(struct sl_bfd_sessions *t, struct sl_bfd_session *s)
 {
     (void)send_control_packet(t, s, true); /* on failure, the peer polls again */
 }
@@ -88,7 +88,7 @@ static uint32_t max_u32(uint32_t a, uint32_t b)
     return a > b ? a : b;
 }
 
-/* A Poll is pointless until the peer is known. */
+/* Start a Poll Sequence, or queue one behind the previous one. Skip it if the peer is unknown. */
 static void start_poll_sequence(struct sl_bfd_session *s)
 {
     if (s->status.remote.discriminator == 0)
@@ -282,8 +282,8 @@ find_by_address(const struct sl_bfd_sessions *t, const struct sl_bfd_path *path,
 }
 
 /* Demultiplex a packet whose Your Discriminator is 0. Return NULL if no session matches. */
-static struct sl_bfd_session *bfd_find_path(const struct sl_bfd_sessions *t,
-                                            const struct sl_bfd_path *path)
+static struct sl_bfd_session *find_by_packet_path(const struct sl_bfd_sessions *t,
+                                                  const struct sl_bfd_path *path)
 {
     return find_by_address(t, path, matches_packet_path);
 }
@@ -320,7 +320,7 @@ const struct sl_bfd_filter *sl_bfd_filter(const struct sl_bfd_sessions *t)
 
 /* ---- Session lifecycle ---- */
 
-static uint64_t first_packet_ns(struct sl_bfd_sessions *t, const struct sl_bfd_config *config)
+static uint64_t first_packet_delay_ns(struct sl_bfd_sessions *t, const struct sl_bfd_config *config)
 {
     uint32_t longer_us =
         config->min_tx_us > config->min_rx_us ? config->min_tx_us : config->min_rx_us;
@@ -354,11 +354,14 @@ static struct sl_bfd_session *add_session(struct sl_bfd_sessions *t,
     sl_bfd_filter_add(&t->filter, config->path.remote, config->discriminator);
     sl_bfd_set_intervals(t, s, now_ns);
     if (s->interval_us != 0)
-        sl_timer_set(&t->timers, &s->send_timer, now_ns + first_packet_ns(t, config));
+        sl_timer_set(&t->timers, &s->send_timer, now_ns + first_packet_delay_ns(t, config));
     return s;
 }
 
-/* The map reuses the entry freed last, so the session keeps its index. */
+/*
+ * Change a session's discriminator. The session keeps its index, because the slot map reuses the
+ * entry that was freed last.
+ */
 static void set_discriminator(struct sl_bfd_sessions *t, struct sl_bfd_session *s,
                               uint32_t discriminator)
 {
@@ -405,7 +408,7 @@ static bool set_admin_down(struct sl_bfd_sessions *t, struct sl_bfd_session *s, 
     return true;
 }
 
-/* Without an AdminDown packet, the other side would detect a fault a Detection Time later. */
+/* Send AdminDown first, or the peer would report a failure one Detection Time later. */
 void sl_bfd_remove(struct sl_bfd_sessions *t, uint32_t discriminator, uint64_t now_ns)
 {
     struct sl_bfd_session *s = find_by_discriminator(t, discriminator);
@@ -436,7 +439,8 @@ static void apply_config(struct sl_bfd_session *s, const struct sl_bfd_config *c
 {
     const struct sl_bfd_path before = s->config.path;
     s->config = *config;
-    if (sl_bfd_is_local(&config->path, before.local)) /* same address, or a wildcard */
+    /* keep the old local address if the new one is a wildcard */
+    if (sl_bfd_is_local(&config->path, before.local))
         s->config.path = before;
 }
 
@@ -525,13 +529,16 @@ void sl_bfd_run_timers(struct sl_bfd_sessions *t, uint64_t now_ns)
 
 /* ---- receiving (6.8.6) ---- */
 
-/* A router may see packets for others, whose discriminators are not ours. */
+/*
+ * Find the session for a packet, or return NULL. Check the destination address too, because a
+ * router may see other hosts' packets whose discriminators happen to match.
+ */
 static struct sl_bfd_session *demux_session(const struct sl_bfd_sessions *t,
                                             const struct sl_bfd_packet *packet,
                                             const struct sl_bfd_path *path)
 {
     if (packet->your_discriminator == 0)
-        return bfd_find_path(t, path);
+        return find_by_packet_path(t, path);
     uint32_t slot = sl_slot_map_find(&t->by_discriminator, packet->your_discriminator);
     if (slot == SL_ENTRY_NONE)
         return NULL;
@@ -622,7 +629,7 @@ static void update_and_reply(struct sl_bfd_sessions *t, struct sl_bfd_session *s
         update_timers(t, s, now_ns);
     }
     if (is_poll)
-        bfd_send_final(t, s);
+        send_final(t, s);
     else if (state_changed) /* signal the new state immediately */
         sl_bfd_send(t, s, now_ns);
 }

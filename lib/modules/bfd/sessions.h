@@ -26,7 +26,7 @@ __BEGIN_DECLS
 
 #define SL_BFD_SLOW_US  1000000 /* minimum TX interval while not Up (6.8.3) */
 #define SL_BFD_FIRE_MAX 64      /* timers that one call fires */
-#define SL_BFD_LATE_NS  1000000 /* the host may be this late without a stall being assumed */
+#define SL_BFD_LATE_NS  1000000 /* timers that run later than this indicate a local stall */
 #define SL_BFD_RETRY_NS 1000000
 
 struct sl_bfd_sessions; /* opaque, in the arena */
@@ -48,7 +48,10 @@ struct sl_bfd_host {
      */
     void (*send_echo)(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                       const uint8_t remote[16], const struct sl_bfd_echo_head *head);
-    /* Called when the session state or the peer's parameters change. */
+    /*
+     * Called when the session state changes. Also called when the peer's parameters change, except
+     * for packets that arrive while the session is AdminDown.
+     */
     void (*changed)(void *context, const struct sl_bfd_status *status);
     /* Optional. Called when a session enters or leaves Up, including on removal. */
     void (*on_transition)(void *context, const struct sl_bfd_transition *transition);
@@ -113,7 +116,9 @@ enum sl_bfd_drop sl_bfd_receive_echo(struct sl_bfd_sessions *sessions, const uin
 void sl_bfd_report_stall(struct sl_bfd_sessions *sessions, uint64_t lost_ns);
 
 /*
- * Advance the clock without running timers, so that a deliberate delay is not treated as a stall.
+ * Advance the clock without running timers, and account for any stall since the last call. While
+ * deliberately delaying the timers, call this at least every SL_BFD_LATE_NS so that the delay is
+ * not treated as a stall.
  */
 void sl_bfd_advance_clock(struct sl_bfd_sessions *sessions, uint64_t now_ns);
 

@@ -40,7 +40,7 @@ bool sl_bfd_schedule_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, u
         interval = SL_BFD_SLOW_US;
     if (interval != s->echo.interval_us) {
         s->echo.interval_us = interval;
-        s->echo.due_ns = now_ns; /* one extra packet is allowed at a change */
+        s->echo.due_ns = now_ns; /* send the first echo at the new interval immediately */
         if (interval == 0)
             sl_timer_cancel(&t->timers, &s->echo.timer);
         else
@@ -141,8 +141,9 @@ static bool admit_peer_echo(struct sl_bfd_session *s, uint64_t now_ns)
 }
 
 /*
- * An echo is normally addressed to its sender. FRR addresses IPv6 echoes to this host instead, so
- * swap the addresses in that case.
+ * Find the session of the peer that sent an echo. An echo is normally addressed to its sender. FRR
+ * addresses IPv6 echoes to this host instead, so in that case swap the addresses in `head` for the
+ * return trip.
  */
 static struct sl_bfd_session *find_sender(const struct sl_bfd_sessions *t,
                                           struct sl_bfd_echo_head *head)

@@ -28,7 +28,7 @@ struct sl_bfd_echo {
     uint32_t sent, received; /* last sequence numbers sent and returned */
     uint64_t due_ns;
     uint64_t last_rx_ns;
-    uint64_t stalled_ns;      /* the table's stalled_ns at last_rx_ns */
+    uint64_t stalled_ns;      /* snapshot of sl_bfd_sessions.stalled_ns at last_rx_ns */
     uint64_t peer_limiter_ns; /* virtual time of the rate limiter for the peer's echoes */
     struct sl_timer timer;
 };
@@ -40,13 +40,13 @@ struct sl_bfd_session {
     uint8_t learned_local[16];   /* destination address of the peer's packets, or zeros */
     uint32_t desired_min_tx_us;  /* bfd.DesiredMinTxInterval, as sent in packets */
     uint32_t required_min_rx_us; /* bfd.RequiredMinRxInterval, as sent in packets */
-    uint32_t tx_us, rx_us;       /* the two intervals in force: some changes wait for a Final */
+    uint32_t tx_us, rx_us;       /* intervals in effect; some changes apply only after a Final */
     uint32_t interval_us;        /* TX interval before jitter, or 0 if not sending */
     uint64_t transition_ns;      /* time of creation or of the last up/down transition */
     uint64_t sent_ns;            /* last packet sent, excluding Finals */
     uint64_t last_rx_ns;         /* last valid packet received */
     uint64_t detection_ns;       /* the Detection Time (6.8.4) */
-    uint64_t stalled_ns;         /* the table's stalled_ns at last_rx_ns */
+    uint64_t stalled_ns;         /* snapshot of sl_bfd_sessions.stalled_ns at last_rx_ns */
     struct sl_bfd_poll poll;
     struct sl_bfd_auth_window auth;
     struct sl_bfd_echo echo;
@@ -92,7 +92,10 @@ void sl_bfd_set_state(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum 
 /* Applies the configured intervals, as far as the state allows it. */
 void sl_bfd_set_intervals(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
 
-/* Sends a periodic packet now instead of later. */
+/*
+ * Send a Control packet now and restart the TX timer. A passive session sends nothing while its
+ * peer is unknown.
+ */
 void sl_bfd_send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
 
 /* Return the path for outgoing packets, with a wildcard local address resolved. */

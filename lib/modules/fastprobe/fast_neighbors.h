@@ -17,7 +17,7 @@ struct sl_engine;
 
 /* A member is a neighbor if its name, its zone or a tag matches. */
 struct sl_fastprobe_config {
-    uint64_t interval_ns; /* between PINGs to one neighbor */
+    uint64_t interval_ns; /* time between PINGs to one neighbor */
     uint32_t lanes;       /* number of workers; 0 is treated as 1 */
     uint32_t multiplier;  /* intervals without an ACK before a neighbor is down */
     uint32_t same_zone;   /* nonzero selects all members of this node's zone */
@@ -45,7 +45,7 @@ struct sl_fastprobe_stats {
     uint64_t flaps;         /* transitions to DOWN */
 };
 
-/* The state of the member with this id. Any thread. */
+/* Return a member's fast-probe state, or SL_FASTPROBE_NONE if it is not a neighbor. Thread-safe. */
 enum sl_fastprobe_state sl_fastprobe_state(const struct sl_engine *engine, uint64_t id);
 
 /* Copy the statistics of all neighbors and return how many. Thread-safe. */

@@ -32,9 +32,12 @@
 _Static_assert((PING_IDS & (PING_IDS - 1)) == 0, "the low bits of a number say which PING it is");
 
 /*
- * Boost only about one neighbor in BOOST_FACTOR, which at most doubles the total rate. A plane
- * switch is exempt, because a plane failure affects all neighbors. Never boost a distant neighbor,
- * whose PING slots would be reused before the ACKs arrive.
+ * Return true if the neighbor may be probed at the boosted rate.
+ *
+ * Only about one neighbor in BOOST_FACTOR may be, which roughly doubles the total rate. Neighbors
+ * that have just switched planes are exempt from this quota, because a plane failure affects all of
+ * them. A neighbor with a long RTT is never boosted, because its PING slots would be reused before
+ * the ACKs arrive.
  */
 static bool may_boost_rate(const struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *p)
 {
@@ -60,14 +63,14 @@ static void set_boosted(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer
     p->is_boosted = is_boosted;
 }
 
-static void fastprobe_start(struct sl_engine *e, struct sl_fastprobe_peer *p)
+static void start_probing(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     uint64_t interval_ns = e->fastprobe->config->interval_ns;
     p->next_ns = e->now_ns + sl_random_next(&e->random) % interval_ns;
     sl_timer_set(&e->timers, &p->timer, p->next_ns);
 }
 
-static void fastprobe_stop(struct sl_engine *e, struct sl_fastprobe_peer *p)
+static void stop_probing(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     set_boosted(e->fastprobe, p, false);
     sl_timer_cancel(&e->timers, &p->timer);
@@ -89,8 +92,8 @@ static struct sl_endpoint next_address(struct sl_engine *e, struct sl_fastprobe_
 }
 
 /*
- * Cancel outstanding PINGs when switching to an unvalidated address. The neighbor knows their
- * numbers and could use them to spoof ACKs from that address.
+ * Select the address for the next PING. If it is new and unvalidated, cancel the outstanding PINGs:
+ * the neighbor knows their probe numbers and could use them to spoof ACKs from that address.
  */
 static void choose_address(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
@@ -135,7 +138,7 @@ static bool send_ping(struct sl_engine *e, struct sl_fastprobe_peer *p)
     return true;
 }
 
-/* When the PING after one at from_ns is due. */
+/* Decide whether to boost the probe rate, and return when the PING after `from_ns` is due. */
 static uint64_t next_ping_ns(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t from_ns)
 {
     uint64_t interval_ns = e->fastprobe->config->interval_ns,
@@ -159,12 +162,12 @@ static void on_neighbor_timer(struct sl_engine *e, uint32_t index)
     if (e->phase >= SL_PHASE_LEAVING)
         return;
     sl_fastprobe_check_timeout(e, p);
-    if (p->id == 0) /* the accusation caused the entry to be freed */
+    if (p->id == 0) /* handling the timeout freed this neighbor's entry */
         return;
     if (e->now_ns >= p->next_ns) {
         if (!send_ping(e, p))
             sl_fastprobe_restart_timeout(e, p, e->now_ns);
-        /* PINGs that a stall has prevented are not sent later. */
+        /* Schedule the next PING. After a stall, skip the missed ones instead of catching up. */
         p->next_ns = next_ping_ns(e, p, p->next_ns);
         if (p->next_ns <= e->now_ns)
             p->next_ns = next_ping_ns(e, p, e->now_ns);
@@ -265,7 +268,8 @@ static bool has_tag(const struct sl_engine *e, uint64_t id)
         return false;
     const struct sl_items_cold *cold = sl_items_cold(o, slot, item_id, word);
     if (cold->has_ttl &&
-        sl_items_ttl_left_ms(cold, e->now_ns) == 0) /* the tag is just being deleted */
+        /* the tag has expired and is about to be deleted */
+        sl_items_ttl_left_ms(cold, e->now_ns) == 0)
         return false;
     return cold->value_bytes == strlen(equals + 1) &&
            memcmp(cold->text + cold->key_bytes, equals + 1, cold->value_bytes) == 0;
@@ -296,7 +300,7 @@ static void set_dead(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p
 static void free_neighbor(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     struct sl_fastprobe_stats *f = sl_fastprobe_peer_stats(e->fastprobe, p);
-    fastprobe_stop(e, p);
+    stop_probing(e, p);
     sl_fastprobe_set_state(e, p, SL_FASTPROBE_NONE);
     uint64_t *const fields[] = {&f->id, &f->round_trip_ns, &f->usual_ns, &f->lost_ppm, &f->flaps};
     for (uint32_t i = 0; i < SL_COUNT_OF(fields); i++)
@@ -338,11 +342,14 @@ static bool add_neighbor(struct sl_engine *e, uint32_t slot)
                                     .stalled_ns = fastprobe->stalled_ns};
     sl_fastprobe_set_state(e, p, SL_FASTPROBE_STARTING);
     __atomic_store_n(&fastprobe->figures[entry].id, p->id, __ATOMIC_RELEASE);
-    fastprobe_start(e, p);
+    start_probing(e, p);
     return true;
 }
 
-/* Call when an entry becomes free or evictable. */
+/*
+ * Rescan if members were skipped for lack of capacity. Call this when a neighbor entry becomes free
+ * or evictable.
+ */
 static void rescan_if_skipped(struct sl_engine *e)
 {
     if (e->fastprobe->skipped != 0 || e->stats.fastprobe_skipped != 0)
@@ -361,7 +368,7 @@ static void reconcile_neighbor(struct sl_engine *e, uint32_t slot)
         rescan_if_skipped(e);
     } else if (p != NULL && p->is_dead) {
         set_dead(e->fastprobe, p, false);
-        fastprobe_start(e, p);
+        start_probing(e, p);
     }
 }
 
@@ -378,7 +385,7 @@ static void on_member_changed(struct sl_engine *e, uint32_t slot, uint64_t word,
     if (p == NULL)
         return;
     sl_fastprobe_on_member_gone(e, p);
-    fastprobe_stop(e, p);
+    stop_probing(e, p);
     set_dead(e->fastprobe, p, true);
     if (word == 0 || sl_word_status(word) == SL_LEFT)
         free_neighbor(e, p);
@@ -476,7 +483,10 @@ uint32_t sl_fastprobe_list(const struct sl_engine *e,
 /* Fast probes may use 1/N of the bandwidth limit. ACKs are rate-limited above a quarter of it. */
 #define FASTPROBE_CAP_SHARE 4
 
-/* RSS may steer all neighbors to one worker. */
+/*
+ * Return N such that fast probes may use 1/N of the bandwidth limit. It grows with the number of
+ * workers, because they split the limit and RSS may steer all neighbors to one of them.
+ */
 static uint32_t bandwidth_divisor(const struct sl_fastprobe_config *fastprobe)
 {
     return fastprobe->lanes * 2 > FASTPROBE_CAP_SHARE ? fastprobe->lanes * 2 : FASTPROBE_CAP_SHARE;
@@ -484,7 +494,7 @@ static uint32_t bandwidth_divisor(const struct sl_fastprobe_config *fastprobe)
 
 uint64_t sl_fastprobe_min_bandwidth(const struct sl_fastprobe_config *fastprobe, uint32_t count)
 {
-    /* Intervals are shorter by an eighth on average. */
+    /* Jitter shortens the intervals by an eighth on average. */
     return bandwidth_divisor(fastprobe) * count * FASTPROBE_BYTES * 1000 * MS /
            (fastprobe->interval_ns * 7 / 8);
 }

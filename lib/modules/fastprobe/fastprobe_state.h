@@ -14,7 +14,7 @@
 struct sl_fastprobe_ping {
     uint64_t sent_ns;
     uint32_t number; /* probe number, or 0 if not outstanding */
-    bool is_boosted; /* excluded from the median RTT, which a burst would skew */
+    bool is_boosted; /* sent at the boosted rate, so excluded from the median RTT */
     uint8_t plane;
 };
 
@@ -31,14 +31,14 @@ struct sl_fastprobe_peer {
     bool has_switched;     /* an ACK was missed, and the next PING used the other plane */
     uint8_t missed_plane;  /* the plane of the missed ACK */
     uint32_t boost_credit; /* boosted PINGs still allowed */
-    bool is_dead;          /* the entry and its history are kept until it is evicted */
+    bool is_dead;          /* the member is dead; its entry is kept until it is evicted or reaped */
 
     uint64_t silent_since_ns; /* the last ACK, or the end of a local stall */
     uint64_t stalled_ns;      /* sl_fastprobe.stalled_ns at silent_since_ns */
     uint32_t restarts;        /* timeout restarts since the last ACK */
 
     uint32_t acks;    /* consecutive ACKs while not up */
-    uint64_t up_ns;   /* when it came up, or when `backoff` last decreased */
+    uint64_t up_ns;   /* when the neighbor came up, or when `backoff` last decreased */
     uint64_t hold_ns; /* end of the hold-down period */
     uint32_t backoff; /* exponent of the hold-down time */
 };
@@ -59,7 +59,7 @@ struct sl_fastprobe {
     uint32_t skipped;  /* matching members without an entry, in the current scan */
     bool needs_rescan; /* something changed during the scan */
 
-    /* parallel to `peers`; free if id is 0 */
+    /* Statistics for each entry of `peers`. An ID of 0 marks a free entry. */
     struct sl_fastprobe_stats figures[SL_FASTPROBE_MAX];
 };
 

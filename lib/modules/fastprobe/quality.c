@@ -3,8 +3,10 @@
 
 #include <string.h>
 
-/* A second loss within this time confirms the first. With 300 PINGs meanwhile, 95 % of losses are
- * confirmed at a loss of 1 %, and less than one a day at a loss of 1 in 50,000. */
+/*
+ * A second loss within this time marks the path as lossy. With 300 PINGs in that time, a loss rate
+ * of 1% is confirmed 95% of the time, and a rate of 1 in 50,000 less than once a day.
+ */
 #define CONFIRM_NS 300000000ull
 /*
  * Loss-free time that clears is_lossy. At 1% loss and 100 PINGs per second, it practically never
@@ -47,7 +49,8 @@ static bool detect_losses(struct sl_quality *q, uint64_t until)
 }
 
 /*
- * ACKs can be reordered, especially when a neighbor resumes after a pause and replies in a burst.
+ * Return how long to wait for a missing ACK after a later one has arrived. ACKs can be reordered,
+ * especially when a neighbor resumes after a pause and replies in a burst.
  */
 static uint64_t reorder_window_ns(const struct sl_quality *q)
 {
@@ -80,7 +83,7 @@ static void record_rtt(struct sl_quality *q, uint64_t rtt_ns)
         q->usual_ns = q->median_ns;
     q->is_slow = q->is_slow ? q->median_ns > q->usual_ns + q->usual_ns / 2 + SLOWER_NS / 2
                             : q->median_ns > 2 * q->usual_ns + SLOWER_NS;
-    /* The baseline adapts to a new route within minutes. */
+    /* Move the baseline RTT slowly toward the median, so it adapts to a new route in minutes. */
     uint64_t slowness = q->is_slow ? 1024 : 64;
     q->usual_ns = (q->usual_ns * (slowness - 1) + q->median_ns + slowness / 2) / slowness;
 }

@@ -14,9 +14,13 @@ __BEGIN_DECLS
 #define SL_QUALITY_ROUND_TRIPS 32
 
 struct sl_quality {
-    uint64_t sent;             /* also the next sequence number */
+    uint64_t sent;             /* PINGs sent, which is also the next sequence number */
     uint64_t next_to_classify; /* next PING to classify as delivered or lost */
-    uint64_t mark;             /* acknowledged at mark_ns; earlier PINGs are classified next */
+    /*
+     * The PING that was acknowledged at mark_ns. Earlier PINGs are classified as delivered or lost
+     * once the reorder window has passed.
+     */
+    uint64_t mark;
     uint64_t mark_ns;
     uint64_t acked;   /* bitmap of the window; bit 0 is the newest PING */
     uint64_t lost_ns; /* time of the last detected loss, or 0 */

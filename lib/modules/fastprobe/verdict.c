@@ -22,7 +22,10 @@
 #define RESTARTS_MAX         16
 /* Timeout for the first ACK. It is long because the RTT is still unknown. */
 #define FIRST_ACK_TIMEOUT_NS SL_SECOND_NS
-/* An unvalidated address gets only one PING per second, and the first ones may be lost. */
+/*
+ * Timeout for the first ACK from an unvalidated address. Such an address gets only one PING per
+ * second, and the first ones may be lost.
+ */
 #define UNVALIDATED_NS       3000000000ull
 /* A step that is late by 1/LATE_SHARE of an interval is a stall. Shorter delays are usual. */
 #define LATE_SHARE           8
@@ -105,8 +108,10 @@ static void suspect_neighbor(struct sl_engine *e, const struct sl_fastprobe_peer
     uint64_t word = sl_view_slot_word(e->view, p->slot);
     if (sl_word_status(word) != SL_ALIVE)
         return;
-    /* Frames of others may have arrived a moment later than this neighbor's, even if all fell
-     * silent together. */
+    /*
+     * Check for isolation over one interval less than the timeout. Even if all members fell silent
+     * together, their last frames may have arrived slightly after this neighbor's.
+     */
     const struct sl_fastprobe_config *c = e->fastprobe->config;
     if (sl_engine_is_isolated(e, e->now_ns - (c->multiplier - 1) * c->interval_ns))
         (void)sl_probe_start(e, p->slot, SL_PROBE_ROUND, word);
@@ -157,7 +162,7 @@ static void update_degraded_state(struct sl_engine *e, struct sl_fastprobe_peer 
 
 /* ---- ACKs and timeouts ---- */
 
-/* While this step was late, this node neither sent nor received. */
+/* Add the lateness of this engine step to the stall time, which does not count toward timeouts. */
 static void account_late_step(struct sl_engine *e)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
@@ -202,7 +207,7 @@ void sl_fastprobe_check_timeout(struct sl_engine *e, struct sl_fastprobe_peer *p
     } else if (sl_fastprobe_peer_state(e->fastprobe, p) == SL_FASTPROBE_STARTING &&
                silence_ns >= (sl_view_is_validated(e->view, p->slot) ? FIRST_ACK_TIMEOUT_NS
                                                                      : UNVALIDATED_NS)) {
-        mark_down(e, p); /* others may reach it, so it is not accused */
+        mark_down(e, p); /* no suspicion, because other nodes may reach this member */
     }
 }
 
@@ -224,7 +229,10 @@ void sl_fastprobe_on_ack(struct sl_engine *e, struct sl_fastprobe_peer *p, uint6
     if (!sl_fastprobe_is_up(e->fastprobe, p)) {
         /* Ignore the late ACKs that follow a pause, but allow for an increased RTT. */
         p->acks += rtt_ns < detection_time_ns(e, p) + p->round_trip.smoothed_ns;
-        /* Wait for a newer claim, which may change the tags or announce a drain. */
+        /*
+         * If the ACK reports a newer state word, wait for that ALIVE record before marking the
+         * neighbor up. The record may change its tags or announce a drain.
+         */
         const bool has_claim = word <= sl_view_slot_word(e->view, p->slot);
         if (p->acks >= ACKS_REQUIRED && e->now_ns >= p->hold_ns && has_claim)
             mark_up(e, p);

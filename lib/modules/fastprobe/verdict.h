@@ -18,6 +18,7 @@ void sl_fastprobe_on_ack(struct sl_engine *e, struct sl_fastprobe_peer *p, uint6
                          uint64_t word);
 /*
  * Restart the detection time at `from_ns`, because this node could not send or receive until then.
+ * This has no effect after too many restarts without an ACK.
  */
 void sl_fastprobe_restart_timeout(struct sl_engine *e, struct sl_fastprobe_peer *p,
                                   uint64_t from_ns);
@@ -25,7 +26,7 @@ void sl_fastprobe_restart_timeout(struct sl_engine *e, struct sl_fastprobe_peer 
 bool sl_fastprobe_is_ack_overdue(const struct sl_engine *e, const struct sl_fastprobe_peer *p);
 /* Return when the detection time expires, or UINT64_MAX if the neighbor is not up. */
 uint64_t sl_fastprobe_deadline_ns(const struct sl_engine *e, const struct sl_fastprobe_peer *p);
-/* Bring the neighbor down because its member died, left, or was reaped. */
+/* Bring the neighbor down, if it is up, because its member died, left, or was reaped. */
 void sl_fastprobe_on_member_gone(struct sl_engine *e, struct sl_fastprobe_peer *p);
 /* Publish the neighbor's state and update the per-state gauges. */
 void sl_fastprobe_set_state(struct sl_engine *e, struct sl_fastprobe_peer *p,

@@ -211,7 +211,10 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, const struct sl
     }
     if (contender != NULL)
         sl_contender_handle_grant(l, contender, grant);
-    /* Other nodes send ASKs only for a proposal, so their copy of the votes would go stale. */
+    /*
+     * Only candidates track votes. Other nodes send ASKs only to check a proposed voter list, so
+     * their copy would go stale.
+     */
     if (voter != NULL && l->is_candidate)
         handle_voter_grant(l, voter, grant);
     sl_proposal_handle_grant(l, id, grant);
@@ -221,7 +224,7 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, const struct sl
 
 _Static_assert(SL_OWNER_CANDIDATES_MAX <= 8, "handover_to has a bit for each candidate");
 
-/* Steps that a former owner waits after a handover before it competes again. */
+/* Time that a former owner waits after a handover before it competes again, in units of step_ns. */
 #define HOLDOFF_STEPS 8
 
 /*
@@ -252,7 +255,7 @@ static void queue_handover(struct sl_lease *l, struct sl_group *g, enum sl_hando
     l->handover_ns = l->now_ns;
 }
 
-/* Batch all groups with this step pending for member `id` into one frame. */
+/* Send member `id` one HANDOVER for all groups that have this handover step pending for it. */
 static void send_handover_to(struct sl_engine *e, uint8_t step, uint64_t id, uint8_t *waiting)
 {
     const struct sl_lease *l = e->lease;
@@ -289,7 +292,10 @@ void sl_handover_send(struct sl_engine *e)
     }
 }
 
-/* Decline without a required quorum, which would leave the group with no owner. */
+/*
+ * Request the group from its owner. Decline if the group requires a quorum that this node cannot
+ * reach, because the group would be left without an owner.
+ */
 static void accept_invitation(struct sl_engine *e, struct sl_group *g)
 {
     struct sl_lease *l = e->lease;
@@ -375,7 +381,10 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
         return -EALREADY;
     if (!sl_word_is_live(sl_view_word(e->view, id)))
         return -EHOSTUNREACH;
-    /* The report may be older than another node's move, so the invitation is sent in any case. */
+    /*
+     * Send the invitation even if the target seems to be the owner, because another node may have
+     * moved the group since the report was updated.
+     */
     const int result = id == g->report.owner_id ? -EALREADY : 0;
     if (to == g->self)
         accept_invitation(e, g);
@@ -403,8 +412,9 @@ static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
 }
 
 /*
- * After a partition heals, an owner without a majority yields to one that has it, or to a
- * higher-priority one that it sees only through the voters.
+ * Return true if this node, which serves without a majority, must stop. It yields to a candidate
+ * that has a majority, or to a higher-priority one that it sees only through the voters. This
+ * resolves duplicate owners after a partition heals.
  */
 static bool must_yield(const struct sl_lease *l, const struct sl_group *g,
                        const struct sl_votes *votes, const struct sl_contention *contention)
@@ -416,8 +426,8 @@ static bool must_yield(const struct sl_lease *l, const struct sl_group *g,
 }
 
 /*
- * Extend the lease regardless of votes. The deadline still tracks the ASKs, so the fence closes if
- * this node hangs.
+ * Extend the lease regardless of votes. The deadline is still relative to the latest ASK, so the
+ * host stops serving if this node hangs.
  */
 static void extend_lease_unconditionally(struct sl_engine *e, struct sl_group *g,
                                          enum sl_owner_reason reason)
@@ -428,7 +438,7 @@ static void extend_lease_unconditionally(struct sl_engine *e, struct sl_group *g
 
 /* ---- Acquiring and renewing ---- */
 
-/* The random backoff prevents repeated split votes. */
+/* Release the group and wait a random time, which prevents repeated split votes. */
 static void release_and_back_off(struct sl_engine *e, struct sl_group *g)
 {
     struct sl_lease *l = e->lease;
@@ -436,7 +446,10 @@ static void release_and_back_off(struct sl_engine *e, struct sl_group *g)
     g->holdoff_ns = l->now_ns + l->step_ns + sl_random_next(&e->random) % (2 * l->step_ns);
 }
 
-/* The fence closes on expiry, so notify the host even if the lease is about to be reacquired. */
+/*
+ * If the lease has expired, report the release and start reacquiring. Report it even if reacquiring
+ * succeeds at once, because the host has already stopped serving.
+ */
 static void check_lease_expiry(struct sl_engine *e, struct sl_group *g)
 {
     if (g->until_ns == 0 || g->until_ns > e->lease->now_ns)
@@ -445,7 +458,7 @@ static void check_lease_expiry(struct sl_engine *e, struct sl_group *g)
     sl_group_start_acquire(e->lease, g);
 }
 
-/* Allow enough time for the contenders to reply. */
+/* Return when an acquisition attempt times out, allowing two RTTs for other candidates to reply. */
 static uint64_t attempt_deadline_ns(const struct sl_group *g,
                                     const struct sl_contention *contention)
 {
@@ -546,8 +559,9 @@ static void maybe_preempt(struct sl_lease *l, struct sl_group *g)
 }
 
 /*
- * Require recent replies before an attempt. Stale ones could show the group as free after the
- * voters have failed, which would cause a flood of ASKs.
+ * Schedule or start an attempt to acquire a free group, or else consider preempting its owner. A
+ * majority of free votes counts only if the replies are recent. Stale ones could show the group as
+ * free after the voters have failed, which would cause a flood of ASKs.
  */
 static void run_standby(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes,
                         const struct sl_contention *contention)
@@ -555,8 +569,9 @@ static void run_standby(struct sl_engine *e, struct sl_group *g, const struct sl
     struct sl_lease *l = e->lease;
     const bool is_free = votes->free >= sl_lease_majority(l) && !is_quorum_unresponsive(l);
     /*
-     * The outage may have affected the previous owner too. It retries every quarter of the lease
-     * duration, so let it win and preserve its connections.
+     * Hold off after losing contact with the voters, because the previous owner may have lost
+     * contact too. That owner retries every quarter of the lease duration, so it wins and its
+     * connections survive.
      */
     if (g->config->quorum == SL_QUORUM_REQUIRED &&
         sl_lease_lacks_quorum_for(l, l->duration_ns / 4) && g->last_owner_id != 0 &&
@@ -575,7 +590,10 @@ static void run_standby(struct sl_engine *e, struct sl_group *g, const struct sl
 static void withdraw_candidacy(struct sl_engine *e, struct sl_group *g,
                                enum sl_owner_reason blocker)
 {
-    /* A node that drains during an attempt may hold votes that a third candidate needs. */
+    /*
+     * Tell the other candidates that the group is free. Do so also when draining during an attempt,
+     * because this node may hold votes that one of them needs.
+     */
     if (g->until_ns != 0 || (g->is_wanted && sl_drain_is_pending(e->lease)))
         queue_handover(e->lease, g, SL_HANDOVER_FREE, SL_LEASE_NOBODY);
     else if (g->handover_step == SL_HANDOVER_REQUEST)
@@ -587,7 +605,10 @@ static void withdraw_candidacy(struct sl_engine *e, struct sl_group *g,
 
 /* ---- Per-group state machine ---- */
 
-/* An impaired owner offers the group to all candidates. Only healthy ones accept. */
+/*
+ * While an owner is impaired (SL_LEASE_IMPAIRMENTS), it periodically offers the group to all
+ * candidates. Only healthy ones accept.
+ */
 static void offer_if_impaired(struct sl_lease *l, struct sl_group *g)
 {
     if (!sl_group_is_impaired(g)) {
@@ -599,15 +620,18 @@ static void offer_if_impaired(struct sl_lease *l, struct sl_group *g)
 }
 
 /*
- * A standby polls the voters when the owner's votes would expire. That ASK does not request the
- * group, so it cannot interfere with a handover.
+ * Lower the times in `due` to this group's next ASK and next evaluation. A standby polls the voters
+ * when the owner's votes would expire. That ASK does not request the group, so it cannot interfere
+ * with a handover.
  */
 static void update_deadlines(const struct sl_lease *l, const struct sl_group *g,
                              const struct sl_votes *votes, const struct sl_contention *contention,
                              struct sl_lease_due *due)
 {
     const uint64_t soonest_ns = sl_lease_last_ask_ns(l) + l->step_ns;
-    /* If exclusion depends on a contender's replies, refresh them before they expire. */
+    /*
+     * If mutual exclusion depends on another candidate's replies, refresh them before they expire.
+     */
     if (contention->is_contested ||
         (contention->owner_id != 0 && votes->contender_id != contention->owner_id))
         lower_deadline(&due->ask_ns, l->renew_ns);
@@ -621,7 +645,7 @@ static void update_deadlines(const struct sl_lease *l, const struct sl_group *g,
         lower_deadline(&due->update_ns, g->try_ns);
     } else if (votes->free_ns > sl_lease_last_ask_ns(l)) {
         lower_deadline(&due->ask_ns, sl_lease_max(votes->free_ns, soonest_ns));
-    } else if (votes->free_ns != 0) { /* a reply that may show the group as free is missing */
+    } else if (votes->free_ns != 0) { /* the votes should have expired, so poll again soon */
         lower_deadline(&due->ask_ns, soonest_ns + l->step_ns);
     }
     if (!g->is_wanted && g->config->quorum == SL_QUORUM_OPTIONAL &&

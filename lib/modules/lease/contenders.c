@@ -16,7 +16,10 @@ static enum sl_role local_role(const struct sl_engine *e, const struct sl_group 
         return SL_ROLE_ELECTED;
     if (g->until_ns > l->now_ns)
         return g->was_elected ? SL_ROLE_SERVES_ON : SL_ROLE_SERVES;
-    /* The fence of a crashed previous instance may still be open. */
+    /*
+     * Also report WANTS just after startup, because this host may still be serving under the lease
+     * of a previous instance that crashed.
+     */
     if (g->is_wanted || l->now_ns - l->started_ns < l->duration_ns)
         return SL_ROLE_WANTS;
     const bool can_serve = sl_group_blocker(e, g) == SL_LEASE_ELIGIBLE && !sl_drain_is_pending(l) &&
@@ -70,7 +73,8 @@ void sl_contenders_add(struct sl_lease *l, struct sl_group *g)
 }
 
 /*
- * A lease obtained under a previous voter list can last one more lease duration, even after a
+ * Record whether a contender uses this node's voter list. A match counts only after one lease
+ * duration, because a lease obtained under its previous list can last that long, even after a
  * crash.
  */
 static void record_voter_list_match(const struct sl_lease *l, struct sl_contender *r, bool is_same)
@@ -114,7 +118,10 @@ void sl_contenders_handle_ask(struct sl_lease *l, uint64_t id, const struct sl_a
 
 /* ---- Evaluation ---- */
 
-/* A reported role expires after one lease validity period, like the lease behind it. */
+/*
+ * Return the contender's role in the group, or SL_ROLE_NONE if its reply is older than the lease
+ * validity period.
+ */
 static enum sl_role contender_role(const struct sl_lease *l, const struct sl_contender *r,
                                    const struct sl_group *g)
 {
@@ -141,8 +148,9 @@ static bool may_compete(const struct sl_lease *l, const struct sl_contender *r,
 }
 
 /*
- * Each candidate declares its intent before querying the other, so at least one of them sees a
- * conflict (as in Dekker's algorithm).
+ * Return true if the contender replied, to an ASK of the current attempt, that it does not want the
+ * group. Each candidate declares its intent before querying the other, so at least one of them sees
+ * a conflict (as in Dekker's algorithm).
  */
 static bool has_consented(const struct sl_lease *l, const struct sl_contender *r,
                           const struct sl_group *g)
@@ -152,7 +160,11 @@ static bool has_consented(const struct sl_lease *l, const struct sl_contender *r
            r->roles[sl_lease_index(l, g)] < SL_ROLE_WANTS;
 }
 
-/* Break ties by ID rather than priority, because the two configurations may differ. */
+/*
+ * If the contender serves the group, record it as the owner and decide whether this node must stop.
+ * The higher role wins. Ties go to the lower ID, because the two nodes may be configured with
+ * different priorities.
+ */
 static void check_competing_owner(const struct sl_engine *e, const struct sl_contender *r,
                                   const struct sl_group *g, struct sl_contention *out)
 {
@@ -183,7 +195,7 @@ struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const str
         out.is_silent |= r->silent_ns != 0 && l->now_ns - r->silent_ns > l->duration_ns / 4;
         out.round_trip_ns = sl_lease_max(out.round_trip_ns, r->round_trip_ns);
     }
-    /* A voter may be a candidate in its own configuration. */
+    /* Also check the other voters, whose own configuration may list them as candidates. */
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
         if (sl_group_candidate_index(g, v->id) == SL_LEASE_NOBODY)
             check_competing_owner(e, &v->as_contender, g, &out);

@@ -14,14 +14,19 @@
 #include "lib/api/service.h"
 #include "lib/modules/lease/lease_private.h"
 
-/* Both phases together must end within the CLI's timeout of 5 s. */
+/* Timeout of each of the two drain phases. Together they must fit the CLI's timeout of 5 s. */
 #define PHASE_TIMEOUT_NS    (2 * SL_SECOND_NS)
-/* Replaces that timeout, and counts from the start of the drain, while a successor is adding the
- * address. With its default timers, keepalived needs up to 4 s. */
+/*
+ * Timeout, from the start of the drain, that replaces PHASE_TIMEOUT_NS while a successor has the
+ * lease but is still adding the address. With its default timers, keepalived needs up to 4 s.
+ */
 #define CONFIRM_TIMEOUT_NS  (4500 * SL_LEASE_MS)
 /* A request that the caller has not repeated for this long is abandoned. */
 #define REQUEST_TIMEOUT_NS  (4 * SL_SECOND_NS)
-/* ASKs that exceed the sender's share are dropped, and they also carry the renewals. */
+/*
+ * Limits the ASK rate during a drain. Receivers drop ASKs that exceed the per-sender quota, which
+ * would also drop lease renewals.
+ */
 #define ASKS_PER_LEASE      16
 #define ASK_INTERVAL_NS_MIN (SL_OWNER_LEASE_NS_MIN / 4)
 
@@ -46,8 +51,9 @@ static enum coverage contender_coverage(const struct sl_engine *e, const struct 
     if (!is_fresh)
         return sl_word_is_live(sl_view_word(e->view, r->id)) ? COVERAGE_UNKNOWN : COVERAGE_NONE;
     /*
-     * An impaired contender may be unable to carry traffic. It still counts for an impaired node,
-     * or a fault that all candidates share would prevent every drain.
+     * Do not count an impaired contender (SL_LEASE_IMPAIRMENTS), which may be unable to carry
+     * traffic. Make an exception if this node is impaired too, or a fault that all candidates share
+     * would prevent every drain.
      */
     if (sl_group_bits_has(&r->impaired, group) && !l->groups[group].was_impaired)
         return COVERAGE_NONE;
@@ -85,7 +91,7 @@ static enum coverage evaluate_coverage(struct sl_engine *e)
     return worst;
 }
 
-static void enter_phase(struct sl_lease *l, enum sl_drain_phase phase, uint64_t timeout_ns)
+static void enter_drain_phase(struct sl_lease *l, enum sl_drain_phase phase, uint64_t timeout_ns)
 {
     l->drain.phase = phase;
     l->drain.last_stale_number = l->number;
@@ -108,7 +114,7 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
     const bool is_overdue = coverage != COVERAGE_SERVED && l->now_ns >= deadline_ns;
     if (l->drain.phase == SL_DRAIN_CHECKING && coverage >= COVERAGE_STANDBY) {
         /* A standby that misses the HANDOVER finds the group free within one lease duration. */
-        enter_phase(l, SL_DRAIN_RELEASED, sl_lease_min(2 * l->duration_ns, PHASE_TIMEOUT_NS));
+        enter_drain_phase(l, SL_DRAIN_RELEASED, sl_lease_min(2 * l->duration_ns, PHASE_TIMEOUT_NS));
     } else if (coverage == COVERAGE_NONE || is_overdue) {
         l->drain.phase = SL_DRAIN_REFUSED;
         return;
@@ -117,7 +123,9 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
     due->ask_ns = sl_lease_min(due->ask_ns, sl_lease_last_ask_ns(l) + interval_ns);
 }
 
-/* Return false if this node is not eligible for any group, so that no group depends on it. */
+/*
+ * Start a drain. Return false if none is needed, because this node is not eligible for any group.
+ */
 static bool start_drain(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
@@ -131,7 +139,7 @@ static bool start_drain(struct sl_engine *e)
         is_needed |= g->needs_successor;
     }
     if (is_needed)
-        enter_phase(l, SL_DRAIN_CHECKING, PHASE_TIMEOUT_NS);
+        enter_drain_phase(l, SL_DRAIN_CHECKING, PHASE_TIMEOUT_NS);
     return is_needed;
 }
 

@@ -72,11 +72,12 @@ static void reply_to_ask(struct sl_engine *e, const struct sl_input *input,
 
 /* Modeled CPU times; see the table in SECURITY.md. */
 #define COST_FRAME_NS      3000ull
-#define COST_COMPARISON_NS 2ull /* of two group IDs */
+#define COST_COMPARISON_NS 2ull /* comparing two group IDs */
 
 /*
- * CPU budgets, in percent of a core. Candidates of groups that a voter has not configured count as
- * bystanders, so that budget must support SL_OWNER_REQUESTERS_MAX honest ones.
+ * CPU budgets for lease frames, in percent of a core. Peers are the configured voters and
+ * candidates, and bystanders are all other members. A voter need not configure the groups that it
+ * votes on, so the bystander budget must support SL_OWNER_REQUESTERS_MAX honest candidates.
  */
 #define PEER_PERCENT      40
 #define BYSTANDER_PERCENT 10
@@ -91,7 +92,10 @@ static struct sl_cpu_account sender_cpu_account(struct sl_lease *l, uint64_t id)
     return (struct sl_cpu_account){&l->bystander_budget, BYSTANDER_PERCENT, id};
 }
 
-/* A frame can trigger an update, in which each configured group may scan the whole vote table. */
+/*
+ * Return the modeled CPU time of a lease frame. It can trigger sl_lease_update(), in which each
+ * configured group may scan the whole vote table.
+ */
 static uint64_t frame_cost_ns(const struct sl_lease *l)
 {
     return COST_FRAME_NS + COST_COMPARISON_NS * l->config->group_count *
@@ -99,8 +103,8 @@ static uint64_t frame_cost_ns(const struct sl_lease *l)
 }
 
 /*
- * Return a drop reason, or SL_DROP_COUNT on success. A GRANT is addressed by instance ID instead of
- * member ID.
+ * Dispatch a lease record. Return a drop reason, or SL_DROP_COUNT on success. A GRANT has no
+ * recipient ID to check, because sl_candidate_handle_grant() matches its instance ID.
  */
 static enum sl_drop handle_record(struct sl_engine *e, const struct sl_input *input,
                                   struct sl_cpu_account account)
@@ -132,7 +136,10 @@ static enum sl_drop handle_record(struct sl_engine *e, const struct sl_input *in
 
 bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
 {
-    /* Any holder of the cluster key can impersonate another member. */
+    /*
+     * If members sign, require a pairwise key, because any holder of the cluster key can
+     * impersonate another member.
+     */
     if (e->lease == NULL || input->header.sender_id == e->self_id ||
         (input->used_group_key && e->evidence.is_signed)) {
         sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
@@ -148,7 +155,10 @@ bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
         sl_engine_count_drop(e, refused);
         return false;
     }
-    /* An ASK affects only reports, and a candidate updates those within a lease duration anyway. */
+    /*
+     * A candidate skips the update after an ASK. An ASK affects only its status reports, which it
+     * refreshes within a lease duration anyway.
+     */
     const bool is_ask = input->records[0] == SL_RECORD_ASK;
     if (!is_ask || !e->lease->is_candidate)
         sl_lease_update(e);

@@ -16,7 +16,7 @@ struct sl_input;
 
 /*
  * Handle an input with one lease record, or drop it if failover is not configured. Return true if
- * it was an ASK for this node.
+ * it was an ASK for this node that passed the sender and CPU budget checks.
  */
 bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input);
 /*

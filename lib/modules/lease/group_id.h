@@ -21,8 +21,10 @@ static inline bool sl_group_has_v6(const struct sl_owner_group *g)
     return memcmp(g->address6, none, sizeof(none)) != 0;
 }
 
-/* The last 32 bits of an IPv6 address are added to the hash of the others, so that addresses which
- * differ only there never collide. */
+/*
+ * Derive a group's ID. The last 32 bits of an IPv6 address are added to a hash of the first 96, so
+ * that addresses in one /96 do not collide, except where a sum of 0 becomes 1.
+ */
 static inline struct sl_group_id sl_group_id_from_config(const struct sl_cluster *cluster,
                                                          const struct sl_owner_group *g)
 {

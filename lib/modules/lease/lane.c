@@ -18,6 +18,6 @@ enum sl_verdict sl_frame_ctx_handle_lease(struct sl_frame_ctx *ctx)
     if (!sl_frame_ctx_copy_record(ctx, record, sl_be16_load(record + 2)))
         return sl_frame_ctx_drop(ctx, SL_DROP_LEASE_REJECTED);
     ctx->urgent = true;
-    ctx->is_load_low = true; /* so that the engine does not charge it to the bandwidth limit */
+    ctx->is_load_low = true; /* Keep the engine from charging this frame to the bandwidth limit. */
     return SL_VERDICT_DONE;
 }

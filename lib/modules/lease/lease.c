@@ -152,8 +152,8 @@ bool sl_group_outranks(const struct sl_group *g, uint32_t candidate, uint32_t th
 }
 
 /*
- * The view only staggers attempts. If it is wrong, two candidates collide or one waits an extra
- * step.
+ * Membership is used only to stagger the attempts, so safety does not depend on it. If it is out of
+ * date, two candidates try at once or one waits an extra step_ns.
  */
 void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *g)
 {
@@ -254,7 +254,10 @@ void sl_lease_read_clock(struct sl_lease *l)
     l->now_ns = l->config->read_clock(l->config->context);
 }
 
-/* A new instance inherits no votes, and grants none until all earlier ones must have expired. */
+/*
+ * Choose a new instance ID, so that this node inherits no votes. As a voter, it grants none until
+ * all those that it may have granted earlier have expired.
+ */
 static void start_instance(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
@@ -289,8 +292,8 @@ static void start_module(struct sl_engine *e)
 }
 
 /*
- * Report the owner of a group for which this node is not a candidate. Use the voters' replies if it
- * has any, or else its own vote.
+ * Report the owner of a group for which this node is not a candidate. Use the voters' replies if
+ * they show a majority, or else this node's own vote.
  */
 static void observe_group(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)
 {
@@ -421,7 +424,7 @@ int sl_ownership_report_snapshot(struct sl_engine *e, uint64_t now_ns, const voi
 
 /* ---- the module ---- */
 
-/* Voters reject an ASK whose groups overlap, even if only their hashes do. */
+/* Reject groups whose hashed IDs collide, because voters would reject this node's ASKs. */
 static int check_hash_collisions(const struct sl_config *c, char *errbuf, size_t errbuf_size)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(c->cluster_name);
@@ -470,8 +473,8 @@ static void on_timer(struct sl_engine *e, uint32_t index)
 }
 
 /*
- * Validate the sender of an ASK immediately, because only validated candidates get full GRANTs
- * under load.
+ * Consume a lease frame, or return false for any other frame. Validate the address of an ASK's
+ * sender immediately, because GRANTs to unvalidated addresses are shortened and rate-limited.
  */
 static bool handle_frame(struct sl_engine *e, const struct sl_input *input)
 {
@@ -483,7 +486,7 @@ static bool handle_frame(struct sl_engine *e, const struct sl_input *input)
     return true;
 }
 
-/* This node may no longer be eligible. */
+/* Update the SL_OWNER_UNREACHABLE blocker, and reevaluate which groups this node may own. */
 static void on_eligibility_changed(struct sl_engine *e)
 {
     if (e->lease == NULL)

@@ -26,7 +26,7 @@ __BEGIN_DECLS
 struct sl_requester {
     uint64_t id; /* 0 if the entry is free */
     uint64_t instance_id;
-    uint64_t until_ns; /* expiry of all votes granted to it */
+    uint64_t until_ns; /* expiry of all votes granted to this requester */
     uint32_t number;   /* sequence number of its newest ASK */
     uint32_t count;
     uint16_t vote_indexes[SL_OWNER_GROUPS_MAX]; /* vote table index for each of its groups */
@@ -51,7 +51,7 @@ struct sl_granted_votes {
      */
     uint16_t version;
     uint64_t voters_hash;
-    uint64_t in_use_ns; /* the list counts as in use until this time */
+    uint64_t in_use_ns; /* candidates count as using that voter list until this time */
     uint32_t count;     /* high-water mark of `all` */
     struct sl_requester requesters[SL_OWNER_REQUESTERS_MAX];
     struct sl_vote all[SL_OWNER_VOTES_MAX];
@@ -64,10 +64,14 @@ struct sl_contender {
     uint64_t id, instance_id;
     struct sl_endpoint endpoint; /* retained if the member is reaped */
     bool lacks_groups;
-    uint64_t same_list_ns; /* when its voter list counts as ours; 0 if different or unknown */
-    uint64_t silent_ns;    /* send time of the first ASK since its last reply, or 0 */
-    uint64_t ask_sent_ns;  /* send time of the ASK that returned `roles`, or 0 */
-    uint32_t number;       /* sequence number of that ASK */
+    /*
+     * Time from which this contender is trusted to use our voter list, or 0 if its list is
+     * different or unknown.
+     */
+    uint64_t same_list_ns;
+    uint64_t silent_ns;   /* send time of the first ASK since its last reply, or 0 */
+    uint64_t ask_sent_ns; /* send time of the ASK that returned `roles`, or 0 */
+    uint32_t number;      /* sequence number of the ASK that returned `roles` */
     uint64_t round_trip_ns;
     uint8_t roles[SL_OWNER_GROUPS_MAX];         /* enum sl_role, by group */
     struct sl_group_bits unconfirmed, impaired; /* as in struct sl_grant */
@@ -78,13 +82,14 @@ struct sl_voter {
     uint64_t id;
     struct sl_contender as_contender;
     bool refuses_list;
-    bool has_agreed;        /* it has accepted our list, or the list came from a checked reload */
+    /* The voter has accepted our voter list, or sl_ownership_set_voters() verified that list. */
+    bool has_agreed;
     uint64_t last_reply_ns; /* time of its latest reply of any kind */
     struct sl_grant grant;  /* its latest reply without SL_GRANT_NO_VOTE */
     uint64_t ask_sent_ns;   /* send time of the ASK that returned `grant`, or 0 */
     uint64_t grant_rx_ns;   /* arrival time of `grant` */
     uint64_t round_trip_ns;
-    uint64_t has_list_ns; /* when it was first seen with our list, or 0 */
+    uint64_t has_list_ns; /* when the voter first reported our list version or a later one, or 0 */
     uint16_t version;
     uint8_t holders[SL_OWNER_GROUPS_MAX]; /* per group: index in grant.holders + 1, or 0 if free */
     uint64_t valid_ns[SL_OWNER_GROUPS_MAX]; /* per group: when its vote stops counting */
@@ -94,31 +99,31 @@ struct sl_group {
     const struct sl_owner_group *config;
     struct sl_group_id id;
     uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
-    uint32_t self;                                /* this node's index there, or SL_LEASE_NOBODY */
-    uint32_t blockers;                            /* bitmask of enum sl_owner_reason */
+    uint32_t self;     /* this node's index in `candidates`, or SL_LEASE_NOBODY */
+    uint32_t blockers; /* bitmask of enum sl_owner_reason */
     struct sl_contender *contenders[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
     bool is_wanted;         /* ASKs request this group */
-    uint32_t first_number;  /* replies to earlier ASKs do not count */
+    uint32_t first_number;  /* first ASK that requested the group; earlier votes do not count */
     uint32_t wanted_number; /* the last ASK before the current attempt */
     uint64_t wanted_ns;     /* start of the current attempt */
-    bool was_elected;       /* it has had a majority since it began to serve */
-    uint64_t until_ns;      /* fence deadline, or 0 if not serving; read by any thread */
+    bool was_elected;       /* this node has had a majority at some point since it began to serve */
+    uint64_t until_ns;      /* serve until this time, or 0 if not serving; read by any thread */
     uint64_t try_ns;        /* time of the next attempt, or 0 if none is scheduled */
     uint64_t try_end_ns;    /* when an unsuccessful attempt releases its votes */
     uint64_t holdoff_ns;    /* earliest time for the next attempt */
     uint64_t preempt_ns;    /* when to preempt a lower-priority owner */
-    uint32_t preempt_count; /* consecutive preemptions that did not last */
+    uint32_t preempt_count; /* consecutive preemptions after which this node did not stay owner */
     bool is_preempting;     /* the last REQUEST was a preemption */
     uint64_t preempted_ns;  /* when the last preemption was accepted */
     uint64_t offer_ns;      /* when an impaired owner next offers the group */
     uint64_t last_owner_id;
     bool needs_successor; /* this node was eligible when the pending drain began */
-    bool was_impaired;    /* at that time */
+    bool was_impaired;    /* this node was impaired when the pending drain began */
 
     /* The HANDOVER that is being sent. */
     uint8_t handover_step, handover_sends;
-    uint8_t handover_to; /* a bit for each candidate */
+    uint8_t handover_to; /* recipients, as a bitmask of candidate indexes */
 
     struct sl_owner_report report;
 };
@@ -133,11 +138,12 @@ enum sl_drain_phase {
 /* A guarded drain (drain.c). */
 struct sl_drain {
     enum sl_drain_phase phase;
-    uint32_t last_stale_number;           /* the last ASK before this phase */
-    uint64_t deadline_ns;                 /* of this phase */
-    uint64_t started_ns;                  /* the caller's first call */
-    uint64_t requested_ns;                /* the caller's latest call */
-    const struct sl_owner_group *blocker; /* written by the engine, read by any thread */
+    uint32_t last_stale_number; /* the last ASK before this phase */
+    uint64_t deadline_ns;       /* when the current phase times out */
+    uint64_t started_ns;        /* when the drain was first requested */
+    uint64_t requested_ns;      /* when the request was last repeated */
+    /* The group that the drain last waited for. Written by the engine and read by any thread. */
+    const struct sl_owner_group *blocker;
 };
 
 /* A check that a majority of a proposed voter list is able to vote (voter.c). */
@@ -153,7 +159,8 @@ struct sl_proposal {
 
 struct sl_lease {
     const struct sl_ownership_config *config;
-    sl_owner_confirm_fn is_confirmed; /* NULL if the lease alone makes the host serve */
+    /* optional check that the host has set up an acquired group */
+    sl_owner_confirm_fn is_confirmed;
     struct sl_timer timer;
     uint64_t now_ns, started_ns, duration_ns, instance_id;
 
@@ -164,7 +171,7 @@ struct sl_lease {
     struct sl_voter voters[SL_OWNER_VOTERS_MAX];
     struct sl_contender newcomer; /* the voter that `proposal` adds, if any */
     struct sl_proposal proposal;
-    uint32_t report_count; /* any thread loads it */
+    uint32_t report_count; /* number of entries in `reports`; read by any thread */
     struct sl_owner_voter_report reports[SL_OWNER_VOTERS_MAX];
 
     struct sl_group groups[SL_OWNER_GROUPS_MAX];
@@ -193,8 +200,8 @@ struct sl_contention {
     uint64_t owner_id, owner_ns; /* a serving contender and the expiry of its reply, or 0 */
     bool may_begin, must_stop;
     bool is_contested;      /* this node needs the consent of some contenders */
-    bool is_silent;         /* one of them is unresponsive */
-    uint64_t round_trip_ns; /* the longest RTT among them */
+    bool is_silent;         /* a contender whose consent is needed is unresponsive */
+    uint64_t round_trip_ns; /* longest RTT of the contenders whose consent is needed */
     uint32_t standbys;
     uint32_t responsive; /* a bit for each candidate that has a role */
 };
@@ -206,7 +213,7 @@ struct sl_votes {
     uint64_t free_ns;      /* when a majority will be free, or SL_LEASE_NEVER without a quorum */
     uint64_t contender_id; /* the other member with the most votes, or 0 */
     uint32_t contender_votes;
-    uint64_t contender_ns; /* when the last of these votes ends */
+    uint64_t contender_ns; /* estimated expiry of the votes for contender_id */
 };
 
 static inline uint64_t sl_lease_min(uint64_t a, uint64_t b)
@@ -225,8 +232,9 @@ static inline uint32_t sl_lease_majority(const struct sl_lease *l)
 }
 
 /*
- * Return how long a candidate may rely on a vote, measured from sending the ASK. Clocks may run at
- * 0.9 to 1.1 times real time, and 0.8 < 0.9 / 1.1.
+ * Return how long a candidate may rely on a vote, measured from sending the ASK: 80% of the lease
+ * duration. This ends before the vote does even if the candidate's clock is 10% slow and the
+ * voter's is 10% fast (0.8 < 0.9 / 1.1).
  */
 static inline uint64_t sl_lease_validity_ns(const struct sl_lease *l)
 {
@@ -256,7 +264,7 @@ static inline bool sl_lease_is_newer(uint32_t number, uint32_t than)
     return (int32_t)(number - than) > 0;
 }
 
-/* Return true if no majority has been replying for at least `for_ns`. */
+/* Return true if this node has been without replies from a majority for at least `for_ns`. */
 static inline bool sl_lease_lacks_quorum_for(const struct sl_lease *l, uint64_t for_ns)
 {
     return l->quorum_lost_ns != 0 && l->now_ns - l->quorum_lost_ns >= for_ns;
@@ -288,17 +296,20 @@ bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns);
 /* Index of the member among the candidates, or SL_LEASE_NOBODY. */
 uint32_t sl_group_candidate_index(const struct sl_group *g, uint64_t id);
 bool sl_group_outranks(const struct sl_group *g, uint32_t candidate, uint32_t than);
-/* Schedule an acquisition attempt, delayed by one step per higher-priority candidate that is up. */
+/*
+ * Schedule an acquisition attempt. After any holdoff, wait one step_ns per higher-priority
+ * candidate that is up, except the previous owner. An impaired node goes after all others.
+ */
 void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *g);
 /* Return what prevents this node from owning the group, or SL_LEASE_ELIGIBLE. */
 enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl_group *g);
 void sl_group_start_acquire(struct sl_lease *l, struct sl_group *g);
-/* Open the fence, or extend it, until `until_ns`. The deadline is never shortened. */
+/* Let the host serve the group until `until_ns`. An existing deadline is never shortened. */
 void sl_group_open_fence(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
                          enum sl_owner_reason reason);
-/* Closes the host's fence. */
+/* If the host serves the group, make it stop, and emit VIP_RELEASED. */
 void sl_group_close_fence(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason);
-/* Close the fence and then release the votes. */
+/* Stop serving the group, and schedule the ASKs that release its votes. */
 void sl_group_release(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason);
 
 void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id, uint32_t votes,
@@ -316,10 +327,10 @@ uint32_t sl_voter_max_comparisons(struct sl_lease *l, uint64_t id, const struct 
 /* Shorten a GRANT by merging multiple holders into one with ID 0 and the earliest expiry. */
 void sl_voter_merge_holders(struct sl_grant *grant);
 /*
- * Return a requester other than `except` that holds the vote for this group or an overlapping one,
- * or NULL.
+ * Return a requester other than `except` that holds this vote or an overlapping one, or NULL.
+ * `vote` is an index in the vote table, which for a configured group equals the group's index.
  */
-const struct sl_requester *sl_voter_holder(const struct sl_lease *l, uint32_t group,
+const struct sl_requester *sl_voter_holder(const struct sl_lease *l, uint32_t vote,
                                            const struct sl_requester *except);
 
 void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list);
@@ -331,7 +342,8 @@ void sl_proposal_handle_grant(struct sl_lease *l, uint64_t id, const struct sl_g
 void sl_voters_update_reachability(struct sl_engine *e);
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group);
 /*
- * Return true if a voter's reply suggests that a majority of a different list may grant the group.
+ * Return true if a voter that has never accepted this node's voter list has recently rejected it or
+ * voted for another holder. A majority of a different list may then grant the group.
  */
 bool sl_voters_have_list_conflict(const struct sl_lease *l, uint32_t group);
 /* Return when this node's majority expires, and set *votes to the number of valid votes. */
@@ -369,7 +381,7 @@ void sl_handover_send(struct sl_engine *e);
 void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_handover *handover);
 
 /* drain.c */
-/* Advance a pending drain, and lower `due` to its next ASK. Call it before deciding on groups. */
+/* Advance a pending drain, and lower `due` to its next ASK. Call it before updating the groups. */
 void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due);
 /* The module's `prepare_service` hook. */
 int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,

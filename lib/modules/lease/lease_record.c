@@ -3,8 +3,8 @@
 
 #define NS_PER_MS        1000000u
 #define HAS_ROLES        0x10 /* GRANT flag: a role count and the roles precede the holders */
-#define ROLE_UNCONFIRMED 0x80 /* flag in a role's byte */
-#define ROLE_IMPAIRED    0x40 /* likewise */
+#define ROLE_UNCONFIRMED 0x80 /* role byte flag for sl_grant.unconfirmed */
+#define ROLE_IMPAIRED    0x40 /* role byte flag for sl_grant.impaired */
 
 _Static_assert(SL_OWNER_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit for each group");
 _Static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");

@@ -16,13 +16,13 @@
 
 __BEGIN_DECLS
 
-#define SL_ASK_BYTES    52 /* without ids; as long as a GRANT with one holder */
+#define SL_ASK_BYTES    52 /* without group IDs; as long as a GRANT with one holder */
 #define SL_GRANT_BYTES  30 /* without roles and holders */
 #define SL_HOLDER_BYTES 22
 #define SL_HOLDERS_MAX  16
 #define SL_GRANT_BYTES_MAX \
     (SL_GRANT_BYTES + 1 + SL_OWNER_GROUPS_MAX + SL_HOLDERS_MAX * SL_HOLDER_BYTES)
-#define SL_HANDOVER_BYTES 16 /* without ids */
+#define SL_HANDOVER_BYTES 16 /* without group IDs */
 
 /* Bitmap indexed by position in the candidate's group list. */
 struct sl_group_bits {
@@ -84,17 +84,19 @@ struct sl_grant {
     uint8_t holder_count;
     struct sl_group_bits granted;
     struct sl_holder holders[SL_HOLDERS_MAX];
-    uint8_t role_count;                 /* the other roles are SL_ROLE_NONE */
+    uint8_t role_count;                 /* roles that are encoded; the rest are SL_ROLE_NONE */
     uint8_t roles[SL_OWNER_GROUPS_MAX]; /* enum sl_role, in the order of the requester's groups */
-    struct sl_group_bits unconfirmed;   /* it has the lease, but its host does not serve yet */
-    struct sl_group_bits impaired;      /* its gateway or plane is down, or it is unreachable */
+    /* Groups for which the sender has the lease, but its host has not confirmed that it serves. */
+    struct sl_group_bits unconfirmed;
+    /* Groups for which the sender's gateway or plane is down, or the sender is unreachable. */
+    struct sl_group_bits impaired;
 };
 
 enum sl_handover_step {
     SL_HANDOVER_INVITE = 1, /* to a candidate: request these groups */
-    SL_HANDOVER_REQUEST,    /* to the owner: give them to the sender */
-    SL_HANDOVER_YOURS,      /* to the requester: acquire them now */
-    SL_HANDOVER_FREE,       /* to all other candidates: acquire them in priority order */
+    SL_HANDOVER_REQUEST,    /* to the owner: release these groups to the sender */
+    SL_HANDOVER_YOURS,      /* to the requester: acquire these groups now */
+    SL_HANDOVER_FREE,       /* to all other candidates: acquire these groups in priority order */
     SL_HANDOVER_OFFER,      /* to all other candidates: like INVITE, unless you are impaired */
 };
 

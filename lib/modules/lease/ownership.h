@@ -40,7 +40,7 @@ void sl_ownership_require_confirmation(struct sl_engine *engine, sl_owner_confir
 /* ---- commands (command.h); each returns -ENOTSUP if the node has no `ownership` ---- */
 
 struct sl_owner_blocker {
-    uint32_t group;      /* or SL_OWNER_ALL_GROUPS */
+    uint32_t group;      /* group index, or SL_OWNER_ALL_GROUPS */
     uint32_t reason;     /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE */
     uint32_t is_present; /* 0 clears the blocker */
 };
@@ -107,10 +107,10 @@ struct sl_owner_voter_report {
 uint32_t sl_ownership_voters(const struct sl_engine *engine,
                              struct sl_owner_voter_report out[SL_OWNER_VOTERS_MAX]);
 
-/** Return the group that the latest guarded drain waited for last, or NULL if there was none. */
+/** Return the group that most recently held up a guarded drain, or NULL if none ever has. */
 const struct sl_owner_group *sl_ownership_drain_blocker(const struct sl_engine *engine);
 
-/* Return a pointer to the group's fence deadline. Read it with an acquire load. */
+/* Return a pointer to the time until which this node may serve the group. Use an acquire load. */
 const uint64_t *sl_ownership_deadline(const struct sl_engine *engine, uint32_t group);
 
 __END_DECLS

@@ -150,7 +150,10 @@ static bool has_overlapping_groups(const struct sl_group_ids *groups)
 static struct sl_requester *admit_requester(struct sl_lease *l, uint64_t id,
                                             const struct sl_ask *ask)
 {
-    /* No valid configuration has such a list, and each overlap costs a scan of the vote table. */
+    /*
+     * Reject an ASK whose own groups overlap. No valid configuration produces one, and each overlap
+     * costs a scan of the vote table.
+     */
     if (has_overlapping_groups(&ask->groups))
         return NULL;
     free_expired_requesters(l, id);
@@ -178,7 +181,10 @@ uint32_t sl_voter_max_comparisons(struct sl_lease *l, uint64_t id, const struct 
 
 /* ---- Replying to an ASK ---- */
 
-/* If the GRANT is full, merge further holders into its last entry. */
+/*
+ * Report in the GRANT that member `id` holds the vote for the group at `position`. If the holder
+ * list is full, merge the member into its last entry.
+ */
 static void add_holder_to_grant(struct sl_grant *grant, uint32_t position, uint64_t id,
                                 uint64_t left_ns)
 {
@@ -286,7 +292,10 @@ bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *
 {
     struct sl_lease *l = e->lease;
     struct sl_granted_votes *p = &l->vote_table;
-    /* Wait until the name is known to be unique, or two nodes could cast the same vote. */
+    /*
+     * Do not vote until this node's name is known to be unique, or two nodes could act as the same
+     * voter.
+     */
     if (e->phase == SL_PHASE_JOINING && !e->name_is_free)
         return false;
     const bool is_accepted = accept_voter_list(l, ask);
@@ -327,7 +336,7 @@ bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *
 /* Minimum delay between successive candidates' attempts. Longer RTTs increase it. */
 #define STEP_NS_MIN (5 * SL_LEASE_MS)
 
-/* Bounds the age of the replies that justify a new list; allows several round trips on a WAN. */
+/* How long replies count toward a proposed voter list. It allows several round trips on a WAN. */
 #define PROPOSAL_LIFETIME_NS (2000 * SL_LEASE_MS)
 /* Minimum time between ASKs for a proposal, however often the caller polls. */
 #define PROPOSAL_RETRY_NS    (50 * SL_LEASE_MS)
@@ -406,9 +415,13 @@ static bool has_voted_lately(const struct sl_lease *l, const struct sl_voter *v)
 }
 
 /* Return true if the GRANT's sender would vote under the next version of the list. */
-static bool can_vote(const struct sl_lease *l, const struct sl_grant *grant, bool is_newcomer)
+static bool would_vote_under_next_list(const struct sl_lease *l, const struct sl_grant *grant,
+                                       bool is_newcomer)
 {
-    /* An existing voter is queried with the current list, which it rejects once it has moved on. */
+    /*
+     * A voter that rejects the list in the ASK still counts if it already has a later version.
+     * Existing voters were asked with the current version, and a new voter with the next.
+     */
     if (grant->flags & SL_GRANT_OTHER_LIST)
         return grant->version > l->version + is_newcomer;
     if (grant->version < l->version || (l->is_candidate && (grant->flags & SL_GRANT_SEND_GROUPS)))
@@ -433,7 +446,7 @@ void sl_proposal_handle_grant(struct sl_lease *l, uint64_t id, const struct sl_g
     if (l->now_ns >= p->expires_ns || !sl_lease_is_newer(grant->number, p->last_stale_number))
         return;
     for (uint32_t i = 0; i < p->count; i++) {
-        if (p->ids[i] == id && can_vote(l, grant, id == l->newcomer.id))
+        if (p->ids[i] == id && would_vote_under_next_list(l, grant, id == l->newcomer.id))
             p->replied |= 1u << i;
     }
 }
