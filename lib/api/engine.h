@@ -138,9 +138,9 @@ int sl_engine_set_addresses(struct sl_engine *engine, uint64_t now_ns, const voi
                             uint32_t bytes);
 
 /*
- * Remove a member that is dead, has left, or is in maintenance. Nodes stop reconnecting to it and
- * reap it as if it had left. A live member refutes the removal. Calling again gossips the removal
- * again.
+ * Remove a member that is dead, has left, is revoked, or is in maintenance. Nodes stop reconnecting
+ * to it and reap it as if it had left. A live member refutes the removal. Calling again gossips the
+ * removal again.
  *
  * Return 0, -EINVAL for this node, -ENOENT for an unknown name, -EBUSY if the member is alive or
  * suspect and not exempt from failure detection, or -ESHUTDOWN if this node is leaving or has left.
@@ -221,11 +221,11 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *engine);
  * - It is alive or suspect. A suspect may just be slow, and suspicions are short.
  * - Its service state is SERVING.
  * - It does not report that inbound probes are blocked.
- * - The authority has not revoked it.
+ * - The authority has not revoked it, and it is not excluded for an expired certificate.
  * - The tags that it had when it joined or returned have arrived.
  * - This node has finished joining, or is the member itself.
- * - It is directly reachable: its zone responds, it shares an address family with this node, it
- *   does not depend on helpers, and it responds to any fast probes.
+ * - It is directly reachable: its zone responds, it shares an address family with this node, and
+ *   fast probes do not report it as down or, without fast probes, it does not depend on helpers.
  * Each transition emits MEMBER_UP or MEMBER_DOWN. Callable from any thread that may read the view.
  */
 bool sl_engine_member_is_up(const struct sl_engine *engine, uint64_t id);

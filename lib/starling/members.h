@@ -68,9 +68,10 @@ uint64_t sl_node_member_id(const struct sl_node *node, const char *name);
  * Check whether a member should receive traffic.
  *
  * A member is up if it is alive or only suspected, is reachable from this node, is not revoked,
- * draining, in maintenance, or failing a health check, and its configured tags have arrived. While
- * this node is joining, no other member is up, because it does not yet know which ones are
- * draining. Pools and `starling members --up` use the same rule.
+ * draining, in maintenance, or failing a health check, and its configured tags have arrived. A
+ * member that is excluded for an expired certificate, or reports that probes do not reach it, is
+ * not up. While this node is joining, no other member is up, because it does not yet know which
+ * ones are draining. Pools and `starling members --up` use the same rule.
  *
  * @param node
  *   Node handle.

@@ -34,8 +34,8 @@ struct sl_lease_access {
     /* Copy the groups. Return how many, or -EOPNOTSUPP if the node has none. */
     int (*owners)(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
     /*
-     * Start moving a group; `done` receives the result of sl_ownership_move(). Return 0, or -ESRCH
-     * for an unknown group.
+     * Start moving a group; `done` receives the result of sl_ownership_move(). Return 0 or -errno,
+     * such as -ESRCH for an unknown group.
      */
     int (*move)(void *context, const struct sl_node_move *move, sl_command_done_fn done,
                 void *done_context);
