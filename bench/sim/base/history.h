@@ -30,7 +30,7 @@ enum sim_blackout_kind {
 };
 
 struct sim_blackout {
-    uint64_t from_ns, until_ns; /* SIM_ENDLESS until sim_blackout_end() */
+    uint64_t from_ns, until_ns; /* until_ns is SIM_ENDLESS while the end is unknown */
     enum sim_blackout_kind kind;
     uint32_t a, b;
 };

@@ -88,8 +88,10 @@ bool sim_check_refuted(struct sim_invariants *v, uint64_t at_ns, uint32_t node, 
                             node + 1, accused, now);
 }
 
-/* After the first step, 64 timers fire in each further step; an engine has a timer per suspicion
-   (65,536 at most) and a hundred more. */
+/*
+ * Maximum consecutive engine steps without input. An engine has up to 65,536 suspicion timers and
+ * about 100 others, and each step after the first fires 64 of them.
+ */
 #define STEPS_MAX 1026
 /* One record or timer may send one frame to a full fan-out of peers. */
 #define SENT_MAX  ((SL_STEP_RECORDS_MAX + SL_STEP_TIMERS_MAX) * SL_FANOUT_MAX)

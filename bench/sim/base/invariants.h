@@ -62,19 +62,22 @@ struct sim_invariants {
     char first[SIM_RULE_COUNT][192]; /* details of the first violation */
 };
 
-/* A change in the state word that a viewer stores for a member. */
+/* A change in the state word that an observing node (the viewer) stores for a member. */
 struct sim_change {
     uint64_t at_ns;
     uint32_t viewer, member;
     uint64_t word, previous;
     uint64_t issued; /* highest state word that the member itself has issued */
-    /* How long the viewer has had to learn that this generation ended, or 0 if it is current. */
+    /*
+     * How long the observing node has had to learn that this generation of the member ended, or 0
+     * if the generation is still running.
+     */
     uint64_t gone_ns;
     /* Time allowed for detecting the end of the generation and for stale updates to drain. */
     uint64_t grace_ns;
 };
 
-/* A change in the version that a viewer stores for a kv item. */
+/* A change in the version that an observing node (the viewer) stores for a kv item. */
 struct sim_item_change {
     uint64_t at_ns;
     uint32_t viewer, originator;
@@ -88,7 +91,7 @@ struct sim_item_change {
     uint64_t grace_ns; /* how long a node that missed the deletion may still gossip the item */
 };
 
-/* Record a violation of a rule about a viewer's knowledge of a member. */
+/* Record that what node `viewer` knows about `member` violates a rule. */
 void sim_record_violation(struct sim_invariants *invariants, enum sim_rule rule, uint64_t at_ns,
                           uint32_t viewer, uint32_t member);
 
@@ -102,12 +105,16 @@ bool sim_check_change(struct sim_invariants *invariants, const struct sim_change
 bool sim_check_word_monotonic(struct sim_invariants *invariants, uint64_t at_ns, uint32_t viewer,
                               uint32_t member, uint64_t before, uint64_t now);
 /*
- * Check that a viewer does not consider a generation alive long after it ended (by a crash, a leave
- * or a newer generation). gone_ns counts from that end, or from the viewer's join if later. It
- * excludes blackouts (enum sim_blackout_kind), after which nodes legitimately gossip stale state.
+ * Check that the observing node does not consider a member's generation alive long after it ended
+ * by a crash, a leave or a newer generation. gone_ns counts from that end, or from the observing
+ * node's join if that is later. gone_ns excludes blackouts (enum sim_blackout_kind), after which
+ * nodes legitimately gossip stale state.
  */
 bool sim_check_no_resurrection(struct sim_invariants *invariants, const struct sim_change *change);
-/* Check the bytes sent and received in the last second against the bandwidth limit. */
+/*
+ * Check that the bytes sent and received in the last second exceed the bandwidth limit by no more
+ * than 25%.
+ */
 bool sim_check_peak_bandwidth(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                               uint64_t bytes, uint64_t cap_bytes);
 /* Length of the window over which sim_check_mean_bytes() expects the rate to be averaged. */
@@ -117,7 +124,10 @@ bool sim_check_mean_bytes(struct sim_invariants *invariants, uint64_t at_ns, uin
 /* Check the bytes sent to a stopped node in the last second against the bandwidth limit. */
 bool sim_check_bytes_to_stopped_node(struct sim_invariants *invariants, uint64_t at_ns,
                                      uint32_t node, uint64_t bytes, uint64_t cap_bytes);
-/* Check that the node's state word, `now`, supersedes the accusation that it just received. */
+/*
+ * Check that the node's state word, `now`, supersedes the accusation that it just received. A node
+ * that is leaving is exempt.
+ */
 bool sim_check_refuted(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                        uint64_t accused, uint64_t now);
 /* Check the number of consecutive engine steps without input, and the frames that they sent. */

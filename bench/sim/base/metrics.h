@@ -186,7 +186,7 @@ struct sim_metrics {
 const char *sim_metric_name(enum sim_metric metric);
 const char *sim_metric_text(enum sim_metric metric);
 bool sim_metric_is_summed(enum sim_metric metric);
-/* Return true if the metric counts DEAD events reported by viewers. */
+/* Return true if the metric counts DEAD events. */
 bool sim_metric_counts_deaths(enum sim_metric metric);
 /* Return true if the metric can be read before the run ends. */
 bool sim_metric_is_live(enum sim_metric metric);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Measurements of a run: when each viewer learned of each incident (such as a crash), how long
- * joins took, and how many views were correct. Times are relative to the start of the run.
+ * Measurements of a run: when each viewer (observing node) learned of each incident, such as a
+ * crash; how long joins took; and how many views were correct. Times are relative to the start of
+ * the run.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -37,8 +38,8 @@ struct sim_incident {
     struct sim_observation *observations; /* sorted by time */
     uint32_t count, capacity;
     /*
-     * Viewers left out of the statistics, because they did not consider the crashed node alive or
-     * already knew of the removal.
+     * Observing nodes that are left out of the statistics, for example because they did not
+     * consider the crashed node alive, already knew of the removal, or are revoked.
      */
     uint32_t *excluded;
     uint32_t excluded_count, excluded_capacity;
@@ -51,7 +52,7 @@ struct sim_start {
 
 struct sim_sample {
     uint64_t at_ns;
-    uint32_t converged, total; /* converged viewers and all viewers */
+    uint32_t converged, total; /* number of nodes that have converged, and that should */
 };
 
 struct sim_samples {
@@ -84,8 +85,9 @@ void sim_samples_add(struct sim_samples *samples, uint64_t at_ns, uint32_t right
 void sim_watch_destroy(struct sim_watch *watch);
 
 /*
- * Return the time until the given fraction of viewers had observed the incident, or SIM_NEVER.
- * `counts` is 1 for each of the `total` viewers to include. It is modified temporarily.
+ * Return the time until the given fraction of nodes had observed the incident, or SIM_NEVER.
+ * `counts` is indexed by node and is 1 for each of the `total` nodes to include. The function
+ * modifies that array and restores it before returning.
  */
 uint64_t sim_incident_latency(const struct sim_incident *incident, uint8_t *counts, uint32_t total,
                               uint32_t millionths);
@@ -94,8 +96,8 @@ uint64_t sim_incident_latency(const struct sim_incident *incident, uint8_t *coun
 void sim_record_action_time(struct sim_watch *watch, uint64_t at_ns);
 
 /*
- * Return the time from the last action until the given fraction of viewers first converged. For
- * 100%, they must also stay converged until the end of the run.
+ * Return the time from the last scenario action until the given fraction of nodes first converged,
+ * or SIM_NEVER. For 100%, the nodes must also stay converged until the end of the run.
  */
 uint64_t sim_convergence_time_ns(const struct sim_watch *watch, const struct sim_samples *samples,
                                  uint32_t millionths);

@@ -97,7 +97,7 @@ struct sim_timer *sim_wheel_pop_expired(struct sim_wheel *wheel)
             continue;
         }
         struct sim_timer *link = list->first->due[wheel->consumed++].link;
-        if (link->tick == wheel->tick) { /* else it was moved or canceled */
+        if (link->tick == wheel->tick) { /* skip rescheduled and canceled timers */
             link->tick = 0;
             return link;
         }

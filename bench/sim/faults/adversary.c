@@ -160,8 +160,9 @@ static void write_old_counter(struct sim_forgery *l)
 }
 
 /*
- * Unless counters are the target, use a lane that the spoofed member does not, so that its real
- * frames are not dropped as replays.
+ * Choose the boot salt, lane and TX counter of a forged frame. Unless the attack targets counters,
+ * use a lane that the spoofed member does not use, so that the member's real frames are not dropped
+ * as replays.
  */
 static struct sim_envelope draw_envelope(struct sim_forgery *l)
 {
@@ -259,7 +260,10 @@ static void send_forged_reply(struct sim_world *w, const struct sim_attack *p,
     send_forgery(&l);
 }
 
-/* Always reply to requests that could reveal a crash. Rate-limit the other replies. */
+/*
+ * Decide whether to forge a reply to a captured request. Replies are rate-limited, except those to
+ * a PING_REQ or to a request for a stopped node or for the adversary itself.
+ */
 static bool should_forge_reply(const struct sim_world *w, struct sim_attack *p,
                                const struct sim_tapped *t)
 {
@@ -277,7 +281,7 @@ static bool should_forge_reply(const struct sim_world *w, struct sim_attack *p,
     return true;
 }
 
-static void read_tap(struct sim_world *w, struct sim_attack *first)
+static void process_captured_frames(struct sim_world *w, struct sim_attack *first)
 {
     struct sim_adversaries *all = &w->adversaries;
     for (uint32_t i = 0; i < all->tap.count; i++) {
@@ -323,7 +327,7 @@ void sim_adversaries_run(struct sim_world *w)
     }
     all->tap.is_on = all->count > 0;
     if (all->tap.is_on)
-        read_tap(w, &all->attacks[0]);
+        process_captured_frames(w, &all->attacks[0]);
     all->tap.count = 0;
     all->next_ns = SIM_NEVER;
     for (struct sim_attack *p = all->attacks; p < all->attacks + all->count; p++) {

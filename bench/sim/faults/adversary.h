@@ -14,8 +14,8 @@ __BEGIN_DECLS
 struct sim_world;
 
 /*
- * How long forged state words and counters can have an effect after an attack ends. A member waits
- * up to a minute before it overrides them.
+ * How long forged state words and TX counters can have an effect after an attack ends. The affected
+ * member waits up to a minute before it overrides the forged values.
  */
 #define SIM_FORGERIES_ECHO_NS 60000000000ull
 
@@ -24,8 +24,8 @@ struct sim_world;
 #define SIM_RECORDED_BYTES 400
 
 /*
- * One attack, created by `lie ... about`. Each attack uses a random subset of frame and record
- * types (swarm testing), because frames that mix all types rarely pass validation.
+ * One attack, created by the scenario action `lie ... about`. Each attack uses a random subset of
+ * frame and record types (swarm testing), because frames that mix all types rarely pass validation.
  */
 struct sim_attack {
     uint32_t node, victim;

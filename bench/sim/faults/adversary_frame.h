@@ -18,13 +18,19 @@ bool sim_forgery_chance(struct sim_forgery *forgery, uint32_t percent);
 bool sim_forgery_should_fuzz(struct sim_forgery *forgery);
 /* Return a random index below `count` whose bit is set in `mask`, or any if no bit is set. */
 uint32_t sim_forgery_pick_bit(struct sim_forgery *forgery, uint32_t mask, uint32_t count);
-/* Return `usual` or, when fuzzing, a value that is random or near `usual`, 0 or `max`. */
+/*
+ * Return `usual` or, when fuzzing, a value that is random or near `usual`, 0, `max` / 2 or `max`.
+ * The result can exceed `max`.
+ */
 uint64_t sim_forgery_fuzz(struct sim_forgery *forgery, uint64_t usual, uint64_t max);
 /* Choose the adversary, its victim, the receiver or a random node, which may never have run. */
 uint32_t sim_forgery_pick_member(struct sim_forgery *forgery);
 /* Return the node's ID, occasionally fuzzed. */
 uint64_t sim_forgery_id(struct sim_forgery *forgery, uint32_t node);
-/* Return the member's state word, a slightly higher one, or a boundary value. */
+/*
+ * Return a state word with the given status. Its incarnation is the member's own, the next one, or
+ * a fuzzed value.
+ */
 uint64_t sim_forgery_word(struct sim_forgery *forgery, uint32_t member, enum sl_status status);
 /* Return the simulated Unix time in seconds. */
 uint64_t sim_forgery_wall_s(const struct sim_forgery *forgery);
@@ -48,7 +54,7 @@ static inline uint32_t sim_forgery_tailroom(const struct sim_forgery *forgery)
 
 /* ---- Each of these appends one record if it fits. ---- */
 
-/* Append a claim or an accusation. */
+/* Append an ALIVE, LEFT, SUSPECT or DEAD record, or a removal. */
 void sim_forgery_add_member_record(struct sim_forgery *forgery);
 /* Append a skippable record (types 128 to 191). */
 void sim_forgery_add_skippable_record(struct sim_forgery *forgery);

@@ -93,7 +93,10 @@ uint64_t sim_forgery_wall_s(const struct sim_forgery *l)
     return SIM_WALL_S + sim_world_ns(l->world) / SL_SECOND_NS;
 }
 
-/* Target the boundary cases: the highest accepted generation, and 60 s and 120 s below it. */
+/*
+ * Return `usual` or a fuzzed generation. Fuzzing favors the boundary cases: the highest generation
+ * that receivers accept, and 60 s and 120 s below it.
+ */
 static uint64_t draw_generation(struct sim_forgery *l, uint64_t usual)
 {
     const uint64_t bound = sl_word_generation(sl_word_max_acceptable(sim_forgery_wall_s(l)));
@@ -116,7 +119,10 @@ uint64_t sim_forgery_word(struct sim_forgery *l, uint32_t member, enum sl_status
 
 /* ---- claims and accusations ---- */
 
-/* The adversary has uncertified keys for nodes that never ran. Otherwise it uses its own key. */
+/*
+ * Return the node whose key signs a record forged in the name of `author`. The adversary has
+ * uncertified keys for nodes that never ran. For all other authors, it uses its own key.
+ */
 static uint32_t signer_for(const struct sim_forgery *l, uint32_t author)
 {
     return l->world->nodes[author].start_count == 0 ? author : l->attack->node;
@@ -200,7 +206,7 @@ static uint32_t write_claim(struct sim_forgery *l, enum sl_status status)
                                  &identity);
 }
 
-/* Status LEFT makes it a removal, which is never signed. */
+/* Write a SUSPECT or DEAD record. For status LEFT, write a removal, which is never signed. */
 static uint32_t write_accusation(struct sim_forgery *l, enum sl_status status)
 {
     const uint32_t member = sim_forgery_pick_member(l);

@@ -123,13 +123,16 @@ static uint32_t draw_accuser(struct sim_world *w, const struct sim_adversary *ad
         if (adversary->forgery_mode == SIM_INVENTING ? node->issued != 0
                                                      : node->state != SIM_NODE_UP)
             continue;
-        node->has_forged = true; /* because others see it as the accuser */
+        node->has_forged = true; /* peers will attribute the forgery to this node */
         return node->number;
     }
     return SIM_NODE_NONE;
 }
 
-/* Write a false accusation of a running member, or a forged claim. Return its length, or 0. */
+/*
+ * Write a false accusation of a running member, or a forged ALIVE or LEFT record. Return its
+ * length, or 0 if nothing was written.
+ */
 static uint32_t write_forgery(struct sim_world *w, const struct sim_adversary *adversary,
                               uint32_t number, uint8_t *out, uint32_t capacity_bytes)
 {

@@ -2,7 +2,8 @@
 #pragma once
 /*
  * Simple adversaries, which gossip false accusations against running members. Depending on the
- * mode, they also forge claims or spoof the accuser. See adversary.h for arbitrary frames.
+ * mode, they also forge ALIVE and LEFT records or spoof the accuser. See adversary.h for arbitrary
+ * frames.
  */
 #include <stdint.h>
 

@@ -94,8 +94,9 @@ static void node_leave(struct sim_node *node)
         sim_node_step(node, NULL);
 }
 
-/* Viewers that already hold the removal have nothing to learn. */
-static void exclude_informed(const struct sim_world *w, uint64_t id, struct sim_incident *incident)
+/* Exclude nodes that already know of the member's removal from the incident's statistics. */
+static void exclude_informed_viewers(const struct sim_world *w, uint64_t id,
+                                     struct sim_incident *incident)
 {
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         uint64_t word = 0;
@@ -109,7 +110,10 @@ static void exclude_informed(const struct sim_world *w, uint64_t id, struct sim_
     }
 }
 
-/* Removes this member; errors are ignored. */
+/*
+ * Make `node` remove member `number`, unless it does not know the member or considers it alive.
+ * Errors are ignored.
+ */
 static void node_remove(struct sim_node *node, uint32_t number)
 {
     struct sim_world *w = node->world;
@@ -126,14 +130,14 @@ static void node_remove(struct sim_node *node, uint32_t number)
         .node = number,
         .earlier = member->removal,
     };
-    exclude_informed(w, id, &incident);
+    exclude_informed_viewers(w, id, &incident);
     /* Record the incident first, because sl_engine_remove() reports the event synchronously. */
     member->removal = sim_record_incident(&w->watch, SIM_INCIDENT_REMOVAL, &incident);
     (void)sl_engine_remove(node->engine, sim_node_now_ns(node), name, name_bytes);
     sim_node_step(node, NULL);
 }
 
-/* Make the node issue a claim with a higher incarnation, and track its dissemination. */
+/* Make the node issue an ALIVE record with a higher incarnation, and track its dissemination. */
 static void node_update(struct sim_node *node, bool fails_check)
 {
     struct sim_world *w = node->world;
@@ -167,8 +171,8 @@ static void schedule_task(struct sim_node *node, enum sim_task chore, uint64_t i
 }
 
 /*
- * Exclude viewers that do not consider the node alive. If a running node has the same name, exclude
- * all viewers.
+ * Exclude nodes that do not consider the crashed node alive from the detection statistics. If
+ * another node is running under the same name, exclude all nodes.
  */
 static void exclude_unaffected_viewers(const struct sim_node *crashed,
                                        struct sim_incident *incident)
@@ -195,7 +199,10 @@ static void crash_node(struct sim_node *node, const struct sim_action *a, struct
     sim_metric_add(w, SIM_METRIC_resurrection_chances, 1);
 }
 
-/* Record that the node misses updates. Ignore gaps up to max_pause, as it soon catches up. */
+/*
+ * Record a period in which the node misses updates. Ignore periods up to max_pause, because the
+ * node soon catches up after those.
+ */
 static void record_blackout(struct sim_node *node, uint64_t from_ns, uint64_t until_ns)
 {
     if (until_ns - from_ns <= node->world->scenario->options.config.max_pause_ns)
@@ -204,7 +211,10 @@ static void record_blackout(struct sim_node *node, uint64_t from_ns, uint64_t un
     sim_blackout_start(&node->world->history, &blackout);
 }
 
-/* The links of the chosen nodes stop one by one, and come back in random order. */
+/*
+ * Drop all of the node's traffic for part of the action's duration. The selected nodes lose
+ * connectivity one by one in the first quarter, and regain it in random order in the last.
+ */
 static void clog_links(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     struct sim_world *w = node->world;
@@ -271,7 +281,8 @@ static void set_clock_drift(struct sim_node *node, const struct sim_action *a, s
     sim_node_drift(node, a->back ? -(int32_t)a->millionths : (int32_t)a->millionths);
 }
 
-static void change_claim(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void move_or_update_node(struct sim_node *node, const struct sim_action *a,
+                                struct sim_rank rank)
 {
     (void)rank;
     if (a->verb == SIM_MOVE)
@@ -322,7 +333,7 @@ static void rewind_counter(struct sim_node *node, const struct sim_action *a, st
     sim_sealing_rewind(node, a->number);
 }
 
-static void change_state(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void write_kv_keys(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
     node_write(node, a);
@@ -354,7 +365,8 @@ static void start_store_outage(struct sim_node *node, const struct sim_action *a
     sim_authority_start_outage(node->world, node->number, node->world->now_ns + a->duration_ns);
 }
 
-static void change_groups(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void run_failover_action(struct sim_node *node, const struct sim_action *a,
+                                struct sim_rank rank)
 {
     (void)rank;
     struct sim_node *by = a->from == SIM_FROM_STRANGER ? node : &node->world->nodes[a->from];
@@ -381,16 +393,16 @@ static void act_on_node(struct sim_node *node, const struct sim_action *a, struc
         [SIM_JOIN] = schedule_start,
         [SIM_CLOCK] = change_clock,
         [SIM_DRIFT] = set_clock_drift,
-        [SIM_UPDATE] = change_claim,
-        [SIM_FAIL_CHECK] = change_claim,
-        [SIM_MOVE] = change_claim,
+        [SIM_UPDATE] = move_or_update_node,
+        [SIM_FAIL_CHECK] = move_or_update_node,
+        [SIM_MOVE] = move_or_update_node,
         [SIM_CLOG] = clog_links,
         [SIM_STARVE] = starve_node,
         [SIM_RING] = set_rx_ring_size,
         [SIM_KEY] = change_key,
         [SIM_FORGERY] = start_adversary,
-        [SIM_SET] = change_state,
-        [SIM_DELETE] = change_state,
+        [SIM_SET] = write_kv_keys,
+        [SIM_DELETE] = write_kv_keys,
         [SIM_EVENT] = send_event,
         [SIM_REQUEST_AGGREGATE] = request_aggregate,
         [SIM_REVOKE] = commit_policy,
@@ -398,11 +410,11 @@ static void act_on_node(struct sim_node *node, const struct sim_action *a, struc
         [SIM_OUTAGE] = start_store_outage,
         [SIM_REWIND] = rewind_counter,
         [SIM_FREEZE] = pause_node,
-        [SIM_UNFIT] = change_groups,
-        [SIM_FIT] = change_groups,
-        [SIM_HANDOVER] = change_groups,
-        [SIM_RELIST] = change_groups,
-        [SIM_EDIT] = change_groups,
+        [SIM_UNFIT] = run_failover_action,
+        [SIM_FIT] = run_failover_action,
+        [SIM_HANDOVER] = run_failover_action,
+        [SIM_RELIST] = run_failover_action,
+        [SIM_EDIT] = run_failover_action,
         [SIM_DRAIN] = stop_serving,
         [SIM_MAINTAIN] = stop_serving,
         [SIM_MISADVERTISE] = misadvertise,
@@ -428,8 +440,8 @@ static uint32_t count_selected(const uint8_t *set, uint32_t first, uint32_t coun
 }
 
 /* Record an incident when a whole zone becomes isolated or is reconnected. */
-static void report_zones(struct sim_world *w, const struct sim_action *a, const uint8_t *set_a,
-                         const uint8_t *set_b)
+static void record_zone_reachability(struct sim_world *w, const struct sim_action *a,
+                                     const uint8_t *set_a, const uint8_t *set_b)
 {
     const struct sim_scenario *s = w->scenario;
     uint32_t in_a = count_selected(set_a, 0, s->node_count);
@@ -518,7 +530,7 @@ static void act_on_network(struct sim_world *w, const struct sim_action *a)
         set_link_state(w, a, set_a);
     else
         sim_network_apply_action(&w->network, a, set_a, set_b, w->now_ns);
-    report_zones(w, a, set_a, set_b);
+    record_zone_reachability(w, a, set_a, set_b);
     if (a->verb == SIM_HEAL)
         w->healed_ns = w->now_ns;
     record_partitions(w);
@@ -580,7 +592,7 @@ static void record_zone_crashes(struct sim_world *w, const struct sim_action *a)
     }
 }
 
-static void remove_all(struct sim_world *w, const struct sim_action *a)
+static void remove_selected_members(struct sim_world *w, const struct sim_action *a)
 {
     uint8_t *chosen = sim_world_pick_set(w, &a->selector, a->verb);
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
@@ -615,7 +627,7 @@ static void run_action(struct sim_world *w, const struct sim_action *a)
         return;
     }
     if (a->verb == SIM_REMOVE) {
-        remove_all(w, a);
+        remove_selected_members(w, a);
         return;
     }
     if (a->verb == SIM_RESTORE) {

@@ -83,7 +83,7 @@ bool sim_require_keyword(struct sim_parser *w, const char *word)
     return sim_parse_error(w, "'%s', expected '%s'", w->words[w->next], word);
 }
 
-/* Needed because strtoull() alone accepts signs and blanks. */
+/* Check the first character explicitly, because strtoull() accepts signs and blanks. */
 bool sim_parse_digits(const char *word, uint64_t *value, const char **rest)
 {
     char *end;
@@ -304,7 +304,10 @@ static bool invert_ranges(struct sim_parser *w, const struct sim_scenario *s,
            sim_parse_error(w, "the selection is empty; expected fewer nodes after 'but'");
 }
 
-/* Return true if the word starts a fixed selector. *good reports whether that is valid. */
+/*
+ * Return true if the word starts a zone selector or a node list. In that case, *good reports
+ * whether the selector is valid.
+ */
 static bool match_fixed_selector(struct sim_parser *w, const struct sim_scenario *s,
                                  const char *word, struct sim_pick *selector, bool *good)
 {

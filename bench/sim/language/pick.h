@@ -11,18 +11,18 @@ __BEGIN_DECLS
 #define SIM_NAME_BYTES 32
 
 enum sim_pick_kind {
-    SIM_PICK_ALL,     /* in an expectation: all nodes that had the event */
-    SIM_PICK_RANGES,  /* n7, n3-n10, n1,n5-n9, zone east: running or not */
-    SIM_PICK_SHARE,   /* 5%: of the suitable nodes, at random, at least one */
-    SIM_PICK_COUNT,   /* 3 nodes: of the suitable nodes, at random */
-    SIM_PICK_CRASHED, /* crashed by the timeline */
+    SIM_PICK_ALL,     /* all nodes; in an expectation, all affected nodes */
+    SIM_PICK_RANGES,  /* fixed nodes, running or not: "n1,n5-n9" or "zone east" */
+    SIM_PICK_SHARE,   /* a random share of the eligible nodes, at least one: "5%" */
+    SIM_PICK_COUNT,   /* a number of eligible nodes, chosen at random: "3 nodes" */
+    SIM_PICK_CRASHED, /* nodes that a `crash` action has stopped */
     SIM_PICK_LEAVERS, /* nodes that have left */
-    SIM_PICK_OWNERS,  /* nodes that serve a group */
-    SIM_PICK_NAMED,   /* named by an action: pick NAME WHO */
+    SIM_PICK_OWNERS,  /* nodes that own a failover group */
+    SIM_PICK_NAMED,   /* a set that an earlier `pick` action has named */
 };
 
 struct sim_range {
-    uint32_t first, last; /* nodes */
+    uint32_t first, last; /* node indexes, inclusive */
 };
 
 struct sim_pick {
@@ -40,7 +40,9 @@ static inline struct sim_pick sim_pick_range(uint32_t first, uint32_t last)
     return pick;
 }
 
-/* Works only for SIM_PICK_RANGES and SIM_PICK_ALL. */
+/*
+ * Return true if the selector includes the node. Valid only for SIM_PICK_RANGES and SIM_PICK_ALL.
+ */
 static inline bool sim_pick_has(const struct sim_pick *pick, uint32_t node)
 {
     for (uint32_t i = 0; i < pick->count; i++) {

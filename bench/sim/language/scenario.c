@@ -14,7 +14,10 @@
 
 /* ---- names and planes ---- */
 
-/* Limit a name to two nodes, so that the parties to a name conflict are unambiguous. */
+/*
+ * Return true if the node already shares its name. A name is limited to two nodes, so that the
+ * parties to a name conflict are unambiguous.
+ */
 static bool has_shared_name(const struct sim_scenario *s, uint32_t node)
 {
     for (uint32_t i = 0; i < s->shared_count; i++) {
@@ -49,7 +52,7 @@ static bool parse_planes(struct sim_parser *w, struct sim_scenario *s)
         return false;
     if (s->planes.kind == SIM_PICK_ALL)
         s->planes = sim_pick_range(0, s->node_count - 1);
-    /* Views can share their memory only if all have the same layout. */
+    /* If only some nodes have two planes, their views differ in layout and cannot share memory. */
     s->changes_identities |= !sim_pick_is_all(&s->planes, s->node_count);
     return true;
 }
@@ -294,7 +297,9 @@ static void set_defaults(struct sim_scenario *s, const char *path)
                                                     .jitter_ns = JITTER_NS};
 }
 
-/* In a cluster without running nodes every expectation would hold. */
+/*
+ * Return true if the scenario starts a node. Without one, every expectation would hold trivially.
+ */
 static bool starts_any_node(const struct sim_scenario *s)
 {
     bool starts = s->is_formed;

@@ -17,7 +17,7 @@ __BEGIN_DECLS
 #define SIM_ACTIONS_MAX   4096
 #define SIM_EXPECTS_MAX   256
 #define SIM_SETTINGS_MAX  64
-#define SIM_PATHS_MAX     256   /* round trips and delays of the topology */
+#define SIM_PATHS_MAX     256   /* initial `rtt` and `delay` statements */
 #define SIM_SHARED_MAX    16    /* `name` statements */
 #define SIM_FASTPROBE_MAX 8     /* `fastprobe` statements */
 #define SIM_BFD_MAX       8     /* `bfd` statements */
@@ -31,7 +31,7 @@ __BEGIN_DECLS
 
 struct sim_zone {
     char name[SL_ZONE_BYTES_MAX + 1];
-    uint32_t first, count; /* nodes */
+    uint32_t first, count; /* index of the zone's first node, and number of nodes */
 };
 
 /*
@@ -104,7 +104,7 @@ enum sim_values { SIM_VALUES_BYTES, SIM_VALUES_UNIFORM, SIM_VALUES_SKEWED };
 /* What an adversary forges. */
 enum sim_forgery_mode {
     SIM_ACCUSING,
-    SIM_FORGING,   /* also forges other members' claims */
+    SIM_FORGING,   /* also forges other members' ALIVE and LEFT records */
     SIM_INVENTING, /* uses invented members as accusers */
     SIM_NAMING,    /* uses running members as accusers */
     /* Attack topics for an adversary that sends arbitrary frames (adversary.h). */
@@ -131,7 +131,9 @@ struct sim_action {
      * Argument that depends on the verb:
      * - ring, mtu: the size in packets or bytes
      * - set: the value length, or the maximum numeric value
-     * - pick, key, block, unplug: the index of the name, key or plane
+     * - pick, key: the index of the name or key
+     * - block, unblock, plug, unplug: the plane
+     * - rewind: the number of frames
      * - forge: the incarnation increment
      * - move, read: the zone, or SIM_SAME_ZONE and SIM_ALL_ZONES respectively
      */
@@ -144,7 +146,7 @@ struct sim_action {
     bool back;            /* `clock` steps backward, or `drift` slows the clock */
     uint64_t interval_ns; /* time between an adversary's frames */
     uint32_t millionths;
-    bool one_way;              /* from a to b */
+    bool one_way;              /* affect only traffic from side `a` to side `b` */
     char text[SIM_TEXT_BYTES]; /* key or event name */
     /* Number of keys to cycle through, or 0 to use the single key `text`. */
     uint32_t keys;
@@ -158,7 +160,7 @@ enum sim_expect_kind {
     SIM_EXPECT_REVOKED,      /* time to enforce a revocation */
     SIM_EXPECT_DISSEMINATED, /* time to disseminate an update */
     SIM_EXPECT_UNREACHABLE,  /* time to report a zone as unreachable */
-    SIM_EXPECT_REACHABLE,    /* time to report it as reachable again */
+    SIM_EXPECT_REACHABLE,    /* time to report a zone as reachable again */
     SIM_EXPECT_JOINED,       /* time to join */
     SIM_EXPECT_STATE,        /* time to disseminate a kv write */
     SIM_EXPECT_STATES,       /* convergence time of kv state */
@@ -176,11 +178,11 @@ enum sim_compare { SIM_LESS_EQUAL, SIM_LESS, SIM_EQUAL, SIM_GREATER_EQUAL };
 struct sim_expect {
     enum sim_expect_kind kind;
     struct sim_pick selector; /* selected members, or the zone index for zone expectations */
-    struct sim_pick viewers;  /* selected viewers */
+    struct sim_pick viewers;  /* nodes whose observations are counted */
     bool has_moment;          /* evaluate at at_ns instead of at the end */
     bool after_first;         /* measure from the first detection instead of the crash */
     uint64_t at_ns;
-    uint32_t millionths; /* share of the viewers */
+    uint32_t millionths; /* required share of the observing nodes */
     uint32_t percentile; /* latency percentile, from 1 to 100 */
     uint64_t within_ns;
     uint64_t within_rounds; /* deadline in gossip intervals; if nonzero, it sets within_ns */
@@ -191,7 +193,7 @@ struct sim_expect {
     char text[SIM_TEXT_MAX];
 };
 
-/* set KEY VALUE [for RANGE] */
+/* A `set KEY VALUE [for RANGE]` statement, which overrides a configuration option. */
 struct sim_setting {
     struct sim_pick selector; /* SIM_PICK_ALL or SIM_PICK_RANGES */
     uint32_t option;          /* see option_at() in settings.c */
@@ -199,7 +201,7 @@ struct sim_setting {
     char value[32];
 };
 
-/* name NODE as NODE */
+/* A `name NODE as NODE` statement, which gives two nodes the same name. */
 struct sim_shared_name {
     uint32_t node, first; /* `node` has the name of `first` */
     uint32_t line;
@@ -227,10 +229,10 @@ struct sim_owners {
     uint32_t voters[SIM_LISTS_MAX][SL_OWNER_VOTERS_MAX];
     struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
     uint32_t candidates[SL_OWNER_GROUPS_MAX][SL_OWNER_CANDIDATES_MAX];
-    bool is_changing[SL_OWNER_GROUPS_MAX]; /* its name and addresses vary between nodes */
+    bool is_changing[SL_OWNER_GROUPS_MAX]; /* the group's name and VIPs vary between nodes */
 };
 
-/* pick NAME WHO */
+/* The name that a `pick NAME WHO` action gives to a set of nodes. */
 struct sim_name {
     char text[SIM_NAME_BYTES];
     uint64_t from_ns; /* time at which the `pick` action defines the name */
@@ -256,8 +258,8 @@ struct sim_scenario {
     struct sim_owners owners;
     struct sim_pick formed;
     struct sim_pick planes; /* nodes that have two planes */
-    uint32_t tag_count;     /* tags of each node that starts */
-    bool has_ecmp_ports;    /* later tries of a probe also leave from another UDP port */
+    uint32_t tag_count;     /* number of tags that each node sets at startup */
+    bool has_ecmp_ports;    /* probe retries also use alternate UDP source ports */
     bool is_sealed;
     bool is_formed;          /* the `formed` nodes start as members of one cluster */
     bool changes_identities; /* Identities can change, so views cannot share their cold records. */

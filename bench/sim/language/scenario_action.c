@@ -105,7 +105,7 @@ static bool parse_status(struct sim_parser *w, enum sl_status *status)
     return sim_parse_error(w, "'%s', expected %s", word, expected);
 }
 
-/* The sender: a member, or an unknown address. */
+/* Parse the sender of a forged record: a node, or "stranger" for an outside address. */
 static bool parse_sender(struct sim_parser *w, const struct sim_scenario *s, struct sim_action *a)
 {
     a->from = SIM_FROM_STRANGER;
@@ -132,7 +132,7 @@ static bool parse_forge(struct sim_parser *w, struct sim_scenario *s, struct sim
     return !sim_accept_keyword(w, "to") || sim_parse_selector(w, s, &a->a);
 }
 
-/* TOPIC every TIME */
+/* Parse `TOPIC every TIME`, which follows `lie WHO about`. */
 static bool parse_topic(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     static const char *const topics[] = {"members", "notes", "state", "counters", "answers"};
@@ -183,7 +183,7 @@ static bool parse_key(struct sim_parser *w, struct sim_action *a)
                     keys == 0 || keys > SL_KEYS_MAX))
         return sim_parse_error(w, "'%s', expected a number of keys after '*', at most %u", key,
                                SL_KEYS_MAX);
-    if (length == 0 || length + 8 > SL_KEY_BYTES_MAX) /* a number has 8 digits at most */
+    if (length == 0 || length + 8 > SL_KEY_BYTES_MAX) /* allow 8 digits for the suffix */
         return sim_parse_error(w, "'%s', expected a key of at most %d bytes", key,
                                SL_KEY_BYTES_MAX - 8);
     memcpy(a->text, key, length);
@@ -210,7 +210,7 @@ static bool parse_values(struct sim_parser *w, struct sim_action *a)
 }
 
 /* Parses `WHO KEY [of N bytes|to uniform|skewed N] [for TIME] [N times]`. */
-static bool parse_state(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_kv_action(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     a->number = VALUE_BYTES;
     a->times = 1;
@@ -265,7 +265,10 @@ static bool parse_read(struct sim_parser *w, struct sim_scenario *s, struct sim_
             (sim_require_keyword(w, "zone") && sim_parse_zone(w, s, &a->number)));
 }
 
-/* Return an upper bound: a repeated random selection may eventually include every node. */
+/*
+ * Return an upper bound on the number of nodes selected. A dynamic selector counts as all nodes,
+ * because repetitions may eventually select each of them.
+ */
 static uint32_t count_originators(const struct sim_scenario *s, const struct sim_pick *selector)
 {
     uint32_t count = 0;
@@ -343,7 +346,7 @@ static bool require_authority(struct sim_parser *w, const struct sim_scenario *s
                            "this action needs an authority; expected an earlier 'authority' line");
 }
 
-static bool parse_decision(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_policy_action(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     return require_authority(w, s) && sim_parse_selector(w, s, &a->selector);
 }
@@ -545,13 +548,13 @@ static const struct {
     {"key", SIM_KEY, parse_key_change},
     {"rewind", SIM_REWIND, parse_rewind},
     {"lie", SIM_FORGERY, parse_forgery},
-    {"set", SIM_SET, parse_state},
-    {"delete", SIM_DELETE, parse_state},
+    {"set", SIM_SET, parse_kv_action},
+    {"delete", SIM_DELETE, parse_kv_action},
     {"event", SIM_EVENT, parse_event},
     {"ask", SIM_REQUEST_AGGREGATE, parse_aggregate_request},
     {"read", SIM_READ, parse_read},
-    {"revoke", SIM_REVOKE, parse_decision},
-    {"allow", SIM_ALLOW, parse_decision},
+    {"revoke", SIM_REVOKE, parse_policy_action},
+    {"allow", SIM_ALLOW, parse_policy_action},
     {"outage", SIM_OUTAGE, parse_outage},
     {"freeze", SIM_FREEZE, parse_nodes_and_duration},
     {"unfit", SIM_UNFIT, parse_failover_action},
@@ -623,7 +626,10 @@ static bool add_action(struct sim_parser *w, struct sim_scenario *s, const struc
     return true;
 }
 
-/* Delays without 'at' apply from the first frame on, which is sent before the first action. */
+/*
+ * Add an `rtt` or `delay` statement that has no `at` to the initial topology. It cannot be an
+ * action, because the first frames are sent before the first action runs.
+ */
 static bool add_path(struct sim_parser *w, struct sim_scenario *s, const struct sim_action *a)
 {
     bool fixed = a->a.kind <= SIM_PICK_RANGES && a->b.kind <= SIM_PICK_RANGES;

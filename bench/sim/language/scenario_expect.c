@@ -42,7 +42,10 @@ static bool parse_percentile(struct sim_parser *w, struct sim_expect *x)
     return sim_parse_duration(w, &x->within_ns);
 }
 
-/* Parse a node set, or the keyword `all`, which selects every affected node. */
+/*
+ * Parse a node set, or the keyword passed in `all` (such as "crashed"), which selects every
+ * affected node.
+ */
 static bool parse_subjects(struct sim_parser *w, const struct sim_scenario *s, const char *all,
                            struct sim_expect *x)
 {
@@ -194,7 +197,7 @@ static bool parse_comparison(struct sim_parser *w, struct sim_expect *x)
     return sign != NULL && sim_parse_error(w, "'%s', expected '<=', '<', '==' or '>='", sign);
 }
 
-/* Parses a bound on the highest count of any one viewer and member. */
+/* Parse a limit on the number of events that any one node reports about any one member. */
 static bool parse_pair_limit(struct sim_parser *w, const struct sim_scenario *s,
                              enum sim_expect_kind kind, struct sim_expect *x)
 {
@@ -233,7 +236,7 @@ static bool parse_metric(struct sim_parser *w, const struct sim_scenario *s, str
     return !x->has_moment && sim_require_line_end(w);
 }
 
-/* The line as written, for reports. */
+/* Save the expectation's line for reports, without its comment and surrounding blanks. */
 static void save_source_text(struct sim_expect *x, const char *line, size_t length)
 {
     const char *comment = memchr(line, '#', length);

@@ -78,7 +78,8 @@ static bool reject_duplicate(struct sim_parser *w, const struct sim_scenario *s,
 }
 
 /*
- * The memory layout and the invariants require equal table sizes and bandwidth limits on all nodes.
+ * Return true if the option may differ between nodes. The memory layout and the invariants require
+ * equal table sizes and bandwidth limits on all nodes.
  */
 static bool is_per_node_option(const char *key)
 {
@@ -245,7 +246,10 @@ void sim_build_node_config(const struct sim_scenario *s, uint32_t node, struct s
     config->fastprobe = sim_settings_fastprobe(s, node);
 }
 
-/* Return the last setting whose removal would make the configuration valid. */
+/*
+ * Return the index of the last setting whose removal would make the configuration valid. If there
+ * is none, blame the last setting.
+ */
 static uint32_t find_invalid_setting(const struct sim_scenario *s, uint32_t node)
 {
     char errbuf[SIM_ERRBUF_SIZE];
@@ -315,11 +319,13 @@ bool sim_settings_finish(struct sim_parser *w, struct sim_scenario *s)
 uint64_t sim_settle_ns(const struct sim_scenario *s)
 {
     const struct sl_config *c = &s->options.config;
-    /* A node that has just crashed is accused: the chance that no member probes it in 20 periods is
-       e^-20. */
+    /*
+     * Allow time for a crashed node to become suspected. The chance that no member probes it in 20
+     * periods is e^-20.
+     */
     uint64_t accused_ns = 20 * c->probe_period_ns + c->probe_tries * c->probe_try_interval_ns +
                           c->probe_helper_rounds * c->probe_helper_wait_ns;
-    /* If its accuser has crashed too, the other nodes' later probes decide. */
+    /* Allow two suspicion timeouts, because the first accuser may crash too. */
     uint64_t decided_ns = 2 * c->suspicion_max_ns + c->dissemination_ns;
     /*
      * After a partition, each side considers the other dead. Allow two reconnect attempts, because

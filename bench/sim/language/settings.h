@@ -19,7 +19,10 @@ uint64_t sim_settle_ns(const struct sim_scenario *scenario);
 const struct sl_fastprobe_config *sim_settings_fastprobe(const struct sim_scenario *scenario,
                                                          uint32_t node);
 
-/* Build and validate the configuration after parsing. On error, report the offending line. */
+/*
+ * Build and validate the configuration after parsing. On error, report the offending line and
+ * return false.
+ */
 bool sim_settings_finish(struct sim_parser *words, struct sim_scenario *scenario);
 
 __END_DECLS

@@ -15,7 +15,7 @@ struct sim_entry {
     uint32_t namesake; /* the other node with this name, or SIM_NODE_NONE */
 };
 
-/* The index has ids and nodes side by side, so that a look-up is one load. */
+/* A hash table entry. It stores the ID next to the node index, so a lookup reads no other table. */
 struct sim_index_cell {
     uint64_t id;
     uint32_t node; /* node index + 1, or 0 if the cell is empty */
@@ -24,7 +24,7 @@ struct sim_index_cell {
 struct sim_directory {
     struct sl_cluster cluster;
     struct sim_entry *entries;    /* by node */
-    struct sim_index_cell *index; /* open addressing */
+    struct sim_index_cell *index; /* open-addressing hash table, keyed by member ID */
     uint32_t index_mask;
     uint32_t *by_id; /* nodes in the order of their ids */
     uint32_t count;
@@ -42,9 +42,9 @@ void sim_directory_destroy(struct sim_directory *directory);
 uint32_t sim_directory_find(const struct sim_directory *directory, uint64_t id);
 const struct sl_cold *sim_directory_cold(void *directory, uint64_t id); /* a sl_cold_find_fn */
 
-/* Returns a node's address after `moves` moves. */
+/* Return the address that a node has after `moves` address changes. */
 struct sl_endpoint sim_make_endpoint(uint32_t node, uint8_t moves);
-/* Returns its address in plane b. */
+/* Return the node's address in the second network plane (plane b). */
 struct sl_endpoint sim_make_second_endpoint(uint32_t node, uint8_t moves);
 /* Decode an address into a node index and a move count. Return SIM_NODE_NONE if it is invalid. */
 uint32_t sim_decode_endpoint(const struct sl_endpoint *endpoint, uint8_t *moves);

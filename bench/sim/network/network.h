@@ -20,7 +20,7 @@ __BEGIN_DECLS
 /* Conditions on the one-way path between two segments, or within one. */
 struct sim_path {
     uint64_t delay_ns, jitter_ns;     /* a uniform 0 to jitter_ns is added to the delay */
-    uint64_t burst_ns;                /* length of a burst */
+    uint64_t burst_ns;                /* duration of a loss burst */
     uint64_t partition_ns, healed_ns; /* start and end of the last partition, or 0 */
     uint32_t loss, burst;             /* packet loss and fraction of time in a burst, in ppm */
     uint32_t flows;     /* ppm of flows that are blackholed, as by a failed ECMP link */
@@ -64,7 +64,7 @@ static inline struct sim_path *sim_path_between_nodes(const struct sim_segments 
 struct sim_network {
     struct sim_segments segments;
     uint64_t burst_salt;
-    uint32_t duplicate, reorder, replay, corrupt; /* in millionths */
+    uint32_t duplicate, reorder, replay, corrupt; /* probability per packet, in ppm */
     uint64_t reorder_ns, replay_ns;
     struct sl_prng prng;
 };
@@ -80,7 +80,7 @@ struct sim_delivery {
 
 struct sim_packet_info {
     uint64_t now_ns;
-    uint32_t from, to; /* nodes */
+    uint32_t from, to; /* node indexes */
     uint32_t length_bytes;
     uint32_t plane, flow;
 };
@@ -91,9 +91,15 @@ int sim_network_create(struct sim_network *network, const struct sim_scenario *s
 void sim_network_destroy(struct sim_network *network);
 struct sim_delivery sim_network_plan_delivery(struct sim_network *network,
                                               const struct sim_packet_info *info);
-/* Return whether nothing is lost, late or repeated between two nodes. */
+/*
+ * Return true if no fault drops, reorders or repeats packets between two nodes. Blocked planes and
+ * node faults, such as `clog` and `unplug`, are not considered.
+ */
 bool sim_path_is_healthy(const struct sim_network *network, uint32_t a, uint32_t b);
-/* Return true if the network has no fault other than up to 1% loss. */
+/*
+ * Return true if no path has a fault other than up to 1% loss. Node faults, such as `clog` and
+ * `unplug`, are not considered.
+ */
 bool sim_network_is_healthy(const struct sim_network *network);
 /* Apply a network action. `a` and `b` have one flag per node and select its two sides. */
 void sim_network_apply_action(struct sim_network *network, const struct sim_action *action,

@@ -68,7 +68,10 @@ void sim_node_fill_identity(const struct sim_node *node, struct sl_config *confi
     strcpy(config->zone, w->scenario->zones[w->directory.entries[node->number].zone].name);
     config->v4 = sim_node_endpoint(node);
     if (node->is_misadvertised) {
-        /* Replies still arrive, because they go to the source address of a request. */
+        /*
+         * Advertise a wrong UDP port. Replies still arrive, because they go to the source address
+         * of a request.
+         */
         config->bound_v4 = config->v4;
         config->v4.port++;
     }

@@ -29,7 +29,7 @@ void sim_node_mark_joined(struct sim_node *node);
 void sim_node_extend_join_limit(struct sim_node *node, uint64_t until_ns);
 /* Account for a sent or received frame. If `is_exempt`, it does not count toward the limit. */
 void sim_node_count_bytes(struct sim_node *node, uint32_t bytes, bool is_exempt);
-/* Counts bytes that arrive while it is down. */
+/* Account for a frame sent to a stopped node, and check the bandwidth limit. */
 void sim_node_count_bytes_while_down(struct sim_node *node, uint32_t bytes);
 
 __END_DECLS

@@ -13,7 +13,7 @@ __BEGIN_DECLS
 
 struct sim_packet {
     struct sim_timer link;   /* must be first; its `owner` is the destination node */
-    struct sim_packet *next; /* in a queue */
+    struct sim_packet *next; /* next packet in a queue or in the free list */
     uint64_t sent_ns;        /* simulator time */
     uint32_t from;           /* the sending node */
     uint32_t length_bytes;
@@ -48,7 +48,7 @@ struct sim_packet *sim_packet_dequeue(struct sim_packet_queue *queue); /* NULL i
 /* A packet saved for replay. The queue is FIFO, so an entry can be delayed by earlier ones. */
 struct sim_replay_entry {
     uint64_t due_ns;
-    uint32_t from, to; /* nodes */
+    uint32_t from, to; /* node indexes */
     uint32_t length_bytes;
     uint32_t plane;
     uint8_t bytes[];
@@ -74,7 +74,7 @@ void sim_replay_destroy(struct sim_replay *replay);
 #define SIM_TAP_BYTES  1500
 
 struct sim_tapped {
-    uint32_t from, to; /* nodes */
+    uint32_t from, to; /* node indexes */
     uint32_t length_bytes;
     uint8_t bytes[SIM_TAP_BYTES];
 };
@@ -85,7 +85,7 @@ struct sim_tap {
     struct sim_tapped frames[SIM_TAP_FRAMES];
 };
 
-/* Capture a frame, unless the tap is disabled or full. */
+/* Capture a frame, unless the tap is disabled or full or the frame exceeds SIM_TAP_BYTES. */
 static inline void sim_tap_put(struct sim_tap *tap, uint32_t from, uint32_t to,
                                const uint8_t *bytes, uint32_t length_bytes)
 {

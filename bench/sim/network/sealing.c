@@ -140,7 +140,10 @@ void sim_sealing_stop(struct sim_node *node)
     node->sealing.memory = NULL;
 }
 
-/* A real secret takes 70 us to compute, and steps are some milliseconds apart. */
+/*
+ * Maximum pairwise secrets to derive per engine step. A real derivation takes 70 us, and steps are
+ * a few milliseconds apart.
+ */
 #define SECRETS_A_STEP 64
 
 void sim_sealing_derive_pair_keys(struct sim_node *node, bool is_idle)

@@ -29,8 +29,10 @@ struct sim_sealing {
 int sim_sealing_start(struct sim_node *node, uint64_t wall_s);
 void sim_sealing_stop(struct sim_node *node);
 
-/* Computes the pair secrets that the signature-checking thread would have made by now. is_idle:
- * that thread was idle since the last step. */
+/*
+ * Derive the pairwise secrets that the signature verification thread would have derived by now.
+ * `is_idle` is true if that thread has had nothing to verify since the last step.
+ */
 void sim_sealing_derive_pair_keys(struct sim_node *node, bool is_idle);
 
 /* Installs, uses or retires a key as the node's operator would; errors are ignored. */
@@ -52,7 +54,11 @@ struct sim_envelope {
  */
 void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *envelope, uint8_t *frame,
                        uint32_t length_bytes, uint64_t to_id);
-/* Decrypt a frame in place, bypassing replay protection. Return false if the node lacks the key. */
+/*
+ * Decrypt a frame in place, bypassing replay protection. Return false if the header is malformed,
+ * the node lacks the key, or authentication fails. If encryption is off, do nothing and return
+ * true.
+ */
 bool sim_sealing_decrypt(struct sim_node *node, uint8_t *frame, uint32_t length_bytes);
 
 __END_DECLS

@@ -10,7 +10,7 @@
 #include "lib/api/macros.h"
 #include "lib/base/bytes.h"
 
-/* The frame arrives after delay_ns. */
+/* Copy the frame into a packet that arrives at node `to` after delay_ns. */
 static struct sim_packet *schedule_arrival(struct sim_world *w, uint32_t from, uint32_t to,
                                            const uint8_t *bytes, uint32_t length_bytes,
                                            uint64_t delay_ns)

@@ -28,7 +28,7 @@ void sim_world_send_unmetered(struct sim_world *world, uint32_t from, const stru
 /* Send a BFD packet to the given session side. Address changes do not affect BFD. */
 struct sim_delivery sim_world_send_bfd(struct sim_world *world, uint32_t from, uint32_t side,
                                        const uint8_t *bytes, uint32_t length_bytes);
-/* Sends from an address without a node; the network's faults do not apply. */
+/* Send a frame from an address outside the cluster. Network faults do not apply. */
 void sim_world_send_from_outside(struct sim_world *world, uint32_t to, const uint8_t *bytes,
                                  uint32_t length_bytes);
 /* Deliver the replayed packets that are due. */

@@ -36,7 +36,10 @@ const struct sl_input *sim_signer_verify_pending(struct sim_node *node);
 void sim_signer_sign(const struct sim_world *world, uint32_t signer, uint8_t *record,
                      uint32_t length_bytes);
 
-/* Adds the node's signature of `word` to `identity`. `tail` needs SL_TAIL_BYTES_MAX bytes. */
+/*
+ * If signing is on, sign the node's record about itself for state word `word`, and attach the
+ * signature to `identity`. `tail` stores the signature and needs SL_TAIL_BYTES_MAX bytes.
+ */
 void sim_signer_sign_claim(const struct sim_world *world, uint32_t node, uint64_t word,
                            struct sl_identity *identity, uint8_t *tail);
 

@@ -54,7 +54,7 @@ static uint64_t relative_error(double read, double true_value)
     return share < 1 ? (uint64_t)(share * SIM_MILLION) : SIM_MILLION;
 }
 
-/* Returns how many values are less than `value`, or also equal to it. */
+/* Count the values that are less than `value`. If `or_equal`, include those equal to it. */
 static uint32_t count_below(const struct truth *t, int64_t value, bool or_equal)
 {
     uint32_t first = 0, last = t->count;
@@ -68,7 +68,10 @@ static uint32_t count_below(const struct truth *t, int64_t value, bool or_equal)
     return first;
 }
 
-/* A value that occurs several times is right at any of its ranks. */
+/*
+ * Return how far the true rank of an estimated percentile is from the requested rank, in
+ * millionths. A value that occurs several times is correct at any of its ranks.
+ */
 static uint64_t rank_error(const struct truth *t, const struct sl_aggregate *read,
                            uint32_t percentile)
 {

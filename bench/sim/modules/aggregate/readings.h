@@ -14,8 +14,8 @@ enum sim_reading { SIM_COUNT_ERROR, SIM_SUM_ERROR, SIM_MEAN_ERROR, SIM_RANK_ERRO
 
 /* The errors of one `read` action at one moment. */
 struct sim_reading_summary {
-    uint64_t at_ns; /* since the start */
-    uint32_t line;  /* the action's line */
+    uint64_t at_ns; /* time since the start of the run */
+    uint32_t line;  /* line of the action in the scenario file */
     uint32_t count;
     uint64_t p50[SIM_READINGS], p99[SIM_READINGS];
 };

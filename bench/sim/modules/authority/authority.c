@@ -188,7 +188,10 @@ static void record_revocation(struct sim_world *w, uint32_t member)
         sim_record_incident(&w->watch, SIM_INCIDENT_REVOCATION, &incident);
 }
 
-/* Nodes hash contents only if they keep their own records; see sim_items_shared(). */
+/*
+ * Return a policy record's contribution to the store hash. Nodes include the record's contents only
+ * in scenarios with an adversary; see sim_items_shared().
+ */
 static uint64_t hash_policy(const struct sim_world *w, const struct sim_policy *f)
 {
     const struct sl_cluster *cluster = &w->directory.cluster;

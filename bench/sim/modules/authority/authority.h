@@ -33,7 +33,7 @@ struct sim_policy {
 /* A node that reads the store. */
 struct sim_reader {
     uint32_t node, start_count;
-    uint64_t ready_ns;     /* when it is connected */
+    uint64_t ready_ns;     /* time at which its connection to the store is established */
     uint64_t heartbeat_ns; /* time of the next heartbeat from the store */
     uint32_t seen;         /* index of the next record to read */
 };

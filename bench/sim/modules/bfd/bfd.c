@@ -14,12 +14,14 @@
 
 /* ---- tolerances and helpers ---- */
 
-/* Allowance for ticks and for hosts that are a little late. */
+/* Allowance for tick rounding and scheduling delay. */
 #define SLACK_NS             2000000u
 /* Allow for 1% of clock drift. */
 #define DRIFT_SHARE          100
-/* How often a fast neighbor's timeout restarts while this node cannot send
- * (lib/modules/fastprobe/verdict.c). */
+/*
+ * Maximum number of times that a fast neighbor's timeout restarts while this node cannot send
+ * (lib/modules/fastprobe/verdict.c).
+ */
 #define TIMEOUT_RESTARTS_MAX 16
 /* Timeout for the first reply from a fast neighbor. */
 #define FIRST_NS             SL_SECOND_NS
@@ -82,7 +84,10 @@ static uint64_t unreachable_since_ns(const struct sim_world *w, const struct sim
     return since_ns;
 }
 
-/* A starved node gets its usual pace back only at its first poll after the end. */
+/*
+ * Return when a CPU-starved node is back to full speed, which can be one poll interval after the
+ * starvation ends.
+ */
 static uint64_t starved_until_ns(const struct sim_node *node)
 {
     return node->starved_until_ns + node->poll_every_ns;
@@ -127,7 +132,10 @@ static uint64_t silent_ns(const struct sim_world *w, const struct sim_bfd_side *
     uint64_t silent_ns = w->now_ns - side->last_rx_ns;
     if (node->resumed_ns <= side->last_rx_ns)
         return silent_ns;
-    /* Only the time after the next timer's deadline counts as a pause. */
+    /*
+     * A node notices a pause only from its next timer deadline, so up to one interval of the pause
+     * still counts as silence.
+     */
     uint64_t stalled_ns = node->resumed_ns - max_u64(node->paused_ns, side->last_rx_ns);
     return silent_ns - stalled_ns + min_u64(stalled_ns, side->params->interval_ns);
 }
@@ -162,7 +170,10 @@ static void handle_session_down(struct sim_world *w, struct sim_bfd_side *side, 
         check_false_timeout(w, side);
 }
 
-/* Records that a side went up or down; is_timeout: it timed out. */
+/*
+ * Record that a session endpoint went up or down. `is_timeout` is true if it went down because its
+ * detection time expired.
+ */
 static void record_state_change(struct sim_world *w, struct sim_bfd_side *side, bool is_up,
                                 bool is_timeout)
 {
@@ -494,8 +505,10 @@ static void arm_timer(struct sim_node *node, struct sim_speaker *speaker)
         sim_wheel_set(&node->world->wheel, &speaker->wake, tick);
 }
 
-/* Like dataplane/modules/bfd/bfd_speaker.h, this times a session out only when no packets wait, or
- * SL_BFD_LATE_NS after the deadline. */
+/*
+ * As in dataplane/modules/bfd/bfd_speaker.h, postpone expired timers while received packets are
+ * waiting, but by no more than SL_BFD_LATE_NS.
+ */
 void sim_bfd_run_timers(struct sim_node *node)
 {
     struct sim_speaker *speaker = node_speaker(node);

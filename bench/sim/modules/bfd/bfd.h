@@ -25,10 +25,10 @@ struct sim_bfd_side {
     uint32_t next; /* next side of this node, or SIM_SIDE_NONE */
     bool is_up;
     uint64_t changed_ns;   /* time of the last state change, or 0 */
-    uint64_t last_rx_ns;   /* when it last accepted a packet */
-    uint64_t detection_ns; /* silence after which it times out (RFC 5880, 6.8.4) */
-    uint64_t lost_ns;      /* when a packet to it was last lost */
-    uint64_t late_ns;      /* when a packet to it was last late, reordered or refused */
+    uint64_t last_rx_ns;   /* when this side last accepted a packet */
+    uint64_t detection_ns; /* detection time (RFC 5880, 6.8.4) */
+    uint64_t lost_ns;      /* when an inbound packet was last lost */
+    uint64_t late_ns;      /* when an inbound packet was last late, reordered or rejected */
     uint64_t newest_ns;    /* latest send time among the received packets */
     uint64_t delay_ns;     /* inbound path delay when the last packet was sent */
 };
@@ -38,7 +38,7 @@ struct sim_speaker {
     struct sl_bfd_sessions *table; /* NULL if stopped, or without packet-based sessions */
     void *memory;
     struct sim_timer wake;
-    uint32_t first; /* its first side, or SIM_SIDE_NONE */
+    uint32_t first; /* index of the node's first session side, or SIM_SIDE_NONE */
 };
 
 struct sim_sessions {

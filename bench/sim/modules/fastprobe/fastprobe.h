@@ -15,9 +15,9 @@ struct sim_node;
 struct sim_world;
 struct sl_event;
 
-/* A viewer's reports about a flapping neighbor, and the back-off that follows from them. */
+/* One node's reports about a flapping neighbor, and the backoff that must result. */
 struct sim_flaps {
-    uint32_t start_count; /* the viewer's start count when this entry was created */
+    uint32_t start_count; /* observing node's start count when this entry was created */
     uint32_t doublings;
     uint64_t up_ns, down_ns; /* time of the last up and down event, or 0 */
     uint64_t held_ns;        /* minimum time for which the neighbor must stay down */

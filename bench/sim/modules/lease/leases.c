@@ -73,7 +73,10 @@ static bool is_serving(const struct sim_world *w, uint32_t group, uint32_t candi
            fence_close_ns(w, group, candidate) > w->now_ns;
 }
 
-/* Leases requested before a freeze are exempt, because the host cannot tell that they expired. */
+/*
+ * Return true if the candidate holds a lease that counts for the single-owner invariant. Leases
+ * requested before a freeze are exempt, because the host cannot tell that they expired.
+ */
 static bool has_nonexempt_lease(const struct sim_world *w, uint32_t group, uint32_t candidate)
 {
     return fence_close_ns(w, group, candidate) > w->now_ns &&

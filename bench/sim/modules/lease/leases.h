@@ -18,11 +18,11 @@ struct sim_ownership;
 struct sim_world;
 
 struct sim_leases {
-    struct sim_ownership *config; /* NULL unless it has started as a candidate or voter */
+    struct sim_ownership *config; /* NULL unless the node has started as a candidate or voter */
     uint32_t list;                /* index of its voter list; preserved across restarts */
     uint32_t starts;
     uint32_t reload_list;     /* index of the list that a pending reload proposes */
-    uint64_t reload_until_ns; /* when that reload times out; 0 if none is pending */
+    uint64_t reload_until_ns; /* timeout of the pending reload, or 0 if there is none */
     uint64_t exempt_until_ns; /* latest deadline that an ASK sent before a freeze can obtain */
     uint64_t bytes[2];        /* wire bytes sent and received since the node started */
 };
@@ -37,7 +37,10 @@ void sim_leases_collect_stats(struct sim_node *node);
 /* After a freeze, exempt leases that were requested earlier from the single-owner invariant. */
 void sim_leases_exempt_after_freeze(struct sim_node *node);
 
-/* Commands; the caller steps the node afterwards. */
+/*
+ * Set the node's health check result for all groups. After this command or one of those below, the
+ * caller must step the node.
+ */
 void sim_leases_set_healthy(struct sim_node *node, bool is_fit);
 /* Make `node` request a handover of every group to node `to`. */
 void sim_leases_handover(struct sim_node *node, uint32_t to);
@@ -66,8 +69,8 @@ struct sim_served {
     struct sim_fence fences[SL_OWNER_CANDIDATES_MAX];
     uint64_t seen_ns;   /* simulator time of the last update to the fields below */
     uint64_t served_ns; /* last time at which the group had an owner, or 0 */
-    uint64_t twice_ns;  /* how long it has had two owners without a break */
-    uint32_t owner;     /* the candidate that served it last */
+    uint64_t twice_ns;  /* how long the group has continuously had two owners */
+    uint32_t owner;     /* index of the candidate that last acquired the group */
 };
 
 struct sim_fences {
