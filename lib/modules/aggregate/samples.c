@@ -45,27 +45,36 @@ static uint32_t relayed_sample_quota(const struct sl_samples *s)
     return quota == 0 ? 1 : quota;
 }
 
+static bool has_same_relay(const struct sl_sample *a, const struct sl_sample *b)
+{
+    return !is_direct(a) && !is_direct(b) && a->sender_slot == b->sender_slot;
+}
+
+static bool is_relay_at_quota(const struct sl_samples *s, const struct sl_sample *sample)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < s->count; i++)
+        count += has_same_relay(sample, &s->all[i]);
+    return count != 0 && count >= relayed_sample_quota(s);
+}
+
 /*
  * Choose the entry for a newly sampled member: a free one, or else the oldest. A sender at its
  * quota may evict only its own relayed samples.
  */
 static struct sl_sample *choose_entry(struct sl_samples *s, const struct sl_sample *sample)
 {
-    struct sl_sample *oldest = NULL, *sender_oldest = NULL;
-    uint32_t sender_count = 0;
-    for (uint32_t i = 0; i < s->count; i++) {
-        struct sl_sample *held = &s->all[i];
+    const bool is_at_quota = is_relay_at_quota(s, sample);
+    if (!is_at_quota && s->count < SL_SAMPLES_MAX)
+        return &s->all[s->count];
+    struct sl_sample *oldest = NULL;
+    for (struct sl_sample *held = s->all; held < s->all + s->count; held++) {
+        if (is_at_quota && !has_same_relay(sample, held))
+            continue;
         if (oldest == NULL || is_newer(oldest, held))
             oldest = held;
-        if (is_direct(sample) || is_direct(held) || held->sender_slot != sample->sender_slot)
-            continue;
-        sender_count++;
-        if (sender_oldest == NULL || is_newer(sender_oldest, held))
-            sender_oldest = held;
     }
-    if (sender_count != 0 && sender_count >= relayed_sample_quota(s))
-        return sender_oldest;
-    return s->count < SL_SAMPLES_MAX ? &s->all[s->count] : oldest;
+    return oldest;
 }
 
 void sl_samples_put(struct sl_samples *s, const struct sl_sample *sample)
@@ -73,7 +82,8 @@ void sl_samples_put(struct sl_samples *s, const struct sl_sample *sample)
     for (uint32_t i = 0; i < s->count; i++) {
         if (s->all[i].slot != sample->slot)
             continue;
-        if (may_replace(sample, &s->all[i]))
+        if (may_replace(sample, &s->all[i]) &&
+            (has_same_relay(sample, &s->all[i]) || !is_relay_at_quota(s, sample)))
             s->all[i] = *sample;
         return;
     }

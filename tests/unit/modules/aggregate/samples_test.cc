@@ -107,6 +107,21 @@ TEST_F(Samples, RelayedSamplesPerSenderAreLimited)
     EXPECT_EQ(estimate().percentiles[50], 5);
 }
 
+TEST_F(Samples, RelayQuotaAlsoLimitsOverwritingStoredSamples)
+{
+    samples->zone_members[0] = 100;
+    for (uint32_t i = 0; i < 100; i++)
+        put(sample(i, 5, 1000));
+    unsigned forged = 0;
+    for (uint32_t i = 0; i < 100; i++) {
+        sl_sample forgery = sample(i, 1000000, 9000);
+        forgery.sender_slot = 500;
+        put(forgery);
+        forged += samples->all[i].value == forgery.value;
+    }
+    EXPECT_EQ(forged, 6u);
+}
+
 TEST_F(Samples, OnlyDirectSamplesAreForwarded)
 {
     sl_sample relayed = sample(7, 10, 2000), youngest[2];
