@@ -308,7 +308,7 @@ static int add_join_targets(struct sl_node *node, const struct sl_pool_member *m
 
 int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, unsigned count)
 {
-    if (current_view(pool) == NULL)
+    if (current_view(pool) == NULL || sl_node_engine(pool->node) == NULL)
         return -EBADF;
     if (count > pool->max_members || (count > 0 && SL_SIZE_OF(members, is_self) == 0))
         return -EINVAL;

@@ -352,6 +352,17 @@ TEST(Pool, CountsAsOutgrownUntilItShrinksOrIsDestroyed)
     EXPECT_EQ(0u, node->outgrown_pools);
 }
 
+TEST(Pool, RestoreFailsAfterNodeIsDestroyed)
+{
+    Network network;
+    auto hosts = Cluster(network, 1);
+    Pool pool(*hosts[0], TableSize(11));
+    sl_pool_member saved = Sized<sl_pool_member>();
+    saved.id = 1;
+    hosts[0]->Kill();
+    EXPECT_EQ(sl_pool_restore(pool.pool, &saved, 1), -EBADF);
+}
+
 /* Nodes of different versions must agree on the mapping. Never update these values. */
 TEST(Pool, MappingMatchesTestVectors)
 {
