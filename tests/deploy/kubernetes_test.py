@@ -241,7 +241,7 @@ class Faults(unittest.TestCase):
         kubectl("taint node n2 example-")
 
     def test_a_wrong_key_stops_an_update(self):
-        key = cluster.shell("starling keygen wrong").split()[1]
+        key = cluster.shell("starling keygen wrong").split()[2]
         kubectl("create secret generic wrong --from-file keys=wrong")
         with self.no_endpoint_is_removed():
             upgrade("--set existingSecret=wrong")
