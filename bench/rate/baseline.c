@@ -182,7 +182,7 @@ static __rte_always_inline struct bench_span checksum_span(const struct view *v,
     return (struct bench_span){(const uint8_t *)v->udp - address_bytes, address_bytes + udp_bytes};
 }
 
-/* Sums the IPv4 header, which is too short for vectors. */
+/* Sum the IPv4 header with scalar code, because it is shorter than a vector register. */
 static __rte_always_inline uint16_t ipv4_header_sum(const struct view *v)
 {
     uint32_t words[sizeof(struct rte_ipv4_hdr) / 4];

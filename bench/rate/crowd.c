@@ -32,7 +32,7 @@ static const char *key_file = SL_KEY_FILE;
 
 struct member {
     struct sl_meter meter, unvalidated_syncs; /* per-member state of the shared lane */
-    bool has_validated;                       /* the node has sent it an ACK */
+    bool has_validated;                       /* the real node has sent an ACK to this member */
 };
 
 struct delayed {
@@ -58,7 +58,7 @@ struct crowd {
     uint32_t queued, sent; /* producer and consumer counters of `delayed` */
     /* Members from these indexes upward have crashed, or have been reported dead. */
     uint32_t first_crashed, first_reported;
-    uint32_t visits, restarts; /* pending operations */
+    uint32_t visits, restarts; /* remaining counts of the `visit` and `restart` commands */
 };
 
 /* ---- the members ---- */
@@ -71,7 +71,7 @@ static struct sl_endpoint member_address(uint32_t member)
     return at;
 }
 
-/* Store the member's tag, and return the tag summary for its claim. */
+/* Store the member's tag, and return the tag summary for its ALIVE record. */
 static struct sl_tag_info add_tag(struct crowd *c, uint32_t member)
 {
     struct sl_items *soft = sl_items_get_store(c->engine, SL_STORE_SOFT);
@@ -268,8 +268,8 @@ static void run_fast_path(struct crowd *c, uint32_t member, uint8_t *frame, uint
 }
 
 /*
- * Emulate the member's engine. Without loss, the node sends a PING_REQ only for a crashed target,
- * so it gets only a NACK.
+ * Emulate the member's engine. Reply to a PING_REQ with only a NACK: there is no loss, so the
+ * target of an indirect probe must have crashed.
  */
 static void handle_frame(struct crowd *c, uint32_t member, uint8_t *frame, uint32_t bytes)
 {

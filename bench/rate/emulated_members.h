@@ -56,8 +56,8 @@ static inline uint32_t bench_random_member(const struct bench_members *m, struct
 /*
  * Each of these writes one record and returns its length, or 0 if it does not fit:
  * - refuted: an accusation that the member has already refuted
- * - stale: either that or the claim that the node already has
- * - new: a claim with a higher incarnation
+ * - stale: a refuted accusation, or the ALIVE record that the node already has
+ * - new: an ALIVE record with a higher incarnation
  */
 uint32_t bench_member_put_refuted(const struct bench_members *m, uint32_t number, uint8_t *at,
                                   uint32_t capacity_bytes);

@@ -103,7 +103,9 @@ static double cpu_ns(uint32_t pid)
     return pid != 0 && clock_getcpuclockid((pid_t)pid, &clock) == 0 ? (double)sl_time_ns(clock) : 0;
 }
 
-/* A new tag makes the receiver's older values and events invisible. */
+/*
+ * Reset the counters and choose a new payload tag, so that earlier values and events are ignored.
+ */
 static void reset_trial(struct flow *f)
 {
     f->start_ns = sl_time_ns(CLOCK_MONOTONIC);
@@ -210,7 +212,10 @@ static bool has_pending_replies(const struct flow *f)
     return f->counts.accepted + f->counts.refused < f->counts.sent;
 }
 
-/* A subscription starts with the existing keys or events. Wait for a marker behind them. */
+/*
+ * Subscribe on the receiver. A subscription first lists the existing keys or events, so send marker
+ * requests until one is delivered and the listing has ended.
+ */
 static void subscribe(struct flow *f)
 {
     const int error =
@@ -243,7 +248,10 @@ static void offer_load(struct flow *f)
         f->planned = f->counts.sent;
 }
 
-/* Whatever is still missing after twice the deadline without any progress counts as lost. */
+/*
+ * Wait for outstanding replies and deliveries. Give up on the deliveries, which then count as lost,
+ * after no progress for twice the deadline.
+ */
 static void wait_for_deliveries(struct flow *f)
 {
     const uint64_t quiet_ns = 2 * options.deadline_ms * MS_NS, from_ns = f->now_ns;

@@ -62,7 +62,10 @@ void bench_frames_destroy(struct bench_frames *f);
 /* Generate new contents for frame `number` and bind it to the mbuf. */
 void bench_frames_generate(struct bench_frames *f, uint32_t number, struct rte_mbuf *m);
 
-/* Restore the headers and lengths that a reply overwrote. A PING also gets a new probe number. */
+/*
+ * Restore the headers and lengths that a reply overwrote. A PING also gets a new probe number. With
+ * encryption, the frame gets the next sender and is sealed again.
+ */
 void bench_frames_restore(struct bench_frames *f, struct rte_mbuf *m);
 
 /* The frame that an mbuf holds. */

@@ -36,7 +36,10 @@
 #define FIRST_PORT 20000
 #define PORTS      4096
 
-/* Sender of control requests. It is not used for the load, which is sealed in advance. */
+/*
+ * The emulated member that sends control requests. It sends none of the load, because those PINGs
+ * are sealed in advance with their TX counters.
+ */
 #define CONTROL_SENDER 1
 
 /* ---- frames ---- */
@@ -162,7 +165,7 @@ static void defer_signals(void)
         sigaction(SIGHUP, &action, NULL);
 }
 
-/* No other lcore may be using the port. */
+/* After a signal, close the port and terminate. No other lcore may be using the port. */
 static void exit_if_interrupted(struct bench_generator *g)
 {
     if (!is_interrupted)
@@ -379,8 +382,9 @@ static void wake_node(struct bench_generator *g)
 #define BATCH_PAUSE_MS 10
 
 /*
- * Each member sends its own claim, because a node limits provisional members. All use one flow, so
- * that one worker receives the joins, leaves and sync request in order.
+ * Send a member's ALIVE record in its own name, because a node limits the members that it learns
+ * from others. All members use one UDP flow, so that one worker receives the joins, leaves and sync
+ * request in order.
  */
 static void send_join(struct bench_generator *g, uint32_t number)
 {
@@ -409,8 +413,8 @@ static void send_leaves(struct bench_generator *g, uint32_t first, uint32_t end)
 }
 
 /*
- * Retry until the node lists the last member as left and is the only live member. It ignores a LEFT
- * for a member whose claim it has not merged yet.
+ * Make a batch of members join and leave. Retry until the node lists the last one as left and has
+ * no other live members, because it ignores a LEFT that it processes before the member's ALIVE.
  */
 static bool introduce_batch(struct bench_generator *g, uint32_t first, uint32_t end)
 {
@@ -436,7 +440,7 @@ int bench_generator_introduce(struct bench_generator *g)
     const struct bench_target *t = &g->target;
     const uint32_t count = g->members.count;
     bool is_done = !t->is_in_use;
-    /* an older generation could be taken for a replay */
+    /* Use the node's own generation, because it could mistake an older one for a replay. */
     for (uint32_t i = 0; !t->is_echo && i < count; i++)
         g->members.words[i] = sl_word(sl_word_generation(t->word), 1, SL_ALIVE);
     g->senders.gap = 1; /* keep the TX counter from running ahead of the clock */
@@ -783,7 +787,10 @@ static void finish_part(struct bench_generator *g, struct bench_flow *flow)
     } while (goes_on && awaited > 0);
     for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
         last_tsc = RTE_MAX(last_tsc, q->reply_tsc);
-        /* A shaper's burst credit speeds up the first window, so extrapolate from the rest. */
+        /*
+         * A traffic shaper's burst credit speeds up the first window of PINGs, so extrapolate the
+         * duration from the later ones.
+         */
         if (g->pace.pps == 0 && q->replied > 2 * window && q->ramp_tsc > g->start_tsc)
             seconds = RTE_MAX(seconds, tsc_to_seconds(last_tsc - q->ramp_tsc) * (double)q->replied /
                                            (double)(q->replied - window));

@@ -35,10 +35,10 @@ struct bench_generator_config {
 
 /* What the generator has learned about the node under test. */
 struct bench_target {
-    bool is_echo; /* it reflects frames, like testpmd in macswap mode */
+    bool is_echo; /* the target reflects frames, like testpmd in macswap mode */
     uint64_t id, word;
     uint32_t live_count;
-    bool is_in_use; /* it has other members, live or dead, or is joining */
+    bool is_in_use; /* the node has other members, live or dead, or is joining */
     char name[SL_NAME_BYTES_MAX + 1];
 };
 
@@ -51,7 +51,7 @@ struct bench_queue {
 
     /* A ring of PINGs that wait to be sent, each with all its headers. */
     uint8_t *frames;
-    uint64_t *due_tsc;       /* send time of each frame in flight, or 0; cleared by any queue */
+    uint64_t *due_tsc;       /* due time of each PING in flight; any queue clears it on a reply */
     uint64_t prepared, used; /* producer and consumer counters of the ring */
 
     /* Counts of the running trial. */
@@ -59,7 +59,7 @@ struct bench_queue {
     uint64_t ramp_tsc;                    /* closed loop: when the first window was answered */
     uint64_t reply_tsc;                   /* when the last reply came to this queue */
     struct sl_histogram **latency_ns;     /* one histogram for each second of the trial */
-    uint64_t replied __rte_cache_aligned; /* any queue adds to it, atomically */
+    uint64_t replied __rte_cache_aligned; /* replies to this queue's PINGs; updated atomically */
 };
 
 struct bench_pace {
@@ -86,7 +86,7 @@ struct bench_generator {
     /* The current part of a trial. A queue that runs out of PINGs lowers end_tsc atomically. */
     struct bench_pace pace;
     uint64_t start_tsc, end_tsc;
-    uint64_t done_tsc; /* the length of the earlier parts */
+    uint64_t done_tsc; /* TSC cycles spent in earlier parts of the trial */
     bool was_slow;     /* in some trial, the generator dropped more than the node did */
     struct bench_queue queues[BENCH_QUEUES_MAX];
 };
@@ -107,14 +107,14 @@ int bench_generator_check(struct bench_generator *g);
 
 /* PING counts. Each offered PING is either replied to, lost or missed. */
 struct bench_flow {
-    double seconds; /* until the end, or until the last reply if that came later */
+    double seconds; /* duration of the trial, extended to the last reply */
     uint64_t offered, replied, lost;
-    uint64_t missed; /* the generator's port dropped their replies */
+    uint64_t missed; /* replies that the generator's own port dropped */
     uint64_t unsent; /* due, but not offered: the port was full, or the generator too slow */
     uint64_t late;   /* offered over a millisecond after they were due */
 };
 
-/* The latency of trials. Its owner frees the histograms and `intervals`. */
+/* Latency accumulated over trials. The caller frees the histograms and `intervals`. */
 struct bench_latency {
     struct sl_histogram *all_ns;
     bool wants_intervals;
@@ -126,8 +126,10 @@ struct bench_latency {
 /* Determine the frame size and allocate the queues' rings. */
 int bench_generator_prepare(struct bench_generator *g);
 
-/* Sends PINGs for `ms`, and pauses whenever it must prepare more; pauses do not count as time.
- * Adds to `latency`, unless it is NULL. */
+/*
+ * Send PINGs for `ms` milliseconds, not counting the pauses needed to prepare more. Add the samples
+ * to `latency` unless it is NULL.
+ */
 struct bench_flow bench_generator_run(struct bench_generator *g, const struct bench_pace *pace,
                                       uint32_t ms, struct bench_latency *latency);
 

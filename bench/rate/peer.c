@@ -28,7 +28,7 @@
 
 /* ---- client ---- */
 
-#define WINDOW      256 /* more than a batch of 32, less than the socket's buffer holds */
+#define WINDOW      256 /* PINGs in flight: several batches, but within the socket buffer */
 #define BATCH       32
 #define REPLY_BYTES 256
 #define TIMEOUT_US  20000 /* pings in flight count as lost after this silence */
@@ -131,14 +131,14 @@ static uint64_t client_run(struct bench_client *client, uint32_t ms, uint64_t *e
         out = received == 0 || received > out ? 0 : out - received;
     }
     for (unsigned received; out > 0 && (received = receive_batch(client)) > 0;) {
-        replies += received; /* the responder spent its time on these too */
+        replies += received; /* count late replies, since their CPU time is included */
         out -= received < out ? received : out;
     }
     *elapsed_ns = sl_time_ns(CLOCK_MONOTONIC) - start;
     return replies;
 }
 
-/* Starts a server on `cpu`; *clock then measures its CPU time. 0 or -errno. */
+/* Start a server thread on `cpu` and store its CPU-time clock in *clock. Return 0 or -errno. */
 static int start_thread(void *(*serve)(void *), void *peer, int cpu, pthread_t *thread,
                         clockid_t *clock)
 {
@@ -255,7 +255,10 @@ void bench_kernel_peer_stop(struct bench_kernel_peer *p)
 
 /* ---- memberlist ---- */
 
-/* Relative to this program; built if Go and its package are installed. */
+/*
+ * Path of the memberlist responder, relative to this program. It is built only if Go and the
+ * memberlist package are installed.
+ */
 #define PROGRAM "bench/rate/starling-bench-memberlist"
 
 struct bench_memberlist_peer {
@@ -410,8 +413,8 @@ struct bench_node_peer {
     struct bench_client client;
     struct bench_node *node;
     struct sl_udp_socket *socket;
-    struct sl_endpoint member; /* the apparent sender */
-    rte_be32_t client_ip;      /* the loopback address, which a node refuses as a source */
+    struct sl_endpoint member; /* source address that is presented to the node */
+    rte_be32_t client_ip;      /* real source address; the node would reject it as loopback */
     rte_be16_t client_port;
     pthread_t thread;
     clockid_t clock; /* measures the server's CPU time */

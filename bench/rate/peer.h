@@ -54,7 +54,7 @@ void bench_kernel_peer_stop(struct bench_kernel_peer *peer);
 
 struct bench_memberlist_peer;
 
-/* Start memberlist, optionally with AES-128-GCM. Return NULL after printing an error. */
+/* Start memberlist, optionally with AES-128-GCM. Return NULL if it is missing or fails to start. */
 struct bench_memberlist_peer *bench_memberlist_peer_start(int cpu, bool is_sealed);
 int bench_memberlist_peer_run(struct bench_memberlist_peer *peer, uint32_t ms,
                               struct bench_peer_result *out);
@@ -70,7 +70,10 @@ struct bench_node_ping {
     struct sl_endpoint from; /* the member that pings */
 };
 
-/* Return 0, or -1 after printing an error. */
+/*
+ * Measure the node for `ms`. Return 0, or -1 if setup failed or no reply arrived. Only a setup
+ * failure prints an error.
+ */
 int bench_node_peer_run(struct bench_node *node, const struct bench_node_ping *ping, int cpu,
                         uint32_t ms, struct bench_peer_result *out);
 

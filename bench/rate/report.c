@@ -53,10 +53,10 @@ void bench_progress_end(void)
 /* ---- the search ---- */
 
 #define PDR_LOSS       0.001
-#define LOAD_STEPS     12 /* tenths of the closed-loop rate */
-#define GROW_STEPS_MAX 32 /* further steps, while there is no loss */
+#define LOAD_STEPS     12 /* initial trials, at 10% to 120% of the closed-loop rate */
+#define GROW_STEPS_MAX 32 /* maximum rate doublings while the loss stays within PDR_LOSS */
 #define BISECTIONS_MAX 10
-#define RESOLUTION     0.03 /* relative to the result */
+#define RESOLUTION     0.03 /* stop bisecting when the bounds differ by this fraction */
 
 /* Every trial of a search, sorted by offered rate. */
 struct curve {
@@ -92,7 +92,10 @@ static void bisect_rate(struct curve *c, double max_loss)
     }
 }
 
-/* Use the answered rate, because a buffer lets a short trial pass above the link's capacity. */
+/*
+ * Return the highest rate with at most `max_loss`. Cap each offered rate at the reply rate, because
+ * buffering lets a short trial pass above the link's capacity.
+ */
 static double highest_rate(const struct curve *c, double max_loss)
 {
     double best = 0;

@@ -20,9 +20,11 @@ struct bench_trial_result {
 /* Runs one trial at this rate. */
 typedef struct bench_trial_result (*bench_trial_fn)(void *context, double pps);
 
-/* Searches around `pps`, the rate in a closed loop. Returns an object with "ndr_pps" and "pdr_pps",
- * the highest rates with a loss of 0 and of 0.1 %, and with "load": pairs of an offered and an
- * answered rate. `trial_ms` only describes the trials. */
+/*
+ * Search for the NDR and PDR, starting from the closed-loop rate `pps`. Return a JSON object with
+ * "ndr_pps" (no loss), "pdr_pps" (up to 0.1% loss) and "load", a list of offered and replied rates.
+ * `trial_ms` is only copied to the result.
+ */
 json_t *bench_search(bench_trial_fn trial, void *context, double pps, uint32_t trial_ms);
 
 /* Adds "latency_at_pps", and "latency": pairs of a percentile and nanoseconds. */
@@ -88,7 +90,7 @@ uint64_t bench_rdtsc_overhead(void);
 
 struct bench_spread bench_summarize(const double *values, uint32_t count);
 
-/* Returns an empty histogram of nanoseconds, for free(). Exits if there is no memory. */
+/* Allocate an empty latency histogram, to be released with free(). Abort if out of memory. */
 struct sl_histogram *bench_histogram_create(void);
 
 __END_DECLS

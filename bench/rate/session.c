@@ -42,7 +42,10 @@ static int choose_lcores(unsigned lcores, char *out, size_t out_bytes)
     return -1;
 }
 
-/* EAL quotes the device arguments in some errors. It flushes the stream after each message. */
+/*
+ * Copy EAL's log to stderr without secrets, because some errors quote the device arguments. EAL
+ * flushes after each message, so a secret is not split across calls.
+ */
 static ssize_t write_redacted(void *cookie, const char *text, size_t size)
 {
     char line[1024];

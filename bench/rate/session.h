@@ -11,8 +11,8 @@
 __BEGIN_DECLS
 
 /*
- * Initialize EAL and register this thread with RCU, offline. *hugepages is cleared if none are
- * available. Return 0, or -1 after printing an error.
+ * Initialize EAL and register this thread with RCU, offline. *hugepages is cleared if too few are
+ * free. Return 0, or -1 after printing an error.
  */
 int bench_session_start(char **argv, const struct bench_load *load, bool *hugepages);
 
@@ -24,7 +24,7 @@ void bench_json_print(json_t *object);
 /* ---- EAL ---- */
 
 struct bench_eal {
-    unsigned lcores;    /* each on a CPU of its own, the last ones that this process may use */
+    unsigned lcores;    /* number of lcores, pinned to the highest available CPUs */
     uint32_t memory_mb; /* memory for DPDK */
     const char *device; /* EAL argument for the only device to probe, or NULL */
 };

@@ -8,8 +8,10 @@
 
 __BEGIN_DECLS
 
-/* Bytes of a packet. The 32 bytes before them must be readable too: they are its headers and
- * headroom. */
+/*
+ * A range of a packet to checksum. The 32 bytes before it (headers or headroom) must be readable,
+ * because the last vector load may start there.
+ */
 struct bench_span {
     const uint8_t *at;
     uint32_t bytes;

@@ -45,7 +45,7 @@ struct bench_worker {
     struct sl_worker *core;   /* the daemon's worker */
     struct rte_mempool *pool; /* holds the frames */
     struct bench_frames frames;
-    struct bench_senders senders;          /* if frames are sealed */
+    struct bench_senders senders;          /* unused if encryption is off */
     struct bench_keys baseline_keys;       /* sender keys for the baseline responder */
     uint64_t records_filled, bytes_filled; /* totals of the frames enqueued so far */
     uint64_t frames_filled;
@@ -58,7 +58,7 @@ struct bench_node {
     struct bench_members members;
     struct sl_config config;
     struct sl_net net;
-    struct bench_sealing sealing; /* if frames are sealed */
+    struct bench_sealing sealing; /* unused if encryption is off */
     struct rte_mempool *packets;  /* TX pool of the engine */
     struct bench_wire wire;
     bench_sums_fn sums; /* checksum function of the baseline responder */
@@ -91,7 +91,7 @@ uint32_t bench_worker_fill(struct bench_worker *worker, uint32_t count, bool red
 /* Free the packets that the node has sent. */
 void bench_worker_drain(struct bench_worker *worker);
 
-/* Packets that the node dropped or could not handle so far, for all reasons. */
+/* Return the sum of all workers' drop counters. */
 uint64_t bench_node_drops(const struct bench_node *node);
 
 /* A responder handles one burst, and returns its number of packets. */

@@ -30,21 +30,26 @@ enum bench_side {
     BENCH_SIDES
 };
 
-/* Rates of all workers together, for each trial; then totals of all trials. A ratio is the node's
- * rate divided by that side's. */
+/*
+ * Closed-loop results. `pps` is the rate of all workers together, per responder and trial, and
+ * `ratio` is the node's rate divided by that responder's. The other fields cover all trials.
+ */
 struct bench_closed_loop_result {
     double pps[BENCH_SIDES][BENCH_TRIALS_MAX]; /* 0 if the side was not measured */
     double ratio[BENCH_SIDES][BENCH_TRIALS_MAX];
     uint32_t trials;
     double records_per_frame, bytes_per_frame;
     uint64_t drops;                  /* frames dropped by any responder */
-    uint64_t reasons[SL_DROP_COUNT]; /* the node's drops */
+    uint64_t reasons[SL_DROP_COUNT]; /* the node's drops, by reason */
     uint64_t frames;                 /* frames handled by all responders */
     double predicted;                /* fraction of the PINGs that the fast path handled */
 };
 
-/* Worker 0 is the calling thread, which must be the main lcore, registered with RCU and online.
-   `clear` may be NULL. Return 0, or -1 after printing an error. */
+/*
+ * Run the closed-loop trials. The calling thread acts as worker 0; it must be the main lcore,
+ * registered with RCU and online. `clear` is an unencrypted node to compare with, or NULL. Return
+ * 0, or -1 on failure.
+ */
 int bench_trial_run(struct bench_node *node, struct bench_node *clear,
                     const struct bench_trials *trials, struct bench_closed_loop_result *out);
 
@@ -53,7 +58,7 @@ int bench_trial_run(struct bench_node *node, struct bench_node *clear,
 struct bench_open_loop_result {
     uint64_t offered; /* frames due */
     uint64_t lost;
-    double seconds;     /* until the last reply */
+    double seconds;     /* virtual time until the last frame was handled */
     uint64_t disturbed; /* number of preempted bursts */
 };
 

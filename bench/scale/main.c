@@ -32,7 +32,7 @@
 #define TICK_NS     100000ull /* all times are multiples of this */
 #define TICKS_PER_S 10000u
 #define CRASH_TICK  1000u
-#define DELAY_TICKS 4u /* a frame takes this long, and up to two ticks more */
+#define DELAY_TICKS 4u /* one-way delay, plus up to two ticks of jitter */
 #define COLD_BYTES  40ull
 
 static uint32_t member_count = 130000, engine_count, crash_count = 1, duration_ms = 60000, seed = 1;
@@ -137,11 +137,11 @@ static void shift_frame(uint8_t *frame, uint32_t bytes, uint32_t copy)
 /* ---- time and the network ---- */
 
 struct node {
-    struct sl_lane *lane; /* the start of its memory */
+    struct sl_lane *lane; /* also the start of the node's memory */
     struct sl_engine *engine;
     struct pieces pieces;
     uint32_t wake_tick;
-    uint32_t second, bytes; /* what it has sent and received in that second */
+    uint32_t second, bytes; /* the current second, and the bytes sent and received in it */
 };
 
 /* A frame arrival, or a timer if `bytes` is 0. */
@@ -152,7 +152,7 @@ struct event {
 };
 
 static struct node *nodes, *node; /* all nodes, and the one that is running */
-static struct event **calendar;   /* a list for each tick */
+static struct event **calendar;   /* list of pending events for each tick */
 static uint32_t tick, survivors;  /* engines with an index of `survivors` or more crash */
 static uint32_t *knowers;         /* for each member, the survivors that know of its death */
 static struct sl_prng prng;
@@ -291,7 +291,7 @@ static void receive_frame(const struct event *e)
 
 static struct sl_config config;
 static size_t own_bytes, array_bytes; /* a node's memory has its lane and engine, then the arrays */
-static uint8_t *region;               /* the memory of all nodes; NULL if the cluster is folded */
+static uint8_t *region;               /* region that all nodes time-share; NULL with --fold */
 
 static void switch_to_node(uint32_t number)
 {
@@ -325,7 +325,9 @@ static void init_config(bool is_whole)
     array_bytes = arrays.used_bytes;
 }
 
-/* `memory` has been zeroed, or holds another new engine. */
+/*
+ * Create a member's engine in `memory`, which must be zeroed or hold another newly created engine.
+ */
 static struct sl_engine *create_engine(uint32_t member, uint8_t *memory)
 {
     static const struct sl_host host = {.alloc_buffer = alloc_frame,

@@ -10,7 +10,9 @@
 #include "bench/sim/language/scenario_lines.h"
 #include "lib/gossip/items/items.h"
 
-/* Resident bytes on each node, rounded down: its engine, a member in its view, and a key. */
+/*
+ * Low estimates of a node's resident bytes: for its engine, per member in its view, and per kv key.
+ */
 #define ENGINE_BYTES (64u << 10)
 #define MEMBER_BYTES 32u
 #define KEY_BYTES    32u

@@ -7,8 +7,11 @@
 
 #define PAGE_BYTES 4096ul
 
-/* Huge pages save TLB misses, but make every reserved byte resident. A node without item stores
- * uses most of its memory and stays below this size. Stores reserve far more than they touch. */
+/*
+ * Largest private region that uses huge pages. Huge pages save TLB misses, but make every reserved
+ * byte resident. A node without item stores uses most of its region and stays below this size,
+ * whereas item stores reserve far more than they touch.
+ */
 #define DENSE_BYTES_MAX (256ul << 10)
 
 static size_t round_up_to_page(size_t bytes)
@@ -24,7 +27,7 @@ static void *map_private(void *at, size_t bytes, int file)
     void *memory = mmap(at, bytes, PROT_READ | PROT_WRITE, flags, file, 0);
     if (memory == MAP_FAILED)
         return NULL;
-    madvise(memory, bytes, MADV_NOHUGEPAGE); /* the system's default may be "always" */
+    madvise(memory, bytes, MADV_NOHUGEPAGE); /* transparent huge pages may be on by default */
     return memory;
 }
 

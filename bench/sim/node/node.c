@@ -30,8 +30,10 @@ static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
     return true;
 }
 
-/* Returns the bytes of a frame that serve aggregates: its samples, or the whole frame if it carries
- * nothing else. */
+/*
+ * Return how many bytes of a frame to attribute to aggregation: those of its samples, or the whole
+ * frame if it carries only a summary and samples.
+ */
 static uint32_t sample_bytes(const uint8_t *frame, uint32_t length_bytes)
 {
     const uint8_t *at = frame + SL_HEADER_BYTES, *end = frame + length_bytes;
@@ -111,7 +113,10 @@ static struct sl_host node_host(struct sim_node *node)
 
 /* ---- start and stop ---- */
 
-/* How long the join limit applies to a stopped node, because replies to it are still in flight. */
+/*
+ * How long the join bandwidth limit still applies after a joining node stops, because replies to it
+ * are still in flight.
+ */
 #define LAST_REPLIES_NS 2000000000u
 
 /* Record the node's new state word and update the ground-truth view hash. */
@@ -150,7 +155,10 @@ const struct sl_engine *sim_node_engine_at(const struct sim_world *w, uint32_t n
                                       sim_node_engine_offset());
 }
 
-/* A zone without running nodes looks partitioned until zone_timeout has passed. */
+/*
+ * Add `more` to the number of running nodes in the node's zone. If none is left, record a blackout,
+ * because an empty zone looks partitioned until zone_timeout has passed.
+ */
 static void update_zone_count(const struct sim_node *node, int more)
 {
     struct sim_world *w = node->world;
@@ -546,7 +554,10 @@ static void process_backlog(struct sim_node *node, uint32_t max)
         process_packet(node, packet);
 }
 
-/* Step the engine and report any RX overflow, which it cannot infer from the time. */
+/*
+ * Step the engine and report any RX overflow to it. Unlike a pause, an overflow cannot be inferred
+ * from the clock.
+ */
 static void step_and_report_overflow(struct sim_node *node)
 {
     sim_node_step(node, NULL);
@@ -593,8 +604,10 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
         return;
     }
     if (node->state == SIM_NODE_PAUSED || node->is_starved) {
-        /* A starved node's packet is metered at its next poll, when it is known whether the node
-         * refuses it. */
+        /*
+         * Count a paused node's packet now. Count a starved node's packet at its next poll, because
+         * rejected packets are exempt from the bandwidth limit.
+         */
         packet->is_metered = node->state == SIM_NODE_PAUSED;
         if (packet->is_metered && packet->side == SIM_SIDE_NONE)
             sim_node_count_bytes(node, packet->length_bytes, w->scenario->has_adversary);
@@ -704,6 +717,6 @@ void sim_node_drift(struct sim_node *node, int32_t ppm)
     node->drift_from_ns = node->world->now_ns;
     node->drift_ppm = ppm;
     if (node->state == SIM_NODE_UP)
-        sim_node_step(node, NULL); /* its deadline has changed */
+        sim_node_step(node, NULL); /* reschedule the wakeup for the new clock rate */
     sim_bfd_run_timers(node);
 }

@@ -31,11 +31,11 @@ enum sim_task { SIM_TASK_NONE, SIM_TASK_START, SIM_TASK_RESUME };
 /* A node's latest drain or maintenance announcement. */
 struct sim_away {
     enum sl_service service;
-    bool is_known; /* all running nodes have received it */
+    bool is_known; /* all running nodes have received the announcement */
     uint64_t word, until_ns;
 };
 
-/* The fields that every event uses come first. */
+/* The fields before item_hash are used for every event, and the event loop prefetches them. */
 struct sim_node {
     struct sim_timer wake; /* timer for the engine's next deadline */
     uint64_t deadline_ns;
@@ -44,7 +44,7 @@ struct sim_node {
     struct sim_world *world;
     enum sim_node_state state;
     uint32_t number;
-    uint64_t word; /* its own word after the last step */
+    uint64_t word; /* the node's own state word after the last step */
     uint64_t started_ns;
     uint64_t join_limit_until_ns; /* end of the join bandwidth limit; SIM_NEVER while joining */
     struct sim_byte_window meter; /* TX and RX bytes; also counts RX while the node is down */
@@ -55,9 +55,9 @@ struct sim_node {
     bool has_tags;                         /* it started with the scenario's tags */
     uint32_t sent;                         /* frames sent in the current step */
     uint32_t spare_bytes;                  /* bytes sent from ECMP ports in the current step */
-    uint8_t unplugged, reported_unplugged; /* a bit for each plane without a link */
+    uint8_t unplugged, reported_unplugged; /* bitmasks of planes whose link is down */
 
-    uint64_t item_hash; /* its contribution to the world's true_hash */
+    uint64_t item_hash; /* this node's contribution to the world's true_hash */
     enum sim_task task;
     struct sim_timer task_timer;
     struct sl_counters *counters;
@@ -75,7 +75,10 @@ struct sim_node {
     uint32_t start_count;                 /* number of starts */
     uint64_t joined_ns;                   /* when it last joined; SIM_NEVER while joining */
     uint64_t down_ns, paused_ns, resumed_ns;
-    /* Until this time, declaring it dead is not a false positive: it was unresponsive too long. */
+    /*
+     * The node was unresponsive for too long, so declaring it dead before this time is not a false
+     * positive.
+     */
     uint64_t exempt_until_ns;
     uint64_t issued;         /* highest state word in any generation */
     uint64_t partition_word; /* highest state word declared dead because of a partition */
@@ -91,7 +94,7 @@ struct sim_node {
     /* The latest anti-entropy session. sync_began_ns is 0 once it has ended. */
     uint64_t sync_number, sync_began_ns;
     uint8_t moves;   /* how often its address has changed */
-    bool moves_next; /* it moves at its next start, into next_zone */
+    bool moves_next; /* change the address, and the zone to next_zone, at the next start */
     uint32_t next_zone;
     int64_t clock_s;                     /* wall clock offset */
     int32_t drift_ppm;                   /* how much faster its clock runs */

@@ -15,8 +15,11 @@ static void add_member(struct sim_saved_state *state, struct sl_endpoint endpoin
         state->members[state->member_count++] = endpoint;
 }
 
-/* The daemon lists members in the order in which it met them, so the seeds usually come first. It
- * keeps old addresses until it needs the space. */
+/*
+ * Save the live members in node order, which approximates the daemon's order of discovery because
+ * the seeds usually come first. Like the daemon, fill any remaining space with previously saved
+ * addresses.
+ */
 void sim_saved_state_store(struct sim_node *node)
 {
     const struct sim_world *w = node->world;

@@ -9,7 +9,7 @@
 #include "bench/sim/report/results.h"
 #include "lib/api/macros.h"
 
-/* Latencies from events of one kind until viewers knew of them. */
+/* The times that observing nodes needed to learn of the incidents of one kind. */
 struct pool {
     uint64_t *after_ns;
     uint64_t count, capacity;
@@ -34,7 +34,7 @@ static void collect_incident_latencies(struct pool *p, const struct sim_world *w
         uint8_t *is_counted = &counts[n->observations[i].viewer];
         if (*is_counted)
             add_latency(p, n->observations[i].at_ns - n->at_ns);
-        *is_counted = 0; /* a viewer may see the same death twice */
+        *is_counted = 0; /* count each observing node only once */
     }
 }
 

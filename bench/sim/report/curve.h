@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Convergence curves: the fraction of viewers that know of an incident, over time. */
+/*
+ * Convergence curves: the fraction of viewers (observing nodes) that know of an incident, over
+ * time.
+ */
 #include <stdio.h>
 
 #include "bench/sim/world/world.h"
 
 __BEGIN_DECLS
 
-#define SIM_CURVE_POINTS 400 /* more than a screen shows */
+#define SIM_CURVE_POINTS 400 /* maximum points per curve; enough for a smooth plot */
 
 enum sim_curve_kind {
     SIM_CURVE_DEATHS,  /* viewers that have detected a crash */
@@ -24,25 +27,27 @@ struct sim_point {
 
 struct sim_curve {
     uint64_t events; /* number of incidents; 1 for SIM_CURVE_VIEWS */
-    uint64_t total;  /* pairs of an event and a viewer */
+    uint64_t total;  /* number of observations that corresponds to 100% */
     uint32_t count;
     struct sim_point points[SIM_CURVE_POINTS];
 };
 
 const char *sim_curve_name(enum sim_curve_kind kind);
 
-/* Returns false if the run had nothing of this kind. */
+/* Build the curve of the given kind. Return false if it has no points. */
 bool sim_curve_make(const struct sim_world *world, enum sim_curve_kind kind,
                     struct sim_curve *curve);
 /* Returns the share, in millionths, that is reached by `after_ns`. */
 uint32_t sim_curve_at(const struct sim_curve *curve, uint64_t after_ns);
 
-/* Returns, sorted, the time from each crash until `millionths` of its viewers knew of it. Crashes
- * that never reached that share are left out. The caller frees. */
+/*
+ * Return a sorted array of the times from each crash until `millionths` of the observing nodes knew
+ * of it. Crashes that never reached that share are left out. The caller frees the array.
+ */
 uint64_t *sim_detection_latencies(const struct sim_world *world, uint32_t millionths,
                                   uint32_t *count);
 
-/* Print the first available curve as a bar chart. */
+/* Print the first nonempty curve of deaths, updates or joins as a bar chart. */
 void sim_curve_print(const struct sim_world *world, FILE *out);
 
 __END_DECLS

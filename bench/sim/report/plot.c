@@ -40,7 +40,10 @@ static void close_or_exit(FILE *file, const char *name)
         err(1, "%s", name);
 }
 
-/* In gnuplot's single quotes only the quote itself is special. */
+/*
+ * Write a single-quoted gnuplot string. The only character to escape is the quote, which is
+ * doubled.
+ */
 static void write_quoted(FILE *out, const char *text)
 {
     fputc('\'', out);

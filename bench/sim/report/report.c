@@ -108,7 +108,7 @@ bool sim_report_text(struct sim_world *w, const struct sim_cost *cost, FILE *out
     return good;
 }
 
-/* The time of an event that never came is null. */
+/* Convert a value to JSON. A duration of SIM_NEVER becomes null. */
 static json_t *json_value(enum sim_unit unit, uint64_t value)
 {
     if (unit == SIM_UNIT_NS && value == SIM_NEVER)

@@ -215,7 +215,9 @@ bool sim_expect_is_lower_bound(const struct sim_expect *x)
            (x->kind == SIM_EXPECT_EQUAL && x->has_moment);
 }
 
-/* Measures from the first viewer's report on, instead of from the crash. */
+/*
+ * Make each latency relative to the first detection of its crash, instead of to the crash itself.
+ */
 static void subtract_first_detection(const struct sim_world *w, const struct sim_expect *x,
                                      uint64_t *values, uint32_t count)
 {

@@ -8,7 +8,10 @@ __BEGIN_DECLS
 /* Compute the final metrics. Call this once, after the run. */
 void sim_world_finish(struct sim_world *world);
 
-/* Measures an expectation on a finished run: a latency, or the metric. Returns whether it held. */
+/*
+ * Evaluate an expectation on a finished run, and store the observed value in *measured. Return true
+ * if the expectation held.
+ */
 bool sim_expect_evaluate(struct sim_world *world, const struct sim_expect *expect,
                          uint64_t *measured);
 
@@ -19,8 +22,10 @@ bool sim_expect_is_lower_bound(const struct sim_expect *expect);
 
 const char *sim_compare_text(enum sim_compare compare);
 
-/* The latencies of an expectation with a percentile, SIM_NEVER included, so that those of many runs
- * can be pooled; NULL if it measures none. The caller frees. */
+/*
+ * Return the raw latencies behind a percentile expectation, including SIM_NEVER values, so that
+ * several runs can be combined. Return NULL for other expectations. The caller frees the array.
+ */
 uint64_t *sim_world_latencies(const struct sim_world *world, const struct sim_expect *expect,
                               uint32_t *count);
 

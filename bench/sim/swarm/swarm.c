@@ -31,8 +31,10 @@
  * on the machine's load. */
 #define HANGS_S 300
 
-/* "expect views equal at 100% within 65s" becomes "views equal at 100%", because a smaller case may
-   have another bound. */
+/*
+ * Name a failed expectation by its text without the deadline, which can change during minimization.
+ * For example, "expect views equal at 100% within 65s" becomes "views equal at 100%".
+ */
 static void name_expectation(const struct sim_expect *x, char *what, size_t what_bytes)
 {
     const char *text = x->text + strlen("expect ");
@@ -164,7 +166,7 @@ static bool try_candidate(struct shrinking *s, const struct sim_draft *smaller)
     return false;
 }
 
-/* ---- steps; each returns whether it made the best draft smaller ---- */
+/* ---- minimization steps; each returns true if it made the best draft smaller ---- */
 
 static bool shrink_nodes(struct shrinking *s, uint32_t of, uint32_t in)
 {
@@ -300,7 +302,7 @@ static bool try_without_healing(struct shrinking *s)
     return s->best->settles && try_candidate(s, &draft);
 }
 
-/* Removes all time before the first event. */
+/* Shift the timeline so that the first action runs after one second. */
 static bool shrink_initial_delay(struct shrinking *s)
 {
     struct sim_draft draft = *s->best;
@@ -513,7 +515,10 @@ static void write_case(const struct sim_draft *draft, const struct sim_verdict *
         err(1, "%s", file);
 }
 
-/* Find or create the entry for this kind of failure. */
+/*
+ * Find or create the entry for this kind of failure. If the table is full, return a dummy entry
+ * that is neither minimized nor summarized.
+ */
 static struct sim_failure_kind *get_failure_kind(struct sim_swarm *swarm, const char *what)
 {
     static struct sim_failure_kind beyond = {.failures = 1};
@@ -532,8 +537,10 @@ static void make_case_path(const struct request *r, uint64_t seed, const char *s
         errx(2, "--out: path is too long");
 }
 
-/* Prints one line per failure with the command that repeats it, and shrinks the first of each
- * kind. */
+/*
+ * Save a failed scenario and print the command that reproduces it. Minimize the scenario if it is
+ * the first failure of its kind.
+ */
 static void report_failure(struct sim_swarm *swarm, const struct request *r,
                            struct sim_draft *draft, const struct sim_verdict *verdict)
 {

@@ -20,8 +20,10 @@ __BEGIN_DECLS
 #define SIM_DRAFT_NODES_MIN  4 /* events may name n1 to n4 */
 #define SIM_DRAFT_TEXT_BYTES 8192
 
-/* A line of the timeline. It names only zones, shares and n1 to n4, so that it stays valid with
-   fewer nodes. */
+/*
+ * One action of a draft. To stay valid when minimization removes nodes, actions avoid naming nodes
+ * beyond n4, except in adversary drafts, whose size is fixed.
+ */
 struct sim_draft_event {
     uint64_t at_ms, every_ms, until_ms; /* every_ms is 0 for a one-time action */
     char what[72];
@@ -47,8 +49,8 @@ struct sim_draft {
     bool decides_policies; /* an authority issues policy records */
     uint32_t zone_count, zone_nodes[SIM_DRAFT_ZONES_MAX];
     uint32_t joiners; /* nodes that join during the run */
-    uint32_t unused;  /* highest-numbered nodes, which never start */
-    /* If not 0, the seeds are this many of the first nodes, and all unused nodes. */
+    uint32_t unused;  /* number of nodes at the end of the list that never start */
+    /* If nonzero, the seed nodes are the first `live_seeds` nodes plus all unused nodes. */
     uint32_t live_seeds;
     uint32_t merge_timeout_ms; /* argument of `merge within`, or 0 to omit the statement */
     uint64_t join_at_ms, join_over_ms;
@@ -61,7 +63,7 @@ struct sim_draft {
     struct sim_draft_event events[SIM_DRAFT_EVENTS_MAX];
     uint64_t faults_ms; /* how long the faults last */
     bool is_mild;       /* faults are within the profile's limits, so false deaths are errors */
-    bool settles;       /* heals and waits for the views to agree */
+    bool settles;       /* heal all faults at the end and require the views to converge */
 };
 
 /* Generate a draft deterministically from a seed. */
@@ -92,21 +94,21 @@ void sim_swarm_run_scenario(const char *text, struct sim_verdict *verdict);
 /* Minimize a failing draft for up to `limit_ms`, preserving its failure. Update the verdict. */
 void sim_swarm_shrink(struct sim_draft *draft, struct sim_verdict *verdict, uint64_t limit_ms);
 
-/* Findings of a swarm so far. */
+/* ---- accumulated results of the `swarm` command ---- */
 #define SIM_KINDS_MAX 32 /* distinct failures to minimize and summarize */
 
 struct sim_failure_kind {
-    struct sim_verdict verdict; /* the verdict of the shrunk case */
+    struct sim_verdict verdict; /* result of the minimized scenario */
     uint64_t seed, failures;    /* the first failing seed, and the number of failures */
-    char file[PATH_MAX];        /* the file of the shrunk case */
+    char file[PATH_MAX];        /* path of the minimized scenario */
 };
 
 struct sim_swarm {
     const char *program; /* argv[0] */
     uint64_t first_seed, seeds, failures, events, wall_ms;
     uint64_t verb_seeds[64]; /* number of seeds that used each verb */
-    uint64_t *settled_ns;    /* per seed that settled */
-    uint64_t *detected_ns;   /* per seed that measured a crash */
+    uint64_t *settled_ns;    /* convergence time of each seed that converged */
+    uint64_t *detected_ns;   /* detection time of each seed that measured a crash */
     uint32_t settled_count, detected_count, kind_count;
     struct sim_failure_kind kinds[SIM_KINDS_MAX];
 };

@@ -124,7 +124,7 @@ static void gen_node_loss(struct generator *d)
                selectors[random_between(d, 0, 5)]);
 }
 
-/* One set of nodes has several faults, one after the other. */
+/* Give one set of nodes packet loss, and then possibly crash and restart the same nodes. */
 static void gen_bad_nodes(struct generator *d)
 {
     uint64_t max = d->draft->is_mild ? d->limits->loss_percent / 2 : 90;
@@ -164,7 +164,7 @@ static void gen_delays(struct generator *d)
                    random_between(d, 100, max_us), random_between(d, 0, max_us / 10));
 }
 
-/* A bad crystal is off by 0.01 %. */
+/* Add clock drift of 0.01% to 0.09%. For comparison, a bad crystal is off by 0.01%. */
 static void gen_drift(struct generator *d)
 {
     add_action(d, random_fault_time(d, 0), "drift 20%% by 0.0%" PRIu64 "%% %s",
@@ -180,7 +180,7 @@ static void gen_forged(struct generator *d)
                senders[random_between(d, 0, 1)]);
 }
 
-/* The node returns at another address, maybe before any other node has missed it. */
+/* Restart a node at another address, possibly before any peer has detected its crash. */
 static void gen_move(struct generator *d)
 {
     uint64_t at_ms = random_fault_time(d, 2000);
@@ -248,7 +248,10 @@ static void gen_corruption(struct generator *d)
                random_between(d, 1, d->draft->is_mild ? 1 : 5));
 }
 
-/* A pair of nodes loses everything for a while, but others do not, so helpers reach the target. */
+/*
+ * Add burst loss. Bursts are independent for each pair of nodes, so indirect probes usually still
+ * reach the target.
+ */
 static void gen_bursts(struct generator *d)
 {
     bool mild = d->draft->is_mild;
@@ -257,7 +260,7 @@ static void gen_bursts(struct generator *d)
                random_between(d, 1, mild ? 1 : 10), random_between(d, 1, max_ms));
 }
 
-/* The minimum MTU still fits one long record. */
+/* Limit the path MTU. Even the lowest value fits one long record. */
 static void gen_mtu(struct generator *d)
 {
     add_action(d, random_fault_time(d, 0), "mtu %" PRIu64, random_between(d, 300, 1400));
@@ -383,7 +386,10 @@ static void gen_repeated_partitions(struct generator *d)
     repeat_last_action(d, each_ms, 0);
 }
 
-/* Not used in mild drafts: without ECMP ports, a node has only one flow to each peer. */
+/*
+ * Blackhole a share of the flows. Skip this in mild drafts, which allow no false deaths, because a
+ * node without ECMP ports has only one flow to each peer.
+ */
 static void gen_flows(struct generator *d)
 {
     if (!d->draft->is_mild)
@@ -454,7 +460,7 @@ static void gen_freeze(struct generator *d)
         add_action(d, random_fault_time(d, long_ms), "freeze owners for %" PRIu64 "ms", long_ms);
 }
 
-/* Repeat the change, because the voters reject it shortly after they start. */
+/* Change the voter list. Repeat the proposal, because voters that have just started reject it. */
 static void gen_voter_change(struct generator *d)
 {
     add_statement(d, "voters n1-n4");
@@ -802,7 +808,9 @@ static void gen_background_faults(struct generator *d)
                    random_between(d, 10, 60));
 }
 
-/* Also write after the attacks have ended, to reveal lasting damage. */
+/*
+ * Generate kv writes and user events. Some follow the end of the attacks, to reveal lasting damage.
+ */
 static void gen_workload(struct generator *d)
 {
     const uint64_t end_ms = d->draft->faults_ms;

@@ -53,7 +53,10 @@ static void crash_and_restart(struct generator *g, const char *selector)
     add_after(g, random_between(g, 100, 2000), "restart crashed");
 }
 
-/* Nobody suspects a member in maintenance, so recovery cannot rely on failure detection. */
+/*
+ * Restart all seed nodes, sometimes during maintenance. A member in maintenance is not suspected,
+ * so recovery then cannot rely on failure detection.
+ */
 static void restart_all_seeds(struct generator *g)
 {
     static const char *const seeds[] = {"n1", "n1-n2", "n1-n3"};
@@ -69,14 +72,20 @@ static void restart_some_nodes(struct generator *g)
     crash_and_restart(g, selector[random_between(g, 0, SL_COUNT_OF(selector) - 1)]);
 }
 
-/* The others have no reason to contact a seed that left, so it must find them itself. */
+/*
+ * Make a seed node leave and restart. Peers have no reason to contact a member that left, so the
+ * seed must find them itself.
+ */
 static void restart_seed_gracefully(struct generator *g)
 {
     add_after(g, 0, "leave n1");
     add_after(g, random_between(g, 2000, 4000), "restart n1");
 }
 
-/* Like an embedded node, n4 cannot read the store, so only its peers can inform it. */
+/*
+ * Revoke n4 and later allow it again. Like an embedded node, n4 cannot read the authority's store,
+ * so it must learn of the change from its peers.
+ */
 static void revoke_and_allow(struct generator *g)
 {
     g->draft->decides_policies = true;

@@ -126,7 +126,10 @@ static uint64_t last_replay_ms(const struct sim_draft *draft)
     return draft->faults_ms + longest_ms;
 }
 
-/* Heals only what was broken, so that a small draft is a small file. */
+/*
+ * Write the actions that end the faults. To keep minimized scenarios short, write only those that
+ * the draft needs.
+ */
 static void write_healing(struct page *p, const struct sim_draft *draft)
 {
     static const struct {
@@ -142,7 +145,7 @@ static void write_healing(struct page *p, const struct sim_draft *draft)
         {"flows", "flows 0%"},
         {"cut", "heal"},
         {"crash", "restart n1-n3"}, /* joiners must find their seeds */
-        /* The store may have lost its last decision before any node read it. */
+        /* Repeat `allow`, because a restore may have dropped it before any node read it. */
         {"revoke n2", "allow n2"},
         {"revoke n4", "allow n4"},
         {"unfit", "fit n1-n4"},
@@ -203,7 +206,10 @@ static void write_failover_expectations(struct page *p, const struct sim_draft *
         append_text(p, "expect groups_unserved == 0\nexpect groups_doubled == 0\n");
 }
 
-/* The bound depends on the settings, which only the language's parser knows. */
+/*
+ * Parse the scenario to compute its convergence deadline, which depends on its settings. Return
+ * false if parsing fails.
+ */
 static bool get_convergence_deadline(const char *text, uint64_t *ms)
 {
     char errbuf[SIM_ERRBUF_SIZE];
@@ -223,7 +229,10 @@ bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYT
     write_topology(&page, draft);
     if (page.full || !get_convergence_deadline(text, &wait_ms))
         return false;
-    /* Signatures do not protect the counters of gossip. */
+    /*
+     * Wait for forgeries to lose their effect. This applies even with signing if TX counters are
+     * attacked, because signatures do not cover them.
+     */
     if (draft->adversary == SIM_ADVERSARY_KEY || has_action(draft, "lie n4 about counters"))
         wait_ms += SIM_FORGERIES_ECHO_NS / MS;
     append_text(&page, "seed %" PRIu64 "\n", draft->run_seed);

@@ -16,7 +16,10 @@ bool sim_connectivity_is_full(const struct sim_world *w)
     return sim_network_is_healthy(&w->network);
 }
 
-/* A view can still list an earlier process of the member, especially one in maintenance. */
+/*
+ * Return true if `viewer` considers the member's current generation alive. A view can still list an
+ * earlier generation, especially of a member in maintenance.
+ */
 static bool knows_current_generation(const struct sim_node *viewer, const struct sim_node *member)
 {
     const uint64_t id = viewer->world->directory.entries[member->number].id;
@@ -30,7 +33,10 @@ static bool has_run_for(const struct sim_node *node, uint64_t duration_ns)
            node->world->now_ns - node->started_ns >= duration_ns;
 }
 
-/* Every node knows the seeds, so one running seed connects them all. */
+/*
+ * Return true if nothing prevents the running nodes from forming one cluster. Every node knows the
+ * seeds, so one running seed is enough.
+ */
 static bool can_merge(const struct sim_world *w)
 {
     bool has_seed = false;

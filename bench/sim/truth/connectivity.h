@@ -9,7 +9,10 @@ __BEGIN_DECLS
 struct sim_node;
 struct sim_world;
 
-/** Return whether all running nodes can reach each other, with at most 1% loss. */
+/**
+ * Return true if no path has a fault beyond 1% loss, and no node is paused, unplugged or
+ * misadvertised. Clogged, starved and revoked nodes are not considered.
+ */
 bool sim_connectivity_is_full(const struct sim_world *world);
 
 /** Check that connected nodes have merged, and that unreachable members are down. */

@@ -15,7 +15,10 @@
 /* A TTL is relative on the wire, so rounding shortens it and network delay extends it. */
 #define TTL_EARLY_TOLERANCE_MS 100
 #define TTL_LATE_TOLERANCE_MS  1000
-/* A node cannot know how long a record waited in its queue, which it drains within this time. */
+/*
+ * Skip the late-expiry check for this long after a pause, while the node drains its RX queue. The
+ * node cannot know how long a record has waited there.
+ */
 #define QUEUE_DRAIN_NS         SL_SECOND_NS
 
 static int compare_u32(const void *a, const void *b)
@@ -67,7 +70,10 @@ void sim_items_destroy(struct sim_items *items)
 
 /* ---- all versions that were ever written, found by id ---- */
 
-/* Ids are hashes already. */
+/*
+ * Return the cell that holds `id`, or the empty cell for it. IDs are already hashes, so their low
+ * bits serve as the index.
+ */
 static uint32_t *find_index_cell(const struct sim_items *items, uint64_t id)
 {
     uint32_t mask = items->index_cells - 1, cell = (uint32_t)id & mask;
@@ -245,7 +251,10 @@ static void update_coverage(struct sim_world *w, uint32_t number)
             sim_world_ns(w) - v->at_ns;
 }
 
-/* Count a node as a holder of version `word`, and of the open versions that it skipped. */
+/*
+ * Count a node as a holder of version `word`. Also count it for the versions that it skipped,
+ * unless those have already reached all coverage thresholds.
+ */
 static void add_holder(struct sim_world *w, const struct sim_item *item, uint64_t before,
                        uint64_t word)
 {
@@ -494,7 +503,7 @@ void sim_items_event(struct sim_node *viewer, const struct sl_event *event)
                          is_duplicate);
 }
 
-/* If more than half of the hashes are equal, one pass finds that hash (Boyer and Moore 1981). */
+/* The first pass finds the majority hash (Boyer-Moore vote), and the second counts its nodes. */
 uint32_t sim_count_kv_converged(const struct sim_world *w, uint32_t *total)
 {
     *total = 0;

@@ -25,11 +25,11 @@ struct sl_event;
 
 struct sim_version {
     uint64_t word;  /* version word as the originator wrote it */
-    uint64_t at_ns; /* since the start */
+    uint64_t at_ns; /* time of the write, since the start of the run */
     struct sl_items_cold *cold;
     uint32_t item;
     uint32_t earlier; /* index of the previous version, or SIM_VERSION_NONE */
-    uint32_t held;    /* running nodes that hold this version or, while it is open, a later one */
+    uint32_t held; /* running nodes that have it (or a newer version, while coverage is measured) */
     /* Number of coverage thresholds reached. A version is open until it has reached all. */
     uint32_t reached;
     uint64_t prior_tx_ns; /* total_tx_ns at the time of the write, minus the backlog */
@@ -37,7 +37,7 @@ struct sim_version {
 
 struct sim_item {
     uint64_t id;
-    uint32_t latest;     /* its latest version */
+    uint32_t latest;     /* index of the highest version */
     uint32_t originator; /* node that writes the item */
     uint32_t live;       /* running nodes that hold it, not deleted */
     uint32_t voided_by;  /* manifest version that invalidated it, or SIM_VERSION_NONE */
@@ -54,19 +54,19 @@ struct sim_items {
     /* Coverage thresholds (ppm of the running nodes) to measure, in ascending order. */
     uint32_t *shares;
     uint32_t share_count;
-    uint32_t first_open;     /* versions before it are closed */
+    uint32_t first_open;     /* all earlier versions have reached every coverage threshold */
     uint32_t seen_up;        /* number of running nodes at the last sample */
     uint64_t total_tx_ns;    /* time needed to gossip all writes within the bandwidth limit */
     uint64_t backlog_end_ns; /* when that backlog will have drained */
 };
 
-/* Exits if out of memory, as later growth does. */
+/* Exit the process if memory runs out, now or when the tables grow. */
 void sim_items_create(struct sim_world *world);
 void sim_items_destroy(struct sim_items *items);
 
 /* The callbacks by which a node's engine finds records and reports which it holds. */
 struct sl_items_shared sim_items_shared(const struct sim_scenario *scenario, struct sim_node *node);
-/* Forgets what a stopping node holds. */
+/* Remove a stopping node from the holder counts of its items. */
 void sim_items_stop(struct sim_node *node);
 /* Reevaluate the coverage of open versions after the number of running nodes changes. */
 void sim_items_sample(struct sim_world *world);
@@ -104,16 +104,23 @@ void sim_estimates_sample(struct sim_world *world);
 void sim_estimates_finish(struct sim_world *world);
 
 /*
- * Return the time that each write by the selected nodes needed to reach the given coverage. Skip
- * writes that expired or were deleted first. The caller frees the array.
+ * Return the time that each write by the selected nodes needed to reach the given coverage, or
+ * SIM_NEVER. Skip rejected writes. Also skip those that never reached the coverage and have a TTL
+ * or were deleted. The caller frees the array.
  */
 uint64_t *sim_state_latencies(const struct sim_world *world, const struct sim_pick *selector,
                               uint32_t millionths, uint32_t *count);
 /* Return a percentile of the time that user events needed to reach 99% of the nodes. */
 uint64_t sim_event_percentile(const struct sim_world *world, uint32_t percentile);
-/* Keys whose latest version some node lacks, though it has had time to get it. */
+/*
+ * Count the keys whose latest version some node lacks, although it has had time to receive it. Keys
+ * with a TTL and keys of stopped originators are not counted.
+ */
 uint64_t sim_count_lost_keys(const struct sim_world *world);
-/* Count the keys of stopped originators on whose version the surviving nodes disagree. */
+/*
+ * Count the keys of stopped originators on whose version the surviving nodes disagree. Deleted keys
+ * and keys with a TTL are not counted.
+ */
 uint64_t sim_count_diverged_keys(const struct sim_world *world);
 /* Return true if the node did not report the event although it was running and reachable. */
 bool sim_event_is_missed(const struct sim_world *world, const struct sim_item *event,

@@ -10,7 +10,10 @@ struct sim_node;
 /** Start timing the join of a node that is about to start. */
 void sim_joins_begin(struct sim_node *node);
 
-/** Record how long a leaving node's unfinished join lasted, so that only a stuck one is late. */
+/**
+ * Stop timing the unfinished join of a leaving node. The time so far counts as the join time, so
+ * the node misses a deadline only if it was stuck.
+ */
 void sim_joins_cancel(struct sim_node *node);
 
 __END_DECLS

@@ -99,7 +99,10 @@ static bool is_path_partitioned(const struct sim_world *w, uint32_t from, uint32
     return path->is_partitioned || is_recent;
 }
 
-/* A node may learn late that a revocation was lifted, if the relays cannot reach the store. */
+/*
+ * Return true if `node` still treats `member` as revoked. A node may learn late that a revocation
+ * was lifted, if the relays cannot reach the authority's store.
+ */
 static bool is_still_denied(const struct sim_world *w, uint32_t node, uint32_t member)
 {
     return w->nodes[node].state != SIM_NODE_DOWN &&
@@ -107,8 +110,8 @@ static bool is_still_denied(const struct sim_world *w, uint32_t node, uint32_t m
 }
 
 /*
- * Also true shortly after a partition heals, while its DEAD records are still being gossiped. A
- * revocation counts as a partition.
+ * Return true if two nodes are partitioned, or were so recently that the resulting DEAD records are
+ * still being gossiped. A revocation counts as a partition.
  */
 static bool are_partitioned(const struct sim_world *w, uint32_t a, uint32_t b)
 {
@@ -239,7 +242,10 @@ static void handle_member_dead(struct sim_world *w, const struct sim_node *viewe
     }
 }
 
-/* A viewer that learns a later update has also learned the ones before it. */
+/*
+ * Record an observation for each update that this event covers. A node that learns of an update has
+ * implicitly learned of the earlier ones.
+ */
 static void record_observed_updates(struct sim_world *w, const struct sim_node *viewer,
                                     const struct sim_node *member, const struct sl_event *event)
 {
@@ -281,12 +287,12 @@ static void handle_policy_event(struct sim_world *w, const struct sim_node *view
         sim_record_observation(&all[member->revocation], sim_world_ns(w), viewer->number);
     else if (!sim_was_unrevoked(w, member->number))
         sim_metric_add(w, SIM_METRIC_unrevoked, 1);
-    /* the viewer only now lifted the revocation */
+    /* This node has only now lifted the revocation, so extend the grace period. */
     else if (!sim_is_revoked(w, member->number))
         w->authority.refused_until_ns[member->number] = w->now_ns + sim_fault_aftermath_ns(w);
 }
 
-/* Returns the highest word of the member that can exist. */
+/* Return the highest state word that was issued or forged under the member's name. */
 static uint64_t max_issued_word(const struct sim_node *member)
 {
     const struct sim_node *other = sim_node_namesake(member);
@@ -350,14 +356,14 @@ static void handle_member_change(struct sim_world *w, const struct sim_node *vie
     record_observed_updates(w, viewer, member, event);
 }
 
-/* A viewer outside the zone reports that the zone is gone, or back. */
+/* Record a node's report that another zone is unreachable, or reachable again. */
 static void handle_zone_event(struct sim_world *w, const struct sim_node *viewer,
                               const struct sl_event *event)
 {
     bool gone = event->type == SL_EVENT_ZONE_UNREACHABLE;
     struct sim_incident_list *list =
         &w->watch.incidents[gone ? SIM_INCIDENT_UNREACHABLE : SIM_INCIDENT_REACHABLE];
-    if (event->cold == NULL) /* the viewer has forgotten all members of that zone */
+    if (event->cold == NULL) /* the reporting node has reaped all members of that zone */
         return;
     uint32_t zone = w->directory.entries[sim_directory_find(&w->directory, event->cold->id)].zone;
     sim_metric_add(w, gone ? SIM_METRIC_unreachable_seen : SIM_METRIC_reachable_seen, 1);

@@ -18,7 +18,7 @@ struct sim_world;
 struct sim_planes {
     uint64_t broken_ns, recovered_ns; /* times of the last plane failure and recovery */
     uint32_t broken;                  /* a bit for each plane that has had a fault */
-    struct sim_times down, up;        /* latencies from those times to the events */
+    struct sim_times down, up;        /* time from a plane's failure or recovery to each report */
     struct {
         struct sim_node *from; /* NULL unless a plane was blocked for one pair of nodes */
         uint64_t to_id, blocked_ns, moved_ns;
@@ -29,7 +29,7 @@ struct sim_planes {
 
 /* Record a plane failure or recovery. */
 void sim_planes_record_action(struct sim_world *world, const struct sim_action *action);
-/* Reports the node's links to its engine. */
+/* Report the link state of each network plane to the node's engine. */
 void sim_planes_report_links(struct sim_node *node);
 /* After each step, check whether the blocked pair has switched to the other plane. */
 void sim_planes_watch_pair(struct sim_world *world);
@@ -43,8 +43,9 @@ void sim_oracle_handle_event(struct sim_world *world, struct sim_node *viewer,
                              const struct sl_event *event);
 
 /*
- * Return how long the viewer has had to learn that this generation ended, or 0 if the check does
- * not apply. Results within the grace period are upper bounds.
+ * Return how long node `viewer` has had to learn that the generation in `word` ended, or 0 if the
+ * check does not apply. A result within the grace period may be too high, because blackouts are
+ * subtracted only from longer times.
  */
 uint64_t sim_time_since_generation_end(const struct sim_world *world, uint32_t viewer,
                                        uint32_t member, uint64_t word);

@@ -48,7 +48,10 @@ static bool are_partitioned(const struct sim_world *w, uint32_t a, uint32_t b)
            sim_path_between_nodes(&w->network.segments, b, a)->is_partitioned;
 }
 
-/* Others refuse what a revoked node sends, and send it nothing. */
+/*
+ * Return true if the member or either sync partner is revoked. Peers neither accept frames from a
+ * revoked node nor send it any.
+ */
 static bool involves_revoked_node(const struct sim_world *w, const struct sim_repair *r,
                                   uint32_t member)
 {
@@ -145,7 +148,10 @@ static bool loses_long_frames(const struct sim_world *w, uint32_t from, uint32_t
     return mtu != 0 && mtu < w->scenario->options.config.frame_bytes;
 }
 
-/* A joining node limits provisional members, so it may reject some even if its table has space. */
+/*
+ * Return true if the node may reject new members: its table has overflowed, or it is still joining
+ * and therefore limits provisional members.
+ */
 static bool refuses_members(const struct sim_node *node)
 {
     return node->was_full || node->joined_ns == SIM_NEVER;
@@ -207,6 +213,6 @@ void sim_repairs_check_termination(struct sim_world *w)
             node->sync_began_ns = w->now_ns;
         else if (is_over || !sim_check_sync_duration(&w->invariants, sim_world_ns(w), i,
                                                      w->now_ns - node->sync_began_ns, bound_ns))
-            node->sync_began_ns = 0; /* reported once */
+            node->sync_began_ns = 0; /* stop checking, so that a violation is reported only once */
     }
 }

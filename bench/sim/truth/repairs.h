@@ -19,9 +19,9 @@ struct sim_repair {
     uint32_t start_count,
         peer_start_count;        /* start counts, to detect a restart during the session */
     uint64_t number;             /* the node's sequence number for this session */
-    uint64_t failed;             /* its sessions that had failed before this one */
+    uint64_t failed;             /* the node's syncs_failed counter when the session began */
     uint64_t began_ns, ended_ns; /* ended_ns is 0 while the session is running */
-    uint32_t count;              /* members that differed */
+    uint32_t count;              /* number of members on which the two views differed */
     uint32_t members[SIM_REPAIR_MEMBERS_MAX];
 };
 

@@ -12,7 +12,7 @@ struct sim_world;
 struct sim_node;
 struct sl_event;
 
-/* A running member that a viewer currently considers dead. */
+/* A running member that an observing node (the viewer) currently considers dead. */
 struct sim_false_death {
     uint64_t at_ns;
     uint32_t viewer, member;
@@ -24,7 +24,7 @@ struct sim_tally {
     bool is_sampled;             /* the `at TIME` sample has been recorded */
     uint16_t *pairs;             /* counts indexed by viewer * nodes + member */
     struct sim_false_death *now; /* false deaths that have not been corrected yet */
-    uint64_t *lasted_ns;         /* durations of the corrected ones */
+    uint64_t *lasted_ns;         /* durations of the false deaths that were corrected */
     uint32_t now_count, now_capacity, lasted_count, lasted_capacity;
 };
 

@@ -45,7 +45,10 @@ static bool has_tags(const struct sim_node *viewer, const struct sim_node *membe
     return true;
 }
 
-/* A forged claim lists no tags, so an unsigned cluster has none to wait for. */
+/*
+ * Return true if nodes may have accepted a forged ALIVE record for the member's current generation.
+ * Such a record lists no tags, so the member can be reported up without them.
+ */
 static bool has_forged_claim(const struct sim_node *member)
 {
     return !member->world->scenario->signs_claims &&
@@ -161,7 +164,7 @@ static void check_visible_state(struct sim_world *w, bool is_second)
 
 /* ---- sampling ---- */
 
-#define CHECK_EVERY 10 /* samples between two checks */
+#define CHECK_EVERY 10 /* samples between the expensive checks (one second) */
 
 static const struct sl_view *node_view(const struct sim_world *w, uint32_t node)
 {
@@ -251,7 +254,10 @@ static uint64_t live_incarnation(const struct sl_view *view, uint64_t id)
     return sl_word_is_live(word) ? sl_word_incarnation(word) : 0;
 }
 
-/* The view hash covers contents, and an adversary can issue two claims with one incarnation. */
+/*
+ * Return true if two views agree on a member's live incarnation and identity. The view hash covers
+ * both, and an adversary can issue different ALIVE records with one incarnation.
+ */
 static bool have_same_claim(const struct sl_view *a, const struct sl_view *b, uint64_t id)
 {
     const uint64_t incarnation = live_incarnation(a, id);

@@ -18,10 +18,12 @@ struct sim_world;
 
 /* ---- prefetching ---- */
 
-/* How many ticks ahead data is prefetched; the second prefetch uses what the first has loaded. A
- * tick of a busy cluster takes some microseconds, a load from memory a tenth of a microsecond. */
+/*
+ * Prefetch distances in ticks. The second stage follows pointers that the first has loaded. A tick
+ * of a busy cluster takes a few microseconds, and a load from memory about 0.1 us.
+ */
 #define NODES_AHEAD 8 /* the packet, the node, its engine and its lane */
-#define DEEP_AHEAD  4 /* what these point to */
+#define DEEP_AHEAD  4 /* the data that the engine points to */
 
 static void prefetch_range(const void *from, size_t bytes)
 {
@@ -29,7 +31,7 @@ static void prefetch_range(const void *from, size_t bytes)
         __builtin_prefetch((const char *)from + at);
 }
 
-/* A node's number alone gives the addresses of its lane, counters and engine. */
+/* Prefetch a node's state. All addresses follow from the node's index, so nothing is read first. */
 static void prefetch_node(const struct sim_world *w, const struct sim_due *due)
 {
     const struct sim_node *node = &w->nodes[due->owner];

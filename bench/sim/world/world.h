@@ -41,7 +41,7 @@ enum sim_timer_kind { SIM_TIMER_PACKET, SIM_TIMER_WAKE, SIM_TIMER_TASK, SIM_TIME
 
 /* A pending action on one node, from a statement that is staggered with `over TIME`. */
 struct sim_staggered_action {
-    uint64_t at_ns; /* since the start */
+    uint64_t at_ns; /* due time, since the start of the run */
     uint32_t node;
     enum sim_verb verb;
 };
@@ -66,11 +66,14 @@ struct sim_world {
     uint64_t healed_ns;              /* when a partition last healed, or 0 */
     uint64_t disturbed_ns;           /* end of the last fault other than node churn */
     uint64_t disconnected_ns;        /* latest sample at which the nodes were unable to merge */
-    /* Set if any path between the two zones is partitioned. */
+    /*
+     * Set at [a][b], for b <= a, if any path between the two zones is partitioned or loses at least
+     * half of its packets.
+     */
     bool is_partitioned[SIM_ZONES_MAX][SIM_ZONES_MAX];
-    uint32_t zone_up[SIM_ZONES_MAX];        /* running nodes in each zone */
-    struct sl_prng prng;                    /* for the timeline, and for nodes' seeds */
-    uint64_t *action_due_ns;                /* next run time of each action, or SIM_NEVER */
+    uint32_t zone_up[SIM_ZONES_MAX]; /* running nodes in each zone */
+    struct sl_prng prng;             /* randomness for actions, sampling and the engines' secrets */
+    uint64_t *action_due_ns;         /* next run time of each action, or SIM_NEVER */
     struct sim_staggered_action *staggered; /* in the order of time */
     uint32_t staggered_count, staggered_capacity;
     uint64_t next_action_ns;
@@ -80,9 +83,9 @@ struct sim_world {
     uint64_t true_hash; /* view hash that a correct view would have */
     uint32_t up_count;
     uint64_t node_ns;        /* total uptime of all nodes that stopped */
-    uint64_t bytes, packets; /* sent and received */
+    uint64_t bytes, packets; /* totals sent and received by all nodes */
     uint64_t state_bytes;    /* bytes of kv and event gossip sent */
-    uint64_t sample_bytes;   /* sent for aggregates */
+    uint64_t sample_bytes;   /* bytes of aggregation samples sent */
     struct sim_readings readings;
     struct sim_fastprobe_oracle fastprobe;
     struct sim_planes planes;
@@ -122,8 +125,9 @@ static inline uint64_t sim_world_ns(const struct sim_world *world)
 }
 
 /*
- * Return true if the adversary can create accepted records for this member: for itself, for any
- * member if signing is off, and for unused names if there is no authority.
+ * Return true if an adversary that sends arbitrary frames can create accepted records for this
+ * member: for itself, for any member if signing is off, and for unused names if keys are not
+ * certified.
  */
 static inline bool sim_world_may_be_forged(const struct sim_world *world, uint32_t member)
 {
