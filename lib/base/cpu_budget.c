@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/base/cpu_budget.h"
 
-/* An idle budget saves up this long. A longer time absorbs larger bursts of honest updates, but
- * lets the start of a flood delay the frames that are queued behind it for longer. */
+/*
+ * Maximum time for which an idle budget accumulates credit. A longer time absorbs larger bursts of
+ * legitimate updates, but lets the start of a flood delay other frames for longer.
+ */
 #define BURST_NS 200000000ull
 
 #define SENDER_BURST_NS (BURST_NS * SL_CPU_SENDER_PARTS / 2)

@@ -20,7 +20,7 @@ __BEGIN_DECLS
 /* Only the senders with the most debt are tracked. At most four can stay at their limit. */
 #define SL_CPU_BUDGET_SENDERS 8
 
-/* Three compromised members leave a quarter of a budget to the others. */
+/* One sender may use 1/4 of a budget's rate, so three compromised members cannot exhaust it. */
 #define SL_CPU_SENDER_PARTS 4
 
 /* Percent of a core for all unvalidated senders together, and for each class of members. */
@@ -55,7 +55,7 @@ bool sl_cpu_has_reserve(struct sl_cpu_account account, uint64_t now_ns, uint64_t
 /** Charge @p cost_ns of CPU time to the sender and to the whole budget. */
 void sl_cpu_charge(struct sl_cpu_account account, uint64_t now_ns, uint64_t cost_ns);
 
-/** Return the unused part of an earlier charge. */
+/** Credit the unused part of an earlier charge back to the sender and to the whole budget. */
 void sl_cpu_refund(struct sl_cpu_account account, uint64_t cost_ns);
 
 __END_DECLS

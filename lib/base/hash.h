@@ -53,8 +53,8 @@ uint64_t sl_derive_id(const struct sl_cluster *cluster, enum sl_hash_domain doma
 uint64_t sl_member_id(const struct sl_cluster *cluster, const char *name, size_t name_bytes);
 
 /*
- * Hash an item's ID and version. Adding the content hash gives the full item hash. The view hash is
- * the sum of these over all live members, so it can be updated in O(1).
+ * Hash an item's ID and version. The full item hash is this value plus the item's content hash. The
+ * view hash is the sum of the full hashes of all live members, so it can be updated in O(1).
  */
 uint64_t sl_item_hash(const struct sl_cluster *cluster, uint64_t id, uint64_t incarnation);
 

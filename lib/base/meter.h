@@ -43,7 +43,10 @@ static inline void sl_meter_rotate(struct sl_meter *meter, uint64_t now_ns)
     meter->end_ns = (number + 1) * SL_METER_INTERVAL_NS;
 }
 
-/* This runs for every packet, so avoid the division until an interval ends. */
+/*
+ * Slide the window to `now_ns`. This runs for every packet, so it divides only when an interval has
+ * ended.
+ */
 static inline void sl_meter_advance(struct sl_meter *meter, uint64_t now_ns)
 {
     if (__builtin_expect(now_ns >= meter->end_ns, 0))

@@ -19,7 +19,7 @@ struct sl_metric {
     uint64_t value;
 };
 
-/* Read the engine's metrics. Those that the caller maintains are set to 0. Thread-safe. */
+/* Read the engine's metrics into `stats` and zero all other fields. Thread-safe. */
 void sl_metrics_read(const struct sl_engine *engine, struct sl_node_stats *stats);
 
 /* Return one of the engine's histograms, or NULL if the engine does not maintain it. */

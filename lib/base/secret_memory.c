@@ -5,12 +5,18 @@
 #include <string.h>
 #include <sys/mman.h>
 
-/* Covers HKDF and Ed25519, including the registers that the dynamic linker saves below them. */
+/*
+ * Stack depth to wipe, in bytes. It covers the stack frames of HKDF and Ed25519, and the registers
+ * that the dynamic linker saves below them.
+ */
 #define SCRUB_STACK_BYTES 8192
 
 void sl_wipe_on_fork(void *mapping, size_t bytes)
 {
-    /* Some sandboxes lack MADV_WIPEONFORK. A child that faults is safer than a reused nonce. */
+    /*
+     * Some sandboxes lack MADV_WIPEONFORK, so fall back to not inheriting the mapping. A child that
+     * crashes is safer than one that reuses a nonce.
+     */
     if (madvise(mapping, bytes, MADV_WIPEONFORK) != 0)
         madvise(mapping, bytes, MADV_DONTFORK);
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Memory for keys. It is excluded from core dumps, reads as zeros in a forked child, and is locked
- * into RAM if the resource limit allows. Unused pages take no space. Thread-safe. */
+/*
+ * Memory for keys. It is excluded from core dumps, hidden from forked children, and locked into RAM
+ * if the resource limit allows. Unused pages take no space. Thread-safe.
+ */
 #include <stddef.h>
 #include <sys/cdefs.h>
 
@@ -18,7 +20,10 @@ int sl_secret_memory_alloc(struct sl_secret_memory *memory, size_t bytes);
 /** Unmap the memory, if any. The descriptor may itself be stored in that memory. */
 void sl_secret_memory_free(struct sl_secret_memory *memory);
 
-/** Make a private anonymous mapping read as zeros in forked children. */
+/**
+ * Make a private anonymous mapping read as zeros in forked children. If the kernel does not support
+ * that, children do not inherit the mapping at all.
+ */
 void sl_wipe_on_fork(void *mapping, size_t bytes);
 
 /**

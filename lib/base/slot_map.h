@@ -15,7 +15,7 @@ __BEGIN_DECLS
 struct sl_slot_map {
     uint32_t *heads; /* first entry of each chain */
     uint32_t *nexts; /* per entry: next entry in its chain or in the free list */
-    uint32_t *slots; /* per entry: its slot */
+    uint32_t *slots; /* per entry: the member slot that is its key */
     uint32_t head_mask;
     uint32_t capacity;
     uint32_t count;

@@ -40,8 +40,11 @@ static void exercise_key(const struct sl_aead *aead, struct sl_aead_key *key)
     }
 }
 
-/* Only the first access to a fresh page faults. PROT_NONE would need a SIGSEGV handler, which a
- * library must not install, and systemd's usual syscall filter forbids mincore(). */
+/*
+ * Return whether the page has never been accessed, by checking that reading it causes a minor
+ * fault. A PROT_NONE page would need a SIGSEGV handler, which a library must not install, and
+ * systemd's usual syscall filter forbids mincore().
+ */
 static __attribute__((noinline)) bool is_page_untouched(const volatile uint8_t *page)
 {
     struct rusage before = {0}, after = {0};

@@ -46,7 +46,7 @@ struct sl_association {
      */
     uint16_t key_id;
     uint8_t lane;
-    bool is_far_future : 1; /* far-future key epoch */
+    bool is_far_future : 1; /* see SL_KEY_EPOCH_AHEAD_S */
     bool is_recent : 1;     /* reference bit for clock eviction */
     uint32_t slot;          /* index into `replays` and `keys`; slot_count if none is assigned */
 };
@@ -55,7 +55,7 @@ struct sl_association {
 struct sl_derived_key {
     uint8_t raw[SL_AEAD_KEY_BYTES_MAX];
     uint32_t epoch;  /* the entry is stale unless this is the table's key_epoch */
-    uint16_t key_id; /* of the group key, or 0 if the entry is empty */
+    uint16_t key_id; /* group key ID, or 0 if the entry is empty */
 };
 
 /*
@@ -104,8 +104,11 @@ static inline struct sl_derived_key *sl_association_derived_key(const struct sl_
     return table->derived != NULL ? &table->derived[a - table->entries] : NULL;
 }
 
-/* The hash is a keyed folded multiply, because SipHash is too slow for every packet. A second
- * multiplication maps the hash to any number of buckets (Lemire 2019). */
+/*
+ * Return the index of the first entry in one of the sender's two buckets (`which` is 0 or 1). The
+ * hash is a keyed folded multiply, because SipHash is too slow for every packet. A second
+ * multiplication maps the hash to any number of buckets (Lemire 2019).
+ */
 static inline uint32_t sl_association_bucket(const struct sl_associations *table,
                                              uint64_t sender_id, uint8_t lane, uint32_t which)
 {
@@ -155,8 +158,8 @@ bool sl_associations_is_counter_plausible(const struct sl_associations *table,
                                           const struct sl_header *header);
 
 /*
- * Create an association for a frame. This may move another association or evict an idle one, which
- * invalidates earlier lookup results.
+ * Create an association for a frame. This may move or evict another association, which invalidates
+ * earlier lookup results.
  */
 struct sl_association *sl_associations_add(struct sl_associations *table,
                                            const struct sl_header *header);

@@ -2,8 +2,9 @@
 #include "lib/crypto/seal/key_epoch.h"
 
 /*
- * Two key epochs with the same counters differ only in their salt. A holder of the group key can
- * control `entropy` and the counters, so the salt is keyed with a node-local secret.
+ * Publish a new key epoch with a fresh salt. Two epochs with the same counters differ only in their
+ * salt. The salt is keyed with a node-local secret, because a holder of the group key can control
+ * `entropy` and the counters.
  */
 static void start_epoch(struct sl_seal_node *node, struct sl_key_epoch current, uint32_t count_from,
                         uint64_t entropy)
@@ -43,10 +44,11 @@ void sl_key_epoch_handle_old_counter(struct sl_seal_node *node, uint64_t lane_co
 }
 
 /*
- * Rate-limit resets from the far future with exponential backoff. Each reset can reuse counters,
- * and a salt collision becomes likely after 2^32 of them.
+ * Return whether the TX counters may be reset from a far-future key epoch now. If so, double the
+ * wait before the next reset: each reset can reuse counters, and a salt collision becomes likely
+ * after 2^32 resets.
  */
-static bool allow_counter_reset(struct sl_seal_node *node, uint64_t now_s)
+static bool try_acquire_counter_reset(struct sl_seal_node *node, uint64_t now_s)
 {
     if (now_s < __atomic_load_n(&node->next_reset_s, __ATOMIC_RELAXED))
         return false;
@@ -61,11 +63,14 @@ void sl_key_epoch_handle_excessive_counter(struct sl_seal_node *node, uint64_t l
     const struct sl_key_epoch current = sl_key_epoch_load(node);
     if (current.count_from > now_s + SL_KEY_EPOCH_AHEAD_S &&
         exceeds_tx_counter(node, lane_counter) &&
-        (node->pairs == NULL || allow_counter_reset(node, now_s)))
+        (node->pairs == NULL || try_acquire_counter_reset(node, now_s)))
         start_epoch(node, current, sl_key_epoch_initial(now_s).count_from, entropy);
 }
 
-/* A larger change between two calls is a clock step rather than slewing. */
+/*
+ * If the offset between the wall clock and the monotonic clock changes by more than this between
+ * two checks, the wall clock was stepped rather than slewed.
+ */
 #define CLOCK_JUMP_US 100000
 
 void sl_key_epoch_check_clock_jump(struct sl_seal_node *node, uint64_t zero_us)

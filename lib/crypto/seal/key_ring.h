@@ -54,7 +54,7 @@ bool sl_key_ring_equal(const struct sl_key_ring *a, const struct sl_key_ring *b)
 void sl_key_ring_prepare_successor(struct sl_key_ring *next, const struct sl_key_ring *ring,
                                    uint64_t now_ns);
 
-/* Return the key fingerprints that the node advertises in its claim. */
+/* Return the key fingerprints that the node advertises in its ALIVE record. */
 struct sl_key_info sl_key_ring_fingerprints(const struct sl_key_ring *ring);
 
 /*

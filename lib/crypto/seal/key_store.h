@@ -18,7 +18,7 @@ struct sl_key_store {
     struct sl_key_ring file_ring;   /* owned by the thread that reads the key file */
     struct sl_retire_ticket ticket; /* pending while lanes may still read the spare ring */
 
-    /* Only after sl_key_store_open_lane(). */
+    /* The fields below are valid only after sl_key_store_open_lane(). */
     struct sl_secret_memory lane_memory;
     struct sl_pairs pairs;
     struct sl_seal seal;

@@ -27,7 +27,7 @@ struct sl_pairs {
     struct sl_pair *entries;
     uint32_t bucket_mask;
     uint32_t next_victim;
-    uint32_t changes; /* counts replaced secrets; lanes load it relaxed */
+    uint32_t changes; /* number of times that a cached peer's secret changed; load with acquire */
     /*
      * Direct-mapped set of peer IDs that lanes have requested. A collision overwrites the earlier
      * request, which the lane repeats on its next miss.

@@ -286,8 +286,11 @@ static const struct sl_derived_key *find_derived_key(const struct candidate *c)
                                                                                          : NULL;
 }
 
-/* Opens a frame of a sender that has lost its slot. Only a frequent sender, which needs a replay
- * window, gets one again. Rare senders would merely evict each other. */
+/*
+ * Decrypt a frame whose expanded key was evicted, using the cached raw key. Cache the expanded key
+ * again only if the counter is close enough to the previous one to need a replay bitmap. Infrequent
+ * senders would merely evict each other.
+ */
 static __attribute__((noinline)) enum sl_drop
 open_with_derived_key(struct sl_seal *s, const struct candidate *c,
                       const struct sl_derived_key *key)
@@ -307,10 +310,12 @@ open_with_derived_key(struct sl_seal *s, const struct candidate *c,
 }
 
 /*
- * Return whether a frame with an old counter may be decrypted. Anyone can replay such frames, so
- * neither one captured frame nor one sender may exhaust the lane's budget: a member restored from a
- * snapshot reuses nonces until it receives an OLD_COUNTER. Probes have their own quota, because
- * most other frames do not get that reply.
+ * Return whether a frame with an old counter may be decrypted, and if so, charge it to the lane's
+ * budget and the sender's quota.
+ *
+ * A member restored from a snapshot reuses nonces until it receives an OLD_COUNTER reply, so
+ * replays of one frame or of one sender's frames must not exhaust the budget. Probes have a
+ * separate quota, because most other frames do not get that reply.
  */
 static bool charge_old_frame(struct sl_seal *s, const struct sl_header *header)
 {

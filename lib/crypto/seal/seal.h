@@ -72,10 +72,13 @@ static inline uint64_t sl_key_epoch_salt(const struct sl_seal_node *node, struct
 #define SL_OLD_QUOTAS       128 /* senders are hashed into this many quotas */
 #define SL_OLD_QUOTA_FRAMES 4
 
-/* The old counters of one sender that were opened during one period. */
+/*
+ * Per-sender limit on decrypting frames whose counter failed the replay check. It records the
+ * counters that were already tried in the current period.
+ */
 struct sl_old_quota {
     uint32_t period, count;
-    uint32_t counters[SL_OLD_QUOTA_FRAMES]; /* low 32 bits */
+    uint32_t counters[SL_OLD_QUOTA_FRAMES]; /* low 32 bits of each counter */
 };
 
 struct sl_seal {
@@ -86,12 +89,12 @@ struct sl_seal {
 
     /* The inputs from which the current TX keys were derived. */
     uint64_t epoch_salt;
-    uint64_t boot_salt; /* on the wire */
+    uint64_t boot_salt; /* salt sent in each frame header */
     uint64_t ring_number;
     uint32_t epoch_start, key_number;
     struct sl_aead_key *tx_key;    /* expanded key for frames under the group key */
     struct sl_aead_key *trial_key; /* scratch key for a frame that is not authenticated yet */
-    uint8_t *trial_raw;            /* the same key before expansion */
+    uint8_t *trial_raw;            /* trial_key before key expansion */
 
     struct sl_associations rx_sas;
     uint64_t rx_ring_number; /* version of the ring that the cached RX keys came from */
@@ -106,7 +109,7 @@ struct sl_seal {
      * the CPU cost of a replay flood.
      */
     uint32_t old_frame_budget;
-    uint32_t old_period; /* the lane advances it, which renews all quotas */
+    uint32_t old_period; /* current quota period; incrementing it resets old_quotas */
     struct sl_old_quota *old_quotas;
 };
 
@@ -145,9 +148,11 @@ static inline void sl_seal_refresh_pairs(struct sl_seal *seal)
 }
 
 /*
- * Encrypt frames in place, setting their lane, counter, and boot salt. A frame with a to_id falls
- * back to the group key if the pairwise secret is missing, or if it is a PING with
- * SL_PROBE_HAS_PAIR_KEY. Call inside an RCU read-side critical section.
+ * Encrypt frames in place, setting their lane, counter, and boot salt. Call inside an RCU read-side
+ * critical section.
+ *
+ * A frame with a to_id falls back to the group key if the pairwise secret is missing; the payload
+ * of a private message is then erased. A PING with SL_PROBE_HAS_PAIR_KEY always uses the group key.
  */
 void sl_seal_encrypt_burst(struct sl_seal *seal, struct sl_sealed *frames, uint32_t count);
 
@@ -155,8 +160,8 @@ void sl_seal_encrypt_burst(struct sl_seal *seal, struct sl_sealed *frames, uint3
 void sl_seal_encrypt(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes, uint64_t to_id);
 
 /*
- * Return whether this lane has received a frame under the pairwise key from the peer's given key
- * epoch, which proves that the peer has that key.
+ * Return whether this lane's cache shows that the peer has used the pairwise key in the key epoch
+ * that `boot_salt` identifies. This proves that the peer has derived the key.
  */
 bool sl_seal_peer_has_pair_key(const struct sl_seal *seal, uint64_t member_id, uint64_t boot_salt);
 

@@ -118,9 +118,9 @@ static uint64_t get_author_id(const uint8_t *record, uint32_t length)
 }
 
 /*
- * In permissive mode, remove the signature of an author whose key is unknown. This happens when the
- * author's claim was relayed by a member that does not sign, which drops the key. Returns the new
- * length, or 0 if the signature must be verified.
+ * In permissive mode, remove the signature of an author whose key is unknown. The key is lost when
+ * a member with signing disabled relays the author's ALIVE record. Returns the new length, or 0 if
+ * the signature must be verified.
  */
 static uint32_t strip_unverifiable_signature(const struct sl_sign_check *c, uint8_t *record,
                                              uint32_t length)
@@ -155,7 +155,10 @@ static bool verify_item(struct sl_sign_check *c, uint64_t wall_us, uint8_t *reco
     return sl_state_record_clamp_ttl(record, &r, wall_us);
 }
 
-/* Reject deletions, TTLs, and manifests, because each of them could undo a revocation. */
+/*
+ * Verify a policy record with the authority's key. Reject deletions, TTLs, and manifests, because
+ * each of them could undo a revocation.
+ */
 static bool verify_policy_record(struct sl_sign_check *c, const uint8_t *record, uint32_t length)
 {
     struct sl_state_record r;

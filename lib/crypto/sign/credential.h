@@ -26,8 +26,8 @@ __BEGIN_DECLS
 #define SL_CREDENTIAL_ERRBUF_SIZE 512  /* fits any error message */
 
 enum sl_credential_kind {
-    SL_CREDENTIAL_NODE_KEY,      /* private */
-    SL_CREDENTIAL_AUTHORITY_KEY, /* private: signs certificates */
+    SL_CREDENTIAL_NODE_KEY,      /* a node's private key */
+    SL_CREDENTIAL_AUTHORITY_KEY, /* the authority's private key */
     SL_CREDENTIAL_AUTHORITY,     /* the authority's public key, which all members have */
     SL_CREDENTIAL_CERTIFICATE,
     SL_CREDENTIAL_KINDS

@@ -46,8 +46,11 @@ static bool derive_pair_secret(struct sl_pairing *p, uint32_t slot, bool is_want
     return true;
 }
 
-/* A lane cannot tell that a secret was derived from a member's previous key, so it never requests a
- * replacement. Until there is one, neither member can open the other's frames. */
+/*
+ * Derive a new secret for one member whose public key has changed, and return whether there was
+ * one. Lanes cannot detect a stale secret, so they never request this. Until the secret is
+ * replaced, the two members cannot decrypt each other's pairwise frames.
+ */
 static bool replace_stale_secret(struct sl_pairing *p)
 {
     uint32_t slot;

@@ -146,8 +146,8 @@ static bool compare_item(struct sl_compare *c, struct peer_list *l, const struct
 }
 
 /*
- * Request the unmatched items, and return whether there were any. Tombstones are requested only if
- * this node may still consider one of them live.
+ * Write a WANT record for the peer's unmatched items, and return whether one was written. The
+ * peer's tombstones are requested only if this node may still consider one of them live.
  */
 static bool write_want(struct sl_compare *c, const struct peer_list *l, bool full)
 {

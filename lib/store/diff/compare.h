@@ -24,8 +24,8 @@ __BEGIN_DECLS
 /* Maximum number of items hashed per step, which bounds a step to about 25 us. */
 #define SL_COMPARE_WORK             1024
 /*
- * The same limit for the larger, non-member stores. Most of it is spent on bucket sums, which are
- * charged at twice their average item count.
+ * Maximum number of items hashed per step for stores other than the member table. Most of this
+ * budget is spent on bucket sums, which are charged at twice their average item count.
  */
 #define SL_COMPARE_WORK_STATE       2048
 #define SL_COMPARE_WORK_UNVALIDATED 256
@@ -71,8 +71,9 @@ bool sl_compare_write_digests(struct sl_compare *c, uint32_t depth, uint32_t buc
 bool sl_compare_write_items(struct sl_compare *c, uint32_t depth, uint32_t bucket);
 
 /*
- * Write an item's record, unless it is withheld or covered by `skip`. Returns false if the output
- * would exceed `capacity`.
+ * Write an item's record. Returns false if the output would exceed `capacity`. Returns true without
+ * writing if sl_kind.is_withheld excludes the item, or if c->skip is nonzero, in which case c->skip
+ * is decremented.
  */
 bool sl_compare_write_record(struct sl_compare *c, const struct sl_item *item, uint32_t capacity);
 

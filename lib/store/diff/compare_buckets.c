@@ -12,7 +12,7 @@
 
 /* Maximum average bucket size, in items, at which items are listed instead of summed. */
 #define LISTED_MEAN       3
-/* The same threshold when many items are expected to differ. */
+/* Replaces LISTED_MEAN when many items are expected to differ. */
 #define LISTED_MEAN_DENSE 12
 /* A bucket with more items than this is split, unless it is at the maximum depth. */
 #define LISTED_MAX        32
@@ -46,7 +46,10 @@ static uint64_t get_wire_word(const struct step *t, const struct sl_item *item)
     return item->word & ~t->c->store->config.kind->local_bits;
 }
 
-/* Deleted items have no contents to compare: one node may keep a key that another has dropped. */
+/*
+ * Return a 16-bit hash of the item's contents, or 0 for a tombstone. Tombstone contents are not
+ * comparable, because one node may keep a key that another has dropped.
+ */
 static uint16_t content_fingerprint(const struct step *t, const struct sl_item *item)
 {
     const struct sl_store *store = t->c->store;
@@ -209,7 +212,10 @@ static bool handle_items(struct step *t, const struct sl_bucket *b)
         if (at >= 0) {
             const uint8_t *entry = b->bytes + SL_BUCKET_ITEM_BYTES * (size_t)at;
             theirs = sl_be64_load(entry + 2);
-            /* Fingerprints cannot break the tie, so both peers send their record. */
+            /*
+             * Equal versions with different contents are a conflict. Fingerprints cannot determine
+             * the winner, so both peers send their record.
+             */
             is_conflict =
                 theirs == mine && sl_be16_load(entry + 10) != content_fingerprint(t, &item);
             is_wanted[at] = theirs > mine || is_conflict;

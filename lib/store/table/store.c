@@ -236,7 +236,7 @@ void sl_store_range_begin(struct sl_store_range *range, const struct sl_store *s
     range->at = range->count = 0;
 }
 
-/* The cells of a batch are contiguous, but their cold records are scattered. */
+/* Prefetch the batch's cold records, which, unlike its cells, are scattered in memory. */
 static void prefetch_batch(const struct sl_store_range *range)
 {
     const struct sl_store *store = range->store;

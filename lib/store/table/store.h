@@ -70,7 +70,7 @@ struct sl_store {
     struct sl_hash_tree tree;
     struct sl_store_config config; /* constant */
 
-    /* used by the engine only */
+    /* Writer only, except that any thread may load totals.live_count. */
     struct sl_store_totals totals __attribute__((aligned(SL_CACHE_LINE)));
     uint32_t used_slots; /* high-water mark of slot allocation */
     struct sl_retired retired;
@@ -124,10 +124,8 @@ static inline const void *sl_store_cold(const struct sl_store *store, uint32_t s
 }
 
 /**
- * Get the content hash of the item in a slot.
- *
- * Returns 0 if the store has no cold records of its own. Simulated nodes that share their records
- * cannot disagree about contents.
+ * Return the content hash of the item in a slot, or 0 if the store has no cold records or no
+ * hash_content callback. Simulated nodes that share their records need no content hashes.
  */
 static inline uint64_t sl_store_content_hash(const struct sl_store *store, uint32_t slot)
 {
@@ -151,7 +149,10 @@ static inline int sl_store_compare_content(const struct sl_store *store, uint32_
     return received_hash > stored_hash ? 1 : -1;
 }
 
-/* A typical record is shorter than a cache line, but may straddle two. */
+/*
+ * Prefetch a slot's cold record. A typical record is shorter than a cache line, but may straddle
+ * two.
+ */
 static inline void sl_store_prefetch_cold(const struct sl_store *store, uint32_t slot)
 {
     const uint8_t *cold = (const uint8_t *)sl_store_cold(store, slot);

@@ -26,7 +26,7 @@ static uint64_t home_line(const struct sl_table *table, uint64_t id)
     return sl_table_home_index(table, id) / SL_LINE_CELLS;
 }
 
-/* Returns the index of the first cell beyond the reach of a home line. */
+/* Return the index just past the last cell that can hold an item that hashes to `line`. */
 static uint64_t probe_range_end(const struct sl_table *table, uint64_t line)
 {
     return (line + 1 + __atomic_load_n(&table->reach[line], __ATOMIC_ACQUIRE)) * SL_LINE_CELLS;
@@ -34,8 +34,11 @@ static uint64_t probe_range_end(const struct sl_table *table, uint64_t line)
 
 /* ---- setup ---- */
 
-/* With linear probing, the probability of a displacement beyond k cells falls at least as fast as
- * exp(-k * (1 - load)^2 / 2). The limit makes that exponent 32, so random IDs do not overflow. */
+/*
+ * Return the maximum probe length in cells. With linear probing, the probability of a displacement
+ * beyond k cells falls at least as fast as exp(-k * (1 - load)^2 / 2). Choose k so that the
+ * exponent is -32 and random IDs do not overflow, but cap it at PROBE_LINES_MAX lines.
+ */
 static uint32_t probe_limit(uint32_t load_percent)
 {
     uint32_t free_percent = 100 - load_percent;
@@ -85,7 +88,9 @@ const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id)
 {
     if (!sl_table_is_valid_id(id))
         return NULL;
-    /* Most items are in their home line, which saves the cache miss on its reach. */
+    /*
+     * Search the home cache line first. Most items are there, which avoids a cache miss on reach[].
+     */
     const struct sl_cell *cell = table->cells + sl_table_home_index(table, id);
     for (uint32_t i = 0; i < SL_LINE_CELLS; i++, cell++) {
         const uint64_t cell_id = load_id(cell);
@@ -216,7 +221,10 @@ static void scan_set_last_id(struct scan *scan, uint64_t last_id)
     const struct sl_table *table = scan->table;
     const uint64_t first_line = home_line(table, scan->first_id);
     uint64_t line = home_line(table, last_id), end = probe_range_end(table, line);
-    /* An earlier home line may reach farther, but not across a cell that was never used. */
+    /*
+     * Items that hash to earlier lines may be displaced beyond `end`, so extend the scan to cover
+     * them. Stop at a never-used cell, because no item is displaced past one.
+     */
     while (line > first_line && line * SL_LINE_CELLS + table->probe_limit > end &&
            load_id(&table->cells[line * SL_LINE_CELLS - 1]) != 0) {
         const uint64_t earlier_end = probe_range_end(table, --line);

@@ -39,8 +39,8 @@ __BEGIN_DECLS
 #define SL_ID_VACANT (UINT64_MAX - 15)
 
 struct sl_cell {
-    uint64_t id;   /* 0 = never used */
-    uint64_t word; /* 0 = erased */
+    uint64_t id;   /* 0 if the cell has never been used */
+    uint64_t word; /* state word, or 0 if the cell holds no item */
 };
 
 #define SL_LINE_CELLS (SL_CACHE_LINE / sizeof(struct sl_cell))
@@ -48,11 +48,11 @@ struct sl_cell {
 struct sl_table {
     /* Shared with readers. */
     struct sl_cell *cells;
-    uint64_t line_count;  /* home lines */
+    uint64_t line_count;  /* number of cache lines that IDs hash to */
     uint32_t probe_limit; /* maximum number of cells that a lookup reads */
     uint32_t cell_count;  /* excluding the overflow area */
-    uint32_t *slots;      /* by cell */
-    uint8_t *reach;       /* by home line */
+    uint32_t *slots;      /* per cell: the item's slot */
+    uint8_t *reach;       /* per home line: how many further lines a lookup must search */
     /*
      * Writer only. For each slot, SL_SLOT_IN_USE plus the cell index, or a list link if the slot
      * is free (retired.h).
@@ -178,7 +178,7 @@ void sl_table_finish_clone(struct sl_table *table, const struct sl_table *from);
 /* Writer. Inserts a valid ID that is not in the table. */
 void sl_table_put(struct sl_table *table, uint64_t id, uint64_t word, uint32_t slot);
 
-/* Writer. Sets the word of a slot in use. */
+/* Writer. Set the state word of the item in a slot. */
 void sl_table_set(struct sl_table *table, uint32_t slot, uint64_t word);
 
 /* Writer. Erase the item in a slot. The caller may then overwrite slot_to_cell[slot]. */

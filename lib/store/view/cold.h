@@ -16,7 +16,7 @@ __BEGIN_DECLS
 /* Use sl_cold_identity() and sl_cold_endpoint(): absent fields take no space in a record. */
 struct sl_cold {
     uint64_t id;
-    uint32_t link;    /* used by the pool */
+    uint32_t link;    /* reserved for the allocator (cold_pool.h) */
     uint8_t v4_ip[4]; /* network byte order */
     uint16_t v4_port; /* 0 = has no IPv4 endpoint */
     uint16_t v6_port; /* 0 = has no IPv6 endpoint */
@@ -33,7 +33,7 @@ struct sl_cold {
 
 #define SL_COLD_BYTES_MAX \
     (sizeof(struct sl_cold) + SL_NAME_BYTES_MAX + SL_ZONE_BYTES_MAX + SL_FIELDS_BYTES_MAX + 16)
-/* Maximum extra size of the record of a signed claim. */
+/* Maximum extra size of a cold record that stores a signature. */
 #define SL_COLD_SIGNED_BYTES (8 + SL_TAIL_BYTES_MAX)
 
 /* Return the size of the record needed to store an identity. */
@@ -60,12 +60,12 @@ static inline struct sl_endpoint sl_cold_second_endpoint(const struct sl_cold *c
                                      cold->fields_bytes);
 }
 
-/* Return the member's public key, or NULL if its claim is unsigned. */
+/* Return the member's public key, or NULL if its ALIVE record was unsigned. */
 const uint8_t *sl_cold_key(const struct sl_cold *cold);
 
 /*
- * Encode the member's latest signed claim, which must exist. Returns the length, or 0 if it does
- * not fit.
+ * Encode the latest ALIVE or LEFT record that the member signed, which must exist. Returns the
+ * length, or 0 if it does not fit.
  */
 uint32_t sl_cold_write_signed(const struct sl_cold *cold, uint8_t *out, uint32_t capacity);
 

@@ -18,7 +18,10 @@ static inline struct sl_packed_identity sl_cold_packed_identity(const struct sl_
     };
 }
 
-/* Like sl_record_write_left(), but signed if the cold record is. */
+/*
+ * Like sl_record_write_left(). If the cold record has a signature, write the member's latest signed
+ * record instead, ignoring `word`.
+ */
 static inline uint32_t sl_cold_write_left(const struct sl_cold *cold, uint8_t *out,
                                           uint32_t capacity, uint64_t id, uint64_t word)
 {
@@ -26,7 +29,10 @@ static inline uint32_t sl_cold_write_left(const struct sl_cold *cold, uint8_t *o
                                                  : sl_record_write_left(out, capacity, id, word);
 }
 
-/* Like sl_record_write_alive(), but signed if the cold record is. */
+/*
+ * Like sl_record_write_alive(). If the cold record has a signature, write the member's latest
+ * signed record instead, ignoring `word`.
+ */
 static inline uint32_t sl_cold_write_claim(const struct sl_cold *cold, uint8_t *out,
                                            uint32_t capacity, uint64_t id, uint64_t word)
 {

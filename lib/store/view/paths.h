@@ -23,7 +23,7 @@ enum sl_plane_state {
 #define SL_PATH_FAILURE_BITS 3
 #define SL_PATHS_LAST_IS_B   0x80u
 
-/* Written by the engine. All accesses are relaxed atomics. */
+/* The engine is the only writer. Other threads must read with relaxed atomic loads. */
 struct sl_paths {
     uint8_t *by_slot;
     uint8_t states[SL_PLANES]; /* enum sl_plane_state */

@@ -36,8 +36,8 @@ struct sl_fast {
     const struct sl_denied *denied;        /* load with acquire; NULL until a member is denied */
     uint64_t self_id;
     /*
-     * First state word of this generation or, if the name's previous holder was dead at join time,
-     * one generation below that holder's. Load relaxed.
+     * This node's first state word in its current generation. If a dead member had the same name
+     * when this node joined, the value is instead one generation below that member's. Load relaxed.
      */
     uint64_t initial_word;
     struct sl_endpoint self_v4, self_v6;   /* advertised addresses */
@@ -64,7 +64,7 @@ struct sl_fast {
     uint64_t *unreachable_zones;  /* by zone index: its ID if unreachable, else 0; load relaxed */
     uint32_t unreachable_end;     /* high-water mark of unreachable_zones; load relaxed */
     uint16_t *pmtu_bytes;         /* frame size limit by zone index; load relaxed */
-    const uint16_t *zone_of_slot; /* load relaxed */
+    const uint16_t *zone_of_slot; /* zone index by member slot; load relaxed */
     const struct sl_paths *paths; /* NULL if this node has a single plane */
     struct sl_endpoint self_second, bound_second;
     /* The seeds to monitor for a key mismatch, by sl_seed_hash(). Load relaxed. */
@@ -76,7 +76,10 @@ struct sl_fast {
     bool stays_out; /* see sl_engine_disable_rejoin(); load relaxed */
 };
 
-/** Return the time in which the message bandwidth limit pays for a frame of @p bytes. */
+/**
+ * Return the time that sending @p bytes takes at the message bandwidth limit, or 0 if there is no
+ * limit.
+ */
 static inline uint64_t sl_message_cost_ns(const struct sl_fast *fast, uint32_t bytes)
 {
     const uint32_t limit = fast->message_bandwidth_limit;

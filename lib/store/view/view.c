@@ -96,7 +96,7 @@ static inline uint32_t write_member(const struct sl_view *view, const struct sl_
     return sl_cold_write_claim(cold, out, capacity, item->id, item->word);
 }
 
-/* Implements sl_kind.write. A suspect is written as its ALIVE claim. */
+/* Implements sl_kind.write. A suspect is written as an ALIVE record. */
 static uint32_t write_item(const struct sl_store *store, const struct sl_item *item,
                            uint64_t self_id, uint64_t now_ns, uint8_t *out, uint32_t capacity)
 {
@@ -105,8 +105,9 @@ static uint32_t write_item(const struct sl_store *store, const struct sl_item *i
 }
 
 /*
- * Above this number of suspects, none is withheld, so that other nodes share the probing. One node
- * can declare only about 20 members dead per second, and an adversary can inject thousands.
+ * Maximum number of suspects at which view_is_withheld() still omits any from anti-entropy. Above
+ * it, all are sent, so that other nodes share the probing: one node can declare only about 20
+ * members dead per second, and an adversary can inject thousands.
  */
 #define WITHHELD_SUSPECTS_MAX 256
 
@@ -142,7 +143,10 @@ uint32_t sl_view_write_dead_claim(const struct sl_view *view, uint64_t id, uint8
         return 0;
     const struct sl_identity identity = sl_cold_identity(item.cold);
     const struct sl_signed *last = &identity.signed_last;
-    /* A signature is valid only for the word that the member signed, which may be a LEFT. */
+    /*
+     * For a signed member, start from the state word that it signed, which may have status LEFT, so
+     * that the receiver can verify the signature.
+     */
     uint64_t word = last->tail_bytes != 0 ? last->word : sl_word_with_status(item.word, SL_ALIVE);
     if (sl_word_is_live(word))
         word = sl_word_with_status(word, SL_DEAD);
@@ -313,7 +317,7 @@ int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
     sl_store_add(&view->store, &reservation, id, word);
     adjust_status_count(view, word, 1);
     publish_totals(view);
-    if (!is_shared && has_new_key(identity, NULL)) /* it may have been reaped with another key */
+    if (!is_shared && has_new_key(identity, NULL)) /* a reaped member may return with a new key */
         log_key_change(&view->key_log, reservation.slot);
     *slot = reservation.slot;
     return 0;

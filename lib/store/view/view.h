@@ -27,7 +27,7 @@ typedef const struct sl_cold *(*sl_cold_find_fn)(void *host, uint64_t id);
 
 struct sl_view_config {
     struct sl_cluster cluster;
-    uint32_t max_members; /* slots; live, dead and left members together */
+    uint32_t max_members; /* capacity, including DEAD and LEFT members */
     /*
      * Hash table load factor, 5 to 95. Real nodes use 35, or 65 above SL_MEMBERS_MANY. The
      * simulator uses denser tables.
@@ -162,8 +162,9 @@ uint32_t sl_view_write_dead_claim(const struct sl_view *view, uint64_t id, uint8
                                   uint32_t capacity);
 
 /*
- * Return whether the member has replied to this node from its current address. Read the cold record
- * before calling this: the writer clears the flag before it publishes a new address.
+ * Return whether the member's current address in at least one plane is validated, normally by a
+ * reply to this node. Read the cold record before calling this: the writer clears the flag before
+ * it publishes a new address.
  */
 bool sl_view_is_validated(const struct sl_view *view, uint32_t slot);
 /* Like sl_view_is_validated(), for one specific plane. The view must have that plane. */
@@ -194,13 +195,15 @@ int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
 /* Set a member's state word, which must be greater than the current one, and update the summary. */
 void sl_view_advance_word(struct sl_view *view, uint32_t slot, uint64_t word);
 
-/* Like sl_view_advance_word(), for a member that an operator removed. The word has status LEFT and
- * may equal the one that the member itself set. */
+/*
+ * Like sl_view_advance_word(), for a member that an operator removed. `word` must have status LEFT.
+ * It may equal the stored state word if the member has already left.
+ */
 void sl_view_mark_removed(struct sl_view *view, uint32_t slot, uint64_t word);
 
 /*
  * Replace a member's cold record if it differs. An address change clears that plane's validation.
- * Returns 0 or -ENOBUFS.
+ * Does nothing if the view uses shared_cold. Returns 0 or -ENOBUFS.
  */
 int sl_view_set_identity(struct sl_view *view, uint32_t slot, const struct sl_identity *identity);
 
