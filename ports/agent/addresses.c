@@ -80,7 +80,10 @@ static void resolve_seeds(const struct sl_agent *a,
     }
 }
 
-/* Unlike the daemon, agents are often tested in a cluster on loopback. */
+/*
+ * Select a local address of one family. Use loopback if the first seed is on loopback and no
+ * address is advertised, because test clusters of agents often run there.
+ */
 static struct sl_own_address select_in_family(const struct sl_address_query *query, bool is_v6,
                                               bool *has_numeric_seed)
 {
@@ -95,7 +98,10 @@ static struct sl_own_address select_in_family(const struct sl_address_query *que
     return sl_address_select(query, is_v6, has_numeric_seed).own;
 }
 
-/* An agent has one socket, so it prefers an address with a route, and then IPv4. */
+/*
+ * Select one local address, because an agent has only one socket. Prefer an address that has a
+ * route, and then IPv4.
+ */
 static int select_address(const struct sl_agent *a, const char *wildcard,
                           const struct sl_endpoint *advertised, struct sl_endpoint *out,
                           char *errbuf)

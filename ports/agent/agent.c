@@ -22,8 +22,9 @@
 #define MS_NS UINT64_C(1000000)
 
 /*
- * Maximum pool rebuild steps per call, which take a few milliseconds. With up to a few thousand
- * members, a pool is then up to date before the application reads the event that changed it.
+ * Maximum steps of member pool rebuilding per call; together they take a few milliseconds. With up
+ * to a few thousand members, a pool is then up to date before the application reads the event that
+ * changed it.
  */
 #define POOL_STEPS 512
 
@@ -101,7 +102,10 @@ static int join_result(const struct sl_agent *a)
     return a->join_error != 0 ? a->join_error : -EINPROGRESS;
 }
 
-/* The first refresh is slow in a large cluster, so it releases the mutex between steps. */
+/*
+ * Populate a new member pool and link it to the node. This is slow in a large cluster, so release
+ * the mutex between steps.
+ */
 static void adopt_pool(void *agent, struct sl_pool *pool)
 {
     struct sl_agent *a = agent;
@@ -385,7 +389,7 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out
 
 /* ---- API ---- */
 
-/* False in a forked child. */
+/* Return false for NULL, and in a forked child, where the agent's memory is zeroed. */
 static bool is_valid(const struct sl_agent *a)
 {
     return a != NULL && a->memory.addr != NULL;
@@ -439,7 +443,10 @@ int sl_agent_join(struct sl_agent *a, const char *const *seeds, char errbuf[SL_E
     return request.result;
 }
 
-/* Members send their view even to a node that they reject. Only a probe proves its admission. */
+/*
+ * Like join_result(), but also check that the cluster has admitted this node. Members send their
+ * member list even to a node that they reject, so only an incoming probe proves admission.
+ */
 static int admission_result(const struct sl_agent *a)
 {
     const int rc = join_result(a);
@@ -510,7 +517,10 @@ void sl_agent_stop(struct sl_agent *a, int leave_ms)
     if (!is_valid(a) || !a->has_thread)
         return;
     SL_NODE_LOCK(a->node);
-    /* Leave only after joining; otherwise this could announce the leave of a same-named node. */
+    /*
+     * Announce a leave only after joining. Before that, the announcement could apply to another
+     * node with the same name.
+     */
     if (leave_ms != 0 && join_result(a) == 0)
         (void)sl_node_leave(a->node, 0);
     while (a->node->engine->phase == SL_PHASE_LEAVING && !sl_guard_is_tripped(&a->node->guard) &&

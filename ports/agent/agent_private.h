@@ -35,7 +35,9 @@ struct sl_agent {
     char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1];
 
     /*
-     * Used only by the node's thread. While a `disk` job runs, it owns the three fields after it.
+     * Used by the node's thread, except that any thread may signal loop.wake or query
+     * joiner.resolver. While a `disk` job runs, the disk thread owns key_file, file_keys, and
+     * key_file_errbuf.
      */
     struct sl_loop loop;
     struct sl_source socket, tick;
@@ -51,11 +53,15 @@ struct sl_agent {
 
     /* Protects the node and the fields below. Recursive, because node functions also lock it. */
     pthread_mutex_t mutex;
-    pthread_cond_t changed; /* there is a new event, or the agent has stopped */
+    /*
+     * Broadcast on a new event, on completion of a join request, when the join status may have
+     * changed, and when the agent stops.
+     */
+    pthread_cond_t changed;
     struct sl_feed_reader cursor;
     bool is_readable; /* event_fd has been signaled */
     bool must_stop, is_stopped;
-    int send_error, logged_send_error; /* the latest errno, other than a full buffer */
+    int send_error, logged_send_error; /* errno of the last failed send, except for a full buffer */
     struct sl_join_request *join_request;
     int join_error; /* negative errno value that explains a failing join, or 0 */
     char join_errbuf[SL_ERRBUF_SIZE];

@@ -100,7 +100,10 @@ void sl_node_monitor_poll(struct sl_node *node)
         sl_monitor_report_failure(&m->reporter.alarms, "an assertion has failed");
         return;
     }
-    /* The member count scan is paced by the system clock, but the application may use another. */
+    /*
+     * Force a member count if the application supplies the time, because the scan is otherwise
+     * paced by the system clock.
+     */
     if (node->read_clock == NULL)
         m->census.due_ns = 0;
     sl_monitor_poll(&m->monitor, now_ns, node->own->zero_ns + now_ns);

@@ -37,7 +37,10 @@ static bool add_seed(const struct sl_agent *a, const char *seed, struct address_
     return is_resolved;
 }
 
-/* Behind NAT or a load balancer, a member replies at an address that it does not advertise. */
+/*
+ * Return true if a live member has replied at one of these seed addresses. Behind NAT or a load
+ * balancer, that address differs from the one that the member advertises.
+ */
 static bool has_member_replied(const struct sl_engine *e, const struct address_set *set)
 {
     const struct sl_join *join = &e->sync->join;
@@ -48,7 +51,10 @@ static bool has_member_replied(const struct sl_engine *e, const struct address_s
     return false;
 }
 
-/* In a large cluster, a node rarely contacts its seeds, but it may know them already. */
+/*
+ * Return true if a live member advertises one of these addresses. In a large cluster, a node rarely
+ * contacts its seeds, but it may already know them as members.
+ */
 static bool has_member_at(const struct sl_engine *e, const struct address_set *set)
 {
     struct sl_view_range range;

@@ -13,7 +13,10 @@
 #define BURST_FRAMES 64
 #define BURST_NS     500000
 
-/* Bursts of updates and messages must not displace probes. The kernel may allow less. */
+/*
+ * Requested SO_RCVBUF, large enough that bursts of updates and messages do not displace probes. The
+ * kernel may grant less.
+ */
 #define RECEIVE_BUFFER_BYTES (4 << 20)
 
 /* Use AF_INET for IPv4 instead of mapped addresses, because the kernel may lack IPv6. */

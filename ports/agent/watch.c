@@ -126,10 +126,13 @@ void sl_agent_run_periodic_checks(struct sl_agent *a)
                "cannot send packets: %s; check the routes, the firewall, and the MTU",
                strerror(a->send_error));
     a->logged_send_error = a->send_error;
-    /* Events set and clear these two errors. */
+    /* Keep -EEXIST and -EKEYREJECTED, which sl_agent_handle_event() sets and clears. */
     if (a->join_error != -EEXIST && a->join_error != -EKEYREJECTED)
         a->join_error = explain_join_failure(a);
-    /* No event reports the first probe, for which sl_agent_wait_joined() may be waiting. */
+    /*
+     * Wake sl_agent_wait_joined(). It may be waiting for the first incoming probe, which generates
+     * no event.
+     */
     if (a->join_error != 0 || sl_engine_is_unsigned_among_signers(a->node->engine))
         pthread_cond_broadcast(&a->changed);
 }

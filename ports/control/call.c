@@ -74,7 +74,10 @@ static int flush_output(struct sl_control_session *s)
 
 /* ---- Call completion ---- */
 
-/* strerror() would mislead: "No space left on device" would send an operator to the disk. */
+/*
+ * Describe an errno value in the node's terms. strerror() is only the fallback, because text such
+ * as "No space left on device" would suggest a full disk.
+ */
 static const char *default_error_text(int error)
 {
     static const struct {
@@ -114,7 +117,7 @@ static const char *default_error_text(int error)
 static void queue_status_line(struct sl_control_session *s, int status, const char *message,
                               json_t *result)
 {
-    if (status == 0 && result == NULL) { /* the reply to every write, so skip the encoder */
+    if (status == 0 && result == NULL) { /* fast path: skip the JSON encoder */
         if (append_output(OK_LINE, strlen(OK_LINE), s) != 0)
             s->end = SL_CONTROL_END_MEMORY;
         return;
@@ -355,8 +358,11 @@ static bool pipeline_call(struct sl_control_session *s)
     return true;
 }
 
-/* Only a write may start behind other writes, so that reads see their effects. If it fails, it runs
- * again later, which keeps replies in order. */
+/*
+ * Run the current request. While earlier writes are pipelined, only another routine write may
+ * start, so that reads see the effects of those writes. If such a write fails immediately, rerun it
+ * later to keep the replies in order.
+ */
 static enum step run_handler(struct sl_control_session *s)
 {
     const bool is_behind = !LIST_EMPTY(&s->pipeline);
@@ -420,7 +426,10 @@ static enum step read_request(struct sl_control_session *s)
     return STEP_AGAIN;
 }
 
-/* The node's event feed may overwrite events while this client's output is blocked. */
+/*
+ * Return true if the node overwrote events that this client has not read, which can happen while
+ * its socket is full.
+ */
 static bool has_missed_events(const struct sl_call *call)
 {
     struct sl_feed_event event;

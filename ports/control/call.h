@@ -17,15 +17,17 @@ __BEGIN_DECLS
 /* Maximum items per handler invocation, which bounds the delay for other clients. */
 #define SL_CALL_ITEMS 64
 
-/* Maximum pipelined writes of all clients. The rest of the command ring is for each client's
- * current request, and for the node's own commands. */
+/*
+ * Maximum pipelined write requests, summed over all clients. This leaves space in the engine's
+ * command ring for each client's current request and for the node's own commands.
+ */
 #define SL_CALL_PIPELINE_MAX 64
 
 /* A handler returns 0 on completion, a negative errno value on failure, or one of these. */
 enum {
     SL_CALL_MORE = 1, /* call again once the queued output has been sent */
     SL_CALL_WAIT,     /* call again when the node signals an update */
-    SL_CALL_PENDING,  /* sl_call_done() delivers the result, possibly before the return */
+    SL_CALL_PENDING,  /* sl_call_done() ends the call, maybe before the handler returns */
 };
 
 /* A request in progress. */
@@ -48,7 +50,7 @@ struct sl_call {
     bool has_event;  /* an event was sent, so a later gap means that the client is too slow */
     bool is_lagging; /* set when the client's socket is full; cleared by the handler */
     struct sl_event_cursor lookahead;
-    uint64_t skip_messages_before; /* a sequence number */
+    uint64_t skip_messages_before; /* message events with a lower sequence number are dropped */
     struct sl_soft_query query;
     struct sl_node_watch *watch; /* released with the call */
     struct sl_capture *capture;  /* released with the call */
@@ -65,7 +67,7 @@ struct sl_call {
 
 struct sl_request {
     const char *name; /* NULL ends a table */
-    bool needs_admin; /* rejected for read-only clients; every call is logged */
+    bool needs_admin; /* rejected for read-only clients; calls are logged */
     int (*run)(struct sl_call *call);
     /* A frequent write, which is pipelined and logged only at level debug. Its function must either
      * return the result of sl_call_submit() or fail without side effects. */
@@ -156,7 +158,7 @@ struct sl_control_session {
     struct sl_call *call;          /* current request; later requests wait for it */
     LIST_HEAD(, sl_call) pipeline; /* earlier writes, whose results arrive in order */
     uint32_t *pipelined_count;     /* shared by all sessions of the server */
-    uint64_t recipient_id;         /* of the last message, or 0 */
+    uint64_t recipient_id;         /* cached ID of the last message's recipient, or 0 */
     char recipient[SL_NAME_BYTES_MAX + 1];
     char *out;
     size_t out_at, out_end, out_capacity; /* bytes [out_at, out_end) are unsent */

@@ -101,7 +101,10 @@ int sl_control_receive(struct sl_control_client *client, json_t **line)
     *end = '\0';
     client->at += bytes + 1;
     client->line = text;
-    /* JSON allows a carriage return between values, but a terminal would obey it. */
+    /*
+     * Reject carriage returns. JSON allows them between values, but they would move the cursor if
+     * the line is printed.
+     */
     json_t *object = strcspn(text, "\r") == bytes ? json_loadb(text, bytes, 0, NULL) : NULL;
     if (!json_is_object(object)) {
         json_decref(object);
@@ -122,7 +125,10 @@ int sl_control_transact(struct sl_control_client *client, const char *request, j
 {
     json_t *line = NULL;
     int status = sl_control_send(client, request, arguments);
-    /* A server with too many clients refuses and closes, perhaps before the request is sent. */
+    /*
+     * Read the reply even after a reset: a full server may send its refusal and close before the
+     * request arrives.
+     */
     if (status == 0 || status == -ECONNRESET) {
         while ((status = sl_control_receive(client, &line)) == 1) {
             if (json_array_append_new(items, line) != 0 && items != NULL)

@@ -23,8 +23,8 @@ json_t *sl_text_json_id(uint64_t id);                       /* 16 hexadecimal di
 json_t *sl_text_json_endpoint(const struct sl_endpoint *e); /* null if it is not set */
 
 /*
- * Return true if the bytes are UTF-8 with no control characters except tab, CR, and LF. The buffer
- * must be NUL-terminated.
+ * Return true if the bytes are UTF-8 with no control characters except tab, CR, and LF.
+ * bytes[count] must be NUL.
  */
 bool sl_json_is_text(const void *bytes, size_t count);
 
@@ -46,8 +46,8 @@ ssize_t sl_json_decode_base64(const json_t *string, void *out, size_t size);
 void sl_json_set_bytes(json_t *object, const char *name, const void *bytes, size_t count);
 
 /*
- * Decode the output of sl_json_set_bytes(). Return the length, or -EINVAL if the fields are
- * malformed, both are set, or the data exceeds `size`.
+ * Decode the output of sl_json_set_bytes(). Return the length, which is 0 if neither field is set.
+ * Return -EINVAL if a field is malformed, both are set, or the data exceeds `size`.
  */
 ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t size);
 

@@ -119,8 +119,10 @@ int sl_control_socket_validate(const struct sl_control_socket_config *config)
     return find_groups(config, &group, &admins);
 }
 
-/* Lets READ_GROUP, if it exists, connect like the file's group, whose members are admins by
- * default. A second group needs an access control list: see acl(5). */
+/*
+ * Give READ_GROUP, if it exists, the same permissions as the socket file's group. Its members can
+ * then connect without being admins. Permissions for a second group require an ACL; see acl(5).
+ */
 static void add_read_group_acl(const struct sl_control_socket_config *config, const char *name)
 {
     static const char *const permissions[] = {"---", "--x", "-w-", "-wx",
@@ -219,9 +221,11 @@ static int make_directory(const struct sl_control_listener *l)
     return 0;
 }
 
-/* The lock keeps two nodes that start at once from removing each other's socket, which may be bound
- * but not yet listening. Returns the lock, or -errno. -EPERM means that the lock's file is
- * another user's; the socket is then made without a lock. */
+/*
+ * Acquire the socket's lock file, so that two nodes that start at once cannot remove each other's
+ * socket between bind() and listen(). Return the lock's descriptor, or -errno. -EPERM means that
+ * another user owns the lock file; the caller then continues without a lock.
+ */
 static int lock_socket(const struct sl_control_listener *l, char name[LOCK_BYTES])
 {
     snprintf(name, LOCK_BYTES, "%s.lock", l->path);
@@ -313,7 +317,8 @@ int sl_control_listener_reopen(struct sl_control_listener *l,
     const int fd = sl_broker_run(create_socket_job, l->path, config);
     if (fd < 0)
         return fd;
-    (void)listen(fd, BACKLOG); /* clients see the process that called this last as their peer */
+    /* Call listen() again, so that SO_PEERCRED shows clients this process instead of the broker. */
+    (void)listen(fd, BACKLOG);
     (void)stat_socket_file(l->path, &file);
     close(l->fd);
     l->fd = fd;

@@ -20,7 +20,7 @@
 #define CAPTURED_BYTES    32768 /* captured data sent per handler invocation */
 #define ROW_BYTES         1024  /* upper bound for a member in the compact "row" form */
 
-#define DRAIN_POLL_NS 20000000ull /* between two checks of a drain that waits for a handover */
+#define DRAIN_POLL_NS 20000000ull /* poll interval while a drain waits for a VIP handover */
 
 /* ---- the node ---- */
 
@@ -466,11 +466,17 @@ static int handle_keyring(struct sl_call *call)
 
 /* ---- streams ---- */
 
-/* Feed entries that one run looks ahead, which bounds the time for which other clients wait. */
+/*
+ * Maximum events that skip_message_backlog() scans per call, which bounds the delay for other
+ * clients.
+ */
 #define LOOKAHEAD_ENTRIES 4096
 
-/* Clients resume by sequence number, so events cannot overtake messages. Instead, a follower that
- * does not keep up loses the messages that would delay an event about the cluster. */
+/*
+ * For a lagging subscriber, skip the unicast messages that are queued ahead of a cluster event, so
+ * that they do not delay it. The event cannot be sent first, because clients resume by sequence
+ * number.
+ */
 static void skip_message_backlog(struct sl_call *call)
 {
     const struct sl_node_access *node = call->node;

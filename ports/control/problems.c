@@ -37,7 +37,7 @@ struct survey {
     struct group idle;                /* live but not serving, such as while draining */
     struct group lost;                /* unreachable, in a zone that is reachable */
     struct group dead[ZONES_MAX + 1]; /* by zone */
-    struct group silent[SL_PLANES];   /* alive, but silent in that plane */
+    struct group silent[SL_PLANES];   /* alive members whose path is down, by plane */
 };
 
 /* ---- Member scan ---- */

@@ -147,7 +147,7 @@ void sl_member_from_json(const json_t *json, struct sl_member_info *m)
 #define READ_FLAG(name, help) m->name = sl_json_flag(json, #name);
     SL_MEMBER_FLAGS(READ_FLAG)
 #undef READ_FLAG
-    /* A status that a later release has added is replaced by one that agrees with `up`. */
+    /* Map an unknown status from a newer release to alive or unreachable, depending on `up`. */
     m->status = (uint8_t)(status < SL_STATUS_COUNT ? status
                           : m->up                  ? SL_STATUS_ALIVE
                                                    : SL_STATUS_UNREACHABLE);

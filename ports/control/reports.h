@@ -18,7 +18,10 @@ void sl_text_incarnation(char out[SL_INCARNATION_TEXT_BYTES], uint64_t word);
 const struct sl_endpoint *sl_member_plane_endpoint(const struct sl_member_info *member,
                                                    uint32_t plane);
 
-/* Return the member's endpoint in plane a, or in plane b if the former is a placeholder. */
+/*
+ * Return the member's endpoint in network plane a, or in plane b if it advertises only a
+ * placeholder address for plane a.
+ */
 const struct sl_endpoint *sl_member_endpoint(const struct sl_member_info *member);
 
 /* Like sl_member_endpoint(), for one address family. The port is 0 if there is no such endpoint. */

@@ -16,11 +16,14 @@
 
 #define FILE_CHECK_NS    SL_SECOND_NS /* interval between checks that the socket file exists */
 #define WAITING_MAX      256         /* limit on threads that close descriptors passed by clients */
-#define BUSY_NS          10000000ull /* pause in accepting when that limit is reached */
+#define BUSY_NS          10000000ull /* pause in accepting when WAITING_MAX is reached */
 #define SLOT_COUNT       (SL_CONTROL_ADMINS_MAX + SL_CONTROL_READERS_MAX)
 #define NEWCOMERS        16 /* the newest clients never count as idle; they may be between requests */
 #define READER_BUDGET_NS 5000000ull /* time budget for read-only clients per loop iteration */
-/* Accepts per loop iteration. Root shares the backlog with readers, so it must drain quickly. */
+/*
+ * Maximum accepts per loop iteration. The listen backlog must drain quickly, or read-only clients
+ * could fill it and lock out root.
+ */
 #define ACCEPTS_MAX      128
 
 _Static_assert(SLOT_COUNT + 2 * ACCEPTS_MAX <= SL_LOOP_SOURCES_MAX,
@@ -138,8 +141,8 @@ static bool should_evict_before(const struct sl_control_server *server, const st
 }
 
 /*
- * Return a free slot, the slot of a client to evict, or SLOT_COUNT if there is neither. Only root
- * and the hook can evict an active client.
+ * Return a free slot, the slot of a client to evict, or SLOT_COUNT if there is neither. Only root,
+ * the node's user, and the event hook can evict an active client.
  */
 static uint32_t find_slot(const struct sl_control_server *server, enum rank rank, uid_t user)
 {
@@ -214,7 +217,7 @@ static void recreate_socket(struct sl_control_server *server)
            server->listener.path);
 }
 
-/* Connected clients stay connected even if the file is gone. */
+/* Recreate the socket file if it was removed or replaced. Existing connections are not affected. */
 static void check_socket_file(struct sl_control_server *server)
 {
     uint64_t now_ns = sl_loop_now_ns();

@@ -18,7 +18,7 @@ __BEGIN_DECLS
  */
 #define SL_CONTROL_ADMINS_MAX       512
 #define SL_CONTROL_READERS_MAX      128
-#define SL_CONTROL_READERS_PER_USER 64 /* per user */
+#define SL_CONTROL_READERS_PER_USER 64 /* read-only connections per UID */
 
 struct sl_control_server; /* opaque */
 
@@ -43,14 +43,17 @@ struct sl_control_server_counts {
 
 /*
  * Start listening and register with the loop. `loop`, `node`, and the strings in `config` must
- * outlive the server. Return 0, or -errno after logging the error.
+ * outlive the server. Return 0 or -errno. A failure to listen is also logged.
  */
 int sl_control_server_create(struct sl_control_server **server, struct sl_loop *loop,
                              const struct sl_control_socket_config *config,
                              struct sl_control_timeouts timeouts,
                              const struct sl_node_access *node);
 
-/* Always admit, and never evict, the process *pid. The value may change at any time. */
+/*
+ * Exempt the event hook's process, *pid, from eviction when the server is full. This applies only
+ * if it runs as root or as the node's user. *pid is reread for each new connection.
+ */
 void sl_control_server_set_hook_pid(struct sl_control_server *server, const int32_t *pid);
 
 /* Disconnects all clients and removes the socket's file. NULL is allowed. */

@@ -81,8 +81,11 @@ static int handle_get(struct sl_call *call)
     return error != 0 ? error : sl_call_set_result(call, item_json(&item));
 }
 
-/* The versions that a watch has listed, sorted by ID. Changes are queued during the listing, so
- * they can be older than these. It is kept in call->memory until the queue is empty. */
+/*
+ * The item versions that a watch sent in its initial listing, sorted by ID. Changes queued during
+ * the listing may be older than these versions, and are then skipped. Stored in call->memory until
+ * the change queue is empty.
+ */
 struct listing {
     size_t count, capacity;
     struct listed_item {
@@ -274,8 +277,11 @@ static int handle_send_event(struct sl_call *call)
                           offsetof(struct sl_user_event, bytes) + (size_t)(name_bytes + bytes));
 }
 
-/* A lookup costs more than sending a message, so the session caches it. A name always has the same
- * ID, and the engine checks that the member still exists. */
+/*
+ * Resolve the recipient's name to an ID. The session caches the result, because a lookup costs more
+ * than sending a message. Caching is safe: a name always has the same ID, and the engine checks
+ * that the member still exists.
+ */
 static int resolve_recipient(struct sl_call *call)
 {
     struct sl_control_session *s = call->session;

@@ -14,15 +14,19 @@ struct sl_seed_family_address {
 
 /** The inputs of a selection. Arrays of two are indexed by family, IPv4 first. */
 struct sl_address_query {
-    const char *interface;            /**< Limits the search, unless empty. */
+    const char *interface;            /**< Interface to select from, or empty for any. */
     struct sl_endpoint advertised[2]; /**< All zero if unset. */
     const char (*seeds)[SL_SEED_BYTES_MAX + 1];
     uint32_t seed_count;
     uint16_t udp_port;
     const struct sl_seed_family_address (
         *seed_addresses)[2]; /**< DNS results for each seed, or NULL. */
-    uint32_t attempt; /**< Seed to try first. Larger values select a local address by index. */
-    bool is_named;    /**< A seed's name resolves to loopback, and so denotes this host. */
+    /*
+     * Index of the seed to try first, modulo seed_count. If is_named is set, values from seed_count
+     * upward select a local address by index instead.
+     */
+    uint32_t attempt;
+    bool is_named; /**< A seed's name resolves to loopback, and so denotes this host. */
 };
 
 struct sl_address_choice {

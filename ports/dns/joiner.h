@@ -49,9 +49,10 @@ int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_no
                    struct sl_joiner_options options);
 
 /*
- * Start resolving the configured seeds, up to SL_SEEDS_MAX `added` seeds, and those added earlier.
- * If there are none, bootstrap a new cluster. Returns 0, -EINVAL after logging an invalid seed
- * list, or the error from submitting the command.
+ * Start resolving the configured seeds, the `added` seeds, and those added earlier. Earlier
+ * additions are dropped if they failed to resolve or the total would exceed SL_SEEDS_MAX. If there
+ * are no seeds, bootstrap a new cluster. Returns 0, -EINVAL after logging an invalid seed list, or
+ * the error from submitting the command.
  */
 int sl_joiner_update_seeds(struct sl_joiner *j, const char *const *added, uint32_t added_count);
 

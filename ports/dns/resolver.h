@@ -45,15 +45,15 @@ int sl_resolver_fd(const struct sl_resolver *resolver);
 int sl_resolver_set_seeds(struct sl_resolver *resolver, const char *const *seeds, uint32_t count,
                           char *errbuf, size_t errbuf_size);
 
-/* Resolve all names again. */
+/* Resolve the names again, except those whose lookup is still running. */
 void sl_resolver_refresh(struct sl_resolver *resolver);
 
 /* Return true if any seed has no known address. */
 bool sl_resolver_has_unresolved(struct sl_resolver *resolver);
 
 /*
- * Copy all known endpoints, without duplicates, and return their number. Resets the descriptor. A
- * name keeps its previous endpoints if a lookup fails.
+ * Copy up to SL_SEEDS_MAX known endpoints, without duplicates, and return their number. Clears the
+ * readiness of sl_resolver_fd(). A name keeps its previous endpoints if a lookup fails.
  */
 uint32_t sl_resolver_collect_endpoints(struct sl_resolver *resolver,
                                        struct sl_endpoint out[SL_SEEDS_MAX]);

@@ -31,7 +31,10 @@ int sl_seed_parse(const char *text, uint16_t default_port, struct sl_seed *seed,
 int sl_seed_append(char (*seeds)[SL_SEED_BYTES_MAX + 1], uint32_t *count, const char *text,
                    uint16_t default_port, char *errbuf, size_t errbuf_size);
 
-/** Split HOST, HOST:PORT, IPV6, or [IPV6]:PORT. The host may be empty, and *port may be NULL. */
+/**
+ * Split HOST, HOST:PORT, IPV6, or [IPV6]:PORT. The host may be empty. Set *port to NULL if there is
+ * no port. Return false if the brackets are malformed or the host is too long.
+ */
 bool sl_host_port_split(const char *text, char host[SL_HOST_BYTES_MAX + 1], const char **port);
 
 /* Detect loopback results, such as the 127.0.1.1 that Debian assigns to the host's own name. */

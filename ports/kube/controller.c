@@ -13,12 +13,15 @@
 
 #define REASON          "StarlingNodeDead"
 #define REFERENCE_TRIES 3 /* reference hosts to try before assuming isolation */
-/* Members that have left get a case only below this count, which reserves slots for failures. */
+/*
+ * Track a member that has left only while the host table is smaller than this, which reserves slots
+ * for failed members.
+ */
 #define LEFT_CASES_MAX  (SL_KUBE_HOSTS_MAX / 2)
 
 #define LOCAL_SERVICE      "starling-local"
-#define SERVICE_RETRY_NS   (2 * SL_SECOND_NS)  /* between lookups while a server does not respond */
-#define SERVICE_REFRESH_NS (60 * SL_SECOND_NS) /* otherwise; rare, because a lookup can block */
+#define SERVICE_RETRY_NS   (2 * SL_SECOND_NS)  /* lookup interval while a server is unreachable */
+#define SERVICE_REFRESH_NS (60 * SL_SECOND_NS) /* normal lookup interval; lookups can block */
 
 /* Returns the first entry of status.LIST with this type, or NULL. */
 static const json_t *find_status_entry(const json_t *object, const char *list, const char *type)
@@ -139,8 +142,10 @@ static struct sl_kube_host *find_or_add_host(struct sl_kube_controller *k, const
     return m;
 }
 
-/* A recreated Service has a new address. The periodic lookup also reveals a loss of API access
- * before a failover depends on it. */
+/*
+ * Periodically look up the local Service's address, which changes if the Service is recreated. The
+ * lookup also reveals a loss of API access before a failover depends on it.
+ */
 static void refresh_service(struct sl_kube_controller *k, uint64_t now_ns)
 {
     const uint64_t interval_ns =
@@ -248,7 +253,10 @@ static json_t *timestamp_json(void)
     return json_string(text);
 }
 
-/* The list comes from the API server's cache. That is safe, because each write is conditional. */
+/*
+ * List the host's ready pods from the API server's cache. A stale list is safe, because each write
+ * is conditional on the pod's resourceVersion.
+ */
 static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_host *m)
 {
     json_auto_t *list =
@@ -291,7 +299,10 @@ static void mark_pod_not_ready(struct sl_kube_controller *k, struct sl_kube_host
         m->event = SL_KUBE_EVENT_DUE;
 }
 
-/* `kubectl describe node` finds an Event whose uid is the Node's name, as the kubelet writes it. */
+/*
+ * Post a Kubernetes Event for the Node. Like the kubelet, use the Node's name as the uid, so that
+ * `kubectl describe node` finds the Event.
+ */
 static void send_event(struct sl_kube_controller *k, struct sl_kube_host *m)
 {
     json_t *event = json_pack(

@@ -10,7 +10,10 @@
 #include "lib/starling/sizes.h"
 #include "ports/kube/http_client.h"
 
-/* Maximum hosts tracked. Any further ones still count toward the mass failure limit (R4). */
+/*
+ * Maximum hosts tracked. Further unresponsive hosts still count toward the mass failure limit (rule
+ * R4).
+ */
 #define SL_KUBE_HOSTS_MAX 1000
 
 struct sl_kube_host {

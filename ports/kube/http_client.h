@@ -14,7 +14,7 @@ struct sl_kube_client {
     CURL *curl;
     char origin[128];
     char token_path[PATH_MAX];  /* bearer token file; empty to send no token */
-    struct sl_kube_limit limit; /* callers check it; the client pauses it on 429 and 5xx */
+    struct sl_kube_limit limit; /* rate limiter for callers; paused on 429 and 5xx */
     long status;                /* HTTP status of the last request, or 0 if the transfer failed */
     uint64_t failures;          /* also read by the metrics thread */
 };
@@ -48,8 +48,10 @@ void sl_kube_client_set_server(struct sl_kube_client *client, const char *host, 
 
 /*
  * Send a request and free `body`, which is NULL for GET. Returns the response, which the caller
- * must free, or NULL if the status is not 2xx. Consecutive failures with the same status are logged
- * once.
+ * must free, or NULL if the transfer fails, the status is not 2xx, or the response is not JSON.
+ *
+ * Status 409, and 404 for a Node, are expected, so they are neither counted nor logged. Other
+ * failed requests are counted, and logged if the status differs from the previous one.
  */
 json_t *sl_kube_request(struct sl_kube_client *client, const char *method, json_t *body,
                         const char *path_format, ...) __attribute__((format(printf, 4, 5)));

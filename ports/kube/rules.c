@@ -57,7 +57,10 @@ static bool is_watching(const struct sl_kube_case *c)
     return c->stage == SL_KUBE_LEFT || c->stage == SL_KUBE_WATCHING;
 }
 
-/* A member was alive when it left, so the evidence from an earlier suspicion no longer applies. */
+/*
+ * Start a new case if the host was idle, or its member changed between unresponsive and left. A
+ * member was alive when it left, so earlier evidence no longer applies.
+ */
 static bool is_new_case(const struct sl_kube_case *c, const struct sl_kube_evidence *e)
 {
     return c->stage == SL_KUBE_IDLE || c->has_left != e->has_left;

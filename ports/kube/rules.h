@@ -46,7 +46,7 @@ struct sl_kube_evidence {
 
 enum sl_kube_stage {
     SL_KUBE_IDLE,     /* the member is responsive */
-    SL_KUBE_LEFT,     /* the member has left, and its kubelet has not responded since */
+    SL_KUBE_LEFT,     /* the member has left; its kubelet has not responded since */
     SL_KUBE_OPEN,     /* the member is unresponsive or has left, and its host may be down */
     SL_KUBE_WATCHING, /* the host responds, but may still fail */
     SL_KUBE_CLOSED,   /* no further action until the member's status changes */
@@ -63,7 +63,10 @@ struct sl_kube_case {
     uint64_t watch_until_ns; /* applies only if has_left is set */
 };
 
-/* Advance a case by one round. Returns each outcome once, and SL_KUBE_NO_OUTCOME otherwise. */
+/*
+ * Advance a case by one round. Returns the outcome reached in this round, if any, or
+ * SL_KUBE_NO_OUTCOME. A case can reach several outcomes, and can repeat one after it reopens.
+ */
 enum sl_kube_outcome sl_kube_case_step(struct sl_kube_case *c, const struct sl_kube_evidence *e,
                                        uint64_t now_ns);
 

@@ -9,7 +9,10 @@
 
 #include "lib/api/node_access.h"
 
-/* A page fits even with the longest names, and with every character escaped. */
+/*
+ * Entries per reply. A page fits in DPDK's buffer even with the longest names and every character
+ * escaped.
+ */
 #define SL_TELEMETRY_PAGE_MEMBERS 40
 #define SL_TELEMETRY_PAGE_METRICS 200
 

@@ -11,8 +11,9 @@
 #include <unistd.h>
 
 /*
- * Maximum fresh responses for different values of `since`. The next one is the full list, which
- * satisfies every client, so varying `since` cannot start more readers.
+ * Maximum fresh responses for different values of `since`. At the limit, a cache miss generates the
+ * full list, which satisfies every client. Clients therefore cannot start more reader processes by
+ * varying `since`.
  */
 #define PARTIAL_RESPONSES_MAX 3
 

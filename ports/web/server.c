@@ -118,7 +118,7 @@ int sl_http_listen(const char *spec, bool *is_local, char errbuf[SL_SOCKET_FILE_
 #define FIRST_REQUEST_NS (10 * SL_SECOND_NS) /* time to send the first request */
 #define IDLE_NS          90000000000ull      /* time to send each further request */
 #define SEND_TIMEOUT_NS  60000000000ull      /* time allowed to read a response */
-#define HEARTBEAT_NS     15000000000ull      /* between heartbeats, which detect lost clients */
+#define HEARTBEAT_NS     15000000000ull      /* heartbeat interval, to detect lost clients */
 #define SLOW_NS          5000000ull          /* a client counts as slow only after this time */
 
 #define ERROR_TYPE "application/json"
@@ -127,7 +127,7 @@ int sl_http_listen(const char *spec, bool *is_local, char errbuf[SL_SOCKET_FILE_
 
 enum state {
     READING,
-    WAITING, /* for a reader process to finish or to connect */
+    WAITING, /* waiting for a reader process to finish or to connect */
     SENDING,
     FOLLOWING,
     DROPPED, /* shut down, but not yet closed by MHD */
@@ -242,8 +242,11 @@ static uint32_t count_peer_connections(const struct client *c)
     return count;
 }
 
-/* Drops the oldest follower, or the oldest slow client, of the peer that has the most connections
- * of that kind. A greedy peer thus displaces only itself. Returns false if there is none. */
+/*
+ * Find the peer with the most event streams (if of_followers) or the most other connections. Drop
+ * its oldest stream or its oldest slow connection, respectively, so that a greedy peer displaces
+ * only itself. Return false if nothing was dropped.
+ */
 static bool drop_oldest_client(bool of_followers)
 {
     struct client *oldest = NULL, *c;
@@ -346,7 +349,10 @@ static void set_reply(struct client *c, int status, const char *type, const char
     add_header(c, "Cross-Origin-Resource-Policy", "same-origin");
     add_header(c, "Referrer-Policy", "no-referrer");
     add_header(c, "X-Content-Type-Options", "nosniff");
-    /* Busy keep-alive connections are never slow, and could hold every slot. */
+    /*
+     * Disable keep-alive under load. Busy connections are never evicted as slow, and could hold
+     * every slot.
+     */
     if (server.count > CLIENTS_MAX)
         add_header(c, "Connection", "close");
     set_client_state(c, SENDING, SEND_TIMEOUT_NS);
@@ -600,7 +606,10 @@ static void run_mhd(struct sl_source *source, short ready)
     MHD_UNSIGNED_LONG_LONG wait_ms;
     (void)ready;
     source->due_ns = UINT64_MAX;
-    /* MHD's recv() and close() release descriptors that a client passed, which can block. */
+    /*
+     * Interrupt MHD with a timer, because its recv() and close() can block while releasing
+     * descriptors that a client passed (SCM_RIGHTS).
+     */
     timer_t timer;
     const bool has_timer = server.family == AF_UNIX && sl_local_peer_start_interrupts(&timer);
     MHD_run(server.mhd);
