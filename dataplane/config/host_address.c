@@ -71,11 +71,12 @@ static enum sl_own_state get_address_state(const struct sl_options *o, bool is_v
 }
 
 /*
- * Accept a guessed address only if no route lookup has ever produced one. Otherwise, a host that
- * loses its address could switch to an unrelated one, such as that of a container bridge.
+ * Replace or discard an address that was guessed rather than found by a route lookup. Once a route
+ * has been seen, a guess could move the node to an unrelated address, such as a container bridge's.
  */
-static void validate_guess(const struct sl_options *o, bool is_v6, struct sl_own_address *found,
-                           const struct sl_own_address *other, bool has_seed)
+static void filter_guessed_address(const struct sl_options *o, bool is_v6,
+                                   struct sl_own_address *found, const struct sl_own_address *other,
+                                   bool has_seed)
 {
     const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
     if (!found->is_guess)
@@ -260,8 +261,8 @@ static bool select_both_families(struct sl_options *o, const struct sl_address_s
     *v6 = select_address(o, s, true, &has_seed);
     const struct sl_own_address found4 = v4->own;
     o->had_route |= (found4.set && !found4.is_guess) || (v6->own.set && !v6->own.is_guess);
-    validate_guess(o, false, &v4->own, &v6->own, has_seed);
-    validate_guess(o, true, &v6->own, &found4, has_seed);
+    filter_guessed_address(o, false, &v4->own, &v6->own, has_seed);
+    filter_guessed_address(o, true, &v6->own, &found4, has_seed);
     exclude_vips(o, false, &v4->own);
     exclude_vips(o, true, &v6->own);
     return v4->own.set || v6->own.set;

@@ -19,7 +19,7 @@ struct sl_address_search {
     bool avoid_v4;        /* probes over IPv4 went unanswered */
     bool is_confirmed[2]; /* members have replied to the current address: IPv4, then IPv6 */
     struct sl_options_family lost[2]; /* last confirmed address that was removed from the host */
-    struct sl_probe_counts seen, at_move; /* latest counts; counts at the last address change */
+    struct sl_probe_counts seen, at_move; /* probe counts: latest, and at the last address change */
 };
 
 /*
@@ -46,7 +46,7 @@ bool sl_host_address_try_next(struct sl_options *options, struct sl_address_sear
 
 /*
  * Return true if the interface with the node's address has carrier, or if packets for that address
- * can arrive on another interface.
+ * can arrive on another interface. Return false while options->lacks_address is set.
  */
 bool sl_host_address_has_link(const struct sl_options *options);
 

@@ -43,8 +43,8 @@ enum sl_security {
 
 enum sl_signing_mode {
     SL_SIGNING_MODE_OFF,
-    SL_SIGNING_MODE_ON,         /* members sign their claims */
-    SL_SIGNING_MODE_PERMISSIVE, /* also accept unsigned claims, for a rolling migration */
+    SL_SIGNING_MODE_ON,         /* members sign their own membership records */
+    SL_SIGNING_MODE_PERMISSIVE, /* also accept unsigned records, for a rolling migration */
 };
 
 enum sl_hook_events {
@@ -107,7 +107,10 @@ static inline bool sl_group_has_address(const struct sl_options_group *g)
     return g->v4.set || g->v6.set;
 }
 
-/* Return true if the group's VIPs are on a kernel interface and therefore need the fence. */
+/*
+ * Return true if the group's VIPs are on a kernel interface. They then need the fence, a packet
+ * filter that blocks them when the lease expires.
+ */
 static inline bool sl_group_is_fenced(const struct sl_options_group *g)
 {
     return sl_group_has_address(g) && g->interface[0] != '\0';
@@ -124,7 +127,7 @@ struct sl_options {
     char tags[SL_TAGS_BYTES_MAX + 1]; /* initial tags; see tags.h */
     uint32_t start_drained;
     struct sl_port_spec port;
-    struct sl_options_family v4, v6; /* at least one is set */
+    struct sl_options_family v4, v6; /* at least one is set, unless lacks_address is true */
     /*
      * Endpoints to advertise behind NAT, or all zeros if unset. The UDP port is 0 if it was
      * omitted.
@@ -133,7 +136,7 @@ struct sl_options {
     uint32_t mtu;  /* 0 selects the device's MTU */
     uint32_t vlan; /* 0 = untagged */
     uint32_t dscp;
-    uint32_t udp_port; /* first of the node's ports: see struct sl_net */
+    uint32_t udp_port; /* first UDP port of the node's range; see struct sl_net */
     uint32_t ecmp_ports;
     uint32_t rx_descriptors, tx_descriptors;
     struct sl_options_second second;
@@ -141,9 +144,8 @@ struct sl_options {
     uint32_t seed_count;
     char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1]; /* each has passed sl_seed_parse() */
     uint32_t security;                               /* enum sl_security */
-    uint64_t
-        permissive_for_ns; /* SL_SIGNING_MODE_PERMISSIVE: how long unsigned claims are accepted */
-    char key_file[256];    /* an absolute path */
+    uint64_t permissive_for_ns; /* how long permissive signing mode accepts unsigned records */
+    char key_file[256];         /* a path, or the name of a systemd credential */
     char user[64];
     char control_socket[108];
     char control_group[64]; /* empty selects the process's group */
@@ -154,7 +156,7 @@ struct sl_options {
     uint32_t huge;                /* enum sl_huge */
     uint32_t memory_mb;
     uint32_t workers;   /* 0 = one core for engine and packets */
-    uint32_t cpu_count; /* 0 = not set; else one for the engine and one per worker */
+    uint32_t cpu_count; /* entries in `cpus`: workers + 1, or 0 if threads are not pinned */
     uint16_t cpus[SL_WORKERS_MAX + 1];
     uint32_t idle;                        /* enum sl_idle */
     struct sl_fastprobe_config fastprobe; /* config points to it if there are fast neighbors */

@@ -296,7 +296,9 @@ static int check_all_planes(const struct sl_option_check *c)
 
 /* ---- hosts on a link ---- */
 
-/* Link-local addresses are on every link. */
+/*
+ * Return true if `ip` is another host in the port's subnet. Link-local addresses are on every link.
+ */
 static bool is_on_link(const struct sl_options_family *v4, const struct sl_options_family *v6,
                        const uint8_t ip[16])
 {
@@ -385,7 +387,10 @@ static int check_identity(const struct sl_option_check *c)
     return error ? error : check_whitespace(c, "cluster", "name", config->cluster_name);
 }
 
-/* sl_config_check() names the key in its first word. */
+/*
+ * Validate the protocol options. To report the file and line, find the offending option from the
+ * first word of sl_config_check()'s message.
+ */
 static int check_protocol(const struct sl_option_check *c)
 {
     char message[256];

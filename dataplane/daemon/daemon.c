@@ -139,7 +139,7 @@ static int start_services(struct sl_daemon *d)
     /* Enter the sandbox before starting the workers, so that no packet is parsed as root. */
     if (rc == 0)
         rc = sl_sandbox_enter(&d->sandbox, d->options, &d->runtime.reclaim);
-    /* Set the tags first: after a restart, members request this node's claim immediately. */
+    /* Set the tags first: after a restart, members request this node's ALIVE record immediately. */
     if (rc == 0)
         rc = submit_initial_tags(d);
     if (rc == 0)
@@ -151,8 +151,10 @@ static int start_services(struct sl_daemon *d)
     return rc;
 }
 
-/* A leave that the daemon did not start itself was requested through the control socket. Unlike a
- * stop, it is meant to outlast a restart. */
+/*
+ * After `starling leave`, erase the saved members so that a restart does not rejoin through them. A
+ * leave that the daemon started itself sets leave_until_ns and keeps them.
+ */
 static void handle_explicit_leave(struct sl_daemon *d)
 {
     if (d->leave_until_ns == 0 && sl_node_phase(&d->runtime) >= SL_PHASE_LEAVING)

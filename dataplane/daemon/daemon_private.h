@@ -26,7 +26,7 @@ struct sl_daemon {
     struct sl_loop loop;
     enum sl_exit status;
     bool should_exit;
-    bool has_seeds; /* the seeds have been passed to the engine */
+    bool has_seeds; /* joining has started: the seeds were passed to the joiner */
     int signals;
     unsigned signals_seen;   /* SIGTERM and SIGINT */
     uint64_t wall_zero_us;   /* wall-clock offset last sent to the engine */
@@ -71,7 +71,10 @@ void sl_daemon_leave(struct sl_daemon *d);
 /* Leave and exit with an error, because the child process starling-NAME has died. */
 void sl_daemon_handle_child_exit(struct sl_daemon *d, const char *name);
 
-/* Set should_exit if the leave has completed or timed out, or a second signal has arrived. */
+/*
+ * Set should_exit after a second shutdown signal, or once the leave has completed or timed out and
+ * the event hook no longer delays shutdown. Start a leave if the broker process has died.
+ */
 void sl_daemon_check_shutdown(struct sl_daemon *d);
 
 /* Add all tasks to the event loop. Return 0, or log the error and return -errno. */

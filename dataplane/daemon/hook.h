@@ -21,7 +21,10 @@ struct sl_hook {
     uint64_t give_up_ns;    /* shutdown deadline for the hook, or 0 if not waiting yet */
 };
 
-/* Call it before the process has threads or secrets. All arguments must outlive the hook. */
+/*
+ * Fork the manager process, unless `program` is empty. Call before the daemon has threads or
+ * secrets. All arguments must outlive the hook.
+ */
 void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_events events,
                    const char *control_socket);
 

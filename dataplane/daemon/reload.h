@@ -19,7 +19,7 @@ struct sl_reload {
     const struct sl_node_access *node;
     struct sl_service_report *service;
     struct sl_options *fresh; /* new options, or NULL if no reload is in progress */
-    uint32_t next_module;     /* index of the next module to apply them */
+    uint32_t next_module;     /* index of the next module to apply the new options */
     bool again;               /* another reload was requested meanwhile */
     struct sl_node_reloaded result;
     sl_node_reloaded_fn done; /* optional completion callback */
@@ -41,7 +41,7 @@ int sl_reload_with_callback(struct sl_reload *reload, sl_node_reloaded_fn done, 
 /* Append "section.key" to one of the option lists in reload->result. */
 void sl_reload_append_option(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section,
                              const char *key);
-/* A module calls this when it has applied its keys. */
+/* Resume the reload with the next module. A module calls this after applying its options. */
 void sl_reload_continue(struct sl_reload *reload);
 
 __END_DECLS

@@ -142,7 +142,7 @@ static void build_path(struct sl_self_saver *s, const struct sl_options *o)
 
 /* ---- saving and reading ---- */
 
-#define WRITE_BACKOFF_NS (10 * SL_SECOND_NS) /* write backoff */
+#define WRITE_BACKOFF_NS (10 * SL_SECOND_NS) /* pause after a write error or a full member list */
 
 static uint64_t now_s(void)
 {
@@ -306,7 +306,7 @@ static struct sl_endpoint member_endpoint(const struct sl_self_saver *s,
 }
 
 /* Return the saved member at this index, or NULL if it is not in the view. */
-static const struct sl_member_info *find_saved(const struct sl_self_saver *s, uint32_t i)
+static const struct sl_member_info *find_saved_member(const struct sl_self_saver *s, uint32_t i)
 {
     static struct sl_member_info m; /* too large for the stack */
     if (s->member_ids[i] == 0 ||
@@ -315,23 +315,25 @@ static const struct sl_member_info *find_saved(const struct sl_self_saver *s, ui
     return m.id == s->member_ids[i] ? &m : NULL;
 }
 
-static bool is_live(const struct sl_self_saver *s, uint32_t i)
+static bool is_saved_member_live(const struct sl_self_saver *s, uint32_t i)
 {
-    const struct sl_member_info *m = find_saved(s, i);
+    const struct sl_member_info *m = find_saved_member(s, i);
     if (m == NULL || !is_usable(m))
         return false;
     const struct sl_endpoint endpoint = member_endpoint(s, m, s->current.members[i].plane);
     return sl_endpoint_equal(&endpoint, &s->current.members[i]);
 }
 
-/* A member that has left may be running standalone by now, and a restart of this node must not pull
- * it back into the cluster. Return true if any was removed. */
+/*
+ * Remove saved members that have left, and return true if there were any. They may be running
+ * standalone by now, and a restart of this node must not pull them back into the cluster.
+ */
 static bool remove_departed(struct sl_self_saver *s)
 {
     const uint32_t count = s->current.member_count;
     s->current.member_count = 0;
     for (uint32_t i = 0; i < count; i++) {
-        const struct sl_member_info *m = find_saved(s, i);
+        const struct sl_member_info *m = find_saved_member(s, i);
         if (m != NULL && sl_word_status(m->word) == SL_LEFT)
             continue;
         s->member_ids[s->current.member_count] = s->member_ids[i];
@@ -358,7 +360,7 @@ static uint32_t find_slot(const struct sl_self_saver *s, const struct sl_endpoin
     for (uint32_t i = 0; i < s->current.member_count; i++) {
         if (sl_ip_and_port_equal(&s->current.members[i], endpoint))
             return i;
-        if (slot == SL_FORMER_PEERS_MAX && !is_live(s, i))
+        if (slot == SL_FORMER_PEERS_MAX && !is_saved_member_live(s, i))
             slot = i;
     }
     return slot;

@@ -44,16 +44,16 @@ struct sl_self_saver {
     const struct sl_node_access *node;
     struct sl_alarms *alarms;
     char path[PATH_MAX];
-    int fd;                                   /* or -errno */
-    int error;                                /* error of the last write */
-    struct sl_self_state current, saved;      /* in-memory state; state on disk */
-    bool has_forgotten;                       /* members are no longer saved */
-    bool has_v4, has_v6;                      /* this node's addresses */
+    int fd;                              /* the open state file, or -errno if opening it failed */
+    int error;                           /* error of the last write */
+    struct sl_self_state current, saved; /* in-memory state; state on disk */
+    bool has_forgotten;                  /* members are no longer saved */
+    bool has_v4, has_v6;                 /* address families that this node has */
     uint64_t member_ids[SL_FORMER_PEERS_MAX]; /* 0 for an address restored from the file */
-    uint64_t due_ns;                          /* before this time, only announcements are saved */
+    uint64_t due_ns; /* member refreshes and write retries are postponed until this time */
     struct sl_disk_thread disk;
     struct sl_self_state writing;    /* snapshot that the disk thread is writing */
-    bool is_dirty;                   /* `current` has changed since that write began */
+    bool is_dirty;                   /* `current` has changed since the write in progress began */
     struct sl_announcement *waiting; /* announcements whose callers wait for the file */
 };
 

@@ -57,7 +57,7 @@ static int signals_fd(const struct sl_daemon *d)
     return d->signals;
 }
 
-static void count_members(struct sl_daemon *d)
+static void poll_traffic_event(struct sl_daemon *d)
 {
     sl_traffic_event_poll(&d->context.inspection, d->node.submit, d->node.context);
 }
@@ -226,14 +226,14 @@ static const struct sl_task first_tasks[] = {
 };
 
 static const struct sl_task last_tasks[] = {
-    {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = count_members},
+    {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = poll_traffic_event},
     {.every_ms = 1000, .run = poll_hook},
     {.open = open_monitor, .every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = poll_monitor},
     {.every_ms = SL_DAEMON_TICK_MS, .run = notify_service_manager},
     {.open = open_joiner},
     {.open = open_control},
     {.open = open_telemetry},
-    /* Last, because a node that cannot start must leave no file. */
+    /* Open the state file last, so that a node that fails to start does not create it. */
     {.open = open_self_saver, .every_ms = 1000, .run = poll_self_saver, .close = close_self_saver},
     {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = finish_state_write},
     {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = sl_daemon_check_shutdown},

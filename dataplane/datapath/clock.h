@@ -17,7 +17,7 @@
 __BEGIN_DECLS
 
 struct sl_clock {
-    uint64_t sequence; /* the lowest bit is the index of the valid line */
+    uint64_t sequence; /* the lowest bit selects the current entry of `lines` */
     struct sl_clock_line lines[2];
     struct sl_clock_rate discipline; /* private to the control thread */
 };

@@ -12,8 +12,8 @@ __BEGIN_DECLS
 #define SL_CLOCK_RATE_EVERY_NS (1000ull * 1000 * 1000)
 
 /*
- * Two line segments that meet at the bend point. Rates are nanoseconds per TSC tick in 32.32 fixed
- * point.
+ * TSC-to-time mapping whose rate changes at one point, the bend. Rates are nanoseconds per TSC tick
+ * in 32.32 fixed point.
  */
 struct sl_clock_line {
     uint64_t bend_tsc;

@@ -3,8 +3,10 @@
 
 #include "ports/net/mld.h"
 
-/* Switches keep a membership for 260 s by default, but forget it when the link flaps. This bounds
- * the time until they learn it again. */
+/*
+ * Interval between MLD reports. Switches keep a multicast membership for 260 s by default, but
+ * forget it when the link flaps, so report often enough that they relearn it quickly.
+ */
 #define MLD_INTERVAL_NS 10000000000ull
 
 /*
@@ -135,7 +137,10 @@ static bool process_packets(struct sl_engine_loop *l)
     return n > 0;
 }
 
-/* Sessions time out only after all queued packets have been processed. */
+/*
+ * Process queued BFD packets, then run the BFD timers. Tell the speaker about any backlog, so that
+ * a session does not time out while its packets are still queued.
+ */
 static bool process_bfd(struct sl_engine_loop *l)
 {
     struct sl_net_bfd_rx packets[SL_BURST];
@@ -151,8 +156,8 @@ static bool process_bfd(struct sl_engine_loop *l)
 }
 
 /*
- * Wake the control thread whenever the view's generation changes, because some changes to the set
- * of up members raise no event.
+ * Step the engine, and wake the control thread if the view's version changed. Events alone are not
+ * enough, because some changes to the set of up members raise none.
  */
 static void step_engine(struct sl_engine_loop *l, const struct sl_input *input)
 {
@@ -209,7 +214,7 @@ bool sl_engine_loop_poll(struct sl_engine_loop *l, uint64_t now_ns)
     if (l->unannounced != 0)
         announce_addresses(l);
     if (sl_self_watch_poll(&l->watch, l->host->now_ns))
-        l->step.more = true; /* its deadline may have moved */
+        l->step.more = true; /* the engine's deadline may have moved */
     for (uint32_t plane = 0; plane < l->host->port_count; plane++)
         l->step.more |= sl_isolation_check_poll(&l->isolation_checks[plane], l->host->now_ns);
     if (l->step.more || l->host->now_ns >= l->step.next_deadline_ns)

@@ -21,10 +21,10 @@
 
 __BEGIN_DECLS
 
-#define SL_UNCHECKED_BUCKETS 64 /* sender ID buckets for fair use of the checker */
+#define SL_UNCHECKED_BUCKETS 64 /* sender ID buckets for sharing the signature checker */
 
 struct sl_handoff {
-    struct rte_mempool *inputs; /* enough for both rings, and a spare per worker and port */
+    struct rte_mempool *inputs; /* pool of struct sl_input for the rings and the workers */
     struct rte_ring *urgent;
     struct rte_ring *ordinary;
     struct rte_ring *packets;
@@ -58,7 +58,7 @@ int sl_handoff_create(struct sl_handoff *h, const struct sl_handoff_config *conf
 /* Frees the queued packets. Call it on the engine's core, or while that core is stopped. */
 void sl_handoff_drop_packets(struct sl_handoff *h);
 
-/* Frees what is still in the rings, then the rings. All workers must have returned their spares. */
+/* Free the rings and their contents. Workers must have freed their spare input buffers first. */
 void sl_handoff_destroy(struct sl_handoff *h);
 
 /* Allocate or free an input buffer. Allocation returns NULL if the pool is empty. */
@@ -80,8 +80,9 @@ void sl_handoff_enqueue_packet(struct sl_handoff *h, struct rte_mbuf *m,
                                struct sl_counters *counters);
 
 /*
- * Enqueue a copy of a BFD packet, or count a drop if it cannot belong to any session. Packets
- * without a valid discriminator are easy to forge, so they may fill only half of the ring.
+ * Enqueue a copy of a BFD packet, or count a drop if the ring is full or the packet cannot belong
+ * to any session. Packets without a valid discriminator are easy to forge, so they may fill only
+ * half of the ring.
  */
 void sl_handoff_enqueue_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx,
                             struct sl_counters *counters);
@@ -97,7 +98,10 @@ unsigned sl_handoff_dequeue_packets(struct sl_handoff *h, struct rte_mbuf **pack
 unsigned sl_handoff_dequeue_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *packets,
                                 unsigned count);
 
-/* Queue a copy of an input for the checker, or count a drop if it is full. Engine core only. */
+/*
+ * Queue a copy of an input for the signature checker. Count a drop if the ring is full, the pool is
+ * empty, or the sender's bucket is at its limit. Engine core only.
+ */
 void sl_handoff_enqueue_unchecked(struct sl_handoff *h, const struct sl_input *input,
                                   struct sl_counters *counters);
 /* Dequeue the next input on the checker thread. Return NULL if there is none. */

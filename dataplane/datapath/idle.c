@@ -68,8 +68,10 @@ uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns
     return sleep_ns < deadline_ns - now_ns ? sleep_ns : deadline_ns - now_ns;
 }
 
-/* An interface that went down leaves an error on the descriptor: until that is read, ppoll()
- * returns at once. */
+/*
+ * Block until a packet arrives, the eventfd is signaled, or `sleep_ns` elapses. Clear the socket
+ * error left by an interface that went down, or ppoll() would keep returning at once.
+ */
 static void idler_wait(const struct sl_idler *idler, uint64_t sleep_ns)
 {
     struct timespec t = {(time_t)(sleep_ns / SL_SECOND_NS), (long)(sleep_ns % SL_SECOND_NS)};
@@ -95,7 +97,7 @@ static void idler_wait(const struct sl_idler *idler, uint64_t sleep_ns)
             getsockopt(bells[i].fd, SOL_SOCKET, SO_ERROR, &error, &error_bytes);
     }
     if (!has_frames)
-        nanosleep(&pause, NULL); /* reading the error may not help */
+        nanosleep(&pause, NULL); /* avoid spinning if the socket error persists */
 }
 
 void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64_t sleep_ns)

@@ -21,8 +21,9 @@ __BEGIN_DECLS
 #define SL_IDLE_SLEEP_MAX_NS 1000000 /* bounds the latency added to the first packet */
 
 /*
- * Timeout range for a doorbell wait. A timeout is needed because the checker, BFD, and leases do
- * not wake the worker. It doubles while idle, because each wakeup costs about 50 us in a VM.
+ * Timeout range for blocking on the port's socket (doorbell_fds). A timeout is needed
+ * because the signature checker, BFD, and leases do not wake the worker. It doubles while idle,
+ * because each wakeup costs about 50 us in a VM.
  */
 #define SL_IDLE_WAIT_MIN_NS 5000000
 #define SL_IDLE_WAIT_MAX_NS 20000000
@@ -32,7 +33,7 @@ __BEGIN_DECLS
  */
 #define SL_IDLE_WAIT_LONG_NS 50000000
 
-/* An eventfd with which the control thread wakes a worker that is blocked on the doorbell. */
+/* An eventfd with which the control thread wakes a worker that is blocked waiting for packets. */
 struct sl_idle_bell {
     struct sl_wake wake;
     int fd;         /* 0 if not open */
@@ -45,12 +46,12 @@ int sl_idle_bell_open(struct sl_idle_bell *bell);
 /* Per-thread idle state. Other threads may read `load` with relaxed atomics. */
 struct sl_idler {
     bool busy;                   /* never sleep */
-    int doorbell_fds[SL_PLANES]; /* 0 marks the end of the list */
+    int doorbell_fds[SL_PLANES]; /* readable when a packet arrives; 0 ends the list */
     struct sl_idle_bell *bell;   /* optional; set by the worker after initialization */
     uint32_t pause_polls;        /* empty polls before the next sleep */
     uint32_t empty_polls;        /* consecutive empty polls */
     uint64_t sleep_ns;           /* length of the next sleep */
-    uint64_t slept_ns;           /* since the last sl_idler_account() */
+    uint64_t slept_ns;           /* time asleep since the last sl_idler_account() */
     struct sl_worker_load *load;
 };
 
@@ -66,8 +67,8 @@ uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns
                              uint64_t deadline_ns);
 
 /*
- * Sleep for `sleep_ns` or until the doorbell fires. The thread must be registered with RCU; it goes
- * offline so that it does not delay grace periods.
+ * Sleep for `sleep_ns`. If doorbell_fds is set, an arriving packet or `bell` ends the sleep early.
+ * The thread must be registered with RCU; it goes offline so that it does not delay grace periods.
  */
 void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64_t sleep_ns);
 

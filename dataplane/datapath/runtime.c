@@ -59,8 +59,9 @@ static int ports_open(struct sl_runtime *r, const struct sl_runtime_config *c)
 }
 
 /*
- * Use doorbells only if there is a single worker and every open port has one. Handoffs between
- * workers do not trigger a doorbell.
+ * Choose the file descriptors on which an idle worker blocks until a packet arrives. Use them only
+ * if there is a single worker and every open port has one, because a handoff from another worker
+ * would not end the wait.
  */
 static void assign_doorbells(struct sl_runtime *r, struct sl_worker *w)
 {
@@ -210,7 +211,7 @@ int sl_lcore_socket(unsigned lcore)
 #define PACKETS          256
 /* Holds the packets of 10,000 sessions at 50 ms intervals during a 20 ms engine stall. */
 #define BFD_PACKETS      4095
-/* Holds the claims of about 10,000 members, which take about a second to verify. */
+/* Holds the signed ALIVE records of about 10,000 members, which take about a second to verify. */
 #define UNCHECKED_INPUTS 2048
 
 #define OTHER_MB 13 /* rings, caches, ethdev, events, and allocator overhead */
@@ -297,8 +298,10 @@ static int create_engine(struct sl_runtime *r, const struct sl_runtime_config *c
 static void init_isolation_check(struct sl_runtime *r, uint32_t plane, struct sl_ping *ping)
 {
     const struct sl_engine_port *p = &r->host.ports[plane];
-    /* If another program resolves MAC addresses, this node cannot query hosts by ARP or neighbor
-     * discovery. */
+    /*
+     * Disable the check if it cannot probe: another network stack handles ARP and ND, and there is
+     * no ping socket.
+     */
     if (p->resolve != NULL && ping == NULL)
         return;
     r->loop.isolation_checks[plane] = (struct sl_isolation_check){
@@ -349,7 +352,10 @@ static int create_bfd_speaker(struct sl_runtime *r, const struct sl_runtime_conf
                                    sl_random_key(&r->random));
     if (rc == 0)
         r->handoff.bfd_filter = sl_bfd_filter(r->bfd.sessions);
-    /* A single worker drains its BFD packets in the same iteration, so it needs no tracking. */
+    /*
+     * Let the BFD speaker track each worker's progress. A single worker needs no tracking, because
+     * it drains its BFD packets in the same iteration.
+     */
     for (unsigned i = 0; r->worker_count > 1 && i < r->worker_count; i++)
         r->bfd.sources[r->bfd.source_count++] =
             (struct sl_bfd_source){.load = &r->workers[i]->load};

@@ -39,11 +39,11 @@ struct sl_runtime_config {
     unsigned workers; /* 1..SL_WORKERS_MAX; the first also runs the engine */
     /* First of the workers' consecutive lcores, or LCORE_ID_ANY if the caller runs the workers. */
     unsigned first_lcore;
-    bool busy;                             /* poll without sleeping */
-    struct sl_hash_key secret;             /* PRNG key; must differ on every start */
-    uint64_t wall_s;                       /* seconds since 1970, for the generation */
+    bool busy;                 /* poll without sleeping */
+    struct sl_hash_key secret; /* PRNG key; must differ on every start */
+    uint64_t wall_s;           /* Unix time, from which the node's generation number is derived */
     struct sl_seal_node *sealing;          /* NULL if encryption is off */
-    const struct sl_private_key *node_key; /* with config->credentials; outlives the runtime */
+    const struct sl_private_key *node_key; /* signing key, if any; must outlive the runtime */
     struct sl_bfd_mailbox *bfd;            /* NULL without BFD; must outlive the runtime */
     uint32_t bfd_sessions;
     /*

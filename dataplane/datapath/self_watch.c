@@ -6,7 +6,10 @@
 
 #define CHECK_INTERVAL_MIN_NS 10000000ull
 
-/* Alarms and statistics use the samples too, so they must be fresh even with a slow profile. */
+/*
+ * Maximum interval between samples of the port's link state and counters. Alarms and statistics
+ * need fresh samples even with a slow profile.
+ */
 #define SAMPLE_NS_MAX 100000000ull
 
 /*
@@ -18,7 +21,7 @@
 
 uint64_t sl_self_watch_interval_ns(const struct sl_config *config)
 {
-    /* A fast neighbor times out after a few times CHECK_INTERVAL_MIN_NS. */
+    /* Check as often as possible, because fast probes time out within tens of milliseconds. */
     if (config->fastprobe != NULL)
         return CHECK_INTERVAL_MIN_NS;
     return config->probe_try_interval_ns > CHECK_INTERVAL_MIN_NS ? config->probe_try_interval_ns

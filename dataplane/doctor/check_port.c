@@ -136,8 +136,10 @@ void sl_check_address(const struct sl_doctor *d, struct sl_findings *f)
         sl_finding_add(f, SL_LOG_ERROR, "%s", errbuf);
 }
 
-/* The file has a line of headings and a line for each CPU. Column 13 counts in hexadecimal how
- * often the table was full. */
+/*
+ * Count neighbor table overflows. The file has a heading and one line per CPU, with the hexadecimal
+ * count in column 13.
+ */
 static uint64_t count_overflows(const struct sl_doctor *d, const char *path)
 {
     static char text[65536];
@@ -152,7 +154,10 @@ static uint64_t count_overflows(const struct sl_doctor *d, const char *path)
     return overflows;
 }
 
-/* The kernel needs an entry for each member on the same link, and has 1,024 by default. */
+/*
+ * Warn if the kernel's neighbor table has overflowed. It needs an entry for each on-link member,
+ * and holds 1,024 by default.
+ */
 void sl_check_arp_table(const struct sl_doctor *d, struct sl_findings *f)
 {
     const struct sl_options *o = &d->options;

@@ -43,7 +43,7 @@ struct sl_doctor {
     uint32_t pid;                            /* the node's process */
     struct sl_node_info info;                /* the node's sanitized `info` response */
     uint64_t indirect;                       /* live members reached only through others */
-    char indirect_names[256];                /* names and addresses of as many of them as fit */
+    char indirect_names[256]; /* names and addresses of indirect members, as many as fit */
     uint32_t sample_count;
     struct sl_doctor_member sample[SL_SAMPLE_MAX]; /* other live members with two planes */
     struct {

@@ -41,7 +41,10 @@ static void read_offloads(struct sl_port *port, bool sends, uint16_t tx_queue)
     port->tx_checksum_udp = (tx.conf.offloads & RTE_ETH_TX_OFFLOAD_UDP_CKSUM) != 0;
 }
 
-/* With MBUF_FAST_FREE a driver returns all packets of a queue to one pool. */
+/*
+ * Return true if the worker's TX queue uses MBUF_FAST_FREE but would carry mbufs from two mempools.
+ * That offload returns all of a queue's mbufs to a single mempool.
+ */
 static bool mixes_pools(const struct sl_dpdk_options *o, uint16_t worker)
 {
     struct rte_eth_rxq_info rx;
@@ -386,7 +389,7 @@ static void stop_node(struct sl_dpdk *d)
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
         sl_port_sampler_stop(&d->samplers[plane]);
     sl_checker_stop(&d->runtime.checker);
-    if (!has_worker_except(d, sl_dpdk_thread())) /* it might never become quiescent */
+    if (!has_worker_except(d, sl_dpdk_thread())) /* another worker could block the barrier */
         urcu_qsbr_barrier();
     sl_dpdk_rcu_restore(was_online);
 }
@@ -544,7 +547,7 @@ static void init_node_handle(struct sl_dpdk *d, const struct sl_node_options *o)
     node->run = run_command;
     node->settle = urcu_qsbr_barrier;
     node->is_peer_up = d->peers.count > 0 ? is_peer_up : NULL;
-    /* The engine was created with whole seconds only. */
+    /* Give the engine the precise wall-clock time; it was created with whole seconds only. */
     const uint64_t zero_us = sl_node_wall_offset_us(read_clock(node), o->unix_time_ns);
     (void)sl_engine_set_wall_clock(node->engine, d->runtime.host.now_ns, &zero_us, sizeof(zero_us));
     if (node->sealing != NULL)

@@ -50,8 +50,10 @@ static void on_control_failure(void *context, const char *errbuf)
     sl_guard_trip(&c->dpdk->node.guard, errbuf);
 }
 
-/* The port belongs to the application, so the library only reports a fault. DPDK has no event for
- * the application's recovery; received traffic proves it. */
+/*
+ * Raise an alarm on a device reset or removal; recovering the port is up to the application. DPDK
+ * has no event for that recovery, so clear the alarm once the port receives packets again.
+ */
 static void poll_device_faults(struct sl_dpdk_control *c, uint32_t plane, uint64_t now_ns)
 {
     const struct sl_engine_host *host = &c->dpdk->runtime.host;

@@ -29,10 +29,10 @@ struct sl_dpdk_control {
         struct sl_alarm alarms[SL_NODE_ALARMS_MAX];
     } published;
     struct {
-        uint64_t fault_ns; /* time of a reset or removal that is not over yet, or 0 */
+        uint64_t fault_ns; /* time of an unrecovered device reset or removal, or 0 */
         uint64_t received; /* the port's RX counter at the previous tick */
     } devices[SL_PLANES];
-    struct sl_guard guard; /* separate, so that a disabled node can still be inspected */
+    struct sl_guard guard; /* separate from the node's, so a disabled node can be inspected */
     struct sl_log_sink sink;
     void (*log)(void *context, int level, const char *line); /* optional */
     char *errbuf;         /* receives log messages during sl_dpdk_attach(); otherwise NULL */
@@ -40,13 +40,16 @@ struct sl_dpdk_control {
     pthread_t thread;
     bool has_thread, is_running;
     bool follows_wall_clock;
-    uint64_t wall_zero_us; /* as last posted to the engine */
+    uint64_t wall_zero_us; /* wall-clock offset last sent to the engine */
     bool must_stop;        /* set atomically by any thread */
     unsigned wait_ms;
     char path[256], group[64], profile[8], port[64], second_port[64];
 };
 
-/* Return 0 or -errno. Except for -ENOMEM, `errbuf` receives a message. */
+/*
+ * Allocate the control state. Return 0 or -errno; except for -ENOMEM, `errbuf` receives a message.
+ * Pass *out to sl_dpdk_control_destroy() even after a failure.
+ */
 int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_options *options,
                            char *errbuf);
 

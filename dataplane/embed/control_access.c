@@ -66,7 +66,10 @@ static int get_keys(void *context, struct sl_node_keys *out)
     return 0;
 }
 
-/* Waits for the result, because the program's threads collect results from the same ring. */
+/*
+ * Run the command synchronously. Application threads collect results from the same ring, so an
+ * asynchronous `done` callback could run on one of them.
+ */
 static int submit_command(void *context, const struct sl_command *command)
 {
     const struct sl_dpdk_control *c = context;
@@ -85,7 +88,8 @@ static int announce_service(void *context, const struct sl_service_command *serv
     return submit_command(context, &command);
 }
 
-static int bfd(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count)
+static int list_bfd_sessions(void *context, uint64_t *after, struct sl_node_bfd *out,
+                             uint32_t count)
 {
     const struct sl_dpdk *d = ((const struct sl_dpdk_control *)context)->dpdk;
     struct sl_bfd_config config;
@@ -111,6 +115,6 @@ struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *c)
     access.submit = submit_command;
     access.announce = announce_service;
     access.keys = get_keys;
-    SL_NODE_EXPOSE(&access, bfd, .sessions = bfd);
+    SL_NODE_EXPOSE(&access, bfd, .sessions = list_bfd_sessions);
     return access;
 }

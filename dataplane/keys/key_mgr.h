@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Key ring manager. Watches the key file, publishes each new ring to the workers with RCU, and
- * advertises the key fingerprints in this node's claim. Runs on the control thread, registered with
- * RCU and offline.
+ * advertises the key fingerprints in this node's ALIVE record. Runs on the control thread,
+ * registered with RCU and offline.
  */
 #include <limits.h>
 #include <stdint.h>
@@ -25,7 +25,7 @@ struct sl_key_mgr {
     struct sl_key_store *store; /* NULL without encryption */
     struct sl_disk_thread disk; /* reads the key file and reports errors in `errbuf` */
     char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
-    bool hangs; /* that read is overdue */
+    bool hangs; /* the disk thread's read of the key file is overdue */
 };
 
 /*

@@ -121,7 +121,7 @@ static void fill_member_info(struct sl_inspection *n, struct sl_member_info *m,
         copy_text(m->zone, sizeof(m->zone), identity.zone, identity.zone_bytes);
     else
         copy_text(m->zone, sizeof(m->zone), "default", 7);
-    /* A member of the other family can be probed only through a member that has both families. */
+    /* A member with no address family in common can be probed only through a dual-stack member. */
     m->indirect = (lacks_common_family(n, m) && has_dual_stack_member(n)) ||
                   (sl_word_is_live(m->word) && sl_indirect_is_only_path(engine, m->id));
     m->service = (uint8_t)sl_service_get_state(engine, m->id);

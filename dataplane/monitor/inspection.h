@@ -18,8 +18,8 @@ struct sl_inspection {
     uint64_t started_ns; /* CLOCK_MONOTONIC */
     bool shares_port;    /* the port also carries the application's traffic */
     struct sl_census census;
-    uint32_t link_ups;       /* link recoveries as of the last traffic event */
-    uint64_t traffic_due_ns; /* earliest time of the next one */
+    uint32_t link_ups;       /* link recoveries as of the last up-set-changed event */
+    uint64_t traffic_due_ns; /* earliest time of the next up-set-changed event */
     /* Cached result of the search for a live dual-stack member, and its expiry. */
     bool has_dual_stack;
     uint64_t dual_stack_due_ns;
@@ -41,7 +41,10 @@ struct sl_node_access sl_inspection_access(struct sl_inspection *inspection);
 /** Return access to the engine for the control thread. The runtime must be open. */
 struct sl_engine_reader sl_inspection_reader(const struct sl_inspection *inspection);
 
-/* Fill in everything except the port, profile, key, and revocation fields. */
+/*
+ * Fill in the fields that the engine and alarms provide. The caller adds the ports, link states,
+ * worker count, profile, security summary, and module fields.
+ */
 void sl_inspection_info(struct sl_inspection *inspection, struct sl_node_info *info);
 void sl_inspection_stats(const struct sl_inspection *inspection, struct sl_node_stats *stats);
 

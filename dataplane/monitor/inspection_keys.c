@@ -12,7 +12,10 @@ _Static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "the report must hold a ful
 /* Members per RCU read-side critical section, which bounds the delay to reclamation. */
 #define MEMBER_BATCH 512
 
-/* Time within which a node whose packets no member can decrypt starts to suspect them. */
+/*
+ * How long a skipped key rotation step is reported. If the skip left this node's packets
+ * undecryptable, the node will be suspecting the other members by then.
+ */
 #define ISOLATED_NS (10 * SL_SECOND_NS)
 
 struct survey {
@@ -79,7 +82,7 @@ static void add_out_of_sync_member(struct sl_node_keys *out, const struct sl_vie
  * Treat an unresponsive member as out of sync regardless of its fingerprints, because it may have
  * restarted with a different key file.
  */
-static void add_member(const struct survey *s, const struct sl_view_item *member)
+static void tally_member_keys(const struct survey *s, const struct sl_view_item *member)
 {
     const enum sl_member_status status = sl_census_member_status(s->engine, member);
     if (status == SL_STATUS_REVOKED || status == SL_STATUS_REMOVED)
@@ -105,7 +108,7 @@ static bool survey_batch(const struct survey *s, uint64_t *after_id)
     sl_view_range_begin(&range, sl_engine_view(s->engine), *after_id + 1, UINT64_MAX);
     for (; count < MEMBER_BATCH && sl_view_range_next(&range, &member); count++) {
         *after_id = member.id;
-        add_member(s, &member);
+        tally_member_keys(s, &member);
     }
     urcu_qsbr_thread_offline();
     return count == MEMBER_BATCH && *after_id != UINT64_MAX;

@@ -307,7 +307,7 @@ static void init_net(struct sl_platform *s, const struct sl_options *o)
     }
 }
 
-/* The device's MTU is known only now, if the operator set none. */
+/* Check the MTU of the open port. If port.mtu is unset, it is not known any earlier. */
 static int platform_check_mtu(const struct sl_platform *s, const struct sl_options *o)
 {
     uint32_t headers = o->v6.set ? 48 : 28;
@@ -322,8 +322,10 @@ static int platform_check_mtu(const struct sl_platform *s, const struct sl_optio
 /* Closing returns all mbufs to their pools, unless the port has `keeps_mbufs` set. */
 static void platform_close_port(struct sl_platform *s)
 {
-    /* The sandboxed driver cannot remove the file, and crashes if a client connects after the
-     * close. */
+    /*
+     * Have the broker remove the memif socket file. The sandboxed driver cannot remove it, and
+     * crashes if a client connects after the port is closed.
+     */
     if (s->port.is_open && sl_memif_is_server(&s->options->port))
         (void)sl_broker_run(sl_socket_file_remove, s->options->port.device, NULL);
     sl_port_close(&s->port);

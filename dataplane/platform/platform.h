@@ -21,7 +21,8 @@ struct sl_platform {
 
 /*
  * Initialize the EAL and open the ports of `count` planes. With two planes, one device may be
- * missing. On failure, log the error, release everything, and return -errno.
+ * missing. On failure, log the error, release everything, and return -errno. An unlogged -EAGAIN
+ * from sl_eal_start() means that the caller must re-execute the program.
  */
 int sl_platform_open(struct sl_platform *all, struct sl_options *const *options, uint32_t count);
 
@@ -39,7 +40,10 @@ int sl_platform_check_devices(const struct sl_platform *all, uint32_t count);
  */
 int sl_platform_reopen(struct sl_platform *s, uint64_t missed);
 
-/* Close the runtime first. An assertion fails if any mbuf has leaked. */
+/*
+ * Close the ports and free the pools. Close the runtime first. An assertion fails if an mbuf has
+ * leaked, unless the port has `keeps_mbufs` set.
+ */
 void sl_platform_close(struct sl_platform *all, uint32_t count);
 
 __END_DECLS

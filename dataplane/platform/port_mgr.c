@@ -436,8 +436,11 @@ static bool other_plane_is_up(const struct sl_port_mgr *k)
            sl_port_link(k->runtime->host.ports[1 - k->options->plane].port) == SL_LINK_UP;
 }
 
-/* Initializing a device needs privileges that the sandbox has dropped, so recovery is a restart.
- * That would move the VIPs, and is left to the operator for as long as the other plane is up. */
+/*
+ * Handle a device reset or removal. Only a restart can reinitialize the device, because the sandbox
+ * has dropped the necessary privileges. A restart would move the VIPs, so keep running with an
+ * alarm while the other plane is up.
+ */
 static int handle_fault(struct sl_port_mgr *k)
 {
     const struct sl_port_spec *spec = &k->options->port;

@@ -26,14 +26,14 @@ struct sl_port_mgr {
     struct sl_link_watch watch;
     struct sl_port_sampler sampler;
     uint64_t address_ns;      /* udp: time of the next host address check */
-    uint64_t address_wait_ns; /* current interval between those checks */
-    uint64_t holdoff_ns;      /* rate limit: no check before this time, even after a change */
+    uint64_t address_wait_ns; /* current interval between host address checks */
+    uint64_t holdoff_ns;      /* no host address check before this time, even after a change */
     struct sl_address_search search;
     uint64_t attempt_end_ns;  /* when to try the next candidate address */
     uint32_t tries;           /* addresses abandoned because no member replied */
     uint64_t seed_results;    /* joiner->results when the seeds were last recorded */
     unsigned interface;       /* udp:IF: ifindex, used to detect a recreated interface */
-    enum sl_port_fault fault; /* only a restart clears it */
+    enum sl_port_fault fault; /* device reset or removal; only a restart clears it */
     enum sl_link reported_link;
     uint64_t reopen_ns;         /* earliest retry after a failed attempt */
     uint64_t reopen_wait_ns;    /* current retry backoff, or 0 if no attempt has failed */

@@ -297,9 +297,11 @@ static int load_filter(scmp_filter_ctx filter, int rc)
     return rc;
 }
 
-/* Exceptions to the table, in a filter of their own, which logs nothing. A filter cannot inspect
- * the flags of clone3(); if that call fails with ENOSYS, the C library falls back to clone().
- * O_ASYNC on a terminal sends signals to its foreground processes. */
+/*
+ * Install a second filter that silently denies two calls:
+ * - clone3(), whose flags seccomp cannot inspect. ENOSYS makes libc fall back to clone().
+ * - fcntl() with O_ASYNC, which on a terminal can signal its foreground processes.
+ */
 static int load_deny_filter(void)
 {
     scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);

@@ -59,7 +59,7 @@ void sl_authority_mgr_close(struct sl_authority_mgr *mgr);
 struct sl_policy_saver {
     struct sl_authority_mgr *mgr; /* NULL if the cache is disabled */
     const char *path;
-    int fd;          /* or -errno */
+    int fd;          /* the open cache file, or -errno if opening it failed */
     uint64_t digest; /* sl_authority_status.digest of the saved records */
     uint64_t due_ns; /* earliest next save */
     struct sl_disk_thread disk;

@@ -45,8 +45,8 @@ static uint32_t hash_cell(const struct comparison *c, const void *bytes, size_t 
 }
 
 /*
- * Combine list entries with XOR, so that order is ignored. Candidate order matters only through the
- * priorities.
+ * Hash this node's failover settings into c->own. List entries are combined with XOR, so that their
+ * order is ignored, except where it determines the candidates' priorities.
  */
 static void hash_local_settings(struct comparison *c)
 {

@@ -20,7 +20,7 @@
 #define VIP_PROC_HANGS_NS (3 * SL_VIP_PROC_TICK_NS)
 #define ANNOUNCEMENTS     4 /* initial announcements of a VIP on the node's own port */
 #define ANNOUNCE_NS       20000000ull
-#define REANNOUNCE_NS     4000000000ull /* later interval, for hosts that missed the failover */
+#define REANNOUNCE_NS     4000000000ull /* steady-state interval between VIP announcements */
 /* time for all nodes to detect that a plane has recovered */
 #define PLANE_RECOVERY_NS 3000000000ull
 #define PLANE_FAILURE_SKEW_NS \
@@ -67,7 +67,7 @@ static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
         announce_vips(k, group);
 }
 
-static bool is_confirmed(void *context, uint32_t group)
+static bool is_lease_applied(void *context, uint32_t group)
 {
     const struct sl_owner_mgr *k = context;
     return sl_vip_proc_is_confirmed(&k->vip_proc, group) ||
@@ -85,8 +85,11 @@ static bool is_vip_proc_down(const struct sl_owner_mgr *k)
     return k->has_vip_proc_ended || sl_loop_now_ns() > alive_ns + VIP_PROC_HANGS_NS;
 }
 
-/* Two nodes both see a plane as down if either loses its port, so the plane's state alone would
- * leave a VIP on a dead port. `is_down` excludes drivers that never report a link. */
+/*
+ * Return true if a dual-plane node serves the group's VIP on its own port, and that port has lost
+ * carrier. The plane's state is not enough: in a two-node cluster, both nodes see the plane as
+ * down, so the VIP would not move. Testing `is_down` excludes drivers that never report a link.
+ */
 static bool is_on_dead_port(const struct sl_owner_mgr *k, uint32_t group)
 {
     const struct sl_options_group *g = &k->options->groups[group];
@@ -140,8 +143,9 @@ static bool is_link_on_failed_plane(const struct sl_owner_mgr *k, const struct s
 }
 
 /*
- * A standby sets this blocker earlier and clears it later than the owner does, so that an outage
- * that affects both does not cause a failover.
+ * Return the SL_OWNER_NO_PLANE bit if the group's plane is down, or else 0. A standby sets the bit
+ * earlier and clears it later than the owner, so that an outage that affects both does not cause a
+ * failover.
  */
 static uint32_t plane_blocker(struct sl_owner_mgr *k, uint32_t group)
 {
@@ -310,7 +314,7 @@ int sl_owner_mgr_start(struct sl_owner_mgr *k, struct sl_runtime *runtime, struc
     k->started_ns = read_clock(k);
     k->vm_clock = sl_vm_clock_open(SL_VM_CLOCK_PATH);
     k->vm_generation = sl_vm_clock_generation(k->vm_clock);
-    sl_ownership_require_confirmation(runtime->loop.engine, is_confirmed);
+    sl_ownership_require_confirmation(runtime->loop.engine, is_lease_applied);
     runtime->net.served = k->served.count > 0 ? &k->served : NULL;
     k->source = (struct sl_source){
         .fd = k->vip_proc.socket, .events = POLLIN, .run = poll_groups, .context = k};
@@ -479,7 +483,10 @@ static const struct {
      "starlingd(8)"},
 };
 
-/* For track_ip, apply the owner's threshold, so that one lost ping on a standby raises no alarm. */
+/*
+ * Return true if the blocker warrants an alarm. A standby sets the track_ip blocker after one lost
+ * ping, but the alarm waits for track_fall consecutive losses.
+ */
 static bool has_blocker(const struct sl_owner_mgr *k, uint32_t group, enum sl_owner_reason reason)
 {
     const struct sl_vip_proc_mailbox *mailbox = k->vip_proc.mailbox;

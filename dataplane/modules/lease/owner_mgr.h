@@ -23,17 +23,18 @@ struct sl_owner_mgr {
     struct sl_vip_proc vip_proc;
     bool has_vip_proc_ended;
     struct sl_source source;
-    struct sl_owner_voters voters;          /* the list that the engine uses */
-    uint32_t blockers[SL_OWNER_GROUPS_MAX]; /* bitmasks last sent to the engine */
-    uint32_t commands;                      /* commands in flight */
-    uint64_t started_ns;                    /* CLOCK_BOOTTIME */
-    int vm_clock;                           /* descriptor from sl_vm_clock_open(), or -errno */
+    struct sl_owner_voters voters; /* the list that the engine uses */
+    /* reasons not to own each group, as sent to the engine */
+    uint32_t blockers[SL_OWNER_GROUPS_MAX];
+    uint32_t commands;   /* commands in flight */
+    uint64_t started_ns; /* CLOCK_BOOTTIME */
+    int vm_clock;        /* descriptor from sl_vm_clock_open(), or -errno */
     uint64_t vm_generation;
     struct sl_options *const *planes; /* each plane's options, or NULL with a single plane */
     /* a standby treats its plane as down until this time */
     uint64_t doubted_ns[SL_OWNER_GROUPS_MAX];
     uint64_t trusted_ns[SL_OWNER_GROUPS_MAX]; /* an owner ignores a plane failure until this time */
-    uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* mailbox counts already reported */
+    uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* VIP restorations already reported */
     struct sl_vip_responder served;
     struct { /* private to the engine core */
         uint32_t left;
@@ -64,7 +65,10 @@ int sl_owner_mgr_list_groups(const struct sl_owner_mgr *mgr,
 int sl_owner_mgr_move_group(const struct sl_owner_mgr *mgr, const struct sl_node_move *move,
                             sl_command_done_fn done, void *done_context);
 
-/* Sets `waits_for` and `needed_for`. */
+/*
+ * Set info->needed_for if a group prevents this node from draining, and info->waits_for if the node
+ * is a voter that cannot vote yet.
+ */
 void sl_owner_mgr_fill_info(const struct sl_owner_mgr *mgr, struct sl_node_info *info);
 
 __END_DECLS

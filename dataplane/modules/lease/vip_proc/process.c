@@ -96,7 +96,8 @@ static void sleep_until_next(const struct sl_vip_proc_child *p, struct pollfd *f
 }
 
 /*
- * Check for the daemon's exit first, because its successor may already have installed a new fence.
+ * Apply the leases until the daemon exits. Check for its exit at the start of each iteration,
+ * because a restarted daemon may already have installed a new fence.
  */
 static void run_main_loop(struct sl_vip_proc_child *p)
 {
@@ -136,7 +137,10 @@ static void clean_up_after_daemon(struct sl_vip_proc_child *p)
         sleep_until_next(p, NULL, 0);
     if (may_remove_fence(p))
         sl_fence_sweep(NULL, 0);
-    /* Without promote_secondaries, a leftover VIP would take the host's addresses with it. */
+    /*
+     * Restore the interface settings only once all VIPs are gone. With promote_secondaries off,
+     * removing a leftover primary VIP would also delete the host's addresses in that subnet.
+     */
     if (__atomic_load_n(&p->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0 &&
         sl_vip_proc_has_fence(p->options) && sl_address_remove_all(p->netlink) == 0)
         sl_vip_proc_links_restore(p);

@@ -86,8 +86,8 @@ void sl_vip_proc_wake_peer(const struct sl_vip_proc *m)
 }
 
 /*
- * Read the clock after the store. If the VIP process saw the old deadline expire, this then counts
- * as a new acquisition.
+ * Read the clock after storing the deadline. That way, if the VIP process saw the old deadline
+ * expire, this function also sees it as expired and counts a new acquisition.
  */
 bool sl_vip_proc_set_deadline(const struct sl_vip_proc *m, uint32_t group, uint64_t until_ns)
 {

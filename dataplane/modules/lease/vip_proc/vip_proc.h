@@ -18,8 +18,10 @@ __BEGIN_DECLS
 #define SL_VIP_PROC_TICK_NS  SL_SECOND_NS  /* maximum interval between heartbeats */
 #define SL_VIP_PROC_PROBE_NS 4000000000ull /* interval between duplicate VIP probes */
 
-/* Problems in order of priority. All after SL_VIP_PROC_FENCE_NOT_FIRST set the SL_OWNER_NO_FENCE
- * blocker. */
+/*
+ * Problems in order of increasing priority. All after SL_VIP_PROC_FENCE_NOT_FIRST set the
+ * SL_OWNER_NO_FENCE blocker.
+ */
 enum sl_vip_proc_problem {
     SL_VIP_PROC_OK,
     SL_VIP_PROC_FENCE_NOT_FIRST, /* another program runs before the fence */
@@ -33,7 +35,7 @@ enum sl_vip_proc_problem {
 union sl_vip_proc_state {
     uint64_t word; /* for atomic access */
     struct {
-        uint32_t blockers; /* as in struct sl_owner_group */
+        uint32_t blockers; /* bitmask of reasons why this node should not own the group */
         uint16_t error;    /* the problem's errno, or 0 */
         uint8_t problem;   /* enum sl_vip_proc_problem */
         uint8_t link;      /* affected link: 0 for `interface`, or 1 and up for the uplinks */
@@ -48,7 +50,7 @@ struct sl_vip_proc_mailbox {
     uint64_t confirmed[SL_OWNER_GROUPS_MAX];    /* `acquisitions` value that was applied, or 0 */
     uint64_t conflicts[SL_OWNER_GROUPS_MAX];    /* MAC address of a conflicting host, or 0 */
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* times that a removed VIP was restored */
-    bool lacks_gateway[SL_OWNER_GROUPS_MAX];    /* track_ip is down, by the owner's threshold */
+    bool lacks_gateway[SL_OWNER_GROUPS_MAX];    /* track_ip missed track_fall pings in a row */
     /* Written by the daemon. */
     uint64_t is_ending;                         /* graceful shutdown */
     uint64_t acquisitions[SL_OWNER_GROUPS_MAX]; /* times that each lease was acquired */
@@ -92,7 +94,10 @@ bool sl_vip_proc_is_confirmed(const struct sl_vip_proc *vip_proc, uint32_t group
 /* Discard pending wakeups. Return false if the other process has exited. */
 bool sl_vip_proc_drain_wakeups(const struct sl_vip_proc *vip_proc);
 
-/* Expire all leases, and wait for the process to clean up and exit. */
+/*
+ * Expire all leases, and wait for the VIP process to clean up and exit. Give up if it is silent for
+ * 2 s. Do nothing if there is no such process.
+ */
 void sl_vip_proc_stop(struct sl_vip_proc *vip_proc);
 
 __END_DECLS

@@ -20,7 +20,10 @@
 struct sl_vip_proc_link {
     struct sl_vip_link info;
     bool needs_fence, has_fence;
-    /* Index of the interface on which this process made the change, or 0. */
+    /*
+     * Interface index on which this process added the clsact qdisc or enabled promote_secondaries,
+     * or 0 if it did not. Used to undo the change at exit.
+     */
     uint32_t added_qdisc_on, enabled_promotion_on;
     enum sl_vip_proc_problem problem;
     int error;
@@ -28,7 +31,7 @@ struct sl_vip_proc_link {
     uint64_t due_ns;  /* time of the next refresh */
 };
 
-/* Groups with equal settings share a check. */
+/* Ping state of one track_ip address. Groups with equal tracking settings share it. */
 struct sl_vip_proc_check {
     struct sl_endpoint gateway;
     const struct sl_vip_proc_link *link; /* interface of a link-local gateway, or NULL */
@@ -65,7 +68,7 @@ struct sl_vip_proc_child {
     uint64_t now_ns;
     uint64_t next_ns; /* earliest wakeup requested during this iteration */
     struct {
-        int listeners[2]; /* for IPv4 and IPv6, if a group has such an address */
+        int listeners[2]; /* sockets for ARP and ND replies to duplicate VIP probes */
         uint32_t group;
         /* the group's acquisition count at the last probe, or 0 if none was sent */
         uint64_t acquisition;
