@@ -136,7 +136,7 @@ struct capture {
     uint64_t duration_ns;               /* 0 to capture until interrupted */
     uint64_t end_ns;                    /* CLOCK_MONOTONIC */
     const char *key_file;               /* NULL unless --decrypt was given */
-    struct sl_packet_decryptor *broker; /* NULL without a key file */
+    struct sl_packet_decryptor *broker; /* packet decryptor, or NULL without --decrypt */
     uint64_t packets, lost, undecrypted;
 };
 

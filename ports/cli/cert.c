@@ -265,7 +265,7 @@ static int run_cert(struct sl_cli *cli, int argc, char **argv)
                  argv[optind]);
 }
 
-static const char *complete_action(size_t i)
+static const char *action_name_at(size_t i)
 {
     return i < SL_COUNT_OF(actions) ? actions[i].word : NULL;
 }
@@ -294,6 +294,6 @@ const struct sl_cli_command sl_cli_cert = {
                 "  starling cert sign node1.cert --authority ca.key --cluster example --name node1 "
                 "--key HEX\n",
     .options = options,
-    .complete = complete_action,
+    .complete = action_name_at,
     .run = run_cert,
 };

@@ -130,14 +130,16 @@ void sl_cli_print_help(const struct sl_cli_command *command);
  */
 int sl_cli_flush(const struct sl_cli *cli);
 
-/* Closes the socket. Returns the exit code for main(): `code`, or a failure if writing to standard
- * output failed. */
+/*
+ * Close the socket and return the exit code for main(). If `code` is SL_CLI_OK but standard output
+ * cannot be flushed, return a failure instead.
+ */
 int sl_cli_close(struct sl_cli *cli, int code);
 
 /*
- * The functions below return SL_CLI_OK, or an exit code after printing an error. Those that send a
- * request connect first if necessary, and free `arguments`, which may be NULL. The caller must free
- * any returned JSON, even on failure.
+ * The functions below that return an int return SL_CLI_OK, or an exit code after printing an error.
+ * Those that send a request connect first if necessary, and free `arguments`, which may be NULL.
+ * The caller must free any returned JSON, even on failure.
  */
 int sl_cli_open(struct sl_cli *cli);
 
@@ -168,7 +170,10 @@ int sl_cli_receive(struct sl_cli *cli, json_t **line, bool *more);
  */
 bool sl_cli_wait_for_reply(const struct sl_cli *cli, int timeout_ms);
 
-/* Prints an array as the field `name` of an object, as sl_cli_print_json() does. */
+/*
+ * Print an object whose field `name` is the array `items`. Unlike sl_cli_print_json(), this does
+ * not free its argument.
+ */
 int sl_cli_print_list(const struct sl_cli *cli, const char *name, json_t *items);
 
 /* Print an object, preceded by a "schema" version field, and free it. */

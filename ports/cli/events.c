@@ -282,7 +282,11 @@ static int spawn_handler(const char *program, int input, pid_t *pid)
     posix_spawnattr_init(&attr);
     posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
     posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK);
-    block_exit_signals(&before); /* until the handler knows which process group to kill */
+    /*
+     * Block termination signals until follower->group is set, so that the signal handler can kill
+     * the new process group.
+     */
+    block_exit_signals(&before);
     posix_spawnattr_setsigmask(&attr, &before);
     int error = posix_spawnp(pid, program, &files, &attr, arguments, environ);
     __atomic_store_n(&follower->group, error == 0 ? *pid : 0, __ATOMIC_RELAXED);
@@ -374,8 +378,10 @@ static int event_exec_resync(const struct sl_cli *cli, const char *program, bool
 #define RETRY_S        1
 #define SILENT_RETRIES 5 /* print the error after this many failed attempts */
 
-/* With --up-set, a program that failed runs again after this time, which doubles with each
- * failure. */
+/*
+ * With --up-set, the delay before a failed handler is retried. It doubles with each consecutive
+ * failure, up to RERUN_DOUBLINGS_MAX times.
+ */
 #define RERUN_FIRST_NS      125000000ull
 #define RERUN_DOUBLINGS_MAX 5
 
@@ -439,7 +445,10 @@ static int run_handler(struct events *e, json_t *event)
     bool has_failed = true;
     int code = event_exec(e->cli, e->program, event, e->missed, &has_failed);
     update_retry_backoff(e, has_failed);
-    /* A deferred message runs only after all other events so far have finished. */
+    /*
+     * Record the resume position. For a deferred message, that is the last event received, because
+     * messages run only after all other events have been handled.
+     */
     const uint64_t finished = sl_json_field_equals(event, "type", "message")
                                   ? e->last
                                   : sl_json_number(event, "sequence");
@@ -534,8 +543,10 @@ static void defer_message(struct events *e, json_t *message)
     e->missed += json_array_append(e->messages, message) != 0;
 }
 
-/* Runs the program for deferred messages while no other event is pending. An empty socket does
- * not prove that, because the node may still be sending a backlog. */
+/*
+ * Run the handler for deferred messages while no other event is pending. Check the node's newest
+ * sequence number too, because the socket can be empty while the node is still sending a backlog.
+ */
 static void deliver_deferred_messages(struct events *e)
 {
     while (json_array_size(e->messages) > 0 && !sl_cli_wait_for_reply(e->cli, 0) &&

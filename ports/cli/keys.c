@@ -294,7 +294,7 @@ static int run_keyring(struct sl_cli *cli, int argc, char **argv)
     return edit_key_file(cli, path != NULL ? path : SL_KEY_FILE, &actions[i], argv[optind + 1]);
 }
 
-static const char *complete_action(size_t i)
+static const char *action_name_at(size_t i)
 {
     return i < ACTIONS ? actions[i].name : NULL;
 }
@@ -320,6 +320,6 @@ const struct sl_cli_command sl_cli_keyring = {
     .examples = "  starling keyring install new.keys\n"
                 "  starling keyring --expect 52e2,00a1\n",
     .options = keyring_options,
-    .complete = complete_action,
+    .complete = action_name_at,
     .run = run_keyring,
 };

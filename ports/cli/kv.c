@@ -210,7 +210,9 @@ static json_t *build_set_request(const struct set_args *set_args, const char *ke
     return write;
 }
 
-/* Maximum unanswered writes. Their replies must fit the socket's buffer, or both sides would block.
+/*
+ * Maximum write requests in flight. Their replies must fit in the socket buffer, or the CLI and the
+ * daemon would wait for each other.
  */
 #define WRITE_WINDOW 128
 
@@ -256,7 +258,10 @@ static int set_from_stdin(struct sl_cli *cli, const struct set_args *set_args)
             break;
         code = sl_cli_send(cli, "set", write);
         sent++;
-        /* Report a failure before waiting for a slow producer. */
+        /*
+         * Read the replies when the window is full or stdin has no data, so that a slow producer
+         * does not delay an error report.
+         */
         if (code == SL_CLI_OK && (sent - confirmed == WRITE_WINDOW || poll(&input, 1, 0) == 0))
             code = confirm_lines(cli, &confirmed, sent);
     }

@@ -29,7 +29,10 @@ const char *sl_member_sort_field_at(size_t index);
 typedef int (*sl_member_order)(const void *a, const void *b);
 sl_member_order sl_member_find_comparator(const char *word);
 
-/* Members are stored as structs, because a million JSON objects would exhaust a small host. */
+/*
+ * A list of members. They are stored as structs, because a million JSON objects would exhaust the
+ * memory of a small host.
+ */
 struct sl_member_list {
     struct sl_member_info *all; /* sorted by ID; the caller must free it */
     size_t count, capacity;
@@ -40,8 +43,8 @@ struct sl_member_list {
 };
 
 /*
- * Append the members that match `filter` (see PROTOCOL.md), or all members if it is NULL. Frees the
- * filter. Returns SL_CLI_OK, or an exit code after printing an error.
+ * Append the members that match `filter` (see PROTOCOL.md), and free the filter. NULL matches all
+ * members except removed ones. Returns SL_CLI_OK, or an exit code after printing an error.
  */
 int sl_member_list_fetch(struct sl_cli *cli, json_t *filter, struct sl_member_list *members);
 

@@ -68,7 +68,10 @@ static void join_tags(char out[JOINED_BYTES], const struct sl_member_info *m)
         *end = ',';
 }
 
-/* Columns that are shown only if they have content. */
+/*
+ * Optional columns. `tags` and `paths` are set by command-line options; the others depend on the
+ * listed members.
+ */
 struct extra_columns {
     bool versions, accusers, refusals, checks, tags, paths;
 };

@@ -27,7 +27,8 @@ int sl_payload_read(const struct sl_cli *cli, const struct sl_payload_source *fr
                     size_t *count);
 
 /*
- * Remove the first negative number from argv and return it, or NULL if there is none. getopt()
- * would otherwise reject it as an unknown option.
+ * Remove the first argument that starts with '-' and a digit from argv and return it, or NULL if
+ * there is none before "--". getopt() would otherwise reject a negative number as an unknown
+ * option.
  */
 const char *sl_payload_extract_negative_arg(int *argc, char **argv);

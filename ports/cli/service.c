@@ -48,7 +48,10 @@ static void warn_if_unsaved(struct sl_cli *cli, const struct sl_node_info *info)
     }
 }
 
-/* Implements --check, for probes that only see the exit code. */
+/*
+ * Implement --check: fail unless this node is ready for traffic. Readiness probes see only the exit
+ * code.
+ */
 static int check_readiness(struct sl_cli *cli, const struct sl_node_info *info)
 {
     if (info->phase != SL_PHASE_MEMBER)

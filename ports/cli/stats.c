@@ -158,7 +158,10 @@ static json_t *item_json(const char *item)
     return *end == '\0' ? json_integer(number) : sl_text_json(item);
 }
 
-/* Returns the array's last object if it belongs to the metric's item; otherwise appends one. */
+/*
+ * Return the array's last object if it has this metric's label value. Otherwise append a new object
+ * for that value.
+ */
 static json_t *get_or_append_item(json_t *array, const struct sl_control_metric *metric)
 {
     json_t *item = item_json(metric->item);

@@ -91,7 +91,10 @@ static void shrink_columns(struct sl_cli_table *table, uint32_t max_width)
     }
 }
 
-/* libsmartcols truncates without an ellipsis, which would turn one address or name into another. */
+/*
+ * Truncate a cell and append an ellipsis. libsmartcols omits the ellipsis, so a truncated address
+ * or name could be mistaken for another.
+ */
 static void truncate_cell(struct libscols_cell *cell, uint32_t width)
 {
     const char *text = scols_cell_get_data(cell);

@@ -134,7 +134,9 @@ static int write_json(const char *text, size_t bytes, void *out)
 
 int sl_text_json_write(const json_t *value, size_t flags, FILE *out)
 {
-    /* With more than fifteen digits, rounded decimals would be shown inexactly. */
+    /*
+     * Limit floating-point numbers to 15 digits, so that 0.1 is not printed as 0.10000000000000001.
+     */
     return json_dump_callback(value, write_json, out, flags | JSON_REAL_PRECISION(15));
 }
 

@@ -66,7 +66,10 @@ static int fetch_neighbors_and_bfd(struct poller *w)
     return code == SL_CLI_OK ? sl_cli_try_request(&w->cli, "bfd", NULL, &w->sessions) : code;
 }
 
-/* A restarted daemon numbers its events from the beginning. */
+/*
+ * Reset the event position if the daemon has restarted, because its sequence numbers then start
+ * over.
+ */
 static void detect_daemon_restart(struct poller *w)
 {
     if (w->instance_id == w->cli.client.instance_id)

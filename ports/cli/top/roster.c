@@ -57,7 +57,9 @@ static uint64_t status_since_ns(const struct sl_top_events *events, const struct
         return by_event_ns;
     if (old != NULL)
         return old->status == m->status ? old_ns : now_ns;
-    /* A generation is the time of the member's start, in seconds. */
+    /*
+     * For an alive member, use its generation number, which is normally its start time in seconds.
+     */
     return m->status == SL_STATUS_ALIVE ? sl_word_generation(m->word) * SL_SECOND_NS : 0;
 }
 
