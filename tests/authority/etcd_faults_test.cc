@@ -74,7 +74,7 @@ TEST_F(EtcdFaults, DuplicateEventIsDeliveredOnce)
     EXPECT_EQ(reader->policies.size(), 3u);
 }
 
-TEST_F(EtcdFaults, ReorderedEventDoesNotRollBack)
+TEST_F(EtcdFaults, ReorderedEventDoesNotRollBackPolicy)
 {
     std::string held;
     proxy->set([&held](const std::string &line) {

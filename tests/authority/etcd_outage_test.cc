@@ -66,7 +66,7 @@ TEST_F(EtcdOutage, HungServerRaisesAlarm)
 }
 
 /* Without a majority, a server still answers requests that need no quorum. */
-TEST_F(EtcdOutage, SurvivesOneFailureButNotQuorumLoss)
+TEST_F(EtcdOutage, SurvivesOneServerFailureButNotQuorumLoss)
 {
     Etcd etcd(3);
     etcd.start();
@@ -89,7 +89,7 @@ TEST_F(EtcdOutage, SurvivesOneFailureButNotQuorumLoss)
     EXPECT_TRUE(reader.await_revision(issuer.revoke("n3")));
 }
 
-TEST_F(EtcdOutage, RestoredBackupDoesNotRollBack)
+TEST_F(EtcdOutage, RestoredBackupDoesNotRollBackPolicy)
 {
     Etcd etcd;
     etcd.start();
@@ -167,7 +167,7 @@ TEST_F(EtcdOutage, EndpointsOfDifferentClustersRaiseAlarm)
     EXPECT_EQ(next.alarms.count(SL_AUTHORITY_CLUSTER_MISMATCH), 0u);
 }
 
-TEST_F(EtcdOutage, ReplacedClusterDoesNotRollBack)
+TEST_F(EtcdOutage, ReplacedClusterDoesNotRollBackPolicy)
 {
     Etcd etcd;
     etcd.start();

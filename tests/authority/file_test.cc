@@ -35,7 +35,7 @@ TEST_F(PolicyFile, IsReadOnceCreated)
     EXPECT_EQ(reader.policies.size(), 2u);
 }
 
-TEST_F(PolicyFile, CorruptOrMissingFileDoesNotRollBack)
+TEST_F(PolicyFile, CorruptOrMissingFileDoesNotRollBackPolicy)
 {
     Follower reader(issuer.store);
     EXPECT_TRUE(reader.await_revision(issuer.revoke("n1")));

@@ -103,7 +103,7 @@ TEST_F(Mgr, SubmitsAllRecordsBeforeHeartbeat)
     EXPECT_TRUE(heartbeat.is_complete);
 }
 
-TEST_F(Mgr, RejectedRecordRaisesAlarmButHeartbeatIsComplete)
+TEST_F(Mgr, RejectedRecordRaisesAlarmButHeartbeatReportsCompleteRead)
 {
     issuer.revoke("n1");
     for (int error : {ENOSPC, EMSGSIZE}) {
@@ -225,7 +225,7 @@ TEST_F(Mgr, PersistentEagainDoesNotBlockHeartbeat)
     EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_POLICY_REJECTED));
 }
 
-TEST_F(Mgr, ReadsEtcdOnlyWhileRelay)
+TEST_F(Mgr, ReadsEtcdOnlyWhileNodeIsPolicyRelay)
 {
     issuer = Authority("http://127.0.0.1:1");
     open();

@@ -114,7 +114,7 @@ TEST_P(Writer, UsesTimeAsRevisionAfterDataLoss)
     EXPECT_TRUE(issuer.writer.is_first);
 }
 
-TEST_P(Writer, ReportsReplacedOperation)
+TEST_P(Writer, ReportsOperationOfOverwrittenRecord)
 {
     Authority issuer(url);
     issuer.revoke("n1");

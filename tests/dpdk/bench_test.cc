@@ -68,7 +68,7 @@ TEST(Bench, Ipv6WithGivenFrameSizeRunsWithoutDrops)
     }
 }
 
-TEST(Bench, FullPingsUsePredictedPath)
+TEST(Bench, PingsFilledWithRecordsTakePredictedFastPath)
 {
     Outcome run = bench("packet --repetitions 1 --fill" + QUICK);
     EXPECT_EQ(run.code, 0) << run.output;
@@ -76,14 +76,14 @@ TEST(Bench, FullPingsUsePredictedPath)
     EXPECT_GT(number(run, "predicted_share"), 0.5) << "all but the first burst; " << run.output;
 }
 
-TEST(Bench, PairKeysAreRefusedForOtherCases)
+TEST(Bench, PairsOptionIsAcceptedOnlyForPingAckCase)
 {
     Outcome run = bench("packet --case stale-updates --pairs");
     EXPECT_EQ(run.code, 2);
     EXPECT_TRUE(has(run, "expected --case ping-ack")) << run.output;
 }
 
-TEST(Bench, EncryptsUnlessSuiteIsNone)
+TEST(Bench, EncryptsUnlessCipherSuiteIsNone)
 {
     for (const char *more : {"", " --pairs"}) {
         Outcome run = bench("packet --repetitions 1" + QUICK + more);

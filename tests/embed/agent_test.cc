@@ -161,7 +161,7 @@ TEST(Agent, SeedWithoutPortUsesListenPort)
     EXPECT_TRUE(b.WaitForEvent(SL_EVENT_MEMBER_UP, "a"));
 }
 
-TEST(Agent, WildcardBindsAdvertisedAddressIfLocal)
+TEST(Agent, WildcardListenerBindsToAdvertisedAddressIfLocal)
 {
     Agent a("a"), b("b");
     a.options.listen = "0.0.0.0:0";

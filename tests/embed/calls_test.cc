@@ -39,7 +39,7 @@ TEST(EmbeddedCalls, EventCallbackCanDestroyNode)
     }
 }
 
-TEST(EmbeddedCalls, DestroyFailsWhileRetiredMemoryIsHeld)
+TEST(EmbeddedCalls, DestroyFailsWhileDeferredFreesArePending)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);

@@ -135,7 +135,7 @@ TEST_P(CertificateExpiry, ExcludesTheMemberEverywhereUntilItRenews)
     EXPECT_TRUE(network.Until([&] { return a.node->engine->stats.state_keys > keys; }, 120000));
 }
 
-TEST_P(CertificateExpiry, RefusesMessages)
+TEST_P(CertificateExpiry, MessagesFromExpiredMemberAreRejected)
 {
     Certify(d, SHORT_S);
     Form();
@@ -166,7 +166,7 @@ TEST_P(CertificateExpiry, RenewalInTimeCausesNoInterruption)
     EXPECT_EQ(a.Count(SL_EVENT_MEMBER_DOWN, "d"), 0u);
 }
 
-TEST_P(CertificateExpiry, AllStayUpIfAllExpire)
+TEST_P(CertificateExpiry, AllMembersStayUpIfAllCertificatesExpire)
 {
     for (uint32_t i = 0; i < all.size(); i++)
         Certify(*all[i], SHORT_S + i / 2);
@@ -234,7 +234,7 @@ TEST_P(CertificateExpiry, ClockSkewNeverCausesTwoOwners)
     EXPECT_TRUE(GetParam() == SL_QUORUM_REQUIRED ? e.Serves() : d.Serves());
 }
 
-TEST_P(CertificateExpiry, DoesNotHideCrashesOrRefillAHeldPool)
+TEST_P(CertificateExpiry, CrashesAreStillDetectedAndExpiredMemberStaysOutOfPool)
 {
     Certify(b, SHORT_S);
     Form();
@@ -300,7 +300,7 @@ TEST_P(CertificateExpiry, MemberThatRestartsWithNewKeyIsReachableAtOnce)
     EXPECT_TRUE(network.Until([&] { return IsPaired(a, c) && IsPaired(c, a); }, 2000));
 }
 
-TEST_P(CertificateExpiry, RefusesAccusations)
+TEST_P(CertificateExpiry, AccusationsFromExpiredMemberAreRejected)
 {
     Certify(c, SHORT_S);
     Form();

@@ -93,7 +93,7 @@ TEST_F(Contenders, GrantFromUnconfiguredMemberIsIgnored)
     EXPECT_EQ(Run(500), 0u);
 }
 
-TEST_F(Contenders, VotersMayGetTheNextListBeforeTheOwner)
+TEST_F(Contenders, OwnerKeepsServingIfVotersReloadVoterListFirst)
 {
     Form();
     for (Member *member : {&a, &b, &c, &e, &d}) {
@@ -102,7 +102,7 @@ TEST_F(Contenders, VotersMayGetTheNextListBeforeTheOwner)
     }
 }
 
-TEST_F(Contenders, RepliesFromBeforeAVoterChangeDoNotCount)
+TEST_F(Contenders, VoterChangeIsRefusedIfNeededVoterJustCrashed)
 {
     Form();
     c.Kill();
@@ -112,7 +112,7 @@ TEST_F(Contenders, RepliesFromBeforeAVoterChangeDoNotCount)
     EXPECT_EQ(Run(1000), 0u);
 }
 
-TEST_F(Contenders, RepliesToAnEarlierVoterChangeDoNotCount)
+TEST_F(Contenders, VoterChangeIgnoresRepliesToEarlierAttempt)
 {
     Form();
     const sl_owner_voters next = List(2, "abcf");

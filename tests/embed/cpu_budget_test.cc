@@ -158,7 +158,7 @@ class CpuBudget : public Owner
     Member joiner{network, 'j'};
 };
 
-TEST_F(CpuBudget, ChangingAndSpoofedIdsShareOneAccountAndANodeStillJoins)
+TEST_F(CpuBudget, FloodWithVaryingSenderIdsSharesOneBudgetAndDoesNotBlockJoin)
 {
     FormUnlimited(true);
     joiner.credentials.ApplyTo(joiner.options);
@@ -198,7 +198,7 @@ TEST_F(CpuBudget, SpoofedAddressesShareOneBudgetAndANodeStillJoins)
     EXPECT_TRUE(a.Sees(joiner) && joiner.Sees(a));
 }
 
-TEST_F(CpuBudget, OneMemberGetsAQuarterOfItsClass)
+TEST_F(CpuBudget, OneMemberGetsAtMostQuarterOfVerificationBudget)
 {
     FormUnlimited(true);
     EXPECT_LE(VerifyPercent([&](uint32_t) { Inject(IdOf("c"), c.endpoint, ForgedLeft()); }), 7u);
@@ -214,7 +214,7 @@ TEST_F(CpuBudget, LimitsSignedRefutations)
     EXPECT_EQ(engine->stats.refutations, 5 * MS / SL_COST_SIGN_NS);
 }
 
-TEST_F(CpuBudget, LimitsComparisonsAndItemRequests)
+TEST_F(CpuBudget, LimitsSyncComparisonsAndItemRequests)
 {
     FormUnlimited(false);
     Bytes want = Record(SL_RECORD_WANT_ITEMS, SL_HAVES_HEAD + SL_HAVE_BYTES);
@@ -228,7 +228,7 @@ TEST_F(CpuBudget, LimitsComparisonsAndItemRequests)
     EXPECT_GT(drops, 0u);
 }
 
-TEST_F(CpuBudget, AsksOfABystanderDoNotDisplaceRenewals)
+TEST_F(CpuBudget, AskFloodFromNonCandidateDoesNotBlockLeaseRenewals)
 {
     all.push_back(&joiner);
     FormUnlimited(false);
@@ -339,7 +339,7 @@ class RecordCost : public CpuBudget
     uint32_t serial = 0;
 };
 
-TEST_F(RecordCost, SignedRecords)
+TEST_F(RecordCost, PrintsCpuTimePerFrameOfSignedRecords)
 {
     FormUnlimited(true);
     const Bytes tail = Forge(Bytes(4));
@@ -368,7 +368,7 @@ TEST_F(RecordCost, SignedRecords)
     });
 }
 
-TEST_F(RecordCost, UnsignedRecords)
+TEST_F(RecordCost, PrintsCpuTimePerFrameOfUnsignedRecords)
 {
     Populate();
     Measure("ALIVE", [&](uint32_t n) { return Alive(n); });
@@ -406,7 +406,7 @@ TEST_F(RecordCost, UnsignedRecords)
     });
 }
 
-TEST_F(RecordCost, AntiEntropy)
+TEST_F(RecordCost, PrintsCpuTimePerFrameOfAntiEntropyRecords)
 {
     Populate();
     for (uint8_t type : Bytes{SL_RECORD_HAVE, SL_RECORD_WANT_ITEMS}) {
@@ -447,7 +447,7 @@ TEST_F(RecordCost, AntiEntropy)
     }
 }
 
-TEST_F(RecordCost, Leases)
+TEST_F(RecordCost, PrintsCpuTimePerFrameOfLeaseRecords)
 {
     std::vector<sl_owner_group> groups = {a.group};
     while (groups.size() < SL_OWNER_GROUPS_MAX) {

@@ -71,7 +71,7 @@ TEST_F(Drain, OwnerRegainsTheGroupIfTheSuccessorCannotAddTheAddress)
     EXPECT_LE(Until([&] { return d.Serves(); }), 50u);
 }
 
-TEST_F(Drain, HealthyOwnerIsRefusedIfTheStandbyIsImpaired)
+TEST_F(Drain, DrainOfHealthyOwnerIsRefusedIfTheStandbyIsImpaired)
 {
     Form();
     for (uint32_t reason : {SL_OWNER_NO_GATEWAY, SL_OWNER_NO_PLANE}) {
@@ -138,7 +138,7 @@ TEST_F(Drain, RollingRestartWithSigningKeepsTheGroupWhileOnePlaneIsDown)
     EXPECT_LE(gap_ms, 50u);
 }
 
-TEST_F(Drain, OwnerIsRefusedRightAfterTheStandbyDrained)
+TEST_F(Drain, DrainOfOwnerIsRefusedRightAfterTheStandbyDrained)
 {
     Form();
     EXPECT_EQ(Complete(e), 0);
@@ -200,7 +200,7 @@ TEST_F(Drain, OwnerKeepsTheGroupIfTheStandbyJustCrashed)
     EXPECT_EQ(gap_ms, 0u);
 }
 
-TEST_F(Drain, StandbyIsRefusedIfTheOwnerJustCrashed)
+TEST_F(Drain, DrainOfStandbyIsRefusedIfTheOwnerJustCrashed)
 {
     Form();
     d.Kill();

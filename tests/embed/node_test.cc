@@ -294,7 +294,7 @@ TEST(EmbeddedNode, ReportsEveryDeathOfFlappingMember)
 }
 
 /* The field is described in lib/wire/WIRE.md. Daemons compare it with their own settings. */
-TEST(EmbeddedNode, ClaimIncludesSetupInfo)
+TEST(EmbeddedNode, AliveRecordAdvertisesProfileAndSettings)
 {
     struct Recorder : Host {
         using Host::Host;

@@ -61,7 +61,7 @@ class Outage : public testing::TestWithParam<bool> /* true enables fast probes *
 
 INSTANTIATE_TEST_SUITE_P(, Outage, testing::Bool());
 
-TEST_P(Outage, IsolationHoldsPoolUntilRecovery)
+TEST_P(Outage, IsolatedNodeFreezesMemberPoolUntilRecovery)
 {
     StartCluster(6);
     EXPECT_FALSE(sl_pool_is_held(pool));
@@ -76,7 +76,7 @@ TEST_P(Outage, IsolationHoldsPoolUntilRecovery)
 }
 
 /* Caused by a one-way firewall rule, or by encrypting with a key that peers lack. */
-TEST_P(Outage, OutboundLossHoldsPool)
+TEST_P(Outage, OutboundLossFreezesMemberPool)
 {
     StartCluster(12);
     for (const auto &backend : backends)
@@ -89,7 +89,7 @@ TEST_P(Outage, OutboundLossHoldsPool)
     EXPECT_FALSE(sl_pool_is_held(pool));
 }
 
-TEST_P(Outage, InboundLossHoldsPool)
+TEST_P(Outage, InboundLossFreezesMemberPool)
 {
     StartCluster(4);
     for (const auto &backend : backends)
@@ -101,7 +101,7 @@ TEST_P(Outage, InboundLossHoldsPool)
     EXPECT_FALSE(sl_pool_is_held(pool));
 }
 
-TEST_P(Outage, HeldPoolIncludesMemberAddedDuringEarlierOutage)
+TEST_P(Outage, FrozenPoolIncludesMemberAddedDuringEarlierOutage)
 {
     StartCluster(2);
     backends.clear();
@@ -115,7 +115,7 @@ TEST_P(Outage, HeldPoolIncludesMemberAddedDuringEarlierOutage)
     EXPECT_NE(nullptr, sl_pool_find(pool, &backends[0]->endpoint));
 }
 
-TEST_P(Outage, IsolationKeepsSingleBackend)
+TEST_P(Outage, IsolatedNodeKeepsItsOnlyBackendInPool)
 {
     StartCluster(1);
     BlockGossip();
@@ -155,7 +155,7 @@ TEST_P(Outage, SingleFailureRemovesMemberImmediately)
     EXPECT_EQ(GetParam(), balancer.Count(SL_EVENT_NEIGHBOR_DOWN, "b0") == 1);
 }
 
-TEST_P(Outage, PoolEmptiesIfNonBackendStillReplies)
+TEST_P(Outage, PoolEmptiesIfAllBackendsDieWhileAnotherMemberReplies)
 {
     StartCluster(2);
     Host other(network, "other", 101);
@@ -186,7 +186,7 @@ TEST_P(Outage, IsolatedPoolMemberKeepsOnlyItself)
     EXPECT_EQ(1u, CountOf(pool));
 }
 
-TEST_P(Outage, DoesNotKeepTheLastMemberIfItLeaves)
+TEST_P(Outage, PoolDoesNotKeepTheLastMemberIfItLeaves)
 {
     StartCluster(1);
     ASSERT_EQ(0, sl_node_leave(backends[0]->node, network.now_ns));
@@ -194,7 +194,7 @@ TEST_P(Outage, DoesNotKeepTheLastMemberIfItLeaves)
     EXPECT_EQ(0u, CountOf(pool));
 }
 
-TEST_P(Outage, DoesNotKeepTheLastMemberIfItDrains)
+TEST_P(Outage, PoolDoesNotKeepTheLastMemberIfItDrains)
 {
     const struct sl_service_command drain = {0, SL_SERVICE_DRAINING, 0};
     StartCluster(1);
@@ -205,7 +205,7 @@ TEST_P(Outage, DoesNotKeepTheLastMemberIfItDrains)
     EXPECT_EQ(0u, CountOf(pool));
 }
 
-TEST_P(Outage, ShortIsolationHoldsPoolOnlyBriefly)
+TEST_P(Outage, ShortIsolationFreezesMemberPoolOnlyBriefly)
 {
     StartCluster(3);
     const uint64_t begun_ns = network.now_ns;
@@ -261,7 +261,7 @@ TEST_P(Outage, RestoredPoolIsKeptWhileJoining)
     EXPECT_FALSE(sl_pool_is_held(pool));
 }
 
-TEST_P(Outage, FatalErrorStopsNodeAndHoldsPool)
+TEST_P(Outage, FatalErrorStopsNodeAndFreezesMemberPool)
 {
     static std::vector<std::string> reasons;
     reasons.clear();

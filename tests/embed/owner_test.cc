@@ -23,7 +23,7 @@ TEST_F(Owner, BestCandidateAcquiresAfterVoterStartupDelay)
 }
 
 /* With the shortest lease, an owner sends 2^31 ASKs in less than two years. */
-TEST_F(Owner, KeepsLeaseAcrossAskNumberWrap)
+TEST_F(Owner, KeepsLeaseAcrossWraparoundOfRequestNumber)
 {
     Form();
     for (int i = 0; i < 9; i++) {
@@ -142,7 +142,7 @@ TEST_F(Owner, UnreachableOwnerHandsOverToReachableCandidate)
     Until([&] { return d.Reason() == "unreachable"; });
 }
 
-TEST_F(Owner, CandidateWithKeyMismatchDoesNotServeUnopposed)
+TEST_F(Owner, CandidateWithWrongKeyDoesNotAcquireGroupEvenWithOptionalQuorum)
 {
     const std::string other_key = "AES-128-GCM " + std::string(64, '2') + "\n";
     a.options.keys = KEYS;
@@ -202,7 +202,7 @@ TEST_F(Owner, VotersRejectDifferentListWithSameVersion)
     EXPECT_EQ(sl_owner_set_voters(d.node, network.now_ns, &next), -EAGAIN);
 }
 
-TEST_F(Owner, ReportsMismatchOfRequiredVoter)
+TEST_F(Owner, ReportsMismatchIfVoterNeededForQuorumHasDifferentList)
 {
     Form();
     b.Kill();

@@ -72,7 +72,7 @@ void StartWithout(unsigned plane, Host &host, const Host &seed, uint64_t now_ns)
     ASSERT_EQ(sl_node_join(host.node, now_ns, plane ? &seed.endpoint : &seed.options.second, 1), 0);
 }
 
-TEST(Placeholders, ApiReportsAddressOfOtherPlane)
+TEST(Placeholders, MemberWithoutFirstPlaneIsReportedWithSecondPlaneAddress)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -125,7 +125,7 @@ TEST(Placeholders, Ipv6NodesWithoutCommonPlaneAreNotSuspected)
     EXPECT_TRUE(network.Until([&] { return b.Count(SL_EVENT_MEMBER_DEAD, "c") > 0; }));
 }
 
-TEST(Placeholders, LaterDuplicateNameWaits)
+TEST(Placeholders, LaterNodeWithDuplicateNameWaits)
 {
     Network network;
     Host a(network, "a", 1), first(network, "b", 2), later(network, "b", 3);
@@ -154,7 +154,7 @@ TEST(Placeholders, LaterDuplicateNameWaits)
 }
 
 /* A placeholder is an IPv4 address, so the nodes share a family only in the second plane. */
-TEST(Placeholders, Ipv6NameConflictIsDetectedWithOnePlaceholder)
+TEST(Placeholders, Ipv6NameConflictIsDetectedIfOneNodeLacksFirstPlane)
 {
     for (const bool is_of_later : {true, false}) {
         SCOPED_TRACE(is_of_later ? "the later node has it" : "the first node has it");
@@ -182,7 +182,7 @@ TEST(Placeholders, Ipv6NameConflictIsDetectedWithOnePlaceholder)
     }
 }
 
-TEST(Placeholders, OneOfTwoSimultaneousDuplicatesWaits)
+TEST(Placeholders, OneOfTwoNodesStartedTogetherWithSameNameWaits)
 {
     Network network;
     Host a(network, "a", 1), one(network, "b", 2), other(network, "b", 3);
@@ -249,7 +249,7 @@ struct DetourHost : Host {
     bool is_broken = false;
 };
 
-TEST(EcmpPorts, EncryptedCopiesAreAcknowledged)
+TEST(EcmpPorts, EncryptedProbeCopiesAreAcknowledged)
 {
     Network network;
     DetourHost a(network);
@@ -265,7 +265,7 @@ TEST(EcmpPorts, EncryptedCopiesAreAcknowledged)
     EXPECT_EQ(a.Count(SL_EVENT_MEMBER_SUSPECT, "b"), 0u);
 }
 
-TEST(EcmpPorts, UnvalidatedAddressGetsNoCopies)
+TEST(EcmpPorts, UnvalidatedAddressGetsNoProbeCopies)
 {
     Network network;
     EcmpHost a(network);

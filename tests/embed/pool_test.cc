@@ -335,7 +335,7 @@ TEST(Pool, OutgrowingDefaultTableKeepsMapping)
     EXPECT_LT(moved, KEYS / 100);
 }
 
-TEST(Pool, CountsAsOutgrownUntilItShrinksOrIsDestroyed)
+TEST(Pool, IsReportedAsUndersizedUntilItShrinksOrIsDestroyed)
 {
     Network network;
     auto hosts = Cluster(network, 4);
@@ -447,7 +447,7 @@ TEST(Pool, FallsBackToUndrainedMembersOnlyWhileAllChecksFail)
     EXPECT_TRUE(sizes_become(0, 0));
 }
 
-TEST(Pool, IncrementalRefreshPublishesAtEnd)
+TEST(Pool, IncrementalRefreshBecomesVisibleOnlyWhenComplete)
 {
     Network network;
     Host a(network, "a", 1);

@@ -47,7 +47,7 @@ TEST(EmbeddedTrust, PermissiveModeAcceptsUnsignedNode)
     EXPECT_TRUE(network.Until([&] { return a.Sees(other) && other.Sees(a); }));
 }
 
-TEST(EmbeddedTrust, RevocationPropagatesAndOverridesHeldPool)
+TEST(EmbeddedTrust, RevocationPropagatesAndRemovesMemberFromFrozenPool)
 {
     Network network;
     Certified a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);

@@ -6,7 +6,7 @@
 
 namespace owner_test
 {
-TEST_F(Owner, VoterGrantsToOneInstanceAndIgnoresStaleAsks)
+TEST_F(Owner, VoterGrantsToOneInstanceAndIgnoresStaleRequests)
 {
     Form();
     EXPECT_TRUE(InjectAsk(d, 1, 7, true));
@@ -23,7 +23,7 @@ TEST_F(Owner, VoterGrantsToOneInstanceAndIgnoresStaleAsks)
     EXPECT_TRUE(InjectAsk(d, 1, 8, true)) << "numbers wrap around";
 }
 
-TEST_F(Owner, VoterChecksCandidacyAndLimitsInstances)
+TEST_F(Owner, VoterRejectsNonCandidatesAndLimitsInstanceIdsPerMember)
 {
     d.options.ownership = e.options.ownership = nullptr;
     Start();
@@ -62,7 +62,7 @@ TEST_F(Owner, FullVoterIgnoresNewRequestersUntilVotesExpire)
     EXPECT_EQ(fill(90), (SL_OWNER_VOTES_MAX - 1u) / 90);
 }
 
-TEST_F(Owner, SigningRequiresPairKeyForAsks)
+TEST_F(Owner, SigningRequiresPairKeyForVoteRequests)
 {
     for (Member *member : all) {
         member->credentials.ApplyTo(member->options);
@@ -77,7 +77,7 @@ TEST_F(Owner, SigningRequiresPairKeyForAsks)
     EXPECT_EQ(stats->vip_vote_replies, before + 1);
 }
 
-TEST_F(Owner, VoterGrantsEachNameAndAddressOnce)
+TEST_F(Owner, VoterGrantsEachGroupNameAndVipToOneRequester)
 {
     Form();
     ASSERT_TRUE(InjectAsk(b, 1, 1, true, Group("x", 5, 5)));
@@ -98,7 +98,7 @@ TEST_F(Owner, ExpiredVoteCannotBeRenewedOverNewHolder)
     EXPECT_TRUE(InjectAsk(c, 1, 2, true, Group("y", 5)));
 }
 
-TEST_F(Owner, NonCandidateCannotGetAddressUnderOtherName)
+TEST_F(Owner, NonCandidateCannotGetVipUnderOtherGroupName)
 {
     d.options.ownership = e.options.ownership = nullptr;
     Start();
@@ -304,19 +304,19 @@ class OwnerAdversary : public Owner, public testing::WithParamInterface<bool>
 };
 INSTANTIATE_TEST_SUITE_P(Signs, OwnerAdversary, testing::Bool());
 
-TEST_P(OwnerAdversary, ForgedVotesCountOnlyWithoutSigning)
+TEST_P(OwnerAdversary, ForgedVotesAreAcceptedOnlyWithoutSigning)
 {
     network.blocked_links = {{&a, &e}, {&b, &e}, {&c, &e}};
     EXPECT_EQ(MakesTwoOwners([&] { Vote(a, true), Vote(b, true); }), !Signs());
 }
 
-TEST_P(OwnerAdversary, ForgedHandoverRequestCountsOnlyWithoutSigning)
+TEST_P(OwnerAdversary, ForgedHandoverRequestIsAcceptedOnlyWithoutSigning)
 {
     InjectHandover(d, e, SL_HANDOVER_REQUEST, true);
     EXPECT_EQ(d.Serves(), Signs());
 }
 
-TEST_P(OwnerAdversary, OnlyVotersVoteAndOnlyCandidatesRequest)
+TEST_P(OwnerAdversary, IgnoresVoteFromNonVoterAndHandoverRequestFromNonCandidate)
 {
     network.blocked_links = {{&a, &e}, {&b, &e}};
     EXPECT_FALSE(MakesTwoOwners([&] { Vote(d, false); }));
@@ -324,7 +324,7 @@ TEST_P(OwnerAdversary, OnlyVotersVoteAndOnlyCandidatesRequest)
     EXPECT_TRUE(d.Serves());
 }
 
-TEST_P(OwnerAdversary, MaliciousVoterCausesTwoOwnersOnlyIfOthersSplit)
+TEST_P(OwnerAdversary, MaliciousVoterCausesTwoOwnersOnlyIfHonestVotersDisagree)
 {
     const auto forgery = [&] { InjectHandover(e, d, SL_HANDOVER_YOURS, false), Vote(c, false); };
     network.blocked_links = {{&c, &e}, {&e, &c}};

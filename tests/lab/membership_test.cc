@@ -48,7 +48,7 @@ TEST_F(Membership, JoiningNodeReportsNoPeerAsUp)
     EXPECT_NE(info.find("\"up\": 1,"), std::string::npos) << info;
 }
 
-TEST_F(Membership, FiveNodesFormFromOneSeed)
+TEST_F(Membership, FiveNodesFormClusterFromOneSeed)
 {
     Cluster cluster = start_five_nodes();
     for (const auto &node : cluster) {

@@ -205,7 +205,7 @@ TEST_F(EmulatedNic, ResetOfOnlyPortReleasesVipAndExitsForRestart)
     EXPECT_FALSE(has_vip());
 }
 
-TEST_F(EmulatedNic, RemovalKeepsNodeOnOtherPlaneUntilThatFails)
+TEST_F(EmulatedNic, NodeRunsOnOtherPlaneAfterNicRemovalAndExitsIfThatFails)
 {
     net().bash("lab_second_plane");
     Node node(net(), 1, "af_packet", "af_packet"), peer(net(), 2, "af_packet", "af_packet");
@@ -220,7 +220,7 @@ TEST_F(EmulatedNic, RemovalKeepsNodeOnOtherPlaneUntilThatFails)
     EXPECT_EQ(node.process().wait_exit(), 1);
 }
 
-TEST_F(EmulatedNic, ResetMovesVipOfPortToOnlyPeer)
+TEST_F(EmulatedNic, NicResetMovesVipToPeerInTwoNodeCluster)
 {
     net().bash("lab_second_plane");
     Node node(net(), 1, "af_packet", "af_packet"), peer(net(), 2, "af_packet", "af_packet");

@@ -265,7 +265,7 @@ TEST_F(Planes, CaptureIncludesBothPlanes)
     unlink(file.c_str());
 }
 
-TEST_F(Planes, GatewayInSecondPlaneRulesOutIsolation)
+TEST_F(Planes, NodeIsNotIsolatedWhileGatewayInSecondPlaneReplies)
 {
     net().bash("ip -n \"${LAB}sw\" address add 10.79.0.254/24 dev br2");
     for (int i = 0; i < 3; i++)

@@ -34,7 +34,7 @@ TEST_F(Port, ClusterFormsOverIpv6Only)
     EXPECT_EQ(cluster[0]->members()["n2"].address, "[fd77::2]:7947");
 }
 
-TEST_F(Port, TwoNodesFormOverAfXdp)
+TEST_F(Port, TwoNodesFormClusterOverAfXdp)
 {
     EXPECT_TRUE(formed(start_cluster(net(), 2, {}, "af_xdp")));
 }
@@ -252,7 +252,7 @@ TEST_F(Port, MtuAboveDeviceLimitIsRejected)
     EXPECT_NE(node.process().err().find("supports packets of at most"), std::string::npos);
 }
 
-TEST_F(Port, TwoNodesFormWithoutHugePages)
+TEST_F(Port, TwoNodesFormClusterWithoutHugePages)
 {
     EXPECT_TRUE(formed(start_cluster(net(), 2, {"--eal.hugepages=no"})));
 }

@@ -114,7 +114,7 @@ TEST_F(Top, ShowsEventsAfterRestartWithSamePid)
     node.crash();
 }
 
-TEST_F(Top, HandlesKeysWhileDaemonIsStalled)
+TEST_F(Top, HandlesKeystrokesWhileDaemonIsStalled)
 {
     Cluster cluster = start_cluster(net(), 3);
     ASSERT_TRUE(formed(cluster));

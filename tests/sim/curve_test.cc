@@ -64,7 +64,7 @@ TEST_F(Curve, RisesMonotonicallyToAllObservers)
     EXPECT_EQ(sim_curve_at(&curve, SIM_NEVER), SIM_MILLION);
 }
 
-TEST_F(Curve, EndsBelowFullIfObserverNeverLearns)
+TEST_F(Curve, EndsBelow100PercentIfObserverNeverLearns)
 {
     run_scenario("nodes 100\nstart formed\nrun 1500ms\nat 100ms crash n1\n");
     if (make(SIM_CURVE_DEATHS)) {
@@ -84,7 +84,7 @@ TEST_F(Curve, PointCountIsBounded)
     EXPECT_EQ(curve.points[curve.count - 1].millionths, SIM_MILLION);
 }
 
-TEST_F(Curve, IsAvailableForJoinsAndViews)
+TEST_F(Curve, CanBeComputedForJoinsAndViewConvergence)
 {
     run_scenario("nodes 40\nstart formed n1-n10\nrun 20s\nat 1s join n11-n40 over 1s\n");
     EXPECT_FALSE(make(SIM_CURVE_DEATHS));

@@ -59,12 +59,12 @@ TEST_F(SimUpdate, LatencySkipsExcludedObservers)
     EXPECT_EQ(latency({0, 1, 1}, 2, 500000), 20u);
 }
 
-TEST_F(SimUpdate, LatencyIsNeverWithTooFewObservers)
+TEST_F(SimUpdate, LatencyIsInfiniteWithTooFewObservers)
 {
     EXPECT_EQ(latency({1, 1, 1, 1}, 4, 1000000), SIM_NEVER);
 }
 
-TEST_F(SimUpdate, EqualityIsMeasuredFromTheLastAction)
+TEST_F(SimUpdate, ConvergenceTimeIsMeasuredFromTheLastAction)
 {
     sim_samples_add(&watch.views, 100, 10, 10);
     sim_samples_add(&watch.views, 200, 8, 10);
@@ -74,7 +74,7 @@ TEST_F(SimUpdate, EqualityIsMeasuredFromTheLastAction)
     EXPECT_EQ(sim_convergence_time_ns(&watch, &watch.views, 1000000), SIM_NEVER);
 }
 
-TEST_F(SimUpdate, FullEqualityMustPersistToEnd)
+TEST_F(SimUpdate, FullConvergenceMustLastUntilEndOfRun)
 {
     const uint32_t right[] = {10, 10, 9, 10, 10}; // Equal at the heal, then briefly unequal.
     for (uint32_t i = 0; i < 5; i++)

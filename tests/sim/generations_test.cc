@@ -41,7 +41,7 @@ TEST(SimGenerations, GenerationEndsOnStopOrReplacement)
     EXPECT_EQ(l.history.ended, 2u);
 }
 
-TEST(SimGenerations, LaterRunWinsWhenGenerationIsReused)
+TEST(SimGenerations, ReusedGenerationNumberRefersToLatestStart)
 {
     Generations l;
     sim_generation_start(&l.history, 0, 100, 10);
@@ -53,7 +53,7 @@ TEST(SimGenerations, LaterRunWinsWhenGenerationIsReused)
     EXPECT_FALSE(sim_generation_is_reused(&l.history, 0, 101));
 }
 
-TEST(SimGenerations, PartitionedTimeIsNotCounted)
+TEST(SimGenerations, ConnectedTimeExcludesPartitions)
 {
     Generations l;
     l.silence(SIM_BLACKOUT_PARTITION, 1, 0, 100, SIM_ENDLESS);
@@ -65,7 +65,7 @@ TEST(SimGenerations, PartitionedTimeIsNotCounted)
     EXPECT_EQ(sim_history_connected_ns(&l.history, 1, 350, 400), 50u);
 }
 
-TEST(SimGenerations, OverlappingSilencesCountOnce)
+TEST(SimGenerations, OverlappingBlackoutsAreSubtractedOnceFromConnectedTime)
 {
     Generations l;
     l.silence(SIM_BLACKOUT_NODE, 3, 0, 200, 300);
@@ -92,7 +92,7 @@ uint64_t count_resurrections(const std::string &timeline)
     return run.world.invariants.broken[SIM_RULE_RESURRECTION];
 }
 
-TEST(SimGenerations, LongEndedGenerationCountsAsResurrection)
+TEST(SimGenerations, RevivalLongAfterMemberStoppedIsCountedAsResurrection)
 {
     EXPECT_EQ(count_resurrections("at 10s crash n7\n"), 1u);
     EXPECT_EQ(count_resurrections("at 10s leave n7\n"), 1u);
@@ -101,7 +101,7 @@ TEST(SimGenerations, LongEndedGenerationCountsAsResurrection)
     EXPECT_EQ(count_resurrections("at 10s crash n7\nat 20s pause n30 for 300ms\n"), 1u);
 }
 
-TEST(SimGenerations, NoResurrectionIfEndWasNotObservable)
+TEST(SimGenerations, RevivalIsNotResurrectionIfObserverCouldNotKnowMemberStopped)
 {
     EXPECT_EQ(count_resurrections(""), 0u);
     EXPECT_EQ(count_resurrections("at 100s crash n7\n"), 0u);

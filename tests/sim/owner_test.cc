@@ -126,7 +126,7 @@ TEST(SimOwner, RejectsInvalidScenarioLines)
 }
 // With this seed an owner crashes, and starts with its contender's list while its fence is still
 // open.
-TEST(SimOwner, RestartWithContendersListCausesNoSecondOwner)
+TEST(SimOwner, RestartWithVoterListOfOtherCandidateCausesNoSecondOwner)
 {
     std::ifstream file(SL_SCENARIOS "/owner_files.scenario");
     std::string text((std::istreambuf_iterator<char>(file)), {});

@@ -54,7 +54,7 @@ TEST(SimPlanes, FastProbeSwitchesPlaneWithin60ms)
 
 // A probe cycle over 19 members takes 380 ms, and a member may be first in one cycle and last in
 // the next.
-TEST(SimPlanes, PairSwitchesPlaneWithinTwoProbeCycles)
+TEST(SimPlanes, NodePairSwitchesPlaneWithinTwoProbeCycles)
 {
     uint64_t longest_ns = 0;
     for (const char *plane : {"a", "b"}) {

@@ -35,7 +35,7 @@ TEST(Readings, OverwritingKeysNeedsNoExtraCapacity)
     EXPECT_EQ(run.scenario->options.config.kv_max_keys, 9u + 1 + 9) << "a question, and the floors";
 }
 
-TEST(Readings, ExactInSmallCluster)
+TEST(Readings, AggregateIsExactInSmallCluster)
 {
     ScenarioRun run(std::string(kQuiet) +
                         "at 2s ask n3 load\nat 10s every 1s until 12s read all load\n"
@@ -46,7 +46,7 @@ TEST(Readings, ExactInSmallCluster)
     EXPECT_GT(run.metric(SIM_METRIC_sample_bytes_mean), 0u);
 }
 
-TEST(Readings, ErrorIsTotalWithoutQuery)
+TEST(Readings, AggregateErrorIs100PercentIfNoNodeRequestedSamples)
 {
     ScenarioRun run(std::string(kQuiet) + "at 10s read all load\nexpect sum_error_p50 <= 99%\n", 1);
     EXPECT_FALSE(run.meets_expectations());

@@ -88,7 +88,7 @@ TEST(SimRun, LeaveAfterRestartIsNotHeldToTheDeadlineOfTheEarlierCrash)
     EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
 }
 
-TEST(SimRun, JoinThatIsCanceledByALeaveCountsWithTheTimeThatItLasted)
+TEST(SimRun, JoinCanceledByLeaveIsTimedUntilTheLeave)
 {
     const std::string text = "nodes 5\nstart formed n1-n4\nloss 100%\nrun 6s\nat 1s join n5\n"
                              "expect joined n5 within 2s\n";
@@ -204,7 +204,7 @@ TEST(SimRun, UpdateOfIsolatedNodeNeverArrives)
 }
 
 // A node that holds a member's later word counts as informed of its earlier ones.
-TEST(SimRun, LaterUpdateCountsForEarlierOnes)
+TEST(SimRun, ReceivingLaterUpdateMarksEarlierOnesAsDelivered)
 {
     ScenarioRun run("nodes 40\nstart formed\nrun 5s\nat 1s update n7\nat 1s update n7\n"
                     "at 1s update n7\nexpect spread n7 at 100% within 3s\n",
@@ -305,7 +305,7 @@ TEST(SimRun, SustainedSmallBandwidthExcessIsViolation)
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 1u);
 }
 
-TEST(SimRun, RejectedBytesDoNotCarryOverRestart)
+TEST(SimRun, BytesRejectedBeforeRestartCauseNoBandwidthViolation)
 {
     Flooded run;
     run.world.nodes[0].is_seed = false;
@@ -317,7 +317,7 @@ TEST(SimRun, RejectedBytesDoNotCarryOverRestart)
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);
 }
 
-TEST(SimRun, EchoedForgeryIsNotAttributedToEngine)
+TEST(SimRun, ForwardingForgedAccusationIsNotInvariantViolation)
 {
     for (uint64_t seed = 1; seed <= 10; seed++) {
         ScenarioRun run(

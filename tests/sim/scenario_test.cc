@@ -155,7 +155,7 @@ TEST_F(Scenario, AllButSelectsComplement)
     EXPECT_NE(parse_error("nodes 9\ncrash all but 1%").find("'1%', expected"), std::string::npos);
 }
 
-TEST_F(Scenario, ParsesNamedPicks)
+TEST_F(Scenario, ParsesNamedNodeSelections)
 {
     ASSERT_EQ(parse("nodes 9\nstart formed\npick bad 3 nodes\nloss 80% bad -> all but bad\n"
                     "at 5s pick worse n1-n2\nat 5s crash worse\n"

@@ -8,7 +8,7 @@ namespace
 
 constexpr uint64_t kMs = 1000000;
 
-TEST(SimSecond, CountsNoMoreThanOneSecond)
+TEST(SimSecond, ByteWindowSumsOnlyLastSecond)
 {
     sim_byte_window s = {};
     EXPECT_EQ(sim_byte_window_add(&s, 5 * kMs, 100), 100u);
@@ -18,7 +18,7 @@ TEST(SimSecond, CountsNoMoreThanOneSecond)
     EXPECT_EQ(sim_byte_window_add(&s, 2005 * kMs, 0), 0u);
 }
 
-TEST(SimSecond, ResetsAfterLongIdlePeriod)
+TEST(SimSecond, ByteWindowResetsAfterLongIdlePeriod)
 {
     sim_byte_window s = {};
     sim_byte_window_add(&s, 5 * kMs, 100);

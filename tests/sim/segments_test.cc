@@ -43,7 +43,7 @@ class Segments : public ::testing::Test
     sim_segments segments = {};
 };
 
-TEST_F(Segments, WholeZoneDoesNotSplit)
+TEST_F(Segments, SelectingWholeZoneCreatesNoNewSegment)
 {
     std::vector<uint32_t> zone;
     for (uint32_t node = 0; node < kNodes / 2; node++)

@@ -89,7 +89,7 @@ TEST(State, UndeliveredValueCountsAsLostUnlessPartitioned)
     EXPECT_EQ(partitioned.metric(SIM_METRIC_state_lost), 0u);
 }
 
-TEST(State, ALaterVersionCountsForTheEarlierOnes)
+TEST(State, ReceivingLaterVersionMarksEarlierOnesAsDelivered)
 {
     ScenarioRun run(std::string(kQuiet) + "at 1s every 1ms until 1100ms set n1 load\n", 1);
     EXPECT_EQ(run.metric(SIM_METRIC_state_written), 101u);

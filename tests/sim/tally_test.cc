@@ -41,7 +41,7 @@ TEST(SimTally, CountsDeathsByMemberAndObserver)
     EXPECT_FALSE(evaluate(run, 9, &measured));
 }
 
-TEST(SimTally, FlapsCountEveryRevival)
+TEST(SimTally, FlapMetricCountsEveryRevival)
 {
     ScenarioRun run("nodes 30\nprofile lan\nstart formed\nrun 50s\n"
                     "at 2s every 12s until 38s pause n7 for 6s\n"
@@ -52,7 +52,7 @@ TEST(SimTally, FlapsCountEveryRevival)
     EXPECT_TRUE(evaluate(run, 1, &measured)) << measured;
 }
 
-TEST(SimTally, ChangesCountEventsPerObserverAndMember)
+TEST(SimTally, ChangesMetricCountsEventsPerObserverAndMember)
 {
     ScenarioRun run("nodes 20\nstart formed\nrun 20s\nat 2s update n7\nat 4s update n7\n"
                     "at 6s crash n7\nat 7s crash n8\nexpect changes of n7 == 4\n"
@@ -63,7 +63,7 @@ TEST(SimTally, ChangesCountEventsPerObserverAndMember)
         EXPECT_TRUE(evaluate(run, i, &measured)) << i << ": " << measured;
 }
 
-TEST(SimTally, RevivalTimeIsNeverIfMemberStaysDead)
+TEST(SimTally, RevivalTimeIsInfiniteIfMemberStaysDead)
 {
     ScenarioRun run("nodes 20\nprofile lan\nstart formed\nrun 10s\nat 2s cut n7\n"
                     "expect revived n7 by n1 within 10s\nexpect revived n8 by n1 within 10s\n",
@@ -100,7 +100,7 @@ TEST(SimTally, TimedExpectationUsesStateAtThatTime)
     EXPECT_EQ(measured, 0u);
 }
 
-TEST(SimTally, MeasuresDeathFromFirstDetection)
+TEST(SimTally, DeathLatencyCanBeMeasuredFromFirstDetection)
 {
     ScenarioRun run("nodes 60\nprofile lan\nstart formed\nrun 10s\nat 2s crash n7-n8\n"
                     "expect dead crashed at 100% within 5s\n"
@@ -113,7 +113,7 @@ TEST(SimTally, MeasuresDeathFromFirstDetection)
     EXPECT_GT(after_first, 0u);
 }
 
-TEST(SimTally, NamedPickIsStable)
+TEST(SimTally, NamedRandomSelectionAlwaysRefersToSameNodes)
 {
     ScenarioRun run("nodes 60\nprofile lan\nstart formed\nrun 40s\nat 2s pick bad 10%\n"
                     "at 3s crash bad\nat 15s restart bad\nat 20s crash all but bad\n"

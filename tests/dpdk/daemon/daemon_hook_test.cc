@@ -14,7 +14,7 @@ TEST_F(Daemon, NonExecutableHookFailsStartup)
 }
 
 /* The hook waits until the follower sleeps, by which time it has recorded the hook's PID. */
-TEST_F(Daemon, KilledHookFollowerIsRestarted)
+TEST_F(Daemon, ProcessThatRunsHooksIsRestartedIfKilled)
 {
     start({"--hook.program", hook("until grep -q '^State:.S' /proc/$PPID/status; do :; done\n"
                                   "echo \"$STARLING_EVENT for $PPID\"; exec sleep 1000")});

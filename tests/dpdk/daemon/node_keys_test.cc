@@ -14,7 +14,7 @@ TEST_F(Node, ReportsSecurityOffWithoutKey)
     EXPECT_STREQ(info.security, "off");
 }
 
-TEST_F(Node, KeyStatusExcludesLeftMembers)
+TEST_F(Node, KeyStatusExcludesMembersThatLeft)
 {
     TempDir dir;
     sl_node_keys keys;

@@ -75,7 +75,7 @@ TEST_F(Node, PaginationListsEachMemberOnce)
     EXPECT_EQ(api.members(api.context, UINT64_MAX, page.data(), 96), 0);
 }
 
-TEST_F(Node, OtherFamilyIsReachableOnlyViaDualStackPeer)
+TEST_F(Node, MemberOfOtherAddressFamilyIsReachableOnlyViaDualStackPeer)
 {
     using Names = std::set<std::string>;
     add("a", true, false);
@@ -155,7 +155,7 @@ TEST_F(Traffic, SimultaneousChangesProduceOneEvent)
     EXPECT_EQ(poll_events(), 0u);
 }
 
-TEST_F(Traffic, RevertedChangeStillProducesEvent)
+TEST_F(Traffic, MemberThatDiesAndReturnsBetweenPollsStillProducesEvent)
 {
     fill(4);
     ASSERT_EQ(poll_events(), 1u);

@@ -27,7 +27,7 @@ void make_due(sl_clock &c)
     c.discipline.last.ns -= 2 * SL_CLOCK_RATE_EVERY_NS;
 }
 
-TEST(Clock, PauseAfterWorkIsCappedAtOneSecond)
+TEST(Clock, DutyCyclePauseIsCappedAtOneSecond)
 {
     EXPECT_EQ(sl_duty_cycle_pause_ns(20000), 2000000u);
     EXPECT_EQ(sl_duty_cycle_pause_ns(5000000000), 1000000000u);

@@ -87,7 +87,7 @@ TEST_F(Idle, NeverSleepsPastTheDeadline)
     EXPECT_EQ(poll_empty(NOW - 1), 0u);
 }
 
-TEST_F(Idle, DoorbellAllowsLongerWaitUpToDeadline)
+TEST_F(Idle, WaitOnWakeupFdBacksOffButEndsAtDeadline)
 {
     start(false, 1);
     exhaust_spin_polls();
@@ -119,7 +119,7 @@ TEST_F(Idle, LongIdleSkipsSpinningAndWakesOnCommand)
     close(bell.fd);
 }
 
-TEST_F(Idle, DoorbellEndsWait)
+TEST_F(Idle, WakeupFdEndsWait)
 {
     int bell = eventfd(1, EFD_CLOEXEC);
     start(false, bell);
@@ -128,7 +128,7 @@ TEST_F(Idle, DoorbellEndsWait)
 }
 
 /* Behaves like the socket of an interface that went down. */
-TEST_F(Idle, BrokenDoorbellDoesNotCauseSpinning)
+TEST_F(Idle, BrokenWakeupFdDoesNotCauseSpinning)
 {
     int ends[2];
     ASSERT_EQ(pipe(ends), 0);
@@ -140,7 +140,7 @@ TEST_F(Idle, BrokenDoorbellDoesNotCauseSpinning)
     close(ends[0]);
 }
 
-TEST_F(Idle, SleepDoesNotBlockGracePeriod)
+TEST_F(Idle, SleepDoesNotBlockRcuGracePeriod)
 {
     start(false);
     sl_clock clock = sl_clock_start();

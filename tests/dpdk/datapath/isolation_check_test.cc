@@ -119,7 +119,7 @@ TEST_F(IsolationCheck, EvaluatesOncePerRoundAfterTimeout)
     EXPECT_TRUE(sl_isolation_check_poll(&check, now_ns + 4 * WAIT_NS));
 }
 
-TEST_F(IsolationCheck, InconclusiveIfMemberRepliesOrNoHostDoes)
+TEST_F(IsolationCheck, IsInconclusiveIfMemberRepliesOrAllHostsAreSilent)
 {
     for (const std::set<int> &responding : {std::set<int>{9, 3}, {9, 2}, {}, {2, 3}}) {
         link.responding = responding;

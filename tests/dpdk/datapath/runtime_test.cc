@@ -177,7 +177,7 @@ TEST_P(Runtime, IdleWorkerRecordsSleepTime)
 }
 
 /* Cores that never sleep are never offline, so grace periods end only by their quiescent states. */
-TEST(BusyRuntime, GracePeriodEndsWhileBusyPolling)
+TEST(BusyRuntime, RcuGracePeriodEndsWhileBusyPolling)
 {
     urcu_qsbr_register_thread();
     urcu_qsbr_thread_offline();

@@ -408,7 +408,7 @@ TEST_F(WorkerPipeline, EventTimestampIsRefreshedEachIteration)
     EXPECT_GT(last.time_ns, 1600000000000000000u);
 }
 
-TEST_F(WorkerPipeline, StallUpdatesNextDeadline)
+TEST_F(WorkerPipeline, DetectedStallRecomputesEngineDeadline)
 {
     sl_engine_loop &loop = node.runtime.loop;
     now += loop.watch.every_ns;

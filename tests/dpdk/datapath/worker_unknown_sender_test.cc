@@ -238,7 +238,7 @@ TEST_F(UnknownSender, PingCorruptedInTransitGetsNoReply)
     EXPECT_EQ(worker->counters.pings_answered, ack_count);
 }
 /* Gossip does not validate an address; only a reply to this node's own request does. */
-TEST_F(UnknownSender, OwnClaimDoesNotEnableAmplification)
+TEST_F(UnknownSender, AnnouncingItselfAsMemberDoesNotEnableAmplification)
 {
     sl_cluster cluster = sl_cluster_from_name("test");
     uint64_t sent_bytes = 0, reply_bytes = 0;

@@ -103,7 +103,7 @@ TEST_F(Rss, ReplyHashesToSendingQueue)
     }
 }
 
-TEST_F(Rss, WrapUsesSelectedSourcePort)
+TEST_F(Rss, EncapsulationPicksSourcePortThatHashesToSendingQueue)
 {
     load_reta(QUEUES);
     MbufPool pool;
@@ -122,7 +122,7 @@ TEST_F(Rss, WrapUsesSelectedSourcePort)
     }
 }
 
-TEST_F(Rss, UnmappedQueueFallsBackToLanePort)
+TEST_F(Rss, QueueMissingFromRetaUsesItsDefaultSourcePort)
 {
     load_reta(1);
     sl_endpoint to = sl_endpoint_v4(LOCAL_V4, 7947);

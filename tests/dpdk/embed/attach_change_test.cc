@@ -93,7 +93,7 @@ TEST_F(AttachChange, RunsOnCallerAfterWorkersStop)
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
 }
 
-TEST_F(AttachChange, OtherThreadBlocksForResult)
+TEST_F(AttachChange, CallFromOtherThreadBlocksUntilChangeIsApplied)
 {
     start(0);
     EXPECT_EQ(run_on_other_thread([&] { return set("load"); }), 0);

@@ -28,7 +28,7 @@ std::map<std::string, uint64_t> blocked_signals()
     return masks;
 }
 
-TEST_F(AttachGuest, RefusesNull)
+TEST_F(AttachGuest, RejectsNullArguments)
 {
     sl_pool *all;
     uint8_t mac[6];
@@ -133,7 +133,7 @@ TEST_F(AttachGuest, AssertionStopsNodeAndReattachWorks)
     EXPECT_TRUE(until([&] { return sees(1, "a"); }));
 }
 
-TEST_F(AttachGuest, FailedNodeDoesNotBlockGracePeriod)
+TEST_F(AttachGuest, FailedNodeDoesNotBlockRcuGracePeriod)
 {
     std::atomic<bool> is_over{false};
     urcu_qsbr_unregister_thread(); /* the node does that itself */
@@ -149,7 +149,7 @@ TEST_F(AttachGuest, FailedNodeDoesNotBlockGracePeriod)
     urcu_qsbr_register_thread();
 }
 
-TEST_F(AttachGuest, TransmitCallbackDisablesTxQueueGuard)
+TEST_F(AttachGuest, OtherThreadsMayUseTxQueueIfTransmitCallbackIsSet)
 {
     options[0].transmit = [](void *, uint16_t, rte_mbuf **packets, uint16_t count) {
         return rte_pktmbuf_free_bulk(packets, count), count;
@@ -204,7 +204,7 @@ TEST_F(AttachGuest, LibraryThreadsBlockSignals)
     EXPECT_EQ(after.at(std::to_string(gettid())), before.at(std::to_string(gettid())));
 }
 
-TEST_F(AttachGuest, TxQueueIsUnguardedWhileWorkerIsStopped)
+TEST_F(AttachGuest, OtherThreadsMayUseTxQueueWhileWorkerIsStopped)
 {
     const auto send_elsewhere = [&] {
         rte_mbuf *m = pool.allocate(datagram(from_peer("10.0.0.9"), 1, 80, {2}));

@@ -117,7 +117,7 @@ TEST_P(AttachOperator, SupportsInfoAndTagsButNotDaemonRequests)
     EXPECT_NE(access(path.c_str(), F_OK), 0);
 }
 
-TEST_P(AttachOperator, UpSetChangeProducesEvent)
+TEST_P(AttachOperator, ChangeInSetOfUpMembersProducesEvent)
 {
     form_cluster();
     sl_event_cursor cursor = {};
@@ -188,7 +188,7 @@ TEST_P(AttachOperator, DeviceRemovalRaisesAlarmUntilTrafficResumes)
     EXPECT_TRUE(until([&] { return !has_alarm(); }));
 }
 
-TEST_P(AttachOperator, LogCannotDetachTheNode)
+TEST_P(AttachOperator, LogCallbackCannotDetachTheNode)
 {
     static std::atomic<int> result;
     result = 1;

@@ -103,7 +103,7 @@ class AttachTwoWorkers : public Attach
     }
 };
 
-TEST_F(AttachTwoWorkers, PausedWorkerDoesNotBlockGracePeriod)
+TEST_F(AttachTwoWorkers, PausedWorkerDoesNotBlockRcuGracePeriod)
 {
     urcu_qsbr_unregister_thread(); /* the node does that itself */
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);

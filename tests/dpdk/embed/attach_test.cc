@@ -135,7 +135,7 @@ TEST_F(Attach, SigningMembersJoin)
     form_cluster();
 }
 
-TEST_F(Attach, RejectsCallsForUnattachedNodes)
+TEST_F(Attach, AttachedNodeRejectsDirectPollReceiveAndDestroy)
 {
     start(0);
     sl_node *node = sl_dpdk_node(dpdk[0]);

@@ -132,7 +132,7 @@ TEST_F(AddressGuard, RetriesUntilAddressIsFree)
     EXPECT_FALSE(sl_neighbors_get_conflict(table, &mac)) << "the conflict is over";
 }
 
-TEST_F(AddressGuard, YieldsToLateReplyWithinFiveSeconds)
+TEST_F(AddressGuard, YieldsAddressOnConflictWithinFirstFiveSeconds)
 {
     acquire_address();
     run(4 * S);
@@ -140,7 +140,7 @@ TEST_F(AddressGuard, YieldsToLateReplyWithinFiveSeconds)
     EXPECT_EQ(state(), SL_ADDRESS_DUPLICATE);
 }
 
-TEST_F(AddressGuard, KeepsAddressAfterFiveSeconds)
+TEST_F(AddressGuard, KeepsAddressOnConflictAfterFirstFiveSeconds)
 {
     acquire_address();
     run(5 * S);

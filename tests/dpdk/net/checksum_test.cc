@@ -40,7 +40,7 @@ TEST(Sum, MatchesRfc1071AtEveryLength)
     }
 }
 
-TEST(Sum, IsOnesAgreesWithFold)
+TEST(Sum, AllOnesCheckAgreesWithFoldedSum)
 {
     std::mt19937_64 random(1);
     EXPECT_TRUE(sl_cksum_is_valid(UINT64_MAX));

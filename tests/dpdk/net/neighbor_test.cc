@@ -69,7 +69,7 @@ TEST_F(Neighbor, RecordsLastConfirmationTime)
     EXPECT_EQ(sl_neighbor_confirmed_ns(table, hop(PEER_V4).data()), then);
 }
 
-TEST_F(Neighbor, TracksMostRecentBystanders)
+TEST_F(Neighbor, RemembersMostRecentNonPeerHostsSeenInArp)
 {
     uint8_t hosts[SL_SEEN_HOSTS_MAX][16];
     EXPECT_TRUE(send(PEER_V4));
@@ -312,7 +312,7 @@ TEST_F(Neighbor, RefreshReplyKeepsEntry)
     EXPECT_TRUE(found(PEER_V4, PEER_MAC));
 }
 
-TEST_F(Neighbor, WorkerLookupCountsAsUse)
+TEST_F(Neighbor, WorkerLookupMarksEntryAsUsed)
 {
     send(PEER_V4);
     receive_arp(2, PEER_MAC, PEER_V4);

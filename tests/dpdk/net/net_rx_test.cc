@@ -133,7 +133,7 @@ TEST_F(Net, EveryTruncationIsDroppedForItsLayer)
 }
 
 /* GRO merges packets of one flow, and the driver truncates the result to its buffer size. */
-TEST_F(Net, TruncatedPacketAboveMtuCountsAsGro)
+TEST_F(Net, TruncatedPacketAboveMtuIsCountedAsGroDrop)
 {
     net.mtu = 1500;
     for (const Ip &ip : {v4(), v6()}) {

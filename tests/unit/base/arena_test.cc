@@ -17,7 +17,7 @@ bool gets_red_zones(void *memory)
 }
 
 // Red zones in a mapping would outlast it. The kernel puts the large block right below the mapping.
-TEST(Arena, HasRedZonesOnTheHeapButNotInAMappingBesideIt)
+TEST(Arena, GetsAsanRedZonesInHeapMemoryButNotInMappedMemory)
 {
     const size_t bytes = 1 << 24;
     void *mapped = mmap(nullptr, bytes, PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

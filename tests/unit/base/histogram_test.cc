@@ -168,7 +168,7 @@ TEST(Histogram, MergingAddsAndResettingEmpties)
     EXPECT_EQ(sl_histogram_clamped(a.h), 0u);
 }
 
-TEST(Histogram, MergingIntoAFinerOneKeepsThePercentiles)
+TEST(Histogram, MergingIntoFinerHistogramKeepsThePercentiles)
 {
     Histogram fine(second), coarse({1000, 1000000000, 2});
     for (uint64_t i = 1; i <= 1000; i++)

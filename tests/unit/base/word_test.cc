@@ -39,7 +39,7 @@ TEST(Word, RefutationBeatsTheAccusationAndCarriesIntoTheGeneration)
     EXPECT_EQ(refuted, sl_word(10, 0, SL_ALIVE));
 }
 
-TEST(Word, RefutationOfAcceptedWordIsValidWithinOneSecond)
+TEST(Word, RefutationOfAnyAcceptedStateWordIsAcceptedOneSecondLater)
 {
     const uint64_t epoch = SL_GENERATION_EPOCH_S;
     for (uint64_t wall_s : {(uint64_t)0, epoch - 1, epoch, epoch + 1, epoch + 1000000000}) {

@@ -148,7 +148,7 @@ TEST_F(CliCapture, FailsImmediatelyOnFullDisk)
     EXPECT_EQ(err_.find("1 packets"), std::string::npos) << err_;
 }
 
-TEST_F(CliCapture, OpensSealedFramesWithTheKeyFile)
+TEST_F(CliCapture, DecryptsFramesWithTheKeyFile)
 {
     std::string keys = "AES-128-GCM ", digits = "0123456789abcdef";
     for (int i = 0; i < 32; i++)

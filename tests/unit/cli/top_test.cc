@@ -103,7 +103,7 @@ TEST_F(Top, StatusAgeFallsBackToPollTime)
     EXPECT_EQ(since_s(0), 8000u);
 }
 
-TEST_F(Top, AListReplacesOnlyItsSlices)
+TEST_F(Top, PartialMemberListReplacesOnlyItsIdRanges)
 {
     read({member(1, "a", SL_ALIVE), member(2, "b", SL_ALIVE)}, SECOND);
     read({member(UINT64_MAX, "z", SL_ALIVE)}, SECOND, SL_SLICES - 1);

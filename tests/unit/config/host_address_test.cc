@@ -125,7 +125,7 @@ TEST_F(AddressSearch, PrefersAdvertisedAddressOnlyIfLocal)
     EXPECT_EQ(select_address(), "10.77.0.3");
 }
 
-TEST_F(AddressSearch, ReasonOmitsNonexistentDefaultRoute)
+TEST_F(AddressSearch, SelectionReasonOmitsNonexistentDefaultRoute)
 {
     ip("route del default");
     seeds({"seed"});
@@ -165,7 +165,7 @@ TEST_F(AddressSearch, TriesSourceAddressOfEachSeedUntilReply)
     EXPECT_EQ(try_next(), "10.0.2.15");
 }
 
-TEST_F(AddressSearch, KeepsConfirmedAddressButNotItsSubstitute)
+TEST_F(AddressSearch, ConfirmedAddressIsStickyButFallbackAddressIsNot)
 {
     seeds({"10.77.0.1"});
     select_address();
@@ -197,7 +197,7 @@ TEST_F(AddressSearch, ReturnsToLostAddressOnceRouteIsRestored)
     EXPECT_EQ(select_address(), "10.77.0.3") << "the substitute was not lost";
 }
 
-TEST_F(AddressSearch, ReplacesConfirmedAddressOnlyWithFirstInSeedSubnet)
+TEST_F(AddressSearch, ConfirmedAddressIsReplacedOnlyToMoveIntoSeedSubnet)
 {
     seeds({"10.66.0.1", "[fd66::1]"});
     await_link();

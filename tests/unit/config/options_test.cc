@@ -142,7 +142,7 @@ TEST_F(Options, FlagsWinOverTheFileInEveryForm)
     EXPECT_EQ(o_->config.max_pause_ns, 1000000000u);
 }
 
-TEST_F(Options, AllRequiredKeysMayBeFlags)
+TEST_F(Options, AllRequiredOptionsMayBeFlags)
 {
     ASSERT_EQ(load_flags({"starlingd", "--cluster.name=c", "--node.name=n", "--device=ring",
                           "--address6=2001:db8::2/64", "--gateway6=2001:db8::1"}),

@@ -100,7 +100,7 @@ TEST_F(Control, EventStreamLargerThanSocketBufferIsComplete)
     EXPECT_EQ(read_reply(fd).status, 0);
 }
 
-TEST_F(Control, AFollowerGetsEventsAsTheyHappen)
+TEST_F(Control, EventSubscriberGetsEventsAsTheyHappen)
 {
     int fd = connect_with_hello();
     send_request(fd, "events", FOLLOW);
@@ -111,7 +111,7 @@ TEST_F(Control, AFollowerGetsEventsAsTheyHappen)
     }
 }
 
-TEST_F(Control, AFollowerThatDoesNotReadIsDisconnectedOnceEventsAreLost)
+TEST_F(Control, EventSubscriberThatDoesNotReadIsDisconnectedOnceEventsAreLost)
 {
     fake_.event_capacity = 64;
     int slow = connect_with_hello(), quick = connect_with_hello();
@@ -129,7 +129,7 @@ TEST_F(Control, AFollowerThatDoesNotReadIsDisconnectedOnceEventsAreLost)
     EXPECT_EQ(read_reply(fds_.back()).status, 0);
 }
 
-TEST_F(Control, AFollowerStaysUntilItHasClosedBothDirections)
+TEST_F(Control, EventSubscriberStaysConnectedUntilItHasClosedBothDirections)
 {
     int fd = connect_with_hello();
     const uint32_t sources = loop_.count;
@@ -154,7 +154,7 @@ TEST_F(Control, LongMemberSearchYieldsToOtherClients)
     EXPECT_EQ(read_reply(searches).status, 0);
 }
 
-TEST_F(Control, ShortFormsKeepEveryName)
+TEST_F(Control, CompactMemberFormatsPreserveSpecialCharactersInNames)
 {
     const std::string names[] = {"plain", "a\"b", "a\\b", "küche"};
     fake_.add_member("self", SL_ALIVE);

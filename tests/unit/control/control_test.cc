@@ -183,7 +183,7 @@ TEST_F(ControlLimits, LongestIdleClientIsEvicted)
     EXPECT_TRUE(closed(oldest));
 }
 
-TEST_F(ControlLimits, FollowersCannotLockOutRootOrHook)
+TEST_F(ControlLimits, EventSubscribersCannotLockOutRootOrHook)
 {
     static int32_t pid;
     pid = getpid();
@@ -196,7 +196,7 @@ TEST_F(ControlLimits, FollowersCannotLockOutRootOrHook)
     EXPECT_EQ(read_reply(hook).number("sequence"), 1u);
 }
 
-TEST_F(ControlLimits, ReaderHasQuotaAndEvictsNoAdmin)
+TEST_F(ControlLimits, ReadOnlyUserHasConnectionQuotaAndCannotEvictAdmin)
 {
     const int silent = connect_client(), other = connect_clients(4712, 1, false);
     connect_clients(4711, SL_CONTROL_READERS_MAX, false);
@@ -207,7 +207,7 @@ TEST_F(ControlLimits, ReaderHasQuotaAndEvictsNoAdmin)
     EXPECT_EQ(request_status(other, "hello"), 0);
 }
 
-TEST_F(ControlLimits, AcceptsRootBehindQueuedReadersInOneIteration)
+TEST_F(ControlLimits, AcceptsRootBehindQueuedReadOnlyClientsInOneIteration)
 {
     for (int i = 0; i < 15; i++)
         connect_as(4711);
@@ -216,7 +216,7 @@ TEST_F(ControlLimits, AcceptsRootBehindQueuedReadersInOneIteration)
     EXPECT_EQ(counts().accepted, 16u);
 }
 
-TEST_F(ControlLimits, ReadersGetAtMostHalfOfWatches)
+TEST_F(ControlLimits, ReadOnlyClientsGetAtMostHalfOfWatches)
 {
     fake_.soft.change(FakeKv::item("n2", "load", 1));
     const auto watches = [&](uid_t user) {
@@ -232,7 +232,7 @@ TEST_F(ControlLimits, ReadersGetAtMostHalfOfWatches)
     EXPECT_TRUE(watches(0));
 }
 
-TEST_F(ControlLimits, ExpensiveReadersAreServedRoundRobin)
+TEST_F(ControlLimits, ExpensiveReadOnlyClientsAreServedRoundRobin)
 {
     static int runs;
     runs = 0;
@@ -321,7 +321,7 @@ TEST_F(Control, OnlyAdministratorsReadMessagePayloads)
     }
 }
 
-TEST_F(Control, LaggingFollowerSkipsMessagesOnlyToReachMembershipEvent)
+TEST_F(Control, LaggingSubscriberSkipsMessagesOnlyToReachMembershipEvent)
 {
     constexpr unsigned kMessages = 2000; // several socket buffers
     fake_.event_capacity = kMessages + 1;
@@ -350,7 +350,7 @@ TEST_F(Control, LaggingFollowerSkipsMessagesOnlyToReachMembershipEvent)
     EXPECT_EQ(count_messages_before(SL_EVENT_MEMBER_DEAD, false), kMessages);
 }
 
-TEST_F(Control, ManyLingeringDescriptorsDoNotBlockNewClients)
+TEST_F(Control, PassingManyLingeringSocketsDoesNotBlockNewClients)
 {
     const int pass_rights = 83, yes = 1; // as before Linux 6.16
     setsockopt(loop_.sources[1]->fd, SOL_SOCKET, pass_rights, &yes, sizeof(yes));
@@ -361,7 +361,7 @@ TEST_F(Control, ManyLingeringDescriptorsDoNotBlockNewClients)
     }
 }
 
-TEST_F(Control, LingeringDescriptorClosesOnlySendersConnection)
+TEST_F(Control, PassingLingeringSocketDisconnectsOnlyTheSender)
 {
     const int pass_rights = 83, yes = 1; // as before Linux 6.16
     setsockopt(loop_.sources[1]->fd, SOL_SOCKET, pass_rights, &yes, sizeof(yes));

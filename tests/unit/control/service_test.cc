@@ -40,7 +40,7 @@ TEST_F(Service, NotifiesReloadTimeThroughAbstractSocket)
     EXPECT_LE(began_us, (unsigned long long)now.tv_sec * 1000000 + now.tv_nsec / 1000);
 }
 
-TEST_F(Service, IsSilentWithoutManager)
+TEST_F(Service, IsSilentWithoutServiceManager)
 {
     sl_service_notify(SL_SERVICE_READY);
     setenv("NOTIFY_SOCKET", "", 1);

@@ -169,14 +169,14 @@ template <size_t Offset> uint32_t trimmed_size_if_library_reads()
     return sl_aead_trimmed_key_bytes(&aead);
 }
 
-TEST(Aead, KeyIsTrimmedOnlyIfGuardPageStaysUntouched)
+TEST(Aead, ExpandedKeyIsTrimmedOnlyIfCipherLibraryDoesNotReadPastIt)
 {
     EXPECT_EQ(trimmed_size_if_library_reads<127>(), 128u);
     EXPECT_EQ(trimmed_size_if_library_reads<128>(), 1024u);
 }
 
 /* Prepared keys are stored back to back, so an overrun would hit the next key. */
-TEST(Aead, KeyStaysWithinMeasuredSize)
+TEST(Aead, CipherLibraryUsesOnlyMeasuredSizeOfExpandedKey)
 {
     std::unique_ptr<uint8_t, decltype(&free)> memory(
         (uint8_t *)aligned_alloc(64, sl_aead_memory_bytes()), free);

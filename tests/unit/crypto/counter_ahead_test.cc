@@ -79,7 +79,7 @@ TEST_F(CounterAhead, ForgedEpochsBlockNeitherCurrentNorNextEpoch)
 }
 
 /* A receiver must accept counters that an honest sender may have reached since its last frame. */
-TEST_F(CounterAhead, SmallJumpBlocksMemberOnlyUntilNack)
+TEST_F(CounterAhead, SmallForgedCounterJumpBlocksMemberOnlyUntilOldCounterReply)
 {
     ASSERT_EQ(send_forged(member.salt, last_counter(NOW + 1000)), SL_DROP_COUNT);
     ASSERT_EQ(send_forged(2, last_counter(LATEST)), SL_DROP_COUNT);
@@ -90,7 +90,7 @@ TEST_F(CounterAhead, SmallJumpBlocksMemberOnlyUntilNack)
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
 }
 
-TEST_F(CounterAhead, NearFutureEpochBlocksMemberOnlyUntilNack)
+TEST_F(CounterAhead, NearFutureEpochBlocksMemberOnlyUntilOldCounterReply)
 {
     ASSERT_EQ(send_forged(2, last_counter(LATEST)), SL_DROP_COUNT);
     for (uint32_t salt = 3; salt < 6; salt++) {
@@ -105,7 +105,7 @@ TEST_F(CounterAhead, NearFutureEpochBlocksMemberOnlyUntilNack)
 }
 
 /* The attacker has also sent the member a NACK. */
-TEST_F(CounterAhead, MemberRecoversFromForgedFarFutureNack)
+TEST_F(CounterAhead, MemberRecoversFromForgedFarFutureOldCounterReply)
 {
     sl_key_epoch_handle_old_counter(&member.shared, last_counter(LATEST - 101), LATEST - 100, 1);
     ASSERT_EQ(b.receive(member.send()), SL_DROP_COUNT);
@@ -123,7 +123,7 @@ TEST_F(CounterAhead, MemberRecoversFromForgedFarFutureNack)
 }
 
 /* The attacker advances the counters of its forged epochs in small steps. */
-TEST_F(CounterAhead, IncrementalJumpsBlockMemberOnlyForSeconds)
+TEST_F(CounterAhead, RepeatedCounterJumpsBlockMemberOnlyForSeconds)
 {
     constexpr uint64_t STEP = 4096, STEPS = 1000;
     ASSERT_EQ(send_forged(2, last_counter(LATEST)), SL_DROP_COUNT);

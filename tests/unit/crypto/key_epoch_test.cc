@@ -35,7 +35,7 @@ void deliver_nack(Node &a, Node &member, uint64_t received)
                                     frame_tag(member.send()));
 }
 
-TEST(KeyEpoch, RolledBackSenderRecoversAfterNack)
+TEST(KeyEpoch, RolledBackSenderRecoversAfterOldCounterReply)
 {
     Node before(10), restored(10), b(11);
     for (int i = 0; i < 2000; i++)
@@ -70,7 +70,7 @@ TEST(KeyEpoch, RecoversFromSecondRestoreOfSameSnapshot)
     EXPECT_NE(second.seal.boot_salt, third.seal.boot_salt);
 }
 
-TEST(KeyEpoch, IsKeptIfNackShowsNoRollback)
+TEST(KeyEpoch, IsKeptIfOldCounterReplyShowsNoRollback)
 {
     Node a(10), b(11);
     const uint64_t salt = frame_salt(a.send());
@@ -104,7 +104,7 @@ TEST(KeyEpoch, RenewalCanChangeEverySaltBit)
 }
 
 /* Each return reuses counters, so frequent returns would risk a salt collision. */
-TEST(KeyEpoch, ReturnsFromFarFutureBackOffWithPairwiseKeys)
+TEST(KeyEpoch, RepeatedResetsFromFarFutureEpochBackOffWithPairwiseKeys)
 {
     PairNode a(10);
     uint32_t returns = 0;

@@ -34,7 +34,7 @@ class KeyInfo : public ::testing::Test
     Cluster cluster;
 };
 
-TEST_F(KeyInfo, IsInAClaimOnlyWhileTheMemberHasSeveralKeys)
+TEST_F(KeyInfo, IsAdvertisedOnlyWhileTheMemberHasSeveralKeys)
 {
     cluster.start(1, {});
     cluster.start(2, {1});

@@ -49,7 +49,7 @@ struct PairTest : ::testing::Test {
     }
 };
 
-TEST_F(PairTest, OnlyTheOtherMemberOpensAFrame)
+TEST_F(PairTest, OnlyIntendedPeerCanDecryptPairwiseFrame)
 {
     const Bytes frame = seal_for(a, B);
     Bytes opened;
@@ -60,7 +60,7 @@ TEST_F(PairTest, OnlyTheOtherMemberOpensAFrame)
     EXPECT_EQ(b.receive(frame), SL_DROP_REPLAYED);
 }
 
-TEST_F(PairTest, GroupKeyFramesOpenAtAllMembers)
+TEST_F(PairTest, AllMembersCanDecryptGroupKeyFrames)
 {
     const Bytes frame = a.send();
     EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
@@ -84,7 +84,7 @@ TEST_F(PairTest, KeyDiffersPerSenderAndEpoch)
     EXPECT_EQ(a.receive(first), SL_DROP_PAIR_KEY_UNKNOWN) << "its own frame";
 }
 
-TEST_F(PairTest, LateFramesOpenAfterRekey)
+TEST_F(PairTest, LateFramesDecryptAfterRekey)
 {
     ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     a.seal.counter = ((BORN + 1) << SL_KEY_FRAMES_BITS) - 2;
@@ -96,7 +96,7 @@ TEST_F(PairTest, LateFramesOpenAfterRekey)
 }
 
 /* The host publishes rings while a lane seals. */
-TEST_F(PairTest, EachFrameIsSealedWithOneRing)
+TEST_F(PairTest, FramesStayDecryptableWhileKeyRingIsSwappedConcurrently)
 {
     const struct sl_group_key other = group_key(2, SL_SUITE_CHACHA20_POLY1305);
     for (PairNode *n : {&a, &b})
@@ -117,7 +117,7 @@ TEST_F(PairTest, EachFrameIsSealedWithOneRing)
 }
 
 /* With more receivers than cached keys, a key is evicted in the middle of the burst. */
-TEST_F(PairTest, EachFrameOfABurstOpensAtItsReceiver)
+TEST_F(PairTest, EachFrameOfABurstDecryptsAtItsReceiver)
 {
     constexpr uint32_t COUNT = SL_SEAL_BURST_MAX;
     std::vector<Bytes> frames(COUNT, Bytes(SL_HEADER_BYTES));
@@ -150,7 +150,7 @@ TEST_F(PairTest, GroupKeyCannotForgeOrBlockPairwiseFrames)
     EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
 }
 
-TEST_F(PairTest, LaneRequestsMissingSecret)
+TEST_F(PairTest, WorkerRequestsMissingPairwiseSecret)
 {
     PairNode d(13);
     d.share(A, 4);

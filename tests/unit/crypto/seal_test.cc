@@ -210,7 +210,7 @@ TEST(Replay, LargeJumpKeepsWindowExactWithoutClearingRing)
         ASSERT_FALSE(sl_replay_is_new(&replay, head, again)) << again;
 }
 
-TEST(Replay, LargestStepWithinWindowKeepsPreviousCounter)
+TEST(Replay, CounterAtTrailingEdgeOfWindowIsStillDetectedAsReplay)
 {
     sl_replay replay{};
     sl_replay_head head{};
@@ -361,7 +361,7 @@ TEST(Seal, RekeysAtFrameLimit)
     EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
 }
 
-TEST(Seal, SendersThatCollideAtOneNodeDoNotEvictAWindowAtAnother)
+TEST(Seal, SenderIdCollisionsFoundOnOneNodeCannotEvictReplayWindowOnAnother)
 {
     Node member(1), attacker(2), target(3);
     target.shared.secret = {7, 8};
@@ -443,7 +443,7 @@ TEST(Seal, AcceptsNoneOfAMillionHostileFrames)
         EXPECT_EQ(b.receive(frame), SL_DROP_COUNT) << "an enemy has locked the member out";
 }
 
-TEST(KeyRing, InstallsUsesAndRetires)
+TEST(KeyRing, InstallsUsesAndRetiresKeys)
 {
     sl_key_ring ring{};
     const struct sl_group_key keys[] = {group_key(1), group_key(2), group_key(3)};
@@ -492,7 +492,7 @@ Bytes make_frame(uint32_t sender, uint64_t count)
     return frame;
 }
 
-TEST(Seal, WithMoreSendersThanPreparedKeysNoFrameOpensTwice)
+TEST(Seal, RejectsReplaysWhenSendersOutnumberKeyCacheSlots)
 {
     constexpr uint32_t SENDERS = SL_PREPARED_KEYS_MAX + 1000;
     Node b(11, BORN, 1, 0, nullptr, SENDERS);
@@ -509,7 +509,7 @@ TEST(Seal, WithMoreSendersThanPreparedKeysNoFrameOpensTwice)
     EXPECT_EQ(b.seal.rx_sas.slots_used, (uint32_t)SL_PREPARED_KEYS_MAX);
 }
 
-TEST(Seal, DerivedKeysOutliveTheirSlotsButNotTheKeyRing)
+TEST(Seal, DerivedKeysSurviveCacheEvictionButNotKeyRingChange)
 {
     constexpr uint32_t SENDERS = SL_PREPARED_KEYS_MAX + 1000;
     Node b(11, BORN, 1, 0, nullptr, SENDERS);

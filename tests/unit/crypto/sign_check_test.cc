@@ -79,7 +79,7 @@ TEST_F(SignCheck, BadSignatureIsNotCached)
     EXPECT_EQ(check_->verified_count, 3u);
 }
 
-TEST_F(SignCheck, AckKeepsOnlyClaimsWhileSyncKeepsAll)
+TEST_F(SignCheck, AccusationsAreStrippedFromAckButKeptInSync)
 {
     check(SL_FRAME_ACK, {accusation_, good_});
     EXPECT_EQ(remaining_records(), good_);
@@ -115,7 +115,7 @@ TEST_F(SignCheck, AccusationSignatureCoversIncarnation)
     EXPECT_EQ(remaining_records(), Bytes());
 }
 
-TEST_F(SignCheck, SuspectSignatureIsValidForDead)
+TEST_F(SignCheck, SignatureOfSuspectRecordIsAlsoValidForDeadRecord)
 {
     Bytes death = accusation(sl_word(7, 3, SL_SUSPECT), "n1", 1);
     death[0] = SL_RECORD_DEAD;

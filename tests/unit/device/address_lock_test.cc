@@ -162,7 +162,7 @@ TEST_F(AddressLock, PciDeviceIsExclusive)
 }
 
 // Any user can bind such a name.
-TEST_F(AddressLock, SquatterDoesNotBlockStartup)
+TEST_F(AddressLock, LockSquatterDoesNotBlockStartup)
 {
     const std::string address = device_ + ".0 10.77.0.2:7947";
     for (bool listens : {false, true}) {

@@ -116,7 +116,7 @@ TEST_F(FastTest, AcksOmitRumorsAboveHalfOfBandwidthLimit)
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
 }
 
-TEST_F(FastTest, PingBacklogAfterPauseGetsTwoAcksPerMember)
+TEST_F(FastTest, PingsQueuedDuringPauseGetTwoAcksPerMember)
 {
     const auto replies = [&](uint64_t sender, uint32_t host) {
         uint32_t count = 0;
@@ -144,7 +144,7 @@ TEST_F(FastTest, PingBacklogAfterPauseGetsTwoAcksPerMember)
     }
 }
 
-TEST_F(FastTest, RelayedAndSpoofedPingsDoNotConsumeBacklogAcks)
+TEST_F(FastTest, RelayedAndSpoofedPingsDoNotConsumeAckQuotaAfterPause)
 {
     run(ping());
     now += 2 * SECOND;

@@ -58,7 +58,7 @@ TEST_F(PairFast, PairwisePingGetsPairwiseAck)
     }
 }
 
-TEST_F(PairFast, PingWithEitherFlagGetsPairwiseAck)
+TEST_F(PairFast, PingWithHasPairKeyFlagGetsPairwiseAck)
 {
     ASSERT_EQ(run(sealed(a, with_either_flag(ping()), SELF)), SL_VERDICT_REPLY);
     EXPECT_TRUE(is_pairwise());
@@ -79,7 +79,7 @@ TEST_F(PairFast, GroupKeyProbeCannotObtainPairwiseReply)
     EXPECT_NE(io.bytes[SL_HEADER_PROBE_AT] & SL_PROBE_HAS_PAIR_KEY >> 24, 0);
 }
 
-TEST_F(PairFast, GroupKeyPingsDoNotConsumePairwiseBacklogAcks)
+TEST_F(PairFast, GroupKeyPingsDoNotConsumePairwiseAckQuotaAfterPause)
 {
     run(sealed(a, ping(), SELF));
     now += 2 * SECOND;

@@ -11,7 +11,7 @@ namespace
 
 using namespace fast_test;
 
-TEST_F(FastTest, OnlyRecordsWithGreaterWordAreNew)
+TEST_F(FastTest, OnlyRecordsWithGreaterStateWordAreNew)
 {
     EXPECT_FALSE(is_new(alive(A, word(1, SL_ALIVE), 1)));
     EXPECT_FALSE(is_new(alive(A, word(0, SL_ALIVE), 1)));
@@ -58,7 +58,7 @@ TEST_F(FastTest, RemovalIsNewUntilMemberIsRemoved)
     EXPECT_FALSE(is_new(accuse(STRANGER, word(0, SL_LEFT), B)));
 }
 
-TEST_F(FastTest, OnlyAClaimIntroducesAMember)
+TEST_F(FastTest, OnlyAliveRecordAddsUnknownMember)
 {
     EXPECT_FALSE(is_new(accuse(STRANGER, word(0, SL_SUSPECT), B)));
     EXPECT_FALSE(is_new(accuse(STRANGER, word(0, SL_DEAD), B)));
@@ -94,7 +94,7 @@ Bytes transitive(uint8_t bytes, uint64_t its_word)
     return r;
 }
 
-TEST_F(FastTest, TransitiveRecordReachesEngineOncePerWord)
+TEST_F(FastTest, TransitiveRecordReachesEngineOncePerStateWord)
 {
     Bytes first = transitive(40, 1), update = alive(A, word(2, SL_ALIVE), 1);
     run(gossip() + first + update + transitive(60, 2));
@@ -106,7 +106,7 @@ TEST_F(FastTest, TransitiveRecordReachesEngineOncePerWord)
     EXPECT_FALSE(io.to_engine);
 }
 
-TEST_F(FastTest, UnvalidatedTransitiveIsDroppedButOtherRecordsAreKept)
+TEST_F(FastTest, TransitiveRecordFromUnvalidatedSenderIsDroppedButOtherRecordsAreKept)
 {
     from = v4(200);
     run(gossip() + transitive(40, 1) + alive(A, word(2, SL_ALIVE), 1));
@@ -284,7 +284,7 @@ TEST_F(FarTable, FiltersEveryStaleRecord)
     }
 }
 
-TEST_F(FarTable, DetectsOwnAddressConflictOutsideHomeCacheLine)
+TEST_F(FarTable, DetectsOwnAddressConflictWhenOwnEntryIsDisplacedInHashTable)
 {
     uint32_t mine = 10;
     for (uint64_t held; sl_view_word_or_prefetch(view, id(mine), &held);)

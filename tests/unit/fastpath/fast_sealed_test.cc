@@ -257,7 +257,7 @@ TEST_F(SealedFast, ShortGossipFromOldKeyEpochGetsNoReply)
     EXPECT_EQ(counters.drops[SL_DROP_OLD_KEY_EPOCH], 1u);
 }
 
-TEST_F(SealedFast, OldCounterAdvancesOwnCounter)
+TEST_F(SealedFast, OldCounterReplyAdvancesOwnCounter)
 {
     fast.word_max = sl_word(GENERATION + 1000, 0, SL_ALIVE);
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
@@ -295,7 +295,7 @@ TEST_F(SealedFast, CounterResetsToCurrentTimeIfItCannotAdvance)
 }
 
 /* Peers also send OLD_COUNTER when an attacker replays this node's frames to them. */
-TEST_F(SealedFast, IgnoresOldCounterNotAheadOfOwnCounter)
+TEST_F(SealedFast, IgnoresOldCounterReplyNotAheadOfOwnCounter)
 {
     for (int i = 0; i < 3; i++)
         ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
@@ -323,7 +323,7 @@ TEST_F(SealedFast, RecognizesOwnFramesAcrossKeyEpochs)
 }
 
 /* A frame sealed with the group key can be redirected to any member. */
-TEST_F(SealedFast, IgnoresOldCounterForAnotherMember)
+TEST_F(SealedFast, IgnoresOldCounterReplyForAnotherMember)
 {
     fast.word_max = sl_word(GENERATION + 1000, 0, SL_ALIVE);
     EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION + 499, 0, B))), SL_VERDICT_DROP);
@@ -331,7 +331,7 @@ TEST_F(SealedFast, IgnoresOldCounterForAnotherMember)
     EXPECT_EQ(self.shared.epoch.count_from, GENERATION);
 }
 
-TEST_F(SealedFast, NodeWithoutKeysDropsOldCounter)
+TEST_F(SealedFast, NodeWithoutKeysDropsOldCounterReply)
 {
     lane.seal = nullptr;
     EXPECT_EQ(run(old_counter(GENERATION)), SL_VERDICT_DROP);

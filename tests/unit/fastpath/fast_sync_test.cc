@@ -121,7 +121,7 @@ TEST_F(FastTest, ItemListGetsMissingRecordsAndWantList)
 }
 
 // The peer sends the wanted records immediately, and this node cannot throttle them.
-TEST_F(FastTest, UnvalidatedSenderIsChargedUpFrontForWantedRecords)
+TEST_F(FastTest, RecordsRequestedFromUnvalidatedSenderAreChargedToBudgetInAdvance)
 {
     constexpr uint32_t kListed = 100;
     Bytes items(SL_DIGEST_HEAD_BYTES + 4 * kListed);

@@ -44,7 +44,7 @@ class UnvalidatedSenders : public FastTest
     }
 };
 
-TEST_F(UnvalidatedSenders, DroppedFramesAreNotCharged)
+TEST_F(UnvalidatedSenders, DroppedFramesAreNotChargedToBandwidthBudget)
 {
     Bytes other = ping();
     other[4] ^= 1;
@@ -94,7 +94,7 @@ TEST_F(UnvalidatedSenders, SyncRepliesAreLimitedToShareOfBandwidth)
     EXPECT_LE(bytes, BANDWIDTH_LIMIT * 3 / 16);
 }
 
-TEST_F(UnvalidatedSenders, UnchargedSyncTrafficCountsAsServed)
+TEST_F(UnvalidatedSenders, SyncTrafficNotChargedToBudgetIsAddedToServedBytes)
 {
     Bytes request = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 0) + pad(472);
     from = v4(200);
@@ -109,7 +109,7 @@ TEST_F(UnvalidatedSenders, UnchargedSyncTrafficCountsAsServed)
 }
 
 // Hundreds of joiners gossip to the few members that have answered them.
-TEST_F(UnvalidatedSenders, GossipFromUnvalidatedMemberCountsAsServed)
+TEST_F(UnvalidatedSenders, GossipFromUnvalidatedMemberIsAddedToServedBytes)
 {
     ping_flood(12500);
     const uint64_t before = counters.served_bytes;
@@ -123,7 +123,7 @@ TEST_F(UnvalidatedSenders, GossipFromUnvalidatedMemberCountsAsServed)
     EXPECT_EQ(counters.served_bytes - before, gossip(STRANGER).size()) << "only gossip counts";
 }
 
-TEST_F(UnvalidatedSenders, EngineInputReportsUnchargedBytes)
+TEST_F(UnvalidatedSenders, EngineInputReportsBytesNotChargedToBudget)
 {
     Bytes reply = sync(SL_FRAME_SYNC, STRANGER, 0, UINT64_MAX, 7);
     from = v4(200);

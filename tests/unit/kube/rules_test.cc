@@ -79,7 +79,7 @@ TEST_F(KubeRules, ADeathIsConfirmedByTheThirdUnansweredProbe)
     EXPECT_EQ(writes_, 1);
 }
 
-TEST_F(KubeRules, ProbesDuringTheSuspicionCount)
+TEST_F(KubeRules, ProbesFailedDuringSuspicionCountTowardConfirmingDeath)
 {
     world_.is_dead = false;
     EXPECT_EQ(run(4), Outcomes{});
@@ -87,7 +87,7 @@ TEST_F(KubeRules, ProbesDuringTheSuspicionCount)
     EXPECT_EQ(run(1), Outcomes{SL_KUBE_CONFIRMED});
 }
 
-TEST_F(KubeRules, ASuspicionIsNotEnough)
+TEST_F(KubeRules, SuspicionAloneDoesNotConfirmDeath)
 {
     world_.is_dead = false;
     expect_objection(SL_KUBE_NOT_DEAD);
@@ -114,7 +114,7 @@ TEST_F(KubeRules, UnsentProbeDoesNotCountAsFailure)
     expect_objection(SL_KUBE_ERROR);
 }
 
-TEST_F(KubeRules, RequiresReplyFromThirdHost)
+TEST_F(KubeRules, ConfirmingDeathRequiresReplyFromThirdHost)
 {
     world_.reference_responded = false;
     expect_objection(SL_KUBE_CONTROLLER_ISOLATED);
@@ -139,7 +139,7 @@ TEST_F(KubeRules, MoreThanOneThirdDownIsMassFailure)
     expect_objection(SL_KUBE_MASS_FAILURE);
 }
 
-TEST_F(KubeRules, ASilentMemberCountsAsRecentForAMinute)
+TEST_F(KubeRules, ASilentMemberCountsAsRecentFailureForAMinute)
 {
     EXPECT_TRUE(is_recent());
     run(60 * SECOND);
@@ -148,14 +148,14 @@ TEST_F(KubeRules, ASilentMemberCountsAsRecentForAMinute)
     EXPECT_FALSE(is_recent());
 }
 
-TEST_F(KubeRules, WritesStopWhenMemberRecovers)
+TEST_F(KubeRules, ApiWritesStopWhenMemberRecovers)
 {
     confirm();
     world_.is_unresponsive = world_.is_dead = false;
     expect_objection(SL_KUBE_RECOVERED);
 }
 
-TEST_F(KubeRules, WritesStopOnceKubeletReplies)
+TEST_F(KubeRules, ApiWritesStopOnceKubeletReplies)
 {
     confirm();
     world_.probe = SL_KUBE_RESPONDED;
@@ -173,14 +173,14 @@ TEST_F(KubeRules, CooldownSeparatesConfirmations)
     confirm();
 }
 
-TEST_F(KubeRules, WritesEndAfterTwentySeconds)
+TEST_F(KubeRules, ApiWritesEndAfterTwentySeconds)
 {
     EXPECT_EQ(run(20 * SECOND), Outcomes{SL_KUBE_CONFIRMED});
     EXPECT_TRUE(case_.may_write);
     expect_objection(SL_KUBE_ERROR);
 }
 
-TEST_F(KubeRules, LeftMemberIsConfirmedAndCountedOnlyAfterKubeletFallsSilent)
+TEST_F(KubeRules, MemberThatLeftIsTreatedAsFailedOnlyAfterKubeletFallsSilent)
 {
     leave(SL_KUBE_RESPONDED);
     EXPECT_FALSE(is_recent());
@@ -192,7 +192,7 @@ TEST_F(KubeRules, LeftMemberIsConfirmedAndCountedOnlyAfterKubeletFallsSilent)
     EXPECT_TRUE(is_recent());
 }
 
-TEST_F(KubeRules, LeftMemberIsIgnoredIfKubeletNeverAnswered)
+TEST_F(KubeRules, MemberThatLeftIsIgnoredIfKubeletNeverAnswered)
 {
     world_.is_dead = false;
     run(2 * SECOND); // Unanswered probes from a suspicion must not carry over.
@@ -201,7 +201,7 @@ TEST_F(KubeRules, LeftMemberIsIgnoredIfKubeletNeverAnswered)
     EXPECT_FALSE(is_recent());
 }
 
-TEST_F(KubeRules, LeftMemberIsWatchedForFiveMinutes)
+TEST_F(KubeRules, MemberThatLeftIsWatchedForFiveMinutes)
 {
     leave(SL_KUBE_RESPONDED);
     run(400 * SECOND);

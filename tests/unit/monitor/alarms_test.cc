@@ -113,7 +113,7 @@ TEST_F(Alarms, OverflowIsLoggedWithoutEviction)
     EXPECT_NE(lines().back().find("s24 is mute"), std::string::npos);
 }
 
-TEST_F(Alarms, NoLinkRequiresBothPlanesDown)
+TEST_F(Alarms, NodeHasNoLinkOnlyIfBothPlanesAreDown)
 {
     sl_alarms_raise(&t_, SL_ALARM_LINK_DOWN, "b", 0, "plug it", "no link");
     EXPECT_FALSE(sl_alarms_has_no_link(&t_));

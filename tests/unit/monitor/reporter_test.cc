@@ -19,7 +19,7 @@ TEST_F(Reporter, JoinLogsSeedAndDuration)
             "notice starlingd: joined cluster 'test' via 10.0.0.9:7947 after 1.234 s: 2 members"});
 }
 
-TEST_F(Reporter, JoinEventUpdatesPeerKnowledgeImmediately)
+TEST_F(Reporter, JoinEventClearsNoPeersFlagImmediately)
 {
     const uint8_t address[4] = {10, 0, 0, 9};
     fake_.add_member("me", SL_ALIVE);
@@ -313,7 +313,7 @@ TEST_F(Reporter, UnsolicitedRepliesAreLoggedAboveThreshold)
               Lines{"notice starlingd: packets dropped: UNSOLICITED, 100 more, 298 in total"});
 }
 
-TEST_F(Reporter, FinishReportsNewAlarms)
+TEST_F(Reporter, ShutdownLogsAlarmsRaisedSinceLastPoll)
 {
     poll_at(11 * S);
     fake_.next_stats.counters.drops[SL_DROP_TX_FULL] = 1;
@@ -340,7 +340,7 @@ TEST_F(Reporter, OnlySustainedDuplicateNodeDropsRaiseAlarm)
     EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_ADDRESS_CONFLICT));
 }
 
-TEST_F(Reporter, TransientRecordShortageRaisesNoAlarm)
+TEST_F(Reporter, TransientShortageOfMemberRecordsRaisesNoAlarm)
 {
     uint64_t *drops = fake_.next_stats.counters.drops;
     drops[SL_DROP_MEMBER_RECORDS_FULL] = 2;
@@ -495,7 +495,7 @@ TEST_F(Reporter, LeaveLogsNumberOfInformedMembers)
         << output[0];
 }
 
-TEST_F(Reporter, FinishFlushesRateLimitedLines)
+TEST_F(Reporter, ShutdownFlushesRateLimitedLines)
 {
     event(SL_EVENT_MEMBER_LEFT, "a");
     event(SL_EVENT_MEMBER_LEFT, "b");

@@ -168,7 +168,7 @@ TEST_F(SeedWatch, OneUsableAddressIsEnough)
     EXPECT_EQ(reason(), "'s' is not responding at 10.0.0.9:7947");
 }
 
-TEST_F(SeedWatch, CountsUsableAddressesBeyondThoseListed)
+TEST_F(SeedWatch, UsableAddressCountIncludesAddressesOmittedFromList)
 {
     add_address(v4(127, 0, 1, 1));
     add_address(v4(10, 0, 0, 1));

@@ -78,7 +78,7 @@ TEST_F(Netlink, NotificationFloodDoesNotBlockThread)
     EXPECT_EQ(sl_netlink_read_notifications(ends_[0], repeat, &ends_[1]), 0);
 }
 
-TEST_F(Netlink, OnlyChangesInSameSubnetAndLinkNeedDump)
+TEST_F(Netlink, OnlyAddressChangesInSameSubnetAndInterfaceRequireNewDump)
 {
     sl_link_address near = ADDRESS, far = ADDRESS, elsewhere = ADDRESS;
     near.ip[15]++;

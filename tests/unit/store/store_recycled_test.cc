@@ -71,7 +71,7 @@ struct Model {
     }
 };
 
-TEST(StoreRecycled, MatchesMapAfterHundredTurnovers)
+TEST(StoreRecycled, MatchesReferenceMapAfterHundredRoundsOfReplacingItems)
 {
     Model model;
     for (uint32_t i = 0; i < Model::kItems; i++)
@@ -89,7 +89,7 @@ TEST(StoreRecycled, MatchesMapAfterHundredTurnovers)
     RecordProperty("lines", std::to_string(fresh) + " " + std::to_string(late));
 }
 
-TEST(StoreRecycled, CellIsReusedOnlyAfterGracePeriod)
+TEST(StoreRecycled, CellIsReusedOnlyAfterRcuGracePeriod)
 {
     Host host;
     Blobs blobs(8, 95, view_test::retire, &host);

@@ -245,7 +245,7 @@ TEST(Store, TombstonesAreExcludedFromHash)
     EXPECT_EQ(a.store.totals.hash, both);
 }
 
-TEST(Store, MarkRemovesAndRestoresItemInHash)
+TEST(Store, LocalStatusChangeRemovesItemFromHashAndRestoresIt)
 {
     Counters a(16);
     a.merge(7, 10, "seven");

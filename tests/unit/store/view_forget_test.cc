@@ -28,7 +28,7 @@ TEST(View, MemberCanBeReapedAndAddedRepeatedly)
     EXPECT_EQ(sl_view_word(view.v, 42), alive(4));
 }
 
-TEST(View, SlotAndColdRecordReturnOnlyAfterTheGracePeriod)
+TEST(View, SlotAndColdRecordAreReusedOnlyAfterRcuGracePeriod)
 {
     Host host;
     View view(make_config(&host, 2));
@@ -47,7 +47,7 @@ TEST(View, SlotAndColdRecordReturnOnlyAfterTheGracePeriod)
     EXPECT_EQ(host.retire_calls, 1u);
 }
 
-TEST(View, OneGracePeriodServesAllThatWasRetiredBeforeIt)
+TEST(View, OneRcuGracePeriodFreesEverythingRetiredBeforeIt)
 {
     Host host;
     View view(make_config(&host, 1000));
@@ -114,7 +114,7 @@ TEST(View, ExhaustedPoolReclaimsRetiredRecords)
     EXPECT_LE(sl_view_store(view.v)->retired.returned_count, replaced - refused_at + 1);
 }
 
-TEST(View, DescribeReplacesTheRecordOnlyIfItDiffers)
+TEST(View, SetIdentityReplacesTheRecordOnlyIfItDiffers)
 {
     Host host;
     View view(make_config(&host, 16));

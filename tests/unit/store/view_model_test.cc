@@ -160,7 +160,7 @@ struct Model {
     }
 };
 
-TEST(View, RangesEqualTheModelAndTheirHashesAddUp)
+TEST(View, IdRangesMatchReferenceModelAndTheirHashesAddUp)
 {
     for (uint32_t load : {35u, 61u, 88u, 95u}) {
         Host host;
@@ -182,7 +182,7 @@ TEST(View, RangesEqualTheModelAndTheirHashesAddUp)
 
 /* Under random churn, every member keeps its slot, none is missed and no word
  * decreases. */
-TEST(View, RandomChurnEqualsTheModel)
+TEST(View, MatchesReferenceModelUnderRandomChurn)
 {
     const uint32_t kinds = 3000;
     for (uint64_t seed = 1; seed <= 4; seed++) {

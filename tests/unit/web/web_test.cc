@@ -210,7 +210,7 @@ TEST_F(Web, SlowClientsDoNotBlockOthers)
     EXPECT_EQ(client.get("/v1/members"), 200);
 }
 
-TEST_F(Web, FallingCursorsNeitherHideMembersNorDefeatTheCache)
+TEST_F(Web, DecreasingSinceParameterNeitherHidesChangesNorBypassesCache)
 {
     fake_.add_member("n1", SL_ALIVE);
     serve();
@@ -317,7 +317,7 @@ TEST_F(WebEventStream, StalledClientsDoNotLockOutNewOnes)
     EXPECT_EQ(Client(at_).get("/v1/info"), 200);
 }
 
-TEST_F(WebEventStream, GreedyPeerDisplacesOnlyItself)
+TEST_F(WebEventStream, UserWithTooManyConnectionsEvictsOnlyItsOwn)
 {
     if (geteuid() != 0)
         GTEST_SKIP() << "only root can become other users";

@@ -131,7 +131,7 @@ TEST(Frame, StampChangesLaneAndCounterAndNothingElse)
     EXPECT_EQ(frame, v.ping());
 }
 
-TEST(Frame, EveryTruncationOfHeaderOrBodyIsShort)
+TEST(Frame, EveryTruncationOfHeaderOrBodyIsRejectedAsTooShort)
 {
     Vectors v;
     for (const Bytes &frame :
@@ -165,7 +165,7 @@ TEST(Frame, RefusesOtherVersionsAndTypes)
     EXPECT_EQ(verdict(with(ping, 1, {255})), SL_WIRE_TYPE_UNKNOWN);
 }
 
-TEST(Frame, RefusesEveryFlagSealedIncluded)
+TEST(Frame, RejectsEveryHeaderFlagIncludingSealedFlag)
 {
     Bytes ping = Vectors().ping();
     for (int bit = 0; bit < 16; bit++) {
@@ -199,7 +199,7 @@ TEST(Frame, RejectsZeroTargetOrProberId)
     }
 }
 
-TEST(Frame, TargetWordMustBeRefutable)
+TEST(Frame, TargetStateWordMustBeRefutable)
 {
     Bytes ping = Vectors().ping();
     EXPECT_EQ(verdict(with_word(ping, 0)), SL_WIRE_OK) << "not known";

@@ -85,7 +85,7 @@ TEST(Record, RejectsWrongLength)
         EXPECT_EQ(decode(with_length(good, 0xffff)), bad);
 }
 
-TEST(Record, WordMustFitItsTypeAndBeAcceptable)
+TEST(Record, StateWordMustMatchRecordTypeAndBeInRange)
 {
     for (const Bytes &good : {alive(Vectors().identity()), accusation(), left(), removed()}) {
         enum sl_status own = sl_word_status(sl_be64_load(good.data() + 12));
@@ -105,7 +105,7 @@ TEST(Record, WordMustFitItsTypeAndBeAcceptable)
     }
 }
 
-TEST(Record, RejectsIrrefutableWord)
+TEST(Record, RejectsIrrefutableStateWord)
 {
     for (Bytes record : {accusation(), left(), removed()}) {
         enum sl_status status = sl_word_status(sl_be64_load(record.data() + 12));

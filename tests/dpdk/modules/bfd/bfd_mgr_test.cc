@@ -131,7 +131,7 @@ class BfdMgr : public testing::Test
     sl_event_cursor cursor = {};
 };
 
-TEST_F(BfdMgr, SelectsProviderPerPeer)
+TEST_F(BfdMgr, SelectsBfdOrGossipAsStateSourcePerPeer)
 {
     EXPECT_FALSE(session(2).by_gossip);
     EXPECT_TRUE(session(9).by_gossip);
@@ -139,7 +139,7 @@ TEST_F(BfdMgr, SelectsProviderPerPeer)
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdMgr, GossipSessionIsUpUntilMemberIsDead)
+TEST_F(BfdMgr, GossipBackedSessionIsUpUntilMemberIsDead)
 {
     add_member(9, SL_ALIVE);
     mgr.providers.gossip.search_ns = 0;
@@ -156,7 +156,7 @@ TEST_F(BfdMgr, GossipSessionIsUpUntilMemberIsDead)
 }
 
 /* The member used to list the address in its bfd tag. */
-TEST_F(BfdMgr, WithdrawnAddressGoesDownAfterDelay)
+TEST_F(BfdMgr, SessionGoesDownAfterDelayOnceNoMemberAdvertisesItsAddress)
 {
     add_member(3, SL_ALIVE);
     EXPECT_TRUE(session(9).has_no_member);
@@ -195,7 +195,7 @@ TEST_F(BfdMgr, GossipAddressTakesPrecedenceOverTag)
     EXPECT_EQ(event(), "bfd-up keeper 9 ");
 }
 
-TEST_F(BfdMgr, GossipSessionStaysDownUntilJoined)
+TEST_F(BfdMgr, GossipBackedSessionStaysDownUntilJoined)
 {
     const uint64_t now_ns = sl_clock_now(&node->runtime.clock);
     ASSERT_EQ(sl_tags_replace(node->runtime.loop.engine, now_ns, "bfd=10.0.0.9", 12), 0);
@@ -273,7 +273,7 @@ TEST_F(BfdMgr, ReloadPreservesRetainedSessions)
     EXPECT_EQ(session(3).state, SL_BFD_UP);
 }
 
-TEST_F(BfdMgr, LinkDownBringsGossipSessionDown)
+TEST_F(BfdMgr, LinkDownBringsGossipBackedSessionDown)
 {
     add_member(9, SL_ALIVE);
     mgr.providers.gossip.search_ns = 0;

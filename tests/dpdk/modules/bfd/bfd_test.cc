@@ -217,7 +217,7 @@ TEST_F(BfdSpeaker, SessionSurvivesBriefRemoval)
 }
 
 /* The engine reads the new slot before it sees that the old one was freed. */
-TEST_F(BfdSpeaker, SessionSurvivesSlotChange)
+TEST_F(BfdSpeaker, SessionSurvivesMoveToAnotherMailboxSlot)
 {
     establish();
     a.request_session(9, 1, 3);
@@ -318,7 +318,7 @@ TEST_F(BfdSource, WorkerStallPostponesDetection)
     EXPECT_EQ(a.report(7).status.state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdSource, HandoffLossPostponesDetection)
+TEST_F(BfdSource, DropsBetweenWorkerAndEnginePostponeDetection)
 {
     establish();
     poll_on(1000, true);

@@ -141,7 +141,7 @@ TEST_F(HealthChecks, PidFileWrittenBeforeForwardClockStepIsValid)
     EXPECT_TRUE(becomes("alive"));
 }
 
-TEST_F(HealthChecks, TcpAndHttpFollowTheServerWithoutPrivileges)
+TEST_F(HealthChecks, TcpAndHttpChecksTrackServerStateWithoutPrivileges)
 {
     run(net().inside("2", {"ip", "link", "set", "lo", "up"}));
     start("[check port]\ntcp = 127.0.0.1:80\n[check page]\ntimeout = 1h\nhttp = "

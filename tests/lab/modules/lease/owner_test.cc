@@ -283,7 +283,7 @@ TEST_F(Owners, DpdkPortRepliesForItsVips)
     EXPECT_TRUE(corrects_the_client(1));
 }
 
-TEST_F(Owners, FenceSparesHostAddressAndIsRemovedWithGroup)
+TEST_F(Owners, FenceDoesNotBlockHostAddressAndIsRemovedWithGroup)
 {
     on(1, "ip address add 10.77.0.100/16 dev eth0");
     add_node("udp", "interface = eth0\n");

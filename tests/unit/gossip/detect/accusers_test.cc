@@ -112,7 +112,7 @@ TEST_F(Accusers, FourAccusersConfirmDeath)
     EXPECT_EQ(status_of(5), SL_DEAD);
 }
 
-TEST_F(Accusers, MustSpanTwoZones)
+TEST_F(Accusers, MustSpanTwoZonesToConfirmDeath)
 {
     for (uint32_t accuser = 2; accuser <= 2 * SL_ACCUSERS_MAX; accuser += 2)
         receive_verified(dead_by(5, accuser));
@@ -123,7 +123,7 @@ TEST_F(Accusers, MustSpanTwoZones)
     EXPECT_EQ(status_of(5), SL_DEAD);
 }
 
-TEST_F(Accusers, UnknownAccusersDoNotCount)
+TEST_F(Accusers, UnknownAccusersDoNotConfirmDeath)
 {
     for (uint32_t i = 1; i <= kNew; i++)
         receive_verified(dead_by_id(5, id_of(kMembers + i)));
@@ -133,7 +133,7 @@ TEST_F(Accusers, UnknownAccusersDoNotCount)
     EXPECT_EQ(status_of(5), SL_SUSPECT);
 }
 
-TEST_F(Accusers, UncertifiedNewMembersDoNotCountYet)
+TEST_F(Accusers, RecentlyJoinedMembersWithoutCertificateDoNotConfirmDeath)
 {
     for (uint32_t i = 1; i <= kNew; i++)
         receive_verified(signed_alive(kMembers + i, kWord));
@@ -148,7 +148,7 @@ TEST_F(Accusers, UncertifiedNewMembersDoNotCountYet)
     }
 }
 
-TEST_F(Accusers, SilentZoneDoesNotLowerThreshold)
+TEST_F(Accusers, MemberOfSilentZoneStillNeedsFourAccusers)
 {
     sl_zone_mark_silent(e, sl_zones_get_index(&e->zones, sl_view_find(e->view, id_of(6), nullptr)));
     for (uint32_t accuser = 1; accuser <= 4; accuser++) {
@@ -159,7 +159,7 @@ TEST_F(Accusers, SilentZoneDoesNotLowerThreshold)
     EXPECT_EQ(status_of(6), SL_DEAD);
 }
 
-TEST_F(Accusers, UnsignedAccusationsDoNotCount)
+TEST_F(Accusers, UnsignedAccusationsDoNotConfirmDeath)
 {
     acks = false;
     for (uint32_t accuser = 1; accuser <= 2 * SL_ACCUSERS_MAX; accuser++) {
@@ -174,7 +174,7 @@ TEST_F(Accusers, UnsignedAccusationsDoNotCount)
     EXPECT_EQ(status_of(5), SL_ALIVE);
 }
 
-TEST_F(Accusers, UnverifiedAccusationsDoNotCount)
+TEST_F(Accusers, UnverifiedAccusationsDoNotConfirmDeath)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
         receive({dead_by(5, accuser)});
@@ -182,7 +182,7 @@ TEST_F(Accusers, UnverifiedAccusationsDoNotCount)
     EXPECT_EQ(status_of(5), SL_ALIVE);
 }
 
-TEST_F(Accusers, RefutedAccusationsDoNotCount)
+TEST_F(Accusers, RefutedAccusationsDoNotConfirmDeath)
 {
     receive_verified(signed_alive(5, sl_word_refute(kWord)));
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
@@ -191,7 +191,7 @@ TEST_F(Accusers, RefutedAccusationsDoNotCount)
     EXPECT_EQ(status_of(5), SL_ALIVE);
 }
 
-TEST_F(Accusers, RemovalsDoNotCount)
+TEST_F(Accusers, RemovalsDoNotConfirmDeath)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++) {
         Bytes removal(SL_RECORD_ACCUSATION_BYTES);

@@ -99,7 +99,7 @@ TEST_F(Forgeries, DeletedKeyIsNotResurrectedBeforeManifestSweep)
     EXPECT_EQ(sl_table_word(&kv_items(1)->store.table, deletion.id), deletion.word);
 }
 
-TEST_F(Forgeries, DeletionWithKeyIsStoredBeforeItemArrives)
+TEST_F(Forgeries, DeletionThatNamesUnknownKeyIsStoredAsTombstone)
 {
     deliver(item(item_id("n3", "load"), SL_ITEM_DELETED, "load"));
     EXPECT_EQ(kv_items(1)->store.totals.item_count, 1u);
@@ -157,7 +157,7 @@ TEST_F(Forgeries, SignedAccusationsCannotForceRepeatedNewGenerations)
     EXPECT_EQ(sl_word_generation(cluster.node(1).word()), first + 11);
 }
 
-TEST_F(Forgeries, WordNeverClaimedIsNotRefutedAfterJoinGrace)
+TEST_F(Forgeries, AccusationOfUnusedIncarnationIsIgnoredAfterJoinGracePeriod)
 {
     Puppet carrier(cluster, 9, "n9");
     engine(1)->config.join_grace_ns = 0;
@@ -215,7 +215,7 @@ TEST_F(Forgeries, FarFutureDeathOnlyTriggersProbe)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
 }
 
-TEST_F(Forgeries, PairwiseAckCountsAfterForgedAck)
+TEST_F(Forgeries, OnlyPairwiseAckProvesThatPeerHasPairwiseKey)
 {
     const uint32_t slot = sl_view_find(sl_engine_view(engine(1)), id_of("n2"), nullptr);
     sl_input late = {};

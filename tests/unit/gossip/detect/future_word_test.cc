@@ -43,7 +43,7 @@ TEST_P(FutureWord, AccusationDoesNotKillMember)
                [&] { ASSERT_TRUE(all_peers_see(cluster, "n2", SL_ALIVE)) << status; });
 }
 
-TEST_P(FutureWord, MemberWordStaysAcceptableToPeers)
+TEST_P(FutureWord, RefutationOfFarFutureAccusationIsAcceptedByPeers)
 {
     accuse({2}, SL_DEAD, [&] {
         ASSERT_EQ(cluster.node(1).word_of("n2"), cluster.node(2).word())
@@ -52,7 +52,7 @@ TEST_P(FutureWord, MemberWordStaysAcceptableToPeers)
 }
 
 // A forged claim has already pushed the member's own word close to the maximum.
-TEST_P(FutureWord, MemberNearMaximumCanStillRefute)
+TEST_P(FutureWord, MemberNearMaximumIncarnationCanStillRefute)
 {
     if (GetParam())
         return; // signing prevents forged claims
@@ -67,7 +67,7 @@ TEST_P(FutureWord, MemberNearMaximumCanStillRefute)
 }
 
 // Without signing, anyone could have claimed such a word in the member's name.
-TEST_P(FutureWord, WordInPingIsRefutedOnlyWithoutSigning)
+TEST_P(FutureWord, FarFutureIncarnationInPingIsRefutedOnlyWithoutSigning)
 {
     Puppet adversary(cluster, 9, "liar");
     const uint64_t before = cluster.node(2).word();

@@ -75,7 +75,7 @@ TEST_F(IndirectProbes, TwoIndirectSuccessesMarkMemberIndirect)
     EXPECT_TRUE(cluster.run_until([&] { return !IsIndirect(cluster, 1, "m"); }, kS));
 }
 
-TEST_F(IndirectProbes, UnvalidatedMemberIsProbedAgainOnceItsBucketHasRefilled)
+TEST_F(IndirectProbes, UnvalidatedMemberIsProbedAgainOnceRateLimitAllows)
 {
     StartUnvalidated();
     ProbeByHelper();
@@ -90,7 +90,7 @@ TEST_F(IndirectProbes, UnvalidatedMemberIsProbedAgainOnceItsBucketHasRefilled)
     EXPECT_NE(FirstPingNumber(), 0u);
 }
 
-TEST_F(IndirectProbes, OneProbeWithManyTriesDoesNotMarkMember)
+TEST_F(IndirectProbes, OneProbeWithManyTriesDoesNotMarkMemberIndirect)
 {
     Start();
     ProbeDirectly();
@@ -100,7 +100,7 @@ TEST_F(IndirectProbes, OneProbeWithManyTriesDoesNotMarkMember)
     EXPECT_FALSE(IsIndirect(cluster, 1, "m"));
 }
 
-TEST_F(IndirectProbes, RetestsAreRateLimited)
+TEST_F(IndirectProbes, DirectPathRetestsAreRateLimited)
 {
     Start();
     ProbeDirectly();
@@ -117,7 +117,7 @@ TEST_F(IndirectProbes, RetestsAreRateLimited)
     EXPECT_EQ(node().stats().probes, probes);
 }
 
-TEST_F(IndirectProbes, RetestUsesOnePingAndNoHelpers)
+TEST_F(IndirectProbes, DirectPathRetestUsesOnePingAndNoHelpers)
 {
     Start();
     ProbeDirectly();

@@ -127,7 +127,7 @@ TEST_F(MassFailure, GossipAvoidsSuspects)
     }
 }
 
-TEST_F(MassFailure, RecentResponderIsChosenInProportionToFailureRate)
+TEST_F(MassFailure, PreferenceForRecentRespondersGrowsWithProbeFailureRate)
 {
     sl_endpoint there = address(7);
     sl_responders_add(&e->responders, id_of(7), &there);
@@ -197,7 +197,7 @@ TEST_F(MassFailure, DeathFromSyncIsNotTrustedInHealthyCluster)
 }
 
 // The session's records may come from a node that did not receive the refutation.
-TEST_F(MassFailure, DeathFromSyncOfLongTimeSuspectStartsFinalProbe)
+TEST_F(MassFailure, DeathLearnedBySyncStartsFinalProbeIfMemberWasLongSuspected)
 {
     suspect_all(7, 1);
     uint64_t began_ns = now;

@@ -122,7 +122,7 @@ TEST_F(PlaneState, OneRecoveredPathTriggersRetestOfOthers)
     EXPECT_EQ(silent, 0u);
 }
 
-TEST_F(PlaneState, AckFromWrongAddressDoesNotCompleteTest)
+TEST_F(PlaneState, AckFromWrongAddressDoesNotCompletePathTest)
 {
     Form(4);
     cluster.plane_reachable = [](int from, int to, int plane) {
@@ -199,7 +199,7 @@ TEST_F(PlaneState, FewRepliesInDownPlaneDoNotAffectOtherPaths)
     EXPECT_EQ(FailedPaths(), 4u);
 }
 
-TEST_F(PlaneState, TestDuringLocalStallIsNotPathFailure)
+TEST_F(PlaneState, PathTestDuringLocalStallIsNotPathFailure)
 {
     Form(8);
     DropRepliesFrom(2, 2);

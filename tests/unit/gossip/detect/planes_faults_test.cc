@@ -99,7 +99,7 @@ TEST_F(PlanesAdversary, ReplayedNackDoesNotValidateNewAddress)
     EXPECT_NE(Path(requester, adversary, 1), SL_PATH_UP);
 }
 
-TEST_F(PlanesAdversary, FlappingSecondAddressGetsOneBarePingPerSecond)
+TEST_F(PlanesAdversary, FlappingSecondAddressGetsOnePingWithoutRecordsPerSecond)
 {
     claimed = second_of(adversary);
     Form(5);

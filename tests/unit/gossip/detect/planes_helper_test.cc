@@ -28,7 +28,7 @@ class PlanesHelper : public Planes
     }
 };
 
-TEST_F(PlanesHelper, SecondPingRequiresValidatedRequester)
+TEST_F(PlanesHelper, PingsOnSecondPlaneOnlyForValidatedRequester)
 {
     EXPECT_EQ(PingsForRequest(), 1u);
     EXPECT_EQ(PingsForRequest(Cluster::address_of(kVictim)), 0u);
@@ -67,7 +67,7 @@ TEST_F(PlanesHelper, IncomingFrameOnFailedPathTriggersRetest)
     EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
 }
 
-TEST_F(PlanesHelper, SendsNoSecondPingAtBandwidthLimit)
+TEST_F(PlanesHelper, SendsNoPingOnSecondPlaneAtBandwidthLimit)
 {
     const uint64_t cap = sl_budget_current_limit(engine());
     uint64_t requests = 0;

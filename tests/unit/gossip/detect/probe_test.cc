@@ -134,7 +134,7 @@ TEST_F(Al8nProbe, LateTickDoesNotExtendTheProbeWindow)
     EXPECT_LE(cluster.now() - from, window + tick);
 }
 
-TEST_F(Al8nProbe, LateDirectAckInsideTheCumulativeWindowCounts)
+TEST_F(Al8nProbe, LateDirectAckInsideTheCumulativeWindowCompletesProbe)
 {
     Start();
     Probe();
@@ -174,7 +174,7 @@ TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatWasReaddressed)
 
 // A peer knows a later incarnation of m. This node learns of it, and of the new address, during the
 // probe.
-TEST_F(Al8nProbe, ExpiredCheckDoesNotSuspectATargetThatMovedMeanwhile)
+TEST_F(Al8nProbe, ExpiredVerificationProbeDoesNotSuspectATargetThatMovedMeanwhile)
 {
     Start();
     helpers[0].nacks = true;

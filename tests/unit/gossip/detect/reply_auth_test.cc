@@ -61,7 +61,7 @@ TEST_F(ReplyAuth, GroupKeyAckIsRejectedAfterPairwiseAck)
     EXPECT_EQ(drops(1, SL_DROP_PAIR_KEY_REQUIRED), 1u);
 }
 
-TEST_F(ReplyAuth, AckWithEitherFlagIsAcceptedForOneMinute)
+TEST_F(ReplyAuth, AckWithHasPairKeyFlagIsAcceptedForOneMinute)
 {
     form(cluster, 3);
     EXPECT_TRUE(accepts_ack("n2", false, SL_LANE_PAIR, SL_PROBE_HAS_PAIR_KEY));
@@ -106,7 +106,7 @@ TEST_F(ReplyAuth, GroupKeyAckIsAcceptedFromUnknownNode)
     EXPECT_TRUE(sl_reply_auth_accept(engine(), SL_SLOT_NONE, &input));
 }
 
-TEST_F(ReplyAuth, RestartRenewsGracePeriod)
+TEST_F(ReplyAuth, GroupKeyAcksAreAcceptedAgainAfterMemberRestarts)
 {
     form(cluster, 3);
     ASSERT_TRUE(accepts_ack("n2", false, SL_LANE_PAIR));

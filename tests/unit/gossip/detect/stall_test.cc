@@ -269,7 +269,7 @@ TEST(Isolated, NodeWithWorkingLinkDeclaresAllPeersDeadPromptly)
     }
 }
 
-TEST(Isolated, PeersDownHintEndsOnReplyOrTimeout)
+TEST(Isolated, HostReportThatPeersAreDownIsClearedByReplyOrTimeout)
 {
     Cluster cluster("lan");
     form(cluster, 6);

@@ -44,7 +44,7 @@ TEST_F(WeakProbe, SoleAccuserWithoutHelpersSendsSixPings)
     EXPECT_EQ(PingsUntilDead(), 6u);
 }
 
-TEST_F(WeakProbe, HelperPingsCountAsEvidence)
+TEST_F(WeakProbe, ThreePingsSufficeIfHelpersAlsoProbed)
 {
     StartUnvalidated();
     for (Puppet &h : helpers)
@@ -121,14 +121,14 @@ TEST_F(WeakProbe, SuspicionIsUnconfirmedUntilPeerReportsMemberGone)
     EXPECT_FALSE(sl_suspicion_is_unconfirmed(&engine(), slot)) << "a later probe changes nothing";
 }
 
-TEST_F(WeakProbe, ThreePingsSufficeWhileFewProbesAreFree)
+TEST_F(WeakProbe, ThreePingsSufficeWhileFewProbeSlotsAreFree)
 {
     StartUnvalidated();
     engine().detect->probes_used = UINT64_MAX << 16; // the final probe is the 49th of 64
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
-TEST_F(WeakProbe, SoleAccuserSendsSixPingsWhileQuarterOfProbesAreFree)
+TEST_F(WeakProbe, SoleAccuserSendsSixPingsWhileQuarterOfProbeSlotsAreFree)
 {
     StartUnvalidated();
     engine().detect->probes_used = UINT64_MAX << 17;

@@ -88,7 +88,7 @@ TEST_F(ZoneRule, DeathReportedFromInsideZoneIsAppliedImmediately)
     EXPECT_EQ(cluster.node(101).status_of("n3"), SL_DEAD);
 }
 
-TEST_F(ZoneRule, ReportTriggersLocalCheck)
+TEST_F(ZoneRule, UnreachableZoneReportMakesReceiverProbeTheZone)
 {
     passive = 101; // probes only on request
     form(10, 10, 10);
@@ -127,7 +127,7 @@ TEST_F(ZoneRule, GroupKeyReportIsIgnoredWithPairwiseKeys)
 }
 
 // All nodes get the same report at the same time.
-TEST_F(ZoneRule, ChecksTriggeredByReportAreJittered)
+TEST_F(ZoneRule, ZoneChecksTriggeredByReportAreJittered)
 {
     form(20, 20, 10);
     partition("c");

@@ -27,7 +27,7 @@ TEST_F(ZoneRule, PartitionMarksZonesUnreachableWithoutDeaths)
     EXPECT_TRUE(all_find("bc", 'c', false));
 }
 
-TEST_F(ZoneRule, ProbeThatCannotStartIsNotCounted)
+TEST_F(ZoneRule, ZoneProbeDoesNotStartForMissingOrAlreadyProbedMember)
 {
     form(8, 8, 0);
     sl_engine *e = cluster.node(1).engine;
@@ -136,7 +136,7 @@ TEST_F(ZoneRule, ChecksOfReachableZoneAreRateLimited)
     EXPECT_EQ(check(), 3u);
 }
 
-TEST_F(ZoneRule, FailedReconnectProbeTriggersNoCheck)
+TEST_F(ZoneRule, FailedReconnectProbeTriggersNoZoneCheck)
 {
     passive = 1;
     form(10, 10, 0);
@@ -152,7 +152,7 @@ TEST_F(ZoneRule, FailedReconnectProbeTriggersNoCheck)
     EXPECT_EQ(watch->checked_ns, 0u);
 }
 
-TEST_F(ZoneRule, ChecksRotateThroughMembers)
+TEST_F(ZoneRule, ZoneChecksRotateThroughMembers)
 {
     passive = 1;
     form(10, 10, 0);
@@ -177,7 +177,7 @@ TEST_F(ZoneRule, ChecksRotateThroughMembers)
 }
 
 // They are the most likely to be alive if most of the zone has died.
-TEST_F(ZoneRule, CheckProbesTwoOfLastThreeResponders)
+TEST_F(ZoneRule, ZoneCheckProbesTwoOfLastThreeResponders)
 {
     passive = 1;
     form(10, 10, 0);
@@ -297,7 +297,7 @@ TEST_F(ZoneRule, PartitionSuspendsEarlierSuspicion)
     EXPECT_EQ(events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST_F(ZoneRule, CheckPacingAccountsForExtraTries)
+TEST_F(ZoneRule, ZoneCheckPacingIncludesRetriesAddedForLoss)
 {
     form(10, 10, 10);
     sl_engine *e = cluster.node(1).engine;
@@ -349,7 +349,7 @@ TEST_F(ZoneRule, DeathsDuringPartitionAreDetectedAfterHeal)
     EXPECT_TRUE(all_see_status("bc", "n10", SL_ALIVE));
 }
 
-TEST_F(ZoneRule, SoleSurvivorNeedsNoReports)
+TEST_F(ZoneRule, SoleSurvivorDeclaresZoneUnreachableWithoutPeerReports)
 {
     zone_timeout_ns = 20 * kS;
     form(10, 1, 0);
@@ -359,7 +359,7 @@ TEST_F(ZoneRule, SoleSurvivorNeedsNoReports)
     ASSERT_TRUE(cluster.run_until([this] { return cluster.node(101).live_count() == 1; }, 40 * kS));
 }
 
-TEST_F(ZoneRule, LocalStallDoesNotCountTowardTimeout)
+TEST_F(ZoneRule, LocalStallDoesNotCountTowardZoneTimeout)
 {
     zone_timeout_ns = 30 * kS;
     form(10, 10, 10);

@@ -18,7 +18,7 @@ TEST(Al8nEndpoint, IndirectProbesBypassOneWayFailure)
     EXPECT_GT(cluster.node(1).stats().probes_indirect, 0u);
 }
 
-TEST(Al8nEndpoint, TruncationMidFrameDoesNotMerge)
+TEST(Al8nEndpoint, TruncatedFrameIsNotMergedIntoView)
 {
     Cluster cluster("lan");
     cluster.start(1, {1});
@@ -38,7 +38,7 @@ TEST(Al8nEndpoint, TrailingJunkDropsTheFrame)
     EXPECT_EQ(cluster.node(1).word_of("m"), 0u);
 }
 
-TEST(Al8nEndpoint, MemberCapRefusesAndCounts)
+TEST(Al8nEndpoint, MembersBeyondLimitAreRejectedAndCounted)
 {
     Cluster cluster("lan");
     cluster.configure = [](sl_config &c) { c.max_members = 3; };
@@ -50,7 +50,7 @@ TEST(Al8nEndpoint, MemberCapRefusesAndCounts)
     EXPECT_EQ(sl_engine_counters(cluster.node(1).engine)->drops[SL_DROP_MEMBER_LIMIT], 3u);
 }
 
-TEST(Al8nEndpoint, RemoteLeftBlocksItsReclaimAtTheSameIncarnation)
+TEST(Al8nEndpoint, AliveAtSameIncarnationDoesNotOverrideLeft)
 {
     Cluster cluster("lan");
     cluster.start(1, {1});
@@ -83,7 +83,7 @@ TEST(Al8nEndpoint, DatagramDelayedAcrossAPartitionOpeningChangesNothing)
     EXPECT_EQ(cluster.node(1).status_of("n4"), SL_DEAD);
 }
 
-TEST(Al8nInvariants, RunningNodeNeverHoldsItselfDeadOrLeft)
+TEST(Al8nInvariants, RunningNodeNeverMarksItselfDeadOrLeft)
 {
     Cluster cluster("fast", 11);
     cluster.loss_percent = 30;

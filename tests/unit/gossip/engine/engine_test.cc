@@ -15,7 +15,7 @@ TEST(Engine, TwoNodesMeetThroughOneSeed)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_ALIVE, "n2"), 1u);
 }
 
-TEST(Engine, SelfJoinedEventHasOwnWordAndNoPreviousWord)
+TEST(Engine, SelfJoinedEventHasCurrentButNoPreviousStateWord)
 {
     Cluster cluster;
     form(cluster, 2);
@@ -45,7 +45,7 @@ TEST(Engine, JoinerFindsASeedThatStartsLater)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
 }
 
-TEST(Engine, HundredNodesFormFromOneSeedAtTenPercentLoss)
+TEST(Engine, HundredNodesFormClusterFromOneSeedAtTenPercentLoss)
 {
     Cluster cluster;
     cluster.loss_percent = 10;

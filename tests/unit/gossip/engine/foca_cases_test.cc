@@ -94,7 +94,7 @@ TEST_F(FocaMember, StaleSuspicionOfSelfIsIgnored)
     EXPECT_EQ(node().word(), raised);
 }
 
-TEST_F(FocaMember, MessageFromAwareSuspectRefutes)
+TEST_F(FocaMember, NewerAliveFromSuspectClearsSuspicion)
 {
     ASSERT_EQ(ApplyUpdate(At(5, SL_SUSPECT)), Held(SL_SUSPECT));
     m.acks = true;

@@ -124,7 +124,7 @@ TEST_F(HostileInput, ProcessingStopsAtFirstMalformedRecord)
     EXPECT_EQ(drops, before + 1);
 }
 
-TEST_F(HostileInput, FutureWordIsRejectedButNextRecordIsApplied)
+TEST_F(HostileInput, FarFutureIncarnationIsRejectedButNextRecordIsApplied)
 {
     Start();
     node().step(nullptr); // update the engine's clock

@@ -405,7 +405,7 @@ const std::set<std::string> elsewhere = {
     "SL_PROVISIONAL_SHARE",        // Admission.ValidatedSenderHasLargerButLimitedShare
     "SL_NEWCOMERS_FEW",            // Admission.AdmitsAtMostQuarterOfTablePerSecond
     "SL_NEWCOMERS_SHARE",          // Admission.AdmitsAtMostQuarterOfTablePerSecond
-    "SL_PROVISIONAL_FEW",          // Admission.SmallTableAllowsMinimumOfProvisionalMembers
+    "SL_PROVISIONAL_FEW",          // Admission.SmallTableStillAdmitsAFewProvisionalMembers
     "SL_TRANSITIVE_SHARE",         // Transitives.UseBoundedShareOfBandwidth
     "SL_RUMOR_BLOCK_BYTES",        // SingleEngine.RumorBlockIsFilledToSizeLimit
     "SL_USER_EVENT_RETENTION_NS",  // UserEvents.AreDeliveredAfterPartitionShorterThanRetention

@@ -45,7 +45,7 @@ TEST_F(MemberlistState, ProbedNodeThatAnswersStaysAlive)
     EXPECT_GT(sl_histogram_percentile(sl_engine_probe_rtt(node().engine), 50), 0u);
 }
 
-TEST_F(MemberlistState, ProbeNodeSuspectSendsPingReqFirst)
+TEST_F(MemberlistState, SendsPingReqBeforeSuspectingMember)
 {
     other.acks = true;
     other.introduce(node());
@@ -57,7 +57,7 @@ TEST_F(MemberlistState, ProbeNodeSuspectSendsPingReqFirst)
     EXPECT_TRUE(got_ping_req);
 }
 
-TEST_F(MemberlistState, AliveNodeNewIsOneEvent)
+TEST_F(MemberlistState, AliveForNewMemberRaisesOneEvent)
 {
     m.introduce(node());
     m.introduce(node());
@@ -65,7 +65,7 @@ TEST_F(MemberlistState, AliveNodeNewIsOneEvent)
     EXPECT_EQ(node().word_of("m"), m.word);
 }
 
-TEST_F(MemberlistState, AliveNodeIdempotentKeepsTheTimeOfChange)
+TEST_F(MemberlistState, RepeatedAliveKeepsTimeOfLastChange)
 {
     m.acks = true;
     m.introduce(node());
@@ -78,7 +78,7 @@ TEST_F(MemberlistState, AliveNodeIdempotentKeepsTheTimeOfChange)
     EXPECT_EQ(node().events.size(), 4u) << "SELF_JOINED, one ALIVE, and an UP for each";
 }
 
-TEST_F(MemberlistState, AliveNodeSuspectNodeCancelsTheTimer)
+TEST_F(MemberlistState, NewerAliveCancelsSuspicionTimer)
 {
     m.introduce(node());
     other.gossip(node(), {m.accusation("m", Word(0, SL_SUSPECT), "other")});
@@ -91,7 +91,7 @@ TEST_F(MemberlistState, AliveNodeSuspectNodeCancelsTheTimer)
     EXPECT_EQ(Events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST_F(MemberlistState, AliveNodeChangeMetaIsAnUpdate)
+TEST_F(MemberlistState, AliveWithChangedMetadataIsReportedAsUpdate)
 {
     m.introduce(node());
     m.gossip(node(), {m.alive("m", Word(1, SL_ALIVE), 50, "role=edge")});
@@ -99,7 +99,7 @@ TEST_F(MemberlistState, AliveNodeChangeMetaIsAnUpdate)
     EXPECT_EQ(Events(SL_EVENT_MEMBER_ALIVE), 1u);
 }
 
-TEST_F(MemberlistState, AliveNodeIgnoresSuspicionOfOldIncarnation)
+TEST_F(MemberlistState, SuspicionOfOldIncarnationIsIgnored)
 {
     m.word = Word(5, SL_ALIVE);
     m.introduce(node());
@@ -107,7 +107,7 @@ TEST_F(MemberlistState, AliveNodeIgnoresSuspicionOfOldIncarnation)
     EXPECT_EQ(node().word_of("m"), m.word);
 }
 
-TEST_F(MemberlistState, AliveNodeConflictKeepsTheAddress)
+TEST_F(MemberlistState, ConflictingAliveDoesNotChangeAddress)
 {
     m.introduce(node());
     // A claim with the same incarnation is stale, even with a different address.
@@ -117,14 +117,14 @@ TEST_F(MemberlistState, AliveNodeConflictKeepsTheAddress)
     EXPECT_EQ(sl_cold_endpoint(sl_view_cold(view, slot), true, false).ip[15], 50);
 }
 
-TEST_F(MemberlistState, SuspectNodeNoNodeIsIgnored)
+TEST_F(MemberlistState, SuspicionOfUnknownMemberIsIgnored)
 {
     other.gossip(node(), {m.accusation("m", Word(0, SL_SUSPECT), "other")});
     EXPECT_EQ(node().word_of("m"), 0u);
     EXPECT_EQ(node().stats().suspicions_received, 0u);
 }
 
-TEST_F(MemberlistState, SuspectNodeDoubleSuspectIsOneEventAndOneRumor)
+TEST_F(MemberlistState, RepeatedSuspicionCausesOneEventAndOneRumor)
 {
     m.introduce(node());
     for (int i = 0; i < 5; i++)
@@ -134,7 +134,7 @@ TEST_F(MemberlistState, SuspectNodeDoubleSuspectIsOneEventAndOneRumor)
     EXPECT_EQ(node().stats().confirmations, 0u) << "the same accuser confirms nothing";
 }
 
-TEST_F(MemberlistState, SuspectNodeRefuteRaisesTheOwnIncarnation)
+TEST_F(MemberlistState, RefutingSuspicionRaisesOwnIncarnation)
 {
     uint64_t before = node().word();
     other.gossip(node(), {m.accusation("n1", sl_word_with_status(before, SL_SUSPECT), "other")});
@@ -143,13 +143,13 @@ TEST_F(MemberlistState, SuspectNodeRefuteRaisesTheOwnIncarnation)
     EXPECT_EQ(node().count_events(SL_EVENT_SELF_SUSPECTED), 1u);
 }
 
-TEST_F(MemberlistState, DeadNodeNoNodeIsIgnored)
+TEST_F(MemberlistState, DeathOfUnknownMemberIsIgnored)
 {
     other.gossip(node(), {m.accusation("m", Word(0, SL_DEAD), "third")});
     EXPECT_EQ(node().word_of("m"), 0u);
 }
 
-TEST_F(MemberlistState, DeadNodeRepeatedDeathIsOneEvent)
+TEST_F(MemberlistState, RepeatedDeathRaisesOneEvent)
 {
     m.introduce(node());
     for (int i = 0; i < 3; i++)
@@ -159,7 +159,7 @@ TEST_F(MemberlistState, DeadNodeRepeatedDeathIsOneEvent)
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(MemberlistState, DeadNodeOldDeadIsIgnored)
+TEST_F(MemberlistState, DeathOfOldIncarnationIsIgnored)
 {
     m.word = Word(10, SL_ALIVE);
     m.introduce(node());
@@ -167,7 +167,7 @@ TEST_F(MemberlistState, DeadNodeOldDeadIsIgnored)
     EXPECT_EQ(node().word_of("m"), m.word);
 }
 
-TEST_F(MemberlistState, DeadNodeAliveReplayStaysDead)
+TEST_F(MemberlistState, ReplayedAliveDoesNotReviveDeadMember)
 {
     m.introduce(node());
     other.gossip(node(), {m.accusation("m", Word(0, SL_DEAD), "third")});
@@ -176,7 +176,7 @@ TEST_F(MemberlistState, DeadNodeAliveReplayStaysDead)
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(MemberlistState, DeadNodeOwnDeathIsRefuted)
+TEST_F(MemberlistState, OwnDeathIsRefuted)
 {
     other.gossip(node(),
                  {m.accusation("n1", sl_word_with_status(node().word(), SL_DEAD), "third")});
@@ -184,7 +184,7 @@ TEST_F(MemberlistState, DeadNodeOwnDeathIsRefuted)
     EXPECT_EQ(node().word_of("n1"), node().word());
 }
 
-TEST_F(MemberlistState, DeadNodeLeftThenRejoinsAtNewAddress)
+TEST_F(MemberlistState, MemberThatLeftRejoinsAtNewAddress)
 {
     m.introduce(node());
     m.gossip(node(), {m.left("m", Word(0, SL_LEFT))});
@@ -197,7 +197,7 @@ TEST_F(MemberlistState, DeadNodeLeftThenRejoinsAtNewAddress)
     EXPECT_EQ(sl_cold_endpoint(sl_view_cold(view, slot), true, false).ip[15], 52);
 }
 
-TEST_F(MemberlistState, ResetNodesReapsDeadOnlyAfterRetention)
+TEST_F(MemberlistState, ReapsDeadMemberOnlyAfterRetention)
 {
     cluster.configure = [](sl_config &c) {
         c.dead_retention_ns = 20 * kS;

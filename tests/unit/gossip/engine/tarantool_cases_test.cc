@@ -9,7 +9,7 @@
 namespace
 {
 
-TEST(TarantoolSwim, OneLinkIsEnoughToMeet)
+TEST(TarantoolSwim, TwoNodesConvergeIfOnlyOneKnowsTheOther)
 {
     Cluster cluster;
     cluster.start(1, {1});
@@ -17,7 +17,7 @@ TEST(TarantoolSwim, OneLinkIsEnoughToMeet)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 1 * kS));
 }
 
-TEST(TarantoolSwim, SequenceOfLinksBecomesAFullMesh)
+TEST(TarantoolSwim, ChainOfSeedsBecomesAFullMesh)
 {
     Cluster cluster;
     for (int i = 1; i <= 5; i++)
@@ -73,7 +73,7 @@ TEST(TarantoolSwim, ProbeOfAnAddressMakesBothKnowEachOther)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 10 * kS));
 }
 
-TEST(TarantoolSwim, RefuteAfterTotalLossIsSeenByTheAccuser)
+TEST(TarantoolSwim, RefutationAfterTotalLossIsSeenByTheAccuser)
 {
     Cluster cluster("lan");
     form(cluster, 2);
@@ -87,7 +87,7 @@ TEST(TarantoolSwim, RefuteAfterTotalLossIsSeenByTheAccuser)
     EXPECT_GE(cluster.node(2).word(), before);
 }
 
-TEST(TarantoolSwim, RefuteByRestartIsANewGeneration)
+TEST(TarantoolSwim, RestartRefutesWithNewGeneration)
 {
     Cluster cluster("lan");
     form(cluster, 2);
@@ -99,7 +99,7 @@ TEST(TarantoolSwim, RefuteByRestartIsANewGeneration)
     EXPECT_GT(sl_word_generation(cluster.node(1).word_of("n2")), generation);
 }
 
-TEST(TarantoolSwim, UndeadIsKeptListedAsDead)
+TEST(TarantoolSwim, DeadMemberStaysListedAndIsReportedOnce)
 {
     Cluster cluster("fast");
     form(cluster, 2);
@@ -139,7 +139,7 @@ TEST(TarantoolSwim, QuitOfAnUnknownMemberAddsNobody)
     EXPECT_EQ(cluster.node(2).word_of("stranger"), 0u);
 }
 
-TEST(TarantoolSwim, UriUpdateIsNotUndoneByTheOldAddress)
+TEST(TarantoolSwim, AddressChangeIsNotUndoneByTheOldAddress)
 {
     Cluster cluster("fast");
     form(cluster, 3);
@@ -214,7 +214,7 @@ TEST(TarantoolSwim, PayloadOfNewerGenerationWins)
     EXPECT_TRUE(cluster.run_until([&] { return all_hold(cluster, hash, "n1", "life=2"); }, 2 * kS));
 }
 
-TEST(TarantoolSwim, SlowNetQueuesNothing)
+TEST(TarantoolSwim, SendsMissedDuringBufferShortageAreNotQueued)
 {
     Cluster cluster("lan");
     form(cluster, 2);

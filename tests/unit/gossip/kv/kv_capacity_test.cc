@@ -98,7 +98,7 @@ TEST_F(KvCapacity, LiveMembersKeysAreNotEvicted)
 }
 
 // Otherwise fake members could fill the store and lock out real ones.
-TEST_F(KvCapacity, FullStoreAcceptsFirstKeysOfMember)
+TEST_F(KvCapacity, FullStoreStillAcceptsFirstFewKeysOfEachMember)
 {
     start(4, 100, 60);
     fill(2, 60);

@@ -112,7 +112,7 @@ TEST_F(Manifests, PartsDoNotCountAgainstKeyQuota)
     EXPECT_EQ(count_held(2, "more", 50), 50);
 }
 
-TEST_F(Manifests, KeyThatOverflowsItsPartSurvives)
+TEST_F(Manifests, KeysThatDoNotFitInManifestPartAreNotPurged)
 {
     std::vector<std::string> crowded;
     const sl_soft *soft = sl_engine_soft(cluster.node(1).engine);
@@ -131,7 +131,7 @@ TEST_F(Manifests, KeyThatOverflowsItsPartSurvives)
         EXPECT_TRUE(all_read(1, name, "v")) << name;
 }
 
-TEST_F(Manifests, FullStoreLimitsPartsOfOriginatorWithoutKeys)
+TEST_F(Manifests, FullStoreAcceptsOnlyOneManifestPartFromMemberWithoutKeys)
 {
     cluster.configure = [](sl_config &c) { c.kv_max_keys = c.kv_max_member_keys = 400; };
     for (int i = 1; i <= 3; i++)

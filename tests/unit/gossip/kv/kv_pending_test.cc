@@ -61,7 +61,7 @@ TEST_F(Pending, NewMemberIsUpOnlyAfterAllTagsArrive)
     EXPECT_EQ(get(2, 4, "tag/rack"), "7");
 }
 
-TEST_F(Pending, EndsAsSoonAsTagArrives)
+TEST_F(Pending, WaitEndsAsSoonAsTagArrives)
 {
     start(4, "role=web");
     cluster.run(3 * kS);
@@ -85,7 +85,7 @@ TEST_F(Pending, DeletedTagCountsAsReceived)
     EXPECT_TRUE(is_up(5, 4));
 }
 
-TEST_F(Pending, TagsOfEarlierGenerationDoNotCount)
+TEST_F(Pending, TagsOfEarlierGenerationDoNotEndWait)
 {
     start(4, "role=web");
     cluster.run(3 * kS);
@@ -130,7 +130,7 @@ TEST_F(Pending, MissingTagDelaysJoinerUntilTimeout)
     EXPECT_TRUE(is_up(4, 2));
 }
 
-TEST_F(Pending, AlreadyOverdueMemberDoesNotDelayJoin)
+TEST_F(Pending, MemberWhoseTagsAlreadyTimedOutDoesNotDelayJoin)
 {
     claim_missing_tag(3);
     cluster.run(2 * kS);
@@ -214,7 +214,7 @@ TEST_F(Pending, OnlyChangedTagValueCountsAsChange)
     EXPECT_EQ(cluster.node(4).word(), sl_word_refute(word)) << "one new claim";
 }
 
-TEST_F(Pending, PendingMemberDoesNotInvalidateAllSlices)
+TEST_F(Pending, MemberAwaitingTagsDoesNotMarkWholeViewAsChanged)
 {
     static sl_slices slices;
     cluster.run(3 * kS);

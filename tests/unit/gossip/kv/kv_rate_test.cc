@@ -4,7 +4,7 @@
 
 namespace
 {
-TEST_F(KvRate, EveryUpdateIsSentToSuccessor)
+TEST_F(KvRate, EveryUpdateIsSentToRingSuccessor)
 {
     form_validated(12);
     for (int originator = 1; originator <= 12; originator++) {
@@ -20,7 +20,7 @@ TEST_F(KvRate, EveryUpdateIsSentToSuccessor)
     }
 }
 
-TEST_F(KvRate, SmallClusterSendsUpdateInOneMeteredRound)
+TEST_F(KvRate, SmallClusterSendsUpdateInOneRoundChargedToKvBudget)
 {
     form_validated(12);
     uint32_t frames = 0, bytes = 0;
@@ -36,7 +36,7 @@ TEST_F(KvRate, SmallClusterSendsUpdateInOneMeteredRound)
 }
 
 // A member that has the previous version might not detect the change from a HAVE.
-TEST_F(KvRate, DeferredLocalUpdateIsStillSentInFull)
+TEST_F(KvRate, DeferredLocalUpdateIsNotDowngradedToHaveRecord)
 {
     form_validated(2);
     set_silently(1, "load", "17");
@@ -234,7 +234,7 @@ TEST(Delays, EstimatesP99OfRecentSamples)
     EXPECT_NEAR((double)sl_delays_p99_ns(&delays), 100e6, 10e6);
 }
 
-TEST_F(KvRate, BacklogWithoutLimitDrainsInBoundedStepsWithinOneInterval)
+TEST_F(KvRate, WithUnlimitedBandwidthBacklogDrainsQuicklyInSmallBursts)
 {
     cluster.configure = [](sl_config &c) {
         c.bandwidth_limit = SL_BANDWIDTH_UNLIMITED;

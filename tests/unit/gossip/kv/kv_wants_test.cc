@@ -5,7 +5,7 @@
 
 namespace
 {
-TEST_F(KvRate, WantIsRetriedUntilItemArrives)
+TEST_F(KvRate, ItemRequestIsRetriedUntilItemArrives)
 {
     form_validated(2);
     int wants = 0;
@@ -18,7 +18,7 @@ TEST_F(KvRate, WantIsRetriedUntilItemArrives)
     EXPECT_EQ(wants, 3);
 }
 
-TEST_F(KvRate, WantIsSentWithUnlimitedBandwidth)
+TEST_F(KvRate, ItemRequestIsSentWithUnlimitedBandwidth)
 {
     cluster.configure = [](sl_config &c) { c.bandwidth_limit = SL_BANDWIDTH_UNLIMITED; };
     form_validated(2);
@@ -30,7 +30,7 @@ TEST_F(KvRate, WantIsSentWithUnlimitedBandwidth)
     EXPECT_EQ(wants, 1);
 }
 
-TEST_F(KvRate, WantsQueuedDuringPauseAreIgnored)
+TEST_F(KvRate, ItemRequestsQueuedDuringPauseAreIgnored)
 {
     form_validated(2);
     int wants = 0, replies = 0;
@@ -51,7 +51,7 @@ TEST_F(KvRate, WantsQueuedDuringPauseAreIgnored)
     EXPECT_EQ(replies, 1);
 }
 
-TEST_F(KvRate, WantIsServedAfterShortStall)
+TEST_F(KvRate, ItemRequestIsServedAfterShortStall)
 {
     form_validated(2);
     set_silently(1, "load", "17");
@@ -62,7 +62,7 @@ TEST_F(KvRate, WantIsServedAfterShortStall)
     EXPECT_EQ(get(2, 1, "load"), "17");
 }
 
-TEST_F(KvRate, WantFromSpoofedAddressIsNotServed)
+TEST_F(KvRate, ItemRequestFromSpoofedAddressIsNotServed)
 {
     form_validated(2);
     int replies = 0;
@@ -83,7 +83,7 @@ TEST_F(KvRate, WantFromSpoofedAddressIsNotServed)
 }
 
 // The address may be spoofed, and an item is larger than a WANT.
-TEST_F(KvRate, WantFromUnvalidatedMemberIsNotServed)
+TEST_F(KvRate, ItemRequestFromUnvalidatedMemberIsNotServed)
 {
     form_validated(2);
     int replies = 0;
@@ -97,7 +97,7 @@ TEST_F(KvRate, WantFromUnvalidatedMemberIsNotServed)
     EXPECT_EQ(replies, 0);
 }
 
-TEST_F(KvRate, OutstandingRepliesLimitNewWants)
+TEST_F(KvRate, OutstandingRepliesLimitNewItemRequests)
 {
     constexpr uint32_t kValueBytes = 900;
     form_validated(2);
@@ -118,7 +118,7 @@ TEST_F(KvRate, OutstandingRepliesLimitNewWants)
     EXPECT_LT(requested * kValueBytes, e->config.bandwidth_limit);
 }
 
-TEST_F(KvRate, WantStaysOutstandingUntilReplyOrTimeout)
+TEST_F(KvRate, ItemRequestStaysOutstandingUntilReplyOrTimeout)
 {
     form_validated(2);
     set_silently(1, "load", "17");
@@ -136,7 +136,7 @@ TEST_F(KvRate, WantStaysOutstandingUntilReplyOrTimeout)
 }
 
 // WANTs to the adversary use the whole budget, but only until they time out.
-TEST_F(KvRate, FakeHavesDelayRealItemsByAtMostTwoRounds)
+TEST_F(KvRate, FakeHaveRecordsDelayRealItemsByAtMostTwoRounds)
 {
     form_validated(3);
     fill(1);
@@ -159,7 +159,7 @@ TEST_F(KvRate, FakeHavesDelayRealItemsByAtMostTwoRounds)
     }
 }
 
-TEST_F(KvRate, DuplicateHaveTriggersWantOnlyIfVersionChanged)
+TEST_F(KvRate, DuplicateHaveRecordTriggersRequestOnlyIfVersionChanged)
 {
     form_validated(3);
     int wants = 0;
@@ -186,7 +186,7 @@ TEST_F(KvRate, RetriesToUnresponsiveMemberAreLimited)
     EXPECT_LT(wants, 8);
 }
 
-TEST_F(KvRate, UnresponsiveMemberCannotTakeOverWant)
+TEST_F(KvRate, ItemRequestIsNotRedirectedToUnresponsiveMember)
 {
     form_validated(3);
     advertise_fake_items(3, 2, 1);
@@ -222,7 +222,7 @@ TEST_F(KvRate, UnresponsiveMemberIsNotCountedAsLossAndRecovers)
 }
 
 // The version in a HAVE is truncated and wraps every 71 minutes.
-TEST_F(KvRate, HaveDetectsUpdateOfHourOldKey)
+TEST_F(KvRate, HaveRecordRevealsUpdateOfHourOldKey)
 {
     form(cluster, 2);
     set(1, "load", "1");

@@ -55,7 +55,7 @@ TEST_P(TtlStall, KeyWrittenAfterStallArrivesEvenIfItsTtlIsShorterThanTheStall)
     expect_key_until(cluster.now() + 10 * kS);
 }
 
-TEST_P(TtlStall, KeyQueuedDuringStallExpiresWithTheOriginal)
+TEST_P(TtlStall, KeyQueuedDuringStallExpiresAtSameTimeAsOnOriginator)
 {
     write_during_stall(26 * kS, 20 * kS);
     cluster.resume(3);

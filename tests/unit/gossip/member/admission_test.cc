@@ -99,7 +99,7 @@ TEST_F(Admission, MembersFromUnsolicitedSyncAreProvisional)
     EXPECT_EQ(node->live_count(), 1 + kShare);
 }
 
-TEST_F(Admission, SmallTableAllowsMinimumOfProvisionalMembers)
+TEST_F(Admission, SmallTableStillAdmitsAFewProvisionalMembers)
 {
     max_members = SL_PROVISIONAL_FEW + 4;
     start();
@@ -167,7 +167,7 @@ TEST_F(Admission, ReplayedFrameDoesNotResurrectMember)
     EXPECT_EQ(node->live_count(), 1u);
 }
 
-TEST_F(Admission, OlderMemberIsAdmittedAfterItReplies)
+TEST_F(Admission, RestartedNodeAdmitsExistingMemberAfterItReplies)
 {
     start();
     cluster.start(2, {1});

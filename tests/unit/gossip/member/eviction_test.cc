@@ -64,7 +64,7 @@ class Eviction : public ::testing::Test
     Puppet listener{cluster, 101, name_of(1)}; // if it answers, it receives the node's rumors
 };
 
-TEST_F(Eviction, OldestLeftMemberIsEvictedFirst)
+TEST_F(Eviction, MemberThatLeftEarliestIsEvictedFirst)
 {
     listener.acks = listener.nacks = true;
     fill();
@@ -93,7 +93,7 @@ TEST_F(Eviction, EvictsOneMemberPerJoiner)
     EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_DEAD), 0u) << "there was no other";
 }
 
-TEST_F(Eviction, DeadMemberIsEvictedIfNoneLeft)
+TEST_F(Eviction, DeadMemberIsEvictedIfNoMemberHasLeft)
 {
     puppet.acks = puppet.nacks = true; // one member answers and receives the others' deaths
     puppet.introduce(*node);

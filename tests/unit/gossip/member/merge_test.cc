@@ -189,7 +189,7 @@ constexpr uint64_t kMinute = 60ull << (SL_REFUTATION_BITS + 2);
 
 // One forged record must not lock a member out: it can refute every word that others accept with
 // one that they accept.
-TEST(Merge, EveryAcceptedWordIsRefutable)
+TEST(Merge, EveryAcceptedStateWordIsRefutable)
 {
     const uint64_t beyond = sl_word(SL_GENERATION_MAX, SL_REFUTATION_MAX - 1, SL_ALIVE);
     const std::pair<sl_record_type, sl_status> types[] = {{SL_RECORD_ALIVE, SL_ALIVE},
@@ -257,7 +257,7 @@ TEST(Merge, AccusationAtTheHighestGenerationIsStillRefuted)
 }
 
 // Otherwise these suspicions would last until the regular probe cycle reaches each member.
-TEST(Merge, SuspectsThatOverflowTableGetExtraProbes)
+TEST(Merge, SuspectsThatDoNotFitInSuspicionTableGetExtraProbes)
 {
     constexpr int kNodes = 30, kSuspects = 9;
     Cluster cluster;
@@ -292,7 +292,7 @@ TEST(Merge, SuspectsThatOverflowTableGetExtraProbes)
 }
 
 // The suspects reply but never refute, so the table stays full and m8 never gets an entry.
-TEST(Merge, ScanForOverflowedSuspectsIsRateLimited)
+TEST(Merge, RescanIsRateLimitedWhileSuspicionTableIsFull)
 {
     constexpr int kPuppets = 10, kSeconds = 120;
     Cluster cluster;

@@ -328,7 +328,7 @@ TEST(ForgedLeave, IsRefutedAtAnyIncarnation)
     }
 }
 
-TEST(ForgedLeave, IrrefutableWordIsRejected)
+TEST(ForgedLeave, IrrefutableIncarnationIsRejected)
 {
     EXPECT_FALSE(sl_word_is_acceptable(sl_word(SL_GENERATION_MAX, SL_REFUTATION_MAX, SL_LEFT)));
 }

@@ -105,7 +105,7 @@ TEST_F(SingleEngine, UnvalidatedTrafficSlowsButDoesNotStopRepair)
     EXPECT_GT(sl_engine_stats(e)->rumors_sent, 0u);
 }
 
-TEST_F(SingleEngine, SolicitedRepliesFromUnvalidatedPeersAreCharged)
+TEST_F(SingleEngine, SolicitedRepliesFromUnvalidatedPeersAreChargedToBudget)
 {
     start();
     sl_input reply = {};

@@ -17,7 +17,7 @@ TEST(Health, FollowsMemberlistsAwarenessTable)
     }
 }
 
-TEST(Health, ScalesTimesLikeMemberlistsAwarenessOnceOthersContradict)
+TEST(Health, ScoreScalesTimeoutsLikeMemberlistOnceLocalFaultIsEvident)
 {
     for (uint32_t score : {0u, 3u, 7u}) {
         sl_health health = {};
@@ -28,7 +28,7 @@ TEST(Health, ScalesTimesLikeMemberlistsAwarenessOnceOthersContradict)
 }
 
 // Lifeguard's score alone cannot distinguish a fault of this node from the death of most others.
-TEST(Health, UncontradictedScoreDoesNotScaleTimeouts)
+TEST(Health, ScoreDoesNotScaleTimeoutsWithoutEvidenceOfLocalFault)
 {
     sl_health health = {};
     sl_health_add(&health, SL_HEALTH_MAX);
@@ -39,7 +39,7 @@ TEST(Health, UncontradictedScoreDoesNotScaleTimeouts)
     EXPECT_EQ(sl_health_scale_duration(&health, kS), kS);
 }
 
-TEST(Health, MassFailureRequiresQuarterOfProbesFailingUncontradicted)
+TEST(Health, MassFailureIsAssumedIfQuarterOfProbesFailWithoutLocalFault)
 {
     sl_health health = {};
     EXPECT_FALSE(sl_health_is_mass_failure(&health));
@@ -90,7 +90,7 @@ TEST(Health, FewSurvivorsProbeMore)
     EXPECT_EQ(sl_health_probes_per_period(&health), 1u);
 }
 
-TEST(Health, PenaltyIsMissedNacksOrOneWithoutHelpers)
+TEST(Health, FailedProbeCostsOnePointPerMissedNackOrOneWithoutHelpers)
 {
     EXPECT_EQ(sl_health_failure_penalty(0, 0), 1);
     EXPECT_EQ(sl_health_failure_penalty(3, 3), 0);
@@ -100,7 +100,7 @@ TEST(Health, PenaltyIsMissedNacksOrOneWithoutHelpers)
 using HealthOfProbe = ProbeFixture;
 
 // memberlist: TestMemberList_ProbeNode_Awareness_Degraded
-TEST_F(HealthOfProbe, AwarenessDegradedExtendsProbeTimeouts)
+TEST_F(HealthOfProbe, DegradedHealthExtendsProbeTimeouts)
 {
     Start();
     for (Puppet &h : helpers)
@@ -117,7 +117,7 @@ TEST_F(HealthOfProbe, AwarenessDegradedExtendsProbeTimeouts)
 }
 
 // memberlist: TestMemberList_ProbeNode_Awareness_Improved
-TEST_F(HealthOfProbe, AwarenessImprovedByAck)
+TEST_F(HealthOfProbe, AckImprovesHealth)
 {
     Start();
     m.acks = true;
@@ -129,7 +129,7 @@ TEST_F(HealthOfProbe, AwarenessImprovedByAck)
 }
 
 // memberlist: TestMemberList_ProbeNode_Awareness_MissedNack
-TEST_F(HealthOfProbe, AwarenessMissedNackRaisesTheScore)
+TEST_F(HealthOfProbe, MissedNackRaisesTheScore)
 {
     Start();
     helpers[0].nacks = helpers[1].nacks = true;
@@ -159,7 +159,7 @@ TEST_F(HealthOfProbe, OwnRefutationRaisesTheScore)
     EXPECT_EQ(engine().health.score, 1u);
 }
 
-TEST_F(HealthOfProbe, RefutedOwnAccusationCountsAsContradiction)
+TEST_F(HealthOfProbe, RefutedOwnAccusationIsEvidenceOfLocalFault)
 {
     Start();
     Probe();
@@ -169,7 +169,7 @@ TEST_F(HealthOfProbe, RefutedOwnAccusationCountsAsContradiction)
     EXPECT_EQ(engine().health.contradicted, 1u);
 }
 
-TEST_F(HealthOfProbe, RefutedRemoteAccusationIsNotContradiction)
+TEST_F(HealthOfProbe, RefutedRemoteAccusationIsNotEvidenceOfLocalFault)
 {
     Start();
     helpers[0].gossip(node(), {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "h2")});

@@ -128,7 +128,7 @@ TEST_F(PeerSelect, GossipFindsLocalZoneIfOthersAreUnresponsive)
     EXPECT_GT(gossip()[1], 80);
 }
 
-TEST_F(PeerSelect, HelpersSpanTargetThirdAndLocalZones)
+TEST_F(PeerSelect, HelpersComeFromTargetZoneLocalZoneAndThirdZone)
 {
     add_zone(1, 0, 200);
     add_zone(2, 200, 200);
@@ -162,7 +162,7 @@ TEST_F(PeerSelect, HelpersExcludeSelfAndTarget)
     }
 }
 
-TEST_F(PeerSelect, OutsidersExcludeTargetZone)
+TEST_F(PeerSelect, OutOfZoneHelpersNeverComeFromTargetZone)
 {
     add_zone(1, 0, 200);
     add_zone(2, 200, 200);

@@ -18,7 +18,7 @@ TEST(RoundTrip, FirstTimeoutIsThreeTimesSample)
     EXPECT_EQ(sl_round_trip_timeout_ns(&path), 300 * kMs);
 }
 
-TEST(RoundTrip, LaterSamplesWeighAnEighthAndAQuarter)
+TEST(RoundTrip, SmoothsRttByOneEighthAndDeviationByOneQuarter)
 {
     sl_round_trip path = {};
     sl_round_trip_add_sample(&path, 100 * kMs);

@@ -51,7 +51,7 @@ TEST_F(Zones, SameIdMapsToSameZone)
     EXPECT_EQ(sl_zones_find_or_add(&zones, 111), east);
 }
 
-TEST_F(Zones, LiveCountsFollowMoves)
+TEST_F(Zones, LiveCountsAreUpdatedWhenMemberChangesZone)
 {
     uint32_t east = sl_zones_find_or_add(&zones, 111);
     uint32_t west = sl_zones_find_or_add(&zones, 222);

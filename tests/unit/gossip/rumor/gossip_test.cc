@@ -120,7 +120,7 @@ TEST_F(SingleEngine, LeaveIsPushedInPullMode)
     EXPECT_GE(notified, 2u * config.gossip_fanout);
 }
 
-TEST_F(SingleEngine, ChangeIsUnsettledForDisseminationTime)
+TEST_F(SingleEngine, ViewSummaryCountsChangeAsUnsettledForDisseminationTime)
 {
     start();
     const uint32_t *unsettled = &sl_view_summary(sl_engine_view(e))->unsettled;
@@ -155,7 +155,7 @@ TEST_F(SingleEngine, LeaveCountsOnlyRecipientsAsNotified)
 }
 
 // A worker may be copying out of any block that was published since its last quiescent state.
-TEST_F(SingleEngine, RumorBlockIsReusedOnlyAfterGracePeriod)
+TEST_F(SingleEngine, RumorBlockIsReusedOnlyAfterRcuGracePeriod)
 {
     grace_ns = 3600 * kS;
     start();

@@ -18,7 +18,7 @@ TEST_F(SingleEngine, MembershipFloodDoesNotDelaySuspicion)
     EXPECT_TRUE(has_record(*round, id_of(1900), SL_RECORD_SUSPECT));
 }
 
-TEST_F(SingleEngine, FrameHoldsAtMostOneStepOfRecords)
+TEST_F(SingleEngine, FrameHoldsNoMoreRecordsThanOneEngineStepProcesses)
 {
     config.max_suspicions = 2048;
     config.frame_bytes = SL_FRAME_BYTES_MAX;

@@ -135,7 +135,7 @@ TEST_F(Rumors, FullQueueAcceptsOnlyUpdatesOfQueuedMembers)
     EXPECT_TRUE(add(99));
 }
 
-TEST_F(Rumors, FullQueueEvictsPullOnlyThenMostSentOfLowerPriority)
+TEST_F(Rumors, FullQueueEvictsPullOnlyRumorsFirstThenLowerPriorityOnes)
 {
     for (uint32_t slot = 0; slot < 8; slot++)
         add(slot);

@@ -67,7 +67,7 @@ TEST_F(Transitives, AreForwardedUnchangedAndPiggybacked)
     EXPECT_EQ(Bytes(block()->records, block()->records + block()->bytes), record);
 }
 
-TEST_F(Transitives, OnlyGreaterWordIsForwarded)
+TEST_F(Transitives, OnlyNewerRecordIsForwarded)
 {
     start();
     receive_transitive(transitive(kHighPriority, 7, 5));

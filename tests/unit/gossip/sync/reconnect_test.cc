@@ -150,7 +150,7 @@ TEST_F(MissedDeparture, LeaveIsLearnedAfterHeal)
     EXPECT_FALSE(cluster.node(kAway).is_removed("n5"));
 }
 
-TEST_F(MissedDeparture, LiveMembersAreNotQueried)
+TEST_F(MissedDeparture, ConvergedClusterSendsNoSyncRequestsAboutLiveMembers)
 {
     settle();
     ASSERT_TRUE(cluster.run_until([this] { return cluster.converged(); }, 60 * kS));

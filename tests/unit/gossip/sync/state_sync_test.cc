@@ -17,7 +17,7 @@ TEST_F(StateSync, EmptyStoreGetsEverythingAfterAJoin)
     EXPECT_TRUE(cluster.run_until([&] { return hash(1) == hash(2); }, 60 * kS));
 }
 
-TEST_F(StateSync, SettledMismatchIsRepairedImmediately)
+TEST_F(StateSync, HashMismatchWithoutRecentUpdatesIsRepairedImmediately)
 {
     start(2, 4000);
     add(2, 7);
@@ -26,7 +26,7 @@ TEST_F(StateSync, SettledMismatchIsRepairedImmediately)
     EXPECT_EQ(hash(1), hash(2));
 }
 
-TEST_F(StateSync, UnsettledMismatchWaitsForGossip)
+TEST_F(StateSync, HashMismatchWithRecentUpdatesWaitsForGossip)
 {
     start(2, 4000);
     add(2, 7);
@@ -53,7 +53,7 @@ TEST_F(StateSync, FullStoreBacksOff)
     EXPECT_GT(frames, before) << "a new difference has nothing to do with the old one";
 }
 
-TEST_F(StateSync, RunContinuesUntilSessionFindsFewDifferences)
+TEST_F(StateSync, SessionsRepeatUntilOneFindsFewDifferences)
 {
     start(4, 4000);
     for (uint64_t i = 0; i < 30; i++)

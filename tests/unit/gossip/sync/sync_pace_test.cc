@@ -57,7 +57,7 @@ TEST(SyncPace, WindowStartsAtOneAndGrowsPerReply)
     EXPECT_EQ(max_active, (uint32_t)SL_PULLS_MIN);
 }
 
-TEST(SyncPace, UnchargedRepliesCountAgainstRequesterBandwidth)
+TEST(SyncPace, OnlySolicitedRepliesAreChargedToSyncBudget)
 {
     Walk walk(4000);
     walk.start_sync(true);
@@ -88,7 +88,7 @@ TEST(SyncPace, RequestsBackOffWithoutReplies)
     EXPECT_LE(walk.request_bytes.size() - first, first * 3 / 2) << "in three times the time";
 }
 
-TEST(SyncPace, LastRangeOfWalkIsRetriedQuickly)
+TEST(SyncPace, LastIdRangeOfFullSyncIsRetriedQuickly)
 {
     Walk walk(4000);
     walk.start_sync(true);
@@ -117,7 +117,7 @@ TEST(SyncPace, LastRangeOfWalkIsRetriedQuickly)
     EXPECT_GE(waits, 4u);
 }
 
-TEST(SyncPace, WalkCoversIdSpaceContiguously)
+TEST(SyncPace, FullSyncCoversIdSpaceContiguously)
 {
     Walk walk(4000);
     std::map<uint64_t, uint64_t> covered; // ID range of each reply: first to last

@@ -106,7 +106,7 @@ TEST(Sync, NewerIncarnationPropagatesInBothDirections)
     }
 }
 
-TEST(Sync, SuspectIsSharedOnlyIfValidated)
+TEST(Sync, SuspectIsSentToPeerOnlyIfItsAddressIsValidated)
 {
     for (int knows : {1, 2}) {
         for (bool is_validated : {false, true}) {

@@ -166,7 +166,7 @@ TEST_F(Aggregate, RequestPropagatesUnderWriteOverload)
 }
 
 // Under a storm of updates the item that announces the request may come late.
-TEST_F(Aggregate, SamplesPropagateRequest)
+TEST_F(Aggregate, NodeThatMissedRequestLearnsItFromSamples)
 {
     form(cluster, 5);
     const std::string item = "starling/want/";
@@ -231,7 +231,7 @@ TEST_F(Aggregate, ReadOnlyClientsCannotUseLastKeySlot)
     EXPECT_EQ(request(1, "load", false), 0) << "it is asked for already";
 }
 
-TEST_F(Aggregate, ReadOnlyRequestIsRenewedAfterHalfOfTtl)
+TEST_F(Aggregate, RequestOfReadOnlyClientIsRenewedAfterHalfOfTtl)
 {
     form(cluster, 2);
     const auto version_after = [&](uint64_t wait_ns) {

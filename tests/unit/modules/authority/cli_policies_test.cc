@@ -176,7 +176,7 @@ TEST_F(CliPolicies, NodeCannotBeRevokedInItsOwnFileStore)
     EXPECT_EQ(run_as_authority({"revoke", "me", "--store", other}), 0) << err_;
 }
 
-TEST_F(CliPolicies, NodeCannotChooseFilesOrPasswordRecipient)
+TEST_F(CliPolicies, DoesNotTrustNodeToChooseLocalFilesOrWhereToSendPassword)
 {
     serve();
     EXPECT_EQ(run({"revoke", "east", "--authority", key_}), 1);
@@ -370,7 +370,7 @@ class CliNewKey : public CliPolicies
     std::string next_, both_;
 };
 
-TEST_F(CliNewKey, ResigningKeepsNewerStoreRecords)
+TEST_F(CliNewKey, SigningAgainKeepsNewerStoreRecords)
 {
     add_signed_policy("member/east", SL_POLICY_ALLOW, key_);
     add_signed_policy("member/west", SL_POLICY_REVOKE, key_);
@@ -388,7 +388,7 @@ TEST_F(CliNewKey, ResigningKeepsNewerStoreRecords)
             sl_signer_id(node().store.authority.second));
 }
 
-TEST_F(CliNewKey, ForgedRecordAbortsResigning)
+TEST_F(CliNewKey, ForgedRecordAbortsSigningAgain)
 {
     add_signed_policy("member/east", SL_POLICY_REVOKE, key_);
     add_signed_policy("member/west", SL_POLICY_REVOKE, key_);

@@ -222,7 +222,7 @@ TEST_F(Freshness, DrainIsRetriedIfStoreIsFull)
     EXPECT_EQ(sl_service_get_state(cluster.node(1).engine, id_of(2)), SL_SERVICE_DRAINING);
 }
 
-TEST_F(Freshness, DrainModeStopsWhenStaleAndServeModeNever)
+TEST_F(Freshness, StalePolicyDrainsNodeInDrainModeButNotInServeMode)
 {
     configure(SL_STALE_DRAIN);
     form(cluster, 2);

@@ -183,7 +183,7 @@ TEST_F(Policies, RevisionFromUnknownSenderIsIgnored)
 }
 
 // Each of these would undo a revocation.
-TEST_F(Policies, DeletionManifestAndTtlAreRejected)
+TEST_F(Policies, TombstonesManifestsAndRecordsWithTtlAreRejected)
 {
     form(cluster, 2);
     sl_cluster c = sl_cluster_from_name("test");
@@ -223,7 +223,7 @@ TEST_F(Policies, DeletionManifestAndTtlAreRejected)
 }
 
 // A HAVE carries the low 16 bits of the revision, which counts seconds.
-TEST_F(Policies, HaveDetectsAnyLaterRevision)
+TEST_F(Policies, HaveRecordRevealsAnyLaterRevision)
 {
     form(cluster, 1);
     const uint64_t held = 1800000000;

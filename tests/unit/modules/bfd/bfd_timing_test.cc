@@ -254,7 +254,7 @@ TEST_F(BfdSession, ReportedStallExtendsDetectionTime)
 }
 
 // Otherwise they would add up, and a silent neighbor would be found late.
-TEST_F(BfdSession, SlightlyLateTimersAreNotStall)
+TEST_F(BfdSession, SlightlyLateTimersAreNotTreatedAsStall)
 {
     bring_up();
     uint64_t silent_ns = now_ns + 150 * BFD_MS;
@@ -266,7 +266,7 @@ TEST_F(BfdSession, SlightlyLateTimersAreNotStall)
     EXPECT_LE(now_ns, silent_ns + SL_BFD_LATE_NS / 2);
 }
 
-TEST_F(BfdSession, LocalStallIsCreditedOnce)
+TEST_F(BfdSession, LocalStallExtendsDetectionTimeOnlyOnce)
 {
     bring_up();
     now_ns += 10 * BFD_SECOND;

@@ -157,7 +157,7 @@ TEST_F(Fastprobe, NeighborThatNeverRepliedIsDownButNotSuspected)
 }
 
 // A routing daemon must learn of a failed path even if others still reach the member.
-TEST_F(Fastprobe, PathFailureMarksOnlyNeighborsDown)
+TEST_F(Fastprobe, PathFailureMarksNeighborDownButNotOrdinaryMember)
 {
     auto is_up = [this](const std::string &name) {
         return sl_engine_member_is_up(cluster.node(1).engine, cluster.node(1).id_of(name));
