@@ -42,7 +42,10 @@ enum sl_member_status sl_census_member_status(const struct sl_engine *engine,
             return SL_STATUS_UNHEALTHY;
         if (sl_engine_tags_pending(engine, member->slot))
             return SL_STATUS_PENDING;
-        /* While this node joins, no member is up, but that says nothing about the member. */
+        /*
+         * While this node is joining, no member counts as up, so report the gossiped status instead
+         * of "unreachable".
+         */
         return is_joining(engine) ? (enum sl_member_status)sl_word_status(member->word)
                                   : SL_STATUS_UNREACHABLE;
     }
@@ -56,8 +59,9 @@ bool sl_census_member_has_problem(const struct sl_engine *engine, uint64_t id,
 }
 
 /*
- * The engine evaluates a path only while the member responds on the other one. Show both as down
- * for a member that is reachable only through helpers.
+ * Fill in the state of the path on each plane. The engine evaluates a path only while the member
+ * responds on the other plane, so explicitly show both as down for a member that answers only
+ * indirect probes.
  */
 static void fill_path_states(const struct sl_engine *engine, struct sl_member_info *m)
 {
@@ -124,7 +128,10 @@ static void count_slice(struct sl_census *c, const struct sl_engine_reader *read
         }
         if (sl_word_is_live(item.word))
             s->has_alarm |= sl_setup_watch_compare(&c->setup, &reader->config->setup, &identity);
-        /* Unhealthy members count separately, for hooks that fall back to them. */
+        /*
+         * Hash the up and unhealthy members. Unhealthy ones get a different seed, so that hooks
+         * that fall back to them also run when they change.
+         */
         if (status > SL_STATUS_SUSPECT && status != SL_STATUS_UNHEALTHY)
             continue;
         const uint64_t seed = status == SL_STATUS_UNHEALTHY ? ~item.id : item.id;

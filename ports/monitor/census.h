@@ -15,16 +15,16 @@ __BEGIN_DECLS
 struct sl_census_slice {
     uint32_t by_status[SL_NODE_STATUSES];
     uint64_t up;
-    bool has_problem; /* see sl_census_member_has_problem() */
+    bool has_problem; /* a member is not "alive" or has a path that is down */
     bool has_alarm;   /* a member has overdue tags or mismatched settings; always recount */
 };
 
 struct sl_census {
     uint64_t generation; /* sl_engine_view_version() before the members were counted */
-    uint64_t phase;      /* the node's phase at that time */
+    uint64_t phase;      /* the node's phase (SL_PHASE_*) at the last count */
     uint64_t due_ns;     /* earliest time of the next count; 0 forces one */
     uint32_t by_status[SL_NODE_STATUSES];
-    uint64_t up;       /* hash that changes with the set of up members, their addresses, or tags */
+    uint64_t up;       /* hash of the up and unhealthy members, their addresses, and tag changes */
     bool has_changed;  /* `up` has changed since the last event */
     char overdue[100]; /* names of members with overdue tags, as many as fit */
     struct sl_setup_watch setup; /* live members whose settings differ */

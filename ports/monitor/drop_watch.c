@@ -23,8 +23,8 @@
 #define STALL_GRACE_NS 3000000000ull
 
 /*
- * The bandwidth limit exists to smooth bursts, and one burst can span two polls. Raise an alarm
- * only if it delayed packets in this many of the last eight.
+ * Raise the bandwidth-limited alarm only if packets were delayed in at least this many of the last
+ * eight polls. The limit exists to smooth bursts, and one burst can span two polls.
  */
 #define CAP_POLLS_MIN 3
 
@@ -33,7 +33,10 @@
 /* A healthy network causes fewer drops than this in a minute. */
 #define NOTICE_THRESHOLD 100
 
-/* The first two groups occur on any link; the third is a notice only in large numbers. */
+/*
+ * Choose the log level for `count` drops. Reasons that occur on a healthy network are logged at
+ * DEBUG or INFO; some of them become a NOTICE in large numbers.
+ */
 static enum sl_log_level drop_log_level(enum sl_drop reason, uint64_t count)
 {
     switch (reason) {
@@ -55,7 +58,7 @@ static enum sl_log_level drop_log_level(enum sl_drop reason, uint64_t count)
         return SL_LOG_INFO;
     case SL_DROP_UNSOLICITED:    /* a late reply */
     case SL_DROP_BFD_NO_SESSION: /* the peer started its session earlier or ended it later */
-    case SL_DROP_MEMBER_UNKNOWN: /* the sender's claim has not arrived yet */
+    case SL_DROP_MEMBER_UNKNOWN: /* the sender's ALIVE record has not arrived yet */
         return count < NOTICE_THRESHOLD ? SL_LOG_INFO : SL_LOG_NOTICE;
     default:
         return SL_LOG_NOTICE;
@@ -87,7 +90,7 @@ static const struct rule rules[SL_DROP_COUNT] = {
                              "dropping packets encrypted with an unknown key",
                              "if the sender or this node missed a key rotation, copy a current key "
                              "file to it; note that any host can send such packets"},
-    /* An occasional bit error is normal. */
+    /* Require persistent failures, because an occasional bit error is normal. */
     [SL_DROP_AUTH_FAILED] =
         {SL_ALARM_AUTH_FAILED, true, "",
          "dropping forged or corrupted packets that fail authentication",
@@ -103,13 +106,16 @@ static const struct rule rules[SL_DROP_COUNT] = {
          "GRO on the path is coalescing UDP packets, and the node drops coalesced packets",
          "on the host whose NIC receives this node's packets, run `ethtool -K INTERFACE "
          "rx-udp-gro-forwarding off rx-gro-list off`"},
-    /* A frame that this node sent before its restart may arrive late. */
+    /*
+     * Require persistent drops, because a frame that this node sent before a restart may arrive
+     * late.
+     */
     [SL_DROP_DUPLICATE_NODE] = {SL_ALARM_ADDRESS_CONFLICT, true, "duplicate-node",
                                 "another node is using both this node's name and its address",
                                 "if one host is a clone of the other, give it a unique IP address, "
                                 "MAC address, and node.name"},
     [SL_DROP_MEMBER_LIMIT] = {SL_ALARM_MEMBER_LIMIT, false, "", TABLE_FULL_TEXT, TABLE_FULL_ADVICE},
-    /* Cold records may be exhausted only briefly. */
+    /* Require persistent drops, because member records may run out only briefly. */
     [SL_DROP_MEMBER_RECORDS_FULL] = {SL_ALARM_MEMBER_LIMIT, true, "", TABLE_FULL_TEXT,
                                      TABLE_FULL_ADVICE},
     [SL_DROP_STATE_FULL] =
@@ -141,7 +147,7 @@ static bool is_overload_drop(enum sl_drop reason)
 }
 
 /* Whether another alarm explains the drops. */
-static bool is_explained(const struct sl_alarms *t, enum sl_drop reason)
+static bool is_explained_by_other_alarm(const struct sl_alarms *t, enum sl_drop reason)
 {
     switch (reason) {
     case SL_DROP_AUTH_FAILED: /* coalesced frames fail authentication */
@@ -187,7 +193,10 @@ static void format_sender(char out[SENDER_BYTES], const struct sl_drop_sender *s
         snprintf(out, SENDER_BYTES, " (from %s)", sl_endpoint_text(&sender->from).text);
 }
 
-/* `persists` is true if the counter also increased at the previous poll. */
+/*
+ * Raise the alarm for a drop reason, if it has one and its conditions are met. `persists` is true
+ * if the counter also increased at the previous poll.
+ */
 static void raise_alarm(struct sl_drop_watch *w, struct sl_alarms *t, enum sl_drop reason,
                         bool persists)
 {
@@ -195,8 +204,9 @@ static void raise_alarm(struct sl_drop_watch *w, struct sl_alarms *t, enum sl_dr
     const struct rule *rule = is_in_clear ? &unencrypted_rule : &rules[reason];
     char sender[SENDER_BYTES];
     format_sender(sender, &w->senders[reason]);
-    /* A few unsigned claims are normal, so report them only if this node has no peers. */
-    if (is_explained(t, reason) || (reason == SL_DROP_CLAIM_UNSIGNED && !w->has_no_peers))
+    /* A few unsigned ALIVE records are normal, so report them only if this node has no peers. */
+    if (is_explained_by_other_alarm(t, reason) ||
+        (reason == SL_DROP_CLAIM_UNSIGNED && !w->has_no_peers))
         return;
     if (reason == SL_DROP_BANDWIDTH_LIMIT) {
         w->cap_history |= w->last_poll_ns >= w->grace_until_ns;

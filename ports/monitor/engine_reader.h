@@ -8,7 +8,7 @@ struct sl_engine_reader {
     const struct sl_engine *engine;
     const struct sl_config *config;
     const struct sl_slices *slices;
-    /** These delimit each read of the view. They do not nest, and nothing may block in between. */
+    /** Begin and end an RCU read of the member table. Do not nest them or block in between. */
     void (*rcu_online)(void);
     void (*rcu_offline)(void);
 };

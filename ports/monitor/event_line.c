@@ -8,10 +8,13 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The engine repeats the event while the conflict lasts, and sends none when it is over. */
+/*
+ * Lifetime of the name-conflict alarm. The engine repeats the event while the conflict lasts, but
+ * does not report its end.
+ */
 #define CONFLICT_NS 60000000000ull
 
-/* Each event of the engine has an id in the log. */
+/* Maps each engine event type to its structured log ID. */
 static const enum sl_log_id ids[SL_EVENT_COUNT] = {
 #define SL_EVENT_ID(name, text, description) [SL_EVENT_##name] = SL_LOG_ID_##name,
     SL_EVENTS(SL_EVENT_ID)
@@ -65,8 +68,10 @@ static void format_accusation(struct sl_event_line *line, enum sl_log_level leve
         set_message(line, level, "member '%s' is %s", e->name, what);
 }
 
-/* Only conflicts about other hosts' addresses (id 0), because port_mgr.c reports those about
- * this node's own. */
+/*
+ * Format a conflict over another host's address (member ID 0). Conflicts over this node's own
+ * address are reported by port_mgr.c.
+ */
 static void format_address_conflict(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     if (e->id == 0)
@@ -103,7 +108,10 @@ static void format_degraded_path(struct sl_event_line *line, const struct sl_fee
                 is_lossy ? "is losing packets" : "has high latency");
 }
 
-/* The event has a member name only if gossip provides the session's state. */
+/*
+ * Describe why a BFD session is down. The event has a member name only if the session's state is
+ * derived from gossip.
+ */
 static const char *bfd_down_reason(const struct sl_feed_event *e)
 {
     if (strcmp(e->detail, "admin-down") == 0)
@@ -190,7 +198,9 @@ static void format_generic_event(struct sl_event_line *line, const struct sl_fee
                 at.text[0] != '\0' ? " at " : "", at.text);
 }
 
-/* Each of the next four functions returns false for an event of another kind. */
+/*
+ * Format a membership change. Like the next three formatters, return false for other event types.
+ */
 static bool format_member_event(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {

@@ -29,7 +29,10 @@ static void check_seeds(struct sl_monitor *m, uint64_t now_ns)
         sl_joiner_set_isolated(m->joiner, r->has_no_peers);
 }
 
-/* Members that require signatures drop an unsigned claim silently, and never probe its sender. */
+/*
+ * Raise an alarm if a missing signature may explain why no probes arrive. Members that require
+ * signatures silently drop an unsigned ALIVE record, and never probe its sender.
+ */
 static void check_own_signature(const struct sl_engine *engine, struct sl_alarms *alarms)
 {
     if (sl_alarms_is_active(alarms, SL_ALARM_INBOUND_BLOCKED) &&
@@ -43,9 +46,12 @@ static void check_own_signature(const struct sl_engine *engine, struct sl_alarms
         sl_alarms_clear(alarms, SL_ALARM_SIGNING_INCOMPLETE, "self");
 }
 
-/* Deadlines are multiples of the interval, so that a late poll does not delay the next one. */
-static bool is_due(const struct sl_monitor *m, uint64_t *due_ns, uint64_t interval_ns,
-                   uint64_t now_ns)
+/*
+ * Return true and advance *due_ns if the deadline has passed. Deadlines are whole intervals after
+ * startup, so that a late poll does not delay the next one.
+ */
+static bool advance_if_due(const struct sl_monitor *m, uint64_t *due_ns, uint64_t interval_ns,
+                           uint64_t now_ns)
 {
     if (now_ns < *due_ns)
         return false;
@@ -63,14 +69,17 @@ void sl_monitor_poll(struct sl_monitor *m, uint64_t now_ns, uint64_t unix_time_n
     sl_reporter_report_missing_tags(m->reporter, m->census->overdue);
     sl_setup_watch_report(&m->census->setup, alarms);
     check_own_signature(m->reader.engine, alarms);
-    if (is_due(m, &m->modules_due_ns, MODULE_INTERVAL_NS, now_ns)) {
+    if (advance_if_due(m, &m->modules_due_ns, MODULE_INTERVAL_NS, now_ns)) {
         SL_MONITOR_MODULES(POLL_MODULE)
     }
-    if (!is_due(m, &m->checks_due_ns, SL_SECOND_NS, now_ns))
+    if (!advance_if_due(m, &m->checks_due_ns, SL_SECOND_NS, now_ns))
         return;
     sl_certificate_watch_poll(alarms, sl_engine_certificate_status(m->reader.engine));
     sl_signing_mgr_poll(&m->signing, &m->reader, alarms);
-    /* The nominal time keeps jitter from adding a whole interval to the seeds' timeout. */
+    /*
+     * Use the scheduled time instead of now_ns, so that poll jitter cannot extend the seed timeout
+     * by a whole interval.
+     */
     check_seeds(m, m->checks_due_ns);
 }
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Runs every check that does not depend on how a node is hosted. The daemon and both libraries poll
- * one monitor each, so an alarm that is added here reaches all three. One thread at a time.
+ * Runs the alarm checks that are common to the daemon and both libraries. Each of them polls its
+ * own monitor, so an alarm added here appears in all three. Use a monitor from one thread at a
+ * time.
  */
 #include "lib/starling/owner.h"
 #include "ports/dns/joiner.h"
@@ -18,12 +19,12 @@ struct sl_tracked_value {
 };
 
 struct sl_lease_watch {
-    const struct sl_owner_voters *voters; /**< The current list, if the host knows it. */
+    const struct sl_owner_voters *voters; /**< Current voters, or NULL to use the config. */
     struct sl_tracked_value is_requesting, is_stuck;
     struct sl_tracked_value replies[SL_OWNER_VOTERS_MAX], owners[SL_OWNER_GROUPS_MAX];
 };
 
-/** The host sets the fields up to `seeds.network`. The rest starts as zero. */
+/** The caller sets the fields up to and including `seeds.network`, and zeroes the rest. */
 struct sl_monitor {
     struct sl_engine_reader reader;
     struct sl_reporter *reporter;

@@ -72,8 +72,8 @@ static void track_dead_names(struct sl_reporter *r, const struct sl_feed_event *
 }
 
 /*
- * If a message about this member is deferred, defer this one too. Otherwise, "is alive" could be
- * logged before an earlier "is dead".
+ * Log an event's message, subject to rate limiting. If an earlier message about the same member is
+ * deferred, defer this one too, so that "is alive" cannot overtake "is dead".
  */
 static void report_line(struct sl_reporter *r, const struct sl_feed_event *event,
                         const struct sl_event_line *line, uint64_t now_ns)
@@ -109,11 +109,11 @@ static void report_event(struct sl_reporter *r, const struct sl_feed_event *even
             " events came too fast to be logged; `starling members` shows the current state",
             r->cursor.lost);
     if (event->type == SL_EVENT_MESSAGE && !sl_log_is_enabled(SL_LOG_INFO))
-        return; /* messages are too frequent to format a line that is then discarded */
+        return; /* skip formatting these frequent events if they will not be logged */
     sl_event_line(&line, event);
     if (event->type == SL_EVENT_SELF_SUSPECTED &&
         sl_alarms_is_active(&r->alarms, SL_ALARM_INBOUND_BLOCKED))
-        line.level = SL_LOG_DEBUG; /* the alarm's line names the cause */
+        line.level = SL_LOG_DEBUG; /* the inbound-blocked alarm already explains this */
     if (line.text[0] != '\0')
         report_line(r, event, &line, now_ns);
     sl_event_update_alarms(&r->alarms, event);
@@ -176,8 +176,9 @@ void sl_reporter_poll_events(struct sl_reporter *r, uint64_t now_ns)
 }
 
 /*
- * Report isolation if no member responds, or if all other members are dead. The latter state
- * persists, even after they are reaped, until another member is live.
+ * Raise the isolated alarm if no member responds or all others are dead, unless this node is
+ * revoked or its link is down. `all_peers_dead` stays set after the dead are reaped, until another
+ * member is live.
  */
 static void check_isolation(struct sl_reporter *r, const struct sl_node_info *info,
                             const struct sl_node_stats *stats)
@@ -258,7 +259,7 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
         check_isolation(r, &info, &stats);
         if (info.phase == SL_PHASE_JOINING && !r->has_no_peers && info.waits_for[0] != '\0')
             SL_LOG(SL_LOG_NOTICE, "joining: %s", info.waits_for);
-        if (info.phase == SL_PHASE_JOINING) /* a joining node is expected to reach the limit */
+        if (info.phase == SL_PHASE_JOINING) /* a join is expected to hit the bandwidth limit */
             r->drops.grace_until_ns = now_ns + 2 * SL_REPORTER_COUNTERS_NS;
         r->drops.has_no_peers = r->has_no_peers;
         sl_drop_watch_poll(&r->drops, &r->alarms, stats.counters.drops, now_ns);
@@ -273,7 +274,10 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
     r->log_lost = lost;
 }
 
-/* Membership works without a correct clock, but readers of the log need one. */
+/*
+ * Raise an alarm if the wall clock is implausible. Membership still works, but timestamps are
+ * wrong.
+ */
 static void check_clock(struct sl_reporter *r, uint64_t time_ns)
 {
     uint64_t now_s = time_ns / SL_SECOND_NS;

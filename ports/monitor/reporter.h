@@ -24,12 +24,12 @@ struct sl_reporter {
     const char *cluster;
     struct sl_alarms alarms;
     uint64_t started_ns;
-    struct sl_event_cursor cursor; /* after the last event that was reported */
+    struct sl_event_cursor cursor; /* position after the last reported event */
     uint64_t counters_due_ns;
-    uint64_t log_lost; /* lost lines, as of the last check */
+    uint64_t log_lost; /* dropped log lines as of the last counter poll */
     struct sl_drop_watch drops;
     uint32_t throttled_polls; /* consecutive polls in which key updates were throttled */
-    uint16_t key_id;          /* of the key that encrypts, or 0 */
+    uint16_t key_id;          /* ID of the active encryption key, or 0 */
     bool all_peers_dead;      /* all other members are dead in this node's view */
     bool has_no_peers;        /* the view has no other live member */
     struct sl_log_rate events[SL_EVENT_COUNT];
@@ -46,7 +46,7 @@ void sl_reporter_open(struct sl_reporter *reporter, const struct sl_node_access 
 /* Report everything since the last poll. `time_ns` is CLOCK_REALTIME. */
 void sl_reporter_poll(struct sl_reporter *reporter, uint64_t now_ns, uint64_t time_ns);
 
-/** Report only the new events. This is the part of sl_reporter_poll() that must keep up. */
+/** Report new events without polling the counters. Call this often to avoid losing events. */
 void sl_reporter_poll_events(struct sl_reporter *reporter, uint64_t now_ns);
 
 /* Poll once more and flush all deferred messages before exit. */

@@ -14,7 +14,7 @@
 /* Classification of a seed's addresses. */
 struct seed_addrs {
     uint32_t mine, loopback;
-    uint32_t wasted; /* this node's own or loopback addresses, of a family that this node has */
+    uint32_t wasted; /* addresses of a supported family that are this node's own or loopback */
     struct sl_endpoint usable, at_loopback, unroutable; /* one example of each class */
 };
 
@@ -120,8 +120,8 @@ struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,
     "calls sl_node_join() and passes all received packets to sl_node_receive() or sl_dpdk_rx()"
 
 /*
- * Members ignore frames sealed with an unknown key, so a wrong key is indistinguishable from
- * silence.
+ * Raise the alarm for a silent seed. The advice mentions the key, because members silently ignore
+ * frames encrypted with an unknown one.
  */
 static void raise_unresponsive_seed(const struct sl_seed_watch *w, struct sl_alarms *t,
                                     const struct sl_seed_state *s, const struct sl_endpoint *at)
@@ -147,8 +147,11 @@ static void raise_looped_seed(struct sl_alarms *t, const struct sl_seed_state *s
                     s->text);
 }
 
-/* A name that does not resolve is always an alarm, other reasons only while this node waits for a
- * seed. All nodes have the same seeds, so the node's own address may be among them. */
+/*
+ * Raise or clear one seed's alarm. A DNS failure is always reported, and other problems only if the
+ * join is overdue (`waits`). With `may_be_self`, a seed that is this node is acceptable, since
+ * nodes often share one seed list.
+ */
 static void check_seed(const struct sl_seed_watch *w, struct sl_alarms *t,
                        const struct sl_seed_state *s, bool waits, bool may_be_self)
 {
@@ -188,7 +191,7 @@ static void clear_removed_seeds(struct sl_alarms *t, const struct sl_seed_state 
     }
 }
 
-/* Another alarm delays the join, so the seeds are not the cause. */
+/* Return true if another active alarm explains why the node cannot join. */
 static bool is_join_blocked(const struct sl_alarms *t)
 {
     return sl_alarms_has_no_link(t) || sl_alarms_is_active(t, SL_ALARM_NAME_CONFLICT) ||

@@ -15,10 +15,11 @@ __BEGIN_DECLS
 /* Time allowed for a slow seed to respond before an alarm is raised. */
 #define SL_SEED_WATCH_TIMEOUT_NS 3000000000ull
 
-/** What decides whether this node can use a seed's address. */
+/** Local addresses and routes, which determine whether this node can use a seed's address. */
 struct sl_seed_network {
     const struct sl_config *config;
-    bool (*has_route)(const void *context, const struct sl_endpoint *to); /**< NULL: always. */
+    /** Route lookup, or NULL if every address is routable. */
+    bool (*has_route)(const void *context, const struct sl_endpoint *to);
     const void *context;
 };
 
@@ -33,7 +34,7 @@ struct sl_seed_watch {
     bool has_no_known_peers;
     bool has_reply;        /* a seed has responded */
     bool has_key_mismatch; /* the engine's key_mismatch gauge */
-    bool gets_own_frames;  /* the node has received its own frames; the seed is unknown */
+    bool gets_own_frames;  /* some seed address loops this node's frames back to it */
     uint16_t key_id;       /* active encryption key, or 0 */
 };
 
@@ -46,9 +47,9 @@ void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_alarms *alarms, e
 struct sl_seed_verdict {
     enum sl_node_seed_state state;
     uint32_t addresses;        /* number of addresses that this node can try */
-    struct sl_endpoint target; /* one of them */
+    struct sl_endpoint target; /* one usable address, or unset if there is none */
     char problem[96];          /* description of the problem, or empty */
-    const char *advice;        /* what to do about it */
+    const char *advice;        /* suggested fix for the problem, or empty */
     bool is_self;              /* the seed is skipped because it is this node */
 };
 

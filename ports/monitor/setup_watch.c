@@ -23,7 +23,7 @@ bool sl_setup_watch_compare(struct sl_setup_watch *w, const struct sl_setup_info
         differs = true;
         if (w->names[key][0] == '\0')
             memcpy(w->names[key], member->name, member->name_bytes);
-        if (key == SL_SETUP_PROFILE) /* other mismatches would be a consequence */
+        if (key == SL_SETUP_PROFILE) /* a different profile explains any other mismatch */
             break;
     }
     return differs;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Scans the view for members that do not sign their claims. */
+/* Scans the member table for members that do not sign their ALIVE records. */
 #include "ports/monitor/signing_mgr.h"
 
 #include <stdio.h>
@@ -8,7 +8,7 @@
 #include "lib/store/view/view.h"
 #include "ports/os/log.h"
 
-/* Members read in one RCU critical section; between two sections, memory can be freed. */
+/* Members read per RCU critical section, so that a long scan does not delay reclamation. */
 #define SCAN_BATCH 512
 
 static void count_member(struct sl_signing_survey *s, const struct sl_view_item *member)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Tracks a cluster's migration to signed claims (security.signing = permissive). Runs on the
- * control thread.
+ * Tracks a cluster's migration to signed membership records (security.signing = permissive). Runs
+ * on the control thread.
  */
 #include "ports/monitor/engine_reader.h"
 #include "ports/monitor/signing_watch.h"

@@ -13,7 +13,10 @@
 #define SETTLE_NS            15000000000ull
 #define SETTLE_NS_PER_MEMBER 250000000ull
 
-/* A node without peers may not have joined yet, so it never counts as settled. */
+/*
+ * Return true once all live members have been signing for the settling time. A node without peers
+ * may not have joined yet, so it never counts as settled.
+ */
 static bool is_settled(struct sl_signing_watch *w, uint64_t now_ns,
                        const struct sl_signing_survey *s)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The signing-incomplete alarm, which shows the next step of a migration to signed claims
- * (security.signing = permissive). Runs on the control thread.
+ * The signing-incomplete alarm, which shows the next step of a migration to signed membership
+ * records (security.signing = permissive). Runs on the control thread.
  */
 #include "ports/monitor/alarms.h"
 
@@ -11,8 +11,8 @@ __BEGIN_DECLS
 /* Signing status of the live members. */
 struct sl_signing_survey {
     uint32_t member_count;
-    uint32_t unsigned_count;                   /* members whose claim is not signed */
-    char unsigned_name[SL_NAME_BYTES_MAX + 1]; /* name of one such member */
+    uint32_t unsigned_count;                   /* members that advertise no signing key */
+    char unsigned_name[SL_NAME_BYTES_MAX + 1]; /* name of the first unsigned member */
 };
 
 struct sl_signing_watch {

@@ -5,7 +5,7 @@
 #include "lib/base/common_bits.h"
 #include "ports/os/plain_text.h"
 
-#define SAMPLE 8 /* members that are compared */
+#define SAMPLE 8 /* number of members whose addresses are compared with this node's */
 
 /* Leading bits that two addresses have in common; 0 if they are of different families. */
 static uint32_t common_prefix_bits(const struct sl_endpoint *a, const struct sl_endpoint *b)
@@ -16,8 +16,8 @@ static uint32_t common_prefix_bits(const struct sl_endpoint *a, const struct sl_
 }
 
 /*
- * Return true if m's plane b address is closer to the other's plane a address than to its plane b
- * address.
+ * Return true if the plane b address of `m` shares a longer prefix with the plane a address of
+ * `other` than with its plane b address.
  */
 static bool plane_b_matches_plane_a(const struct sl_member_info *m,
                                     const struct sl_member_info *other)
@@ -38,7 +38,7 @@ void sl_swap_watch_poll(struct sl_alarms *alarms, const struct sl_node_access *n
 {
     struct sl_member_info all[SAMPLE];
     const struct sl_member_info *swapped = NULL;
-    int lead = 0; /* swapped members minus the others */
+    int lead = 0; /* count of swapped members minus count of unswapped members */
     if (!sl_endpoint_is_set(&self->second))
         return;
     const int count = node->members(node->context, 0, all, SAMPLE);

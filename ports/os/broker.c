@@ -70,8 +70,8 @@ static void send_result(int node, int result)
 }
 
 /*
- * Termination signals stay blocked in the broker. CAP_CHOWN is for setting the control socket's
- * group.
+ * Run jobs until the daemon closes its socket, `node`. Termination signals stay blocked. CAP_CHOWN
+ * is kept for setting the control socket's group.
  */
 static _Noreturn void broker_main(int node)
 {

@@ -20,7 +20,7 @@ struct sl_disk_thread {
     struct sl_wake *wake; /* signaled after each job; may be NULL */
     pthread_t thread;
     sem_t doorbell;
-    uint64_t began_ns; /* 0 if no job is running and no result is pending */
+    uint64_t began_ns; /* submission time; 0 if no job is running and no result is pending */
     bool is_busy;      /* set by the submitter; cleared by the thread after it writes `result` */
     int result;
 };
@@ -32,8 +32,9 @@ int sl_disk_thread_open(struct sl_disk_thread *thread);
 void sl_disk_thread_submit(struct sl_disk_thread *thread);
 
 /*
- * Collect the result of a finished job and return true. A job that exceeds SL_DISK_TIMEOUT_NS
- * keeps running, and yields -ETIMEDOUT on every call until it finishes.
+ * Store a finished job's result in *result and return true. Return false if no result is available.
+ * A job that exceeds SL_DISK_TIMEOUT_NS keeps running; until it finishes, each call returns true
+ * with -ETIMEDOUT.
  */
 bool sl_disk_thread_poll_result(struct sl_disk_thread *thread, int *result);
 

@@ -120,7 +120,7 @@ int sl_key_file_load(const char *path, const struct sl_key_user *user, struct sl
     return load_and_close(path, fd < 0 ? -errno : fd, user, &file, ring, errbuf);
 }
 
-/* ---- following ---- */
+/* ---- Polling for changes ---- */
 
 int sl_key_follower_read(const struct sl_key_follower *f, struct sl_key_ring *ring,
                          char errbuf[SL_KEY_FILE_ERRBUF_SIZE])
@@ -141,7 +141,7 @@ int sl_key_follower_poll(struct sl_key_follower *f, uint64_t now_ns, struct sl_k
 {
     struct stat file;
     const int error = load_and_close(f->path, f->open(f->context), &f->user, &file, ring, errbuf);
-    /* The keys are compared, too, because some file systems have coarse times. */
+    /* Also compare key fingerprints, because some file systems have coarse timestamps. */
     const struct sl_key_info keys = sl_key_ring_fingerprints(ring);
     if (error != f->error || !is_unchanged(&file, &f->file) ||
         memcmp(&keys, &f->keys, sizeof(keys)) != 0)
@@ -211,7 +211,7 @@ int sl_key_file_replace(const char *path, const struct sl_key_ring *ring)
     struct stat old;
     if (lstat(path, &old) != 0)
         return -errno;
-    /* The daemon's user could use a symbolic link to redirect a write by root. */
+    /* Reject a symbolic link, which the daemon's user could use to redirect a write by root. */
     if (S_ISLNK(old.st_mode))
         return -ELOOP;
     if (snprintf(temp_path, sizeof(temp_path), "%s.XXXXXX", path) >= (int)sizeof(temp_path))

@@ -17,7 +17,7 @@ __BEGIN_DECLS
 #define SL_KEY_FILE_BYTES       4096                     /* maximum file size */
 
 #define SL_KEY_FILE_POLL_MS   250          /* interval for sl_key_follower_poll() */
-#define SL_KEY_FILE_SETTLE_NS 500000000ull /* how long a file must be unchanged */
+#define SL_KEY_FILE_SETTLE_NS 500000000ull /* time a file must be unchanged before it is used */
 
 #define SL_KEY_USER_GROUPS_MAX 64
 

@@ -49,7 +49,10 @@ ssize_t sl_local_peer_receive(int fd, void *out, size_t bytes)
     const int yes = 1;
     struct iovec part = {out, bytes};
     struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
-    /* Otherwise the kernel skips an urgent byte, and drops its descriptor. */
+    /*
+     * Receive out-of-band data inline. Otherwise, the kernel discards it and releases any attached
+     * descriptor on this thread.
+     */
     (void)setsockopt(fd, SOL_SOCKET, SO_OOBINLINE, &yes, sizeof(yes));
     ssize_t got = recvmsg(fd, &message, MSG_PEEK | MSG_DONTWAIT);
     if (got > 0 && (message.msg_flags & MSG_CTRUNC) != 0)
@@ -64,8 +67,10 @@ static void ignore_signal(int number)
     (void)number;
 }
 
-/* Only a signal with a handler interrupts a wait. SIGURG is ignored by default, so an empty handler
- * does not disturb a host program, and a handler that the program has installed stays. */
+/*
+ * Install an empty SIGURG handler unless the application has its own, because only a handled signal
+ * interrupts a wait. SIGURG is ignored by default, so this does not disturb the application.
+ */
 bool sl_local_peer_start_interrupts(timer_t *timer)
 {
     const struct sigaction empty = {.sa_handler = ignore_signal, .sa_flags = SA_RESTART};
@@ -86,8 +91,10 @@ bool sl_local_peer_start_interrupts(timer_t *timer)
     return true;
 }
 
-/* A pending signal ends the kernel's wait for every lingering descriptor in the connection, so
- * the peer cannot choose how long this thread counts against the limit. */
+/*
+ * Thread that closes a connection with queued descriptors. Periodic signals interrupt their
+ * SO_LINGER waits, so that the peer cannot keep this thread blocked.
+ */
 static void *close_and_wait(void *fd)
 {
     timer_t timer;
@@ -104,7 +111,7 @@ void sl_local_peer_close(int fd)
     char unread[16384];
     ssize_t got;
     pthread_t thread;
-    shutdown(fd, SHUT_RDWR); /* nothing more arrives */
+    shutdown(fd, SHUT_RDWR); /* stop the peer from sending more while the socket is drained */
     do
         got = sl_local_peer_receive(fd, unread, sizeof(unread));
     while (got > 0 || got == -ECONNRESET); /* ECONNRESET is reported once; data may follow */
@@ -112,7 +119,10 @@ void sl_local_peer_close(int fd)
         close(fd);
         return;
     }
-    /* If thread creation fails, the socket stays open and keeps counting against the limit. */
+    /*
+     * Close on a new thread. If that cannot start, the socket stays open and keeps counting against
+     * `waiting_max`.
+     */
     __atomic_fetch_add(&waiting, 1, __ATOMIC_RELAXED);
     if (pthread_create(&thread, NULL, close_and_wait, (void *)(intptr_t)fd) == 0)
         pthread_detach(thread);

@@ -14,7 +14,7 @@ __BEGIN_DECLS
 /* Return the peer's credentials (SO_PEERCRED), or PID 0 with UID and GID -1 on failure. */
 struct ucred sl_local_peer_credentials(int fd);
 
-/* Like listen(). From Linux 6.16 on, the kernel then refuses the peers' descriptors. */
+/* Like listen(), but also disable descriptor passing (SO_PASSRIGHTS) on Linux 6.16 and later. */
 int sl_local_peer_listen(int fd, int backlog);
 
 /*
@@ -33,10 +33,11 @@ ssize_t sl_local_peer_receive(int fd, void *out, size_t bytes);
 void sl_local_peer_close(int fd);
 
 /**
- * Send SIGURG to the calling thread every millisecond, so that no dropped descriptor can linger.
+ * Send SIGURG to the calling thread every millisecond, to interrupt any SO_LINGER wait caused by a
+ * descriptor that a peer passed.
  *
  * @return
- *   True if the timer runs. Stop it with timer_delete().
+ *   True if the timer was started. Stop it with timer_delete().
  */
 bool sl_local_peer_start_interrupts(timer_t *timer);
 

@@ -12,8 +12,10 @@
 
 #define RETRY_MS 20
 
-/* Refuses another user's file, because that user could hold the lock. Refuses a hard link,
- * because the holder writes into the file. */
+/*
+ * Open or create the lock file. Reject it if another non-root user owns or can open it, because
+ * that user could hold the lock. Also reject a hard link, because the holder writes to the file.
+ */
 static int open_private_file(const char *path)
 {
     struct stat file;
@@ -30,7 +32,10 @@ static int open_private_file(const char *path)
     return -error;
 }
 
-/* The previous holder may have removed the file after this process opened it. */
+/*
+ * Return true if `path` still refers to `fd`. The previous holder may have removed the file after
+ * this process opened it.
+ */
 static bool is_still_linked(const char *path, int fd)
 {
     struct stat ours, there;
@@ -38,7 +43,10 @@ static bool is_still_linked(const char *path, int fd)
            ours.st_dev == there.st_dev;
 }
 
-/* The file names its holder, because the kernel does not identify processes of other containers. */
+/*
+ * Record this process's name in the lock file, because the kernel does not identify a lock holder
+ * in another container.
+ */
 static void write_holder(int fd)
 {
     const struct sl_process_name self = sl_process_name(getpid());

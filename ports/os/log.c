@@ -205,7 +205,7 @@ size_t sl_log_format(char *out, size_t out_bytes, enum sl_log_level level,
         used = (size_t)snprintf(out, out_bytes, "<%d>", syslog_severity(level));
     }
     used += (size_t)snprintf(out + used, out_bytes - used, "starlingd: ");
-    /* Names come from other nodes, so they may hold anything. */
+    /* Sanitize the text, which may contain untrusted names from other nodes. */
     used += sl_utf8_sanitize(out + used, out_bytes - used - 1, text);
     out[used++] = '\n';
     out[used] = '\0';

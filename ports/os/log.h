@@ -84,13 +84,13 @@ void sl_log_event_line(enum sl_log_level level, const struct sl_log_event *event
 
 /* ---- Stateless formatting ---- */
 
-/* Every line fits, with its newline. A pipe writes 4,096 bytes atomically (PIPE_BUF). */
+/* Fits the longest line with its newline. Equals PIPE_BUF, so writes to a pipe are atomic. */
 #define SL_LOG_BUFFER_SIZE 4096
 
 struct sl_log_entry {
     enum sl_log_form form;
     enum sl_log_level level;
-    bool is_for_journal; /* the journal needs a priority before the line, and no time */
+    bool is_for_journal; /* add a priority prefix; the text format also omits time and level */
     struct timespec when;
     const struct sl_log_event *event;
     const char *host; /* must not contain spaces */
@@ -98,7 +98,7 @@ struct sl_log_entry {
     const char *text;
 };
 
-/* Returns the line's length. */
+/* Format an entry as one newline-terminated line, and return its length. */
 size_t sl_log_entry_format(char out[SL_LOG_BUFFER_SIZE], const struct sl_log_entry *entry);
 
 __END_DECLS

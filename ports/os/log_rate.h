@@ -19,11 +19,11 @@ __BEGIN_DECLS
 
 struct sl_log_rate {
     uint64_t next_ns; /* earliest time of the next message */
-    uint64_t held;    /* messages deferred until then */
+    uint64_t held;    /* number of messages deferred since the last one written */
     enum sl_log_level level;
     struct sl_log_event event;
     char text[SL_LOG_RATE_TEXT_BYTES];   /* the latest deferred message */
-    char names[SL_LOG_RATE_NAMES_BYTES]; /* comma-separated subjects of the earlier ones */
+    char names[SL_LOG_RATE_NAMES_BYTES]; /* comma-separated subjects of suppressed messages */
 };
 
 /* Log a message, or defer it if the limit is reached. `now_ns` must be monotonic. */

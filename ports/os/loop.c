@@ -16,7 +16,10 @@ uint64_t sl_loop_now_ns(void)
     return sl_time_ns(CLOCK_MONOTONIC);
 }
 
-/* The write fails only if 2^64 - 2 calls are pending, and the descriptor is readable then, too. */
+/*
+ * Wake the loop. The write fails only if the eventfd counter is full, in which case a wakeup is
+ * already pending.
+ */
 static void signal_eventfd(void *context)
 {
     const struct sl_loop *loop = context;

@@ -23,7 +23,7 @@ __BEGIN_DECLS
 struct sl_source {
     int fd;             /* -1 if the source has no descriptor */
     short events;       /* poll() events; errors and hangups are always reported */
-    bool run_on_wakeup; /* runs after sl_loop.wake was called */
+    bool run_on_wakeup; /* also run when another thread signals sl_loop.wake */
     uint64_t due_ns;    /* deadline in sl_loop_now_ns() time, or UINT64_MAX */
     /* `ready` holds the poll() result, and is 0 for a deadline or wakeup. */
     void (*run)(struct sl_source *source, short ready);
@@ -33,12 +33,12 @@ struct sl_source {
 };
 
 struct sl_loop {
-    struct sl_wake wake; /* for other threads: see lib/api/wake.h */
+    struct sl_wake wake; /* lets other threads wake the loop (lib/api/wake.h) */
     int wakeup_fd;
     uint64_t wakeup_ns; /* time of the last wakeup */
     uint64_t rearm_ns;  /* end of the coalescing interval; UINT64_MAX while `wake` is armed */
     uint32_t count;
-    /* NULL entries were removed in this iteration */
+    /* A removed source leaves a NULL entry until the next iteration. */
     struct sl_source *sources[SL_LOOP_SOURCES_MAX];
 };
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #define DUMPS_MAX          16   /* maximum attempts at a dump that keeps being interrupted */
-#define NOTIFICATION_BURST 1024 /* datagrams; more than a socket holds by default */
+#define NOTIFICATION_BURST 1024 /* datagrams read per call; exceeds the default socket buffer */
 
 /* The kernel puts at most 32 KiB of a dump into one datagram. */
 union datagram {

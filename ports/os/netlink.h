@@ -26,8 +26,10 @@ typedef void (*sl_netlink_each_fn)(void *context, const struct nlmsghdr *message
  */
 int sl_netlink_open(uint32_t groups);
 
-/* Begins a request with the fixed part of its type, such as a struct ifaddrmsg. Returns the
- * message, for mnl_attr_put(). */
+/*
+ * Initialize a request with its family-specific header, such as a struct ifaddrmsg. Return the
+ * message, to which the caller can add attributes with mnl_attr_put().
+ */
 struct nlmsghdr *sl_netlink_init_request(struct sl_netlink_request *request, uint16_t type,
                                          uint16_t flags, const void *fixed, size_t fixed_bytes);
 

@@ -78,7 +78,7 @@ struct sl_address_list sl_own_address_list(bool is_v6)
     return l.list;
 }
 
-/* Other hosts cannot reach this one at a loopback or link-local address. */
+/* Return false for an unspecified, loopback, or link-local address. */
 static bool is_routable(const struct sl_own_address *a, bool is_v6)
 {
     static const uint8_t loopback[16] = {[15] = 1}, none[16];
@@ -119,7 +119,7 @@ static socklen_t fill_sockaddr(union any_address *out, bool is_v6, const uint8_t
     return is_v6 ? sizeof(out->v6) : sizeof(out->v4);
 }
 
-/* The kernel refuses to bind an IPv6 address during duplicate address detection. */
+/* Test whether a socket can bind to `ip`, which fails during IPv6 duplicate address detection. */
 static bool can_bind(const char *interface, bool is_v6, const uint8_t *ip)
 {
     union any_address own;
@@ -131,12 +131,15 @@ static bool can_bind(const char *interface, bool is_v6, const uint8_t *ip)
     return can;
 }
 
-/* The kernel chooses the source when a datagram socket is connected, and sends nothing. */
+/*
+ * Return the source address that the kernel would use to reach `ip`. Connecting a UDP socket
+ * performs the route lookup without sending anything.
+ */
 static struct sl_own_address query_route_source(const char *interface, bool is_v6,
                                                 const uint8_t *ip)
 {
     struct sl_own_address found = {.set = false};
-    const int stable = IPV6_PREFER_SRC_PUBLIC; /* temporary ones expire within days (RFC 8981) */
+    const int stable = IPV6_PREFER_SRC_PUBLIC; /* avoid temporary addresses (RFC 8981) */
     const int yes = 1;
     union any_address to, own;
     socklen_t to_bytes = fill_sockaddr(&to, is_v6, ip, 9), bytes = sizeof(own);
@@ -204,9 +207,10 @@ static struct sl_own_address prefer_stable_address(const struct sl_own_address f
 }
 
 /*
- * If `ip` is local, the kernel selects it as the source even if it is floating. Flip low bits to
- * find a nearby remote address, and use the source for that. IPv6 addresses with a prefix shorter
- * than /128 are handled by prefer_stable_address() instead.
+ * Select the source address for reaching `ip`. If `ip` is local, the kernel would select it even if
+ * it is a floating VIP, so flip low bits to find a nearby remote address and use the source for
+ * that. IPv6 addresses with a prefix shorter than /128 are handled by prefer_stable_address()
+ * instead.
  */
 static struct sl_own_address select_source_address(const char *interface, bool is_v6,
                                                    const uint8_t *ip)
@@ -224,7 +228,10 @@ static struct sl_own_address select_source_address(const char *interface, bool i
     return is_v6 && found.set ? prefer_stable_address(found) : found;
 }
 
-/* Finds the first address of an interface that has all of `flags`, after `skipped` others. */
+/*
+ * Return the routable address at index `skipped`, counting only interfaces that have all of
+ * `flags`.
+ */
 static struct sl_own_address find_nth_address(const char *interface, bool is_v6, unsigned flags,
                                               uint32_t skipped)
 {

@@ -17,7 +17,7 @@ __BEGIN_DECLS
 struct sl_own_address {
     uint8_t ip[16]; /* IPv4 in the first 4 bytes, network order */
     bool set;
-    bool is_guess; /* not found by a route: it may reach only local containers */
+    bool is_guess; /* chosen without a route lookup, so other hosts may not reach it */
 };
 
 /*
@@ -38,17 +38,23 @@ struct sl_own_address sl_own_address_by_index(const char *interface, bool is_v6,
 /* Return true if the kernel has deprecated an IPv6 address, such as after renumbering. */
 bool sl_own_address_is_deprecated(const uint8_t ip[16]);
 
-/* Returns the first address of that family on the interface that has the address `other`. */
+/*
+ * Return a routable address of the family `is_v6` on the interface that has `other`, which must be
+ * of the opposite family. `set` is false if there is none.
+ */
 struct sl_own_address sl_own_address_on_same_interface(const struct sl_own_address *other,
                                                        bool is_v6);
 
 enum sl_own_state {
-    SL_OWN_MISSING,    /* no interface has it, or it may not be used (yet) */
+    SL_OWN_MISSING,    /* not assigned, or cannot be bound, such as during IPv6 DAD */
     SL_OWN_NO_CARRIER, /* its interface is down or has no carrier */
     SL_OWN_USABLE,
 };
 
-/* Return the state of a local address. A nonempty `interface` limits the search. */
+/*
+ * Return the state of a local address on any interface. It counts as missing unless a socket,
+ * restricted to `interface` if that is nonempty, can bind to it.
+ */
 enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const uint8_t *ip);
 
 /*
@@ -60,7 +66,7 @@ bool sl_own_address_interface(const char *wanted, bool is_v6, const uint8_t *ip,
 struct sl_listed_address {
     struct sl_own_address address;
     struct ifaddrmsg about;
-    struct ifreq interface; /* its flags, and its name or the address's label */
+    struct ifreq interface; /* interface flags, and the interface name or address label */
 };
 
 struct sl_address_list {
@@ -68,7 +74,10 @@ struct sl_address_list {
     uint32_t count;
 };
 
-/* Lists the addresses of one family. getifaddrs() is slower, and overlooks an interrupted dump. */
+/*
+ * List the host's addresses of one family. Unlike getifaddrs(), which is also slower, this retries
+ * an interrupted netlink dump.
+ */
 struct sl_address_list sl_own_address_list(bool is_v6);
 
 __END_DECLS

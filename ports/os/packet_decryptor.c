@@ -27,7 +27,7 @@ struct datagram {
     const uint8_t *addresses; /* source address followed by destination address */
     uint32_t address_bytes;
     uint8_t *udp;
-    uint32_t bytes; /* with the UDP header */
+    uint32_t bytes; /* length including the UDP header */
 };
 
 /* Returns false if the packet has no complete UDP datagram. */
@@ -55,7 +55,7 @@ static bool find_datagram(uint8_t *packet, uint32_t bytes, struct datagram *out)
     return out->bytes >= sizeof(struct udphdr) && out->udp + out->bytes <= end;
 }
 
-/* RFC 768 and, for IPv6, RFC 8200, 8.1. */
+/* Recompute the UDP checksum (RFC 768; for IPv6, RFC 8200, 8.1). */
 static void set_checksum(const struct datagram *d)
 {
     uint8_t *checksum = d->udp + offsetof(struct udphdr, check), rest[4] = {0, IPPROTO_UDP};

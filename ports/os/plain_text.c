@@ -122,7 +122,7 @@ struct sl_endpoint_text sl_endpoint_text(const struct sl_endpoint *e)
 
 #define SEPARATORS ", \t"
 
-/* `key` ends with its '='. */
+/* Return true if `tags` already has the key. `key` and `key_bytes` include the trailing '='. */
 static bool has_key(const char *tags, const char *key, size_t key_bytes)
 {
     for (const char *line = tags; *line != '\0';

@@ -43,8 +43,10 @@ struct sl_endpoint_text sl_endpoint_text(const struct sl_endpoint *endpoint);
 
 /* ---- tags, in the configuration and on the command line ---- */
 
-/* Adds the key=value words of `text`, separated by commas or blanks, to `tags` as lines
- * (lib/api/tags.h). Returns 0, or -EINVAL with a sentence in `errbuf` and `tags` unchanged. */
+/*
+ * Append the key=value pairs in `text`, separated by commas, spaces, or tabs, to `tags`, one per
+ * line (lib/api/tags.h). Return 0, or -EINVAL with a message in `errbuf` and `tags` unchanged.
+ */
 int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf,
                 size_t errbuf_size);
 

@@ -41,7 +41,10 @@ struct sl_process_name sl_process_name(pid_t pid)
 
 /* ---- Signals and standard descriptors ---- */
 
-/* A forked child inherits the handler, and its interrupted work must not look like a success. */
+/*
+ * Exit with status 0 as PID 1. A forked child inherits this handler and exits with 128 + signal, so
+ * that its interrupted work does not look successful.
+ */
 static void exit_on_signal(int number)
 {
     _exit(getpid() == 1 ? 0 : 128 + number);
@@ -57,11 +60,16 @@ void sl_process_exit_on_signals(void)
 
 void sl_process_ensure_stdio(void)
 {
-    /* A closed standard error stays silent. Reading standard input or writing to standard output
-     * still fails, like on a closed descriptor. */
+    /*
+     * Open stdin and stdout in the wrong direction, so that using them still fails as if they were
+     * closed. Writes to stderr are discarded.
+     */
     static const int modes[] = {O_WRONLY, O_RDONLY, O_WRONLY};
     for (int fd = 0; fd < 3; fd++) {
-        /* The kernel gives the lowest free number, which is `fd`. A jail may have no /dev. */
+        /*
+         * open() returns the lowest free number, which is `fd`. Fall back to "/" if there is no
+         * /dev.
+         */
         if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", modes[fd]) < 0)
             open("/", O_RDONLY | O_DIRECTORY);
     }

@@ -11,7 +11,10 @@ struct sl_process_name {
     char text[48];
 };
 
-/* Pid 0 yields "another process": the kernel gives no id for a process in another container. */
+/*
+ * Describe a process. PID 0, which the kernel reports for a process in another PID namespace,
+ * yields "another process".
+ */
 struct sl_process_name sl_process_name(pid_t pid);
 
 /*
@@ -20,8 +23,10 @@ struct sl_process_name sl_process_name(pid_t pid);
  */
 void sl_process_ensure_stdio(void);
 
-/* Makes SIGTERM and SIGINT end process 1 of a container, for which the kernel ignores signals that
- * have no handler. Does nothing in another process. */
+/*
+ * If running as PID 1, install handlers that exit on SIGTERM and SIGINT. The kernel ignores
+ * unhandled signals for a container's init process.
+ */
 void sl_process_exit_on_signals(void);
 
 /* ---- Privileges ---- */
@@ -42,15 +47,17 @@ int sl_privilege_drop_except(uint64_t keep);
 int sl_privilege_reserve(uint64_t keep, uint64_t reserve);
 
 /*
- * Open a regular file, creating it with mode 0644 if requested. Fail with -ELOOP if `suspect` owns
- * a symbolic link in the path or the directory that contains it. Root and the current user are
- * always trusted. Return a descriptor or -errno.
+ * Open a regular file, creating it with mode 0644 if requested. Fail with -ELOOP if the user
+ * `suspect` owns a symbolic link in the path or the directory that contains the link. SL_ANY_USER
+ * matches every user, but root and the current user are always trusted. Return a descriptor or
+ * -errno.
  */
 int sl_privilege_open(const char *path, int flags, uid_t suspect);
 
 /*
- * Close all descriptors except the standard ones and these two, which may be -1. Child processes
- * call this so that they do not keep the daemon's descriptors open after it exits.
+ * Close all descriptors except the standard ones and these two. One may be -1 if the other is above
+ * 2. Child processes call this so that they do not keep the daemon's descriptors open after it
+ * exits.
  */
 void sl_process_close_other_fds(int one, int other);
 

@@ -16,7 +16,7 @@ int sl_saved_file_open(const char *path)
     const mode_t mask = umask(077); /* any user who can read the file could lock it */
     int fd = sl_privilege_open(path, O_RDWR | O_CREAT, SL_ANY_USER);
     umask(mask);
-    if (fd == -EROFS) /* its contents are still valid */
+    if (fd == -EROFS) /* a read-only file can still supply the saved state */
         fd = sl_privilege_open(path, O_RDONLY, SL_ANY_USER);
     if (fd < 0)
         return fd;
@@ -41,8 +41,10 @@ static int write_at(int fd, const char *text, size_t bytes, off_t at)
     return fsync(fd) == 0 ? 0 : -errno;
 }
 
-/* Writes the text twice: first after the old text, on a new line, then over it. The second write
- * needs no more disk space. */
+/*
+ * Append the new text after the old, then write it again at offset 0 and truncate. One complete
+ * copy exists at all times, and the second write needs no additional disk space.
+ */
 int sl_saved_file_write(int fd, const char *text, size_t bytes)
 {
     struct stat old;

@@ -3,8 +3,9 @@
 #include <signal.h>
 
 /*
- * Block signals so that threads created afterward do not receive the application's. Fault signals
- * stay unblocked to keep its crash handler working. Return the previous mask.
+ * Block signals on the calling thread, so that threads it creates do not receive signals meant for
+ * the application. Fault signals stay unblocked to keep the application's crash handler working.
+ * Return the previous mask.
  */
 static inline sigset_t sl_block_signals(void)
 {

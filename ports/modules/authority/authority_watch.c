@@ -24,7 +24,10 @@ static void check_self_revoked(struct sl_alarms *t, const struct sl_node_access 
         raise_revoked(t, &info);
 }
 
-/* Do not report staleness before the first heartbeat, unless it has made the node stop serving. */
+/*
+ * Raise or clear the policy-stale alarm. Before the first store heartbeat, raise it only if the
+ * stale policy has made this node stop serving.
+ */
 static void check_freshness(struct sl_alarms *t, const struct sl_node_authority *authority_state)
 {
     static const char advice[] = "check that the store is running and reachable from the members; "
@@ -42,7 +45,10 @@ static void check_freshness(struct sl_alarms *t, const struct sl_node_authority 
         sl_alarms_clear(t, SL_ALARM_POLICY_STALE, NULL);
 }
 
-/* Only the daemon has a store, whose location it adds to the engine's status. */
+/*
+ * Read the authority status, or return false if it is unavailable. The daemon's status includes the
+ * store's location. An embedded node has no store, so read its engine directly.
+ */
 static bool read_status(const struct sl_monitor *m, struct sl_node_authority *out)
 {
     const struct sl_node_access *node = m->reporter->node;

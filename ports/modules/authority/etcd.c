@@ -32,12 +32,12 @@ struct sl_etcd {
     char servers[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES];
     uint32_t server_count, server;
     uint32_t failures; /* failed sessions since the last stable one */
-    uint64_t good_ns;  /* time of the last successful quorum read, or 0 */
+    uint64_t good_ns;  /* time of the last successful heartbeat or the first listing, or 0 */
     char token[SL_ETCD_TOKEN_BYTES];
     uint64_t cluster_ids[SL_ETCD_SERVERS]; /* last reported by each server, or 0 */
-    bool has_cluster_mismatch;             /* cluster_ids differ */
+    bool has_cluster_mismatch;             /* the servers report different etcd cluster IDs */
 
-    /* The session. */
+    /* State of the session with the current server. */
     uint64_t begun_ns;
     uint64_t retry_ns, list_ns, beat_ns; /* deadlines, or SL_ETCD_NEVER */
     uint64_t read_revision;              /* etcd's own revision at the last linearizable read */
@@ -81,7 +81,7 @@ static inline const char *current_server(const struct sl_etcd *e)
 #define HEARTBEAT_NS      SL_SECOND_NS
 #define OUTAGE_GRACE_NS   3000000000ull
 #define STABLE_SESSION_NS 5000000000ull /* a session this long resets the failure count */
-#define RETRY_NS          100000000ull  /* doubles up to RETRY_MAX_NS */
+#define RETRY_NS          100000000ull  /* initial retry backoff; doubles up to RETRY_MAX_NS */
 #define RETRY_MAX_NS      3200000000ull
 
 /* ---- Reply validation ---- */
@@ -140,7 +140,7 @@ static uint64_t process_pair(struct sl_etcd *e, const json_t *pair, struct sl_et
     if (value != NULL && strcmp(name, SL_ETCD_REVISION) == 0)
         *counter =
             (struct sl_etcd_counter){strtoull(value, NULL, 10), sl_etcd_get_u64(pair, "version")};
-    if (counter->revision > SL_REVISION_MAX) /* not written by Starling */
+    if (counter->revision > SL_REVISION_MAX) /* ignore a value that Starling cannot have written */
         counter->revision = 0;
     if (value != NULL && strncmp(name, SL_ETCD_POLICIES, strlen(SL_ETCD_POLICIES)) == 0)
         revision = sl_intake_process_record(e->in, key, value, value_bytes);
@@ -255,8 +255,8 @@ static uint64_t backoff_ns(struct sl_etcd *e)
 }
 
 /*
- * Report a store that has never responded once every server has failed. Otherwise, allow
- * OUTAGE_GRACE_NS for a failover to another server.
+ * Decide whether to raise the store-unreachable alarm. If the store has never responded, wait until
+ * every server has failed. Otherwise, allow OUTAGE_GRACE_NS for a failover to another server.
  */
 static bool should_report_outage(const struct sl_etcd *e, uint64_t now_ns)
 {
@@ -356,7 +356,10 @@ static json_t *build_range_request(const struct sl_etcd *e, const char *from)
                      sl_json_encode_base64(last, strlen(last)));
 }
 
-/* The first page is a linearizable read, which proves that the store is up to date. */
+/*
+ * Request the next page of the listing. The first page is a linearizable read of the latest data,
+ * and later pages read the same etcd revision.
+ */
 static void request_page(struct sl_etcd *e)
 {
     json_t *body = build_range_request(e, e->list_from[0] != '\0' ? e->list_from : NULL);
@@ -416,7 +419,10 @@ static bool handle_page_reply(void *context, const json_t *reply)
     return true;
 }
 
-/* The watch may have advanced past the snapshot while it was being listed. */
+/*
+ * Report the finished listing, schedule the next one, and start the watch if it is not running.
+ * Leave `processed` unchanged if the watch has already advanced past the listed snapshot.
+ */
 static void complete_listing(struct sl_etcd *e)
 {
     uint64_t now_ns = sl_loop_now_ns();
@@ -549,7 +555,7 @@ static void start_watch(struct sl_etcd *e)
     e->watch.end = handle_watch_end;
     e->watch_rx_ns = sl_loop_now_ns();
     json_object_set_new(range, "start_revision", sl_etcd_encode_u64(e->watch_next));
-    /* If this fails, the next heartbeat starts a new session. */
+    /* If the stream cannot start, check_watch() fails the session at the next heartbeat. */
     sl_etcd_stream_begin(&e->watch, e->http, current_server(e), "/v3/watch", e->token,
                          json_pack("{s:o}", "create_request", range));
 }

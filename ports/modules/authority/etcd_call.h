@@ -42,7 +42,10 @@ int sl_etcd_call_begin(struct sl_etcd_call *call, struct sl_http *http, const ch
 int sl_etcd_stream_begin(struct sl_etcd_call *call, struct sl_http *http, const char *endpoint,
                          const char *method, const char *token, json_t *body);
 
-/* Returns false if the previous text has not been sent yet. */
+/*
+ * Queue text on an open stream. Return false if the previous text has not been sent yet, or if this
+ * one does not fit in the upload buffer.
+ */
 bool sl_etcd_call_send(struct sl_etcd_call *call, const char *text);
 
 /* Cancel the call if it is in progress. Must not be called from `on_reply`. */
@@ -67,8 +70,10 @@ json_t *sl_etcd_encode_u64(uint64_t number);
 
 #define SL_ETCD_TOKEN_BYTES 512
 
-/* Begins the login with the password in the store's password file. Returns 0, or -errno if the file
- * cannot be read. */
+/*
+ * Start a login with the password in the store's password file. Return 0, or -errno if the file
+ * cannot be read or the call cannot be started.
+ */
 int sl_etcd_login_begin(struct sl_etcd_call *call, struct sl_http *http, const char *server,
                         const struct sl_authority_store *store);
 

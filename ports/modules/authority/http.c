@@ -84,9 +84,10 @@ static void load_libcurl(void)
                 libcurl.global_init(CURL_GLOBAL_ALL) == CURLE_OK;
 }
 
-/* Returns false if libcurl is not installed. Any thread. libcurl pulls in thirty other libraries,
- * and loading them takes twice as long as a `starling` command takes to run. Commands that do not
- * use etcd avoid that cost. */
+/*
+ * Load libcurl once, from any thread. It is loaded on demand because it depends on thirty other
+ * libraries, which take twice as long to load as a typical `starling` command takes to run.
+ */
 bool sl_http_load(void)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -192,7 +193,8 @@ static struct sl_source *add_socket(struct sl_http *http, curl_socket_t fd)
 }
 
 /* libcurl calls this with a socket and the events that it waits for. */
-static int watch_socket(CURL *handle, curl_socket_t fd, int what, void *context, void *assigned)
+static int update_socket_events(CURL *handle, curl_socket_t fd, int what, void *context,
+                                void *assigned)
 {
     struct sl_http *http = context;
     struct sl_source *source = assigned;
@@ -229,7 +231,7 @@ int sl_http_open(struct sl_http **out, struct sl_loop *loop,
         free(http);
         return error;
     }
-    libcurl.multi_setopt(http->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
+    libcurl.multi_setopt(http->multi, CURLMOPT_SOCKETFUNCTION, update_socket_events);
     libcurl.multi_setopt(http->multi, CURLMOPT_SOCKETDATA, http);
     libcurl.multi_setopt(http->multi, CURLMOPT_TIMERFUNCTION, set_timer);
     libcurl.multi_setopt(http->multi, CURLMOPT_TIMERDATA, http);
@@ -332,7 +334,7 @@ static void set_tls_file(CURL *handle, CURLoption option, const char *path, int 
     libcurl.easy_setopt(handle, option, fresh > 0 ? name : path);
 }
 
-static void set_identity(CURL *handle, struct sl_http *http)
+static void set_tls_files(CURL *handle, struct sl_http *http)
 {
     set_tls_file(handle, CURLOPT_CAINFO, http->identity.ca, &http->copies[0]);
     set_tls_file(handle, CURLOPT_SSLCERT, http->identity.certificate, &http->copies[1]);
@@ -364,7 +366,7 @@ static void set_transport_options(struct sl_http_request *request, const struct 
     libcurl.easy_setopt(handle, CURLOPT_PROXY, ""); /* ignore proxy environment variables */
     libcurl.easy_setopt(handle, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_2TLS);
     libcurl.easy_setopt(handle, CURLOPT_NOSIGNAL, 1l);
-    libcurl.easy_setopt(handle, CURLOPT_QUICK_EXIT, 1l); /* does not wait for the resolver */
+    libcurl.easy_setopt(handle, CURLOPT_QUICK_EXIT, 1l); /* do not wait for DNS on cleanup */
     libcurl.easy_setopt(handle, CURLOPT_TCP_KEEPALIVE, 1l);
     libcurl.easy_setopt(handle, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
     libcurl.easy_setopt(handle, CURLOPT_TIMEOUT_MS, post->timeout_ms);
@@ -386,7 +388,7 @@ int sl_http_begin(struct sl_http *http, struct sl_http_request *request,
     if (request->handle == NULL)
         return -ENOMEM;
     set_transport_options(request, post);
-    set_identity(request->handle, http);
+    set_tls_files(request->handle, http);
     int error = set_headers(request, post);
     if (error == 0)
         error = set_body(request, post);

@@ -68,16 +68,22 @@ struct sl_http_post {
 int sl_http_begin(struct sl_http *http, struct sl_http_request *request,
                   const struct sl_http_post *post);
 
-/* Returns false if the previous text has not been sent yet. */
+/*
+ * Queue more body text for a `stays_open` request. Return false if the previous text has not been
+ * sent yet, or if this one does not fit in `upload`.
+ */
 bool sl_http_send(struct sl_http_request *request, const char *text);
 
 /* Cancel the request if it is in progress. Must not be called from `data`. */
 void sl_http_cancel(struct sl_http_request *request);
 
-/** Load libcurl ahead of its first use. Return false if it is not installed. */
+/** Load libcurl ahead of its first use. Return false if it cannot be loaded or initialized. */
 bool sl_http_load(void);
 
-/** Send a GET without a proxy. Unlike the calls above, it blocks. Return NULL or an error text. */
+/**
+ * Send a blocking GET request without a proxy, and store the HTTP status in *status. Return NULL on
+ * success, or an error message.
+ */
 const char *sl_http_get_status(const char *url, long *status);
 
 __END_DECLS

@@ -168,9 +168,9 @@ void sl_intake_begin_list(struct sl_intake *in)
 }
 
 /*
- * Lost records remain in effect, because only a newer record replaces one. Data loss does not make
- * the store count as unreachable. Otherwise, anyone with write access to it could stop the cluster
- * by deleting a key.
+ * Raise or clear the alarm for lost records. They remain in effect, because only a newer record
+ * replaces one. A store that has lost data still counts as reachable; otherwise, anyone with write
+ * access could stop the cluster by deleting a key.
  */
 void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
 {

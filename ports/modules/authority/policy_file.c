@@ -56,7 +56,7 @@ int sl_policy_file_write(const char *path, const json_t *root)
     char temp_path[PATH_MAX];
     if (snprintf(temp_path, sizeof(temp_path), "%s.new", path) >= (int)sizeof(temp_path))
         return -ENAMETOOLONG;
-    unlink(temp_path); /* left by a writer that was killed */
+    unlink(temp_path); /* a killed writer may have left this file behind */
     int fd = open(temp_path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
         return -errno;

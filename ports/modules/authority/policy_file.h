@@ -23,8 +23,10 @@ __BEGIN_DECLS
 
 #define SL_POLICY_FILE_ERRBUF_SIZE 400 /* bytes for the longest error message */
 
-/* Reads the file and returns an object that has an array "facts". On failure, returns NULL, with
- * the reason in `errbuf` and -errno in *error. */
+/*
+ * Read a file store, and return its root object, which has an integer "revision" and the record
+ * array "facts". On failure, return NULL, with a message in `errbuf` and -errno in *error.
+ */
 json_t *sl_policy_file_read(const char *path, int *error, char *errbuf, size_t errbuf_size);
 
 /*
@@ -36,7 +38,7 @@ int sl_policy_file_write(const char *path, const json_t *root);
 
 #define SL_POLICY_ERRBUF_SIZE 160 /* bytes for the longest error message */
 
-/* Return NULL if out of memory. */
+/* Encode a record as a new JSON object. Return NULL on failure. */
 json_t *sl_policy_to_json(const struct sl_policy *policy);
 
 /*
@@ -45,7 +47,7 @@ json_t *sl_policy_to_json(const struct sl_policy *policy);
 int sl_policy_from_json(const json_t *json, struct sl_policy *out, char *errbuf,
                         size_t errbuf_size);
 
-/* Returns "set", "revoke" or "allow". */
+/* Return "set", "revoke", or "allow", or "unknown" for an invalid operation. */
 const char *sl_policy_operation_name(uint8_t operation);
 
 /* ---- Local policy cache ---- */

@@ -12,7 +12,7 @@
 struct sl_authority_source {
     struct sl_authority_store store;
     struct sl_intake intake;
-    struct sl_etcd *etcd; /* only this or `file` is set */
+    struct sl_etcd *etcd; /* exactly one backend is set: `etcd` or `file` */
     struct sl_watched_file *file;
 };
 
@@ -37,7 +37,10 @@ int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *l
     return 0;
 }
 
-/* A file store is local to one host, so it may legitimately lag behind other members. */
+/*
+ * Apply the expectation only to etcd. A file store is local to one host, so it may legitimately
+ * lack records that other members have.
+ */
 void sl_authority_source_expect_records(struct sl_authority_source *source, uint64_t revision,
                                         uint32_t count)
 {

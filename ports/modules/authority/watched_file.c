@@ -55,7 +55,7 @@ static bool drain_events(const struct sl_watched_file *f)
     return has_gone;
 }
 
-static bool has_changed(struct sl_watched_file *f)
+static bool detect_file_change(struct sl_watched_file *f)
 {
     struct stat now = {0};
     const int fd = sl_broker_open_readonly(f->path);
@@ -75,7 +75,7 @@ static void process_records(struct sl_watched_file *f, const json_t *root)
     size_t i;
     uint32_t count = 0;
     uint64_t greatest = (uint64_t)json_integer_value(json_object_get(root, "revision"));
-    if (greatest > SL_REVISION_MAX) /* not written by Starling */
+    if (greatest > SL_REVISION_MAX) /* ignore a value that Starling cannot have written */
         greatest = 0;
     sl_intake_begin_list(f->in);
     json_array_foreach(json_object_get(root, "facts"), i, policy)
@@ -102,7 +102,10 @@ static const char *advice_for_error(int error)
     return "check the file's permissions";
 }
 
-/* Known records remain in effect if the file cannot be parsed. */
+/*
+ * Read the store and deliver its records. If that fails, raise an alarm; known records remain in
+ * effect.
+ */
 static void read_file(struct sl_watched_file *f)
 {
     char errbuf[SL_POLICY_FILE_ERRBUF_SIZE];
@@ -124,8 +127,8 @@ static void poll_file(struct sl_source *source, short ready)
     if (ready != 0 && drain_events(f))
         f->watch = -1;
     watch_directory(f);
-    /* A read error may go away without a change of the file. */
-    if (has_changed(f) || !f->is_good)
+    /* Retry a failed read even if the file is unchanged, because the error may be transient. */
+    if (detect_file_change(f) || !f->is_good)
         read_file(f);
     if (f->is_good)
         sl_intake_heartbeat(f->in, f->revision, true);

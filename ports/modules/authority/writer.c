@@ -30,12 +30,12 @@ struct snapshot {
     bool has_policy;  /* the store has a valid record for the requested key */
     struct sl_policy policy;
     /* Totals over all records read: */
-    uint32_t good, bad; /* signed by the authority, or not */
+    uint32_t good, bad; /* number of valid and invalid records */
     uint64_t greatest;  /* highest revision of a valid record */
 };
 
 struct writer_ops {
-    /* Return 0, or -errno with a message in writer->errbuf. */
+    /* Open the store. Return 0, or -errno with a message in writer->errbuf. */
     int (*open)(struct sl_writer *writer, void **context);
     /* Read the record for `key` and, unless writer->is_right_key is set, a sample of others. */
     int (*read)(struct sl_writer *writer, void *context, const char *key, struct snapshot *held);
@@ -174,7 +174,10 @@ static int sign_with_next_revision(struct sl_writer *writer, const struct snapsh
                             (unsigned long long)policy->revision);
 }
 
-/* Returns the same values as `commit` in struct writer_ops. */
+/*
+ * Make one read-modify-write attempt. Return 0, -EAGAIN on a conflict with another writer,
+ * -ECONNABORTED if the outcome is unknown, or another -errno.
+ */
 static int try_write(struct sl_writer *writer, const struct writer_ops *ops, void *context,
                      struct sl_policy *policy)
 {

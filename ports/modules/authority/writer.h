@@ -28,7 +28,7 @@ struct sl_writer {
     /* Results. */
     bool is_first;    /* the store had no records for this cluster */
     uint8_t replaced; /* operation of the replaced record, or SL_POLICY_OPERATIONS if none */
-    uint64_t sent_ns; /* when it was written, CLOCK_REALTIME */
+    uint64_t sent_ns; /* CLOCK_REALTIME just before the record was written */
     char errbuf[SL_WRITER_ERRBUF_SIZE]; /* error message */
 };
 

@@ -48,7 +48,8 @@ bool sl_net_bfd_next_hop(const struct sl_net *net, const struct sl_bfd_path *pat
 }
 
 /*
- * The session's source may be a kernel address on the same interface, not the port's own address.
+ * Use the session's local address as the source; it may be a kernel address rather than the port's
+ * own. If the session has none, use the link-local address for a link-local peer.
  */
 static void set_source_address(struct sl_net *net, const struct sl_bfd_path *path, bool is_v4)
 {

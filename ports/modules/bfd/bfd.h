@@ -45,7 +45,10 @@ void sl_net_bfd_read(const struct rte_mbuf *m, const struct sl_net_l3 *l3,
 bool sl_net_bfd_next_hop(const struct sl_net *net, const struct sl_bfd_path *path,
                          uint8_t next_hop[16]);
 
-/* Works like sl_net_encapsulate(), with the path's addresses and TTL 255. */
+/*
+ * Prepend Ethernet, IP, and UDP headers to a BFD control packet, with the path's addresses and TTL
+ * 255.
+ */
 void sl_net_bfd_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_bfd_path *path,
                      const struct rte_ether_addr *next_hop, uint16_t source_port);
 

@@ -17,16 +17,16 @@
 #include "ports/os/socket_file.h"
 
 struct sl_bfdd {
-    struct sl_source source; /* due when the links need a check */
+    struct sl_source source; /* timer for connection maintenance and state reports */
     struct sl_loop *loop;
     const struct sl_bfd_provider *provider;
     const char *path;
     int initial_fd;         /* connection not yet assigned to a link, or -1 */
-    bool has_connect_error; /* the last attempt failed, which was logged */
+    bool has_connect_error; /* the last connection attempt failed; suppresses repeated warnings */
     bool is_quiet;          /* bfdd's silence was logged */
-    uint64_t added_ns;      /* when the newest link was opened */
+    uint64_t added_ns;      /* when the newest connection was opened */
     uint32_t count;
-    struct sl_bfdd_link *links[SL_BFDD_LINKS_MAX]; /* the oldest first */
+    struct sl_bfdd_link *links[SL_BFDD_LINKS_MAX]; /* connections to bfdd, oldest first */
     struct sl_bfd_registry wanted;
     struct sl_log_rate refusals;
     uint32_t resend_index; /* index in `wanted` at which resending continues */
@@ -35,8 +35,10 @@ struct sl_bfdd {
 
 /* ---- State reports ---- */
 
-/* Returns a link on which bfdd has sent something, so that its version is known; or NULL. bfdd
- * accepts a state on any link. */
+/*
+ * Return a connection on which bfdd has sent a message, so that its protocol version is known, or
+ * NULL. bfdd accepts a session's state on any connection.
+ */
 static struct sl_bfdd_link *find_active_link(const struct sl_bfdd *b)
 {
     for (uint32_t i = 0; i < b->count; i++) {
@@ -47,8 +49,9 @@ static struct sl_bfdd_link *find_active_link(const struct sl_bfdd *b)
 }
 
 /*
- * Without a link, discard changes; bfdd gets every state at the next handover. If the link is
- * congested, leave them queued in the provider.
+ * Report changed sessions to bfdd. Without an active connection, discard the changes, because each
+ * state is reported when bfdd requests the session again. If the output buffer is full, leave them
+ * queued in the provider.
  */
 static void send_state_changes(struct sl_bfdd *b)
 {
@@ -76,8 +79,10 @@ static void send_pending_states(struct sl_bfdd *b, uint64_t now_ns)
     }
 }
 
-/* When many sessions change at once, bfdd's buffer overflows, and it may consider a running session
- * down. So all states are resent periodically, a part at a time. */
+/*
+ * Periodically resend all session states, in batches. When many sessions change at once, bfdd's
+ * buffer overflows, and it may wrongly consider a session down.
+ */
 static void resend_states(struct sl_bfdd *b, uint64_t now_ns)
 {
     struct sl_bfdd_link *link = find_active_link(b);
@@ -108,13 +113,13 @@ static void send_due_states(struct sl_bfdd *b, uint64_t now_ns)
 _Static_assert((SL_BFDD_LINKS_MAX - 1) * SL_BFDD_LINK_FILL >= SL_BFD_REGISTRY_MAX,
                "all sessions can be handed over");
 
-/* Returns whether there is a link, but bfdd has sent nothing on it. */
-static bool is_silent(const struct sl_bfdd *b)
+/* Return true if there is exactly one connection and bfdd has sent nothing on it. */
+static bool is_bfdd_silent(const struct sl_bfdd *b)
 {
     return b->count == 1 && b->links[0]->version == 0;
 }
 
-/* Return true if the newest link carries no sessions yet. All older links do. */
+/* Return true if the newest bfdd connection has not carried any sessions yet. */
 static bool has_spare_link(const struct sl_bfdd *b)
 {
     return b->count > 0 && b->links[b->count - 1]->handed_over == 0;
@@ -136,8 +141,11 @@ static void drop_link(struct sl_bfdd *b, uint32_t index)
     free(link);
 }
 
-/* bfdd hands its sessions over again at once, on a remaining link or on a new one. After a second
- * without a link, bfdd's own BFD implementation sends Down to the neighbors. */
+/*
+ * Close a failed connection and schedule a reconnect. bfdd then requests the affected sessions
+ * again on a remaining or new connection. After one second without any connection, its built-in BFD
+ * implementation sends Down to the neighbors.
+ */
 static void handle_link_failure(struct sl_bfdd *b, struct sl_bfdd_link *link, int error)
 {
     uint64_t now_ns = sl_loop_now_ns();
@@ -173,14 +181,14 @@ static void handle_link_event(struct sl_source *source, short ready)
 }
 
 /*
- * When a container stops, the broker dies too and cannot keep the newest link open. That link,
- * which has no sessions, should then close last. The kernel closes the highest descriptor first, so
- * give newer links lower numbers.
+ * Give newer bfdd connections lower descriptor numbers. The kernel closes the highest descriptor
+ * first, so the newest connection, which has no sessions, closes last. This matters when a
+ * container stops, because the broker dies too and cannot keep that connection open.
  */
 static int renumber_link_fd(const struct sl_bfdd *b, int fd)
 {
     int moved = fcntl(fd, F_DUPFD_CLOEXEC, SL_BFDD_DESCRIPTOR - (int)b->count);
-    if (moved < 0) /* above the limit of open files */
+    if (moved < 0) /* the requested number exceeds RLIMIT_NOFILE */
         return fd;
     close(fd);
     return moved;
@@ -214,7 +222,7 @@ static int add_link(struct sl_bfdd *b)
     link->refusals = &b->refusals;
     b->links[b->count++] = link;
     b->added_ns = sl_loop_now_ns();
-    b->resend_ns = b->added_ns + SL_BFDD_ROUND_NS; /* the handover itself reports each state */
+    b->resend_ns = b->added_ns + SL_BFDD_ROUND_NS; /* new sessions get their own report */
     return 0;
 }
 
@@ -229,12 +237,14 @@ static void log_connect_result(struct sl_bfdd *b, int error)
     b->has_connect_error = error != 0;
 }
 
-/* bfdd serves no link until it has read its configuration. That time grows with the square of the
- * number of neighbors. */
+/*
+ * Log once if bfdd has sent nothing for SL_BFDD_QUIET_NS. It stays silent until it has read its
+ * configuration, which takes time quadratic in the number of neighbors.
+ */
 static void log_if_silent(struct sl_bfdd *b, uint64_t now_ns)
 {
     uint64_t quiet_ns = b->added_ns + SL_BFDD_QUIET_NS;
-    if (!is_silent(b)) {
+    if (!is_bfdd_silent(b)) {
         b->is_quiet = false;
     } else if (now_ns < quiet_ns) {
         schedule_poll(b, quiet_ns);
@@ -247,9 +257,10 @@ static void log_if_silent(struct sl_bfdd *b, uint64_t now_ns)
     }
 }
 
-/* Adds a link if bfdd needs one, and sets the source's next deadline. When a link begins, bfdd
- * hands over its sessions, but only as many as fit into 8 KB; the others wait for another link. So
- * one unused link is always kept open. */
+/*
+ * Keep one unused bfdd connection open, and schedule the next poll. On each new connection, bfdd
+ * sends only as many sessions as fit in 8 KB; the rest wait for another connection.
+ */
 static void maintain_links(struct sl_bfdd *b, uint64_t now_ns)
 {
     b->source.due_ns = UINT64_MAX;
@@ -271,7 +282,7 @@ static void maintain_links(struct sl_bfdd *b, uint64_t now_ns)
 static void expire_orphaned_sessions(struct sl_bfdd *b, uint64_t now_ns)
 {
     uint32_t discriminator;
-    if (is_silent(b) && now_ns - b->added_ns < SL_BFDD_START_NS)
+    if (is_bfdd_silent(b) && now_ns - b->added_ns < SL_BFDD_START_NS)
         b->wanted.awaited_ns = now_ns;
     while ((discriminator = sl_bfd_registry_pop_expired(&b->wanted, now_ns)) != 0)
         b->provider->remove(b->provider->context, discriminator);
@@ -291,7 +302,7 @@ static void poll_bfdd(struct sl_source *source, short ready)
     maintain_links(b, now_ns);
 }
 
-/* The sessions keep running in the provider. */
+/* Close all bfdd connections and free the instance. The sessions keep running in the provider. */
 static void close_source(struct sl_source *source)
 {
     struct sl_bfdd *b = source->context;
@@ -305,10 +316,12 @@ static void close_source(struct sl_source *source)
     free(b);
 }
 
-/* The newest link must outlive the node, even if that is killed. When a link ends, bfdd moves its
- * sessions to another link without notifying BGP. Without another link, bfdd runs them itself, and
- * reports them down to BGP as soon as a node connects again. All links of a process end at once,
- * and FRR notices that in any order, so one link needs another owner. */
+/*
+ * Connect to bfdd, and have the broker hold the connection so that it outlives a killed node. When
+ * a connection closes, bfdd moves its sessions to another one without notifying BGP. If none is
+ * left, bfdd runs the sessions itself, and reports them down to BGP as soon as a node connects
+ * again.
+ */
 int sl_bfdd_connect_job(const char *path, const void *unused)
 {
     const int fd = sl_socket_file_connect(path, SOCK_STREAM);
@@ -333,7 +346,7 @@ int sl_bfdd_open(struct sl_bfdd **out, struct sl_loop *loop, const char *path, i
     b->provider = provider;
     b->path = path;
     b->initial_fd = initial_fd;
-    b->source = (struct sl_source){.fd = -1, /* due at once */
+    b->source = (struct sl_source){.fd = -1, /* due_ns is 0, so it runs immediately */
                                    .run_on_wakeup = true,
                                    .run = poll_bfdd,
                                    .close = close_source,

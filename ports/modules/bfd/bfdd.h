@@ -13,30 +13,33 @@
 
 __BEGIN_DECLS
 
-#define SL_BFDD_RETRY_NS        SL_SECOND_NS   /* interval between connection attempts */
-#define SL_BFDD_BURST_NS        10000000ull    /* time for bfdd to fill a link with sessions */
-#define SL_BFDD_QUIET_NS        5000000000ull  /* a bfdd that is silent this long is logged */
-#define SL_BFDD_START_NS        60000000000ull /* sessions wait this long for bfdd to start */
-#define SL_BFDD_ROUND_NS        5000000000ull  /* pause between rounds that resend all states */
-#define SL_BFDD_RESENDS_PER_SEC 100            /* states resent per second during a round */
+#define SL_BFDD_RETRY_NS        SL_SECOND_NS /* interval between connection attempts */
+/* wait for a burst of sessions before connecting again */
+#define SL_BFDD_BURST_NS        10000000ull
+#define SL_BFDD_QUIET_NS        5000000000ull /* log a notice if bfdd sends nothing for this long */
+/* suspend session expiry this long while bfdd starts */
+#define SL_BFDD_START_NS        60000000000ull
+#define SL_BFDD_ROUND_NS        5000000000ull /* pause between rounds that resend all states */
+#define SL_BFDD_RESENDS_PER_SEC 100           /* states resent per second during a round */
 #define SL_BFDD_LINKS_MAX       200
-#define SL_BFDD_DESCRIPTOR      1000 /* descriptor of the first link; later links count down */
-#define SL_BFDD_LINK_FILL       58   /* sessions per link that fit in FRR's 8 KB buffer */
+#define SL_BFDD_DESCRIPTOR      1000 /* fd number of the first connection; later ones count down */
+#define SL_BFDD_LINK_FILL       58   /* sessions per connection that fit in FRR's 8 KB buffer */
 
 struct sl_bfdd; /* opaque */
 
-/* Connects early, while the node still starts. This keeps bfdd's own BFD implementation off, which
- * would send Down to the neighbors a second after the previous node ended. Returns the descriptor
- * or -errno. */
+/*
+ * Connect to bfdd, and return the descriptor or -errno. Call this early during startup: after one
+ * second without a data plane, bfdd's built-in BFD implementation sends Down to the neighbors.
+ */
 int sl_bfdd_connect(const char *path);
 
 /* Broker job (ports/os/broker.h) that implements sl_bfdd_connect(). */
 int sl_bfdd_connect_job(const char *path, const void *unused);
 
 /*
- * Register with the loop, which the provider must notify when sessions change. `loop`, `path`, and
- * `provider` must outlive the instance. `initial_fd` is a connection from sl_bfdd_connect(), or
- * negative. Return 0 and assume ownership of it, or return -errno.
+ * Start the data plane on `loop`, which the provider must wake when a session changes. `loop`,
+ * `path`, and `provider` must outlive the instance. `initial_fd` is a connection from
+ * sl_bfdd_connect(), or negative; the instance owns it on success. Return 0 or -errno.
  */
 int sl_bfdd_open(struct sl_bfdd **bfdd, struct sl_loop *loop, const char *path, int initial_fd,
                  const struct sl_bfd_provider *provider);

@@ -83,8 +83,10 @@ static void log_refused(struct sl_bfdd_link *link, const struct sl_bfd_config *c
                      describe_error(error));
 }
 
-/* bfdd considers a session that it hands over down until it receives another state. A session that
- * cannot be changed continues as it was. */
+/*
+ * Add or update a session and report its state, because bfdd considers it down until told
+ * otherwise. If the provider rejects an update, the session keeps its old settings.
+ */
 static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *config)
 {
     const struct sl_bfd_provider *provider = link->provider;
@@ -109,8 +111,8 @@ static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *c
 }
 
 /*
- * bfdd reclaims input buffer space only when it reads three messages at once. Without fillers, its
- * buffer fills up after about 100 replies and it closes the link.
+ * Queue dummy echo replies. bfdd reclaims input buffer space only when it reads three messages at
+ * once, so without them it closes the connection after about 100 replies.
  */
 static void write_fillers(struct sl_bfdd_link *link, uint8_t version)
 {
@@ -164,13 +166,16 @@ static int handle_message(struct sl_bfdd_link *link, const struct sl_bfdd_messag
         link->out_end +=
             sl_bfdd_echo_write(reserve_output(link), message, sl_time_ns(CLOCK_REALTIME) / 1000);
         break;
-    default: /* a type of a later version */
+    default: /* ignore other types, which a newer bfdd may send */
         break;
     }
     return error == -EPROTO ? error : 0;
 }
 
-/* Stop when the output buffer is full, which applies backpressure to bfdd. */
+/*
+ * Handle the complete messages in the input buffer. Stop when the output buffer is full, which
+ * applies backpressure to bfdd.
+ */
 static int handle_buffered_messages(struct sl_bfdd_link *link)
 {
     struct sl_bfdd_message message;
@@ -203,7 +208,10 @@ static int process_and_flush(struct sl_bfdd_link *link)
     return result;
 }
 
-/* Returns the number of bytes read, 0 if none are waiting, or -errno. */
+/*
+ * Return the number of bytes read, 0 if there is no data or no buffer space, or -errno (-ECONNRESET
+ * at end of file).
+ */
 static int read_input(struct sl_bfdd_link *link)
 {
     size_t free_bytes = sizeof(link->in) - link->in_bytes;

@@ -137,7 +137,10 @@ uint32_t sl_bfdd_state_write(uint8_t *out, uint8_t version, const struct sl_bfd_
     sl_be32_store(body + 12, remote->min_tx_us);
     sl_be32_store(body + 16, remote->min_rx_us);
     sl_be32_store(body + 20, remote->min_echo_rx_us);
-    /* Reporting AdminDown lets bfdd's clients keep their routes. */
+    /*
+     * If the peer is administratively down, report AdminDown so that bfdd's clients keep their
+     * routes.
+     */
     body[24] = status->is_remote_admin_down && status->state != SL_BFD_UP ? SL_BFD_ADMIN_DOWN
                                                                           : status->state;
     body[25] = remote->diagnostic;

@@ -19,9 +19,9 @@ __BEGIN_DECLS
 enum sl_bfdd_type {
     SL_BFDD_ECHO_REQUEST = 0,
     SL_BFDD_ECHO_REPLY = 1,
-    SL_BFDD_SESSION_SET = 2, /* from bfdd: adds or changes */
+    SL_BFDD_SESSION_SET = 2, /* from bfdd: add or update a session */
     SL_BFDD_SESSION_REMOVE = 3,
-    SL_BFDD_STATE = 4, /* to bfdd */
+    SL_BFDD_STATE = 4, /* to bfdd: report a session's state */
     SL_BFDD_COUNTERS_REQUEST = 5,
     SL_BFDD_COUNTERS = 6,
 };
@@ -55,7 +55,7 @@ uint32_t sl_bfdd_counters_request_read(const struct sl_bfdd_message *message);
 uint32_t sl_bfdd_state_write(uint8_t *out, uint8_t version, const struct sl_bfd_status *status);
 uint32_t sl_bfdd_counters_write(uint8_t *out, const struct sl_bfdd_message *request,
                                 const struct sl_bfd_status *status);
-/* wall_us: microseconds since 1970. */
+/* Encode the reply to an ECHO_REQUEST. `wall_us` is the Unix time in microseconds. */
 uint32_t sl_bfdd_echo_write(uint8_t *out, const struct sl_bfdd_message *request, uint64_t wall_us);
 
 __END_DECLS

@@ -19,38 +19,42 @@
 __BEGIN_DECLS
 
 #define SL_BFD_REGISTRY_MAX      10000
-/* How long sessions survive without a link. watchfrr needs 10 s to restart a crashed bfdd. */
+/*
+ * How long sessions survive without a bfdd connection. watchfrr needs 10 s to restart a crashed
+ * bfdd.
+ */
 #define SL_BFD_REGISTRY_GRACE_NS 15000000000ull
-#define SL_BFD_DOWN_HELD_NS      5000000000ull /* delay of a Down report after a handover */
+#define SL_BFD_DOWN_HELD_NS      5000000000ull /* delay before a new session is reported Down */
 
 struct sl_bfd_registry_entry {
     bool in_use;
-    const void *link;     /* NULL if the link has closed */
-    uint64_t unlinked_ns; /* when the link ended */
+    const void *link;     /* bfdd connection that requested the session; NULL once closed */
+    uint64_t unlinked_ns; /* when the bfdd connection closed */
     struct sl_bfd_path path;
     uint64_t report_due_ns; /* when a state report is due, or 0 */
 };
 
 struct sl_bfd_registry {
-    struct sl_slot_map map; /* from discriminators to indexes */
+    struct sl_slot_map map; /* maps a discriminator to its index in `entries` */
     struct sl_bfd_registry_entry entries[SL_BFD_REGISTRY_MAX];
-    uint32_t unlinked;        /* number of sessions without a link */
+    uint32_t unlinked;        /* number of sessions whose bfdd connection has closed */
     uint32_t pending_reports; /* number of scheduled state reports */
     uint32_t next;            /* cursor of the expiry scan */
-    uint64_t awaited_ns;      /* when bfdd was last seen to start; set by the caller */
+    uint64_t awaited_ns;      /* when the caller last found bfdd still starting; postpones expiry */
     void *memory;
 };
 
-/* 0 or -ENOMEM. */
+/* Initialize an empty registry. Return 0 or -ENOMEM. */
 int sl_bfd_registry_init(struct sl_bfd_registry *wanted);
 void sl_bfd_registry_destroy(struct sl_bfd_registry *wanted);
 
 /*
  * Register a session. Return 0, -ENOSPC, or -EADDRINUSE.
  *
- * If it displaces a session without a link, to reuse its path or slot, set *replaced to that
- * discriminator; the caller must remove it from the provider. A linked session is never displaced:
- * bfdd requests the same path twice only in different VRFs, which its messages do not identify.
+ * The session may displace one whose bfdd connection has closed, to reuse its path or slot.
+ * *replaced is then the old discriminator, which the caller must remove from the provider;
+ * otherwise it is 0. A session with an open connection is never displaced: bfdd requests the same
+ * path twice only in different VRFs, which its messages do not identify.
  */
 int sl_bfd_registry_add(struct sl_bfd_registry *wanted, const struct sl_bfd_config *config,
                         const void *link, uint32_t *replaced);
@@ -58,14 +62,19 @@ void sl_bfd_registry_remove(struct sl_bfd_registry *wanted, uint32_t discriminat
 
 void sl_bfd_registry_detach_link(struct sl_bfd_registry *wanted, const void *link, uint64_t now_ns);
 
-/* Removes and returns a session that has had no link for SL_BFD_REGISTRY_GRACE_NS, unless bfdd was
- * starting within that time. Returns 0 if there is none. */
+/*
+ * Remove a session that has had no bfdd connection for SL_BFD_REGISTRY_GRACE_NS, and return its
+ * discriminator. Return 0 if there is none, or if bfdd was still starting within that period.
+ */
 uint32_t sl_bfd_registry_pop_expired(struct sl_bfd_registry *wanted, uint64_t now_ns);
 
 /* Schedules the session's state to be sent to bfdd at `at_ns`, unless it is sent earlier. */
 void sl_bfd_registry_schedule_report(struct sl_bfd_registry *wanted, uint32_t discriminator,
                                      uint64_t at_ns);
-/* Schedules the states of all sessions that still have a link, for `at_ns`. */
+/*
+ * Schedule a report at `at_ns` for each session that has a bfdd connection and no report scheduled
+ * yet.
+ */
 void sl_bfd_registry_schedule_all_reports(struct sl_bfd_registry *wanted, uint64_t at_ns);
 bool sl_bfd_registry_has_pending_report(const struct sl_bfd_registry *wanted,
                                         uint32_t discriminator);
@@ -75,8 +84,8 @@ void sl_bfd_registry_mark_reported(struct sl_bfd_registry *wanted, uint32_t disc
 uint32_t sl_bfd_registry_next_due(const struct sl_bfd_registry *wanted, uint64_t now_ns);
 
 /*
- * Iterate over linked sessions with no scheduled report. Advance *slot and return a discriminator,
- * or 0 at the end.
+ * Iterate over the sessions that have a bfdd connection and no scheduled report. Advance *slot and
+ * return a discriminator, or 0 at the end.
  */
 uint32_t sl_bfd_registry_next(const struct sl_bfd_registry *wanted, uint32_t *slot);
 

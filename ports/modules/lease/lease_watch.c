@@ -11,10 +11,14 @@
 #include "lib/modules/lease/ownership.h"
 #include "ports/monitor/monitor.h"
 
-/* Longer than the silence of a voter that has just started, and than the time between two ASKs. */
+/*
+ * How long a problem must last to raise an alarm. This exceeds both a voter's silent period after
+ * startup and the interval between ASK frames.
+ */
 #define TIMEOUT_NS  (2 * SL_OWNER_LEASE_NS_MAX)
-#define OUTAGE_NS   (3 * SL_SECOND_NS) /* longer than the gap of any handover */
-#define OUTAGES_MAX 3                  /* more would displace the alarms that give the cause */
+/* time without an owner before an alarm; exceeds any handover gap */
+#define OUTAGE_NS   (3 * SL_SECOND_NS)
+#define OUTAGES_MAX 3 /* limit on no-owner alarms, to leave table space for the root cause */
 
 struct snapshot {
     struct sl_monitor *monitor;
@@ -57,7 +61,10 @@ static bool find_member(const struct snapshot *s, uint64_t id, struct name *name
     return cold != NULL;
 }
 
-/* A voter that an application added at run time, and that never joined, is known only by its ID. */
+/*
+ * Return a voter's name from the member table or the configured voter list. Fall back to its hex
+ * ID, as for a voter that was added at run time and never joined.
+ */
 static struct name voter_name(const struct snapshot *s, uint64_t id)
 {
     const struct sl_owner_voters *list = s->monitor->lease.voters;
@@ -97,7 +104,7 @@ static void report_no_quorum(const struct snapshot *s)
                         sl_owner_reason_name(s->groups[group].reason));
 }
 
-static void report_voters(const struct snapshot *s)
+static void report_unreachable_voter(const struct snapshot *s)
 {
     struct sl_lease_watch *watch = &s->monitor->lease;
     uint64_t silent_id = 0;
@@ -130,7 +137,7 @@ static bool is_voter_or_candidate(const struct snapshot *s, const struct sl_owne
     return found;
 }
 
-static void report_outages(const struct snapshot *s, bool is_starting)
+static void report_ownerless_groups(const struct snapshot *s, bool is_starting)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < s->group_count; i++) {
@@ -186,9 +193,9 @@ void sl_lease_watch_poll(struct sl_monitor *m)
     const bool is_starting = s.alarms->now_ns < m->reporter->started_ns + TIMEOUT_NS;
     s.group_count = sl_ownership_list(m->reader.engine, s.groups);
     s.voter_count = sl_ownership_voters(m->reader.engine, s.voters);
-    report_outages(&s, is_starting);
+    report_ownerless_groups(&s, is_starting);
     report_no_quorum(&s);
-    report_voters(&s);
+    report_unreachable_voter(&s);
     if (!is_starting)
         report_unknown_names(&s);
 }

@@ -56,8 +56,9 @@ static void set_default(char *field, const char *known)
 }
 
 /*
- * The node could be compromised, so never let it choose a file that this command writes or sends,
- * or a server that receives a password.
+ * Fill in omitted store options from the node's settings (`known`). The node could be compromised,
+ * so never let it choose a file that this command writes or sends, or a server that receives a
+ * password.
  */
 static int apply_store_defaults(const struct sl_cli *cli, struct sl_authority_store *store,
                                 const struct sl_authority_store *known)
@@ -102,7 +103,10 @@ static void parse_authority_reply(const json_t *json, struct sl_node_authority *
     node->status.bytes_max = (uint32_t)sl_json_number(json, "max_record_bytes");
 }
 
-/* Without a node, the options must name the store and the cluster. */
+/*
+ * Query the local node for its store settings. A failure is ignored if the options name both the
+ * store and the cluster.
+ */
 static int fetch_node_defaults(struct sl_cli *cli, const struct sl_authority_args *args,
                                struct sl_cli_writer *w)
 {

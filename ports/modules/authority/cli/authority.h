@@ -47,13 +47,13 @@ struct sl_cli_writer {
     struct sl_authority_args *args;
     struct sl_private_key key;
     struct sl_writer writer;
-    bool has_node; /* the local node responded; optional if all options are given */
+    bool has_node; /* the local node responded, so `node` is valid */
     struct sl_node_authority node;
 };
 
 /*
  * Prepare the writer, loading the private key if `signs` is true. Return SL_CLI_OK, or an exit code
- * after printing an error.
+ * after printing an error. Usage errors exit the process.
  */
 int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *writer,
                        struct sl_authority_args *args, bool signs);

@@ -165,7 +165,8 @@ static int run_unset(struct sl_cli *cli, struct sl_authority_args *args, char **
 /* ---- restore ---- */
 
 /*
- * The records are already signed, so no private key is needed. Newer records in the store are kept.
+ * Write the records back to the store, unless it has newer ones. They are already signed, so no
+ * private key is needed.
  */
 static int restore_records(const struct sl_cli *cli, struct sl_writer *writer,
                            const struct policies *policies)
@@ -286,7 +287,7 @@ static int run_policy(struct sl_cli *cli, int argc, char **argv)
     return actions[i].run(cli, &args, argv + optind + 1);
 }
 
-static const char *action_name(size_t i)
+static const char *action_name_at(size_t i)
 {
     return i < ACTION_COUNT ? actions[i].name : NULL;
 }
@@ -309,7 +310,7 @@ const struct sl_cli_command sl_cli_policy = {
     .examples = "  starling policy set limit 12 --authority ca.key\n",
     .refusal = sl_authority_describe_error,
     .options = options,
-    .complete = action_name,
+    .complete = action_name_at,
     .run = run_policy,
 };
 

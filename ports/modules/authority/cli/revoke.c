@@ -78,8 +78,8 @@ static bool has_surrounding_space(const char *name)
 }
 
 /*
- * Members drop all packets from a revoked node. If that node is the one that reads the file store,
- * the record that lifts its revocation can never reach them.
+ * Refuse to revoke the node that reads the file store. Members drop all packets from a revoked
+ * node, so the record that lifts its revocation could never reach them.
  */
 static int reject_self_revocation(const struct sl_cli *cli, const struct sl_cli_writer *w,
                                   const char *name)

@@ -11,7 +11,10 @@ static int print_json(const struct sl_cli *cli, const struct sl_writer *writer,
                       const struct sl_policy *policy, const struct sl_member_match *member)
 {
     bool has_replaced = writer->replaced < SL_POLICY_OPERATIONS;
-    /* Subtracting time_ns from that of a node's event gives the propagation delay. */
+    /*
+     * time_ns is the time of the write. Subtract it from the timestamp of a node's event to measure
+     * the propagation delay.
+     */
     json_t *object = json_pack(
         "{s:o, s:I, s:b, s:o}", "record", sl_policy_to_json(policy), "time_ns",
         (json_int_t)writer->sent_ns, "is_first", writer->is_first, "replaced",

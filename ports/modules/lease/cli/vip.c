@@ -33,7 +33,7 @@ static const char *describe_error(int error)
     }
 }
 
-/* ---- the list ---- */
+/* ---- Listing groups ---- */
 
 static void add_candidates(struct sl_cli_table *table, const json_t *names)
 {
@@ -78,7 +78,7 @@ static int show_groups(struct sl_cli *cli)
                      : sl_cli_print_table(cli, headings, 0x38, groups, add_row);
 }
 
-/* ---- a move ---- */
+/* ---- Moving a VIP ---- */
 
 static bool has_moved(const json_t *groups, const char *group, const char *to)
 {
@@ -124,7 +124,7 @@ static int move_group(struct sl_cli *cli, const char *group, const char *to)
     return SL_CLI_OK;
 }
 
-/* ---- the fence ---- */
+/* ---- Removing the fence ---- */
 
 static int remove_fence(const struct sl_cli *cli)
 {
@@ -156,7 +156,7 @@ static int run_vip(struct sl_cli *cli, int argc, char **argv)
     return show_groups(cli);
 }
 
-static const char *action_name(size_t number)
+static const char *action_name_at(size_t number)
 {
     static const char *const words[] = {"move", "remove-fence", NULL};
     return words[number];
@@ -175,7 +175,7 @@ const struct sl_cli_command sl_cli_vip = {
     .examples = "  starling vip\n"
                 "  starling vip move web node2\n",
     .refusal = describe_error,
-    .complete = action_name,
+    .complete = action_name_at,
     .run = run_vip,
 };
 

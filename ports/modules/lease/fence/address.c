@@ -23,7 +23,7 @@
 #include "lib/base/bytes.h"
 #include "ports/os/netlink.h"
 
-#define OUR_PROTOCOL 83 /* the value of IFA_PROTO; the kernel's own are below 4 */
+#define OUR_PROTOCOL 83 /* IFA_PROTO value that marks Starling's addresses; the kernel uses 0-3 */
 #define OURS_MAX     256
 
 static void init_address_request(struct sl_netlink_request *request, uint16_t type, uint16_t flags,
@@ -94,7 +94,7 @@ static void parse_promote_secondaries(void *value, const struct nlmsghdr *messag
 {
     const struct nlattr *families =
         sl_netlink_find_attr(message, sizeof(struct ifinfomsg), IFLA_AF_SPEC);
-    uint32_t settings[IPV4_DEVCONF_PROMOTE_SECONDARIES] = {0}; /* numbered from 1 */
+    uint32_t settings[IPV4_DEVCONF_PROMOTE_SECONDARIES] = {0}; /* setting N is at index N - 1 */
     sl_netlink_copy_attr(
         sl_netlink_find_nested(sl_netlink_find_nested(families, AF_INET), IFLA_INET_CONF), settings,
         sizeof(settings));
@@ -266,7 +266,10 @@ static void send_arp(const struct sl_vip_link *l, int fd, const uint8_t from[4],
     send_frame(l, fd, ETH_P_ARP, broadcast, &arp, sizeof(arp));
 }
 
-/* Hosts drop a default router whose advertisement lacks the router flag (RFC 4861, 7.2.5). */
+/*
+ * Return true if the interface forwards IPv6. Its neighbor advertisements then need the router
+ * flag, or hosts stop using it as a default router (RFC 4861, 7.2.5).
+ */
 static bool is_router(const struct sl_vip_link *l)
 {
     char path[64], value = '0';

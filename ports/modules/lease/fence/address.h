@@ -17,7 +17,7 @@ __BEGIN_DECLS
 
 struct sl_link_address {
     uint8_t ip[16];
-    uint8_t prefix_bits; /* out of 32 for IPv4 */
+    uint8_t prefix_bits; /* prefix length; at most 32 for IPv4 */
     uint32_t link;       /* the interface's index */
 };
 
@@ -37,16 +37,16 @@ int sl_address_set_promote_secondaries(int netlink, uint32_t link, bool enable);
 bool sl_address_promotes_secondaries(int netlink, uint32_t link);
 
 /*
- * Return true if an RTM_NEWADDR message adds a foreign secondary address in the IPv4 subnet of
- * `ours`.
+ * Return true if an RTM_NEWADDR message shows that another program added a secondary address in the
+ * IPv4 subnet of `ours`.
  */
 bool sl_address_is_foreign_secondary(const struct nlmsghdr *message,
                                      const struct sl_link_address *ours);
 
 /*
- * Outgoing connections use a subnet's primary IPv4 address, which should not be a VIP. Remove VIPs
- * while one is primary in the subnet of `ours`, and return true if the caller must add them back.
- * Dumps all of the host's addresses, and requires Linux 5.18.
+ * Remove VIPs from the IPv4 subnet of `ours` until its primary address is not a VIP, because
+ * outgoing connections use that address as their source. Return true if any were removed; the
+ * caller must add them back. Dumps all of the host's addresses, and requires Linux 5.18.
  */
 bool sl_address_yield_primary(int netlink, const struct sl_link_address *ours);
 
@@ -81,7 +81,7 @@ int sl_vip_link_open_announce_socket(void);
 
 /*
  * Send a gratuitous ARP request (RFC 5227, 3) or an unsolicited neighbor advertisement (RFC 4861,
- * 7.2.6). The fence applies to it like any other packet.
+ * 7.2.6), if the interface is Ethernet. The fence drops it if the lease has expired.
  */
 void sl_vip_link_announce(const struct sl_vip_link *link, int announcer, const uint8_t ip[16]);
 

@@ -88,8 +88,9 @@ static void resolve_jumps(struct bpf_insn *code, int count)
 }
 
 /*
- * Incoming ARP is always allowed, so that the host learns the new owner's MAC address. Its own
- * replies are dropped on egress.
+ * Assemble and load the ingress or egress program. Incoming ARP is always allowed, so that the host
+ * learns the new owner's MAC address. The host's own ARP replies for an expired VIP are dropped on
+ * egress.
  */
 static int load_program(int addresses, int deadlines, bool is_out)
 {
@@ -171,8 +172,8 @@ static uint32_t count_tcx_programs(uint32_t link, enum sl_fence_direction direct
 /* ---- filters ---- */
 
 /*
- * Leave lower priorities free for programs that hardcode them. The fence moves ahead if one
- * appears.
+ * Default tc priority of the fence. Smaller numbers stay free for programs that hardcode them; if
+ * such a filter appears, the fence is reattached ahead of it.
  */
 #define USUAL_PRIORITY 100u
 #define PRIORITIES     65536u
@@ -192,8 +193,8 @@ struct filter_dump {
     enum sl_fence_direction direction;
     uint8_t used[PRIORITIES / 8];
     uint32_t foreign; /* priority of the first filter that is not a fence, or 0 */
-    bool has_filters; /* of any owner, in any chain */
-    bool may_join;    /* that filter is a BPF program for all protocols */
+    bool has_filters; /* any filter exists in any chain, including fences */
+    bool may_join; /* the first foreign filter is all-protocol BPF, so its priority can be shared */
     uint32_t count;
     struct fence_filter fences[FENCES_MAX];
 };
@@ -385,7 +386,7 @@ int sl_filter_attach(int netlink, uint32_t link, const struct sl_fence *fence)
 }
 
 /* Removes all fences from the interface. Returns the number of filters, or -errno. */
-static int filter_detach(int netlink, uint32_t link)
+static int detach_fences(int netlink, uint32_t link)
 {
     struct filter_dump s;
     int count = 0;
@@ -438,7 +439,7 @@ static int detach_all(int netlink, const uint32_t *kept, uint32_t kept_count)
     for (const struct if_nameindex *one = all; one->if_index != 0 && count >= 0; one++) {
         if (contains_link(one->if_index, kept, kept_count))
             continue;
-        int filters = filter_detach(netlink, one->if_index);
+        int filters = detach_fences(netlink, one->if_index);
         count = filters < 0 ? filters : count + (filters > 0);
     }
     if_freenameindex(all);

@@ -29,7 +29,7 @@ enum sl_fence_direction { SL_FENCE_IN, SL_FENCE_OUT, SL_FENCE_DIRECTIONS };
 
 struct sl_fence {
     uint32_t mark; /* identifies the node that installed the fence; set by the caller */
-    int addresses; /* a map from an address to the index of its deadline */
+    int addresses; /* fd of the BPF map from a VIP to the index of its deadline */
     int programs[SL_FENCE_DIRECTIONS];
     uint32_t program_ids[SL_FENCE_DIRECTIONS];
 };
@@ -41,8 +41,10 @@ struct sl_fence {
  */
 int sl_fence_create_deadlines(void);
 
-/* Loads both programs; sl_filter_attach() attaches them. 0 or -errno. The descriptors stay open
- * until the process ends. */
+/*
+ * Load the ingress and egress programs for sl_filter_attach(). Return 0 or -errno. Their
+ * descriptors stay open until the process exits.
+ */
 int sl_fence_load(struct sl_fence *fence, int deadlines);
 
 /* Bind an address to the deadline at `index`. Return 0 or -errno. */
@@ -58,8 +60,8 @@ enum sl_filter_state {
 
 struct sl_filter_position {
     enum sl_filter_state state; /* the worse of ingress and egress */
-    uint32_t priority;          /* of the ingress filter */
-    uint32_t mark;              /* as in struct sl_fence */
+    uint32_t priority;          /* tc priority of the ingress filter */
+    uint32_t mark;              /* identifies the node that installed the fence */
 };
 
 /*
@@ -85,9 +87,11 @@ void sl_filter_remove_empty_qdisc(int netlink, uint32_t link);
 /* Whether an interface has a fence with this mark (struct sl_fence). */
 bool sl_fence_has_mark(uint32_t mark);
 
-/* Removes all addresses that a node has added, and then the fence from all interfaces except those
- * whose indexes are in `kept`. Returns the number of interfaces that had a fence, or -errno. Needs
- * no rights if there is nothing to remove. */
+/*
+ * Remove all VIPs that Starling added, and then the fence from all interfaces whose indexes are not
+ * in `kept`. Return the number of interfaces from which a fence was removed, or -errno. Requires no
+ * privileges if there is nothing to remove.
+ */
 int sl_fence_sweep(const uint32_t *kept, uint32_t kept_count);
 
 __END_DECLS
