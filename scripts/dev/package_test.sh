@@ -70,7 +70,7 @@ prepare_servers() {
     cp "$1"/starling_*.deb "$FRESH/root/"
     [[ -e $1/InRelease ]] || return 0
     cp -r "${1%/*}" "$FRESH/srv/"
-    # The release is not at its public address yet.
+    # Point apt at the local repository, because the release is not published yet.
     sed -i "s|$APT_URL|file:/srv/starling-apt|" "$FRESH"/srv/starling-apt/*/starling.sources
 }
 

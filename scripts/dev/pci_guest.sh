@@ -81,7 +81,7 @@ hot_remove() {
     fi
 }
 
-# try_hot_removal NAME MAC [SECOND-MAC]: also brings the NIC back, so the next trial shows that a node works on it again.
+# try_hot_removal NAME MAC [SECOND-MAC]: runs hot_remove, prints the result, and restores the NIC for the next trial.
 try_hot_removal() {
     if hot_remove "${@:2}" >/dev/null; then
         printf '  %-15s works\n' "$1"

@@ -229,7 +229,7 @@ def main():
 
 
 if __name__ == "__main__":
-    # Commands that a shell starts in the background ignore Ctrl-C.
+    # Restore the SIGINT handler, because a shell starts background commands with that signal ignored.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     signal.signal(signal.SIGTERM, lambda *_: signal.raise_signal(signal.SIGINT))
     sys.exit(main())

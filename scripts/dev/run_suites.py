@@ -107,7 +107,7 @@ def introspect(build, what):
 
 
 def select_tests(build, suites, without):
-    """Yields the chosen tests, the longest first."""
+    """Yields the selected tests, ordered by descending priority and then by descending timeout."""
     for test in sorted(introspect(build, "--tests"), key=lambda test: (-test["priority"], -test["timeout"])):
         own = {suite.split(":")[-1] for suite in test["suite"]}
         if (not suites or own & suites) and not own & without:
@@ -212,10 +212,10 @@ class Runner:
         self.build, self.path = build, path
         self.label = os.path.basename(os.path.normpath(build))
         self.progress = Progress(self.label)
-        self.busy = ThreadPoolExecutor(PROCESSORS + 2)  # two more, because some cases wait
+        self.busy = ThreadPoolExecutor(PROCESSORS + 2)  # two extra threads, because some cases sleep
         self.waiting = ThreadPoolExecutor(PROCESSORS * WAITING_PER_PROCESSOR)
         self.reporting = threading.Lock()
-        self.exclusive = []  # the futures of the last test with priority 2
+        self.exclusive = []  # futures of the latest priority 2 test, which later tests wait for
 
     def start(self, test):
         """Returns one future per shard. The last shard to finish reports the test."""

@@ -137,7 +137,7 @@ def positive(text):
 
 
 def duration(text):
-    """Return seconds."""
+    """Parse a duration such as 500ms or 3s, and return it in seconds."""
     if not (match := re.fullmatch(r"([0-9.]+)(ms|s|m)", text)):
         raise argparse.ArgumentTypeError(f"expected a duration such as 500ms or 3s, not {text}")
     return float(match[1]) * {"ms": 0.001, "s": 1, "m": 60}[match[2]]

@@ -141,7 +141,7 @@ lab_need_node() {
         die "lab '$LAB' has no node '$1'; it has: $(lab_ports | xargs)"
 }
 
-# The node keeps its link, but the bridge drops its frames, like a switch with a wrong configuration.
+# lab_isolate NODE: makes the bridge drop the node's packets while its carrier stays up.
 lab_isolate() {
     lab_need_node "$1"
     lab_quietly "${LAB}sw" bridge link set dev "p$1" state disabled

@@ -32,7 +32,7 @@ node_keys() {
     echo "$own"
 }
 
-# node_config NODE PORT HUGE
+# node_config NODE PORT HUGE: prints a node's configuration. PORT is the port type, and HUGE the hugepages setting.
 node_config() {
     local node=$1 port=$2 huge=$3
     local device=$port:eth0 address=10.77.0.$node/24 seed=10.77.0.1 udp_port=${NODE_LOOPBACK_PORTS[$node]-}
@@ -88,7 +88,7 @@ node_await() {
     done
 }
 
-# node_start NODE PORT HUGE [OPTION...]
+# node_start NODE PORT HUGE [OPTION...]: starts starlingd in the background.
 node_start() {
     local node=$1 port=$2 huge=$3
     local enter=(ip netns exec "$LAB$node")

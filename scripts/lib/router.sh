@@ -13,7 +13,7 @@ router_need() {
     [[ -x $ROUTER_PROGRAMS/bfdd ]] || die "FRR is not installed; run: apt-get install frr"
 }
 
-# router_run NODE DAEMON [OPTION...]
+# router_run NODE DAEMON [OPTION...]: starts one FRR daemon in the node's namespace.
 router_run() {
     local node=$1 daemon=$2 directory=$RUN/frr$1
     shift 2
@@ -80,5 +80,5 @@ router_kill() {
     { wait "${pids[@]}" || true; } 2>/dev/null
 }
 
-# router_has_route NODE OTHER
+# router_has_route NODE OTHER: succeeds if NODE has a kernel route to the prefix that OTHER announces.
 router_has_route() { [[ -n $(ip -n "$LAB$1" route show "10.20$2.0.0/16") ]]; }

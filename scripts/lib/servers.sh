@@ -31,7 +31,7 @@ server_groups() { { findmnt -nlo TARGET -t cgroup2 || true; findmnt -nlo TARGET 
 server_boot() {
     (
         for group in $(server_groups "$1"); do mkdir -p "$group" && echo "$BASHPID" >"$group/cgroup.procs"; done
-        # The container restricts nothing that the units or the node's own sandbox use.
+        # Allow the capabilities and system calls that the systemd units and the daemon's sandbox need.
         SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 exec systemd-nspawn --quiet --boot --directory="$FRESH.$1" --machine="$SERVER$1" \
             --register=no --keep-unit --console=passive --resolv-conf=off --link-journal=no \
             --network-namespace-path="/run/netns/$SERVER$1" --capability=CAP_IPC_LOCK,CAP_BPF,CAP_PERFMON \

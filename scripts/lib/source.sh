@@ -20,7 +20,7 @@ source_export() {
         tar -c -C "$ROOT" --exclude='./build*' --exclude=./packages --exclude=node_modules . | tar -x -C "$1"
     fi
     cp -rLT "$ROOT/$uplot" "$1/$uplot"
-    # git ignores uPlot, so a clean clone says nothing about its files.
+    # Verify uPlot's checksums, because git does not track its files and would not show modifications.
     source_checksums "$1/$uplot" | diff "$1/ports/web/page/uplot.sha256" - >&2 ||
         die "$uplot does not match ports/web/page/uplot.sha256; run 'npm ci' in ports/web/page"
     echo "$2" >"$1/.version"

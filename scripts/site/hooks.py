@@ -19,7 +19,7 @@ log = logging.getLogger("mkdocs.starling")
 
 def site_path(path):
     name = path.relative_to(DOCS) if path.is_relative_to(DOCS) else "source" / path.relative_to(ROOT)
-    # Browsers download source files instead of showing them, unless they are plain text.
+    # Append .txt to source files, so that browsers display them instead of downloading them.
     return str(name) if path.suffix in (".md", ".svg", ".png") else f"{name}.txt"
 
 
