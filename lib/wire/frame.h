@@ -15,15 +15,16 @@ __BEGIN_DECLS
 #define SL_WIRE_VERSION           1
 #define SL_HEADER_BYTES           72
 /*
- * A prober that the helper may not have validated pads its PING_REQ to the combined size of the
- * NACK and the ACK, to satisfy the anti-amplification limit.
+ * Length of a padded PING_REQ. The relaying member may send an unvalidated requester only as many
+ * bytes as it received (anti-amplification), so the request must be as long as the NACK and the ACK
+ * together.
  */
 #define SL_PING_REQ_PADDED_BYTES  (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 #define SL_PROBE_BODY_BYTES       24
 #define SL_SYNC_BODY_BYTES        32
 /** Space that the longest record leaves in a frame, so a future suite can have a longer tag. */
 #define SL_FRAME_RESERVE_BYTES    16
-/** The longest record is this much shorter than the longest frame. */
+/** Difference between the maximum frame length and the maximum record length. */
 #define SL_FRAME_OVERHEAD_BYTES   (SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + SL_FRAME_RESERVE_BYTES)
 #define SL_OLD_COUNTER_BODY_BYTES 16
 
@@ -83,9 +84,9 @@ struct sl_header {
     uint64_t sender_id;
     /* Random value that identifies the sender's key epoch (lib/crypto/seal/key_epoch.h). */
     uint64_t boot_salt;
-    uint16_t key_id;  /* 0 = not sealed */
-    uint8_t lane;     /* the sender's TX queue, and SL_LANE_PAIR */
-    uint64_t counter; /* 56 bits, per lane, from 1 */
+    uint16_t key_id;  /* group key ID, or 0 if the frame is not encrypted */
+    uint8_t lane;     /* the sender's lane number, ORed with the SL_LANE_PAIR flag */
+    uint64_t counter; /* 56-bit per-lane sequence number; never 0 */
     uint32_t probe;   /* probe or sync session number, echoed in replies; 0 if unused */
     /* The remaining fields summarize the sender's view, and are encrypted in a sealed frame. */
     /*
@@ -127,7 +128,7 @@ struct sl_sync_body {
 
 /* Flag in `max_reply_bytes` of a SYNC_REQUEST: a standalone receiver must not reply. */
 #define SL_SYNC_SKIP_STANDALONE (1u << 31)
-/* Flag in the same field: the receiver is one of the sender's seeds. */
+/* Flag in `max_reply_bytes` of a SYNC_REQUEST: the receiver is one of the sender's seeds. */
 #define SL_SYNC_TO_SEED         (1u << 30)
 #define SL_SYNC_FLAGS           (SL_SYNC_SKIP_STANDALONE | SL_SYNC_TO_SEED)
 
@@ -139,7 +140,7 @@ static inline bool sl_frame_is_seed_query(uint8_t type, const struct sl_sync_bod
 /* Body of OLD_COUNTER. */
 struct sl_old_counter_body {
     uint64_t member_id;    /* sender of the dropped frame */
-    uint64_t lane_counter; /* its lane, and the highest counter accepted on that lane */
+    uint64_t lane_counter; /* the frame's lane (top 8 bits) and that lane's highest counter */
 };
 
 /* Parse errors. Each has a drop counter (see counters.h). */

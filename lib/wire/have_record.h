@@ -13,7 +13,7 @@ __BEGIN_DECLS
 
 #define SL_HAVE_BYTES      6
 #define SL_HAVES_HEAD      8
-#define SL_HAVES_MAX       32 /* in one record */
+#define SL_HAVES_MAX       32 /* maximum entries per record */
 #define SL_HAVES_BYTES_MAX (SL_HAVES_HEAD + SL_HAVES_MAX * SL_HAVE_BYTES)
 
 struct sl_have {

@@ -67,7 +67,8 @@ static bool text_is_printable(const char *text, size_t length_bytes)
 }
 
 /*
- * Reject multicast, broadcast, and unspecified addresses, because peers send to a claimed address.
+ * Reject multicast, broadcast, and unspecified addresses, because peers send packets to the address
+ * that a member advertises.
  */
 static bool v4_is_unicast(const uint8_t *ip)
 {
@@ -82,8 +83,10 @@ static bool v6_is_unicast(const uint8_t *ip)
            memcmp(ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX)) != 0;
 }
 
-/* Maximum size of the defined fields: second endpoint, abilities, not serving, key note, tag note,
- * setup note, and unreachable. Add every new field to this sum. */
+/*
+ * Maximum total size of the defined extension fields: SECOND, ABILITIES, NOT_SERVING (or
+ * UNHEALTHY), KEYS, TAGS, SETUP, and UNREACHABLE. Add every new field to this sum.
+ */
 #define FIELD_BYTES(value_bytes) (2 + (value_bytes))
 #define DEFINED_FIELDS_BYTES                                                                     \
     (FIELD_BYTES(2 + 16) + FIELD_BYTES(4) + FIELD_BYTES(0) + FIELD_BYTES(4 * SL_RING_KEYS_MAX) + \

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A member's identity: the name, zone, addresses, and extension fields in its claim. Strings are
- * not NUL-terminated.
+ * A member's identity: the name, zone, addresses, and extension fields in its ALIVE record. Strings
+ * are not NUL-terminated.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,22 +15,22 @@
 
 __BEGIN_DECLS
 
-/* The tail of a signed claim: the public key, the certificate (if any), and the signature. */
+/* A signed ALIVE record ends with a tail: public key, optional certificate, and signature. */
 #define SL_CERTIFICATE_HEAD_BYTES 13 /* algorithm, signer, from, until, roles */
 #define SL_CERTIFICATE_BYTES      (SL_CERTIFICATE_HEAD_BYTES + SL_SIGNATURE_BYTES)
 #define SL_TAIL_BYTES             (SL_PUBLIC_KEY_BYTES + SL_SIGNATURE_BYTES)
 #define SL_TAIL_BYTES_MAX         (SL_TAIL_BYTES + SL_CERTIFICATE_BYTES)
 
-/* The signature data of a member's latest signed claim. */
+/* The signature data of the latest ALIVE or LEFT record that a member signed. */
 struct sl_signed {
-    uint64_t word;       /* ALIVE or LEFT */
+    uint64_t word;       /* the signed state word; its status is ALIVE or LEFT */
     const uint8_t *tail; /* a LEFT record carries only the signature part */
-    uint8_t tail_bytes;  /* 0 if the claim is unsigned */
+    uint8_t tail_bytes;  /* 0 if the record is unsigned */
 };
 
 /*
  * Extension fields are TLVs with a 1-byte type and a 1-byte length. Nodes store and forward unknown
- * fields. Their total size must fit in the claim's length byte.
+ * fields. An ALIVE record encodes their total size in one byte.
  */
 #define SL_FIELDS_BYTES_MAX 255
 /* Endpoint in the second plane: UDP port (2 bytes) and address (4 or 16). */
@@ -55,10 +55,10 @@ struct sl_signed {
 
 /* The tags that a receiver must have before it reports the member as up. */
 struct sl_tag_info {
-    uint32_t since;  /* lower bound of their versions, in units of 2^20 microseconds */
-    uint32_t digest; /* the sum of the hashes of their keys and values */
+    uint32_t since;  /* lower bound of the tags' versions, in units of 2^20 microseconds */
+    uint32_t digest; /* sum of the hashes of the tags' keys and values */
     uint32_t count;
-    uint32_t ids_high[SL_TAGS_NAMED_MAX]; /* the upper halves of their ids */
+    uint32_t ids_high[SL_TAGS_NAMED_MAX]; /* upper 32 bits of each tag's item ID */
 };
 
 struct sl_identity {

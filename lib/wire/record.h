@@ -26,8 +26,8 @@ __BEGIN_DECLS
 #define SL_RECORD_ZONE_REPORT_BYTES       12
 #define SL_RECORD_ALIVE_BYTES_MAX         (20 + 8 + 4 + 16 + 63 + 63 + SL_FIELDS_BYTES_MAX)
 /*
- * A request for a single claim is padded to this length, so that the largest signed claim fits
- * within the anti-amplification limit.
+ * A request for a single member's ALIVE record is padded to this length, so that the largest signed
+ * reply fits within the anti-amplification limit.
  */
 #define SL_CLAIM_REQUEST_BYTES \
     (SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX)
@@ -47,7 +47,7 @@ struct sl_record {
     uint64_t word;
     uint64_t accuser_id;         /* 0 unless the record is an accusation */
     const uint8_t *signature;    /* points into the frame; NULL if unsigned */
-    struct sl_identity identity; /* ALIVE; its strings point into the frame */
+    struct sl_identity identity; /* set only for ALIVE; the strings point into the frame */
 };
 
 struct sl_record_cursor {
@@ -76,10 +76,13 @@ bool sl_record_next_prefix(struct sl_record_cursor *cursor, uint8_t *type, uint6
 uint32_t sl_record_write_alive(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                const struct sl_identity *identity);
 uint32_t sl_record_write_left(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word);
-/* Encode the member's latest signed claim, which is either an ALIVE or a LEFT. */
+/* Encode the latest record that the member signed, which is either an ALIVE or a LEFT. */
 uint32_t sl_record_write_signed(uint8_t *out, uint32_t capacity, uint64_t id,
                                 const struct sl_identity *identity);
-/* word's status selects the type: SUSPECT, DEAD, or REMOVED for LEFT. */
+/*
+ * Encode an unsigned accusation. The status in `word` selects the record type: SUSPECT, DEAD, or
+ * (for status LEFT) REMOVED.
+ */
 uint32_t sl_record_write_accusation(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                     uint64_t accuser_id);
 /* Writes a SUSPECT or DEAD with its accuser's signature. */
@@ -123,13 +126,13 @@ uint32_t sl_record_alive_bytes(const struct sl_identity *identity);
 /*
  * Encode the identity of a LEFT or DEAD member for a node that never knew it. The result is an
  * ALIVE record marked with the status of `word`, which sl_record_next() restores. It reuses the
- * signature of the member's LEFT or last claim.
+ * signature, if any, of the member's latest ALIVE or LEFT record.
  */
 uint32_t sl_record_write_departed(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                   const struct sl_identity *identity);
 
 /**
- * Hash the contents of a claim for anti-entropy.
+ * Hash the contents of an ALIVE record for anti-entropy.
  *
  * The key, certificate, and signature are excluded, because nodes that do not sign strip them.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/wire/record_body.h"
 
-/* Locate the parts of a claim. The lengths are not validated and may exceed the record. */
+/* Locate the parts of an ALIVE record. The lengths are not validated and may exceed the record. */
 static inline struct sl_packed_identity parse_packed_identity(const struct sl_record_prefix *claim)
 {
     uint32_t ports = sl_be32_load(claim->at + SL_RECORD_AT_PORTS);
@@ -20,7 +20,7 @@ static inline struct sl_packed_identity parse_packed_identity(const struct sl_re
     };
 }
 
-/* A signed claim's tail has one of two lengths: with or without a certificate. */
+/* A signed ALIVE record's tail has one of two lengths: with or without a certificate. */
 static bool is_valid_tail_length(const struct sl_record_prefix *claim, uint32_t bytes)
 {
     return sl_record_is_signed(claim->at) ? bytes == SL_TAIL_BYTES || bytes == SL_TAIL_BYTES_MAX

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Parsing of the part of a membership record that follows its prefix. Claims and cold records use
- * the same packed identity, so they can be compared without decoding. Code outside lib/ should use
- * record.h.
+ * Parsing of the part of a membership record that follows its prefix. Both an ALIVE record and a
+ * stored cold record can be viewed as a struct sl_packed_identity, so they can be compared without
+ * decoding. Code outside lib/ should use record.h.
  */
 #include "lib/wire/identity.h"
 #include "lib/wire/record_prefix.h"
@@ -14,17 +14,18 @@ __BEGIN_DECLS
 bool sl_record_body_is_valid(const struct sl_record_prefix *record);
 
 /*
- * Return whether an unsigned claim has exactly this identity. A match with a valid identity needs
- * no further validation.
+ * Return whether an unsigned ALIVE record has exactly this identity. A record that matches a valid
+ * identity needs no further validation.
  */
 bool sl_record_body_matches(const struct sl_record_prefix *claim,
                             const struct sl_packed_identity *identity);
 
-/* Decode the identity of a validated claim. The strings point into the claim. */
+/* Decode the identity of a validated ALIVE record. The strings point into the record. */
 struct sl_identity sl_record_body_identity(const struct sl_record_prefix *claim);
 
 /*
- * Compute an unsigned claim's length, and its words at SL_RECORD_AT_PORTS and SL_RECORD_AT_LENGTHS.
+ * The next three functions compute an unsigned ALIVE record's length and its 32-bit fields at
+ * SL_RECORD_AT_PORTS and SL_RECORD_AT_LENGTHS.
  */
 static inline uint32_t sl_record_body_bytes(const struct sl_packed_identity *p)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Inline claim encoders for SYNC replies, which contain dozens of claims. Code outside lib/ should
- * use record.h.
+ * Inline encoders for ALIVE records, of which a SYNC reply contains dozens. Code outside lib/
+ * should use record.h.
  */
 #include "lib/base/assert.h"
 #include "lib/wire/record_body.h"

@@ -107,7 +107,7 @@ static inline bool sl_record_is_signed(const uint8_t *record)
     return record[1] == SL_RECORD_SIGNED;
 }
 
-/* Like sl_record_prefix_read(), for a signed claim or accusation. */
+/* Like sl_record_prefix_read(), for a signed ALIVE, LEFT, SUSPECT, or DEAD record. */
 static inline uint32_t sl_record_signed_read(const uint8_t *at, size_t left, uint8_t *type,
                                              uint64_t *id, uint64_t *word)
 {

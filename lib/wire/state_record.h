@@ -21,7 +21,10 @@ __BEGIN_DECLS
 
 #define SL_ITEM_VERSION_MAX ((1ull << 60) - 1) /* 36,000 years of microseconds */
 
-/* Maximum lead of a version over the receiver's clock; the same as for generations (word.h). */
+/*
+ * How far an item's version (a timestamp) may be ahead of the receiver's clock. Member generations
+ * have the same limit (word.h).
+ */
 #define SL_ITEM_AHEAD_US (1000000ull << 30)
 
 #define SL_STATE_HEAD_BYTES 30
@@ -37,10 +40,10 @@ struct sl_state_record {
     uint64_t originator_id;
     uint32_t left_ms;  /* remaining TTL; valid only if has_ttl */
     uint8_t hops;      /* number of times the record has been forwarded */
-    uint8_t key_bytes; /* 0 for an expired item or a manifest part */
+    uint8_t key_bytes; /* 0 for a manifest part; may also be 0 for a tombstone */
     uint16_t value_bytes;
     bool has_ttl, is_number;
-    const char *text;    /* key, value */
+    const char *text;    /* the key, followed directly by the value */
     const uint8_t *tail; /* SL_STATE_TAIL_BYTES, or NULL if unsigned */
 };
 

@@ -17,7 +17,7 @@
 #include "ports/os/plain_text.h"
 #include "ports/os/process.h"
 
-#define BACKLOG 128 /* contenders that can still detect the holder while it is hung */
+#define BACKLOG 128 /* listen() backlog; lets contenders detect a holder that is hung */
 #define TRIES   5
 #define TRY_NS  20000000
 

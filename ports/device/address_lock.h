@@ -22,9 +22,10 @@ struct sl_address_lock {
 };
 
 /*
- * Lock an address on an AF_PACKET or AF_XDP port. Returns 0, or a negative errno value after
- * logging the error; -EADDRINUSE means that another node holds the lock. If an unprivileged process
- * has bound the socket name, this warns and succeeds without the lock.
+ * Lock an address on an AF_PACKET or AF_XDP port; do nothing for other port types. Returns 0, or a
+ * negative errno value after logging the error. -EADDRINUSE means that another node holds the lock.
+ * If the socket name is in use but has no listener owned by root or by this user, this warns and
+ * succeeds without the lock.
  */
 int sl_address_lock_acquire(struct sl_address_lock *lock, const struct sl_port_spec *port,
                             uint32_t vlan, const struct sl_endpoint *address);

@@ -41,7 +41,10 @@ struct scan {
     char use[SL_HOST_USE_SIZE]; /* empty until a use is found */
 };
 
-/* After a retry the handler sees some entries twice, which is harmless. */
+/*
+ * Run a netlink dump, retrying if a concurrent change interrupts it. The handler may then see some
+ * entries twice, which is harmless.
+ */
 static int dump_with_retry(struct sl_netlink_request *request, sl_netlink_each_fn handler,
                            struct scan *scan)
 {
@@ -257,7 +260,10 @@ static void handle_route(void *context, const struct nlmsghdr *message)
              link->name);
 }
 
-/* An unnumbered interface, as used with BGP over link-local addresses, has only routes. */
+/*
+ * Look for a route through the interfaces. An unnumbered interface, as used with BGP over
+ * link-local addresses, would pass the address check although the host depends on it.
+ */
 static int scan_routes(struct scan *scan)
 {
     const struct rtmsg any = {.rtm_family = AF_UNSPEC};
@@ -310,7 +316,9 @@ int sl_host_guard_check(const struct sl_port_spec *spec, char *errbuf, size_t er
     char interface[IF_NAMESIZE];
     int rc = 0;
 
-    /* A custom XDP program decides by itself what the kernel still receives. */
+    /*
+     * Skip the check if the port has a custom XDP program, which decides what the kernel receives.
+     */
     if (spec->kind == SL_PORT_AF_XDP && !spec->is_shared &&
         strstr(spec->options, "xdp_prog=") == NULL)
         return check_interface(spec, spec->device, errbuf, errbuf_size);

@@ -11,9 +11,9 @@
 
 __BEGIN_DECLS
 
-/** All zero if the port has no kernel interface. */
+/** Record of the changes to undo. It is all zero if the port has no kernel interface. */
 struct sl_interface_changes {
-    unsigned index; /**< Unlike the name, it survives a rename and is not reused at once. */
+    unsigned index; /**< The ifindex, which, unlike the name, survives a rename. */
     uint16_t original_mtu;
     uint16_t applied_mtu; /**< 0 if the MTU was not changed. */
     uint64_t disabled_features;

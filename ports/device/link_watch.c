@@ -13,7 +13,7 @@
 #include "ports/os/log.h"
 #include "ports/os/netlink.h"
 
-#define DUMPS_AT_ONCE 2 /* per call; the reply to the last one is read by the next call */
+#define DUMPS_AT_ONCE 2 /* maximum link dumps per sl_link_watch_run() after netlink overflows */
 
 /* Interface state parsed from an RTM_NEWLINK or RTM_DELLINK message. */
 struct link_state {

@@ -31,7 +31,7 @@ int sl_memif_dial(const char *path, const void *unused)
     return sl_socket_file_connect(path, SOCK_SEQPACKET);
 }
 
-/* The driver requires a writable directory, even for a client. */
+/* Also check the socket's directory: the driver requires it to be writable, even for a client. */
 bool sl_memif_may_connect(const struct sl_port_spec *spec)
 {
     char path[sizeof(spec->device)];

@@ -67,7 +67,7 @@ static size_t ring_bytes(const struct sl_port_config *config)
     return 2 * (size_t)SL_PORT_RING_FRAMES * sl_port_spec_mbuf_data_size(&config->spec);
 }
 
-/* AF_XDP shares the whole pool with the kernel. */
+/* Return the size of a mempool. AF_XDP locks all of it in memory as the UMEM. */
 static size_t pool_bytes(const struct rte_mempool *pool)
 {
     return (size_t)pool->size * (pool->header_size + pool->elt_size + pool->trailer_size);
@@ -111,8 +111,10 @@ static void choose_offloads(struct sl_port *port, const struct sl_port_config *c
     port->tx_checksum_udp = tx & RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
 }
 
-/* An XDP program needs each packet within one page, so drivers refuse it if the MTU allows longer
- * packets. DPDK's driver does not pass on the reason. */
+/*
+ * Return advice for a failed RX queue setup. On AF_XDP, suggest a lower MTU: kernel drivers reject
+ * an XDP program if a packet may exceed one page, and DPDK does not report that reason.
+ */
 static const char *receive_queue_hint(const struct sl_port_config *config, int error)
 {
     if (error == -EBUSY)
@@ -130,7 +132,10 @@ static int set_up_queues(const struct sl_port *port, const struct sl_port_config
     unsigned socket = (unsigned)rte_eth_dev_socket_id(port->ethdev_id);
     uint16_t rx = config->rx_descriptors != 0 ? config->rx_descriptors : SL_PORT_DESCRIPTORS;
     uint16_t tx = config->tx_descriptors != 0 ? config->tx_descriptors : SL_PORT_DESCRIPTORS;
-    /* With an RX ring smaller than its fixed fill ring, af_xdp would not count its drops. */
+    /*
+     * Use af_xdp's default ring sizes. With an RX ring smaller than its fixed fill ring, the driver
+     * would not count its drops.
+     */
     if (config->spec.kind == SL_PORT_AF_XDP) {
         rx = info->default_rxportconf.ring_size;
         tx = info->default_txportconf.ring_size;
@@ -157,7 +162,10 @@ static int set_up_queues(const struct sl_port *port, const struct sl_port_config
     return 0;
 }
 
-/* Lowering an interface's MTU would permanently lower that of the VLANs and macvlans above it. */
+/*
+ * Return whether `mtu` is below the kernel interface's MTU. Lowering that must be avoided, because
+ * it permanently lowers the MTU of the VLANs and macvlans on the interface.
+ */
 static bool would_lower_interface_mtu(const struct sl_port *port, uint16_t mtu)
 {
     char name[IF_NAMESIZE];
@@ -165,7 +173,10 @@ static bool would_lower_interface_mtu(const struct sl_port *port, uint16_t mtu)
            sl_interface_mtu(name) > mtu;
 }
 
-/* Drivers on a kernel interface assume an MTU of 1,500, whatever the interface has. */
+/*
+ * Apply the configured MTU, unless it would lower a kernel interface's MTU. For af_packet and
+ * af_xdp, set it only on the interface, because these drivers assume an MTU of 1,500.
+ */
 static int set_mtu(struct sl_port *port, const struct sl_port_config *config)
 {
     int error = 0;

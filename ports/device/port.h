@@ -72,7 +72,7 @@ struct sl_port {
     struct sl_rss rss;     /* predicts the RX queue of a reply */
     /* The driver does not return all mbufs to the pool on close (af_xdp's fill ring). */
     bool keeps_mbufs;
-    int doorbell_fd;         /* readable when a packet arrives; 0 if unavailable or multi-queue */
+    int doorbell_fd;         /* for poll(): readable on RX; 0 if unavailable or multi-queue */
     bool is_lost;            /* closed after a fault, and not yet reopened */
     uint64_t missed_earlier; /* missed packets from before the port was last reopened */
     struct sl_kernel_missed kernel_missed;
@@ -88,8 +88,8 @@ struct sl_port {
     struct sl_interface_changes changes;
     uint32_t xdp_program; /* af_xdp: ID of the program that feeds the port */
 
-    bool is_subscribed;           /* to device events */
-    struct sl_port_events events; /* as of the last sl_port_fault_poll() */
+    bool is_subscribed;           /* DPDK device event callbacks are registered */
+    struct sl_port_events events; /* event counts at the last sl_port_fault_poll() */
 
     bool is_sampled;       /* port_sampler.h writes the next two fields; any thread loads them */
     uint32_t sampled_link; /* enum sl_link */
@@ -145,7 +145,9 @@ struct sl_port_counts sl_port_counts(struct sl_port *port);
 /** Query the driver for the link state of @p port. May block: never call it on a polling core. */
 enum sl_link sl_port_query_link(const struct sl_port *port);
 
-/** Likewise for the counters. Returns false, and leaves @p counts unchanged, if the driver fails.
+/**
+ * Query the driver for the RX counters. May block: never call it on a polling core. Returns false,
+ * and leaves @p counts unchanged, if the driver fails.
  */
 bool sl_port_query_counts(struct sl_port *port, struct sl_port_counts *counts);
 

@@ -9,8 +9,11 @@
 /* DPDK 22.11 marks the device event API as experimental, by means of this warning. */
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 
-/* Driver threads increment, subscribers load. The counters are static because a callback may still
- * be running after it was unregistered; its argument only identifies the subscription. */
+/*
+ * Per-port event counters, which driver threads increment and subscribers read. They are static
+ * because a callback may still be running after it was unregistered, so it must not dereference its
+ * argument.
+ */
 static struct sl_port_events events[RTE_MAX_ETHPORTS];
 
 static int handle_ethdev_event(uint16_t id, enum rte_eth_event_type type, void *subscriber,
@@ -23,7 +26,10 @@ static int handle_ethdev_event(uint16_t id, enum rte_eth_event_type type, void *
     return 0;
 }
 
-/* vfio-pci requests the device back this way, and blocks the removal until it is released. */
+/*
+ * Count a bus-level removal request as a device removal. vfio-pci sends this event and then blocks
+ * the removal until the process releases the device.
+ */
 static void handle_bus_event(const char *name, enum rte_dev_event_type type, void *subscriber)
 {
     uint16_t id;
@@ -31,7 +37,10 @@ static void handle_bus_event(const char *name, enum rte_dev_event_type type, voi
         handle_ethdev_event(id, RTE_ETH_EVENT_INTR_RMV, subscriber, NULL);
 }
 
-/* A callback for a single port could not be unregistered after that port was closed. */
+/*
+ * Register for RTE_ETH_ALL, because a callback for a single port cannot be unregistered after that
+ * port is closed.
+ */
 int sl_port_fault_subscribe(struct sl_port *port)
 {
     port->is_subscribed = true;

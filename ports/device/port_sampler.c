@@ -10,9 +10,11 @@
 #include "ports/device/control_thread.h"
 #include "ports/os/clocks.h"
 
-/* An application stops its port before it resets, reconfigures or closes it, and the driver must
- * not be called meanwhile. ethdev has no query for this state, but it points the RX and TX
- * callbacks of a stopped port to one shared dummy array. */
+/*
+ * Return whether the port is started. The driver of a stopped port must not be called, because the
+ * application may be resetting, reconfiguring, or closing it. ethdev has no query for this state,
+ * but it points the RX and TX callbacks of a stopped port to one shared dummy array.
+ */
 static bool is_started(const struct sl_port *port)
 {
     const struct rte_eth_fp_ops *ops = &rte_eth_fp_ops[port->ethdev_id];

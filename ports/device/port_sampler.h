@@ -6,7 +6,8 @@
  *
  * A driver may wait for its firmware or its PF in these calls; iavf does for up to 2 s. Neither a
  * polling core nor the control thread can afford that, so sl_port_link() and sl_port_counts()
- * return the latest sample instead.
+ * return the latest sample instead. If the port has trusts_kernel set, sl_port_link() uses the
+ * kernel's link state and ignores the sample.
  */
 #include <pthread.h>
 #include <semaphore.h>
@@ -15,7 +16,7 @@
 
 __BEGIN_DECLS
 
-/** All zero is a stopped sampler. */
+/** Sampler state. A zeroed struct is a valid, stopped sampler. */
 struct sl_port_sampler {
     struct sl_port *port; /**< NULL unless the thread runs. */
     uint64_t link_interval_ns, stats_interval_ns;
@@ -35,6 +36,7 @@ struct sl_port_sampler {
  *   The workers' copy of the port, before they use it.
  * @param link_interval_ns, stats_interval_ns
  *   Time between samples. The first must not exceed the second.
+ *   If the port has trusts_kernel set, the link is sampled at the statistics interval.
  * @return
  *   0 on success, or -EAGAIN if the thread cannot be created.
  */

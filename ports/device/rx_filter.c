@@ -39,8 +39,10 @@ static struct groups list_groups(const struct sl_port *port, const struct sl_por
     return groups;
 }
 
-/* ice, i40e and virtio have no multicast list, but accept groups as MAC address filters. af_packet
- * and af_xdp have neither. */
+/*
+ * Join the multicast groups. Try the driver's multicast list first, then MAC address filters (ice,
+ * i40e, virtio), and then the kernel interface (af_packet, af_xdp).
+ */
 static int join_groups(struct sl_port *port, struct groups *groups)
 {
     int rc = rte_eth_dev_set_mc_addr_list(port->ethdev_id, groups->macs, groups->count);

@@ -428,8 +428,10 @@ static int check_interface(const struct check_context *a)
     return 0;
 }
 
-/* When the driver closes a port, it removes any XDP program from the interface, even a foreign one
- * that kept the port from opening. */
+/*
+ * Reject an interface that has another application's XDP program. The driver would detach that
+ * program when it closes the port, even after a failed open.
+ */
 static int check_xdp(const struct check_context *a)
 {
     const char *name = a->spec->device,

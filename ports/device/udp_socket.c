@@ -499,8 +499,10 @@ static uint16_t send_batch(struct sl_udp_socket *s, struct rte_mbuf **packets, u
                fd)
         run++;
     int sent = sendmmsg(fd, messages, run, MSG_DONTWAIT);
-    /* A short send may come from a queued ICMP error about an earlier datagram, which also hides a
-     * later datagram's error. The doorbell stays readable until the error queue is read. */
+    /*
+     * After a short or failed send, make the next receive drain the error queue. The cause may be a
+     * queued ICMP error for an earlier datagram, which keeps epoll_fd readable until it is read.
+     */
     s->has_queued_errors |= sent < (int)run;
     if (sent < 0 && !errno_is_buffer_full() && !errno_is_drop())
         sent = sendmmsg(fd, messages, run, MSG_DONTWAIT);

@@ -9,8 +9,9 @@ uint32_t sl_xdp_program_id(unsigned index);
 
 /*
  * If another application's XDP program is attached, return its `ip link set` keyword: "xdp",
- * "xdpgeneric", or "xdpoffload". Return NULL if there is no program, it is Starling's, or it is
- * libxdp's default program and `is_shared` is false.
+ * "xdpgeneric", or "xdpoffload". Return NULL if there is no program, it cannot be identified, or it
+ * is Starling's. Unless `is_shared` is set, also return NULL for libxdp's default program and
+ * dispatcher.
  */
 const char *sl_xdp_program_find_foreign(const char *interface, bool is_shared);
 

@@ -50,7 +50,10 @@ void sl_address_guard_check_conflict(struct sl_neighbors *n, const struct sl_nei
 /* Safe to call from any thread. */
 enum sl_address_state sl_neighbors_address_state(const struct sl_neighbors *n);
 
-/* Return true, and set *mac, if another host uses or probes one of our addresses. Thread-safe. */
+/*
+ * Return true, and set *mac, if another host has recently used or probed one of our addresses.
+ * Thread-safe.
+ */
 bool sl_neighbors_get_conflict(const struct sl_neighbors *n, struct rte_ether_addr *mac);
 
 __END_DECLS

@@ -86,7 +86,10 @@ void sl_neighbor_reverify(struct sl_neighbors *n, const uint8_t next_hop[16], ui
 uint32_t sl_neighbors_list_seen_hosts(const struct sl_neighbors *n,
                                       uint8_t out[SL_SEEN_HOSTS_MAX][16]);
 
-/* Return when the next hop's MAC address was last confirmed, or 0 if it never was. */
+/*
+ * Return when the next hop's MAC address was last confirmed, or 0 if it is not cached or not yet
+ * resolved.
+ */
 uint64_t sl_neighbor_confirmed_ns(struct sl_neighbors *n, const uint8_t next_hop[16]);
 
 /*
@@ -102,12 +105,16 @@ void sl_neighbor_input(struct sl_neighbors *n, struct rte_mbuf *m, const struct 
  */
 uint64_t sl_neighbor_tick(struct sl_neighbors *n, uint64_t now_ns);
 
-/* Return the number of queued packets dropped because resolution failed. Thread-safe. */
+/*
+ * Return the number of queued packets dropped because resolution failed or their entry was evicted.
+ * Thread-safe.
+ */
 uint64_t sl_neighbors_unresolved_drops(const struct sl_neighbors *n);
 
 /*
  * Start duplicate address detection, after which the addresses are announced. Call this before the
- * first tick. On a reopened port, it announces them immediately.
+ * first tick. On a reopened port, it announces them immediately. Does nothing if there is an
+ * external resolver.
  */
 void sl_neighbor_start(struct sl_neighbors *n, uint64_t now_ns);
 

@@ -345,8 +345,8 @@ static inline void set_checksums_v6(const struct sl_net *net, struct rte_mbuf *m
 }
 
 /*
- * Write the header in words that match the loads in sl_cksum_after_write(). The IP ID can be zero
- * because DF is set (RFC 6864).
+ * Write the IPv4 header with stores as wide as the loads in sl_cksum_after_write(), to allow store
+ * forwarding. The IP ID can be zero because DF is set (RFC 6864).
  */
 static inline void write_ipv4_header(const struct sl_net *net, struct rte_ipv4_hdr *ip,
                                      uint16_t udp_bytes, uint32_t from, uint32_t to)

@@ -2,8 +2,9 @@
 #pragma once
 /*
  * Prefilter for a node that shares a port with an application. It selects all packets for the
- * node's IP addresses, or only gossip and BFD if the addresses are shared too. It runs on every
- * packet that the application receives, so it leaves full validation to sl_net_classify().
+ * node's IP addresses or, if the addresses are shared too, only gossip and single-hop BFD control
+ * packets. It runs on every packet that the application receives, so it leaves full validation to
+ * sl_net_classify().
  */
 #include <rte_arp.h>
 #include <rte_branch_prediction.h>

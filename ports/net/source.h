@@ -15,7 +15,10 @@ static inline bool sl_net_is_valid_source_v4(rte_be32_t address)
     return first != 0 && first != IN_LOOPBACKNET && first < 224;
 }
 
-/* Also reject IPv4-mapped sources, which could impersonate IPv4 members (RFC 4291, 2.5.5.2). */
+/*
+ * Reject multicast, unspecified, and loopback sources, and also IPv4-mapped ones, which could
+ * impersonate IPv4 members (RFC 4291, 2.5.5.2).
+ */
 static inline bool sl_net_is_valid_source_v6(const uint8_t address[16])
 {
     static const uint8_t zeros[15] = {0};

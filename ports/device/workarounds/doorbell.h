@@ -8,8 +8,9 @@
 #include "ports/device/spec.h"
 
 /*
- * Return the doorbell of a started single-queue device, skipping exclude_fd, or 0 if there is none.
- * The driver owns the descriptor, so use it only with poll().
+ * Return a descriptor that becomes readable when a started single-queue device receives a packet,
+ * or 0 if there is none. Skips exclude_fd. The driver owns the descriptor, so use it only with
+ * poll().
  */
 int sl_doorbell_find(const struct sl_port_spec *spec, int exclude_fd);
 
