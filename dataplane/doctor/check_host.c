@@ -219,7 +219,9 @@ void sl_check_cpus(const struct sl_doctor *d, struct sl_findings *f)
     }
 }
 
-/* With idle = adaptive the node itself sleeps, and its CPUs are meant to be shared. */
+/*
+ * Recommend isolcpus only for busy polling. With idle = adaptive, the CPUs are meant to be shared.
+ */
 void sl_check_cpu_isolation(const struct sl_doctor *d, struct sl_findings *f)
 {
     char missing[CPUS_TEXT_BYTES];
@@ -238,8 +240,10 @@ struct thread {
     unsigned cpu;
 };
 
-/* Fields of /proc/PID/stat, see proc(5): 3 is the state, 39 the CPU. The name before them may
- * contain anything. */
+/*
+ * Parse a thread's name, state (field 3), and CPU (field 39) from its stat file; see proc(5). The
+ * name may contain spaces and parentheses, so count fields from the last ')'.
+ */
 static bool read_thread(const struct sl_doctor *d, unsigned long pid, unsigned long id,
                         struct thread *out)
 {
@@ -355,7 +359,7 @@ void sl_check_cipher(const struct sl_doctor *d, struct sl_findings *f)
                        d->options.workers);
 }
 
-/* Packets that cross from one NUMA node to another take longer. */
+/* Report worker CPUs that are not on the NIC's NUMA node, because remote access adds latency. */
 void sl_check_numa(const struct sl_doctor *d, struct sl_findings *f)
 {
     char path[160], number[16], missing[CPUS_TEXT_BYTES];

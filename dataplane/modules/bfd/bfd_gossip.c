@@ -139,17 +139,17 @@ static bool may_bind_by_tag(const struct sl_bfd_gossip *g, const struct sl_bfd_g
 }
 
 /*
- * Bind the sessions for `ip` to a member. `is_claim` means that the address comes from a tag, which
- * has lower priority than a live member's gossip address.
+ * Bind the sessions for `ip` to a member. An address from a tag has lower priority than a live
+ * member's gossip address.
  */
 static void bind_sessions(struct sl_bfd_gossip *g, const uint8_t ip[16], uint64_t member_id,
-                          bool is_claim)
+                          bool is_from_tag)
 {
     for (uint32_t i = lower_bound(g, ip); i < g->count; i++) {
         struct sl_bfd_gossip_session *f = &g->all[g->order[i]];
         if (memcmp(f->remote, ip, 16) != 0)
             return;
-        if (is_claim && !may_bind_by_tag(g, f, member_id))
+        if (is_from_tag && !may_bind_by_tag(g, f, member_id))
             continue;
         f->member_id = member_id;
         f->claimed_ns = g->searched_ns;
@@ -211,8 +211,8 @@ static void bind_by_tags(struct sl_bfd_gossip *g, const struct sl_soft *soft, ui
 
 /*
  * Unbind sessions from live members that no longer list the address. Wait SL_BFD_UNCLAIMED_NS
- * first, because a restarted member's tags arrive after its claim. A dead member stays bound until
- * it is removed or reaped, or a live member gossips from the address.
+ * first, because a restarted member's tags arrive after its ALIVE record. A dead member stays bound
+ * until it is removed or reaped, or a live member gossips from the address.
  */
 static void unbind_stale_sessions(struct sl_bfd_gossip *g, const struct sl_view *view)
 {
@@ -255,7 +255,10 @@ static bool is_peer_admin_down(const struct sl_engine *engine, uint64_t member_i
              service != SL_SERVICE_UNHEALTHY));
 }
 
-/* A restarted node can know some members before it has joined, because they contact it first. */
+/*
+ * Return true once this node has joined. Sessions stay down until then, even though a restarted
+ * node may already know the members that contacted it first.
+ */
 static bool has_joined(const struct sl_engine *engine)
 {
     return __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED) >= SL_PHASE_MEMBER;

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * BFD provider that derives session state from gossip instead of BFD packets. A session is up while
- * its peer is an up member, which avoids a full mesh of BFD traffic. A peer address is matched
- * against each member's gossip addresses and its `bfd` tag; the tag lists kernel addresses, which
- * routing protocols use. The control thread is on both ends of the mailbox.
+ * BFD provider that derives session state from gossip instead of BFD packets, which avoids a full
+ * mesh of BFD traffic. A session is up while its peer is an up member, the path on the session's
+ * plane is not down, and this node has joined and has a link.
+ *
+ * A peer address is matched against each member's gossip addresses and its `bfd` tag; the tag lists
+ * kernel addresses, which routing protocols use. The control thread is on both ends of the mailbox.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -30,7 +32,7 @@ struct sl_bfd_gossip_session {
     uint16_t port;       /* the neighbor's BFD port */
     uint16_t plane;      /* the session is down if the member's path on this plane is down */
     uint64_t member_id;  /* member that the session tracks, or 0 */
-    uint64_t claimed_ns; /* when that member was last seen to have the address */
+    uint64_t claimed_ns; /* when the tracked member was last seen to have `remote` */
     uint8_t state;       /* enum sl_bfd_state last written to the mailbox */
     bool is_admin_down;
     bool was_up;         /* state reported by the last event */

@@ -174,7 +174,7 @@ int sl_bfd_password_open(const char *key, const void *arguments)
 }
 
 /* Read the password from the first line of the file. */
-static int read_line(const char *path, uint8_t key[SL_BFD_KEY_BYTES_MAX])
+static int read_password_file(const char *path, uint8_t key[SL_BFD_KEY_BYTES_MAX])
 {
     /* Allow for a newline, a NUL, and one extra byte to detect an overlong password. */
     char line[SL_BFD_KEY_BYTES_MAX + 3] = "";
@@ -198,7 +198,8 @@ static int read_line(const char *path, uint8_t key[SL_BFD_KEY_BYTES_MAX])
 int sl_bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd_auth *out)
 {
     struct sl_bfd_auth auth = {.type = types[options->auth], .key_id = (uint8_t)options->key_id};
-    int error = auth.type == SL_BFD_AUTH_NONE ? 0 : read_line(options->password_file, auth.key);
+    int error =
+        auth.type == SL_BFD_AUTH_NONE ? 0 : read_password_file(options->password_file, auth.key);
     if (error == 0)
         *out = auth;
     else

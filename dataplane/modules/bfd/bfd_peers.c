@@ -18,7 +18,7 @@
 #define INTERVAL_NS_MAX (10 * SL_SECOND_NS)
 #define MULTIPLIER      3
 
-/* Without a source address, the session would stay down and nothing would say why. */
+/* Reject a peer for which this node has no source address; its session would silently stay down. */
 static int check_source(const struct sl_node_options *node, const struct sl_dpdk_bfd_peer *peer,
                         char *errbuf)
 {

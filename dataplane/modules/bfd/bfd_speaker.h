@@ -19,7 +19,7 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_POLL_REQUESTS   64         /* maximum session changes per poll */
+#define SL_BFD_POLL_REQUESTS   64         /* session requests and removals per poll */
 #define SL_BFD_LINGER_NS       200000000u /* how long a session lingers without clients */
 #define SL_BFD_POLL_REPORTS    256        /* slots whose counters are published at a time */
 #define SL_BFD_WORKER_STALL_NS 2000000u   /* a worker without a poll in this time has stalled */
@@ -47,7 +47,7 @@ struct sl_bfd_speaker {
     struct sl_bfd_source sources[SL_WORKERS_MAX];
     unsigned source_count;
     uint64_t lost;       /* sl_handoff.bfd_lost at the last check */
-    uint64_t checked_ns; /* when the sources were last checked */
+    uint64_t checked_ns; /* time of the last check for stalled workers */
     void *memory;
 };
 

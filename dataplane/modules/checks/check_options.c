@@ -113,7 +113,7 @@ static const char *find_error(const struct sl_options *o, const struct sl_check_
     return NULL;
 }
 
-static int validate(const struct sl_option_check *all)
+static int validate_check_sections(const struct sl_option_check *all)
 {
     const struct sl_options *o = all->options;
     for (uint32_t i = 0; i < o->checks.count; i++) {
@@ -134,7 +134,7 @@ static void print_section(FILE *out)
 }
 
 const struct sl_config_module sl_checks_config_module = {
-    .check = validate,
+    .check = validate_check_sections,
     .has_section = has_section,
     .parse_entry = parse_entry,
     .print_section = print_section,

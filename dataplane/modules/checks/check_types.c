@@ -24,8 +24,11 @@
 #define SECOND_MS        INT64_C(1000)
 #define MTIME_SLACK_MS   (2 * SECOND_MS) /* some file systems round timestamps to seconds */
 
-/* Init or the container runtime mounts this directory, and its timestamp never changes afterward.
- * The mount follows the creation of PID 1 by the time that the kernel needs to initialize. */
+/*
+ * This directory's mtime gives the wall-clock time of the boot: init or the container runtime
+ * mounts it once, and the timestamp never changes. The delay allows for kernel initialization
+ * between the creation of PID 1 and the mount.
+ */
 #define BOOT_MOUNT              "/dev/pts"
 #define BOOT_MOUNT_DELAY_MS_MAX (30 * SECOND_MS)
 
@@ -79,8 +82,11 @@ static int64_t earliest_wall_time_ms(int64_t boottime_ms)
     return MIN(from_now_ms, mtime_ms(&boot) + MAX(boottime_ms - mounted_ms, 0));
 }
 
-/* A process that started after the PID file was written has merely reused the PID. The time at
- * which the runner first saw the file proves this regardless of the wall clock. */
+/*
+ * Return an error message if the process may have reused the PID, or else NULL. A process that
+ * started after the PID file was written cannot be the one that the file names. Also compare with
+ * the time at which the file was first seen, which is immune to wall-clock steps.
+ */
 static const char *verify_start_time(const struct sl_pid_file *file)
 {
     const int64_t start_ms = read_start_ms(file->pid);
@@ -112,7 +118,7 @@ int sl_check_open_process(const char *path, struct sl_pid_file *file, const char
     return *reason == NULL ? process.fd : -1;
 }
 
-static _Noreturn void fail(const char *subject, const char *reason)
+static _Noreturn void exit_with_error(const char *subject, const char *reason)
 {
     dprintf(STDERR_FILENO, "%s: %s\n", subject, reason);
     _exit(1);
@@ -123,10 +129,10 @@ static void become_user(const char *name)
 {
     const struct passwd *user = getpwnam(name);
     if (user == NULL)
-        fail(name, "no such user");
+        exit_with_error(name, "no such user");
     if (user->pw_uid != geteuid() && (initgroups(name, user->pw_gid) != 0 ||
                                       setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0))
-        fail("cannot switch to the check's user", strerror(errno));
+        exit_with_error("cannot switch to the check's user", strerror(errno));
     setenv("HOME", user->pw_dir, 1);
     setenv("USER", name, 1);
     setenv("LOGNAME", name, 1);
@@ -141,9 +147,9 @@ static void drop_privileges(const struct sl_check_config *c)
         become_user(c->user);
     else if (!is_command && setgid(SL_NOBODY) == 0 &&
              (setgroups(0, NULL) != 0 || setuid(SL_NOBODY) != 0))
-        fail("cannot become nobody", strerror(errno));
+        exit_with_error("cannot become nobody", strerror(errno));
     if (!is_command && sl_privilege_drop_except(0) != 0)
-        fail("cannot drop capabilities", strerror(errno));
+        exit_with_error("cannot drop capabilities", strerror(errno));
 }
 
 static _Noreturn void connect_tcp(const char *target)
@@ -159,7 +165,7 @@ static _Noreturn void connect_tcp(const char *target)
         if (fd >= 0 && connect(fd, address->ai_addr, address->ai_addrlen) == 0)
             _exit(0);
     }
-    fail(target, rc != 0 ? gai_strerror(rc) : strerror(errno));
+    exit_with_error(target, rc != 0 ? gai_strerror(rc) : strerror(errno));
 }
 
 /* The output omits the URL, which may contain a password. */
@@ -168,7 +174,7 @@ static _Noreturn void get_http(const char *url)
     long status;
     const char *error = sl_http_get_status(url, &status);
     if (error != NULL)
-        fail("HTTP GET", error);
+        exit_with_error("HTTP GET", error);
     dprintf(STDERR_FILENO, "HTTP status %ld\n", status);
     _exit(status < 200 || status >= 400);
 }
@@ -192,5 +198,5 @@ void sl_check_exec(const struct sl_check_config *c, int output_fd)
     if (c->http[0] != '\0')
         get_http(c->http);
     execl("/bin/sh", "sh", "-c", c->command, (char *)NULL);
-    fail("/bin/sh", strerror(errno));
+    exit_with_error("/bin/sh", strerror(errno));
 }

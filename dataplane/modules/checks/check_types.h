@@ -20,5 +20,8 @@ struct sl_pid_file {
 /** Return a pidfd for the running process that a PID file names, or -1 and set *reason. */
 int sl_check_open_process(const char *path, struct sl_pid_file *file, const char **reason);
 
-/** Run a TCP, HTTP, or command check in a new child process, which exits with 0 on success. */
+/**
+ * Run a TCP, HTTP, or command check, and exit with status 0 on success. The caller must have forked
+ * first, because this function takes over the calling process.
+ */
 _Noreturn void sl_check_exec(const struct sl_check_config *config, int output_fd);

@@ -76,7 +76,7 @@ static int start_runner(struct sl_daemon *d)
     return source.fd;
 }
 
-static void fail_all(const char *reason)
+static void fail_all_checks(const char *reason)
 {
     for (int i = 0; i < report.count; i++) {
         report.checks[i].is_passing = false;
@@ -91,10 +91,10 @@ static void receive_report(void)
     missed_heartbeats = 0;
     if (bytes == 0) {
         source.fd = -1;
-        fail_all("the check runner and its supervisor have died; restart starlingd");
+        fail_all_checks("the check runner and its supervisor have died; restart starlingd");
     } else if (report.count < 0) {
         report.count = count;
-        fail_all("the check runner has died");
+        fail_all_checks("the check runner has died");
     }
 }
 
@@ -151,7 +151,7 @@ static void poll_runner(struct sl_source *s, short ready)
     if (ready != 0)
         receive_report();
     else if (s->fd >= 0 && ++missed_heartbeats >= MISSED_HEARTBEATS_MAX)
-        fail_all("the check runner is not responding");
+        fail_all_checks("the check runner is not responding");
     s->due_ns = sl_loop_now_ns() + SL_CHECK_HEARTBEAT_MS * 1000000ull;
     announce_failed_checks(d); /* if the command ring is full, the next run retries */
     update_alarms(&d->reporter.alarms);
@@ -160,7 +160,10 @@ static void poll_runner(struct sl_source *s, short ready)
         subscriber->due_ns = 0;
 }
 
-/* The engine runs this first announcement before it sends or answers any packet. */
+/*
+ * Start polling the runner, and announce the checks as failed until they have results. The engine
+ * applies this announcement before it sends or replies to any packet.
+ */
 static int start_monitoring(struct sl_daemon *d)
 {
     if (source.fd < 0)
@@ -171,7 +174,10 @@ static int start_monitoring(struct sl_daemon *d)
     return rc != 0 ? rc : sl_loop_add(&d->loop, &source);
 }
 
-/* A rolling restart should wait for the first results, but a slow check must not fail the start. */
+/*
+ * Delay readiness until every check has a result, so that a rolling restart waits for them. Stop
+ * after SL_SERVICE_READY_TIMEOUT_NS, so that a slow check does not fail the service's startup.
+ */
 static void add_node_info(const struct sl_node_context *node, struct sl_node_info *info)
 {
     (void)node;
@@ -184,7 +190,10 @@ static void add_node_info(const struct sl_node_context *node, struct sl_node_inf
     }
 }
 
-/* Groups change only with a restart, so the checks that they list must stay until then. */
+/*
+ * Return true if the reload would remove a check that a VIP group uses. Groups change only on
+ * restart, so their checks must stay until then.
+ */
 static bool removes_listed_check(const struct sl_reload *r)
 {
     for (uint32_t i = 0; i < r->options->ownership.group_count; i++) {

@@ -75,7 +75,10 @@ static void reset_run(struct check *c)
     c->child = 0;
 }
 
-/* After an exit, the PID file may already name a successor, as after a binary upgrade. */
+/*
+ * Evaluate a pid_file check. If the process has exited, reread the file before reporting a failure,
+ * because it may already name a successor, as after a binary upgrade.
+ */
 static void poll_process(struct check *c, bool has_exited)
 {
     const char *reason = NULL;
@@ -109,7 +112,10 @@ static void spawn_check(struct check *c)
     close_fd(&ends[1]);
 }
 
-/* One read empties a pipe, and endless output cannot starve the other checks. */
+/*
+ * Save the child's last line of output. Read only once, so that endless output cannot starve the
+ * other checks; the buffer holds a full pipe.
+ */
 static void read_output(struct check *c)
 {
     static char bytes[65536];
@@ -126,7 +132,10 @@ static void read_output(struct check *c)
     }
 }
 
-/* A child that survives SIGKILL, as on a hung disk, keeps timing out and gets no successor. */
+/*
+ * Start the next run when it is due, or kill the current one on timeout. A child that survives
+ * SIGKILL, as on a hung disk, keeps timing out, and no new run starts.
+ */
 static void poll_child(struct check *c)
 {
     char summary[40];
@@ -264,7 +273,10 @@ static _Noreturn void runner_main(const struct sl_check_options *options)
     _exit(0);
 }
 
-/* The daemon's signals stay blocked. Both processes exit when it closes the socket. */
+/*
+ * Restart the runner whenever it dies. Shutdown signals stay blocked; the supervisor and the runner
+ * exit when the daemon closes its socket.
+ */
 static _Noreturn void supervise_runner(const struct sl_check_options *options)
 {
     const int32_t died = -1;

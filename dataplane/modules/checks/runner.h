@@ -13,7 +13,7 @@
 
 struct sl_check_status {
     char name[SL_CHECK_NAME_SIZE];
-    char output[160]; /* of the last failed run; empty if there was none */
+    char output[160]; /* output of the last failed run, or empty if none has failed */
     bool is_passing, is_vip_only;
 };
 

@@ -14,7 +14,7 @@ struct sl_check_verdict {
     uint64_t hold_down_ns; /* minimum time from a failure to the recovery */
 };
 
-/** Record the result of one run. The first result decides by itself. */
+/** Record the result of one run. The first result sets the verdict regardless of rise and fall. */
 void sl_check_record(struct sl_check_verdict *verdict, const struct sl_check_config *config,
                      bool has_passed, uint64_t now_ns);
 
