@@ -133,10 +133,10 @@ struct capture {
     const char *path; /* output file, or "-" for standard output */
     FILE *out;
     int signal_fd;
-    uint64_t duration_ns;               /* 0 to capture until interrupted */
-    uint64_t end_ns;                    /* CLOCK_MONOTONIC */
-    const char *key_file;               /* NULL unless --decrypt was given */
-    struct sl_packet_decryptor *broker; /* packet decryptor, or NULL without --decrypt */
+    uint64_t duration_ns;                  /* 0 to capture until interrupted */
+    uint64_t end_ns;                       /* CLOCK_MONOTONIC */
+    const char *key_file;                  /* NULL unless --decrypt was given */
+    struct sl_packet_decryptor *decryptor; /* packet decryptor, or NULL without --decrypt */
     uint64_t packets, lost, undecrypted;
 };
 
@@ -205,8 +205,8 @@ static int capture_loop(struct capture *c)
             continue;
         c->packets++;
         c->lost += packet.head.lost;
-        if (c->broker != NULL &&
-            !sl_packet_decrypt(c->broker, packet.head.data, packet.head.bytes, packet.head.time_ns))
+        if (c->decryptor != NULL && !sl_packet_decrypt(c->decryptor, packet.head.data,
+                                                       packet.head.bytes, packet.head.time_ns))
             c->undecrypted++;
         if (!pcapng_write_packet(c->out, &packet.head))
             code = fail_write(c);
@@ -276,15 +276,15 @@ static int capture_packets(struct capture *c)
 
 static int load_keys_and_capture(struct capture *c)
 {
-    struct sl_packet_decryptor broker;
+    struct sl_packet_decryptor decryptor;
     char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     if (c->key_file == NULL)
         return capture_packets(c);
-    if (sl_packet_decryptor_init(&broker, c->key_file, errbuf) != 0)
+    if (sl_packet_decryptor_init(&decryptor, c->key_file, errbuf) != 0)
         return sl_cli_fail(c->cli, SL_CLI_REFUSED, "%s", errbuf);
-    c->broker = &broker;
+    c->decryptor = &decryptor;
     int code = capture_packets(c);
-    sl_packet_decryptor_destroy(&broker);
+    sl_packet_decryptor_destroy(&decryptor);
     return code;
 }
 

@@ -13,22 +13,22 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct sl_packet_decryptor broker = {.key_file = "/dev/null"};
+    static struct sl_packet_decryptor decryptor = {.key_file = "/dev/null"};
     uint8_t packet[HEADERS_BYTES + SL_FRAME_BYTES_MAX];
-    if (broker.reader.memory == NULL) { /* the key of the vector in WIRE.md */
+    if (decryptor.reader.memory == NULL) { /* the key of the vector in WIRE.md */
         uint8_t secret[SL_SECRET_BYTES];
         for (uint8_t i = 0; i < sizeof(secret); i++)
             secret[i] = i;
         const struct sl_group_key key = sl_group_key_from_secret(SL_SUITE_AES_128_GCM, secret);
         void *memory = aligned_alloc(64, (sl_seal_reader_bytes() + 63) / 64 * 64);
         SL_ASSERT(memory != NULL);
-        sl_seal_reader_init(&broker.reader, memory);
-        SL_ASSERT(sl_key_ring_install(&broker.reader.ring, &key) == 0);
+        sl_seal_reader_init(&decryptor.reader, memory);
+        SL_ASSERT(sl_key_ring_install(&decryptor.reader.ring, &key) == 0);
     }
     if (size > sizeof(packet))
         return 0;
     memcpy(packet, data, size);
-    if (!sl_packet_decrypt(&broker, packet, (uint32_t)size, 0))
+    if (!sl_packet_decrypt(&decryptor, packet, (uint32_t)size, 0))
         SL_ASSERT(memcmp(packet, data, size) == 0);
     return 0;
 }
