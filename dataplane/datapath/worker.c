@@ -25,7 +25,7 @@ bool sl_worker_run_once(struct sl_worker *w, unsigned received, uint64_t now_ns)
     sl_worker_flush(w); /* send replies before running the engine */
     if (w->loop == NULL)
         return received > 0;
-    w->loop->rx_is_behind = received == SL_BURST;
+    w->loop->rx_is_behind = received >= SL_BURST;
     const bool did_work = sl_engine_loop_poll(w->loop, now_ns);
     sl_worker_flush(w);
     return did_work || received > 0;

@@ -119,6 +119,13 @@ TEST_F(BfdSpeaker, SessionComesUpAndExpiresOnSilence)
     EXPECT_EQ(a.report(7).downs, 1u);
 }
 
+/* An embedding application can deliver several bursts between two polls. */
+TEST_F(BfdSpeaker, MoreThanOneBurstPerPollCountsAsRxBacklog)
+{
+    sl_worker_run_once(a.worker, 2 * SL_BURST, now);
+    EXPECT_TRUE(a.node.runtime.loop.rx_is_behind);
+}
+
 /* Each side returns the other's echo packets. */
 TEST_F(BfdSpeaker, EchoDetectsFailureBeforeControlPackets)
 {
