@@ -33,15 +33,15 @@
 #define SL_STEP_RETURNS_MAX        32 /* cold records freed per step: 0.2 us each with 1 M members */
 #define SL_LOAD_PERCENT_MIN        5  /* minimum load factor of the member table */
 #define SL_CELL_PROBE_MAX          64 /* maximum hash table probe length */
-#define SL_UNVALIDATED_SHARE \
-    4 /* eighths of the table for members that only unvalidated senders reported */
-#define SL_PROVISIONAL_SHARE 7 /* eighths of the table for provisional members */
-#define SL_NEWCOMERS_SHARE   4 /* provisional members may fill 1/N of the table per second */
+/* Eighths of the table for members that only unvalidated senders reported. */
+#define SL_UNVALIDATED_SHARE       4
+#define SL_PROVISIONAL_SHARE       7 /* eighths of the table for provisional members */
+#define SL_NEWCOMERS_SHARE         4 /* provisional members may fill 1/N of the table per second */
 /* provisional members per second that even a small table admits */
-#define SL_NEWCOMERS_FEW     1024
-#define SL_PROVISIONAL_FEW   16 /* provisional members allowed in any table */
-#define SL_WORKERS_MAX       32
-#define SL_RUMOR_BLOCK_BYTES 1024 /* records published for piggybacking on replies */
+#define SL_NEWCOMERS_FEW           1024
+#define SL_PROVISIONAL_FEW         16 /* provisional members allowed in any table */
+#define SL_WORKERS_MAX             32
+#define SL_RUMOR_BLOCK_BYTES       1024 /* records published for piggybacking on replies */
 
 /* Key-value state (soft_state.h). */
 /* upper bound of kv_max_keys; leaves headroom in the table */

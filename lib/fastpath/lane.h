@@ -15,8 +15,8 @@
 #include "lib/store/view/published.h"
 #include "lib/wire/frame.h"
 
-#define SL_LANE_BLOCKS \
-    1024 /* entries in `blocks_sent`; a collision only causes a rumor block to be resent */
+/* Entries in `blocks_sent`; a collision only causes a rumor block to be resent. */
+#define SL_LANE_BLOCKS    1024
 #define SL_LANE_CONFIRMED 256 /* size of the cache that suppresses duplicate confirmations */
 
 #define SL_LANE_ACKED 256 /* probes remembered while ACKs are limited */

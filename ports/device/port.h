@@ -21,10 +21,9 @@ __BEGIN_DECLS
 struct rte_ring;
 struct rte_eth_rxtx_callback;
 
-#define SL_PORT_ECMP_SOCKETS_MAX                                     \
-    15 /* extra source ports, to vary the ECMP path of probe retries \
-        */
-#define SL_PORT_VIPS_MAX 90
+/* Extra source ports, to vary the ECMP path of probe retries. */
+#define SL_PORT_ECMP_SOCKETS_MAX 15
+#define SL_PORT_VIPS_MAX         90
 
 /** Default ring size. mlx5 and i40e prefer 256, which lasts only 85 us at 3 Mpps. */
 #define SL_PORT_DESCRIPTORS 1024

@@ -19,9 +19,9 @@ struct sim_pick;
 struct sim_scenario;
 struct sl_event;
 
-#define SIM_VERSION_NONE UINT32_MAX
-#define SIM_DEFAULT_COVERAGE_PPM \
-    990000u /* coverage at which latency metrics are measured, in ppm */
+#define SIM_VERSION_NONE         UINT32_MAX
+/* Coverage at which latency metrics are measured, in ppm. */
+#define SIM_DEFAULT_COVERAGE_PPM 990000u
 
 struct sim_version {
     uint64_t word;  /* version word as the originator wrote it */

@@ -22,9 +22,8 @@ __BEGIN_DECLS
 /* Interval between scans that match peer addresses to members. */
 #define SL_BFD_SEARCH_NS SL_SECOND_NS
 
-#define SL_BFD_UNCLAIMED_NS                                                                \
-    /* how long a session stays bound to a live member that no longer lists the address */ \
-    5000000000ull
+/* How long a session stays bound to a live member that no longer lists the address. */
+#define SL_BFD_UNCLAIMED_NS 5000000000ull
 
 struct sl_bfd_gossip_session {
     uint32_t discriminator; /* 0 if the slot is unused */

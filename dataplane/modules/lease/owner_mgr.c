@@ -16,17 +16,17 @@
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
 
-#define TICK_NS           200000000ull
-#define VIP_PROC_HANGS_NS (3 * SL_VIP_PROC_TICK_NS)
-#define ANNOUNCEMENTS     4 /* initial announcements of a VIP on the node's own port */
-#define ANNOUNCE_NS       20000000ull
-#define REANNOUNCE_NS     4000000000ull /* steady-state interval between VIP announcements */
+#define TICK_NS               200000000ull
+#define VIP_PROC_HANGS_NS     (3 * SL_VIP_PROC_TICK_NS)
+#define ANNOUNCEMENTS         4 /* initial announcements of a VIP on the node's own port */
+#define ANNOUNCE_NS           20000000ull
+#define REANNOUNCE_NS         4000000000ull /* steady-state interval between VIP announcements */
 /* time for all nodes to detect that a plane has recovered */
-#define PLANE_RECOVERY_NS 3000000000ull
-#define PLANE_FAILURE_SKEW_NS \
-    900000000ull /* maximum skew between nodes in detecting a plane failure */
+#define PLANE_RECOVERY_NS     3000000000ull
+/* Maximum skew between nodes in detecting a plane failure. */
+#define PLANE_FAILURE_SKEW_NS 900000000ull
 /* Maximum commands in flight, which leaves space in the ring for others, such as a leave. */
-#define COMMANDS_MAX 16
+#define COMMANDS_MAX          16
 
 /* ---- the engine's thread ---- */
 

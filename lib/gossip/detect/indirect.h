@@ -12,8 +12,8 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_probe;
 
-#define SL_INDIRECT_MEMBERS_MAX \
-    64 /* if there are more, the cause is probably this node's own link */
+/* If there are more, the cause is probably this node's own link. */
+#define SL_INDIRECT_MEMBERS_MAX 64
 
 struct sl_indirect {
     uint64_t id; /* 0 if unused; other threads use relaxed loads */

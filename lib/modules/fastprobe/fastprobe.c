@@ -22,9 +22,8 @@
 #include "lib/gossip/kv/soft.h"
 #include "lib/modules/fastprobe/fastprobe_state.h"
 
-#define PING_IDS                                                                \
-    /* The low bits of a probe number encode the neighbor and its PING slot. */ \
-    (SL_FASTPROBE_MAX * SL_QUALITY_PINGS)
+/* The low bits of a probe number encode the neighbor and its PING slot. */
+#define PING_IDS           (SL_FASTPROBE_MAX * SL_QUALITY_PINGS)
 #define BOOST_FACTOR       10
 #define TICKS_PER_INTERVAL 32
 #define BOOST_CREDIT       3

@@ -486,8 +486,8 @@ static void schedule_listing(struct sl_etcd *e)
 
 /* ---- Watching for new records ---- */
 
-#define WATCH_TIMEOUT_NS \
-    5000000000ull /* restart a silent watch; progress is requested every second */
+/* Restart a silent watch; progress is requested every second. */
+#define WATCH_TIMEOUT_NS 5000000000ull
 
 static void process_watch_events(struct sl_etcd *e, const json_t *events)
 {

@@ -104,7 +104,7 @@ TEST_F(Options, VipGroupErrorGivesNameAndLine)
         {"interface = lo\naddress = 10.0.0.9/32", "FILE:11: [vip x] uplinks: list the"},
         {"[vip y]\nrequire_quorum = no", "FILE:13: [vip y] candidates: list the members"},
         {"[vip y]\ncandidates = a:b", "FILE:13: [vip y] candidates = a:b: expected NAME or"},
-        {"[vip y]\ncandidates = a, a", "FILE:13: [vip y] candidates: group 'y' names"},
+        {"[vip y]\ncandidates = a, a", "FILE:13: [vip y] candidates: group 'y' lists"},
         {"[vip]\ncandidates = a", "FILE:13: [vip] a group needs a name"},
         {"address = 10.0.0.9/24\n[vip y]\ncandidates = a\naddress = 10.0.0.9/8",
          "FILE:15: [vip y] address: group 'x' already uses this address"},
@@ -169,7 +169,7 @@ TEST_F(Options, InvalidValueErrorGivesExpectedFormat)
               "as 2001:db8::1/64");
     EXPECT_EQ(
         complaint("[join]\nseeds = 10.0.0\n"),
-        "FILE:9: [join] seeds = 10.0.0: seed '10.0.0': not a unicast address or DNS name; write "
+        "FILE:9: [join] seeds = 10.0.0: seed '10.0.0': not a unicast address or DNS name; expected "
         "an address, [IPv6]:port, a DNS name, or name:port");
     EXPECT_EQ(complaint("[workers]\ncpus = 1,1\n"),
               "FILE:9: [workers] cpus = 1,1: expected up to 33 distinct CPU numbers below 1024, "
