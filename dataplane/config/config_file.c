@@ -70,7 +70,8 @@ static int read_section(struct reader *r, char *text)
         return -EINVAL;
     }
     memcpy(r->section, name, strlen(name) + 1);
-    return 0;
+    const struct sl_config_entry header = {.section = r->section, .line = r->line};
+    return r->handler(r->argument, &header, r->errbuf, r->errbuf_size);
 }
 
 static int read_line(struct reader *r, char *text)

@@ -11,7 +11,7 @@ __BEGIN_DECLS
 
 #define SL_CONFIG_LINE_BYTES_MAX 4096
 
-/* One assignment; its strings are valid during the call only. */
+/* An assignment, or a section header if `key` is NULL. Valid only during the callback. */
 struct sl_config_entry {
     const char *section, *key, *value;
     unsigned line; /* 1-based */
@@ -22,7 +22,7 @@ typedef int (*sl_config_entry_fn)(void *argument, const struct sl_config_entry *
                                   size_t errbuf_size);
 
 /*
- * Call `handler` for each assignment in the file, in order. Return 0, the handler's nonzero result,
+ * Call `handler` for each entry in the file, in order. Return 0, the handler's nonzero result,
  * or -errno. The message in `errbuf` starts with the path and, for a syntax error, the line number.
  */
 int sl_config_file_read(const char *path, sl_config_entry_fn handler, void *argument, char *errbuf,

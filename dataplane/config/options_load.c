@@ -245,6 +245,8 @@ static int handle_entry(void *argument, const struct sl_config_entry *entry, cha
             return 0;
         return load_error(l, "%s:%u: [%s] %s", l->config, entry->line, entry->section, reason);
     }
+    if (entry->key == NULL)
+        return 0;
     int row = sl_option_find(entry->section, entry->key);
     if (row < 0) {
         char hint[192];

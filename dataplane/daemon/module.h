@@ -67,6 +67,8 @@ struct sl_daemon_module {
     void (*describe)(const struct sl_node_context *node, struct sl_node_info *info);
     /* Return true if the option can be changed without a restart. */
     bool (*can_reload)(const struct sl_reload *reload, const struct sl_option *option);
+    /* Return false, with the reason in reload->result.error, to reject the whole reload. */
+    bool (*accepts_reload)(struct sl_reload *reload);
     /* Apply reload->fresh, then call sl_reload_continue() exactly once, possibly asynchronously. */
     void (*reload)(struct sl_reload *reload);
 

@@ -98,11 +98,10 @@ static void apply_remaining_options(struct sl_reload *r)
     static const struct sl_log_event event = {.id = SL_LOG_ID_RELOAD};
     apply_seeds(r, r->fresh);
     apply_log_level(r, r->fresh);
-    sl_log_event_line(SL_LOG_NOTICE, &event,
-                      "reload: read %s again; applied: %s; needs a restart: %s",
+    sl_log_event_line(SL_LOG_NOTICE, &event, "reload: read %s again; applied: %s%s%s",
                       r->options->file[0] != '\0' ? r->options->file : r->options->certificate,
                       result->applied[0] != '\0' ? result->applied : "nothing",
-                      result->waiting[0] != '\0' ? result->waiting : "nothing");
+                      result->waiting[0] != '\0' ? "; needs a restart: " : "", result->waiting);
     end_reload(r);
 }
 
@@ -210,6 +209,15 @@ static int load_new_options(struct sl_reload *r, char errbuf[SL_OPTIONS_ERRBUF_S
     return sl_options_load(r->fresh, r->argc, r->argv, stderr, errbuf, SL_OPTIONS_ERRBUF_SIZE);
 }
 
+static bool modules_accept_reload(struct sl_reload *r)
+{
+    SL_MODULES_WITH (sl_daemon_modules, accepts_reload, m) {
+        if (!m->accepts_reload(r))
+            return false;
+    }
+    return true;
+}
+
 void sl_reload(struct sl_reload *r)
 {
     static const struct sl_log_event failed = {.id = SL_LOG_ID_RELOAD_FAILED};
@@ -219,7 +227,7 @@ void sl_reload(struct sl_reload *r)
     r->result = (struct sl_node_reloaded){.applied = ""};
     sl_service_report_reload(r->service, true);
     _Static_assert(sizeof(r->result.error) >= SL_OPTIONS_ERRBUF_SIZE, "error buffer is too small");
-    if (load_new_options(r, r->result.error) == SL_OPTIONS_RUN) {
+    if (load_new_options(r, r->result.error) == SL_OPTIONS_RUN && modules_accept_reload(r)) {
         r->result.error[0] = '\0';
         r->next_module = 0;
         list_restart_options(r, r->result.waiting);

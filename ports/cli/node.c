@@ -257,7 +257,9 @@ static int run_reload(struct sl_cli *cli, int argc, char **argv)
     if (cli->json)
         return sl_cli_print_json(cli, json_incref(result), 0);
     print_option_names("applied:", json_object_get(result, "applied"));
-    print_option_names("needs a restart:", json_object_get(result, "needs_restart"));
+    const json_t *needs_restart = json_object_get(result, "needs_restart");
+    if (json_array_size(needs_restart) > 0)
+        print_option_names("needs a restart:", needs_restart);
     return SL_CLI_OK;
 }
 

@@ -257,10 +257,13 @@ json_t *sl_stats_kv_json(const struct sl_stats_snapshot *snapshot)
 void sl_stats_format_kv_size(char out[SL_STATS_LINE_BYTES],
                              const struct sl_stats_snapshot *snapshot)
 {
+    const uint64_t keys = sl_stats_value(snapshot, "state.keys", "");
+    const uint64_t bytes = sl_stats_value(snapshot, "state.bytes", "");
+    const uint64_t rejected = rejected_value_count(snapshot);
     snprintf(out, SL_STATS_LINE_BYTES,
-             "%" PRIu64 " keys, %" PRIu64 " bytes; %" PRIu64 " remote values rejected",
-             sl_stats_value(snapshot, "state.keys", ""),
-             sl_stats_value(snapshot, "state.bytes", ""), rejected_value_count(snapshot));
+             "%" PRIu64 " key%s, %" PRIu64 " byte%s; %" PRIu64 " remote value%s rejected", keys,
+             keys == 1 ? "" : "s", bytes, bytes == 1 ? "" : "s", rejected,
+             rejected == 1 ? "" : "s");
 }
 
 bool sl_stats_format_kv_ages(char out[SL_STATS_LINE_BYTES],

@@ -90,6 +90,16 @@ json_t *sl_member_tags_json(const char *tags)
     return object;
 }
 
+static json_t *failed_checks_json(const char *names)
+{
+    json_t *list = json_array();
+    for (size_t bytes; *names != '\0'; names += bytes + (names[bytes] == ',')) {
+        bytes = strcspn(names, ",");
+        json_array_append_new(list, sl_text_json_bytes(names, bytes));
+    }
+    return list;
+}
+
 json_t *sl_member_json(const struct sl_member_info *m)
 {
     char incarnation[SL_INCARNATION_TEXT_BYTES];
@@ -110,7 +120,7 @@ json_t *sl_member_json(const struct sl_member_info *m)
     if (m->second.port != 0)
         json_object_set_new(member, "address_b", sl_text_json_endpoint(&m->second));
     if (m->failed_checks[0] != '\0')
-        json_object_set_new(member, "failed_checks", sl_text_json(m->failed_checks));
+        json_object_set_new(member, "failed_checks", failed_checks_json(m->failed_checks));
     json_object_set_new(member, "paths", paths_json(m));
     json_object_set_new(member, "version", sl_text_json(m->version));
 #define ADD_FLAG(name, help) json_object_set_new(member, #name, json_boolean(m->name));
@@ -136,6 +146,16 @@ static void read_paths(const json_t *json, struct sl_member_info *m)
         if (plane < SL_PLANES)
             m->paths[plane] = (uint8_t)parse_enum(sl_json_text(path, "state"), sl_path_state_name,
                                                   SL_PATH_DOWN + 1);
+    }
+}
+
+static void read_failed_checks(const json_t *json, struct sl_member_info *m)
+{
+    const json_t *names = json_object_get(json, "failed_checks");
+    for (size_t i = 0; json_is_string(json_array_get(names, i)); i++) {
+        const size_t used = strlen(m->failed_checks);
+        snprintf(m->failed_checks + used, sizeof(m->failed_checks) - used, "%s%s", i > 0 ? "," : "",
+                 json_string_value(json_array_get(names, i)));
     }
 }
 
@@ -165,7 +185,7 @@ void sl_member_from_json(const json_t *json, struct sl_member_info *m)
     SL_JSON_COPY(m->version, json, "version");
     SL_JSON_COPY(m->accuser, json, "accuser_name");
     SL_JSON_COPY(m->tags, json, "tags_text");
-    SL_JSON_COPY(m->failed_checks, json, "failed_checks");
+    read_failed_checks(json, m);
     read_paths(json, m);
 }
 

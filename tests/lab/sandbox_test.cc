@@ -197,6 +197,23 @@ TEST_F(Sandbox, ReloadReadsRootOnlyFiles)
     EXPECT_EQ(node->run_cli({"reload"})->wait_exit(), 0);
 }
 
+TEST_F(Sandbox, ReloadRotatesBfdPasswordOnlyIfReadable)
+{
+    const std::string file = root_only_dir + "/password";
+    std::ofstream(file) << "old\n";
+    configure("[bfd]\npeers = 10.77.0.9\nauth = sha1\npassword_file = " + file + "\n");
+    ASSERT_TRUE(starts({"--port.device=af_packet:eth0", "--port.address=10.77.0.8/24"}));
+    std::ofstream(file) << "new\n";
+    EXPECT_NE(reload().find("bfd.password_file"), std::string::npos);
+    std::filesystem::remove(file);
+    configure("key_id = 9\nmultiplier = 9\n");
+    EXPECT_NE(reload().find(file), std::string::npos);
+    EXPECT_TRUE(node->logs("bfd.multiplier"));
+    EXPECT_EQ(node->process().err().find("bfd.key_id"), std::string::npos);
+    std::ofstream(file) << "new\n";
+    EXPECT_EQ(reload(), "applied:         bfd.key_id\n");
+}
+
 TEST_F(Sandbox, BrokerRejectsDirectoriesAndUntrustedSymlinks)
 {
     ASSERT_TRUE(starts({"--security.user=54321"}));

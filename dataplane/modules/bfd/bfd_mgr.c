@@ -343,25 +343,14 @@ static void change_peers(struct sl_bfd_mgr *k, const struct sl_prefixes *fresh)
     memcpy(k->discriminators, own, fresh->count * sizeof(own[0]));
 }
 
-/* Returns 0, or -errno; after an error the former password stays. */
-static int change_password(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
-                           const struct sl_options_bfd *fresh)
-{
-    int error = sl_bfd_password_read(fresh, &k->auth);
-    if (error != 0)
-        return error;
-    running->auth = fresh->auth;
-    running->key_id = fresh->key_id;
-    memcpy(running->password_file, fresh->password_file, sizeof(running->password_file));
-    return 0;
-}
-
-int sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
-                      const struct sl_options_bfd *fresh)
+void sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
+                       const struct sl_options_bfd *fresh)
 {
     struct sl_bfd_config config;
     uint64_t after = 0;
-    int error = change_password(k, running, fresh);
+    running->auth = fresh->auth;
+    running->key_id = fresh->key_id;
+    memcpy(running->password_file, fresh->password_file, sizeof(running->password_file));
     change_peers(k, &fresh->peers);
     running->peers = fresh->peers;
     running->interval_ns = fresh->interval_ns;
@@ -374,7 +363,6 @@ int sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
     }
     for (uint32_t i = 0; i < running->peers.count; i++)
         (void)set_static_session(k, i);
-    return error;
 }
 
 /* ---- bfdd sessions ---- */

@@ -59,12 +59,11 @@ void sl_bfd_mgr_close(struct sl_bfd_mgr *k);
 int sl_bfd_mgr_start(struct sl_bfd_mgr *k, struct sl_runtime *runtime);
 
 /*
- * Apply new [bfd] options, except for the bfdd socket, and update `running`. BFD must have been
- * enabled at startup. If the password cannot be read, keep the old one, log the error, and return
- * -errno.
+ * Copy the reloadable options to `running`, and apply them and `k->auth` to the sessions. Sessions
+ * with unchanged peers are not interrupted.
  */
-int sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
-                      const struct sl_options_bfd *fresh);
+void sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
+                       const struct sl_options_bfd *fresh);
 
 /* Start serving bfdd, if configured. Return 0, or log the error and return -errno. */
 int sl_bfd_mgr_serve_bfdd(struct sl_bfd_mgr *k, struct sl_loop *loop);

@@ -103,19 +103,46 @@ static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
     return is_bfd_enabled() && strcmp(o->section, "bfd") == 0 && strcmp(o->key, "frr_socket") != 0;
 }
 
-static void reload_options(struct sl_reload *r)
+/* Return true if the password or an option has changed. */
+static bool list_applied_options(struct sl_reload *r, bool is_password_new)
 {
-    bool is_new = false;
+    bool has_changed = false;
     for (uint32_t i = 0; i < sl_option_count(); i++) {
         const struct sl_option *o = sl_option_at(i);
-        if (!can_reload(r, o) || sl_option_is_equal(o, r->options, r->fresh))
+        const bool is_rotated = is_password_new && strcmp(o->key, "password_file") == 0;
+        if (!can_reload(r, o) || (!is_rotated && sl_option_is_equal(o, r->options, r->fresh)))
             continue;
         sl_reload_append_option(r->result.applied, o->section, o->key);
-        is_new = true;
+        has_changed = true;
     }
-    if (is_new && sl_bfd_mgr_reload(&sl_daemon_bfd, &r->options->bfd, &r->fresh->bfd) != 0)
+    return has_changed;
+}
+
+/* Return true if the password has changed. After an error, the current authentication stays. */
+static bool reload_password(struct sl_reload *r)
+{
+    struct sl_options_bfd *fresh = &r->fresh->bfd;
+    struct sl_bfd_auth auth;
+    if (sl_bfd_password_read(fresh, &auth) != 0) {
         snprintf(r->result.error, sizeof(r->result.error),
-                 "the BFD password was not applied; check bfd.password_file, then reload again");
+                 "cannot read a BFD password from %.160s; check bfd.password_file and reload",
+                 fresh->password_file);
+        fresh->auth = r->options->bfd.auth;
+        fresh->key_id = r->options->bfd.key_id;
+        memcpy(fresh->password_file, r->options->bfd.password_file, sizeof(fresh->password_file));
+        return false;
+    }
+    const bool is_new = auth.type != SL_BFD_AUTH_NONE &&
+                        memcmp(auth.key, sl_daemon_bfd.auth.key, sizeof(auth.key)) != 0;
+    sl_daemon_bfd.auth = auth;
+    explicit_bzero(&auth, sizeof(auth));
+    return is_new;
+}
+
+static void reload_options(struct sl_reload *r)
+{
+    if (is_bfd_enabled() && list_applied_options(r, reload_password(r)))
+        sl_bfd_mgr_reload(&sl_daemon_bfd, &r->options->bfd, &r->fresh->bfd);
     sl_reload_continue(r);
 }
 

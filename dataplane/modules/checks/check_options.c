@@ -86,41 +86,78 @@ static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry
         strcpy(o->checks.all[o->checks.count].name, name);
         sl_section_set_defaults(&section, o, o->checks.count++);
     }
+    if (entry->key == NULL)
+        return 0;
     const uint32_t index = (uint32_t)sl_check_find(&o->checks, name);
     return sl_section_parse(&section, o, index, o->checks.lines[index], entry, errbuf, size);
 }
 
-static const char *find_error(const struct sl_options *o, const struct sl_check_config *c)
+static bool is_http_url(const char *url)
+{
+    if (strncmp(url, "http://", 7) != 0 && strncmp(url, "https://", 8) != 0)
+        return false;
+    const char *authority = strchr(url, '/') + 2;
+    const char *at = memrchr(authority, '@', strcspn(authority, "/?#"));
+    return strcspn(at != NULL ? at + 1 : authority, ":/?# ") > 0;
+}
+
+static bool is_listed_by_group(const struct sl_options *o, const char *name)
+{
+    for (uint32_t group = 0; group < o->ownership.group_count; group++) {
+        const struct sl_check_list *list = &o->groups[group].checks;
+        for (uint32_t i = 0; i < list->count; i++) {
+            if (strcmp(list->names[i], name) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+static int validate_check(const struct sl_options *o, const struct sl_check_config *c, char *errbuf,
+                          size_t size)
 {
     struct sl_seed target;
-    char unused[SL_OPTIONS_ERRBUF_SIZE];
     if (!!c->pid_file[0] + !!c->tcp[0] + !!c->http[0] + !!c->command[0] != 1)
-        return "set exactly one of pid_file, tcp, http, and command";
+        return sl_option_error(errbuf, size, "set exactly one of pid_file, tcp, http, and command");
     if (c->pid_file[0] != '\0' && c->pid_file[0] != '/')
-        return "pid_file: expected an absolute path, such as /run/nginx.pid";
+        return sl_option_error(
+            errbuf, size, "pid_file = %.60s: expected an absolute path, such as /run/nginx.pid",
+            c->pid_file);
+    if (c->pid_file[0] != '\0' && c->user[0] != '\0')
+        return sl_option_error(errbuf, size, "user = %s: has no effect with pid_file; remove it",
+                               c->user);
     if (c->tcp[0] != '\0' &&
-        (sl_seed_parse(c->tcp, 0, &target, unused, sizeof(unused)) != 0 || target.port == 0))
-        return "tcp: expected HOST:PORT, such as 127.0.0.1:80 or [::1]:80";
-    if (c->http[0] != '\0' && strncmp(c->http, "http://", 7) != 0 &&
-        strncmp(c->http, "https://", 8) != 0)
-        return "http: expected a URL, such as http://127.0.0.1/health";
+        (sl_seed_parse(c->tcp, 0, &target, errbuf, size) != 0 || target.port == 0))
+        return sl_option_error(errbuf, size,
+                               "tcp = %.60s: expected HOST:PORT, such as 127.0.0.1:80 or [::1]:80",
+                               c->tcp);
+    /* The message omits the URL, which may contain a password. */
+    if (c->http[0] != '\0' && !is_http_url(c->http))
+        return sl_option_error(errbuf, size,
+                               "http: expected a URL, such as http://127.0.0.1/health");
     if (c->interval_ns < DURATION_NS_MIN || c->interval_ns > DURATION_NS_MAX)
-        return "interval: must be between 50ms and 1h";
+        return sl_option_error(errbuf, size, "interval: must be between 50ms and 1h");
     if (c->timeout_ns < DURATION_NS_MIN || c->timeout_ns > DURATION_NS_MAX)
-        return "timeout: must be between 50ms and 1h";
+        return sl_option_error(errbuf, size, "timeout: must be between 50ms and 1h");
+    if (c->is_vip_only && !is_listed_by_group(o, c->name))
+        return sl_option_error(
+            errbuf, size,
+            "scope = vip: no group lists this check; add it to 'checks' in a [vip NAME] section");
     if (!c->is_vip_only && o->config.kv_max_keys == 0)
-        return "cannot announce check results with protocol.kv_max_keys = 0; set it above 0";
-    return NULL;
+        return sl_option_error(
+            errbuf, size,
+            "cannot announce check results with protocol.kv_max_keys = 0; set it above 0");
+    return 0;
 }
 
 static int validate_check_sections(const struct sl_option_check *all)
 {
     const struct sl_options *o = all->options;
+    char reason[SL_OPTIONS_ERRBUF_SIZE];
     for (uint32_t i = 0; i < o->checks.count; i++) {
-        const char *error = find_error(o, &o->checks.all[i]);
-        if (error != NULL)
+        if (validate_check(o, &o->checks.all[i], reason, sizeof(reason)) != 0)
             return sl_option_error(all->errbuf, all->errbuf_size, "%s: [check %s] %s", o->file,
-                                   o->checks.all[i].name, error);
+                                   o->checks.all[i].name, reason);
     }
     return 0;
 }

@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Health checks in starlingd: turns the runner's reports into announcements and alarms. */
 #include <errno.h>
+#include <fcntl.h>
 #include <pwd.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
+#include "dataplane/config/option_value.h"
+#include "dataplane/config/options_load.h"
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/checks/results.h"
 #include "dataplane/modules/checks/runner.h"
 #include "lib/api/macros.h"
 #include "ports/modules/authority/http.h"
+#include "ports/os/broker.h"
 #include "ports/os/plain_text.h"
 
 /*
@@ -16,6 +22,7 @@
  */
 #define MISSED_HEARTBEATS_MAX 4
 #define ALARMS_MAX            8 /* leaves space in the alarm table for other kinds */
+#define VALIDATE_JOB          "check.*"
 
 static struct sl_source source = {.fd = -1, .events = POLLIN};
 static struct sl_check_report report;
@@ -40,21 +47,65 @@ void sl_checks_subscribe(struct sl_source *s)
     subscriber = s;
 }
 
-static int validate_checks(struct sl_daemon *d)
+static int validate_prerequisites(const struct sl_check_options *checks, char *errbuf, size_t size)
 {
-    const struct sl_check_options *checks = &d->options->checks;
     for (const struct sl_check_config *c = checks->all; c < checks->all + checks->count; c++) {
-        if (c->user[0] != '\0' && getpwnam(c->user) == NULL) {
-            SL_LOG(SL_LOG_ERROR, "[check %s]: no user '%s'; create it with useradd --system",
-                   c->name, c->user);
-            return -EINVAL;
-        }
-        if (c->http[0] != '\0' && !sl_http_load()) {
-            SL_LOG(SL_LOG_ERROR, "[check %s]: cannot load libcurl; install it", c->name);
-            return -ELIBACC;
-        }
+        if (c->user[0] != '\0' && getpwnam(c->user) == NULL)
+            return sl_option_error(errbuf, size,
+                                   "[check %s]: no user '%s'; create it with useradd --system",
+                                   c->name, c->user);
+        if (c->http[0] != '\0' && !sl_http_load())
+            return sl_option_error(errbuf, size, "[check %s]: cannot load libcurl; install it",
+                                   c->name);
     }
     return 0;
+}
+
+static int validate_checks(struct sl_daemon *d)
+{
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE];
+    const int rc = validate_prerequisites(&d->options->checks, errbuf, sizeof(errbuf));
+    if (rc != 0)
+        SL_LOG(SL_LOG_ERROR, "%s", errbuf);
+    return rc;
+}
+
+static _Noreturn void write_validation_result(const struct sl_reload *r, int fd)
+{
+    static struct sl_options fresh; /* too large for the stack */
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE] = "";
+    if (sl_options_load(&fresh, r->argc, r->argv, stderr, errbuf, sizeof(errbuf)) ==
+            SL_OPTIONS_RUN &&
+        validate_prerequisites(&fresh.checks, errbuf, sizeof(errbuf)) == 0)
+        errbuf[0] = '\0';
+    _exit(write(fd, errbuf, strlen(errbuf) + 1) < 0);
+}
+
+/*
+ * Broker job, because the sandboxed daemon cannot look up users or load libraries. It forks to keep
+ * those libraries out of the broker. Return a pipe with the error message, which may be empty.
+ */
+static int validate_job(const char *name, const void *reload)
+{
+    int ends[2];
+    (void)name;
+    if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
+        return -errno;
+    const pid_t child = fork();
+    if (child == 0)
+        write_validation_result(reload, ends[1]);
+    const int rc = child < 0 ? -errno : ends[0];
+    close(ends[1]);
+    if (child < 0)
+        close(ends[0]);
+    else
+        waitpid(child, NULL, 0);
+    return rc;
+}
+
+static void add_broker_jobs(const struct sl_daemon *d)
+{
+    sl_broker_add_job(validate_job, VALIDATE_JOB, &d->reload);
 }
 
 static int start_runner(struct sl_daemon *d)
@@ -127,10 +178,10 @@ static void update_alarms(struct sl_alarms *alarms)
         if (c->is_passing)
             sl_alarms_clear(alarms, SL_ALARM_CHECK_FAILED, c->name);
         else if (c->output[0] != '\0' && raised++ < ALARMS_MAX)
-            sl_alarms_raise(
-                alarms, SL_ALARM_CHECK_FAILED, c->name, MISSED_HEARTBEATS_MAX * SL_SECOND_NS,
-                "repair the service; if the service is healthy, see CHECKS in starlingd(8)",
-                "check '%s' failed: %s", c->name, c->output);
+            sl_alarms_raise(alarms, SL_ALARM_CHECK_FAILED, c->name,
+                            MISSED_HEARTBEATS_MAX * SL_SECOND_NS,
+                            "fix the service or the check; see CHECKS in starlingd(8)",
+                            "check '%s' failed: %s", c->name, c->output);
     }
 }
 
@@ -203,13 +254,32 @@ static bool removes_listed_check(const struct sl_reload *r)
     return false;
 }
 
+static bool have_checks_changed(const struct sl_reload *r)
+{
+    return memcmp(r->options->checks.all, r->fresh->checks.all, sizeof(r->fresh->checks.all)) != 0;
+}
+
+static bool accepts_reload(struct sl_reload *r)
+{
+    if (!have_checks_changed(r))
+        return true;
+    const int fd = sl_broker_run(validate_job, VALIDATE_JOB, r);
+    if (fd < 0 || read(fd, r->result.error, sizeof(r->result.error)) <= 0)
+        snprintf(r->result.error, sizeof(r->result.error),
+                 "cannot validate the health checks: %s; reload again, or restart starlingd",
+                 strerror(fd < 0 ? -fd : EIO));
+    if (fd >= 0)
+        close(fd);
+    return r->result.error[0] == '\0';
+}
+
 /* A daemon that started without checks has no runner, and its sandbox forbids starting one. */
 static void reload_checks(struct sl_reload *r)
 {
     struct sl_check_options *checks = &r->options->checks;
     const bool is_applied = source.fd >= 0 && !removes_listed_check(r) &&
                             send(source.fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
-    if (memcmp(checks->all, r->fresh->checks.all, sizeof(checks->all)) != 0)
+    if (have_checks_changed(r))
         sl_reload_append_option(is_applied ? r->result.applied : r->result.waiting, "check", "*");
     if (is_applied)
         memcpy(checks, &r->fresh->checks, sizeof(*checks));
@@ -220,9 +290,11 @@ static const struct sl_task tasks[] = {{.open = start_monitoring}};
 
 const struct sl_daemon_module sl_checks_daemon_module = {
     .check = validate_checks,
+    .add_jobs = add_broker_jobs,
     .prepare = start_runner,
     .tasks = tasks,
     .task_count = SL_COUNT_OF(tasks),
     .describe = add_node_info,
+    .accepts_reload = accepts_reload,
     .reload = reload_checks,
 };

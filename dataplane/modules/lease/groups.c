@@ -233,6 +233,8 @@ static int find_group(struct sl_options *o, const char *section, char *errbuf, s
 static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry, char *errbuf,
                        size_t errbuf_size)
 {
+    if (entry->key == NULL)
+        return 0;
     const int group = find_group(o, entry->section, errbuf, errbuf_size);
     if (group < 0)
         return group;

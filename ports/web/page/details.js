@@ -19,7 +19,7 @@ function properties(member) {
     ["Status", element("span", {}, mark(drawnStatus(member)), member.status)],
     ["Reported by", member.accuser_name ? name(member.accuser_name) : member.accuser],
     ["Service", member.service ?? "serving"],
-    ["Failed checks", member.failed_checks ? visible(member.failed_checks) : null],
+    ["Failed checks", member.failed_checks ? visible(member.failed_checks.join(", ")) : null],
     ["Zone", visible(member.zone)],
     ["Version", member.version || null],
     ["Address", visible(member.address4 ?? member.address)],

@@ -113,7 +113,8 @@ TEST_F(Reload, BfdSessionsNeedARestartOnlyIfTheNodeStartedWithoutAny)
     sl_runtime runtime = {};
     bfd.runtime = &runtime;
     run_reload();
-    EXPECT_TRUE(logged("applied: bfd.peers; needs a restart: nothing"));
+    EXPECT_TRUE(logged("applied: bfd.peers"));
+    EXPECT_FALSE(logged("needs a restart"));
     EXPECT_EQ(options->bfd.peers.count, 1u);
     sl_bfd_mgr_close(&bfd);
     bfd = {};
@@ -140,7 +141,7 @@ TEST_F(Reload, RejectedTagsAreRetriedOnNextReload)
     EXPECT_TRUE(logged("applied: nothing"));
     engine_result = 0;
     run_reload();
-    EXPECT_TRUE(logged("applied: node.tags;"));
+    EXPECT_TRUE(logged("applied: node.tags"));
     EXPECT_EQ(updates, (std::vector<std::string>{"role=web", "role=web"}));
     EXPECT_STREQ(options->tags, "role=web");
 }

@@ -30,6 +30,8 @@ class ConfigFile : public ::testing::Test
     static int record_entry(void *argument, const struct sl_config_entry *e, char *, size_t)
     {
         auto *self = static_cast<ConfigFile *>(argument);
+        if (e->key == nullptr)
+            return 0;
         self->seen_ +=
             std::to_string(e->line) + " " + e->section + "." + e->key + "=" + e->value + "|";
         return std::string(e->key) == "stop" ? -ECANCELED : 0;

@@ -45,8 +45,9 @@ static int print_text(const json_t *a)
            sl_json_flag(a, "is_reading") ? "yes" : "no (policy arrives by gossip)");
     print_freshness(a);
     print_revision(a);
-    printf("%-12s %" PRIu64 ", %" PRIu64 " members revoked\n", "records",
-           sl_json_number(a, "records"), sl_json_number(a, "revoked"));
+    const uint64_t revoked = sl_json_number(a, "revoked");
+    printf("%-12s %" PRIu64 ", %" PRIu64 " member%s revoked\n", "records",
+           sl_json_number(a, "records"), revoked, revoked == 1 ? "" : "s");
     return SL_CLI_OK;
 }
 

@@ -243,7 +243,7 @@ TEST_F(Policies, RevocationSurvivesAuthorityKeyRotation)
                 await(node->name + " has joined", [&] { return node->phase() == "member"; }));
             for (const auto &other : cluster)
                 EXPECT_TRUE(all_see(cluster, other->name, "alive"));
-            EXPECT_TRUE(node->await_output({"authority"}, "1 members revoked"));
+            EXPECT_TRUE(node->await_output({"authority"}, "1 member revoked"));
             EXPECT_NE(node->status_of("n4"), "alive");
         }
     };

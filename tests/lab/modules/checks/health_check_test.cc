@@ -213,6 +213,27 @@ TEST_F(HealthChecks, HungOrDeadRunnerFailsTheChecks)
     EXPECT_TRUE(shows("restart starlingd"));
 }
 
+TEST_F(HealthChecks, FailedChecksAreJsonArray)
+{
+    start("[check a]\ncommand = false\n[check b]\ncommand = false\n");
+    ASSERT_TRUE(cluster[0]->await_output({"members"}, "a,b"));
+    EXPECT_TRUE(std::regex_search(cluster[0]->run_cli({"--json", "members"})->out(),
+                                  std::regex(R"("failed_checks":\s*\[\s*"a",\s*"b"\s*\])")));
+    EXPECT_TRUE(shows(" 1 key, "));
+}
+
+TEST_F(HealthChecks, ReloadWithUnknownUserChangesNothing)
+{
+    const std::string check = "[check a]\ntimeout = 1m\ncommand = true\n";
+    start(check);
+    ASSERT_TRUE(becomes("alive"));
+    EXPECT_NE(reload(check + "user = no-such\n[node]\ntags = a=b\n").find("no user 'no-such'"),
+              std::string::npos);
+    EXPECT_EQ(reload(check), "applied:         nothing\n");
+    EXPECT_EQ(reload(check + "user = nobody\n"), "applied:         check.*\n");
+    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+}
+
 TEST_F(HealthChecks, ReloadAddsChangesAndRemovesChecks)
 {
     const std::string first = "[check a]\ntimeout = 1m\ncommand = true\n";

@@ -527,7 +527,8 @@ TEST_F(Owners, GroupFollowsEachListedCheckAndTheNodeWideChecks)
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\nchecks = a, b\n"
                                          "[check a]\nscope = vip\ncommand = true\n"
                                          "[check b]\nscope = vip\ncommand = ! grep group @.sick\n"
-                                         "[check unlisted]\nscope = vip\ncommand = false\n"
+                                         "[check other]\nscope = vip\ncommand = false\n"
+                                         "[vip other]\ncandidates = n1, n2\nchecks = other\n"
                                          "[check c]\ncommand = ! grep node @.sick\n"));
     net().bash("echo group >\"$RUN/n1.sick\"");
     EXPECT_TRUE(serves(2));

@@ -409,7 +409,7 @@ TEST_F(CliPolicies, StatusShowsFreshness)
     ASSERT_EQ(run({"authority", "status"}), 0) << err_;
     EXPECT_NE(out_.find("freshness    fresh: a member reached the store 1.50 s ago\n"
                         "revision     6; other members have 7\n"
-                        "records      4, 1 members revoked\n"),
+                        "records      4, 1 member revoked\n"),
               std::string::npos)
         << out_;
     ASSERT_EQ(run({"authority", "--json"}), 0) << err_;

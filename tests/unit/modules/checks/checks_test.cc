@@ -15,14 +15,19 @@ TEST_F(Options, InvalidCheckIsRejectedWithItsName)
     const std::pair<std::string, std::string> cases[] = {
         {"rise = 1", "FILE: [check x] set exactly one of"},
         {"command = true\ntcp = a:1", "FILE: [check x] set exactly one of"},
-        {"tcp = 127.0.0.1", "FILE: [check x] tcp: expected HOST:PORT"},
+        {"tcp = 127.0.0.1", "FILE: [check x] tcp = 127.0.0.1: expected HOST:PORT"},
         {"http = file:///etc/shadow", "FILE: [check x] http: expected a URL"},
-        {"pid_file = x.pid", "FILE: [check x] pid_file: expected an absolute"},
+        {"pid_file = x.pid", "FILE: [check x] pid_file = x.pid: expected an absolute"},
         {"command = true\ninterval = 1ms", "FILE: [check x] interval: must be"},
         {"command = true\ntimeout = 0", "FILE: [check x] timeout: must be"},
+        {"", "FILE: [check x] set exactly one of"},
+        {"http = http://", "FILE: [check x] http: expected a URL"},
+        {"http = https://user@:80/health", "FILE: [check x] http: expected a URL"},
+        {"command = true\nscope = vip", "FILE: [check x] scope = vip: no group lists"},
+        {"pid_file = /x.pid\nuser = root", "FILE: [check x] user = root: has no effect"},
         {"fall = 0", "FILE:9: [check x] fall = 0"},
         {"commanz = true", "FILE:9: [check x] unknown"},
-        {"[check a,b]\ncommand = true", "FILE:10: [check a,b] invalid name"},
+        {"[check a,b]\ncommand = true", "FILE:9: [check a,b] invalid name"},
     };
     for (const auto &[keys, message] : cases)
         EXPECT_EQ(complaint("[check x]\n" + keys + "\n").substr(0, message.size()), message);
