@@ -30,8 +30,8 @@
       "Large packets to a zone are lost, so the node now sends smaller ones.")                     \
     X(PMTU_RESTORED, "pmtu-restored", "Large packets reach a zone again.")                         \
     X(MEMBER_REMOVED, "removed", "An operator removed a dead or departed member.")                 \
-    X(DRAIN_CHANGED, "drain-changed",                                                              \
-      "A member started draining, entered maintenance, or resumed service.")                       \
+    X(SERVICE_CHANGED, "service-changed",                                                          \
+      "A member changed to serving, draining, maintenance, or unhealthy.")                         \
     X(USER, "user", "A member broadcast a user event.")                                            \
     X(KEY_REJECTED, "key-rejected",                                                                \
       "A node claimed a member's name with a different signing key.")                              \

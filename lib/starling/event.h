@@ -67,7 +67,7 @@ enum sl_event_type {
     /** An operator removed a dead or departed member. */
     SL_EVENT_MEMBER_REMOVED,
     /** A member's service state changed to `detail`, such as "draining". */
-    SL_EVENT_DRAIN_CHANGED,
+    SL_EVENT_SERVICE_CHANGED,
     /** A member called sl_node_send_event(). `detail` is the event's name. */
     SL_EVENT_USER,
     /** The node at `endpoint` claimed a member's name with a different signing key. */

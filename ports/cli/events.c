@@ -506,9 +506,9 @@ static uint64_t fetch_newest_sequence(const struct sl_cli *cli)
 /* Return true if the member list reflects the event's outcome, so that a resync can replace it. */
 static bool is_covered_by_resync(const json_t *event)
 {
-    static const char *const types[] = {"alive",   "suspect",   "dead",          "left", "updated",
-                                        "reaped",  "removed",   "drain-changed", "up",   "down",
-                                        "path-up", "path-down", "up-set-changed"};
+    static const char *const types[] = {
+        "alive",           "suspect", "dead", "left",    "updated",   "reaped",        "removed",
+        "service-changed", "up",      "down", "path-up", "path-down", "up-set-changed"};
     for (size_t i = 0; i < SL_COUNT_OF(types); i++) {
         if (sl_json_field_equals(event, "type", types[i]))
             return true;

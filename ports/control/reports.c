@@ -337,7 +337,7 @@ static const char *detail_name(uint32_t type)
     switch (type) {
     case SL_EVENT_USER:
         return "event";
-    case SL_EVENT_DRAIN_CHANGED:
+    case SL_EVENT_SERVICE_CHANGED:
         return "service";
     case SL_EVENT_NEIGHBOR_DEGRADED:
     case SL_EVENT_BFD_DOWN:

@@ -297,7 +297,7 @@ static bool format_service_event(struct sl_event_line *line, const struct sl_fee
     case SL_EVENT_VIP_MOVED:
         format_vip_event(line, e);
         return true;
-    case SL_EVENT_DRAIN_CHANGED:
+    case SL_EVENT_SERVICE_CHANGED:
         set_message(line, SL_LOG_NOTICE, "member '%s' changed its state to %s", e->name, e->detail);
         return true;
     case SL_EVENT_MEMBER_UP:

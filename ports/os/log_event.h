@@ -51,7 +51,7 @@ __BEGIN_DECLS
     X(PMTU_REDUCED, 119, "pmtu-reduced")                                               \
     X(PMTU_RESTORED, 120, "pmtu-restored")                                             \
     X(MEMBER_REMOVED, 121, "removed")                                                  \
-    X(DRAIN_CHANGED, 122, "drain-changed")                                             \
+    X(SERVICE_CHANGED, 122, "service-changed")                                         \
     X(USER, 123, "user")                                                               \
     X(KEY_REJECTED, 124, "key-rejected")                                               \
     X(REVOKED, 125, "revoked")                                                         \

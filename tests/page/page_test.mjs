@@ -52,7 +52,7 @@ test("keeps a death event that arrives before an older member list", () =>
   visit(new Cluster(10), async (page, cluster) => {
     await shows(page, "#title", /All 10/);
     cluster.members[1].status = "draining";
-    cluster.send({ type: "drain-changed", name: "node-2", id: cluster.members[1].id });
+    cluster.send({ type: "service-changed", name: "node-2", id: cluster.members[1].id });
     const sendOldList = await cluster.holdList();
     cluster.change(4, "dead", 2);
     await shows(page, "#legend", /1 dead/);

@@ -49,7 +49,7 @@ bool sl_service_is_valid_record(const struct sl_state_record *r)
 static void emit_service_event(struct sl_engine *e, uint32_t slot, enum sl_service service)
 {
     const struct sl_event event = {
-        .type = SL_EVENT_DRAIN_CHANGED,
+        .type = SL_EVENT_SERVICE_CHANGED,
         .id = sl_view_slot_id(e->view, slot),
         .word = sl_view_slot_word(e->view, slot),
         .cold = sl_view_cold(e->view, slot),

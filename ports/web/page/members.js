@@ -8,7 +8,7 @@ const CHANGES = new Set(["alive", "updated", "suspect", "dead", "left"]);
 const ENDS = new Set(["removed", "reaped"]);
 // These events change state that the incarnation does not cover, so the list must be refetched.
 const NEEDS_LIST = new Set([
-  ...["zone-unreachable", "zone-reachable", "revoked", "unrevoked", "drain-changed", "up-set-changed"],
+  ...["zone-unreachable", "zone-reachable", "revoked", "unrevoked", "service-changed", "up-set-changed"],
   ...["plane-down", "plane-up", "path-down", "path-up"],
 ]);
 

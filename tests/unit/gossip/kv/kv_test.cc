@@ -128,7 +128,7 @@ TEST_F(Kv, MemberInMaintenanceIsNotAccusedUntilItEnds)
               0);
     cluster.run(kS);
     EXPECT_EQ(sl_service_get_state(cluster.node(1).engine, id_of(3)), SL_SERVICE_MAINTENANCE);
-    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_DRAIN_CHANGED), 1u);
+    EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_SERVICE_CHANGED), 1u);
     cluster.pause(3);
     cluster.run(25 * kS);
     EXPECT_EQ(cluster.node(1).live_count(), 5u);
