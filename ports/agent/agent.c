@@ -240,8 +240,8 @@ static int copy_node_options(struct sl_agent *a, const struct sl_agent_options *
                                     "set exactly one of: a key file (create it with `starling "
                                     "keygen FILE`), keys, or insecure mode");
     if (n->v4.port != 0 || n->v6.port != 0 || n->second.port != 0)
-        return sl_node_fail_invalid(errbuf,
-                                    "an agent has only one address; set it with options.listen");
+        return sl_node_fail_invalid(
+            errbuf, "an agent can listen on only one address; set the address with options.listen");
     a->event = n->event;
     a->context = n->context;
     n->is_insecure = o->is_insecure;

@@ -101,8 +101,8 @@ void sl_agent_handle_event(struct sl_agent *a, const struct sl_node_event *event
     if (event->type == SL_EVENT_SELF_JOINED && sl_endpoint_is_set(&event->endpoint) &&
         has_rejected_all_members(a->node->engine)) {
         a->join_error = sl_errorf(EKEYREJECTED, a->join_errbuf, SL_ERRBUF_SIZE,
-                                  "this node rejected the records of all members; enable signing "
-                                  "on all members, with the same authority");
+                                  "this node rejected the membership records of all other members; "
+                                  "enable signing on every member, using the same authority");
     } else if (event->type == SL_EVENT_SELF_JOINED ||
                (a->join_error == -EKEYREJECTED && !has_rejected_all_members(a->node->engine))) {
         a->join_error = 0;

@@ -93,7 +93,7 @@ static const char *default_error_text(int error)
                  "kv_max_member_bytes, max_events)"},
         {EHOSTUNREACH, "that member is not alive"},
         {EILSEQ, "invalid name: expected UTF-8 without control characters"},
-        {EINPROGRESS, "the previous change is still in progress"},
+        {EINPROGRESS, "the previous change is still in progress; try again later"},
         {EMSGSIZE, "the data does not fit in one packet"},
         {ENOENT, "name not found"},
         {ENOLINK, "the node is neither a candidate nor a voter of the group"},
@@ -257,8 +257,8 @@ int sl_call_watch(struct sl_call *call)
     struct sl_node_watch *watch = NULL;
     end_watch(call);
     if (!call->is_admin && call->session->readers->watches == SL_WATCHES_MAX / 2)
-        return sl_call_fail(call, EMFILE,
-                            "too many watches from read-only clients; stop one first");
+        return sl_call_fail(
+            call, EMFILE, "read-only clients have too many watches open; close one and try again");
     const int error = call->node->watch(call->node->context, &call->query, &watch);
     call->watch = error == 0 ? watch : NULL;
     call->session->readers->watches += call->watch != NULL && !call->is_admin;

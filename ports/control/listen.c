@@ -159,7 +159,8 @@ static int set_file_permissions(const struct sl_control_socket_config *config, g
     if (served >= 0)
         sl_local_peer_close(served);
     if (served == -ENOENT)
-        return log_failure(config->path, "set its mode without /proc", ENOENT);
+        return log_failure(config->path, "set its permissions because /proc is unavailable",
+                           ENOENT);
     if ((served != -ECONNREFUSED && served != -EACCES) || fstat(fd, file) != 0 ||
         file->st_uid != geteuid() || file->st_nlink != 1)
         return log_failure(config->path, "use a file that another process has replaced", EEXIST);
@@ -247,7 +248,7 @@ int sl_control_listen(struct sl_control_listener *l, const struct sl_control_soc
     memset(l, 0, sizeof(*l));
     l->fd = -1;
     if (*path == '\0' || strlen(path) >= sizeof(l->path))
-        return log_failure(path, "use a path of that length", ENAMETOOLONG);
+        return log_failure(path, "bind to the path", ENAMETOOLONG);
     memcpy(l->path, path, strlen(path) + 1);
     char name[LOCK_BYTES];
     int error = make_directory(l);

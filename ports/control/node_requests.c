@@ -87,10 +87,10 @@ static void complete_set_service(void *context, uint64_t token, int status)
     if (status == -EBUSY) {
         struct sl_node_info node = {.needed_for = ""};
         (void)call->node->info(call->node->context, &node);
-        sl_call_fail(
-            call, EBUSY,
-            "no other node can serve %s now; repair another candidate first, or add --force",
-            node.needed_for[0] != '\0' ? node.needed_for : "one of this node's groups");
+        sl_call_fail(call, EBUSY,
+                     "no other node can take over %s; make another candidate available first, or "
+                     "add --force",
+                     node.needed_for[0] != '\0' ? node.needed_for : "one of this node's groups");
     }
     sl_call_done(call, token, status);
 }
@@ -108,7 +108,7 @@ static int handle_set_service(struct sl_call *call)
     if (service.service >= SL_SERVICE_UNHEALTHY || service.for_ns > SL_MAINTENANCE_NS_MAX ||
         (service.service == SL_SERVICE_MAINTENANCE && for_ns == 0))
         return sl_call_fail(call, EINVAL,
-                            "invalid service state, or duration_ns is missing or too large");
+                            "the service state is invalid, or duration_ns is missing or too large");
     const int error =
         call->node->announce(call->node->context, &service, complete_set_service, call);
     return error != 0 ? error : SL_CALL_PENDING;
@@ -154,14 +154,14 @@ static int handle_join(struct sl_call *call)
     for (; count < SL_SEEDS_MAX && json_string_length(json_array_get(list, count)) > 0; count++)
         texts[count] = json_string_value(json_array_get(list, count));
     if (count == 0 || count != json_array_size(list))
-        return sl_call_fail(call, EINVAL, "seeds must be an array of 1 to %d strings",
+        return sl_call_fail(call, EINVAL, "'seeds' must be an array of 1 to %d strings",
                             SL_SEEDS_MAX);
     const int error = call->node->join(call->node->context, texts, count);
     if (error == -EINVAL)
-        return sl_call_fail(
-            call, EINVAL,
-            "each seed must be HOST or HOST:PORT, and the limit is %d, including configured seeds",
-            SL_SEEDS_MAX);
+        return sl_call_fail(call, EINVAL,
+                            "each seed must be HOST or HOST:PORT, and the limit is %d seeds, "
+                            "including the configured ones",
+                            SL_SEEDS_MAX);
     return error;
 }
 

@@ -269,8 +269,10 @@ static int handle_send_event(struct sl_call *call)
     const ssize_t bytes =
         sl_json_bytes(call->arguments, "payload", sent.bytes + name_bytes, SL_USER_EVENT_BYTES_MAX);
     if (bytes < 0)
-        return sl_call_fail(call, EINVAL, "the payload must be text or base64 of up to %d bytes",
-                            SL_USER_EVENT_BYTES_MAX);
+        return sl_call_fail(
+            call, EINVAL,
+            "the payload must be text or base64, with a decoded size of up to %d bytes",
+            SL_USER_EVENT_BYTES_MAX);
     sent.name_bytes = (uint8_t)name_bytes;
     sent.payload_bytes = (uint16_t)bytes;
     return sl_call_submit(call, sl_user_event_send, &sent,
@@ -307,8 +309,10 @@ static int send_message(struct sl_call *call)
     const ssize_t bytes =
         sl_json_bytes(call->arguments, "payload", sent.payload, SL_MESSAGE_BYTES_MAX);
     if (bytes < 0)
-        return sl_call_fail(call, EINVAL, "the payload must be text or base64 of up to %d bytes",
-                            SL_MESSAGE_BYTES_MAX);
+        return sl_call_fail(
+            call, EINVAL,
+            "the payload must be text or base64, with a decoded size of up to %d bytes",
+            SL_MESSAGE_BYTES_MAX);
     sent.payload_bytes = (uint16_t)bytes;
     return sl_call_submit(call, sl_message_send, &sent, sizeof(sent));
 }

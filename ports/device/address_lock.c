@@ -99,8 +99,9 @@ static int bind_name(struct sl_address_lock *lock, const struct sl_port_spec *po
     if (fd >= 0)
         close(fd);
     if (error != EADDRINUSE)
-        SL_LOG(SL_LOG_ERROR, "port %s: cannot lock the address: %s; allow UNIX sockets", port->text,
-               strerror(error));
+        SL_LOG(SL_LOG_ERROR,
+               "port %s: cannot lock the IP address: %s; allow this process to create UNIX sockets",
+               port->text, strerror(error));
     return -error;
 }
 
@@ -202,7 +203,7 @@ int sl_address_lock_acquire_file(struct sl_address_lock *lock, const struct sl_p
     lock->fd = -1;
     int rc = acquire_lock(lock, port, &name, &holder);
     if (rc == -EADDRINUSE)
-        SL_LOG(SL_LOG_ERROR, "%s already writes %s; stop it, or change `state_file` in [vip]",
+        SL_LOG(SL_LOG_ERROR, "%s already writes to %s; stop it, or change `state_file` in [vip]",
                holder.text, path);
     return rc;
 }

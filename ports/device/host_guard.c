@@ -296,10 +296,10 @@ static int check_interface(const struct sl_port_spec *spec, const char *interfac
     free(scan.nexthops);
     free(scan.links);
     if (rc != 0)
-        return sl_errorf(
-            -rc, errbuf, errbuf_size,
-            "port %s: cannot determine whether the host uses %s: %s; allow netlink sockets",
-            spec->text, interface, strerror(-rc));
+        return sl_errorf(-rc, errbuf, errbuf_size,
+                         "port %s: cannot determine whether the host uses %s: %s; allow this "
+                         "process to open netlink sockets",
+                         spec->text, interface, strerror(-rc));
     if (!is_in_use(&scan))
         return 0;
     if (spec->kind == SL_PORT_AF_XDP)

@@ -66,7 +66,8 @@ static void restore_settings(const struct sl_interface_changes *changes, const c
                changes->original_mtu);
     if (changes->disabled_features != 0 &&
         sl_interface_set_features(name, changes->disabled_features, true) != 0)
-        SL_LOG(SL_LOG_WARNING, "cannot re-enable UDP GRO; see `ethtool -k %s`", name);
+        SL_LOG(SL_LOG_WARNING, "cannot re-enable UDP GRO; check the setting with `ethtool -k %s`",
+               name);
 }
 
 void sl_interface_changes_undo(struct sl_interface_changes *changes)

@@ -52,7 +52,8 @@ int sl_link_watch_open(struct sl_link_watch *w, const struct sl_port_spec *spec)
     if (w->fd >= 0)
         return 0;
     const int error = w->fd;
-    SL_LOG(SL_LOG_ERROR, "port %s: cannot monitor the link state: %s; allow netlink sockets",
+    SL_LOG(SL_LOG_ERROR,
+           "port %s: cannot monitor the link state: %s; allow this process to open netlink sockets",
            spec->text, strerror(-error));
     sl_link_watch_close(w);
     return error;

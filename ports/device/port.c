@@ -118,7 +118,7 @@ static void choose_offloads(struct sl_port *port, const struct sl_port_config *c
 static const char *receive_queue_hint(const struct sl_port_config *config, int error)
 {
     if (error == -EBUSY)
-        return "another process is using it";
+        return "another process is using the device";
     return config->spec.kind == SL_PORT_AF_XDP
                ? "if the MTU is above 3300, set the interface's MTU to 1500 (on both ends of a "
                  "veth), or use af_packet; otherwise try fewer workers"
@@ -187,8 +187,9 @@ static int set_mtu(struct sl_port *port, const struct sl_port_config *config)
     if (error == 0 && !uses_kernel_interface(config))
         error = rte_eth_dev_set_mtu(port->ethdev_id, config->mtu);
     if (error != 0 && error != -ENOTSUP)
-        return log_port_error(config, error, "cannot set the MTU",
-                              "choose a smaller MTU, or use 0 for the device's MTU");
+        return log_port_error(
+            config, error, "cannot set the MTU",
+            "choose a smaller MTU, or set it to 0 to keep the device's current MTU");
     return 0;
 }
 
@@ -198,7 +199,7 @@ static int configure_device(struct sl_port *port, const struct sl_port_config *c
     int error = rte_eth_dev_info_get(port->ethdev_id, &info);
     if (error)
         return log_port_error(config, error, "cannot query the device's capabilities",
-                              "try another port type");
+                              "set port.device to another device type");
     snprintf(port->driver, sizeof(port->driver), "%s", info.driver_name);
     if (port->queues > info.max_rx_queues || port->queues > info.max_tx_queues) {
         SL_LOG(SL_LOG_ERROR,
@@ -249,7 +250,7 @@ static int read_mac_and_mtu(struct sl_port *port, const struct sl_port_config *c
     int error = rte_eth_macaddr_get(port->ethdev_id, &port->mac);
     if (error)
         return log_port_error(config, error, "cannot read the MAC address",
-                              "try another port type");
+                              "set port.device to another device type");
     if (port->ring[0] != NULL)
         sl_port_ring_assign_mac(port);
     error = rte_eth_dev_get_mtu(port->ethdev_id, &port->mtu);
@@ -283,7 +284,7 @@ static int start_device(struct sl_port *port, const struct sl_port_config *confi
     if (error == -1 && config->spec.kind == SL_PORT_MEMIF) /* the driver gives no errno */
         return log_port_error(config, -ENOTCONN, "cannot reach a server at this socket",
                               "start the server first and give this user write access to the "
-                              "socket, or add ,role=server");
+                              "socket, or add ',role=server' to port.device");
     if (error)
         return log_port_error(config, error, "cannot start the device",
                               "see the driver's errors above");

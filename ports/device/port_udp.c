@@ -18,13 +18,13 @@ static int log_open_error(const struct sl_port_config *config, uint16_t port, in
 {
     if (error == -EADDRINUSE)
         SL_LOG(SL_LOG_ERROR,
-               "port %s: UDP port %u is in use by another process; stop it (`ss -ulpn`), or set "
-               "port.udp_port",
+               "port %s: UDP port %u is in use by another process; find the process with `ss "
+               "-ulpn` and stop it, or set port.udp_port",
                config->spec.text, port);
     else if (error == -EADDRNOTAVAIL)
         SL_LOG(SL_LOG_ERROR,
-               "port %s: port.address is not an address of this host; remove the option, or see "
-               "`ip address`",
+               "port %s: port.address is not an address of this host; remove the option, or choose "
+               "an address from `ip address`",
                config->spec.text);
     else if (error == -EACCES && port < IPPORT_RESERVED)
         SL_LOG(SL_LOG_ERROR,

@@ -161,7 +161,7 @@ void sl_steer_install_flow_rules(uint16_t ethdev_id, const char *name, uint16_t 
             SL_LOG(SL_LOG_INFO, "port %s: the device does not steer by UDP port (%s); %s", name,
                    error.message ? error.message : rte_strerror(-failed),
                    queues > 1 ? "using plain RSS to distribute packets over the workers"
-                              : "its only queue receives all packets");
+                              : "the device's only queue receives all packets");
             rte_flow_flush(ethdev_id, &error);
             return;
         }

@@ -72,8 +72,8 @@ void sl_rx_filter_apply(struct sl_port *port, const struct sl_port_config *confi
     const int rc = join_groups(port, &groups);
     if (rc != 0 && rc != -ENOTSUP)
         SL_LOG(SL_LOG_WARNING,
-               "port %s: cannot join %u IPv6 multicast groups: %s; receiving all multicast "
-               "instead, which on a VF needs `ip link set PF vf N trust on`",
+               "port %s: cannot join %u IPv6 multicast groups: %s; falling back to all-multicast "
+               "mode (on a VF, this requires `ip link set PF vf N trust on`)",
                config->spec.text, groups.count, strerror(-rc));
     const bool needs_all = kind == SL_PORT_PCI && (rc != 0 || groups.count > VF_GROUPS_MAX);
     if (needs_all && rte_eth_allmulticast_enable(port->ethdev_id) == -ENOTSUP)

@@ -84,7 +84,7 @@ static const char *check_device(struct sl_port_spec *spec)
                    ? NULL
                    : "not an interface name (1 to 15 characters)";
     case SL_PORT_PCI:
-        return normalize_pci_address(spec) ? NULL : "not a PCI address like 0000:3b:00.0";
+        return normalize_pci_address(spec) ? NULL : "not a PCI address (such as 0000:3b:00.0)";
     case SL_PORT_AF_PACKET:
     case SL_PORT_AF_XDP:
         return is_valid_interface_name(spec->device) ? NULL
@@ -92,7 +92,7 @@ static const char *check_device(struct sl_port_spec *spec)
     case SL_PORT_MEMIF:
         return spec->device[0] == '/' ? NULL : "not an absolute socket path";
     case SL_PORT_RING:
-        return spec->device[0] == '\0' ? NULL : "not allowed: a ring has no device";
+        return spec->device[0] == '\0' ? NULL : "not allowed because 'ring' takes no device name";
     }
     return "unknown kind";
 }
@@ -409,10 +409,11 @@ static __attribute__((format(printf, 3, 4))) int fail_check(const struct check_c
 static int check_interface_exists(const struct check_context *a)
 {
     const char *name = a->spec->device;
-    return if_nametoindex(name) != 0
-               ? 0
-               : fail_check(a, ENODEV, "no interface %s in this network namespace; see `ip link`",
-                            name);
+    return if_nametoindex(name) != 0 ? 0
+                                     : fail_check(a, ENODEV,
+                                                  "no interface %s in this network namespace; run "
+                                                  "`ip link` to list the interfaces",
+                                                  name);
 }
 
 static int check_interface(const struct check_context *a)
@@ -492,7 +493,8 @@ static int check_pci(const struct check_context *a)
     char path[128], target[256];
     snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s", device);
     if (access(path, F_OK) != 0)
-        return fail_check(a, ENODEV, "no PCI device %s; see `lspci -D`", device);
+        return fail_check(a, ENODEV, "no PCI device %s; run `lspci -D` to list the devices",
+                          device);
     snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s/driver", device);
     ssize_t length = readlink(path, target, sizeof(target) - 1);
     target[length < 0 ? 0 : length] = '\0';
@@ -515,8 +517,8 @@ static int check_packet_size(const struct check_context *a)
     const char *given = strstr(spec->options, "framesz=");
     if (spec->kind == SL_PORT_AF_XDP && spec->packet_bytes > XDP_PACKET_BYTES_MAX)
         return fail_check(a, EMSGSIZE,
-                          "this port type supports packets of at most %u bytes, not %u; lower "
-                          "max_udp_payload and mtu or use af_packet",
+                          "this port type supports packets of at most %u bytes, but %u are needed; "
+                          "lower max_udp_payload and mtu, or use af_packet",
                           XDP_PACKET_BYTES_MAX, spec->packet_bytes);
     if (spec->kind == SL_PORT_AF_PACKET && given != NULL &&
         strtoul(given + strlen("framesz="), NULL, 10) < sl_port_spec_mbuf_data_size(spec))

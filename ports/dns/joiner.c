@@ -23,7 +23,7 @@ static void handle_join_result(void *context, uint64_t seeds, int result)
         return;
     j->submitted_count = 0;
     if (result != -ESHUTDOWN)
-        SL_LOG(SL_LOG_WARNING, "join: the engine rejected %u seeds: %s", (unsigned)seeds,
+        SL_LOG(SL_LOG_WARNING, "join: cannot use %u seed addresses: %s", (unsigned)seeds,
                strerror(-result));
 }
 

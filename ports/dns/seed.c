@@ -102,7 +102,7 @@ int sl_seed_parse(const char *text, uint16_t default_port, struct sl_seed *seed,
     memset(seed, 0, sizeof(*seed));
     if (strlen(text) > SL_SEED_BYTES_MAX || !sl_host_port_split(text, seed->host, &port) ||
         seed->host[0] == '\0')
-        return report_invalid_seed(text, "not an address or name", errbuf, errbuf_size);
+        return report_invalid_seed(text, "not an IP address or DNS name", errbuf, errbuf_size);
     memcpy(seed->text, text, strlen(text) + 1);
     seed->port = default_port;
     if (port != NULL && !parse_port(port, &seed->port))

@@ -32,8 +32,8 @@ static int configure_api_access(struct sl_kube_client *c, const char *account)
     const char *host = getenv("KUBERNETES_SERVICE_HOST"), *port = getenv("KUBERNETES_SERVICE_PORT");
     char ca[PATH_MAX];
     if (host == NULL || port == NULL) {
-        SL_LOG(SL_LOG_ERROR, "KUBERNETES_SERVICE_HOST and _PORT must be set; deploy this program "
-                             "with the Helm chart");
+        SL_LOG(SL_LOG_ERROR, "KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be set; "
+                             "deploy this program with the Helm chart");
         return -EINVAL;
     }
     snprintf(ca, sizeof(ca), "%s/ca.crt", account);

@@ -39,7 +39,7 @@ static const char help[] =
     "                             (default: " ACCOUNT ")\n"
     "  -V, --version              Print the version\n"
     "  -h, --help                 Print this help\n\n"
-    "Exit status: 1 startup failure, 2 usage error.\n";
+    "Exit status: 1 on a startup failure, 2 on a usage error.\n";
 
 static struct sl_kube_controller controller;
 
@@ -108,7 +108,8 @@ static void print_metrics(FILE *out)
     SL_KUBE_OUTCOMES(PRINT)
     fputs(COUNTER("pods_marked_total", "Pods that this replica has marked as not ready."), out);
     print_value(out, "pods_marked_total", &controller.pods_marked);
-    fputs(COUNTER("failed_requests_total", "Requests that timed out or were refused."), out);
+    fputs(COUNTER("failed_requests_total", "Number of requests that timed out or were refused."),
+          out);
     print_value(out, "failed_requests_total{to=\"kubernetes\"}", &controller.api.failures);
     print_value(out, "failed_requests_total{to=\"starling\"}", &controller.starling.failures);
     fprintf(out,
@@ -172,7 +173,8 @@ static int run_controller(void)
     if (sl_kube_client_open(&controller.starling, NULL) != 0)
         return 1;
     if (!serve_metrics(MHD_USE_DUAL_STACK) && !serve_metrics(0)) {
-        SL_LOG(SL_LOG_ERROR, "cannot listen on TCP port %d; stop the program that is using it",
+        SL_LOG(SL_LOG_ERROR,
+               "cannot listen on TCP port %d; check whether another program is using the port",
                METRICS_PORT);
         return 1;
     }

@@ -40,10 +40,12 @@ static int prune_member(struct sl_kube_client *api, struct sl_control_client *co
     if (error != 0)
         return error;
     if (control->refusal != 0)
-        SL_LOG(SL_LOG_WARNING, "%s: cannot remove the member of the deleted Node: %s", name,
-               control->errbuf);
+        SL_LOG(SL_LOG_WARNING,
+               "%s: the Kubernetes Node was deleted, but its Starling member cannot be removed: %s",
+               name, control->errbuf);
     else
-        SL_LOG(SL_LOG_NOTICE, "%s: removed the dead member, because its Node was deleted", name);
+        SL_LOG(SL_LOG_NOTICE, "%s: removed the dead member because its Kubernetes Node was deleted",
+               name);
     return 0;
 }
 

@@ -21,7 +21,7 @@ __BEGIN_DECLS
     X(RECOVERED, "recovered", "the member has recovered")                                        \
     X(NOT_DEAD, "not_dead", "the member was not declared dead")                                  \
     X(KUBELET_REACHABLE, "kubelet_reachable", "the member is unresponsive, but the host is up")  \
-    X(NODE_NOT_FOUND, "node_not_found", "no Node with this name has an InternalIP")              \
+    X(NODE_NOT_FOUND, "node_not_found", "the Kubernetes Node is unknown or has no InternalIP")   \
     X(CONTROLLER_ISOLATED, "controller_isolated", "this replica cannot reach any other kubelet") \
     X(MASS_FAILURE, "mass_failure", "too many hosts are unresponsive")                           \
     X(COOLDOWN, "cooldown", "the last confirmed failure was less than 30 s ago")                 \

@@ -35,13 +35,13 @@ __BEGIN_DECLS
     X(PLANE_DOWN, "plane-down", WARNING,                                                           \
       "One of the two planes has no link, or many members do not respond on it.")                  \
     X(PLANES_SWAPPED, "planes-swapped", ERROR,                                                     \
-      "This node's planes a and b are reversed compared with most members.")                       \
+      "This node's network planes 'a' and 'b' are swapped relative to most members.")              \
     X(PMTU_REDUCED, "pmtu-reduced", WARNING,                                                       \
       "Large packets to a zone are lost, so the node sends smaller ones.")                         \
     X(CLUSTER_MISMATCH, "cluster-mismatch", WARNING,                                               \
       "Packets are arriving from a node with a different cluster name.")                           \
     X(CONFIG_MISMATCH, "config-mismatch", WARNING,                                                 \
-      "A member has a different value for an option that must match.")                             \
+      "A member and this node disagree on an option that must match on all nodes.")                \
     X(BANDWIDTH_LIMITED, "bandwidth-limited", WARNING, "The bandwidth limit is delaying updates.") \
     X(TAGS_MISSING, "tags-missing", WARNING,                                                       \
       "Live members receive no traffic because their tags have not arrived.")                      \
@@ -62,7 +62,7 @@ __BEGIN_DECLS
     X(ENCRYPTION_MISMATCH, "encryption-mismatch", WARNING,                                         \
       "Unencrypted packets are arriving, but this node requires encryption.")                      \
     X(SIGNING_INCOMPLETE, "signing-incomplete", WARNING,                                           \
-      "Signing is still permissive, or only some of the members sign.")                            \
+      "Signing is still in 'permissive' mode, or only some members have it enabled.")              \
     X(KEY_UNKNOWN, "key-unknown", WARNING,                                                         \
       "Incoming packets are encrypted with a key that this node does not have.")                   \
     X(AUTH_FAILED, "auth-failed", WARNING,                                                         \
@@ -94,20 +94,21 @@ __BEGIN_DECLS
     X(HOOK_FAILED, "hook-failed", WARNING, "The hook program cannot be started or keeps failing.") \
     X(BFD_REJECTED, "bfd-rejected", WARNING,                                                       \
       "The node cannot run a BFD session that FRR requested.")                                     \
-    X(FENCE_FAILED, "fence-failed", WARNING, "The node cannot fence or assign a VIP.")             \
+    X(FENCE_FAILED, "fence-failed", WARNING,                                                       \
+      "The node cannot assign a VIP or install the fence that guards the VIP.")                    \
     X(NOT_ELIGIBLE, "not-eligible", WARNING,                                                       \
-      "A failed check, link, or tracked address prevents this node from owning a VIP.")            \
+      "This node cannot own a VIP because a health check, link, or tracked address failed.")       \
     X(NO_QUORUM, "no-quorum", ERROR,                                                               \
-      "This candidate cannot obtain a majority of the votes and knows of no other owner.")         \
+      "This node cannot get a majority of votes for a VIP group that has no known owner.")         \
     X(VOTER_UNREACHABLE, "voter-unreachable", WARNING,                                             \
-      "A voter does not respond to this candidate.")                                               \
+      "A failover voter is not responding to this node.")                                          \
     X(UNKNOWN_MEMBER, "unknown-member", WARNING,                                                   \
       "A configured candidate or voter is not a known member.")                                    \
     X(NO_OWNER, "no-owner", ERROR, "No node is serving a VIP group.")                              \
     X(DUPLICATE_VIP, "duplicate-vip", ERROR,                                                       \
       "Another host is also using a VIP that this node owns.")                                     \
     X(FAILOVER_MISMATCH, "failover-mismatch", WARNING,                                             \
-      "A candidate or voter has different failover settings.")                                     \
+      "The failover settings of a candidate or voter differ from this node's.")                    \
     X(POLICY_STALE, "policy-stale", WARNING,                                                       \
       "No member has reached the policy store recently, so revocations may be missing.")           \
     X(REVOKED, "revoked", ERROR, "The authority has revoked this node.")

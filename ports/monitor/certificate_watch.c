@@ -7,8 +7,8 @@ void sl_certificate_watch_poll(struct sl_alarms *t, struct sl_certificate_status
 {
     static const char advice[] =
         "issue a new certificate with `starling cert sign`, replace the file, and run `starling "
-        "reload` (library: sl_node_set_certificate(), SetCertificate); a member with an expired "
-        "certificate receives no traffic";
+        "reload` (or call sl_node_set_certificate() in C, SetCertificate in Go); a member with an "
+        "expired certificate receives no traffic";
     char warning[SL_CERTIFICATE_WARNING_BYTES];
     if (sl_certificate_format_warning(status.until_s, t->time_ns / SL_SECOND_NS, warning))
         sl_alarms_raise(t, SL_ALARM_CERT_EXPIRING, "", 0, advice, "%s", warning);

@@ -80,22 +80,22 @@ static const struct rule rules[SL_DROP_COUNT] = {
     [SL_DROP_CLUSTER_MISMATCH] =
         {SL_ALARM_CLUSTER_MISMATCH, false, "",
          "dropping packets from a cluster with a different name",
-         "compare cluster.name on both nodes; if the sender belongs to another cluster, correct "
-         "its join.seeds; then restart the changed node"},
+         "compare cluster.name on this node and the sender, or correct the sender's join.seeds if "
+         "it belongs to another cluster; then restart the node that you changed"},
     [SL_DROP_UNENCRYPTED] = {SL_ALARM_ENCRYPTION_MISMATCH, false, "",
                              "dropping unencrypted packets",
-                             "the sender has security.encryption = off; turn encryption on, copy a "
-                             "member's key file to it, and restart it"},
-    [SL_DROP_KEY_UNKNOWN] = {SL_ALARM_KEY_UNKNOWN, false, "",
-                             "dropping packets encrypted with an unknown key",
-                             "if the sender or this node missed a key rotation, copy a current key "
-                             "file to it; note that any host can send such packets"},
+                             "the sender has security.encryption = off; copy a member's key file "
+                             "to the sender, enable encryption there, and restart the sender"},
+    [SL_DROP_KEY_UNKNOWN] =
+        {SL_ALARM_KEY_UNKNOWN, false, "", "dropping packets encrypted with an unknown key",
+         "if the sender or this node missed a key rotation, copy a current key file to the "
+         "outdated node; the packets may also come from a host outside the cluster"},
     /* Require persistent failures, because an occasional bit error is normal. */
     [SL_DROP_AUTH_FAILED] =
         {SL_ALARM_AUTH_FAILED, true, "",
          "dropping forged or corrupted packets that fail authentication",
          "find the sending program on the source host (`ss -uapn`) and stop it; if there is none, "
-         "a device on the path is corrupting packets or another host is using that address"},
+         "a device on the path is corrupting packets or another host is using the source address"},
     [SL_DROP_CLAIM_UNSIGNED] = {SL_ALARM_SIGNING_INCOMPLETE, false, "others",
                                 "this node cannot join because it requires signatures and the "
                                 "responding members do not sign",
@@ -137,7 +137,7 @@ static const struct rule rules[SL_DROP_COUNT] = {
 static const struct rule unencrypted_rule = {
     SL_ALARM_KEY_UNKNOWN, false, "",
     "dropping encrypted packets because security.encryption is off",
-    "copy a member's key file to this node, set security.encryption = on, and restart it"};
+    "copy a member's key file to this node, set security.encryption = on, and restart this node"};
 
 static bool is_overload_drop(enum sl_drop reason)
 {

@@ -84,11 +84,10 @@ static void format_address_conflict(struct sl_event_line *line, const struct sl_
 
 static void format_refutation(struct sl_event_line *line, const struct sl_feed_event *e)
 {
-    set_message(
-        line, SL_LOG_WARNING,
-        "this node refuted a report that it was %s; if this recurs, check its load, its link, and "
-        "`starling stats`",
-        sl_word_status(e->previous_word) == SL_SUSPECT ? "suspect" : "gone");
+    set_message(line, SL_LOG_WARNING,
+                "this node refuted a report that it was %s; if this recurs, check this node's CPU "
+                "load and network link, and run `starling stats`",
+                sl_word_status(e->previous_word) == SL_SUSPECT ? "suspect" : "gone");
 }
 
 static void format_key_rejected(struct sl_event_line *line, const struct sl_feed_event *e)
@@ -220,7 +219,7 @@ static bool format_member_event(struct sl_event_line *line, const struct sl_feed
         format_accusation(line, SL_LOG_NOTICE, e, "removed");
         return true;
     case SL_EVENT_MEMBER_UPDATED:
-        set_message(line, SL_LOG_INFO, "member '%s' has a new incarnation", e->name);
+        set_message(line, SL_LOG_INFO, "member '%s' has a new incarnation number", e->name);
         return true;
     case SL_EVENT_MEMBER_REAPED:
         set_message(line, SL_LOG_INFO, "member '%s' was reaped", e->name);
@@ -241,7 +240,8 @@ static bool format_identity_event(struct sl_event_line *line, const struct sl_fe
         return true;
     case SL_EVENT_REVOKED:
         set_message(line, SL_LOG_WARNING,
-                    "the authority has revoked member '%s': all members reject it", e->name);
+                    "the authority has revoked member '%s', so all members reject its packets",
+                    e->name);
         return true;
     case SL_EVENT_UNREVOKED:
         set_message(line, SL_LOG_NOTICE, "the authority lifted the revocation of member '%s'",
@@ -308,7 +308,8 @@ static bool format_service_event(struct sl_event_line *line, const struct sl_fee
                     e->name);
         return true;
     case SL_EVENT_UP_SET_CHANGED:
-        set_message(line, SL_LOG_INFO, "the set of members that are up has changed: %s", e->detail);
+        set_message(line, SL_LOG_INFO, "the set of members in the 'up' state has changed: %s",
+                    e->detail);
         return true;
     case SL_EVENT_MESSAGE:
         set_message(line, SL_LOG_INFO, "message from '%s'", e->name);
@@ -368,8 +369,8 @@ void sl_event_update_alarms(struct sl_alarms *t, const struct sl_feed_event *e)
     case SL_EVENT_PMTU_REDUCED:
         sl_alarms_raise(
             t, SL_ALARM_PMTU_REDUCED, zone_name(e), 0,
-            "fix the path MTU, or lower protocol.max_udp_payload to the pmtu_bytes value in "
-            "`starling stats` on every node with a rolling restart",
+            "fix the path MTU, or lower protocol.max_udp_payload (to the pmtu_bytes value in "
+            "`starling stats`) on every node with a rolling restart",
             "large packets to zone '%s' are being lost, so this node is sending smaller ones",
             zone_name(e));
         break;

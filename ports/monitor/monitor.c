@@ -89,8 +89,8 @@ void sl_monitor_report_key_file(struct sl_alarms *alarms, const char *error)
         sl_alarms_clear(alarms, SL_ALARM_KEY_FILE_INVALID, NULL);
     else
         sl_alarms_raise(alarms, SL_ALARM_KEY_FILE_INVALID, "", 0,
-                        "fix the file or replace it with a member's copy; until then, this node "
-                        "keeps its current keys but cannot restart",
+                        "fix the key file or replace it with a member's copy; until then, this "
+                        "node keeps its current keys but would fail to restart",
                         "%s", error);
 }
 
@@ -100,15 +100,16 @@ void sl_monitor_report_pools(struct sl_alarms *alarms, uint32_t outgrown_count)
         sl_alarms_clear(alarms, SL_ALARM_POOL_UNDERSIZED, NULL);
     else
         sl_alarms_raise(alarms, SL_ALARM_POOL_UNDERSIZED, "", 0,
-                        "recreate the pool with a larger table size, using the same size on all "
-                        "nodes; resizing remaps all hashes once",
+                        "recreate the pool with a larger lookup table of the same size on all "
+                        "nodes; resizing causes a one-time remapping of all hashes to members",
                         "a pool's load is uneven because its lookup table has fewer than four "
                         "entries per member");
 }
 
 void sl_monitor_report_failure(struct sl_alarms *alarms, const char *reason)
 {
-    sl_alarms_raise(alarms, SL_ALARM_NODE_FAILED, "", 0,
-                    "restart the application soon; it is running with an outdated member list",
-                    "this node has stopped after a fatal error: %.200s", reason);
+    sl_alarms_raise(
+        alarms, SL_ALARM_NODE_FAILED, "", 0,
+        "restart the application as soon as possible, because its member list is no longer updated",
+        "this node has stopped after a fatal error: %.200s", reason);
 }

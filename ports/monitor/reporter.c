@@ -149,8 +149,8 @@ static void report_left(struct sl_reporter *r, const struct sl_feed_event *event
     if (stats.engine.leave_incomplete != 0)
         sl_log_event_line(
             SL_LOG_WARNING, &fields,
-            "left the cluster before all user events were sent, so the last ones are lost; after a "
-            "burst of events, wait a few seconds before stopping the node");
+            "left the cluster before all user events were sent, so the unsent events are lost; "
+            "after a burst of events, wait a few seconds before stopping the node");
     if (informed > 0)
         sl_log_event_line(SL_LOG_NOTICE, &fields,
                           "left the cluster: %" PRIu64 " of %u other members were informed",
@@ -241,8 +241,8 @@ void sl_reporter_report_missing_tags(struct sl_reporter *r, const char *names)
     else
         sl_alarms_raise(
             &r->alarms, SL_ALARM_TAGS_MISSING, "", 0,
-            "run `starling health` on those members, and check this node for the state-full alarm; "
-            "restarting a member resends its tags",
+            "run `starling health` on the affected members, and check this node for the "
+            "'state-full' alarm; restart a member to make it resend its tags",
             "members receive no traffic from this node because their tags have not arrived: %s",
             names);
 }
@@ -269,7 +269,7 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
     }
     if (!sl_log_report_dropped() || lost != r->log_lost)
         sl_alarms_raise(&r->alarms, SL_ALARM_LOGS_DROPPED, "", LOG_LOST_NS,
-                        "check that the program that reads stderr is still running",
+                        "check that the program reading this node's stderr is still running",
                         "log messages are being dropped because stderr is blocked");
     r->log_lost = lost;
 }
@@ -285,7 +285,8 @@ static void check_clock(struct sl_reporter *r, uint64_t time_ns)
         sl_alarms_clear(&r->alarms, SL_ALARM_CLOCK_INVALID, NULL);
     else
         sl_alarms_raise(
-            &r->alarms, SL_ALARM_CLOCK_INVALID, "", 0, "set the clock with NTP or timedatectl",
+            &r->alarms, SL_ALARM_CLOCK_INVALID, "", 0,
+            "set the system clock with NTP or `timedatectl`",
             "the system clock is wrong by decades, so log and event timestamps are wrong too");
 }
 

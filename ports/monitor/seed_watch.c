@@ -75,7 +75,9 @@ static void describe_unusable(struct sl_seed_verdict *v, const struct sl_seed_st
     if (v->is_self)
         set_problem(v, "add another member to [join] seeds", "is this node itself");
     else if (seed_addrs->loopback > 0)
-        set_problem(v, "correct /etc/hosts or the DNS record so that it points to the seed",
+        set_problem(v,
+                    "correct /etc/hosts or the DNS record so that the name resolves to the seed's "
+                    "real address",
                     "is the loopback address %s", sl_endpoint_text(&seed_addrs->at_loopback).text);
     else if (s->v4 > 0)
         set_problem(v, "set port.address, or use a different seed",
@@ -224,10 +226,12 @@ void sl_seed_watch_poll(struct sl_seed_watch *w, struct sl_alarms *t, enum sl_ph
             t, SL_ALARM_NOT_JOINED, "", 0, "copy the key file from a running member",
             "key mismatch: a seed encrypts its packets with a key that this node does not have");
     else if (waits && phase != SL_PHASE_MEMBER)
-        sl_alarms_raise(t, SL_ALARM_NOT_JOINED, "", 0,
-                        w->is_manual ? MANUAL_JOIN_ADVICE
-                                     : "the seed-unreachable alarms give the reason for each seed",
-                        "this node has not joined: no seed is responding");
+        sl_alarms_raise(
+            t, SL_ALARM_NOT_JOINED, "", 0,
+            w->is_manual
+                ? MANUAL_JOIN_ADVICE
+                : "see the seed-unreachable alarms to find out why each seed is not responding",
+            "this node has not joined: no seed is responding");
     else
         sl_alarms_clear(t, SL_ALARM_NOT_JOINED, NULL);
     clear_removed_seeds(t, states, count);

@@ -8,7 +8,8 @@ static const struct {
     const char *key, *harm;
 } settings[SL_SETUP_KEYS] = {
     [SL_SETUP_PROFILE] = {"cluster.profile", "healthy members may be declared dead"},
-    [SL_SETUP_MAX_PAUSE] = {"protocol.max_pause", "only the shorter pause is tolerated"},
+    [SL_SETUP_MAX_PAUSE] = {"protocol.max_pause",
+                            "only the shorter of the two pause limits applies"},
     [SL_SETUP_FRAME_BYTES] = {"protocol.max_udp_payload", "large values may not reach all members"},
 };
 

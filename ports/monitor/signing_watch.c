@@ -43,7 +43,8 @@ static void format_advice(char *out, size_t bytes, const struct sl_signing_surve
                  "permissive mode ends automatically in %" PRIu64 " min",
                  left_min);
     else
-        snprintf(out, bytes, "wait for the members' signed claims to propagate");
+        snprintf(out, bytes,
+                 "wait for the signed membership updates of all members to reach this node");
 }
 
 bool sl_signing_watch_poll(struct sl_signing_watch *w, struct sl_alarms *t,

@@ -53,7 +53,7 @@ void sl_swap_watch_poll(struct sl_alarms *alarms, const struct sl_node_access *n
     else
         sl_alarms_raise(alarms, SL_ALARM_PLANES_SWAPPED, "", 0,
                         "swap the [port] and [port.b] sections on the node that differs from the "
-                        "others, and restart it; `starling members --paths` shows each path",
+                        "others, and restart that node; `starling members --paths` shows each path",
                         "the two ports seem swapped: this node's address in plane b, %s, is in the "
                         "plane a subnet of member '%s', whose plane b address is %s",
                         sl_endpoint_text(&self->second).text, swapped->name,

@@ -76,8 +76,8 @@ int sl_credential_load(const char *path, enum sl_credential_kind kind, struct sl
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
         return sl_errorf(errno, errbuf, errbuf_size,
-                         "%s: %s; see `starling help cert` to create the %s", path, strerror(errno),
-                         sl_credential_kind_name(kind));
+                         "%s: %s; see `starling help cert` for how to create the %s", path,
+                         strerror(errno), sl_credential_kind_name(kind));
     int error = read_file(path, kind, fd, out, errbuf, errbuf_size);
     close(fd);
     return error;

@@ -48,11 +48,11 @@ static int report_read_error(const char *path, int error, char *errbuf)
                          "this user the owner of the file and its directory (`chown %u`)",
                          path, geteuid(), geteuid());
     const char *reason =
-        error == EISDIR      ? SL_EISDIR_TEXT
-        : error == EINVAL    ? "this is not a key file; replace it with a copy from another member"
-        : error == ELOOP     ? "the path has a symbolic link that loops or that the node's user "
-                               "controls; use the real path"
-        : error == ETIMEDOUT ? "its file system or the process starling-broker is not responding"
+        error == EISDIR   ? SL_EISDIR_TEXT
+        : error == EINVAL ? "this is not a key file; replace it with a copy from another member"
+        : error == ELOOP ? "the path contains a symbolic link loop, or a link that the node's user "
+                           "can modify; use a path without symbolic links"
+        : error == ETIMEDOUT ? "its file system or starling-broker is not responding"
                              : strerror(error);
     return sl_errorf(error, errbuf, SL_KEY_FILE_ERRBUF_SIZE, "key file %s: %s", path, reason);
 }
@@ -63,17 +63,15 @@ static int check_file(const char *path, const struct stat *file, const struct sl
     if (!S_ISREG(file->st_mode) || file->st_size > SL_KEY_FILE_BYTES)
         return report_read_error(path, S_ISDIR(file->st_mode) ? EISDIR : EINVAL, errbuf);
     if (user != NULL && file->st_uid != user->uid && file->st_uid != 0)
-        return sl_errorf(
-            EPERM, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
-            "key file %s: it belongs to another user (%u); run `chown %u %s`, and change "
-            "the key if that user should not have it",
-            path, file->st_uid, user->uid, path);
+        return sl_errorf(EPERM, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
+                         "key file %s: it belongs to another user (%u); run `chown %u %s`, and "
+                         "rotate the key if that user is not trusted",
+                         path, file->st_uid, user->uid, path);
     if ((file->st_mode & sl_key_file_forbidden_mode(file, user)) != 0)
-        return sl_errorf(
-            EPERM, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
-            "key file %s: others may read or write it (mode %04o); run `chmod 600 %s`, "
-            "and change the key if somebody may have read it",
-            path, file->st_mode & 07777, path);
+        return sl_errorf(EPERM, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
+                         "key file %s: others may read or write it (mode %04o); run `chmod 600 "
+                         "%s`, and rotate the key if it may have been exposed",
+                         path, file->st_mode & 07777, path);
     return 0;
 }
 

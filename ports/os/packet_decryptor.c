@@ -104,7 +104,8 @@ int sl_packet_decryptor_init(struct sl_packet_decryptor *decryptor, const char *
     const uint32_t bytes = (sl_seal_reader_bytes() + 63) / 64 * 64;
     void *memory = aligned_alloc(64, bytes);
     if (memory == NULL) {
-        snprintf(errbuf, SL_KEY_FILE_ERRBUF_SIZE, "out of memory for the keys");
+        snprintf(errbuf, SL_KEY_FILE_ERRBUF_SIZE,
+                 "out of memory while loading the encryption keys");
         return -ENOMEM;
     }
     *decryptor = (struct sl_packet_decryptor){.key_file = key_file};

@@ -108,13 +108,15 @@ static int handle_stats_command(const char *command, const char *page, struct rt
 static int register_commands(void)
 {
     int rc = rte_telemetry_register_cmd("/starling/info", handle_info_command,
-                                        "Returns node information. No parameters");
+                                        "Returns node information. Takes no parameters");
     if (rc == 0)
-        rc = rte_telemetry_register_cmd("/starling/members", handle_members_command,
-                                        "Returns members. Parameter: `next` of the previous reply");
+        rc = rte_telemetry_register_cmd(
+            "/starling/members", handle_members_command,
+            "Returns members. Parameter: the `next` value from the previous reply");
     if (rc == 0)
-        rc = rte_telemetry_register_cmd("/starling/stats", handle_stats_command,
-                                        "Returns metrics. Parameter: `next` of the previous reply");
+        rc = rte_telemetry_register_cmd(
+            "/starling/stats", handle_stats_command,
+            "Returns metrics. Parameter: the `next` value from the previous reply");
     return rc;
 }
 
@@ -144,9 +146,10 @@ int sl_telemetry_open(struct sl_loop *loop, const struct sl_node_access *node)
     mailbox.is_open |= rc == 0;
     pthread_mutex_unlock(&mailbox.lock);
     if (rc == -EBUSY)
-        SL_LOG(SL_LOG_ERROR,
-               "telemetry: already in use by another node in this process; enable it for only one");
+        SL_LOG(SL_LOG_ERROR, "telemetry: already in use by another node in this process; enable "
+                             "telemetry for only one node");
     else if (rc != 0)
-        SL_LOG(SL_LOG_ERROR, "telemetry: %s; set eal.telemetry = no", strerror(-rc));
+        SL_LOG(SL_LOG_ERROR, "telemetry: %s; to run without telemetry, set eal.telemetry = no",
+               strerror(-rc));
     return rc;
 }

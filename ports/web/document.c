@@ -14,7 +14,8 @@ static int print_embedded_file(struct sl_cli *cli, int argc, char **argv)
     while (file->name != NULL && argc > 1 && strcmp(file->name, argv[1]) != 0)
         file++;
     if (file->name == NULL)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "this file is not included in this build");
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "the requested file is not included in this build of starling-web");
     fwrite(file->bytes, 1, file->count, stdout);
     return SL_CLI_OK;
 }

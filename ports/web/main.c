@@ -25,7 +25,7 @@ static const char help[] =
     "                       (default: $STARLING_SOCKET or " SL_CONTROL_SOCKET ")\n"
     "  -V, --version        Print the version\n"
     "  -h, --help           Print this help\n\n"
-    "Exit status: 1 cannot listen, 2 usage error.\n";
+    "Exit status: 1 if the listening socket cannot be opened, 2 on a usage error.\n";
 
 struct web_options {
     const char *listen;
@@ -62,7 +62,8 @@ static int parse_options(struct web_options *w, int argc, char **argv)
         if (opt == 'l')
             w->listen = optarg;
         else if (opt == 'n' && !add_allowed_host(w, optarg))
-            return usage_error("at most 8 names are allowed; cannot add", optarg);
+            return usage_error("at most 8 names can be given with --allowed-host; cannot add",
+                               optarg);
         else if (opt == 's')
             w->cli.socket = optarg;
         else if (opt == 'V')

@@ -166,11 +166,11 @@ static const struct state_set {
 } state_sets[] = {
     {"phase",
      "phase",
-     "1 for this node's current phase, and 0 for the others",
+     "1 for this node's current phase, and 0 for all other phases",
      {"standalone", "joining", "member", "leaving", "left"}},
     {"policy.freshness",
      "state",
-     "1 for the policy's current freshness, and 0 for the others",
+     "1 for the current freshness state of the policy records, and 0 for all other states",
      {"fresh", "degraded", "stale"}},
 };
 
@@ -233,8 +233,9 @@ static void print_gauge(struct output *out, const char *family, const char *unit
 static void print_member_counts(struct output *out, const struct sl_node_info *info)
 {
     for (uint32_t i = 0; i < SL_STATUS_COUNT; i++) {
-        print_family_header(out, "starling_members", "gauge", "",
-                            "known members by status; alive and suspect members receive traffic");
+        print_family_header(
+            out, "starling_members", "gauge", "",
+            "number of known members by status; 'alive' and 'suspect' members receive traffic");
         print_label("starling_members{", "status", sl_member_status_name(i));
         printf("} %" PRIu32 "\n", info->members_by_status[i]);
     }
@@ -253,7 +254,7 @@ static uint32_t count_alarms(const struct sl_node_info *info, const char *kind)
 static void print_alarm(struct output *out, const char *kind, uint32_t count)
 {
     print_family_header(out, "starling_alarms", "gauge", "",
-                        "active alarms by kind; run `starling info` for details");
+                        "number of active alarms by kind; run `starling info` for details");
     print_label("starling_alarms{", "kind", kind);
     printf("} %" PRIu32 "\n", count);
 }

@@ -9,7 +9,7 @@ static void raise_revoked(struct sl_alarms *t, const struct sl_node_info *info)
 {
     char advice[SL_NAME_BYTES_MAX + 120];
     snprintf(advice, sizeof(advice),
-             "contact the cluster administrator; `starling unrevoke '%s'` lifts the revocation",
+             "ask the cluster administrator to lift the revocation with `starling unrevoke '%s'`",
              info->self.name);
     sl_alarms_raise(t, SL_ALARM_REVOKED, "", 0, advice,
                     "the authority has revoked this node, so all members reject its packets");

@@ -118,7 +118,7 @@ static bool check_read_revision(struct sl_etcd *e, const json_t *reply, uint64_t
     if (!check_cluster_id(e, reply))
         return false;
     if (revision < since || revision == 0)
-        e->reason = "the server's revision went backward";
+        e->reason = "the etcd server's revision number has decreased";
     if (revision > e->read_revision)
         e->read_revision = revision;
     return e->reason == NULL;
@@ -392,7 +392,7 @@ static bool advance_page_cursor(struct sl_etcd *e, const json_t *pair)
         next[last + 1] = '\0';
     }
     if (strcmp(next, e->list_from) <= 0)
-        e->reason = "the server returned the same page twice";
+        e->reason = "etcd returned the same page of results twice";
     strcpy(e->list_from, next);
     return e->reason == NULL;
 }
@@ -533,7 +533,7 @@ static bool handle_watch_reply(void *context, const json_t *reply)
     if (json_is_true(json_object_get(reply, "canceled"))) {
         e->reason = sl_etcd_get_u64(reply, "compact_revision") != 0
                         ? "etcd has compacted revisions that this node has not read yet"
-                        : "the server has canceled the watch";
+                        : "etcd canceled the watch request";
         return false;
     }
     process_watch_events(e, json_object_get(reply, "events"));
@@ -542,7 +542,7 @@ static bool handle_watch_reply(void *context, const json_t *reply)
 
 static void handle_watch_end(void *context, const char *failure)
 {
-    fail_session(context, failure != NULL ? failure : "the server has ended the watch");
+    fail_session(context, failure != NULL ? failure : "etcd closed the watch stream");
 }
 
 /* Starts or restarts the watch. */
@@ -564,7 +564,7 @@ static void start_watch(struct sl_etcd *e)
 static void check_watch(struct sl_etcd *e)
 {
     if (!sl_etcd_call_is_busy(&e->watch))
-        fail_session(e, "out of memory for an etcd watch");
+        fail_session(e, "out of memory while creating an etcd watch");
     else if (sl_loop_now_ns() - e->watch_rx_ns > WATCH_TIMEOUT_NS)
         start_watch(e);
     else

@@ -53,7 +53,7 @@ static bool parse_reply_line(struct sl_etcd_call *call)
 static bool add_to_line(struct sl_etcd_call *call, const char *bytes, size_t count)
 {
     if (count > LINE_BYTES_MAX - call->line_bytes) {
-        snprintf(call->error, sizeof(call->error), "the reply is too long");
+        snprintf(call->error, sizeof(call->error), "the reply from etcd is too long");
         return false;
     }
     if (call->line_bytes + count > call->line_capacity) {

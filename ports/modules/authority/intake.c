@@ -72,7 +72,7 @@ void sl_intake_report_cluster_mismatch(struct sl_intake *in, bool is_mismatch)
              in->store->url);
     raise_alarm(in, SL_AUTHORITY_CLUSTER_MISMATCH, text,
                 "list the servers of only one etcd cluster in authority.store, restart the node, "
-                "and run `starling policy restore` to copy the missing records to it");
+                "and run `starling policy restore` to copy the missing records to that cluster");
 }
 
 static void report_invalid_record(struct sl_intake *in, const char *where, const char *reason)
@@ -133,9 +133,9 @@ static bool verify_record(struct sl_intake *in, const char *where, const char *t
     json_decref(json);
     if (error == 0 && sl_policy_verify(policy, &in->cluster, &in->store->authority))
         return true;
-    report_invalid_record(in, where,
-                          error != 0 ? reason
-                                     : "this cluster's authority did not sign it under that name");
+    report_invalid_record(
+        in, where,
+        error != 0 ? reason : "this cluster's authority did not sign the record under that name");
     return false;
 }
 
@@ -195,16 +195,16 @@ void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
         snprintf(text, sizeof(text),
                  "the policy store ends at revision %" PRIu64
                  ", but previously reached revision %" PRIu64
-                 ": it was restored from an old backup or replaced",
+                 ": the store was restored from an old backup or replaced",
                  revision, in->list_min_revision);
     else
         snprintf(text, sizeof(text),
                  "the policy store has %" PRIu32 " signed records, but previously had %" PRIu32
                  ": records were deleted or replaced, or the store was reset",
                  count, in->list_min_count);
-    raise_alarm(
-        in, SL_AUTHORITY_LOST, text,
-        "known policy records remain in effect; run `starling policy restore` to write them back");
+    raise_alarm(in, SL_AUTHORITY_LOST, text,
+                "known policy records remain in effect; run `starling policy restore` to write "
+                "them back to the store");
 }
 
 void sl_intake_heartbeat(struct sl_intake *in, uint64_t revision, bool is_complete)

@@ -38,7 +38,7 @@ json_t *sl_policy_file_read(const char *path, int *error, char *errbuf, size_t e
         *error = 0;
         return root;
     }
-    snprintf(errbuf, errbuf_size, "it has no \"revision\" or no list of \"facts\"");
+    snprintf(errbuf, errbuf_size, "the \"revision\" field or the \"facts\" array is missing");
     json_decref(root);
     return NULL;
 }
@@ -166,31 +166,30 @@ int sl_policy_from_json(const json_t *json, struct sl_policy *out, char *errbuf,
     if (!json_is_object(json))
         return sl_errorf(EBADMSG, errbuf, errbuf_size, "it is not a JSON object");
     if (!parse_key(json, out))
-        return sl_errorf(EBADMSG, errbuf, errbuf_size, "it has no \"key\" of at most %d bytes",
-                         SL_KEY_BYTES_MAX);
+        return sl_errorf(EBADMSG, errbuf, errbuf_size,
+                         "\"key\" must be a string of at most %d bytes", SL_KEY_BYTES_MAX);
     if (!parse_operation(json, out))
         return sl_errorf(EBADMSG, errbuf, errbuf_size,
-                         "its \"operation\" is not set, revoke or allow");
+                         "\"operation\" must be \"set\", \"revoke\", or \"allow\"");
     if (!parse_number(json, "revision", SL_REVISION_MAX, &out->revision) || out->revision == 0)
-        return sl_errorf(EBADMSG, errbuf, errbuf_size,
-                         "its \"revision\" is not a number of at least 1");
+        return sl_errorf(EBADMSG, errbuf, errbuf_size, "\"revision\" must be a positive integer");
     if (!parse_number(json, "from", UINT32_MAX, &from_s) ||
         !parse_number(json, "until", UINT32_MAX, &until_s))
         return sl_errorf(EBADMSG, errbuf, errbuf_size,
-                         "\"from\" or \"until\" is not a time in seconds since 1970");
+                         "\"from\" and \"until\" must be UNIX timestamps in seconds");
     if (!parse_value(json, out))
         return sl_errorf(EBADMSG, errbuf, errbuf_size,
-                         "its value is malformed, or longer than %d bytes",
+                         "the value is malformed or longer than %d bytes",
                          SL_POLICY_VALUE_BYTES_MAX);
     if (!parse_signer(json, out))
-        return sl_errorf(EBADMSG, errbuf, errbuf_size,
-                         "it has no \"signer\" of 4 hexadecimal digits");
+        return sl_errorf(EBADMSG, errbuf, errbuf_size, "\"signer\" must be 4 hexadecimal digits");
     out->from_s = (uint32_t)from_s;
     out->until_s = (uint32_t)until_s;
     if (sl_json_decode_base64(json_object_get(json, "signature"), out->signature,
                               SL_SIGNATURE_BYTES) != SL_SIGNATURE_BYTES)
         return sl_errorf(EBADMSG, errbuf, errbuf_size,
-                         "it has no \"signature\" of %d bytes in base64", SL_SIGNATURE_BYTES);
+                         "\"signature\" must be base64 that decodes to %d bytes",
+                         SL_SIGNATURE_BYTES);
     return 0;
 }
 

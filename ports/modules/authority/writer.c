@@ -145,8 +145,8 @@ static int report_invalid_clock(struct sl_writer *writer, const struct timespec 
     if (gmtime_r(&now->tv_sec, &utc) != NULL)
         strftime(text, sizeof(text), "%F", &utc);
     return set_writer_error(writer, ERANGE,
-                            "this host's clock shows %s, but revisions are derived from the time; "
-                            "set the clock, and try again",
+                            "this host's clock shows %s, which cannot be used to derive a revision "
+                            "number; correct the clock and try again",
                             text);
 }
 
@@ -160,11 +160,12 @@ static int sign_with_next_revision(struct sl_writer *writer, const struct snapsh
     if (policy->revision == 0)
         return report_invalid_clock(writer, now);
     if (snapshot->counter > policy->revision + AHEAD_MAX)
-        return set_writer_error(
-            writer, ERANGE,
-            "%s reports revision %llu, but the highest signed revision is %llu; find out who "
-            "changed it, and reset \"revision\" to the highest value in `starling policy`",
-            writer->store->url, (unsigned long long)snapshot->counter, (unsigned long long)last);
+        return set_writer_error(writer, ERANGE,
+                                "%s reports revision %llu, but the highest signed revision is "
+                                "%llu; find out who changed the store, and reset \"revision\" to "
+                                "the highest one that `starling policy` shows",
+                                writer->store->url, (unsigned long long)snapshot->counter,
+                                (unsigned long long)last);
     if (snapshot->counter >= policy->revision)
         policy->revision = snapshot->counter + 1;
     if (sl_policy_sign(policy, &cluster, writer->authority))

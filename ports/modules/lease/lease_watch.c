@@ -120,8 +120,8 @@ static void report_unreachable_voter(const struct snapshot *s)
         sl_alarms_clear(s->alarms, SL_ALARM_VOTER_UNREACHABLE, "");
     else
         sl_alarms_raise(s->alarms, SL_ALARM_VOTER_UNREACHABLE, "", 0,
-                        "check that the voter is running and has failover.voters set; groups lose "
-                        "their owner without a majority of the voters",
+                        "check that the voter is running and has failover.voters set; a VIP group "
+                        "has an owner only while a majority of the voters respond",
                         "voter '%s' is not responding", voter_name(s, silent_id).text);
 }
 
@@ -157,7 +157,8 @@ static void report_ownerless_groups(const struct snapshot *s, bool is_starting)
 
 static void report_unknown_names(const struct snapshot *s)
 {
-    static const char advice[] = "check the name against `starling members`, or start that member";
+    static const char advice[] = "compare the configured name with the output of `starling "
+                                 "members`, or start the missing member";
     for (uint32_t i = 0; i < s->voter_count; i++) {
         if (find_member(s, s->voters[i].id, NULL))
             continue;
@@ -171,9 +172,10 @@ static void report_unknown_names(const struct snapshot *s)
         for (uint32_t i = 0; i < g->candidate_count; i++) {
             if (find_member(s, member_id_from_name(s, g->candidates[i].name), NULL))
                 continue;
-            sl_alarms_raise(s->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
-                            "[vip %s] candidates lists '%s', but no member has this name", g->name,
-                            g->candidates[i].name);
+            sl_alarms_raise(
+                s->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
+                "the 'candidates' option in [vip %s] lists '%s', but no member has this name",
+                g->name, g->candidates[i].name);
             return;
         }
     }

@@ -122,8 +122,8 @@ static int fetch_node_defaults(struct sl_cli *cli, const struct sl_authority_arg
         return SL_CLI_OK;
     if (error == -ENOENT || error == -ECONNREFUSED)
         return sl_cli_fail(cli, SL_CLI_UNREACHABLE,
-                           "no daemon at %s to supply defaults; pass --store, --cluster and, for "
-                           "https, --ca, or run this command on a member",
+                           "cannot get the default settings from a daemon at %s; pass --store, "
+                           "--cluster and, for https, --ca, or run this command on a member",
                            cli->socket);
     return error != 0 ? sl_cli_fail_connection(cli, error) : sl_cli_fail_refused(cli);
 }

@@ -33,7 +33,7 @@ static int fetch_policies(struct sl_cli *cli, struct policies *policies)
     sl_json_sort(list, (const char *const[]){"key", NULL});
     policies->all = calloc(json_array_size(list) + 1, sizeof(*policies->all));
     if (policies->all == NULL)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory for %zu policy records",
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory while loading %zu policy records",
                            json_array_size(list));
     for (size_t i = 0; i < json_array_size(list); i++) {
         if (sl_policy_from_json(json_array_get(list, i), &policies->all[policies->count++], errbuf,
@@ -238,9 +238,9 @@ static int run_sign(struct sl_cli *cli, struct sl_authority_args *args, char **w
     args->store.authority = sl_credential_authority(&both);
     if (code == SL_CLI_OK &&
         !sl_authority_has_key(&args->store.authority, sl_ed25519_public(&writer.key)))
-        code =
-            sl_cli_fail(cli, SL_CLI_REFUSED, "%s lacks the public key of %s; append its .pub file",
-                        words[0], args->authority);
+        code = sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "%s lacks the public key of %s; append the matching .pub file", words[0],
+                           args->authority);
     if (code == SL_CLI_OK)
         code = fetch_policies(cli, &policies);
     if (code == SL_CLI_OK)
@@ -279,8 +279,9 @@ static int run_policy(struct sl_cli *cli, int argc, char **argv)
     while (i < ACTION_COUNT && strcmp(argv[optind], actions[i].name) != 0)
         i++;
     if (i == ACTION_COUNT)
-        sl_cli_usage(cli, "unknown action '%.80s': expected list, set, unset, restore, or sign",
-                     argv[optind]);
+        sl_cli_usage(
+            cli, "unknown action '%.80s': expected 'list', 'set', 'unset', 'restore', or 'sign'",
+            argv[optind]);
     if (argc - optind - 1 != actions[i].arguments)
         sl_cli_usage(cli, "`policy %s` takes %s", actions[i].name,
                      argument_hints[actions[i].arguments]);

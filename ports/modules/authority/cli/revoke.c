@@ -184,8 +184,8 @@ const struct sl_cli_command sl_cli_unrevoke = {
     .group = SL_CLI_GROUP_SECURITY,
     .arguments = "NAME",
     .summary = "Lift a revocation",
-    .help = "Options:\n"
-            "  --reason TEXT        A note to show in `starling policy`.\n" SL_AUTHORITY_HELP,
+    .help = "Options:\n  --reason TEXT        Reason to show in the output of `starling "
+            "policy`.\n" SL_AUTHORITY_HELP,
     .examples = "  starling unrevoke node3 --authority ca.key\n",
     .refusal = sl_authority_describe_error,
     .options = options,

@@ -20,14 +20,15 @@ static const char *describe_error(int error)
 {
     switch (error) {
     case EOPNOTSUPP:
-        return "no failover groups are configured; add a [vip NAME] section";
+        return "no failover groups are configured; add a [vip NAME] section to the configuration "
+               "file";
     case ESRCH:
         return "no such group; run `starling vip` to list groups";
     case ENOENT:
         return "that member is not a candidate for the group; run `starling vip` to list "
                "candidates";
     case EHOSTUNREACH:
-        return "no live member has that name; `starling members` lists them";
+        return "no live member has that name; `starling members` lists all members";
     default:
         return NULL;
     }
@@ -134,7 +135,8 @@ static int remove_fence(const struct sl_cli *cli)
                            holder.text);
     const int count = sl_fence_sweep(NULL, 0);
     if (count < 0)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot remove the fence: %s; run this as root",
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "cannot remove the VIP fence: %s; run this command as root",
                            strerror(-count));
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:i}", "interfaces", count), 0);

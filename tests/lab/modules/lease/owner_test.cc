@@ -333,7 +333,7 @@ TEST_F(Owners, StateFileSurvivesSecondDaemonAndIsRepaired)
     const auto written = std::filesystem::last_write_time(run_dir() + "/n1.owner");
     Process second(net().inside("1", {SL_DAEMON_PROGRAM, "--config", cluster[0]->config}));
     EXPECT_EQ(second.wait_exit(), 4);
-    EXPECT_NE(second.err().find("already writes " + run_dir() + "/n1.owner"), std::string::npos)
+    EXPECT_NE(second.err().find("already writes to " + run_dir() + "/n1.owner"), std::string::npos)
         << second.err();
     EXPECT_TRUE(std::filesystem::last_write_time(run_dir() + "/n1.owner") == written);
     for (const char *damage : {"echo 0 >", "rm "}) {
