@@ -20,7 +20,7 @@ static const char *const names[SYSTEMS] = {"starling", "baseline", "starling_udp
 static const char *const texts[SYSTEMS] = {
     "one worker over a ring", "a minimal responder over the same ring",
     "the same worker over a kernel socket (port.device = udp)",
-    "one socket, recvmmsg and sendmmsg of 32, a canned reply",
+    "a UDP socket that sends a fixed reply in batches of 32",
     "HashiCorp memberlist with default settings"};
 
 struct row {
@@ -51,7 +51,7 @@ static const struct bench_option option_table[] = {
     {"trial-time", BENCH_OPTION_DURATION, &options.trial_ms, 20, 60000, NULL,
      "duration of each trial"},
     {"repetitions", BENCH_OPTION_NUMBER, &options.repetitions, 1, BENCH_TRIALS_MAX, NULL,
-     "trials of each responder"},
+     "number of trials per responder"},
     {"json", BENCH_OPTION_FLAG, &options.json, 0, 0, NULL, "print the result as JSON"},
     {"no-huge", BENCH_OPTION_FLAG, &options.no_huge, 0, 0, NULL, "do not use hugepages"},
     {NULL, BENCH_OPTION_FLAG, NULL, 0, 0, NULL, NULL},

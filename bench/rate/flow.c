@@ -48,10 +48,12 @@ static const struct bench_option option_table[] = {
     {"receiver", BENCH_OPTION_TEXT, &options.receiver, 0, 0, NULL,
      "control socket to consume from; without it, only replies are counted"},
     {"request", BENCH_OPTION_WORD, &options.request, 0, 0, request_names, "request to repeat"},
-    {"member", BENCH_OPTION_TEXT, &options.member, 0, 0, NULL, "receiver's name, for send"},
+    {"member", BENCH_OPTION_TEXT, &options.member, 0, 0, NULL,
+     "name of the receiving member, for --request send"},
     {"rate", BENCH_OPTION_NUMBER, &options.rate, 0, RATE_MAX, NULL,
      "requests per second; by default, as many as the sender accepts"},
-    {"keys", BENCH_OPTION_NUMBER, &options.keys, 1, 1000000, NULL, "keys to cycle through"},
+    {"keys", BENCH_OPTION_NUMBER, &options.keys, 1, 1000000, NULL,
+     "number of keys to cycle through"},
     {"trial-time", BENCH_OPTION_DURATION, &options.trial_ms, 20, 600000, NULL,
      "duration of the load"},
     {"deadline", BENCH_OPTION_DURATION, &options.deadline_ms, 1, 60000, NULL,
@@ -315,7 +317,8 @@ static int run_flow(char **argv)
     if (options.request == REQUEST_SEND && options.member == NULL)
         errx(2, "--request send requires --member NAME");
     if (options.request == REQUEST_GET && options.receiver != NULL)
-        errx(2, "--request get delivers nothing; omit --receiver");
+        errx(2,
+             "--receiver cannot be used with --request get, which delivers nothing to other nodes");
     if (bench_files_check(&options.files) != 0)
         return 2;
     flow.latency_ns = bench_histogram_create();

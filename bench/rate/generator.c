@@ -471,7 +471,7 @@ static int open_queue(struct bench_generator *g, uint16_t number)
     *q = (struct bench_queue){.generator = g, .number = number, .random.state = number + 1u};
     q->pool = sl_packet_pool_create(name, PACKETS, BENCH_FRAME_MAX, SOCKET_ID_ANY);
     if (q->pool == NULL) {
-        warnx("no memory for packets: %s", rte_strerror(rte_errno));
+        warnx("cannot allocate packet buffers: %s", rte_strerror(rte_errno));
         return -1;
     }
     return 0;
@@ -615,7 +615,7 @@ int bench_generator_prepare(struct bench_generator *g)
         q->frames = malloc((size_t)g->config.ahead * g->frame_bytes);
         q->due_tsc = calloc(g->config.ahead, sizeof(*q->due_tsc));
         if (q->frames == NULL || q->due_tsc == NULL) {
-            warnx("--ahead %u: no memory for the packets", g->config.ahead);
+            warnx("--ahead %u: not enough memory for that many packets", g->config.ahead);
             return -1;
         }
     }

@@ -142,7 +142,8 @@ int main(int argc, char **argv)
         return 0;
     }
     if (argc > 1)
-        errx(2, "'%s', expected run, plot or swarm; see `starling-sim --help`", command);
+        errx(2, "unknown command '%s', expected run, plot or swarm; see `starling-sim --help`",
+             command);
     fputs(usage, stderr);
     return 2;
 }

@@ -83,8 +83,8 @@ TEST(SimInvariants, DetectsDecreasingStateWord)
     sim_change c = change(kDead, kAlive);
     EXPECT_FALSE(sim_check_change(&v, &c));
     EXPECT_EQ(v.broken[SIM_RULE_MONOTONE], 1u);
-    EXPECT_STREQ(v.first[SIM_RULE_MONOTONE],
-                 "at 2000 ms: n1's word of n2 fell from 0000000064000002 to 0000000064000000");
+    EXPECT_STREQ(v.first[SIM_RULE_MONOTONE], "at 2000 ms: the state word that n1 stores for n2 "
+                                             "decreased from 0000000064000002 to 0000000064000000");
 }
 
 TEST(SimInvariants, DetectsUnissuedIncarnation)
@@ -122,7 +122,7 @@ TEST(SimInvariants, DetectsExcessTrafficToDownNode)
     EXPECT_TRUE(sim_check_bytes_to_stopped_node(&v, 0, 6, 50000, 50000));
     EXPECT_FALSE(sim_check_bytes_to_stopped_node(&v, 0, 6, 50001, 50000));
     EXPECT_STREQ(v.first[SIM_RULE_DOWN_CAP],
-                 "at 0 ms: n7 is down and got 50001 bytes, limit 50000");
+                 "at 0 ms: n7 is stopped but was sent 50001 bytes, limit 50000");
 }
 
 TEST(SimInvariants, DetectsInconsistentDigests)

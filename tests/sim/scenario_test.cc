@@ -175,7 +175,7 @@ TEST_F(Scenario, ParsesNamedNodeSelections)
     EXPECT_EQ(parse_error("nodes 9\nat 5s pick bad n1\nat 4s crash bad"),
               "f:3: 'bad' is picked at 5000 ms, expected that time or later");
     EXPECT_EQ(parse_error("nodes 9\npick n1 n2"),
-              "f:2: a pick named 'n1', which is a node selector; expected another name");
+              "f:2: the 'pick' name 'n1' is reserved as a node selector; use another name");
     EXPECT_EQ(parse_error("zone a 9\npick a n2"),
               "f:2: a pick has the same name as zone 'a', expected another name");
     EXPECT_EQ(parse_error("nodes 9\npick a n2\npick a n3"),
@@ -198,14 +198,15 @@ TEST_F(Scenario, ParsesExpectationTimeMemberAndObserverFilters)
     EXPECT_EQ(s->expects[3].viewers.kind, SIM_PICK_ALL);
     EXPECT_EQ(s->expects[4].at_ns, 5000000000u);
     EXPECT_EQ(parse_error("nodes 9\nexpect probes of n1 == 0"),
-              "f:2: 'probes' of some members, expected a count of deaths, such as false_dead");
+              "f:2: 'probes' cannot be restricted to a subset of members; only death counts such "
+              "as 'false_dead' can");
     EXPECT_EQ(parse_error("nodes 9\nexpect join_max <= 5s at 3s"),
               "f:2: 'join_max' is only known at the end of the run, not at a given time");
     EXPECT_EQ(parse_error("nodes 9\nexpect dead n1 at 99% after 5s"),
               "f:2: '5s', expected 'first'");
-    EXPECT_EQ(
-        parse_error("nodes 9\nstart formed\nrun 5s\nexpect nodes_up == 9 at 6s"),
-        "f:4: an expectation at 6000 ms, but the run ends at 5000 ms; expected a longer 'run'");
+    EXPECT_EQ(parse_error("nodes 9\nstart formed\nrun 5s\nexpect nodes_up == 9 at 6s"),
+              "f:4: 'expect' is scheduled at 6000 ms, but the run ends at 5000 ms; expected a "
+              "longer 'run'");
 }
 
 TEST_F(Scenario, ParsesExpectations)
@@ -280,14 +281,15 @@ TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
               "f:2: a round trip has no direction, expected 'delay A -> B TIME' for a "
               "one-way delay");
     EXPECT_EQ(parse_error("nodes 3\ndelay 1% 5ms"),
-              "f:2: dynamically selected nodes, expected fixed ones, or 'at 0s' first");
+              "f:2: these nodes are selected at run time; name fixed nodes, or start the line with "
+              "'at 0s'");
     EXPECT_EQ(parse_error("nodes 3\npause n1 5s"), "f:2: '5s', expected 'for'");
     EXPECT_EQ(parse_error("nodes 3\nexpect dead n1 within 5s"), "f:2: 'within', expected 'at'");
     EXPECT_EQ(parse_error("nodes 3\nburst 5%"), "f:2: unexpected end of line, expected 'for'");
     EXPECT_EQ(parse_error("nodes 3\nburst 5% for 0s"),
               "f:2: burst duration is 0, expected a longer duration");
     EXPECT_EQ(parse_error("nodes 3\nmtu wide"), "f:2: 'wide', expected a number of bytes");
-    EXPECT_EQ(parse_error("nodes 3\nmtu 9000"), "f:2: 9000, expected at most 8952");
+    EXPECT_EQ(parse_error("nodes 3\nmtu 9000"), "f:2: 9000 is too large, expected at most 8952");
     EXPECT_EQ(parse_error("nodes 3\nclock n1 -1h"), "f:2: '-1h', expected 'forward' or 'back'");
     EXPECT_EQ(parse_error("nodes 3\ndrift n1 by 11% faster"),
               "f:2: clock drift is too large, expected at most 10%");
@@ -298,8 +300,9 @@ TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
               "(us, ms, s, m, h), such as 200ms");
     EXPECT_EQ(parse_error("nodes 3\nclog n1"), "f:2: unexpected end of line, expected 'for'");
     EXPECT_EQ(parse_error("nodes 3\nstarve n1 to 0% for 5s"),
-              "f:2: starved to 0%, expected a larger share");
-    EXPECT_EQ(parse_error("nodes 3\nring n1 to 2000 packets"), "f:2: 2000, expected at most 1024");
+              "f:2: the percentage for 'starve' must be greater than 0%");
+    EXPECT_EQ(parse_error("nodes 3\nring n1 to 2000 packets"),
+              "f:2: 2000 is too large, expected at most 1024");
     EXPECT_EQ(parse_error("nodes 3\nlie n1 loudly"), "f:2: 'loudly', expected 'for'");
     EXPECT_EQ(parse_error("nodes 3\nexpect unreachable zone mars at 99% within 5s"),
               "f:2: 'mars' is not a zone, expected one of the zones declared above");
@@ -344,9 +347,9 @@ TEST_F(Scenario, ValidatesPerNodeSettings)
                     "set gossip_fanout 99 for n4\n"),
         "f:5: set gossip_fanout 99: gossip_fanout is 99, must be between 1 and 16");
     EXPECT_EQ(parse_error("nodes 9\nset bandwidth_limit 9KB for n1"),
-              "f:2: bandwidth_limit for some nodes, expected it for all");
+              "f:2: bandwidth_limit must be the same on all nodes; remove the 'for' clause");
     EXPECT_EQ(parse_error("set probe_tries 2 for n1\nnodes 9"),
-              "f:1: 'for' before any node, expected 'nodes' or 'zone' first");
+              "f:1: 'for' must come after a 'nodes' or 'zone' statement");
 }
 
 TEST_F(Scenario, ParsesForgeAction)
@@ -365,11 +368,12 @@ TEST_F(Scenario, ParsesForgeAction)
               "f:2: 'gone', expected 'alive', 'suspect', 'dead' or 'left'");
     EXPECT_EQ(parse_error("nodes 9\nforge dead of n7"),
               "f:2: unexpected end of line, expected 'from'");
-    EXPECT_EQ(parse_error("nodes 9\nremove n7 by n2-n3"),
-              "f:2: several nodes, expected the node that issues the removal");
+    EXPECT_EQ(
+        parse_error("nodes 9\nremove n7 by n2-n3"),
+        "f:2: the selector can match several nodes, expected the node that issues the removal");
     EXPECT_EQ(parse_error("nodes 9\nremove n7"), "f:2: unexpected end of line, expected 'by'");
     EXPECT_EQ(parse_error("nodes 9\nforge dead of n7 from n2-n3"),
-              "f:2: several nodes, expected one node or 'stranger'");
+              "f:2: the selector can match several nodes, expected one node or 'stranger'");
 }
 
 TEST_F(Scenario, ExplicitMaxMembersIsKept)
@@ -385,15 +389,15 @@ TEST_F(Scenario, RejectsDuplicateOrIneffectiveLines)
     EXPECT_EQ(parse_error("nodes 3\nstart empty\nrestart crashed\n"),
               "f: no node is ever started, expected 'start formed', or 'join' somewhere");
     EXPECT_EQ(parse_error("nodes 5\nnodes 5"),
-              "f:2: 'nodes' is repeated (first in line 1), expected it once");
+              "f:2: 'nodes' already appears on line 1 and is allowed only once");
     EXPECT_EQ(parse_error("zone a 5\nzone a 5"),
               "f:2: zone 'a' is repeated, expected each zone once");
     EXPECT_EQ(parse_error("nodes 5\nzone default 5"),
               "f:2: zone 'default' is repeated, expected each zone once");
     EXPECT_EQ(parse_error("nodes 5\nrun 5s\n\nrun 6s"),
-              "f:4: 'run' is repeated (first in line 2), expected it once");
+              "f:4: 'run' already appears on line 2 and is allowed only once");
     EXPECT_EQ(parse_error("nodes 5\nset probe_tries 2\nset probe_tries 3"),
-              "f:3: probe_tries is repeated (first in line 2), expected it once");
+              "f:3: probe_tries is already set on line 2 and can be set only once");
     EXPECT_EQ(parse_error("nodes 5\nstart formed\nat 90s crash n1\nrun 60s"),
               "f:3: 'crash' at 90000 ms, but the run ends at 60000 ms; expected a longer 'run'");
     EXPECT_EQ(parse_error("nodes 5\nstart empty\nat 30s join n1-n5 over 31s"),
@@ -406,8 +410,8 @@ TEST_F(Scenario, RejectsReservedAndInvalidZoneNames)
 {
     for (const char *name : {"n7", "n1-n3", "all", "crashed", "5", "1%", "->"})
         EXPECT_EQ(parse_error(std::string("zone ") + name + " 5"),
-                  std::string("f:1: a zone named '") + name +
-                      "', which is a node selector; expected another name");
+                  std::string("f:1: the zone name '") + name +
+                      "' is reserved as a node selector; use another name");
     EXPECT_EQ(parse_error("zone \xff 5"), "f:1: invalid zone name, expected UTF-8 "
                                           "without control characters");
     EXPECT_EQ(parse_error("zone left 5\ncrash \x1b[31m").find('\x1b'), std::string::npos);
@@ -461,7 +465,7 @@ TEST_F(Scenario, ParsesDuplicateNodeNames)
     EXPECT_EQ(parse_error("nodes 9\nname n9 as n3\nname n8 as n3"),
               "f:3: a node already shares a name, expected two other nodes");
     EXPECT_EQ(parse_error("nodes 9\nname n8-n9 as n3"),
-              "f:2: several nodes, expected the node to rename");
+              "f:2: the selector can match several nodes, expected the node to rename");
 }
 
 TEST_F(Scenario, ErrorNamesMissingFile)

@@ -108,9 +108,10 @@ TEST(SimSessions, RejectsInvalidScenarioLines)
             << line;
         return std::string(errbuf);
     };
-    EXPECT_EQ(parse_error("bfd n1 n1 by gossip\n"), "f:3: 0 pairs of nodes, expected 1 to 16384");
+    EXPECT_EQ(parse_error("bfd n1 n1 by gossip\n"),
+              "f:3: 'bfd' selects 0 pairs of nodes, expected 1 to 16384");
     EXPECT_EQ(parse_error("bfd n1 n2 every 10us x3\n"),
-              "f:3: an interval of 10 us, expected 3ms to 60s");
+              "f:3: the interval of 10 us is out of range, expected 3ms to 60s");
     EXPECT_EQ(parse_error("bfd n1 n2 every 10ms x256\n"),
               "f:3: 'x256', expected x and a number of intervals, such as x3");
     EXPECT_EQ(parse_error("bfd n1 n2 by hand\n"), "f:3: 'hand', expected 'gossip'");

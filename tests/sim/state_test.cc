@@ -57,9 +57,10 @@ TEST_F(StateLanguage, RejectsInvalidLines)
                                            "load, or load*100 for load0 to load99");
     EXPECT_EQ(parse_error("at 1s set n1 load*0"),
               "f:6: 'load*0', expected a number of keys after '*', at most 8388608");
-    EXPECT_EQ(parse_error("at 1s set n1 load of 2000 bytes"), "f:6: 2000, expected at most 1024");
+    EXPECT_EQ(parse_error("at 1s set n1 load of 2000 bytes"),
+              "f:6: 2000 is too large, expected at most 1024");
     EXPECT_EQ(parse_error("expect states equal at 50% within 1s"),
-              "f:6: equal states at half of the nodes or fewer, expected more");
+              "f:6: 'states equal' must apply to more than half of the nodes");
 }
 
 TEST(State, WriteAgeReflectsPropagationDelay)

@@ -45,8 +45,8 @@ static bool check_incarnation(struct sim_invariants *v, const struct sim_change 
     if (sl_word_incarnation(c->word) <= sl_word_incarnation(c->issued))
         return true;
     return record_violation(v, SIM_RULE_INCARNATION, c->at_ns,
-                            "n%u holds word %016" PRIx64
-                            " of n%u, which has never been above %016" PRIx64,
+                            "n%u stores the state word %016" PRIx64
+                            " for n%u, but the highest word that this member issued is %016" PRIx64,
                             c->viewer + 1, c->word, c->member + 1, c->issued);
 }
 
@@ -56,7 +56,7 @@ bool sim_check_no_resurrection(struct sim_invariants *v, const struct sim_change
         return true;
     return record_violation(v, SIM_RULE_RESURRECTION, c->at_ns,
                             "n%u considers n%u alive (word %016" PRIx64
-                            ") although it has been gone for %" PRIu64 " ms",
+                            ") although that member has been gone for %" PRIu64 " ms",
                             c->viewer + 1, c->member + 1, c->word, c->gone_ns / 1000000);
 }
 
@@ -66,8 +66,9 @@ bool sim_check_word_monotonic(struct sim_invariants *v, uint64_t at_ns, uint32_t
     if (now >= before || now == 0) /* 0 means that the member was reaped */
         return true;
     return record_violation(v, SIM_RULE_MONOTONE, at_ns,
-                            "n%u's word of n%u fell from %016" PRIx64 " to %016" PRIx64, viewer + 1,
-                            member + 1, before, now);
+                            "the state word that n%u stores for n%u decreased from %016" PRIx64
+                            " to %016" PRIx64,
+                            viewer + 1, member + 1, before, now);
 }
 
 bool sim_check_change(struct sim_invariants *v, const struct sim_change *c)
@@ -84,7 +85,8 @@ bool sim_check_refuted(struct sim_invariants *v, uint64_t at_ns, uint32_t node, 
     if (!sl_word_is_live(now) || now > accused) /* a leaving node does not refute */
         return true;
     return record_violation(v, SIM_RULE_REFUTES, at_ns,
-                            "n%u received the accusation %016" PRIx64 " and is still %016" PRIx64,
+                            "n%u did not refute the state word %016" PRIx64
+                            "; its own state word is still %016" PRIx64,
                             node + 1, accused, now);
 }
 
@@ -101,7 +103,8 @@ bool sim_check_bounded_work(struct sim_invariants *v, uint64_t at_ns, uint32_t n
 {
     if (steps <= STEPS_MAX && sent <= steps * SENT_MAX)
         return true;
-    return record_violation(v, SIM_RULE_WORK, at_ns, "n%u: %u packets in %u steps", node + 1, sent,
+    return record_violation(v, SIM_RULE_WORK, at_ns,
+                            "n%u sent %u packets in %u consecutive engine steps", node + 1, sent,
                             steps);
 }
 
@@ -146,8 +149,8 @@ bool sim_check_bytes_to_stopped_node(struct sim_invariants *v, uint64_t at_ns, u
     if (bytes <= cap_bytes)
         return true;
     return record_violation(v, SIM_RULE_DOWN_CAP, at_ns,
-                            "n%u is down and got %" PRIu64 " bytes, limit %" PRIu64, node + 1,
-                            bytes, cap_bytes);
+                            "n%u is stopped but was sent %" PRIu64 " bytes, limit %" PRIu64,
+                            node + 1, bytes, cap_bytes);
 }
 
 bool sim_check_sync_duration(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
@@ -156,7 +159,8 @@ bool sim_check_sync_duration(struct sim_invariants *v, uint64_t at_ns, uint32_t 
     if (took_ns <= bound_ns)
         return true;
     return record_violation(v, SIM_RULE_REPAIR_ENDS, at_ns,
-                            "n%u: a session has lasted %" PRIu64 " ms, bound %" PRIu64 " ms",
+                            "an anti-entropy session of n%u has lasted %" PRIu64
+                            " ms; the limit is %" PRIu64 " ms",
                             node + 1, took_ns / 1000000, bound_ns / 1000000);
 }
 
@@ -166,7 +170,8 @@ bool sim_check_repair(struct sim_invariants *v, uint64_t at_ns, uint32_t node, u
     if (after < before)
         return true;
     return record_violation(v, SIM_RULE_REPAIR_SHRINKS, at_ns,
-                            "n%u synced with n%u: they differed in %u members, and still do in %u",
+                            "the views of n%u and n%u differed in %u members before they "
+                            "synchronized and in %u afterward",
                             node + 1, peer + 1, before, after);
 }
 
@@ -186,7 +191,8 @@ static bool check_version_was_written(struct sim_invariants *v, const struct sim
     if (h->is_written)
         return true;
     return record_violation(v, SIM_RULE_STATE_WRITTEN, h->at_ns,
-                            "n%u holds word %016" PRIx64 " of a key of n%u, which never wrote it",
+                            "n%u stores the version word %016" PRIx64
+                            " for a key of n%u, which never wrote that version",
                             h->viewer + 1, h->word, h->originator + 1);
 }
 
@@ -196,8 +202,8 @@ static bool check_item_not_resurrected(struct sim_invariants *v, const struct si
         return true;
     return record_violation(
         v, SIM_RULE_STATE_RETURNS, h->at_ns,
-        "n%u accepted word %016" PRIx64
-        " of a key of n%u, whose removal all nodes could have known for %" PRIu64 " ms",
+        "n%u accepted the version word %016" PRIx64
+        " for a key of n%u, although all nodes could have known of its deletion for %" PRIu64 " ms",
         h->viewer + 1, h->word, h->originator + 1, h->gone_ns / 1000000);
 }
 
@@ -207,15 +213,18 @@ bool sim_check_item_change(struct sim_invariants *v, const struct sim_item_chang
     good &= check_item_not_resurrected(v, h);
     if (sl_item_version(h->word) >= sl_item_version(h->before))
         return good;
-    return record_violation(v, SIM_RULE_STATE_FALLS, h->at_ns,
-                            "n%u's word of a key of n%u fell from %016" PRIx64 " to %016" PRIx64,
-                            h->viewer + 1, h->originator + 1, h->before, h->word);
+    return record_violation(
+        v, SIM_RULE_STATE_FALLS, h->at_ns,
+        "the version word that n%u stores for a key of n%u decreased from %016" PRIx64
+        " to %016" PRIx64,
+        h->viewer + 1, h->originator + 1, h->before, h->word);
 }
 
 bool sim_check_event_once(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer,
                           uint32_t originator, bool is_duplicate)
 {
-    return !is_duplicate || record_violation(v, SIM_RULE_EVENT_TWICE, at_ns, "n%u, an event of n%u",
+    return !is_duplicate || record_violation(v, SIM_RULE_EVENT_TWICE, at_ns,
+                                             "n%u reported the same user event from n%u twice",
                                              viewer + 1, originator + 1);
 }
 
@@ -225,7 +234,7 @@ static bool record_timing_violation(struct sim_invariants *v, enum sim_rule rule
                                     const struct sim_timed_condition *l, const char *what)
 {
     return record_violation(
-        v, rule, l->at_ns, "n%u %s n%u: it has lasted %" PRIu64 " us, bound %" PRIu64 " us",
+        v, rule, l->at_ns, "n%u %s n%u after %" PRIu64 " us; the limit is %" PRIu64 " us",
         l->node + 1, what, l->other + 1, l->lasted_ns / 1000, l->bound_ns / 1000);
 }
 
@@ -234,48 +243,51 @@ bool sim_check_bfd_late_timeout(struct sim_invariants *v,
 {
     return deafness->lasted_ns <= deafness->bound_ns ||
            record_timing_violation(v, SIM_RULE_SESSION_DEAF, deafness,
-                                   "is up, but receives nothing from");
+                                   "still reports BFD 'up' without receiving packets from");
 }
 
 bool sim_check_bfd_early_timeout(struct sim_invariants *v,
                                  const struct sim_timed_condition *silence)
 {
     return silence->lasted_ns >= silence->bound_ns ||
-           record_timing_violation(v, SIM_RULE_SESSION_HASTY, silence, "timed out too early on");
+           record_timing_violation(v, SIM_RULE_SESSION_HASTY, silence,
+                                   "prematurely timed out its BFD session with");
 }
 
 bool sim_check_bfd_pause(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t other)
 {
-    return record_violation(v, SIM_RULE_SESSION_PAUSE, at_ns, "n%u is down for n%u", node + 1,
-                            other + 1);
+    return record_violation(v, SIM_RULE_SESSION_PAUSE, at_ns,
+                            "n%u reported its BFD session with n%u as 'down'", node + 1, other + 1);
 }
 
 bool sim_check_bfd_follows_peer(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
                                 uint32_t other, bool agrees)
 {
-    return agrees ||
-           record_violation(v, SIM_RULE_SESSION_SPLIT, at_ns,
-                            "n%u does not follow the state that n%u sent", node + 1, other + 1);
+    return agrees || record_violation(v, SIM_RULE_SESSION_SPLIT, at_ns,
+                                      "n%u did not react to the BFD state that n%u signaled",
+                                      node + 1, other + 1);
 }
 
 bool sim_check_bfd_recovery(struct sim_invariants *v, const struct sim_timed_condition *wait)
 {
     return wait->lasted_ns <= wait->bound_ns ||
-           record_timing_violation(v, SIM_RULE_SESSION_RETURNS, wait, "is still down for");
+           record_timing_violation(v, SIM_RULE_SESSION_RETURNS, wait,
+                                   "has still not restored its BFD session with");
 }
 
 bool sim_check_back_off(struct sim_invariants *v, const struct sim_timed_condition *absence)
 {
     return absence->lasted_ns >= absence->bound_ns ||
-           record_timing_violation(v, SIM_RULE_BACK_OFF, absence, "is up again for");
+           record_timing_violation(v, SIM_RULE_BACK_OFF, absence,
+                                   "prematurely reported the recovery of");
 }
 
 bool sim_check_one_owner(struct sim_invariants *v, uint64_t at_ns, const char *group, uint32_t node,
                          uint32_t other, bool is_duplicate)
 {
     return !is_duplicate ||
-           record_violation(v, SIM_RULE_ONE_OWNER, at_ns, "n%u and n%u both serve '%s'", node + 1,
-                            other + 1, group);
+           record_violation(v, SIM_RULE_ONE_OWNER, at_ns, "n%u and n%u both own the group '%s'",
+                            node + 1, other + 1, group);
 }
 
 uint64_t sim_count_violations(const struct sim_invariants *v)

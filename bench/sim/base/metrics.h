@@ -18,19 +18,19 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(resurrection_chances, COUNT, "crashes, starts and replayed packets")                      \
     X(dead_seen, COUNT, "DEAD events on all nodes")                                             \
     X(false_dead, COUNT, "DEAD events for healthy, reachable members")                          \
-    X(false_declared, COUNT, "false deaths that the viewer declared itself")                    \
+    X(false_declared, COUNT, "false deaths that a node declared itself")                        \
     X(partition_dead, COUNT, "DEAD events for running members, caused by a partition")          \
     X(forged_dead, COUNT, "DEAD events for running members, caused by an adversary")            \
     X(forgeries_sent, COUNT, "arbitrary packets sent by adversaries")                           \
-    X(removed_seen, COUNT, "times that a viewer saw a member removed")                          \
+    X(removed_seen, COUNT, "times that a node saw a member removed")                            \
     X(removed_living, COUNT, "removals of running members that were considered alive")          \
     X(forged_held, COUNT, "forged claims accepted")                                             \
-    X(unreachable_seen, COUNT, "times that a viewer saw a zone unreachable")                    \
-    X(reachable_seen, COUNT, "times that a viewer saw a zone reachable again")                  \
+    X(unreachable_seen, COUNT, "times that a node reported a zone as unreachable")              \
+    X(reachable_seen, COUNT, "times that a node reported a zone as reachable again")            \
     X(suspicions, COUNT, "suspicions raised by nodes' own probes")                              \
-    X(refutations, COUNT, "accusations that the accused refuted")                               \
+    X(refutations, COUNT, "times that a node refuted a suspicion or its death")                 \
     X(probes, COUNT, "probes started")                                                          \
-    X(stalls, COUNT, "times that a node detected a stall of its own")                           \
+    X(stalls, COUNT, "times that a node detected that it had stalled")                          \
     X(probes_failed, COUNT, "probes that failed both directly and indirectly")                  \
     X(rumors_sent, COUNT, "records gossiped or piggybacked on PINGs")                           \
     X(syncs, COUNT, "anti-entropy sessions, including joins")                                   \
@@ -43,30 +43,30 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(replays_refused, COUNT, "packets dropped by replay protection")                           \
     X(bytes_per_node_1s, BYTES, "peak bytes that a node sent and received in 1 s")              \
     X(bytes_to_down_1s, BYTES, "peak bytes sent to a stopped node in 1 s")                      \
-    X(bytes_per_node_mean, BYTES, "sent and received per second, mean over nodes and the run")  \
-    X(packets_per_node_mean, COUNT, "packets sent and received per node and second, mean")      \
-    X(detect_p50, NS, "crash to DEAD at 99% of the viewers")                                    \
-    X(detect_p99, NS, "crash to DEAD at 99% of the viewers")                                    \
-    X(detect_max, NS, "crash to DEAD at 99% of the viewers")                                    \
-    X(detect_first_p50, NS, "crash to DEAD at the first viewer")                                \
-    X(update_p50, NS, "time for an update to reach 99% of the viewers")                         \
-    X(update_p99, NS, "time for an update to reach 99% of the viewers")                         \
-    X(update_max, NS, "time for an update to reach 99% of the viewers")                         \
-    X(update_all_p50, NS, "time for an update to reach all viewers")                            \
-    X(update_all_p99, NS, "time for an update to reach all viewers")                            \
-    X(update_all_max, NS, "time for an update to reach all viewers")                            \
+    X(bytes_per_node_mean, BYTES, "mean bytes sent and received per node per second")           \
+    X(packets_per_node_mean, COUNT, "mean packets sent and received per node per second")       \
+    X(detect_p50, NS, "time until 99% of the nodes declare a crashed node dead")                \
+    X(detect_p99, NS, "time until 99% of the nodes declare a crashed node dead")                \
+    X(detect_max, NS, "time until 99% of the nodes declare a crashed node dead")                \
+    X(detect_first_p50, NS, "time until the first node declares a crashed node dead")           \
+    X(update_p50, NS, "time for an update to reach 99% of the nodes")                           \
+    X(update_p99, NS, "time for an update to reach 99% of the nodes")                           \
+    X(update_max, NS, "time for an update to reach 99% of the nodes")                           \
+    X(update_all_p50, NS, "time for an update to reach all nodes")                              \
+    X(update_all_p99, NS, "time for an update to reach all nodes")                              \
+    X(update_all_max, NS, "time for an update to reach all nodes")                              \
     X(join_p50, NS, "time from start to a completed join")                                      \
     X(join_max, NS, "time from start to a completed join")                                      \
     X(state_written, COUNT, "kv writes and deletions")                                          \
     X(state_refused, COUNT, "local and received kv writes that were rejected")                  \
-    X(state_lost, COUNT, "keys of which some node lacked the latest version at the end")        \
+    X(state_lost, COUNT, "keys that are out of date on some node when the run ends")            \
     X(state_split, COUNT, "keys of stopped nodes that have diverged at the end")                \
     X(state_age_p50, NS, "time for a write to reach 99% of the nodes")                          \
     X(state_age_p99, NS, "time for a write to reach 99% of the nodes")                          \
     X(state_age_max, NS, "time for a write to reach 99% of the nodes")                          \
-    X(state_estimate_p1, NS, "nodes' own estimates of that time")                               \
-    X(state_estimate_p50, NS, "nodes' own estimates of that time")                              \
-    X(state_estimate_p99, NS, "nodes' own estimates of that time")                              \
+    X(state_estimate_p1, NS, "write propagation time as estimated by the nodes")                \
+    X(state_estimate_p50, NS, "write propagation time as estimated by the nodes")               \
+    X(state_estimate_p99, NS, "write propagation time as estimated by the nodes")               \
     X(state_copies, SHARE, "kv bytes received, relative to the bytes of new records")           \
     X(state_busiest, SHARE, "kv bytes sent by the busiest node, relative to the mean")          \
     X(state_sent, COUNT, "kv and user event packets sent")                                      \
@@ -80,7 +80,7 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(mean_error_p99, SHARE, "error of an aggregate, as a share of the true mean")              \
     X(rank_error_p50, SHARE, "worst rank error of an aggregate's p50, p90 and p99")             \
     X(rank_error_p99, SHARE, "worst rank error of an aggregate's p50, p90 and p99")             \
-    X(sample_bytes_mean, BYTES, "for aggregates, sent and received per node and second")        \
+    X(sample_bytes_mean, BYTES, "aggregation bytes sent and received per node per second")      \
     X(policies_committed, COUNT, "policy records committed by the authority")                   \
     X(policies_refused, COUNT, "policy records that a relay could not store")                   \
     X(policies_readers, COUNT, "peak number of nodes reading the authority's store")            \
@@ -96,14 +96,14 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(planes_down, COUNT, "times that a node reported a plane down")                            \
     X(planes_up, COUNT, "times that a node reported a plane up again")                          \
     X(paths_down, COUNT, "times that a node reported one path to a member down")                \
-    X(paths_up, COUNT, "times that a node reported such a path up again")                       \
-    X(planes_false_down, COUNT, "planes and paths reported down in a plane without a fault")    \
+    X(paths_up, COUNT, "times that a node reported a path to a member up again")                \
+    X(planes_false_down, COUNT, "false reports that a plane or path is down")                   \
     X(planes_left_down, COUNT, "at the end: planes that nodes consider down")                   \
     X(plane_down_p50, NS, "time from a plane's last fault until a node reports it")             \
     X(plane_down_max, NS, "time from a plane's last fault until a node reports it")             \
     X(pair_moved, NS, "time from `block a n1 n2` until n1 stays on the other plane")            \
-    X(plane_up_max, NS, "time from the end of that fault until a node reports the plane up")    \
-    X(probes_indirect, COUNT, "probes that were answered only through a helper")                \
+    X(plane_up_max, NS, "time from a plane's repair until a node reports it up")                \
+    X(probes_indirect, COUNT, "probes that succeeded only indirectly")                          \
     X(sessions_up, COUNT, "at the end: BFD endpoints that are up")                              \
     X(sessions_false_down, COUNT, "times that a BFD session went down without a fault")         \
     X(session_down_p50, NS, "time from a path or node fault until an endpoint is down")         \
@@ -112,7 +112,7 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(session_up_p50, NS, "time from the end of a fault until the endpoint is up")              \
     X(session_up_max, NS, "time from the end of a fault until the endpoint is up")              \
     X(failovers, COUNT, "failovers to another candidate")                                       \
-    X(leases_expired, COUNT, "times that an owner stopped because it could not renew")          \
+    X(leases_expired, COUNT, "times that an owner stepped down after a failed lease renewal")   \
     X(voter_changes, COUNT, "voter list changes accepted")                                      \
     X(owner_gap_p50, NS, "time without an owner during a failover")                             \
     X(owner_gap_p99, NS, "time without an owner during a failover")                             \
@@ -122,12 +122,12 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(bystander_bytes, BYTES, "lease traffic of nodes that are not candidates or voters")       \
     X(groups_unserved, COUNT, "at the end: groups without an owner")                            \
     X(groups_doubled, COUNT, "at the end: groups with two owners")                              \
-    X(groups_at_best, COUNT, "at the end: groups that their first candidate serves")            \
+    X(groups_at_best, COUNT, "groups owned by their first candidate when the run ends")         \
     X(events_sent, COUNT, "user events sent")                                                   \
     X(event_age_p50, NS, "time for a user event to reach 99% of the nodes")                     \
     X(event_age_p99, NS, "time for a user event to reach 99% of the nodes")                     \
     X(events_missed, COUNT, "times that a running, reachable node missed an event")             \
-    X(events_twice, COUNT, "times that a node reported an event again")                         \
+    X(events_twice, COUNT, "times that a node reported a duplicate user event")                 \
     X(views_wrong, COUNT, "at the end: views that differ from the running nodes")               \
     X(misdirected, COUNT, "at the end: nodes that consider a stopped node up")                  \
     X(nodes_up, COUNT, "at the end: running nodes")                                             \

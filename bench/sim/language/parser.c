@@ -14,7 +14,7 @@ void sim_tokenize_line(struct sim_parser *w, const char *line, size_t length)
 {
     w->count = w->next = 0;
     if (length >= sizeof(w->text)) {
-        sim_parse_error(w, "a line of %zu bytes, expected at most %zu", length,
+        sim_parse_error(w, "the line is %zu bytes long, expected at most %zu", length,
                         sizeof(w->text) - 1);
         return;
     }
@@ -25,7 +25,8 @@ void sim_tokenize_line(struct sim_parser *w, const char *line, size_t length)
     for (char *word = strtok_r(w->text, " \t", &rest); word != NULL;
          word = strtok_r(NULL, " \t", &rest)) {
         if (w->count == SIM_WORDS_MAX) {
-            sim_parse_error(w, "more than %d words, expected one statement", SIM_WORDS_MAX);
+            sim_parse_error(w, "the line has more than %d words; write one statement per line",
+                            SIM_WORDS_MAX);
             return;
         }
         w->words[w->count++] = word;
@@ -111,7 +112,7 @@ bool sim_parse_u32(struct sim_parser *w, const char *expected, uint64_t max, uin
     if (!sim_parse_number(w, expected, &number))
         return false;
     *value = (uint32_t)number;
-    return number <= max || sim_parse_error(w, "%llu, expected at most %llu",
+    return number <= max || sim_parse_error(w, "%llu is too large, expected at most %llu",
                                             (unsigned long long)number, (unsigned long long)max);
 }
 
@@ -403,7 +404,7 @@ bool sim_parse_node(struct sim_parser *w, const struct sim_scenario *s, const ch
         return false;
     *node = selector.ranges[0].first;
     return (selector.count == 1 && selector.ranges[0].last == *node) ||
-           sim_parse_error(w, "several nodes, expected %s", expected);
+           sim_parse_error(w, "the selector can match several nodes, expected %s", expected);
 }
 
 bool sim_parse_node_set(struct sim_parser *w, const struct sim_scenario *s,

@@ -60,7 +60,8 @@ static bool parse_planes(struct sim_parser *w, struct sim_scenario *s)
 static bool parse_spare(struct sim_parser *w, struct sim_scenario *s)
 {
     s->has_ecmp_ports = true;
-    return sim_accept_keyword(w, "ports") || sim_parse_error(w, "'spare', expected 'spare ports'");
+    return sim_accept_keyword(w, "ports") ||
+           sim_parse_error(w, "'spare' must be followed by 'ports'");
 }
 
 /* ---- top-level statements ---- */
@@ -81,7 +82,7 @@ static bool check_zone_name(struct sim_parser *w, const struct sim_scenario *s, 
         .zone_bytes = (uint8_t)strlen(name),
     };
     if (strlen(name) > SL_ZONE_BYTES_MAX)
-        return sim_parse_error(w, "'%s', expected a name of at most %d bytes", name,
+        return sim_parse_error(w, "'%s' is too long, expected a name of at most %d bytes", name,
                                SL_ZONE_BYTES_MAX);
     if (!sl_identity_is_valid(&identity))
         return sim_parse_error(w, "invalid zone name, expected UTF-8 without control "
@@ -91,7 +92,7 @@ static bool check_zone_name(struct sim_parser *w, const struct sim_scenario *s, 
             return sim_parse_error(w, "zone '%s' is repeated, expected each zone once", name);
     }
     return !sim_word_is_selector(name) ||
-           sim_parse_error(w, "a zone named '%s', which is a node selector; expected another name",
+           sim_parse_error(w, "the zone name '%s' is reserved as a node selector; use another name",
                            name);
 }
 
@@ -256,10 +257,10 @@ static bool parse_statement(struct sim_parser *w, struct sim_scenario *s, size_t
 {
     const struct statement *statement = &statements[i];
     if (statement->needs_nodes && s->node_count == 0)
-        return sim_parse_error(w, "'%s' before any node, expected 'nodes' or 'zone' first",
+        return sim_parse_error(w, "'%s' must come after a 'nodes' or 'zone' statement",
                                statement->word);
     if (statement->comes_once && lines[i] != 0)
-        return sim_parse_error(w, "'%s' is repeated (first in line %u), expected it once",
+        return sim_parse_error(w, "'%s' already appears on line %u and is allowed only once",
                                statement->word, lines[i]);
     lines[i] = w->line;
     return statement->parse(w, s) && sim_require_line_end(w);
@@ -359,10 +360,11 @@ static bool validate_scenario(struct sim_parser *w, struct sim_scenario *s)
             x->within_ns = x->within_rounds * s->options.config.gossip_interval_ns;
         w->line = x->line;
         if (x->has_moment && x->at_ns > s->run_ns)
-            return sim_parse_error(
-                w,
-                "an expectation at %llu ms, but the run ends at %llu ms; expected a longer 'run'",
-                (unsigned long long)x->at_ns / 1000000, (unsigned long long)s->run_ns / 1000000);
+            return sim_parse_error(w,
+                                   "'expect' is scheduled at %llu ms, but the run ends at %llu ms; "
+                                   "expected a longer 'run'",
+                                   (unsigned long long)x->at_ns / 1000000,
+                                   (unsigned long long)s->run_ns / 1000000);
     }
     return true;
 }

@@ -67,10 +67,10 @@ static bool parse_mtu(struct sim_parser *w, struct sim_scenario *s, struct sim_a
 static bool parse_plane(struct sim_parser *w, const struct sim_scenario *s, struct sim_action *a)
 {
     if (s->planes.count == 0)
-        return sim_parse_error(w, "plane fault without planes, expected 'planes' first");
+        return sim_parse_error(w, "this action requires an earlier 'planes' statement");
     a->number = sim_accept_keyword(w, "b");
     return a->number != 0 || sim_accept_keyword(w, "a") ||
-           sim_parse_error(w, "no plane, expected 'a' or 'b'");
+           sim_parse_error(w, "the plane name is missing or invalid, expected 'a' or 'b'");
 }
 
 static bool parse_block(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
@@ -83,7 +83,7 @@ static bool parse_plug(struct sim_parser *w, struct sim_scenario *s, struct sim_
     if (!parse_block(w, s, a))
         return false;
     return (!a->one_way && a->b.kind == SIM_PICK_ALL) ||
-           sim_parse_error(w, "two sides, expected one set of nodes");
+           sim_parse_error(w, "'plug' and 'unplug' take one set of nodes, not two");
 }
 
 /* ---- forged records and removals ---- */
@@ -144,7 +144,7 @@ static bool parse_topic(struct sim_parser *w, struct sim_scenario *s, struct sim
         if (strcmp(word, topics[i]) == 0)
             return sim_require_keyword(w, "every") && sim_parse_duration(w, &a->interval_ns) &&
                    (a->interval_ns != 0 ||
-                    sim_parse_error(w, "every 0, expected a longer duration"));
+                    sim_parse_error(w, "the interval after 'every' must be greater than 0"));
     }
     return word != NULL && sim_parse_error(w, "'%s', expected %s", word, expected);
 }
@@ -232,7 +232,7 @@ static bool parse_event(struct sim_parser *w, struct sim_scenario *s, struct sim
     if (name == NULL)
         return false;
     if (strlen(name) >= sizeof(a->text))
-        return sim_parse_error(w, "'%s', expected a name of at most %zu bytes", name,
+        return sim_parse_error(w, "'%s' is too long, expected a name of at most %zu bytes", name,
                                sizeof(a->text) - 1);
     strcpy(a->text, name);
     return true;
@@ -244,7 +244,7 @@ static bool parse_aggregate_key(struct sim_parser *w, struct sim_scenario *s, st
     if (key == NULL)
         return false;
     if (strlen(key) > SL_AGGREGATE_KEY_BYTES_MAX)
-        return sim_parse_error(w, "'%s', expected a key of at most %d bytes", key,
+        return sim_parse_error(w, "'%s' is too long, expected a key of at most %d bytes", key,
                                SL_AGGREGATE_KEY_BYTES_MAX);
     strcpy(a->text, key);
     return true;
@@ -331,10 +331,11 @@ static bool parse_failover_action(struct sim_parser *w, struct sim_scenario *s,
 {
     a->from = SIM_FROM_STRANGER;
     if (s->owners.group_count == 0)
-        return sim_parse_error(w, "'%s', expected an earlier 'group' line", sim_verb_name(a->verb));
+        return sim_parse_error(w, "'%s' needs a failover group, expected an earlier 'group' line",
+                               sim_verb_name(a->verb));
     return sim_parse_selector(w, s, &a->selector) &&
            (a->verb != SIM_HANDOVER || !sim_accept_keyword(w, "by") ||
-            sim_parse_node(w, s, "the node whose operator moves the groups", &a->from));
+            sim_parse_node(w, s, "the node that requests the group handover", &a->from));
 }
 
 /* ---- policy changes and authority store faults ---- */
@@ -400,11 +401,11 @@ static bool parse_pick(struct sim_parser *w, struct sim_scenario *s, struct sim_
     if (name == NULL)
         return false;
     if (strlen(name) >= SIM_NAME_BYTES)
-        return sim_parse_error(w, "'%s', expected a name of at most %d bytes", name,
+        return sim_parse_error(w, "'%s' is too long, expected a name of at most %d bytes", name,
                                SIM_NAME_BYTES - 1);
     if (sim_word_is_selector(name))
         return sim_parse_error(
-            w, "a pick named '%s', which is a node selector; expected another name", name);
+            w, "the 'pick' name '%s' is reserved as a node selector; use another name", name);
     for (uint32_t i = 0; i < s->zone_count; i++) {
         if (strcmp(s->zones[i].name, name) == 0)
             return sim_parse_error(
@@ -415,7 +416,7 @@ static bool parse_pick(struct sim_parser *w, struct sim_scenario *s, struct sim_
             return sim_parse_error(w, "duplicate pick '%s', expected another name", name);
     }
     if (s->name_count == SIM_NAMES_MAX)
-        return sim_parse_error(w, "too many picks, expected at most %d", SIM_NAMES_MAX);
+        return sim_parse_error(w, "too many 'pick' statements, expected at most %d", SIM_NAMES_MAX);
     if (!sim_parse_selector(w, s, &a->selector))
         return false;
     a->number = s->name_count;
@@ -458,7 +459,8 @@ static bool parse_starve(struct sim_parser *w, struct sim_scenario *s, struct si
 {
     return sim_parse_selector(w, s, &a->selector) && sim_require_keyword(w, "to") &&
            sim_parse_percentage(w, &a->millionths) &&
-           (a->millionths != 0 || sim_parse_error(w, "starved to 0%%, expected a larger share")) &&
+           (a->millionths != 0 ||
+            sim_parse_error(w, "the percentage for 'starve' must be greater than 0%%")) &&
            sim_require_keyword(w, "for") && sim_parse_duration(w, &a->duration_ns);
 }
 
@@ -609,7 +611,7 @@ static bool parse_schedule(struct sim_parser *w, struct sim_action *a)
     if (!sim_parse_duration(w, &a->every_ns))
         return false;
     if (a->every_ns == 0)
-        return sim_parse_error(w, "every 0, expected a longer duration");
+        return sim_parse_error(w, "the interval after 'every' must be greater than 0");
     if (!sim_accept_keyword(w, "until"))
         return true;
     if (!sim_parse_duration(w, &a->until_ns))
@@ -634,10 +636,11 @@ static bool add_path(struct sim_parser *w, struct sim_scenario *s, const struct 
 {
     bool fixed = a->a.kind <= SIM_PICK_RANGES && a->b.kind <= SIM_PICK_RANGES;
     if (!fixed)
-        return sim_parse_error(w,
-                               "dynamically selected nodes, expected fixed ones, or 'at 0s' first");
+        return sim_parse_error(w, "these nodes are selected at run time; name fixed nodes, or "
+                                  "start the line with 'at 0s'");
     if (s->path_count == SIM_PATHS_MAX)
-        return sim_parse_error(w, "too many delays, expected at most %d", SIM_PATHS_MAX);
+        return sim_parse_error(w, "too many 'delay' and 'rtt' statements, expected at most %d",
+                               SIM_PATHS_MAX);
     s->paths[s->path_count++] = *a;
     return true;
 }

@@ -149,7 +149,7 @@ static bool parse_states_equal(struct sim_parser *w, struct sim_expect *x)
         !sim_parse_percentage(w, &x->millionths))
         return false;
     if (x->millionths <= SIM_MILLION / 2)
-        return sim_parse_error(w, "equal states at half of the nodes or fewer, expected more");
+        return sim_parse_error(w, "'states equal' must apply to more than half of the nodes");
     return sim_require_keyword(w, "within") && sim_parse_duration(w, &x->within_ns);
 }
 
@@ -222,8 +222,8 @@ static bool parse_metric(struct sim_parser *w, const struct sim_scenario *s, str
         x->kind = SIM_EXPECT_COUNT;
         if (!sim_metric_counts_deaths((enum sim_metric)x->metric))
             return sim_parse_error(w,
-                                   "'%s' of some members, expected a count of deaths, such as "
-                                   "false_dead",
+                                   "'%s' cannot be restricted to a subset of members; only death "
+                                   "counts such as 'false_dead' can",
                                    name);
         return parse_members_and_viewers(w, s, x) && parse_comparison(w, x);
     }
@@ -257,7 +257,8 @@ bool sim_parse_expect(struct sim_parser *w, struct sim_scenario *s, const char *
     struct sim_expect x = {.line = w->line};
     bool good;
     if (s->expect_count == SIM_EXPECTS_MAX)
-        return sim_parse_error(w, "too many expectations, expected at most %d", SIM_EXPECTS_MAX);
+        return sim_parse_error(w, "too many 'expect' statements, expected at most %d",
+                               SIM_EXPECTS_MAX);
     if (sim_accept_keyword(w, "dead"))
         good = parse_dead(w, s, &x);
     else if (sim_accept_keyword(w, "removed"))

@@ -76,7 +76,7 @@ static bool parse_bfd_timers(struct sim_parser *w, struct sim_bfd *bfd)
         !parse_multiplier(w, UINT8_MAX, &bfd->multiplier))
         return false;
     return (bfd->interval_ns >= INTERVAL_NS_MIN && bfd->interval_ns <= INTERVAL_NS_MAX) ||
-           sim_parse_error(w, "an interval of %llu us, expected 3ms to 60s",
+           sim_parse_error(w, "the interval of %llu us is out of range, expected 3ms to 60s",
                            (unsigned long long)bfd->interval_ns / 1000);
 }
 
@@ -89,7 +89,8 @@ bool sim_parse_bfd(struct sim_parser *w, struct sim_scenario *s)
         return false;
     uint32_t pairs = count_pairs(s, bfd);
     if (pairs == 0 || pairs > SIM_SESSIONS_MAX)
-        return sim_parse_error(w, "%u pairs of nodes, expected 1 to %d", pairs, SIM_SESSIONS_MAX);
+        return sim_parse_error(w, "'bfd' selects %u pairs of nodes, expected 1 to %d", pairs,
+                               SIM_SESSIONS_MAX);
     return parse_bfd_timers(w, bfd);
 }
 
@@ -159,7 +160,10 @@ static bool add_groups(struct sim_parser *w, struct sim_owners *o, const char *n
     if (length > SIM_NAME_BYTES ||
         (name[length] != '\0' && !sim_parse_digits(name + length + 1, &count, &rest)) ||
         *rest != '\0' || count == 0)
-        return sim_parse_error(w, "'%s', expected a short name such as vip, or vip*90", name);
+        return sim_parse_error(w,
+                               "invalid group name '%s', expected a short name such as 'vip', or "
+                               "'vip*90' for 90 groups",
+                               name);
     if (count > SL_OWNER_GROUPS_MAX - o->group_count)
         return sim_parse_error(w, "too many groups, expected at most %d", SL_OWNER_GROUPS_MAX);
     for (uint32_t i = 0; i < count; i++, o->group_count++) {
@@ -177,7 +181,7 @@ bool sim_parse_group(struct sim_parser *w, struct sim_scenario *s)
     struct sl_owner_group group = {.quorum = SL_QUORUM_REQUIRED};
     uint32_t nodes[SL_OWNER_CANDIDATES_MAX] = {0};
     if (s->owners.list_count == 0)
-        return sim_parse_error(w, "a group, expected an earlier 'voters' line");
+        return sim_parse_error(w, "the group has no voters, expected an earlier 'voters' line");
     const char *name = sim_next_word(w, "a group's name");
     if (name == NULL)
         return false;

@@ -71,7 +71,7 @@ static bool reject_duplicate(struct sim_parser *w, const struct sim_scenario *s,
     for (uint32_t i = 0; i < s->setting_count; i++) {
         if (s->settings[i].selector.kind == SIM_PICK_ALL &&
             strcmp(option_at(s->settings[i].option)->key, key) == 0)
-            return !sim_parse_error(w, "%s is repeated (first in line %u), expected it once", key,
+            return !sim_parse_error(w, "%s is already set on line %u and can be set only once", key,
                                     s->settings[i].line);
     }
     return false;
@@ -102,10 +102,10 @@ static bool parse_for_clause(struct sim_parser *w, const struct sim_scenario *s,
     if (!sim_accept_keyword(w, "for"))
         return !reject_duplicate(w, s, key);
     if (s->node_count == 0)
-        return sim_parse_error(w, "'for' before any node, expected 'nodes' or 'zone' first");
+        return sim_parse_error(w, "'for' must come after a 'nodes' or 'zone' statement");
     return sim_parse_range(w, s, selector) &&
            (is_per_node_option(key) ||
-            sim_parse_error(w, "%s for some nodes, expected it for all", key));
+            sim_parse_error(w, "%s must be the same on all nodes; remove the 'for' clause", key));
 }
 
 bool sim_parse_set(struct sim_parser *w, struct sim_scenario *s)

@@ -45,7 +45,7 @@ static void grow_segments(struct sim_segments *p, uint32_t count)
     struct sim_path *paths = calloc((size_t)capacity * capacity, sizeof(*paths));
     p->zones = realloc(p->zones, capacity * sizeof(*p->zones));
     if (paths == NULL || p->zones == NULL)
-        errx(1, "out of memory for %u sets of nodes with their own faults", count);
+        errx(1, "out of memory while tracking the network faults of %u node sets", count);
     for (uint32_t from = 0; from < p->count; from++)
         memcpy(&paths[from * capacity], &p->paths[from * p->capacity], p->count * sizeof(*paths));
     free(p->paths);
@@ -92,7 +92,8 @@ void sim_segments_split(struct sim_segments *p, const uint8_t *set)
         both = count_mixed_segments(p, set, has);
     }
     if (p->count + both > SIM_SEGMENTS_MAX)
-        errx(1, "more than %d sets of nodes with their own faults", SIM_SEGMENTS_MAX);
+        errx(1, "the scenario applies network faults to too many node sets; the limit is %d",
+             SIM_SEGMENTS_MAX);
     grow_segments(p, p->count + both);
     before = p->count;
     for (uint32_t segment = 0; segment < before; segment++)

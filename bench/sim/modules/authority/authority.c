@@ -54,7 +54,7 @@ const struct sl_items_cold *sim_policy_find(const struct sim_world *w, uint64_t 
 void sim_policy_on_change(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word)
 {
     if (find_policy(node->world, id, word) == NULL)
-        errx(1, "n%u holds an item that nobody has written", node->number + 1);
+        errx(1, "n%u stores a policy record that was never written", node->number + 1);
     sim_metric_add(node->world, SIM_METRIC_unrevoked, word < before);
 }
 
