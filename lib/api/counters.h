@@ -11,20 +11,20 @@
 
 /* Drop reasons: X(name, description that `starling stats` shows). */
 #define SL_DROP_REASONS(X)                                                                    \
-    X(NOT_GOSSIP, "not for the gossip port")                                                  \
+    X(NOT_GOSSIP, "packet not addressed to the gossip port")                                  \
     X(L2_MALFORMED, "malformed Ethernet or VLAN header")                                      \
     X(IP_MALFORMED, "malformed IP or UDP header")                                             \
-    X(IP_FRAGMENT, "IP fragment or options")                                                  \
+    X(IP_FRAGMENT, "packet is an IP fragment or has IP options")                              \
     X(GRO_COALESCED, "packets coalesced by generic receive offload")                          \
     X(IP_NOT_LOCAL, "not for this node's address")                                            \
     X(CHECKSUM, "bad IP or UDP checksum")                                                     \
     X(WIRE_TRUNCATED, "packet too short for its type")                                        \
     X(WIRE_VERSION, "unknown wire version")                                                   \
     X(WIRE_TYPE, "unknown packet type")                                                       \
-    X(WIRE_FLAGS, "unknown or unsupported flags")                                             \
-    X(WIRE_FIELD, "field out of range")                                                       \
+    X(WIRE_FLAGS, "packet has unknown or unsupported flags")                                  \
+    X(WIRE_FIELD, "packet has a field that is out of range")                                  \
     X(RECORD_MALFORMED, "malformed record")                                                   \
-    X(TOO_MANY_RECORDS, "too many new records to pass to the engine at once")                 \
+    X(TOO_MANY_RECORDS, "packet has more new records than the engine accepts at once")        \
     X(CLUSTER_MISMATCH, "packet from a different cluster")                                    \
     X(FROM_SELF, "this node's own packet looped back")                                        \
     X(TARGET_MISMATCH, "probe addressed to a different member")                               \
@@ -38,20 +38,20 @@
     X(NO_HANDOFF_BUFFER, "out of handoff buffers")                                            \
     X(MEMBER_LIMIT, "member rejected: max_members reached")                                   \
     X(MEMBER_RECORDS_FULL, "member rejected: out of member records")                          \
-    X(RUMOR_QUEUE_FULL, "update not gossiped: the rumor queue is full")                       \
+    X(RUMOR_QUEUE_FULL, "update not gossiped: the gossip queue is full")                      \
     X(SUSPICIONS_FULL, "too many concurrent suspicions")                                      \
     X(BANDWIDTH_LIMIT, "not sent: bandwidth limit reached")                                   \
     X(NO_MBUF, "out of packet buffers")                                                       \
     X(TX_FULL, "TX queue full")                                                               \
-    X(RX_MISSED, "missed by the port (ring overflow)")                                        \
+    X(RX_MISSED, "packet missed by the port because its receive ring was full")               \
     X(UNVALIDATED_LIMIT, "not sent: bandwidth limit for unvalidated senders reached")         \
-    X(UNSOLICITED, "reply without a pending request")                                         \
+    X(UNSOLICITED, "reply does not match any pending request")                                \
     X(MEMBER_UNKNOWN, "record about an unknown member")                                       \
-    X(FUTURE_GENERATION, "generation is too far in the future")                               \
+    X(FUTURE_GENERATION, "member's generation number is too far in the future")               \
     X(PROVISIONAL_LIMIT, "member rejected: too many provisional members")                     \
     X(DUPLICATE_NODE, "packet from another process with this node's name and address")        \
     X(TRANSITIVE_REJECTED, "transitive record rejected: no capacity or unvalidated sender")   \
-    X(STATE_FULL, "state rejected: per-member or total limit reached")                        \
+    X(STATE_FULL, "key-value entry rejected: per-member or total limit reached")              \
     X(STATE_REQUEST_REJECTED, "state request rejected: no capacity or unvalidated sender")    \
     X(UNENCRYPTED, "unencrypted packet, but this node requires encryption")                   \
     X(KEY_UNKNOWN, "encrypted with an unknown key")                                           \
@@ -80,11 +80,11 @@
     X(BFD_ECHO_RATE_LIMIT, "BFD: echo rate limit exceeded")                                   \
     X(BFD_ECHO_STALE, "BFD: late or duplicate echo packet")                                   \
     X(BFD_RING_FULL, "BFD: handoff ring to the engine is full")                               \
-    X(LEASE_REJECTED, "lease: unknown or unvalidated sender, or no capacity")                 \
-    X(MESSAGE_REJECTED, "message: unknown sender or wrong recipient")                         \
-    X(MESSAGE_RATE, "message: bandwidth limit exceeded")                                      \
+    X(LEASE_REJECTED, "lease packet rejected: unknown or unvalidated sender, or no capacity") \
+    X(MESSAGE_REJECTED, "direct message rejected: unknown sender or wrong recipient")         \
+    X(MESSAGE_RATE, "direct message dropped: bandwidth limit exceeded")                       \
     X(LEFT_CLUSTER, "this node left the cluster and has no seeds")                            \
-    X(PING_REDUNDANT, "redundant queued PING: its sender has already been answered")
+    X(PING_REDUNDANT, "queued PING skipped: this node already replied to its sender")
 
 enum sl_drop {
 #define SL_DROP_ENUM(name, text) SL_DROP_##name,

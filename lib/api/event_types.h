@@ -5,8 +5,10 @@
 
 /* X(constant, name, description) */
 #define SL_EVENTS(X)                                                                               \
-    X(MEMBER_ALIVE, "alive", "A member was discovered, restarted, or refuted a suspicion.")        \
-    X(MEMBER_SUSPECT, "suspect", "A member failed a probe and is suspected of having failed.")     \
+    X(MEMBER_ALIVE, "alive",                                                                       \
+      "A member was discovered, has restarted, or has refuted a suspicion.")                       \
+    X(MEMBER_SUSPECT, "suspect",                                                                   \
+      "A member did not respond to a probe and is suspected of having failed.")                    \
     X(MEMBER_DEAD, "dead", "A member was declared dead.")                                          \
     X(MEMBER_LEFT, "left", "A member left gracefully.")                                            \
     X(MEMBER_UPDATED, "updated", "A live member has a new address or incarnation.")                \
@@ -21,13 +23,13 @@
       "This node is waiting to join because another node is already using the same name.")         \
     X(MEMBER_LIMIT, "member-limit", "A new member was rejected because the member table is full.") \
     X(ZONE_UNREACHABLE, "zone-unreachable", "An entire zone stopped responding.")                  \
-    X(ZONE_REACHABLE, "zone-reachable", "A zone is reachable again.")                              \
+    X(ZONE_REACHABLE, "zone-reachable", "A previously unreachable zone is responding again.")      \
     X(LINK_DOWN, "link-down", "This node's link went down.")                                       \
     X(LINK_UP, "link-up", "This node's link came back up.")                                        \
     X(ADDRESS_CONFLICT, "address-conflict",                                                        \
       "Another host is using the address of this node or of a neighbor.")                          \
     X(PMTU_REDUCED, "pmtu-reduced",                                                                \
-      "Large packets to a zone are lost, so the node now sends smaller ones.")                     \
+      "Large packets to a zone are being lost, so this node now sends smaller packets.")           \
     X(PMTU_RESTORED, "pmtu-restored", "Large packets reach a zone again.")                         \
     X(MEMBER_REMOVED, "removed", "An operator removed a dead or departed member.")                 \
     X(SERVICE_CHANGED, "service-changed",                                                          \
@@ -36,7 +38,7 @@
     X(KEY_REJECTED, "key-rejected",                                                                \
       "A node claimed a member's name with a different signing key.")                              \
     X(REVOKED, "revoked", "The authority revoked a member, possibly this node.")                   \
-    X(UNREVOKED, "unrevoked", "The authority lifted a revocation.")                                \
+    X(UNREVOKED, "unrevoked", "The authority lifted a member's revocation.")                       \
     X(POLICY_STALE, "policy-stale", "No member has reached the policy store recently.")            \
     X(POLICY_FRESH, "policy-fresh", "A member reached the policy store again.")                    \
     X(NEIGHBOR_DOWN, "neighbor-down", "A neighbor stopped responding to fast probes.")             \
@@ -49,18 +51,18 @@
     X(ISOLATED, "isolated", "No other member responds to this node.")                              \
     X(RECONNECTED, "reconnected", "This node is no longer isolated.")                              \
     X(UP_SET_CHANGED, "up-set-changed",                                                            \
-      "The set of members that should receive traffic changed, or their addresses or tags "        \
-      "changed.")                                                                                  \
+      "The set of members that should receive traffic changed, or the address or tags of one of "  \
+      "those members changed.")                                                                    \
     X(VIP_ACQUIRED, "vip-acquired", "This node became the owner of a VIP group.")                  \
     X(VIP_RELEASED, "vip-released", "This node no longer owns a VIP group.")                       \
     X(VIP_MOVED, "vip-moved", "Another member became the owner of a VIP group.")                   \
     X(PLANE_DOWN, "plane-down",                                                                    \
-      "A plane lost its link, or many members stopped responding on it.")                          \
+      "A network plane lost its link, or many members stopped responding on that plane.")          \
     X(PLANE_UP, "plane-up", "A plane recovered.")                                                  \
-    X(PATH_DOWN, "path-down", "A member responds on only one of the two planes.")                  \
+    X(PATH_DOWN, "path-down", "A member responds on only one of the two network planes.")          \
     X(PATH_UP, "path-up", "A member is responding again on the plane where it was unreachable.")   \
-    X(MEMBER_UP, "up", "A member should now receive traffic.")                                     \
-    X(MEMBER_DOWN, "down", "A member should no longer receive traffic.")                           \
+    X(MEMBER_UP, "up", "A member became eligible to receive traffic.")                             \
+    X(MEMBER_DOWN, "down", "A member is no longer eligible to receive traffic.")                   \
     X(MESSAGE, "message", "A member sent a direct message to this node.")                          \
     X(VALUE, "value", "A watched key was set or deleted (embedded nodes only).")                   \
     X(LOG, "log", "The node logged a message (embedded nodes only).")

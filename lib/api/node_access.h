@@ -34,11 +34,11 @@
  * Member flags. Each becomes a field of struct sl_member_info and a JSON boolean. They are set in
  * dataplane/monitor/inspection.c.
  */
-#define SL_MEMBER_FLAGS(X)                                                       \
-    X(up, "the member can receive traffic; if false, see its status")            \
-    X(tags_truncated, "the tag list is truncated; all tags are keys under tag/") \
-    X(self, "the member is the local node")                                      \
-    X(indirect, "alive, but this node can only reach it through other members")
+#define SL_MEMBER_FLAGS(X)                                                                   \
+    X(up, "the member can receive traffic; if false, see its status")                        \
+    X(tags_truncated, "the tag list is truncated; read the keys under tag/ to get all tags") \
+    X(self, "the member is the local node")                                                  \
+    X(indirect, "the member is alive, but this node can reach it only through other members")
 
 #define SL_MEMBER_FLAG_FIELD(name, help) uint8_t name;
 

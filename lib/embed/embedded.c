@@ -328,8 +328,8 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
     }
     free_node(node, c.trust);
     if (rc == -ENOTRECOVERABLE)
-        (void)sl_node_fail_invalid(
-            errbuf, "an internal assertion failed; please report it and include the options");
+        (void)sl_node_fail_invalid(errbuf, "an internal assertion failed; please report this bug "
+                                           "and include the options that you used");
     return rc == -ENOMEM ? sl_node_fail_nomem(errbuf) : rc;
 }
 

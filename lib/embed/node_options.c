@@ -53,9 +53,11 @@ static int check_identity(const struct sl_config *c, char *errbuf)
     if (sl_identity_is_valid(&identity))
         return 0;
     if (!sl_name_is_valid(identity.name, identity.name_bytes))
-        return sl_node_fail_invalid(errbuf, "options.name is not UTF-8, or has control characters");
+        return sl_node_fail_invalid(
+            errbuf, "options.name is not valid UTF-8 or contains control characters");
     if (identity.zone_bytes > 0 && !sl_name_is_valid(identity.zone, identity.zone_bytes))
-        return sl_node_fail_invalid(errbuf, "options.zone is not UTF-8, or has control characters");
+        return sl_node_fail_invalid(
+            errbuf, "options.zone is not valid UTF-8 or contains control characters");
     return sl_node_fail_invalid(
         errbuf, "options.v4 or v6 is not a unicast address (use v4 for IPv4 and v6 for IPv6)");
 }
@@ -75,9 +77,8 @@ static int configure_fastprobe(const struct sl_node_options *o,
         if (fastprobe->name_count == SL_FASTPROBE_MAX ||
             !copy_string(fastprobe->names[fastprobe->name_count++], sizeof(fastprobe->names[0]),
                          *name))
-            return sl_node_fail_invalid(
-                errbuf, "options.fast_probe_members has more than 256 names, or one that is "
-                        "longer than 63 bytes");
+            return sl_node_fail_invalid(errbuf, "options.fast_probe_members has more than 256 "
+                                                "names, or a name that is longer than 63 bytes");
     }
     if (o->fast_probe_tag != NULL && !parse_fastprobe_tag(fastprobe, o->fast_probe_tag))
         return sl_node_fail_invalid(errbuf, "invalid options.fast_probe_tag: expected key=value");
@@ -115,9 +116,10 @@ static int build_config(const struct sl_node_options *o, struct sl_config *c,
     if (sl_profile_load(c, profile) != 0)
         return report_invalid_profile(profile, errbuf);
     if (!copy_string(c->cluster_name, sizeof(c->cluster_name), o->cluster))
-        return sl_node_fail_invalid(errbuf, "options.cluster is missing, or longer than 63 bytes");
+        return sl_node_fail_invalid(errbuf,
+                                    "options.cluster is missing or is longer than 63 bytes");
     if (!copy_string(c->name, sizeof(c->name), o->name))
-        return sl_node_fail_invalid(errbuf, "options.name is missing, or longer than 63 bytes");
+        return sl_node_fail_invalid(errbuf, "options.name is missing or is longer than 63 bytes");
     if (o->zone != NULL && !copy_string(c->zone, sizeof(c->zone), o->zone))
         return sl_node_fail_invalid(errbuf, "options.zone is longer than 63 bytes");
     c->fastprobe = fastprobe->name_count > 0 || fastprobe->tag[0] != '\0' ? fastprobe : NULL;

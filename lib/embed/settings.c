@@ -66,7 +66,8 @@ static int collect_values(const char *const *settings, struct values *values, ch
         if (value == NULL)
             return report_unknown_setting(*settings, errbuf);
         if (*value != NULL)
-            return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE, "duplicate setting '%.60s'; keep one",
+            return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
+                             "duplicate setting '%.60s'; specify each setting only once",
                              *settings);
         *value = strchr(*settings, '=') + 1;
     }

@@ -38,17 +38,17 @@ __BEGIN_DECLS
       "Maximum number of user events stored, across all members, with 128 bytes reserved for "     \
       "each. An event is delivered for up to 5 minutes and occupies the store for 10 minutes. "    \
       "The node stops sending events when the store is half full, or when its own events fill an " \
-      "eighth of it. Use 0 to disable user events on this node.")                                  \
+      "eighth of the store. Use 0 to disable user events on this node.")                           \
     X(NUMBER, max_policy_records, max_policy_records, NULL,                                        \
       "Maximum number of policy records, such as revocations, that this node stores.")             \
     X(DURATION, max_pause, max_pause_ns, NULL,                                                     \
-      "How long a healthy member can pause without being declared dead.")                          \
+      "How long an otherwise healthy member can stop responding without being declared dead.")     \
     X(DURATION, zone_timeout, zone_timeout_ns, NULL,                                               \
       "How long a zone can be unreachable before its members are declared dead. Defaults to "      \
       "slightly more than 5 minutes.")                                                             \
     X(CHOICE, gossip_mode, gossip_mode, "push|pull|push-pull",                                     \
-      "Whether a gossip round sends updates (push), requests them (pull), or requests them "       \
-      "only when it has none to send (push-pull).")                                                \
+      "What this node does in a gossip round: send updates (push), request updates (pull), or "    \
+      "send updates and request them only when it has none to send (push-pull).")                  \
     X(NUMBER, gossip_fanout, gossip_fanout, NULL,                                                  \
       "Number of peers contacted in each gossip round.")                                           \
     X(RATE_LIMIT, bandwidth_limit, bandwidth_limit, NULL,                                          \
@@ -57,8 +57,8 @@ __BEGIN_DECLS
       "traffic exceeds half of the limit. Key-value updates and events can use a quarter of the "  \
       "limit. For benchmarks, `none` disables both this limit and join_bandwidth_limit.")          \
     X(RATE, join_bandwidth_limit, join_bandwidth_limit, NULL,                                      \
-      "Limit that applies instead of bandwidth_limit until the node has joined, and during the "   \
-      "node's first minute.")                                                                      \
+      "Bandwidth limit that applies instead of bandwidth_limit until the node has joined, and "    \
+      "during the node's first minute.")                                                           \
     X(RATE_LIMIT, message_bandwidth_limit, message_bandwidth_limit, NULL,                          \
       "Maximum rate at which this node sends direct messages, which do not count toward "          \
       "bandwidth_limit. Each worker accepts 1.25 times this rate from one sender, and 5 times "    \

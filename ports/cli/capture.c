@@ -309,8 +309,8 @@ static int run_capture(struct sl_cli *cli, int argc, char **argv)
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind]);
     if (output_is_stdout(&c) && (cli->json || isatty(STDOUT_FILENO)))
-        sl_cli_usage(cli, "cannot write packets to a terminal or as JSON; use --output FILE, or "
-                          "pipe the output to `tshark -r -` without --json");
+        sl_cli_usage(cli, "cannot write packets to a terminal, or to standard output with --json; "
+                          "use --output FILE, or omit --json and pipe the output to `tshark -r -`");
     sigemptyset(&mask);
     sigaddset(&mask, SIGINT);
     sigaddset(&mask, SIGTERM);
@@ -329,14 +329,12 @@ const struct sl_cli_command sl_cli_capture = {
     .group = SL_CLI_GROUP_MONITORING,
     .arguments = "",
     .summary = "Capture this node's packets in pcapng format",
-    .help = "Wireshark needs the starling.lua dissector, and does not load it when run as root.\n"
-            "Probes between two signing members use pairwise keys and cannot be decrypted.\n"
-            "\n"
-            "Options:\n"
-            "  -w, --output FILE    Write to a file (default: - for standard output).\n"
-            "  --for DURATION       Stop after this time (default: run until interrupted).\n"
-            "  --decrypt[=FILE]     Decrypt packets with this key file (default:\n"
-            "                       " SL_KEY_FILE ").\n",
+    .help = "To decode the packets, Wireshark needs the starling.lua dissector, which it does\nnot "
+            "load when run as root. Probes between two members that both have signing keys\nuse "
+            "pairwise keys and cannot be decrypted.\n\nOptions:\n  -w, --output FILE    Write to a "
+            "file (default: - for standard output).\n  --for DURATION       Stop after this time "
+            "(default: run until interrupted).\n  --decrypt[=FILE]     Decrypt packets with this "
+            "key file (default:\n                       " SL_KEY_FILE ").\n",
     .examples = "  starling capture --for 10s -w node1.pcapng\n"
                 "  starling capture --decrypt | tshark -X lua_script:starling.lua -r -\n",
     .refusal = explain_refusal,

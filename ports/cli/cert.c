@@ -221,7 +221,8 @@ static uint32_t parse_days(const struct sl_cli *cli, const char *text)
     char *end;
     unsigned long days = strtoul(text, &end, 10);
     if (end == text || *end != '\0' || days == 0 || days > DAYS_MAX)
-        sl_cli_usage(cli, "invalid --days '%.80s': expected 1 to %d", text, DAYS_MAX);
+        sl_cli_usage(cli, "invalid --days '%.80s': expected an integer from 1 to %d", text,
+                     DAYS_MAX);
     return (uint32_t)days;
 }
 
@@ -261,7 +262,8 @@ static int run_cert(struct sl_cli *cli, int argc, char **argv)
         if (strcmp(argv[optind], actions[i].word) == 0)
             return actions[i].run(cli, argv[optind + 1], &request);
     }
-    sl_cli_usage(cli, "unknown action '%.80s': expected keygen, init-authority, sign, or show",
+    sl_cli_usage(cli,
+                 "unknown action '%.80s': expected 'keygen', 'init-authority', 'sign', or 'show'",
                  argv[optind]);
 }
 

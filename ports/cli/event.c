@@ -29,7 +29,7 @@ static const char *explain_event_refusal(int error)
         return "the event does not fit in one packet; send a shorter payload, or raise "
                "protocol.max_udp_payload";
     case EOPNOTSUPP:
-        return "user events are disabled; set protocol.max_events and restart the node";
+        return "user events are disabled; set protocol.max_events above 0 and restart the node";
     default:
         return NULL;
     }
@@ -84,14 +84,11 @@ const struct sl_cli_command sl_cli_event = {
     .group = SL_CLI_GROUP_MESSAGING,
     .arguments = "NAME [PAYLOAD]",
     .summary = "Broadcast a user event to all members",
-    .help = "Each member reports the event once in `starling events --user`. A member that is\n"
-            "unreachable for less than five minutes receives it on reconnecting, but a\n"
-            "restarted member does not. Names are limited to 63 bytes and payloads to 512\n"
-            "bytes.\n"
-            "\n"
-            "Options:\n"
-            "  --file PATH          Read the payload from a file, or from standard input if\n"
-            "                       PATH is -.\n",
+    .help = "Each member reports the event once in `starling events --user`. A member that "
+            "is\nunreachable for less than five minutes receives the event when it "
+            "reconnects,\nunless the member has restarted. Event names are limited to 63 bytes and "
+            "payloads\nto 512 bytes.\n\nOptions:\n  --file PATH          Read the payload from a "
+            "file, or from standard input if\n                       PATH is -.\n",
     .examples = "  starling send-event deploy v1.2\n",
     .refusal = explain_event_refusal,
     .options = options,

@@ -317,11 +317,13 @@ static void report_handler_failure(const char *program, const json_t *event, boo
 {
     const struct sl_text type = sl_text_field(event, "type");
     if (timed_out)
-        fprintf(stderr, "starling events: %s timed out after %d s on event '%s' and was killed\n",
-                program, EXEC_SECONDS, type.text);
+        fprintf(
+            stderr,
+            "starling events: %s timed out after %d s while handling event '%s' and was killed\n",
+            program, EXEC_SECONDS, type.text);
     else if (WIFSIGNALED(status))
-        fprintf(stderr, "starling events: %s was killed by signal %d on event '%s'\n", program,
-                WTERMSIG(status), type.text);
+        fprintf(stderr, "starling events: %s was killed by signal %d while handling event '%s'\n",
+                program, WTERMSIG(status), type.text);
     else if (WEXITSTATUS(status) != 0)
         fprintf(stderr, "starling events: %s failed with status %d on event '%s'\n", program,
                 WEXITSTATUS(status), type.text);
@@ -584,9 +586,10 @@ static int handle_event(struct events *e, json_t *event)
     e->missed = 0;
     if (e->wait_ns == 0)
         return sl_event_show(e->cli, event);
-    return buffer_event(e, event) ? SL_CLI_OK
-                                  : sl_cli_fail(e->cli, SL_CLI_REFUSED,
-                                                "out of memory for %zu events", e->order.count);
+    return buffer_event(e, event)
+               ? SL_CLI_OK
+               : sl_cli_fail(e->cli, SL_CLI_REFUSED, "out of memory while storing %zu events",
+                             e->order.count);
 }
 
 /* Wait for the next event. Returns false if a reorder or retry deadline expires first. */
@@ -738,27 +741,21 @@ const struct sl_cli_command sl_cli_events = {
     .group = SL_CLI_GROUP_MONITORING,
     .arguments = "",
     .summary = "Show or follow the event log, or run a program for each event",
-    .help = "With --exec, the program receives each event as JSON on standard input, and in\n"
-            "STARLING_EVENT, STARLING_NAME, STARLING_STATUS, and STARLING_ADDRESS. STARLING_UP\n"
-            "says whether the member can receive traffic now (yes or no), and is empty while\n"
-            "this node is joining.\n"
-            "\n"
-            "When following, a 'resync' event tells the program that it may have missed events\n"
-            "and should read `starling members`. With --up-set, 'resync' also follows each\n"
-            "failed run. To see which tag changed, use `starling kv watch tag/`.\n"
-            "\n"
-            "Options:\n"
-            "  --follow             Keep running and show new events.\n"
-            "  --new                Like --follow, but skip past events.\n"
-            "  --recent             Show at most 4,096 past events.\n"
-            "  --user               Show only user events and messages.\n"
-            "  --members            Show everything except user events and messages.\n"
-            "  --up-set             Show only changes to the set of members that are up, or to\n"
-            "                       their tags.\n"
-            "  --reorder DURATION   Show only user events, and buffer each for this long to\n"
-            "                       sort them by Lamport time.\n"
-            "  --exec PROGRAM       Run a program for each event, one at a time, instead of\n"
-            "                       printing it.\n",
+    .help = "With --exec, the program receives each event as JSON on standard input, and "
+            "in\nSTARLING_EVENT, STARLING_NAME, STARLING_STATUS, and STARLING_ADDRESS. "
+            "STARLING_UP\nsays whether the member can receive traffic now (yes or no), and is "
+            "empty while\nthis node is joining.\n\nWith --follow, a 'resync' event tells the "
+            "program that it may have missed events\nand should read `starling members`. With "
+            "--up-set, the program also receives\n'resync' after each run that fails. To see which "
+            "tag changed, use\n`starling kv watch tag/`.\n\nOptions:\n  --follow             Keep "
+            "running and show new events.\n  --new                Like --follow, but skip past "
+            "events.\n  --recent             Show at most 4,096 past events.\n  --user             "
+            "  Show only user events and messages.\n  --members            Show everything except "
+            "user events and messages.\n  --up-set             Show only changes to the set of "
+            "members that are up, or to\n                       their tags.\n  --reorder DURATION  "
+            " Show only user events, and buffer each for this long to\n                       sort "
+            "them by Lamport time.\n  --exec PROGRAM       Run a program for each event, one at a "
+            "time, instead of\n                       printing it.\n",
     .examples = "  starling events --follow\n"
                 "  starling events --follow --up-set --exec /usr/local/bin/next-hops\n",
     .options = options,

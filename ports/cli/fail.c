@@ -119,7 +119,7 @@ int sl_cli_fail_connection(const struct sl_cli *cli, int error)
     case EPERM:
         return fail_permission(cli);
     case EUSERS:
-        advice = "too many clients; try again, or disconnect another client";
+        advice = "too many clients are connected; try again, or disconnect another client";
         break;
     case ETIMEDOUT:
         advice = "timed out; check whether starlingd is stopped or starved of CPU, or increase "
@@ -159,7 +159,7 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
                  "control.admin_group (by default, the socket's group)";
         break;
     case EPERM:
-        reason = "this key is reserved; choose another name";
+        reason = "this key is reserved for internal use; choose another key name";
         break;
     case EDQUOT:
         reason = "this node has reached its key-value quota; delete keys with `starling kv del`, "
@@ -175,16 +175,20 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
                  "protocol.max_udp_payload";
         break;
     case EMFILE:
-        reason = "too many watches; stop another `starling kv watch`";
+        reason =
+            "too many watches are active; stop another `starling kv watch` command and try again";
         break;
     case EUSERS:
-        reason = "too many streaming clients; stop a client that follows events or watches keys";
+        reason = "too many streaming clients are connected; stop a running `starling events "
+                 "--follow` or `starling kv watch` command";
         break;
     case ENOSYS:
-        reason = "not supported by an embedded node; use the application that embeds it";
+        reason = "this command is not supported by an embedded node; control the node through the "
+                 "application that embeds it";
         break;
     case EOPNOTSUPP:
-        reason = "the key-value store is disabled; set protocol.kv_max_keys and restart the node";
+        reason = "the key-value store is disabled; set protocol.kv_max_keys above 0 and restart "
+                 "the node";
         break;
     case ESHUTDOWN:
         reason = "the node is leaving the cluster";

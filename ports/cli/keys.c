@@ -193,7 +193,8 @@ static int install_keys(const struct sl_cli *cli, struct sl_key_ring *ring, cons
 static uint16_t parse_key_id(const struct sl_cli *cli, const char *word)
 {
     if (strlen(word) != 4 || strspn(word, "0123456789abcdefABCDEF") != 4)
-        sl_cli_usage(cli, "invalid key ID '%.80s': expected four hex digits, such as 52e2", word);
+        sl_cli_usage(cli, "invalid key ID '%.80s': expected four hexadecimal digits, such as 52e2",
+                     word);
     return (uint16_t)strtoul(word, NULL, 16);
 }
 
@@ -239,8 +240,8 @@ static int save_keyring(const struct sl_cli *cli, const char *path, const struct
     const int error = sl_key_file_replace(path, ring);
     if (error != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
-                           "cannot update key file %s: %s; pass the original file to --key-file, "
-                           "as a user who can write to its directory",
+                           "cannot update key file %s: %s; pass the file's real path to "
+                           "--key-file, and run as a user who can write to its directory",
                            path, error == -ELOOP ? "it is a symbolic link" : strerror(-error));
     for (uint32_t i = 0; i < ring->count; i++)
         sl_key_ids_add(&ids, ring->keys[i].id);
@@ -279,14 +280,16 @@ static int run_keyring(struct sl_cli *cli, int argc, char **argv)
     for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;)
         *(option == 'e' ? &expected : &path) = optarg;
     if (optind == argc ? path != NULL : expected != NULL)
-        sl_cli_usage(cli, "--key-file requires an action, and --expect cannot be used with one");
+        sl_cli_usage(cli, "--key-file is valid only with 'install', 'use', or 'remove', and "
+                          "--expect is valid only without an action");
     if (optind == argc)
         return show_keyring(cli, expected);
     size_t i = 0;
     while (i < ACTIONS && strcmp(argv[optind], actions[i].name) != 0)
         i++;
     if (i == ACTIONS)
-        sl_cli_usage(cli, "unknown action '%.80s': expected install, use, or remove", argv[optind]);
+        sl_cli_usage(cli, "unknown action '%.80s': expected 'install', 'use', or 'remove'",
+                     argv[optind]);
     if (argc - optind < 2)
         sl_cli_usage(cli, "%s", actions[i].missing_message);
     if (argc - optind > 2)
@@ -304,19 +307,14 @@ const struct sl_cli_command sl_cli_keyring = {
     .group = SL_CLI_GROUP_SECURITY,
     .arguments = "[ACTION]",
     .summary = "Check or rotate the cluster's encryption keys",
-    .help = "Without an action, the command succeeds if all members respond and have the same\n"
-            "keys as this node. It is then safe to continue a key rotation. The actions edit a\n"
-            "key file and do not contact the daemon.\n"
-            "\n"
-            "Actions:\n"
-            "  install FILE         Add the keys from a file created by `starling keygen`.\n"
-            "  use ID               Make this key the primary key, which encrypts outgoing\n"
-            "                       packets.\n"
-            "  remove ID            Remove this key.\n"
-            "\n"
-            "Options:\n"
-            "  --expect IDS         Also require exactly these key IDs, in file order.\n"
-            "  --key-file FILE      The file to edit (default: " SL_KEY_FILE ").\n",
+    .help =
+        "Without an action, the command succeeds if all members respond and have the same\nkeys as "
+        "this node. It is then safe to continue a key rotation. The actions below\nonly edit a key "
+        "file and do not contact the daemon.\n\nActions:\n  install FILE         Add the keys from "
+        "a file created by `starling keygen`.\n  use ID               Make this key the primary "
+        "key, which encrypts outgoing\n                       packets.\n  remove ID            "
+        "Remove this key.\n\nOptions:\n  --expect IDS         Also require exactly these key IDs, "
+        "in file order.\n  --key-file FILE      The file to edit (default: " SL_KEY_FILE ").\n",
     .examples = "  starling keyring install new.keys\n"
                 "  starling keyring --expect 52e2,00a1\n",
     .options = keyring_options,

@@ -467,13 +467,11 @@ const struct sl_cli_command sl_cli_kv_list = {
     .group = SL_CLI_GROUP_DATA,
     .arguments = "[PREFIX]",
     .summary = "List the keys and values of all members",
-    .help = "Members that are dead or have left are marked as gone. Long values are truncated;\n"
-            "use `starling kv get` or --json to see them in full.\n"
-            "\n"
-            "Options:\n"
-            "  --prefix PREFIX      Filter by key prefix, like the PREFIX argument.\n"
-            "  --member NAME        Filter by member.\n"
-            "  --all                Include internal keys, which start with starling/.\n",
+    .help =
+        "Members that are dead or have left are marked as 'gone'. Long values are\ntruncated; use "
+        "`starling kv get` or --json to see them in full.\n\nOptions:\n  --prefix PREFIX      "
+        "Filter by key prefix (same as the PREFIX argument).\n  --member NAME        Filter by "
+        "member.\n  --all                Include internal keys, which start with starling/.\n",
     .examples = "  starling kv list --member node2 tag/\n",
     .options = list_options,
     .run = run_list,
@@ -508,7 +506,9 @@ static int print_change(const struct sl_cli *cli, json_t *change)
         return sl_cli_print_json(cli, json_incref(change), JSON_COMPACT);
     if (!sl_json_field_equals(change, "change", "lost"))
         return print_change_text(cli, change);
-    fputs("starling kv watch: fell behind and missed changes; listing all keys again\n", stderr);
+    fputs(
+        "starling kv watch: this command fell behind and missed changes; listing all keys again\n",
+        stderr);
     return SL_CLI_OK;
 }
 
@@ -550,13 +550,10 @@ const struct sl_cli_command sl_cli_kv_watch = {
     .name = "kv watch",
     .group = SL_CLI_GROUP_DATA,
     .arguments = "[PREFIX]",
-    .summary = "List keys, then stream their changes",
-    .help = "The command runs until interrupted. If it falls behind, it prints a warning and\n"
-            "lists all keys again.\n"
-            "\n"
-            "Options:\n"
-            "  --member NAME        Filter by member.\n"
-            "  --all                Include internal keys, which start with starling/.\n",
+    .summary = "List keys, then print changes as they occur",
+    .help = "The command runs until interrupted. If it cannot keep up with the changes, it\nprints "
+            "a warning and lists all keys again.\n\nOptions:\n  --member NAME        Filter by "
+            "member.\n  --all                Include internal keys, which start with starling/.\n",
     .examples = "  starling kv watch tag/\n",
     .options = watch_options,
     .run = run_watch,

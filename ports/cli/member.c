@@ -138,8 +138,8 @@ int sl_member_list_fetch(struct sl_cli *cli, json_t *filter, struct sl_member_li
     int code = sl_cli_send(cli, "members", filter);
     while (code == SL_CLI_OK && (code = sl_cli_receive(cli, &line, &more)) == SL_CLI_OK && more) {
         if (!append_member(members, line, cli->client.line))
-            code =
-                sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory for %zu members", members->count);
+            code = sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory while listing %zu members",
+                               members->count);
     }
     members->sequence = sl_json_number(line, "sequence");
     members->revision = sl_json_number(line, "revision");

@@ -29,7 +29,8 @@ static int print_json(const struct sl_cli *cli, const struct sl_member_list *mem
 {
     size_t *indices = calloc(members->count + 1, sizeof(*indices));
     if (indices == NULL)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory for %zu members", members->count);
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory while listing %zu members",
+                           members->count);
     for (size_t i = 0; i < members->count; i++)
         indices[i] = i;
     qsort_r(indices, members->count, sizeof(*indices), compare_member_indices,
@@ -197,9 +198,10 @@ static void parse_option(struct sl_cli *cli, int opt, struct list_options *list_
     case 'o':
         list_options->order = sl_member_find_comparator(optarg);
         if (list_options->order == NULL)
-            sl_cli_usage(
-                cli, "invalid --sort '%s': expected name, status, zone, address, or incarnation",
-                optarg);
+            sl_cli_usage(cli,
+                         "invalid --sort '%s': expected 'name', 'status', 'zone', 'address', or "
+                         "'incarnation'",
+                         optarg);
         break;
     case 'P':
         list_options->paths = true;
@@ -278,26 +280,20 @@ const struct sl_cli_command sl_cli_members = {
     .group = SL_CLI_GROUP_CLUSTER,
     .arguments = "",
     .summary = "List the members of the cluster",
-    .help = "An asterisk marks this node.\n"
-            "\n"
-            "Options:\n"
-            "  --up                 List only members that can receive traffic (alive or\n"
-            "                       suspect). Fails until this node has joined.\n"
-            "  --fallback           With --up, list the unhealthy members if no matching\n"
-            "                       member is up.\n"
-            "  --unresponsive       List only suspect, unreachable, and dead members.\n"
-            "  --status STATUS      Filter by status: alive, suspect, dead, left, removed,\n"
-            "                       revoked, unreachable, pending, maintenance, draining,\n"
-            "                       expired, or unhealthy. Removed members are listed only\n"
-            "                       with --status removed.\n"
-            "  --zone ZONE          Filter by zone.\n"
-            "  --name GLOB          Filter by name.\n"
-            "  --tag KEY[=GLOB]     Filter by tag. If repeated, all tags must match.\n"
-            "  --sort FIELD         Sort by name (default), status, zone, address, or\n"
-            "                       incarnation.\n"
-            "  --tags               Show tags. JSON output always includes them.\n"
-            "  --paths              Show each member's address and path state in both planes.\n"
-            "  --names              Print only names, one per line.\n",
+    .help =
+        "An asterisk marks this node.\n\nOptions:\n  --up                 List only members that "
+        "can receive traffic (alive or\n                       suspect). The command fails until "
+        "this node has joined.\n  --fallback           With --up, list the unhealthy members if no "
+        "matching\n                       member is up.\n  --unresponsive       List only suspect, "
+        "unreachable, and dead members.\n  --status STATUS      Filter by status: alive, suspect, "
+        "dead, left, removed,\n                       revoked, unreachable, pending, maintenance, "
+        "draining,\n                       expired, or unhealthy. Removed members are listed "
+        "only\n                       with --status removed.\n  --zone ZONE          Filter by "
+        "zone.\n  --name GLOB          Filter by name.\n  --tag KEY[=GLOB]     Filter by tag. If "
+        "repeated, all tags must match.\n  --sort FIELD         Sort by name (default), status, "
+        "zone, address, or\n                       incarnation.\n  --tags               Show tags. "
+        "JSON output always includes them.\n  --paths              Show each member's address and "
+        "path state in both planes.\n  --names              Print only names, one per line.\n",
     .examples = "  starling members --up --tag role=cache\n"
                 "  starling members --name 'edge-*' --sort zone\n",
     .options = options,

@@ -83,9 +83,9 @@ static int run_join(struct sl_cli *cli, int argc, char **argv)
     for (size_t i = 0; code == SL_CLI_OK && !cli->json && i < json_array_size(seeds); i++)
         print_seed(json_array_get(seeds, i));
     if (code == SL_CLI_OK && !has_seed_in_state(seeds, "resolved"))
-        return sl_cli_fail(
-            cli, SL_CLI_REFUSED,
-            "no seed is usable yet; check the names, which the node will keep trying to resolve");
+        return sl_cli_fail(cli, SL_CLI_REFUSED,
+                           "no seed is usable yet; check the seeds' DNS names (the node will keep "
+                           "trying to resolve them)");
     if (code == SL_CLI_OK && !cli->json)
         puts("Run `starling members` to confirm that the node has joined.");
     return code;
@@ -120,8 +120,8 @@ const struct sl_cli_command sl_cli_leave = {
     .group = SL_CLI_GROUP_CLUSTER,
     .arguments = "",
     .summary = "Leave the cluster gracefully and stop the daemon",
-    .help = "Other members report this node as left instead of dead. The service manager does\n"
-            "not restart the daemon.\n",
+    .help = "Other members report this node's status as 'left' instead of 'dead'. The "
+            "service\nmanager does not restart the daemon.\n",
     .examples = "  starling leave\n",
     .run = run_leave,
 };
@@ -199,8 +199,9 @@ const struct sl_cli_command sl_cli_remove = {
     .group = SL_CLI_GROUP_CLUSTER,
     .arguments = "NAME...",
     .summary = "Remove members that are dead, have left, or are in maintenance",
-    .help = "All nodes stop listing and contacting a removed member. A member that is still\n"
-            "alive refutes the removal, and one that restarts rejoins as usual.\n",
+    .help = "All nodes stop listing and contacting a removed member. If the member is "
+            "still\nalive, it refutes the removal and stays in the cluster. A removed member "
+            "that\nrestarts rejoins as usual.\n",
     .examples = "  starling remove node3\n",
     .members = "dead left revoked maintenance",
     .run = run_remove,

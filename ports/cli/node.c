@@ -216,7 +216,7 @@ static int run_tags(struct sl_cli *cli, int argc, char **argv)
     if (optind == argc)
         return show_tags(cli);
     if (strcmp(argv[optind], "replace") != 0)
-        sl_cli_usage(cli, "unknown action '%s': expected replace", argv[optind]);
+        sl_cli_usage(cli, "unknown action '%s': the only action is 'replace'", argv[optind]);
     return replace_tags(cli, argc - optind - 1, argv + optind + 1);
 }
 
@@ -225,13 +225,11 @@ const struct sl_cli_command sl_cli_tags = {
     .group = SL_CLI_GROUP_NODE,
     .arguments = "[replace TAG...]",
     .summary = "Show or replace this node's tags",
-    .help = "Tags are stored as keys with the prefix tag/, so `starling kv set tag/KEY VALUE`\n"
-            "changes a single tag. A restart restores the tags in node.tags.\n"
-            "\n"
-            "Actions:\n"
-            "  replace TAG...       Replace all tags with these KEY=VALUE pairs, separated by\n"
-            "                       commas or spaces (up to 256 bytes). Pass '' to remove all\n"
-            "                       tags.\n",
+    .help = "Tags are stored as keys with the prefix tag/, so `starling kv set tag/KEY "
+            "VALUE`\nchanges a single tag. A restart resets the tags to the node.tags "
+            "option.\n\nActions:\n  replace TAG...       Replace all tags with these KEY=VALUE "
+            "pairs, separated by\n                       commas or spaces (up to 256 bytes). Pass "
+            "'' to remove all\n                       tags.\n",
     .examples = "  starling tags replace role=cache rack=7\n",
     .run = run_tags,
 };
@@ -265,7 +263,8 @@ static int run_reload(struct sl_cli *cli, int argc, char **argv)
 
 static const char *explain_reload_refusal(int error)
 {
-    return error == EINPROGRESS ? "a reload is already in progress; try again" : NULL;
+    return error == EINPROGRESS ? "a reload is already in progress; try again when it has finished"
+                                : NULL;
 }
 
 const struct sl_cli_command sl_cli_reload = {
@@ -273,8 +272,9 @@ const struct sl_cli_command sl_cli_reload = {
     .group = SL_CLI_GROUP_NODE,
     .arguments = "",
     .summary = "Reload the configuration file",
-    .help = "Changes to the log level, seeds, tags, and BFD peers apply immediately. Options\n"
-            "that need a restart are listed. If the file is invalid, nothing changes.\n",
+    .help = "Changes to the log level, seeds, tags, and BFD peers apply immediately. The\ncommand "
+            "lists any changed options that require a restart. If the file is invalid,\nthe daemon "
+            "keeps its current configuration.\n",
     .examples = "  starling reload\n",
     .refusal = explain_reload_refusal,
     .run = run_reload,

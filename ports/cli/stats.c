@@ -435,9 +435,9 @@ static void print_percentage(double ratio)
 static void stats_print(const struct sl_stats_interval *v)
 {
     char ages[SL_STATS_LINE_BYTES];
-    printf(
-        "Rates over %.1f s; totals since startup. Use --json to include metrics that are zero.\n\n",
-        v->seconds);
+    printf("Rates over %.1f s and totals since startup are shown. Use --json to include zero "
+           "values.\n\n",
+           v->seconds);
     print_classes(v);
     putchar('\n');
     print_drops(v);
@@ -497,11 +497,11 @@ const struct sl_cli_command sl_cli_stats = {
     .group = SL_CLI_GROUP_MONITORING,
     .arguments = "",
     .summary = "Show traffic, drops, suspicions, latency, and load",
-    .help = "Options:\n"
-            "  --interval DURATION  Measure rates over this period (default: 1s).\n"
-            "  --hdr FILE           Save histograms since startup in HdrHistogram format\n"
-            "                       instead: packet latency to FILE.hgrm, or all histograms to\n"
-            "                       FILE.hlog.\n",
+    .help =
+        "Options:\n  --interval DURATION  Measure rates over this period (default: 1s).\n  --hdr "
+        "FILE           Instead of printing statistics, save the histograms\n                      "
+        " collected since startup in HdrHistogram format. A .hgrm\n                       file "
+        "holds packet latency; a .hlog file holds all\n                       histograms.\n",
     .examples = "  starling stats --interval 10s\n",
     .options = options,
     .run = run_stats,

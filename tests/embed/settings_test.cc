@@ -56,7 +56,8 @@ TEST(Settings, ErrorsNameTheSetting)
 {
     EXPECT_EQ(ErrorOf("gossip_fanout=0"), "gossip_fanout is 0, must be between 1 and 16");
     EXPECT_EQ(ErrorOf("port.dscp=64"), "invalid setting dscp=64: must be between 0 and 63");
-    EXPECT_EQ(ErrorOf("dscp=1", "port.dscp=2"), "duplicate setting 'port.dscp=2'; keep one");
+    EXPECT_EQ(ErrorOf("dscp=1", "port.dscp=2"),
+              "duplicate setting 'port.dscp=2'; specify each setting only once");
     EXPECT_EQ(ErrorOf("kv_max_keys=9", "kv_max_member_keys=10")
                   .find("invalid setting kv_max_member_keys"),
               0u);

@@ -144,7 +144,7 @@ static __attribute__((noinline)) const char *parse_line(const char *line, size_t
     const size_t digits_bytes = trim_whitespace(&digits, bytes - suite_bytes);
     if (!sl_hex_decode(digits, digits_bytes, secret, sizeof(secret))) {
         explicit_bzero(secret, sizeof(secret));
-        return "expected 64 hexadecimal digits after the suite, and nothing else";
+        return "expected exactly 64 hexadecimal digits after the cipher suite name";
     }
     struct sl_group_key key = sl_group_key_from_secret(suite, secret);
     int error = sl_key_ring_install(ring, &key);

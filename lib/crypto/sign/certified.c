@@ -86,9 +86,10 @@ int sl_certificate_check_renewal(const char *source, const struct sl_credential 
 {
     const struct sl_credential_names names = {"the running node", "the running node", source};
     if (config->credentials == NULL || !config->credentials->has_authority)
-        return sl_errorf(EKEYREJECTED, errbuf, errbuf_size,
-                         "%s: the node was started without a certificate; restart it with one",
-                         source);
+        return sl_errorf(
+            EKEYREJECTED, errbuf, errbuf_size,
+            "%s: the node was started without a certificate; restart the node to use a certificate",
+            source);
     return check_binding(&names, certificate, config->credentials, config, errbuf, errbuf_size);
 }
 

@@ -272,7 +272,7 @@ int sl_engine_set_certificate(struct sl_engine *e, uint64_t now_ns, const void *
 const char *sl_certificate_strerror(int rc)
 {
     if (rc == -EKEYEXPIRED)
-        return "the certificate has expired or is not valid yet; check this host's clock, or sign "
-               "another with `starling cert sign`";
+        return "the certificate has expired or is not valid yet; check this host's clock, or issue "
+               "a new certificate with `starling cert sign`";
     return rc == -ESHUTDOWN ? "the node is leaving the cluster" : strerror(-rc);
 }

@@ -31,7 +31,8 @@ static int check_voters(const struct sl_owner_voters *w, char *errbuf, size_t er
                          w->count, SL_OWNER_VOTERS_MAX);
     if (w->version == 0 || w->version > UINT16_MAX)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
-                         "invalid voters_version %u: expected 1 to 65535", w->version);
+                         "invalid voters_version %u: expected an integer from 1 to 65535",
+                         w->version);
     for (uint32_t i = 0; i < w->count; i++) {
         if (!is_valid_name(w->names[i]))
             return sl_errorf(EINVAL, errbuf, errbuf_size, "voter %u has an invalid name", i + 1);
@@ -87,7 +88,7 @@ static int check_group(const struct sl_ownership_config *c, uint32_t index, char
     }
     if (g->quorum > SL_QUORUM_OPTIONAL || (g->blockers & ~HOST_BLOCKERS) != 0)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
-                         "group '%s' has an unknown quorum mode or blocker", g->name);
+                         "group '%s' has an invalid value for 'quorum' or 'blockers'", g->name);
     if (g->quorum == SL_QUORUM_REQUIRED && c->voters.count < QUORUM_VOTERS_MIN)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "group '%s' requires a quorum, which needs at least 3 voters to tolerate "
@@ -106,7 +107,7 @@ int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes
         (c->lease_duration_ns < SL_OWNER_LEASE_NS_MIN ||
          c->lease_duration_ns > SL_OWNER_LEASE_NS_MAX || c->lease_duration_ns % SL_LEASE_MS != 0))
         return sl_errorf(EINVAL, errbuf, errbuf_size,
-                         "lease_duration must be 100 ms to 4 s, in whole ms");
+                         "lease_duration must be 100 ms to 4 s, in whole milliseconds");
     if (c->group_count > SL_OWNER_GROUPS_MAX)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "%u groups are configured; expected at most %d", c->group_count,

@@ -38,8 +38,8 @@ static int draw_problems(const struct sl_top_node *node, int rows)
         const json_t *problem = json_array_get(problems, i);
         const bool is_last = i + 1 == count;
         if (!is_last && row > 0 && row == rows - 1) {
-            snprintf(text, sizeof(text), "%zu more problems; enlarge the terminal to see them",
-                     count - i);
+            snprintf(text, sizeof(text),
+                     "%zu more problems are hidden; enlarge the terminal to see them", count - i);
             return row + sl_screen_wrap(row, 1, SL_STYLE_BOLD, text);
         }
         /* Reserve one row for the "more problems" line. */
@@ -238,7 +238,7 @@ static void draw_help(void)
     static const char *const lines[] = {
         "up, down, page up, page down   select a member and show its details",
         "home                           select the first member",
-        "left, right                    change the sort column (marked v)",
+        "left, right                    change the sort column (marked 'v')",
         "/                              filter members by name, zone,",
         "                               status, address or tags",
         "Enter, Esc                     apply or clear the filter",

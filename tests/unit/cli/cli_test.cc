@@ -105,7 +105,7 @@ TEST_F(Cli, TagsRejectsInvalidArguments)
 {
     serve();
     const std::vector<std::pair<std::vector<std::string>, std::string>> wrong = {
-        {{"get"}, "unknown action 'get': expected replace"},
+        {{"get"}, "unknown action 'get': the only action is 'replace'"},
         {{"replace"}, "missing tags: expected KEY=VALUE, or '' to remove all tags"},
         {{"replace", "a=1", "edge"},
          "invalid tag 'edge': expected key=value pairs, separated by commas"},
