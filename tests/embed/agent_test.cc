@@ -226,7 +226,7 @@ TEST(Agent, StartErrorNamesCause)
 {
     const std::pair<const char *, void (*)(Agent &)> cases[] = {
         {"keygen", [](Agent &a) { a.node.keys = nullptr; }},
-        {"only one", [](Agent &a) { a.options.is_insecure = 1; }},
+        {"exactly one", [](Agent &a) { a.options.is_insecure = 1; }},
         {"not found", [](Agent &a) { a.node.keys = nullptr, a.options.key_file = "/no/keys"; }},
         {"HOST:PORT", [](Agent &a) { a.options.listen = "127.0.0.1"; }},
         {"HOST:PORT", [](Agent &a) { a.options.listen = "[::1]:65536"; }},

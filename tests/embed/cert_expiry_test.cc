@@ -283,7 +283,7 @@ TEST_P(CertificateExpiry, JoinerRecoversFromOldKeyWithEarlierGeneration)
     ExpectRecoveryFromPlantedKey(START_S - 1);
 }
 
-TEST_P(CertificateExpiry, JoinerRecoversFromOldKeyWithLaterGeneration)
+TEST_P(CertificateExpiry, JoinerRecoversFromPlantedOldKeyThatClaimsNewerGeneration)
 {
     ExpectRecoveryFromPlantedKey(START_S + 1);
 }

@@ -129,7 +129,7 @@ class Consumers(unittest.TestCase):
             self.assertEqual([bool(one["accuser_name"]) for one in dead], [True] * 10)
             self.assertEqual(query(run, "members", name=dead[0]["name"])[0], dead[:1])
             self.assertEqual(query(run, "members", name="nobody")[0], [])
-            for command in ("remove", dead[0]["name"]), ("tags", "replace", "role=new"), ("drain"):
+            for command in ("remove", dead[0]["name"]), ("tags", "replace", "role=new"), ("drain",):
                 run.starling(*command)
                 run.wait(catches_up)
 

@@ -207,7 +207,7 @@ TEST_F(ControlLimits, ReadOnlyUserHasConnectionQuotaAndCannotEvictAdmin)
     EXPECT_EQ(request_status(other, "hello"), 0);
 }
 
-TEST_F(ControlLimits, AcceptsRootBehindQueuedReadOnlyClientsInOneIteration)
+TEST_F(ControlLimits, QueuedReadOnlyClientsDoNotDelayRoot)
 {
     for (int i = 0; i < 15; i++)
         connect_as(4711);

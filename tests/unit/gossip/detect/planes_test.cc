@@ -146,7 +146,7 @@ TEST_F(PlanesProbe, CrashedMemberIsSuspectedWithinProbeWindow)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_SUSPECT);
 }
 
-TEST_F(PlanesProbe, DoesNotWaitForUnvalidatedPathIfOwnPlaneWorks)
+TEST_F(PlanesProbe, UnvalidatedPathDoesNotDelaySuspicionIfLocalPlaneIsUp)
 {
     Form(6);
     sl_engine_addresses addresses = {};
