@@ -21,35 +21,37 @@ static const struct sl_option core[] = {
         "cluster", "name", STRING, config.cluster_name, 1, SL_NAME_BYTES_MAX, NULL, NULL, "example",
         "Cluster name. Must be the same on all nodes; packets from other clusters are dropped."),
     SL_OPTION("cluster", "profile", WORD, profile, 0, 7, "lan|wan|fast|metered", "lan", NULL,
-              "Selects the default values of the [protocol] options. Use lan for one data center, "
-              "wan for several sites, fast for low-latency networks whose hosts never pause, and "
-              "metered for links that are billed by volume."),
+              "Selects the default values of the [protocol] options. Use `lan` for one data "
+              "center, `wan` for several sites, `fast` for low-latency networks whose hosts never "
+              "pause, and `metered` for links that are billed by volume."),
     SL_OPTION("node", "name", STRING, config.name, 0, SL_NAME_BYTES_MAX, NULL, "", NULL,
               "Node name, which must be unique in the cluster. Defaults to the hostname."),
     SL_OPTION("node", "zone", STRING, config.zone, 1, SL_ZONE_BYTES_MAX, NULL, "default", NULL,
               "Failure domain, such as a rack or site. If an entire zone of 8 or more members "
               "stops responding, its members are marked unreachable instead of dead."),
-    SL_OPTION("node", "tags", TAGS, tags, 0, SL_TAGS_BYTES_MAX, NULL, "", NULL,
-              "Up to 12 comma-separated key=value pairs, published in the key-value store under "
-              "tag/. Another member considers this node up only after it has received the tags."),
+    SL_OPTION(
+        "node", "tags", TAGS, tags, 0, SL_TAGS_BYTES_MAX, NULL, "", NULL,
+        "Up to 12 comma-separated key=value pairs, published in the key-value store under tag/. "
+        "Other members do not report this node as `up` until they have received its tags."),
     SL_OPTION("node", "start_drained", CHOICE, start_drained, 0, 0, "no|yes", "no", NULL,
               "Start in the draining state until you run `starling resume`. Applies only if the "
               "node has no saved state, as on its first start. After a restart, the node restores "
               "the state that it last announced."),
     SL_OPTION("port", "device", PORT, port, 0, 0, NULL, "udp", NULL,
-              "Packet I/O backend and device. udp uses unprivileged kernel sockets on the host's "
-              "address, and udp:IF uses the address of interface IF. The poll-mode devices are "
+              "Packet I/O backend and device. `udp` uses unprivileged kernel sockets on the host's "
+              "address, and `udp:IF` uses the address of interface IF. The poll-mode devices are "
               "pci:0000:3b:00.0, af_packet:IF, af_xdp:IF[,shared], memif:SOCKET[,role=server], and "
               "ring."),
-    SL_OPTION("port", "address", PREFIX4, v4, 0, 0, NULL, "", NULL,
-              "IPv4 address and prefix length. With udp, it must be one of the host's addresses, "
-              "and defaults to the source address of the route to the first seed. A poll-mode "
-              "device requires a dedicated address, set with this option or with address6."),
+    SL_OPTION(
+        "port", "address", PREFIX4, v4, 0, 0, NULL, "", NULL,
+        "IPv4 address and prefix length. With the `udp` device, the address must be one of the "
+        "host's addresses, and defaults to the source address of the route to the first seed. A "
+        "poll-mode device requires a dedicated address, set with this option or with address6."),
     SL_OPTION("port", "address6", PREFIX6, v6, 0, 0, NULL, "", NULL,
               "IPv6 address and prefix length."),
     SL_OPTION("port", "gateway", GATEWAY4, v4, 0, 0, NULL, "", NULL,
               "IPv4 default gateway of a poll-mode device. If no member responds, the node also "
-              "probes the gateway to determine whether it is isolated."),
+              "probes the gateway to determine whether its own network connection has failed."),
     SL_OPTION("port", "gateway6", GATEWAY6, v6, 0, 0, NULL, "", NULL,
               "IPv6 default gateway of a poll-mode device."),
     SL_OPTION("port", "advertise", ADVERTISE4, advertise_v4, 0, 0, NULL, "", NULL,
@@ -62,23 +64,26 @@ static const struct sl_option core[] = {
               "IP MTU of the link, in bytes. Use 0 for the device's MTU."),
     SL_OPTION("port", "vlan", NUMBER, vlan, 0, 4094, NULL, "0", NULL,
               "802.1Q VLAN ID, or 0 for untagged traffic."),
-    SL_OPTION(
-        "port", "dscp", NUMBER, dscp, 0, SL_DSCP_MAX, NULL, SL_DSCP_DEFAULT, NULL,
-        "DSCP value of outgoing packets on both planes. The default is CS6 (network control)."),
+    SL_OPTION("port", "dscp", NUMBER, dscp, 0, SL_DSCP_MAX, NULL, SL_DSCP_DEFAULT, NULL,
+              "DSCP value of outgoing packets. Also applies to the second network, [port.b]. The "
+              "default is CS6 (network control)."),
     SL_OPTION("port", "udp_port", NUMBER, udp_port, 1, 65535, NULL, "7947", NULL,
-              "First UDP port for gossip on both planes. The node uses one UDP port per worker, or "
-              "up to 8 per worker if the NIC reports its RSS configuration."),
-    SL_OPTION("port", "ecmp_ports", NUMBER, ecmp_ports, 0, 15, NULL, "2", NULL,
-              "Number of extra UDP source ports on each plane. Probe retries are also sent from "
-              "these ports, so that ECMP can hash them onto other paths and avoid a failed link. "
-              "These ports need no firewall rules. With the udp device, the kernel assigns the "
-              "port numbers. Other devices use the numbers just above the workers' UDP ports."),
+              "First UDP port for gossip, on both [port] and [port.b]. The node uses one UDP port "
+              "per worker, or up to 8 per worker if the NIC reports its RSS configuration."),
+    SL_OPTION(
+        "port", "ecmp_ports", NUMBER, ecmp_ports, 0, 15, NULL, "2", NULL,
+        "Number of extra UDP source ports on each plane. Probe retries are also sent from these "
+        "ports, so that ECMP can hash them onto other paths and avoid a failed link. These ports "
+        "need no firewall rules. With the udp device, the kernel assigns the port numbers. Other "
+        "devices use the port numbers that immediately follow those assigned to the workers."),
     SL_OPTION("port", "rx_descriptors", NUMBER, rx_descriptors, 64, 32768, NULL, "1024", NULL,
-              "Descriptors per RX ring of a PCI device on either plane, adjusted to the device's "
-              "limits. Larger rings absorb longer bursts but need more eal.memory."),
+              "Number of descriptors in each RX ring of a PCI device, in [port] or [port.b]. The "
+              "value is adjusted to the device's limits. Larger rings absorb longer bursts but "
+              "need more eal.memory."),
     SL_OPTION("port", "tx_descriptors", NUMBER, tx_descriptors, 64, 32768, NULL, "1024", NULL,
-              "Descriptors per TX ring of a PCI device on either plane, adjusted to the device's "
-              "limits. Larger rings absorb longer bursts but need more eal.memory."),
+              "Number of descriptors in each TX ring of a PCI device, in [port] or [port.b]. The "
+              "value is adjusted to the device's limits. Larger rings absorb longer bursts but "
+              "need more eal.memory."),
     SL_OPTION("port.b", "device", PORT, second.port, 0, 0, NULL, "", NULL,
               "Device for an optional second network (plane B), such as udp:eth2. Accepts the same "
               "values as port.device. A member is up as long as it responds on either plane."),
@@ -86,8 +91,8 @@ static const struct sl_option core[] = {
               "IPv4 address and prefix length on plane B. With udp:IF, defaults to the interface's "
               "address."),
     SL_OPTION("port.b", "address6", PREFIX6, second.v6, 0, 0, NULL, "", NULL,
-              "IPv6 address and prefix length on plane B. Gossip uses it only if the plane has no "
-              "IPv4 address."),
+              "IPv6 address and prefix length on plane B. Gossip uses this address only if plane B "
+              "has no IPv4 address."),
     SL_OPTION("port.b", "gateway", GATEWAY4, second.v4, 0, 0, NULL, "", NULL,
               "IPv4 default gateway on plane B."),
     SL_OPTION("port.b", "gateway6", GATEWAY6, second.v6, 0, 0, NULL, "", NULL,
@@ -103,16 +108,16 @@ static const struct sl_option core[] = {
     SL_OPTION("port.b", "vlan", NUMBER, second.vlan, 0, 4094, NULL, "0", NULL,
               "802.1Q VLAN ID on plane B, or 0 for untagged traffic."),
     SL_OPTION("join", "seeds", SEEDS, seeds, 0, SL_SEEDS_MAX, NULL, "", NULL,
-              "Members to contact when joining. Each is an IP address or DNS name with an optional "
-              "UDP port, as in name:7947 or [2001:db8::1]:7947. Use the same list on all nodes; a "
-              "node skips its own entry."),
+              "Members to contact when joining. Each entry is an IP address or DNS name with an "
+              "optional UDP port, as in name:7947 or [2001:db8::1]:7947. Use the same list on all "
+              "nodes; a node skips its own entry."),
     SL_OPTION("security", "encryption", CHOICE, security, 0, 0, "on|off", "on", NULL,
               "Encrypt and authenticate packets. If this is off, anyone who can reach the UDP port "
               "can modify the cluster. Must be the same on all nodes."),
     SL_OPTION("security", "permissive_for", DURATION, permissive_for_ns, SL_SECOND_NS, UINT64_MAX,
               NULL, "24h", NULL,
               "How long after startup the node accepts unsigned claims (the records in which "
-              "members describe themselves) when signing is permissive."),
+              "members describe themselves). Applies only if signing is set to `permissive`."),
     SL_OPTION(
         "security", "key_file", STRING, key_file, 1, 255, NULL, SL_KEY_FILE, NULL,
         "Cluster key file, shared by all members. Create it with `starling keygen`. The node "
@@ -125,7 +130,7 @@ static const struct sl_option core[] = {
               "switches to `starling`, or to `nobody` if that user does not exist."),
     SL_OPTION("security", "signing", CHOICE, signing_mode, 0, 0, "off|on|permissive", "off", NULL,
               "Require each member to sign its own membership records (claims), so that members "
-              "cannot impersonate each other. Must be the same on all nodes. Use permissive to "
+              "cannot impersonate each other. Must be the same on all nodes. Use `permissive` to "
               "enable signing in a running cluster, one node at a time; see starlingd(8)."),
     SL_OPTION("security", "node_key_file", STRING, node_key, 1, 255, NULL, SL_NODE_KEY_FILE, NULL,
               "This node's private signing key, required unless signing is off. Create it with "
@@ -151,8 +156,8 @@ static const struct sl_option core[] = {
     SL_OPTION("control", "admin_group", STRING, control_admin_group, 0, 63, NULL, "", NULL,
               "Group that can make changes, such as joining, leaving, removing members, setting "
               "keys and tags, and sending events. Root and the user who started the daemon can "
-              "always make changes. Defaults to the socket's group. control.group and control.mode "
-              "must allow this group to connect."),
+              "always make changes. Defaults to the socket's group. The control.group and "
+              "control.mode options must also allow this group to connect."),
     SL_OPTION("hook", "program", STRING, hook_program, 0, 255, NULL, "", NULL,
               "Program to run for each event, such as a member failure; see `starling events "
               "--exec`. It runs with the privileges that the daemon had at startup."),
@@ -161,16 +166,17 @@ static const struct sl_option core[] = {
               "Events that trigger the hook. `members` selects membership and local node events, "
               "and `user` selects those from `starling send-event`. With `all`, a burst of user "
               "events can delay the hook's response to a member failure. `up-set` runs the hook "
-              "only when the set of up members or their tags change, so that many simultaneous "
-              "failures cause a single run."),
+              "only when a member enters or leaves the `up` state or an `up` member's tags change, "
+              "so that many simultaneous failures cause a single run."),
 
-    SL_OPTION(
-        "eal", "hugepages", CHOICE, huge, 0, 0, "auto|yes|no", "auto", NULL,
-        "Allocate packet memory from hugepages. With auto, hugepages are used if enough are free."),
+    SL_OPTION("eal", "hugepages", CHOICE, huge, 0, 0, "auto|yes|no", "auto", NULL,
+              "Allocate packet memory from hugepages. With `auto`, hugepages are used if enough "
+              "are free."),
     SL_OPTION("eal", "memory", MEMORY, memory_mb, 64, 1u << 20, NULL, "256MiB", NULL,
               "Amount of packet memory, rounded down to a whole MiB."),
     SL_OPTION("eal", "telemetry", CHOICE, telemetry, 0, 0, "no|yes", "no", NULL,
-              "Expose the node, its port, and its members to dpdk-telemetry.py, under /starling/."),
+              "Expose information about the node, its port, and the cluster's members to "
+              "dpdk-telemetry.py, under /starling/."),
     SL_OPTION("workers", "count", NUMBER, workers, 0, SL_WORKERS_MAX - 1, NULL, "0", NULL,
               "Number of cores dedicated to packet processing. With 0, a single core processes "
               "packets and runs the protocol engine."),
@@ -184,8 +190,8 @@ static const struct sl_option core[] = {
               "Minimum severity to log. `warning` logs errors, member failures, and alarms. "
               "`notice` adds joins, leaves, and commands, and `info` adds suspicions."),
     SL_OPTION("log", "format", CHOICE, log_form, 0, 0, "text|json|rfc5424", "text", NULL,
-              "Log format. json and rfc5424 (syslog) are structured formats that include event IDs "
-              "and fields; see starlingd(8)."),
+              "Log format. `json` and `rfc5424` (syslog) are structured formats that include event "
+              "IDs and fields; see starlingd(8)."),
 
     SL_PROTOCOL_OPTIONS(PROTOCOL_OPTION)};
 

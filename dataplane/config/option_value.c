@@ -30,10 +30,10 @@ static const char *invalid_v6_reason(const uint8_t *address)
 {
     static const uint8_t mapped[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
     if (memcmp(address, mapped, sizeof(mapped)) == 0)
-        return "an IPv4-mapped address; use the 'address' option for IPv4";
+        return "this is an IPv4-mapped address; use the 'address' option for IPv4";
     if (sl_ip_is_link_local(address))
-        return "a link-local address, which is not routable; use a global or unique local address, "
-               "such as 2001:db8::1/64 or fd77::1/64";
+        return "this is a link-local address, which is not routable; use a global or unique local "
+               "address, such as 2001:db8::1/64 or fd77::1/64";
     return NULL;
 }
 
@@ -45,9 +45,9 @@ static const char *invalid_v4_reason(const uint8_t *address, uint64_t bits)
     memcpy(&host, address, sizeof(host));
     host = ntohl(host) & mask;
     if (mask != 0 && host == 0)
-        return "the network address; use a host address, such as 192.0.2.1/24";
+        return "this is the network address; use a host address, such as 192.0.2.1/24";
     if (mask != 0 && host == mask)
-        return "the broadcast address; use a host address, such as 192.0.2.1/24";
+        return "this is the broadcast address; use a host address, such as 192.0.2.1/24";
     return NULL;
 }
 
@@ -248,7 +248,7 @@ static int parse_memory(const struct sl_option *o, const char *text, uint32_t *f
         bytes > o->max << 20)
         return sl_option_error(errbuf, errbuf_size,
                                "expected a size between %" PRIu64 "MiB and %" PRIu64
-                               "GiB, with its unit",
+                               "GiB, including the unit",
                                o->min, o->max >> 10);
     *field = (uint32_t)(bytes >> 20);
     return 0;

@@ -70,10 +70,10 @@ static int check_family(const struct sl_option_check *c, const struct sl_options
         return sl_option_check_error(c, "port", address,
                                      "a loopback address requires device = udp");
     if (f->set && is_host_prefix && !f->has_gateway)
-        return sl_option_check_error(
-            c, "port", address,
-            "a host prefix has no on-link neighbors; use the subnet's prefix length, or set %s",
-            gateway);
+        return sl_option_check_error(c, "port", address,
+                                     "a /32 or /128 prefix has no on-link neighbors; use the "
+                                     "subnet's prefix length, or set %s",
+                                     gateway);
     if (!f->has_gateway)
         return 0;
     if (!f->set)
@@ -259,8 +259,9 @@ static int check_planes_distinct(const struct sl_option_check *c, const struct s
                                      "[port] already uses %s; specify a different device",
                                      o->port.device);
     if (is_same_address(&o->v4, &first->v4) || is_same_address(&o->v6, &first->v6))
-        return sl_option_check_error(c, "port", o->v4.set ? "address" : "address6",
-                                     "[port] already uses this address; each plane needs its own");
+        return sl_option_check_error(
+            c, "port", o->v4.set ? "address" : "address6",
+            "[port] already uses this address; each plane needs a separate address");
     return 0;
 }
 

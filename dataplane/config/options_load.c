@@ -167,7 +167,8 @@ static void print_option_list(FILE *out)
 
 static const char help[] =
     "Usage: starlingd [-c FILE] [--SECTION.OPTION=VALUE ...]\n\n"
-    "Run a Starling node. SIGHUP reloads its configuration; SIGTERM or SIGINT makes it leave.\n\n"
+    "Run a Starling node. SIGHUP reloads the configuration. SIGTERM or SIGINT makes the\n"
+    "node leave the cluster and exit.\n\n"
     "  -c, --config FILE       Configuration file (default: " SL_OPTIONS_FILE ")\n"
     "  --SECTION.OPTION=VALUE  Override an option; omit SECTION if the name is unique\n"
     "  --check                 Validate the configuration and key files, then exit\n"
@@ -180,8 +181,12 @@ static const char help[] =
     "  starlingd -c node1.conf --check\n"
     "  starlingd -c node1.conf --log.level=debug --bandwidth_limit=1MB/s\n\n"
     "STARLING_SOCKET sets the default path of the control socket.\n\n"
-    "Exit status: 0 graceful shutdown, 1 startup or runtime failure, 2 invalid configuration,\n"
-    "4 address or device already in use, 5 revoked by the authority.\n";
+    "Exit status:\n"
+    "  0  The node shut down gracefully.\n"
+    "  1  The node failed during startup or while running.\n"
+    "  2  The configuration is invalid.\n"
+    "  4  The address or device is already in use.\n"
+    "  5  The node was revoked by the authority.\n";
 
 static void print_help(FILE *out)
 {

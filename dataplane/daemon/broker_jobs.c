@@ -29,7 +29,7 @@ int sl_broker_jobs_start(struct sl_daemon *d)
     const int rc = sl_broker_start(d->sandbox.user);
     if (rc != 0)
         SL_LOG(SL_LOG_ERROR,
-               "cannot start the process starling-broker: %s; check the resource limits",
+               "cannot start the starling-broker process: %s; check the resource limits",
                strerror(-rc));
     return rc;
 }

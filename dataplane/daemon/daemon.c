@@ -169,9 +169,9 @@ void sl_daemon_leave(struct sl_daemon *d)
         return;
     handle_explicit_leave(d);
     if (d->signals_seen > 0)
-        sl_log_event_line(
-            SL_LOG_NOTICE, &ending,
-            "shutdown signal received: leaving the cluster; send it again to exit immediately");
+        sl_log_event_line(SL_LOG_NOTICE, &ending,
+                          "shutdown signal received: leaving the cluster; send the signal again to "
+                          "exit immediately");
     sl_service_notify(SL_SERVICE_STOPPING);
     SL_MODULES_WITH (sl_daemon_modules, leave, m)
         m->leave();
@@ -185,7 +185,8 @@ void sl_daemon_handle_child_exit(struct sl_daemon *d, const char *name)
     if (d->leave_until_ns != 0)
         return;
     SL_LOG(SL_LOG_ERROR,
-           "the process starling-%s exited unexpectedly, so this node is shutting down; restart it",
+           "helper process starling-%s exited unexpectedly, so this node is shutting down; restart "
+           "starlingd",
            name);
     d->status = SL_EXIT_FAILED;
     sl_daemon_leave(d);
@@ -202,7 +203,8 @@ void sl_daemon_check_shutdown(struct sl_daemon *d)
         d->signals_seen > 1 ||
         ((has_left || timed_out) && !sl_hook_delays_shutdown(&d->hook, &d->node, sl_loop_now_ns()));
     if (d->should_exit && timed_out && !has_left)
-        SL_LOG(SL_LOG_WARNING, "leave timed out: other members will declare this node dead");
+        SL_LOG(SL_LOG_WARNING,
+               "the graceful leave timed out, so other members will declare this node dead");
 }
 
 static void log_memory_usage(const struct sl_daemon *d)

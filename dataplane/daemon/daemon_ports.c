@@ -57,8 +57,8 @@ int sl_daemon_open_ports(struct sl_daemon *d)
         return rc;
     execv("/proc/self/exe", d->reload.argv);
     SL_LOG(SL_LOG_ERROR,
-           "DPDK found no free hugepages, and starlingd cannot restart without them: %s; set "
-           "eal.hugepages = no",
+           "DPDK found no free hugepages, and starlingd failed to restart itself with hugepages "
+           "disabled: %s; set eal.hugepages = no",
            strerror(errno));
     return rc;
 }

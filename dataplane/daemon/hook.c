@@ -196,7 +196,8 @@ void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms)
                         "events are not being delivered to %s (hook.program)", hook->program);
     else if (__atomic_load_n(&hook->follower->failures, __ATOMIC_RELAXED) >= FAILURES_REPORTED)
         sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0,
-                        "check its output in this node's log; the node retries until it succeeds",
+                        "check the program's output in this node's log; the node reruns the "
+                        "program until it succeeds",
                         "the program %s (hook.program) is failing, so traffic may be sent to "
                         "members that are down",
                         hook->program);

@@ -29,8 +29,8 @@ static bool wait_for_host(const struct sl_options *options, bool lacks_address, 
     struct pollfd wanted = {.fd = signals, .events = POLLIN};
     if (options->lacks_name && !name_logged)
         SL_LOG(SL_LOG_ERROR,
-               "waiting for a hostname to be assigned: it is still '%s'; set one with hostnamectl, "
-               "or set node.name",
+               "waiting for a hostname to be assigned: the hostname is still '%s'; set one with "
+               "hostnamectl, or set node.name",
                options->config.name);
     if (lacks_address && !address_logged) {
         sl_host_address_describe_missing(options, missing, sizeof(missing));

@@ -98,7 +98,7 @@ static void apply_remaining_options(struct sl_reload *r)
     static const struct sl_log_event event = {.id = SL_LOG_ID_RELOAD};
     apply_seeds(r, r->fresh);
     apply_log_level(r, r->fresh);
-    sl_log_event_line(SL_LOG_NOTICE, &event, "reload: read %s again; applied: %s%s%s",
+    sl_log_event_line(SL_LOG_NOTICE, &event, "reload: reread %s; applied: %s%s%s",
                       r->options->file[0] != '\0' ? r->options->file : r->options->certificate,
                       result->applied[0] != '\0' ? result->applied : "nothing",
                       result->waiting[0] != '\0' ? "; needs a restart: " : "", result->waiting);

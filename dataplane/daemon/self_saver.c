@@ -158,8 +158,8 @@ static void update_save_alarm(const struct sl_self_saver *s)
         sl_alarms_clear(s->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "");
     else
         sl_alarms_raise(s->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "", 0,
-                        "set the state again after each restart, or give the node a writable "
-                        "directory (STATE_DIRECTORY in starlingd(8))",
+                        "give the node a writable directory (see STATE_DIRECTORY in starlingd(8)), "
+                        "or set the node's state manually after each restart",
                         "this node will revert to %s after a restart because it cannot save its "
                         "current state, %s: %s: %s",
                         sl_service_name((enum sl_service)next.service),
@@ -279,7 +279,7 @@ static int restore_service(const struct sl_self_saver *s)
         return 0;
     SL_LOG(SL_LOG_NOTICE,
            "this node starts in the %s state, as set by %s or node.start_drained; run `starling "
-           "resume` to clear it",
+           "resume` to return the node to service",
            sl_service_name((enum sl_service)service.service), s->path);
     return s->node->submit(s->node->context, &command);
 }

@@ -82,7 +82,7 @@ static void check_allowed_pages(const struct sl_doctor *d, struct sl_findings *f
     if (d->gets_huge_pages != NULL && !d->gets_huge_pages(d->options.memory_mb))
         sl_finding_add(f, missing_hugepages_severity(d),
                        "%u MB of hugepages are free, but this process cannot allocate them; raise "
-                       "the cgroup's limit (hugetlb.2MB.max; in a pod, hugepages-2Mi)",
+                       "the cgroup's limit (hugetlb.2MB.max, or hugepages-2Mi in a Kubernetes pod)",
                        d->options.memory_mb);
 }
 
@@ -214,7 +214,7 @@ void sl_check_cpus(const struct sl_doctor *d, struct sl_findings *f)
         if (list_missing_cpus(d, &set, missing) > 0)
             sl_finding_add(f, SL_LOG_WARNING,
                            "this cgroup may not use CPUs %s, which workers.cpus lists; add them to "
-                           "its cpuset (AllowedCPUs= in a unit), or choose others",
+                           "its cpuset (AllowedCPUs= in a systemd unit), or choose other CPUs",
                            missing);
     }
 }
@@ -353,8 +353,8 @@ void sl_check_cipher(const struct sl_doctor *d, struct sl_findings *f)
     if (d->options.workers > 0 && d->options.security != SL_SECURITY_OFF &&
         sl_aead_has_thread_contention())
         sl_finding_add(f, SL_LOG_NOTICE,
-                       "intel-ipsec-mb is older than 1.4, so cores contend in AES-GCM: encryption "
-                       "takes about twice as long with two busy cores; for full throughput with "
+                       "intel-ipsec-mb is older than 1.4, so AES-GCM encryption takes about twice "
+                       "as long when two cores encrypt at once; for full throughput with "
                        "workers.count = %u, use Debian 13",
                        d->options.workers);
 }
@@ -374,7 +374,7 @@ void sl_check_numa(const struct sl_doctor *d, struct sl_findings *f)
     if (read_cpus(d, path, &set) && list_missing_cpus(d, &set, missing) > 0)
         sl_finding_add(f, SL_LOG_NOTICE,
                        "CPUs %s are not local to the port, which is on NUMA node %s; set "
-                       "workers.cpus to CPUs on that node (`lscpu`)",
+                       "workers.cpus to CPUs on that NUMA node (see `lscpu`)",
                        missing, number);
 }
 

@@ -41,10 +41,10 @@ void sl_check_missing_seeds(const struct sl_doctor *d, struct sl_findings *f)
     const uint32_t *members = d->info.members_by_status;
     uint32_t gone = members[SL_STATUS_DEAD] + members[SL_STATUS_LEFT];
     if (d->options.seed_count == 0 && sl_node_live_count(&d->info) == 1 && gone == 0)
-        sl_finding_add(
-            f, SL_LOG_WARNING,
-            "this node is the only member of its cluster, because join.seeds is empty; to join an "
-            "existing cluster, add a member's address there and pass it to `starling join`");
+        sl_finding_add(f, SL_LOG_WARNING,
+                       "this node is the only member of its cluster, because join.seeds is empty; "
+                       "to join an existing cluster, add a member's address to join.seeds and pass "
+                       "the same address to `starling join`");
 }
 
 /* Skip local alarms and unreachable members, which other checks report. */
@@ -80,7 +80,7 @@ void sl_check_neighbors(const struct sl_doctor *d, struct sl_findings *f)
         if (n->figures.state == SL_FASTPROBE_DOWN)
             sl_finding_add(f, SL_LOG_WARNING,
                            "fast neighbor %s is not responding; if `starling members` shows it as "
-                           "alive, check the network path, otherwise check that host",
+                           "alive, check the network path; otherwise, check the neighbor's host",
                            n->name);
         else if (n->figures.state == SL_FASTPROBE_DEGRADED)
             sl_finding_add(
@@ -96,7 +96,8 @@ void sl_check_rx_missed(const struct sl_doctor *d, struct sl_findings *f)
 {
     if (d->missed > d->received / LOSS_DIVISOR)
         sl_finding_add(f, SL_LOG_WARNING,
-                       "the port has lost %" PRIu64 " packets since startup and received %" PRIu64
+                       "the port has lost %" PRIu64
+                       " packets since startup, while successfully receiving %" PRIu64
                        "; give the node more workers or dedicated CPUs (workers.cpus)",
                        d->missed, d->received);
 }

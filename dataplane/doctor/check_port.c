@@ -165,8 +165,8 @@ void sl_check_arp_table(const struct sl_doctor *d, struct sl_findings *f)
     bool is_v6 = o->v6.set && count_overflows(d, "/proc/net/stat/ndisc_cache") > 0;
     if (o->port.kind == SL_PORT_UDP && (is_v4 || is_v6))
         sl_finding_add(f, SL_LOG_WARNING,
-                       "the kernel's neighbor table has overflowed, which drops packets to other "
-                       "members; raise net.%s.neigh.default.gc_thresh2 and gc_thresh3 (sysctl) "
+                       "the kernel's neighbor table has overflowed, so packets to other members "
+                       "are dropped; raise net.%s.neigh.default.gc_thresh2 and gc_thresh3 (sysctl) "
                        "above the number of on-link hosts",
                        is_v4 ? "ipv4" : "ipv6");
 }
@@ -193,7 +193,7 @@ void sl_check_kernel_drops(const struct sl_doctor *d, struct sl_findings *f)
         sl_finding_add(f, SL_LOG_WARNING,
                        "the kernel has dropped %" PRIu64 " of %" PRIu64
                        " packets from its backlog queue; raise net.core.netdev_max_backlog "
-                       "(sysctl), or give the node a dedicated NIC (pci:)",
+                       "(sysctl), or give the node a dedicated NIC (port.device = pci:ADDRESS)",
                        dropped, processed + dropped);
 }
 

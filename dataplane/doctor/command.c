@@ -272,7 +272,7 @@ static void print_text(const struct sl_cli *cli, const struct sl_doctor *d,
         printf("%s: %s: %s\n", sl_log_level_name(f->list[i].level), f->list[i].check, clean);
     }
     if (f->omitted > 0)
-        printf("There are %u more findings.\n", f->omitted);
+        printf("%u more findings are not shown.\n", f->omitted);
     if ((d->has & SL_HAS_NO_NODE) != 0)
         printf("No node is running at %s; only the host and configuration were checked.\n",
                cli->socket);

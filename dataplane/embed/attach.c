@@ -273,7 +273,7 @@ static __attribute__((noinline)) void report_queue_conflict(const struct sl_dpdk
     struct sl_dpdk *d = slot->dpdk;
     char errbuf[SL_ERRBUF_SIZE];
     snprintf(errbuf, sizeof(errbuf),
-             "another thread sends through TX queue %u of port %u, which belongs to worker %d; set "
+             "another thread is sending on TX queue %u of port %u, which belongs to worker %d; set "
              "options.first_queue to a queue that only the worker's thread uses",
              queue, port, (int)(slot - d->slots));
     sl_guard_trip(&d->node.guard, errbuf);
@@ -423,7 +423,8 @@ static int on_port_destroyed(uint16_t port, enum rte_eth_event_type type, void *
     if (sl_node_engine(&d->node) == NULL || !mark_port_lost(d, port))
         return 0;
     if (has_worker_except(d, 0))
-        sl_guard_trip(&d->node.guard, "the node's port was closed; call sl_dpdk_detach() first");
+        sl_guard_trip(&d->node.guard, "the node's port was closed while in use; call "
+                                      "sl_dpdk_detach() before closing the port");
     stop_node(d);
     return 0;
 }

@@ -62,8 +62,8 @@ static void poll_device_faults(struct sl_dpdk_control *c, uint32_t plane, uint64
     if (fault != SL_PORT_FAULT_NONE) {
         c->devices[plane].fault_ns = now_ns;
         sl_alarms_raise(&c->reporter.alarms, SL_ALARM_LINK_DOWN, subject, 0,
-                        "the application must recover its port; if the port stays down, restart "
-                        "the application",
+                        "the application that embeds this node must bring the DPDK port back up; "
+                        "if the port stays down, restart the application",
                         "port %s: %s", plane == 0 ? c->port : c->second_port,
                         sl_port_fault_text(fault));
     }

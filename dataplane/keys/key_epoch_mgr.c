@@ -22,8 +22,8 @@ void sl_key_epoch_mgr_poll(struct sl_key_epoch_mgr *k, struct sl_seal_node *node
     sl_key_epoch_check_clock_jump(node, zero_us);
     const uint32_t salt = sl_key_epoch_load(node).salt; /* workers may have changed it, too */
     if (salt != k->salt)
-        SL_LOG(SL_LOG_NOTICE, "this host's clock or packet counters jumped, as after a snapshot "
-                              "restore; encrypting with new keys");
+        SL_LOG(SL_LOG_NOTICE, "this host's clock or packet counters jumped, possibly because a VM "
+                              "snapshot was restored; the node now encrypts with new keys");
     k->salt = salt;
 }
 

@@ -15,7 +15,8 @@
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 
-#define HANG_MESSAGE "key file: its file system or the process starling-broker is not responding"
+#define HANG_MESSAGE \
+    "cannot read the key file: either its file system or starling-broker is not responding"
 
 static int create_store(struct sl_key_mgr *k, uint64_t wall_s)
 {
@@ -38,10 +39,10 @@ static int check_suites(const struct sl_key_mgr *k, const struct sl_key_ring *ri
     const char *suite = sl_key_store_missing_suite(k->store, ring);
     if (suite == NULL)
         return 0;
-    return sl_errorf(
-        ENOPKG, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
-        "key file %s: no library on this host supports %s; generate a key for another suite",
-        k->path, suite);
+    return sl_errorf(ENOPKG, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
+                     "key file %s: no library on this host supports %s; generate a key for a "
+                     "different cipher suite",
+                     k->path, suite);
 }
 
 /* A name without a slash refers to a systemd credential; see LoadCredential= in systemd.exec(5). */
@@ -58,8 +59,8 @@ bool sl_key_mgr_find_file(const char *name, char path[PATH_MAX])
 static int log_missing_credential(const char *name)
 {
     SL_LOG(SL_LOG_ERROR,
-           "security.key_file = %s is a systemd credential, but this process received none; "
-           "specify a file path, or add LoadCredential=%s:... to the unit",
+           "security.key_file = %s is a systemd credential, but systemd passed no credentials to "
+           "this process; specify a file path, or add LoadCredential=%s:... to the unit",
            name, name);
     return -ENOENT;
 }

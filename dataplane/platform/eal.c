@@ -122,13 +122,13 @@ static int choose_page_type(const struct sl_eal_config *config)
         return -ENOMEM;
     if (config->huge == SL_HUGE_AUTO) {
         SL_LOG(SL_LOG_NOTICE,
-               "fewer than %u MB of hugepages are free: packet memory is in ordinary pages",
+               "fewer than %u MB of hugepages are free, so packet memory is in ordinary pages",
                config->memory_mb);
         return 0;
     }
     SL_LOG(SL_LOG_ERROR,
-           "cannot allocate %u MB of hugepages; reserve them or raise the cgroup limit (see "
-           "`starling doctor`), lower eal.memory or set eal.hugepages = auto",
+           "cannot allocate %u MB of hugepages; reserve more hugepages, raise the cgroup limit "
+           "(see `starling doctor`), lower eal.memory, or set eal.hugepages = auto",
            config->memory_mb);
     return -ENOMEM;
 }

@@ -93,8 +93,8 @@ static int platform_check_device(const struct sl_options *o)
     if (rc == 0 && !is_missing)
         return 0;
     if (rc == 0)
-        snprintf(errbuf, sizeof(errbuf), "port %s: its address is not configured on this host",
-                 o->port.text);
+        snprintf(errbuf, sizeof(errbuf),
+                 "port %s: the port's IP address is not configured on this host", o->port.text);
     sl_options_format_source(o, "port", "device", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR, "%s: %s", where, errbuf);
     return is_missing && sl_options_has_planes(o) ? -EAGAIN : rc;
@@ -234,7 +234,8 @@ static int create_pools(struct sl_platform *s, const struct sl_options *o)
         if (s->packets[i] == NULL)
             rc = create_numa_pool(s, o, sockets, i);
     if (rc != 0) {
-        SL_LOG(SL_LOG_ERROR, "packet pool: %s; raise eal.memory", rte_strerror(rte_errno));
+        SL_LOG(SL_LOG_ERROR, "cannot create the packet pool: %s; raise eal.memory",
+               rte_strerror(rte_errno));
         platform_free_pools(s);
     }
     return rc;

@@ -38,7 +38,7 @@ static struct cause find_udp_down_cause(const struct sl_options *o, const struct
     int refusal = sl_port_send_error(port);
     if (o->lacks_address) {
         snprintf(cause.what, sizeof(cause.what), "this host no longer has an IP address");
-        cause.advice = "check `ip address`; the node resumes as soon as an address is available";
+        cause.advice = "check `ip address`; the node resumes as soon as an IP address is available";
     } else if (refusal != 0) {
         snprintf(cause.what, sizeof(cause.what), "this host cannot send the node's packets: %s",
                  strerror(refusal));
@@ -292,7 +292,7 @@ static void schedule_reopen(struct sl_port_mgr *k, int error)
         k->reopen_wait_ns == 0 ? REOPEN_NS_MIN : RTE_MIN(2 * k->reopen_wait_ns, REOPEN_NS_MAX);
     k->reopen_ns = sl_loop_now_ns() + k->reopen_wait_ns;
     sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
-                    "see the previous log message for the remedy; the node keeps retrying",
+                    "see the previous log message for how to fix this; the node keeps retrying",
                     "port %s: cannot be reopened: %s; %s", k->options->port.text, strerror(-error),
                     link_consequence(k->options));
 }
@@ -327,7 +327,8 @@ static int start_watching(struct sl_port_mgr *k)
         sl_self_watch_start_sampler(&k->runtime->loop.watch, k->options->plane, &k->sampler);
     if (rc != 0)
         SL_LOG(SL_LOG_ERROR,
-               "port %s: cannot start its statistics thread: %s; raise the task limit",
+               "port %s: cannot start its statistics thread: %s; raise the thread limit (ulimit "
+               "-u, or TasksMax= in systemd)",
                k->options->port.text, strerror(-rc));
     return rc;
 }
@@ -394,7 +395,7 @@ static int reopen_if_needed(struct sl_port_mgr *k, struct sl_joiner *joiner)
     const char *reason = is_xdp_program_missing(k) ? "its XDP program was removed"
                                                    : "its device or server was recreated";
     if (k->options->port.kind == SL_PORT_MEMIF && !k->was_up && !k->plane->port->is_lost) {
-        reason = "its server has refused this node";
+        reason = "its server refused the connection";
         sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
                         SL_MEMIF_REFUSED_ADVICE, "port %s: %s", k->options->port.text, reason);
     }
@@ -603,8 +604,8 @@ static void report_xdp_bypass(struct sl_port_mgr *k)
     k->xdp_ns = sl_loop_now_ns() + XDP_POLL_NS;
     if (k->watch.program != 0 && k->watch.program != k->watch.own_program)
         sl_alarms_raise(k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0,
-                        "configure the program that attached the other XDP program (see `ip link`) "
-                        "to skip this interface, or use af_packet",
+                        "configure the software that attached the other XDP program (see `ip "
+                        "link`) to skip this interface, or set port.device to an af_packet device",
                         "port %s: another XDP program has replaced the node's own program",
                         o->port.text);
     else if (sl_interface_has_unread_queues(k->watch.name, o->workers + 1))

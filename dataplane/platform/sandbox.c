@@ -412,8 +412,8 @@ static void warn_on_failure(const char *what, int rc)
 {
     if (rc != 0)
         SL_LOG(SL_LOG_WARNING,
-               "sandbox: cannot limit %s: %s; continuing without this limit; see SANDBOX in "
-               "starlingd(8)",
+               "sandbox: cannot limit %s: %s; the node continues without this restriction; see "
+               "SANDBOX in starlingd(8)",
                what, strerror(-rc));
 }
 
@@ -435,15 +435,16 @@ int sl_sandbox_enter(const struct sl_sandbox *s, const struct sl_options *o,
         return 0;
     }
     if (SL_SANITIZED) {
-        SL_LOG(SL_LOG_NOTICE, "no sandbox: it is incompatible with this build's sanitizer");
+        SL_LOG(SL_LOG_NOTICE, "no sandbox is in effect, because sandboxing is incompatible with "
+                              "this build's sanitizer");
         return 0;
     }
     const int rc = become_user(s);
     const bool is_fatal = rc != 0 && o->user[0] != '\0';
     if (rc != 0)
         SL_LOG(is_fatal ? SL_LOG_ERROR : SL_LOG_WARNING,
-               "sandbox: cannot become user %u: %s; the node %s; start it as that user, or with "
-               "CAP_SETUID and CAP_SETGID",
+               "sandbox: cannot switch to user ID %u: %s; the node %s; start it as that user, or "
+               "with CAP_SETUID and CAP_SETGID",
                s->user, strerror(-rc), is_fatal ? "exits" : "stays root");
     if (is_fatal)
         return rc;

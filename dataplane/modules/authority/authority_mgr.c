@@ -49,7 +49,7 @@ static void report_rejection(struct sl_authority_mgr *k, int error)
 {
     const char *reason = strerror(error), *advice = "check the node's memory limits";
     if (error == ENOSPC) {
-        reason = "the record limit was reached";
+        reason = "its record limit was reached";
         advice = "raise protocol.max_policy_records on every node";
     } else if (error == EMSGSIZE) {
         reason = "a record does not fit in one packet";

@@ -11,11 +11,11 @@
               sizeof(((struct sl_options *)0)->store.field) - 1, NULL, fallback, NULL, help)
 
 static const struct sl_option options[] = {
-    STORE(
-        "store", url, "",
-        "Location of the authority's policy records: https://HOST:PORT[,...] for etcd, or "
-        "file:/PATH for a local file. Three members per zone read from etcd and gossip the records "
-        "to the rest. If empty, this node relies on gossip. Requires security.authority_key_file."),
+    STORE("store", url, "",
+          "Location of the authority's policy records: https://HOST:PORT[,...] for etcd, or "
+          "file:/PATH for a local file. Three members per zone read from etcd and gossip the "
+          "records to the rest. If this is empty, the node receives the records only through "
+          "gossip. Requires security.authority_key_file."),
     STORE("prefix", prefix, SL_ETCD_PREFIX,
           "Key prefix in etcd. The cluster name is appended to it."),
     STORE("ca_file", ca, "",
@@ -31,8 +31,8 @@ static const struct sl_option options[] = {
               "unreachable. Each node needs its own file. Leave it empty to disable the cache."),
     SL_OPTION("authority", "on_revoked", CHOICE, on_revoked, 0, 0, "drain|exit", "drain", NULL,
               "Action to take when this node is revoked. `drain` keeps the node drained until the "
-              "revocation is lifted. `exit` drains and then exits with status 5 after 10 seconds, "
-              "or after 1 minute if the node has just started."),
+              "revocation is lifted. `exit` drains the node and then exits with status 5 after 10 "
+              "seconds, or after 1 minute if the node has just started."),
     SL_OPTION(
         "authority", "on_stale", CHOICE, config.on_stale, 0, 0, "grace|drain|serve", "grace", NULL,
         "Action to take when no member has reached the policy store for the time set in "
@@ -48,7 +48,7 @@ static const struct sl_option options[] = {
     SL_OPTION("authority", "grace_period", DURATION, config.grace_ns, 0, UINT64_MAX, NULL, "5m",
               NULL,
               "How long the policy store can be unreachable before the node drains. Applies only "
-              "if on_stale is grace."),
+              "if on_stale is set to `grace`."),
 };
 
 static int check_options(const struct sl_option_check *c)

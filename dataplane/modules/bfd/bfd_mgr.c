@@ -110,7 +110,7 @@ static void report_wrong_interface(const struct sl_options *options, uint32_t in
             alarms, SL_ALARM_BFD_REJECTED, "", 0,
             "disable BFD for this peer, or start bfdd without --dplaneaddr",
             "bfdd peer %s has no BFD session because it is not on the interface of %s %s", peer,
-            sl_options_has_planes(options) ? "a polled port, such as" : "port",
+            sl_options_has_planes(options) ? "a poll-mode port, such as" : "port",
             options->port.kind == SL_PORT_UDP && sl_options_has_planes(options)
                 ? options->second.port.text
                 : options->port.text);
@@ -149,8 +149,8 @@ void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_opt
     else
         sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
                         "set port.address or port.address6, and restart starlingd",
-                        "bfdd peer %s has no BFD session because this node has no address in its "
-                        "address family",
+                        "bfdd peer %s has no BFD session because this node has no address in the "
+                        "peer's address family",
                         peer);
 }
 

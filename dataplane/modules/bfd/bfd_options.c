@@ -36,7 +36,7 @@ static const struct sl_option options[] = {
               "Use 0 to disable echo mode; see starlingd(8)."),
     SL_OPTION("bfd", "auth", CHOICE, bfd.auth, 0, 0, "none|sha1|meticulous_sha1", "none", NULL,
               "Authentication type of the static sessions listed in bfd.peers (RFC 5880, section "
-              "6.7.4). meticulous_sha1 also prevents replay attacks."),
+              "6.7.4). `meticulous_sha1` also prevents replay attacks."),
     SL_OPTION("bfd", "key_id", NUMBER, bfd.key_id, 0, 255, NULL, "1", NULL,
               "Authentication key ID, which must match on both ends. Change it whenever you change "
               "the password."),
@@ -44,8 +44,8 @@ static const struct sl_option options[] = {
               "File whose first line is the authentication password, 1 to 20 bytes long."),
     SL_OPTION_OF_LIST("bfd", "gossip_peers", prefixes, bfd.by_gossip, "", NULL,
                       "Addresses or prefixes of peers whose session state comes from gossip "
-                      "instead of BFD packets. Each of these sessions is up as long as the peer is "
-                      "a cluster member that is up; see starlingd(8)."),
+                      "instead of BFD packets. Each of these sessions stays up as long as the peer "
+                      "is a cluster member in the `up` state; see starlingd(8)."),
 };
 
 #define BFD_INTERVAL_MIN_NS 1000000ull

@@ -50,7 +50,7 @@ static int load_peers(const struct sl_dpdk_options *o, struct sl_dpdk_bfd_peer *
             return sl_node_fail_invalid(errbuf,
                                         SL_SIZE_ERROR("options.bfd_peers[0].", "sl_dpdk_bfd_peer"));
         if (peers[i].name == NULL)
-            return sl_node_fail_invalid(errbuf, "options.bfd_peers has a peer without a name");
+            return sl_node_fail_invalid(errbuf, "every peer in options.bfd_peers must have a name");
         if (check_source(o->node, &peers[i], errbuf) != 0)
             return -EINVAL;
     }

@@ -32,11 +32,12 @@ static const struct sl_option options[] = {
               NULL, "Also send fast probes to members with this tag, such as role=router."),
     SL_OPTION("fast_probe", "interval", DURATION, fastprobe.interval_ns, 0, UINT64_MAX, NULL,
               "10ms", NULL,
-              "Interval between probes to each neighbor, from 3ms to 50ms. bandwidth_limit and "
-              "join_bandwidth_limit must allow for this traffic on both ends."),
+              "Interval between probes to each neighbor, from 3ms to 50ms. On both this node and "
+              "the neighbor, bandwidth_limit and join_bandwidth_limit must be high enough for the "
+              "probe traffic."),
     SL_OPTION("fast_probe", "multiplier", NUMBER, fastprobe.multiplier, 2, 50, NULL, "3", NULL,
-              "Number of intervals without a reply before a neighbor is declared down. A neighbor "
-              "can pause for one interval less than this number without being declared down."),
+              "Number of intervals without a reply before a neighbor is declared down. With a "
+              "value of N, a neighbor can pause for N - 1 intervals without being declared down."),
 };
 
 static int check_options(const struct sl_option_check *c)

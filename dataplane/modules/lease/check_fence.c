@@ -38,14 +38,14 @@ static void check_interface_fence(const struct sl_doctor *d, struct sl_findings 
         sl_finding_add(
             f, SL_LOG_WARNING,
             "interface %s has the fence (tc priority %u), but another program runs before it and "
-            "may let packets bypass it; see `tc filter show dev %s ingress`",
+            "may let packets bypass the fence; see `tc filter show dev %s ingress`",
             link, filter.priority, link);
     else if (!is_wanted && filter.state != SL_FILTER_MISSING &&
              !sl_address_lock_is_fence_held(&holder))
         sl_finding_add(f, SL_LOG_WARNING,
                        "interface %s has the fence of a node that no longer runs, and the fence "
                        "blocks that node's VIPs on this host; start the node, or run `starling vip "
-                       "remove-fence` if no other host can have these addresses",
+                       "remove-fence` if you are sure that no other host can be using these VIPs",
                        link);
 }
 

@@ -155,10 +155,11 @@ static void compare_with_member(struct comparison *c, const char *name)
             append_option_name(&t, g->name, "(missing on that member)");
     }
     if (t.text[0] != '\0' && c->differing++ < NODES_MAX)
-        sl_alarms_raise(c->mgr->alarms, SL_ALARM_FAILOVER_MISMATCH, name, ALARM_TTL_NS,
-                        "use the same settings on every node, then run `starling reload` for voter "
-                        "changes or restart for group changes; see starlingd(8)",
-                        "member '%s' differs from this node in %s", name, t.text);
+        sl_alarms_raise(
+            c->mgr->alarms, SL_ALARM_FAILOVER_MISMATCH, name, ALARM_TTL_NS,
+            "use the same settings on every node, then run `starling reload` if you changed the "
+            "voters, or restart the node if you changed a group; see starlingd(8)",
+            "member '%s' differs from this node in %s", name, t.text);
 }
 
 void sl_owner_compare_settings(const struct sl_owner_mgr *k, const struct sl_node_access *node)

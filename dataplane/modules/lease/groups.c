@@ -105,10 +105,10 @@ static const struct sl_option_list voters = {parse_voters, are_voters_equal};
 /* ---- Option tables ---- */
 
 static const struct sl_option options[] = {
-    SL_OPTION_OF_LIST(
-        "failover", "voters", voters, ownership.voters, "", NULL,
-        "Members that grant the lease of each [vip NAME] group, typically three or five. All "
-        "candidates and voters need the same list. Leave it empty on other nodes."),
+    SL_OPTION_OF_LIST("failover", "voters", voters, ownership.voters, "", NULL,
+                      "Members that grant the lease of each [vip NAME] group, typically three or "
+                      "five. All candidates and voters need the same list. Leave the list empty on "
+                      "nodes that are neither candidates nor voters."),
     SL_OPTION("failover", "voters_version", NUMBER, ownership.voters.version, 1, 65535, NULL, "1",
               NULL,
               "Version of the voter list. Increment it each time you add or remove one voter; see "
@@ -126,9 +126,9 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
                       "Members that can own the group, highest priority first. Alternatively, "
                       "write each as NAME:PRIORITY, where the highest number wins."),
     SL_OPTION("vip", "require_quorum", CHOICE, leases[0].quorum, 0, 0, "yes|no", "yes", NULL,
-              "Require a majority of the voters, which prevents split brain but leaves the group "
-              "without an owner if there is no quorum. If disabled, each side of a network "
-              "partition elects its own owner, as in VRRP."),
+              "Require a majority of the voters to approve the group's owner. This prevents split "
+              "brain but leaves the group without an owner if there is no quorum. If disabled, "
+              "each side of a network partition elects its own owner, as in VRRP."),
     SL_OPTION("vip", "preempt_delay", DURATION, leases[0].preempt_delay_ns, 0, UINT64_MAX, NULL,
               "0", NULL,
               "Time that a recovered higher-priority candidate waits before taking the group from "
@@ -142,20 +142,21 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
               "Kernel interface to add the addresses to. The node releases the group if this "
               "interface loses carrier. If empty, the node's poll-mode port answers ARP, neighbor "
               "discovery, and ping for the addresses."),
-    SL_OPTION_OF_LIST("vip", "uplinks", uplinks, groups[0].uplinks, "", NULL,
-                      "Other interfaces that receive traffic for the addresses, for example when "
-                      "the addresses are on lo and advertised with BGP. These interfaces are also "
-                      "fenced, and at least one must have carrier."),
+    SL_OPTION_OF_LIST(
+        "vip", "uplinks", uplinks, groups[0].uplinks, "", NULL,
+        "Other interfaces that receive traffic for the addresses, for example when the addresses "
+        "are on lo and advertised with BGP. The fence (the tc filter that blocks the addresses on "
+        "non-owners) also covers these interfaces, and at least one of them must have carrier."),
     SL_OPTION("vip", "manage_address", CHOICE, groups[0].assign, 0, 0, "no|yes", "yes", NULL,
               "Add and remove the addresses on the interface. Disable this if another program, "
-              "such as keepalived, manages them. The fence still blocks the addresses while this "
-              "node is not the owner."),
+              "such as keepalived, manages them. The fence (a tc filter) still blocks the "
+              "addresses while this node is not the owner."),
     SL_OPTION("vip", "state_file", STRING, groups[0].file, 0, 107, NULL, "", NULL,
               "File to write the ownership state to: 1 while this node is the owner, and 0 "
               "otherwise. Suitable for keepalived's track_file."),
     SL_OPTION("vip", "track_ip", GATEWAY4, groups[0].v4, 0, 0, NULL, "", NULL,
-              "IPv4 address to ping, typically a gateway. If it stops responding, the group moves "
-              "to a candidate that can reach its own tracked address."),
+              "IPv4 address to ping, typically a gateway. If the owner stops receiving replies, "
+              "the group moves to a candidate whose pings still succeed."),
     SL_OPTION("vip", "track_ip6", GATEWAY6, groups[0].v6, 0, 0, NULL, "", NULL,
               "IPv6 address to ping; see track_ip."),
     SL_OPTION("vip", "track_interval", DURATION, groups[0].track_interval_ns, 0, UINT64_MAX, NULL,
@@ -328,7 +329,8 @@ static int check_interfaces(const struct check *c)
     const struct sl_options_group *g = &c->options->groups[c->group];
     const bool has_interface = g->interface[0] != '\0';
     if (!has_interface && g->uplinks.count > 0)
-        return group_error(c, "uplinks", "requires 'interface' to be set, for example to lo");
+        return group_error(c, "uplinks",
+                           "this option requires 'interface' to be set, for example to 'lo'");
     if (!g->assign && !sl_group_is_fenced(g))
         return group_error(c, "manage_address",
                            "fencing requires an address and an interface; set both");

@@ -117,13 +117,14 @@ static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
 static const char *voter_change_advice(int refusal)
 {
     if (refusal == -EINVAL)
-        return "add or remove one name, and raise voters_version by 1; restart a node that has "
-               "skipped a version";
+        return "add or remove only one voter at a time, and raise voters_version by 1; you must "
+               "restart a node that has skipped a version";
     if (refusal == -EHOSTUNREACH)
-        return "too few voters respond; start the new voter with this list, wait 4 s, and reload "
-               "again. Remove a voter only if a majority remains without it";
-    return "all candidates and a majority of voters must have had the current list for 4 s; reload "
-           "them first, then reload this node again";
+        return "too few voters are responding; to add a voter, start it with the new list, wait 4 "
+               "seconds, and reload again; to remove a voter, make sure that a majority is "
+               "reachable without it";
+    return "all candidates and a majority of voters must use the current voter list for 4 seconds "
+           "before it can change again; reload those nodes first, then reload this node again";
 }
 
 static void on_voters_applied(void *context, uint64_t token, int result)
@@ -138,7 +139,7 @@ static void on_voters_applied(void *context, uint64_t token, int result)
         mgr.voters = r->fresh->ownership.voters;
         sl_reload_append_option(r->result.applied, "failover", "voters");
     } else {
-        snprintf(r->result.error, sizeof(r->result.error), "the voters were not applied: %s",
+        snprintf(r->result.error, sizeof(r->result.error), "the new voter list was not applied: %s",
                  voter_change_advice(result));
         SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
     }

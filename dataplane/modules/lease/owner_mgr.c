@@ -395,7 +395,7 @@ void sl_owner_mgr_fill_info(const struct sl_owner_mgr *k, struct sl_node_info *i
     if (info->phase == SL_PHASE_JOINING) /* keep the join progress message */
         return;
     if (is_voter(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_LEASE_NS_MAX)
-        strcpy(info->waits_for, "a voter does not vote during its first 4 s");
+        strcpy(info->waits_for, "it cannot vote until 4 s after startup");
 }
 
 int sl_owner_mgr_move_group(const struct sl_owner_mgr *k, const struct sl_node_move *wanted,
@@ -455,7 +455,7 @@ static void report_fence(const struct sl_owner_mgr *k)
     if (is_vip_proc_down(k))
         sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, "restart the node",
                         "the starling-vip process is not running, so this node cannot own groups "
-                        "that need it");
+                        "that depend on that process");
     else if (worst.problem != SL_VIP_PROC_OK)
         sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, PROBLEMS[worst.problem].advice,
                         "group '%s': %s %s%s%s", k->options->leases[group].name,

@@ -47,7 +47,7 @@ static int reject_existing_address(const struct sl_vip_proc_child *p, uint32_t g
     if (link < 0)
         SL_LOG(SL_LOG_ERROR,
                "[vip %s]: cannot list this host's addresses: %s; restart the node when `ip monitor "
-               "address` shows that they have stopped changing",
+               "address` shows that the addresses have stopped changing",
                p->options->leases[group].name, strerror(-link));
     if (link <= 0)
         return link;

@@ -103,14 +103,15 @@ static int log_link_problem(const struct sl_vip_proc_link *l)
 {
     if (l->problem == SL_VIP_PROC_NOT_ETHERNET)
         SL_LOG(SL_LOG_ERROR,
-               "[vip]: interface %s is not Ethernet, which the fence requires; choose another "
-               "interface",
+               "[vip]: interface %s is not Ethernet, and the VIP fence supports only Ethernet; "
+               "choose another interface",
                l->info.name);
     else
-        SL_LOG(SL_LOG_ERROR,
-               "[vip]: cannot attach the fence to interface %s: %s; it requires the kernel modules "
-               "sch_ingress and cls_bpf, and no `ingress` qdisc (`tc qdisc show dev %s`)",
-               l->info.name, strerror(l->error), l->info.name);
+        SL_LOG(
+            SL_LOG_ERROR,
+            "[vip]: cannot attach the fence to interface %s: %s; load the sch_ingress and cls_bpf "
+            "kernel modules, and remove any `ingress` qdisc (see `tc qdisc show dev %s`)",
+            l->info.name, strerror(l->error), l->info.name);
     return -EIO;
 }
 

@@ -72,8 +72,8 @@ uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
 int sl_vip_proc_log_fence_error(int error)
 {
     SL_LOG(SL_LOG_ERROR,
-           "[vip]: the kernel rejected the VIP fence: %s; it needs Linux 5.8, and root or CAP_BPF, "
-           "CAP_NET_ADMIN and CAP_NET_RAW",
+           "[vip]: the kernel rejected the VIP fence: %s; the fence requires Linux 5.8 or later, "
+           "and either root or CAP_BPF, CAP_NET_ADMIN and CAP_NET_RAW",
            strerror(-error));
     return error;
 }
