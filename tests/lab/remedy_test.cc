@@ -383,7 +383,7 @@ TEST_F(Remedy, SettingHostnameAllowsJoin)
 {
     node->start({"--node.name="},
                 {"unshare", "--uts", "bash", "-c", "hostname localhost; exec \"$@\"", "bash"});
-    EXPECT_TRUE(node->logs("only 'localhost'"));
+    EXPECT_TRUE(node->logs("still 'localhost'"));
     run({"nsenter", "--uts", "--target", std::to_string(node->process().pid()), "hostname", "box"});
     EXPECT_TRUE(joins("box"));
     std::filesystem::remove(run_dir() + "/demo.box.saved");
