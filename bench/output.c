@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static void output_check(void)
+static void flush_stdout_or_exit(void)
 {
     if (fflush(stdout) == 0 && !ferror(stdout))
         return;
@@ -15,9 +15,9 @@ static void output_check(void)
     _exit(1);
 }
 
-void bench_output_guard(void)
+void bench_check_stdout_at_exit(void)
 {
     signal(SIGPIPE, SIG_IGN);
-    if (atexit(output_check) != 0)
+    if (atexit(flush_stdout_or_exit) != 0)
         errx(1, "out of memory");
 }

@@ -187,18 +187,18 @@ static __rte_always_inline uint16_t ipv4_header_sum(const struct view *v)
 {
     uint32_t words[sizeof(struct rte_ipv4_hdr) / 4];
     memcpy(words, v->ip, sizeof(words));
-    return bench_sum_fold((uint64_t)words[0] + words[1] + words[2] + words[3] + words[4]);
+    return bench_checksum_fold((uint64_t)words[0] + words[1] + words[2] + words[3] + words[4]);
 }
 
 static __rte_always_inline bool has_valid_checksums(const struct view *v, uint64_t sum)
 {
     return (v->v6 || ipv4_header_sum(v) == 0xffff) &&
-           bench_sum_fold(sum + pseudo_header_sum(v)) == 0xffff;
+           bench_checksum_fold(sum + pseudo_header_sum(v)) == 0xffff;
 }
 
 static __rte_always_inline void write_checksums(const struct view *v, uint64_t sum)
 {
-    uint16_t checksum = (uint16_t)~bench_sum_fold(sum + pseudo_header_sum(v));
+    uint16_t checksum = (uint16_t)~bench_checksum_fold(sum + pseudo_header_sum(v));
     v->udp->dgram_cksum = checksum == 0 ? 0xffff : checksum;
     if (!v->v6)
         ((struct rte_ipv4_hdr *)v->ip)->hdr_checksum = (uint16_t)~ipv4_header_sum(v);

@@ -85,7 +85,7 @@ static struct sl_tag_info add_tag(struct crowd *c, uint32_t member)
         .value_bytes = (uint16_t)tag_bytes,
         .text = text};
     struct sl_item_ref position = {member, SL_SLOT_NONE, 0};
-    sl_items_put(c->engine, soft, &position, &tag);
+    sl_items_put_within_quota(c->engine, soft, &position, &tag);
     return (struct sl_tag_info){sl_items_coarse_timestamp(tag.word),
                                 soft->originators[member].digest,
                                 1,
@@ -154,7 +154,7 @@ static void send_from_member(struct crowd *c, uint32_t member, const uint8_t *fr
         return;
     struct delayed *d = &c->delayed[c->queued++ % DELAYED_MAX];
     *d = (struct delayed){.due_ns = c->now_ns + rtt_ms * MS, .member = member, .bytes = bytes};
-    bench_senders_seal(&c->senders, member, memcpy(d->frame, frame, bytes), bytes);
+    bench_senders_seal_frame(&c->senders, member, memcpy(d->frame, frame, bytes), bytes);
 }
 
 /* Buffer for an IP_PKTINFO control message, which holds the emulated member's address. */
@@ -182,7 +182,7 @@ static void send_due(struct crowd *c)
     }
 }
 
-static bool is_unsettled(const struct crowd *c)
+static bool has_recent_change(const struct crowd *c)
 {
     return c->now_ns - c->changed_ns < c->engine->config.dissemination_ns;
 }
@@ -196,7 +196,7 @@ static uint32_t write_header(const struct crowd *c, uint8_t *frame, uint32_t mem
                                      .sender_id = c->members.ids[member],
                                      .boot_salt = c->engine->fast.boot_salt,
                                      .probe = probe,
-                                     .unsettled = is_unsettled(c),
+                                     .unsettled = has_recent_change(c),
                                      .view_hash = sl_view_summary(c->engine->view)->view_hash};
     sl_header_write(frame, &header);
     return sl_frame_records_offset(type);
@@ -234,7 +234,7 @@ static void merge_claims(struct crowd *c, const struct sl_input *input)
         else if (r.word > sl_view_slot_word(c->engine->view, c->node_slot))
             sl_view_advance_word(c->engine->view, c->node_slot, r.word);
         sl_view_set_identity(c->engine->view, c->node_slot, &r.identity);
-        sl_view_validate(c->engine->view, c->node_slot);
+        sl_view_mark_validated(c->engine->view, c->node_slot);
     }
 }
 
@@ -249,7 +249,7 @@ static void run_fast_path(struct crowd *c, uint32_t member, uint8_t *frame, uint
     struct sl_frame_io io = {
         .bytes = frame, .length_bytes = bytes, .capacity_bytes = SL_FRAME_BYTES, .from = c->node};
     own.self_word = sl_view_slot_word(view, member);
-    own.unsettled = is_unsettled(c);
+    own.unsettled = has_recent_change(c);
     fast.summary = &own;
     fast.self_id = c->members.ids[member];
     fast.word_max = UINT64_MAX;
@@ -306,7 +306,7 @@ static bool receive_packet(struct crowd *c)
     memcpy(&info, CMSG_DATA(&own.head), sizeof(info));
     const uint32_t member = bench_member_from_ip((const uint8_t *)&info.ipi_addr);
     if (member == 0 || member >= c->first_crashed ||
-        !bench_senders_open(&c->senders, frame, (uint32_t)bytes))
+        !bench_senders_open_frame(&c->senders, frame, (uint32_t)bytes))
         return true;
     /* The shared lane has no keys, so mark the decrypted frame as unencrypted. */
     frame[AT_SUITE] = 0;
@@ -333,7 +333,7 @@ static uint32_t write_update(struct crowd *c, uint8_t *out, uint32_t capacity_by
     const uint64_t held = sl_view_slot_word(view, member), id = c->members.ids[member];
     const uint64_t word = is_death ? sl_word_with_status(held, SL_DEAD)
                                    : sl_word(sl_word_generation(held) + 1, 0, SL_ALIVE);
-    const struct sl_identity identity = sl_cold_identity(sl_view_cold(view, member));
+    const struct sl_identity identity = sl_cold_identity(sl_view_cold_record(view, member));
     sl_view_advance_word(view, member, word);
     c->changed_ns = c->now_ns;
     c->restarts -= !is_death;

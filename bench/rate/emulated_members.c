@@ -77,8 +77,8 @@ static uint32_t put_claim(const struct bench_members *m, uint32_t number, uint8_
     return sl_record_write_alive(at, capacity_bytes, m->ids[number], m->words[number], &identity);
 }
 
-uint32_t bench_member_put_refuted(const struct bench_members *m, uint32_t number, uint8_t *at,
-                                  uint32_t capacity_bytes)
+uint32_t bench_member_put_refuted_accusation(const struct bench_members *m, uint32_t number,
+                                             uint8_t *at, uint32_t capacity_bytes)
 {
     uint64_t accused = sl_word(sl_word_generation(m->words[number]), 0, SL_SUSPECT);
     uint64_t accuser_id = m->ids[number == 1 ? 2 : 1];
@@ -88,12 +88,13 @@ uint32_t bench_member_put_refuted(const struct bench_members *m, uint32_t number
 uint32_t bench_member_put_stale(const struct bench_members *m, uint32_t number,
                                 struct sl_prng *random, uint8_t *at, uint32_t capacity_bytes)
 {
-    return sl_prng_below(random, 2) != 0 ? put_claim(m, number, at, capacity_bytes)
-                                         : bench_member_put_refuted(m, number, at, capacity_bytes);
+    return sl_prng_below(random, 2) != 0
+               ? put_claim(m, number, at, capacity_bytes)
+               : bench_member_put_refuted_accusation(m, number, at, capacity_bytes);
 }
 
-uint32_t bench_member_put_new(struct bench_members *m, uint32_t number, uint8_t *at,
-                              uint32_t capacity_bytes)
+uint32_t bench_member_put_new_claim(struct bench_members *m, uint32_t number, uint8_t *at,
+                                    uint32_t capacity_bytes)
 {
     uint64_t before = m->words[number];
     m->words[number] = sl_word_refute(before);

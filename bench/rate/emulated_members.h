@@ -59,12 +59,12 @@ static inline uint32_t bench_random_member(const struct bench_members *m, struct
  * - stale: a refuted accusation, or the ALIVE record that the node already has
  * - new: an ALIVE record with a higher incarnation
  */
-uint32_t bench_member_put_refuted(const struct bench_members *m, uint32_t number, uint8_t *at,
-                                  uint32_t capacity_bytes);
+uint32_t bench_member_put_refuted_accusation(const struct bench_members *m, uint32_t number,
+                                             uint8_t *at, uint32_t capacity_bytes);
 uint32_t bench_member_put_stale(const struct bench_members *m, uint32_t number,
                                 struct sl_prng *random, uint8_t *at, uint32_t capacity_bytes);
-uint32_t bench_member_put_new(struct bench_members *m, uint32_t number, uint8_t *at,
-                              uint32_t capacity_bytes);
+uint32_t bench_member_put_new_claim(struct bench_members *m, uint32_t number, uint8_t *at,
+                                    uint32_t capacity_bytes);
 
 /* ---- kv state: each member has one key with a 64-byte value ---- */
 

@@ -305,7 +305,7 @@ static int run_trial(struct flow *f)
     const struct sl_hdr_entry latency = {.histogram = f->latency_ns};
     const struct bench_report report = {
         .latencies = &latency, .latency_count = 1, .latency_s = (double)f->now_ns / 1e9};
-    return bench_files_write(&options.files, &report) == 0 ? 0 : 1;
+    return bench_report_files_write(&options.files, &report) == 0 ? 0 : 1;
 }
 
 static int run_flow(char **argv)
@@ -319,7 +319,7 @@ static int run_flow(char **argv)
     if (options.request == REQUEST_GET && options.receiver != NULL)
         errx(2,
              "--receiver cannot be used with --request get, which delivers nothing to other nodes");
-    if (bench_files_check(&options.files) != 0)
+    if (bench_report_files_check(&options.files) != 0)
         return 2;
     flow.latency_ns = bench_histogram_create();
     open_connection(&flow.sender, options.sender);

@@ -75,7 +75,7 @@ static void seal_and_encapsulate(struct bench_generator *g, struct rte_mbuf *m, 
     struct sl_net net = g->net;
     net.udp_port = (uint16_t)(FIRST_PORT + flow % PORTS);
     if (g->config.key != NULL)
-        bench_senders_seal(&g->senders, member, rte_pktmbuf_mtod(m, uint8_t *), frame_bytes);
+        bench_senders_seal_frame(&g->senders, member, rte_pktmbuf_mtod(m, uint8_t *), frame_bytes);
     sl_link_set_length(m, (uint16_t)frame_bytes);
     sl_net_encapsulate(&net, m, &g->config.to, &g->config.mac, 0);
 }
@@ -181,7 +181,7 @@ static int await_link(struct bench_generator *g)
     const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + LINK_MS * MS;
     for (; sl_time_ns(CLOCK_MONOTONIC) < end_ns; rte_delay_us_sleep(1000)) {
         exit_if_interrupted(g);
-        if (sl_port_link(&g->port) == SL_LINK_UP)
+        if (sl_port_effective_link_state(&g->port) == SL_LINK_UP)
             return 0;
     }
     warnx("the link of %s is down; %s", g->config.spec.text,
@@ -199,7 +199,7 @@ static int resolve_addresses(struct bench_generator *g)
     const uint64_t end_ns = now_ns + LINK_MS * MS;
     g->neighbors = sl_neighbors_create(&g->net, &host);
     SL_ASSERT(g->neighbors != NULL);
-    sl_neighbor_start(g->neighbors, now_ns);
+    sl_neighbor_start_address_guard(g->neighbors, now_ns);
     for (; now_ns < end_ns; now_ns = sl_time_ns(CLOCK_MONOTONIC)) {
         exit_if_interrupted(g);
         rte_pktmbuf_free(poll_queues(g));
@@ -258,9 +258,10 @@ static bool match_reply(struct bench_generator *g, struct rte_mbuf *m, uint32_t 
     const bool is_for_probe =
         sl_be32_load(frame + SL_HEADER_PROBE_AT) == probe && bytes <= sizeof(q->frame);
     g->target.is_echo |= is_for_probe && frame[SL_HEADER_TYPE_AT] == q->type;
-    const bool is_reply = is_for_probe && frame[SL_HEADER_TYPE_AT] == q->reply_type &&
-                          bytes >= sl_frame_records_offset(q->reply_type) &&
-                          (g->config.key == NULL || bench_senders_open(&g->senders, frame, bytes));
+    const bool is_reply =
+        is_for_probe && frame[SL_HEADER_TYPE_AT] == q->reply_type &&
+        bytes >= sl_frame_records_offset(q->reply_type) &&
+        (g->config.key == NULL || bench_senders_open_frame(&g->senders, frame, bytes));
     if (is_reply)
         memcpy(q->frame, frame, q->bytes = bytes);
     rte_pktmbuf_free(m);
@@ -357,7 +358,7 @@ static int identify_node(struct bench_generator *g)
     return 0;
 }
 
-int bench_generator_check(struct bench_generator *g)
+int bench_generator_check_no_restart(struct bench_generator *g)
 {
     const uint64_t generation = sl_word_generation(g->target.word);
     if (identify_node(g) != 0)
@@ -416,7 +417,7 @@ static void send_leaves(struct bench_generator *g, uint32_t first, uint32_t end)
  * Make a batch of members join and leave. Retry until the node lists the last one as left and has
  * no other live members, because it ignores a LEFT that it processes before the member's ALIVE.
  */
-static bool introduce_batch(struct bench_generator *g, uint32_t first, uint32_t end)
+static bool join_and_leave_batch(struct bench_generator *g, uint32_t first, uint32_t end)
 {
     struct request q;
     struct sl_record last;
@@ -435,7 +436,7 @@ static bool introduce_batch(struct bench_generator *g, uint32_t first, uint32_t 
     return false;
 }
 
-int bench_generator_introduce(struct bench_generator *g)
+int bench_generator_join_members(struct bench_generator *g)
 {
     const struct bench_target *t = &g->target;
     const uint32_t count = g->members.count;
@@ -448,7 +449,7 @@ int bench_generator_introduce(struct bench_generator *g)
     for (uint32_t first = 1; is_done && !is_interrupted && !t->is_echo && first < count;
          first += BATCH) {
         bench_progress("introducing member %u of %u", first, count);
-        is_done = introduce_batch(g, first, RTE_MIN(first + BATCH, count));
+        is_done = join_and_leave_batch(g, first, RTE_MIN(first + BATCH, count));
     }
     g->senders.gap = count;
     bench_progress_end();
@@ -558,8 +559,8 @@ static void write_ping(struct bench_queue *q, struct rte_mbuf *m, uint32_t slot)
     uint8_t *frame = write_frame_header(g, m, SL_FRAME_PING, sender,
                                         ((uint32_t)q->number << BENCH_AHEAD_BITS | slot) + 1);
     for (uint32_t i = 0; i < g->config.load.records; i++)
-        at += bench_member_put_refuted(&g->members, bench_random_member(&g->members, &q->random),
-                                       frame + at, bytes - at);
+        at += bench_member_put_refuted_accusation(
+            &g->members, bench_random_member(&g->members, &q->random), frame + at, bytes - at);
     if (at < bytes)
         sl_record_write_pad(frame + at, bytes - at);
     seal_and_encapsulate(g, m, sender, sender, bytes);
@@ -590,7 +591,7 @@ static int refill_ring(void *queue)
  * Sealing a PING costs about as much as replying to it, so PINGs are sealed in advance. A trial is
  * split into parts, and the rings are refilled between them.
  */
-int bench_generator_prepare(struct bench_generator *g)
+int bench_generator_prepare_pings(struct bench_generator *g)
 {
     const struct bench_load *load = &g->config.load;
     const uint32_t min = g->payload_at + sl_frame_records_offset(SL_FRAME_PING) +
@@ -747,7 +748,7 @@ static void send_in_window(struct bench_queue *q)
     }
 }
 
-static int run_part(void *queue)
+static int run_trial_part(void *queue)
 {
     struct bench_queue *q = queue;
     const struct bench_generator *g = q->generator;
@@ -769,7 +770,7 @@ static void run_on_queues(struct bench_generator *g, lcore_function_t *run)
 }
 
 /* Receives the last replies of a part, and adds the part's counts to `flow`. */
-static void finish_part(struct bench_generator *g, struct bench_flow *flow)
+static void finish_trial_part(struct bench_generator *g, struct bench_flow *flow)
 {
     const uint64_t limit_tsc =
         g->end_tsc + ms_to_tsc(g->pace.has_long_drain ? LONG_DRAIN_MS : LINGER_MS);
@@ -851,8 +852,8 @@ struct bench_flow bench_generator_run(struct bench_generator *g, const struct be
         wake_node(g);
         g->start_tsc = rte_rdtsc() + ms_to_tsc(2 * SL_BACKLOG_NS / 1000000);
         g->end_tsc = g->start_tsc + trial_tsc - g->done_tsc;
-        run_on_queues(g, run_part);
-        finish_part(g, &flow);
+        run_on_queues(g, run_trial_part);
+        finish_trial_part(g, &flow);
         if (g->done_tsc == 0)
             from_tsc = g->start_tsc;
         for (; second * 1000 < ms; second++) {
@@ -874,7 +875,7 @@ struct bench_flow bench_generator_run(struct bench_generator *g, const struct be
 
 /* ---- captures ---- */
 
-int bench_generator_capture(struct bench_generator *g, const char *path)
+int bench_generator_write_pcap(struct bench_generator *g, const char *path)
 {
     const struct {
         uint32_t magic;

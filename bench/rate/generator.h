@@ -98,10 +98,10 @@ int bench_generator_open(struct bench_generator *g, const struct bench_generator
 void bench_generator_close(struct bench_generator *g);
 
 /* Make the emulated members known to the node. Fails unless the node is standalone. */
-int bench_generator_introduce(struct bench_generator *g);
+int bench_generator_join_members(struct bench_generator *g);
 
 /* Verify that the node still replies and has not restarted, which would invalidate the results. */
-int bench_generator_check(struct bench_generator *g);
+int bench_generator_check_no_restart(struct bench_generator *g);
 
 /* ---- the load ---- */
 
@@ -124,7 +124,7 @@ struct bench_latency {
 };
 
 /* Determine the frame size and allocate the queues' rings. */
-int bench_generator_prepare(struct bench_generator *g);
+int bench_generator_prepare_pings(struct bench_generator *g);
 
 /*
  * Send PINGs for `ms` milliseconds, not counting the pauses needed to prepare more. Add the samples
@@ -134,4 +134,4 @@ struct bench_flow bench_generator_run(struct bench_generator *g, const struct be
                                       uint32_t ms, struct bench_latency *latency);
 
 /* Writes config.ahead PINGs into a capture file (pcap), for another generator. */
-int bench_generator_capture(struct bench_generator *g, const char *path);
+int bench_generator_write_pcap(struct bench_generator *g, const char *path);

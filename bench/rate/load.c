@@ -18,7 +18,7 @@ const char *const bench_case_counts[] = {"PINGs answered",    "packets filtered"
                                          "packets handled"};
 
 /* Header and body of the frames that carry a case's records. */
-static uint32_t fixed_bytes(enum bench_case what)
+static uint32_t header_and_body_bytes(enum bench_case what)
 {
     switch (what) {
     case BENCH_PING_ACK:
@@ -50,7 +50,8 @@ int bench_load_apply_defaults(struct bench_load *load, bool has_record_count)
         load->records = default_records(load->what);
     if (load->frame_bytes == 0 && load->records == BENCH_RECORDS_FILL)
         load->frame_bytes = BENCH_FRAME_MAX;
-    uint32_t min = bench_header_bytes(load->v6) + fixed_bytes(load->what) + BENCH_FCS_BYTES;
+    uint32_t min =
+        bench_header_bytes(load->v6) + header_and_body_bytes(load->what) + BENCH_FCS_BYTES;
     if (load->frame_bytes != 0 && load->frame_bytes < min) {
         fprintf(stderr,
                 "starling-bench: --frame-bytes %u: a %s packet over IPv%c takes %u bytes or more "

@@ -33,7 +33,7 @@ static bool is_help(const char *argument)
 int main(int argc, char **argv)
 {
     sl_process_ensure_stdio();
-    bench_output_guard();
+    bench_check_stdout_at_exit();
     if (argc == 2 && is_help(argv[1])) {
         usage(stdout);
         return 0;

@@ -91,7 +91,7 @@ static unsigned send_batch(const struct bench_client *client, unsigned count)
         parts[i] =
             (struct iovec){memcpy(pings[i], client->ping, client->ping_bytes), client->ping_bytes};
         if (client->senders != NULL)
-            bench_senders_seal(client->senders, client->member, pings[i], client->ping_bytes);
+            bench_senders_seal_frame(client->senders, client->member, pings[i], client->ping_bytes);
         messages[i].msg_hdr.msg_iov = &parts[i];
         messages[i].msg_hdr.msg_iovlen = 1;
     }

@@ -106,7 +106,7 @@ static double highest_rate(const struct curve *c, double max_loss)
     return best;
 }
 
-json_t *bench_search(bench_trial_fn trial, void *context, double pps, uint32_t trial_ms)
+json_t *bench_search_ndr_pdr(bench_trial_fn trial, void *context, double pps, uint32_t trial_ms)
 {
     struct curve c = {.trial = trial, .context = context};
     for (int step = 1; step <= LOAD_STEPS; step++)
@@ -186,7 +186,7 @@ const char *bench_host_description(void)
     return out;
 }
 
-static void put_data(FILE *out, const json_t *search, const char *key, int side)
+static void put_gnuplot_data(FILE *out, const json_t *search, const char *key, int side)
 {
     const json_t *pairs = json_object_get(search, key);
     fprintf(out, "$%s%d << END\n", key, side);
@@ -196,7 +196,7 @@ static void put_data(FILE *out, const json_t *search, const char *key, int side)
     fputs("END\n", out);
 }
 
-static void put_script(FILE *out, const struct bench_report *r, int picture_fd)
+static void put_gnuplot_script(FILE *out, const struct bench_report *r, int picture_fd)
 {
     static const char *const names[] = {"Starling", "baseline"};
     const json_t *const searches[] = {r->search, r->baseline_search};
@@ -207,8 +207,8 @@ static void put_script(FILE *out, const struct bench_report *r, int picture_fd)
             "set linetype 2 lc '#8a8a8a' lw 2 pt 7 ps 0.5\n",
             picture_fd);
     for (int i = 0; i < sides; i++) {
-        put_data(out, searches[i], "load", i);
-        put_data(out, searches[i], "latency", i);
+        put_gnuplot_data(out, searches[i], "load", i);
+        put_gnuplot_data(out, searches[i], "latency", i);
     }
     put_label(out, r->title, 0.96, "14");
     put_label(out, bench_host_description(), 0.03, "11");
@@ -259,7 +259,7 @@ static int check_path(const char *option, const char *path)
     return is_new ? unlink(path) : 0;
 }
 
-int bench_files_check(const struct bench_files *files)
+int bench_report_files_check(const struct bench_files *files)
 {
     if (files->hdr != NULL && !sl_hdr_path_is_valid(files->hdr))
         return option_error("hdr", files->hdr, "expected a name that ends in " SL_HDR_EXTENSIONS);
@@ -278,13 +278,13 @@ static int write_svg(const char *path, const struct bench_report *report)
         return option_error("svg", path, strerror(errno));
     FILE *gnuplot = popen("gnuplot", "we");
     if (gnuplot != NULL)
-        put_script(gnuplot, report, fd);
+        put_gnuplot_script(gnuplot, report, fd);
     const bool is_drawn = gnuplot != NULL && pclose(gnuplot) == 0;
     close(fd);
     return is_drawn ? 0 : option_error("svg", path, "gnuplot failed; see its output above");
 }
 
-int bench_files_write(const struct bench_files *files, const struct bench_report *r)
+int bench_report_files_write(const struct bench_files *files, const struct bench_report *r)
 {
     const int error = files->hdr == NULL
                           ? 0

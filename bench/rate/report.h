@@ -25,7 +25,7 @@ typedef struct bench_trial_result (*bench_trial_fn)(void *context, double pps);
  * "ndr_pps" (no loss), "pdr_pps" (up to 0.1% loss) and "load", a list of offered and replied rates.
  * `trial_ms` is only copied to the result.
  */
-json_t *bench_search(bench_trial_fn trial, void *context, double pps, uint32_t trial_ms);
+json_t *bench_search_ndr_pdr(bench_trial_fn trial, void *context, double pps, uint32_t trial_ms);
 
 /* Adds "latency_at_pps", and "latency": pairs of a percentile and nanoseconds. */
 void bench_search_add_latency(json_t *search, const struct sl_histogram *latency_ns, double pps);
@@ -55,7 +55,7 @@ struct bench_files {
     }
 
 /* Check before a run that its files can be written. Return 0, or -1 after printing an error. */
-int bench_files_check(const struct bench_files *files);
+int bench_report_files_check(const struct bench_files *files);
 
 struct bench_report {
     const char *title;
@@ -66,7 +66,7 @@ struct bench_report {
 };
 
 /* Return 0, or -1 after printing an error. */
-int bench_files_write(const struct bench_files *files, const struct bench_report *report);
+int bench_report_files_write(const struct bench_files *files, const struct bench_report *report);
 
 /* ---- progress ---- */
 

@@ -25,7 +25,7 @@ int bench_sealing_create(struct bench_sealing *s, const struct sl_group_key *key
 
 int bench_sealing_add_pair_keys(struct bench_sealing *s, const struct bench_members *members)
 {
-    struct sl_arena arena = sl_arena_dry();
+    struct sl_arena arena = sl_arena_for_sizing();
     (void)sl_pairs_create(&s->pairs, &arena, members->ids[0], members->count);
     s->pairs_memory = aligned_alloc(SL_CACHE_LINE, arena.used_bytes);
     if (s->pairs_memory == NULL) {
@@ -38,7 +38,7 @@ int bench_sealing_add_pair_keys(struct bench_sealing *s, const struct bench_memb
     (void)sl_pairs_create(&s->pairs, &arena, members->ids[0], members->count);
     for (uint32_t i = 1; i < members->count; i++) {
         const uint64_t secret[SL_SECRET_BYTES / 8] = {members->ids[i]};
-        sl_pairs_put(&s->pairs, members->ids[i], 1, (const uint8_t *)secret);
+        sl_pairs_put_secret(&s->pairs, members->ids[i], 1, (const uint8_t *)secret);
     }
     s->node.pairs = &s->pairs;
     return 0;
@@ -73,7 +73,8 @@ void bench_keys_destroy(struct bench_keys *k)
 const struct sl_aead_key *bench_keys_find(struct bench_keys *k, uint32_t slot, const uint8_t *frame)
 {
     const struct bench_sealing *s = k->sealing;
-    const uint32_t number = sl_key_number(sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX);
+    const uint32_t number =
+        sl_key_number_from_counter(sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX);
     void *key = k->prepared + (size_t)slot * bench_sealing_aead(s)->prepared_bytes;
     if (__builtin_expect(k->numbers[slot] != number, 0)) {
         const uint64_t secret[SL_SECRET_BYTES / 8] = {sl_be64_load(frame + SL_HEADER_SENDER_AT)};
@@ -103,8 +104,8 @@ void bench_senders_destroy(struct bench_senders *s)
     free(s->counters);
 }
 
-void bench_senders_seal(struct bench_senders *s, uint32_t member, uint8_t *frame,
-                        uint32_t length_bytes)
+void bench_senders_seal_frame(struct bench_senders *s, uint32_t member, uint8_t *frame,
+                              uint32_t length_bytes)
 {
     const struct bench_sealing *sealing = s->keys.sealing;
     struct sl_aead_op text;
@@ -115,7 +116,7 @@ void bench_senders_seal(struct bench_senders *s, uint32_t member, uint8_t *frame
     sl_aead_seal_burst(bench_sealing_aead(sealing), &text, 1);
 }
 
-bool bench_senders_open(struct bench_senders *s, uint8_t *frame, uint32_t length_bytes)
+bool bench_senders_open_frame(struct bench_senders *s, uint8_t *frame, uint32_t length_bytes)
 {
     struct sl_aead_op text;
     sl_envelope_init_op(&text, bench_keys_find(&s->keys, 0, frame), frame, length_bytes);

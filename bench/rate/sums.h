@@ -23,7 +23,7 @@ typedef void (*bench_sums_fn)(const struct bench_span *spans, uint32_t count, ui
 bench_sums_fn bench_checksum_select(void);
 void bench_checksum_generic(const struct bench_span *spans, uint32_t count, uint64_t *sums);
 
-static inline uint16_t bench_sum_fold(uint64_t sum)
+static inline uint16_t bench_checksum_fold(uint64_t sum)
 {
     sum = (sum >> 32) + (sum & 0xffffffff);
     sum = (sum >> 32) + (sum & 0xffffffff);

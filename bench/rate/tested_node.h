@@ -86,10 +86,10 @@ void bench_worker_stop(struct bench_worker *worker);
  * Enqueue up to `count` frames for the node, and return how many were enqueued. Their records are
  * regenerated if `redraw` is set or if they cannot be reused.
  */
-uint32_t bench_worker_fill(struct bench_worker *worker, uint32_t count, bool redraw);
+uint32_t bench_worker_fill_rx_queue(struct bench_worker *worker, uint32_t count, bool redraw);
 
 /* Free the packets that the node has sent. */
-void bench_worker_drain(struct bench_worker *worker);
+void bench_worker_drain_tx_queue(struct bench_worker *worker);
 
 /* Return the sum of all workers' drop counters. */
 uint64_t bench_node_drops(const struct bench_node *node);
@@ -101,7 +101,7 @@ typedef unsigned (*bench_responder_fn)(struct bench_worker *worker);
  * Return a responder that runs one iteration of the daemon's worker loop. It includes the engine
  * only if the workload needs it.
  */
-bench_responder_fn bench_responder_node(const struct bench_load *load);
+bench_responder_fn bench_node_select_responder(const struct bench_load *load);
 
 /*
  * The baseline responder. It decrypts frames or verifies their checksums, frees gossip, and sends

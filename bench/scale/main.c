@@ -59,7 +59,7 @@ static struct bench_members members;
 static uint8_t *colds;  /* the cold records, which all views share */
 static uint32_t *by_id; /* hash table from ID to member index + 1 */
 
-static struct sl_cold *member_cold(uint32_t member)
+static struct sl_cold *member_cold_record(uint32_t member)
 {
     return (void *)(colds + COLD_BYTES * member);
 }
@@ -72,10 +72,10 @@ static uint32_t *find_id_cell(uint64_t id)
     return &by_id[cell];
 }
 
-static const struct sl_cold *find_cold(void *host, uint64_t id)
+static const struct sl_cold *find_cold_record(void *host, uint64_t id)
 {
     (void)host;
-    return member_cold(*find_id_cell(id) - 1);
+    return member_cold_record(*find_id_cell(id) - 1);
 }
 
 static void make_members(void)
@@ -88,7 +88,7 @@ static void make_members(void)
         char name[BENCH_NAME_BYTES];
         const struct sl_identity identity = bench_member_identity(&members, m, name);
         SL_ASSERT(sl_cold_bytes(&identity) <= COLD_BYTES);
-        sl_cold_write(member_cold(m), members.ids[m], &identity);
+        sl_cold_write(member_cold_record(m), members.ids[m], &identity);
         *find_id_cell(members.ids[m]) = m + 1;
     }
 }
@@ -103,7 +103,7 @@ static uint32_t shift_member(uint32_t member, uint32_t copy)
 static const struct sl_cold *shift_id(uint8_t *at, uint32_t copy)
 {
     const struct sl_cold *cold =
-        member_cold(shift_member(*find_id_cell(sl_be64_load(at)) - 1, copy));
+        member_cold_record(shift_member(*find_id_cell(sl_be64_load(at)) - 1, copy));
     sl_be64_store(at, cold->id);
     return cold;
 }
@@ -277,8 +277,8 @@ static void receive_frame(const struct event *e)
     count_bytes(e->bytes);
     seen.trace = sl_hash_mix(seen.trace + tick,
                              sl_be64_load(frame + SL_HEADER_VIEW_HASH_AT) + e->bytes + e->to);
-    const enum sl_verdict verdict = sl_fast_process_frame(sl_engine_fast(node->engine), node->lane,
-                                                          now_ns(), &io, (void *)input);
+    const enum sl_verdict verdict = sl_fast_process_frame(sl_engine_fast_path_state(node->engine),
+                                                          node->lane, now_ns(), &io, (void *)input);
     sl_engine_charge_traffic(node->engine, now_ns(), c->charged_bytes - charged,
                              c->served_bytes - served);
     if (verdict == SL_VERDICT_REPLY || verdict == SL_VERDICT_RELAY)
@@ -308,7 +308,7 @@ static void save_node(size_t kept_bytes)
 
 static void init_config(bool is_whole)
 {
-    struct sl_arena own = sl_arena_dry(), arrays = sl_arena_dry();
+    struct sl_arena own = sl_arena_for_sizing(), arrays = sl_arena_for_sizing();
     sl_profile_load(&config, "lan");
     strcpy(config.cluster_name, "bench");
     config.max_members = member_count;
@@ -319,9 +319,10 @@ static void init_config(bool is_whole)
         config.max_rumors = config.max_suspicions = 64 + crash_count;
     sl_arena_alloc(&own, 1, sizeof(struct sl_lane));
     sl_arena_alloc(&own, 1, sizeof(struct sl_counters));
-    own_bytes = own.used_bytes +
-                sl_engine_arena_bytes(&config, &(struct sl_engine_layout){.shared_cold = find_cold,
-                                                                          .array_arena = &arrays});
+    own_bytes =
+        own.used_bytes +
+        sl_engine_arena_bytes(&config, &(struct sl_engine_layout){.shared_cold = find_cold_record,
+                                                                  .array_arena = &arrays});
     array_bytes = arrays.used_bytes;
 }
 
@@ -336,7 +337,8 @@ static struct sl_engine *create_engine(uint32_t member, uint8_t *memory)
                                         .retire = host_retire};
     struct sl_arena own = {memset(memory, 0, own_bytes), own_bytes, 0},
                     arrays = {memory + own_bytes, array_bytes, 0};
-    const struct sl_engine_layout layout = {.shared_cold = find_cold, .array_arena = &arrays};
+    const struct sl_engine_layout layout = {.shared_cold = find_cold_record,
+                                            .array_arena = &arrays};
     struct sl_lane *lane = sl_arena_alloc(&own, 1, sizeof(*lane));
     sl_lane_init(lane, 0, 1, sl_arena_alloc(&own, 1, sizeof(struct sl_counters)));
     config.v4 = bench_member_identity(&members, member, config.name).v4;
@@ -423,7 +425,7 @@ static bool run_simulation(void)
 
 int main(int argc, char **argv)
 {
-    bench_output_guard();
+    bench_check_stdout_at_exit();
     bench_options_read(argc, argv, options,
                        "usage: starling-scale [OPTION...]\n"
                        "simulates crashes in a large cluster, until 99 % of the deaths are known\n",

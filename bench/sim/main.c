@@ -48,7 +48,7 @@ static uint64_t resident_mb(void)
 
 static void show_progress(const struct sim_world *w, uint64_t began_ms)
 {
-    uint64_t now_ms = sim_world_ns(w) / 1000000, all_ms = w->scenario->run_ns / 1000000;
+    uint64_t now_ms = sim_world_elapsed_ns(w) / 1000000, all_ms = w->scenario->run_ns / 1000000;
     uint64_t wall_ms = sim_wall_ms() - began_ms + 1;
     fprintf(stderr,
             "%" PRIu64 " of %" PRIu64 " s, %" PRIu64 ".%" PRIu64 " times real time, %" PRIu64
@@ -79,7 +79,7 @@ static bool run_and_report(const struct sim_scenario *s, const struct request *r
     struct sim_capture capture;
     struct sim_cost cost;
     uint64_t began_ms = sim_wall_ms();
-    sim_footprint_require(s);
+    sim_require_enough_memory(s);
     if (sim_world_create(&w, s, r->seed.is_set ? r->seed.value : s->seed) != 0)
         errx(2, "%s: not enough memory for %u nodes", s->path, s->node_count);
     cost.build_ms = sim_wall_ms() - began_ms;
@@ -128,7 +128,7 @@ int main(int argc, char **argv)
 {
     const char *command = argc > 1 ? argv[1] : "";
     sl_process_ensure_stdio();
-    bench_output_guard();
+    bench_check_stdout_at_exit();
     if (strcmp(command, "run") == 0)
         return run_command(argc - 1, argv + 1);
     if (strcmp(command, "plot") == 0)

@@ -49,7 +49,7 @@ static bool is_from_other_interface(const struct sl_options *o, bool is_v6,
                                     const struct sl_own_address *found)
 {
     char name[IFNAMSIZ];
-    return sl_options_has_planes(o) && found->set &&
+    return sl_options_has_plane_b(o) && found->set &&
            !sl_own_address_interface(o->port.device, is_v6, found->ip, name);
 }
 
@@ -128,7 +128,8 @@ static bool is_configured_address_missing(const struct sl_options *o)
  */
 bool sl_host_address_has_link(const struct sl_options *o)
 {
-    bool any_interface = !o->auto_address && o->port.device[0] == '\0' && !sl_options_has_planes(o);
+    bool any_interface =
+        !o->auto_address && o->port.device[0] == '\0' && !sl_options_has_plane_b(o);
     return !o->lacks_address &&
            (any_interface || (o->v4.set && get_address_state(o, false) == SL_OWN_USABLE) ||
             (o->v6.set && get_address_state(o, true) == SL_OWN_USABLE));
@@ -199,7 +200,7 @@ static struct sl_prefix find_subnet(bool is_v6, const uint8_t *ip)
 {
     struct sl_address_list list = sl_own_address_list(is_v6);
     struct sl_prefix network = {.bits = 128};
-    memcpy(network.ip, sl_options_endpoint(ip, is_v6).ip, sizeof(network.ip));
+    memcpy(network.ip, sl_options_make_endpoint(ip, is_v6).ip, sizeof(network.ip));
     for (uint32_t i = 0; i < list.count; i++) {
         if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0)
             network.bits = (uint8_t)(list.all[i].about.ifa_prefixlen + (is_v6 ? 0 : 96));
@@ -217,7 +218,7 @@ static bool is_in_seed_subnet(const struct sl_options *o, const struct sl_addres
     bool in_subnet = false, has_seed = false;
     for (uint32_t i = 0; i < o->seed_count && !in_subnet; i++) {
         const struct sl_seed_family_address seed =
-            sl_address_locate_seed(&query, i, is_v6, &has_seed);
+            sl_address_of_seed_in_family(&query, i, is_v6, &has_seed);
         in_subnet = seed.exists && seed.at.port != 0 && sl_prefix_contains(&network, seed.at.ip);
     }
     return in_subnet;
@@ -269,8 +270,8 @@ static bool select_both_families(struct sl_options *o, const struct sl_address_s
 }
 
 /* Select an address without regard to the seeds, which may all be on the other plane. */
-static void find_without_seeds(const struct sl_options *o, struct sl_own_address *v4,
-                               struct sl_own_address *v6)
+static void select_address_without_seeds(const struct sl_options *o, struct sl_own_address *v4,
+                                         struct sl_own_address *v6)
 {
     const struct sl_endpoint unspecified = {.port = 0};
     for (int is_v6 = 0; is_v6 < 2 && !v4->set; is_v6++) {
@@ -287,8 +288,8 @@ static void choose_addresses(struct sl_options *o, const struct sl_address_searc
     /* Retry without DNS results, so that a DNS change cannot leave the node with no address. */
     if (!select_both_families(o, s, v4, v6))
         select_both_families(o, NULL, v4, v6);
-    if (!v4->own.set && !v6->own.set && sl_options_has_planes(o))
-        find_without_seeds(o, &v4->own, &v6->own);
+    if (!v4->own.set && !v6->own.set && sl_options_has_plane_b(o))
+        select_address_without_seeds(o, &v4->own, &v6->own);
     if (s == NULL)
         return;
     prefer_confirmed_address(o, s, false, v4);
@@ -337,7 +338,7 @@ bool sl_host_address_update(struct sl_options *o, struct sl_address_search *s)
  */
 bool sl_host_address_try_next(struct sl_options *o, struct sl_address_search *s)
 {
-    if (!o->auto_address || sl_options_has_planes(o))
+    if (!o->auto_address || sl_options_has_plane_b(o))
         return false;
     if (o->v4.set && o->v6.set && s->seen.acked_v4 == 0 &&
         s->seen.started_v4 - s->at_move.started_v4 >= SILENT_PROBES) {

@@ -8,7 +8,7 @@
 #include "lib/base/assert.h"
 #include "ports/os/plain_text.h"
 
-const char *sl_section_name(const char *section, const char *kind)
+const char *sl_section_instance_name(const char *section, const char *kind)
 {
     const size_t length = strcspn(section, " \t");
     if (length != strlen(kind) || strncmp(section, kind, length) != 0)

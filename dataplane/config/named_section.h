@@ -13,7 +13,7 @@ struct sl_named_section {
 };
 
 /** Return the NAME in "KIND NAME", which may be empty, or NULL for another kind of section. */
-const char *sl_section_name(const char *section, const char *kind);
+const char *sl_section_instance_name(const char *section, const char *kind);
 
 void sl_section_set_defaults(const struct sl_named_section *section, struct sl_options *options,
                              uint32_t index);

@@ -116,7 +116,7 @@ static inline bool sl_group_is_fenced(const struct sl_options_group *g)
     return sl_group_has_address(g) && g->interface[0] != '\0';
 }
 
-static inline struct sl_endpoint sl_options_endpoint(const uint8_t *address, bool is_v6)
+static inline struct sl_endpoint sl_options_make_endpoint(const uint8_t *address, bool is_v6)
 {
     return is_v6 ? sl_endpoint_v6(address, 0) : sl_endpoint_v4(address, 0);
 }
@@ -187,7 +187,7 @@ struct sl_options {
 
 #define SL_ORIGIN_FLAG UINT32_MAX
 
-static inline bool sl_options_has_planes(const struct sl_options *options)
+static inline bool sl_options_has_plane_b(const struct sl_options *options)
 {
     return options->second.port.text[0] != '\0';
 }

@@ -19,7 +19,7 @@
 #include "lib/wire/identity.h"
 #include "lib/wire/placeholder.h"
 
-const char *sl_options_section(const struct sl_options *options, const char *section)
+const char *sl_options_section_for_plane(const struct sl_options *options, const char *section)
 {
     return options->plane != 0 && strcmp(section, "port") == 0 ? "port.b" : section;
 }
@@ -27,7 +27,7 @@ const char *sl_options_section(const struct sl_options *options, const char *sec
 void sl_options_format_source(const struct sl_options *options, const char *section,
                               const char *key, char *out, size_t out_bytes)
 {
-    section = sl_options_section(options, section);
+    section = sl_options_section_for_plane(options, section);
     int row = sl_option_find(section, key);
     uint32_t origin = row < 0 ? 0 : options->origin[row];
     if (origin != 0 && origin != SL_ORIGIN_FLAG)
@@ -38,8 +38,8 @@ void sl_options_format_source(const struct sl_options *options, const char *sect
         snprintf(out, out_bytes, "--%s.%s", section, key);
 }
 
-int sl_option_check_error(const struct sl_option_check *c, const char *section, const char *key,
-                          const char *format, ...)
+int sl_option_report_invalid(const struct sl_option_check *c, const char *section, const char *key,
+                             const char *format, ...)
 {
     char where[PATH_MAX + 16], message[256];
     va_list arguments;
@@ -48,7 +48,7 @@ int sl_option_check_error(const struct sl_option_check *c, const char *section, 
     va_end(arguments);
     sl_options_format_source(c->options, section, key, where, sizeof(where));
     snprintf(c->errbuf, c->errbuf_size, "%s: [%s] %s: %s", where,
-             sl_options_section(c->options, section), key, message);
+             sl_options_section_for_plane(c->options, section), key, message);
     return -EINVAL;
 }
 
@@ -67,23 +67,23 @@ static int check_family(const struct sl_option_check *c, const struct sl_options
 {
     bool is_host_prefix = f->prefix_bits == (f == &c->options->v4 ? 32 : 128);
     if (f == &c->options->v4 && f->set && f->address[0] == IN_LOOPBACKNET)
-        return sl_option_check_error(c, "port", address,
-                                     "a loopback address requires device = udp");
+        return sl_option_report_invalid(c, "port", address,
+                                        "a loopback address requires device = udp");
     if (f->set && is_host_prefix && !f->has_gateway)
-        return sl_option_check_error(c, "port", address,
-                                     "a /32 or /128 prefix has no on-link neighbors; use the "
-                                     "subnet's prefix length, or set %s",
-                                     gateway);
+        return sl_option_report_invalid(c, "port", address,
+                                        "a /32 or /128 prefix has no on-link neighbors; use the "
+                                        "subnet's prefix length, or set %s",
+                                        gateway);
     if (!f->has_gateway)
         return 0;
     if (!f->set)
-        return sl_option_check_error(c, "port", gateway,
-                                     "a gateway requires %s in the same section", address);
+        return sl_option_report_invalid(c, "port", gateway,
+                                        "a gateway requires %s in the same section", address);
     if (memcmp(f->address, f->gateway, sizeof(f->address)) == 0)
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "port", gateway, "this is the node's own %s; use the router's address", address);
     if (!is_host_prefix && !is_gateway_on_link(f))
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "port", gateway, "not in the same subnet as '%s'; correct one of them", address);
     return 0;
 }
@@ -97,7 +97,7 @@ static int apply_advertise(const struct sl_option_check *c, bool set,
     if (memcmp(advertised->ip, unspecified, sizeof(unspecified)) == 0)
         return 0;
     if (!set)
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "port", key, "requires a local address of the same family; set address or address6");
     *bound = *claimed;
     *claimed = *advertised;
@@ -111,11 +111,11 @@ static int check_kernel_port(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
     if (o->v4.has_gateway || o->v6.has_gateway)
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "port", o->v4.has_gateway ? "gateway" : "gateway6",
             "device %s uses the kernel's routing table; remove this option", o->port.text);
     if (o->vlan != 0)
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "port", "vlan",
             "device %s leaves VLAN tagging to the kernel; specify the VLAN "
             "interface, such as eth0.%u, in port.device",
@@ -132,7 +132,7 @@ static int check_addresses(const struct sl_option_check *c)
     if (error != 0 || o->auto_address)
         return error;
     if (!o->v4.set && !o->v6.set)
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "port", "address",
             "a poll-mode device requires an address; set address or address6, "
             "such as 192.0.2.1/24");
@@ -158,7 +158,7 @@ static int check_port(const struct sl_option_check *c)
     struct sl_options *o = c->options;
     uint32_t headers = o->v6.set || o->auto_address ? 48 : 28; /* IP and UDP */
     if (o->mtu != 0 && o->mtu < o->config.frame_bytes + headers)
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "port", "mtu",
             "%u is less than max_udp_payload %u plus %u bytes of headers; raise "
             "mtu or lower max_udp_payload",
@@ -167,20 +167,21 @@ static int check_port(const struct sl_option_check *c)
     if (o->port.packet_bytes < o->mtu)
         o->port.packet_bytes = o->mtu;
     if (o->port.is_shared && o->vlan != 0)
-        return sl_option_check_error(c, "port", "vlan",
-                                     "a shared device does not support VLAN tags; specify the VLAN "
-                                     "interface, such as %s.%u, in port.device",
-                                     o->port.device, o->vlan);
+        return sl_option_report_invalid(
+            c, "port", "vlan",
+            "a shared device does not support VLAN tags; specify the VLAN "
+            "interface, such as %s.%u, in port.device",
+            o->port.device, o->vlan);
     if (o->udp_port + o->workers + o->ecmp_ports > UINT16_MAX)
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "port", "udp_port",
             "the UDP port range for the engine, %u workers, and ecmp_ports "
             "exceeds 65535; use at most %u",
             o->workers, UINT16_MAX - o->workers - o->ecmp_ports);
     if (o->cpu_count != 0 && o->cpu_count != o->workers + 1)
-        return sl_option_check_error(c, "workers", "cpus",
-                                     "%u CPUs are listed, but the engine and %u workers need %u",
-                                     o->cpu_count, o->workers, o->workers + 1);
+        return sl_option_report_invalid(c, "workers", "cpus",
+                                        "%u CPUs are listed, but the engine and %u workers need %u",
+                                        o->cpu_count, o->workers, o->workers + 1);
     return 0;
 }
 
@@ -194,9 +195,9 @@ static struct sl_endpoint placeholder_endpoint(const struct sl_options *o)
 static int check_plane(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
-    if (sl_options_has_planes(o) && o->port.kind == SL_PORT_UDP && o->port.device[0] == '\0' &&
+    if (sl_options_has_plane_b(o) && o->port.kind == SL_PORT_UDP && o->port.device[0] == '\0' &&
         !o->v4.set && !o->v6.set)
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "port", "device",
             "with two planes, 'udp' is ambiguous; use udp:INTERFACE or set an address");
     const int error = check_addresses(c);
@@ -255,11 +256,11 @@ static int check_planes_distinct(const struct sl_option_check *c, const struct s
     const struct sl_options *o = c->options;
     const bool are_polled = o->port.kind != SL_PORT_UDP && first->port.kind != SL_PORT_UDP;
     if (are_polled && o->port.device[0] != '\0' && strcmp(o->port.device, first->port.device) == 0)
-        return sl_option_check_error(c, "port", "device",
-                                     "[port] already uses %s; specify a different device",
-                                     o->port.device);
+        return sl_option_report_invalid(c, "port", "device",
+                                        "[port] already uses %s; specify a different device",
+                                        o->port.device);
     if (is_same_address(&o->v4, &first->v4) || is_same_address(&o->v6, &first->v6))
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "port", o->v4.set ? "address" : "address6",
             "[port] already uses this address; each plane needs a separate address");
     return 0;
@@ -270,8 +271,8 @@ static int check_plane_b(const struct sl_option_check *first)
     const struct sl_option_check c = {malloc(sizeof(struct sl_options)), first->errbuf,
                                       first->errbuf_size};
     if (c.options == NULL) {
-        (void)sl_option_check_error(first, "port.b", "device",
-                                    "out of memory while loading the configuration");
+        (void)sl_option_report_invalid(first, "port.b", "device",
+                                       "out of memory while loading the configuration");
         return -ENOMEM;
     }
     copy_plane_b_options(first->options, c.options);
@@ -288,11 +289,11 @@ static int check_all_planes(const struct sl_option_check *c)
 {
     const struct sl_options *o = c->options;
     const int error = check_plane(c);
-    if (error == 0 && !sl_options_has_planes(o) && (o->second.v4.set || o->second.v6.set))
-        return sl_option_check_error(
+    if (error == 0 && !sl_options_has_plane_b(o) && (o->second.v4.set || o->second.v6.set))
+        return sl_option_report_invalid(
             c, "port.b", o->second.v4.set ? "address" : "address6",
             "a second plane requires a device; set device in [port.b], such as udp");
-    return error == 0 && sl_options_has_planes(o) ? check_plane_b(c) : error;
+    return error == 0 && sl_options_has_plane_b(o) ? check_plane_b(c) : error;
 }
 
 /* ---- hosts on a link ---- */
@@ -318,7 +319,7 @@ static bool is_on_plane_a(const struct sl_options *o, const uint8_t ip[16])
 
 bool sl_options_is_on_plane_b(const struct sl_options *o, const uint8_t ip[16])
 {
-    return sl_options_has_planes(o) && o->second.port.kind != SL_PORT_UDP &&
+    return sl_options_has_plane_b(o) && o->second.port.kind != SL_PORT_UDP &&
            !is_on_plane_a(o, ip) && is_on_link(&o->second.v4, &o->second.v6, ip);
 }
 
@@ -344,7 +345,7 @@ static int set_default_name(const struct sl_option_check *c)
     char host[256] = "";
     if (gethostname(host, sizeof(host) - 1) != 0 || host[0] == '\0' ||
         strlen(host) >= sizeof(config->name))
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "node", "name",
             "the hostname is unavailable or too long; set a name of 1 to %d bytes",
             SL_NAME_BYTES_MAX);
@@ -360,8 +361,8 @@ static int check_whitespace(const struct sl_option_check *c, const char *section
     size_t bytes = strlen(text);
     if (bytes == 0 || (text[0] != ' ' && text[bytes - 1] != ' '))
         return 0;
-    return sl_option_check_error(c, section, key, "'%s' has a leading or trailing space; remove it",
-                                 text);
+    return sl_option_report_invalid(c, section, key,
+                                    "'%s' has a leading or trailing space; remove it", text);
 }
 
 /* Checks name and zone by the rules that other nodes will apply. */
@@ -375,13 +376,13 @@ static int check_identity(const struct sl_option_check *c)
         .name_bytes = (uint8_t)strlen(config->name),
     };
     if (!sl_identity_is_valid(&identity))
-        return sl_option_check_error(c, "node", "name",
-                                     "must be valid UTF-8 without control characters");
+        return sl_option_report_invalid(c, "node", "name",
+                                        "must be valid UTF-8 without control characters");
     identity.zone = config->zone;
     identity.zone_bytes = (uint8_t)strlen(config->zone);
     if (!sl_identity_is_valid(&identity))
-        return sl_option_check_error(c, "node", "zone",
-                                     "must be valid UTF-8 without control characters");
+        return sl_option_report_invalid(c, "node", "zone",
+                                        "must be valid UTF-8 without control characters");
     int error = check_whitespace(c, "node", "name", config->name);
     if (error == 0)
         error = check_whitespace(c, "node", "zone", config->zone);
@@ -402,9 +403,9 @@ static int check_protocol(const struct sl_option_check *c)
         size_t length = strlen(o->key);
         if (strncmp(message, o->key, length) == 0 &&
             (message[length] == ' ' || strncmp(message + length, "_ns ", 4) == 0))
-            return sl_option_check_error(c, o->section, o->key, "%s", message);
+            return sl_option_report_invalid(c, o->section, o->key, "%s", message);
     }
-    return sl_option_check_error(c, "protocol", "max_members", "%s", message);
+    return sl_option_report_invalid(c, "protocol", "max_members", "%s", message);
 }
 
 static int check_tags(const struct sl_option_check *c)
@@ -414,18 +415,18 @@ static int check_tags(const struct sl_option_check *c)
     for (const char *at = o->tags; *at != '\0'; at++)
         count += *at == '\n' && at[1] != '\0';
     if (count > SL_TAGS_NAMED_MAX)
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "node", "tags",
             "%u tags exceed the limit of %u; add more at runtime with `starling "
             "kv set tag/KEY VALUE`",
             count, SL_TAGS_NAMED_MAX);
     if (o->start_drained && o->config.kv_max_keys == 0)
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "node", "start_drained",
             "draining requires the key-value store; set protocol.kv_max_keys above 0");
     if (o->tags[0] == '\0' || o->config.kv_max_keys != 0)
         return 0;
-    return sl_option_check_error(
+    return sl_option_report_invalid(
         c, "node", "tags",
         "tags require the key-value store; remove them or set protocol.kv_max_keys above 0");
 }
@@ -457,7 +458,7 @@ static int check_hook(const struct sl_option_check *c)
     }
     if (is_found)
         return 0;
-    return sl_option_check_error(
+    return sl_option_report_invalid(
         c, "hook", "program",
         "'%s' is not an executable file; specify a program rather than a shell "
         "command, and check its permissions",

@@ -25,7 +25,7 @@ bool sl_options_is_on_plane_b(const struct sl_options *options, const uint8_t ip
 int sl_options_check(struct sl_options *options, char *errbuf, size_t errbuf_size);
 
 /* Return the section name to show in messages: "port" becomes "port.b" for plane B. */
-const char *sl_options_section(const struct sl_options *options, const char *section);
+const char *sl_options_section_for_plane(const struct sl_options *options, const char *section);
 
 /*
  * Format the source of an option's value as "FILE:LINE" or "--section.key". For a default value,
@@ -44,8 +44,9 @@ struct sl_option_check {
 };
 
 /* Format the error "SOURCE: [section] key: message" and return -EINVAL. */
-int sl_option_check_error(const struct sl_option_check *check, const char *section, const char *key,
-                          const char *format, ...) __attribute__((format(printf, 4, 5)));
+int sl_option_report_invalid(const struct sl_option_check *check, const char *section,
+                             const char *key, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
 
 /* Return true if `ip` is an on-link neighbor of a poll-mode port. */
 bool sl_options_is_on_polled_link(const struct sl_options *options, const uint8_t ip[16]);

@@ -68,7 +68,7 @@ static int open_runtime(struct sl_daemon *d)
         .first_lcore = 1,
         .busy = d->options->idle == SL_IDLE_BUSY,
         .wall_s = sl_daemon_realtime_ns() / SL_SECOND_NS,
-        .sealing = sl_key_mgr_seal_node(&d->keys),
+        .sealing = sl_key_mgr_get_seal_state(&d->keys),
         .node_key = &d->credentials->node_key,
         .wake = &d->loop.wake,
         .resolve = first.resolve,
@@ -133,7 +133,7 @@ static int start_services(struct sl_daemon *d)
     sl_reporter_open(&d->reporter, &d->node, &d->options->config, d->context.started_ns,
                      sl_daemon_realtime_ns());
     sl_service_report_open(&d->service, &d->node, d->context.started_ns);
-    int rc = sl_sources_open(d);
+    int rc = sl_daemon_open_loop_tasks(d);
     while (waitpid(-1, NULL, WNOHANG) > 0) /* reap children forked before a re-exec */
         continue;
     /* Enter the sandbox before starting the workers, so that no packet is parsed as root. */
@@ -172,7 +172,7 @@ void sl_daemon_leave(struct sl_daemon *d)
         sl_log_event_line(SL_LOG_NOTICE, &ending,
                           "shutdown signal received: leaving the cluster; send the signal again to "
                           "exit immediately");
-    sl_service_notify(SL_SERVICE_STOPPING);
+    sl_service_manager_notify(SL_SERVICE_STOPPING);
     SL_MODULES_WITH (sl_daemon_modules, leave, m)
         m->leave();
     d->leave_until_ns = sl_loop_now_ns() + SL_DAEMON_LEAVE_MS * 1000000ull;
@@ -223,8 +223,8 @@ static void log_memory_usage(const struct sl_daemon *d)
 static void run_main_loop(struct sl_daemon *d)
 {
     struct sl_log_event event = {.id = SL_LOG_ID_STARTED};
-    sl_log_field(&event, "member", "%s", d->options->config.name);
-    sl_log_field(&event, "cluster", "%s", d->options->config.cluster_name);
+    sl_log_add_field(&event, "member", "%s", d->options->config.name);
+    sl_log_add_field(&event, "cluster", "%s", d->options->config.cluster_name);
     sl_log_event_line(SL_LOG_NOTICE, &event, "node '%s' of cluster '%s' is up on %s (%s)",
                       d->options->config.name, d->options->config.cluster_name,
                       d->options->port.text,
@@ -237,7 +237,7 @@ static void run_main_loop(struct sl_daemon *d)
     log_memory_usage(d);
     while (!d->should_exit)
         sl_loop_run_once(&d->loop, -1);
-    sl_service_notify(SL_SERVICE_STOPPING);
+    sl_service_manager_notify(SL_SERVICE_STOPPING);
     sl_reporter_finish(&d->reporter, sl_loop_now_ns(), sl_daemon_realtime_ns());
 }
 
@@ -324,7 +324,7 @@ static int check_keys(struct sl_daemon *d)
     return rc;
 }
 
-enum sl_exit sl_daemon_check(struct sl_options *options)
+enum sl_exit sl_daemon_check_config(struct sl_options *options)
 {
     static struct sl_daemon d;
     set_options(&d, options);
@@ -336,7 +336,7 @@ enum sl_exit sl_daemon_check(struct sl_options *options)
     if (rc == 0)
         rc = check_keys(&d);
     if (rc == 0)
-        rc = sl_platform_plan(d.platforms, d.planes, d.plane_count);
+        rc = sl_platform_plan_memory(d.platforms, d.planes, d.plane_count);
     sl_secret_memory_free(&d.credentials_memory);
     if (rc != 0)
         return SL_EXIT_OPTIONS;

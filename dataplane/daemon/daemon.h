@@ -25,4 +25,4 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
  * node is running. Return SL_EXIT_OPTIONS if an option, or a file, user, or group that it names, is
  * invalid. Return SL_EXIT_FAILED if the options do not match this host's devices or CPUs.
  */
-enum sl_exit sl_daemon_check(struct sl_options *options);
+enum sl_exit sl_daemon_check_config(struct sl_options *options);

@@ -15,7 +15,7 @@ void sl_daemon_init_planes(struct sl_daemon *d)
     static struct sl_options second; /* too large for the stack */
     d->planes[0] = d->options;
     d->plane_count = 1;
-    if (!sl_options_has_planes(d->options))
+    if (!sl_options_has_plane_b(d->options))
         return;
     sl_options_for_plane_b(d->options, &second);
     sl_options_copy_plane_b_endpoints(&second, &d->options->config);

@@ -78,4 +78,4 @@ void sl_daemon_handle_child_exit(struct sl_daemon *d, const char *name);
 void sl_daemon_check_shutdown(struct sl_daemon *d);
 
 /* Add all tasks to the event loop. Return 0, or log the error and return -errno. */
-int sl_sources_open(struct sl_daemon *d);
+int sl_daemon_open_loop_tasks(struct sl_daemon *d);

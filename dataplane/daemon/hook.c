@@ -64,7 +64,7 @@ static bool exit_with_daemon(int pipe_end)
            fcntl(pipe_end, F_SETFL, O_ASYNC) == 0 && poll(&closed, 1, 0) == 0;
 }
 
-static void exec_follower(const struct sl_hook *hook, const char *control_socket, pid_t mgr)
+static void exec_event_follower(const struct sl_hook *hook, const char *control_socket, pid_t mgr)
 {
     char path[PATH_MAX];
     find_command(path);
@@ -85,8 +85,8 @@ static void kill_hook_program(struct sl_follower *follower)
 }
 
 /* Run the follower, restarting it with exponential backoff whenever it exits. */
-static void supervise_follower(const struct sl_hook *hook, const char *control_socket, int shared,
-                               int node)
+static void supervise_event_follower(const struct sl_hook *hook, const char *control_socket,
+                                     int shared, int node)
 {
     pid_t mgr = getpid(), follower;
     char text[12];
@@ -102,7 +102,7 @@ static void supervise_follower(const struct sl_hook *hook, const char *control_s
         follower = fork();
         if (follower == 0) {
             __atomic_store_n(&state->pid, getpid(), __ATOMIC_RELAXED);
-            exec_follower(hook, control_socket, mgr);
+            exec_event_follower(hook, control_socket, mgr);
         }
         while (follower > 0 && waitpid(follower, NULL, 0) < 0 && errno == EINTR)
             continue;
@@ -140,14 +140,14 @@ void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_event
     const pid_t mgr = map_follower_state(hook, shared) ? fork() : -1;
     if (mgr == 0) {
         close(exit_pipe[1]);
-        supervise_follower(hook, control_socket, shared, exit_pipe[0]);
+        supervise_event_follower(hook, control_socket, shared, exit_pipe[0]);
     }
     hook->mgr = mgr < 0 ? -1 : pidfd_open(mgr, 0);
     close(exit_pipe[0]);
     close(shared);
 }
 
-static bool is_mgr_running(const struct sl_hook *hook)
+static bool is_hook_supervisor_running(const struct sl_hook *hook)
 {
     struct pollfd ended = {.fd = hook->mgr, .events = POLLIN};
     return hook->mgr >= 0 && poll(&ended, 1, 0) == 0;
@@ -157,7 +157,8 @@ bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *
                              uint64_t now_ns)
 {
     struct sl_feed_event event;
-    if (!is_mgr_running(hook) || (hook->events != SL_HOOK_MEMBERS && hook->events != SL_HOOK_ALL))
+    if (!is_hook_supervisor_running(hook) ||
+        (hook->events != SL_HOOK_MEMBERS && hook->events != SL_HOOK_ALL))
         return false;
     while (node->event(node->context, &hook->cursor, &event) == 1) {
         if (event.type == SL_EVENT_VIP_RELEASED)
@@ -179,7 +180,7 @@ void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms)
 {
     if (hook->program[0] == '\0')
         return;
-    bool mgr_exited = !is_mgr_running(hook);
+    bool mgr_exited = !is_hook_supervisor_running(hook);
     int error = mgr_exited ? 0 : __atomic_load_n(&hook->follower->error, __ATOMIC_RELAXED);
     if (mgr_exited)
         sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0, "restart the node",

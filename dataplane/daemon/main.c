@@ -38,8 +38,8 @@ static bool wait_for_host(const struct sl_options *options, bool lacks_address, 
                missing);
     }
     /* Extend the start timeout, or systemd would kill the node after 90 s. */
-    sl_service_notify(lacks_address ? "STATUS=waiting for an address\n" EXTEND_TIMEOUT
-                                    : "STATUS=waiting for a hostname\n" EXTEND_TIMEOUT);
+    sl_service_manager_notify(lacks_address ? "STATUS=waiting for an address\n" EXTEND_TIMEOUT
+                                            : "STATUS=waiting for a hostname\n" EXTEND_TIMEOUT);
     name_logged |= options->lacks_name;
     address_logged |= lacks_address;
     return poll(&wanted, 1, POLL_INTERVAL_MS) == 0 || sl_signals_read(signals).stops == 0;
@@ -49,7 +49,7 @@ static bool wait_for_host(const struct sl_options *options, bool lacks_address, 
 static bool lacks_addresses(const struct sl_options *first)
 {
     static struct sl_options second;
-    if (!first->lacks_address || !sl_options_has_planes(first))
+    if (!first->lacks_address || !sl_options_has_plane_b(first))
         return first->lacks_address;
     sl_options_for_plane_b(first, &second);
     return second.lacks_address;
@@ -67,7 +67,7 @@ static int load_options(struct sl_options *options, int signals, int argc, char 
         if (result != SL_OPTIONS_RUN)
             return result;
         sl_log_set_level((enum sl_log_level)options->log_level);
-        sl_log_set_form((enum sl_log_form)options->log_form);
+        sl_log_set_output_format((enum sl_log_form)options->log_form);
         const bool lacks_address = lacks_addresses(options);
         if (!options->lacks_name && !lacks_address)
             return result;
@@ -80,7 +80,7 @@ static int load_options(struct sl_options *options, int signals, int argc, char 
 static enum sl_exit check_config(struct sl_options *options)
 {
     char missing[128];
-    const enum sl_exit status = sl_daemon_check(options);
+    const enum sl_exit status = sl_daemon_check_config(options);
     if (status == SL_EXIT_OPTIONS)
         return status;
     printf("%s: the configuration is valid%s\n",

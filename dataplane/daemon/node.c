@@ -24,21 +24,21 @@ static const char *link_name(const struct sl_port *port)
 {
     static const char *const names[] = {
         [SL_LINK_UP] = "up", [SL_LINK_DOWN] = "down", [SL_LINK_GONE] = "gone"};
-    return names[sl_port_link(port)];
+    return names[sl_port_effective_link_state(port)];
 }
 
 static int node_info(void *context, struct sl_node_info *info)
 {
     struct sl_node_context *n = context;
     const struct sl_options *o = n->options;
-    sl_inspection_info(&n->inspection, info);
+    sl_inspection_fill_node_info(&n->inspection, info);
     SL_MODULES_WITH (sl_daemon_modules, describe, m)
         m->describe(n, info);
     copy_text(info->profile, sizeof(info->profile), o->profile);
     copy_text(info->port, sizeof(info->port), o->port.text);
     info->workers = o->workers;
     snprintf(info->link, sizeof(info->link), "%s", link_name(&n->runtime->port));
-    if (sl_options_has_planes(o)) {
+    if (sl_options_has_plane_b(o)) {
         copy_text(info->second_port, sizeof(info->second_port), o->second.port.text);
         snprintf(info->second_link, sizeof(info->second_link), "%s",
                  link_name(&n->runtime->second_port));
@@ -53,7 +53,7 @@ static int node_info(void *context, struct sl_node_info *info)
 static int node_stats(void *context, struct sl_node_stats *stats)
 {
     struct sl_node_context *n = context;
-    sl_inspection_stats(&n->inspection, stats);
+    sl_inspection_fill_stats(&n->inspection, stats);
     stats->daemon = n->stats;
     stats->keys = sl_key_mgr_stats(n->keys);
     for (uint32_t i = 0; i < n->runtime->host.port_count; i++)
@@ -68,8 +68,8 @@ static int node_join(void *context, const char *const *seeds, uint32_t count)
     return sl_joiner_update_seeds(n->joiner, seeds, count);
 }
 
-static void seed_fill(struct sl_node_seed *seed, const struct sl_seed_state *from,
-                      const struct sl_options *options)
+static void fill_seed_info(struct sl_node_seed *seed, const struct sl_seed_state *from,
+                           const struct sl_options *options)
 {
     struct sl_seed_verdict v = sl_seed_verdict(sl_seed_network_from_options(options), from);
     memset(seed, 0, sizeof(*seed));
@@ -86,7 +86,7 @@ static int node_seeds(void *context, struct sl_node_seed *out)
     struct sl_seed_state states[SL_SEEDS_MAX];
     uint32_t count = sl_resolver_get_seed_states(n->joiner->resolver, states);
     for (uint32_t i = 0; i < count; i++)
-        seed_fill(&out[i], &states[i], n->options);
+        fill_seed_info(&out[i], &states[i], n->options);
     return (int)count;
 }
 
@@ -105,7 +105,7 @@ static bool has_other_seed(const struct sl_node_context *n)
 static int node_keys(void *context, struct sl_node_keys *out)
 {
     const struct sl_node_context *n = context;
-    sl_inspection_keys(&n->inspection, sl_key_mgr_seal_node(n->keys), out);
+    sl_inspection_survey_keys(&n->inspection, sl_key_mgr_get_seal_state(n->keys), out);
     if (out->member_count == 1 && has_other_seed(n))
         out->blocker = SL_KEYS_NOT_JOINED;
     if (out->count > 0 && !sl_key_mgr_matches_file(n->keys))
@@ -113,17 +113,17 @@ static int node_keys(void *context, struct sl_node_keys *out)
     return 0;
 }
 
-static int node_submit(void *context, const struct sl_command *command)
+static int node_submit_command(void *context, const struct sl_command *command)
 {
     struct sl_node_context *n = context;
     return sl_command_submit(&n->runtime->commands, command);
 }
 
-static int node_announce(void *context, const struct sl_service_command *service,
-                         sl_command_done_fn done, void *done_context)
+static int node_announce_service(void *context, const struct sl_service_command *service,
+                                 sl_command_done_fn done, void *done_context)
 {
     struct sl_node_context *n = context;
-    return sl_self_saver_announce(n->saver, service, done, done_context);
+    return sl_self_saver_announce_service(n->saver, service, done, done_context);
 }
 
 static int node_reload(void *context, sl_node_reloaded_fn done, void *done_context)
@@ -138,13 +138,13 @@ struct sl_node_access sl_node_context_init(struct sl_node_context *context)
                                                  .config = &context->options->config,
                                                  .alarms = context->alarms,
                                                  .started_ns = context->started_ns};
-    struct sl_node_access access = sl_inspection_access(&context->inspection);
+    struct sl_node_access access = sl_inspection_accessors(&context->inspection);
     access.info = node_info;
     access.stats = node_stats;
     access.join = node_join;
     access.seeds = node_seeds;
-    access.submit = node_submit;
-    access.announce = node_announce;
+    access.submit = node_submit_command;
+    access.announce = node_announce_service;
     access.keys = node_keys;
     access.reload = node_reload;
     SL_MODULES_WITH (sl_daemon_modules, expose, m)

@@ -233,7 +233,7 @@ static void on_announced(void *context, uint64_t token, int result)
     start_save(s);
 }
 
-void sl_self_saver_finish(struct sl_self_saver *s)
+void sl_self_saver_collect_write_result(struct sl_self_saver *s)
 {
     if (!sl_disk_thread_poll_result(&s->disk, &s->error))
         return;
@@ -252,8 +252,9 @@ void sl_self_saver_finish(struct sl_self_saver *s)
     complete_announcements(waiting, 0);
 }
 
-int sl_self_saver_announce(struct sl_self_saver *s, const struct sl_service_command *service,
-                           sl_command_done_fn done, void *context)
+int sl_self_saver_announce_service(struct sl_self_saver *s,
+                                   const struct sl_service_command *service,
+                                   sl_command_done_fn done, void *context)
 {
     struct sl_announcement *a = malloc(sizeof(*a));
     if (a == NULL)
@@ -286,7 +287,7 @@ static int restore_service(const struct sl_self_saver *s)
 
 /* ---- members ---- */
 
-static bool is_usable(const struct sl_member_info *m)
+static bool is_live_peer(const struct sl_member_info *m)
 {
     return !m->self && !m->revoked && sl_word_is_live(m->word);
 }
@@ -318,7 +319,7 @@ static const struct sl_member_info *find_saved_member(const struct sl_self_saver
 static bool is_saved_member_live(const struct sl_self_saver *s, uint32_t i)
 {
     const struct sl_member_info *m = find_saved_member(s, i);
-    if (m == NULL || !is_usable(m))
+    if (m == NULL || !is_live_peer(m))
         return false;
     const struct sl_endpoint endpoint = member_endpoint(s, m, s->current.members[i].plane);
     return sl_endpoint_equal(&endpoint, &s->current.members[i]);
@@ -383,7 +384,7 @@ static bool refresh_members(struct sl_self_saver *s)
     for (int i = 0; i < count * SL_PLANES; i++) {
         const struct sl_member_info *m = &page[i / SL_PLANES];
         const struct sl_endpoint endpoint = member_endpoint(s, m, (uint32_t)i % SL_PLANES);
-        if (!is_usable(m) || !sl_endpoint_is_set(&endpoint) ||
+        if (!is_live_peer(m) || !sl_endpoint_is_set(&endpoint) ||
             is_member_saved(s, m->id, endpoint.plane))
             continue;
         uint32_t slot = find_slot(s, &endpoint);

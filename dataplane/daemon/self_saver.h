@@ -59,7 +59,7 @@ struct sl_self_saver {
 
 /*
  * Read the file and restore its unexpired state to the engine. All arguments must outlive the
- * saver. `wake` is signaled when sl_self_saver_finish() has work. Return 0 or -errno.
+ * saver. `wake` is signaled when sl_self_saver_collect_write_result() has work. Return 0 or -errno.
  */
 int sl_self_saver_open(struct sl_self_saver *saver, const struct sl_options *options,
                        const struct sl_node_access *node, struct sl_alarms *alarms,
@@ -70,8 +70,9 @@ int sl_self_saver_open(struct sl_self_saver *saver, const struct sl_options *opt
  * A failed or slow write raises an alarm. Return 0, -EAGAIN if the command ring is full, or
  * -ENOMEM.
  */
-int sl_self_saver_announce(struct sl_self_saver *saver, const struct sl_service_command *command,
-                           sl_command_done_fn done, void *context);
+int sl_self_saver_announce_service(struct sl_self_saver *saver,
+                                   const struct sl_service_command *command,
+                                   sl_command_done_fn done, void *context);
 
 /* Refresh the saved member addresses and retry failed writes. Call once per second. */
 void sl_self_saver_poll(struct sl_self_saver *saver);
@@ -83,7 +84,7 @@ void sl_self_saver_forget_members(struct sl_self_saver *saver);
  * Collect the result of a write and complete the announcements waiting for it. Call after each
  * wakeup, and several times per second.
  */
-void sl_self_saver_finish(struct sl_self_saver *saver);
+void sl_self_saver_collect_write_result(struct sl_self_saver *saver);
 
 /* Flush pending writes and close the file. */
 void sl_self_saver_close(struct sl_self_saver *saver);

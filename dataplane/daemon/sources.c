@@ -41,7 +41,7 @@ static void close_key_epoch_mgr(struct sl_daemon *d)
 
 static void sync_wall_clock(struct sl_daemon *d)
 {
-    struct sl_seal_node *sealing = sl_key_mgr_seal_node(&d->keys);
+    struct sl_seal_node *sealing = sl_key_mgr_get_seal_state(&d->keys);
     uint64_t zero_us = sl_daemon_realtime_ns() / 1000 - sl_clock_now(&d->runtime.clock) / 1000;
     const struct sl_command command = {
         .run = sl_engine_set_wall_clock, .arguments = &zero_us, .bytes = sizeof(zero_us)};
@@ -57,9 +57,9 @@ static int signals_fd(const struct sl_daemon *d)
     return d->signals;
 }
 
-static void poll_traffic_event(struct sl_daemon *d)
+static void poll_up_set_event(struct sl_daemon *d)
 {
-    sl_traffic_event_poll(&d->context.inspection, d->node.submit, d->node.context);
+    sl_up_set_event_poll(&d->context.inspection, d->node.submit, d->node.context);
 }
 
 static void handle_signals(struct sl_daemon *d)
@@ -143,7 +143,7 @@ static int open_self_saver(struct sl_daemon *d)
 
 static void finish_state_write(struct sl_daemon *d)
 {
-    sl_self_saver_finish(&d->self_saver);
+    sl_self_saver_collect_write_result(&d->self_saver);
 }
 
 static void poll_self_saver(struct sl_daemon *d)
@@ -164,7 +164,7 @@ static void poll_hook(struct sl_daemon *d)
 
 static int open_monitor(struct sl_daemon *d)
 {
-    d->monitor.reader = sl_inspection_reader(&d->context.inspection);
+    d->monitor.reader = sl_inspection_engine_reader(&d->context.inspection);
     d->monitor.reporter = &d->reporter;
     d->monitor.census = &d->context.inspection.census;
     d->monitor.joiner = &d->joiner;
@@ -226,7 +226,7 @@ static const struct sl_task first_tasks[] = {
 };
 
 static const struct sl_task last_tasks[] = {
-    {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = poll_traffic_event},
+    {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = poll_up_set_event},
     {.every_ms = 1000, .run = poll_hook},
     {.open = open_monitor, .every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = poll_monitor},
     {.every_ms = SL_DAEMON_TICK_MS, .run = notify_service_manager},
@@ -253,7 +253,7 @@ static size_t source_count;
 #define QUIET_AFTER_NS (2 * SL_SECOND_NS)
 #define QUIET_TICK_NS  (SL_KEY_FILE_POLL_MS * 1000000ull)
 
-static bool is_quiet(const struct sl_daemon *d, uint64_t now_ns)
+static bool is_main_loop_idle(const struct sl_daemon *d, uint64_t now_ns)
 {
     return !d->runtime.bell.must_poll && now_ns - d->loop.wakeup_ns > QUIET_AFTER_NS &&
            (d->service.keepalive_interval_ns == 0 ||
@@ -266,7 +266,7 @@ static void run_task(struct sl_source *source, short ready)
     struct sl_daemon *d = source->context;
     uint64_t now_ns = sl_loop_now_ns(), every_ns = task->every_ms * 1000000ull;
     (void)ready;
-    if (every_ns != 0 && every_ns < QUIET_TICK_NS && is_quiet(d, now_ns))
+    if (every_ns != 0 && every_ns < QUIET_TICK_NS && is_main_loop_idle(d, now_ns))
         every_ns = QUIET_TICK_NS;
     if (every_ns != 0) /* align the timers, so that one wakeup serves several tasks */
         source->due_ns = now_ns + every_ns - (now_ns - d->context.started_ns) % every_ns;
@@ -302,7 +302,7 @@ static int open_tasks(struct sl_daemon *d, const struct sl_task *tasks, size_t c
     return rc;
 }
 
-int sl_sources_open(struct sl_daemon *d)
+int sl_daemon_open_loop_tasks(struct sl_daemon *d)
 {
     int rc = open_tasks(d, first_tasks, SL_COUNT_OF(first_tasks));
     SL_MODULES_WITH (sl_daemon_modules, tasks, m)

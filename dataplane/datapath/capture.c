@@ -103,8 +103,8 @@ static uint16_t tx_callback(uint16_t port, uint16_t queue, struct rte_mbuf **pac
     return count;
 }
 
-void sl_capture_copy(struct sl_capture *capture, uint16_t worker, struct rte_mbuf **packets,
-                     uint16_t count, bool is_sent)
+void sl_capture_copy_burst(struct sl_capture *capture, uint16_t worker, struct rte_mbuf **packets,
+                           uint16_t count, bool is_sent)
 {
     if (is_sent)
         (void)tx_callback(0, worker, packets, count, &capture->lanes[worker]);

@@ -29,8 +29,8 @@ int sl_capture_create(struct sl_capture **out, uint16_t workers, uint16_t mtu,
  * Capture packets explicitly, for a shared port that also carries other traffic. Call on the
  * worker's thread while it is RCU-online.
  */
-void sl_capture_copy(struct sl_capture *capture, uint16_t worker, struct rte_mbuf **packets,
-                     uint16_t count, bool is_sent);
+void sl_capture_copy_burst(struct sl_capture *capture, uint16_t worker, struct rte_mbuf **packets,
+                           uint16_t count, bool is_sent);
 
 /*
  * Return the next packet, valid until the next call, or NULL if none is queued. Order is exact

@@ -12,7 +12,7 @@ static bool must_stop(const struct sl_checker *c)
 }
 
 /* A sleeping reader must not hold up a grace period. */
-static void sleep_offline(void)
+static void sleep_rcu_offline(void)
 {
     struct timespec t = {0, SL_CHECKER_SLEEP_NS};
     urcu_qsbr_thread_offline();
@@ -31,7 +31,7 @@ static void return_to_engine(struct sl_checker *c, struct sl_input *input)
             sl_handoff_free_input(c->handoff, input);
             return;
         }
-        sleep_offline();
+        sleep_rcu_offline();
     }
 }
 
@@ -42,7 +42,7 @@ static int checker_loop(void *argument)
         struct sl_input *input = sl_handoff_dequeue_unchecked(c->handoff);
         bool has_worked = sl_pairing_derive_next(&c->pairing, input == NULL);
         if (input == NULL && !has_worked)
-            sleep_offline();
+            sleep_rcu_offline();
         urcu_qsbr_quiescent_state();
         if (input == NULL)
             continue;

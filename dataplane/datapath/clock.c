@@ -91,7 +91,7 @@ void sl_clock_adjust(struct sl_clock *c)
         clock_publish(c, &reset);
         return;
     }
-    uint64_t rate = sl_clock_rate_next(d, &pair, sl_clock_line_at(line, pair.tsc));
+    uint64_t rate = sl_clock_rate_update(d, &pair, sl_clock_line_tsc_to_ns(line, pair.tsc));
     uint64_t bend_tsc = pair.tsc + ns_to_ticks(RATE_CHANGE_DELAY_NS, d->rate);
     struct sl_clock_line next = sl_clock_line_change_rate(line, bend_tsc, rate);
     /* If this thread was delayed past bend_tsc, leave the change to the next adjustment. */

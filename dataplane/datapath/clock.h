@@ -32,7 +32,7 @@ void sl_clock_adjust(struct sl_clock *c);
 /* Freeze the clock at its start time. Call before other threads read it. */
 void sl_clock_stop(struct sl_clock *c);
 
-static inline uint64_t sl_clock_at(const struct sl_clock *c, uint64_t tsc)
+static inline uint64_t sl_clock_tsc_to_ns(const struct sl_clock *c, uint64_t tsc)
 {
     struct sl_clock_line line;
     uint64_t sequence, after;
@@ -46,12 +46,12 @@ static inline uint64_t sl_clock_at(const struct sl_clock *c, uint64_t tsc)
         line.rate_after = __atomic_load_n(&from->rate_after, __ATOMIC_ACQUIRE);
         after = __atomic_load_n(&c->sequence, __ATOMIC_RELAXED);
     } while (sequence != after);
-    return sl_clock_line_at(&line, tsc);
+    return sl_clock_line_tsc_to_ns(&line, tsc);
 }
 
 static inline uint64_t sl_clock_now(const struct sl_clock *c)
 {
-    return sl_clock_at(c, rte_rdtsc());
+    return sl_clock_tsc_to_ns(c, rte_rdtsc());
 }
 
 __END_DECLS

@@ -14,7 +14,7 @@
 struct sl_clock_line sl_clock_line_change_rate(const struct sl_clock_line *line, uint64_t bend_tsc,
                                                uint64_t rate)
 {
-    sl_clock_wide fine = sl_clock_line_at_q32(line, bend_tsc);
+    sl_clock_wide fine = sl_clock_line_tsc_to_ns_q32(line, bend_tsc);
     return (struct sl_clock_line){.bend_tsc = bend_tsc,
                                   .bend_ns = (uint64_t)(fine >> 32),
                                   .bend_fraction = (uint32_t)fine,
@@ -47,8 +47,8 @@ bool sl_clock_rate_detect_reset(struct sl_clock_rate *r, const struct sl_clock_p
     return true;
 }
 
-uint64_t sl_clock_rate_next(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
-                            uint64_t clock_ns)
+uint64_t sl_clock_rate_update(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
+                              uint64_t clock_ns)
 {
     uint64_t measured = sl_clock_rate_between(&r->last, pair);
     uint64_t deviation = measured > r->rate ? measured - r->rate : r->rate - measured;

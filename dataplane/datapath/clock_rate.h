@@ -27,7 +27,8 @@ struct sl_clock_line {
 __extension__ typedef __int128 sl_clock_wide;
 
 /* Return the time at `tsc` in nanoseconds, with 32 fractional bits. */
-static inline sl_clock_wide sl_clock_line_at_q32(const struct sl_clock_line *line, uint64_t tsc)
+static inline sl_clock_wide sl_clock_line_tsc_to_ns_q32(const struct sl_clock_line *line,
+                                                        uint64_t tsc)
 {
     int64_t ticks = (int64_t)(tsc - line->bend_tsc);
     uint64_t rate = ticks < 0 ? line->rate_before : line->rate_after;
@@ -35,9 +36,9 @@ static inline sl_clock_wide sl_clock_line_at_q32(const struct sl_clock_line *lin
            (sl_clock_wide)ticks * (sl_clock_wide)rate;
 }
 
-static inline uint64_t sl_clock_line_at(const struct sl_clock_line *line, uint64_t tsc)
+static inline uint64_t sl_clock_line_tsc_to_ns(const struct sl_clock_line *line, uint64_t tsc)
 {
-    return (uint64_t)(sl_clock_line_at_q32(line, tsc) >> 32);
+    return (uint64_t)(sl_clock_line_tsc_to_ns_q32(line, tsc) >> 32);
 }
 
 /* Returns a line that equals `line` up to bend_tsc and has `rate` from there on. bend_tsc must be
@@ -73,7 +74,7 @@ bool sl_clock_rate_detect_reset(struct sl_clock_rate *r, const struct sl_clock_p
  * Return the next rate for a clock that read `clock_ns` at the sample. This is the smoothed rate,
  * slewed by up to 500 ppm to remove the error.
  */
-uint64_t sl_clock_rate_next(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
-                            uint64_t clock_ns);
+uint64_t sl_clock_rate_update(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
+                              uint64_t clock_ns);
 
 __END_DECLS

@@ -11,19 +11,20 @@
 #include "ports/net/mac.h"
 #include "ports/os/clocks.h"
 
-static struct rte_mbuf *port_allocate(void *context)
+static struct rte_mbuf *port_alloc_mbuf(void *context)
 {
     struct sl_engine_port *p = context;
     const bool is_lost = sl_port_is_lost(p->port);
     struct rte_mbuf *m = is_lost ? NULL : rte_pktmbuf_alloc(p->pool);
     if (m == NULL)
-        sl_count(&p->host->counters->drops[is_lost ? SL_DROP_PLANE_DOWN : SL_DROP_NO_MBUF], 1);
+        sl_counter_add(&p->host->counters->drops[is_lost ? SL_DROP_PLANE_DOWN : SL_DROP_NO_MBUF],
+                       1);
     return m;
 }
 
 static void drop_plane_down(struct sl_engine_host *h, struct rte_mbuf *m)
 {
-    sl_count(&h->counters->drops[SL_DROP_PLANE_DOWN], 1);
+    sl_counter_add(&h->counters->drops[SL_DROP_PLANE_DOWN], 1);
     rte_pktmbuf_free(m);
 }
 
@@ -46,7 +47,7 @@ struct rte_mbuf *sl_engine_port_adopt_mbuf(struct sl_engine_port *p, struct rte_
 {
     if (p->host->port_count == 1 || (m->pool == p->pool && !sl_port_is_lost(p->port)))
         return m;
-    struct rte_mbuf *copy = port_allocate(p);
+    struct rte_mbuf *copy = port_alloc_mbuf(p);
     if (copy != NULL)
         memcpy(rte_pktmbuf_append(copy, m->data_len), rte_pktmbuf_mtod(m, void *), m->data_len);
     rte_pktmbuf_free(m);
@@ -65,10 +66,10 @@ static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
          * Fail before the frame is built, so that it uses no bandwidth budget or rumor
          * retransmissions.
          */
-        sl_count(&h->counters->drops[SL_DROP_TX_FULL], 1);
+        sl_counter_add(&h->counters->drops[SL_DROP_TX_FULL], 1);
         return false;
     }
-    struct rte_mbuf *m = port_allocate(p);
+    struct rte_mbuf *m = port_alloc_mbuf(p);
     if (m == NULL)
         return false;
     buffer->bytes = rte_pktmbuf_mtod(m, uint8_t *);
@@ -96,14 +97,14 @@ void sl_engine_host_send(struct sl_engine_host *h, struct rte_mbuf *m, const str
     struct sl_engine_port *p = &h->ports[to->plane];
     m = sl_engine_port_adopt_mbuf(p, m);
     if (m != NULL && !sl_neighbor_send(p->neighbors, m, to, source_port_index(p, flow), h->now_ns))
-        sl_count(&h->counters->drops[SL_DROP_NEIGHBOR_UNRESOLVED], 1);
+        sl_counter_add(&h->counters->drops[SL_DROP_NEIGHBOR_UNRESOLVED], 1);
 }
 
 static void host_send_copies(struct sl_engine_host *h, struct rte_mbuf *m,
                              const struct sl_endpoint *to, uint32_t to_count)
 {
     for (uint32_t i = 1; i < to_count; i++) {
-        struct rte_mbuf *copy = port_allocate(&h->ports[to[i].plane % h->port_count]);
+        struct rte_mbuf *copy = port_alloc_mbuf(&h->ports[to[i].plane % h->port_count]);
         if (copy == NULL)
             continue;
         memcpy(rte_pktmbuf_append(copy, m->data_len), rte_pktmbuf_mtod(m, void *), m->data_len);
@@ -120,7 +121,7 @@ static struct rte_mbuf *copy_for_ecmp(struct sl_engine_host *h, const struct sl_
     if (to->plane >= h->port_count || h->ports[to->plane].net->ecmp_ports == 0 ||
         !sl_ecmp_should_copy(h->view, buffer, length_bytes, to, to_id))
         return NULL;
-    struct rte_mbuf *copy = port_allocate(&h->ports[to->plane]);
+    struct rte_mbuf *copy = port_alloc_mbuf(&h->ports[to->plane]);
     if (copy != NULL)
         memcpy(rte_pktmbuf_append(copy, (uint16_t)length_bytes), buffer->bytes, length_bytes);
     return copy;
@@ -143,14 +144,14 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
         return;
     }
     struct rte_mbuf *copy = copy_for_ecmp(h, buffer, length_bytes, to, to_id);
-    sl_lane_seal(h->lane, buffer->bytes, length_bytes, to_id);
+    sl_lane_seal_frame(h->lane, buffer->bytes, length_bytes, to_id);
     m->data_len = (uint16_t)length_bytes;
     m->pkt_len = length_bytes;
     host_send_copies(h, m, to, to_count);
     if (copy == NULL)
         return;
-    sl_lane_seal(h->lane, rte_pktmbuf_mtod(copy, uint8_t *), length_bytes, to_id);
-    sl_count(&h->counters->charged_bytes, length_bytes);
+    sl_lane_seal_frame(h->lane, rte_pktmbuf_mtod(copy, uint8_t *), length_bytes, to_id);
+    sl_counter_add(&h->counters->charged_bytes, length_bytes);
     sl_engine_host_send(h, copy, to, buffer->flow);
 }
 
@@ -228,19 +229,19 @@ struct sl_host sl_engine_host(struct sl_engine_host *host)
     };
 }
 
-static bool port_resolve(void *context, const uint8_t next_hop[16], struct rte_ether_addr *mac)
+static bool port_resolve_mac(void *context, const uint8_t next_hop[16], struct rte_ether_addr *mac)
 {
     const struct sl_engine_port *p = context;
     return p->resolve(p->resolve_context, next_hop, mac->addr_bytes);
 }
 
-struct sl_neighbor_host sl_engine_port_neighbors(struct sl_engine_port *port)
+struct sl_neighbor_host sl_engine_port_neighbor_ops(struct sl_engine_port *port)
 {
     return (struct sl_neighbor_host){
         .context = port,
-        .allocate = port_allocate,
+        .allocate = port_alloc_mbuf,
         .transmit = port_transmit,
         .report_conflict = on_address_conflict,
-        .resolve = port->resolve != NULL ? port_resolve : NULL,
+        .resolve = port->resolve != NULL ? port_resolve_mac : NULL,
     };
 }

@@ -69,7 +69,7 @@ void sl_engine_host_notify_conflict(struct sl_engine_host *host, const struct sl
                                     const char *contender);
 
 /* Returns the send functions for the neighbor table; they use the same pool and queue. */
-struct sl_neighbor_host sl_engine_port_neighbors(struct sl_engine_port *port);
+struct sl_neighbor_host sl_engine_port_neighbor_ops(struct sl_engine_port *port);
 
 /*
  * Return `m` if the port can send it, or else free it and return a copy from the port's pool. `m`

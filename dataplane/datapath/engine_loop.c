@@ -27,7 +27,8 @@ static uint64_t advance_time(struct sl_engine_loop *l, uint64_t now_ns)
 /* Trust only the kernel's link state, because some drivers always report the link as down. */
 static bool waits_for_link(const struct sl_port *port)
 {
-    return sl_port_is_lost(port) || (port->trusts_kernel && sl_port_link(port) != SL_LINK_UP);
+    return sl_port_is_lost(port) ||
+           (port->trusts_kernel && sl_port_effective_link_state(port) != SL_LINK_UP);
 }
 
 /* Start duplicate address detection on each link once it is up; earlier probes would be lost. */
@@ -38,7 +39,7 @@ static void announce_addresses(struct sl_engine_loop *l)
         if ((l->unannounced >> plane & 1) == 0 || waits_for_link(p->port))
             continue;
         l->unannounced &= ~(1u << plane);
-        sl_neighbor_start(p->neighbors, l->host->now_ns);
+        sl_neighbor_start_address_guard(p->neighbors, l->host->now_ns);
         l->neighbor_due_ns = 0;
         l->mld_due_ns[plane] = 0;
     }
@@ -55,7 +56,7 @@ static uint64_t send_mld_reports(struct sl_engine_loop *l, uint32_t plane)
     if (!net->v6.set || net->shares_address || (l->unannounced >> plane & 1) != 0)
         return UINT64_MAX;
     if (l->host->now_ns >= l->mld_due_ns[plane]) {
-        const struct sl_neighbor_host host = sl_engine_port_neighbors(p);
+        const struct sl_neighbor_host host = sl_engine_port_neighbor_ops(p);
         sl_mld_send_report(net, &host, net->v6.address);
         if (memcmp(net->v6.address, net->link_local, sizeof(net->link_local)) != 0)
             sl_mld_send_report(net, &host, net->link_local);
@@ -173,7 +174,7 @@ static bool process_inputs(struct sl_engine_loop *l)
     struct sl_input *inputs[SL_POLL_INPUTS_BURST];
     unsigned done = 0, n;
     do {
-        n = sl_handoff_dequeue(l->handoff, inputs, SL_POLL_INPUTS_BURST);
+        n = sl_handoff_dequeue_inputs(l->handoff, inputs, SL_POLL_INPUTS_BURST);
         for (unsigned i = 0; i < n; i++)
             step_engine(l, inputs[i]);
         if (n > 0) {

@@ -77,7 +77,7 @@ void sl_handoff_drop_packets(struct sl_handoff *h)
 void sl_handoff_destroy(struct sl_handoff *h)
 {
     struct sl_input *input;
-    while (h->urgent != NULL && h->ordinary != NULL && sl_handoff_dequeue(h, &input, 1) == 1)
+    while (h->urgent != NULL && h->ordinary != NULL && sl_handoff_dequeue_inputs(h, &input, 1) == 1)
         sl_handoff_free_input(h, input);
     while (h->unchecked != NULL && (input = sl_handoff_dequeue_unchecked(h)) != NULL)
         sl_handoff_free_input(h, input);
@@ -103,16 +103,16 @@ void sl_handoff_free_input(struct sl_handoff *h, struct sl_input *input)
     rte_mempool_put(h->inputs, input);
 }
 
-struct sl_input *sl_handoff_enqueue(struct sl_handoff *h, struct sl_input *filled,
-                                    struct sl_counters *counters)
+struct sl_input *sl_handoff_enqueue_input(struct sl_handoff *h, struct sl_input *filled,
+                                          struct sl_counters *counters)
 {
     struct sl_input *next = sl_handoff_alloc_input(h);
     if (next == NULL) {
-        sl_count(&counters->drops[SL_DROP_NO_HANDOFF_BUFFER], 1);
+        sl_counter_add(&counters->drops[SL_DROP_NO_HANDOFF_BUFFER], 1);
         return filled;
     }
     if (rte_ring_enqueue(filled->urgent ? h->urgent : h->ordinary, filled) != 0) {
-        sl_count(&counters->drops[SL_DROP_ENGINE_RING_FULL], 1);
+        sl_counter_add(&counters->drops[SL_DROP_ENGINE_RING_FULL], 1);
         sl_handoff_free_input(h, next);
         return filled;
     }
@@ -124,7 +124,7 @@ void sl_handoff_enqueue_packet(struct sl_handoff *h, struct rte_mbuf *m,
 {
     if (rte_ring_enqueue(h->packets, m) == 0)
         return;
-    sl_count(&counters->drops[SL_DROP_ENGINE_RING_FULL], 1);
+    sl_counter_add(&counters->drops[SL_DROP_ENGINE_RING_FULL], 1);
     rte_pktmbuf_free(m);
 }
 
@@ -141,19 +141,19 @@ void sl_handoff_enqueue_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx
 {
     enum sl_bfd_sender sender = classify_bfd_sender(h->bfd_filter, rx);
     if (sender == SL_BFD_SENDER_UNKNOWN) {
-        sl_count(&counters->drops[SL_DROP_BFD_NO_SESSION], 1);
+        sl_counter_add(&counters->drops[SL_DROP_BFD_NO_SESSION], 1);
         return;
     }
     bool is_admitted = sender == SL_BFD_SENDER_BY_DISCRIMINATOR ||
                        rte_ring_count(h->bfd) < rte_ring_get_capacity(h->bfd) / 2;
     if (is_admitted && rte_ring_enqueue_elem(h->bfd, (void *)(uintptr_t)rx, sizeof(*rx)) == 0)
         return;
-    sl_count(&counters->drops[SL_DROP_BFD_RING_FULL], 1);
+    sl_counter_add(&counters->drops[SL_DROP_BFD_RING_FULL], 1);
     if (sender == SL_BFD_SENDER_BY_DISCRIMINATOR)
         __atomic_fetch_add(&h->bfd_lost, 1, __ATOMIC_RELAXED);
 }
 
-unsigned sl_handoff_dequeue(struct sl_handoff *h, struct sl_input **inputs, unsigned count)
+unsigned sl_handoff_dequeue_inputs(struct sl_handoff *h, struct sl_input **inputs, unsigned count)
 {
     unsigned n = rte_ring_dequeue_burst(h->urgent, (void **)inputs, count, NULL);
     if (n < count)
@@ -189,7 +189,7 @@ void sl_handoff_enqueue_unchecked(struct sl_handoff *h, const struct sl_input *i
     uint32_t *bucket = sender_bucket(h, input);
     struct sl_input *copy = *bucket < h->unchecked_limit ? sl_handoff_alloc_input(h) : NULL;
     if (copy == NULL) {
-        sl_count(&counters->drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
+        sl_counter_add(&counters->drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
         return;
     }
     memcpy(copy, input, sizeof(*input) + input->records_bytes);
@@ -197,7 +197,7 @@ void sl_handoff_enqueue_unchecked(struct sl_handoff *h, const struct sl_input *i
         (*bucket)++;
         return;
     }
-    sl_count(&counters->drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
+    sl_counter_add(&counters->drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
     sl_handoff_free_input(h, copy);
 }
 

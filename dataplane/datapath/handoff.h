@@ -69,8 +69,8 @@ void sl_handoff_free_input(struct sl_handoff *h, struct sl_input *input);
  * Enqueue a filled input and return the buffer to fill next. If the pool is empty or the ring is
  * full, count a drop and return `filled` for reuse.
  */
-struct sl_input *sl_handoff_enqueue(struct sl_handoff *h, struct sl_input *filled,
-                                    struct sl_counters *counters);
+struct sl_input *sl_handoff_enqueue_input(struct sl_handoff *h, struct sl_input *filled,
+                                          struct sl_counters *counters);
 
 /*
  * Enqueue an mbuf with its struct sl_packet_meta set. If the ring is full, free it and count a
@@ -91,7 +91,7 @@ void sl_handoff_enqueue_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx
  * Dequeue up to `count` inputs on the engine core, urgent ones first. Release them with
  * sl_handoff_release_inputs().
  */
-unsigned sl_handoff_dequeue(struct sl_handoff *h, struct sl_input **inputs, unsigned count);
+unsigned sl_handoff_dequeue_inputs(struct sl_handoff *h, struct sl_input **inputs, unsigned count);
 void sl_handoff_release_inputs(struct sl_handoff *h, struct sl_input **inputs, unsigned count);
 unsigned sl_handoff_dequeue_packets(struct sl_handoff *h, struct rte_mbuf **packets,
                                     unsigned count);

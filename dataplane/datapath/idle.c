@@ -119,15 +119,15 @@ void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64
         idler->pause_polls = 0;
 }
 
-void sl_idler_account(struct sl_idler *idler, bool found, uint64_t loop_ns)
+void sl_idler_record_load(struct sl_idler *idler, bool found, uint64_t loop_ns)
 {
     struct sl_worker_load *load = idler->load;
     uint64_t slept_ns = idler->slept_ns < loop_ns ? idler->slept_ns : loop_ns;
-    sl_count(&load->polls, 1);
-    sl_count(&load->asleep_ns, slept_ns);
+    sl_counter_add(&load->polls, 1);
+    sl_counter_add(&load->asleep_ns, slept_ns);
     if (found)
-        sl_count(&load->busy_ns, loop_ns - slept_ns);
+        sl_counter_add(&load->busy_ns, loop_ns - slept_ns);
     else
-        sl_count(&load->empty_polls, 1);
+        sl_counter_add(&load->empty_polls, 1);
     idler->slept_ns = 0;
 }

@@ -51,7 +51,7 @@ struct sl_idler {
     uint32_t pause_polls;        /* empty polls before the next sleep */
     uint32_t empty_polls;        /* consecutive empty polls */
     uint64_t sleep_ns;           /* length of the next sleep */
-    uint64_t slept_ns;           /* time asleep since the last sl_idler_account() */
+    uint64_t slept_ns;           /* time asleep since the last sl_idler_record_load() */
     struct sl_worker_load *load;
 };
 
@@ -73,6 +73,6 @@ uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns
 void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64_t sleep_ns);
 
 /* Add one loop iteration to the load statistics. */
-void sl_idler_account(struct sl_idler *idler, bool found, uint64_t loop_ns);
+void sl_idler_record_load(struct sl_idler *idler, bool found, uint64_t loop_ns);
 
 __END_DECLS

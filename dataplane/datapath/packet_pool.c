@@ -12,7 +12,7 @@ static unsigned mbuf_buffer_size(unsigned payload_bytes_max)
            (size < RTE_MBUF_DEFAULT_DATAROOM ? RTE_MBUF_DEFAULT_DATAROOM : size);
 }
 
-unsigned sl_packet_bytes(unsigned payload_bytes_max)
+unsigned sl_packet_pool_object_bytes(unsigned payload_bytes_max)
 {
     unsigned bytes = (unsigned)sizeof(struct rte_mbuf) + SL_PACKET_META_BYTES +
                      mbuf_buffer_size(payload_bytes_max);

@@ -49,7 +49,7 @@ static inline void sl_packet_set_relay_meta(struct rte_mbuf *m, const struct sl_
 }
 
 /* Returns the bytes that one packet takes in a pool, with all overhead. */
-unsigned sl_packet_bytes(unsigned payload_bytes_max);
+unsigned sl_packet_pool_object_bytes(unsigned payload_bytes_max);
 
 /*
  * Create an mbuf pool that tolerates thread preemption. `socket` is the preferred NUMA node or

@@ -47,7 +47,7 @@ static void relay_frame(struct sl_receiver *r, struct rte_mbuf *m, const struct 
     struct rte_ether_addr mac;
     const bool same_plane = io->to.plane == r->net->plane;
     if (same_plane && !sl_net_next_hop(r->net, &io->to, next_hop)) {
-        sl_count(&r->counters->drops[SL_DROP_RELAY_UNREACHABLE], 1);
+        sl_counter_add(&r->counters->drops[SL_DROP_RELAY_UNREACHABLE], 1);
         defer_free(r, m);
         return;
     }
@@ -74,15 +74,15 @@ static void handle_non_gossip(struct sl_receiver *r, struct rte_mbuf *m, enum sl
         sl_handoff_enqueue_packet(r->handoff, m, r->counters);
     } else if (kind == SL_NET_BFD) {
         struct sl_net_bfd_rx bfd;
-        sl_net_bfd_read(m, &rx->l3, &bfd);
-        bfd.path.interface = sl_net_bfd_interface(r->net->plane);
+        sl_net_bfd_parse_headers(m, &rx->l3, &bfd);
+        bfd.path.interface = sl_net_bfd_plane_to_interface(r->net->plane);
         sl_handoff_enqueue_bfd(r->handoff, &bfd, r->counters);
         defer_free(r, m);
     } else if (kind == SL_NET_ECHO) {
         sl_net_echo_reply(r->net, m, rx);
         sl_transmitter_add(r->transmitter, m);
     } else {
-        sl_count(&r->counters->drops[rx->drop], 1);
+        sl_counter_add(&r->counters->drops[rx->drop], 1);
         defer_free(r, m);
     }
 }
@@ -138,9 +138,9 @@ static void process_frames(struct sl_receiver *r, struct frame_batch *g, uint64_
         if (g->frames[i].verdict == SL_VERDICT_DONE &&
             sl_predicted_try_reply(&r->predicted, &g->frames[i]))
             continue;
-        sl_fast_act(r->fast, r->lane, now_ns, &g->frames[i], r->spare);
+        sl_fast_act_on_frame(r->fast, r->lane, now_ns, &g->frames[i], r->spare);
         if (g->io[i].to_engine)
-            r->spare = sl_handoff_enqueue(r->handoff, r->spare, r->counters);
+            r->spare = sl_handoff_enqueue_input(r->handoff, r->spare, r->counters);
     }
 }
 
@@ -151,7 +151,7 @@ static void apply_verdicts(struct sl_receiver *r, struct frame_batch *g)
         struct rte_mbuf *m = g->packets[i];
         enum sl_verdict verdict = g->frames[i].verdict;
         if (verdict == SL_VERDICT_REPLY) {
-            sl_net_reply(r->net, m, &g->rx[i], (uint16_t)g->io[i].length_bytes);
+            sl_net_rewrite_as_reply(r->net, m, &g->rx[i], (uint16_t)g->io[i].length_bytes);
             /* OLD_COUNTER is a rejection, so leave it out of the latency histogram. */
             r->replied += g->io[i].bytes[SL_HEADER_TYPE_AT] != SL_FRAME_OLD_COUNTER;
             sl_transmitter_add(r->transmitter, m);
@@ -169,9 +169,9 @@ static void process_burst(struct sl_receiver *r, struct rte_mbuf **packets, unsi
     struct frame_batch g;
     parse_burst(r, &g, packets, n);
     sl_fast_admit(r->fast, r->lane, g.frames, g.count);
-    sl_fast_open(r->fast, r->lane, now_ns, g.frames, g.count);
+    sl_fast_decrypt_burst(r->fast, r->lane, now_ns, g.frames, g.count);
     process_frames(r, &g, now_ns);
-    sl_fast_seal(r->lane, g.frames, g.count);
+    sl_fast_encrypt_burst(r->lane, g.frames, g.count);
     apply_verdicts(r, &g);
 }
 

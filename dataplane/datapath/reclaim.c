@@ -32,11 +32,11 @@ static void reclaim_done(struct rcu_head *head)
 
 void sl_reclaim_retire(struct sl_reclaim *r, struct sl_retire_ticket *ticket)
 {
-    sl_reclaim_call(r, (struct rcu_head *)ticket->host_private, reclaim_done);
+    sl_reclaim_call_rcu(r, (struct rcu_head *)ticket->host_private, reclaim_done);
 }
 
-void sl_reclaim_call(struct sl_reclaim *r, struct rcu_head *head,
-                     void (*done)(struct rcu_head *head))
+void sl_reclaim_call_rcu(struct sl_reclaim *r, struct rcu_head *head,
+                         void (*done)(struct rcu_head *head))
 {
     struct call_rcu_data *saved = urcu_qsbr_get_thread_call_rcu_data();
     urcu_qsbr_set_thread_call_rcu_data(r->helper);

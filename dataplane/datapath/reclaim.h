@@ -34,7 +34,7 @@ void sl_reclaim_retire(struct sl_reclaim *r, struct sl_retire_ticket *ticket);
 
 /* Makes the helper thread run `done` after a grace period, to free memory that has no ticket. Any
  * thread may call it; it does not block. */
-void sl_reclaim_call(struct sl_reclaim *r, struct rcu_head *head,
-                     void (*done)(struct rcu_head *head));
+void sl_reclaim_call_rcu(struct sl_reclaim *r, struct rcu_head *head,
+                         void (*done)(struct rcu_head *head));
 
 __END_DECLS

@@ -42,7 +42,7 @@ static int add_port(struct sl_runtime *r, const struct sl_runtime_config *c,
         .resolve_context = given->resolve_context,
     };
     *p->port = *given->port;
-    const struct sl_neighbor_host host = sl_engine_port_neighbors(p);
+    const struct sl_neighbor_host host = sl_engine_port_neighbor_ops(p);
     p->neighbors = sl_neighbors_create(net, &host);
     return p->neighbors != NULL ? 0 : -ENOMEM;
 }
@@ -97,7 +97,7 @@ static void init_worker_queues(struct sl_runtime *r, unsigned index)
     w->has_planes = r->host.port_count > 1;
     for (uint32_t plane = 0; plane < r->host.port_count; plane++) {
         *sl_worker_receiver(w, plane) = (struct sl_receiver){
-            .fast = sl_engine_fast(r->loop.engine),
+            .fast = sl_engine_fast_path_state(r->loop.engine),
             .net = plane_net(r, plane),
             .neighbors = r->host.ports[plane].neighbors,
             .handoff = &r->handoff,
@@ -161,7 +161,7 @@ static void ports_close(struct sl_runtime *r)
 static int create_pairwise_secrets(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     struct sl_pairs *pairs, dry;
-    struct sl_arena arena = sl_arena_dry();
+    struct sl_arena arena = sl_arena_for_sizing();
     const uint64_t self_id = sl_engine_self_id(r->loop.engine);
     if (c->sealing == NULL || c->config->credentials == NULL)
         return 0;
@@ -233,7 +233,8 @@ uint32_t sl_runtime_memory_mb(const struct sl_config *config, unsigned workers, 
                               unsigned payload_bytes)
 {
     size_t bytes =
-        sl_engine_arena_bytes(config, NULL) + (size_t)packets * sl_packet_bytes(payload_bytes) +
+        sl_engine_arena_bytes(config, NULL) +
+        (size_t)packets * sl_packet_pool_object_bytes(payload_bytes) +
         (URGENT_INPUTS + ORDINARY_INPUTS + unchecked_inputs(config) + 64 * (size_t)workers) *
             (sl_input_bytes(config->frame_bytes) + 64) +
         workers * (sizeof(struct sl_worker) + sl_histogram_bytes(&latency));
@@ -381,7 +382,7 @@ static int create_lane_cipher(struct sl_runtime *r, unsigned index,
                               const struct sl_runtime_config *c)
 {
     struct sl_seal dry;
-    struct sl_arena arena = sl_arena_dry();
+    struct sl_arena arena = sl_arena_for_sizing();
     sl_arena_alloc(&arena, 1, sizeof(struct sl_seal));
     (void)sl_seal_create(&dry, &arena, c->sealing, c->config->max_members, 0);
     int rc = sl_secret_memory_alloc(&r->secrets[index], arena.used_bytes);

@@ -101,7 +101,7 @@ static bool check_links(struct sl_self_watch *w)
 {
     bool is_any_up = false, are_all_lost = true;
     for (uint32_t plane = 0; plane < w->host->port_count; plane++) {
-        const bool is_up = sl_port_link(w->host->ports[plane].port) == SL_LINK_UP;
+        const bool is_up = sl_port_effective_link_state(w->host->ports[plane].port) == SL_LINK_UP;
         is_any_up |= is_up;
         are_all_lost &= has_lost_link(w, plane, is_up);
     }

@@ -21,7 +21,7 @@ static void transmitter_drop(struct sl_transmitter *t, uint16_t from)
 {
     if (from == t->count)
         return;
-    sl_count(&t->counters->drops[SL_DROP_TX_FULL], (uint64_t)(t->count - from));
+    sl_counter_add(&t->counters->drops[SL_DROP_TX_FULL], (uint64_t)(t->count - from));
     rte_pktmbuf_free_bulk(t->packets + from, (unsigned)(t->count - from));
     t->count = from;
 }
@@ -61,7 +61,7 @@ void sl_transmitter_flush(struct sl_transmitter *t)
 
 void sl_transmitter_drop_packet(struct sl_transmitter *t, struct rte_mbuf *m)
 {
-    sl_count(&t->counters->drops[SL_DROP_TX_FULL], 1);
+    sl_counter_add(&t->counters->drops[SL_DROP_TX_FULL], 1);
     rte_pktmbuf_free(m);
 }
 

@@ -54,7 +54,7 @@ static void worker_run(struct sl_worker *w)
         if (sleep_ns > 0)
             sl_idler_sleep(&idler, w->clock, sleep_ns);
         uint64_t next_ns = sl_clock_now(w->clock);
-        sl_idler_account(&idler, did_work, next_ns - now_ns);
+        sl_idler_record_load(&idler, did_work, next_ns - now_ns);
         now_ns = next_ns;
     }
 }

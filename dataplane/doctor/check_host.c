@@ -21,7 +21,7 @@
 
 static uint64_t read_meminfo(const struct sl_doctor *d, const char *field)
 {
-    uint64_t number = sl_kernel_file_number(d->root, "/proc/meminfo", field);
+    uint64_t number = sl_kernel_file_read_u64(d->root, "/proc/meminfo", field);
     return number == UINT64_MAX ? 0 : number;
 }
 
@@ -46,7 +46,7 @@ static void check_used_pages(const struct sl_doctor *d, struct sl_findings *f)
 {
     char path[64];
     snprintf(path, sizeof(path), "/proc/%u/status", d->pid);
-    if (sl_kernel_file_number(d->root, path, "HugetlbPages:") == 0)
+    if (sl_kernel_file_read_u64(d->root, path, "HugetlbPages:") == 0)
         sl_finding_add(f, missing_hugepages_severity(d),
                        "the node is not using hugepages, which slows packet processing; reserve %u "
                        "MB of hugepages (sysctl vm.nr_hugepages) and restart the node",
@@ -58,7 +58,7 @@ static uint64_t read_hugepage_count(const struct sl_doctor *d, uint64_t size_kb,
     char path[128];
     snprintf(path, sizeof(path), "/sys/kernel/mm/hugepages/hugepages-%" PRIu64 "kB/%s", size_kb,
              which);
-    uint64_t number = sl_kernel_file_number(d->root, path, "");
+    uint64_t number = sl_kernel_file_read_u64(d->root, path, "");
     return number == UINT64_MAX ? 0 : number;
 }
 
@@ -121,7 +121,7 @@ void sl_check_huge_pages(const struct sl_doctor *d, struct sl_findings *f)
 /* DMA requires locked memory. Root is exempt from the limit, and the systemd unit raises it. */
 void sl_check_locked_memory(const struct sl_doctor *d, struct sl_findings *f)
 {
-    uint64_t limit = sl_kernel_file_number(d->root, "/proc/self/limits", "Max locked memory");
+    uint64_t limit = sl_kernel_file_read_u64(d->root, "/proc/self/limits", "Max locked memory");
     if (d->options.port.kind == SL_PORT_PCI && !(d->has & SL_HAS_NODE_USER) &&
         limit != UINT64_MAX && limit >> 20 < d->options.memory_mb)
         sl_finding_add(f, SL_LOG_WARNING,
@@ -395,7 +395,7 @@ void sl_check_configuration(const struct sl_doctor *d, struct sl_findings *f)
 
 void sl_check_key_file(const struct sl_doctor *d, struct sl_findings *f)
 {
-    const struct sl_key_user user = sl_key_current_user();
+    const struct sl_key_user user = sl_key_file_current_user();
     struct sl_key_ring ring = {0};
     char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     const bool is_credential = strchr(d->options.key_file, '/') == NULL; /* a systemd credential */

@@ -20,7 +20,7 @@ void sl_check_seeds(const struct sl_doctor *d, struct sl_findings *f)
         struct sl_seed seed;
         char errbuf[256];
         if (sl_seed_parse(d->options.seeds[i], SL_UDP_PORT, &seed, errbuf, sizeof(errbuf)) == 0 &&
-            !seed.numeric && sl_lookup(seed.host, seed.port, &found, 1) <= 0)
+            !seed.numeric && sl_dns_lookup_host(seed.host, seed.port, &found, 1) <= 0)
             sl_finding_add(f, SL_LOG_WARNING,
                            "seed %s does not resolve; correct the name, or check /etc/resolv.conf",
                            seed.text);
@@ -62,7 +62,7 @@ void sl_check_members(const struct sl_doctor *d, struct sl_findings *f)
     }
 }
 
-void sl_check_paths(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_unreachable_members(const struct sl_doctor *d, struct sl_findings *f)
 {
     if (d->indirect > 0)
         sl_finding_add(f, SL_LOG_WARNING,

@@ -32,7 +32,7 @@ void sl_check_port(const struct sl_doctor *d, struct sl_findings *f)
                        "port %s: the node would read only %u of the receive queues; %s",
                        d->options.port.text, d->options.workers + 1, SL_UNREAD_QUEUES_ADVICE);
     if (d->options.port.kind == SL_PORT_AF_XDP && d->options.vlan != 0 &&
-        sl_interface_active_feature(d->options.port.device, "rx-vlan-hw-parse") != 0)
+        sl_interface_feature_bit_if_enabled(d->options.port.device, "rx-vlan-hw-parse") != 0)
         sl_finding_add(f, SL_LOG_ERROR,
                        "port %s: the NIC strips VLAN tags before AF_XDP sees them, so the node "
                        "would drop the packets of VLAN %u; run `ethtool -K %s rxvlan off`",
@@ -42,7 +42,7 @@ void sl_check_port(const struct sl_doctor *d, struct sl_findings *f)
     sl_host_address_describe_missing(&d->options, errbuf, sizeof(errbuf));
     sl_finding_add(f, SL_LOG_ERROR, "port %s: this host does not have %s; the %s would wait for it",
                    d->options.port.text, errbuf,
-                   sl_options_has_planes(&d->options) ? "plane" : "node");
+                   sl_options_has_plane_b(&d->options) ? "plane" : "node");
 }
 
 /* vfio-pci needs an IOMMU, or its unsafe no-IOMMU mode; uio_pci_generic never uses an IOMMU. */
@@ -236,7 +236,7 @@ void sl_check_routes(const struct sl_doctor *d, struct sl_findings *f)
 {
     static struct sl_options second; /* too large for the stack */
     const struct sl_options *first = &d->options;
-    if (!sl_options_has_planes(first))
+    if (!sl_options_has_plane_b(first))
         return;
     sl_options_for_plane_b(first, &second);
     if (first->port.kind != SL_PORT_UDP || second.port.kind != SL_PORT_UDP)
@@ -310,7 +310,7 @@ void sl_check_arp_flux(const struct sl_doctor *d, struct sl_findings *f)
     static char table[65536];
     const struct sl_options *o = &d->options;
     struct neighbor n, duplicate;
-    if (!sl_options_has_planes(o) || o->port.kind != SL_PORT_UDP || o->port.device[0] == '\0' ||
+    if (!sl_options_has_plane_b(o) || o->port.kind != SL_PORT_UDP || o->port.device[0] == '\0' ||
         !o->v4.set || ignores_arp(d, "all") ||
         !sl_kernel_file_read(d->root, "/proc/net/arp", table, sizeof(table)))
         return;

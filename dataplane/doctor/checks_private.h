@@ -33,4 +33,4 @@ sl_doctor_check_fn sl_check_vip_gateway;
 
 /* check_node.c */
 sl_doctor_check_fn sl_check_seeds, sl_check_alarms, sl_check_missing_seeds, sl_check_members,
-    sl_check_paths, sl_check_neighbors, sl_check_rx_missed;
+    sl_check_unreachable_members, sl_check_neighbors, sl_check_rx_missed;

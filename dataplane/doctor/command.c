@@ -204,7 +204,7 @@ static int collect_inputs(struct sl_doctor *d, struct sl_cli *cli, const char *f
         d->has |= SL_HAS_NODE_USER;
     if (is_in_node_netns(d))
         d->has |= SL_HAS_NODE_NETNS;
-    d->find_usable_cpus = sl_cpus_usable;
+    d->find_usable_cpus = sl_cpus_get_usable;
     d->gets_huge_pages = sl_huge_pages_are_free;
     d->clock_is_unsynced = adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) != 0;
     return code;
@@ -229,7 +229,7 @@ static int print_json(const struct sl_cli *cli, const struct sl_doctor *d,
         const struct sl_finding *one = &f->list[i];
         json_array_append_new(findings,
                               json_pack("{s:s, s:s, s:o}", "level", sl_log_level_name(one->level),
-                                        "check", one->check, "text", sl_text_json(one->text)));
+                                        "check", one->check, "text", sl_json_from_text(one->text)));
     }
     for (uint32_t i = 0; i < sl_doctor_check_count; i++) {
         if (is_skipped(d, &sl_doctor_checks[i]))

@@ -45,7 +45,7 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"alarms", RUNNING, sl_check_alarms},
     {"seeds", CONFIGURED | RUNNING, sl_check_missing_seeds},
     {"members", RUNNING, sl_check_members},
-    {"paths", RUNNING, sl_check_paths},
+    {"paths", RUNNING, sl_check_unreachable_members},
     {"neighbors", RUNNING, sl_check_neighbors},
     {"rx-missed", RUNNING, sl_check_rx_missed},
 };
@@ -105,7 +105,7 @@ void sl_doctor_run_checks(const struct sl_doctor *d, struct sl_findings *f)
         if ((check->needs & ~(d->has | SL_HAS_PORT)) != 0)
             continue;
         check->run(d, f);
-        if ((check->needs & SL_HAS_PORT) != 0 && sl_options_has_planes(&d->options))
+        if ((check->needs & SL_HAS_PORT) != 0 && sl_options_has_plane_b(&d->options))
             run_for_plane_b(check, d, f);
         for (uint32_t n = before; n < f->count; n++)
             snprintf(f->list[n].check, sizeof(f->list[n].check), "%s", check->name);

@@ -45,7 +45,7 @@ static void read_offloads(struct sl_port *port, bool sends, uint16_t tx_queue)
  * Return true if the worker's TX queue uses MBUF_FAST_FREE but would carry mbufs from two mempools.
  * That offload returns all of a queue's mbufs to a single mempool.
  */
-static bool mixes_pools(const struct sl_dpdk_options *o, uint16_t worker)
+static bool has_fast_free_conflict(const struct sl_dpdk_options *o, uint16_t worker)
 {
     struct rte_eth_rxq_info rx;
     struct rte_eth_txq_info tx;
@@ -64,7 +64,7 @@ static int check_port(const struct sl_dpdk_options *o, uint16_t tx_queues, char 
                                     "options.workers: the port needs one TX queue per worker, "
                                     "starting at options.first_queue");
     for (uint16_t worker = 0; worker < o->workers; worker++) {
-        if (mixes_pools(o, worker))
+        if (has_fast_free_conflict(o, worker))
             return sl_node_fail_invalid(errbuf,
                                         "options.packets is not the RX queues' pool, but the port "
                                         "has RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE");
@@ -76,8 +76,8 @@ static int check_port(const struct sl_dpdk_options *o, uint16_t tx_queues, char 
  * Query the ethdev. Return 0, or -EINVAL with a message in `errbuf` if it does not match the
  * options.
  */
-static int dpdk_port_read(struct sl_port *port, const struct sl_dpdk_options *o, uint16_t udp_port,
-                          char *errbuf)
+static int query_ethdev(struct sl_port *port, const struct sl_dpdk_options *o, uint16_t udp_port,
+                        char *errbuf)
 {
     struct rte_eth_dev_info info;
     *port = (struct sl_port){.is_open = true, .ethdev_id = o->port_id, .queues = o->workers};
@@ -198,7 +198,7 @@ static int setup_plane(struct plane_setup *p, const struct sl_config *config, ch
     const uint16_t udp_port = sl_endpoint_is_set(&config->v6) ? config->v6.port : config->v4.port;
     int rc = check_plane_options(&p->options, config, errbuf);
     if (rc == 0)
-        rc = dpdk_port_read(&p->port, &p->options, udp_port, errbuf);
+        rc = query_ethdev(&p->port, &p->options, udp_port, errbuf);
     return rc != 0 ? rc : init_net(&p->net, &p->port, &p->options, config, errbuf);
 }
 
@@ -261,7 +261,7 @@ static uint16_t transmit_burst(void *context, uint16_t queue, struct rte_mbuf **
      * RCU reader.
      */
     if (capture != NULL && __atomic_load_n(&d->slots[worker].thread, __ATOMIC_RELAXED) != 0)
-        sl_capture_copy(capture, worker, packets, count, true);
+        sl_capture_copy_burst(capture, worker, packets, count, true);
     if (out->transmit != NULL)
         return out->transmit(out->context, worker, packets, count);
     return rte_eth_tx_burst(out->port->ethdev_id, queue, packets, count);
@@ -286,7 +286,7 @@ static uint16_t check_tx_thread(uint16_t port, uint16_t queue, struct rte_mbuf *
     const struct sl_dpdk_worker_slot *slot = context;
     const uintptr_t owner = __atomic_load_n(&slot->thread, __ATOMIC_RELAXED);
     (void)packets;
-    if (unlikely(owner != sl_dpdk_thread()) && owner != 0 && count > 0 &&
+    if (unlikely(owner != sl_dpdk_current_thread_id()) && owner != 0 && count > 0 &&
         !sl_guard_is_tripped(&slot->dpdk->node.guard))
         report_queue_conflict(slot, port, queue);
     return count;
@@ -389,7 +389,8 @@ static void stop_node(struct sl_dpdk *d)
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
         sl_port_sampler_stop(&d->samplers[plane]);
     sl_checker_stop(&d->runtime.checker);
-    if (!has_worker_except(d, sl_dpdk_thread())) /* another worker could block the barrier */
+    if (!has_worker_except(
+            d, sl_dpdk_current_thread_id())) /* another worker could block the barrier */
         urcu_qsbr_barrier();
     sl_dpdk_rcu_restore(was_online);
 }
@@ -466,7 +467,7 @@ int sl_dpdk_detach(struct sl_dpdk *d)
         return d == NULL ? 0 : -EBADF;
     if (sl_dpdk_in_hook == d)
         return -EDEADLK;
-    if (has_worker_except(d, sl_dpdk_thread()))
+    if (has_worker_except(d, sl_dpdk_current_thread_id()))
         return -EBUSY;
     for (uint16_t i = 0; i < SL_DPDK_WORKERS_MAX; i++)
         sl_dpdk_end(d, i);
@@ -500,7 +501,7 @@ static int run_command(struct sl_node *node, sl_command_run_fn command, const vo
                        uint32_t bytes)
 {
     struct sl_dpdk *d = (struct sl_dpdk *)(void *)node;
-    return sl_changes_run(&d->changes, command, arguments, bytes);
+    return sl_changes_run_command(&d->changes, command, arguments, bytes);
 }
 
 static uint64_t read_clock(const struct sl_node *node)

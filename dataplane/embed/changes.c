@@ -123,8 +123,8 @@ static int run_on_worker0(void *argument)
                                       command->bytes);
 }
 
-int sl_changes_run(struct sl_changes *c, sl_command_run_fn run, const void *arguments,
-                   uint32_t bytes)
+int sl_changes_run_command(struct sl_changes *c, sl_command_run_fn run, const void *arguments,
+                           uint32_t bytes)
 {
     struct sl_command command = {
         .run = run, .arguments = arguments, .bytes = bytes, .done = record_result, .context = c};
@@ -140,7 +140,7 @@ int sl_changes_run(struct sl_changes *c, sl_command_run_fn run, const void *argu
     return rc;
 }
 
-int sl_changes_post(struct sl_changes *c, const struct sl_command *command)
+int sl_changes_post_command(struct sl_changes *c, const struct sl_command *command)
 {
     struct sl_command_ring *commands = c->first->loop->commands;
     if (pthread_mutex_lock(&c->lock) != 0)

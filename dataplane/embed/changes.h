@@ -37,12 +37,12 @@ void sl_changes_unregister_worker(struct sl_changes *c);
  * - -EDEADLK: Called from one of the node's callbacks.
  * - -ENOTRECOVERABLE: The node is disabled.
  */
-int sl_changes_run(struct sl_changes *c, sl_command_run_fn run, const void *arguments,
-                   uint32_t bytes);
+int sl_changes_run_command(struct sl_changes *c, sl_command_run_fn run, const void *arguments,
+                           uint32_t bytes);
 
 /*
  * Queue a command from any thread without waiting for its result. Return 0, -EAGAIN, or -EDEADLK.
  */
-int sl_changes_post(struct sl_changes *c, const struct sl_command *command);
+int sl_changes_post_command(struct sl_changes *c, const struct sl_command *command);
 
 __END_DECLS

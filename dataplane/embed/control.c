@@ -80,7 +80,7 @@ static void poll_device_faults(struct sl_dpdk_control *c, uint32_t plane, uint64
 
 static int post_command(void *changes, const struct sl_command *command)
 {
-    return sl_changes_post(changes, command);
+    return sl_changes_post_command(changes, command);
 }
 
 /* Certificates and TTLs depend on the wall clock, which NTP may set after the node has started. */
@@ -92,7 +92,7 @@ static void follow_wall_clock(struct sl_dpdk_control *c)
     const struct sl_command command = {
         .run = sl_engine_set_wall_clock, .arguments = &zero_us, .bytes = sizeof(zero_us)};
     if (llabs((int64_t)(zero_us - c->wall_zero_us)) > WALL_TOLERANCE_US &&
-        sl_changes_post(&d->changes, &command) == 0)
+        sl_changes_post_command(&d->changes, &command) == 0)
         c->wall_zero_us = zero_us;
     if (d->sealing != NULL)
         sl_key_epoch_check_clock_jump(&d->sealing->node, zero_us);
@@ -114,7 +114,7 @@ static void on_tick(struct sl_source *source, short ready)
     if (__atomic_load_n(&c->dpdk->has_failed, __ATOMIC_ACQUIRE))
         sl_monitor_report_failure(&c->reporter.alarms, c->dpdk->failure_reason);
     else
-        sl_traffic_event_poll(&c->inspection, post_command, &c->dpdk->changes);
+        sl_up_set_event_poll(&c->inspection, post_command, &c->dpdk->changes);
     pthread_mutex_lock(&c->published.lock);
     c->published.count = sl_alarms_copy(&c->reporter.alarms, c->published.alarms);
     pthread_mutex_unlock(&c->published.lock);
@@ -230,9 +230,9 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
                                            .alarms = &c->reporter.alarms,
                                            .started_ns = sl_loop_now_ns(),
                                            .shares_port = true};
-    c->node = sl_dpdk_control_access(c);
+    c->node = sl_dpdk_control_accessors(c);
     c->monitor = (struct sl_monitor){
-        .reader = sl_inspection_reader(&c->inspection),
+        .reader = sl_inspection_engine_reader(&c->inspection),
         .reporter = &c->reporter,
         .census = &c->inspection.census,
         .seeds.network.config = &d->config,

@@ -76,6 +76,6 @@ int sl_dpdk_control_copy_alarms(struct sl_node *node, struct sl_alarm *out);
 void sl_dpdk_control_destroy(struct sl_dpdk_control *control);
 
 /* Return the accessors through which the control socket and telemetry query the node. */
-struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *control);
+struct sl_node_access sl_dpdk_control_accessors(struct sl_dpdk_control *control);
 
 __END_DECLS

@@ -32,7 +32,7 @@ static int get_info(void *context, struct sl_node_info *out)
 {
     struct sl_dpdk_control *c = context;
     const struct sl_dpdk *d = c->dpdk;
-    sl_inspection_info(&c->inspection, out);
+    sl_inspection_fill_node_info(&c->inspection, out);
     snprintf(out->profile, sizeof(out->profile), "%s", c->profile);
     snprintf(out->port, sizeof(out->port), "%s", c->port);
     snprintf(out->link, sizeof(out->link), "%s", link_name(&d->runtime, 0));
@@ -53,7 +53,7 @@ static int get_info(void *context, struct sl_node_info *out)
 static int get_stats(void *context, struct sl_node_stats *out)
 {
     const struct sl_dpdk_control *c = context;
-    sl_inspection_stats(&c->inspection, out);
+    sl_inspection_fill_stats(&c->inspection, out);
     out->keys = key_stats(c->dpdk);
     return 0;
 }
@@ -61,8 +61,8 @@ static int get_stats(void *context, struct sl_node_stats *out)
 static int get_keys(void *context, struct sl_node_keys *out)
 {
     const struct sl_dpdk_control *c = context;
-    sl_inspection_keys(&c->inspection, c->dpdk->sealing != NULL ? &c->dpdk->sealing->node : NULL,
-                       out);
+    sl_inspection_survey_keys(&c->inspection,
+                              c->dpdk->sealing != NULL ? &c->dpdk->sealing->node : NULL, out);
     return 0;
 }
 
@@ -74,7 +74,7 @@ static int submit_command(void *context, const struct sl_command *command)
 {
     const struct sl_dpdk_control *c = context;
     const int rc =
-        sl_changes_run(&c->dpdk->changes, command->run, command->arguments, command->bytes);
+        sl_changes_run_command(&c->dpdk->changes, command->run, command->arguments, command->bytes);
     if (command->done != NULL)
         command->done(command->context, command->token, rc);
     return 0;
@@ -98,18 +98,19 @@ static int list_bfd_sessions(void *context, uint64_t *after, struct sl_node_bfd 
     if (d->peers.mailbox == NULL)
         return -EOPNOTSUPP;
     while (found < count && *after < d->peers.count &&
-           sl_bfd_mailbox_next(d->peers.mailbox, (uint32_t)*after, &config)) {
-        if (!sl_bfd_mailbox_read(d->peers.mailbox, config.discriminator, &report))
+           sl_bfd_mailbox_next_config(d->peers.mailbox, (uint32_t)*after, &config)) {
+        if (!sl_bfd_mailbox_read_report(d->peers.mailbox, config.discriminator, &report))
             report = (struct sl_bfd_report){.status = {.state = SL_BFD_DOWN}};
-        out[found++] = sl_inspection_bfd(&config, &report, sl_clock_now(&d->runtime.clock));
+        out[found++] =
+            sl_inspection_describe_bfd_session(&config, &report, sl_clock_now(&d->runtime.clock));
         *after = config.slot + 1ull;
     }
     return (int)found;
 }
 
-struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *c)
+struct sl_node_access sl_dpdk_control_accessors(struct sl_dpdk_control *c)
 {
-    struct sl_node_access access = sl_inspection_access(&c->inspection);
+    struct sl_node_access access = sl_inspection_accessors(&c->inspection);
     access.info = get_info;
     access.stats = get_stats;
     access.submit = submit_command;

@@ -55,7 +55,8 @@ int sl_dpdk_control(struct sl_dpdk *d, unsigned wait_ms)
 static bool is_worker(const struct sl_dpdk *d, uint16_t worker)
 {
     return d != NULL && worker < SL_DPDK_WORKERS_MAX &&
-           __atomic_load_n(&d->slots[worker].thread, __ATOMIC_RELAXED) == sl_dpdk_thread();
+           __atomic_load_n(&d->slots[worker].thread, __ATOMIC_RELAXED) ==
+               sl_dpdk_current_thread_id();
 }
 
 /*
@@ -93,9 +94,9 @@ int sl_dpdk_begin(struct sl_dpdk *d, uint16_t worker)
         return -EBADF;
     if (worker >= d->runtime.worker_count)
         return -EINVAL;
-    if (!__atomic_compare_exchange_n(&d->slots[worker].thread, &other, sl_dpdk_thread(), false,
-                                     __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
-        return other == sl_dpdk_thread() ? -EALREADY : -EBUSY;
+    if (!__atomic_compare_exchange_n(&d->slots[worker].thread, &other, sl_dpdk_current_thread_id(),
+                                     false, __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
+        return other == sl_dpdk_current_thread_id() ? -EALREADY : -EBUSY;
     register_rcu_reader(d);
     if (worker == 0)
         sl_changes_register_worker(&d->changes);
@@ -194,7 +195,7 @@ static __attribute__((noinline)) void consume_packets(struct sl_dpdk *d, const s
     if (net->vlan_id != 0)
         reinsert_vlan_tags(mine, count);
     if (capture != NULL)
-        sl_capture_copy(capture, worker, mine, (uint16_t)count, false);
+        sl_capture_copy_burst(capture, worker, mine, (uint16_t)count, false);
     w->is_inside = true;
     (void)sl_guard_run(&d->node.guard, receive_burst, &burst);
     w->is_inside = false;
@@ -309,7 +310,7 @@ static int poll_worker(void *argument)
     struct sl_dpdk *d = slot->dpdk;
     struct sl_worker *w = d->runtime.workers[slot - d->slots];
     const unsigned received = w->received;
-    sl_count(&w->load.polls, 1);
+    sl_counter_add(&w->load.polls, 1);
     if (slot != d->slots)
         return sl_worker_run_once(w, received, sl_clock_now(w->clock));
     sl_clock_adjust(&d->runtime.clock);

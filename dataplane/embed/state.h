@@ -61,7 +61,7 @@ struct sl_dpdk {
 };
 
 /* Return a nonzero identifier for the calling thread. */
-static inline uintptr_t sl_dpdk_thread(void)
+static inline uintptr_t sl_dpdk_current_thread_id(void)
 {
     return (uintptr_t)pthread_self();
 }

@@ -75,7 +75,7 @@ static int load_initial_keys(struct sl_key_mgr *k, struct sl_config *config, gid
     char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     struct sl_key_ring *ring = sl_key_store_clear_spare(k->store);
     k->file = (struct sl_key_follower){
-        .open = open_file, .context = k->path, .path = k->path, .user = sl_key_current_user()};
+        .open = open_file, .context = k->path, .path = k->path, .user = sl_key_file_current_user()};
     /* Do not trust the group of `nobody`, which other system users share. */
     if (group != SL_NOBODY && k->file.user.group_count < SL_KEY_USER_GROUPS_MAX)
         k->file.user.groups[k->file.user.group_count++] = group;
@@ -130,7 +130,7 @@ void sl_key_mgr_log_status(const struct sl_key_mgr *k)
            sl_aead_name(&k->store->aeads[used->suite]));
 }
 
-struct sl_seal_node *sl_key_mgr_seal_node(struct sl_key_mgr *k)
+struct sl_seal_node *sl_key_mgr_get_seal_state(struct sl_key_mgr *k)
 {
     return k->path[0] != '\0' ? &k->store->node : NULL;
 }
@@ -154,7 +154,7 @@ struct sl_key_stats sl_key_mgr_stats(const struct sl_key_mgr *k)
 
 /* ---- Key file changes ---- */
 
-static void publish_ring(struct sl_key_mgr *k, const struct sl_key_ring *found, uint64_t now_ns)
+static void publish_key_ring(struct sl_key_mgr *k, const struct sl_key_ring *found, uint64_t now_ns)
 {
     char ids[5 * SL_RING_KEYS_MAX + 1] = "";
     struct sl_key_ring *next = memcpy(sl_key_store_clear_spare(k->store), found, sizeof(*found));
@@ -209,7 +209,7 @@ void sl_key_mgr_poll(struct sl_key_mgr *k, struct sl_runtime *runtime, struct sl
         return;
     k->hangs = sl_disk_thread_poll_result(&k->disk, &rc) && k->disk.began_ns != 0;
     if (rc == 0 && !sl_key_ring_equal(&k->store->file_ring, k->store->node.ring))
-        publish_ring(k, &k->store->file_ring, sl_clock_now(&runtime->clock));
+        publish_key_ring(k, &k->store->file_ring, sl_clock_now(&runtime->clock));
     if (rc == 0)
         sl_monitor_report_key_file(alarms, NULL);
     else if (rc != -EINPROGRESS)

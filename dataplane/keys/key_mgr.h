@@ -46,7 +46,7 @@ void sl_key_mgr_close(struct sl_key_mgr *mgr);
 void sl_key_mgr_log_status(const struct sl_key_mgr *mgr);
 
 /* Return the encryption state shared by the lanes, or NULL if encryption is off. */
-struct sl_seal_node *sl_key_mgr_seal_node(struct sl_key_mgr *mgr);
+struct sl_seal_node *sl_key_mgr_get_seal_state(struct sl_key_mgr *mgr);
 
 /* Format a one-line summary of the active key and cipher for `starling info`. */
 void sl_key_mgr_describe(const struct sl_key_mgr *mgr, char *out, size_t out_bytes);

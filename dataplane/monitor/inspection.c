@@ -115,8 +115,8 @@ static void fill_member_info(struct sl_inspection *n, struct sl_member_info *m,
     struct sl_identity identity = sl_cold_identity(item->cold);
     sl_census_describe_member(engine, item, m);
     fill_version(m, &identity);
-    m->tags_truncated =
-        !sl_tags_read(sl_engine_soft(engine), m->id, sl_clock_now(&n->runtime->clock), m->tags);
+    m->tags_truncated = !sl_tags_read(sl_engine_soft_store(engine), m->id,
+                                      sl_clock_now(&n->runtime->clock), m->tags);
     if (identity.zone_bytes > 0)
         copy_text(m->zone, sizeof(m->zone), identity.zone, identity.zone_bytes);
     else
@@ -191,7 +191,7 @@ static void fill_self_info(struct sl_inspection *n, struct sl_member_info *self)
     urcu_qsbr_thread_online();
     item.slot = sl_view_find(sl_engine_view(engine), item.id, &item.word);
     if (item.slot != SL_SLOT_NONE)
-        item.cold = sl_view_cold(sl_engine_view(engine), item.slot);
+        item.cold = sl_view_cold_record(sl_engine_view(engine), item.slot);
     if (item.cold != NULL)
         fill_member_info(n, self, &item);
     urcu_qsbr_thread_offline();
@@ -211,17 +211,17 @@ static void describe_join(const struct sl_engine *engine, struct sl_node_info *i
                  "it has fetched the tags of %u of %u members", held - pending, held);
 }
 
-struct sl_engine_reader sl_inspection_reader(const struct sl_inspection *n)
+struct sl_engine_reader sl_inspection_engine_reader(const struct sl_inspection *n)
 {
     return (struct sl_engine_reader){n->runtime->loop.engine, n->config, &n->runtime->slices,
                                      urcu_qsbr_thread_online, urcu_qsbr_thread_offline};
 }
 
-void sl_inspection_info(struct sl_inspection *n, struct sl_node_info *info)
+void sl_inspection_fill_node_info(struct sl_inspection *n, struct sl_node_info *info)
 {
     const struct sl_engine *engine = n->runtime->loop.engine;
     const struct sl_view_summary *summary = sl_view_summary(sl_engine_view(engine));
-    const struct sl_engine_reader reader = sl_inspection_reader(n);
+    const struct sl_engine_reader reader = sl_inspection_engine_reader(n);
     memset(info, 0, sizeof(*info));
     fill_self_info(n, &info->self);
     sl_census_update(&n->census, &reader);
@@ -254,7 +254,7 @@ static void node_histogram(void *context, enum sl_node_histogram which, struct s
     add_histogram(((const struct sl_inspection *)context)->runtime, which, into);
 }
 
-void sl_inspection_stats(const struct sl_inspection *n, struct sl_node_stats *stats)
+void sl_inspection_fill_stats(const struct sl_inspection *n, struct sl_node_stats *stats)
 {
     const struct sl_runtime *r = n->runtime;
     sl_metrics_read(r->loop.engine, stats);
@@ -297,7 +297,7 @@ static int next_event(void *context, struct sl_event_cursor *cursor, struct sl_f
     return 1;
 }
 
-struct sl_node_access sl_inspection_access(struct sl_inspection *inspection)
+struct sl_node_access sl_inspection_accessors(struct sl_inspection *inspection)
 {
     struct sl_node_access access = {
         .context = inspection,
@@ -308,9 +308,9 @@ struct sl_node_access sl_inspection_access(struct sl_inspection *inspection)
         .changes = get_changed_slices,
         .event = next_event,
     };
-    sl_inspection_add_state(&access);
-    sl_inspection_add_capture(&access);
-    sl_inspection_add_aggregate(&access);
-    sl_inspection_add_neighbors(&access);
+    sl_inspection_add_state_ops(&access);
+    sl_inspection_add_capture_ops(&access);
+    sl_inspection_add_aggregate_ops(&access);
+    sl_inspection_add_neighbor_ops(&access);
     return access;
 }

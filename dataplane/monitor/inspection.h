@@ -36,20 +36,20 @@ struct sl_inspection {
  * Their context is `inspection`, so a caller that adds accessors must embed it as the first field
  * of its own context.
  */
-struct sl_node_access sl_inspection_access(struct sl_inspection *inspection);
+struct sl_node_access sl_inspection_accessors(struct sl_inspection *inspection);
 
 /** Return access to the engine for the control thread. The runtime must be open. */
-struct sl_engine_reader sl_inspection_reader(const struct sl_inspection *inspection);
+struct sl_engine_reader sl_inspection_engine_reader(const struct sl_inspection *inspection);
 
 /*
  * Fill in the fields that the engine and alarms provide. The caller adds the ports, link states,
  * worker count, profile, security summary, and module fields.
  */
-void sl_inspection_info(struct sl_inspection *inspection, struct sl_node_info *info);
-void sl_inspection_stats(const struct sl_inspection *inspection, struct sl_node_stats *stats);
+void sl_inspection_fill_node_info(struct sl_inspection *inspection, struct sl_node_info *info);
+void sl_inspection_fill_stats(const struct sl_inspection *inspection, struct sl_node_stats *stats);
 
 /* Implements `keys` of struct sl_node_access. `sealing` is NULL if encryption is off. */
-void sl_inspection_keys(const struct sl_inspection *inspection, const struct sl_seal_node *sealing,
-                        struct sl_node_keys *out);
+void sl_inspection_survey_keys(const struct sl_inspection *inspection,
+                               const struct sl_seal_node *sealing, struct sl_node_keys *out);
 
 __END_DECLS

@@ -41,7 +41,7 @@ static void stop_capture(void *context, struct sl_capture *capture)
     sl_capture_close(capture);
 }
 
-void sl_inspection_add_capture(struct sl_node_access *access)
+void sl_inspection_add_capture_ops(struct sl_node_access *access)
 {
     access->capture = start_capture;
     access->captured = next_captured_packet;

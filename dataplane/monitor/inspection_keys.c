@@ -99,7 +99,7 @@ static void tally_member_keys(const struct survey *s, const struct sl_view_item 
 }
 
 /* Survey a batch of members with IDs above *after_id. Return true if there may be more. */
-static bool survey_batch(const struct survey *s, uint64_t *after_id)
+static bool survey_member_batch(const struct survey *s, uint64_t *after_id)
 {
     struct sl_view_range range;
     struct sl_view_item member;
@@ -115,8 +115,8 @@ static bool survey_batch(const struct survey *s, uint64_t *after_id)
 }
 
 /* Add the local key ring to `out`, and return its fingerprints. */
-static struct sl_key_info describe_local_ring(const struct sl_seal_node *sealing, uint64_t now_ns,
-                                              struct sl_node_keys *out)
+static struct sl_key_info describe_local_key_ring(const struct sl_seal_node *sealing,
+                                                  uint64_t now_ns, struct sl_node_keys *out)
 {
     urcu_qsbr_thread_online();
     const struct sl_key_ring *ring = __atomic_load_n(&sealing->ring, __ATOMIC_ACQUIRE);
@@ -133,18 +133,18 @@ static struct sl_key_info describe_local_ring(const struct sl_seal_node *sealing
     return info;
 }
 
-void sl_inspection_keys(const struct sl_inspection *n, const struct sl_seal_node *sealing,
-                        struct sl_node_keys *out)
+void sl_inspection_survey_keys(const struct sl_inspection *n, const struct sl_seal_node *sealing,
+                               struct sl_node_keys *out)
 {
     struct survey survey = {.engine = n->runtime->loop.engine, .out = out};
     uint64_t after_id = 0;
     memset(out, 0, sizeof(*out));
     if (sealing == NULL)
         return;
-    survey.own = describe_local_ring(sealing, sl_clock_now(&n->runtime->clock), out);
+    survey.own = describe_local_key_ring(sealing, sl_clock_now(&n->runtime->clock), out);
     if (__atomic_load_n(&sl_engine_stats(survey.engine)->phase, __ATOMIC_RELAXED) !=
         SL_PHASE_MEMBER)
         out->blocker = SL_KEYS_NOT_JOINED;
-    while (survey_batch(&survey, &after_id))
+    while (survey_member_batch(&survey, &after_id))
         continue;
 }

@@ -27,7 +27,7 @@ static int get_item(void *context, uint64_t originator_id, const char *key,
 {
     struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
-    const struct sl_soft *soft = sl_engine_soft(engine);
+    const struct sl_soft *soft = sl_engine_soft_store(engine);
     if (soft == NULL)
         return -EOPNOTSUPP;
     if (originator_id == 0)
@@ -45,7 +45,7 @@ static int list_items(void *context, const struct sl_soft_query *query, struct s
                       uint32_t count)
 {
     struct sl_inspection *n = context;
-    const struct sl_soft *soft = sl_engine_soft(n->runtime->loop.engine);
+    const struct sl_soft *soft = sl_engine_soft_store(n->runtime->loop.engine);
     if (soft == NULL)
         return -EOPNOTSUPP;
     urcu_qsbr_thread_online();
@@ -65,7 +65,7 @@ static int open_watch(void *context, const struct sl_soft_query *query, struct s
 {
     struct sl_inspection *n = context;
     struct sl_engine *engine = n->runtime->loop.engine;
-    if (sl_engine_soft(engine) == NULL)
+    if (sl_engine_soft_store(engine) == NULL)
         return -EOPNOTSUPP;
     struct sl_node_watch *w = calloc(1, sizeof(*w) + sl_broadcast_bytes(SL_WATCH_BITS));
     if (w == NULL)
@@ -98,7 +98,7 @@ static void close_watch(void *context, struct sl_node_watch *watch)
     free(watch);
 }
 
-void sl_inspection_add_state(struct sl_node_access *access)
+void sl_inspection_add_state_ops(struct sl_node_access *access)
 {
     access->get = get_item;
     access->state = list_items;

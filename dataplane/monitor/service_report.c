@@ -22,9 +22,9 @@ void sl_service_report_open(struct sl_service_report *r, const struct sl_node_ac
 {
     *r = (struct sl_service_report){.node = node,
                                     .began_ns = now_ns,
-                                    .is_managed = sl_service_is_managed(),
+                                    .is_managed = sl_service_manager_is_present(),
                                     .keepalive_interval_ns =
-                                        sl_service_watchdog_ns() / KEEPALIVES_PER_INTERVAL};
+                                        sl_service_manager_watchdog_ns() / KEEPALIVES_PER_INTERVAL};
     r->keepalive_due_ns = now_ns + r->keepalive_interval_ns;
 }
 
@@ -63,7 +63,7 @@ static void report_status(struct sl_service_report *r, uint64_t now_ns)
         return;
     snprintf(message, sizeof(message), "%sSTATUS=%s",
              is_ready != r->is_ready ? SL_SERVICE_READY "\n" : "", status);
-    if (!sl_service_notify(message))
+    if (!sl_service_manager_notify(message))
         return;
     memcpy(r->status, status, sizeof(status));
     r->is_ready = is_ready;
@@ -72,9 +72,9 @@ static void report_status(struct sl_service_report *r, uint64_t now_ns)
 static void report_reload(struct sl_service_report *r)
 {
     if (r->owes_reloading)
-        r->owes_reloading = !sl_service_notify_reloading();
+        r->owes_reloading = !sl_service_manager_notify_reloading();
     if (r->owes_ready && !r->owes_reloading)
-        r->owes_ready = !sl_service_notify(SL_SERVICE_READY);
+        r->owes_ready = !sl_service_manager_notify(SL_SERVICE_READY);
 }
 
 /* Even an idle worker polls periodically, so an unchanged poll count indicates a stall. */
@@ -113,7 +113,7 @@ void sl_service_report_poll(struct sl_service_report *r, uint64_t now_ns)
     r->keepalive_due_ns = now_ns + r->keepalive_interval_ns;
     r->has_stalled = !are_workers_running(r);
     if (!r->has_stalled)
-        sl_service_notify(SL_SERVICE_ALIVE);
+        sl_service_manager_notify(SL_SERVICE_ALIVE);
 }
 
 void sl_service_report_reload(struct sl_service_report *r, bool begins)

@@ -29,9 +29,9 @@ static int emit_up_set_event(struct sl_engine *engine, uint64_t now_ns, const vo
     return 0;
 }
 
-void sl_traffic_event_poll(struct sl_inspection *n, sl_traffic_submit_fn submit, void *context)
+void sl_up_set_event_poll(struct sl_inspection *n, sl_traffic_submit_fn submit, void *context)
 {
-    const struct sl_engine_reader reader = sl_inspection_reader(n);
+    const struct sl_engine_reader reader = sl_inspection_engine_reader(n);
     struct sl_runtime *runtime = n->runtime;
     struct sl_census *c = &n->census;
     const struct sl_engine *engine = runtime->loop.engine;

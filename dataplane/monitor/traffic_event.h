@@ -14,7 +14,7 @@ __BEGIN_DECLS
 typedef int (*sl_traffic_submit_fn)(void *context, const struct sl_command *command);
 
 /** Update the census, and have the engine add the event if one is due. */
-void sl_traffic_event_poll(struct sl_inspection *inspection, sl_traffic_submit_fn submit,
-                           void *context);
+void sl_up_set_event_poll(struct sl_inspection *inspection, sl_traffic_submit_fn submit,
+                          void *context);
 
 __END_DECLS

@@ -82,7 +82,7 @@ int sl_eal_check_cpus(const uint16_t *cpus, uint32_t cpu_count)
     char all[ARGUMENT_BYTES / 2];
     CPU_ZERO(&none);
     if (cpu_count > 0)
-        sl_cpus_usable(&allowed);
+        sl_cpus_get_usable(&allowed);
     for (uint32_t i = 0; i < cpu_count; i++) {
         if (CPU_ISSET(cpus[i], &allowed))
             continue;
@@ -99,7 +99,7 @@ int sl_eal_check_cpus(const uint16_t *cpus, uint32_t cpu_count)
 /* Check in advance, because the EAL touches all of its memory before it can report an error. */
 static int check_memory(const struct sl_eal_config *config)
 {
-    uint64_t available = sl_kernel_file_number("", "/proc/meminfo", "MemAvailable:") / 1024;
+    uint64_t available = sl_kernel_file_read_u64("", "/proc/meminfo", "MemAvailable:") / 1024;
     if (config->memory_mb <= available)
         return 0;
     SL_LOG(SL_LOG_ERROR, "eal.memory: %u MB exceeds the %llu MB available on this host; lower it",
@@ -255,9 +255,9 @@ int sl_eal_start(const struct sl_eal_config *config)
     bool huge = false;
     int rc = prepare_arguments(a, config, &huge);
     if (rc == 0) {
-        sl_driver_filter_set(config->specs);
+        sl_driver_filter_limit_to_ports(config->specs);
         rc = run_eal_init(a, capture);
-        sl_driver_filter_set(NULL);
+        sl_driver_filter_limit_to_ports(NULL);
         fflush(capture);
         remove_runtime_directory();
         if (rc != 0 && huge && config->huge == SL_HUGE_AUTO) {

@@ -43,7 +43,7 @@ bool sl_kernel_file_read(const char *root, const char *path, char *out, size_t o
     return is_read;
 }
 
-uint64_t sl_kernel_file_number(const char *root, const char *path, const char *field)
+uint64_t sl_kernel_file_read_u64(const char *root, const char *path, const char *field)
 {
     uint64_t number = UINT64_MAX;
     char line[256];
@@ -63,7 +63,7 @@ uint64_t sl_kernel_file_number(const char *root, const char *path, const char *f
 
 /* ---- CPUs ---- */
 
-void sl_cpus_usable(cpu_set_t *usable)
+void sl_cpus_get_usable(cpu_set_t *usable)
 {
     cpu_set_t inherited;
     memset(usable, 0xff, sizeof(*usable));

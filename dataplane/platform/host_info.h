@@ -22,7 +22,7 @@ bool sl_kernel_file_read(const char *root, const char *path, char *out, size_t o
  * Return the number on the first line that starts with `field`, such as "MemAvailable:", or
  * UINT64_MAX if there is none.
  */
-uint64_t sl_kernel_file_number(const char *root, const char *path, const char *field);
+uint64_t sl_kernel_file_read_u64(const char *root, const char *path, const char *field);
 
 /* ---- CPUs ---- */
 
@@ -30,7 +30,7 @@ uint64_t sl_kernel_file_number(const char *root, const char *path, const char *f
  * Get all CPUs on which this thread is allowed to run. Unlike the inherited affinity mask, the
  * result includes isolated CPUs.
  */
-void sl_cpus_usable(cpu_set_t *usable);
+void sl_cpus_get_usable(cpu_set_t *usable);
 
 /* ---- Hugepages ---- */
 

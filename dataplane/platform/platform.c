@@ -97,7 +97,7 @@ static int platform_check_device(const struct sl_options *o)
                  "port %s: the port's IP address is not configured on this host", o->port.text);
     sl_options_format_source(o, "port", "device", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR, "%s: %s", where, errbuf);
-    return is_missing && sl_options_has_planes(o) ? -EAGAIN : rc;
+    return is_missing && sl_options_has_plane_b(o) ? -EAGAIN : rc;
 }
 
 /*
@@ -122,7 +122,7 @@ static int check_and_prepare_port(const struct sl_options *o)
 static bool is_single_udp_worker(const struct sl_platform *s)
 {
     return s->options->port.kind == SL_PORT_UDP && s->workers == 1 && s->options->plane == 0 &&
-           !sl_options_has_planes(s->options);
+           !sl_options_has_plane_b(s->options);
 }
 
 /*
@@ -328,7 +328,7 @@ static void platform_close_port(struct sl_platform *s)
      * crashes if a client connects after the port is closed.
      */
     if (s->port.is_open && sl_memif_is_server(&s->options->port))
-        (void)sl_broker_run(sl_socket_file_remove, s->options->port.device, NULL);
+        (void)sl_broker_run_job(sl_socket_file_remove, s->options->port.device, NULL);
     sl_port_close(&s->port);
     for (unsigned i = 0; i < s->workers && !s->port.keeps_mbufs; i++)
         SL_ASSERT(rte_mempool_in_use_count(s->packets[i]) == 0);
@@ -380,7 +380,8 @@ static int open_port(struct sl_platform *s)
     return rc;
 }
 
-int sl_platform_plan(struct sl_platform *all, struct sl_options *const *options, uint32_t count)
+int sl_platform_plan_memory(struct sl_platform *all, struct sl_options *const *options,
+                            uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
         all[i] = (struct sl_platform){.options = options[i], .workers = options[i]->workers + 1};
@@ -406,7 +407,7 @@ int sl_platform_check_devices(const struct sl_platform *all, uint32_t count)
 
 int sl_platform_open(struct sl_platform *all, struct sl_options *const *options, uint32_t count)
 {
-    int rc = sl_platform_plan(all, options, count);
+    int rc = sl_platform_plan_memory(all, options, count);
     if (rc == 0)
         rc = start_eal(all, count);
     for (uint32_t i = 0; i < count && rc == 0; i++) {

@@ -31,7 +31,8 @@ int sl_platform_open(struct sl_platform *all, struct sl_options *const *options,
  * eal.memory; the second then checks devices and CPUs. Return 0, or log the error and return
  * -errno.
  */
-int sl_platform_plan(struct sl_platform *all, struct sl_options *const *options, uint32_t count);
+int sl_platform_plan_memory(struct sl_platform *all, struct sl_options *const *options,
+                            uint32_t count);
 int sl_platform_check_devices(const struct sl_platform *all, uint32_t count);
 
 /*

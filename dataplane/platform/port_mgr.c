@@ -35,7 +35,7 @@ struct cause {
 static struct cause find_udp_down_cause(const struct sl_options *o, const struct sl_port *port)
 {
     struct cause cause = {"the link is down", "check `ip link`, the cable, and the switch"};
-    int refusal = sl_port_send_error(port);
+    int refusal = sl_port_persistent_send_error(port);
     if (o->lacks_address) {
         snprintf(cause.what, sizeof(cause.what), "this host no longer has an IP address");
         cause.advice = "check `ip address`; the node resumes as soon as an IP address is available";
@@ -61,16 +61,16 @@ static struct cause find_down_cause(const struct sl_options *o, const struct sl_
 }
 
 /* Return the alarm subject: the plane name, or "" with a single plane. */
-static const char *link_subject(const struct sl_options *o)
+static const char *link_alarm_subject(const struct sl_options *o)
 {
-    return sl_options_has_planes(o) ? sl_plane_name(o->plane) : "";
+    return sl_options_has_plane_b(o) ? sl_plane_name(o->plane) : "";
 }
 
 /* Describe the impact of this port's failure, for the alarm text. */
-static const char *link_consequence(const struct sl_options *o)
+static const char *link_failure_impact_text(const struct sl_options *o)
 {
-    return sl_options_has_planes(o) ? "this node depends on its other plane"
-                                    : "this node is isolated";
+    return sl_options_has_plane_b(o) ? "this node depends on its other plane"
+                                     : "this node is isolated";
 }
 
 /* Raise or clear the link-down alarm after a link state change. */
@@ -79,30 +79,30 @@ static void update_link_alarm(struct sl_alarms *alarms, const struct sl_options 
 {
     const char *spec = options->port.text;
     if (link == SL_LINK_UP) {
-        sl_alarms_clear(alarms, SL_ALARM_LINK_DOWN, link_subject(options));
+        sl_alarms_clear(alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(options));
         return;
     }
     if (link == SL_LINK_GONE && port->is_lost && options->lacks_address) {
         char missing[128];
         sl_host_address_describe_missing(options, missing, sizeof(missing));
-        sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_subject(options), 0,
+        sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(options), 0,
                         "the node opens the port as soon as the interface or address is available",
                         "port %s: this host does not yet have %s; %s", spec, missing,
-                        link_consequence(options));
+                        link_failure_impact_text(options));
         return;
     }
     if (link == SL_LINK_GONE) {
-        sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_subject(options), 0,
+        sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(options), 0,
                         "the port reopens as soon as an interface with that name exists",
                         "port %s: interface %s %s; %s", spec, options->port.device,
                         port->is_lost ? "cannot be used yet" : "was deleted",
-                        link_consequence(options));
+                        link_failure_impact_text(options));
         return;
     }
     const struct cause cause = find_down_cause(options, port);
-    sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_subject(options), 0, cause.advice,
-                    "port %s: %s; %s%s", spec, cause.what, link_consequence(options),
-                    sl_options_has_planes(options) ? "" : " and has suspended failure detection");
+    sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(options), 0, cause.advice,
+                    "port %s: %s; %s%s", spec, cause.what, link_failure_impact_text(options),
+                    sl_options_has_plane_b(options) ? "" : " and has suspended failure detection");
 }
 
 /* ---- Reopening the port ---- */
@@ -291,10 +291,10 @@ static void schedule_reopen(struct sl_port_mgr *k, int error)
     k->reopen_wait_ns =
         k->reopen_wait_ns == 0 ? REOPEN_NS_MIN : RTE_MIN(2 * k->reopen_wait_ns, REOPEN_NS_MAX);
     k->reopen_ns = sl_loop_now_ns() + k->reopen_wait_ns;
-    sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
+    sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(k->options), 0,
                     "see the previous log message for how to fix this; the node keeps retrying",
                     "port %s: cannot be reopened: %s; %s", k->options->port.text, strerror(-error),
-                    link_consequence(k->options));
+                    link_failure_impact_text(k->options));
 }
 
 /* Engine command that applies one plane's new addresses. */
@@ -347,7 +347,7 @@ static int detach_port(struct sl_port_mgr *k)
     if (k->runtime->capture != NULL)
         sl_capture_detach(k->runtime->capture, k->options->plane);
     sl_runtime_detach_port(k->runtime, k->options->plane);
-    return sl_options_has_planes(k->options) ? sl_runtime_launch(k->runtime) : 0;
+    return sl_options_has_plane_b(k->options) ? sl_runtime_launch(k->runtime) : 0;
 }
 
 static int reattach_port(struct sl_port_mgr *k, struct sl_joiner *joiner)
@@ -384,7 +384,7 @@ static int reattach_port(struct sl_port_mgr *k, struct sl_joiner *joiner)
 static bool needs_restart(const struct sl_port_spec *spec)
 {
     return spec->kind == SL_PORT_AF_XDP || spec->kind == SL_PORT_PCI ||
-           (spec->kind == SL_PORT_MEMIF && !sl_memif_may_connect(spec));
+           (spec->kind == SL_PORT_MEMIF && !sl_memif_has_socket_permission(spec));
 }
 
 static int reopen_if_needed(struct sl_port_mgr *k, struct sl_joiner *joiner)
@@ -396,7 +396,7 @@ static int reopen_if_needed(struct sl_port_mgr *k, struct sl_joiner *joiner)
                                                    : "its device or server was recreated";
     if (k->options->port.kind == SL_PORT_MEMIF && !k->was_up && !k->plane->port->is_lost) {
         reason = "its server refused the connection";
-        sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
+        sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(k->options), 0,
                         SL_MEMIF_REFUSED_ADVICE, "port %s: %s", k->options->port.text, reason);
     }
     if (needs_restart(&k->options->port)) {
@@ -433,8 +433,9 @@ static enum sl_port_fault detect_fault(struct sl_port_mgr *k)
 
 static bool other_plane_is_up(const struct sl_port_mgr *k)
 {
-    return sl_options_has_planes(k->options) &&
-           sl_port_link(k->runtime->host.ports[1 - k->options->plane].port) == SL_LINK_UP;
+    return sl_options_has_plane_b(k->options) &&
+           sl_port_effective_link_state(k->runtime->host.ports[1 - k->options->plane].port) ==
+               SL_LINK_UP;
 }
 
 /*
@@ -458,13 +459,13 @@ static int handle_fault(struct sl_port_mgr *k)
     }
     if (k->plane->port->is_lost)
         return 0;
-    sl_alarms_clear(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options));
-    sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
+    sl_alarms_clear(k->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(k->options));
+    sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(k->options), 0,
                     "check `dmesg`, and restart starlingd when the device is available",
                     "port %s: %s; %s", spec->text, sl_port_fault_text(k->fault),
-                    link_consequence(k->options));
+                    link_failure_impact_text(k->options));
     const int rc = detach_port(k);
-    sl_port_release(&k->platform->port, spec);
+    sl_port_close_and_unplug(&k->platform->port, spec);
     return rc;
 }
 
@@ -528,10 +529,10 @@ static void report_address_conflict(struct sl_port_mgr *k)
                                     "address, MAC address, and node.name"
                                   : "assign a different address to one of the hosts (port.address)";
     if (conflict == 0)
-        sl_alarms_clear(k->alarms, SL_ALARM_ADDRESS_CONFLICT, link_subject(k->options));
+        sl_alarms_clear(k->alarms, SL_ALARM_ADDRESS_CONFLICT, link_alarm_subject(k->options));
     else
-        sl_alarms_raise(k->alarms, SL_ALARM_ADDRESS_CONFLICT, link_subject(k->options), 0, advice,
-                        "port %s: address conflict: the host with MAC address %s %s",
+        sl_alarms_raise(k->alarms, SL_ALARM_ADDRESS_CONFLICT, link_alarm_subject(k->options), 0,
+                        advice, "port %s: address conflict: the host with MAC address %s %s",
                         k->options->port.text, text,
                         waits ? "is already using this node's address; waiting until it is free"
                               : "is also claiming or probing for this node's address");
@@ -558,12 +559,13 @@ static void report_kernel_address_conflict(struct sl_port_mgr *k)
     if (sl_kernel_has_address(k->watch.name, o->v4.set ? o->v4.address : NULL,
                               o->v6.set ? o->v6.address : NULL, address))
         sl_alarms_raise(
-            k->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT, link_subject(k->options), 0,
+            k->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT, link_alarm_subject(k->options), 0,
             SL_KERNEL_ADDRESS_ADVICE,
             "port %s: the kernel also has this node's address %s and responds to its packets",
             o->port.text, address);
     else
-        sl_alarms_clear(k->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT, link_subject(k->options));
+        sl_alarms_clear(k->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT,
+                        link_alarm_subject(k->options));
 }
 
 /*
@@ -588,11 +590,11 @@ static void disable_gro(struct sl_port_mgr *k)
                spec->text, k->watch.name);
     else if (result == -EPERM)
         sl_alarms_raise(
-            k->alarms, SL_ALARM_GRO_ENABLED, link_subject(k->options), 0, advice,
+            k->alarms, SL_ALARM_GRO_ENABLED, link_alarm_subject(k->options), 0, advice,
             "port %s: GRO is coalescing UDP packets on %s, and the node drops coalesced packets",
             spec->text, k->watch.name);
     else
-        sl_alarms_clear(k->alarms, SL_ALARM_GRO_ENABLED, link_subject(k->options));
+        sl_alarms_clear(k->alarms, SL_ALARM_GRO_ENABLED, link_alarm_subject(k->options));
 }
 
 /* Do not exit if another XDP program replaced ours, because the restart would fail. */
@@ -603,23 +605,23 @@ static void report_xdp_bypass(struct sl_port_mgr *k)
         return;
     k->xdp_ns = sl_loop_now_ns() + XDP_POLL_NS;
     if (k->watch.program != 0 && k->watch.program != k->watch.own_program)
-        sl_alarms_raise(k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0,
+        sl_alarms_raise(k->alarms, SL_ALARM_XDP_BYPASSED, link_alarm_subject(o), 0,
                         "configure the software that attached the other XDP program (see `ip "
                         "link`) to skip this interface, or set port.device to an af_packet device",
                         "port %s: another XDP program has replaced the node's own program",
                         o->port.text);
     else if (sl_interface_has_unread_queues(k->watch.name, o->workers + 1))
         sl_alarms_raise(
-            k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0, SL_UNREAD_QUEUES_ADVICE,
+            k->alarms, SL_ALARM_XDP_BYPASSED, link_alarm_subject(o), 0, SL_UNREAD_QUEUES_ADVICE,
             "port %s: the node reads only %u of the receive queues, so packets are lost",
             o->port.text, o->workers + 1);
     else
-        sl_alarms_clear(k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o));
+        sl_alarms_clear(k->alarms, SL_ALARM_XDP_BYPASSED, link_alarm_subject(o));
 }
 
 static void report_link_state(struct sl_port_mgr *k)
 {
-    enum sl_link link = sl_port_link(k->plane->port);
+    enum sl_link link = sl_port_effective_link_state(k->plane->port);
     k->was_up |= link == SL_LINK_UP;
     if (link == k->reported_link || k->plane->port->is_lost)
         return;

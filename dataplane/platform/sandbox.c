@@ -137,7 +137,7 @@ int sl_sandbox_limit_capabilities(uint64_t keep, struct sl_reclaim *reclaim)
     if (sigaction(signal_number, &action, NULL) != 0)
         return -errno;
     urcu_qsbr_thread_online();
-    sl_reclaim_call(reclaim, &admission, unblock_signal);
+    sl_reclaim_call_rcu(reclaim, &admission, unblock_signal);
     urcu_qsbr_thread_offline();
     int others = signal_other_threads();
     for (int i = 0; i < POLLS_MAX && (int)__atomic_load_n(&done, __ATOMIC_ACQUIRE) < others; i++)
@@ -258,7 +258,7 @@ static int allow_syscall(scmp_filter_ctx filter, const char *name, unsigned argu
                             SCMP_CMP(argument, SCMP_CMP_MASKED_EQ, mask, value));
 }
 
-static int allow_row(scmp_filter_ctx filter, const struct row *row)
+static int allow_syscall_group(scmp_filter_ctx filter, const struct row *row)
 {
     char names[256], *rest = NULL;
     int rc = 0;
@@ -274,7 +274,7 @@ static int add_allowlist(scmp_filter_ctx filter, unsigned ports)
     int rc = 0;
     for (size_t i = 0; i < ROWS && rc == 0; i++) {
         if ((rows[i].ports & ports) != 0)
-            rc = allow_row(filter, &rows[i]);
+            rc = allow_syscall_group(filter, &rows[i]);
     }
     /* Allows the call that abort() makes. */
     if (rc == 0)
@@ -403,7 +403,7 @@ static uint64_t port_capabilities(const struct sl_port_spec *spec, uint32_t mtu,
 static uint64_t required_capabilities(const struct sl_options *o)
 {
     return port_capabilities(&o->port, o->mtu, o->udp_port) |
-           (sl_options_has_planes(o)
+           (sl_options_has_plane_b(o)
                 ? port_capabilities(&o->second.port, o->second.mtu, o->udp_port)
                 : 0);
 }
@@ -428,7 +428,7 @@ int sl_sandbox_enter(const struct sl_sandbox *s, const struct sl_options *o,
                      struct sl_reclaim *reclaim)
 {
     const unsigned ports =
-        1u << o->port.kind | (sl_options_has_planes(o) ? 1u << o->second.port.kind : 0);
+        1u << o->port.kind | (sl_options_has_plane_b(o) ? 1u << o->second.port.kind : 0);
     if (!o->sandbox) {
         SL_LOG(SL_LOG_WARNING,
                "security.sandbox = no: the node keeps all of its startup privileges");

@@ -14,7 +14,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         return sl_cli_request(cli, "set_banner", json_pack("{s:s}", "text", argv[optind]), NULL);
     const int code = sl_cli_request(cli, "banner", NULL, &answer);
     if (code == SL_CLI_OK)
-        puts(sl_text_field(answer, "text").text); /* sanitizes untrusted text */
+        puts(sl_text_sanitized_json_field(answer, "text").text); /* sanitizes untrusted text */
     return code;
 }
 

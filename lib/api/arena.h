@@ -44,7 +44,7 @@ struct sl_arena {
     size_t used_bytes;
 };
 
-static inline struct sl_arena sl_arena_dry(void)
+static inline struct sl_arena sl_arena_for_sizing(void)
 {
     struct sl_arena a = {NULL, SIZE_MAX, 0};
     return a;

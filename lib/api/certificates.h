@@ -27,7 +27,7 @@ struct sl_certificate_status sl_engine_certificate_status(const struct sl_engine
  * Return whether the member in @p slot is excluded because its certificate is not valid at this
  * time. Thread-safe.
  */
-bool sl_engine_is_expired(const struct sl_engine *engine, uint32_t slot);
+bool sl_engine_is_cert_expired(const struct sl_engine *engine, uint32_t slot);
 
 /** Return whether this node lacks a signature or certificate that a peer has. Any thread. */
 bool sl_engine_is_unsigned_among_signers(const struct sl_engine *engine);

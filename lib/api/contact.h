@@ -22,6 +22,6 @@ struct sl_contact {
 };
 
 /* Return the current connectivity. Thread-safe. */
-struct sl_contact sl_engine_contact(const struct sl_engine *engine);
+struct sl_contact sl_engine_peer_contact_times(const struct sl_engine *engine);
 
 __END_DECLS

@@ -150,7 +150,7 @@ struct sl_counters {
 };
 
 /* Single-writer increment that readers on other threads may load at any time. */
-static inline void sl_count(uint64_t *counter, uint64_t delta)
+static inline void sl_counter_add(uint64_t *counter, uint64_t delta)
 {
     __atomic_store_n(counter, *counter + delta, __ATOMIC_RELAXED);
 }

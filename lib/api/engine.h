@@ -145,8 +145,8 @@ int sl_engine_set_addresses(struct sl_engine *engine, uint64_t now_ns, const voi
  * Return 0, -EINVAL for this node, -ENOENT for an unknown name, -EBUSY if the member is alive or
  * suspect and not exempt from failure detection, or -ESHUTDOWN if this node is leaving or has left.
  */
-int sl_engine_remove(struct sl_engine *engine, uint64_t now_ns, const char *name,
-                     uint32_t name_bytes);
+int sl_engine_remove_member(struct sl_engine *engine, uint64_t now_ns, const char *name,
+                            uint32_t name_bytes);
 
 /*
  * Engine command: set the wall clock used for item versions, which initially has a resolution of
@@ -197,7 +197,7 @@ void sl_engine_charge_traffic(struct sl_engine *engine, uint64_t now_ns, uint64_
  * the first step. */
 void sl_engine_add_lane(struct sl_engine *engine, const struct sl_counters *counters);
 
-const struct sl_fast *sl_engine_fast(const struct sl_engine *engine);
+const struct sl_fast *sl_engine_fast_path_state(const struct sl_engine *engine);
 const struct sl_view *sl_engine_view(const struct sl_engine *engine);
 const struct sl_engine_stats *sl_engine_stats(const struct sl_engine *engine);
 const struct sl_counters *sl_engine_counters(const struct sl_engine *engine);

@@ -10,7 +10,7 @@
 int sl_pool_step(struct sl_pool *pool);
 
 /** Add a pool to its node's list. sl_pool_destroy() removes it. */
-void sl_pool_link(struct sl_pool *pool);
+void sl_pool_link_to_node(struct sl_pool *pool);
 
 /** Get the next pool in the node's list, or NULL. */
 struct sl_pool *sl_pool_next(const struct sl_pool *pool);

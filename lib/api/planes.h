@@ -36,12 +36,13 @@ static inline const char *sl_plane_name(uint32_t plane)
  * Return the state of the path to a member, or of the plane itself for this node's ID. Callable
  * from any thread that may read the view.
  */
-enum sl_path_state sl_engine_path(const struct sl_engine *engine, uint64_t id, uint32_t plane);
+enum sl_path_state sl_engine_member_path_state(const struct sl_engine *engine, uint64_t id,
+                                               uint32_t plane);
 /*
  * Return the member's current destination address, or an unset endpoint. Callable from any thread
  * that may read the view.
  */
-struct sl_endpoint sl_engine_address(const struct sl_engine *engine, uint64_t id);
+struct sl_endpoint sl_engine_member_endpoint_by_id(const struct sl_engine *engine, uint64_t id);
 /*
  * Report a plane's link state on a dual-plane node. If both links are down, also call
  * sl_engine_report_stall(). Step the engine afterward.

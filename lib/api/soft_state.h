@@ -53,7 +53,7 @@ struct sl_soft_write {
 int sl_soft_set(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
 int sl_soft_delete(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
 /* Validate a write without an engine. Return 0, -EINVAL, or -EPERM. */
-int sl_soft_check(const struct sl_soft_write *write, uint32_t bytes);
+int sl_soft_validate_write(const struct sl_soft_write *write, uint32_t bytes);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 
@@ -76,7 +76,7 @@ struct sl_soft_item {
 };
 
 /* Return the key-value state, or NULL if it is disabled. */
-const struct sl_soft *sl_engine_soft(const struct sl_engine *engine);
+const struct sl_soft *sl_engine_soft_store(const struct sl_engine *engine);
 
 /*
  * Return the histogram of value ages on arrival by gossip, in ns, or NULL if key-value state is
@@ -95,8 +95,8 @@ bool sl_soft_get(const struct sl_soft *soft, uint64_t originator_id, const char 
  * sl_soft_get() in two steps, so that frequent readers can cache the ID. Computing it costs a third
  * of a read. `key_bytes` must be 1 to SL_KEY_BYTES_MAX.
  */
-uint64_t sl_soft_id(const struct sl_soft *soft, uint64_t originator_id, const char *key,
-                    size_t key_bytes);
+uint64_t sl_soft_item_id(const struct sl_soft *soft, uint64_t originator_id, const char *key,
+                         size_t key_bytes);
 bool sl_soft_get_by_id(const struct sl_soft *soft, uint64_t id, uint64_t now_ns,
                        struct sl_soft_item *out);
 

@@ -122,7 +122,7 @@ static inline uint64_t sl_cksum_add(uint64_t sum, uint64_t word)
  * Like sl_cksum_raw(), for data that was just written with 8-byte stores. Two accumulators shorten
  * the dependency chain.
  */
-static inline uint64_t sl_cksum_after_write(const void *from, uint32_t bytes)
+static inline uint64_t sl_cksum_raw_after_write(const void *from, uint32_t bytes)
 {
     if (bytes > SL_CKSUM_STORE_BUFFER_BYTES)
         return sl_cksum_raw(from, bytes);

@@ -44,7 +44,7 @@ uint32_t sl_histogram_config_slots(const struct sl_histogram_config *config)
 
 size_t sl_histogram_bytes(const struct sl_histogram_config *config)
 {
-    struct sl_arena dry = sl_arena_dry();
+    struct sl_arena dry = sl_arena_for_sizing();
     sl_histogram_create(&dry, config);
     return dry.used_bytes;
 }

@@ -41,14 +41,14 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
     (void)traffic;
     if (has_copy)
         memcpy(copy, buffer->bytes, length_bytes);
-    sl_lane_seal(&node->own->lane, buffer->bytes, length_bytes, to_id);
+    sl_lane_seal_frame(&node->own->lane, buffer->bytes, length_bytes, to_id);
     for (uint32_t i = 0; i < to_count; i++)
         o->send(o->context, buffer->bytes, length_bytes, &to[i]);
     if (o->free_frame != NULL)
         o->free_frame(o->context, buffer->bytes);
     if (!has_copy)
         return;
-    sl_lane_seal(&node->own->lane, copy, length_bytes, to_id);
+    sl_lane_seal_frame(&node->own->lane, copy, length_bytes, to_id);
     node->own->spare_bytes += length_bytes;
     o->send_ecmp(o->context, copy, length_bytes, to, (buffer->flow - 1) % SL_ECMP_PORTS);
 }
@@ -84,7 +84,7 @@ static void host_queue_verification(void *context, const struct sl_input *input)
 {
     const struct sl_node *node = context;
     if (!sl_node_trust_enqueue(node->own->trust, input))
-        sl_count(&node->own->counters.drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
+        sl_counter_add(&node->own->counters.drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
 }
 
 static void host_sign(void *context, const uint8_t *message, size_t bytes,
@@ -248,10 +248,10 @@ static int start_engine(struct sl_node *node, struct sl_arena *arena, const stru
 /* Allocate the arena and the node's buffers. Return 0 or -ENOMEM. */
 static int alloc_arena(struct sl_node *node, const struct sl_config *c, struct sl_arena *arena)
 {
-    *arena = sl_arena_dry();
+    *arena = sl_arena_for_sizing();
     alloc_buffers(node, arena, c);
     const size_t bytes = arena->used_bytes + sl_engine_arena_bytes(c, NULL);
-    void *memory = sl_node_allocate(&node->options, bytes + SL_CACHE_LINE);
+    void *memory = sl_node_alloc_memory(&node->options, bytes + SL_CACHE_LINE);
     if (memory == NULL)
         return -ENOMEM;
     uintptr_t at = ((uintptr_t)memory + SL_CACHE_LINE - 1) & ~(uintptr_t)(SL_CACHE_LINE - 1);
@@ -281,7 +281,7 @@ static int init_node(void *argument)
     if (rc == 0 && node->sealing != NULL)
         rc = sl_key_store_open_lane(node->sealing, &c->config);
     if (rc == 0 && c->trust != NULL)
-        rc = sl_node_trust_open(o, c->trust, &c->config);
+        rc = sl_node_trust_init_verifier(o, c->trust, &c->config);
     if (rc == 0)
         rc = alloc_arena(node, &c->config, &arena);
     if (rc != 0)
@@ -299,9 +299,9 @@ static void free_node(struct sl_node *node, struct sl_node_trust *trust)
     if (trust != NULL)
         sl_node_trust_destroy(&node->options, trust);
     if (node->own != NULL)
-        sl_node_release(&node->options, node->own->memory);
+        sl_node_free_memory(&node->options, node->own->memory);
     if (node->monitor != NULL)
-        sl_node_release(&node->options, node->monitor);
+        sl_node_free_memory(&node->options, node->monitor);
     sl_handle_destroy(node, sizeof(*node));
 }
 
@@ -512,7 +512,7 @@ static int set_link(struct sl_engine *engine, uint64_t now_ns, const void *argum
 {
     const struct link *link = arguments;
     (void)bytes;
-    if (link->plane >= SL_PLANES || sl_engine_fast(engine)->paths == NULL)
+    if (link->plane >= SL_PLANES || sl_engine_fast_path_state(engine)->paths == NULL)
         return -EINVAL;
     sl_engine_set_link(engine, now_ns, link->plane, link->has_link != 0);
     return 0;
@@ -547,7 +547,7 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRB
                                     "cannot set keys on a node that was created without keys");
     if (sl_retire_is_pending(&sealing->ticket))
         return -EAGAIN;
-    int rc = sl_node_sealing_set(sealing, keys, sl_node_now_ns(node), errbuf);
+    int rc = sl_node_sealing_set_keys(sealing, keys, sl_node_now_ns(node), errbuf);
     if (rc != 0)
         return rc;
     sealing->ticket.pending = 1;
@@ -582,8 +582,8 @@ static int process_frame(void *argument)
     struct sl_node_local *own = node->own;
     const uint64_t charged_bytes = own->counters.charged_bytes;
     const uint64_t served_bytes = own->counters.served_bytes;
-    enum sl_verdict verdict = sl_fast_process_frame(sl_engine_fast(node->engine), &own->lane,
-                                                    own->now_ns, &a->io, own->input);
+    enum sl_verdict verdict = sl_fast_process_frame(sl_engine_fast_path_state(node->engine),
+                                                    &own->lane, own->now_ns, &a->io, own->input);
     sl_engine_charge_traffic(node->engine, own->now_ns, own->counters.charged_bytes - charged_bytes,
                              own->counters.served_bytes - served_bytes);
     if (verdict == SL_VERDICT_REPLY)

@@ -28,9 +28,9 @@ bool sl_node_is_up(const struct sl_node *node, uint64_t id)
 
 static bool has_path(const struct sl_engine *engine, uint64_t id, unsigned plane)
 {
-    const enum sl_path_state state = sl_engine_path(engine, id, plane);
+    const enum sl_path_state state = sl_engine_member_path_state(engine, id, plane);
     if (state == SL_PATH_NONE) /* single plane, or only the other plane is shared */
-        return plane == 0 && sl_engine_path(engine, id, 1) == SL_PATH_NONE;
+        return plane == 0 && sl_engine_member_path_state(engine, id, 1) == SL_PATH_NONE;
     return state != SL_PATH_DOWN;
 }
 
@@ -94,7 +94,7 @@ bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *o
     const struct sl_view *view = sl_engine_view(engine);
     uint64_t word;
     const uint32_t slot = sl_view_find(view, id, &word);
-    const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(view, slot) : NULL;
+    const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold_record(view, slot) : NULL;
     if (cold == NULL)
         return false;
     struct sl_member member;

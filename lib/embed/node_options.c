@@ -215,12 +215,12 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
     return rc != 0 ? rc : build_config(copy, config, fastprobe, host, errbuf);
 }
 
-void *sl_node_allocate(const struct sl_node_options *o, size_t bytes)
+void *sl_node_alloc_memory(const struct sl_node_options *o, size_t bytes)
 {
     return o->allocate != NULL ? o->allocate(o->context, bytes) : calloc(1, bytes);
 }
 
-void sl_node_release(const struct sl_node_options *o, void *memory)
+void sl_node_free_memory(const struct sl_node_options *o, void *memory)
 {
 #ifdef SL_ARENA_HAS_RED_ZONES
     /* Unpoison the arena's red zones, because the application may read or reuse the memory. */

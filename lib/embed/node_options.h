@@ -26,8 +26,8 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
 int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_options *copy,
                          char *errbuf);
 /* Allocate zeroed memory with the application's allocator, or with calloc() by default. */
-void *sl_node_allocate(const struct sl_node_options *options, size_t bytes);
-void sl_node_release(const struct sl_node_options *options, void *memory);
+void *sl_node_alloc_memory(const struct sl_node_options *options, size_t bytes);
+void sl_node_free_memory(const struct sl_node_options *options, void *memory);
 /* Generate a random secret. `o` must have passed sl_node_configure(). */
 struct sl_hash_key sl_node_generate_secret(const struct sl_node_options *o);
 /* Copy `message` to `errbuf`, which may be NULL, and return -EINVAL. */

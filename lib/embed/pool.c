@@ -176,7 +176,7 @@ static int alloc_tables(struct sl_pool *pool)
     const size_t view_words = pool->table_size + count_buckets(capacity);
     const size_t member_bytes =
         3 * sizeof(struct sl_pool_member) + sizeof(struct sl_maglev_permutation);
-    struct sl_pool_tables *t = pool->tables = sl_node_allocate(
+    struct sl_pool_tables *t = pool->tables = sl_node_alloc_memory(
         &pool->options, sizeof(*t) + capacity * member_bytes + 2 * view_words * sizeof(uint32_t));
     if (t == NULL)
         return -ENOMEM;
@@ -241,7 +241,7 @@ static const struct sl_pool_view *current_view(const struct sl_pool *pool)
     return pool != NULL ? __atomic_load_n(&pool->now, __ATOMIC_ACQUIRE) : NULL;
 }
 
-void sl_pool_link(struct sl_pool *pool)
+void sl_pool_link_to_node(struct sl_pool *pool)
 {
     pool->next = pool->node->pools;
     pool->node->pools = pool;
@@ -272,7 +272,7 @@ int sl_pool_destroy(struct sl_pool *pool)
     if (sl_retire_is_pending(&pool->ticket))
         return -EBUSY;
     set_outgrown(pool, false);
-    sl_node_release(&pool->options, pool->tables);
+    sl_node_free_memory(&pool->options, pool->tables);
     sl_handle_destroy(pool, sizeof(*pool));
     return 0;
 }
@@ -369,7 +369,7 @@ static const struct sl_pool_view *locked_view(const struct sl_pool *pool)
  * Return a thread-local copy of `member`, because an agent can overwrite the original as soon as
  * its lock is released.
  */
-static const struct sl_pool_member *copy_for_thread(const struct sl_pool_member *member)
+static const struct sl_pool_member *copy_member_to_thread_local(const struct sl_pool_member *member)
 {
     static __thread struct sl_pool_member copy;
     return member != NULL ? memcpy(&copy, member, sizeof(copy)) : NULL;
@@ -409,7 +409,7 @@ const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
     if (view != NULL)
         return find_by_address(view, address);
     SL_NODE_LOCK(pool_node(pool));
-    return copy_for_thread(find_by_address(locked_view(pool), address));
+    return copy_member_to_thread_local(find_by_address(locked_view(pool), address));
 }
 
 static inline const struct sl_pool_member *pick_by_hash(const struct sl_pool_view *view,
@@ -426,7 +426,7 @@ static __attribute__((noinline)) const struct sl_pool_member *
 pick_locked(const struct sl_pool *pool, uint64_t hash)
 {
     SL_NODE_LOCK(pool_node(pool));
-    return copy_for_thread(pick_by_hash(locked_view(pool), hash));
+    return copy_member_to_thread_local(pick_by_hash(locked_view(pool), hash));
 }
 
 const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t hash)
@@ -542,7 +542,7 @@ static bool is_recovering(const struct sl_pool_silence *s, const struct sl_conta
 static enum sl_pool_verdict evaluate_silent_members(struct sl_pool_silence *s,
                                                     const struct sl_engine *engine, uint64_t now_ns)
 {
-    const struct sl_contact contact = sl_engine_contact(engine);
+    const struct sl_contact contact = sl_engine_peer_contact_times(engine);
     if (contact.are_others_down)
         return SL_POOL_SETTLE;
     if (should_hold_pool(s, &contact, now_ns)) {
@@ -597,7 +597,8 @@ static bool is_silent(const struct sl_pool *pool, const struct sl_engine *engine
     return !member->is_up && !member->is_revoked && member->status != SL_MEMBER_LEFT &&
            (service == SL_SERVICE_SERVING || is_lost_fallback) &&
            !sl_engine_reports_unreachable(engine, member->id) &&
-           !sl_engine_is_expired(engine, sl_view_find(sl_engine_view(engine), member->id, NULL));
+           !sl_engine_is_cert_expired(engine,
+                                      sl_view_find(sl_engine_view(engine), member->id, NULL));
 }
 
 static void append_member(struct sl_pool *pool, struct sl_pool_member member)

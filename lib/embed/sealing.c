@@ -27,7 +27,8 @@ static int load_keys(struct sl_key_store *s, const char *name, const char *keys,
     return -EINVAL;
 }
 
-int sl_node_sealing_set(struct sl_key_store *s, const char *keys, uint64_t now_ns, char *errbuf)
+int sl_node_sealing_set_keys(struct sl_key_store *s, const char *keys, uint64_t now_ns,
+                             char *errbuf)
 {
     return load_keys(s, "keys", keys, now_ns, errbuf);
 }

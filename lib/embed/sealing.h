@@ -15,5 +15,5 @@ int sl_node_sealing_create(const struct sl_node_options *options, struct sl_conf
  * Parse and activate a new key ring. No grace period may be pending. Return 0, or -EINVAL with a
  * message in `errbuf`, which may be NULL. On failure, the active keys are unchanged.
  */
-int sl_node_sealing_set(struct sl_key_store *sealing, const char *keys, uint64_t now_ns,
-                        char *errbuf);
+int sl_node_sealing_set_keys(struct sl_key_store *sealing, const char *keys, uint64_t now_ns,
+                             char *errbuf);

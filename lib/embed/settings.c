@@ -100,8 +100,8 @@ static int apply_host_values(const struct values *values, const struct sl_config
 }
 
 /* If a setting is absent, use the corresponding field of sl_node_options, unless that is 0. */
-static void default_to_field(const char **value, uint64_t field, const char *unit,
-                             char text[NUMBER_BYTES])
+static void default_setting_from_field(const char **value, uint64_t field, const char *unit,
+                                       char text[NUMBER_BYTES])
 {
     snprintf(text, NUMBER_BYTES, "%" PRIu64 "%s", field, unit);
     if (*value == NULL && field != 0)
@@ -116,9 +116,12 @@ int sl_node_apply_settings(const struct sl_node_options *o, struct sl_config *co
     enum sl_protocol_option failed;
     if (collect_values(o->settings, &values, errbuf) != 0)
         return -EINVAL;
-    default_to_field(&values.protocol[SL_PROTOCOL_max_members], o->max_members, "", members);
-    default_to_field(&values.protocol[SL_PROTOCOL_max_udp_payload], o->max_udp_payload, "", frame);
-    default_to_field(&values.protocol[SL_PROTOCOL_max_pause], o->max_pause_ns, "ns", pause);
+    default_setting_from_field(&values.protocol[SL_PROTOCOL_max_members], o->max_members, "",
+                               members);
+    default_setting_from_field(&values.protocol[SL_PROTOCOL_max_udp_payload], o->max_udp_payload,
+                               "", frame);
+    default_setting_from_field(&values.protocol[SL_PROTOCOL_max_pause], o->max_pause_ns, "ns",
+                               pause);
     if (sl_protocol_options_apply(config, values.protocol, &failed, reason, sizeof(reason)) != 0)
         return report_invalid_value(sl_protocol_option_name(failed), values.protocol[failed],
                                     reason, errbuf);

@@ -8,7 +8,7 @@ uint32_t sl_version(void)
     return SL_API_VERSION;
 }
 
-size_t sl_sized_check(const void *object, size_t min_size, size_t max_size)
+size_t sl_sized_get_valid_size(const void *object, size_t min_size, size_t max_size)
 {
     const size_t size = object != NULL ? *(const size_t *)object : 0;
     return size >= min_size && size <= max_size && size % sizeof(size) == 0 ? size : 0;

@@ -19,14 +19,14 @@ __BEGIN_DECLS
 /** Get the size that `*p` declares, or 0 if it is invalid or `p` is NULL. `last` is the last field
  * that the struct had when it was first released. */
 #define SL_SIZE_OF(p, last) \
-    sl_sized_check(p, offsetof(__typeof__(*(p)), last) + sizeof((p)->last), sizeof(*(p)))
+    sl_sized_get_valid_size(p, offsetof(__typeof__(*(p)), last) + sizeof((p)->last), sizeof(*(p)))
 
 /** Copy element `index` of the application's array to `*copy`, and zero the fields that it lacks.
  * Evaluates to false if the array is NULL or its size is invalid. */
 #define SL_SIZED_LOAD(copy, array, index, last) \
     sl_sized_load(copy, sizeof(*(copy)), array, SL_SIZE_OF(array, last), index)
 
-size_t sl_sized_check(const void *object, size_t min_size, size_t max_size);
+size_t sl_sized_get_valid_size(const void *object, size_t min_size, size_t max_size);
 bool sl_sized_load(void *copy, size_t copy_size, const void *array, size_t size, size_t index);
 
 /** Copy `value` to element `index` of the application's array. `size` is from SL_SIZE_OF(). */

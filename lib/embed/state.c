@@ -32,7 +32,7 @@ static int set_key(struct sl_soft_write *write, const char *key)
 static int submit_write(struct sl_node *node, uint64_t now_ns, sl_command_run_fn command,
                         const struct sl_soft_write *write)
 {
-    int rc = sl_soft_check(write, sizeof(*write));
+    int rc = sl_soft_validate_write(write, sizeof(*write));
     return rc != 0 ? rc : sl_node_run_command(node, now_ns, command, write, sizeof(*write));
 }
 
@@ -70,7 +70,7 @@ static int read_item(const struct sl_node *node, uint64_t member_id, const char 
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL || key == NULL)
         return engine == NULL ? -EBADF : -EINVAL;
-    const struct sl_soft *soft = sl_engine_soft(engine);
+    const struct sl_soft *soft = sl_engine_soft_store(engine);
     const bool is_found =
         soft != NULL && sl_soft_get(soft, member_id, key, strlen(key), sl_node_now_ns(node), item);
     return is_found && item->type == type ? 0 : -ENOENT;
@@ -124,8 +124,8 @@ unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
     const struct sl_engine *engine = sl_node_engine(node);
     struct name_list list = {.names = keys, .capacity = keys != NULL ? count : 0};
     if (engine != NULL && member_id != 0)
-        sl_soft_for_each(sl_engine_soft(engine), member_id, SL_SOFT_ALL_KEYS, sl_node_now_ns(node),
-                         add_name, &list);
+        sl_soft_for_each(sl_engine_soft_store(engine), member_id, SL_SOFT_ALL_KEYS,
+                         sl_node_now_ns(node), add_name, &list);
     return list.total;
 }
 

@@ -88,12 +88,12 @@ int sl_node_trust_create(const struct sl_node_options *o, struct sl_config *conf
 void sl_node_trust_destroy(const struct sl_node_options *o, struct sl_node_trust *t)
 {
     if (t->queue != NULL)
-        sl_node_release(o, t->queue);
+        sl_node_free_memory(o, t->queue);
     sl_secret_memory_free(&t->memory);
 }
 
-int sl_node_trust_open(const struct sl_node_options *o, struct sl_node_trust *t,
-                       const struct sl_config *config)
+int sl_node_trust_init_verifier(const struct sl_node_options *o, struct sl_node_trust *t,
+                                const struct sl_config *config)
 {
     struct sl_sign_check *check = &t->check;
     check->cluster = sl_cluster_from_name(config->cluster_name);
@@ -110,8 +110,8 @@ int sl_node_trust_resize(const struct sl_node_options *o, struct sl_node_trust *
                          uint32_t capacity)
 {
     if (t->queue != NULL)
-        sl_node_release(o, t->queue);
-    t->queue = sl_node_allocate(o, capacity * t->slot_bytes);
+        sl_node_free_memory(o, t->queue);
+    t->queue = sl_node_alloc_memory(o, capacity * t->slot_bytes);
     t->capacity = t->queue != NULL ? capacity : 0;
     return t->queue != NULL ? 0 : -ENOMEM;
 }

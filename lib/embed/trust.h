@@ -29,8 +29,8 @@ int sl_node_trust_create(const struct sl_node_options *options, struct sl_config
 void sl_node_trust_destroy(const struct sl_node_options *options, struct sl_node_trust *trust);
 
 /* Set up signature verification on the node's thread. Return 0 or -ENOMEM. */
-int sl_node_trust_open(const struct sl_node_options *options, struct sl_node_trust *trust,
-                       const struct sl_config *config);
+int sl_node_trust_init_verifier(const struct sl_node_options *options, struct sl_node_trust *trust,
+                                const struct sl_config *config);
 
 /** Parse a certificate that is to replace the one in `config`. Return 0, or -errno and set
  * `errbuf`.

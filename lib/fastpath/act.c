@@ -74,7 +74,7 @@ static inline enum sl_verdict reply_to_ping(struct sl_frame_ctx *ctx)
     const struct sl_rumor_block *block = __atomic_load_n(&ctx->fast->block, __ATOMIC_ACQUIRE);
     if (block != NULL && may_piggyback)
         length_bytes = sl_frame_ctx_piggyback(ctx, block, length_bytes);
-    sl_count(&ctx->lane->counters->pings_answered, 1);
+    sl_counter_add(&ctx->lane->counters->pings_answered, 1);
     return sl_frame_ctx_reply(ctx, SL_FRAME_ACK, length_bytes, SL_CLASS_PROBE);
 }
 
@@ -161,10 +161,10 @@ static void compare_views(struct sl_frame_ctx *ctx)
     if (ctx->frame->header.unsettled != 0 ||
         __atomic_load_n(&own->unsettled, __ATOMIC_RELAXED) != 0)
         return;
-    sl_count(&lane->counters->view_comparisons, 1);
+    sl_counter_add(&lane->counters->view_comparisons, 1);
     if (ctx->frame->header.view_hash == __atomic_load_n(&own->view_hash, __ATOMIC_RELAXED))
         return;
-    sl_count(&lane->counters->view_mismatches, 1);
+    sl_counter_add(&lane->counters->view_mismatches, 1);
     if (lane->mismatch_reported_ns != 0 &&
         ctx->now_ns - lane->mismatch_reported_ns < MISMATCH_INTERVAL_NS)
         return;
@@ -172,7 +172,7 @@ static void compare_views(struct sl_frame_ctx *ctx)
     ctx->to_engine = true;
 }
 
-static inline bool counts_against_limit(struct sl_frame_ctx *ctx)
+static inline bool counts_against_bandwidth_limit(struct sl_frame_ctx *ctx)
 {
     return __builtin_expect(ctx->is_load_low, 1) || sl_frame_ctx_sender_is_validated(ctx);
 }
@@ -192,14 +192,14 @@ static void fill_engine_input(struct sl_frame_ctx *ctx)
     input->is_checked = input->used_group_key = false;
     if (ctx->lane->seal != NULL)
         sl_sealed_mark_key_type(ctx->lane->seal, input);
-    input->uncharged_bytes = counts_against_limit(ctx) ? 0 : ctx->received_bytes;
+    input->uncharged_bytes = counts_against_bandwidth_limit(ctx) ? 0 : ctx->received_bytes;
     input->reply_credit_bytes =
         ctx->received_bytes > ctx->sent_bytes ? ctx->received_bytes - ctx->sent_bytes : 0;
     input->record_count = ctx->new_count;
     input->records_bytes = (uint16_t)(ctx->new_bytes + ctx->digest_bytes);
     for (uint32_t i = 0; i < ctx->confirmed_count; i++)
         ctx->lane->confirmed[ctx->confirmed[i] >> 56] = ctx->confirmed[i];
-    sl_count(&ctx->lane->counters->records_new, ctx->new_count);
+    sl_counter_add(&ctx->lane->counters->records_new, ctx->new_count);
     ctx->io->to_engine = true;
 }
 
@@ -250,12 +250,13 @@ static inline enum sl_drop validate_frame(struct sl_frame_ctx *ctx)
     if (__builtin_expect(__atomic_load_n(&ctx->fast->stays_out, __ATOMIC_RELAXED), 0)) {
         if (!sl_frame_is_seed_query(type, &ctx->body.sync))
             return SL_DROP_LEFT_CLUSTER;
-        ctx->to_engine = true; /* sl_join_admit() must see that this node is being used as a seed */
+        ctx->to_engine =
+            true; /* sl_join_admit_frame() must see that this node is being used as a seed */
     }
 
     struct sl_counters *counters = ctx->lane->counters;
-    sl_count(&counters->rx_frames[class_of_type[type]], 1);
-    sl_count(&counters->rx_bytes[class_of_type[type]], ctx->received_bytes);
+    sl_counter_add(&counters->rx_frames[class_of_type[type]], 1);
+    sl_counter_add(&counters->rx_bytes[class_of_type[type]], ctx->received_bytes);
     if (__builtin_expect(header->sender_id == ctx->fast->self_id, 0)) {
         /*
          * Recognize this node's own frames by their boot salt, because an attacker can replay them
@@ -266,7 +267,8 @@ static inline enum sl_drop validate_frame(struct sl_frame_ctx *ctx)
         if (is_own_address(ctx->fast, &ctx->io->from) && !is_conflict_probe(ctx, type))
             return SL_DROP_DUPLICATE_NODE;
     }
-    return ctx->received_bytes == ctx->records_at || is_lease_frame(ctx) || sl_frame_ctx_filter(ctx)
+    return ctx->received_bytes == ctx->records_at || is_lease_frame(ctx) ||
+                   sl_frame_ctx_filter_records(ctx)
                ? SL_DROP_COUNT
                : SL_DROP_RECORD_MALFORMED;
 }
@@ -286,23 +288,24 @@ static inline void charge_bandwidth(struct sl_frame_ctx *ctx)
 {
     struct sl_lane *lane = ctx->lane;
     uint32_t bytes = ctx->received_bytes + ctx->sent_bytes;
-    if (!counts_against_limit(ctx)) {
-        sl_count(&lane->counters->unvalidated_bytes, bytes);
-        sl_count(&lane->counters->served_bytes, is_member_gossip(ctx) ? bytes : ctx->sent_bytes);
+    if (!counts_against_bandwidth_limit(ctx)) {
+        sl_counter_add(&lane->counters->unvalidated_bytes, bytes);
+        sl_counter_add(&lane->counters->served_bytes,
+                       is_member_gossip(ctx) ? bytes : ctx->sent_bytes);
         return;
     }
     sl_meter_add(&lane->meter, ctx->now_ns, bytes);
-    sl_count(&lane->counters->charged_bytes, bytes);
+    sl_counter_add(&lane->counters->charged_bytes, bytes);
 }
 
 static inline void count_records(struct sl_frame_ctx *ctx)
 {
     struct sl_counters *counters = ctx->lane->counters;
-    sl_count(&counters->records_stale, ctx->stale_count);
+    sl_counter_add(&counters->records_stale, ctx->stale_count);
     if (__builtin_expect((ctx->over_count | ctx->unknown_count | ctx->ahead_count) != 0, 0)) {
-        sl_count(&counters->drops[SL_DROP_TOO_MANY_RECORDS], ctx->over_count);
-        sl_count(&counters->drops[SL_DROP_MEMBER_UNKNOWN], ctx->unknown_count);
-        sl_count(&counters->drops[SL_DROP_FUTURE_GENERATION], ctx->ahead_count);
+        sl_counter_add(&counters->drops[SL_DROP_TOO_MANY_RECORDS], ctx->over_count);
+        sl_counter_add(&counters->drops[SL_DROP_MEMBER_UNKNOWN], ctx->unknown_count);
+        sl_counter_add(&counters->drops[SL_DROP_FUTURE_GENERATION], ctx->ahead_count);
     }
 }
 
@@ -339,7 +342,7 @@ static __attribute__((noinline)) enum sl_verdict handle_message(struct sl_frame_
 {
     const struct sl_cpu_account account = {&ctx->lane->messages,
                                            MESSAGE_SENDER_PERCENT * SL_CPU_SENDER_PARTS,
-                                           sl_share_id(&ctx->frame->header)};
+                                           sl_share_sender_key(&ctx->frame->header)};
     if (sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN || ctx->new_bytes != 0 ||
         !sl_frame_ctx_copy_record(ctx, ctx->io->bytes + SL_HEADER_BYTES,
                                   sl_be16_load(ctx->io->bytes + SL_HEADER_BYTES + 2)))
@@ -379,12 +382,12 @@ static inline enum sl_verdict process_frame(struct sl_frame_ctx *ctx)
     if (ctx->to_engine || ctx->new_count != 0)
         fill_engine_input(ctx);
     else if (ctx->frame->header.type == SL_FRAME_GOSSIP)
-        sl_count(&ctx->lane->counters->gossip_stale, 1);
+        sl_counter_add(&ctx->lane->counters->gossip_stale, 1);
     return verdict;
 }
 
-void sl_fast_act(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
-                 struct sl_frame *frame, struct sl_input *input)
+void sl_fast_act_on_frame(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+                          struct sl_frame *frame, struct sl_input *input)
 {
     struct sl_frame_ctx ctx; /* not zeroed as a whole: most of it is only used by rare frames */
     frame->io->to_engine = false;

@@ -35,7 +35,7 @@ struct sl_frame {
  * Filter the records of a decrypted frame and build any reply or relay in place. See
  * sl_fast_process_frame() for `input`.
  */
-void sl_fast_act(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
-                 struct sl_frame *frame, struct sl_input *input);
+void sl_fast_act_on_frame(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+                          struct sl_frame *frame, struct sl_input *input);
 
 __END_DECLS

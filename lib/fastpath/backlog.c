@@ -21,7 +21,7 @@ bool sl_backlog_may_ack(struct sl_frame_ctx *ctx)
     uint64_t *entry = &lane->acked[key >> 56];
     const uint64_t acks = (*entry & ~255ull) == key ? *entry & 255 : 0;
     if (acks == ACKS_MAX) {
-        sl_count(&lane->counters->drops[SL_DROP_PING_REDUNDANT], 1);
+        sl_counter_add(&lane->counters->drops[SL_DROP_PING_REDUNDANT], 1);
         return false;
     }
     *entry = key | (acks + 1);

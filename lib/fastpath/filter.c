@@ -81,7 +81,7 @@ static __attribute__((noinline)) void copy_new_item(struct sl_frame_ctx *ctx, co
                                                     uint32_t length)
 {
     if (sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN) {
-        sl_count(&ctx->lane->counters->drops[SL_DROP_TRANSITIVE_REJECTED], 1);
+        sl_counter_add(&ctx->lane->counters->drops[SL_DROP_TRANSITIVE_REJECTED], 1);
         return;
     }
     if (ctx->new_count == SL_STEP_RECORDS_MAX || !sl_frame_ctx_copy_record(ctx, at, length)) {
@@ -189,10 +189,11 @@ static bool is_foreign_claim(const struct sl_fast *fast, const struct sl_record_
 static bool is_conflicting_claim(const struct sl_frame_ctx *ctx,
                                  const struct sl_record_prefix *record)
 {
-    const struct sl_store *store = sl_view_store(ctx->fast->view);
+    const struct sl_store *store = sl_view_get_store(ctx->fast->view);
     if (record->type != SL_RECORD_ALIVE || !is_anti_entropy(ctx))
         return false;
-    const struct sl_cold *cold = sl_store_cold(store, sl_store_find(store, record->id, NULL));
+    const struct sl_cold *cold =
+        sl_store_cold_record(store, sl_store_find(store, record->id, NULL));
     const struct sl_identity identity = sl_record_body_identity(record);
     return cold != NULL && !sl_cold_equal(cold, &identity);
 }
@@ -249,7 +250,7 @@ static bool supplies_missing_signature(const struct sl_fast *fast,
     if (!sl_record_is_signed(claim->at) || !(fast->signed_update_if_equal & 1u << SL_RECORD_ALIVE))
         return false;
     uint32_t slot = sl_view_find(view, claim->id, NULL);
-    const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(view, slot);
+    const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(view, slot);
     return cold != NULL && cold->tail_bytes == 0;
 }
 
@@ -347,7 +348,7 @@ static void filter_transitive(struct sl_frame_ctx *ctx, const uint8_t *at, uint3
 {
     if (length > SL_TRANSITIVE_BYTES_MAX || ctx->new_bytes + length > ctx->fast->frame_bytes ||
         !sl_frame_ctx_sender_is_validated(ctx)) {
-        sl_count(&ctx->lane->counters->drops[SL_DROP_TRANSITIVE_REJECTED], 1);
+        sl_counter_add(&ctx->lane->counters->drops[SL_DROP_TRANSITIVE_REJECTED], 1);
         return;
     }
     uint64_t id = sl_be64_load(at + SL_RECORD_AT_ID), word = sl_be64_load(at + SL_RECORD_AT_WORD);
@@ -380,18 +381,19 @@ static inline bool is_stale(uint32_t new_if_equal, uint8_t type, uint64_t word, 
 }
 
 /* Return a bitmask of the record types that can be new even if their state word is known. */
-static inline uint32_t types_new_if_equal(const struct sl_frame_ctx *ctx)
+static inline uint32_t record_types_new_at_equal_word(const struct sl_frame_ctx *ctx)
 {
     return SL_RECORDS_UPDATE_IF_EQUAL | (is_anti_entropy(ctx) ? 1u << SL_RECORD_ALIVE : 0);
 }
 
 /* Finish the lookups that were deferred while their cache lines were prefetched. */
-static bool filter_deferred(struct sl_frame_ctx *ctx, const struct sl_record_prefix *deferred,
-                            uint32_t count)
+static bool filter_deferred_records(struct sl_frame_ctx *ctx,
+                                    const struct sl_record_prefix *deferred, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         uint64_t stored = sl_view_word(ctx->fast->view, deferred[i].id);
-        if (is_stale(types_new_if_equal(ctx), deferred[i].type, deferred[i].word, stored) &&
+        if (is_stale(record_types_new_at_equal_word(ctx), deferred[i].type, deferred[i].word,
+                     stored) &&
             deferred[i].id != ctx->fast->self_id)
             ctx->stale_count++;
         else if (!filter_record(ctx, &deferred[i], stored))
@@ -408,7 +410,7 @@ static inline __attribute__((always_inline)) bool
 filter_member_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor, bool is_far)
 {
     const struct sl_view *view = ctx->fast->view;
-    const uint32_t new_if_equal = types_new_if_equal(ctx);
+    const uint32_t new_if_equal = record_types_new_at_equal_word(ctx);
     uint64_t self_id = ctx->fast->self_id;
     const uint8_t *at = cursor->at, *end = cursor->end, *next;
     uint8_t type;
@@ -444,7 +446,7 @@ filter_member_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor,
     }
     cursor->at = at;
     ctx->stale_count += stale_count;
-    return !is_far || filter_deferred(ctx, deferred, deferred_count);
+    return !is_far || filter_deferred_records(ctx, deferred, deferred_count);
 }
 
 /*
@@ -455,7 +457,8 @@ filter_member_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor,
 static __attribute__((noinline)) bool filter_signed(struct sl_frame_ctx *ctx,
                                                     struct sl_record_cursor *cursor)
 {
-    const uint32_t new_if_equal = ctx->fast->signed_update_if_equal | types_new_if_equal(ctx);
+    const uint32_t new_if_equal =
+        ctx->fast->signed_update_if_equal | record_types_new_at_equal_word(ctx);
     struct sl_record_prefix r;
     while ((r.length_bytes = sl_record_signed_read(cursor->at, (size_t)(cursor->end - cursor->at),
                                                    &r.type, &r.id, &r.word)) != 0) {
@@ -471,7 +474,7 @@ static __attribute__((noinline)) bool filter_signed(struct sl_frame_ctx *ctx,
     return true;
 }
 
-bool sl_frame_ctx_filter(struct sl_frame_ctx *ctx)
+bool sl_frame_ctx_filter_records(struct sl_frame_ctx *ctx)
 {
     const struct sl_frame_io *io = ctx->io;
     struct sl_record_cursor cursor = {io->bytes + ctx->records_at, io->bytes + io->length_bytes};

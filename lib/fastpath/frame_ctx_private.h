@@ -71,7 +71,7 @@ static inline bool sl_frame_ctx_sender_is_validated(struct sl_frame_ctx *ctx)
  * Copy the frame's new records to the engine input and count the stale ones. Return false if a
  * record is malformed, in which case the caller must drop the frame.
  */
-bool sl_frame_ctx_filter(struct sl_frame_ctx *ctx);
+bool sl_frame_ctx_filter_records(struct sl_frame_ctx *ctx);
 
 /*
  * Handle a GOSSIP that starts with a lease record (modules/lease/lane.c). Return DONE if it should
@@ -128,7 +128,7 @@ static inline bool sl_frame_ctx_copy_record(struct sl_frame_ctx *ctx, const uint
 
 static inline enum sl_verdict sl_frame_ctx_drop(struct sl_frame_ctx *ctx, enum sl_drop reason)
 {
-    sl_count(&ctx->lane->counters->drops[reason], 1);
+    sl_counter_add(&ctx->lane->counters->drops[reason], 1);
     return SL_VERDICT_DROP;
 }
 
@@ -157,8 +157,8 @@ static inline void sl_frame_ctx_finish_tx(struct sl_frame_ctx *ctx, uint32_t len
     struct sl_counters *counters = ctx->lane->counters;
     ctx->io->length_bytes = length_bytes;
     ctx->sent_bytes = length_bytes;
-    sl_count(&counters->tx_frames[traffic], 1);
-    sl_count(&counters->tx_bytes[traffic], length_bytes);
+    sl_counter_add(&counters->tx_frames[traffic], 1);
+    sl_counter_add(&counters->tx_bytes[traffic], length_bytes);
 }
 
 /* Finish a reply built in place. act.c then charges it to the bandwidth limit. */

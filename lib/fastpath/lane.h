@@ -62,7 +62,7 @@ struct sl_lane {
     uint64_t samples_reported_ns;                 /* last time samples were handed to the engine */
     uint64_t old_counter_sent_ns;                 /* time of the last OLD_COUNTER reply */
     uint64_t old_epoch_refill_ns;
-    /* Which rumor blocks were sent to which peers, as hashes from sl_lane_block_key(). */
+    /* Which rumor blocks were sent to which peers, as hashes from sl_lane_sent_block_hash(). */
     uint64_t blocks_sent[SL_LANE_BLOCKS];
     /* Duplicate cache: hashes of the accusations and transitive records handed to the engine. */
     uint64_t confirmed[SL_LANE_CONFIRMED];
@@ -79,8 +79,8 @@ struct sl_lane {
  * Stamp an engine frame with the lane's counter and encrypt it if enabled. See sl_host.send for
  * `to_id`.
  */
-static inline void sl_lane_seal(struct sl_lane *lane, uint8_t *frame, uint32_t length_bytes,
-                                uint64_t to_id)
+static inline void sl_lane_seal_frame(struct sl_lane *lane, uint8_t *frame, uint32_t length_bytes,
+                                      uint64_t to_id)
 {
     if (lane->seal == NULL)
         sl_header_set_counter(frame, lane->id, ++lane->counter);
@@ -101,8 +101,8 @@ static inline uint64_t sl_lane_boot_salt(const struct sl_lane *lane, const struc
  * Return the key for `blocks_sent`. It includes the source address, so that an impersonator cannot
  * suppress a peer's rumors.
  */
-static inline uint64_t sl_lane_block_key(uint64_t peer_id, const struct sl_endpoint *from,
-                                         uint64_t block_number)
+static inline uint64_t sl_lane_sent_block_hash(uint64_t peer_id, const struct sl_endpoint *from,
+                                               uint64_t block_number)
 {
     uint64_t address;
     memcpy(&address, from->ip + 8, sizeof(address));

@@ -104,19 +104,19 @@ void sl_predicted_end_burst(struct sl_predicted *u)
     if (u->frames == 0)
         return;
     sl_meter_add(&u->lane->meter, u->now_ns, u->received_bytes + u->sent_bytes);
-    sl_count(&counters->charged_bytes, u->received_bytes + u->sent_bytes);
-    sl_count(&counters->rx_frames[SL_CLASS_PROBE], u->frames);
-    sl_count(&counters->rx_bytes[SL_CLASS_PROBE], u->received_bytes);
-    sl_count(&counters->tx_frames[SL_CLASS_PROBE], u->frames);
-    sl_count(&counters->tx_bytes[SL_CLASS_PROBE], u->sent_bytes);
-    sl_count(&counters->pings_answered, u->frames);
-    sl_count(&counters->pings_fastpath, u->frames);
-    sl_count(&counters->records_stale, u->stale_count);
-    sl_count(&counters->view_comparisons, u->settled_count);
+    sl_counter_add(&counters->charged_bytes, u->received_bytes + u->sent_bytes);
+    sl_counter_add(&counters->rx_frames[SL_CLASS_PROBE], u->frames);
+    sl_counter_add(&counters->rx_bytes[SL_CLASS_PROBE], u->received_bytes);
+    sl_counter_add(&counters->tx_frames[SL_CLASS_PROBE], u->frames);
+    sl_counter_add(&counters->tx_bytes[SL_CLASS_PROBE], u->sent_bytes);
+    sl_counter_add(&counters->pings_answered, u->frames);
+    sl_counter_add(&counters->pings_fastpath, u->frames);
+    sl_counter_add(&counters->records_stale, u->stale_count);
+    sl_counter_add(&counters->view_comparisons, u->settled_count);
 }
 
-bool sl_predicted_reserve_block(struct sl_predicted *u, uint64_t sender_id,
-                                const struct sl_frame_io *io, uint64_t key)
+bool sl_predicted_reserve_rumor_block(struct sl_predicted *u, uint64_t sender_id,
+                                      const struct sl_frame_io *io, uint64_t key)
 {
     uint32_t length_bytes = SL_PREDICTED_BYTES + u->block->bytes;
     uint64_t load_bytes = u->received_bytes + u->sent_bytes + io->length_bytes;

@@ -3,8 +3,8 @@
 /*
  * Header prediction for the most common frame: a PING to this node with no new records. One masked
  * comparison with a template replaces the per-field branches, and the ACK is copied from another
- * template. Other frames fall through unchanged to sl_fast_act(), which must treat predicted frames
- * identically.
+ * template. Other frames fall through unchanged to sl_fast_act_on_frame(), which must treat
+ * predicted frames identically.
  *
  * This runs on a worker, between the open and seal stages. For each burst, call
  * sl_predicted_begin_burst(), sl_predicted_try_reply() on each frame, and sl_predicted_end_burst().
@@ -121,24 +121,24 @@ sl_predicted_records_are_stale(const struct sl_predicted *u, const uint8_t *at, 
 
 /*
  * Return true if there are no rumors to piggyback for this peer. Otherwise, set *key for
- * sl_predicted_reserve_block().
+ * sl_predicted_reserve_rumor_block().
  */
-static inline bool sl_predicted_has_block(const struct sl_predicted *u,
-                                          const struct sl_predicted_ping *ping,
-                                          const struct sl_endpoint *from, uint64_t *key)
+static inline bool sl_predicted_peer_has_rumor_block(const struct sl_predicted *u,
+                                                     const struct sl_predicted_ping *ping,
+                                                     const struct sl_endpoint *from, uint64_t *key)
 {
     if (u->block == NULL || ping->sender_id != ping->prober_id)
         return true;
-    *key = sl_lane_block_key(ping->sender_id, from, u->block->number);
+    *key = sl_lane_sent_block_hash(ping->sender_id, from, u->block->number);
     return u->lane->blocks_sent[*key >> 54] == *key;
 }
 
 /*
  * Reserve bandwidth for the whole rumor block and mark it as sent. Return false if it does not fit,
- * in which case sl_fast_act() must handle the frame.
+ * in which case sl_fast_act_on_frame() must handle the frame.
  */
-bool sl_predicted_reserve_block(struct sl_predicted *u, uint64_t sender_id,
-                                const struct sl_frame_io *io, uint64_t key);
+bool sl_predicted_reserve_rumor_block(struct sl_predicted *u, uint64_t sender_id,
+                                      const struct sl_frame_io *io, uint64_t key);
 
 /* Overwrite the PING with the ACK, optionally followed by the rumor block. Return the length. */
 static inline __attribute__((always_inline)) uint32_t
@@ -158,9 +158,10 @@ sl_predicted_write_ack(struct sl_predicted *u, uint8_t *frame, const struct sl_p
     return SL_PREDICTED_BYTES + u->block->bytes;
 }
 
-static inline void sl_predicted_count(struct sl_predicted *u, const struct sl_predicted_ping *ping,
-                                      uint32_t received_bytes, uint32_t sent_bytes,
-                                      uint64_t stale_count)
+static inline void sl_predicted_account_reply(struct sl_predicted *u,
+                                              const struct sl_predicted_ping *ping,
+                                              uint32_t received_bytes, uint32_t sent_bytes,
+                                              uint64_t stale_count)
 {
     uint64_t bytes = received_bytes + sent_bytes;
     u->budget_bytes = u->budget_bytes > bytes ? u->budget_bytes - bytes : 0;
@@ -175,7 +176,7 @@ static inline void sl_predicted_count(struct sl_predicted *u, const struct sl_pr
  * Reply to an admitted and opened frame, in place, if it is a predicted PING.
  *
  * @return
- *   False if the frame is unchanged and must go to sl_fast_act().
+ *   False if the frame is unchanged and must go to sl_fast_act_on_frame().
  */
 static inline bool sl_predicted_try_reply(struct sl_predicted *u, struct sl_frame *frame)
 {
@@ -188,12 +189,13 @@ static inline bool sl_predicted_try_reply(struct sl_predicted *u, struct sl_fram
         !sl_predicted_records_are_stale(u, io->bytes + SL_PREDICTED_BYTES, io->bytes + length_bytes,
                                         &stale_count))
         return false;
-    const bool with_block = !sl_predicted_has_block(u, &ping, &io->from, &key);
-    if (__builtin_expect(with_block, 0) && !sl_predicted_reserve_block(u, ping.sender_id, io, key))
+    const bool with_block = !sl_predicted_peer_has_rumor_block(u, &ping, &io->from, &key);
+    if (__builtin_expect(with_block, 0) &&
+        !sl_predicted_reserve_rumor_block(u, ping.sender_id, io, key))
         return false;
     io->length_bytes = sl_predicted_write_ack(u, io->bytes, &ping, with_block);
     io->to_engine = false;
-    sl_predicted_count(u, &ping, length_bytes, io->length_bytes, stale_count);
+    sl_predicted_account_reply(u, &ping, length_bytes, io->length_bytes, stale_count);
     frame->verdict = SL_VERDICT_REPLY;
     return true;
 }

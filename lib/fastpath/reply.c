@@ -46,13 +46,13 @@ bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes,
     uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
     uint64_t sum = sl_meter_sum(meter, ctx->now_ns) + bytes;
     if (sum * lane->lane_count * 16 > cap * share) {
-        sl_count(&lane->counters->drops[SL_DROP_UNVALIDATED_LIMIT], 1);
+        sl_counter_add(&lane->counters->drops[SL_DROP_UNVALIDATED_LIMIT], 1);
         return false;
     }
     sl_meter_add(meter, ctx->now_ns, bytes);
     /* Count the request too, which is as large as the reply. The reply is counted when sent. */
     if (!ctx->is_load_low)
-        sl_count(&lane->counters->served_bytes, bytes);
+        sl_counter_add(&lane->counters->served_bytes, bytes);
     return true;
 }
 
@@ -89,7 +89,8 @@ _Static_assert(SL_LANE_BLOCKS == 1 << (64 - 54), "the top ten bits are the index
 uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_block *block,
                                 uint32_t length_bytes)
 {
-    uint64_t key = sl_lane_block_key(ctx->frame->header.sender_id, &ctx->io->from, block->number);
+    uint64_t key =
+        sl_lane_sent_block_hash(ctx->frame->header.sender_id, &ctx->io->from, block->number);
     uint32_t quota = piggyback_limit(ctx, key);
     uint32_t limit = sl_frame_ctx_max_reply_bytes(ctx);
     if (limit <= length_bytes)
@@ -186,7 +187,7 @@ bool sl_frame_ctx_may_ack_under_load(struct sl_frame_ctx *ctx)
     const enum sl_drop refused = charge_ack(ctx);
     if (refused == SL_DROP_COUNT)
         return true;
-    sl_count(&ctx->lane->counters->drops[refused], 1);
+    sl_counter_add(&ctx->lane->counters->drops[refused], 1);
     return false;
 }
 
@@ -221,7 +222,8 @@ enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint6
     uint64_t word;
     const struct sl_fast *fast = ctx->fast;
     uint32_t slot = sl_view_find(fast->view, to_id, &word);
-    const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(fast->view, slot);
+    const struct sl_cold *cold =
+        slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(fast->view, slot);
     if (cold == NULL || sl_word_status(word) == SL_LEFT)
         return sl_frame_ctx_drop(ctx, SL_DROP_TARGET_UNKNOWN);
     ctx->io->to = select_relay_address(ctx, type, slot, cold);
@@ -236,7 +238,7 @@ enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint6
         return SL_VERDICT_DONE;
     ctx->frame->relay_id = to_id;
     sl_frame_ctx_write_header(ctx, type);
-    sl_count(&ctx->lane->counters->relays, 1);
+    sl_counter_add(&ctx->lane->counters->relays, 1);
     sl_frame_ctx_finish_tx(ctx, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_CLASS_PROBE);
     return SL_VERDICT_RELAY;
 }

@@ -84,7 +84,7 @@ static void handle_old_counter(const struct sl_fast *fast, const struct sl_lane 
     if (body.member_id != fast->self_id)
         return;
     const uint64_t tag = sl_be64_load(frame + AT_TAG);
-    const uint64_t from_s = sl_key_number(body.lane_counter & SL_COUNTER_MAX) + 1ull;
+    const uint64_t from_s = sl_key_number_from_counter(body.lane_counter & SL_COUNTER_MAX) + 1ull;
     const uint64_t max_s = sl_word_generation(__atomic_load_n(&fast->word_max, __ATOMIC_RELAXED));
     if (from_s + CLOCK_SKEW_S <= max_s)
         sl_key_epoch_handle_old_counter(lane->seal->node, body.lane_counter, (uint32_t)from_s, tag);
@@ -100,7 +100,7 @@ static inline bool exceeds_sender_quota(const struct sl_fast *fast, struct sl_la
                                         uint64_t now_ns, const struct sl_header *header)
 {
     return header->type > SL_FRAME_PING_REQ && header->type != SL_FRAME_OLD_COUNTER &&
-           sl_share_is_exceeded(&lane->shares, sl_share_id(header), now_ns,
+           sl_share_is_exceeded(&lane->shares, sl_share_sender_key(header), now_ns,
                                 __atomic_load_n(&fast->bandwidth_limit, __ATOMIC_RELAXED));
 }
 
@@ -113,7 +113,7 @@ __attribute__((noinline)) void sl_sealed_count_unknown_key(const struct sl_fast 
     bool is_seed = false;
     for (uint32_t i = 0; i < count; i++)
         is_seed |= __atomic_load_n(&fast->seed_hashes[i], __ATOMIC_RELAXED) == hash;
-    sl_count(&lane->counters->seed_key_unknown, is_seed);
+    sl_counter_add(&lane->counters->seed_key_unknown, is_seed);
 }
 
 static void open_batch(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,

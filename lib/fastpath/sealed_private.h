@@ -11,7 +11,7 @@ static inline void sl_frame_drop(struct sl_lane *lane, struct sl_frame *frame, e
     frame->header.suite = 0; /* no later stage opens it */
     sl_drop_sample_record(&lane->refused[reason], &frame->io->from,
                           reason == SL_DROP_KEY_UNKNOWN ? frame->header.key_id : 0);
-    sl_count(&lane->counters->drops[reason], 1);
+    sl_counter_add(&lane->counters->drops[reason], 1);
 }
 
 static inline bool sl_frame_needs_tx(const struct sl_frame *frame)

@@ -8,7 +8,7 @@ struct sl_sender sl_sender_find(const struct sl_fast *fast, uint64_t id,
     struct sl_sender sender = {.trust = SL_SENDER_UNVALIDATED};
     sender.slot = sl_view_find(fast->view, id, &sender.word);
     const struct sl_cold *cold =
-        sender.slot == SL_SLOT_NONE ? NULL : sl_view_cold(fast->view, sender.slot);
+        sender.slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(fast->view, sender.slot);
     if (cold == NULL)
         return sender;
     struct sl_endpoint known = sl_paths_address(fast, cold, from->plane);

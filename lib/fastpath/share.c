@@ -4,7 +4,7 @@
 bool sl_share_charge(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uint32_t bytes,
                      uint64_t bandwidth_limit)
 {
-    const uint32_t second = sl_share_second(now_ns);
+    const uint32_t second = sl_share_window_number(now_ns);
     struct sl_share *share = sl_share_bucket(shares, id);
     if (share->second == second && share->id != id && share->bytes > bytes) {
         share->bytes -= bytes;

@@ -28,7 +28,7 @@ struct sl_shares {
     uint32_t over_second; /* the last second in which any sender exceeded its quota */
 };
 
-static inline uint32_t sl_share_second(uint64_t now_ns)
+static inline uint32_t sl_share_window_number(uint64_t now_ns)
 {
     return (uint32_t)(now_ns >> 30);
 }
@@ -37,7 +37,7 @@ static inline uint32_t sl_share_second(uint64_t now_ns)
  * Return the quota key. Pairwise-keyed GOSSIP, such as lease traffic, has its own quota, so that
  * other holders of the cluster key cannot exhaust it by impersonation.
  */
-static inline uint64_t sl_share_id(const struct sl_header *header)
+static inline uint64_t sl_share_sender_key(const struct sl_header *header)
 {
     return header->sender_id +
            (header->type == SL_FRAME_GOSSIP && (header->lane & SL_LANE_PAIR) != 0);
@@ -57,7 +57,7 @@ bool sl_share_charge(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uin
 static inline bool sl_share_is_exceeded(struct sl_shares *shares, uint64_t id, uint64_t now_ns,
                                         uint64_t bandwidth_limit)
 {
-    const uint32_t second = sl_share_second(now_ns);
+    const uint32_t second = sl_share_window_number(now_ns);
     if (__builtin_expect(shares->over_second != second, 1))
         return false;
     const struct sl_share *share = sl_share_bucket(shares, id);

@@ -60,8 +60,8 @@ static inline void drop_if_encrypted(const struct sl_fast *fast, struct sl_lane 
     }
 }
 
-void sl_fast_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
-                  struct sl_frame *frames, uint32_t count)
+void sl_fast_decrypt_burst(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+                           struct sl_frame *frames, uint32_t count)
 {
     if (lane->seal != NULL) {
         sl_sealed_decrypt_burst(fast, lane, now_ns, frames, count);
@@ -71,7 +71,7 @@ void sl_fast_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now
         drop_if_encrypted(fast, lane, &frames[i]);
 }
 
-void sl_fast_seal(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
+void sl_fast_encrypt_burst(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
 {
     if (lane->seal != NULL) {
         sl_sealed_encrypt_burst(lane, frames, count);
@@ -94,7 +94,7 @@ enum sl_verdict sl_fast_process_frame(const struct sl_fast *fast, struct sl_lane
         sl_sealed_decrypt_burst(fast, lane, now_ns, &frame, 1);
     else
         drop_if_encrypted(fast, lane, &frame);
-    sl_fast_act(fast, lane, now_ns, &frame, input);
-    sl_fast_seal(lane, &frame, 1);
+    sl_fast_act_on_frame(fast, lane, now_ns, &frame, input);
+    sl_fast_encrypt_burst(lane, &frame, 1);
     return frame.verdict;
 }

@@ -19,10 +19,10 @@ void sl_fast_admit(const struct sl_fast *fast, struct sl_lane *lane, struct sl_f
  * Authenticate and decrypt a burst in place. A lane with keys drops unencrypted frames, and a lane
  * without keys drops encrypted ones.
  */
-void sl_fast_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
-                  struct sl_frame *frames, uint32_t count);
+void sl_fast_decrypt_burst(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+                           struct sl_frame *frames, uint32_t count);
 
 /* Stamp the burst's replies and relays with the lane's counter, and encrypt them if enabled. */
-void sl_fast_seal(struct sl_lane *lane, struct sl_frame *frames, uint32_t count);
+void sl_fast_encrypt_burst(struct sl_lane *lane, struct sl_frame *frames, uint32_t count);
 
 __END_DECLS

@@ -32,7 +32,7 @@
 
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
 {
-    const struct sl_store *store = sl_view_store(fast->view);
+    const struct sl_store *store = sl_view_get_store(fast->view);
     struct sl_sync_body body;
     sl_sync_body_read(frame, &body);
     sl_store_prefetch_item(store, sl_be64_load(frame + SL_HEADER_SENDER_AT));
@@ -85,7 +85,7 @@ static uint32_t comparison_budget(const struct sl_sync_body *body, bool validate
 #define COST_COMPARE_ITEM_NS 25ull
 #define COST_SEARCH_NS       1ull
 
-static struct sl_cpu_account comparison_account(struct sl_frame_ctx *ctx, bool validated)
+static struct sl_cpu_account comparison_cpu_account(struct sl_frame_ctx *ctx, bool validated)
 {
     if (validated)
         return (struct sl_cpu_account){&ctx->lane->comparisons, SL_CPU_PERCENT_MEMBERS,
@@ -117,7 +117,7 @@ static uint32_t write_comparison(struct sl_frame_ctx *ctx, const struct sl_store
         sl_compare_build_reply(&compare, records, copied);
     else
         sl_compare_buckets_build_reply(&compare, records, copied);
-    sl_cpu_charge(comparison_account(ctx, validated), ctx->now_ns,
+    sl_cpu_charge(comparison_cpu_account(ctx, validated), ctx->now_ns,
                   (comparison_budget(body, validated) - compare.work) * COST_COMPARE_ITEM_NS +
                       compare.searched * COST_SEARCH_NS);
     body->last_id = compare.covered_id;
@@ -173,7 +173,7 @@ static enum sl_verdict build_sync_reply(struct sl_frame_ctx *ctx, const struct s
     struct sl_sync_body body = ctx->body.sync;
     uint32_t bytes;
 
-    if (body.salt != 0 && !sl_cpu_has_credit(comparison_account(ctx, validated), ctx->now_ns))
+    if (body.salt != 0 && !sl_cpu_has_credit(comparison_cpu_account(ctx, validated), ctx->now_ns))
         return sl_frame_ctx_drop(ctx, SL_DROP_CPU_BUDGET);
     body.live_count = __atomic_load_n(&store->totals.live_count, __ATOMIC_RELAXED);
     if (body.salt != 0)
@@ -186,7 +186,7 @@ static enum sl_verdict build_sync_reply(struct sl_frame_ctx *ctx, const struct s
     if (stuck || body.last_id < body.first_id)
         return sl_frame_ctx_drop(ctx, SL_DROP_AMPLIFICATION_LIMIT);
     sl_sync_body_write(ctx->io->bytes, &body);
-    sl_count(&ctx->lane->counters->syncs_answered, 1);
+    sl_counter_add(&ctx->lane->counters->syncs_answered, 1);
     return sl_frame_ctx_reply(ctx, is_membership ? SL_FRAME_SYNC : SL_FRAME_STATE,
                               records_at + bytes, SL_CLASS_BULK);
 }
@@ -206,7 +206,7 @@ enum sl_verdict sl_frame_ctx_reply_sync(struct sl_frame_ctx *ctx)
         return sl_frame_ctx_drop(ctx, SL_DROP_BANDWIDTH_LIMIT);
     if (!validated && !sl_frame_ctx_charge_unvalidated(ctx, limit, SL_CLASS_BULK))
         return SL_VERDICT_DROP;
-    return build_sync_reply(ctx, sl_view_store(ctx->fast->view),
+    return build_sync_reply(ctx, sl_view_get_store(ctx->fast->view),
                             limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, validated);
 }
 

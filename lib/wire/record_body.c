@@ -41,8 +41,8 @@ bool sl_record_body_is_valid(const struct sl_record_prefix *record)
     return accuser_id != 0 && accuser_id != record->id;
 }
 
-bool sl_record_body_matches(const struct sl_record_prefix *claim,
-                            const struct sl_packed_identity *p)
+bool sl_record_body_matches_identity(const struct sl_record_prefix *claim,
+                                     const struct sl_packed_identity *p)
 {
     const uint8_t *at = claim->at + SL_RECORD_AT_VARIABLE;
     if (claim->length_bytes != sl_record_body_bytes(p) ||

@@ -17,8 +17,8 @@ bool sl_record_body_is_valid(const struct sl_record_prefix *record);
  * Return whether an unsigned ALIVE record has exactly this identity. A record that matches a valid
  * identity needs no further validation.
  */
-bool sl_record_body_matches(const struct sl_record_prefix *claim,
-                            const struct sl_packed_identity *identity);
+bool sl_record_body_matches_identity(const struct sl_record_prefix *claim,
+                                     const struct sl_packed_identity *identity);
 
 /* Decode the identity of a validated ALIVE record. The strings point into the record. */
 struct sl_identity sl_record_body_identity(const struct sl_record_prefix *claim);

@@ -37,7 +37,7 @@ static bool is_wildcard_for(const char *host, bool is_v6)
 static int resolve_host(const char *host, struct sl_endpoint *out, char *errbuf)
 {
     if (is_wildcard_for(host, false) || is_wildcard_for(host, true) ||
-        sl_lookup(host, SL_UDP_PORT, out, 1) == 1)
+        sl_dns_lookup_host(host, SL_UDP_PORT, out, 1) == 1)
         return 0;
     return sl_errorf(EADDRNOTAVAIL, errbuf, SL_ERRBUF_SIZE,
                      "cannot resolve '%.80s'; use an IP address", host);
@@ -91,7 +91,7 @@ static struct sl_own_address select_in_family(const struct sl_address_query *que
                                                      {.ip = {[15] = 1}, .set = true}};
     if (query->seed_count > 0 && !sl_endpoint_is_set(&query->advertised[is_v6])) {
         const struct sl_seed_family_address first =
-            sl_address_locate_seed(query, 0, is_v6, has_numeric_seed);
+            sl_address_of_seed_in_family(query, 0, is_v6, has_numeric_seed);
         if (first.exists && sl_seed_is_loopback(&first.at))
             return loopback[is_v6];
     }

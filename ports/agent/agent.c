@@ -114,7 +114,7 @@ static void adopt_pool(void *agent, struct sl_pool *pool)
         rc = join_result(a) == 0 ? sl_pool_step(pool) : 0;
     }
     SL_NODE_LOCK(a->node);
-    sl_pool_link(pool);
+    sl_pool_link_to_node(pool);
     if (refresh_pools(a))
         sl_wake_signal(&a->loop.wake);
 }
@@ -390,7 +390,7 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out
 /* ---- API ---- */
 
 /* Return false for NULL, and in a forked child, where the agent's memory is zeroed. */
-static bool is_valid(const struct sl_agent *a)
+static bool is_valid_agent(const struct sl_agent *a)
 {
     return a != NULL && a->memory.addr != NULL;
 }
@@ -425,7 +425,7 @@ static int check_added_seeds(const struct sl_agent *a, const char *const *seeds,
 
 int sl_agent_join(struct sl_agent *a, const char *const *seeds, char errbuf[SL_ERRBUF_SIZE])
 {
-    const int count = is_valid(a) ? check_added_seeds(a, seeds, errbuf) : -EBADF;
+    const int count = is_valid_agent(a) ? check_added_seeds(a, seeds, errbuf) : -EBADF;
     if (count < 0)
         return count;
     struct sl_join_request request = {seeds, (uint32_t)count, 0};
@@ -469,7 +469,7 @@ static const char *describe_join_error(const struct sl_agent *a, int error)
 int sl_agent_wait_joined(struct sl_agent *a, int timeout_ms, char errbuf[SL_ERRBUF_SIZE])
 {
     const struct timespec deadline = timeout_to_deadline(timeout_ms);
-    if (!is_valid(a))
+    if (!is_valid_agent(a))
         return -EBADF;
     SL_NODE_LOCK(a->node);
     while (admission_result(a) == -EINPROGRESS && await_change(a, &deadline))
@@ -487,14 +487,14 @@ struct sl_node *sl_agent_node(const struct sl_agent *a)
 
 int sl_agent_fd(const struct sl_agent *a)
 {
-    return is_valid(a) ? a->event_fd : -EBADF;
+    return is_valid_agent(a) ? a->event_fd : -EBADF;
 }
 
 int sl_agent_next_event(struct sl_agent *a, int timeout_ms, struct sl_node_event *event)
 {
     const struct timespec deadline = timeout_to_deadline(timeout_ms);
     eventfd_t unused;
-    if (!is_valid(a))
+    if (!is_valid_agent(a))
         return -EBADF;
     SL_NODE_LOCK(a->node);
     bool may_wait = timeout_ms != 0;
@@ -514,7 +514,7 @@ int sl_agent_next_event(struct sl_agent *a, int timeout_ms, struct sl_node_event
 void sl_agent_stop(struct sl_agent *a, int leave_ms)
 {
     const struct timespec deadline = timeout_to_deadline(leave_ms);
-    if (!is_valid(a) || !a->has_thread)
+    if (!is_valid_agent(a) || !a->has_thread)
         return;
     SL_NODE_LOCK(a->node);
     /*
@@ -535,7 +535,7 @@ void sl_agent_stop(struct sl_agent *a, int leave_ms)
 
 void sl_agent_destroy(struct sl_agent *a)
 {
-    if (!is_valid(a))
+    if (!is_valid_agent(a))
         return;
     sl_agent_stop(a, 0);
     if (a->has_event_thread && pthread_equal(pthread_self(), a->event_thread)) {

@@ -60,7 +60,7 @@ static int read_event(void *context, struct sl_event_cursor *cursor, struct sl_f
 }
 
 /* No RCU read lock is needed, because the engine cannot run during these reads. */
-static void skip_rcu(void)
+static void noop_rcu_callback(void)
 {
 }
 
@@ -68,7 +68,7 @@ int sl_node_monitor_create(struct sl_node *node, struct sl_joiner *joiner)
 {
     const struct sl_config *config = &node->engine->config;
     const uint64_t now_ns = sl_node_now_ns(node);
-    struct sl_node_monitor *m = sl_node_allocate(&node->options, sizeof(*m));
+    struct sl_node_monitor *m = sl_node_alloc_memory(&node->options, sizeof(*m));
     if (m == NULL)
         return -ENOMEM;
     m->access = (struct sl_node_access){
@@ -80,7 +80,7 @@ int sl_node_monitor_create(struct sl_node *node, struct sl_joiner *joiner)
         .event = read_event,
     };
     m->monitor = (struct sl_monitor){
-        .reader = {node->engine, config, &m->slices, skip_rcu, skip_rcu},
+        .reader = {node->engine, config, &m->slices, noop_rcu_callback, noop_rcu_callback},
         .reporter = &m->reporter,
         .census = &m->census,
         .joiner = joiner,
@@ -125,7 +125,7 @@ void sl_node_monitor_log(void *context, enum sl_log_level level, const char *tex
     sl_feed_add(node->feed, &event, node->own->zero_ns + sl_node_now_ns(node));
 }
 
-static int poll_plain_node(struct sl_node *node)
+static int poll_agentless_node_monitor(struct sl_node *node)
 {
     const struct sl_log_sink sink = {sl_node_monitor_log, node};
     if (node->own->is_working)
@@ -143,7 +143,7 @@ static int copy_alarms(struct sl_node *node, struct sl_alarm out[SL_NODE_ALARMS_
     if (node->own == NULL)
         return node->copy_alarms(node, out);
     SL_NODE_LOCK(node);
-    const int rc = node->lock == NULL ? poll_plain_node(node) : 0;
+    const int rc = node->lock == NULL ? poll_agentless_node_monitor(node) : 0;
     return rc != 0 ? rc : (int)sl_alarms_copy(&node->monitor->reporter.alarms, out);
 }
 

@@ -24,7 +24,7 @@ static bool set_contains(const struct address_set *set, const struct sl_endpoint
 static bool add_seed(const struct sl_agent *a, const char *seed, struct address_set *set)
 {
     struct sl_endpoint found[SL_SEEDS_MAX];
-    const uint32_t count = sl_resolver_find(a->joiner.resolver, seed, found);
+    const uint32_t count = sl_resolver_get_seed_endpoints(a->joiner.resolver, seed, found);
     bool is_resolved = false;
     for (uint32_t i = 0; i < count; i++) {
         if (sl_endpoint_is_v4(&found[i]) != sl_endpoint_is_v4(&a->node->options.bound))
@@ -55,7 +55,7 @@ static bool has_member_replied(const struct sl_engine *e, const struct address_s
  * Return true if a live member advertises one of these addresses. In a large cluster, a node rarely
  * contacts its seeds, but it may already know them as members.
  */
-static bool has_member_at(const struct sl_engine *e, const struct address_set *set)
+static bool has_live_member_at_addresses(const struct sl_engine *e, const struct address_set *set)
 {
     struct sl_view_range range;
     struct sl_view_item item;
@@ -83,5 +83,7 @@ int sl_agent_check_seeds(struct sl_agent *a, const char *const *seeds)
     if (others.count == 0)
         return are_resolved ? 0 : -EINPROGRESS;
     const struct sl_engine *e = a->node->engine;
-    return has_member_replied(e, &others) || has_member_at(e, &others) ? 0 : -EINPROGRESS;
+    return has_member_replied(e, &others) || has_live_member_at_addresses(e, &others)
+               ? 0
+               : -EINPROGRESS;
 }

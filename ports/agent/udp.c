@@ -88,7 +88,7 @@ void sl_agent_udp_send(void *agent, const void *frame, size_t bytes, const struc
     if (sendto(a->socket.fd, frame, bytes, 0, &address.any, sizeof(address)) >= 0)
         return;
     if (errno == EAGAIN || errno == ENOBUFS)
-        sl_count(&a->node->own->counters.drops[SL_DROP_TX_FULL], 1);
+        sl_counter_add(&a->node->own->counters.drops[SL_DROP_TX_FULL], 1);
     else
         a->send_error = errno;
 }

@@ -34,7 +34,7 @@ int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_F
     a->key_file = (struct sl_key_follower){.open = open_file,
                                            .context = a->key_path,
                                            .path = a->key_path,
-                                           .user = sl_key_current_user()};
+                                           .user = sl_key_file_current_user()};
     int rc = sl_key_follower_read(&a->key_file, &a->file_keys, a->key_file_errbuf);
     if (rc != 0)
         return sl_errorf(-rc, errbuf, SL_ERRBUF_SIZE, "%s", a->key_file_errbuf);
@@ -72,11 +72,11 @@ static void reload_keys(struct sl_agent *a)
 static int explain_join_failure(struct sl_agent *a)
 {
     const struct sl_alarms *alarms = &a->node->monitor->reporter.alarms;
-    const struct sl_alarm *joining = sl_alarms_first(alarms, SL_ALARM_NOT_JOINED);
-    const struct sl_alarm *seed = sl_alarms_first(alarms, SL_ALARM_SEED_UNREACHABLE);
+    const struct sl_alarm *joining = sl_alarms_first_of_kind(alarms, SL_ALARM_NOT_JOINED);
+    const struct sl_alarm *seed = sl_alarms_first_of_kind(alarms, SL_ALARM_SEED_UNREACHABLE);
     const struct sl_alarm *key = a->node->engine->stats.key_mismatch != 0
                                      ? joining
-                                     : sl_alarms_first(alarms, SL_ALARM_KEY_UNKNOWN);
+                                     : sl_alarms_first_of_kind(alarms, SL_ALARM_KEY_UNKNOWN);
     if (joining == NULL)
         return 0;
     if (key != NULL)

@@ -230,10 +230,10 @@ static int print_summary(const struct capture *c)
 {
     if (c->cli->json)
         return sl_cli_print_json(c->cli,
-                                 json_pack("{s:o, s:I, s:I, s:I}", "file", sl_text_json(c->path),
-                                           "packets", (json_int_t)c->packets, "lost",
-                                           (json_int_t)c->lost, "undecrypted",
-                                           (json_int_t)c->undecrypted),
+                                 json_pack("{s:o, s:I, s:I, s:I}", "file",
+                                           sl_json_from_text(c->path), "packets",
+                                           (json_int_t)c->packets, "lost", (json_int_t)c->lost,
+                                           "undecrypted", (json_int_t)c->undecrypted),
                                  0);
     fprintf(stderr, "starling capture: %" PRIu64 " packets", c->packets);
     if (c->lost > 0)

@@ -54,8 +54,8 @@ static int print_public_key(const struct sl_cli *cli, const char *path,
     sl_hex_encode(hex, key, SL_PUBLIC_KEY_BYTES);
     if (cli->json)
         return sl_cli_print_json(cli,
-                                 json_pack("{s:o, s:s, s:s}", "file", sl_text_json(path), "kind",
-                                           sl_credential_kind_name(kind), "key", hex),
+                                 json_pack("{s:o, s:s, s:s}", "file", sl_json_from_text(path),
+                                           "kind", sl_credential_kind_name(kind), "key", hex),
                                  0);
     sl_text_sanitize(clean, sizeof(clean), path);
     printf("%s: %s, with the public key\n%s\n", clean, sl_credential_kind_name(kind), hex);
@@ -163,14 +163,14 @@ static int show_certificate(const struct sl_cli *cli, const struct sl_credential
     sl_hex_encode(key, c->key, SL_PUBLIC_KEY_BYTES);
     sl_hex_encode(signer, c->authority, SL_PUBLIC_KEY_BYTES);
     if (cli->json)
-        return sl_cli_print_json(cli,
-                                 json_pack("{s:o, s:o, s:o, s:s, s:s, s:I, s:I, s:b}", "cluster",
-                                           sl_text_json(c->cluster), "name", sl_text_json(c->name),
-                                           "zone", sl_text_json(c->zone), "key", key, "signer",
-                                           signer, "from", (json_int_t)c->certificate.from_s,
-                                           "until", (json_int_t)c->certificate.until_s, "signed",
-                                           sl_credential_is_signed(c)),
-                                 0);
+        return sl_cli_print_json(
+            cli,
+            json_pack("{s:o, s:o, s:o, s:s, s:s, s:I, s:I, s:b}", "cluster",
+                      sl_json_from_text(c->cluster), "name", sl_json_from_text(c->name), "zone",
+                      sl_json_from_text(c->zone), "key", key, "signer", signer, "from",
+                      (json_int_t)c->certificate.from_s, "until",
+                      (json_int_t)c->certificate.until_s, "signed", sl_credential_is_signed(c)),
+            0);
     sl_text_time(until, (uint64_t)c->certificate.until_s * SL_SECOND_NS);
     sl_text_sanitize(cluster, sizeof(cluster), c->cluster);
     sl_text_sanitize(name, sizeof(name), c->name);

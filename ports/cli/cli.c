@@ -58,7 +58,7 @@ static void parse_timeout(struct sl_cli *cli, const char *text)
     cli->timeout_ms = (uint32_t)((ns + 999999) / 1000000);
 }
 
-const struct option *sl_cli_options(const struct sl_cli_command *command)
+const struct option *sl_cli_long_options(const struct sl_cli_command *command)
 {
     static const struct option common[] = {SL_CLI_OPTIONS};
     static const struct option top_level[] = {{"version", no_argument, NULL, 'V'}, SL_CLI_OPTIONS};
@@ -75,7 +75,8 @@ int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv)
         snprintf(optstring, sizeof(optstring), ":c:h%s",
                  cli->command->short_options != NULL ? cli->command->short_options : "");
     opterr = 0;
-    while ((opt = getopt_long(argc, argv, optstring, sl_cli_options(cli->command), NULL)) != -1) {
+    while ((opt = getopt_long(argc, argv, optstring, sl_cli_long_options(cli->command), NULL)) !=
+           -1) {
         switch (opt) {
         case 's':
             cli->socket = optarg;
@@ -133,7 +134,7 @@ static int check_connection(struct sl_cli *cli, int error)
     return sl_cli_fail_connection(cli, error);
 }
 
-static int check_refusal(const struct sl_cli *cli, int code)
+static int fail_if_refused(const struct sl_cli *cli, int code)
 {
     return code == SL_CLI_OK && cli->client.refusal != 0 ? sl_cli_fail_refused(cli) : code;
 }
@@ -151,7 +152,7 @@ static int connect_and_request(struct sl_cli *cli, const char *request, json_t *
 
 int sl_cli_request(struct sl_cli *cli, const char *request, json_t *arguments, json_t **result)
 {
-    return check_refusal(cli, connect_and_request(cli, request, arguments, NULL, result));
+    return fail_if_refused(cli, connect_and_request(cli, request, arguments, NULL, result));
 }
 
 int sl_cli_try_request(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items)
@@ -163,7 +164,7 @@ int sl_cli_try_request(struct sl_cli *cli, const char *request, json_t *argument
 
 int sl_cli_request_list(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items)
 {
-    return check_refusal(cli, sl_cli_try_request(cli, request, arguments, items));
+    return fail_if_refused(cli, sl_cli_try_request(cli, request, arguments, items));
 }
 
 int sl_cli_fetch_info(struct sl_cli *cli, struct sl_node_info *info)
@@ -188,7 +189,7 @@ int sl_cli_receive(struct sl_cli *cli, json_t **line, bool *more)
     json_decref(*line);
     const int status = sl_control_receive(&cli->client, line);
     *more = status == 1;
-    return *more ? SL_CLI_OK : check_refusal(cli, check_connection(cli, status));
+    return *more ? SL_CLI_OK : fail_if_refused(cli, check_connection(cli, status));
 }
 
 bool sl_cli_wait_for_reply(const struct sl_cli *cli, int timeout_ms)

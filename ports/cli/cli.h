@@ -109,7 +109,7 @@ extern const struct sl_cli_command sl_cli_policy, sl_cli_neighbors, sl_cli_vip, 
 int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv);
 
 /* Return a command's option table, or the top-level options if `command` is NULL. */
-const struct option *sl_cli_options(const struct sl_cli_command *command);
+const struct option *sl_cli_long_options(const struct sl_cli_command *command);
 
 /* Parse the global options, and exit with a usage error if there is any other argument. */
 void sl_cli_expect_no_arguments(struct sl_cli *cli, int argc, char **argv);

@@ -74,7 +74,7 @@ static int run_send_event(struct sl_cli *cli, int argc, char **argv)
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
-        return sl_cli_print_json(cli, json_pack("{s:o}", "sent", sl_text_json(name)), 0);
+        return sl_cli_print_json(cli, json_pack("{s:o}", "sent", sl_json_from_text(name)), 0);
     printf("Sent event '%s'.\n", sl_text_sanitized(name).text);
     return SL_CLI_OK;
 }
@@ -127,7 +127,7 @@ static int run_send(struct sl_cli *cli, int argc, char **argv)
     if (code != SL_CLI_OK || cli->client.refusal != 0)
         return code != SL_CLI_OK ? code : sl_cli_fail_refused(cli);
     if (cli->json)
-        return sl_cli_print_json(cli, json_pack("{s:o}", "sent_to", sl_text_json(name)), 0);
+        return sl_cli_print_json(cli, json_pack("{s:o}", "sent_to", sl_json_from_text(name)), 0);
     printf("Sent message to '%s'.\n", sl_text_sanitized(name).text);
     return SL_CLI_OK;
 }

@@ -45,7 +45,7 @@ static void write_member_event(FILE *out, const json_t *e)
 
 void sl_event_write(FILE *out, const json_t *e)
 {
-    fprintf(out, "%-16s", sl_text_field(e, "type").text);
+    fprintf(out, "%-16s", sl_text_sanitized_json_field(e, "type").text);
     if (!write_field(out, "", e, "name"))
         fputs("  -", out);
     if (sl_json_field_equals(e, "type", "user") || sl_json_field_equals(e, "type", "message"))

@@ -47,7 +47,7 @@ struct held_event {
 };
 
 /* Compare by Lamport time, breaking ties by sender ID. */
-static bool is_before(const struct held_event *a, const struct held_event *b)
+static bool event_order_precedes(const struct held_event *a, const struct held_event *b)
 {
     return a->lamport_time != b->lamport_time ? a->lamport_time < b->lamport_time
                                               : a->sender_id < b->sender_id;
@@ -75,7 +75,7 @@ static bool event_order_add(struct event_order *o, json_t *event, uint64_t due_n
     *held = (struct held_event){due_ns, sl_json_number(event, "lamport_time"),
                                 sl_json_id(event, "id"), json_incref(event)};
     size_t at = o->count++;
-    for (; at > 0 && is_before(held, o->held[at - 1]); at--)
+    for (; at > 0 && event_order_precedes(held, o->held[at - 1]); at--)
         o->held[at] = o->held[at - 1];
     o->held[at] = held;
     if (o->count == 1 || due_ns < o->due_ns)
@@ -315,7 +315,7 @@ static bool wait_for_handler(pid_t pid, int *status)
 static void report_handler_failure(const char *program, const json_t *event, bool timed_out,
                                    int status)
 {
-    const struct sl_text type = sl_text_field(event, "type");
+    const struct sl_text type = sl_text_sanitized_json_field(event, "type");
     if (timed_out)
         fprintf(
             stderr,

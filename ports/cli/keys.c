@@ -65,8 +65,8 @@ static int run_keygen(struct sl_cli *cli, int argc, char **argv)
     if (error != 0)
         return report_keygen_error(cli, path, error);
     if (cli->json)
-        return sl_cli_print_json(cli,
-                                 json_pack("{s:o, s:s}", "file", sl_text_json(path), "key", id), 0);
+        return sl_cli_print_json(
+            cli, json_pack("{s:o, s:s}", "file", sl_json_from_text(path), "key", id), 0);
     sl_text_sanitize(clean, sizeof(clean), path);
     printf("Wrote key %s (%s) to %s, readable only by you.\nCopy the file to every member of the "
            "cluster over a secure channel.\n",
@@ -143,7 +143,8 @@ static void print_keyring(const json_t *ring)
                "). Update their key files before they rejoin.\n",
                sl_json_number(ring, "left"));
     if (!sl_json_flag(ring, "safe"))
-        printf("The next step is not safe: %s.\n", sl_text_field(ring, "reason").text);
+        printf("The next step is not safe: %s.\n",
+               sl_text_sanitized_json_field(ring, "reason").text);
     else
         printf("All members have the same keys%s.\n",
                json_array_size(keys) > 1 ? ", so the next step is safe" : "");
@@ -153,7 +154,7 @@ static int show_keyring(struct sl_cli *cli, const char *expected)
 {
     json_auto_t *ring = NULL;
     json_t *arguments =
-        expected != NULL ? json_pack("{s:o}", "expect", sl_text_json(expected)) : NULL;
+        expected != NULL ? json_pack("{s:o}", "expect", sl_json_from_text(expected)) : NULL;
     int code = sl_cli_request(cli, "keyring", arguments, &ring);
     if (code != SL_CLI_OK)
         return code;
@@ -169,7 +170,7 @@ static int show_keyring(struct sl_cli *cli, const char *expected)
 /* Add the keys in the file at `path` to the ring, skipping those already present. */
 static int install_keys(const struct sl_cli *cli, struct sl_key_ring *ring, const char *path)
 {
-    const struct sl_key_user user = sl_key_current_user();
+    const struct sl_key_user user = sl_key_file_current_user();
     struct sl_key_ring added;
     char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     if (sl_key_file_load(path, &user, &added, errbuf) != 0)
@@ -247,7 +248,7 @@ static int save_keyring(const struct sl_cli *cli, const char *path, const struct
         sl_key_ids_add(&ids, ring->keys[i].id);
     if (cli->json)
         return sl_cli_print_json(
-            cli, json_pack("{s:o, s:s}", "file", sl_text_json(path), "keys", ids.text), 0);
+            cli, json_pack("{s:o, s:s}", "file", sl_json_from_text(path), "keys", ids.text), 0);
     printf("The key file now contains %s. Copy it to every member, then wait until\n`starling "
            "keyring --expect %s` succeeds.\n",
            ids.text, ids.text);

@@ -98,7 +98,7 @@ static int run_get(struct sl_cli *cli, int argc, char **argv)
     const struct value value = decode_value(item);
     if (sl_json_flag(item, "orphan") && !cli->json) /* only the value goes to stdout */
         fprintf(stderr, "starling kv get: %s is dead or has left; this is its last known value\n",
-                sl_text_field(item, "member").text);
+                sl_text_sanitized_json_field(item, "member").text);
     if (path != NULL)
         code = write_file(cli, &value, path);
     if (code == SL_CLI_OK && cli->json)
@@ -230,7 +230,7 @@ static json_t *parse_line(const struct set_args *set_args, char *line, size_t by
 }
 
 /* Read replies until the first `count` lines are confirmed. */
-static int confirm_lines(struct sl_cli *cli, size_t *confirmed, size_t count)
+static int await_set_replies(struct sl_cli *cli, size_t *confirmed, size_t count)
 {
     char reason[SL_CLI_FAILURE_BYTES];
     json_auto_t *reply = NULL;
@@ -263,12 +263,12 @@ static int set_from_stdin(struct sl_cli *cli, const struct set_args *set_args)
          * does not delay an error report.
          */
         if (code == SL_CLI_OK && (sent - confirmed == WRITE_WINDOW || poll(&input, 1, 0) == 0))
-            code = confirm_lines(cli, &confirmed, sent);
+            code = await_set_replies(cli, &confirmed, sent);
     }
     const int read_error = errno;
     free(line);
     if (code == SL_CLI_OK)
-        code = confirm_lines(cli, &confirmed, sent);
+        code = await_set_replies(cli, &confirmed, sent);
     if (code != SL_CLI_OK)
         return code;
     if (bytes > 0)
@@ -354,7 +354,7 @@ static int run_del(struct sl_cli *cli, int argc, char **argv)
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
-        return sl_cli_print_json(cli, json_pack("{s:o}", "deleted", sl_text_json(key)), 0);
+        return sl_cli_print_json(cli, json_pack("{s:o}", "deleted", sl_json_from_text(key)), 0);
     printf("Deleted '%s'.\n", sl_text_sanitized(key).text);
     return SL_CLI_OK;
 }
@@ -489,8 +489,8 @@ static int print_change_text(const struct sl_cli *cli, const json_t *change)
     sl_item_format_member(member, change);
     sl_item_format_value(value, change);
     sl_text_sanitize(clean, sizeof(clean), value);
-    printf("%s  %-9s  %s  %s", when, sl_text_field(change, "change").text,
-           sl_text_sanitized(member).text, sl_text_field(change, "key").text);
+    printf("%s  %-9s  %s  %s", when, sl_text_sanitized_json_field(change, "change").text,
+           sl_text_sanitized(member).text, sl_text_sanitized_json_field(change, "key").text);
     if (has_value)
         printf("  %s", clean);
     sl_item_format_duration(left, sl_json_number(change, "ttl_ns"));

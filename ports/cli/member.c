@@ -171,7 +171,8 @@ static void find_closest_name(const char *name, const struct sl_member_list *mem
 int sl_member_match(struct sl_cli *cli, const char *name, struct sl_member_match *out)
 {
     struct sl_member_list members = {0};
-    int code = sl_member_list_fetch(cli, json_pack("{s:o}", "name", sl_text_json(name)), &members);
+    int code =
+        sl_member_list_fetch(cli, json_pack("{s:o}", "name", sl_json_from_text(name)), &members);
     if (code == SL_CLI_OK && (members.count != 1 || strcmp(members.all[0].name, name) != 0))
         code = sl_member_list_fetch(cli, json_pack("{s:s}", "form", "name"), &members);
     *out = (struct sl_member_match){0};

@@ -40,7 +40,8 @@ static int print_json(const struct sl_cli *cli, const struct sl_member_list *mem
            SL_CLI_SCHEMA, cli->client.instance_id, members->sequence);
     for (size_t i = 0; i < members->count; i++) {
         fputs(i > 0 ? ",\n  " : "\n  ", stdout);
-        sl_text_json_put(json_string_value(json_array_get(members->lines, indices[i])), stdout);
+        sl_text_json_write_serialized(json_string_value(json_array_get(members->lines, indices[i])),
+                                      stdout);
     }
     puts(members->count > 0 ? "\n]}" : "]}");
     free(indices);
@@ -172,7 +173,7 @@ static void parse_option(struct sl_cli *cli, int opt, struct list_options *list_
                 "invalid --status '%s': expected alive, suspect, dead, left, removed, "
                 "revoked, unreachable, pending, maintenance, draining, expired, or unhealthy",
                 optarg);
-        json_object_set_new(filter, "status", sl_text_json(optarg));
+        json_object_set_new(filter, "status", sl_json_from_text(optarg));
         break;
     case 'u':
         json_object_set_new(filter, "up", json_true());
@@ -185,15 +186,15 @@ static void parse_option(struct sl_cli *cli, int opt, struct list_options *list_
         list_options->fallback = true;
         break;
     case 'z':
-        json_object_set_new(filter, "zone", sl_text_json(optarg));
+        json_object_set_new(filter, "zone", sl_json_from_text(optarg));
         break;
     case 'n':
-        json_object_set_new(filter, "name", sl_text_json(optarg));
+        json_object_set_new(filter, "name", sl_json_from_text(optarg));
         break;
     case 'T':
         if (json_array_size(tags) == SL_CONTROL_TAGS_MAX)
             sl_cli_usage(cli, "--tag can be used at most %d times", SL_CONTROL_TAGS_MAX);
-        json_array_append_new(tags, sl_text_json(optarg));
+        json_array_append_new(tags, sl_json_from_text(optarg));
         break;
     case 'o':
         list_options->order = sl_member_find_comparator(optarg);

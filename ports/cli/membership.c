@@ -45,7 +45,7 @@ static int submit_seeds(struct sl_cli *cli, int count, char **words, json_t **se
     const struct timespec pause = {.tv_nsec = POLL_INTERVAL_MS * 1000000l};
     json_t *texts = json_array();
     for (int i = 0; i < count; i++)
-        json_array_append_new(texts, sl_text_json(words[i]));
+        json_array_append_new(texts, sl_json_from_text(words[i]));
     int code = sl_cli_request(cli, "join", json_pack("{s:o}", "seeds", texts), NULL);
     for (uint32_t waited_ms = 0; code == SL_CLI_OK; waited_ms += POLL_INTERVAL_MS) {
         json_decref(*seeds);
@@ -62,13 +62,13 @@ static int submit_seeds(struct sl_cli *cli, int count, char **words, json_t **se
 static void print_seed(const json_t *seed)
 {
     const uint64_t addresses = sl_json_number(seed, "addresses");
-    fputs(sl_text_field(seed, "seed").text, stdout);
+    fputs(sl_text_sanitized_json_field(seed, "seed").text, stdout);
     if (sl_json_field_equals(seed, "state", "resolved"))
         printf(": contacting %" PRIu64 " address%s\n", addresses, addresses == 1 ? "" : "es");
     else if (sl_json_field_equals(seed, "state", "resolving"))
         puts(": still resolving; the node will contact it once it resolves");
     else
-        printf(": skipped: %s\n", sl_text_field(seed, "reason").text);
+        printf(": skipped: %s\n", sl_text_sanitized_json_field(seed, "reason").text);
 }
 
 static int run_join(struct sl_cli *cli, int argc, char **argv)
@@ -154,11 +154,11 @@ static int report_remove_error(const struct sl_cli *cli, const char *name)
 /* Remove one member and, on success, append its name to `removed`. */
 static int remove_member(struct sl_cli *cli, const char *name, json_t *removed)
 {
-    const int code =
-        sl_cli_try_request(cli, "remove", json_pack("{s:o}", "name", sl_text_json(name)), NULL);
+    const int code = sl_cli_try_request(cli, "remove",
+                                        json_pack("{s:o}", "name", sl_json_from_text(name)), NULL);
     if (code != SL_CLI_OK || cli->client.refusal != 0)
         return code != SL_CLI_OK ? code : report_remove_error(cli, name);
-    json_array_append_new(removed, sl_text_json(name));
+    json_array_append_new(removed, sl_json_from_text(name));
     if (!cli->json)
         printf("Removed member '%s'.\n", sl_text_sanitized(name).text);
     return SL_CLI_OK;

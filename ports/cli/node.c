@@ -153,7 +153,7 @@ static int print_tags(const struct sl_cli *cli, char *tags)
     if (cli->json)
         return sl_cli_print_json(cli,
                                  json_pack("{s:o, s:o}", "tags", sl_member_tags_json(tags),
-                                           "tags_text", sl_text_json(tags)),
+                                           "tags_text", sl_json_from_text(tags)),
                                  0);
     if (*tags == '\0')
         puts("This node has no tags. Set them with `starling tags replace KEY=VALUE...`.");
@@ -202,7 +202,7 @@ static int replace_tags(struct sl_cli *cli, int count, char **words)
     char tags[SL_TAGS_BYTES_MAX + 1];
     parse_tags(cli, count, words, tags);
     int code = sl_cli_request(cli, "replace-tags",
-                              json_pack("{s:o}", "tags_text", sl_text_json(tags)), NULL);
+                              json_pack("{s:o}", "tags_text", sl_json_from_text(tags)), NULL);
     if (code != SL_CLI_OK || cli->json)
         return code != SL_CLI_OK ? code : print_tags(cli, tags);
     puts(tags[0] != '\0' ? "Replaced all tags." : "Removed all tags.");

@@ -93,7 +93,7 @@ static int run_health(struct sl_cli *cli, int argc, char **argv)
     return print_service(cli, name, 0);
 }
 
-static int set_service(struct sl_cli *cli, int argc, char **argv, enum sl_service service)
+static int set_service_state(struct sl_cli *cli, int argc, char **argv, enum sl_service service)
 {
     const char *name = sl_service_name(service);
     uint64_t duration_ns = service == SL_SERVICE_MAINTENANCE ? DEFAULT_MAINTENANCE_NS : 0;
@@ -125,17 +125,17 @@ static int set_service(struct sl_cli *cli, int argc, char **argv, enum sl_servic
 
 static int run_drain(struct sl_cli *cli, int argc, char **argv)
 {
-    return set_service(cli, argc, argv, SL_SERVICE_DRAINING);
+    return set_service_state(cli, argc, argv, SL_SERVICE_DRAINING);
 }
 
 static int run_maintenance(struct sl_cli *cli, int argc, char **argv)
 {
-    return set_service(cli, argc, argv, SL_SERVICE_MAINTENANCE);
+    return set_service_state(cli, argc, argv, SL_SERVICE_MAINTENANCE);
 }
 
 static int run_resume(struct sl_cli *cli, int argc, char **argv)
 {
-    return set_service(cli, argc, argv, SL_SERVICE_SERVING);
+    return set_service_state(cli, argc, argv, SL_SERVICE_SERVING);
 }
 
 static const struct option health_options[] = {{"check", no_argument, NULL, 'C'}, SL_CLI_OPTIONS};

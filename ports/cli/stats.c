@@ -155,7 +155,7 @@ static json_t *item_json(const char *item)
 {
     char *end;
     json_int_t number = (json_int_t)strtoul(item, &end, 10);
-    return *end == '\0' ? json_integer(number) : sl_text_json(item);
+    return *end == '\0' ? json_integer(number) : sl_json_from_text(item);
 }
 
 /*
@@ -183,7 +183,7 @@ static void add_rate(json_t *item, const struct sl_stats_interval *view,
     double rate = sl_stats_rate(view, metric->name, metric->item);
     size_t bytes = strlen(key);
     if (strcmp(key, "count") == 0) {
-        json_object_set_new(item, "text", sl_text_json(metric->help));
+        json_object_set_new(item, "text", sl_json_from_text(metric->help));
         json_object_set_new(item, "per_second", json_real(rate));
     } else if (bytes > 3 && strcmp(key + bytes - 3, "_ns") == 0) {
         snprintf(name, sizeof(name), "%.*s_share", (int)bytes - 3, key);
@@ -307,7 +307,7 @@ static const char *const in_tables[] = {
     "workers.busy_ns",    "workers.empty_polls", "workers.asleep_ns"};
 
 /* Histogram buckets are left out of the text, because percentiles are shorter. */
-static bool is_bucket(const struct sl_control_metric *m)
+static bool is_histogram_bucket(const struct sl_control_metric *m)
 {
     return strcmp(m->label, "up_to_ns") == 0;
 }
@@ -410,7 +410,7 @@ static void print_other_metrics(const struct sl_stats_interval *v)
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x3);
     for (uint32_t i = 0; table != NULL && i < v->after->count; i++) {
         const struct sl_control_metric *m = &v->after->metrics[i];
-        if (m->value == 0 || has_dedicated_table(m->name) || is_bucket(m))
+        if (m->value == 0 || has_dedicated_table(m->name) || is_histogram_bucket(m))
             continue;
         add_value(table, m);
         if (m->is_gauge)

@@ -57,7 +57,7 @@ struct sl_text sl_text_sanitized(const char *text)
     return safe;
 }
 
-struct sl_text sl_text_field(const json_t *object, const char *name)
+struct sl_text sl_text_sanitized_json_field(const json_t *object, const char *name)
 {
     return sl_text_sanitized(sl_json_text(object, name));
 }
@@ -140,7 +140,7 @@ int sl_text_json_write(const json_t *value, size_t flags, FILE *out)
     return json_dump_callback(value, write_json, out, flags | JSON_REAL_PRECISION(15));
 }
 
-void sl_text_json_put(const char *json, FILE *out)
+void sl_text_json_write_serialized(const char *json, FILE *out)
 {
     write_json(json, strlen(json), out);
 }

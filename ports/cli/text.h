@@ -32,7 +32,7 @@ struct sl_text {
 struct sl_text sl_text_sanitized(const char *text);
 
 /* Returns the field of an object, sanitized. */
-struct sl_text sl_text_field(const json_t *object, const char *name);
+struct sl_text sl_text_sanitized_json_field(const json_t *object, const char *name);
 
 /* Format an entry of the "problems" reply, including its advice. The result is not sanitized. */
 void sl_text_format_problem(char *line, size_t line_bytes, const json_t *problem);
@@ -49,7 +49,7 @@ size_t sl_text_fit_prefix(const char *text, uint32_t columns, uint32_t *width);
 /* Write JSON, escaping characters that are unsafe for terminals. Returns 0, or -1 on error. */
 int sl_text_json_write(const json_t *value, size_t flags, FILE *out);
 /* Like sl_text_json_write(), for JSON that is already serialized. */
-void sl_text_json_put(const char *json, FILE *out);
+void sl_text_json_write_serialized(const char *json, FILE *out);
 
 /* Both write an empty string if the endpoint is not set. */
 void sl_text_address(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *endpoint);

@@ -37,10 +37,11 @@ static json_t *member_json(const struct sl_member_info *m)
     json_t *addresses = json_array();
     add_address(addresses, sl_member_family_endpoint(m, false));
     add_address(addresses, sl_member_family_endpoint(m, true));
-    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:I, s:s, s:o, s:i}", "name", sl_text_json(m->name),
-                     "id", sl_text_json_id(m->id), "status", sl_member_status(m), "zone",
-                     sl_text_json(m->zone), "generation", u64_to_json(sl_word_generation(m->word)),
-                     "refutations", (json_int_t)sl_word_refutations(m->word), "service",
+    return json_pack("{s:o, s:o, s:s, s:o, s:o, s:I, s:s, s:o, s:i}", "name",
+                     sl_json_from_text(m->name), "id", sl_json_from_id(m->id), "status",
+                     sl_member_status(m), "zone", sl_json_from_text(m->zone), "generation",
+                     u64_to_json(sl_word_generation(m->word)), "refutations",
+                     (json_int_t)sl_word_refutations(m->word), "service",
                      sl_service_name((enum sl_service)m->service), "address", addresses, "port",
                      sl_member_endpoint(m)->port);
 }
@@ -61,9 +62,9 @@ static json_t *zones_json(const struct sl_member_list *members)
                compare_by_zone(&members->all[first], &members->all[next]) == 0;
              next++)
             alive += strcmp(sl_member_status(&members->all[next]), "alive") == 0;
-        json_array_append_new(zones, json_pack("{s:o, s:I, s:I}", "name",
-                                               sl_text_json(members->all[first].zone), "members",
-                                               (json_int_t)(next - first), "alive", alive));
+        json_array_append_new(
+            zones, json_pack("{s:o, s:I, s:I}", "name", sl_json_from_text(members->all[first].zone),
+                             "members", (json_int_t)(next - first), "alive", alive));
     }
     return zones;
 }
@@ -103,10 +104,10 @@ static json_t *counters_json(const struct sl_stats_snapshot *stats)
     json_t *list = json_array();
     for (uint32_t i = 0; i < stats->count; i++) {
         const struct sl_control_metric *m = &stats->metrics[i];
-        json_array_append_new(list, json_pack("{s:o, s:o, s:o, s:o, s:b}", "name",
-                                              sl_text_json(m->name), "item", sl_text_json(m->item),
-                                              "value", u64_to_json(m->value), "unit",
-                                              sl_text_json(m->unit), "gauge", m->is_gauge));
+        json_array_append_new(
+            list, json_pack("{s:o, s:o, s:o, s:o, s:b}", "name", sl_json_from_text(m->name), "item",
+                            sl_json_from_text(m->item), "value", u64_to_json(m->value), "unit",
+                            sl_json_from_text(m->unit), "gauge", m->is_gauge));
     }
     return list;
 }
@@ -116,10 +117,10 @@ static json_t *alarms_json(const struct sl_node_info *info)
     json_t *list = json_array();
     for (uint32_t i = 0; i < info->alarm_count; i++) {
         const struct sl_alarm *t = &info->alarms[i];
-        json_array_append_new(list,
-                              json_pack("{s:o, s:o, s:o, s:o}", "kind", sl_text_json(t->kind),
-                                        "subject", sl_text_json(t->subject), "text",
-                                        sl_text_json(t->text), "advice", sl_text_json(t->advice)));
+        json_array_append_new(
+            list, json_pack("{s:o, s:o, s:o, s:o}", "kind", sl_json_from_text(t->kind), "subject",
+                            sl_json_from_text(t->subject), "text", sl_json_from_text(t->text),
+                            "advice", sl_json_from_text(t->advice)));
     }
     return list;
 }
@@ -134,9 +135,9 @@ struct snapshot {
 static int print_snapshot(const struct sl_cli *cli, const struct snapshot *s)
 {
     json_t *node = json_pack(
-        "{s:o, s:o, s:o, s:o, s:o}", "name", sl_text_json(s->info.self.name), "cluster",
-        sl_text_json(s->info.cluster), "phase", json_string(sl_phase_name(s->info.phase)),
-        "version", sl_text_json(s->info.version), "uptime", u64_to_json(s->info.uptime_ns));
+        "{s:o, s:o, s:o, s:o, s:o}", "name", sl_json_from_text(s->info.self.name), "cluster",
+        sl_json_from_text(s->info.cluster), "phase", json_string(sl_phase_name(s->info.phase)),
+        "version", sl_json_from_text(s->info.version), "uptime", u64_to_json(s->info.uptime_ns));
     json_object_set_new(node, "member", members_json(&s->members));
     json_object_set_new(node, "zone", zones_json(&s->members));
     json_object_set_new(node, "bfd-session", sessions_json(s->sessions));

@@ -125,7 +125,7 @@ static void queue_status_line(struct sl_control_session *s, int status, const ch
     json_t *line = json_pack("{s:b}", "ok", status == 0);
     if (status != 0)
         json_object_update_new(line, json_pack("{s:s?, s:o}", "error", strerrorname_np(-status),
-                                               "text", sl_text_json(message)));
+                                               "text", sl_json_from_text(message)));
     else
         json_object_update(line, result);
     queue_line(s, line);
@@ -139,15 +139,15 @@ static void log_call(const struct sl_call *call, int status, const char *outcome
     if (!sl_log_is_enabled(level))
         return;
     struct sl_log_event event = {.id = SL_LOG_ID_COMMAND};
-    sl_log_field(&event, "command", "%s", call->text);
-    sl_log_field_number(&event, "uid", call->uid);
-    sl_log_field_number(&event, "process", call->pid);
-    sl_log_field_number(&event, "error", (uint64_t)-status);
+    sl_log_add_field(&event, "command", "%s", call->text);
+    sl_log_add_number_field(&event, "uid", call->uid);
+    sl_log_add_number_field(&event, "process", call->pid);
+    sl_log_add_number_field(&event, "error", (uint64_t)-status);
     if (call->is_admin)
         sl_log_event_line(level, &event, CALL_LINE, call->text, call->uid, call->pid, outcome);
     else
-        sl_log_rate_line(&call->session->readers->refusals, sl_loop_now_ns(), level, &event,
-                         CALL_LINE, call->text, call->uid, call->pid, outcome);
+        sl_log_rate_limited_line(&call->session->readers->refusals, sl_loop_now_ns(), level, &event,
+                                 CALL_LINE, call->text, call->uid, call->pid, outcome);
 }
 
 static void end_watch(struct sl_call *call)
@@ -199,7 +199,7 @@ void sl_call_done(void *context, uint64_t token, int status)
     free_call(call);
 }
 
-void sl_call_retry(struct sl_call *call, uint64_t delay_ns)
+void sl_call_schedule_retry(struct sl_call *call, uint64_t delay_ns)
 {
     if (call->session == NULL) {
         sl_call_done(call, 0, -ECANCELED);
@@ -231,7 +231,7 @@ int sl_call_fail(struct sl_call *call, int error, const char *format, ...)
     return -error;
 }
 
-int sl_call_unpack(struct sl_call *call, const char *format, ...)
+int sl_call_unpack_arguments(struct sl_call *call, const char *format, ...)
 {
     json_error_t error;
     va_list args;
@@ -252,7 +252,7 @@ int sl_call_set_result(struct sl_call *call, json_t *result)
     return result != NULL ? 0 : -ENOMEM;
 }
 
-int sl_call_watch(struct sl_call *call)
+int sl_call_start_kv_watch(struct sl_call *call)
 {
     struct sl_node_watch *watch = NULL;
     end_watch(call);
@@ -266,7 +266,7 @@ int sl_call_watch(struct sl_call *call)
 }
 
 /* The output buffer is empty on a handler's first invocation, so it is safe to bypass it. */
-int sl_call_switch_socket(struct sl_call *call)
+int sl_call_pass_stream_socket(struct sl_call *call)
 {
     static char line[] = OK_LINE;
     _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {0};
@@ -292,7 +292,7 @@ int sl_call_switch_socket(struct sl_call *call)
     return error;
 }
 
-void sl_call_write(struct sl_call *call, const void *bytes, size_t count)
+void sl_call_write_stream(struct sl_call *call, const void *bytes, size_t count)
 {
     if (append_output(bytes, count, call->session) != 0)
         call->session->end = SL_CONTROL_END_MEMORY;
@@ -335,7 +335,7 @@ static int parse_request(struct sl_call *call, const char *line, size_t bytes)
     call->arguments = json_loadb(line, bytes, 0, &error);
     if (call->arguments == NULL)
         return sl_call_fail(call, EBADMSG, "the line is not JSON: %s", error.text);
-    if (sl_call_unpack(call, "{s:s}", "request", &name) != 0)
+    if (sl_call_unpack_arguments(call, "{s:s}", "request", &name) != 0)
         return -EBADMSG;
     call->request = find_request(name);
     if (call->request == NULL)
@@ -348,7 +348,7 @@ static int parse_request(struct sl_call *call, const char *line, size_t bytes)
 }
 
 /* Move the current call to the pipeline, if possible, so that the next request can start. */
-static bool pipeline_call(struct sl_control_session *s)
+static bool try_move_call_to_pipeline(struct sl_control_session *s)
 {
     if (!s->call->request->is_routine || *s->pipelined_count == SL_CALL_PIPELINE_MAX)
         return false;
@@ -379,7 +379,7 @@ static enum step run_handler(struct sl_control_session *s)
         return STEP_WAIT;
     s->call->is_first = false;
     s->call->is_pending = status == SL_CALL_PENDING && s->call->retry_ns == 0;
-    if (s->call->is_pending && pipeline_call(s))
+    if (s->call->is_pending && try_move_call_to_pipeline(s))
         return STEP_NEXT;
     if (status <= 0)
         sl_call_done(s->call, 0, status);
@@ -448,7 +448,7 @@ static enum step process_session(struct sl_control_session *s)
     int error = s->end > SL_CONTROL_END_PROTOCOL ? -ECANCELED : flush_output(s);
     if (error == 0 && s->end != SL_CONTROL_OPEN)
         return STEP_CLOSE;
-    if (error == 0 && (s->call == NULL || !s->call->is_pending || pipeline_call(s))) {
+    if (error == 0 && (s->call == NULL || !s->call->is_pending || try_move_call_to_pipeline(s))) {
         step = s->call != NULL ? run_handler(s) : read_request(s);
         while (step == STEP_NEXT)
             step = read_request(s);

@@ -77,7 +77,7 @@ struct sl_request {
 extern const struct sl_request sl_node_requests[], sl_state_requests[];
 
 /* Parse the arguments like json_unpack(). Return 0 or -EBADMSG. */
-int sl_call_unpack(struct sl_call *call, const char *format, ...);
+int sl_call_unpack_arguments(struct sl_call *call, const char *format, ...);
 
 /* Set the call's error message and return -error. */
 int sl_call_fail(struct sl_call *call, int error, const char *format, ...)
@@ -96,14 +96,14 @@ static inline int sl_call_page_status(int count)
 }
 
 /* Start watching call->query, replacing any previous watch. Return 0 or -errno. */
-int sl_call_watch(struct sl_call *call);
+int sl_call_start_kv_watch(struct sl_call *call);
 
 /*
  * End the reply by passing the client a new socket (SCM_RIGHTS), and close the old connection.
- * sl_call_write() then writes to the new socket. Return 0 or -errno.
+ * sl_call_write_stream() then writes to the new socket. Return 0 or -errno.
  */
-int sl_call_switch_socket(struct sl_call *call);
-void sl_call_write(struct sl_call *call, const void *bytes, size_t count);
+int sl_call_pass_stream_socket(struct sl_call *call);
+void sl_call_write_stream(struct sl_call *call, const void *bytes, size_t count);
 
 /* Submit a command to the engine thread. The handler must return this function's result. */
 int sl_call_submit(struct sl_call *call, sl_command_run_fn run, const void *arguments,
@@ -120,10 +120,10 @@ void sl_call_done(void *call, uint64_t token, int status);
  * @param delay_ns
  *   Minimum time until the next run.
  */
-void sl_call_retry(struct sl_call *call, uint64_t delay_ns);
+void sl_call_schedule_retry(struct sl_call *call, uint64_t delay_ns);
 
 /* Return true if the node is embedded in an application, which controls join, leave, and reload. */
-static inline bool sl_call_is_embedded(const struct sl_call *call)
+static inline bool sl_call_node_is_embedded(const struct sl_call *call)
 {
     return call->node->join == NULL;
 }

@@ -15,12 +15,12 @@
 
 /* ---- writing ---- */
 
-json_t *sl_text_json(const char *text)
+json_t *sl_json_from_text(const char *text)
 {
-    return sl_text_json_bytes(text, strlen(text));
+    return sl_json_from_text_bytes(text, strlen(text));
 }
 
-json_t *sl_text_json_bytes(const char *text, size_t text_bytes)
+json_t *sl_json_from_text_bytes(const char *text, size_t text_bytes)
 {
     json_t *string = json_stringn(text, text_bytes); /* fails unless the text is UTF-8 */
     char *clean = string == NULL ? malloc(3 * text_bytes + 4) : NULL;
@@ -39,21 +39,21 @@ json_t *sl_text_json_bytes(const char *text, size_t text_bytes)
     return string;
 }
 
-json_t *sl_text_json_or_null(const char *text)
+json_t *sl_json_from_text_or_null(const char *text)
 {
-    return text[0] != '\0' ? sl_text_json(text) : json_null();
+    return text[0] != '\0' ? sl_json_from_text(text) : json_null();
 }
 
-json_t *sl_text_json_id(uint64_t id)
+json_t *sl_json_from_id(uint64_t id)
 {
     char text[17];
     snprintf(text, sizeof(text), "%016" PRIx64, id);
     return json_string(text);
 }
 
-json_t *sl_text_json_endpoint(const struct sl_endpoint *e)
+json_t *sl_json_from_endpoint(const struct sl_endpoint *e)
 {
-    return sl_text_json_or_null(sl_endpoint_text(e).text);
+    return sl_json_from_text_or_null(sl_endpoint_text(e).text);
 }
 
 bool sl_json_is_text(const void *bytes, size_t count)
@@ -167,7 +167,7 @@ struct sl_endpoint sl_json_endpoint(const json_t *object, const char *name)
     return (struct sl_endpoint){.port = 0};
 }
 
-void sl_json_copy(char *out, size_t out_bytes, const json_t *object, const char *name)
+void sl_json_copy_text_field(char *out, size_t out_bytes, const json_t *object, const char *name)
 {
     const char *text = sl_json_text(object, name);
     const size_t bytes = strnlen(text, out_bytes - 1);

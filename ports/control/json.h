@@ -15,12 +15,12 @@
 __BEGIN_DECLS
 
 /* Create a JSON string, replacing invalid UTF-8 with U+FFFD. */
-json_t *sl_text_json(const char *text);
-json_t *sl_text_json_bytes(const char *text, size_t bytes);
+json_t *sl_json_from_text(const char *text);
+json_t *sl_json_from_text_bytes(const char *text, size_t bytes);
 
-json_t *sl_text_json_or_null(const char *text);             /* null for an empty text */
-json_t *sl_text_json_id(uint64_t id);                       /* 16 hexadecimal digits */
-json_t *sl_text_json_endpoint(const struct sl_endpoint *e); /* null if it is not set */
+json_t *sl_json_from_text_or_null(const char *text);        /* null for an empty text */
+json_t *sl_json_from_id(uint64_t id);                       /* 16 hexadecimal digits */
+json_t *sl_json_from_endpoint(const struct sl_endpoint *e); /* null if it is not set */
 
 /*
  * Return true if the bytes are UTF-8 with no control characters except tab, CR, and LF.
@@ -61,8 +61,9 @@ uint64_t sl_json_id(const json_t *object, const char *name);
 struct sl_endpoint sl_json_endpoint(const json_t *object, const char *name);
 
 /* Copy a string field into a buffer, truncating it if necessary. */
-void sl_json_copy(char *out, size_t out_bytes, const json_t *object, const char *name);
-#define SL_JSON_COPY(array, object, name) sl_json_copy(array, sizeof(array), object, name)
+void sl_json_copy_text_field(char *out, size_t out_bytes, const json_t *object, const char *name);
+#define SL_JSON_COPY(array, object, name) \
+    sl_json_copy_text_field(array, sizeof(array), object, name)
 
 /*
  * Sort an array of objects by the string fields in the NULL-terminated list `names`. The array is

@@ -187,7 +187,7 @@ static int bind_and_listen(struct sl_control_listener *l,
     if (fchmod(l->fd, config->mode) != 0 ||
         bind(l->fd, (struct sockaddr *)&address, sizeof(address)) != 0)
         return log_failure(l->path, "bind", errno);
-    const int found = sl_socket_file_find(l->path, NULL);
+    const int found = sl_socket_file_open_path_job(l->path, NULL);
     if (found < 0)
         return log_failure(l->path, "reopen its file", -found);
     error = set_file_permissions(config, group, found, &file);
@@ -288,7 +288,7 @@ static int create_socket_job(const char *path, const void *config)
 
 void sl_control_listen_add_jobs(const struct sl_control_socket_config *config)
 {
-    sl_broker_add_job(sl_socket_file_find, config->path, NULL);
+    sl_broker_add_job(sl_socket_file_open_path_job, config->path, NULL);
     sl_broker_add_job(create_socket_job, config->path, config);
     sl_broker_add_job(sl_socket_file_remove, config->path, NULL);
 }
@@ -297,7 +297,8 @@ static int stat_socket_file(const char *path, struct stat *file)
 {
     if (lstat(path, file) == 0)
         return 0;
-    const int fd = errno == EACCES ? sl_broker_run(sl_socket_file_find, path, NULL) : -errno;
+    const int fd =
+        errno == EACCES ? sl_broker_run_job(sl_socket_file_open_path_job, path, NULL) : -errno;
     if (fd < 0)
         return fd;
     fstat(fd, file);
@@ -315,7 +316,7 @@ int sl_control_listener_reopen(struct sl_control_listener *l,
                                const struct sl_control_socket_config *config)
 {
     struct stat file = {.st_ino = 0};
-    const int fd = sl_broker_run(create_socket_job, l->path, config);
+    const int fd = sl_broker_run_job(create_socket_job, l->path, config);
     if (fd < 0)
         return fd;
     /* Call listen() again, so that SO_PEERCRED shows clients this process instead of the broker. */
@@ -333,7 +334,7 @@ void sl_control_listener_close(struct sl_control_listener *l)
     if (l->fd < 0)
         return;
     if (sl_control_listener_is_reachable(l))
-        (void)sl_broker_run(sl_socket_file_remove, l->path, NULL);
+        (void)sl_broker_run_job(sl_socket_file_remove, l->path, NULL);
     close(l->fd);
     l->fd = -1;
 }

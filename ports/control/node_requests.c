@@ -81,7 +81,7 @@ static void complete_set_service(void *context, uint64_t token, int status)
 {
     struct sl_call *call = context;
     if (status == -EINPROGRESS) {
-        sl_call_retry(call, DRAIN_POLL_NS);
+        sl_call_schedule_retry(call, DRAIN_POLL_NS);
         return;
     }
     if (status == -EBUSY) {
@@ -100,8 +100,8 @@ static int handle_set_service(struct sl_call *call)
     const char *name;
     json_int_t for_ns = 0;
     int force = 0;
-    if (sl_call_unpack(call, "{s:s, s?I, s?b}", "service", &name, "duration_ns", &for_ns, "force",
-                       &force) != 0)
+    if (sl_call_unpack_arguments(call, "{s:s, s?I, s?b}", "service", &name, "duration_ns", &for_ns,
+                                 "force", &force) != 0)
         return -EBADMSG;
     const struct sl_service_command service = {(uint64_t)for_ns, sl_service_from_name(name),
                                                !force};
@@ -120,7 +120,7 @@ static json_t *split_to_json_array(const char *keys)
     json_t *list = json_array();
     for (size_t bytes; (bytes = strcspn(keys, ", ")) > 0;
          keys += bytes + strspn(keys + bytes, ", "))
-        json_array_append_new(list, sl_text_json_bytes(keys, bytes));
+        json_array_append_new(list, sl_json_from_text_bytes(keys, bytes));
     return list;
 }
 
@@ -136,7 +136,7 @@ static void complete_reload(void *call, const struct sl_node_reloaded *r)
 
 static int handle_reload(struct sl_call *call)
 {
-    if (sl_call_is_embedded(call))
+    if (sl_call_node_is_embedded(call))
         return -ENOSYS;
     const int error = call->node->reload(call->node->context, complete_reload, call);
     return error != 0 ? error : SL_CALL_PENDING;
@@ -149,7 +149,7 @@ static int handle_join(struct sl_call *call)
     const char *texts[SL_SEEDS_MAX];
     const json_t *list = json_object_get(call->arguments, "seeds");
     uint32_t count = 0;
-    if (sl_call_is_embedded(call))
+    if (sl_call_node_is_embedded(call))
         return -ENOSYS;
     for (; count < SL_SEEDS_MAX && json_string_length(json_array_get(list, count)) > 0; count++)
         texts[count] = json_string_value(json_array_get(list, count));
@@ -170,23 +170,24 @@ static int handle_seeds(struct sl_call *call)
     static const char *const states[] = {"resolving", "resolved", "skipped"};
     struct sl_node_seed all[SL_SEEDS_MAX] = {0};
     const int count =
-        sl_call_is_embedded(call) ? -ENOSYS : call->node->seeds(call->node->context, all);
+        sl_call_node_is_embedded(call) ? -ENOSYS : call->node->seeds(call->node->context, all);
     for (int i = 0; i < count; i++)
-        sl_call_send_item(call, json_pack("{s:o, s:s, s:i, s:o}", "seed", sl_text_json(all[i].text),
-                                          "state", states[all[i].state], "addresses",
-                                          (int)all[i].addresses, "reason",
-                                          sl_text_json_or_null(all[i].reason)));
+        sl_call_send_item(call, json_pack("{s:o, s:s, s:i, s:o}", "seed",
+                                          sl_json_from_text(all[i].text), "state",
+                                          states[all[i].state], "addresses", (int)all[i].addresses,
+                                          "reason", sl_json_from_text_or_null(all[i].reason)));
     return count < 0 ? count : 0;
 }
 
 static int handle_leave(struct sl_call *call)
 {
-    return sl_call_is_embedded(call) ? -ENOSYS : sl_call_submit(call, sl_command_leave, NULL, 0);
+    return sl_call_node_is_embedded(call) ? -ENOSYS
+                                          : sl_call_submit(call, sl_command_leave, NULL, 0);
 }
 
 static int run_removal(struct sl_engine *engine, uint64_t now_ns, const void *name, uint32_t bytes)
 {
-    return sl_engine_remove(engine, now_ns, name, bytes);
+    return sl_engine_remove_member(engine, now_ns, name, bytes);
 }
 
 static int handle_remove(struct sl_call *call)
@@ -209,9 +210,9 @@ struct filter {
 
 static int parse_filter(struct sl_call *call, struct filter *f)
 {
-    if (sl_call_unpack(call, "{s?s, s?s, s?s, s?s, s?o, s?b, s?b}", "id", &f->id, "name", &f->name,
-                       "status", &f->status, "zone", &f->zone, "tags", &f->tags, "up", &f->is_up,
-                       "unresponsive", &f->is_silent) != 0)
+    if (sl_call_unpack_arguments(call, "{s?s, s?s, s?s, s?s, s?o, s?b, s?b}", "id", &f->id, "name",
+                                 &f->name, "status", &f->status, "zone", &f->zone, "tags", &f->tags,
+                                 "up", &f->is_up, "unresponsive", &f->is_silent) != 0)
         return -EBADMSG;
     f->or_unhealthy = sl_json_flag(call->arguments, "or_unhealthy");
     if (f->status != NULL && sl_member_status_from_name(f->status) == SL_STATUS_COUNT)
@@ -316,9 +317,9 @@ static void send_single_field(struct sl_call *call, const char *field, const cha
     for (; *c == '\n' || (*c >= ' ' && *c <= '~' && *c != '"' && *c != '\\'); c++)
         at = *c == '\n' ? stpcpy(at, "\\n") : mempcpy(at, c, 1);
     if (*c == '\0')
-        sl_call_write(call, line, (size_t)(stpcpy(at, "\"}\n") - line));
+        sl_call_write_stream(call, line, (size_t)(stpcpy(at, "\"}\n") - line));
     else
-        sl_call_send_item(call, json_pack("{s:o}", field, sl_text_json(text)));
+        sl_call_send_item(call, json_pack("{s:o}", field, sl_json_from_text(text)));
 }
 
 static void send_member(struct sl_call *call, const struct sl_member_info *m, const char *form)
@@ -364,7 +365,7 @@ static int handle_members(struct sl_call *call)
 
 /* ---- Keyring ---- */
 
-static uint32_t count_listed_out_of_sync(const struct sl_node_keys *keys)
+static uint32_t out_of_sync_list_length(const struct sl_node_keys *keys)
 {
     return keys->behind_count < SL_NODE_KEYS_BEHIND_MAX ? keys->behind_count
                                                         : SL_NODE_KEYS_BEHIND_MAX;
@@ -433,18 +434,18 @@ static json_t *keys_json(const struct sl_node_keys *keys, const char *unsafe)
         struct sl_key_ids id = {""};
         sl_key_ids_add(&id, key->id);
         json_array_append_new(list, json_pack("{s:s, s:o, s:I, s:I}", "id", id.text, "cipher",
-                                              sl_text_json(key->suite), "accepted_by",
+                                              sl_json_from_text(key->suite), "accepted_by",
                                               (json_int_t)key->accepting_count, "used_by",
                                               (json_int_t)key->sealing_count));
     }
-    for (uint32_t i = 0; i < count_listed_out_of_sync(keys); i++) {
+    for (uint32_t i = 0; i < out_of_sync_list_length(keys); i++) {
         const struct sl_node_key_behind *member = &keys->behind[i];
         const struct sl_key_ids had = member_key_ids(member),
                                 lacked = missing_key_ids(keys, member);
-        json_array_append_new(behind,
-                              json_pack("{s:o, s:s, s:s, s:s}", "name", sl_text_json(member->name),
-                                        "status", sl_member_status_name(member->status), "keys",
-                                        had.text, "missing_keys", lacked.text));
+        json_array_append_new(behind, json_pack("{s:o, s:s, s:s, s:s}", "name",
+                                                sl_json_from_text(member->name), "status",
+                                                sl_member_status_name(member->status), "keys",
+                                                had.text, "missing_keys", lacked.text));
     }
     return json_pack("{s:b, s:s?, s:o, s:I, s:I, s:I, s:o}", "safe", unsafe == NULL, "reason",
                      unsafe, "keys", list, "members", (json_int_t)keys->member_count, "left",
@@ -456,7 +457,7 @@ static int handle_keyring(struct sl_call *call)
 {
     struct sl_node_keys keys = {0};
     const char *expected = NULL;
-    int error = sl_call_unpack(call, "{s?s}", "expect", &expected);
+    int error = sl_call_unpack_arguments(call, "{s?s}", "expect", &expected);
     if (error == 0)
         error = call->node->keys(call->node->context, &keys);
     return error != 0
@@ -494,7 +495,7 @@ static int handle_events(struct sl_call *call)
 {
     json_int_t after = 0;
     int follows = 0;
-    int error = sl_call_unpack(call, "{s?I, s?b}", "after", &after, "follow", &follows);
+    int error = sl_call_unpack_arguments(call, "{s?I, s?b}", "after", &after, "follow", &follows);
     call->is_stream = follows;
     if (error != 0)
         return error;
@@ -532,7 +533,7 @@ static int handle_capture(struct sl_call *call)
         if (error == 0) {
             call->is_stream = true;
             call->capture = started;
-            error = sl_call_switch_socket(call);
+            error = sl_call_pass_stream_socket(call);
         }
         if (error != 0)
             return error;
@@ -542,7 +543,7 @@ static int handle_capture(struct sl_call *call)
         if (packet == NULL)
             return SL_CALL_WAIT;
         bytes = offsetof(struct sl_node_packet, data) + packet->bytes;
-        sl_call_write(call, packet, bytes);
+        sl_call_write_stream(call, packet, bytes);
     }
     return SL_CALL_MORE;
 }

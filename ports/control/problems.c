@@ -104,9 +104,9 @@ __attribute__((format(printf, 2, 3))) static void append_text(json_t *text, cons
 }
 
 /* Append a tagged span. `mark` is "name" or "code". */
-static void append_span(json_t *text, const char *mark, const char *words)
+static void append_marked_text(json_t *text, const char *mark, const char *words)
 {
-    json_array_append_new(text, json_pack("{s:o}", mark, sl_text_json(words)));
+    json_array_append_new(text, json_pack("{s:o}", mark, sl_json_from_text(words)));
 }
 
 /* Append a number with thousands separators. */
@@ -134,7 +134,7 @@ static json_t *append_members(json_t *text, const struct group *g, struct words 
     for (uint32_t i = 0; g->count <= NAMED_MAX && i < g->count; i++) {
         if (i > 0)
             append_text(text, i + 1 == g->count ? " and " : ", ");
-        append_span(text, "name", g->first[i].name);
+        append_marked_text(text, "name", g->first[i].name);
     }
     if (g->count > NAMED_MAX)
         append_count(text, g->count);
@@ -157,7 +157,7 @@ static json_t *add_problem(json_t *list, const char *status, const struct group 
     json_t *problem =
         json_pack("{s:s, s:n, s:o, s:[], s:n, s:o}", "status", status, "kind", "text",
                   append_members(json_array(), g, words), "advice", "since_ns", "member",
-                  g->count == 1 ? sl_text_json_id(g->first[0].id) : json_null());
+                  g->count == 1 ? sl_json_from_id(g->first[0].id) : json_null());
     return json_array_append_new(list, problem) == 0 ? problem : NULL;
 }
 
@@ -184,7 +184,7 @@ static void append_dead_advice(json_t *advice, const struct group *g)
     }
     append_text(advice, g->count == 1 ? "check the host. If it will not come back: "
                                       : "check the hosts. If they will not come back: ");
-    append_span(advice, "code", are_plain ? command : "starling remove NAME");
+    append_marked_text(advice, "code", are_plain ? command : "starling remove NAME");
 }
 
 static void add_dead_members(json_t *list, const struct group *g, bool has_one_zone)
@@ -195,7 +195,7 @@ static void add_dead_members(json_t *list, const struct group *g, bool has_one_z
         return;
     append_text(text, has_one_zone ? ", in zone " : ", in other zones");
     if (has_one_zone)
-        append_span(text, "name", g->first[0].zone);
+        append_marked_text(text, "name", g->first[0].zone);
     if (g->count == 1)
         append_text(text, ", at %s", sl_endpoint_text(sl_member_endpoint(&g->first[0])).text);
     append_dead_advice(json_object_get(problem, "advice"), g);
@@ -206,7 +206,7 @@ static void add_path_problems(json_t *list, const struct survey *s)
     json_t *problem = add_problem(list, "unreachable", &s->lost, ARE_LOST);
     append_text(json_object_get(problem, "advice"),
                 "check the routes and firewalls between those members and this host: ");
-    append_span(json_object_get(problem, "advice"), "code", "starling doctor");
+    append_marked_text(json_object_get(problem, "advice"), "code", "starling doctor");
     /* A plane-down alarm makes per-member reports redundant. */
     for (uint32_t plane = 0; plane < SL_PLANES && !has_alarm(&s->info, ALARM_PLANE, NULL);
          plane++) {
@@ -214,12 +214,12 @@ static void add_path_problems(json_t *list, const struct survey *s)
         append_text(json_object_get(problem, "text"), " in plane %s", sl_plane_name(plane));
         append_text(json_object_get(problem, "advice"),
                     "check the cables, switch ports, and addresses in that plane: ");
-        append_span(json_object_get(problem, "advice"), "code", "starling members --paths");
+        append_marked_text(json_object_get(problem, "advice"), "code", "starling members --paths");
     }
 }
 
 /* These conditions are transient or intentional, so they have no remedy. */
-static void add_informational(json_t *list, const struct survey *s)
+static void add_suspect_and_idle_members(json_t *list, const struct survey *s)
 {
     add_problem(list, "suspect", &s->of_status[SL_STATUS_SUSPECT], ARE_SILENT);
     for (uint32_t status = SL_STATUS_PENDING; status < SL_STATUS_COUNT; status++) {
@@ -240,8 +240,9 @@ static void add_alarms(json_t *list, const struct sl_node_info *info, const char
             continue;
         json_array_append_new(list, json_pack("{s:s, s:o, s:[o], s:[o], s:I, s:n}", "status",
                                               is_of_zone ? "unreachable" : "alarm", "kind",
-                                              sl_text_json(t->kind), "text", sl_text_json(t->text),
-                                              "advice", sl_text_json(t->advice), "since_ns",
+                                              sl_json_from_text(t->kind), "text",
+                                              sl_json_from_text(t->text), "advice",
+                                              sl_json_from_text(t->advice), "since_ns",
                                               (json_int_t)t->since_ns, "member"));
     }
 }
@@ -263,7 +264,7 @@ static void append_alarm_subjects(json_t *title, const struct sl_node_info *info
             continue;
         begin_sentence(title);
         append_text(title, "%s ", before);
-        append_span(title, "name", info->alarms[i].subject);
+        append_marked_text(title, "name", info->alarms[i].subject);
         append_text(title, " %s", after);
     }
 }
@@ -288,7 +289,7 @@ static void append_status_summary(json_t *title, const struct survey *s)
     if (s->of_status[SL_STATUS_SUSPECT].count > 0) {
         append_members(title, &s->of_status[SL_STATUS_SUSPECT], ARE_SILENT);
     } else if (alarms > 0) {
-        append_span(title, "name", s->info.self.name);
+        append_marked_text(title, "name", s->info.self.name);
         append_text(title, " has %u alarm%s", alarms, alarms > 1 ? "s" : "");
     } else if (s->idle.count > 0) {
         append_count(title, alive);
@@ -309,7 +310,7 @@ static json_t *build_title(const struct survey *s)
 {
     json_t *title = json_array();
     if (is_isolated(&s->info)) {
-        append_span(title, "name", s->info.self.name);
+        append_marked_text(title, "name", s->info.self.name);
         append_text(title, " is isolated: no other member responds to it");
     } else {
         append_failures(title, s);
@@ -341,7 +342,7 @@ static json_t *build_report(const struct survey *s)
     add_path_problems(list, s);
     add_alarms(list, &s->info, NULL);
     const bool warns = json_array_size(list) > 0 || s->of_status[SL_STATUS_SUSPECT].count > 0;
-    add_informational(list, s);
+    add_suspect_and_idle_members(list, s);
     return json_pack("{s:s, s:o, s:o}", "level",
                      is_bad  ? "bad"
                      : warns ? "warn"

@@ -69,7 +69,7 @@ static json_t *paths_json(const struct sl_member_info *m)
         if (m->paths[plane] != SL_PATH_NONE)
             json_array_append_new(
                 paths, json_pack("{s:s, s:o, s:s}", "plane", sl_plane_name(plane), "address",
-                                 sl_text_json_endpoint(sl_member_plane_endpoint(m, plane)), "state",
+                                 sl_json_from_endpoint(sl_member_plane_endpoint(m, plane)), "state",
                                  sl_path_state_name(m->paths[plane])));
     }
     return paths;
@@ -81,8 +81,8 @@ json_t *sl_member_tags_json(const char *tags)
     while (*tags != '\0') {
         size_t bytes = strcspn(tags, "\n"), key_bytes = strcspn(tags, "=\n");
         size_t value_at = key_bytes + (key_bytes < bytes);
-        json_t *key = sl_text_json_bytes(tags, key_bytes);
-        json_t *value = sl_text_json_bytes(tags + value_at, bytes - value_at);
+        json_t *key = sl_json_from_text_bytes(tags, key_bytes);
+        json_t *value = sl_json_from_text_bytes(tags + value_at, bytes - value_at);
         json_object_set_new(object, json_string_value(key), value);
         json_decref(key);
         tags += bytes + (tags[bytes] == '\n');
@@ -95,7 +95,7 @@ static json_t *failed_checks_json(const char *names)
     json_t *list = json_array();
     for (size_t bytes; *names != '\0'; names += bytes + (names[bytes] == ',')) {
         bytes = strcspn(names, ",");
-        json_array_append_new(list, sl_text_json_bytes(names, bytes));
+        json_array_append_new(list, sl_json_from_text_bytes(names, bytes));
     }
     return list;
 }
@@ -106,23 +106,24 @@ json_t *sl_member_json(const struct sl_member_info *m)
     sl_text_incarnation(incarnation, m->word);
     json_t *member = json_pack(
         "{s:o, s:o, s:s, s:s, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:I}", "name",
-        sl_text_json(m->name), "id", sl_text_json_id(m->id), "status",
+        sl_json_from_text(m->name), "id", sl_json_from_id(m->id), "status",
         sl_member_status_name(m->status), "incarnation", incarnation, "generation",
         (json_int_t)sl_word_generation(m->word), "refutations",
         (json_int_t)sl_word_refutations(m->word), "address",
-        sl_text_json_endpoint(sl_member_endpoint(m)), "address4",
-        sl_text_json_endpoint(sl_member_family_endpoint(m, false)), "address6",
-        sl_text_json_endpoint(sl_member_family_endpoint(m, true)), "zone", sl_text_json(m->zone),
-        "tags", sl_member_tags_json(m->tags), "tags_text", sl_text_json(m->tags), "accuser",
-        m->accuser_id != 0 ? sl_text_json_id(m->accuser_id) : json_null(), "accuser_name",
-        sl_text_json_or_null(m->accuser), "service", service_name(m->service), "refused_records",
-        (json_int_t)m->refused);
+        sl_json_from_endpoint(sl_member_endpoint(m)), "address4",
+        sl_json_from_endpoint(sl_member_family_endpoint(m, false)), "address6",
+        sl_json_from_endpoint(sl_member_family_endpoint(m, true)), "zone",
+        sl_json_from_text(m->zone), "tags", sl_member_tags_json(m->tags), "tags_text",
+        sl_json_from_text(m->tags), "accuser",
+        m->accuser_id != 0 ? sl_json_from_id(m->accuser_id) : json_null(), "accuser_name",
+        sl_json_from_text_or_null(m->accuser), "service", service_name(m->service),
+        "refused_records", (json_int_t)m->refused);
     if (m->second.port != 0)
-        json_object_set_new(member, "address_b", sl_text_json_endpoint(&m->second));
+        json_object_set_new(member, "address_b", sl_json_from_endpoint(&m->second));
     if (m->failed_checks[0] != '\0')
         json_object_set_new(member, "failed_checks", failed_checks_json(m->failed_checks));
     json_object_set_new(member, "paths", paths_json(m));
-    json_object_set_new(member, "version", sl_text_json(m->version));
+    json_object_set_new(member, "version", sl_json_from_text(m->version));
 #define ADD_FLAG(name, help) json_object_set_new(member, #name, json_boolean(m->name));
     SL_MEMBER_FLAGS(ADD_FLAG)
 #undef ADD_FLAG
@@ -197,9 +198,10 @@ static json_t *alarms_json(const struct sl_node_info *info)
     for (uint32_t i = 0; i < info->alarm_count; i++) {
         const struct sl_alarm *t = &info->alarms[i];
         json_array_append_new(
-            list, json_pack("{s:o, s:o, s:o, s:o, s:I}", "kind", sl_text_json(t->kind), "subject",
-                            sl_text_json(t->subject), "text", sl_text_json(t->text), "advice",
-                            sl_text_json(t->advice), "since_ns", (json_int_t)t->since_ns));
+            list,
+            json_pack("{s:o, s:o, s:o, s:o, s:I}", "kind", sl_json_from_text(t->kind), "subject",
+                      sl_json_from_text(t->subject), "text", sl_json_from_text(t->text), "advice",
+                      sl_json_from_text(t->advice), "since_ns", (json_int_t)t->since_ns));
     }
     return list;
 }
@@ -212,7 +214,7 @@ static json_t *revocation_json(const struct sl_node_info *info)
     return json_pack("{s:o, s:o}", "revision",
                      info->revocation != 0 ? json_integer((json_int_t)info->revocation)
                                            : json_null(),
-                     "reason", sl_text_json(info->revocation_reason));
+                     "reason", sl_json_from_text(info->revocation_reason));
 }
 
 static json_t *members_json(const struct sl_node_info *info)
@@ -230,19 +232,19 @@ json_t *sl_info_json(const struct sl_node_info *info)
     json_t *object = sl_member_json(&info->self);
     json_t *rest = json_pack(
         "{s:o, s:o, s:s, s:o, s:o, s:o, s:I, s:i, s:o, s:I, s:I, s:o, s:o, s:o, s:o}", "cluster",
-        sl_text_json(info->cluster), "profile", sl_text_json(info->profile), "phase",
-        sl_phase_name(info->phase), "port", sl_text_json(info->port), "link",
-        sl_text_json(info->link), "version", sl_text_json(info->version), "uptime_ns",
-        (json_int_t)info->uptime_ns, "pid", getpid(), "view_hash", sl_text_json_id(info->view_hash),
+        sl_json_from_text(info->cluster), "profile", sl_json_from_text(info->profile), "phase",
+        sl_phase_name(info->phase), "port", sl_json_from_text(info->port), "link",
+        sl_json_from_text(info->link), "version", sl_json_from_text(info->version), "uptime_ns",
+        (json_int_t)info->uptime_ns, "pid", getpid(), "view_hash", sl_json_from_id(info->view_hash),
         "max_members", (json_int_t)info->max_members, "workers", (json_int_t)info->workers,
-        "members", members_json(info), "security", sl_text_json(info->security), "revocation",
+        "members", members_json(info), "security", sl_json_from_text(info->security), "revocation",
         revocation_json(info), "alarms", alarms_json(info));
     json_object_set_new(rest, "sequence", json_integer((json_int_t)info->last_event));
     if (info->waits_for[0] != '\0')
-        json_object_set_new(rest, "waiting_for", sl_text_json(info->waits_for));
+        json_object_set_new(rest, "waiting_for", sl_json_from_text(info->waits_for));
     if (info->second_port[0] != '\0') {
-        json_object_set_new(rest, "port_b", sl_text_json(info->second_port));
-        json_object_set_new(rest, "link_b", sl_text_json(info->second_link));
+        json_object_set_new(rest, "port_b", sl_json_from_text(info->second_port));
+        json_object_set_new(rest, "link_b", sl_json_from_text(info->second_link));
     }
     json_object_update_new(object, rest);
     return object;
@@ -355,13 +357,13 @@ static void add_details(json_t *line, const struct sl_feed_event *e)
 {
     const char *name = detail_name(e->type);
     if (name != NULL || e->detail[0] != '\0')
-        json_object_set_new(line, name != NULL ? name : "detail", sl_text_json(e->detail));
+        json_object_set_new(line, name != NULL ? name : "detail", sl_json_from_text(e->detail));
     if (e->type == SL_EVENT_USER)
         json_object_set_new(line, "lamport_time", json_integer((json_int_t)e->lamport_time));
     if (e->type == SL_EVENT_USER || e->type == SL_EVENT_MESSAGE)
         sl_json_set_bytes(line, "payload", e->payload, e->payload_bytes);
     if (sl_json_has_field(line, "group"))
-        json_object_set_new(line, "cause", sl_text_json((const char *)e->payload));
+        json_object_set_new(line, "cause", sl_json_from_text((const char *)e->payload));
     if (e->type == SL_EVENT_BFD_DOWN || e->type == SL_EVENT_BFD_UP)
         json_object_set_new(line, "duration_ns", json_integer((json_int_t)e->lasted_ns));
 }
@@ -375,14 +377,14 @@ json_t *sl_event_json(const struct sl_feed_event *e, uint32_t instance_id)
     json_t *line = json_pack(
         "{s:I, s:I, s:I, s:s, s:o, s:o, s:s, s:I, s:I, s:s?, s:s?, s:o, s:o, s:o}", "instance_id",
         (json_int_t)instance_id, "sequence", (json_int_t)e->sequence, "time_ns",
-        (json_int_t)e->time_ns, "type", sl_event_name(e->type), "name", sl_text_json(e->name), "id",
-        sl_text_json_id(e->id), "incarnation", incarnation, "generation",
+        (json_int_t)e->time_ns, "type", sl_event_name(e->type), "name", sl_json_from_text(e->name),
+        "id", sl_json_from_id(e->id), "incarnation", incarnation, "generation",
         (json_int_t)sl_word_generation(e->word), "refutations",
         (json_int_t)sl_word_refutations(e->word), "status", e->word != 0 ? status : NULL,
         "previous_status",
         e->previous_word != 0 ? sl_status_name(sl_word_status(e->previous_word)) : NULL, "accuser",
-        e->accuser_id != 0 ? sl_text_json_id(e->accuser_id) : json_null(), "accuser_name",
-        sl_text_json_or_null(e->accuser), "endpoint", sl_text_json_endpoint(&e->endpoint));
+        e->accuser_id != 0 ? sl_json_from_id(e->accuser_id) : json_null(), "accuser_name",
+        sl_json_from_text_or_null(e->accuser), "endpoint", sl_json_from_endpoint(&e->endpoint));
     add_details(line, e);
     return line;
 }
@@ -407,8 +409,8 @@ json_t *sl_item_json(const struct sl_soft_item *item)
     const uint64_t age_ns = now_us > item->version ? (now_us - item->version) * 1000 : 0;
     json_t *json =
         json_pack("{s:o, s:o, s:o, s:s, s:n, s:n, s:I, s:I, s:o, s:b}", "member",
-                  sl_text_json_or_null(item->originator_name), "member_id",
-                  sl_text_json_id(item->originator_id), "key", sl_text_json(item->key), "type",
+                  sl_json_from_text_or_null(item->originator_name), "member_id",
+                  sl_json_from_id(item->originator_id), "key", sl_json_from_text(item->key), "type",
                   is_number ? "number" : type, "value", "base64", "version",
                   (json_int_t)item->version, "age_ns", (json_int_t)age_ns, "ttl_ns",
                   item->left_ns != 0 ? json_integer((json_int_t)item->left_ns) : json_null(),

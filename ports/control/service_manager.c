@@ -35,25 +35,25 @@ static int send_notification(const char *path, const char *state)
     return error;
 }
 
-bool sl_service_is_managed(void)
+bool sl_service_manager_is_present(void)
 {
     const char *path = getenv("NOTIFY_SOCKET");
     return path != NULL && *path != '\0';
 }
 
-uint64_t sl_service_watchdog_ns(void)
+uint64_t sl_service_manager_watchdog_ns(void)
 {
     const char *interval_us = getenv("WATCHDOG_USEC"), *pid = getenv("WATCHDOG_PID");
     bool is_ours = pid == NULL || strtol(pid, NULL, 10) == getpid();
-    if (!sl_service_is_managed() || interval_us == NULL || !is_ours)
+    if (!sl_service_manager_is_present() || interval_us == NULL || !is_ours)
         return 0;
     return strtoull(interval_us, NULL, 10) * 1000;
 }
 
-bool sl_service_notify(const char *state)
+bool sl_service_manager_notify(const char *state)
 {
     static bool has_failed;
-    if (!sl_service_is_managed())
+    if (!sl_service_manager_is_present())
         return true;
     const char *path = getenv("NOTIFY_SOCKET");
     int error = send_notification(path, state);
@@ -66,10 +66,10 @@ bool sl_service_notify(const char *state)
     return error == 0;
 }
 
-bool sl_service_notify_reloading(void)
+bool sl_service_manager_notify_reloading(void)
 {
     char state[64];
     snprintf(state, sizeof(state), "RELOADING=1\nMONOTONIC_USEC=%" PRIu64,
              sl_time_ns(CLOCK_MONOTONIC) / 1000);
-    return sl_service_notify(state);
+    return sl_service_manager_notify(state);
 }

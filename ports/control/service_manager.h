@@ -12,20 +12,20 @@ __BEGIN_DECLS
 #define SL_SERVICE_ALIVE    "WATCHDOG=1"
 
 /* Return true if the process was started by a service manager. */
-bool sl_service_is_managed(void);
+bool sl_service_manager_is_present(void);
 
 /* Returns how often the manager must receive SL_SERVICE_ALIVE (the unit's WatchdogSec=), or it
  * kills this process. Returns 0 if there is no watchdog. */
-uint64_t sl_service_watchdog_ns(void);
+uint64_t sl_service_manager_watchdog_ns(void);
 
 /*
  * Send VARIABLE=VALUE lines to the service manager, if there is one. Return false if the caller
  * should retry later. Only the first of consecutive failures is logged.
  */
-bool sl_service_notify(const char *state);
+bool sl_service_manager_notify(const char *state);
 
-/* Reports that a reload has begun; returns like sl_service_notify(). SL_SERVICE_READY must
+/* Reports that a reload has begun; returns like sl_service_manager_notify(). SL_SERVICE_READY must
  * follow. */
-bool sl_service_notify_reloading(void);
+bool sl_service_manager_notify_reloading(void);
 
 __END_DECLS

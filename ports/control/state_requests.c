@@ -39,7 +39,7 @@ static int parse_query(struct sl_call *call)
     const char *name = "", *prefix = "";
     struct sl_node_info info = {0};
     struct sl_member_info member;
-    if (sl_call_unpack(call, "{s?s, s?s}", "member", &name, "prefix", &prefix) != 0)
+    if (sl_call_unpack_arguments(call, "{s?s, s?s}", "member", &name, "prefix", &prefix) != 0)
         return -EBADMSG;
     const int bytes = prefix[0] != '\0' ? parse_name(call, "prefix", call->query.prefix) : 0;
     if (bytes < 0)
@@ -99,7 +99,7 @@ static void free_listing(struct sl_call *call)
     call->memory = NULL;
 }
 
-static int record_listed(struct sl_call *call, const struct sl_soft_item *item)
+static int record_listed_item_version(struct sl_call *call, const struct sl_soft_item *item)
 {
     struct listing *listing = call->memory;
     const size_t count = listing != NULL ? listing->count : 0;
@@ -116,7 +116,7 @@ static int record_listed(struct sl_call *call, const struct sl_soft_item *item)
     return 0;
 }
 
-static int compare_listed(const void *key, const void *element)
+static int compare_listed_item_id(const void *key, const void *element)
 {
     const uint64_t *id = key;
     const struct listed_item *item = element;
@@ -124,12 +124,13 @@ static int compare_listed(const void *key, const void *element)
 }
 
 /* Return true if the listing has already shown a later version than this change has. */
-static bool skip_if_stale(struct listing *listing, const struct sl_soft_item *changed)
+static bool skip_change_older_than_listing(struct listing *listing,
+                                           const struct sl_soft_item *changed)
 {
     if (listing == NULL)
         return false;
-    struct listed_item *listed =
-        bsearch(&changed->id, listing->items, listing->count, sizeof(*listed), compare_listed);
+    struct listed_item *listed = bsearch(&changed->id, listing->items, listing->count,
+                                         sizeof(*listed), compare_listed_item_id);
     if (listed == NULL)
         return false;
     if (changed->version < listed->version)
@@ -144,7 +145,7 @@ static int send_page(struct sl_call *call)
     struct sl_soft_item items[SL_CALL_ITEMS] = {0};
     const int count = call->node->state(call->node->context, &call->query, items, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++) {
-        if (call->watch != NULL && record_listed(call, &items[i]) != 0)
+        if (call->watch != NULL && record_listed_item_version(call, &items[i]) != 0)
             return -ENOMEM;
         json_t *item = item_json(&items[i]);
         call->query.after_id = items[i].id;
@@ -170,7 +171,7 @@ static int start_watch(struct sl_call *call)
 {
     call->after = call->query.after_id = 0;
     free_listing(call);
-    const int error = sl_call_watch(call);
+    const int error = sl_call_start_kv_watch(call);
     return error != 0 ? error : SL_CALL_MORE;
 }
 
@@ -188,7 +189,7 @@ static int send_changes(struct sl_call *call)
             send_change(call, "lost", change.time_ns, NULL);
             return start_watch(call);
         }
-        if (!skip_if_stale(call->memory, &change.item))
+        if (!skip_change_older_than_listing(call->memory, &change.item))
             send_change(call, types[change.type], change.time_ns, item_json(&change.item));
     }
     return SL_CALL_MORE;
@@ -217,7 +218,7 @@ static int handle_set(struct sl_call *call)
                                   .type =
                                       json_is_integer(value) ? SL_VALUE_NUMBER : SL_VALUE_BYTES};
     json_int_t ttl_ns = 0;
-    if (sl_call_unpack(call, "{s?I}", "ttl_ns", &ttl_ns) != 0)
+    if (sl_call_unpack_arguments(call, "{s?I}", "ttl_ns", &ttl_ns) != 0)
         return -EBADMSG;
     const int key_bytes = parse_name(call, "key", write.bytes);
     if (key_bytes < 0)
@@ -253,7 +254,7 @@ static int handle_replace_tags(struct sl_call *call)
 {
     const char *text;
     size_t bytes;
-    if (sl_call_unpack(call, "{s:s%}", "tags_text", &text, &bytes) != 0)
+    if (sl_call_unpack_arguments(call, "{s:s%}", "tags_text", &text, &bytes) != 0)
         return -EBADMSG;
     if (bytes > SL_TAGS_BYTES_MAX)
         return sl_call_fail(call, EINVAL, "the tags have more than %d bytes", SL_TAGS_BYTES_MAX);

@@ -50,7 +50,7 @@ __attribute__((format(printf, 1, 2))) static struct name format_lock_name(const 
  * Return true if a process owned by root or by this user listens on the name. Sets *holder to the
  * listener, whatever its user. The listener sees the connection and reports the conflict too.
  */
-static bool has_holder(const struct name *name, struct sl_process_name *holder)
+static bool find_lock_holder(const struct name *name, struct sl_process_name *holder)
 {
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     bool is_connected =
@@ -86,8 +86,8 @@ static int report_device_conflict(const struct sl_port_spec *port,
 }
 
 /* Bind and listen. Returns 0 or a negative errno value; all errors but EADDRINUSE are logged. */
-static int bind_name(struct sl_address_lock *lock, const struct sl_port_spec *port,
-                     const struct name *name)
+static int bind_lock_socket(struct sl_address_lock *lock, const struct sl_port_spec *port,
+                            const struct name *name)
 {
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd >= 0 && bind(fd, (const struct sockaddr *)&name->at, name->bytes) == 0 &&
@@ -115,8 +115,8 @@ static int acquire_lock(struct sl_address_lock *lock, const struct sl_port_spec 
 {
     const struct timespec pause = {.tv_nsec = TRY_NS};
     for (int i = 0; i < TRIES; i++) {
-        int rc = bind_name(lock, port, name);
-        if (rc != -EADDRINUSE || has_holder(name, holder))
+        int rc = bind_lock_socket(lock, port, name);
+        if (rc != -EADDRINUSE || find_lock_holder(name, holder))
             return rc;
         nanosleep(&pause, NULL);
     }
@@ -153,7 +153,7 @@ static bool interface_has_address_lock(const struct sl_port_spec *port,
         if (at == NULL)
             continue;
         struct name name = format_lock_name("%.*s", (int)strcspn(at + 1, "\n"), at + 1);
-        found = has_holder(&name, holder);
+        found = find_lock_holder(&name, holder);
     }
     if (sockets != NULL)
         fclose(sockets);
@@ -166,7 +166,7 @@ int sl_address_lock_acquire_device(struct sl_address_lock *lock, const struct sl
     struct sl_process_name holder;
     lock->fd = -1;
     if (port->kind == SL_PORT_AF_PACKET)
-        return has_holder(&name, &holder) ? report_device_conflict(port, &holder) : 0;
+        return find_lock_holder(&name, &holder) ? report_device_conflict(port, &holder) : 0;
     if (port->kind != SL_PORT_AF_XDP && port->kind != SL_PORT_PCI)
         return 0;
     int rc = acquire_lock(lock, port, &name, &holder);
@@ -211,7 +211,7 @@ int sl_address_lock_acquire_file(struct sl_address_lock *lock, const struct sl_p
 bool sl_address_lock_is_fence_held(struct sl_process_name *holder)
 {
     const struct name name = format_lock_name(FENCE_NAME);
-    return has_holder(&name, holder);
+    return find_lock_holder(&name, holder);
 }
 
 pid_t sl_address_lock_poll_contender(const struct sl_address_lock *lock)

@@ -174,7 +174,7 @@ static int load_nexthops(struct scan *scan)
 
 /* ---- Addresses and routes ---- */
 
-static bool is_in_use(const struct scan *scan)
+static bool is_interface_in_use(const struct scan *scan)
 {
     return scan->use[0] != '\0';
 }
@@ -200,7 +200,7 @@ static bool has_tcp_connection(const uint8_t ip[16])
 static void scan_addresses(struct scan *scan, bool is_v6, const uint8_t *wanted)
 {
     const struct sl_address_list list = sl_own_address_list(is_v6);
-    for (uint32_t i = 0; i < list.count && !is_in_use(scan); i++) {
+    for (uint32_t i = 0; i < list.count && !is_interface_in_use(scan); i++) {
         const struct link *link = find_link(scan, list.all[i].about.ifa_index);
         const uint8_t *ip = list.all[i].address.ip;
         char text[INET6_ADDRSTRLEN];
@@ -247,7 +247,7 @@ static void handle_route(void *context, const struct nlmsghdr *message)
     uint8_t prefix[16] = {0};
     char text[INET6_ADDRSTRLEN];
 
-    if (is_in_use(scan) || route->rtm_type != RTN_UNICAST ||
+    if (is_interface_in_use(scan) || route->rtm_type != RTN_UNICAST ||
         (!is_v6 && route->rtm_family != AF_INET))
         return;
     const struct link *link = find_route_link(scan, message);
@@ -281,7 +281,7 @@ static int scan_interface(struct scan *scan, const char *interface)
         snprintf(scan->use, sizeof(scan->use), "Open vSwitch on %.15s", interface);
     scan_addresses(scan, false, NULL);
     scan_addresses(scan, true, NULL);
-    if (is_in_use(scan))
+    if (is_interface_in_use(scan))
         return 0;
     rc = load_nexthops(scan);
     return rc != 0 ? rc : scan_routes(scan);
@@ -300,7 +300,7 @@ static int check_interface(const struct sl_port_spec *spec, const char *interfac
                          "port %s: cannot determine whether the host uses %s: %s; allow this "
                          "process to open netlink sockets",
                          spec->text, interface, strerror(-rc));
-    if (!is_in_use(&scan))
+    if (!is_interface_in_use(&scan))
         return 0;
     if (spec->kind == SL_PORT_AF_XDP)
         snprintf(advice, sizeof(advice), "use af_packet, or af_xdp:%.15s,shared (starlingd only)",
@@ -339,5 +339,5 @@ bool sl_kernel_has_address(const char *interface, const uint8_t *v4, const uint8
         scan_addresses(&scan, true, v6);
     free(scan.links);
     memcpy(use, scan.use, sizeof(scan.use));
-    return is_in_use(&scan);
+    return is_interface_in_use(&scan);
 }

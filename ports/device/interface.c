@@ -85,7 +85,7 @@ bool sl_interface_is_promiscuous(const char *name)
 #define FEATURES_MAX 256 /* generous: the kernel's feature mask has 64 bits */
 #define WORDS_MAX    (FEATURES_MAX / 32)
 
-uint64_t sl_interface_active_feature(const char *name, const char *feature)
+uint64_t sl_interface_feature_bit_if_enabled(const char *name, const char *feature)
 {
     /* Each ethtool struct ends in a flexible array, for which `storage` reserves space. */
     union {

@@ -33,7 +33,7 @@ bool sl_interface_is_promiscuous(const char *name);
 
 /** Return the bit of the ethtool @p feature if it is enabled on the interface @p name, or else 0.
  */
-uint64_t sl_interface_active_feature(const char *name, const char *feature);
+uint64_t sl_interface_feature_bit_if_enabled(const char *name, const char *feature);
 
 /** Enable or disable @p features, a mask of such bits. Returns 0 or a negative errno value. */
 int sl_interface_set_features(const char *name, uint64_t features, bool enable);

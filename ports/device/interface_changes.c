@@ -47,8 +47,8 @@ int sl_interface_changes_disable_gro(struct sl_interface_changes *changes)
     char name[IF_NAMESIZE];
     if (if_indextoname(changes->index, name) == NULL)
         return -ENODEV;
-    const uint64_t features = sl_interface_active_feature(name, "rx-udp-gro-forwarding") |
-                              sl_interface_active_feature(name, "rx-gro-list");
+    const uint64_t features = sl_interface_feature_bit_if_enabled(name, "rx-udp-gro-forwarding") |
+                              sl_interface_feature_bit_if_enabled(name, "rx-gro-list");
     if (features == 0)
         return 0;
     const int rc = sl_interface_set_features(name, features, false);

@@ -32,7 +32,7 @@ int sl_memif_dial(const char *path, const void *unused)
 }
 
 /* Also check the socket's directory: the driver requires it to be writable, even for a client. */
-bool sl_memif_may_connect(const struct sl_port_spec *spec)
+bool sl_memif_has_socket_permission(const struct sl_port_spec *spec)
 {
     char path[sizeof(spec->device)];
     memcpy(path, spec->device, sizeof(path));
@@ -42,7 +42,7 @@ bool sl_memif_may_connect(const struct sl_port_spec *spec)
 /* Wait for HELLO before closing: a DPDK server that fails to send it has a use-after-free. */
 bool sl_memif_server_is_up(const struct sl_port_spec *spec)
 {
-    struct pollfd greeting = {.fd = sl_broker_run(sl_memif_dial, spec->device, NULL),
+    struct pollfd greeting = {.fd = sl_broker_run_job(sl_memif_dial, spec->device, NULL),
                               .events = POLLIN};
     if (greeting.fd < 0)
         return false;

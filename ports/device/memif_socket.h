@@ -26,4 +26,4 @@ bool sl_memif_server_is_up(const struct sl_port_spec *spec);
 int sl_memif_dial(const char *path, const void *unused);
 
 /* Return true if this process has the file permissions to connect as a client. */
-bool sl_memif_may_connect(const struct sl_port_spec *spec);
+bool sl_memif_has_socket_permission(const struct sl_port_spec *spec);

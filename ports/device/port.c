@@ -297,10 +297,11 @@ static int start_device(struct sl_port *port, const struct sl_port_config *confi
         return error;
     sl_rx_filter_apply(port, config);
     warn_if_unread_queues(config);
-    sl_kernel_missed_start(&port->kernel_missed, &config->spec);
+    sl_kernel_drop_counter_init(&port->kernel_missed, &config->spec);
     if (port->queues == 1)
-        port->doorbell_fd = port->udp[0] != NULL ? sl_udp_socket_poll_fd(port->udp[0])
-                                                 : sl_doorbell_find(&config->spec, other_doorbell);
+        port->doorbell_fd = port->udp[0] != NULL
+                                ? sl_udp_socket_poll_fd(port->udp[0])
+                                : sl_doorbell_find_driver_fd(&config->spec, other_doorbell);
     sl_rss_read(&port->rss, port->ethdev_id, port->queues, config->udp_port);
     /*
      * Use rte_flow only as a fallback on real NICs. Virtual devices evaluate rules in software, and
@@ -321,7 +322,7 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config)
     if (error)
         return error;
     port->is_open = true;
-    const int other_doorbell = sl_doorbell_find_existing(&config->spec);
+    const int other_doorbell = sl_doorbell_find_existing_xdp_fd(&config->spec);
     port->changes.index = interface_index(config);
     error = configure_device(port, config);
     if (config->spec.kind == SL_PORT_AF_XDP)
@@ -355,7 +356,7 @@ void sl_port_close(struct sl_port *port)
         return;
     port->is_open = false;
     sl_port_fault_unsubscribe(port);
-    sl_kernel_missed_stop(&port->kernel_missed);
+    sl_kernel_drop_counter_close(&port->kernel_missed);
     if (strcmp(port->driver, "net_memif") == 0) {
         sl_memif_guard_close(port->ethdev_id);
         return;
@@ -372,7 +373,7 @@ void sl_port_close(struct sl_port *port)
     sl_interface_changes_undo(&port->changes);
 }
 
-void sl_port_release(struct sl_port *port, const struct sl_port_spec *spec)
+void sl_port_close_and_unplug(struct sl_port *port, const struct sl_port_spec *spec)
 {
     sl_port_close(port);
     if (spec->kind == SL_PORT_PCI)

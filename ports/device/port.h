@@ -115,7 +115,7 @@ bool sl_port_any_left_open(void);
 
 /** Close @p port for good, and release the PCI device in @p spec so that the kernel can remove it.
  */
-void sl_port_release(struct sl_port *port, const struct sl_port_spec *spec);
+void sl_port_close_and_unplug(struct sl_port *port, const struct sl_port_spec *spec);
 
 /*
  * Remove and recreate a closed port's vdev, so that it attaches to the interface that now has the
@@ -131,11 +131,11 @@ static inline bool sl_port_is_lost(const struct sl_port *port)
 }
 
 /* For a udp port on which every send is failing, return the errno value; else 0. Thread-safe. */
-int sl_port_send_error(const struct sl_port *port);
+int sl_port_persistent_send_error(const struct sl_port *port);
 
 /* Return the link state. Persistent send failures count as link down. Thread-safe. */
-enum sl_link sl_port_link(const struct sl_port *port);
-/* Like sl_port_link(), but ignoring send failures. */
+enum sl_link sl_port_effective_link_state(const struct sl_port *port);
+/* Like sl_port_effective_link_state(), but ignoring send failures. */
 enum sl_link sl_port_carrier(const struct sl_port *port);
 
 /* Return the RX counters. Thread-safe, but `port` must be the copy that the workers use. */

@@ -7,15 +7,15 @@
 
 #include "ports/device/port.h"
 
-int sl_port_send_error(const struct sl_port *port)
+int sl_port_persistent_send_error(const struct sl_port *port)
 {
-    return port->udp[0] != NULL ? sl_udp_socket_send_error(port->udp[0]) : 0;
+    return port->udp[0] != NULL ? sl_udp_socket_persistent_send_error(port->udp[0]) : 0;
 }
 
-enum sl_link sl_port_link(const struct sl_port *port)
+enum sl_link sl_port_effective_link_state(const struct sl_port *port)
 {
     const enum sl_link link = sl_port_carrier(port);
-    return link == SL_LINK_UP && sl_port_send_error(port) != 0 ? SL_LINK_DOWN : link;
+    return link == SL_LINK_UP && sl_port_persistent_send_error(port) != 0 ? SL_LINK_DOWN : link;
 }
 
 enum sl_link sl_port_carrier(const struct sl_port *port)
@@ -71,6 +71,6 @@ bool sl_port_query_counts(struct sl_port *port, struct sl_port_counts *counts)
     if (rte_eth_stats_get(port->ethdev_id, &stats) != 0)
         return false;
     counts->received = stats.ipackets;
-    counts->missed = stats.imissed + sl_kernel_missed_read(&port->kernel_missed);
+    counts->missed = stats.imissed + sl_kernel_drop_counter_read(&port->kernel_missed);
     return true;
 }

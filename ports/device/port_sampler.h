@@ -5,9 +5,9 @@
  * Reads a device's link state and statistics on a dedicated thread.
  *
  * A driver may wait for its firmware or its PF in these calls; iavf does for up to 2 s. Neither a
- * polling core nor the control thread can afford that, so sl_port_link() and sl_port_counts()
- * return the latest sample instead. If the port has trusts_kernel set, sl_port_link() uses the
- * kernel's link state and ignores the sample.
+ * polling core nor the control thread can afford that, so sl_port_effective_link_state() and
+ * sl_port_counts() return the latest sample instead. If the port has trusts_kernel set,
+ * sl_port_effective_link_state() uses the kernel's link state and ignores the sample.
  */
 #include <pthread.h>
 #include <semaphore.h>

@@ -27,7 +27,8 @@ static void add_solicited_node_group(struct groups *groups, const uint8_t *suffi
     groups->macs[groups->count++] = mac;
 }
 
-static struct groups list_groups(const struct sl_port *port, const struct sl_port_config *config)
+static struct groups list_multicast_groups(const struct sl_port *port,
+                                           const struct sl_port_config *config)
 {
     const struct rte_ether_addr all_nodes = {{0x33, 0x33, 0, 0, 0, 1}};
     struct groups groups = {.count = 1, .macs = {all_nodes}};
@@ -43,7 +44,7 @@ static struct groups list_groups(const struct sl_port *port, const struct sl_por
  * Join the multicast groups. Try the driver's multicast list first, then MAC address filters (ice,
  * i40e, virtio), and then the kernel interface (af_packet, af_xdp).
  */
-static int join_groups(struct sl_port *port, struct groups *groups)
+static int join_multicast_groups(struct sl_port *port, struct groups *groups)
 {
     int rc = rte_eth_dev_set_mc_addr_list(port->ethdev_id, groups->macs, groups->count);
     if (rc != -ENOTSUP)
@@ -68,8 +69,8 @@ void sl_rx_filter_apply(struct sl_port *port, const struct sl_port_config *confi
     if (!config->v6.set && config->vip6_count == 0)
         return;
 
-    struct groups groups = list_groups(port, config);
-    const int rc = join_groups(port, &groups);
+    struct groups groups = list_multicast_groups(port, config);
+    const int rc = join_multicast_groups(port, &groups);
     if (rc != 0 && rc != -ENOTSUP)
         SL_LOG(SL_LOG_WARNING,
                "port %s: cannot join %u IPv6 multicast groups: %s; falling back to all-multicast "

@@ -22,7 +22,7 @@ static const uint8_t program[] = {
 #define PLACEHOLDER_BYTES (sizeof(PLACEHOLDER) - 1) /* an IPv4 and an IPv6 address */
 
 /* Write the patched program to a memfd, because the af_xdp driver loads it from a path. */
-static int write_program(const uint8_t addresses[PLACEHOLDER_BYTES])
+static int write_patched_program_to_memfd(const uint8_t addresses[PLACEHOLDER_BYTES])
 {
     const uint8_t *placeholder = memmem(program, sizeof(program), PLACEHOLDER, PLACEHOLDER_BYTES);
     SL_ASSERT(placeholder != NULL);
@@ -55,7 +55,7 @@ int sl_share_prepare_xdp_program(struct sl_port_spec *spec, const uint8_t v4[4],
         memcpy(addresses, v4, 4);
     if (v6 != NULL)
         memcpy(addresses + 4, v6, 16);
-    int fd = write_program(addresses);
+    int fd = write_patched_program_to_memfd(addresses);
     if (fd < 0) {
         SL_LOG(SL_LOG_ERROR, "port %s: cannot create the XDP program file: %s", spec->text,
                strerror(-fd));

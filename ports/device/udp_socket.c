@@ -263,7 +263,7 @@ int sl_udp_socket_poll_fd(const struct sl_udp_socket *s)
     return s->epoll_fd;
 }
 
-int sl_udp_socket_send_error(const struct sl_udp_socket *s)
+int sl_udp_socket_persistent_send_error(const struct sl_udp_socket *s)
 {
     return get_persistent_send_error(&s->errors);
 }
@@ -418,17 +418,17 @@ uint16_t sl_udp_socket_receive(struct sl_udp_socket *s, struct rte_mbuf **packet
 
 /* ---- Transmit ---- */
 
-static bool has_ipv6(const struct rte_ether_hdr *ether)
+static bool is_ipv6_frame(const struct rte_ether_hdr *ether)
 {
     return ether->ether_type == rte_cpu_to_be_16(RTE_ETHER_TYPE_IPV6);
 }
 
 /* Return the UDP header, or NULL for other packets such as ARP, which the kernel handles. */
-static const struct rte_udp_hdr *find_udp(const struct rte_ether_hdr *ether)
+static const struct rte_udp_hdr *find_udp_header(const struct rte_ether_hdr *ether)
 {
     const struct rte_ipv4_hdr *ip4 = (const struct rte_ipv4_hdr *)(ether + 1);
     const struct rte_ipv6_hdr *ip6 = (const struct rte_ipv6_hdr *)(ether + 1);
-    if (has_ipv6(ether))
+    if (is_ipv6_frame(ether))
         return ip6->proto == IPPROTO_UDP ? (const struct rte_udp_hdr *)(ip6 + 1) : NULL;
     const bool is_v4 = ether->ether_type == rte_cpu_to_be_16(RTE_ETHER_TYPE_IPV4);
     return is_v4 && ip4->next_proto_id == IPPROTO_UDP ? (const struct rte_udp_hdr *)(ip4 + 1)
@@ -437,7 +437,8 @@ static const struct rte_udp_hdr *find_udp(const struct rte_ether_hdr *ether)
 
 uint16_t sl_udp_socket_source_port(const struct rte_mbuf *m)
 {
-    const struct rte_udp_hdr *udp = find_udp(rte_pktmbuf_mtod(m, const struct rte_ether_hdr *));
+    const struct rte_udp_hdr *udp =
+        find_udp_header(rte_pktmbuf_mtod(m, const struct rte_ether_hdr *));
     return udp != NULL ? rte_be_to_cpu_16(udp->src_port) : 0;
 }
 
@@ -448,8 +449,8 @@ static int packet_to_msghdr(const struct sl_udp_socket *s, const struct rte_mbuf
     const struct rte_ether_hdr *ether = rte_pktmbuf_mtod(m, const struct rte_ether_hdr *);
     const struct rte_ipv4_hdr *ip4 = (const struct rte_ipv4_hdr *)(ether + 1);
     const struct rte_ipv6_hdr *ip6 = (const struct rte_ipv6_hdr *)(ether + 1);
-    const struct rte_udp_hdr *udp = find_udp(ether);
-    const bool is_v6 = has_ipv6(ether);
+    const struct rte_udp_hdr *udp = find_udp_header(ether);
+    const bool is_v6 = is_ipv6_frame(ether);
     if (udp == NULL)
         return -1;
     SL_ASSERT(m->nb_segs == 1);

@@ -52,7 +52,7 @@ uint16_t sl_udp_socket_send(struct sl_udp_socket *s, struct rte_mbuf **packets, 
 bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *s, const uint8_t ip[16]);
 
 /* Return the errno value if all sends have failed for at least 1 s, or else 0. Thread-safe. */
-int sl_udp_socket_send_error(const struct sl_udp_socket *s);
+int sl_udp_socket_persistent_send_error(const struct sl_udp_socket *s);
 
 /* Return a descriptor that is readable when a datagram has arrived. */
 int sl_udp_socket_poll_fd(const struct sl_udp_socket *s);

@@ -23,9 +23,9 @@ struct sl_seed_family_address sl_seed_pick_resolved_address(const struct sl_seed
     return address;
 }
 
-struct sl_seed_family_address sl_address_locate_seed(const struct sl_address_query *q,
-                                                     uint32_t index, bool is_v6,
-                                                     bool *has_numeric_seed)
+struct sl_seed_family_address sl_address_of_seed_in_family(const struct sl_address_query *q,
+                                                           uint32_t index, bool is_v6,
+                                                           bool *has_numeric_seed)
 {
     char errbuf[256];
     struct sl_seed seed = {.numeric = false};
@@ -53,7 +53,7 @@ static struct sl_address_choice select_by_route(const struct sl_address_query *q
     for (uint32_t i = 0; i < q->seed_count && !has_route; i++) {
         const uint32_t index = (q->attempt + i) % q->seed_count;
         const struct sl_seed_family_address address =
-            sl_address_locate_seed(q, index, is_v6, has_numeric_seed);
+            sl_address_of_seed_in_family(q, index, is_v6, has_numeric_seed);
         needs_family |= address.exists;
         if (!address.exists || address.at.port == 0)
             continue;
@@ -64,7 +64,7 @@ static struct sl_address_choice select_by_route(const struct sl_address_query *q
     }
     if (q->is_named && q->attempt >= q->seed_count)
         c = (struct sl_address_choice){
-            sl_own_address_by_index(q->interface, is_v6, q->attempt - q->seed_count),
+            sl_own_address_nth(q->interface, is_v6, q->attempt - q->seed_count),
             "a seed name refers to this host, possibly in this subnet", ""};
     else if (c.own.is_guess)
         c = (struct sl_address_choice){c.own, "no route indicates a better address", ""};

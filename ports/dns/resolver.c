@@ -32,7 +32,7 @@ static struct sl_endpoint addrinfo_to_endpoint(const struct addrinfo *found, uin
     return endpoint;
 }
 
-int sl_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t max_count)
+int sl_dns_lookup_host(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t max_count)
 {
     struct addrinfo hints = {.ai_socktype = SOCK_DGRAM}, *found = NULL;
     uint32_t count = 0;
@@ -171,7 +171,7 @@ int sl_resolver_create(struct sl_resolver **out, uint16_t default_port, sl_looku
     struct sl_resolver *r = calloc(1, sizeof(*r));
     int error = -ENOMEM;
     if (r != NULL) {
-        r->lookup = lookup != NULL ? lookup : sl_lookup;
+        r->lookup = lookup != NULL ? lookup : sl_dns_lookup_host;
         r->default_port = default_port;
         r->refcount = 1;
         r->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -259,8 +259,8 @@ uint32_t sl_resolver_collect_endpoints(struct sl_resolver *r, struct sl_endpoint
     return total;
 }
 
-uint32_t sl_resolver_find(struct sl_resolver *r, const char *seed,
-                          struct sl_endpoint out[SL_SEEDS_MAX])
+uint32_t sl_resolver_get_seed_endpoints(struct sl_resolver *r, const char *seed,
+                                        struct sl_endpoint out[SL_SEEDS_MAX])
 {
     uint32_t count = 0;
     pthread_mutex_lock(&r->mutex);

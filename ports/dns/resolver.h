@@ -27,8 +27,8 @@ typedef int (*sl_lookup_fn)(const char *host, uint16_t port, struct sl_endpoint 
                             uint32_t max_count);
 
 /*
- * Create a resolver. default_port applies to seeds without a port. If `lookup` is NULL, sl_lookup()
- * is used. Returns 0, or a negative errno value after logging the error.
+ * Create a resolver. default_port applies to seeds without a port. If `lookup` is NULL,
+ * sl_dns_lookup_host() is used. Returns 0, or a negative errno value after logging the error.
  */
 int sl_resolver_create(struct sl_resolver **resolver, uint16_t default_port, sl_lookup_fn lookup);
 
@@ -59,8 +59,8 @@ uint32_t sl_resolver_collect_endpoints(struct sl_resolver *resolver,
                                        struct sl_endpoint out[SL_SEEDS_MAX]);
 
 /** Copy the known endpoints of one seed, and return their number. Any thread may call this. */
-uint32_t sl_resolver_find(struct sl_resolver *resolver, const char *seed,
-                          struct sl_endpoint out[SL_SEEDS_MAX]);
+uint32_t sl_resolver_get_seed_endpoints(struct sl_resolver *resolver, const char *seed,
+                                        struct sl_endpoint out[SL_SEEDS_MAX]);
 
 /* Resolution status of one seed. */
 struct sl_seed_state {
@@ -77,6 +77,7 @@ uint32_t sl_resolver_get_seed_states(struct sl_resolver *resolver,
                                      struct sl_seed_state out[SL_SEEDS_MAX]);
 
 /* An sl_lookup_fn for DNS and /etc/hosts, through getaddrinfo(). Blocks. */
-int sl_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t max_count);
+int sl_dns_lookup_host(const char *host, uint16_t port, struct sl_endpoint *out,
+                       uint32_t max_count);
 
 __END_DECLS

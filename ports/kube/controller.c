@@ -82,7 +82,7 @@ static void resolve_kubelet(struct sl_kube_controller *k, struct sl_kube_host *m
  * connection (ICMP, or failed neighbor resolution). From the first connect(), it means that this
  * pod has no route, which says nothing about the host.
  */
-static enum sl_kube_probe try_connection(const struct sl_kube_host *m, bool is_pending)
+static enum sl_kube_probe try_connect_kubelet(const struct sl_kube_host *m, bool is_pending)
 {
     if (connect(m->probe_fd, m->kubelet->ai_addr, m->kubelet->ai_addrlen) == 0 ||
         errno == ECONNREFUSED || errno == ECONNRESET)
@@ -100,7 +100,7 @@ static void start_probe(struct sl_kube_host *m)
     if (fd < 0)
         return;
     m->probe_fd = fd;
-    m->evidence.probe = try_connection(m, false);
+    m->evidence.probe = try_connect_kubelet(m, false);
 }
 
 /* Reset the evidence for a new round, and collect the probe's result with a second connect(). */
@@ -110,7 +110,7 @@ static void finish_probe(struct sl_kube_host *m)
     m->evidence = (struct sl_kube_evidence){.probe = SL_KUBE_NOT_PROBED};
     if (m->probe_fd == 0)
         return;
-    m->evidence.probe = first == SL_KUBE_NO_RESPONSE ? try_connection(m, true) : first;
+    m->evidence.probe = first == SL_KUBE_NO_RESPONSE ? try_connect_kubelet(m, true) : first;
     close(m->probe_fd);
     m->probe_fd = 0;
 }
@@ -146,7 +146,7 @@ static struct sl_kube_host *find_or_add_host(struct sl_kube_controller *k, const
  * Periodically look up the local Service's address, which changes if the Service is recreated. The
  * lookup also reveals a loss of API access before a failover depends on it.
  */
-static void refresh_service(struct sl_kube_controller *k, uint64_t now_ns)
+static void refresh_service_address(struct sl_kube_controller *k, uint64_t now_ns)
 {
     const uint64_t interval_ns =
         k->reaches_starling && k->reaches_api ? SERVICE_REFRESH_NS : SERVICE_RETRY_NS;
@@ -179,7 +179,8 @@ static json_t *fetch_down_members(struct sl_kube_controller *k)
 }
 
 /* Record the members' status. Returns how many of them became unresponsive recently. */
-static size_t record_members(struct sl_kube_controller *k, const json_t *members, uint64_t now_ns)
+static size_t record_down_members(struct sl_kube_controller *k, const json_t *members,
+                                  uint64_t now_ns)
 {
     size_t recent = 0;
     for (size_t i = 0; i < json_array_size(members); i++) {
@@ -335,7 +336,7 @@ static void apply_decision(struct sl_kube_controller *k, struct sl_kube_host *m)
 /* Advance every host's state machine. Returns true if any case is open. */
 static bool step_cases(struct sl_kube_controller *k, const json_t *down, uint64_t now_ns)
 {
-    const size_t recent = record_members(k, down, now_ns);
+    const size_t recent = record_down_members(k, down, now_ns);
     bool has_open = false;
     for (size_t i = k->count; i-- > 0;) {
         struct sl_kube_host *m = &k->hosts[i];
@@ -376,7 +377,7 @@ uint64_t sl_kube_controller_run_round(struct sl_kube_controller *k)
     __atomic_store_n(&k->last_round_ns, now_ns, __ATOMIC_RELAXED);
     sl_kube_limit_begin_round(&k->api.limit, now_ns);
     if (down == NULL) {
-        refresh_service(k, now_ns);
+        refresh_service_address(k, now_ns);
         return now_ns + SL_KUBE_ROUND_NS;
     }
 
@@ -391,6 +392,6 @@ uint64_t sl_kube_controller_run_round(struct sl_kube_controller *k)
     /* Do this last, so that lookups after a scale-down cannot exhaust the request budget. */
     start_probes(k, SL_KUBE_LEFT, now_ns);
     if (!has_open)
-        refresh_service(k, now_ns);
+        refresh_service_address(k, now_ns);
     return next_ns;
 }

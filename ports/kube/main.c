@@ -69,7 +69,7 @@ static int write_daemon_config(const char *path)
     }
     /* Wait until the seed name resolves. Otherwise the first pods would raise a DNS alarm. */
     const uint64_t until_ns = sl_loop_now_ns() + SEED_WAIT_NS;
-    while (sl_lookup(SEED, 1, &seed, 1) <= 0 && sl_loop_now_ns() < until_ns)
+    while (sl_dns_lookup_host(SEED, 1, &seed, 1) <= 0 && sl_loop_now_ns() < until_ns)
         sleep(1);
     return 0;
 }

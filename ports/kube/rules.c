@@ -52,7 +52,7 @@ static enum sl_kube_outcome step_open_case(struct sl_kube_case *c, const struct 
     return SL_KUBE_CONFIRMED;
 }
 
-static bool is_watching(const struct sl_kube_case *c)
+static bool is_case_under_watch(const struct sl_kube_case *c)
 {
     return c->stage == SL_KUBE_LEFT || c->stage == SL_KUBE_WATCHING;
 }
@@ -87,7 +87,7 @@ static void update_stage(struct sl_kube_case *c, const struct sl_kube_evidence *
         c->was_opened = true;
         c->opened_ns = now_ns;
         c->failed_probes = 0;
-    } else if (c->has_left && is_watching(c) && now_ns >= c->watch_until_ns) {
+    } else if (c->has_left && is_case_under_watch(c) && now_ns >= c->watch_until_ns) {
         sl_kube_case_close(c);
     } else if (c->stage == SL_KUBE_LEFT && e->probe == SL_KUBE_RESPONDED) {
         c->stage = SL_KUBE_WATCHING;
@@ -117,7 +117,7 @@ void sl_kube_case_close(struct sl_kube_case *c)
 
 bool sl_kube_case_wants_probe(const struct sl_kube_case *c, uint64_t now_ns)
 {
-    return c->stage == SL_KUBE_OPEN || (is_watching(c) && now_ns >= c->next_probe_ns);
+    return c->stage == SL_KUBE_OPEN || (is_case_under_watch(c) && now_ns >= c->next_probe_ns);
 }
 
 bool sl_kube_case_is_recent(const struct sl_kube_case *c, const struct sl_kube_evidence *e,

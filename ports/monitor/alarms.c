@@ -39,8 +39,8 @@ static struct sl_log_event make_log_event(enum sl_alarm_kind kind, const char *s
 #undef SL_ALARM_ID
     };
     struct sl_log_event event = {.id = ids[kind]};
-    sl_log_field(&event, "state", "%s", is_cleared ? "cleared" : "raised");
-    sl_log_field(&event, "subject", "%s", subject);
+    sl_log_add_field(&event, "state", "%s", is_cleared ? "cleared" : "raised");
+    sl_log_add_field(&event, "subject", "%s", subject);
     return event;
 }
 
@@ -65,8 +65,8 @@ static void clear_entry(struct sl_alarms *t, uint32_t i)
     memmove(&t->list[i], &t->list[i + 1], (t->count - i - 1) * sizeof(t->list[0]));
     t->count--;
     const struct sl_log_event event = make_log_event(cleared.kind, cleared.shown.subject, true);
-    sl_log_rate_line(&t->lines[cleared.kind], t->now_ns, SL_LOG_NOTICE, &event, "cleared (%s): %s",
-                     cleared.shown.kind, cleared.shown.text);
+    sl_log_rate_limited_line(&t->lines[cleared.kind], t->now_ns, SL_LOG_NOTICE, &event,
+                             "cleared (%s): %s", cleared.shown.kind, cleared.shown.text);
 }
 
 void sl_alarms_tick(struct sl_alarms *t, uint64_t now_ns, uint64_t time_ns)
@@ -98,8 +98,8 @@ void sl_alarms_raise(struct sl_alarms *t, enum sl_alarm_kind kind, const char *s
     if (known)
         alarm.since_ns = t->list[i].shown.since_ns;
     if (!known || strcmp(t->list[i].shown.text, alarm.text) != 0)
-        sl_log_rate_line(&t->lines[kind], t->now_ns, sl_alarm_level(alarm.kind), &event,
-                         "%s: %s; %s", alarm.kind, alarm.text, alarm.advice);
+        sl_log_rate_limited_line(&t->lines[kind], t->now_ns, sl_alarm_level(alarm.kind), &event,
+                                 "%s: %s; %s", alarm.kind, alarm.text, alarm.advice);
     if (i == SL_NODE_ALARMS_MAX)
         return;
     t->list[i] = (struct sl_active_alarm){
@@ -115,7 +115,7 @@ void sl_alarms_clear(struct sl_alarms *t, enum sl_alarm_kind kind, const char *s
     }
 }
 
-void sl_alarms_finish(struct sl_alarms *t)
+void sl_alarms_flush_final_logs(struct sl_alarms *t)
 {
     for (uint32_t kind = 0; kind < SL_ALARM_KINDS; kind++)
         sl_log_rate_finish(&t->lines[kind]);
@@ -128,7 +128,7 @@ uint32_t sl_alarms_copy(const struct sl_alarms *t, struct sl_alarm out[SL_NODE_A
     return t->count;
 }
 
-const struct sl_alarm *sl_alarms_first(const struct sl_alarms *t, enum sl_alarm_kind kind)
+const struct sl_alarm *sl_alarms_first_of_kind(const struct sl_alarms *t, enum sl_alarm_kind kind)
 {
     const uint32_t i = find_alarm(t, kind, NULL);
     return i < t->count ? &t->list[i].shown : NULL;

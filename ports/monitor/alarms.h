@@ -160,13 +160,14 @@ void sl_alarms_raise(struct sl_alarms *alarms, enum sl_alarm_kind kind, const ch
 void sl_alarms_clear(struct sl_alarms *alarms, enum sl_alarm_kind kind, const char *subject);
 
 /* Flush rate-limited log messages before exit. */
-void sl_alarms_finish(struct sl_alarms *alarms);
+void sl_alarms_flush_final_logs(struct sl_alarms *alarms);
 
 /** Copy the active alarms, oldest first, and return their number. */
 uint32_t sl_alarms_copy(const struct sl_alarms *alarms, struct sl_alarm out[SL_NODE_ALARMS_MAX]);
 
 /** Return the oldest active alarm of a kind, or NULL. It is valid until the alarms change. */
-const struct sl_alarm *sl_alarms_first(const struct sl_alarms *alarms, enum sl_alarm_kind kind);
+const struct sl_alarm *sl_alarms_first_of_kind(const struct sl_alarms *alarms,
+                                               enum sl_alarm_kind kind);
 
 bool sl_alarms_is_active(const struct sl_alarms *alarms, enum sl_alarm_kind kind);
 /* Return true if the node's only link is down, or if the links of both planes are. */

@@ -30,7 +30,7 @@ enum sl_member_status sl_census_member_status(const struct sl_engine *engine,
         return SL_STATUS_REVOKED;
     if (!sl_word_is_live(member->word) || sl_engine_member_is_up(engine, member->id))
         return (enum sl_member_status)sl_word_status(member->word);
-    if (sl_engine_is_expired(engine, member->slot))
+    if (sl_engine_is_cert_expired(engine, member->slot))
         return SL_STATUS_EXPIRED;
     switch (sl_service_get_state(engine, member->id)) {
     case SL_SERVICE_MAINTENANCE:
@@ -54,8 +54,9 @@ enum sl_member_status sl_census_member_status(const struct sl_engine *engine,
 bool sl_census_member_has_problem(const struct sl_engine *engine, uint64_t id,
                                   enum sl_member_status status)
 {
-    return status != SL_STATUS_ALIVE || sl_engine_path(engine, id, 0) == SL_PATH_DOWN ||
-           sl_engine_path(engine, id, 1) == SL_PATH_DOWN;
+    return status != SL_STATUS_ALIVE ||
+           sl_engine_member_path_state(engine, id, 0) == SL_PATH_DOWN ||
+           sl_engine_member_path_state(engine, id, 1) == SL_PATH_DOWN;
 }
 
 /*
@@ -67,7 +68,7 @@ static void fill_path_states(const struct sl_engine *engine, struct sl_member_in
 {
     const bool is_out_of_reach = !m->up && sl_indirect_is_only_path(engine, m->id);
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
-        const enum sl_path_state state = sl_engine_path(engine, m->id, plane);
+        const enum sl_path_state state = sl_engine_member_path_state(engine, m->id, plane);
         m->paths[plane] =
             (uint8_t)(is_out_of_reach && state != SL_PATH_NONE ? SL_PATH_DOWN : state);
     }
@@ -108,7 +109,8 @@ static void append_overdue_name(struct sl_census *c, const struct sl_cold *cold)
                  cold->name_bytes, cold->text);
 }
 
-static void count_slice(struct sl_census *c, const struct sl_engine_reader *reader, uint32_t slice)
+static void count_members_in_slice(struct sl_census *c, const struct sl_engine_reader *reader,
+                                   uint32_t slice)
 {
     const struct sl_engine *engine = reader->engine;
     struct sl_census_slice *s = &c->slices[slice];
@@ -127,7 +129,8 @@ static void count_slice(struct sl_census *c, const struct sl_engine_reader *read
             s->has_alarm = true;
         }
         if (sl_word_is_live(item.word))
-            s->has_alarm |= sl_setup_watch_compare(&c->setup, &reader->config->setup, &identity);
+            s->has_alarm |=
+                sl_setup_watch_compare_member(&c->setup, &reader->config->setup, &identity);
         /*
          * Hash the up and unhealthy members. Unhealthy ones get a different seed, so that hooks
          * that fall back to them also run when they change.
@@ -149,7 +152,7 @@ static void count_members(struct sl_census *c, const struct sl_engine_reader *re
     memset(&c->setup, 0, sizeof(c->setup));
     for (uint32_t i = 0; i < SL_SLICES; i++) {
         if (c->slices[i].has_alarm || sl_slice_has_changed(reader->slices, i, c->generation))
-            count_slice(c, reader, i);
+            count_members_in_slice(c, reader, i);
         for (uint32_t status = 0; status < SL_STATUS_COUNT; status++)
             c->by_status[status] += c->slices[i].by_status[status];
         up += c->slices[i].up;

@@ -231,9 +231,9 @@ static void log_drops(struct sl_drop_watch *w, enum sl_drop reason, uint64_t cou
     enum sl_log_level level = drop_log_level(reason, more);
     struct sl_log_event event = {.id = SL_LOG_ID_DROPS};
     char sender[SENDER_BYTES];
-    sl_log_field(&event, "reason", "%s", sl_drop_name(reason));
-    sl_log_field_number(&event, "count", more);
-    sl_log_field_number(&event, "all", count);
+    sl_log_add_field(&event, "reason", "%s", sl_drop_name(reason));
+    sl_log_add_number_field(&event, "count", more);
+    sl_log_add_number_field(&event, "all", count);
     format_sender(sender, &w->senders[reason]);
     if (w->logged[reason] == 0)
         sl_log_event_line(level, &event,

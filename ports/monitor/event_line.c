@@ -25,10 +25,10 @@ struct sl_log_event sl_event_log_fields(const struct sl_feed_event *e)
 {
     struct sl_log_event event = {.id = ids[e->type]};
     bool is_of_zone = sl_event_has_zone_subject((enum sl_event_type)e->type);
-    sl_log_field(&event, is_of_zone ? "zone" : "member", "%s", e->name);
-    sl_log_field(&event, "accuser", "%s", e->accuser);
-    sl_log_field(&event, "address", "%s", sl_endpoint_text(&e->endpoint).text);
-    sl_log_field(&event, "detail", "%s", e->detail);
+    sl_log_add_field(&event, is_of_zone ? "zone" : "member", "%s", e->name);
+    sl_log_add_field(&event, "accuser", "%s", e->accuser);
+    sl_log_add_field(&event, "address", "%s", sl_endpoint_text(&e->endpoint).text);
+    sl_log_add_field(&event, "detail", "%s", e->detail);
     return event;
 }
 

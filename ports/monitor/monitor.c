@@ -50,8 +50,8 @@ static void check_own_signature(const struct sl_engine *engine, struct sl_alarms
  * Return true and advance *due_ns if the deadline has passed. Deadlines are whole intervals after
  * startup, so that a late poll does not delay the next one.
  */
-static bool advance_if_due(const struct sl_monitor *m, uint64_t *due_ns, uint64_t interval_ns,
-                           uint64_t now_ns)
+static bool advance_deadline_if_due(const struct sl_monitor *m, uint64_t *due_ns,
+                                    uint64_t interval_ns, uint64_t now_ns)
 {
     if (now_ns < *due_ns)
         return false;
@@ -69,10 +69,10 @@ void sl_monitor_poll(struct sl_monitor *m, uint64_t now_ns, uint64_t unix_time_n
     sl_reporter_report_missing_tags(m->reporter, m->census->overdue);
     sl_setup_watch_report(&m->census->setup, alarms);
     check_own_signature(m->reader.engine, alarms);
-    if (advance_if_due(m, &m->modules_due_ns, MODULE_INTERVAL_NS, now_ns)) {
+    if (advance_deadline_if_due(m, &m->modules_due_ns, MODULE_INTERVAL_NS, now_ns)) {
         SL_MONITOR_MODULES(POLL_MODULE)
     }
-    if (!advance_if_due(m, &m->checks_due_ns, SL_SECOND_NS, now_ns))
+    if (!advance_deadline_if_due(m, &m->checks_due_ns, SL_SECOND_NS, now_ns))
         return;
     sl_certificate_watch_poll(alarms, sl_engine_certificate_status(m->reader.engine));
     sl_signing_mgr_poll(&m->signing, &m->reader, alarms);

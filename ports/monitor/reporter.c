@@ -88,7 +88,7 @@ static void report_line(struct sl_reporter *r, const struct sl_feed_event *event
     }
     r->held_ids[event->type] = event->id;
     r->held_sequences[event->type] = event->sequence;
-    sl_log_rate_line(rate, now_ns, line->level, &line->event, "%s", line->text);
+    sl_log_rate_limited_line(rate, now_ns, line->level, &line->event, "%s", line->text);
 }
 
 static void flush_due_messages(struct sl_reporter *r, uint64_t now_ns)
@@ -103,7 +103,7 @@ static void report_event(struct sl_reporter *r, const struct sl_feed_event *even
     static const struct sl_log_event lost = {.id = SL_LOG_ID_EVENTS_LOST};
     struct sl_event_line line;
     if (r->cursor.lost > 0)
-        sl_log_rate_line(
+        sl_log_rate_limited_line(
             &r->missed, now_ns, SL_LOG_WARNING, &lost,
             "%" PRIu64
             " events came too fast to be logged; `starling members` shows the current state",
@@ -309,5 +309,5 @@ void sl_reporter_finish(struct sl_reporter *r, uint64_t now_ns, uint64_t time_ns
     sl_reporter_poll(r, now_ns, time_ns);
     flush_all_deferred(r);
     sl_log_rate_finish(&r->missed);
-    sl_alarms_finish(&r->alarms);
+    sl_alarms_flush_final_logs(&r->alarms);
 }

@@ -13,8 +13,8 @@ static const struct {
     [SL_SETUP_FRAME_BYTES] = {"protocol.max_udp_payload", "large values may not reach all members"},
 };
 
-bool sl_setup_watch_compare(struct sl_setup_watch *w, const struct sl_setup_info *own,
-                            const struct sl_identity *member)
+bool sl_setup_watch_compare_member(struct sl_setup_watch *w, const struct sl_setup_info *own,
+                                   const struct sl_identity *member)
 {
     const struct sl_setup_info info = sl_identity_setup_info(member);
     bool differs = false;

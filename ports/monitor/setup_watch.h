@@ -18,8 +18,8 @@ struct sl_setup_watch {
 /*
  * Compare a member's digests with this node's. Record any mismatch and return true if there is one.
  */
-bool sl_setup_watch_compare(struct sl_setup_watch *watch, const struct sl_setup_info *own,
-                            const struct sl_identity *member);
+bool sl_setup_watch_compare_member(struct sl_setup_watch *watch, const struct sl_setup_info *own,
+                                   const struct sl_identity *member);
 
 /* Raise or clear the config-mismatch alarm for each option. */
 void sl_setup_watch_report(const struct sl_setup_watch *watch, struct sl_alarms *alarms);

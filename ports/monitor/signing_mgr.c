@@ -14,7 +14,7 @@
 static void count_member(struct sl_signing_survey *s, const struct sl_view_item *member)
 {
     s->member_count++;
-    if (sl_cold_key(member->cold) != NULL)
+    if (sl_cold_public_key(member->cold) != NULL)
         return;
     struct sl_identity identity = sl_cold_identity(member->cold);
     if (s->unsigned_count++ == 0)

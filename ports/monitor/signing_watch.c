@@ -17,8 +17,8 @@
  * Return true once all live members have been signing for the settling time. A node without peers
  * may not have joined yet, so it never counts as settled.
  */
-static bool is_settled(struct sl_signing_watch *w, uint64_t now_ns,
-                       const struct sl_signing_survey *s)
+static bool have_all_signed_long_enough(struct sl_signing_watch *w, uint64_t now_ns,
+                                        const struct sl_signing_survey *s)
 {
     if (s->unsigned_count > 0 || s->member_count < 2)
         w->signed_ns = 0;
@@ -58,7 +58,7 @@ bool sl_signing_watch_poll(struct sl_signing_watch *w, struct sl_alarms *t,
         sl_alarms_clear(t, SL_ALARM_SIGNING_INCOMPLETE, NULL);
         return false;
     }
-    format_advice(advice, sizeof(advice), s, is_settled(w, t->now_ns, s),
+    format_advice(advice, sizeof(advice), s, have_all_signed_long_enough(w, t->now_ns, s),
                   permissive_ns - elapsed_ns);
     sl_alarms_raise(
         t, SL_ALARM_SIGNING_INCOMPLETE, "", 0, advice,

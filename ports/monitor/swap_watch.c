@@ -27,7 +27,7 @@ static bool plane_b_matches_plane_a(const struct sl_member_info *m,
 }
 
 /* Addresses in routed networks can appear swapped, so ignore members that have a working path. */
-static bool is_swapped(const struct sl_member_info *m, const struct sl_member_info *self)
+static bool are_planes_swapped(const struct sl_member_info *m, const struct sl_member_info *self)
 {
     return m->paths[0] != SL_PATH_UP && m->paths[1] != SL_PATH_UP &&
            plane_b_matches_plane_a(m, self) && plane_b_matches_plane_a(self, m);
@@ -45,7 +45,7 @@ void sl_swap_watch_poll(struct sl_alarms *alarms, const struct sl_node_access *n
     for (const struct sl_member_info *m = all; m < all + count; m++) {
         if (m->self || !sl_endpoint_is_set(&m->second))
             continue;
-        swapped = is_swapped(m, self) ? m : swapped;
+        swapped = are_planes_swapped(m, self) ? m : swapped;
         lead += swapped == m ? 1 : -1;
     }
     if (lead <= 0)

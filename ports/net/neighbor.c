@@ -59,7 +59,7 @@ bool sl_neighbor_find(const struct sl_neighbors *n, const uint8_t next_hop[16],
                       struct rte_ether_addr *mac)
 {
     return n->host.resolve != NULL ? n->host.resolve(n->host.context, next_hop, mac)
-                                   : sl_neighbor_table_find(&n->table, next_hop, mac);
+                                   : sl_neighbor_table_find_mac(&n->table, next_hop, mac);
 }
 
 uint64_t sl_neighbors_unresolved_drops(const struct sl_neighbors *n)
@@ -270,7 +270,7 @@ static void sweep_entries(struct sl_neighbors *n, uint64_t now_ns)
     }
 }
 
-void sl_neighbor_start(struct sl_neighbors *n, uint64_t now_ns)
+void sl_neighbor_start_address_guard(struct sl_neighbors *n, uint64_t now_ns)
 {
     if (n->host.resolve == NULL)
         sl_address_guard_start(n, now_ns);

@@ -116,7 +116,7 @@ uint64_t sl_neighbors_unresolved_drops(const struct sl_neighbors *n);
  * first tick. On a reopened port, it announces them immediately. Does nothing if there is an
  * external resolver.
  */
-void sl_neighbor_start(struct sl_neighbors *n, uint64_t now_ns);
+void sl_neighbor_start_address_guard(struct sl_neighbors *n, uint64_t now_ns);
 
 /* Send a gratuitous ARP and unsolicited neighbor advertisements for the node's addresses. */
 void sl_neighbor_announce(struct sl_neighbors *n);

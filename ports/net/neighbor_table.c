@@ -21,8 +21,8 @@ uint32_t sl_neighbor_table_bucket(const struct sl_neighbor_table *t, const uint8
     return rte_jhash(ip, 16, t->seed) & (SL_NEIGHBOR_SLOTS - SL_NEIGHBOR_WAYS);
 }
 
-bool sl_neighbor_table_find(const struct sl_neighbor_table *t, const uint8_t ip[16],
-                            struct rte_ether_addr *mac)
+bool sl_neighbor_table_find_mac(const struct sl_neighbor_table *t, const uint8_t ip[16],
+                                struct rte_ether_addr *mac)
 {
     uint64_t wanted[2];
     memcpy(wanted, ip, sizeof(wanted));
@@ -47,7 +47,7 @@ bool sl_neighbor_table_find(const struct sl_neighbor_table *t, const uint8_t ip[
     return false;
 }
 
-uint32_t sl_neighbor_table_lookup(const struct sl_neighbor_table *t, const uint8_t ip[16])
+uint32_t sl_neighbor_table_find_slot(const struct sl_neighbor_table *t, const uint8_t ip[16])
 {
     uint32_t first = sl_neighbor_table_bucket(t, ip);
     for (uint32_t i = first; i < first + SL_NEIGHBOR_WAYS; i++) {
@@ -57,7 +57,7 @@ uint32_t sl_neighbor_table_lookup(const struct sl_neighbor_table *t, const uint8
     return SL_NEIGHBOR_NONE;
 }
 
-void sl_neighbor_table_assign(struct sl_neighbor_table *t, uint32_t slot, const uint8_t ip[16])
+void sl_neighbor_table_assign_slot(struct sl_neighbor_table *t, uint32_t slot, const uint8_t ip[16])
 {
     struct sl_neighbor_slot *s = &t->slot[slot];
     uint64_t halves[2];
@@ -158,7 +158,7 @@ void sl_neighbor_entry_remove(struct sl_neighbors *n, struct sl_neighbor_entry *
     sl_neighbor_entry_cancel_retry(n, e);
     __atomic_store_n(&n->unresolved_drops, n->unresolved_drops + e->held_count, __ATOMIC_RELAXED);
     sl_neighbor_entry_drop_held(e);
-    sl_neighbor_table_assign(&n->table, sl_neighbor_entry_slot(n, e), unspecified);
+    sl_neighbor_table_assign_slot(&n->table, sl_neighbor_entry_slot(n, e), unspecified);
     memset(e, 0, sizeof(*e));
     n->known--;
 }
@@ -182,7 +182,7 @@ struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *n, const ui
                                                 uint64_t now_ns)
 {
     struct sl_neighbor_entry *e = alloc_entry(n, ip);
-    sl_neighbor_table_assign(&n->table, sl_neighbor_entry_slot(n, e), ip);
+    sl_neighbor_table_assign_slot(&n->table, sl_neighbor_entry_slot(n, e), ip);
     n->known++;
     sl_neighbor_entry_start_soliciting(n, e, SL_NEIGHBOR_RESOLVING, now_ns);
     return e;
@@ -190,7 +190,7 @@ struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *n, const ui
 
 struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *n, const uint8_t ip[16])
 {
-    uint32_t slot = sl_neighbor_table_lookup(&n->table, ip);
+    uint32_t slot = sl_neighbor_table_find_slot(&n->table, ip);
     if (slot == SL_NEIGHBOR_NONE || n->entry[slot].state == SL_NEIGHBOR_FREE)
         return NULL;
     return &n->entry[slot];

@@ -5,7 +5,7 @@
  * one writer and lock-free readers. A full bucket evicts its least recently used entry. Entries
  * never move, so the slot index identifies an entry.
  *
- * Except for sl_neighbor_table_find(), only the engine thread may call these functions.
+ * Except for sl_neighbor_table_find_mac(), only the engine thread may call these functions.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -35,17 +35,18 @@ struct sl_neighbor_table {
 };
 
 /* Look up a MAC address and mark the slot as used. Lock-free and safe on any thread. */
-bool sl_neighbor_table_find(const struct sl_neighbor_table *t, const uint8_t ip[16],
-                            struct rte_ether_addr *mac);
+bool sl_neighbor_table_find_mac(const struct sl_neighbor_table *t, const uint8_t ip[16],
+                                struct rte_ether_addr *mac);
 
 /* Return the index of the first slot in the address's bucket. */
 uint32_t sl_neighbor_table_bucket(const struct sl_neighbor_table *t, const uint8_t ip[16]);
 
 /* Return the slot that holds `ip`, resolved or not, or SL_NEIGHBOR_NONE. */
-uint32_t sl_neighbor_table_lookup(const struct sl_neighbor_table *t, const uint8_t ip[16]);
+uint32_t sl_neighbor_table_find_slot(const struct sl_neighbor_table *t, const uint8_t ip[16]);
 
 /* Assign a slot to an address and invalidate its MAC. An all-zero address frees the slot. */
-void sl_neighbor_table_assign(struct sl_neighbor_table *t, uint32_t slot, const uint8_t ip[16]);
+void sl_neighbor_table_assign_slot(struct sl_neighbor_table *t, uint32_t slot,
+                                   const uint8_t ip[16]);
 
 /* Set the slot's MAC address and make it visible to readers. */
 void sl_neighbor_table_set_mac(struct sl_neighbor_table *t, uint32_t slot,

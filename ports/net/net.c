@@ -100,8 +100,8 @@ static inline enum sl_net_kind classify_v4_l4(const struct sl_net *net, const st
         if (udp->dgram_cksum != 0 && (!net->is_sealed || kind == SL_NET_BFD) &&
             !is_checksum_verified(net, m, RTE_MBUF_F_RX_L4_CKSUM_MASK,
                                   RTE_MBUF_F_RX_L4_CKSUM_GOOD) &&
-            unlikely(!sl_sum_v4_is_valid(ip, udp, bytes)) &&
-            !sl_sum_v4_is_partial(ip, udp->dgram_cksum, bytes))
+            unlikely(!sl_cksum_v4_l4_is_valid(ip, udp, bytes)) &&
+            !sl_cksum_v4_is_pseudo_only(ip, udp->dgram_cksum, bytes))
             return drop_packet(rx, SL_DROP_CHECKSUM);
         rx->from.port = rte_be_to_cpu_16(udp->src_port);
         return kind;
@@ -111,7 +111,7 @@ static inline enum sl_net_kind classify_v4_l4(const struct sl_net *net, const st
     const struct rte_icmp_hdr *icmp = (const struct rte_icmp_hdr *)(ip + 1);
     if (bytes < sizeof(*icmp))
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
-    if (!sl_sum_is_valid(icmp, bytes))
+    if (!sl_cksum_buffer_is_valid(icmp, bytes))
         return drop_packet(rx, SL_DROP_CHECKSUM);
     if (icmp->icmp_type != ICMP_ECHO || icmp->icmp_code != 0)
         return drop_packet(rx, SL_DROP_NOT_GOSSIP);
@@ -150,7 +150,7 @@ static inline enum sl_net_kind classify_v4(const struct sl_net *net, const struc
                   rte_cpu_to_be_16(RTE_IPV4_HDR_MF_FLAG | RTE_IPV4_HDR_OFFSET_MASK))))
         return drop_packet(rx, SL_DROP_IP_FRAGMENT);
     if (!is_checksum_verified(net, m, RTE_MBUF_F_RX_IP_CKSUM_MASK, RTE_MBUF_F_RX_IP_CKSUM_GOOD) &&
-        unlikely(!sl_sum_v4_header_is_valid(ip)))
+        unlikely(!sl_cksum_v4_header_is_valid(ip)))
         return drop_packet(rx, SL_DROP_CHECKSUM);
     /* A node on loopback uses kernel sockets, so the kernel has already checked the source. */
     if (unlikely(!sl_net_is_valid_source_v4(ip->src_addr)) && net->v4.address[0] != IN_LOOPBACKNET)
@@ -184,7 +184,7 @@ static enum sl_net_kind classify_icmp6(const struct sl_net *net, struct sl_net_r
     const struct rte_icmp_hdr *icmp = (const struct rte_icmp_hdr *)(ip + 1);
     if (bytes < sizeof(*icmp))
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
-    if (!sl_sum_v6_is_valid(ip, icmp, bytes))
+    if (!sl_cksum_v6_l4_is_valid(ip, icmp, bytes))
         return drop_packet(rx, SL_DROP_CHECKSUM);
     if (icmp->icmp_type == SL_ND_SOLICITATION || icmp->icmp_type == SL_ND_ADVERTISEMENT)
         return classify_nd(net, rx, ip, bytes);
@@ -217,8 +217,8 @@ static inline enum sl_net_kind classify_v6_udp(const struct sl_net *net, const s
     if (unlikely(udp->dgram_cksum == 0) ||
         ((!net->is_sealed || kind == SL_NET_BFD) &&
          !is_checksum_verified(net, m, RTE_MBUF_F_RX_L4_CKSUM_MASK, RTE_MBUF_F_RX_L4_CKSUM_GOOD) &&
-         unlikely(!sl_sum_v6_is_valid(ip, udp, bytes)) &&
-         !sl_sum_v6_is_partial(ip, udp->dgram_cksum, bytes)))
+         unlikely(!sl_cksum_v6_l4_is_valid(ip, udp, bytes)) &&
+         !sl_cksum_v6_is_pseudo_only(ip, udp->dgram_cksum, bytes)))
         return drop_packet(rx, SL_DROP_CHECKSUM);
     rx->from.port = rte_be_to_cpu_16(udp->src_port);
     return kind;
@@ -318,13 +318,13 @@ static inline void set_checksums_v4(const struct sl_net *net, struct rte_mbuf *m
         flags |= RTE_MBUF_F_TX_UDP_CKSUM | RTE_MBUF_F_TX_IPV4;
         udp->dgram_cksum = rte_ipv4_phdr_cksum(ip, 0);
     } else {
-        udp->dgram_cksum =
-            sl_sum_to_udp(sl_sum_fresh_datagram(udp, udp_bytes) + sl_sum_pseudo_v4(ip, udp_bytes));
+        udp->dgram_cksum = sl_cksum_finish_udp(sl_cksum_datagram_after_write(udp, udp_bytes) +
+                                               sl_cksum_pseudo_v4(ip, udp_bytes));
     }
     if (net->tx_checksum_ipv4)
         flags |= RTE_MBUF_F_TX_IP_CKSUM | RTE_MBUF_F_TX_IPV4;
     else
-        ip->hdr_checksum = (uint16_t)~sl_cksum_fold(sl_cksum_after_write(ip, sizeof(*ip)));
+        ip->hdr_checksum = (uint16_t)~sl_cksum_fold(sl_cksum_raw_after_write(ip, sizeof(*ip)));
     m->ol_flags |= flags;
     if (flags != 0) /* otherwise avoid touching the mbuf's second cache line */
         m->tx_offload = l2_bytes | (uint64_t)sizeof(*ip) << RTE_MBUF_L2_LEN_BITS;
@@ -339,14 +339,14 @@ static inline void set_checksums_v6(const struct sl_net *net, struct rte_mbuf *m
         udp->dgram_cksum = rte_ipv6_phdr_cksum(ip, 0);
         m->tx_offload = l2_bytes | (uint64_t)sizeof(*ip) << RTE_MBUF_L2_LEN_BITS;
     } else {
-        udp->dgram_cksum =
-            sl_sum_to_udp(sl_sum_fresh_datagram(udp, udp_bytes) + sl_sum_pseudo_v6(ip, udp_bytes));
+        udp->dgram_cksum = sl_cksum_finish_udp(sl_cksum_datagram_after_write(udp, udp_bytes) +
+                                               sl_cksum_pseudo_v6(ip, udp_bytes));
     }
 }
 
 /*
- * Write the IPv4 header with stores as wide as the loads in sl_cksum_after_write(), to allow store
- * forwarding. The IP ID can be zero because DF is set (RFC 6864).
+ * Write the IPv4 header with stores as wide as the loads in sl_cksum_raw_after_write(), to allow
+ * store forwarding. The IP ID can be zero because DF is set (RFC 6864).
  */
 static inline void write_ipv4_header(const struct sl_net *net, struct rte_ipv4_hdr *ip,
                                      uint16_t udp_bytes, uint32_t from, uint32_t to)
@@ -367,8 +367,8 @@ static inline void write_udp_header(struct rte_udp_hdr *udp, uint16_t from, uint
                   (uint64_t)from << 48 | (uint64_t)to << 32 | (uint64_t)udp_bytes << 16);
 }
 
-void sl_net_reply(const struct sl_net *net, struct rte_mbuf *m, const struct sl_net_rx *rx,
-                  uint16_t payload_bytes)
+void sl_net_rewrite_as_reply(const struct sl_net *net, struct rte_mbuf *m,
+                             const struct sl_net_rx *rx, uint16_t payload_bytes)
 {
     struct rte_ether_hdr *ether = rte_pktmbuf_mtod(m, struct rte_ether_hdr *);
     ether->dst_addr = ether->src_addr;

@@ -91,8 +91,8 @@ enum sl_net_kind sl_net_classify(const struct sl_net *net, struct rte_mbuf *m,
  * payload_bytes of reply. Swaps addresses and ports, and sets lengths, DSCP, hop limit, and
  * checksums.
  */
-void sl_net_reply(const struct sl_net *net, struct rte_mbuf *m, const struct sl_net_rx *rx,
-                  uint16_t payload_bytes);
+void sl_net_rewrite_as_reply(const struct sl_net *net, struct rte_mbuf *m,
+                             const struct sl_net_rx *rx, uint16_t payload_bytes);
 
 /* Prepend Ethernet, IP, and UDP headers to the payload in `m`. `lane` selects the source port. */
 void sl_net_encapsulate(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *to,

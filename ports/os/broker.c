@@ -102,7 +102,7 @@ void sl_broker_hold_connection(int connection)
 int sl_broker_open_file_job(const char *path, const void *unused)
 {
     (void)unused;
-    return sl_privilege_open(path, O_RDONLY, broker.node);
+    return sl_privilege_open_trusted_path(path, O_RDONLY, broker.node);
 }
 
 /* ---- Daemon side ---- */
@@ -174,7 +174,7 @@ static int request_job(uint8_t number)
     return receive_result(SL_BROKER_TIMEOUT_MS);
 }
 
-int sl_broker_run(sl_broker_job job, const char *path, const void *context)
+int sl_broker_run_job(sl_broker_job job, const char *path, const void *context)
 {
     if (!sl_broker_has_job(job, path))
         return job(path, context);
@@ -187,7 +187,7 @@ int sl_broker_run(sl_broker_job job, const char *path, const void *context)
 int sl_broker_open_readonly(const char *path)
 {
     if (sl_broker_has_job(sl_broker_open_file_job, path))
-        return sl_broker_run(sl_broker_open_file_job, path, NULL);
+        return sl_broker_run_job(sl_broker_open_file_job, path, NULL);
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     return fd >= 0 ? fd : -errno;
 }

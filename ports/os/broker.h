@@ -38,7 +38,7 @@ int sl_broker_start(uid_t node);
  * -EPIPE if the broker has exited, or -ETIMEDOUT. After a timeout, calls fail immediately until the
  * broker responds.
  */
-int sl_broker_run(sl_broker_job job, const char *path, const void *context);
+int sl_broker_run_job(sl_broker_job job, const char *path, const void *context);
 
 /* Return true if a call has detected that the broker exited. */
 bool sl_broker_has_ended(void);

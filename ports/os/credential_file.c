@@ -20,7 +20,7 @@
  */
 static mode_t forbidden_mode(const struct stat *file, enum sl_credential_kind kind)
 {
-    const struct sl_key_user user = sl_key_current_user();
+    const struct sl_key_user user = sl_key_file_current_user();
     if (kind == SL_CREDENTIAL_NODE_KEY)
         return sl_key_file_forbidden_mode(file, &user);
     return sl_credential_is_private(kind) ? 077 : 022;

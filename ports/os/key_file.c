@@ -19,7 +19,7 @@
 
 /* ---- reading ---- */
 
-struct sl_key_user sl_key_current_user(void)
+struct sl_key_user sl_key_file_current_user(void)
 {
     struct sl_key_user user = {.uid = geteuid(), .groups = {getegid()}};
     const int more = getgroups(SL_KEY_USER_GROUPS_MAX - 1, &user.groups[1]);

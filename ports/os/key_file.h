@@ -33,7 +33,7 @@ struct sl_key_user {
 };
 
 /* The effective user and the groups of this process. */
-struct sl_key_user sl_key_current_user(void);
+struct sl_key_user sl_key_file_current_user(void);
 
 /* Return the permission bits that must be clear on a file that holds a node's secret. */
 mode_t sl_key_file_forbidden_mode(const struct stat *file, const struct sl_key_user *user);

@@ -71,7 +71,7 @@ static void ignore_signal(int number)
  * Install an empty SIGURG handler unless the application has its own, because only a handled signal
  * interrupts a wait. SIGURG is ignored by default, so this does not disturb the application.
  */
-bool sl_local_peer_start_interrupts(timer_t *timer)
+bool sl_local_peer_start_sigurg_timer(timer_t *timer)
 {
     const struct sigaction empty = {.sa_handler = ignore_signal, .sa_flags = SA_RESTART};
     const struct itimerspec period = {{0, INTERRUPT_INTERVAL_NS}, {0, INTERRUPT_INTERVAL_NS}};
@@ -98,7 +98,7 @@ bool sl_local_peer_start_interrupts(timer_t *timer)
 static void *close_and_wait(void *fd)
 {
     timer_t timer;
-    const bool has_timer = sl_local_peer_start_interrupts(&timer);
+    const bool has_timer = sl_local_peer_start_sigurg_timer(&timer);
     close((int)(intptr_t)fd);
     if (has_timer)
         timer_delete(timer);

@@ -39,6 +39,6 @@ void sl_local_peer_close(int fd);
  * @return
  *   True if the timer was started. Stop it with timer_delete().
  */
-bool sl_local_peer_start_interrupts(timer_t *timer);
+bool sl_local_peer_start_sigurg_timer(timer_t *timer);
 
 __END_DECLS

@@ -63,7 +63,7 @@ void sl_log_detect_journal(void)
     __atomic_store_n(&is_journal, is_it, __ATOMIC_RELAXED);
 }
 
-void sl_log_set_form(enum sl_log_form chosen)
+void sl_log_set_output_format(enum sl_log_form chosen)
 {
     struct utsname names;
     form = chosen;

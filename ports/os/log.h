@@ -33,7 +33,7 @@ enum sl_log_form {
 };
 
 /* Select the output format. Call this before starting other threads. */
-void sl_log_set_form(enum sl_log_form form);
+void sl_log_set_output_format(enum sl_log_form form);
 
 #define SL_LOG_LINE_BYTES_MAX 1024 /* longer messages are truncated */
 

@@ -30,7 +30,7 @@ static void append_field(struct sl_log_event *e, const char *mark, const char *n
     e->bytes += (uint32_t)bytes;
 }
 
-void sl_log_field(struct sl_log_event *e, const char *name, const char *format, ...)
+void sl_log_add_field(struct sl_log_event *e, const char *name, const char *format, ...)
 {
     char value[SL_LOG_FIELDS_BYTES];
     va_list arguments;
@@ -41,7 +41,7 @@ void sl_log_field(struct sl_log_event *e, const char *name, const char *format, 
         append_field(e, "", name, value);
 }
 
-void sl_log_field_number(struct sl_log_event *e, const char *name, uint64_t value)
+void sl_log_add_number_field(struct sl_log_event *e, const char *name, uint64_t value)
 {
     char text[24];
     snprintf(text, sizeof(text), "%" PRIu64, value);

@@ -5,7 +5,7 @@
  * versions, and fields such as the member's name. Lines of form SL_LOG_TEXT show neither.
  *
  *   struct sl_log_event event = {.id = SL_LOG_ID_MEMBER_LEFT};
- *   sl_log_field(&event, "member", "%s", name);
+ *   sl_log_add_field(&event, "member", "%s", name);
  *   sl_log_event_line(SL_LOG_NOTICE, &event, "member '%s' has left", name);
  */
 #include <stdint.h>
@@ -155,8 +155,8 @@ const char *sl_log_event_name(enum sl_log_id id);
  * Add a field, unless it is empty or does not fit. `name` must consist of a-z and '_', be unique
  * within the event, and not be time, level, id, event, or text.
  */
-void sl_log_field(struct sl_log_event *event, const char *name, const char *format, ...)
+void sl_log_add_field(struct sl_log_event *event, const char *name, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-void sl_log_field_number(struct sl_log_event *event, const char *name, uint64_t value);
+void sl_log_add_number_field(struct sl_log_event *event, const char *name, uint64_t value);
 
 __END_DECLS

@@ -10,7 +10,7 @@
 void sl_log_rate_finish(struct sl_log_rate *r)
 {
     if (r->held > 1) {
-        sl_log_field_number(&r->event, "more", r->held - 1);
+        sl_log_add_number_field(&r->event, "more", r->held - 1);
         sl_log_event_line(r->level, &r->event, "%s (and %" PRIu64 " more like it%s%s)", r->text,
                           r->held - 1, r->names[0] != '\0' ? ": " : "", r->names);
     } else if (r->held == 1) {
@@ -39,8 +39,8 @@ void sl_log_rate_flush(struct sl_log_rate *r, uint64_t now_ns)
     r->next_ns = now_ns + SL_LOG_RATE_NS;
 }
 
-void sl_log_rate_line(struct sl_log_rate *r, uint64_t now_ns, enum sl_log_level level,
-                      const struct sl_log_event *event, const char *format, ...)
+void sl_log_rate_limited_line(struct sl_log_rate *r, uint64_t now_ns, enum sl_log_level level,
+                              const struct sl_log_event *event, const char *format, ...)
 {
     va_list arguments;
     if (!sl_log_is_enabled(level))

@@ -27,8 +27,8 @@ struct sl_log_rate {
 };
 
 /* Log a message, or defer it if the limit is reached. `now_ns` must be monotonic. */
-void sl_log_rate_line(struct sl_log_rate *rate, uint64_t now_ns, enum sl_log_level level,
-                      const struct sl_log_event *event, const char *format, ...)
+void sl_log_rate_limited_line(struct sl_log_rate *rate, uint64_t now_ns, enum sl_log_level level,
+                              const struct sl_log_event *event, const char *format, ...)
     __attribute__((format(printf, 5, 6)));
 
 /*

@@ -253,7 +253,7 @@ static struct sl_own_address find_nth_address(const char *interface, bool is_v6,
     return found;
 }
 
-struct sl_own_address sl_own_address_by_index(const char *interface, bool is_v6, uint32_t number)
+struct sl_own_address sl_own_address_nth(const char *interface, bool is_v6, uint32_t number)
 {
     const struct sl_own_address one = find_nth_address(interface, is_v6, IFF_RUNNING, number);
     return one.set ? select_source_address(interface, is_v6, one.ip) : one;

@@ -33,7 +33,7 @@ struct sl_own_address sl_own_address_find(const char *interface, bool is_v6,
  * Return the preferred source address in the subnet of the host's Nth usable address, counting from
  * 0 over interfaces that have a carrier.
  */
-struct sl_own_address sl_own_address_by_index(const char *interface, bool is_v6, uint32_t number);
+struct sl_own_address sl_own_address_nth(const char *interface, bool is_v6, uint32_t number);
 
 /* Return true if the kernel has deprecated an IPv6 address, such as after renumbering. */
 bool sl_own_address_is_deprecated(const uint8_t ip[16]);

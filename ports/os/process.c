@@ -81,10 +81,10 @@ void sl_process_ensure_stdio(void)
 
 int sl_privilege_drop_except(uint64_t keep)
 {
-    return sl_privilege_reserve(keep, 0);
+    return sl_privilege_drop_keep_permitted(keep, 0);
 }
 
-int sl_privilege_reserve(uint64_t keep, uint64_t reserve)
+int sl_privilege_drop_keep_permitted(uint64_t keep, uint64_t reserve)
 {
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
     struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3];
@@ -98,7 +98,7 @@ int sl_privilege_reserve(uint64_t keep, uint64_t reserve)
     return syscall(SYS_capset, &header, sets) == 0 ? 0 : -errno;
 }
 
-static bool is_trusted(int fd, uid_t suspect)
+static bool has_trusted_owner(int fd, uid_t suspect)
 {
     struct stat file;
     return fstat(fd, &file) == 0 && (file.st_uid == 0 || file.st_uid == geteuid() ||
@@ -132,7 +132,7 @@ static int open_path(int from, const char *path, int flags, uid_t suspect, int d
     int fd = -ELOOP;
     if (entry < 0 || readlinkat(entry, "", target, sizeof(target) - 1) < 0)
         fd = open_entry(dir_fd, name, flags);
-    else if (is_trusted(entry, suspect) && is_trusted(dir_fd, suspect))
+    else if (has_trusted_owner(entry, suspect) && has_trusted_owner(dir_fd, suspect))
         fd = open_path(dir_fd, target, flags, suspect, depth + 1);
     if (entry >= 0)
         close(entry);
@@ -140,7 +140,7 @@ static int open_path(int from, const char *path, int flags, uid_t suspect, int d
     return fd;
 }
 
-int sl_privilege_open(const char *path, int flags, uid_t suspect)
+int sl_privilege_open_trusted_path(const char *path, int flags, uid_t suspect)
 {
     struct stat file = {.st_mode = 0};
     const int fd = open_path(AT_FDCWD, path, flags | O_NONBLOCK | O_NOCTTY, suspect, 0);

@@ -44,7 +44,7 @@ int sl_privilege_drop_except(uint64_t keep);
  * Like sl_privilege_drop_except(), but also leave `reserve` in the permitted set, so that a later
  * call can make it effective.
  */
-int sl_privilege_reserve(uint64_t keep, uint64_t reserve);
+int sl_privilege_drop_keep_permitted(uint64_t keep, uint64_t reserve);
 
 /*
  * Open a regular file, creating it with mode 0644 if requested. Fail with -ELOOP if the user
@@ -52,7 +52,7 @@ int sl_privilege_reserve(uint64_t keep, uint64_t reserve);
  * matches every user, but root and the current user are always trusted. Return a descriptor or
  * -errno.
  */
-int sl_privilege_open(const char *path, int flags, uid_t suspect);
+int sl_privilege_open_trusted_path(const char *path, int flags, uid_t suspect);
 
 /*
  * Close all descriptors except the standard ones and these two. One may be -1 if the other is above

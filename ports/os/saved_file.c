@@ -14,10 +14,10 @@
 int sl_saved_file_open(const char *path)
 {
     const mode_t mask = umask(077); /* any user who can read the file could lock it */
-    int fd = sl_privilege_open(path, O_RDWR | O_CREAT, SL_ANY_USER);
+    int fd = sl_privilege_open_trusted_path(path, O_RDWR | O_CREAT, SL_ANY_USER);
     umask(mask);
     if (fd == -EROFS) /* a read-only file can still supply the saved state */
-        fd = sl_privilege_open(path, O_RDONLY, SL_ANY_USER);
+        fd = sl_privilege_open_trusted_path(path, O_RDONLY, SL_ANY_USER);
     if (fd < 0)
         return fd;
     (void)fchmod(fd, 0600); /* an existing file may have a wider mode */

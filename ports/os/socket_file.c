@@ -29,7 +29,7 @@ int sl_socket_file_connect(const char *path, int type)
 }
 
 /* Return 0 if a process is listening, -ECONNREFUSED if the socket is stale, or another -errno. */
-static int find_server(const char *path, struct sl_process_name *server)
+static int find_listening_process(const char *path, struct sl_process_name *server)
 {
     const int fd = sl_socket_file_connect(path, SOCK_STREAM);
     *server = sl_process_name(sl_local_peer_credentials(fd).pid);
@@ -51,7 +51,7 @@ int sl_socket_file_remove_stale(const char *path, char errbuf[SL_SOCKET_FILE_ERR
         return -EADDRINUSE;
     }
     if (error == 0)
-        error = find_server(path, &server);
+        error = find_listening_process(path, &server);
     if (error == 0) {
         snprintf(errbuf, SL_SOCKET_FILE_ERRBUF_SIZE, "%s listens there", server.text);
         return -EADDRINUSE;
@@ -62,7 +62,7 @@ int sl_socket_file_remove_stale(const char *path, char errbuf[SL_SOCKET_FILE_ERR
     return error;
 }
 
-int sl_socket_file_find(const char *path, const void *unused)
+int sl_socket_file_open_path_job(const char *path, const void *unused)
 {
     struct stat file;
     const int fd = open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
@@ -75,7 +75,7 @@ int sl_socket_file_find(const char *path, const void *unused)
 
 int sl_socket_file_remove(const char *path, const void *unused)
 {
-    const int fd = sl_socket_file_find(path, unused);
+    const int fd = sl_socket_file_open_path_job(path, unused);
     if (fd < 0)
         return fd;
     close(fd);

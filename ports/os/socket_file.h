@@ -20,7 +20,7 @@ int sl_socket_file_connect(const char *path, int type);
  * Broker jobs (broker.h) that open a socket file with O_PATH, and remove it. Both return -ENOTSOCK
  * for any other type of file.
  */
-int sl_socket_file_find(const char *path, const void *unused);
+int sl_socket_file_open_path_job(const char *path, const void *unused);
 int sl_socket_file_remove(const char *path, const void *unused);
 
 __END_DECLS

@@ -21,7 +21,7 @@ static int print_problems(struct sl_cli *cli, int argc, char **argv)
 static const struct sl_cli_command problems = {.name = "problems", .run = print_problems};
 
 /* Forward changed members line by line, so that a long list is never parsed into memory at once. */
-static int print_changes(struct sl_cli *cli, int argc, char **argv)
+static int print_member_changes(struct sl_cli *cli, int argc, char **argv)
 {
     const json_int_t since = atoll(argv[argc - 1]);
     json_auto_t *line = NULL;
@@ -32,7 +32,7 @@ static int print_changes(struct sl_cli *cli, int argc, char **argv)
          code == SL_CLI_OK && (code = sl_cli_receive(cli, &line, &more)) == SL_CLI_OK && more;
          i++) {
         fputs(i > 0 ? ",\n" : "\n", stdout);
-        sl_text_json_put(cli->client.line, stdout);
+        sl_text_json_write_serialized(cli->client.line, stdout);
     }
     fputs("], ", stdout);
     sl_text_json_write(line, JSON_EMBED, stdout);
@@ -40,7 +40,7 @@ static int print_changes(struct sl_cli *cli, int argc, char **argv)
     return code;
 }
 
-static const struct sl_cli_command changes = {.name = "changes", .run = print_changes};
+static const struct sl_cli_command changes = {.name = "changes", .run = print_member_changes};
 
 /*
  * Fail if this node knows fewer peers than half the number of seed addresses. This detects a seed

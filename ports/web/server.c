@@ -611,7 +611,7 @@ static void run_mhd(struct sl_source *source, short ready)
      * descriptors that a client passed (SCM_RIGHTS).
      */
     timer_t timer;
-    const bool has_timer = server.family == AF_UNIX && sl_local_peer_start_interrupts(&timer);
+    const bool has_timer = server.family == AF_UNIX && sl_local_peer_start_sigurg_timer(&timer);
     MHD_run(server.mhd);
     if (has_timer)
         timer_delete(timer);

@@ -85,7 +85,7 @@ TEST_F(EtcdAccess, AuthenticatesWithUserAndPassword)
     Authority issuer(etcd.endpoints());
     struct sl_policy policy = issuer.sign("member/n1", SL_POLICY_REVOKE, 1);
     issuer.writer.store = &issuer.store;
-    EXPECT_NE(sl_writer_put(&issuer.writer, &policy), 0);
+    EXPECT_NE(sl_writer_put_policy(&issuer.writer, &policy), 0);
     EXPECT_NE(std::string(issuer.writer.errbuf).find("user name is empty"), std::string::npos)
         << issuer.writer.errbuf;
     Follower refused(issuer.store);

@@ -183,7 +183,7 @@ TEST_F(EtcdOutage, ReplacedClusterDoesNotRollBackPolicy)
     struct sl_writer restorer = {};
     struct sl_policy policy = known;
     restorer.store = &issuer.store;
-    EXPECT_EQ(sl_writer_put(&restorer, &policy), 0) << restorer.errbuf;
+    EXPECT_EQ(sl_writer_put_policy(&restorer, &policy), 0) << restorer.errbuf;
     EXPECT_TRUE(reader.await_alarm_cleared(SL_AUTHORITY_LOST));
     EXPECT_TRUE(reader.await_complete(issuer.revision(1)));
     EXPECT_EQ(reader.policies.size(), 1u);

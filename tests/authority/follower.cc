@@ -40,7 +40,7 @@ uint64_t Authority::write(const std::string &policy_key, uint8_t operation,
     writer.store = &store;
     int error = -1;
     for (int i = 0; i < tries && error != 0; i++)
-        error = sl_writer_put(&writer, &policy);
+        error = sl_writer_put_policy(&writer, &policy);
     EXPECT_EQ(error, 0) << writer.errbuf;
     revisions.push_back(error == 0 ? policy.revision : 0);
     return revisions.back();

@@ -50,7 +50,7 @@ TEST(Http, CancelDoesNotWaitForDnsLookup)
     ASSERT_EQ(sl_loop_open(&loop), 0);
     if (sl_http_open(&http, &loop, &nobody) != 0)
         GTEST_SKIP() << "libcurl is not installed";
-    ASSERT_EQ(sl_http_begin(http, &request, &post), 0);
+    ASSERT_EQ(sl_http_begin_post(http, &request, &post), 0);
     sl_loop_run_once(&loop, 1000);
     {
         std::unique_lock<std::mutex> lock(mutex);

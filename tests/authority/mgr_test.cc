@@ -27,7 +27,7 @@ class Mgr : public testing::Test
             if (t->commands.size() >= t->capacity)
                 return -EAGAIN;
             t->commands.push_back(*command);
-            if (command->run == sl_policies_heartbeat)
+            if (command->run == sl_policies_handle_heartbeat)
                 memcpy(&t->heartbeat, command->arguments, sizeof(t->heartbeat));
             return 0;
         };
@@ -71,7 +71,7 @@ class Mgr : public testing::Test
                 continue;
             struct sl_command command = commands.front();
             commands.pop_front();
-            has_heartbeat = command.run == sl_policies_heartbeat;
+            has_heartbeat = command.run == sl_policies_handle_heartbeat;
             policies += !has_heartbeat && result == 0;
             if (command.done != nullptr)
                 command.done(command.context, command.token, result);
@@ -214,7 +214,7 @@ TEST_F(Mgr, PersistentEagainDoesNotBlockHeartbeat)
     while (commands.empty())
         sl_loop_run_once(&loop, 1000);
     int tries = 0;
-    while (commands.front().run != sl_policies_heartbeat) {
+    while (commands.front().run != sl_policies_handle_heartbeat) {
         struct sl_command command = commands.front();
         commands.pop_front();
         command.done(command.context, command.token, -EAGAIN);

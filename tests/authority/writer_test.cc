@@ -26,7 +26,7 @@ void expect_refusal(Authority &wrong, const char *key)
 {
     struct sl_policy policy = wrong.sign(key, SL_POLICY_ALLOW, 1);
     wrong.writer.store = &wrong.store;
-    EXPECT_EQ(sl_writer_put(&wrong.writer, &policy), -EPERM);
+    EXPECT_EQ(sl_writer_put_policy(&wrong.writer, &policy), -EPERM);
     EXPECT_NE(std::string(wrong.writer.errbuf).find("check --authority"), std::string::npos)
         << wrong.writer.errbuf;
 }
@@ -62,7 +62,7 @@ class Writer : public testing::TestWithParam<Kind>
         struct sl_writer writer = {};
         writer.store = &stranger.store;
         writer.is_right_key = true;
-        EXPECT_EQ(sl_writer_put(&writer, &forged), 0) << writer.errbuf;
+        EXPECT_EQ(sl_writer_put_policy(&writer, &forged), 0) << writer.errbuf;
     }
 
     TempDirectory directory;
@@ -141,8 +141,8 @@ TEST_P(Writer, RestoresSignedRecordUnlessSuperseded)
     struct sl_policy latest = issuer.sign("member/n1", SL_POLICY_REVOKE, 5);
     struct sl_writer writer = {};
     writer.store = &issuer.store;
-    EXPECT_EQ(sl_writer_put(&writer, &latest), 0);
-    EXPECT_EQ(sl_writer_put(&writer, &old), 0);
+    EXPECT_EQ(sl_writer_put_policy(&writer, &latest), 0);
+    EXPECT_EQ(sl_writer_put_policy(&writer, &old), 0);
     Follower reader(issuer.store);
     EXPECT_TRUE(reader.await_complete(5));
     ASSERT_EQ(reader.policies.size(), 1u);
@@ -157,7 +157,7 @@ TEST_P(Writer, OverwritesForgedRecordAndIgnoresItsRevision)
     struct sl_policy good = issuer.sign("member/n1", SL_POLICY_REVOKE, issuer.revision(1) + 5);
     struct sl_writer writer = {};
     writer.store = &issuer.store;
-    EXPECT_EQ(sl_writer_put(&writer, &good), 0) << writer.errbuf;
+    EXPECT_EQ(sl_writer_put_policy(&writer, &good), 0) << writer.errbuf;
     Follower reader(issuer.store);
     EXPECT_TRUE(reader.await_revision(good.revision));
 }
@@ -168,7 +168,7 @@ TEST_P(Writer, RejectsImplausibleRevisionJump)
     issuer.revoke("n2");
     forge(SL_REVISION_MAX - 1);
     struct sl_policy policy = issuer.sign("member/n1", SL_POLICY_REVOKE, 1);
-    EXPECT_EQ(sl_writer_put(&issuer.writer, &policy), -ERANGE);
+    EXPECT_EQ(sl_writer_put_policy(&issuer.writer, &policy), -ERANGE);
     EXPECT_NE(std::string(issuer.writer.errbuf).find("reports revision 17179869183"),
               std::string::npos)
         << issuer.writer.errbuf;
@@ -246,7 +246,7 @@ TEST(WriterErrors, RejectedWriteIsRetriedOnce)
     struct sl_policy policy = issuer.sign("set/a", SL_POLICY_SET, 1);
     policy.value_bytes = 900;
     issuer.writer.store = &issuer.store;
-    EXPECT_NE(sl_writer_put(&issuer.writer, &policy), 0);
+    EXPECT_NE(sl_writer_put_policy(&issuer.writer, &policy), 0);
     EXPECT_NE(std::string(issuer.writer.errbuf).find("too large"), std::string::npos)
         << issuer.writer.errbuf;
     EXPECT_EQ(proxy.count_requests("POST /v3/kv/txn "), 4); /* each reads before it writes */
@@ -264,7 +264,7 @@ TEST(WriterErrors, MessageStatesCause)
         Authority issuer(url);
         struct sl_policy policy = issuer.sign("member/n1", SL_POLICY_REVOKE, 1);
         issuer.writer.store = &issuer.store;
-        EXPECT_NE(sl_writer_put(&issuer.writer, &policy), 0);
+        EXPECT_NE(sl_writer_put_policy(&issuer.writer, &policy), 0);
         EXPECT_NE(std::string(issuer.writer.errbuf).find(reason), std::string::npos)
             << issuer.writer.errbuf;
     }

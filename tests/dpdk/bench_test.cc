@@ -149,7 +149,7 @@ TEST(Bench, VectorizedChecksumMatchesRfc1071)
             uint64_t sums[2];
             add(spans, 2, sums);
             for (int i = 0; i < 2; i++)
-                ASSERT_EQ(bench_sum_fold(sums[i]), plain_sum(spans[i].at, length)) << length;
+                ASSERT_EQ(bench_checksum_fold(sums[i]), plain_sum(spans[i].at, length)) << length;
         }
     }
 }

@@ -82,7 +82,7 @@ class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_ow
         InjectRecord(e, thief, claim, bytes);
         Run(300);
         const uint64_t id = c.node->engine->self_id;
-        ASSERT_TRUE(sl_engine_id_is_expired(e.node->engine, id));
+        ASSERT_TRUE(sl_engine_id_is_cert_expired(e.node->engine, id));
         network.blocked_links.clear();
         EXPECT_TRUE(network.Until([&] { return e.Sees(c) && c.Sees(e); }, 5000));
         EXPECT_TRUE(network.Until([&] { return IsPaired(e, c) && IsPaired(c, e); }, 2000));
@@ -201,7 +201,7 @@ TEST_P(CertificateExpiry, ExpiredStoreReaderKeepsPolicyFresh)
     Certify(c, SHORT_S);
     Form();
     Until([&] { return UpAt(c) == 0; });
-    sl_freshness_heartbeat(c.node->engine, 1);
+    sl_freshness_record_heartbeat(c.node->engine, 1);
     Until([&] { return sl_freshness_age_ns(a.node->engine, network.now_ns) != UINT64_MAX; });
 }
 

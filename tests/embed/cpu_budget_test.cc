@@ -347,8 +347,8 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfSignedRecords)
         const Member *member = all[n % all.size()];
         const sl_engine *own = member->node->engine;
         Bytes record(SL_FRAME_BYTES);
-        record.resize(sl_cold_write_signed(sl_view_cold(own->view, own->self_slot), record.data(),
-                                           SL_FRAME_BYTES));
+        record.resize(sl_cold_write_signed(sl_view_cold_record(own->view, own->self_slot),
+                                           record.data(), SL_FRAME_BYTES));
         sl_be64_store(&record[12], sl_word(LATER_S, 0, SL_ALIVE));
         return record;
     });

@@ -145,7 +145,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     SL_ASSERT(table != NULL);
     for (uint8_t i = 1; i <= SESSIONS; i++) {
         struct sl_bfd_config config = make_config(i);
-        SL_ASSERT(sl_bfd_set(table, &config, SL_SECOND_NS) == 0);
+        SL_ASSERT(sl_bfd_add_or_update_session(table, &config, SL_SECOND_NS) == 0);
     }
     if (size != 0)
         replay_input(table, data, data + size);

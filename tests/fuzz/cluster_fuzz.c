@@ -616,7 +616,7 @@ static void inject_fault(struct host *h, uint64_t choice)
 
 static int remove_named(struct sl_engine *engine, uint64_t now_ns, const void *name, uint32_t bytes)
 {
-    return sl_engine_remove(engine, now_ns, name, bytes);
+    return sl_engine_remove_member(engine, now_ns, name, bytes);
 }
 
 static void remove_member(struct host *h, uint64_t choice)
@@ -635,8 +635,8 @@ static void read_members(struct host *h, uint64_t choice)
     sl_node_counters(h->node, counters, SL_COUNT_OF(counters));
     sl_owner_list(h->node, reports, SL_COUNT_OF(reports));
     sl_fastprobe_list(h->node->engine, neighbors);
-    sl_engine_contact(h->node->engine);
-    sl_engine_path(h->node->engine, id_of(choice), choice / 4 % 2);
+    sl_engine_peer_contact_times(h->node->engine);
+    sl_engine_member_path_state(h->node->engine, id_of(choice), choice / 4 % 2);
     struct sl_node_event event = {.size_bytes = sizeof(event)};
     while (sl_node_next_event(h->node, &event) == 0)
         continue;
@@ -649,7 +649,7 @@ static void read_state(struct host *h, uint64_t choice)
     struct sl_node_change change;
     sl_node_get(h->node, id_of(choice / 4), key_of(choice), bytes, sizeof(bytes));
     sl_node_get_number(h->node, id_of(choice / 4), key_of(choice), &number);
-    sl_tags_read(sl_engine_soft(h->node->engine), id_of(choice / 4), run.now_ns, bytes);
+    sl_tags_read(sl_engine_soft_store(h->node->engine), id_of(choice / 4), run.now_ns, bytes);
     if (h->watch.ring == NULL) {
         void *ring = calloc(1, sl_broadcast_bytes(SL_WATCH_BITS));
         h->watch = (struct sl_watch){.ring = sl_broadcast_init(ring, SL_WATCH_BITS, NULL)};
@@ -694,7 +694,8 @@ static void put_policy(struct host *h, uint64_t choice)
         return;
     sl_node_run_command(h->node, run.now_ns, sl_policies_put, record,
                         sl_policy_write(record, sizeof(record), cluster, &policy));
-    sl_node_run_command(h->node, run.now_ns, sl_policies_heartbeat, &heartbeat, sizeof(heartbeat));
+    sl_node_run_command(h->node, run.now_ns, sl_policies_handle_heartbeat, &heartbeat,
+                        sizeof(heartbeat));
     sl_policies_status(h->node->engine, run.now_ns, &status);
     sl_policies_list(h->node->engine, &after, &policy, 1);
 }

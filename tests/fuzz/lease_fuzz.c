@@ -177,7 +177,8 @@ static void receive(struct run *r, uint64_t how)
                              .length_bytes = length,
                              .capacity_bytes = length,
                              .from = address_of(sender)};
-    (void)sl_fast_process_frame(sl_engine_fast(r->engine), &r->lane, r->now_ns, &io, input);
+    (void)sl_fast_process_frame(sl_engine_fast_path_state(r->engine), &r->lane, r->now_ns, &io,
+                                input);
     step(r, io.to_engine ? input : NULL);
     free(input);
     free(frame);

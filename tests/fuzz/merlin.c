@@ -48,7 +48,7 @@ static struct sl_view *create_view(const struct sl_cluster *cluster)
     config.load_percent = 35;
     config.member_record_bytes = 128;
     config.retire = retire_at_once;
-    struct sl_arena arena = sl_arena_dry();
+    struct sl_arena arena = sl_arena_for_sizing();
     sl_view_create(&arena, &config);
     arena.size_bytes = arena.used_bytes;
     arena.used_bytes = 0;
@@ -66,7 +66,7 @@ static struct sl_view *create_view(const struct sl_cluster *cluster)
         uint64_t id = sl_member_id(cluster, members[i].name, identity.name_bytes);
         SL_ASSERT(sl_view_add(view, id, word_of(&members[i]), &identity, &slot) == 0);
         if (members[i].status != SL_DEAD) /* leave one unvalidated, to cover both paths */
-            sl_view_validate(view, slot);
+            sl_view_mark_validated(view, slot);
     }
     sl_view_summary_mutable(view)->self_word = word_of(&members[MERLIN]);
     return view;
@@ -92,7 +92,7 @@ struct merlin *merlin_create(void)
     node->fast.view = create_view(&cluster);
     /* The member store can stand in for every kind: it only decides which items are new. */
     for (uint32_t kind = 0; kind < SL_STORE_KINDS; kind++)
-        node->fast.stores[kind] = sl_view_store(node->fast.view);
+        node->fast.stores[kind] = sl_view_get_store(node->fast.view);
     node->fast.summary = sl_view_summary(node->fast.view);
     node->fast.block = &node->block;
     node->fast.self_id = sl_member_id(&cluster, members[MERLIN].name, strlen(members[MERLIN].name));

@@ -54,7 +54,7 @@ static void check_payload(const struct rte_mbuf *m, const struct sl_net_rx *rx)
 static void check_bfd(const struct rte_mbuf *m, const struct sl_net_l3 *l3)
 {
     struct sl_net_bfd_rx rx;
-    sl_net_bfd_read(m, l3, &rx);
+    sl_net_bfd_parse_headers(m, l3, &rx);
     SL_ASSERT(rx.payload_bytes <= sizeof(rx.payload) && rx.payload_bytes < m->data_len);
 }
 
@@ -168,7 +168,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (kind == SL_NET_ECHO)
         sl_net_echo_reply(&net, m, &rx);
     if (kind == SL_NET_GOSSIP)
-        sl_net_reply(&net, m, &rx, rx.payload_bytes);
+        sl_net_rewrite_as_reply(&net, m, &rx, rx.payload_bytes);
     SL_ASSERT(m->data_off + (uint32_t)m->data_len <= m->buf_len);
     free(m);
     return 0;

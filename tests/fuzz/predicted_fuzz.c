@@ -95,7 +95,7 @@ static void run_full_pipeline(struct merlin *node, const struct sl_net *net, str
     sl_receiver_init_frame_io(&io, m, &rx);
     io.to_engine = false;
     if (sl_fast_process_frame(&node->fast, &node->lane, 1, &io, input) == SL_VERDICT_REPLY) {
-        sl_net_reply(net, m, &rx, (uint16_t)io.length_bytes);
+        sl_net_rewrite_as_reply(net, m, &rx, (uint16_t)io.length_bytes);
         out->is_answered = !io.to_engine;
     }
     free(input);

@@ -32,7 +32,7 @@ static void *alloc_zeroed(size_t bytes)
 
 static void create_side(struct side *side)
 {
-    struct sl_arena arena = sl_arena_dry();
+    struct sl_arena arena = sl_arena_for_sizing();
     side->node = (struct sl_seal_node){.aeads = aeads, .ring = &ring, .epoch = {.count_from = 1}};
     (void)sl_seal_create(&side->seal, &arena, &side->node, MEMBERS, 0);
     arena = (struct sl_arena){alloc_zeroed(arena.used_bytes), arena.used_bytes, 0};

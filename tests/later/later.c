@@ -72,7 +72,7 @@ void later_handle_order(struct sl_engine *e, const struct sl_member_source *sour
 
 static bool has_capability(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_identity claim = sl_cold_identity(sl_view_cold(e->view, slot));
+    const struct sl_identity claim = sl_cold_identity(sl_view_cold_record(e->view, slot));
     const uint8_t *fields = (const uint8_t *)claim.fields;
     for (uint32_t at = 0; at < claim.fields_bytes; at += 2u + fields[at + 1]) {
         if (fields[at] == SL_FIELD_ABILITIES && fields[at + 1] > 0)

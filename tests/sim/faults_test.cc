@@ -210,7 +210,7 @@ TEST(SimFaults, DriftingClockConvertsToWorldTime)
         for (uint64_t after_ns : {1ull, 999ull, 1000001ull, 123456789012ull}) {
             uint64_t own_ns = sim_node_now_ns(&n) + after_ns;
             uint64_t now_ns = run.world.now_ns;
-            run.world.now_ns = sim_node_world_ns(&n, own_ns);
+            run.world.now_ns = sim_node_to_world_ns(&n, own_ns);
             EXPECT_GE(sim_node_now_ns(&n), own_ns);
             EXPECT_LE(sim_node_now_ns(&n), own_ns + 2);
             run.world.now_ns = now_ns;

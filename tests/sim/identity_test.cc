@@ -15,7 +15,7 @@ sl_identity identity_in_view(const ScenarioRun &run, uint32_t viewer, uint32_t m
     const sl_view *view = sl_engine_view(run.world.nodes[viewer].engine);
     uint64_t word;
     uint32_t slot = sl_view_find(view, run.world.directory.entries[member].id, &word);
-    return sl_cold_identity(sl_view_cold(view, slot));
+    return sl_cold_identity(sl_view_cold_record(view, slot));
 }
 
 TEST(SimIdentity, RestartedMemberIsFoundAtNewAddress)

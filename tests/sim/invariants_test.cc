@@ -30,8 +30,8 @@ TEST(SimInvariants, AcceptsValidInput)
 {
     sim_invariants v = {};
     sim_change died = change(kAlive, kDead), refuted = change(kDead, kRefuted);
-    EXPECT_TRUE(sim_check_change(&v, &died));
-    EXPECT_TRUE(sim_check_change(&v, &refuted));
+    EXPECT_TRUE(sim_check_member_change(&v, &died));
+    EXPECT_TRUE(sim_check_member_change(&v, &refuted));
     EXPECT_TRUE(sim_check_word_monotonic(&v, 0, 0, 1, kDead, 0)); // forgotten
     EXPECT_TRUE(sim_check_peak_bandwidth(&v, 0, 0, 62500, 50000));
     EXPECT_TRUE(sim_check_mean_bytes(&v, 0, 0, 50000, 50000));
@@ -40,7 +40,7 @@ TEST(SimInvariants, AcceptsValidInput)
     EXPECT_TRUE(sim_check_refuted(&v, 0, 0, kDead, kRefuted));
     EXPECT_TRUE(sim_check_refuted(&v, 0, 0, kDead, sl_word(100, 0, SL_LEFT)));
     EXPECT_TRUE(sim_check_bounded_work(&v, 0, 0, 1, 2048));
-    EXPECT_TRUE(sim_check_queue(&v, 0, 0, 128, 128));
+    EXPECT_TRUE(sim_check_queue_capacity(&v, 0, 0, 128, 128));
     EXPECT_EQ(sim_count_violations(&v), 0u);
 }
 
@@ -73,7 +73,7 @@ TEST(SimInvariants, DetectsOverlongOrIneffectiveRepair)
 TEST(SimInvariants, DetectsQueueOverCapacity)
 {
     sim_invariants v = {};
-    EXPECT_FALSE(sim_check_queue(&v, 0, 0, 129, 128));
+    EXPECT_FALSE(sim_check_queue_capacity(&v, 0, 0, 129, 128));
     EXPECT_EQ(v.broken[SIM_RULE_QUEUES], 1u);
 }
 
@@ -81,7 +81,7 @@ TEST(SimInvariants, DetectsDecreasingStateWord)
 {
     sim_invariants v = {};
     sim_change c = change(kDead, kAlive);
-    EXPECT_FALSE(sim_check_change(&v, &c));
+    EXPECT_FALSE(sim_check_member_change(&v, &c));
     EXPECT_EQ(v.broken[SIM_RULE_MONOTONE], 1u);
     EXPECT_STREQ(v.first[SIM_RULE_MONOTONE], "at 2000 ms: the state word that n1 stores for n2 "
                                              "decreased from 0000000064000002 to 0000000064000000");
@@ -91,7 +91,7 @@ TEST(SimInvariants, DetectsUnissuedIncarnation)
 {
     sim_invariants v = {};
     sim_change c = change(kAlive, sl_word(100, 2, SL_SUSPECT));
-    EXPECT_FALSE(sim_check_change(&v, &c));
+    EXPECT_FALSE(sim_check_member_change(&v, &c));
     EXPECT_EQ(v.broken[SIM_RULE_INCARNATION], 1u);
 }
 
@@ -100,9 +100,9 @@ TEST(SimInvariants, DetectsResurrectedMember)
     sim_invariants v = {};
     sim_change c = change(0, kAlive);
     c.gone_ns = 60 * kSecond;
-    EXPECT_TRUE(sim_check_change(&v, &c));
+    EXPECT_TRUE(sim_check_member_change(&v, &c));
     c.gone_ns++;
-    EXPECT_FALSE(sim_check_change(&v, &c));
+    EXPECT_FALSE(sim_check_member_change(&v, &c));
     EXPECT_FALSE(sim_check_no_resurrection(&v, &c));
     EXPECT_EQ(v.broken[SIM_RULE_RESURRECTION], 2u);
     c.word = kDead;

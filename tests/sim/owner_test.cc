@@ -17,7 +17,7 @@ TEST(SimOwner, InvariantDetectsSecondOwner)
     ASSERT_EQ(p.metric(SIM_METRIC_groups_at_best), 1u);
     ASSERT_EQ(p.metric(SIM_METRIC_violations), 0u);
     sim_node_stop(&p.world.nodes[3]); // its fence stays open
-    sim_fences_set(&p.world.nodes[4], 0, p.world.now_ns + kMs);
+    sim_fences_set_deadline(&p.world.nodes[4], 0, p.world.now_ns + kMs);
     EXPECT_EQ(p.world.invariants.broken[SIM_RULE_ONE_OWNER], 1u);
 }
 

@@ -46,7 +46,7 @@ TEST(SimPlanes, FastProbeSwitchesPlaneWithin60ms)
                       1);
         const sl_engine *n1 = p.world.nodes[0].engine;
         const uint64_t n2 = p.world.directory.entries[1].id;
-        EXPECT_EQ(sl_engine_address(n1, n2).plane, plane ^ 1);
+        EXPECT_EQ(sl_engine_member_endpoint_by_id(n1, n2).plane, plane ^ 1);
         EXPECT_LE(p.metric(SIM_METRIC_pair_moved), 60 * MS);
         EXPECT_EQ(sl_engine_stats(n1)->fastprobe_failures, 0u);
     }

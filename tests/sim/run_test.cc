@@ -261,7 +261,7 @@ struct Flooded : ScenarioRun {
     {
         sl_header header = {};
         header.type = SL_FRAME_GOSSIP;
-        header.cluster_id = sl_engine_fast(world.nodes[1].engine)->cluster_id;
+        header.cluster_id = sl_engine_fast_path_state(world.nodes[1].engine)->cluster_id;
         header.sender_id = sl_engine_self_id(world.nodes[1].engine);
         header.counter = 1;
         header.boot_salt = 1;

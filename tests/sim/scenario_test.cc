@@ -127,8 +127,8 @@ TEST_F(Scenario, ParsesNodeLists)
                     "at 2s crash all\nexpect dead n2,n7 at 99% within 5s\n"),
               0)
         << errbuf;
-    EXPECT_TRUE(sim_pick_has(&s->formed, 4));
-    EXPECT_FALSE(sim_pick_has(&s->formed, 3));
+    EXPECT_TRUE(sim_pick_has_node(&s->formed, 4));
+    EXPECT_FALSE(sim_pick_has_node(&s->formed, 3));
     EXPECT_EQ(s->seeds.count, 2u);
     EXPECT_EQ(s->actions[0].selector.ranges[1].last, 8u);
     EXPECT_TRUE(sim_pick_is_all(&s->actions[1].selector, 9));
@@ -144,11 +144,12 @@ TEST_F(Scenario, AllButSelectsComplement)
                     "crash all but zone b\n"),
               0)
         << errbuf;
-    EXPECT_FALSE(sim_pick_has(&s->formed, 0));
-    EXPECT_TRUE(sim_pick_has(&s->formed, 8));
+    EXPECT_FALSE(sim_pick_has_node(&s->formed, 0));
+    EXPECT_TRUE(sim_pick_has_node(&s->formed, 8));
     for (uint32_t node = 0; node < 9; node++) {
-        EXPECT_EQ(sim_pick_has(&s->actions[0].selector, node), node == 0 || node == 2 || node == 8);
-        EXPECT_EQ(sim_pick_has(&s->actions[1].selector, node), node < 4);
+        EXPECT_EQ(sim_pick_has_node(&s->actions[0].selector, node),
+                  node == 0 || node == 2 || node == 8);
+        EXPECT_EQ(sim_pick_has_node(&s->actions[1].selector, node), node < 4);
     }
     EXPECT_EQ(parse_error("nodes 9\ncrash all but n1-n9"),
               "f:2: the selection is empty; expected fewer nodes after 'but'");

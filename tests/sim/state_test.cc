@@ -105,7 +105,8 @@ TEST(State, DeletedKeysStayDeletedAfterNewManifest)
                     1);
     EXPECT_TRUE(run.meets_expectations());
     EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
-    const sl_store *store = sl_engine_fast(run.world.nodes[4].engine)->stores[SL_STORE_SOFT];
+    const sl_store *store =
+        sl_engine_fast_path_state(run.world.nodes[4].engine)->stores[SL_STORE_SOFT];
     EXPECT_EQ(store->totals.live_count, 11u) << "ten keys and the floor";
 }
 

@@ -194,7 +194,7 @@ TEST(SimSwarm, ShrinksFailureToSmallScenario)
 
     sim_swarm_shrink(&draft, &verdict, kNoLimitMs);
     std::string small = scenario_text(draft);
-    EXPECT_LE(sim_draft_nodes(&draft), 10u) << small;
+    EXPECT_LE(sim_draft_node_count(&draft), 10u) << small;
     EXPECT_EQ(draft.event_count, 1u) << small;
     EXPECT_EQ(draft.joiners, 0u);
     EXPECT_LE(draft.knob_count, 3u) << small;

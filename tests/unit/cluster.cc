@@ -258,7 +258,8 @@ void ClusterNode::receive(const ClusterPacket &packet)
     io.from = packet.from;
     sl_input *input = (sl_input *)input_.data();
     uint64_t charged_before = counters_.charged_bytes, served_before = counters_.served_bytes;
-    sl_verdict verdict = version_.frame(sl_engine_fast(engine), &lane_, cluster.now(), &io, input);
+    sl_verdict verdict =
+        version_.frame(sl_engine_fast_path_state(engine), &lane_, cluster.now(), &io, input);
     sl_engine_charge_traffic(engine, cluster.now(), counters_.charged_bytes - charged_before,
                              counters_.served_bytes - served_before);
     if (verdict == SL_VERDICT_REPLY)

@@ -232,7 +232,7 @@ class SingleEngine : public ::testing::Test
     }
     const sl_rumor_block *block() const
     {
-        return sl_engine_fast(e)->block;
+        return sl_engine_fast_path_state(e)->block;
     }
 
     sl_config config = {};

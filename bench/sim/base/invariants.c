@@ -71,7 +71,7 @@ bool sim_check_word_monotonic(struct sim_invariants *v, uint64_t at_ns, uint32_t
                             viewer + 1, member + 1, before, now);
 }
 
-bool sim_check_change(struct sim_invariants *v, const struct sim_change *c)
+bool sim_check_member_change(struct sim_invariants *v, const struct sim_change *c)
 {
     bool good = sim_check_word_monotonic(v, c->at_ns, c->viewer, c->member, c->previous, c->word);
     good &= check_incarnation(v, c);
@@ -108,8 +108,8 @@ bool sim_check_bounded_work(struct sim_invariants *v, uint64_t at_ns, uint32_t n
                             steps);
 }
 
-bool sim_check_queue(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t waiting,
-                     uint64_t capacity)
+bool sim_check_queue_capacity(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
+                              uint64_t waiting, uint64_t capacity)
 {
     if (waiting <= capacity)
         return true;

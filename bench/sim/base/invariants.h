@@ -101,7 +101,7 @@ bool sim_check_item_change(struct sim_invariants *invariants,
 /* `is_duplicate` is true if the viewer has already reported this event since it started. */
 bool sim_check_event_once(struct sim_invariants *invariants, uint64_t at_ns, uint32_t viewer,
                           uint32_t originator, bool is_duplicate);
-bool sim_check_change(struct sim_invariants *invariants, const struct sim_change *change);
+bool sim_check_member_change(struct sim_invariants *invariants, const struct sim_change *change);
 bool sim_check_word_monotonic(struct sim_invariants *invariants, uint64_t at_ns, uint32_t viewer,
                               uint32_t member, uint64_t before, uint64_t now);
 /*
@@ -133,8 +133,8 @@ bool sim_check_refuted(struct sim_invariants *invariants, uint64_t at_ns, uint32
 /* Check the number of consecutive engine steps without input, and the frames that they sent. */
 bool sim_check_bounded_work(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                             uint32_t steps, uint32_t sent);
-bool sim_check_queue(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
-                     uint64_t waiting, uint64_t capacity);
+bool sim_check_queue_capacity(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
+                              uint64_t waiting, uint64_t capacity);
 /* Check that an anti-entropy session has not run for longer than `bound_ns`. */
 bool sim_check_sync_duration(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                              uint64_t took_ns, uint64_t bound_ns);

@@ -12,7 +12,7 @@ static inline uint64_t sim_trace_mix(uint64_t hash, uint64_t value)
     return (z << 23 | z >> 41) + value;
 }
 
-static inline uint64_t sim_trace_bytes(uint64_t hash, const uint8_t *bytes, uint32_t length)
+static inline uint64_t sim_trace_mix_bytes(uint64_t hash, const uint8_t *bytes, uint32_t length)
 {
     hash = sim_trace_mix(hash, length);
     uint32_t at = 0;

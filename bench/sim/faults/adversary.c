@@ -80,7 +80,7 @@ static void write_header(struct sim_forgery *l, uint8_t type, uint32_t probe)
         .type = type,
         .cluster_id = w->directory.cluster.id,
         .sender_id = w->directory.entries[l->sender].id,
-        .boot_salt = sl_engine_fast(w->nodes[l->attack->node].engine)->boot_salt,
+        .boot_salt = sl_engine_fast_path_state(w->nodes[l->attack->node].engine)->boot_salt,
         .probe = probe,
         .unsettled = (uint32_t)sim_forgery_fuzz(l, 0, SL_UNSETTLED_MASK),
         .view_hash = sim_forgery_fuzz(l, sl_view_summary(view)->view_hash, UINT64_MAX),
@@ -97,9 +97,9 @@ static void write_probe(struct sim_forgery *l, uint32_t target, uint32_t prober)
     const uint32_t status =
         is_ack && !sim_forgery_should_fuzz(l) ? SL_ALIVE : sim_forgery_rand_below(l, 4);
     const struct sl_probe_body body = {
-        .target_id = sim_forgery_id(l, target),
-        .prober_id = sim_forgery_id(l, prober),
-        .target_word = sim_forgery_word(l, target, (enum sl_status)status),
+        .target_id = sim_forgery_draw_member_id(l, target),
+        .prober_id = sim_forgery_draw_member_id(l, prober),
+        .target_word = sim_forgery_draw_state_word(l, target, (enum sl_status)status),
     };
     sl_probe_body_write(l->frame, &body);
 }
@@ -186,11 +186,11 @@ static void send_forgery(struct sim_forgery *l)
     struct sim_node *adversary = &w->nodes[l->attack->node];
     const struct sl_endpoint to = sim_forgery_has_planes(l, l->to) && sim_forgery_chance(l, 50)
                                       ? sim_make_second_endpoint(l->to, w->nodes[l->to].moves)
-                                      : sim_world_endpoint(w, l->to);
+                                      : sim_world_node_endpoint(w, l->to);
     const uint64_t to_id = w->directory.entries[l->to].id;
     if (l->sender == adversary->number && l->attack->topic != SIM_ABOUT_COUNTERS) {
-        sl_lane_seal(adversary->lane, l->frame, l->length_bytes,
-                     sim_forgery_chance(l, 70) ? to_id : 0);
+        sl_lane_seal_frame(adversary->lane, l->frame, l->length_bytes,
+                           sim_forgery_chance(l, 70) ? to_id : 0);
     } else {
         const struct sim_envelope envelope = draw_envelope(l);
         sim_sealing_forge(adversary, &envelope, l->frame, l->length_bytes, to_id);

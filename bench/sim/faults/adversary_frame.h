@@ -26,12 +26,13 @@ uint64_t sim_forgery_fuzz(struct sim_forgery *forgery, uint64_t usual, uint64_t 
 /* Choose the adversary, its victim, the receiver or a random node, which may never have run. */
 uint32_t sim_forgery_pick_member(struct sim_forgery *forgery);
 /* Return the node's ID, occasionally fuzzed. */
-uint64_t sim_forgery_id(struct sim_forgery *forgery, uint32_t node);
+uint64_t sim_forgery_draw_member_id(struct sim_forgery *forgery, uint32_t node);
 /*
  * Return a state word with the given status. Its incarnation is the member's own, the next one, or
  * a fuzzed value.
  */
-uint64_t sim_forgery_word(struct sim_forgery *forgery, uint32_t member, enum sl_status status);
+uint64_t sim_forgery_draw_state_word(struct sim_forgery *forgery, uint32_t member,
+                                     enum sl_status status);
 /* Return the simulated Unix time in seconds. */
 uint64_t sim_forgery_wall_s(const struct sim_forgery *forgery);
 

@@ -82,7 +82,7 @@ uint32_t sim_forgery_pick_member(struct sim_forgery *l)
     return choices[sim_forgery_rand_below(l, SL_COUNT_OF(choices))];
 }
 
-uint64_t sim_forgery_id(struct sim_forgery *l, uint32_t node)
+uint64_t sim_forgery_draw_member_id(struct sim_forgery *l, uint32_t node)
 {
     const uint64_t id = l->world->directory.entries[node].id;
     return sim_forgery_chance(l, 10) ? sim_forgery_fuzz(l, id, UINT64_MAX) : id;
@@ -90,7 +90,7 @@ uint64_t sim_forgery_id(struct sim_forgery *l, uint32_t node)
 
 uint64_t sim_forgery_wall_s(const struct sim_forgery *l)
 {
-    return SIM_WALL_S + sim_world_ns(l->world) / SL_SECOND_NS;
+    return SIM_WALL_S + sim_world_elapsed_ns(l->world) / SL_SECOND_NS;
 }
 
 /*
@@ -105,7 +105,7 @@ static uint64_t draw_generation(struct sim_forgery *l, uint64_t usual)
     return sim_forgery_fuzz(l, usual, SL_GENERATION_MAX);
 }
 
-uint64_t sim_forgery_word(struct sim_forgery *l, uint32_t member, enum sl_status status)
+uint64_t sim_forgery_draw_state_word(struct sim_forgery *l, uint32_t member, enum sl_status status)
 {
     const struct sim_node *node = &l->world->nodes[member];
     const uint64_t id = l->world->directory.entries[member].id;
@@ -192,7 +192,7 @@ static uint32_t write_claim(struct sim_forgery *l, enum sl_status status)
 {
     const uint32_t member = sim_forgery_pick_member(l);
     const struct sim_entry *entry = &l->world->directory.entries[member];
-    const uint64_t word = sim_forgery_word(l, member, status);
+    const uint64_t word = sim_forgery_draw_state_word(l, member, status);
     struct sl_identity identity = sl_cold_identity(entry->cold);
     char text[3 + SL_FIELDS_BYTES_MAX];
     fuzz_identity(l, &identity, text);
@@ -212,13 +212,13 @@ static uint32_t write_accusation(struct sim_forgery *l, enum sl_status status)
     const uint32_t member = sim_forgery_pick_member(l);
     const uint32_t accuser = sim_forgery_chance(l, 60) ? l->sender : sim_forgery_pick_member(l);
     const uint64_t id = l->world->directory.entries[member].id,
-                   accuser_id = sim_forgery_id(l, accuser);
+                   accuser_id = sim_forgery_draw_member_id(l, accuser);
     const bool is_signed = status != SL_LEFT && should_sign(l);
     if (accuser_id == 0 || accuser_id == id)
         return 0;
     return sim_signer_accuse(l->world, is_signed ? signer_for(l, accuser) : SIM_NODE_NONE, id,
-                             sim_forgery_word(l, member, status), accuser_id, sim_forgery_tail(l),
-                             sim_forgery_tailroom(l));
+                             sim_forgery_draw_state_word(l, member, status), accuser_id,
+                             sim_forgery_tail(l), sim_forgery_tailroom(l));
 }
 
 void sim_forgery_add_member_record(struct sim_forgery *l)
@@ -305,7 +305,7 @@ static uint32_t write_summary(struct sim_forgery *l)
     return write_store_summary(l, draw_store(l));
 }
 
-static uint32_t write_haves(struct sim_forgery *l)
+static uint32_t write_have_or_want_record(struct sim_forgery *l)
 {
     const struct sim_items *items = &l->world->items;
     struct sl_haves haves = {
@@ -352,7 +352,7 @@ static uint32_t write_samples(struct sim_forgery *l)
     length += head.sketch_bytes;
     for (uint32_t left = sim_forgery_rand_below(l, 20); left > 0; left--) {
         const struct sl_wire_sample sample = {
-            .member = (uint32_t)(sim_forgery_id(l, sim_forgery_pick_member(l)) >> 32),
+            .member = (uint32_t)(sim_forgery_draw_member_id(l, sim_forgery_pick_member(l)) >> 32),
             .age_ms = sim_forgery_rand_below(l, SL_SAMPLE_AGE_MS_MAX),
             .value = (int64_t)sim_forgery_fuzz(l, 100, INT64_MAX),
             .has_value = sim_forgery_chance(l, 90),
@@ -385,8 +385,8 @@ static uint32_t write_filler(struct sim_forgery *l)
 void sim_forgery_add_skippable_record(struct sim_forgery *l)
 {
     static uint32_t (*const kinds[])(struct sim_forgery * l) = {
-        write_zone_report, write_digest,  write_buckets, write_summary,
-        write_haves,       write_samples, write_filler,
+        write_zone_report,         write_digest,  write_buckets, write_summary,
+        write_have_or_want_record, write_samples, write_filler,
     };
     const uint32_t i = sim_forgery_pick_bit(l, l->attack->record_kinds, SL_COUNT_OF(kinds));
     const uint32_t length = kinds[i](l);
@@ -431,7 +431,7 @@ static uint8_t draw_key(struct sim_forgery *l, char *key)
 
 static void init_item(struct sim_forgery *l, struct item *item)
 {
-    const uint64_t now_us = SIM_WALL_S * 1000000 + sim_world_ns(l->world) / 1000;
+    const uint64_t now_us = SIM_WALL_S * 1000000 + sim_world_elapsed_ns(l->world) / 1000;
     const uint64_t version = sim_forgery_fuzz(l, now_us + 1000000, now_us + SL_ITEM_AHEAD_US);
     item->owner = sim_forgery_chance(l, 50) ? l->attack->node : sim_forgery_pick_member(l);
     item->record = (struct sl_state_record){
@@ -449,7 +449,7 @@ static void set_item_id(struct sim_forgery *l, struct item *item)
 {
     struct sl_state_record *r = &item->record;
     const uint64_t owner_id = sim_forgery_should_fuzz(l)
-                                  ? sim_forgery_id(l, sim_forgery_pick_member(l))
+                                  ? sim_forgery_draw_member_id(l, sim_forgery_pick_member(l))
                                   : r->originator_id;
     r->id = sl_item_id(&l->world->directory.cluster, owner_id, r->text, r->key_bytes);
     if (sim_forgery_should_fuzz(l) && sim_forgery_chance(l, 30))
@@ -564,7 +564,7 @@ static uint32_t write_policy(struct sim_forgery *l)
     return length;
 }
 
-static uint32_t write_transitive(struct sim_forgery *l)
+static uint32_t write_transitive_record(struct sim_forgery *l)
 {
     uint8_t *out = sim_forgery_tail(l);
     const uint32_t type = (sim_forgery_chance(l, 50) ? 193u : 226u) + sim_forgery_rand_below(l, 30);
@@ -574,7 +574,7 @@ static uint32_t write_transitive(struct sim_forgery *l)
         return 0;
     fill_fuzz_bytes(l, out, length);
     sl_be32_store(out, type << 24 | length);
-    sl_be64_store(out + SL_RECORD_AT_ID, sim_forgery_id(l, sim_forgery_pick_member(l)));
+    sl_be64_store(out + SL_RECORD_AT_ID, sim_forgery_draw_member_id(l, sim_forgery_pick_member(l)));
     sl_be64_store(out + SL_RECORD_AT_WORD, sim_forgery_fuzz(l, l->world->now_ns, UINT64_MAX));
     return length;
 }
@@ -582,7 +582,8 @@ static uint32_t write_transitive(struct sim_forgery *l)
 void sim_forgery_add_state_record(struct sim_forgery *l)
 {
     static uint32_t (*const kinds[])(struct sim_forgery * l) = {
-        write_value, write_deletion, write_manifest, write_event, write_policy, write_transitive,
+        write_value, write_deletion, write_manifest,
+        write_event, write_policy,   write_transitive_record,
     };
     const uint32_t i = sim_forgery_pick_bit(l, l->attack->record_kinds, SL_COUNT_OF(kinds));
     l->length_bytes += kinds[i](l);

@@ -56,8 +56,9 @@ static void send_forged_record(struct sim_world *w, struct sim_node *member,
     if (member->number == a->from && (a->status == SL_SUSPECT || a->status == SL_DEAD))
         return; /* the wire format has no self-accusation */
     struct sim_node *sender = from_stranger ? NULL : &w->nodes[a->from];
-    uint64_t id = from_stranger ? sim_stranger_id(&w->directory) : w->directory.entries[a->from].id;
-    uint64_t salt = from_stranger ? 1 : sl_engine_fast(sender->engine)->boot_salt;
+    uint64_t id =
+        from_stranger ? sim_non_member_id(&w->directory) : w->directory.entries[a->from].id;
+    uint64_t salt = from_stranger ? 1 : sl_engine_fast_path_state(sender->engine)->boot_salt;
     uint32_t length = write_gossip_header(w, id, salt);
     length = write_record(w, member, a, id, length);
     if (from_stranger) {
@@ -66,17 +67,17 @@ static void send_forged_record(struct sim_world *w, struct sim_node *member,
         return;
     }
     struct sl_endpoint endpoint = sim_node_endpoint(&w->nodes[to]);
-    sl_lane_seal(sender->lane, w->tx_buffer, length, 0);
+    sl_lane_seal_frame(sender->lane, w->tx_buffer, length, 0);
     sender->has_forged = true;
     sim_world_send_unmetered(w, a->from, &endpoint, w->tx_buffer, length);
 }
 
-void sim_forge(struct sim_world *w, const struct sim_action *a)
+void sim_run_forge_action(struct sim_world *w, const struct sim_action *a)
 {
     if (a->from != SIM_FROM_STRANGER && w->nodes[a->from].state != SIM_NODE_UP)
         return;
-    uint8_t *members = sim_world_pick_set(w, &a->selector, a->verb);
-    uint8_t *receivers = sim_world_pick_set(w, &a->a, a->verb);
+    uint8_t *members = sim_world_pick_node_set(w, &a->selector, a->verb);
+    uint8_t *receivers = sim_world_pick_node_set(w, &a->a, a->verb);
     for (uint32_t member = 0; member < w->scenario->node_count; member++) {
         for (uint32_t to = 0; to < w->scenario->node_count; to++) {
             if (members[member] != 0 && receivers[to] != 0 && to != a->from &&
@@ -168,7 +169,7 @@ static void send_forgery_round(struct sim_world *w, const struct sim_adversary *
     struct sim_node *node = &w->nodes[adversary->node];
     const struct sl_config *c = &w->scenario->options.config;
     uint32_t length = write_gossip_header(w, w->directory.entries[adversary->node].id,
-                                          sl_engine_fast(node->engine)->boot_salt);
+                                          sl_engine_fast_path_state(node->engine)->boot_salt);
     uint32_t victim = 0;
     for (uint32_t i = 0; i < FORGERIES_PER_FRAME; i++) {
         /* Spoofed accusers all target one victim, so that they confirm each other. */
@@ -177,7 +178,7 @@ static void send_forgery_round(struct sim_world *w, const struct sim_adversary *
         length +=
             write_forgery(w, adversary, victim, w->tx_buffer + length, c->frame_bytes - length);
     }
-    sl_lane_seal(node->lane, w->tx_buffer, length, 0);
+    sl_lane_seal_frame(node->lane, w->tx_buffer, length, 0);
     for (uint32_t i = 0; i < c->gossip_fanout; i++) {
         uint32_t selector = sl_prng_below(&w->forgeries.prng, w->scenario->node_count);
         struct sl_endpoint to = sim_node_endpoint(&w->nodes[selector]);

@@ -42,6 +42,6 @@ void sim_forgeries_run(struct sim_world *world);
 /* ---- the `forge` action ---- */
 
 /* Sends a forged record about each member of the action's set to each of its running receivers. */
-void sim_forge(struct sim_world *world, const struct sim_action *action);
+void sim_run_forge_action(struct sim_world *world, const struct sim_action *action);
 
 __END_DECLS

@@ -21,7 +21,7 @@
 static void write_key(const struct sim_world *w, const struct sim_action *a, uint32_t time,
                       struct sl_soft_write *write)
 {
-    uint64_t repetition = a->every_ns == 0 ? 0 : (sim_world_ns(w) - a->at_ns) / a->every_ns;
+    uint64_t repetition = a->every_ns == 0 ? 0 : (sim_world_elapsed_ns(w) - a->at_ns) / a->every_ns;
     int bytes = a->keys == 0 ? snprintf(write->bytes, sizeof(write->bytes), "%s", a->text)
                              : snprintf(write->bytes, sizeof(write->bytes), "%s%u", a->text,
                                         (uint32_t)((repetition * a->times + time) % a->keys));
@@ -32,7 +32,7 @@ static void write_key(const struct sim_world *w, const struct sim_action *a, uin
  * Model load as the product of three uniform variables. The mean is greatest / 8, and the standard
  * deviation is 1.17 times the mean.
  */
-static int64_t draw_skewed(struct sl_prng *prng, uint32_t greatest)
+static int64_t draw_skewed_load(struct sl_prng *prng, uint32_t greatest)
 {
     uint64_t value = greatest;
     for (int i = 0; i < 3; i++)
@@ -46,7 +46,7 @@ static void write_value(const struct sim_node *node, const struct sim_action *a,
     struct sl_prng prng = {sl_hash_mix(node->number, node->world->now_ns)};
     if (a->values != SIM_VALUES_BYTES) {
         write->type = SL_VALUE_NUMBER;
-        write->number = a->values == SIM_VALUES_SKEWED ? draw_skewed(&prng, a->number)
+        write->number = a->values == SIM_VALUES_SKEWED ? draw_skewed_load(&prng, a->number)
                                                        : sl_prng_below(&prng, a->number + 1);
         return;
     }
@@ -125,15 +125,16 @@ static void node_remove(struct sim_node *node, uint32_t number)
     if (held == 0 || sl_word_is_live(held))
         return;
     struct sim_incident incident = {
-        .at_ns = sim_world_ns(w),
+        .at_ns = sim_world_elapsed_ns(w),
         .word = sl_word_with_status(held, SL_LEFT),
         .node = number,
         .earlier = member->removal,
     };
     exclude_informed_viewers(w, id, &incident);
-    /* Record the incident first, because sl_engine_remove() reports the event synchronously. */
+    /* Record the incident first, because sl_engine_remove_member() reports the event synchronously.
+     */
     member->removal = sim_record_incident(&w->watch, SIM_INCIDENT_REMOVAL, &incident);
-    (void)sl_engine_remove(node->engine, sim_node_now_ns(node), name, name_bytes);
+    (void)sl_engine_remove_member(node->engine, sim_node_now_ns(node), name, name_bytes);
     sim_node_step(node, NULL);
 }
 
@@ -147,7 +148,7 @@ static void node_update(struct sim_node *node, bool fails_check)
     if (rc != 0 || (fails_check && sl_engine_self_word(node->engine) == before))
         return;
     struct sim_incident incident = {
-        .at_ns = sim_world_ns(w),
+        .at_ns = sim_world_elapsed_ns(w),
         .word = sl_engine_self_word(node->engine),
         .node = node->number,
         .earlier = node->update,
@@ -191,7 +192,7 @@ static void crash_node(struct sim_node *node, const struct sim_action *a, struct
 {
     (void)a, (void)rank;
     struct sim_world *w = node->world;
-    struct sim_incident incident = {.at_ns = sim_world_ns(w), .node = node->number};
+    struct sim_incident incident = {.at_ns = sim_world_elapsed_ns(w), .node = node->number};
     sim_node_stop(node);
     incident.earlier = SIM_INCIDENT_NONE;
     exclude_unaffected_viewers(node, &incident);
@@ -278,7 +279,7 @@ static void change_clock(struct sim_node *node, const struct sim_action *a, stru
 static void set_clock_drift(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
-    sim_node_drift(node, a->back ? -(int32_t)a->millionths : (int32_t)a->millionths);
+    sim_node_set_clock_drift(node, a->back ? -(int32_t)a->millionths : (int32_t)a->millionths);
 }
 
 static void move_or_update_node(struct sim_node *node, const struct sim_action *a,
@@ -330,7 +331,7 @@ static void change_key(struct sim_node *node, const struct sim_action *a, struct
 static void rewind_counter(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
-    sim_sealing_rewind(node, a->number);
+    sim_sealing_rewind_counter(node, a->number);
 }
 
 static void write_kv_keys(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
@@ -426,8 +427,10 @@ static void act_on_node(struct sim_node *node, const struct sim_action *a, struc
 
 static void record_zone_incident(struct sim_world *w, enum sim_incident_kind kind, uint32_t zone)
 {
-    struct sim_incident incident = {
-        .at_ns = sim_world_ns(w), .node = zone, .of_zone = true, .earlier = SIM_INCIDENT_NONE};
+    struct sim_incident incident = {.at_ns = sim_world_elapsed_ns(w),
+                                    .node = zone,
+                                    .of_zone = true,
+                                    .earlier = SIM_INCIDENT_NONE};
     sim_record_incident(&w->watch, kind, &incident);
 }
 
@@ -507,7 +510,7 @@ static void set_link_state(struct sim_world *w, const struct sim_action *a, cons
     const uint8_t plane = (uint8_t)(1u << a->number);
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         struct sim_node *node = &w->nodes[i];
-        if (set[i] == 0 || !sim_pick_has(&w->scenario->planes, i))
+        if (set[i] == 0 || !sim_pick_has_node(&w->scenario->planes, i))
             continue;
         node->unplugged = a->verb == SIM_PLUG ? node->unplugged & ~plane : node->unplugged | plane;
         if (node->state == SIM_NODE_UP)
@@ -518,8 +521,8 @@ static void set_link_state(struct sim_world *w, const struct sim_action *a, cons
 static void act_on_network(struct sim_world *w, const struct sim_action *a)
 {
     uint32_t nodes = w->scenario->node_count;
-    uint8_t *set_a = sim_world_pick_set(w, &a->a, a->verb);
-    uint8_t *set_b = sim_world_pick_set(w, &a->b, a->verb);
+    uint8_t *set_a = sim_world_pick_node_set(w, &a->a, a->verb);
+    uint8_t *set_b = sim_world_pick_node_set(w, &a->b, a->verb);
     if (a->verb == SIM_PARTITION && sim_pick_is_all(&a->b, nodes))
         complement_set(set_b, set_a, nodes);
     else if (a->verb == SIM_PARTITION && sim_pick_is_all(&a->a, nodes))
@@ -545,7 +548,7 @@ static void queue_staggered_action(struct sim_node *node, const struct sim_actio
                                    struct sim_rank rank)
 {
     struct sim_world *w = node->world;
-    uint64_t at_ns = sim_world_ns(w) + a->duration_ns * rank.index / rank.count;
+    uint64_t at_ns = sim_world_elapsed_ns(w) + a->duration_ns * rank.index / rank.count;
     w->staggered = sim_array_grow(w->staggered, w->staggered_count, &w->staggered_capacity,
                                   sizeof(*w->staggered));
     uint32_t i = w->staggered_count++;
@@ -557,12 +560,13 @@ static void queue_staggered_action(struct sim_node *node, const struct sim_actio
 static void run_staggered_actions(struct sim_world *w)
 {
     uint32_t done = 0;
-    for (; done < w->staggered_count && w->staggered[done].at_ns <= sim_world_ns(w); done++) {
+    for (; done < w->staggered_count && w->staggered[done].at_ns <= sim_world_elapsed_ns(w);
+         done++) {
         struct sim_node *node = &w->nodes[w->staggered[done].node];
         enum sim_verb verb = w->staggered[done].verb;
         if (!sim_verb_applies_to_node(node, verb))
             continue;
-        sim_record_action_time(&w->watch, sim_world_ns(w));
+        sim_record_action_time(&w->watch, sim_world_elapsed_ns(w));
         struct sim_action run_action = {.verb = verb};
         act_on_node(node, &run_action, (struct sim_rank){0, 1});
     }
@@ -577,7 +581,7 @@ static bool selects_whole_zone(const struct sim_world *w, const struct sim_pick 
 {
     const struct sim_zone *z = &w->scenario->zones[zone];
     for (uint32_t i = 0; i < z->count; i++) {
-        if (!sim_pick_has(selector, z->first + i))
+        if (!sim_pick_has_node(selector, z->first + i))
             return false;
     }
     return true;
@@ -594,7 +598,7 @@ static void record_zone_crashes(struct sim_world *w, const struct sim_action *a)
 
 static void remove_selected_members(struct sim_world *w, const struct sim_action *a)
 {
-    uint8_t *chosen = sim_world_pick_set(w, &a->selector, a->verb);
+    uint8_t *chosen = sim_world_pick_node_set(w, &a->selector, a->verb);
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (chosen[i] != 0 && w->nodes[a->from].state == SIM_NODE_UP)
             node_remove(&w->nodes[a->from], i);
@@ -623,7 +627,7 @@ static void run_action(struct sim_world *w, const struct sim_action *a)
         return;
     }
     if (a->verb == SIM_FORGE) {
-        sim_forge(w, a);
+        sim_run_forge_action(w, a);
         return;
     }
     if (a->verb == SIM_REMOVE) {
@@ -640,15 +644,15 @@ static void run_action(struct sim_world *w, const struct sim_action *a)
     }
     if (a->verb == SIM_PICK) {
         free(w->named[a->number]);
-        w->named[a->number] = sim_world_pick_set(w, &a->selector, a->verb);
+        w->named[a->number] = sim_world_pick_node_set(w, &a->selector, a->verb);
         return;
     }
     if (a->verb == SIM_CLOG || a->verb == SIM_STARVE || a->verb == SIM_FORGERY ||
         a->verb == SIM_OUTAGE)
-        sim_record_action_time(&w->watch, sim_world_ns(w) + a->duration_ns);
+        sim_record_action_time(&w->watch, sim_world_elapsed_ns(w) + a->duration_ns);
     record_zone_crashes(w, a);
     uint32_t *chosen = sim_check_alloc(malloc(w->scenario->node_count * sizeof(*chosen)));
-    uint32_t count = sim_world_pick(w, &a->selector, a->verb, chosen);
+    uint32_t count = sim_world_pick_nodes(w, &a->selector, a->verb, chosen);
     bool is_staggered = a->duration_ns != 0 && (a->verb == SIM_CRASH || a->verb == SIM_LEAVE);
     for (uint32_t i = 0; i < count; i++) {
         struct sim_rank rank = {i, count};
@@ -669,7 +673,7 @@ void sim_timeline_start(struct sim_world *w)
 
 void sim_timeline_run(struct sim_world *w)
 {
-    uint64_t now_ns = sim_world_ns(w);
+    uint64_t now_ns = sim_world_elapsed_ns(w);
     w->next_action_ns = SIM_NEVER;
     for (uint32_t i = 0; i < w->scenario->action_count; i++) {
         const struct sim_action *a = &w->scenario->actions[i];

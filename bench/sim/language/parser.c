@@ -294,8 +294,8 @@ static bool invert_ranges(struct sim_parser *w, const struct sim_scenario *s,
     struct sim_pick all = {.kind = SIM_PICK_RANGES};
     for (uint32_t node = 0; node < s->node_count;) {
         uint32_t first = node;
-        bool in = sim_pick_has(selector, first);
-        while (node < s->node_count && sim_pick_has(selector, node) == in)
+        bool in = sim_pick_has_node(selector, first);
+        while (node < s->node_count && sim_pick_has_node(selector, node) == in)
             node++;
         if (!in)
             all.ranges[all.count++] = (struct sim_range){first, node - 1};

@@ -43,7 +43,7 @@ static inline struct sim_pick sim_pick_range(uint32_t first, uint32_t last)
 /*
  * Return true if the selector includes the node. Valid only for SIM_PICK_RANGES and SIM_PICK_ALL.
  */
-static inline bool sim_pick_has(const struct sim_pick *pick, uint32_t node)
+static inline bool sim_pick_has_node(const struct sim_pick *pick, uint32_t node)
 {
     for (uint32_t i = 0; i < pick->count; i++) {
         if (node >= pick->ranges[i].first && node <= pick->ranges[i].last)

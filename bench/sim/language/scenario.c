@@ -57,7 +57,7 @@ static bool parse_planes(struct sim_parser *w, struct sim_scenario *s)
     return true;
 }
 
-static bool parse_spare(struct sim_parser *w, struct sim_scenario *s)
+static bool parse_spare_ports(struct sim_parser *w, struct sim_scenario *s)
 {
     s->has_ecmp_ports = true;
     return sim_accept_keyword(w, "ports") ||
@@ -244,7 +244,7 @@ static const struct statement {
     {"group", sim_parse_group, true, false},
     {"voters", sim_parse_voters, true, false},
     {"planes", parse_planes, true, true},
-    {"spare", parse_spare, false, true},
+    {"spare", parse_spare_ports, false, true},
     {"tags", parse_tags, false, true},
     {"saved", parse_saved_state, false, true},
     {"private", parse_private_records, false, true},
@@ -330,7 +330,8 @@ static bool check_duplicate_names(struct sim_parser *w, const struct sim_scenari
     for (uint32_t i = 0; i < s->shared_count && s->is_formed; i++) {
         const struct sim_shared_name *shared = &s->shared[i];
         w->line = shared->line;
-        if (sim_pick_has(&s->formed, shared->node) && sim_pick_has(&s->formed, shared->first))
+        if (sim_pick_has_node(&s->formed, shared->node) &&
+            sim_pick_has_node(&s->formed, shared->first))
             return sim_parse_error(w, "n%u and n%u run from the start, expected one to join later",
                                    shared->node + 1, shared->first + 1);
     }

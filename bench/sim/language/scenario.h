@@ -285,8 +285,8 @@ bool sim_verb_is_staggered(enum sim_verb verb);
 const char *sim_verb_name(uint32_t verb);
 
 /* Build a failover configuration, without callbacks, that uses the given voter list. */
-struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *scenario,
-                                                  uint32_t list);
+struct sl_ownership_config sim_scenario_ownership_config(const struct sim_scenario *scenario,
+                                                         uint32_t list);
 
 /* Load a scenario file. Return 0, or a negative errno value with a message in `errbuf`. */
 int sim_scenario_read(struct sim_scenario *scenario, const char *path, char *errbuf,

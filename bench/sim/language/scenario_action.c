@@ -257,7 +257,7 @@ static bool parse_aggregate_request(struct sim_parser *w, struct sim_scenario *s
 }
 
 /* Parses `WHO KEY [of zone Z]`. */
-static bool parse_read(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_aggregate_read(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     a->number = SIM_ALL_ZONES;
     return parse_aggregate_key(w, s, a) &&
@@ -273,7 +273,7 @@ static uint32_t count_originators(const struct sim_scenario *s, const struct sim
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < s->node_count; i++)
-        count += selector->kind != SIM_PICK_RANGES || sim_pick_has(selector, i);
+        count += selector->kind != SIM_PICK_RANGES || sim_pick_has_node(selector, i);
     return count;
 }
 
@@ -294,7 +294,7 @@ static bool rewrites_same_keys(const struct sim_scenario *s, uint32_t action)
 #define RELAYS_KEYS 256
 
 /* Allow one manifest per node. Aggregate requests and service states also use a key each. */
-uint32_t sim_state_keys(const struct sim_scenario *s)
+uint32_t sim_scenario_count_keys(const struct sim_scenario *s)
 {
     uint64_t keys = (uint64_t)s->tag_count * s->node_count;
     for (uint32_t i = 0; i < s->action_count; i++) {
@@ -395,7 +395,8 @@ static bool parse_staggered(struct sim_parser *w, struct sim_scenario *s, struct
            (!sim_accept_keyword(w, "over") || sim_parse_duration(w, &a->duration_ns));
 }
 
-static bool parse_pick(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_named_selection(struct sim_parser *w, struct sim_scenario *s,
+                                  struct sim_action *a)
 {
     const char *name = sim_next_word(w, "a name for the nodes that are picked");
     if (name == NULL)
@@ -464,7 +465,7 @@ static bool parse_starve(struct sim_parser *w, struct sim_scenario *s, struct si
            sim_require_keyword(w, "for") && sim_parse_duration(w, &a->duration_ns);
 }
 
-static bool parse_ring(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_rx_ring_size(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     return sim_parse_selector(w, s, &a->selector) && sim_require_keyword(w, "to") &&
            sim_parse_u32(w, "a number of packets", SIM_RING_MAX, &a->number) &&
@@ -546,7 +547,7 @@ static const struct {
     {"maintain", SIM_MAINTAIN, parse_service_action},
     {"clog", SIM_CLOG, parse_nodes_and_duration},
     {"starve", SIM_STARVE, parse_starve},
-    {"ring", SIM_RING, parse_ring},
+    {"ring", SIM_RING, parse_rx_ring_size},
     {"key", SIM_KEY, parse_key_change},
     {"rewind", SIM_REWIND, parse_rewind},
     {"lie", SIM_FORGERY, parse_forgery},
@@ -554,7 +555,7 @@ static const struct {
     {"delete", SIM_DELETE, parse_kv_action},
     {"event", SIM_EVENT, parse_event},
     {"ask", SIM_REQUEST_AGGREGATE, parse_aggregate_request},
-    {"read", SIM_READ, parse_read},
+    {"read", SIM_READ, parse_aggregate_read},
     {"revoke", SIM_REVOKE, parse_policy_action},
     {"allow", SIM_ALLOW, parse_policy_action},
     {"outage", SIM_OUTAGE, parse_outage},
@@ -567,7 +568,7 @@ static const struct {
     {"restore", SIM_RESTORE, parse_restore},
     {"forge", SIM_FORGE, parse_forge},
     {"remove", SIM_REMOVE, parse_remove},
-    {"pick", SIM_PICK, parse_pick},
+    {"pick", SIM_PICK, parse_named_selection},
     {"cut", SIM_PARTITION, parse_partition},
     {"heal", SIM_HEAL, parse_heal},
     {"loss", SIM_LOSS, parse_loss},

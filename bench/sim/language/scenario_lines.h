@@ -7,7 +7,7 @@
 bool sim_parse_action(struct sim_parser *words, struct sim_scenario *scenario);
 
 /* Return the number of kv keys that the scenario needs across all members. */
-uint32_t sim_state_keys(const struct sim_scenario *s);
+uint32_t sim_scenario_count_keys(const struct sim_scenario *s);
 /* Parses the rest of the line after "expect". */
 bool sim_parse_expect(struct sim_parser *words, struct sim_scenario *scenario, const char *line,
                       size_t length);

@@ -14,7 +14,7 @@ static bool parse_neighbors(struct sim_parser *w, const struct sim_scenario *s,
     if (!sim_parse_range(w, s, &members))
         return false;
     for (uint32_t i = 0; i < s->node_count; i++) {
-        if (!sim_pick_has(&members, i))
+        if (!sim_pick_has_node(&members, i))
             continue;
         if (config->name_count == SL_FASTPROBE_MAX)
             return sim_parse_error(w, "too many neighbors, expected at most %d", SL_FASTPROBE_MAX);
@@ -60,7 +60,7 @@ static uint32_t count_pairs(const struct sim_scenario *s, const struct sim_bfd *
 {
     uint32_t selector = 0, whom = 0, both = 0;
     for (uint32_t i = 0; i < s->node_count; i++) {
-        bool a = sim_pick_has(&bfd->selector, i), b = sim_pick_has(&bfd->peers, i);
+        bool a = sim_pick_has_node(&bfd->selector, i), b = sim_pick_has_node(&bfd->peers, i);
         selector += a;
         whom += b;
         both += a && b;
@@ -116,7 +116,8 @@ static uint32_t parse_node_list(struct sim_parser *w, const struct sim_scenario 
     return count;
 }
 
-struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *s, uint32_t list)
+struct sl_ownership_config sim_scenario_ownership_config(const struct sim_scenario *s,
+                                                         uint32_t list)
 {
     const struct sim_owners *o = &s->owners;
     return (struct sl_ownership_config){.lease_duration_ns = o->lease_duration_ns,
@@ -128,7 +129,7 @@ struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *s, 
 static bool check_failover_config(struct sim_parser *w, const struct sim_scenario *s)
 {
     char errbuf[SIM_ERRBUF_SIZE];
-    const struct sl_ownership_config c = sim_scenario_ownership(s, s->owners.list_count - 1);
+    const struct sl_ownership_config c = sim_scenario_ownership_config(s, s->owners.list_count - 1);
     return sl_ownership_check(&c, SL_FRAME_BYTES, errbuf, sizeof(errbuf)) == 0 ||
            sim_parse_error(w, "%s", errbuf);
 }

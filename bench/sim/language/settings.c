@@ -161,7 +161,7 @@ static void apply_settings(const struct sim_scenario *s, uint32_t node, uint32_t
     for (uint32_t i = 0; i < s->setting_count; i++) {
         const struct sim_setting *setting = &s->settings[i];
         bool applies =
-            setting->selector.kind == SIM_PICK_ALL || sim_pick_has(&setting->selector, node);
+            setting->selector.kind == SIM_PICK_ALL || sim_pick_has_node(&setting->selector, node);
         if (i != skipped && applies && is_base_setting(setting) == is_base)
             sl_option_parse(option_at(setting->option), setting->value, options, errbuf,
                             sizeof(errbuf));
@@ -208,7 +208,7 @@ static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t sk
     apply_settings(s, node, skipped, true, options);
     sl_config_scale(c);
     sl_config_derive(c);
-    c->kv_max_keys = sim_state_keys(s);
+    c->kv_max_keys = sim_scenario_count_keys(s);
     c->kv_max_bytes = UINT32_MAX; /* costs no memory, because nodes share the values */
     static const struct sl_credentials any;
     c->credentials = s->signs_claims ? &any : NULL;
@@ -221,11 +221,11 @@ static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t sk
     apply_settings(s, node, skipped, false, options);
 }
 
-const struct sl_fastprobe_config *sim_settings_fastprobe(const struct sim_scenario *s,
-                                                         uint32_t node)
+const struct sl_fastprobe_config *sim_find_fastprobe_config(const struct sim_scenario *s,
+                                                            uint32_t node)
 {
     for (uint32_t i = 0; i < s->fastprobe_count; i++) {
-        if (sim_pick_has(&s->fastprobe[i].selector, node))
+        if (sim_pick_has_node(&s->fastprobe[i].selector, node))
             return &s->fastprobe[i].config;
     }
     return NULL;
@@ -236,14 +236,14 @@ void sim_build_node_config(const struct sim_scenario *s, uint32_t node, struct s
     bool own = false;
     for (uint32_t i = 0; i < s->setting_count; i++)
         own |= s->settings[i].selector.kind != SIM_PICK_ALL &&
-               sim_pick_has(&s->settings[i].selector, node);
+               sim_pick_has_node(&s->settings[i].selector, node);
     *config = s->options.config;
     if (own) {
         struct sl_options options = s->options;
         make_config(s, node, UINT32_MAX, &options);
         *config = options.config;
     }
-    config->fastprobe = sim_settings_fastprobe(s, node);
+    config->fastprobe = sim_find_fastprobe_config(s, node);
 }
 
 /*
@@ -292,7 +292,7 @@ static bool check_fastprobe(struct sim_parser *w, const struct sim_scenario *s)
 
 static bool check_failover(struct sim_parser *w, const struct sim_scenario *s)
 {
-    const struct sl_ownership_config ownership = sim_scenario_ownership(s, 0);
+    const struct sl_ownership_config ownership = sim_scenario_ownership_config(s, 0);
     struct sl_config config = s->options.config;
     config.ownership = s->owners.list_count > 0 ? &ownership : NULL;
     return check_config(w, s, NO_NODE, &config);

@@ -16,8 +16,8 @@ void sim_build_node_config(const struct sim_scenario *scenario, uint32_t node,
 uint64_t sim_settle_ns(const struct sim_scenario *scenario);
 
 /* Return the node's fast probe configuration, or NULL if it has none. */
-const struct sl_fastprobe_config *sim_settings_fastprobe(const struct sim_scenario *scenario,
-                                                         uint32_t node);
+const struct sl_fastprobe_config *sim_find_fastprobe_config(const struct sim_scenario *scenario,
+                                                            uint32_t node);
 
 /*
  * Build and validate the configuration after parsing. On error, report the offending line and

@@ -110,7 +110,7 @@ bool sim_directory_create(struct sim_directory *d, const struct sim_scenario *s)
         const struct sim_zone *zone = &s->zones[z];
         for (uint32_t node = zone->first; node < zone->first + zone->count; node++) {
             add_entry(d, node, link_duplicate_name(d, s, node), zone->name,
-                      sim_pick_has(&s->planes, node), &at);
+                      sim_pick_has_node(&s->planes, node), &at);
             d->entries[node].zone = z;
             d->by_id[node] = node;
         }
@@ -139,14 +139,14 @@ uint32_t sim_directory_find(const struct sim_directory *d, uint64_t id)
     return SIM_NODE_NONE;
 }
 
-const struct sl_cold *sim_directory_cold(void *directory, uint64_t id)
+const struct sl_cold *sim_directory_find_cold_record(void *directory, uint64_t id)
 {
     const struct sim_directory *d = directory;
     uint32_t node = sim_directory_find(d, id);
     return node == SIM_NODE_NONE ? NULL : d->entries[node].cold;
 }
 
-uint64_t sim_stranger_id(const struct sim_directory *d)
+uint64_t sim_non_member_id(const struct sim_directory *d)
 {
     static const char name[] = "a stranger";
     return sl_member_id(&d->cluster, name, strlen(name));

@@ -40,7 +40,8 @@ void sim_directory_destroy(struct sim_directory *directory);
 /* Returns the node with this id, or the first of two that share a name; SIM_NODE_NONE if
  * unknown. */
 uint32_t sim_directory_find(const struct sim_directory *directory, uint64_t id);
-const struct sl_cold *sim_directory_cold(void *directory, uint64_t id); /* a sl_cold_find_fn */
+const struct sl_cold *sim_directory_find_cold_record(void *directory,
+                                                     uint64_t id); /* a sl_cold_find_fn */
 
 /* Return the address that a node has after `moves` address changes. */
 struct sl_endpoint sim_make_endpoint(uint32_t node, uint8_t moves);
@@ -50,6 +51,6 @@ struct sl_endpoint sim_make_second_endpoint(uint32_t node, uint8_t moves);
 uint32_t sim_decode_endpoint(const struct sl_endpoint *endpoint, uint8_t *moves);
 
 /* Return the sender ID for forged frames from outside the cluster. */
-uint64_t sim_stranger_id(const struct sim_directory *directory);
+uint64_t sim_non_member_id(const struct sim_directory *directory);
 
 __END_DECLS

@@ -192,8 +192,8 @@ int sim_network_create(struct sim_network *n, const struct sim_scenario *s, uint
     made = made && sim_segments_create(&n->segments, zones, s->node_count, s->zone_count);
     for (uint32_t i = 0; made && i < s->path_count; i++) {
         for (uint32_t node = 0; node < s->node_count; node++) {
-            a[node] = sim_pick_has(&s->paths[i].a, node);
-            b[node] = sim_pick_has(&s->paths[i].b, node);
+            a[node] = sim_pick_has_node(&s->paths[i].a, node);
+            b[node] = sim_pick_has_node(&s->paths[i].b, node);
         }
         sim_network_apply_action(n, &s->paths[i], a, b, 0);
     }

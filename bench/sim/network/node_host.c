@@ -24,7 +24,7 @@ uint64_t sim_node_now_ns(const struct sim_node *node)
     return node->drift_at_ns + since_ns / PPM * rate + since_ns % PPM * rate / PPM;
 }
 
-uint64_t sim_node_world_ns(const struct sim_node *node, uint64_t own_ns)
+uint64_t sim_node_to_world_ns(const struct sim_node *node, uint64_t own_ns)
 {
     uint64_t rate = (uint64_t)((int64_t)PPM + node->drift_ppm),
              ahead_ns = own_ns - node->drift_at_ns;
@@ -49,7 +49,7 @@ uint32_t sim_node_name(const struct sim_node *node, char *name)
     return identity.name_bytes;
 }
 
-struct sim_node *sim_node_namesake(const struct sim_node *node)
+struct sim_node *sim_node_with_same_name(const struct sim_node *node)
 {
     uint32_t other = node->world->directory.entries[node->number].namesake;
     return other == SIM_NODE_NONE ? NULL : &node->world->nodes[other];
@@ -57,7 +57,7 @@ struct sim_node *sim_node_namesake(const struct sim_node *node)
 
 bool sim_node_has_name_conflict(const struct sim_node *node)
 {
-    const struct sim_node *other = sim_node_namesake(node);
+    const struct sim_node *other = sim_node_with_same_name(node);
     return other != NULL && other->state != SIM_NODE_DOWN;
 }
 
@@ -75,7 +75,7 @@ void sim_node_fill_identity(const struct sim_node *node, struct sl_config *confi
         config->bound_v4 = config->v4;
         config->v4.port++;
     }
-    if (sim_pick_has(&w->scenario->planes, node->number))
+    if (sim_pick_has_node(&w->scenario->planes, node->number))
         config->second = sim_make_second_endpoint(node->number, node->moves);
     if (w->signer.credentials != NULL)
         config->credentials = &w->signer.credentials[node->number];
@@ -135,8 +135,8 @@ static void check_mean_bandwidth(struct sim_node *node, uint32_t bytes)
                    cap = current_bandwidth_limit(node);
     const uint32_t counted = cap > usual ? (uint32_t)(bytes * usual / cap) : bytes;
     const uint64_t sum = sim_byte_window_add(&node->mean, w->now_ns / SIM_MEAN_SECONDS, counted);
-    sim_check_mean_bytes(&w->invariants, sim_world_ns(w), node->number, sum / SIM_MEAN_SECONDS,
-                         usual);
+    sim_check_mean_bytes(&w->invariants, sim_world_elapsed_ns(w), node->number,
+                         sum / SIM_MEAN_SECONDS, usual);
 }
 
 void sim_node_count_bytes(struct sim_node *node, uint32_t bytes, bool is_exempt)
@@ -151,7 +151,7 @@ void sim_node_count_bytes(struct sim_node *node, uint32_t bytes, bool is_exempt)
     sum -= sim_byte_window_add(&node->refused, w->now_ns, is_exempt ? bytes : 0);
     if (node->is_adversary)
         return;
-    sim_check_peak_bandwidth(&w->invariants, sim_world_ns(w), node->number, sum,
+    sim_check_peak_bandwidth(&w->invariants, sim_world_elapsed_ns(w), node->number, sum,
                              current_bandwidth_limit(node));
     if (!is_exempt)
         check_mean_bandwidth(node, bytes);
@@ -164,6 +164,6 @@ void sim_node_count_bytes_while_down(struct sim_node *node, uint32_t bytes)
     uint64_t sum = sim_byte_window_add(&node->meter, w->now_ns, bytes);
     if (sum > *max)
         *max = sum;
-    sim_check_bytes_to_stopped_node(&w->invariants, sim_world_ns(w), node->number, sum,
+    sim_check_bytes_to_stopped_node(&w->invariants, sim_world_elapsed_ns(w), node->number, sum,
                                     current_bandwidth_limit(node));
 }

@@ -8,7 +8,7 @@ __BEGIN_DECLS
 /* Return the node's local time, which includes its clock drift. */
 uint64_t sim_node_now_ns(const struct sim_node *node);
 /* Convert the node's local time to simulator time, rounding up. */
-uint64_t sim_node_world_ns(const struct sim_node *node, uint64_t own_ns);
+uint64_t sim_node_to_world_ns(const struct sim_node *node, uint64_t own_ns);
 
 /* Gives the node another address, and maybe another zone, from its next start on. */
 void sim_node_move(struct sim_node *node, uint32_t zone);
@@ -18,7 +18,7 @@ struct sl_endpoint sim_node_endpoint(const struct sim_node *node);
 /* Copy the name to a buffer of SL_NAME_BYTES_MAX + 1 bytes, and return its length. */
 uint32_t sim_node_name(const struct sim_node *node, char *name);
 /* Return the other node that has the same name, or NULL. */
-struct sim_node *sim_node_namesake(const struct sim_node *node);
+struct sim_node *sim_node_with_same_name(const struct sim_node *node);
 /* Return whether another node runs under this node's name. */
 bool sim_node_has_name_conflict(const struct sim_node *node);
 /* Fill in the node's name, zone, addresses and credentials. */

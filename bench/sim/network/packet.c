@@ -121,7 +121,7 @@ void sim_replay_add(struct sim_replay *r, const struct sim_replay_entry *head, c
     r->count++;
 }
 
-const struct sim_replay_entry *sim_replay_due(const struct sim_replay *r, uint64_t now_ns)
+const struct sim_replay_entry *sim_replay_peek_due(const struct sim_replay *r, uint64_t now_ns)
 {
     if (r->count == 0)
         return NULL;

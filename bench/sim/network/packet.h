@@ -65,7 +65,8 @@ struct sim_replay {
 void sim_replay_add(struct sim_replay *replay, const struct sim_replay_entry *head,
                     const uint8_t *bytes);
 /* Return the head of the queue if it is due, or NULL. */
-const struct sim_replay_entry *sim_replay_due(const struct sim_replay *replay, uint64_t now_ns);
+const struct sim_replay_entry *sim_replay_peek_due(const struct sim_replay *replay,
+                                                   uint64_t now_ns);
 void sim_replay_drop(struct sim_replay *replay); /* removes the head of the queue */
 void sim_replay_destroy(struct sim_replay *replay);
 
@@ -86,8 +87,8 @@ struct sim_tap {
 };
 
 /* Capture a frame, unless the tap is disabled or full or the frame exceeds SIM_TAP_BYTES. */
-static inline void sim_tap_put(struct sim_tap *tap, uint32_t from, uint32_t to,
-                               const uint8_t *bytes, uint32_t length_bytes)
+static inline void sim_tap_capture_frame(struct sim_tap *tap, uint32_t from, uint32_t to,
+                                         const uint8_t *bytes, uint32_t length_bytes)
 {
     if (!tap->is_on || tap->count == SIM_TAP_FRAMES || length_bytes > SIM_TAP_BYTES)
         return;

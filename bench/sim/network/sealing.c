@@ -19,7 +19,8 @@ static bool fake_aead_init(struct sl_aead *aead)
     return true;
 }
 
-static void key_set(const struct sl_aead *aead, struct sl_aead_key *key, const uint8_t *raw)
+static void fake_aead_set_key(const struct sl_aead *aead, struct sl_aead_key *key,
+                              const uint8_t *raw)
 {
     (void)aead;
     memcpy(key, raw, sizeof(struct sl_hash_key));
@@ -63,7 +64,7 @@ static void open_burst(const struct sl_aead *aead, struct sl_aead_op *texts, uin
 }
 
 static const struct sl_aead_backend stand_in = {
-    "simulated", sizeof(struct sl_hash_key), false, fake_aead_init, key_set, seal_burst,
+    "simulated", sizeof(struct sl_hash_key), false, fake_aead_init, fake_aead_set_key, seal_burst,
     open_burst};
 
 static const struct sl_aead aeads[SL_SUITE_COUNT] = {
@@ -121,7 +122,7 @@ int sim_sealing_start(struct sim_node *node, uint64_t wall_s)
     s->node = (struct sl_seal_node){
         .aeads = aeads, .ring = &s->ring, .epoch = sl_key_epoch_initial(wall_s)};
     install_initial_key(&s->ring);
-    struct sl_arena arena = sl_arena_dry();
+    struct sl_arena arena = sl_arena_for_sizing();
     create_seal_state(node, &arena);
     size_t bytes = arena.used_bytes;
     s->memory = calloc(1, bytes + SL_CACHE_LINE); /* pages become resident on first write */
@@ -167,7 +168,7 @@ void sim_sealing_change_key(struct sim_node *node, enum sim_key_change change, u
         (void)sl_key_ring_retire(ring, key.id);
 }
 
-void sim_sealing_rewind(struct sim_node *node, uint32_t frames)
+void sim_sealing_rewind_counter(struct sim_node *node, uint32_t frames)
 {
     struct sl_seal *seal = &node->sealing.seal;
     const uint64_t first = (uint64_t)seal->key_number << SL_KEY_FRAMES_BITS;
@@ -186,9 +187,10 @@ static void prepare_key(struct sim_sealing *s, const struct sl_group_key *group,
     uint8_t secret[SL_SECRET_BYTES];
     const uint64_t counter = sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX;
     const bool is_pair = (frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0 && s->node.pairs != NULL &&
-                         peer_id != s->pairs.self_id && sl_pairs_read(&s->pairs, peer_id, secret);
-    sl_envelope_prepare_key(aeads, group, is_pair ? secret : NULL, frame, sl_key_number(counter),
-                            s->seal.trial_key);
+                         peer_id != s->pairs.self_id &&
+                         sl_pairs_read_or_request_secret(&s->pairs, peer_id, secret);
+    sl_envelope_prepare_key(aeads, group, is_pair ? secret : NULL, frame,
+                            sl_key_number_from_counter(counter), s->seal.trial_key);
 }
 
 void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *e, uint8_t *frame,

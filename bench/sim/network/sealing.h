@@ -39,7 +39,7 @@ void sim_sealing_derive_pair_keys(struct sim_node *node, bool is_idle);
 void sim_sealing_change_key(struct sim_node *node, enum sim_key_change change, uint32_t key);
 
 /* Rewind the node's TX counter, as restoring a VM snapshot would. */
-void sim_sealing_rewind(struct sim_node *node, uint32_t frames);
+void sim_sealing_rewind_counter(struct sim_node *node, uint32_t frames);
 
 /* The fields of a header that sealing sets. */
 struct sim_envelope {

@@ -38,7 +38,7 @@ uint32_t sim_find_node_by_address(const struct sim_world *w, const struct sl_end
     return node < w->scenario->node_count && w->nodes[node].moves == moves ? node : SIM_NODE_NONE;
 }
 
-struct sl_endpoint sim_world_endpoint(const struct sim_world *w, uint32_t node)
+struct sl_endpoint sim_world_node_endpoint(const struct sim_world *w, uint32_t node)
 {
     return sim_make_endpoint(node, node < w->scenario->node_count ? w->nodes[node].moves : 0);
 }
@@ -78,8 +78,8 @@ void sim_world_send(struct sim_world *w, uint32_t from, const struct sl_endpoint
 {
     sim_node_count_bytes(&w->nodes[from], length_bytes, false);
     sim_overhead_count_tx(&w->nodes[from], bytes, length_bytes);
-    sim_tap_put(&w->adversaries.tap, from, sim_find_node_by_address(w, endpoint), bytes,
-                length_bytes);
+    sim_tap_capture_frame(&w->adversaries.tap, from, sim_find_node_by_address(w, endpoint), bytes,
+                          length_bytes);
     sim_world_send_unmetered(w, from, endpoint, bytes, length_bytes);
 }
 
@@ -120,7 +120,7 @@ void sim_world_send_from_outside(struct sim_world *w, uint32_t to, const uint8_t
 void sim_world_replay(struct sim_world *w)
 {
     const struct sim_replay_entry *old;
-    while ((old = sim_replay_due(&w->replay, w->now_ns)) != NULL) {
+    while ((old = sim_replay_peek_due(&w->replay, w->now_ns)) != NULL) {
         sim_metric_add(w, SIM_METRIC_replayed, 1);
         w->replayed_ns = w->now_ns;
         sim_metric_add(w, SIM_METRIC_resurrection_chances, 1);
@@ -184,7 +184,7 @@ void sim_capture_close(struct sim_capture *c, const char *path)
 void sim_capture_frame(struct sim_capture *c, const struct sim_world *w, uint32_t to,
                        const struct sl_endpoint *from, const uint8_t *bytes, uint32_t length_bytes)
 {
-    const struct sl_endpoint self = sim_world_endpoint(w, to);
+    const struct sl_endpoint self = sim_world_node_endpoint(w, to);
     if (to == c->node && w->nodes[to].start_count == 1)
-        write_packet(c, sim_world_ns(w), from, &self, bytes, length_bytes);
+        write_packet(c, sim_world_elapsed_ns(w), from, &self, bytes, length_bytes);
 }

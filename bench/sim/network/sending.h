@@ -18,7 +18,7 @@ struct sim_world;
 uint32_t sim_find_node_by_address(const struct sim_world *world,
                                   const struct sl_endpoint *endpoint);
 /* Return a node's current address. An index beyond the last node yields an outside address. */
-struct sl_endpoint sim_world_endpoint(const struct sim_world *world, uint32_t node);
+struct sl_endpoint sim_world_node_endpoint(const struct sim_world *world, uint32_t node);
 /* Send a copy of the frame and charge it to the sender's bandwidth. */
 void sim_world_send(struct sim_world *world, uint32_t from, const struct sl_endpoint *to,
                     const uint8_t *bytes, uint32_t length_bytes);

@@ -103,7 +103,7 @@ const struct sl_input *sim_signer_verify_pending(struct sim_node *node)
     o->waits = false;
     o->check->view = sl_engine_view(node->engine);
     o->check->credentials = o->credentials == NULL ? NULL : &o->credentials[node->number];
-    sl_sign_check_input(o->check, SIM_WALL_S * 1000000 + sim_world_ns(node->world) / 1000,
+    sl_sign_check_input(o->check, SIM_WALL_S * 1000000 + sim_world_elapsed_ns(node->world) / 1000,
                         o->input);
     return o->input;
 }

@@ -20,7 +20,7 @@
 uint64_t sim_footprint_bytes(const struct sim_scenario *s)
 {
     const uint64_t nodes = s->node_count;
-    const uint64_t keys = MIN(sim_state_keys(s), s->options.config.kv_max_keys);
+    const uint64_t keys = MIN(sim_scenario_count_keys(s), s->options.config.kv_max_keys);
     const bool shares_views = s->is_formed && !s->changes_identities;
     const uint64_t view_bytes = shares_views ? 0 : nodes * MEMBER_BYTES;
     const uint64_t state_bytes = keys * KEY_BYTES + MIN(keys, nodes) * sizeof(struct sl_originator);
@@ -47,7 +47,7 @@ static uint64_t memory_limit_bytes(void)
     return MIN(physical, MIN(v1, v2));
 }
 
-void sim_footprint_require(const struct sim_scenario *s)
+void sim_require_enough_memory(const struct sim_scenario *s)
 {
     const uint64_t needed = sim_footprint_bytes(s), limit = memory_limit_bytes();
     if (needed > limit)

@@ -10,6 +10,6 @@ __BEGIN_DECLS
 uint64_t sim_footprint_bytes(const struct sim_scenario *scenario);
 
 /** Exit with status 2 and a message if the estimate exceeds the machine's or container's memory. */
-void sim_footprint_require(const struct sim_scenario *scenario);
+void sim_require_enough_memory(const struct sim_scenario *scenario);
 
 __END_DECLS

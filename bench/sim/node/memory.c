@@ -70,7 +70,7 @@ static size_t bytes_in_use(const uint8_t *arrays, size_t bytes)
 
 bool sim_memory_save_image(struct sim_memory *m, uint32_t node)
 {
-    const uint8_t *arrays = sim_memory_arrays(m, node);
+    const uint8_t *arrays = sim_memory_array_region(m, node);
     m->image_bytes = bytes_in_use(arrays, m->array_bytes);
     m->image = memfd_create("arrays", MFD_CLOEXEC);
     if (m->image < 0 || ftruncate(m->image, (off_t)m->image_bytes) != 0)
@@ -85,11 +85,11 @@ bool sim_memory_save_image(struct sim_memory *m, uint32_t node)
 
 bool sim_memory_map_image(struct sim_memory *m, uint32_t node)
 {
-    return map_private(sim_memory_arrays(m, node), m->image_bytes, m->image) != NULL;
+    return map_private(sim_memory_array_region(m, node), m->image_bytes, m->image) != NULL;
 }
 
 bool sim_memory_clear(struct sim_memory *m, uint32_t node)
 {
-    return map_private(sim_memory_private(m, node), m->own_bytes, -1) != NULL &&
-           map_private(sim_memory_arrays(m, node), m->array_bytes, -1) != NULL;
+    return map_private(sim_memory_private_region(m, node), m->own_bytes, -1) != NULL &&
+           map_private(sim_memory_array_region(m, node), m->array_bytes, -1) != NULL;
 }

@@ -25,12 +25,12 @@ bool sim_memory_create(struct sim_memory *memory, uint32_t count, size_t own_byt
 void sim_memory_destroy(struct sim_memory *memory);
 
 /* Both regions are page-aligned and initially zero. */
-static inline uint8_t *sim_memory_private(const struct sim_memory *memory, uint32_t node)
+static inline uint8_t *sim_memory_private_region(const struct sim_memory *memory, uint32_t node)
 {
     return memory->own + node * memory->own_bytes;
 }
 
-static inline uint8_t *sim_memory_arrays(const struct sim_memory *memory, uint32_t node)
+static inline uint8_t *sim_memory_array_region(const struct sim_memory *memory, uint32_t node)
 {
     return memory->arrays + node * memory->array_bytes;
 }

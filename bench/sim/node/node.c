@@ -50,7 +50,7 @@ static void send_ecmp_copy(struct sim_node *node, const struct sl_buffer *buffer
 {
     _Alignas(8) uint8_t copy[SL_ECMP_COPY_BYTES_MAX];
     memcpy(copy, buffer->bytes, length_bytes);
-    sl_lane_seal(node->lane, copy, length_bytes, to_id);
+    sl_lane_seal_frame(node->lane, copy, length_bytes, to_id);
     node->world->flow = (buffer->flow - 1) % SL_ECMP_PORTS + 1;
     node->spare_bytes += length_bytes;
     sim_world_send(node->world, node->number, to, copy, length_bytes);
@@ -69,7 +69,7 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
     if (node->world->scenario->has_ecmp_ports &&
         sl_ecmp_should_copy(sl_engine_view(node->engine), buffer, length_bytes, to, to_id))
         send_ecmp_copy(node, buffer, length_bytes, to, to_id);
-    sl_lane_seal(node->lane, buffer->bytes, length_bytes, to_id);
+    sl_lane_seal_frame(node->lane, buffer->bytes, length_bytes, to_id);
     node->sent += to_count;
     node->world->flow = 0;
     if (is_lease) { /* lease traffic is exempt from the bandwidth limit */
@@ -120,30 +120,33 @@ static struct sl_host node_host(struct sim_node *node)
 #define LAST_REPLIES_NS 2000000000u
 
 /* Record the node's new state word and update the ground-truth view hash. */
-static void set_word(struct sim_node *node, uint64_t word)
+static void record_state_word(struct sim_node *node, uint64_t word)
 {
     struct sim_world *w = node->world;
     uint64_t id = w->directory.entries[node->number].id;
     w->true_hash -= node->item_hash;
     node->item_hash = 0;
     if (sl_word_is_live(word))
-        node->item_hash = sl_store_item_hash(sl_view_store(sl_engine_view(node->engine)), id, word);
+        node->item_hash =
+            sl_store_item_hash(sl_view_get_store(sl_engine_view(node->engine)), id, word);
     w->true_hash += node->item_hash;
     node->word = word;
     sim_generation_start(&w->history, node->number, sl_word_generation(word), w->now_ns);
     node->issued = sl_word_merge(node->issued, word);
 }
 
-struct sl_engine_layout sim_node_layout(struct sim_world *w, const struct sl_items_shared *items,
-                                        struct sl_arena *arrays)
+struct sl_engine_layout sim_node_engine_layout(struct sim_world *w,
+                                               const struct sl_items_shared *items,
+                                               struct sl_arena *arrays)
 {
-    sl_cold_find_fn shared = w->scenario->changes_identities ? NULL : sim_directory_cold;
+    sl_cold_find_fn shared =
+        w->scenario->changes_identities ? NULL : sim_directory_find_cold_record;
     return (struct sl_engine_layout){shared, &w->directory, arrays, items};
 }
 
 size_t sim_node_engine_offset(void)
 {
-    struct sl_arena before = sl_arena_dry();
+    struct sl_arena before = sl_arena_for_sizing();
     sl_arena_alloc(&before, 1, sizeof(struct sl_lane));
     sl_arena_alloc(&before, 1, sizeof(struct sl_counters));
     return before.used_bytes;
@@ -151,7 +154,7 @@ size_t sim_node_engine_offset(void)
 
 const struct sl_engine *sim_node_engine_at(const struct sim_world *w, uint32_t number)
 {
-    return (const struct sl_engine *)(sim_memory_private(&w->memory, number) +
+    return (const struct sl_engine *)(sim_memory_private_region(&w->memory, number) +
                                       sim_node_engine_offset());
 }
 
@@ -185,10 +188,11 @@ static int create_engine(struct sim_node *node, const struct sl_config *base, ui
     struct sl_host host = node_host(node);
     if (node->start_count > 0 && !sim_memory_clear(&w->memory, node->number))
         return -ENOMEM;
-    struct sl_arena arena = {sim_memory_private(&w->memory, node->number), w->memory.own_bytes, 0};
-    struct sl_arena arrays = {sim_memory_arrays(&w->memory, node->number), w->memory.array_bytes,
-                              0};
-    struct sl_engine_layout layout = sim_node_layout(w, &node->items, &arrays);
+    struct sl_arena arena = {sim_memory_private_region(&w->memory, node->number),
+                             w->memory.own_bytes, 0};
+    struct sl_arena arrays = {sim_memory_array_region(&w->memory, node->number),
+                              w->memory.array_bytes, 0};
+    struct sl_engine_layout layout = sim_node_engine_layout(w, &node->items, &arrays);
     node->lane = sl_arena_alloc(&arena, 1, sizeof(*node->lane));
     node->counters = sl_arena_alloc(&arena, 1, sizeof(*node->counters));
     sim_node_fill_identity(node, &config);
@@ -218,7 +222,7 @@ static int create_engine(struct sim_node *node, const struct sl_config *base, ui
     memset(&node->mean, 0, sizeof(node->mean));
     w->up_count++;
     update_zone_count(node, 1);
-    set_word(node, sl_engine_self_word(node->engine));
+    record_state_word(node, sl_engine_self_word(node->engine));
     return sim_bfd_start(node) ? 0 : -ENOMEM;
 }
 
@@ -235,7 +239,7 @@ static uint32_t list_seeds(const struct sim_node *node, struct sl_endpoint *seed
     /* Add the second-plane addresses. As in a real configuration, their plane is not specified. */
     for (uint32_t i = 0, firsts = count; i < firsts && count < SL_SEEDS_MAX; i++) {
         const uint32_t seed = sim_find_node_by_address(node->world, &seeds[i]);
-        if (!sim_pick_has(&node->world->scenario->planes, seed))
+        if (!sim_pick_has_node(&node->world->scenario->planes, seed))
             continue;
         seeds[count] = sim_make_second_endpoint(seed, node->world->nodes[seed].moves);
         seeds[count].plane = 0;
@@ -260,7 +264,8 @@ int sim_node_start(struct sim_node *node)
     struct sim_world *w = node->world;
     struct sl_endpoint seeds[SL_SEEDS_MAX];
     uint64_t ids[SL_SEEDS_MAX];
-    int64_t wall_s = (int64_t)(SIM_WALL_S + sim_world_ns(w) / SL_SECOND_NS + 1) + node->clock_s;
+    int64_t wall_s =
+        (int64_t)(SIM_WALL_S + sim_world_elapsed_ns(w) / SL_SECOND_NS + 1) + node->clock_s;
     sim_joins_begin(node);
     sim_node_apply_move(node);
     struct sl_config config;
@@ -283,7 +288,7 @@ static int preload_all(struct sim_node *node)
     const struct sim_pick *formed = &node->world->scenario->formed;
     for (uint32_t i = 0; i < d->count; i++) {
         uint32_t other = d->by_id[i];
-        if (!sim_pick_has(formed, other))
+        if (!sim_pick_has_node(formed, other))
             continue;
         struct sl_identity identity = sl_cold_identity(d->entries[other].cold);
         uint8_t tail[SL_TAIL_BYTES_MAX];
@@ -372,13 +377,13 @@ void sim_node_stop(struct sim_node *node)
     struct sim_packet *packet;
     if (node->state == SIM_NODE_DOWN)
         return;
-    set_word(node, sl_word_with_status(node->word, SL_LEFT));
+    record_state_word(node, sl_word_with_status(node->word, SL_LEFT));
     node->issued = sl_word_merge(node->issued, sl_engine_self_word(node->engine));
     sim_node_collect_stats(node);
     if (w->scenario->has_saved_state)
         sim_saved_state_store(node);
     node->is_misadvertised = false;
-    sim_items_stop(node);
+    sim_items_on_node_stop(node);
     sim_fences_crash(node);
     node->frozen_at_ns = 0;
     while ((packet = sim_packet_dequeue(&node->backlog)) != NULL)
@@ -433,12 +438,13 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input)
     if (node->spare_bytes != 0)
         sl_engine_charge_traffic(node->engine, own_ns, node->spare_bytes, 0);
     node->spare_bytes = 0;
-    sim_check_bounded_work(&w->invariants, sim_world_ns(w), node->number, steps, node->sent);
-    node->deadline_ns = sim_node_world_ns(node, step.next_deadline_ns);
+    sim_check_bounded_work(&w->invariants, sim_world_elapsed_ns(w), node->number, steps,
+                           node->sent);
+    node->deadline_ns = sim_node_to_world_ns(node, step.next_deadline_ns);
     arm_timer(node);
     uint64_t word = sl_engine_self_word(node->engine);
     if (word != node->word)
-        set_word(node, word);
+        record_state_word(node, word);
     if (node == w->planes.pair.from)
         sim_planes_watch_pair(w);
     if (node->has_events)
@@ -485,7 +491,7 @@ static void deliver_to_engine(struct sim_node *node, const struct sl_input *inpu
     uint64_t accused = input->record_count > 0 ? find_own_accusation(node, input) : 0;
     sim_node_step(node, input);
     if (accused != 0 && node->state != SIM_NODE_DOWN)
-        sim_check_refuted(&w->invariants, sim_world_ns(w), node->number, accused,
+        sim_check_refuted(&w->invariants, sim_world_elapsed_ns(w), node->number, accused,
                           sl_engine_self_word(node->engine));
 }
 
@@ -494,14 +500,14 @@ static bool accept_packet(struct sim_node *node, struct sim_packet *packet)
 {
     struct sim_world *w = node->world;
     w->trace = sim_trace_mix(w->trace, w->now_ns ^ (uint64_t)node->number << 40);
-    w->trace = sim_trace_bytes(w->trace, packet->bytes, packet->length_bytes);
+    w->trace = sim_trace_mix_bytes(w->trace, packet->bytes, packet->length_bytes);
     sim_metric_add(w, SIM_METRIC_events, 1);
     struct sl_frame_io io = {
         .bytes = packet->bytes,
         .length_bytes = packet->length_bytes,
         .capacity_bytes = w->scenario->options.config.frame_bytes,
         .from = packet->plane == 0
-                    ? sim_world_endpoint(w, packet->from)
+                    ? sim_world_node_endpoint(w, packet->from)
                     : sim_make_second_endpoint(packet->from, w->nodes[packet->from].moves),
     };
     if (w->capture != NULL)
@@ -511,8 +517,8 @@ static bool accept_packet(struct sim_node *node, struct sim_packet *packet)
     uint64_t charged_before = node->counters->charged_bytes;
     uint64_t served_before = node->counters->served_bytes;
     uint64_t own_ns = sim_node_now_ns(node);
-    enum sl_verdict verdict =
-        sl_fast_process_frame(sl_engine_fast(node->engine), node->lane, own_ns, &io, w->input);
+    enum sl_verdict verdict = sl_fast_process_frame(sl_engine_fast_path_state(node->engine),
+                                                    node->lane, own_ns, &io, w->input);
     sl_engine_charge_traffic(node->engine, own_ns, node->counters->charged_bytes - charged_before,
                              node->counters->served_bytes - served_before);
     if (verdict == SL_VERDICT_REPLY && io.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC)
@@ -710,7 +716,7 @@ void sim_node_starve(struct sim_node *node, uint32_t millionths, uint64_t until_
     node->next_poll_ns = node->world->now_ns + node->poll_every_ns;
 }
 
-void sim_node_drift(struct sim_node *node, int32_t ppm)
+void sim_node_set_clock_drift(struct sim_node *node, int32_t ppm)
 {
     sim_fences_advance(node->world);
     node->drift_at_ns = sim_node_now_ns(node);

@@ -117,9 +117,9 @@ size_t sim_node_engine_offset(void);
 /* Compute the address of a node's engine without reading the node, for prefetching. */
 const struct sl_engine *sim_node_engine_at(const struct sim_world *world, uint32_t number);
 
-struct sl_engine_layout sim_node_layout(struct sim_world *world,
-                                        const struct sl_items_shared *items,
-                                        struct sl_arena *arrays);
+struct sl_engine_layout sim_node_engine_layout(struct sim_world *world,
+                                               const struct sl_items_shared *items,
+                                               struct sl_arena *arrays);
 
 /* Start a node, which joins through the seeds from its first step. Return 0 or -ENOMEM. */
 int sim_node_start(struct sim_node *node);
@@ -144,6 +144,6 @@ void sim_node_resume(struct sim_node *node);
 /* Lets the node poll at `millionths` of its usual rate until `until_ns`. */
 void sim_node_starve(struct sim_node *node, uint32_t millionths, uint64_t until_ns);
 /* Make the node's clock run fast by `ppm`, or slow if it is negative. */
-void sim_node_drift(struct sim_node *node, int32_t ppm);
+void sim_node_set_clock_drift(struct sim_node *node, int32_t ppm);
 
 __END_DECLS

@@ -28,7 +28,7 @@ static void add_latency(struct pool *p, uint64_t after_ns)
 static void collect_incident_latencies(struct pool *p, const struct sim_world *w,
                                        const struct sim_incident *n, uint8_t *counts)
 {
-    p->total += sim_mark_viewers(w, n, counts);
+    p->total += sim_incident_mark_viewers(w, n, counts);
     p->events++;
     for (uint32_t i = 0; i < n->count; i++) {
         uint8_t *is_counted = &counts[n->observations[i].viewer];
@@ -145,7 +145,7 @@ uint64_t *sim_detection_latencies(const struct sim_world *w, uint32_t millionths
     uint8_t *counts = sim_check_alloc(malloc(w->scenario->node_count));
     *count = 0;
     for (uint32_t i = 0; i < crashes->count; i++) {
-        uint32_t total = sim_mark_viewers(w, &crashes->all[i], counts);
+        uint32_t total = sim_incident_mark_viewers(w, &crashes->all[i], counts);
         values[*count] = sim_incident_latency(&crashes->all[i], counts, total, millionths);
         *count += values[*count] != SIM_NEVER;
     }

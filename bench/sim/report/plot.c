@@ -343,7 +343,7 @@ static bool plot_scenario(const struct request *r, const char *path)
     char errbuf[SIM_ERRBUF_SIZE];
     if (sim_scenario_read(&scenario, path, errbuf, sizeof(errbuf)) != 0)
         errx(2, "%s", errbuf);
-    sim_footprint_require(&scenario);
+    sim_require_enough_memory(&scenario);
     if (sim_world_create(&w, &scenario, r->seed.is_set ? r->seed.value : scenario.seed) != 0)
         errx(2, "%s: not enough memory for %u nodes", path, scenario.node_count);
     w.samples_equality = true;

@@ -145,7 +145,7 @@ static void json_add_latencies(const struct sim_world *w, const struct sim_expec
 
 static void json_add_metric(const struct sim_expect *x, json_t *one)
 {
-    json_object_set_new(one, "compare", json_string(sim_compare_text(x->compare)));
+    json_object_set_new(one, "compare", json_string(sim_comparison_symbol(x->compare)));
     json_object_set_new(one, "value", json_integer((json_int_t)x->value));
     json_object_set_new(one, "added", json_boolean(sim_expect_is_summed(x)));
 }

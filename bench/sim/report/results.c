@@ -6,7 +6,8 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/truth/picking.h"
 
-uint32_t sim_mark_viewers(const struct sim_world *w, const struct sim_incident *n, uint8_t *counts)
+uint32_t sim_incident_mark_viewers(const struct sim_world *w, const struct sim_incident *n,
+                                   uint8_t *counts)
 {
     uint32_t total = 0;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
@@ -28,7 +29,7 @@ static bool is_selected(const struct sim_world *w, enum sim_incident_kind kind,
                         const struct sim_pick *selector, uint32_t node)
 {
     bool of_nodes = kind <= SIM_INCIDENT_REVOCATION;
-    return of_nodes ? sim_selector_matches(w, selector, node) : sim_pick_has(selector, node);
+    return of_nodes ? sim_selector_matches(w, selector, node) : sim_pick_has_node(selector, node);
 }
 
 /* Return one latency for each incident of the selected nodes. The caller frees the array. */
@@ -44,7 +45,7 @@ static uint64_t *incident_latencies(const struct sim_world *w, enum sim_incident
         const struct sim_incident *n = &list->all[i];
         if (!is_selected(w, kind, selector, n->node))
             continue;
-        uint32_t total = sim_mark_viewers(w, n, counts);
+        uint32_t total = sim_incident_mark_viewers(w, n, counts);
         if (total == 0 && n->excluded_count > 0)
             values[(*count)++] = 0; /* no viewer had anything to learn */
         else if (total > 0)
@@ -139,10 +140,10 @@ void sim_world_finish(struct sim_world *w)
     sim_overhead_set_metrics(w);
     set_metric(w, SIM_METRIC_event_age_p50, sim_event_percentile(w, 50));
     set_metric(w, SIM_METRIC_event_age_p99, sim_event_percentile(w, 99));
-    set_metric(w, SIM_METRIC_events_missed, sim_events_missed(w));
+    set_metric(w, SIM_METRIC_events_missed, sim_count_missed_events(w));
     set_metric(w, SIM_METRIC_repairs_checked, w->repairs.checked);
     set_metric(w, SIM_METRIC_views_wrong, w->up_count - sim_count_correct_views(w));
-    set_metric(w, SIM_METRIC_misdirected, sim_nodes_misdirected(w));
+    set_metric(w, SIM_METRIC_misdirected, sim_count_stale_up_views(w));
     set_metric(w, SIM_METRIC_nodes_up, w->up_count);
     set_metric(w, SIM_METRIC_violations, sim_count_violations(&w->invariants));
     set_metric(w, SIM_METRIC_detect_p50,
@@ -171,7 +172,7 @@ void sim_world_finish(struct sim_world *w)
 
 /* ---- expectations ---- */
 
-const char *sim_compare_text(enum sim_compare compare)
+const char *sim_comparison_symbol(enum sim_compare compare)
 {
     static const char *const texts[] = {
         [SIM_LESS_EQUAL] = "<=",

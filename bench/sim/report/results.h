@@ -20,7 +20,7 @@ bool sim_expect_is_comparison(const struct sim_expect *expect);
 bool sim_expect_is_summed(const struct sim_expect *expect);
 bool sim_expect_is_lower_bound(const struct sim_expect *expect);
 
-const char *sim_compare_text(enum sim_compare compare);
+const char *sim_comparison_symbol(enum sim_compare compare);
 
 /*
  * Return the raw latencies behind a percentile expectation, including SIM_NEVER values, so that
@@ -33,7 +33,7 @@ uint64_t *sim_world_latencies(const struct sim_world *world, const struct sim_ex
  * Mark in `counts` the nodes that should learn of an incident, and return their number. These are
  * the unaffected nodes that have run ever since and were not excluded.
  */
-uint32_t sim_mark_viewers(const struct sim_world *world, const struct sim_incident *incident,
-                          uint8_t *counts);
+uint32_t sim_incident_mark_viewers(const struct sim_world *world,
+                                   const struct sim_incident *incident, uint8_t *counts);
 
 __END_DECLS

@@ -171,12 +171,12 @@ static bool try_candidate(struct shrinking *s, const struct sim_draft *smaller)
 static bool shrink_nodes(struct shrinking *s, uint32_t of, uint32_t in)
 {
     struct sim_draft draft = *s->best;
-    uint32_t before = sim_draft_nodes(&draft);
+    uint32_t before = sim_draft_node_count(&draft);
     for (uint32_t i = 0; i < draft.zone_count; i++) {
         uint32_t nodes = draft.zone_nodes[i] * of / in;
         draft.zone_nodes[i] = nodes == 0 ? 1 : nodes;
     }
-    uint32_t nodes = sim_draft_nodes(&draft);
+    uint32_t nodes = sim_draft_node_count(&draft);
     if (draft.unused != 0 || nodes == before || nodes < SIM_DRAFT_NODES_MIN)
         return false;
     draft.joiners = draft.joiners * of / in;
@@ -421,7 +421,7 @@ static json_t *json_verbs(const struct sim_swarm *s)
     return verbs;
 }
 
-static json_t *json_settled(struct sim_swarm *s, uint32_t percentile)
+static json_t *json_settle_time_percentile(struct sim_swarm *s, uint32_t percentile)
 {
     uint64_t ns = sim_percentile(s->settled_ns, s->settled_count, percentile);
     return ns == SIM_NEVER ? json_null() : json_integer((json_int_t)ns);
@@ -429,12 +429,12 @@ static json_t *json_settled(struct sim_swarm *s, uint32_t percentile)
 
 static void report_json(struct sim_swarm *s, FILE *out)
 {
-    json_t *all =
-        json_pack("{s:b, s:I, s:I, s:I, s:o, s:o, s:I, s:o, s:o, s:I}", "ok", s->failures == 0,
-                  "first_seed", (json_int_t)s->first_seed, "seeds", (json_int_t)s->seeds, "failed",
-                  (json_int_t)s->failures, "kinds", json_kinds(s), "verb_seeds", json_verbs(s),
-                  "events", (json_int_t)s->events, "settled_p50_ns", json_settled(s, 50),
-                  "settled_max_ns", json_settled(s, 100), "wall_ms", (json_int_t)s->wall_ms);
+    json_t *all = json_pack(
+        "{s:b, s:I, s:I, s:I, s:o, s:o, s:I, s:o, s:o, s:I}", "ok", s->failures == 0, "first_seed",
+        (json_int_t)s->first_seed, "seeds", (json_int_t)s->seeds, "failed", (json_int_t)s->failures,
+        "kinds", json_kinds(s), "verb_seeds", json_verbs(s), "events", (json_int_t)s->events,
+        "settled_p50_ns", json_settle_time_percentile(s, 50), "settled_max_ns",
+        json_settle_time_percentile(s, 100), "wall_ms", (json_int_t)s->wall_ms);
     json_dumpf(all, out, JSON_COMPACT);
     fputc('\n', out);
     json_decref(all);

@@ -73,7 +73,7 @@ void sim_draft_generate_adversary(struct sim_draft *draft, uint64_t seed,
 void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed);
 void sim_draft_add(struct sim_draft *draft, const struct sim_draft_event *event);
 
-uint32_t sim_draft_nodes(const struct sim_draft *draft);
+uint32_t sim_draft_node_count(const struct sim_draft *draft);
 /* Format a draft as scenario text. Return false if the text is too long or does not parse. */
 bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYTES]);
 

@@ -618,13 +618,13 @@ static void gen_zones(struct generator *d)
     draft->jitter_us = random_between(d, 0, draft->rtt_us);
     if (random_chance(d, 40)) {
         draft->joiners =
-            (uint32_t)random_between(d, 1, sim_draft_nodes(draft) - SIM_DRAFT_NODES_MIN);
+            (uint32_t)random_between(d, 1, sim_draft_node_count(draft) - SIM_DRAFT_NODES_MIN);
         draft->join_at_ms = random_fault_time(d, 5000);
         draft->join_over_ms = random_between(d, 0, 4000);
     }
 }
 
-static void gen_knobs(struct generator *d)
+static void gen_protocol_settings(struct generator *d)
 {
     static const struct {
         const char *key;
@@ -745,7 +745,7 @@ void sim_draft_generate(struct sim_draft *draft, uint64_t seed)
     draft->is_mild = random_chance(&d, 60);
     draft->faults_ms = 1000 * random_between(&d, d.limits->faults_s, 3ull * d.limits->faults_s);
     gen_zones(&d);
-    gen_knobs(&d);
+    gen_protocol_settings(&d);
     gen_faults(&d);
     gen_state(&d);
     gen_key_rotation(&d);
@@ -862,7 +862,7 @@ void sim_draft_generate_adversary(struct sim_draft *draft, uint64_t seed,
     gen_key_rotation(&d);
     gen_attacks(&d, adversary == SIM_ADVERSARY_SILENT);
     if (draft->decides_policies)
-        add_action(&d, random_fault_time(&d, 0), "revoke n%u", sim_draft_nodes(draft));
+        add_action(&d, random_fault_time(&d, 0), "revoke n%u", sim_draft_node_count(draft));
     gen_planes(&d, seed % 5 < 2 ? 100 : 0);
     sort_events_by_time(draft);
 }

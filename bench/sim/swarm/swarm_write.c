@@ -31,7 +31,7 @@ append_text(struct page *p, const char *format, ...)
         p->length += (size_t)length;
 }
 
-uint32_t sim_draft_nodes(const struct sim_draft *draft)
+uint32_t sim_draft_node_count(const struct sim_draft *draft)
 {
     uint32_t nodes = 0;
     for (uint32_t i = 0; i < draft->zone_count; i++)
@@ -56,7 +56,7 @@ static void write_paths(struct page *p, const struct sim_draft *draft, const cha
 
 static void write_seeds(struct page *p, const struct sim_draft *draft)
 {
-    const uint32_t nodes = sim_draft_nodes(draft);
+    const uint32_t nodes = sim_draft_node_count(draft);
     append_text(p, "seeds n1-n%u", draft->live_seeds);
     if (draft->unused != 0)
         append_text(p, ",n%u-n%u", nodes - draft->unused + 1, nodes);
@@ -65,7 +65,7 @@ static void write_seeds(struct page *p, const struct sim_draft *draft)
 
 static void write_topology(struct page *p, const struct sim_draft *draft)
 {
-    uint32_t nodes = sim_draft_nodes(draft) - draft->unused;
+    uint32_t nodes = sim_draft_node_count(draft) - draft->unused;
     for (uint32_t i = 0; i < draft->zone_count; i++)
         append_text(p, "zone z%u %u\n", i + 1, draft->zone_nodes[i]);
     write_paths(p, draft, "");
@@ -91,7 +91,7 @@ static void write_topology(struct page *p, const struct sim_draft *draft)
 
 static void write_timeline(struct page *p, const struct sim_draft *draft)
 {
-    uint32_t nodes = sim_draft_nodes(draft) - draft->unused;
+    uint32_t nodes = sim_draft_node_count(draft) - draft->unused;
     if (draft->joiners != 0)
         append_text(p, "at %" PRIu64 "ms join n%u-n%u over %" PRIu64 "ms\n", draft->join_at_ms,
                     nodes - draft->joiners + 1, nodes, draft->join_over_ms);

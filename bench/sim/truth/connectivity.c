@@ -61,7 +61,7 @@ static void check_merged(struct sim_world *w)
             continue;
         for (const struct sim_node *member = w->nodes; member < end; member++) {
             if (has_run_for(member, timeout_ns) && !knows_current_generation(viewer, member))
-                sim_record_violation(&w->invariants, SIM_RULE_ONE_CLUSTER, sim_world_ns(w),
+                sim_record_violation(&w->invariants, SIM_RULE_ONE_CLUSTER, sim_world_elapsed_ns(w),
                                      viewer->number, member->number);
         }
     }
@@ -78,8 +78,8 @@ static void check_unreachable(struct sim_world *w)
         for (const struct sim_node *viewer = w->nodes; viewer < end; viewer++) {
             if (viewer != member && has_run_for(viewer, timeout_ns) &&
                 sl_engine_member_is_up(viewer->engine, id))
-                sim_record_violation(&w->invariants, SIM_RULE_UNREACHABLE_DOWN, sim_world_ns(w),
-                                     viewer->number, member->number);
+                sim_record_violation(&w->invariants, SIM_RULE_UNREACHABLE_DOWN,
+                                     sim_world_elapsed_ns(w), viewer->number, member->number);
         }
     }
 }
@@ -108,6 +108,6 @@ void sim_connectivity_check_join(const struct sim_node *node)
             overlooked = other;
     }
     if (overlooked != NULL)
-        sim_record_violation(&w->invariants, SIM_RULE_BOOTSTRAP, sim_world_ns(w), node->number,
-                             overlooked->number);
+        sim_record_violation(&w->invariants, SIM_RULE_BOOTSTRAP, sim_world_elapsed_ns(w),
+                             node->number, overlooked->number);
 }

@@ -84,7 +84,7 @@ static bool should_have_received(const struct sim_world *w, const struct sim_nod
 static bool has_stale_version(const struct sim_node *node, const struct sim_item *item,
                               uint64_t latest, bool is_gone)
 {
-    const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_SOFT];
+    const struct sl_store *store = sl_engine_fast_path_state(node->engine)->stores[SL_STORE_SOFT];
     uint64_t held = sl_table_word(&store->table, item->id);
     if (is_gone)
         return held != 0 && !(held & SL_ITEM_DELETED);
@@ -128,7 +128,8 @@ static bool has_diverged(const struct sim_world *w, const struct sim_item *item)
         const struct sim_node *node = &w->nodes[i];
         if (node->state == SIM_NODE_DOWN || node->joined_ns > w->start_ns + latest->at_ns)
             continue;
-        const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_SOFT];
+        const struct sl_store *store =
+            sl_engine_fast_path_state(node->engine)->stores[SL_STORE_SOFT];
         const uint64_t version = sl_item_version(sl_table_word(&store->table, item->id));
         min = version < min ? version : min;
         max = version > max ? version : max;
@@ -159,7 +160,7 @@ bool sim_event_is_missed(const struct sim_world *w, const struct sim_item *item,
            w->now_ns - sent_ns - connected_ns < SL_USER_EVENT_RETENTION_NS;
 }
 
-uint64_t sim_events_missed(const struct sim_world *w)
+uint64_t sim_count_missed_events(const struct sim_world *w)
 {
     uint64_t missed = 0;
     for (uint32_t i = 0; i < w->items.count; i++) {

@@ -191,7 +191,8 @@ static void update_tx_backlog(struct sim_world *w, struct sim_version *v)
 static void invalidate_older_items(struct sim_items *items, const struct sim_node *originator,
                                    uint32_t manifest)
 {
-    const struct sl_store *store = sl_engine_fast(originator->engine)->stores[SL_STORE_SOFT];
+    const struct sl_store *store =
+        sl_engine_fast_path_state(originator->engine)->stores[SL_STORE_SOFT];
     for (struct sim_item *item = items->all; item < items->all + items->count; item++) {
         if (item->originator == originator->number && !item->is_event &&
             item->voided_by == SIM_VERSION_NONE &&
@@ -217,7 +218,7 @@ static void on_item_written(void *host, enum sl_store_kind kind, uint64_t word,
                                        items->share_count * sizeof(*items->reached_ns));
     items->versions[number] = (struct sim_version){
         .word = word,
-        .at_ns = sim_world_ns(w),
+        .at_ns = sim_world_elapsed_ns(w),
         .cold = clone_record(cold),
         .item = (uint32_t)(item - items->all),
     };
@@ -248,7 +249,7 @@ static void update_coverage(struct sim_world *w, uint32_t number)
     while (v->reached < items->share_count &&
            held >= (uint64_t)w->up_count * items->shares[v->reached])
         items->reached_ns[(size_t)number * items->share_count + v->reached++] =
-            sim_world_ns(w) - v->at_ns;
+            sim_world_elapsed_ns(w) - v->at_ns;
 }
 
 /*
@@ -307,7 +308,7 @@ static uint64_t time_since_invalidation(const struct sim_world *w, const struct 
 
 static const struct sl_store *node_store(const struct sim_node *node, enum sl_store_kind kind)
 {
-    return sl_engine_fast(node->engine)->stores[kind];
+    return sl_engine_fast_path_state(node->engine)->stores[kind];
 }
 
 /* Compares a node's own expiry time for a key with the originator's. */
@@ -322,11 +323,11 @@ static void check_ttl(const struct sim_node *node, const struct sim_item *item, 
     const int32_t remaining_ms =
         (int32_t)(version->cold->expires_ms - sl_items_time_ms(originator_ns));
     if (is_live(version->word) && !is_live(word) && remaining_ms > TTL_EARLY_TOLERANCE_MS)
-        sim_record_violation(&w->invariants, SIM_RULE_EXPIRES_EARLY, sim_world_ns(w), node->number,
-                             item->originator);
+        sim_record_violation(&w->invariants, SIM_RULE_EXPIRES_EARLY, sim_world_elapsed_ns(w),
+                             node->number, item->originator);
     if (is_live(word) && !is_live(before) && remaining_ms < -TTL_LATE_TOLERANCE_MS &&
         w->now_ns - node->resumed_ns > QUEUE_DRAIN_NS)
-        sim_record_violation(&w->invariants, SIM_RULE_EXPIRED_RETURNS, sim_world_ns(w),
+        sim_record_violation(&w->invariants, SIM_RULE_EXPIRED_RETURNS, sim_world_elapsed_ns(w),
                              node->number, item->originator);
 }
 
@@ -335,7 +336,7 @@ static void check_item_change(const struct sim_node *node, const struct sim_item
 {
     struct sim_world *w = node->world;
     struct sim_item_change holding = {
-        .at_ns = sim_world_ns(w),
+        .at_ns = sim_world_elapsed_ns(w),
         .viewer = node->number,
         .originator = item->originator,
         .word = word,
@@ -354,7 +355,7 @@ static void check_item_change(const struct sim_node *node, const struct sim_item
 static bool is_still_valid(const struct sim_world *w, const struct sim_item *item, uint64_t word)
 {
     const struct sim_node *originator = &w->nodes[item->originator];
-    if (originator->state == SIM_NODE_DOWN || sim_node_namesake(originator) != NULL)
+    if (originator->state == SIM_NODE_DOWN || sim_node_with_same_name(originator) != NULL)
         return false;
     for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = w->items.versions[i].earlier) {
         const struct sim_version *v = &w->items.versions[i];
@@ -378,8 +379,8 @@ static void check_dropped_item(const struct sim_node *node, const struct sim_ite
         !sim_item_is_manifest(w, item) &&
         sl_word_is_live(sl_view_word(sl_engine_view(node->engine), originator_id)) &&
         !sim_world_may_be_forged(w, item->originator) && is_still_valid(w, item, before))
-        sim_record_violation(&w->invariants, SIM_RULE_STATE_STAYS, sim_world_ns(w), node->number,
-                             item->originator);
+        sim_record_violation(&w->invariants, SIM_RULE_STATE_STAYS, sim_world_elapsed_ns(w),
+                             node->number, item->originator);
 }
 
 /* An item that no engine wrote must belong to a member that the adversary can impersonate. */
@@ -391,9 +392,9 @@ static void check_unknown_item(const struct sim_node *node, uint64_t id, uint64_
         const uint32_t slot = store == NULL ? SL_SLOT_NONE : sl_store_find(store, id, NULL);
         if (slot == SL_SLOT_NONE)
             continue;
-        const struct sl_items_cold *cold = sl_store_cold(store, slot);
+        const struct sl_items_cold *cold = sl_store_cold_record(store, slot);
         const uint32_t originator = sim_directory_find(&w->directory, cold->originator_id);
-        const struct sim_item_change holding = {.at_ns = sim_world_ns(w),
+        const struct sim_item_change holding = {.at_ns = sim_world_elapsed_ns(w),
                                                 .viewer = node->number,
                                                 .originator = originator,
                                                 .word = word};
@@ -446,7 +447,7 @@ static const struct sl_items_cold *find_shared_record(void *host, uint64_t id, u
     return version->cold;
 }
 
-struct sl_items_shared sim_items_shared(const struct sim_scenario *s, struct sim_node *node)
+struct sl_items_shared sim_items_callbacks(const struct sim_scenario *s, struct sim_node *node)
 {
     return (struct sl_items_shared){
         node, on_item_written, s->has_private_records ? NULL : find_shared_record, on_item_change};
@@ -468,7 +469,7 @@ static void release_items(struct sim_node *node, const struct sl_store *store)
     }
 }
 
-void sim_items_stop(struct sim_node *node)
+void sim_items_on_node_stop(struct sim_node *node)
 {
     release_items(node, node_store(node, SL_STORE_SOFT));
     release_items(node, node_store(node, SL_STORE_EVENTS));
@@ -489,7 +490,7 @@ void sim_items_sample(struct sim_world *w)
     }
 }
 
-void sim_items_event(struct sim_node *viewer, const struct sl_event *event)
+void sim_items_on_user_event(struct sim_node *viewer, const struct sl_event *event)
 {
     struct sim_world *w = viewer->world;
     struct sim_item *item = item_find(&w->items, event->user.event_id);
@@ -499,7 +500,7 @@ void sim_items_event(struct sim_node *viewer, const struct sl_event *event)
     bool is_duplicate = (*word & bit) != 0 && !sim_world_may_be_forged(w, item->originator);
     *word |= bit;
     sim_metric_add(w, SIM_METRIC_events_twice, is_duplicate);
-    sim_check_event_once(&w->invariants, sim_world_ns(w), viewer->number, item->originator,
+    sim_check_event_once(&w->invariants, sim_world_elapsed_ns(w), viewer->number, item->originator,
                          is_duplicate);
 }
 

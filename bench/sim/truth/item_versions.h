@@ -65,13 +65,14 @@ void sim_items_create(struct sim_world *world);
 void sim_items_destroy(struct sim_items *items);
 
 /* The callbacks by which a node's engine finds records and reports which it holds. */
-struct sl_items_shared sim_items_shared(const struct sim_scenario *scenario, struct sim_node *node);
+struct sl_items_shared sim_items_callbacks(const struct sim_scenario *scenario,
+                                           struct sim_node *node);
 /* Remove a stopping node from the holder counts of its items. */
-void sim_items_stop(struct sim_node *node);
+void sim_items_on_node_stop(struct sim_node *node);
 /* Reevaluate the coverage of open versions after the number of running nodes changes. */
 void sim_items_sample(struct sim_world *world);
 /* Record that a viewer reported a user event, and check for duplicates. */
-void sim_items_event(struct sim_node *viewer, const struct sl_event *event);
+void sim_items_on_user_event(struct sim_node *viewer, const struct sl_event *event);
 /* Return true if the item is part of a manifest (lib/gossip/items/manifest.h). */
 bool sim_item_is_manifest(const struct sim_world *world, const struct sim_item *item);
 /* Return the deletion or manifest that invalidated the item, or NULL. */
@@ -126,6 +127,6 @@ uint64_t sim_count_diverged_keys(const struct sim_world *world);
 bool sim_event_is_missed(const struct sim_world *world, const struct sim_item *event,
                          const struct sim_node *node);
 /* Count the missed events over all nodes. */
-uint64_t sim_events_missed(const struct sim_world *world);
+uint64_t sim_count_missed_events(const struct sim_world *world);
 
 __END_DECLS

@@ -20,12 +20,12 @@ static bool is_joining(const struct sim_node *node)
 void sim_joins_begin(struct sim_node *node)
 {
     struct sim_world *w = node->world;
-    node->start = sim_record_node_start(&w->watch, sim_world_ns(w), node->number);
+    node->start = sim_record_node_start(&w->watch, sim_world_elapsed_ns(w), node->number);
     if (!node->is_seed || !have_all_seeds_left(w))
         return;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (is_joining(&w->nodes[i]))
-            w->watch.starts[w->nodes[i].start].at_ns = sim_world_ns(w);
+            w->watch.starts[w->nodes[i].start].at_ns = sim_world_elapsed_ns(w);
     }
 }
 
@@ -35,5 +35,5 @@ void sim_joins_cancel(struct sim_node *node)
     if (!is_joining(node))
         return;
     struct sim_start *start = &w->watch.starts[node->start];
-    start->took_ns = have_all_seeds_left(w) ? 0 : sim_world_ns(w) - start->at_ns;
+    start->took_ns = have_all_seeds_left(w) ? 0 : sim_world_elapsed_ns(w) - start->at_ns;
 }

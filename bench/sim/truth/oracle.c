@@ -10,7 +10,7 @@
 
 /* ---- planes ---- */
 
-static bool is_one_node(const struct sim_pick *pick)
+static bool selects_one_node(const struct sim_pick *pick)
 {
     return pick->kind == SIM_PICK_RANGES && pick->count == 1 &&
            pick->ranges[0].first == pick->ranges[0].last;
@@ -22,8 +22,8 @@ void sim_planes_watch_pair(struct sim_world *w)
     const struct sl_engine *engine = p->pair.from->engine;
     if (p->pair.is_used)
         p->pair.moved_ns = w->now_ns - p->pair.blocked_ns;
-    p->pair.is_used =
-        engine != NULL && sl_engine_address(engine, p->pair.to_id).plane == p->pair.plane;
+    p->pair.is_used = engine != NULL &&
+                      sl_engine_member_endpoint_by_id(engine, p->pair.to_id).plane == p->pair.plane;
 }
 
 void sim_planes_record_action(struct sim_world *w, const struct sim_action *a)
@@ -31,7 +31,7 @@ void sim_planes_record_action(struct sim_world *w, const struct sim_action *a)
     const bool breaks = a->verb == SIM_BLOCK || a->verb == SIM_UNPLUG;
     *(breaks ? &w->planes.broken_ns : &w->planes.recovered_ns) = w->now_ns;
     w->planes.broken |= 1u << a->number;
-    if (a->verb != SIM_BLOCK || !is_one_node(&a->a) || !is_one_node(&a->b))
+    if (a->verb != SIM_BLOCK || !selects_one_node(&a->a) || !selects_one_node(&a->b))
         return;
     w->planes.pair.from = &w->nodes[a->a.ranges[0].first];
     w->planes.pair.to_id = w->directory.entries[a->b.ranges[0].first].id;
@@ -196,7 +196,7 @@ static void count_death(struct sim_world *w, const struct sim_node *viewer,
                         const struct sim_node *member, enum sim_metric metric)
 {
     sim_metric_add(w, metric, 1);
-    sim_tallies_count(w, viewer, member, metric);
+    sim_tallies_increment_metric(w, viewer, member, metric);
 }
 
 /*
@@ -218,7 +218,7 @@ static void handle_member_dead(struct sim_world *w, const struct sim_node *viewe
     if (member->state == SIM_NODE_DOWN) {
         if (member->crash != SIM_INCIDENT_NONE)
             sim_record_observation(&w->watch.incidents[SIM_INCIDENT_CRASH].all[member->crash],
-                                   sim_world_ns(w), viewer->number);
+                                   sim_world_elapsed_ns(w), viewer->number);
         return;
     }
     if (is_previous_generation(w, member, event->word))
@@ -227,8 +227,8 @@ static void handle_member_dead(struct sim_world *w, const struct sim_node *viewe
     if (accuser == SIM_NODE_NONE)
         accuser = viewer->number;
     bool known = event->word <= member->partition_word;
-    sim_tallies_death(w, viewer, member);
-    if (event->accuser_id == sim_stranger_id(&w->directory) || w->nodes[accuser].has_forged) {
+    sim_tallies_on_false_death(w, viewer, member);
+    if (event->accuser_id == sim_non_member_id(&w->directory) || w->nodes[accuser].has_forged) {
         count_death(w, viewer, member, SIM_METRIC_forged_dead);
     } else if (known || are_partitioned(w, accuser, member->number) ||
                are_partitioned(w, viewer->number, member->number)) {
@@ -254,7 +254,7 @@ static void record_observed_updates(struct sim_world *w, const struct sim_node *
         if (all[i].word <= event->previous_word)
             return;
         if (all[i].word <= event->word)
-            sim_record_observation(&all[i], sim_world_ns(w), viewer->number);
+            sim_record_observation(&all[i], sim_world_elapsed_ns(w), viewer->number);
     }
 }
 
@@ -268,14 +268,14 @@ static void handle_member_removed(struct sim_world *w, const struct sim_node *vi
     if (w->scenario->has_adversary && member->state == SIM_NODE_DOWN &&
         member->crash != SIM_INCIDENT_NONE)
         sim_record_observation(&w->watch.incidents[SIM_INCIDENT_CRASH].all[member->crash],
-                               sim_world_ns(w), viewer->number);
+                               sim_world_elapsed_ns(w), viewer->number);
     sim_metric_add(w, SIM_METRIC_removed_seen, 1);
     sim_metric_add(w, SIM_METRIC_removed_living, is_alive && sl_word_is_live(event->previous_word));
     for (uint32_t i = member->removal; i != SIM_INCIDENT_NONE; i = all[i].earlier) {
         if (all[i].word < event->previous_word)
             return;
         if (all[i].word <= event->word)
-            sim_record_observation(&all[i], sim_world_ns(w), viewer->number);
+            sim_record_observation(&all[i], sim_world_elapsed_ns(w), viewer->number);
     }
 }
 
@@ -284,7 +284,7 @@ static void handle_policy_event(struct sim_world *w, const struct sim_node *view
 {
     struct sim_incident *all = w->watch.incidents[SIM_INCIDENT_REVOCATION].all;
     if (event->type == SL_EVENT_REVOKED)
-        sim_record_observation(&all[member->revocation], sim_world_ns(w), viewer->number);
+        sim_record_observation(&all[member->revocation], sim_world_elapsed_ns(w), viewer->number);
     else if (!sim_was_unrevoked(w, member->number))
         sim_metric_add(w, SIM_METRIC_unrevoked, 1);
     /* This node has only now lifted the revocation, so extend the grace period. */
@@ -295,7 +295,7 @@ static void handle_policy_event(struct sim_world *w, const struct sim_node *view
 /* Return the highest state word that was issued or forged under the member's name. */
 static uint64_t max_issued_word(const struct sim_node *member)
 {
-    const struct sim_node *other = sim_node_namesake(member);
+    const struct sim_node *other = sim_node_with_same_name(member);
     uint64_t issued = sl_word_merge(member->issued, member->forged);
     return other == NULL ? issued
                          : sl_word_merge(issued, sl_word_merge(other->issued, other->forged));
@@ -306,23 +306,23 @@ static void check_out_of_service(struct sim_world *w, const struct sim_node *vie
 {
     const struct sim_away *away = &member->away;
     if (w->now_ns >= away->until_ns || !away->is_known || member->forged != 0 ||
-        sim_node_namesake(member) != NULL)
+        sim_node_with_same_name(member) != NULL)
         return;
     if (event->type == SL_EVENT_MEMBER_UP)
-        sim_record_violation(&w->invariants, SIM_RULE_STAYS_AWAY, sim_world_ns(w), viewer->number,
-                             member->number);
+        sim_record_violation(&w->invariants, SIM_RULE_STAYS_AWAY, sim_world_elapsed_ns(w),
+                             viewer->number, member->number);
     /* A forged accusation that names the viewer as accuser looks like the viewer's own. */
     if (event->type == SL_EVENT_MEMBER_SUSPECT && away->service == SL_SERVICE_MAINTENANCE &&
         event->accuser_id == w->directory.entries[viewer->number].id && !viewer->has_forged)
-        sim_record_violation(&w->invariants, SIM_RULE_EXEMPT, sim_world_ns(w), viewer->number,
-                             member->number);
+        sim_record_violation(&w->invariants, SIM_RULE_EXEMPT, sim_world_elapsed_ns(w),
+                             viewer->number, member->number);
 }
 
 static void handle_member_change(struct sim_world *w, const struct sim_node *viewer,
                                  struct sim_node *member, const struct sl_event *event)
 {
     struct sim_change change = {
-        .at_ns = sim_world_ns(w),
+        .at_ns = sim_world_elapsed_ns(w),
         .viewer = viewer->number,
         .member = member->number,
         .word = event->word,
@@ -337,7 +337,7 @@ static void handle_member_change(struct sim_world *w, const struct sim_node *vie
         sim_check_word_monotonic(&w->invariants, change.at_ns, change.viewer, change.member,
                                  change.previous, change.word);
     else
-        sim_check_change(&w->invariants, &change);
+        sim_check_member_change(&w->invariants, &change);
     if (viewer->is_adversary || member->is_adversary)
         return;
     if (w->scenario->has_adversary && sl_word_status(event->word) == SL_LEFT &&
@@ -346,13 +346,13 @@ static void handle_member_change(struct sim_world *w, const struct sim_node *vie
     check_out_of_service(w, viewer, member, event);
     /* A restart at a new address is one change, although `updated` follows `alive`. */
     if (event->type != SL_EVENT_MEMBER_UPDATED || event->word != event->previous_word)
-        sim_tallies_event(w, viewer, member, event);
+        sim_tallies_on_event(w, viewer, member, event);
     if (sl_word_status(event->word) == SL_LEFT)
         sim_fastprobe_reset_flaps(w, viewer, member);
     if (event->type == SL_EVENT_MEMBER_DEAD)
         handle_member_dead(w, viewer, member, event);
     else
-        sim_tallies_change(w, viewer, member, event);
+        sim_tallies_on_member_change(w, viewer, member, event);
     record_observed_updates(w, viewer, member, event);
 }
 
@@ -369,7 +369,7 @@ static void handle_zone_event(struct sim_world *w, const struct sim_node *viewer
     sim_metric_add(w, gone ? SIM_METRIC_unreachable_seen : SIM_METRIC_reachable_seen, 1);
     for (uint32_t i = list->count; i-- > 0;) {
         if (list->all[i].node == zone) {
-            sim_record_observation(&list->all[i], sim_world_ns(w), viewer->number);
+            sim_record_observation(&list->all[i], sim_world_elapsed_ns(w), viewer->number);
             return;
         }
     }
@@ -379,7 +379,7 @@ static void handle_zone_event(struct sim_world *w, const struct sim_node *viewer
 static struct sim_node *find_member(const struct sim_world *w, uint64_t id)
 {
     struct sim_node *first = &w->nodes[sim_directory_find(&w->directory, id)];
-    struct sim_node *other = sim_node_namesake(first);
+    struct sim_node *other = sim_node_with_same_name(first);
     if (other == NULL || first->state != SIM_NODE_DOWN)
         return first;
     return other->state != SIM_NODE_DOWN || other->down_ns > first->down_ns ? other : first;
@@ -419,7 +419,7 @@ void sim_oracle_handle_event(struct sim_world *w, struct sim_node *viewer,
         sim_node_mark_joined(viewer);
         sim_connectivity_check_join(viewer);
         w->watch.starts[viewer->start].took_ns =
-            sim_world_ns(w) - w->watch.starts[viewer->start].at_ns;
+            sim_world_elapsed_ns(w) - w->watch.starts[viewer->start].at_ns;
         return;
     case SL_EVENT_REVOKED:
     case SL_EVENT_UNREVOKED:
@@ -440,7 +440,7 @@ void sim_oracle_handle_event(struct sim_world *w, struct sim_node *viewer,
         sim_metric_add(w, SIM_METRIC_policies_stale, 1);
         return;
     case SL_EVENT_USER:
-        sim_items_event(viewer, event);
+        sim_items_on_user_event(viewer, event);
         return;
     case SL_EVENT_MEMBER_LIMIT:
         viewer->was_full = true;

@@ -44,7 +44,7 @@ bool sim_selector_matches(const struct sim_world *w, const struct sim_pick *sele
         return (w->named[selector->number] != NULL && w->named[selector->number][node] != 0) !=
                selector->is_inverted;
     default:
-        return sim_pick_has(selector, node);
+        return sim_pick_has_node(selector, node);
     }
 }
 
@@ -70,8 +70,8 @@ static uint32_t selection_size(const struct sim_pick *selector, uint32_t eligibl
     return count < eligible ? (uint32_t)count : eligible;
 }
 
-uint32_t sim_world_pick(struct sim_world *w, const struct sim_pick *selector, enum sim_verb verb,
-                        uint32_t *chosen)
+uint32_t sim_world_pick_nodes(struct sim_world *w, const struct sim_pick *selector,
+                              enum sim_verb verb, uint32_t *chosen)
 {
     uint32_t eligible = 0;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
@@ -88,13 +88,13 @@ uint32_t sim_world_pick(struct sim_world *w, const struct sim_pick *selector, en
     return count;
 }
 
-uint8_t *sim_world_pick_set(struct sim_world *w, const struct sim_pick *selector,
-                            enum sim_verb verb)
+uint8_t *sim_world_pick_node_set(struct sim_world *w, const struct sim_pick *selector,
+                                 enum sim_verb verb)
 {
     uint32_t nodes = w->scenario->node_count;
     uint8_t *set = sim_check_alloc(calloc(nodes, 1));
     uint32_t *chosen = sim_check_alloc(malloc(nodes * sizeof(*chosen)));
-    uint32_t count = sim_world_pick(w, selector, verb, chosen);
+    uint32_t count = sim_world_pick_nodes(w, selector, verb, chosen);
     for (uint32_t i = 0; i < count; i++)
         set[chosen[i]] = 1;
     free(chosen);

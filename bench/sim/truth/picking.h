@@ -11,10 +11,10 @@ bool sim_selector_matches(const struct sim_world *world, const struct sim_pick *
 /* Return whether the verb can be applied to the node now. */
 bool sim_verb_applies_to_node(const struct sim_node *node, enum sim_verb verb);
 /* Store the selected nodes to which the verb applies in `chosen`, and return their number. */
-uint32_t sim_world_pick(struct sim_world *world, const struct sim_pick *selector,
-                        enum sim_verb verb, uint32_t *chosen);
-/* Like sim_world_pick(), but returns a set with one byte per node. The caller frees. */
-uint8_t *sim_world_pick_set(struct sim_world *world, const struct sim_pick *selector,
-                            enum sim_verb verb);
+uint32_t sim_world_pick_nodes(struct sim_world *world, const struct sim_pick *selector,
+                              enum sim_verb verb, uint32_t *chosen);
+/* Like sim_world_pick_nodes(), but returns a set with one byte per node. The caller frees. */
+uint8_t *sim_world_pick_node_set(struct sim_world *world, const struct sim_pick *selector,
+                                 enum sim_verb verb);
 
 __END_DECLS

@@ -27,12 +27,12 @@ uint64_t sim_repair_bound_ns(const struct sim_world *w)
 }
 
 /* Return true if the effects of the last action have had time to propagate. */
-static bool is_quiet(const struct sim_world *w)
+static bool has_last_action_settled(const struct sim_world *w)
 {
     uint64_t dissemination_ns = w->scenario->options.config.dissemination_ns;
     if (w->scenario->has_adversary && !w->scenario->signs_claims)
         dissemination_ns += SIM_FORGERIES_ECHO_NS;
-    return sim_world_ns(w) > w->watch.last_action_ns + dissemination_ns;
+    return sim_world_elapsed_ns(w) > w->watch.last_action_ns + dissemination_ns;
 }
 
 static uint64_t live_incarnation(const struct sim_world *w, uint32_t viewer, uint32_t member)
@@ -114,8 +114,9 @@ void sim_repairs_record_request(struct sim_node *node, uint32_t peer)
     }
     node->sync_number = stats->syncs_started;
     node->sync_began_ns = w->now_ns;
-    if (stats->phase == SL_PHASE_MEMBER && w->repairs.count < SIM_REPAIRS_MAX && is_quiet(w) &&
-        peer < w->scenario->node_count && w->nodes[peer].state == SIM_NODE_UP)
+    if (stats->phase == SL_PHASE_MEMBER && w->repairs.count < SIM_REPAIRS_MAX &&
+        has_last_action_settled(w) && peer < w->scenario->node_count &&
+        w->nodes[peer].state == SIM_NODE_UP)
         track_session(node, peer, node->sync_number);
 }
 
@@ -170,7 +171,7 @@ static bool evaluate_session(struct sim_world *w, struct sim_repair *r)
     const struct sim_node *node = &w->nodes[r->node], *peer = &w->nodes[r->peer];
     if (node->state != SIM_NODE_UP || peer->state != SIM_NODE_UP ||
         node->start_count != r->start_count || peer->start_count != r->peer_start_count ||
-        !is_quiet(w) || is_capacity_limited(w, r))
+        !has_last_action_settled(w) || is_capacity_limited(w, r))
         return true;
     const struct sl_engine_stats *stats = sl_engine_stats(node->engine);
     if (stats->syncs_finished < r->number)
@@ -185,7 +186,7 @@ static bool evaluate_session(struct sim_world *w, struct sim_repair *r)
     if (left == r->count && !late)
         return false;
     w->repairs.checked++;
-    sim_check_repair(&w->invariants, sim_world_ns(w), r->node, r->peer, r->count, left);
+    sim_check_repair(&w->invariants, sim_world_elapsed_ns(w), r->node, r->peer, r->count, left);
     return true;
 }
 
@@ -211,7 +212,7 @@ void sim_repairs_check_termination(struct sim_world *w)
                        sl_engine_stats(node->engine)->syncs_finished >= node->sync_number;
         if (node->state == SIM_NODE_PAUSED || node->is_starved)
             node->sync_began_ns = w->now_ns;
-        else if (is_over || !sim_check_sync_duration(&w->invariants, sim_world_ns(w), i,
+        else if (is_over || !sim_check_sync_duration(&w->invariants, sim_world_elapsed_ns(w), i,
                                                      w->now_ns - node->sync_began_ns, bound_ns))
             node->sync_began_ns = 0; /* stop checking, so that a violation is reported only once */
     }

@@ -40,7 +40,7 @@ void sim_tallies_destroy(struct sim_world *w)
 static bool expectation_matches(const struct sim_world *w, const struct sim_expect *x,
                                 const struct sim_node *viewer, const struct sim_node *member)
 {
-    const struct sim_node *other = sim_node_namesake(member);
+    const struct sim_node *other = sim_node_with_same_name(member);
     return sim_selector_matches(w, &x->viewers, viewer->number) &&
            (sim_selector_matches(w, &x->selector, member->number) ||
             (other != NULL && sim_selector_matches(w, &x->selector, other->number)));
@@ -56,8 +56,8 @@ static void start_false_death(struct sim_tally *t, uint64_t at_ns, const struct 
                                                       viewer->start_count, member->start_count};
 }
 
-void sim_tallies_count(struct sim_world *w, const struct sim_node *viewer,
-                       const struct sim_node *member, uint32_t metric)
+void sim_tallies_increment_metric(struct sim_world *w, const struct sim_node *viewer,
+                                  const struct sim_node *member, uint32_t metric)
 {
     for (uint32_t i = 0; i < w->scenario->expect_count; i++) {
         const struct sim_expect *x = &w->scenario->expects[i];
@@ -67,13 +67,13 @@ void sim_tallies_count(struct sim_world *w, const struct sim_node *viewer,
     }
 }
 
-void sim_tallies_death(struct sim_world *w, const struct sim_node *viewer,
-                       const struct sim_node *member)
+void sim_tallies_on_false_death(struct sim_world *w, const struct sim_node *viewer,
+                                const struct sim_node *member)
 {
     for (uint32_t i = 0; i < w->scenario->expect_count; i++) {
         const struct sim_expect *x = &w->scenario->expects[i];
         if (x->kind == SIM_EXPECT_REVIVED && expectation_matches(w, x, viewer, member))
-            start_false_death(&w->tallies[i], sim_world_ns(w), viewer, member);
+            start_false_death(&w->tallies[i], sim_world_elapsed_ns(w), viewer, member);
     }
 }
 
@@ -89,7 +89,7 @@ static void end_false_death(struct sim_world *w, struct sim_tally *t, const stru
             f->member_start_count == member->start_count) {
             t->lasted_ns = sim_array_grow(t->lasted_ns, t->lasted_count, &t->lasted_capacity,
                                           sizeof(*t->lasted_ns));
-            t->lasted_ns[t->lasted_count++] = sim_world_ns(w) - f->at_ns;
+            t->lasted_ns[t->lasted_count++] = sim_world_elapsed_ns(w) - f->at_ns;
         }
         t->now[i] = t->now[--t->now_count];
         return;
@@ -106,8 +106,8 @@ static void count_pair(const struct sim_world *w, struct sim_tally *t,
     t->value = *pair > t->value ? *pair : t->value;
 }
 
-void sim_tallies_event(struct sim_world *w, const struct sim_node *viewer,
-                       const struct sim_node *member, const struct sl_event *event)
+void sim_tallies_on_event(struct sim_world *w, const struct sim_node *viewer,
+                          const struct sim_node *member, const struct sl_event *event)
 {
     for (uint32_t i = 0; i < w->scenario->expect_count; i++) {
         const struct sim_expect *x = &w->scenario->expects[i];
@@ -116,8 +116,8 @@ void sim_tallies_event(struct sim_world *w, const struct sim_node *viewer,
     }
 }
 
-void sim_tallies_change(struct sim_world *w, const struct sim_node *viewer,
-                        const struct sim_node *member, const struct sl_event *event)
+void sim_tallies_on_member_change(struct sim_world *w, const struct sim_node *viewer,
+                                  const struct sim_node *member, const struct sl_event *event)
 {
     bool is_alive = sl_word_is_live(event->word);
     bool was_dead = event->previous_word != 0 && sl_word_status(event->previous_word) == SL_DEAD;
@@ -166,7 +166,7 @@ static uint64_t current_value(const struct sim_world *w, const struct sim_expect
     case SIM_METRIC_views_wrong:
         return w->up_count - sim_count_correct_views(w);
     case SIM_METRIC_misdirected:
-        return sim_nodes_misdirected(w);
+        return sim_count_stale_up_views(w);
     default:
         return w->metrics.values[x->metric];
     }
@@ -192,7 +192,7 @@ static bool considers_stopped_node_up(const struct sim_world *w, const struct si
     return false;
 }
 
-uint32_t sim_nodes_misdirected(const struct sim_world *w)
+uint32_t sim_count_stale_up_views(const struct sim_world *w)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < w->scenario->node_count; i++)
@@ -205,7 +205,7 @@ void sim_tallies_sample(struct sim_world *w)
     for (uint32_t i = 0; i < w->scenario->expect_count; i++) {
         const struct sim_expect *x = &w->scenario->expects[i];
         struct sim_tally *t = &w->tallies[i];
-        if (!x->has_moment || t->is_sampled || sim_world_ns(w) < x->at_ns)
+        if (!x->has_moment || t->is_sampled || sim_world_elapsed_ns(w) < x->at_ns)
             continue;
         t->value = current_value(w, x);
         t->is_sampled = true;

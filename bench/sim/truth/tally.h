@@ -33,21 +33,21 @@ void sim_tallies_create(struct sim_world *world);
 void sim_tallies_destroy(struct sim_world *world);
 
 /* Count a DEAD event for the expectations that use this metric. */
-void sim_tallies_count(struct sim_world *world, const struct sim_node *viewer,
-                       const struct sim_node *member, uint32_t metric);
+void sim_tallies_increment_metric(struct sim_world *world, const struct sim_node *viewer,
+                                  const struct sim_node *member, uint32_t metric);
 /* Start timing how long a viewer considers a running member dead. */
-void sim_tallies_death(struct sim_world *world, const struct sim_node *viewer,
-                       const struct sim_node *member);
+void sim_tallies_on_false_death(struct sim_world *world, const struct sim_node *viewer,
+                                const struct sim_node *member);
 /* Record a member event other than DEAD, which may be a recovery. */
-void sim_tallies_change(struct sim_world *world, const struct sim_node *viewer,
-                        const struct sim_node *member, const struct sl_event *event);
+void sim_tallies_on_member_change(struct sim_world *world, const struct sim_node *viewer,
+                                  const struct sim_node *member, const struct sl_event *event);
 /* Count a member event for `expect changes`. */
-void sim_tallies_event(struct sim_world *world, const struct sim_node *viewer,
-                       const struct sim_node *member, const struct sl_event *event);
+void sim_tallies_on_event(struct sim_world *world, const struct sim_node *viewer,
+                          const struct sim_node *member, const struct sl_event *event);
 /* Count the nodes whose view matches the set of running nodes. */
 uint32_t sim_count_correct_views(const struct sim_world *world);
 /* Returns how many running nodes hold a stopped node as up, and so might send it traffic. */
-uint32_t sim_nodes_misdirected(const struct sim_world *world);
+uint32_t sim_count_stale_up_views(const struct sim_world *world);
 /* Sample the `at TIME` expectations that are due. */
 void sim_tallies_sample(struct sim_world *world);
 

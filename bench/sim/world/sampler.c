@@ -28,7 +28,7 @@ static bool has_been_stable(const struct sim_world *w, const struct sim_node *no
 {
     return node->state == SIM_NODE_UP && node->joined_ns != SIM_NEVER && !node->was_full &&
            w->now_ns - node->joined_ns >= for_ns && w->now_ns >= w->disturbed_ns + for_ns &&
-           sim_node_namesake(node) == NULL && !sim_is_recently_revoked(w, node->number);
+           sim_node_with_same_name(node) == NULL && !sim_is_recently_revoked(w, node->number);
 }
 
 static bool has_tags(const struct sim_node *viewer, const struct sim_node *member)
@@ -39,7 +39,7 @@ static bool has_tags(const struct sim_node *viewer, const struct sim_node *membe
         char key[16];
         struct sl_soft_item tag;
         const size_t bytes = (size_t)snprintf(key, sizeof(key), "tag/t%u", i);
-        if (!sl_soft_get(sl_engine_soft(viewer->engine), id, key, bytes, 0, &tag))
+        if (!sl_soft_get(sl_engine_soft_store(viewer->engine), id, key, bytes, 0, &tag))
             return false;
     }
     return true;
@@ -65,12 +65,12 @@ static void check_member_up(struct sim_world *w, const struct sim_node *viewer,
         return;
     if (!sl_engine_member_is_up(viewer->engine, id)) {
         if (has_been_stable(w, viewer, bound_ns) && has_been_stable(w, member, bound_ns))
-            sim_record_violation(&w->invariants, SIM_RULE_UP_AGAIN, sim_world_ns(w), viewer->number,
-                                 member->number);
+            sim_record_violation(&w->invariants, SIM_RULE_UP_AGAIN, sim_world_elapsed_ns(w),
+                                 viewer->number, member->number);
     } else if (member->has_tags && !has_tags(viewer, member) && !has_forged_claim(member) &&
                !sim_generation_is_reused(&w->history, member->number, sl_word_generation(held))) {
-        sim_record_violation(&w->invariants, SIM_RULE_UP_IS_WHOLE, sim_world_ns(w), viewer->number,
-                             member->number);
+        sim_record_violation(&w->invariants, SIM_RULE_UP_IS_WHOLE, sim_world_elapsed_ns(w),
+                             viewer->number, member->number);
     }
 }
 
@@ -82,22 +82,22 @@ static void check_last_crash(struct sim_world *w)
         return;
     const struct sim_incident *crash = &crashes->all[crashes->count - 1];
     const struct sl_config *c = &w->scenario->options.config;
-    const uint64_t since_ns = sim_world_ns(w) - crash->at_ns;
+    const uint64_t since_ns = sim_world_elapsed_ns(w) - crash->at_ns;
     /* A node that has restarted and left since is down again, but not because of this crash. */
     if (w->nodes[crash->node].crash != crashes->count - 1)
         return;
     if (crash->count == 0 || w->nodes[crash->node].state != SIM_NODE_DOWN ||
-        sim_node_namesake(&w->nodes[crash->node]) != NULL ||
+        sim_node_with_same_name(&w->nodes[crash->node]) != NULL ||
         (crashes->count > FEW_CRASHES &&
          crash->at_ns - crash[-FEW_CRASHES].at_ns < sim_fault_aftermath_ns(w)) ||
-        sim_world_ns(w) - crash->observations[0].at_ns <
+        sim_world_elapsed_ns(w) - crash->observations[0].at_ns <
             c->repair_delay_ns + 2 * c->dissemination_ns ||
         w->disturbed_ns + sim_fault_aftermath_ns(w) + since_ns > w->now_ns)
         return;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (has_been_stable(w, &w->nodes[i], since_ns) &&
             sl_engine_member_is_up(w->nodes[i].engine, w->directory.entries[crash->node].id))
-            sim_record_violation(&w->invariants, SIM_RULE_CRASH_LEARNED, sim_world_ns(w), i,
+            sim_record_violation(&w->invariants, SIM_RULE_CRASH_LEARNED, sim_world_elapsed_ns(w), i,
                                  crash->node);
     }
 }
@@ -110,7 +110,7 @@ static void check_events(struct sim_world *w, const struct sim_node *viewer)
     for (uint32_t i = 0; i < w->items.count; i++) {
         const struct sim_item *item = &w->items.all[i];
         if (item->is_event && sim_event_is_missed(w, item, viewer))
-            sim_record_violation(&w->invariants, SIM_RULE_EVENT_ARRIVES, sim_world_ns(w),
+            sim_record_violation(&w->invariants, SIM_RULE_EVENT_ARRIVES, sim_world_elapsed_ns(w),
                                  viewer->number, item->originator);
     }
 }
@@ -136,8 +136,8 @@ static void check_up_events(struct sim_world *w, const struct sim_node *viewer)
     while (sl_view_range_next(&range, &member))
         sum += sl_engine_member_is_up(viewer->engine, member.id) ? member.id : 0;
     if (sum != viewer->up_sum)
-        sim_record_violation(&w->invariants, SIM_RULE_UP_BY_EVENTS, sim_world_ns(w), viewer->number,
-                             viewer->number);
+        sim_record_violation(&w->invariants, SIM_RULE_UP_BY_EVENTS, sim_world_elapsed_ns(w),
+                             viewer->number, viewer->number);
 }
 
 /* `is_second` is true once per second and enables the more expensive checks. */
@@ -188,26 +188,27 @@ void sim_sampler_create(struct sim_world *w)
 
 static void sample_views(struct sim_world *w)
 {
-    sim_samples_add(&w->watch.views, sim_world_ns(w), sim_count_correct_views(w), w->up_count);
+    sim_samples_add(&w->watch.views, sim_world_elapsed_ns(w), sim_count_correct_views(w),
+                    w->up_count);
 }
 
 static void sample_states(struct sim_world *w)
 {
     uint32_t total, equal = sim_count_kv_converged(w, &total);
-    sim_samples_add(&w->watch.states, sim_world_ns(w), equal, total);
+    sim_samples_add(&w->watch.states, sim_world_elapsed_ns(w), equal, total);
 }
 
 static void sample_policies(struct sim_world *w)
 {
     uint32_t total, equal = sim_count_policy_converged(w, &total);
-    sim_samples_add(&w->watch.policies, sim_world_ns(w), equal, total);
+    sim_samples_add(&w->watch.policies, sim_world_elapsed_ns(w), equal, total);
 }
 
 static void check_no_resurrection(struct sim_world *w, uint32_t viewer, uint32_t member,
                                   uint64_t word)
 {
     struct sim_change held = {
-        .at_ns = sim_world_ns(w),
+        .at_ns = sim_world_elapsed_ns(w),
         .viewer = viewer,
         .member = member,
         .word = word,
@@ -225,15 +226,15 @@ static void check_watched_view(struct sim_world *w, uint32_t index)
     if (node->state == SIM_NODE_DOWN)
         return;
     check_up_events(w, node);
-    sim_check_queue(&w->invariants, sim_world_ns(w), viewer,
-                    sl_engine_stats(node->engine)->rumors_queued,
-                    w->scenario->options.config.max_rumors);
+    sim_check_queue_capacity(&w->invariants, sim_world_elapsed_ns(w), viewer,
+                             sl_engine_stats(node->engine)->rumors_queued,
+                             w->scenario->options.config.max_rumors);
     if (node->start_count != w->watched_generations[index])
         memset(words, 0, w->scenario->node_count * sizeof(*words));
     w->watched_generations[index] = node->start_count;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         uint64_t now = sl_view_word(node_view(w, viewer), w->directory.entries[i].id);
-        sim_check_word_monotonic(&w->invariants, sim_world_ns(w), viewer, i, words[i], now);
+        sim_check_word_monotonic(&w->invariants, sim_world_elapsed_ns(w), viewer, i, words[i], now);
         words[i] = now;
         if (w->history.ended > 0 && !sim_world_may_be_forged(w, i))
             check_no_resurrection(w, viewer, i, now);
@@ -266,8 +267,8 @@ static bool have_same_claim(const struct sl_view *a, const struct sl_view *b, ui
     if (incarnation == 0)
         return true;
     const struct sl_identity identity =
-        sl_cold_identity(sl_view_cold(a, sl_view_find(a, id, NULL)));
-    return sl_cold_equal(sl_view_cold(b, sl_view_find(b, id, NULL)), &identity);
+        sl_cold_identity(sl_view_cold_record(a, sl_view_find(a, id, NULL)));
+    return sl_cold_equal(sl_view_cold_record(b, sl_view_find(b, id, NULL)), &identity);
 }
 
 static void check_digests(struct sim_world *w)
@@ -282,9 +283,9 @@ static void check_digests(struct sim_world *w)
     }
     uint64_t hash_a = sl_view_summary(node_view(w, a))->view_hash;
     uint64_t hash_b = sl_view_summary(node_view(w, b))->view_hash;
-    uint64_t counted_a = sl_store_range_hash(sl_view_store(node_view(w, a)), 0, UINT64_MAX);
-    sim_check_digest(&w->invariants, sim_world_ns(w), a, b, hash_a, hash_b, same);
-    sim_check_digest(&w->invariants, sim_world_ns(w), a, a, hash_a, counted_a, true);
+    uint64_t counted_a = sl_store_range_hash(sl_view_get_store(node_view(w, a)), 0, UINT64_MAX);
+    sim_check_digest(&w->invariants, sim_world_elapsed_ns(w), a, b, hash_a, hash_b, same);
+    sim_check_digest(&w->invariants, sim_world_elapsed_ns(w), a, a, hash_a, counted_a, true);
 }
 
 void sim_sampler_run(struct sim_world *w)

@@ -39,7 +39,7 @@ static void prefetch_node(const struct sim_world *w, const struct sim_due *due)
     sl_engine_prefetch(sim_node_engine_at(w, due->owner));
     if (due->kind != SIM_TIMER_PACKET)
         return;
-    const uint8_t *own = sim_memory_private(&w->memory, due->owner);
+    const uint8_t *own = sim_memory_private_region(&w->memory, due->owner);
     prefetch_range(due->link, sizeof(struct sim_packet) + SL_HEADER_BYTES);
     prefetch_range(own, SL_CACHE_LINE);
     prefetch_range(own + sizeof(struct sl_lane), sizeof(struct sl_counters));
@@ -68,7 +68,7 @@ static int form_initial_cluster(struct sim_world *w)
     const struct sim_pick *formed = &w->scenario->formed;
     const struct sim_node *like = NULL;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (!sim_pick_has(formed, i))
+        if (!sim_pick_has_node(formed, i))
             continue;
         int error = sim_node_start_preloaded(&w->nodes[i], like);
         if (error)
@@ -76,7 +76,7 @@ static int form_initial_cluster(struct sim_world *w)
         like = like == NULL ? &w->nodes[i] : like;
     }
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (sim_pick_has(formed, i))
+        if (sim_pick_has_node(formed, i))
             sim_node_step(&w->nodes[i], NULL);
     }
     return 0;
@@ -93,14 +93,14 @@ static int create_nodes(struct sim_world *w)
         struct sim_node *node = &w->nodes[i];
         node->world = w;
         node->number = i;
-        node->items = sim_items_shared(s, node);
+        node->items = sim_items_callbacks(s, node);
         node->crash = node->update = node->removal = node->revocation = SIM_INCIDENT_NONE;
         node->wake = (struct sim_timer){.kind = SIM_TIMER_WAKE, .owner = i};
         node->ring = SIM_RING_MAX;
         node->task_timer = (struct sim_timer){.kind = SIM_TIMER_TASK, .owner = i};
     }
     for (uint32_t i = 0; i < s->node_count; i++)
-        w->nodes[i].is_seed = sim_pick_has(&s->seeds, i);
+        w->nodes[i].is_seed = sim_pick_has_node(&s->seeds, i);
     return s->is_formed ? form_initial_cluster(w) : 0;
 }
 
@@ -113,7 +113,7 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
     w->start_ns = w->now_ns = sim_tick_ns(SIM_START_TICK);
     struct sl_config largest = s->options.config;
     largest.fastprobe = s->fastprobe_count > 0 ? &s->fastprobe[0].config : NULL;
-    const struct sl_ownership_config ownership = sim_scenario_ownership(s, 0);
+    const struct sl_ownership_config ownership = sim_scenario_ownership_config(s, 0);
     largest.ownership = s->owners.list_count > 0 ? &ownership : NULL;
     if (s->planes.count > 0)
         largest.second = sim_make_second_endpoint(0, 0);
@@ -127,9 +127,9 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
         !sim_wheel_create(&w->wheel, SIM_START_TICK) || !sim_directory_create(&w->directory, s) ||
         !sim_history_create(&w->history, s->node_count) || !sim_signer_create(w))
         return -ENOMEM;
-    struct sl_arena arrays = sl_arena_dry();
-    const struct sl_items_shared items = sim_items_shared(s, NULL);
-    struct sl_engine_layout layout = sim_node_layout(w, &items, &arrays);
+    struct sl_arena arrays = sl_arena_for_sizing();
+    const struct sl_items_shared items = sim_items_callbacks(s, NULL);
+    struct sl_engine_layout layout = sim_node_engine_layout(w, &items, &arrays);
     const size_t own_bytes = sim_node_engine_offset() + sl_engine_arena_bytes(config, &layout);
     if (!sim_memory_create(&w->memory, s->node_count, own_bytes, arrays.used_bytes))
         return -ENOMEM;
@@ -188,7 +188,7 @@ static void run_task(struct sim_node *node)
 {
     enum sim_task task = node->task;
     node->task = SIM_TASK_NONE;
-    sim_record_action_time(&node->world->watch, sim_world_ns(node->world));
+    sim_record_action_time(&node->world->watch, sim_world_elapsed_ns(node->world));
     if (task == SIM_TASK_RESUME && node->state == SIM_NODE_PAUSED)
         sim_node_resume(node);
     /* If allocation fails, the node stays down. The nodes_up metric reveals that. */
@@ -213,9 +213,9 @@ void sim_world_run(struct sim_world *w, uint64_t until_ns)
 {
     if (until_ns > w->scenario->run_ns)
         until_ns = w->scenario->run_ns;
-    while (sim_world_ns(w) <= until_ns) {
+    while (sim_world_elapsed_ns(w) <= until_ns) {
         struct sim_timer *link;
-        if (sim_world_ns(w) >= w->next_action_ns)
+        if (sim_world_elapsed_ns(w) >= w->next_action_ns)
             sim_timeline_run(w);
         if (w->now_ns >= w->forgeries.next_ns)
             sim_forgeries_run(w);
@@ -227,7 +227,7 @@ void sim_world_run(struct sim_world *w, uint64_t until_ns)
         prefetch_upcoming(w);
         while ((link = sim_wheel_pop_expired(&w->wheel)) != NULL)
             handle_event(w, link);
-        if (sim_world_ns(w) >= w->next_sample_ns)
+        if (sim_world_elapsed_ns(w) >= w->next_sample_ns)
             sim_sampler_run(w);
         sim_wheel_advance(&w->wheel);
         w->now_ns = sim_tick_ns(w->wheel.tick);

@@ -3,7 +3,7 @@
 /*
  * The state of one simulation, which runs on a single thread in virtual time. One timer wheel
  * schedules packets and node wakeups, and one seed determines all random numbers. now_ns starts at
- * a nonzero value; sim_world_ns() returns the time since the start of the run.
+ * a nonzero value; sim_world_elapsed_ns() returns the time since the start of the run.
  */
 #include "bench/sim/base/history.h"
 #include "bench/sim/base/invariants.h"
@@ -119,7 +119,7 @@ void sim_world_destroy(struct sim_world *world);
 /* Runs until this time since the start, or the scenario's end. */
 void sim_world_run(struct sim_world *world, uint64_t until_ns);
 
-static inline uint64_t sim_world_ns(const struct sim_world *world)
+static inline uint64_t sim_world_elapsed_ns(const struct sim_world *world)
 {
     return world->now_ns - world->start_ns;
 }

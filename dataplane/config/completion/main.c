@@ -21,7 +21,7 @@ static void print_case_end(void)
 static void print_options(const struct sl_cli_command *command)
 {
     printf("    '%s') echo '", command != NULL ? command->name : "");
-    for (const struct option *o = sl_cli_options(command); o->name != NULL; o++)
+    for (const struct option *o = sl_cli_long_options(command); o->name != NULL; o++)
         printf("--%s%s ", o->name, o->has_arg == required_argument ? "=" : "");
     puts("' ;;");
 }

@@ -12,7 +12,7 @@ static int read_aggregate(void *context, const char *key, const char *zone,
 {
     struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
-    if (sl_engine_soft(engine) == NULL)
+    if (sl_engine_soft_store(engine) == NULL)
         return -EOPNOTSUPP;
     urcu_qsbr_thread_online();
     if (!sl_aggregate_read(engine, key, strlen(key), zone[0] != '\0' ? zone : NULL, out))
@@ -21,7 +21,7 @@ static int read_aggregate(void *context, const char *key, const char *zone,
     return 0;
 }
 
-void sl_inspection_add_aggregate(struct sl_node_access *access)
+void sl_inspection_add_aggregate_ops(struct sl_node_access *access)
 {
     SL_NODE_EXPOSE(access, aggregate, .read = read_aggregate);
 }

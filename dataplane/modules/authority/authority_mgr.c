@@ -60,7 +60,7 @@ static void report_rejection(struct sl_authority_mgr *k, int error)
                     "this node is missing policy records: %s", reason);
 }
 
-static void submit_queued(struct sl_authority_mgr *k);
+static void submit_queued_policies(struct sl_authority_mgr *k);
 
 /* -EAGAIN means that space may free up after an RCU grace period, so requeue the record. */
 static void on_policy_applied(void *context, uint64_t token, int result)
@@ -79,10 +79,10 @@ static void on_policy_applied(void *context, uint64_t token, int result)
         return;
     if (result != 0)
         report_rejection(k, -result);
-    submit_queued(k);
+    submit_queued_policies(k);
 }
 
-static bool submit_first(struct sl_authority_mgr *k)
+static bool submit_first_policy(struct sl_authority_mgr *k)
 {
     struct sl_waiting_policy *policy = k->first;
     const struct sl_command command = {.run = sl_policies_put,
@@ -105,14 +105,15 @@ static bool submit_first(struct sl_authority_mgr *k)
  * even after a rejection, or one excess record would eventually make the whole cluster's policy
  * stale.
  */
-static void submit_queued(struct sl_authority_mgr *k)
+static void submit_queued_policies(struct sl_authority_mgr *k)
 {
-    while (k->first != NULL && k->in_flight < IN_FLIGHT_MAX && submit_first(k))
+    while (k->first != NULL && k->in_flight < IN_FLIGHT_MAX && submit_first_policy(k))
         continue;
     if (k->first != NULL || k->in_flight > 0 || !k->has_heartbeat)
         return;
-    const struct sl_command command = {
-        .run = sl_policies_heartbeat, .arguments = &k->heartbeat, .bytes = sizeof(k->heartbeat)};
+    const struct sl_command command = {.run = sl_policies_handle_heartbeat,
+                                       .arguments = &k->heartbeat,
+                                       .bytes = sizeof(k->heartbeat)};
     k->has_heartbeat = k->node->submit(k->node->context, &command) != 0;
     if (!k->is_refused && k->heartbeat.is_complete)
         sl_alarms_clear(k->alarms, SL_ALARM_POLICY_REJECTED, NULL);
@@ -134,7 +135,7 @@ static void enqueue_policy(struct sl_authority_mgr *k, const struct sl_policy *p
     waiting->queued_at = k->poll_count;
     memcpy(waiting->record, record, bytes);
     append_policy(k, waiting);
-    submit_queued(k);
+    submit_queued_policies(k);
 }
 
 static void on_store_policy(void *context, const struct sl_policy *policy)
@@ -147,7 +148,7 @@ static void on_store_heartbeat(void *context, const struct sl_authority_heartbea
     struct sl_authority_mgr *k = context;
     k->heartbeat = *heartbeat;
     k->has_heartbeat = true;
-    submit_queued(k);
+    submit_queued_policies(k);
 }
 
 static const enum sl_alarm_kind kinds[SL_AUTHORITY_ALARMS] = {
@@ -211,7 +212,7 @@ void sl_authority_mgr_poll(struct sl_authority_mgr *k)
     if (k->store->url[0] == '\0' ||
         SL_NODE_MODULE(k->node, authority)->status(k->node->context, &now) != 0)
         return;
-    bool should_read = now.status.is_relay || sl_store_path(k->store->url) != NULL;
+    bool should_read = now.status.is_relay || sl_store_file_path_from_url(k->store->url) != NULL;
     bool is_due = k->is_refused && sl_loop_now_ns() >= k->reread_ns;
     if (k->source != NULL && (!should_read || is_due))
         close_source(k);
@@ -221,7 +222,7 @@ void sl_authority_mgr_poll(struct sl_authority_mgr *k)
         sl_alarms_clear(k->alarms, SL_ALARM_POLICY_REJECTED, NULL);
     if (k->source != NULL)
         sl_authority_source_expect_records(k->source, now.status.revision, now.status.policies);
-    submit_queued(k);
+    submit_queued_policies(k);
 }
 
 void sl_authority_mgr_close(struct sl_authority_mgr *k)

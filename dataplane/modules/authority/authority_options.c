@@ -57,17 +57,17 @@ static int check_options(const struct sl_option_check *c)
     if (o->store.url[0] == '\0')
         return 0;
     if (!sl_store_is_valid(o->store.url))
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "authority", "store",
             "expected file:/PATH or a comma-separated list of https://HOST:PORT");
     if (o->authority[0] == '\0')
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "authority", "store",
             "policy records cannot be verified without the authority's public "
             "key; set [security] authority_key_file");
     if ((o->store.user[0] == '\0') != (o->store.password_file[0] == '\0'))
-        return sl_option_check_error(c, "authority", "user",
-                                     "user and password_file must be set together");
+        return sl_option_report_invalid(c, "authority", "user",
+                                        "user and password_file must be set together");
     return 0;
 }
 

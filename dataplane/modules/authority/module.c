@@ -20,11 +20,11 @@ static uint64_t revoked_until_ns; /* exit deadline, or 0 if this node is not rev
 static void add_broker_jobs(const struct sl_daemon *d)
 {
     const struct sl_options *o = d->options;
-    sl_broker_add_job(sl_broker_open_file_job, sl_store_path(o->store.url), NULL);
+    sl_broker_add_job(sl_broker_open_file_job, sl_store_file_path_from_url(o->store.url), NULL);
     sl_broker_add_job(sl_broker_open_file_job, o->store.password_file, NULL);
-    sl_broker_add_job(sl_http_copy_file, o->store.ca, NULL);
-    sl_broker_add_job(sl_http_copy_file, o->store.certificate, NULL);
-    sl_broker_add_job(sl_http_copy_file, o->store.key, NULL);
+    sl_broker_add_job(sl_http_copy_file_to_memfd_job, o->store.ca, NULL);
+    sl_broker_add_job(sl_http_copy_file_to_memfd_job, o->store.certificate, NULL);
+    sl_broker_add_job(sl_http_copy_file_to_memfd_job, o->store.key, NULL);
 }
 
 /* Load the authority's public key, which verifies policy records even if signing is off. */

@@ -64,7 +64,7 @@ static void end_session(struct sl_bfd_gossip *g, uint32_t slot, uint64_t now_ns)
     const struct sl_bfd_status ended = {.state = SL_BFD_ADMIN_DOWN,
                                         .diagnostic = SL_BFD_DIAGNOSTIC_ADMIN_DOWN};
     queue_state_event(g, &g->all[slot], &ended, now_ns);
-    sl_bfd_mailbox_clear(g->mailbox, slot);
+    sl_bfd_mailbox_clear_report(g->mailbox, slot);
     g->all[slot] = (struct sl_bfd_gossip_session){.changed_ns = now_ns};
 }
 
@@ -84,14 +84,14 @@ static void apply_request(struct sl_bfd_gossip *g, const struct sl_bfd_config *r
         g->order[at] = g->order[--g->count];
     else if (request->discriminator != 0 && at == g->count)
         g->order[g->count++] = request->slot;
-    *f =
-        (struct sl_bfd_gossip_session){.discriminator = request->discriminator,
-                                       .port = sl_bfd_remote_endpoint(&request->path).port,
-                                       .plane = (uint16_t)sl_net_bfd_plane(request->path.interface),
-                                       .state = UINT8_MAX,
-                                       .is_admin_down = request->is_admin_down,
-                                       .was_up = f->was_up,
-                                       .changed_ns = f->changed_ns};
+    *f = (struct sl_bfd_gossip_session){
+        .discriminator = request->discriminator,
+        .port = sl_bfd_remote_endpoint(&request->path).port,
+        .plane = (uint16_t)sl_net_bfd_interface_to_plane(request->path.interface),
+        .state = UINT8_MAX,
+        .is_admin_down = request->is_admin_down,
+        .was_up = f->was_up,
+        .changed_ns = f->changed_ns};
     memcpy(f->remote, request->path.remote, sizeof(f->remote));
 }
 
@@ -232,7 +232,7 @@ static void refresh_bindings(struct sl_bfd_gossip *g, uint64_t now_ns)
         return;
     g->searched_ns = now_ns;
     bind_by_gossip_address(g, sl_engine_view(engine));
-    bind_by_tags(g, sl_engine_soft(engine), now_ns);
+    bind_by_tags(g, sl_engine_soft_store(engine), now_ns);
     unbind_stale_sessions(g, sl_engine_view(engine));
     uint64_t elapsed_ns = sl_clock_now(&g->runtime->clock) - now_ns;
     g->search_ns = now_ns + SL_BFD_SEARCH_NS + sl_duty_cycle_pause_ns(elapsed_ns);
@@ -273,7 +273,8 @@ static void evaluate_session(struct sl_bfd_gossip *g, uint32_t slot, bool has_li
         status.diagnostic = SL_BFD_DIAGNOSTIC_ADMIN_DOWN;
     } else if (has_link && has_joined(g->runtime->loop.engine) &&
                sl_engine_member_is_up(g->runtime->loop.engine, f->member_id) &&
-               sl_engine_path(g->runtime->loop.engine, f->member_id, f->plane) != SL_PATH_DOWN) {
+               sl_engine_member_path_state(g->runtime->loop.engine, f->member_id, f->plane) !=
+                   SL_PATH_DOWN) {
         status.state = SL_BFD_UP;
     } else {
         status.state = SL_BFD_DOWN;
@@ -285,7 +286,7 @@ static void evaluate_session(struct sl_bfd_gossip *g, uint32_t slot, bool has_li
     if (status.state == f->state)
         return;
     f->state = status.state;
-    sl_bfd_mailbox_write(g->mailbox, &status, now_ns, true);
+    sl_bfd_mailbox_write_report(g->mailbox, &status, now_ns, true);
 }
 
 void sl_bfd_gossip_poll(struct sl_bfd_gossip *g)
@@ -294,7 +295,7 @@ void sl_bfd_gossip_poll(struct sl_bfd_gossip *g)
     bool has_link = false;
     for (uint32_t i = 0; i < g->runtime->host.port_count; i++) {
         const struct sl_port *port = g->runtime->host.ports[i].port;
-        has_link |= !port->trusts_kernel || sl_port_link(port) == SL_LINK_UP;
+        has_link |= !port->trusts_kernel || sl_port_effective_link_state(port) == SL_LINK_UP;
     }
     apply_requests(g, now_ns);
     urcu_qsbr_thread_online();

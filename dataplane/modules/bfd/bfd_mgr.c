@@ -27,7 +27,7 @@
  */
 static uint32_t select_plane(const struct sl_options *o, const struct sl_bfd_path *path)
 {
-    if (!sl_options_has_planes(o))
+    if (!sl_options_has_plane_b(o))
         return 0;
     if (path->interface != 0 && path->interface == if_nametoindex(o->second.port.device))
         return 1;
@@ -45,14 +45,14 @@ static int check_port(const struct sl_options *o, uint32_t first, const struct s
     const struct sl_options_family *v4 = is_second ? &o->second.v4 : &o->v4;
     const struct sl_options_family *v6 = is_second ? &o->second.v6 : &o->v6;
     const uint32_t own = is_second ? if_nametoindex(port->device) : first;
-    if (sl_options_has_planes(o) && port->kind == SL_PORT_UDP)
+    if (sl_options_has_plane_b(o) && port->kind == SL_PORT_UDP)
         return -ENODEV;
     if (sl_endpoint_is_v4(&remote) ? !v4->set : !v6->set)
         return -EAFNOSUPPORT;
     return own != 0 && path->interface != 0 && own != path->interface ? -ENODEV : 0;
 }
 
-static uint32_t find_refusal(const struct sl_bfd_refusals *r, uint32_t discriminator)
+static uint32_t find_refused_session(const struct sl_bfd_refusals *r, uint32_t discriminator)
 {
     uint32_t i = 0;
     while (i < r->count && r->all[i].discriminator != discriminator)
@@ -60,9 +60,9 @@ static uint32_t find_refusal(const struct sl_bfd_refusals *r, uint32_t discrimin
     return i;
 }
 
-static void bfd_refusals_remove(struct sl_bfd_refusals *r, uint32_t discriminator)
+static void forget_refused_session(struct sl_bfd_refusals *r, uint32_t discriminator)
 {
-    uint32_t at = find_refusal(r, discriminator);
+    uint32_t at = find_refused_session(r, discriminator);
     if (at == r->count)
         return;
     r->count--;
@@ -73,13 +73,13 @@ static void bfd_refusals_remove(struct sl_bfd_refusals *r, uint32_t discriminato
  * Check whether a port can serve the session, and update the list of rejections. Return 0, -ENODEV
  * if it is on another interface, or -EAFNOSUPPORT if the node has no address in its family.
  */
-static int bfd_refusals_check(struct sl_bfd_refusals *r, const struct sl_options *options,
-                              const struct sl_bfd_config *wanted)
+static int admit_or_refuse_session(struct sl_bfd_refusals *r, const struct sl_options *options,
+                                   const struct sl_bfd_config *wanted)
 {
     int error = check_port(options, if_nametoindex(options->port.device), &wanted->path);
-    uint32_t at = find_refusal(r, wanted->discriminator);
+    uint32_t at = find_refused_session(r, wanted->discriminator);
     if (error == 0) {
-        bfd_refusals_remove(r, wanted->discriminator);
+        forget_refused_session(r, wanted->discriminator);
     } else if (at < SL_BFD_REFUSALS_MAX) {
         r->count += at == r->count;
         r->all[at] = *wanted;
@@ -110,8 +110,8 @@ static void report_wrong_interface(const struct sl_options *options, uint32_t in
             alarms, SL_ALARM_BFD_REJECTED, "", 0,
             "disable BFD for this peer, or start bfdd without --dplaneaddr",
             "bfdd peer %s has no BFD session because it is not on the interface of %s %s", peer,
-            sl_options_has_planes(options) ? "a poll-mode port, such as" : "port",
-            options->port.kind == SL_PORT_UDP && sl_options_has_planes(options)
+            sl_options_has_plane_b(options) ? "a poll-mode port, such as" : "port",
+            options->port.kind == SL_PORT_UDP && sl_options_has_plane_b(options)
                 ? options->second.port.text
                 : options->port.text);
         return;
@@ -124,8 +124,8 @@ static void report_wrong_interface(const struct sl_options *options, uint32_t in
         peer, upper, options->port.text);
 }
 
-void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_options *options,
-                            struct sl_alarms *alarms)
+void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *r,
+                                    const struct sl_options *options, struct sl_alarms *alarms)
 {
     const struct sl_bfd_path *first = NULL;
     uint32_t others = 0, own = r->count > 0 ? if_nametoindex(options->port.device) : 0;
@@ -180,7 +180,7 @@ static int read_password_file(const char *path, uint8_t key[SL_BFD_KEY_BYTES_MAX
     char line[SL_BFD_KEY_BYTES_MAX + 3] = "";
     int fd = sl_broker_open_readonly(path);
     if (fd == -EACCES && sl_broker_has_job(sl_bfd_password_open, SL_BFD_PASSWORD_KEY))
-        fd = sl_broker_run(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, NULL);
+        fd = sl_broker_run_job(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, NULL);
     if (fd < 0)
         return fd;
     bool is_read = read(fd, line, sizeof(line) - 1) > 0;
@@ -284,7 +284,7 @@ static struct sl_bfd_config static_session_config(const struct sl_options_bfd *b
 
 static uint32_t plane_interface_id(const struct sl_bfd_mgr *k, uint32_t plane)
 {
-    return sl_options_has_planes(k->options) ? sl_net_bfd_interface(plane) : 0;
+    return sl_options_has_plane_b(k->options) ? sl_net_bfd_plane_to_interface(plane) : 0;
 }
 
 /* Create or update the session for entry `i` of bfd.peers. */
@@ -298,7 +298,7 @@ static int set_static_session(struct sl_bfd_mgr *k, uint32_t i)
     config.path.interface = plane_interface_id(k, plane);
     set_local_address(plane == 0 ? &k->runtime->net : k->runtime->host.ports[plane].net,
                       &config.path);
-    int error = sl_bfd_providers_set(&k->providers, &config);
+    int error = sl_bfd_providers_set_session(&k->providers, &config);
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "cannot start BFD session %u: %s", i + 1, strerror(-error));
     return error;
@@ -338,7 +338,7 @@ static void change_peers(struct sl_bfd_mgr *k, const struct sl_prefixes *fresh)
     }
     for (uint32_t i = 0; i < before->count; i++) {
         if (find_peer(fresh, &before->all[i]) == fresh->count)
-            sl_bfd_providers_remove(&k->providers, k->discriminators[i]);
+            sl_bfd_providers_remove_session(&k->providers, k->discriminators[i]);
     }
     memcpy(k->discriminators, own, fresh->count * sizeof(own[0]));
 }
@@ -357,9 +357,10 @@ void sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
     running->multiplier = fresh->multiplier;
     running->echo_interval_ns = fresh->echo_interval_ns;
     running->by_gossip = fresh->by_gossip;
-    while (sl_bfd_providers_next(&k->providers, &after, &config)) {
+    while (sl_bfd_providers_next_session(&k->providers, &after, &config)) {
         if (!is_static_session(k, config.discriminator))
-            (void)sl_bfd_providers_set(&k->providers, &config); /* the provider may change */
+            (void)sl_bfd_providers_set_session(&k->providers,
+                                               &config); /* the provider may change */
     }
     for (uint32_t i = 0; i < running->peers.count; i++)
         (void)set_static_session(k, i);
@@ -373,26 +374,26 @@ static int set_session(void *context, const struct sl_bfd_config *wanted)
     struct sl_bfd_config config = *wanted;
     if (is_static_session(k, wanted->discriminator))
         return -EEXIST;
-    int error = bfd_refusals_check(&k->refusals, k->options, wanted);
+    int error = admit_or_refuse_session(&k->refusals, k->options, wanted);
     if (error != 0)
         return error;
     config.path.interface = plane_interface_id(k, select_plane(k->options, &wanted->path));
-    return sl_bfd_providers_set(&k->providers, &config);
+    return sl_bfd_providers_set_session(&k->providers, &config);
 }
 
 static void remove_session(void *context, uint32_t discriminator)
 {
     struct sl_bfd_mgr *k = context;
-    bfd_refusals_remove(&k->refusals, discriminator);
+    forget_refused_session(&k->refusals, discriminator);
     if (!is_static_session(k, discriminator))
-        sl_bfd_providers_remove(&k->providers, discriminator);
+        sl_bfd_providers_remove_session(&k->providers, discriminator);
 }
 
 static bool get_session_status(void *context, uint32_t discriminator, struct sl_bfd_status *out)
 {
     const struct sl_bfd_mgr *k = context;
     struct sl_bfd_report report;
-    if (!sl_bfd_providers_read(&k->providers, discriminator, &report))
+    if (!sl_bfd_providers_read_session(&k->providers, discriminator, &report))
         return false;
     *out = report.status;
     return true;
@@ -441,10 +442,11 @@ void sl_bfd_mgr_leave(struct sl_bfd_mgr *k)
 {
     struct sl_bfd_config config;
     uint64_t after = 0;
-    while (k->providers.packets != NULL && sl_bfd_providers_next(&k->providers, &after, &config)) {
+    while (k->providers.packets != NULL &&
+           sl_bfd_providers_next_session(&k->providers, &after, &config)) {
         config.is_admin_down = true;
         if (is_static_session(k, config.discriminator))
-            (void)sl_bfd_providers_set(&k->providers, &config); /* it already has a slot */
+            (void)sl_bfd_providers_set_session(&k->providers, &config); /* it already has a slot */
     }
 }
 
@@ -454,9 +456,10 @@ static struct sl_node_bfd describe_session(const struct sl_bfd_mgr *k,
                                            const struct sl_bfd_config *config)
 {
     struct sl_bfd_report report;
-    if (!sl_bfd_providers_read(&k->providers, config->discriminator, &report))
+    if (!sl_bfd_providers_read_session(&k->providers, config->discriminator, &report))
         report = (struct sl_bfd_report){.status = {.state = SL_BFD_DOWN}};
-    struct sl_node_bfd out = sl_inspection_bfd(config, &report, sl_clock_now(&k->runtime->clock));
+    struct sl_node_bfd out =
+        sl_inspection_describe_bfd_session(config, &report, sl_clock_now(&k->runtime->clock));
     out.by_gossip = sl_bfd_providers_uses_gossip(&k->providers, config->path.remote);
     out.has_no_member =
         out.by_gossip && !sl_bfd_gossip_has_member(&k->providers.gossip, config->slot);
@@ -469,7 +472,7 @@ uint32_t sl_bfd_mgr_list(const struct sl_bfd_mgr *k, uint64_t *after, struct sl_
 {
     struct sl_bfd_config config;
     uint32_t found = 0;
-    while (found < count && sl_bfd_providers_next(&k->providers, after, &config))
+    while (found < count && sl_bfd_providers_next_session(&k->providers, after, &config))
         out[found++] = describe_session(k, &config);
     return found;
 }

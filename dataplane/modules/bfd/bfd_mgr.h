@@ -30,8 +30,8 @@ struct sl_bfd_refusals {
 };
 
 /* Raise or clear the alarm. Call once per second, because interface indexes can change. */
-void sl_bfd_refusals_report(const struct sl_bfd_refusals *refusals,
-                            const struct sl_options *options, struct sl_alarms *alarms);
+void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *refusals,
+                                    const struct sl_options *options, struct sl_alarms *alarms);
 
 struct sl_bfd_mgr {
     const struct sl_options *options;

@@ -16,8 +16,8 @@ static int emit_events(struct sl_engine *engine, uint64_t now_ns, const void *ar
     for (uint64_t i = 0; i < notices->count; i++) {
         const struct sl_bfd_notice *notice = &notices->all[i];
         uint32_t slot = sl_view_find(view, notice->member_id, NULL);
-        sl_bfd_notify(notices->host, &notice->transition, notice->member_id,
-                      slot != SL_SLOT_NONE ? sl_view_cold(view, slot) : NULL);
+        sl_bfd_emit_transition_event(notices->host, &notice->transition, notice->member_id,
+                                     slot != SL_SLOT_NONE ? sl_view_cold_record(view, slot) : NULL);
     }
     return 0;
 }

@@ -61,32 +61,33 @@ static int check_options(const struct sl_option_check *c)
     const struct sl_options *o = c->options;
     const struct sl_options_bfd *bfd = &o->bfd;
     const struct sl_port_spec *port =
-        sl_options_has_planes(o) && o->port.kind == SL_PORT_UDP ? &o->second.port : &o->port;
+        sl_options_has_plane_b(o) && o->port.kind == SL_PORT_UDP ? &o->second.port : &o->port;
     if (port->kind == SL_PORT_UDP && (bfd->peers.count > 0 || bfd->bfdd[0] != '\0'))
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "bfd", bfd->peers.count > 0 ? "peers" : "frr_socket",
             "BFD requires a poll-mode device with a dedicated address, such as "
             "port.device = af_packet:eth1");
     if ((o->port.is_shared || o->second.port.is_shared) && bfd->bfdd[0] != '\0')
-        return sl_option_check_error(
+        return sl_option_report_invalid(
             c, "bfd", "frr_socket",
             "FRR's sessions use the kernel's address, whose packets a shared "
             "device does not receive; set port.device = af_packet:%s",
             o->port.is_shared ? o->port.device : o->second.port.device);
     for (uint32_t i = 0; i < bfd->peers.count; i++) {
         if (bfd->peers.all[i].bits != 128 || !sl_options_is_on_polled_link(o, bfd->peers.all[i].ip))
-            return sl_option_check_error(
+            return sl_option_report_invalid(
                 c, "bfd", "peers",
                 "entry %u is not the address of a directly connected peer; use "
                 "FRR's bfdd for multihop sessions",
                 i + 1);
     }
     if (!is_bfd_interval(bfd->interval_ns))
-        return sl_option_check_error(c, "bfd", "interval", "must be between 1ms and 60s");
+        return sl_option_report_invalid(c, "bfd", "interval", "must be between 1ms and 60s");
     if (bfd->echo_interval_ns != 0 && !is_bfd_interval(bfd->echo_interval_ns))
-        return sl_option_check_error(c, "bfd", "echo_interval", "must be 0 or between 1ms and 60s");
+        return sl_option_report_invalid(c, "bfd", "echo_interval",
+                                        "must be 0 or between 1ms and 60s");
     if (bfd->auth != 0 && bfd->password_file[0] == '\0')
-        return sl_option_check_error(c, "bfd", "auth", "authentication requires password_file");
+        return sl_option_report_invalid(c, "bfd", "auth", "authentication requires password_file");
     return 0;
 }
 

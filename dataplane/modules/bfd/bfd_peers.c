@@ -76,7 +76,7 @@ static struct sl_bfd_config make_session_config(const struct sl_dpdk_options *o,
     };
     memcpy(config.path.remote, peers[i].address.ip, sizeof(config.path.remote));
     if (o->second != NULL)
-        config.path.interface = sl_net_bfd_interface(peers[i].address.plane != 0);
+        config.path.interface = sl_net_bfd_plane_to_interface(peers[i].address.plane != 0);
     return config;
 }
 
@@ -84,7 +84,7 @@ int sl_bfd_peers_create(struct sl_bfd_peers *p, const struct sl_dpdk_options *o,
                         const struct sl_cluster *cluster, struct sl_hash_key secret, char *errbuf)
 {
     struct sl_random random = {.key = secret};
-    struct sl_arena arena = sl_arena_dry();
+    struct sl_arena arena = sl_arena_for_sizing();
     struct sl_dpdk_bfd_peer peers[SL_DPDK_BFD_PEERS_MAX];
     int rc = o->bfd_peer_count > 0 ? load_peers(o, peers, errbuf) : 0;
     if (rc != 0 || o->bfd_peer_count == 0)
@@ -98,7 +98,7 @@ int sl_bfd_peers_create(struct sl_bfd_peers *p, const struct sl_dpdk_options *o,
         const struct sl_bfd_config config = make_session_config(o, peers, p->count, &random);
         const char *name = peers[p->count].name;
         p->ids[p->count] = sl_member_id(cluster, name, strlen(name));
-        rc = sl_bfd_mailbox_set(p->mailbox, &config);
+        rc = sl_bfd_mailbox_set_session(p->mailbox, &config);
     }
     return rc;
 }
@@ -115,7 +115,7 @@ bool sl_bfd_peers_poll(struct sl_bfd_peers *p)
     uint64_t up = p->up;
     while (sl_bfd_mailbox_next_changed(p->mailbox, &discriminator)) {
         const uint64_t bit = 1ull << discriminator % SL_DPDK_BFD_PEERS_MAX;
-        const bool is_up = sl_bfd_mailbox_read(p->mailbox, discriminator, &report) &&
+        const bool is_up = sl_bfd_mailbox_read_report(p->mailbox, discriminator, &report) &&
                            report.status.state == SL_BFD_UP;
         up = is_up ? up | bit : up & ~bit;
     }

@@ -16,7 +16,7 @@ static int log_no_memory(uint32_t capacity)
 
 static struct sl_bfd_mailbox *make_mailbox(uint32_t capacity, struct sl_wake *wake, void **memory)
 {
-    struct sl_arena arena = sl_arena_dry();
+    struct sl_arena arena = sl_arena_for_sizing();
     (void)sl_bfd_mailbox_create(&arena, capacity, wake);
     *memory = sl_arena_allocate(&arena);
     return sl_bfd_mailbox_create(&arena, capacity, wake);
@@ -54,26 +54,26 @@ bool sl_bfd_providers_uses_gossip(const struct sl_bfd_providers *p, const uint8_
 }
 
 /* Also remove the session from the other provider, in case its provider has changed. */
-int sl_bfd_providers_set(struct sl_bfd_providers *p, const struct sl_bfd_config *config)
+int sl_bfd_providers_set_session(struct sl_bfd_providers *p, const struct sl_bfd_config *config)
 {
     bool by_gossip = sl_bfd_providers_uses_gossip(p, config->path.remote);
-    sl_bfd_mailbox_remove(by_gossip ? p->packets : p->members, config->discriminator);
+    sl_bfd_mailbox_remove_session(by_gossip ? p->packets : p->members, config->discriminator);
     p->is_due = true;
-    return sl_bfd_mailbox_set(by_gossip ? p->members : p->packets, config);
+    return sl_bfd_mailbox_set_session(by_gossip ? p->members : p->packets, config);
 }
 
-void sl_bfd_providers_remove(struct sl_bfd_providers *p, uint32_t discriminator)
+void sl_bfd_providers_remove_session(struct sl_bfd_providers *p, uint32_t discriminator)
 {
-    sl_bfd_mailbox_remove(p->packets, discriminator);
-    sl_bfd_mailbox_remove(p->members, discriminator);
+    sl_bfd_mailbox_remove_session(p->packets, discriminator);
+    sl_bfd_mailbox_remove_session(p->members, discriminator);
     p->is_due = true;
 }
 
-bool sl_bfd_providers_read(const struct sl_bfd_providers *p, uint32_t discriminator,
-                           struct sl_bfd_report *out)
+bool sl_bfd_providers_read_session(const struct sl_bfd_providers *p, uint32_t discriminator,
+                                   struct sl_bfd_report *out)
 {
-    return sl_bfd_mailbox_read(p->packets, discriminator, out) ||
-           sl_bfd_mailbox_read(p->members, discriminator, out);
+    return sl_bfd_mailbox_read_report(p->packets, discriminator, out) ||
+           sl_bfd_mailbox_read_report(p->members, discriminator, out);
 }
 
 /* Evaluate gossip-backed sessions lazily, so that a burst of requests is handled in one batch. */
@@ -86,16 +86,16 @@ bool sl_bfd_providers_next_changed(struct sl_bfd_providers *p, uint32_t *discrim
 }
 
 /* The cursor covers the slots of `packets` first, then those of `members`. */
-bool sl_bfd_providers_next(const struct sl_bfd_providers *p, uint64_t *after,
-                           struct sl_bfd_config *out)
+bool sl_bfd_providers_next_session(const struct sl_bfd_providers *p, uint64_t *after,
+                                   struct sl_bfd_config *out)
 {
     const uint64_t first = p->capacity;
-    if (*after < first && sl_bfd_mailbox_next(p->packets, (uint32_t)*after, out)) {
+    if (*after < first && sl_bfd_mailbox_next_config(p->packets, (uint32_t)*after, out)) {
         *after = out->slot + 1ull;
         return true;
     }
     uint64_t slot = *after > first ? *after - first : 0;
-    if (slot >= p->capacity || !sl_bfd_mailbox_next(p->members, (uint32_t)slot, out))
+    if (slot >= p->capacity || !sl_bfd_mailbox_next_config(p->members, (uint32_t)slot, out))
         return false;
     *after = first + out->slot + 1;
     return true;

@@ -30,10 +30,10 @@ int sl_bfd_providers_start(struct sl_bfd_providers *p, struct sl_runtime *runtim
 void sl_bfd_providers_close(struct sl_bfd_providers *p);
 
 /* Like the functions in lib/modules/bfd/mailbox.h, but applied to the session's provider. */
-int sl_bfd_providers_set(struct sl_bfd_providers *p, const struct sl_bfd_config *config);
-void sl_bfd_providers_remove(struct sl_bfd_providers *p, uint32_t discriminator);
-bool sl_bfd_providers_read(const struct sl_bfd_providers *p, uint32_t discriminator,
-                           struct sl_bfd_report *out);
+int sl_bfd_providers_set_session(struct sl_bfd_providers *p, const struct sl_bfd_config *config);
+void sl_bfd_providers_remove_session(struct sl_bfd_providers *p, uint32_t discriminator);
+bool sl_bfd_providers_read_session(const struct sl_bfd_providers *p, uint32_t discriminator,
+                                   struct sl_bfd_report *out);
 bool sl_bfd_providers_next_changed(struct sl_bfd_providers *p, uint32_t *discriminator);
 
 /* Return true if sessions with this peer use the gossip provider. */
@@ -43,8 +43,8 @@ bool sl_bfd_providers_uses_gossip(const struct sl_bfd_providers *p, const uint8_
  * Copy the next session's configuration and advance the cursor `*after`, which starts at 0. Return
  * false at the end.
  */
-bool sl_bfd_providers_next(const struct sl_bfd_providers *p, uint64_t *after,
-                           struct sl_bfd_config *out);
+bool sl_bfd_providers_next_session(const struct sl_bfd_providers *p, uint64_t *after,
+                                   struct sl_bfd_config *out);
 
 /* Evaluate the gossip-backed sessions. Call on every wakeup, and once per second. */
 void sl_bfd_providers_poll(struct sl_bfd_providers *p);

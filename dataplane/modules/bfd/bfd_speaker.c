@@ -34,7 +34,7 @@ static void publish_status(struct sl_bfd_speaker *s, const struct sl_bfd_status 
         return;
     do {
         own.discriminator = s->requested[own.slot];
-        sl_bfd_mailbox_write(s->mailbox, &own, s->now_ns, has_changed);
+        sl_bfd_mailbox_write_report(s->mailbox, &own, s->now_ns, has_changed);
         own.slot = s->next[own.slot];
     } while (own.slot != status->slot);
 }
@@ -48,7 +48,7 @@ static bool remove_lingering_session(struct sl_bfd_speaker *s)
         const struct sl_bfd_status *status = sl_bfd_status(s->sessions, discriminator);
         if (status == NULL || has_clients(s, status))
             continue;
-        sl_bfd_remove(s->sessions, discriminator, s->now_ns);
+        sl_bfd_remove_session(s->sessions, discriminator, s->now_ns);
         return true;
     }
     return false;
@@ -73,9 +73,10 @@ static void detach_slot(struct sl_bfd_speaker *s, uint32_t slot)
         before = s->next[before];
     s->next[before] = other;
     s->requested[slot] = 0;
-    sl_bfd_mailbox_clear(s->mailbox, slot);
+    sl_bfd_mailbox_clear_report(s->mailbox, slot);
     if (other != slot && status != NULL && status->slot == slot)
-        sl_bfd_renumber(s->sessions, discriminator, s->requested[other], other, s->now_ns);
+        sl_bfd_change_discriminator(s->sessions, discriminator, s->requested[other], other,
+                                    s->now_ns);
     schedule_removal(s, discriminator);
 }
 
@@ -87,7 +88,7 @@ static void attach_slot(struct sl_bfd_speaker *s, uint32_t slot, const struct sl
         return;
     s->next[slot] = s->next[status->slot];
     s->next[status->slot] = slot;
-    sl_bfd_mailbox_copy(s->mailbox, status->slot, slot);
+    sl_bfd_mailbox_copy_report(s->mailbox, status->slot, slot);
 }
 
 static bool is_slot_attached(const struct sl_bfd_speaker *s, uint32_t slot,
@@ -103,9 +104,9 @@ static bool is_slot_attached(const struct sl_bfd_speaker *s, uint32_t slot,
 
 static int set_session(struct sl_bfd_speaker *s, const struct sl_bfd_config *request)
 {
-    int error = sl_bfd_set(s->sessions, request, s->now_ns);
+    int error = sl_bfd_add_or_update_session(s->sessions, request, s->now_ns);
     while (error == -ENOSPC && remove_lingering_session(s))
-        error = sl_bfd_set(s->sessions, request, s->now_ns);
+        error = sl_bfd_add_or_update_session(s->sessions, request, s->now_ns);
     return error;
 }
 
@@ -116,7 +117,7 @@ static void apply_request(struct sl_bfd_speaker *s, const struct sl_bfd_config *
     if (same != NULL && same->slot != slot && has_clients(s, same))
         detach_slot(s, same->slot); /* the request to free that slot is still queued */
     const struct sl_bfd_status *known =
-        sl_bfd_status(s->sessions, sl_bfd_find(s->sessions, &request->path));
+        sl_bfd_status(s->sessions, sl_bfd_discriminator_for_path(s->sessions, &request->path));
     if (s->requested[slot] != 0 &&
         (request->discriminator == 0 || !is_slot_attached(s, slot, known)))
         detach_slot(s, slot);
@@ -176,8 +177,9 @@ static const char *down_reason(const struct sl_bfd_transition *transition)
     return is_off ? "neighbor-admin-down" : sl_bfd_diagnostic_name(transition->diagnostic);
 }
 
-void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_transition *transition,
-                   uint64_t id, const struct sl_cold *member)
+void sl_bfd_emit_transition_event(struct sl_engine_host *host,
+                                  const struct sl_bfd_transition *transition, uint64_t id,
+                                  const struct sl_cold *member)
 {
     const char *cause = down_reason(transition);
     const struct sl_event event = {
@@ -195,7 +197,7 @@ void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_transition *
 
 static struct sl_engine_port *interface_port(const struct sl_bfd_speaker *s, uint32_t interface)
 {
-    return &s->host->ports[s->host->port_count > 1 ? sl_net_bfd_plane(interface) : 0];
+    return &s->host->ports[s->host->port_count > 1 ? sl_net_bfd_interface_to_plane(interface) : 0];
 }
 
 static bool can_send_urgent(const struct sl_engine_port *p)
@@ -217,7 +219,7 @@ static bool alloc_buffer(void *context, struct sl_buffer *buffer)
         return false;
     struct rte_mbuf *m = rte_pktmbuf_alloc(p->pool);
     if (m == NULL) {
-        sl_count(&s->host->counters->drops[SL_DROP_NO_MBUF], 1);
+        sl_counter_add(&s->host->counters->drops[SL_DROP_NO_MBUF], 1);
         return false;
     }
     buffer->bytes = rte_pktmbuf_mtod(m, uint8_t *);
@@ -240,14 +242,14 @@ static struct rte_mbuf *prepare_packet(struct sl_bfd_speaker *s, const struct sl
     m->data_len = (uint16_t)length_bytes;
     m->pkt_len = length_bytes;
     if (!can_send_urgent(p)) { /* the buffer came from the other port */
-        sl_count(&s->host->counters->drops[SL_DROP_PLANE_DOWN], 1);
+        sl_counter_add(&s->host->counters->drops[SL_DROP_PLANE_DOWN], 1);
         rte_pktmbuf_free(m);
         return NULL;
     }
     bool has_next = sl_net_bfd_next_hop(p->net, path, next_hop);
     if (has_next && sl_neighbor_find(p->neighbors, next_hop, mac))
         return sl_engine_port_adopt_mbuf(p, m);
-    sl_count(&s->host->counters->drops[SL_DROP_NEIGHBOR_UNRESOLVED], 1);
+    sl_counter_add(&s->host->counters->drops[SL_DROP_NEIGHBOR_UNRESOLVED], 1);
     rte_pktmbuf_free(m);
     if (has_next)
         sl_neighbor_resolve(p->neighbors, next_hop, s->now_ns);
@@ -263,7 +265,7 @@ static void send_packet(void *context, struct sl_buffer *buffer, uint32_t length
     if (m == NULL)
         return;
     const struct sl_engine_port *p = interface_port(s, path->interface);
-    sl_net_bfd_wrap(p->net, m, path, &mac, source_port);
+    sl_net_bfd_encapsulate(p->net, m, path, &mac, source_port);
     sl_transmitter_add_urgent(p->transmitter, m);
 }
 
@@ -278,7 +280,7 @@ static void send_echo(void *context, struct sl_buffer *buffer, uint32_t length_b
     if (m == NULL)
         return;
     const struct sl_engine_port *p = interface_port(s, path.interface);
-    sl_net_bfd_wrap_echo(p->net, m, head, &mac);
+    sl_net_bfd_encapsulate_echo(p->net, m, head, &mac);
     sl_transmitter_add_urgent(p->transmitter, m);
 }
 
@@ -304,7 +306,7 @@ static void revalidate_next_hop(const struct sl_bfd_speaker *s,
 static void on_transition(void *context, const struct sl_bfd_transition *transition)
 {
     const struct sl_bfd_speaker *s = context;
-    sl_bfd_notify(s->host, transition, 0, NULL);
+    sl_bfd_emit_transition_event(s->host, transition, 0, NULL);
     if (!transition->is_up && transition->diagnostic != SL_BFD_DIAGNOSTIC_ADMIN_DOWN)
         revalidate_next_hop(s, transition);
 }
@@ -330,7 +332,7 @@ static bool alloc_tables(struct sl_bfd_speaker *s, struct sl_arena *arena,
 int sl_bfd_speaker_create(struct sl_bfd_speaker *s, struct sl_bfd_mailbox *mailbox,
                           uint32_t capacity, struct sl_engine_host *host, struct sl_hash_key secret)
 {
-    struct sl_arena arena = sl_arena_dry();
+    struct sl_arena arena = sl_arena_for_sizing();
     *s = (struct sl_bfd_speaker){.mailbox = mailbox, .host = host, .capacity = capacity};
     (void)alloc_tables(s, &arena, secret);
     s->memory = sl_arena_allocate(&arena);
@@ -412,7 +414,8 @@ void sl_bfd_speaker_input(struct sl_bfd_speaker *s, const struct sl_net_bfd_rx *
     advance_time(s, now_ns);
     enum sl_bfd_drop drop = receive_packet(s, rx);
     if (drop != SL_BFD_ACCEPTED)
-        sl_count(&s->host->counters->drops[SL_DROP_BFD_VERSION + drop - SL_BFD_DROP_VERSION], 1);
+        sl_counter_add(&s->host->counters->drops[SL_DROP_BFD_VERSION + drop - SL_BFD_DROP_VERSION],
+                       1);
 }
 
 static bool run_timers(struct sl_bfd_speaker *s, bool is_behind)

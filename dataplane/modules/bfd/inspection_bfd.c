@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/modules/bfd/inspection_bfd.h"
 
-struct sl_node_bfd sl_inspection_bfd(const struct sl_bfd_config *config,
-                                     const struct sl_bfd_report *report, uint64_t now_ns)
+struct sl_node_bfd sl_inspection_describe_bfd_session(const struct sl_bfd_config *config,
+                                                      const struct sl_bfd_report *report,
+                                                      uint64_t now_ns)
 {
     const struct sl_bfd_status *s = &report->status;
     return (struct sl_node_bfd){

@@ -7,5 +7,6 @@
 /*
  * Describe a session. The result is marked as static and packet-based unless the caller changes it.
  */
-struct sl_node_bfd sl_inspection_bfd(const struct sl_bfd_config *config,
-                                     const struct sl_bfd_report *report, uint64_t now_ns);
+struct sl_node_bfd sl_inspection_describe_bfd_session(const struct sl_bfd_config *config,
+                                                      const struct sl_bfd_report *report,
+                                                      uint64_t now_ns);

@@ -62,7 +62,7 @@ static int start_sessions(struct sl_daemon *d)
 static void poll_sessions(struct sl_daemon *d)
 {
     sl_bfd_mgr_poll(&sl_daemon_bfd);
-    sl_bfd_refusals_report(&sl_daemon_bfd.refusals, d->options, &d->reporter.alarms);
+    sl_bfd_report_refused_sessions(&sl_daemon_bfd.refusals, d->options, &d->reporter.alarms);
 }
 
 /* The alarm names one session, because thousands may go down together. */

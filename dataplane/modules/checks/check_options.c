@@ -69,13 +69,13 @@ const char *sl_check_find_undefined(const struct sl_check_options *checks,
 
 static bool has_section(const char *name)
 {
-    return sl_section_name(name, "check") != NULL;
+    return sl_section_instance_name(name, "check") != NULL;
 }
 
 static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry, char *errbuf,
                        size_t size)
 {
-    const char *name = sl_section_name(entry->section, "check");
+    const char *name = sl_section_instance_name(entry->section, "check");
     const size_t length = strspn(name, NAME_CHARACTERS);
     if (length == 0 || length >= SL_CHECK_NAME_SIZE || name[length] != '\0')
         return sl_option_error(errbuf, size, "invalid name: use 1 to %d letters, digits, or -_.",

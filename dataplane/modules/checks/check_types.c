@@ -46,7 +46,7 @@ static int64_t mtime_ms(const struct stat *file)
 static int64_t read_file(const char *path, char *text, size_t size)
 {
     struct stat file;
-    const int fd = sl_privilege_open(path, O_RDONLY, SL_ANY_USER);
+    const int fd = sl_privilege_open_trusted_path(path, O_RDONLY, SL_ANY_USER);
     if (fd < 0)
         return fd;
     const int64_t rc =
@@ -98,7 +98,7 @@ static const char *verify_start_time(const struct sl_pid_file *file)
     return NULL;
 }
 
-int sl_check_open_process(const char *path, struct sl_pid_file *file, const char **reason)
+int sl_check_open_pidfd(const char *path, struct sl_pid_file *file, const char **reason)
 {
     char text[16] = "";
     const int64_t written_ms = read_file(path, text, sizeof(text));

@@ -18,7 +18,7 @@ struct sl_pid_file {
 };
 
 /** Return a pidfd for the running process that a PID file names, or -1 and set *reason. */
-int sl_check_open_process(const char *path, struct sl_pid_file *file, const char **reason);
+int sl_check_open_pidfd(const char *path, struct sl_pid_file *file, const char **reason);
 
 /**
  * Run a TCP, HTTP, or command check, and exit with status 0 on success. The caller must have forked

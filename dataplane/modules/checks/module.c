@@ -54,7 +54,7 @@ static int validate_prerequisites(const struct sl_check_options *checks, char *e
             return sl_option_error(errbuf, size,
                                    "[check %s]: no user '%s'; create it with useradd --system",
                                    c->name, c->user);
-        if (c->http[0] != '\0' && !sl_http_load())
+        if (c->http[0] != '\0' && !sl_http_load_libcurl())
             return sl_option_error(errbuf, size, "[check %s]: cannot load libcurl; install it",
                                    c->name);
     }
@@ -245,7 +245,7 @@ static void add_node_info(const struct sl_node_context *node, struct sl_node_inf
  * Return true if the reload would remove a check that a VIP group uses. Groups change only on
  * restart, so their checks must stay until then.
  */
-static bool removes_listed_check(const struct sl_reload *r)
+static bool removes_check_used_by_group(const struct sl_reload *r)
 {
     for (uint32_t i = 0; i < r->options->ownership.group_count; i++) {
         if (sl_check_find_undefined(&r->fresh->checks, &r->options->groups[i].checks) != NULL)
@@ -263,7 +263,7 @@ static bool accepts_reload(struct sl_reload *r)
 {
     if (!have_checks_changed(r))
         return true;
-    const int fd = sl_broker_run(validate_job, VALIDATE_JOB, r);
+    const int fd = sl_broker_run_job(validate_job, VALIDATE_JOB, r);
     if (fd < 0 || read(fd, r->result.error, sizeof(r->result.error)) <= 0)
         snprintf(r->result.error, sizeof(r->result.error),
                  "cannot validate the health checks: %s; reload again, or restart starlingd",
@@ -277,7 +277,7 @@ static bool accepts_reload(struct sl_reload *r)
 static void reload_checks(struct sl_reload *r)
 {
     struct sl_check_options *checks = &r->options->checks;
-    const bool is_applied = source.fd >= 0 && !removes_listed_check(r) &&
+    const bool is_applied = source.fd >= 0 && !removes_check_used_by_group(r) &&
                             send(source.fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
     if (have_checks_changed(r))
         sl_reload_append_option(is_applied ? r->result.applied : r->result.waiting, "check", "*");

@@ -44,7 +44,7 @@ static struct {
 
 static void record_result(struct check *c, bool has_passed, const char *summary, const char *detail)
 {
-    sl_check_record(&c->verdict, &c->config, has_passed, runner.now_ns);
+    sl_check_record_result(&c->verdict, &c->config, has_passed, runner.now_ns);
     if (!has_passed)
         snprintf(c->status.output, sizeof(c->status.output), "%s%s%s", summary,
                  summary[0] != '\0' && detail[0] != '\0' ? ": " : "", detail);
@@ -87,7 +87,7 @@ static void poll_process(struct check *c, bool has_exited)
     else if (runner.now_ns < c->due_ns)
         return;
     if (c->pidfd < 0)
-        c->pidfd = sl_check_open_process(c->config.pid_file, &c->pid_file, &reason);
+        c->pidfd = sl_check_open_pidfd(c->config.pid_file, &c->pid_file, &reason);
     record_result(c, c->pidfd >= 0, c->config.pid_file, reason);
     c->due_ns = runner.now_ns + c->config.interval_ns;
 }
@@ -187,7 +187,7 @@ static void configure_checks(const struct sl_check_options *options, bool is_rel
         memcpy(&next[i].config, &options->all[i], sizeof(next[i].config));
         strcpy(next[i].status.name, options->all[i].name);
         if (options->all[i].http[0] != '\0')
-            sl_http_load(); /* once, rather than in every child */
+            sl_http_load_libcurl(); /* once, rather than in every child */
     }
     for (struct check *c = runner.checks; c < runner.checks + runner.count; c++) {
         const int i = sl_check_find(options, c->config.name);
@@ -286,7 +286,8 @@ static _Noreturn void supervise_runner(const struct sl_check_options *options)
     signal(SIGCHLD, SIG_DFL);
     prctl(PR_SET_NAME, "starling-check");
     prctl(PR_SET_DUMPABLE, 0);
-    (void)sl_privilege_reserve(SL_CAN(DAC_OVERRIDE) | SL_CAN(KILL), SL_CHECK_CAPABILITIES);
+    (void)sl_privilege_drop_keep_permitted(SL_CAN(DAC_OVERRIDE) | SL_CAN(KILL),
+                                           SL_CHECK_CAPABILITIES);
     do {
         if (fork() == 0)
             runner_main(options != NULL ? options : read_options());

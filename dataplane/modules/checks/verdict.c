@@ -12,8 +12,8 @@
 #define HOLD_DOWN_NS_MAX (30 * SL_SECOND_NS)
 #define STABLE_NS        (60 * SL_SECOND_NS)
 
-void sl_check_record(struct sl_check_verdict *v, const struct sl_check_config *config,
-                     bool has_passed, uint64_t now_ns)
+void sl_check_record_result(struct sl_check_verdict *v, const struct sl_check_config *config,
+                            bool has_passed, uint64_t now_ns)
 {
     const uint64_t age_ns = now_ns - v->changed_ns;
     const uint32_t fall = config->pid_file[0] != '\0' ? 1 : config->fall; /* an exit is final */

@@ -15,7 +15,7 @@ struct sl_check_verdict {
 };
 
 /** Record the result of one run. The first result sets the verdict regardless of rise and fall. */
-void sl_check_record(struct sl_check_verdict *verdict, const struct sl_check_config *config,
-                     bool has_passed, uint64_t now_ns);
+void sl_check_record_result(struct sl_check_verdict *verdict, const struct sl_check_config *config,
+                            bool has_passed, uint64_t now_ns);
 
 __END_DECLS

@@ -45,8 +45,8 @@ static int check_options(const struct sl_option_check *c)
     struct sl_options *o = c->options;
     const char *tag = o->fastprobe.tag, *equals = strchr(tag, '=');
     if (tag[0] != '\0' && (equals == NULL || equals == tag || equals - tag > SL_TAG_KEY_BYTES_MAX))
-        return sl_option_check_error(c, "fast_probe", "tag",
-                                     "'%s' is not a valid tag; expected key=value", tag);
+        return sl_option_report_invalid(c, "fast_probe", "tag",
+                                        "'%s' is not a valid tag; expected key=value", tag);
     if (o->fastprobe.name_count > 0 || o->fastprobe.same_zone != 0 || tag[0] != '\0')
         o->config.fastprobe = &o->fastprobe;
     o->fastprobe.lanes = o->workers + 1;

@@ -19,7 +19,7 @@ static int list_neighbors(void *context, struct sl_node_neighbor out[SL_FASTPROB
     uint32_t count = sl_fastprobe_list(engine, figures);
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = sl_view_find(view, figures[i].id, NULL);
-        const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(view, slot) : NULL;
+        const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold_record(view, slot) : NULL;
         out[i] = (struct sl_node_neighbor){.figures = figures[i],
                                            .interval_ns = n->config->fastprobe->interval_ns};
         if (cold != NULL)
@@ -29,7 +29,7 @@ static int list_neighbors(void *context, struct sl_node_neighbor out[SL_FASTPROB
     return (int)count;
 }
 
-void sl_inspection_add_neighbors(struct sl_node_access *access)
+void sl_inspection_add_neighbor_ops(struct sl_node_access *access)
 {
     SL_NODE_EXPOSE(access, fastprobe, .neighbors = list_neighbors);
 }

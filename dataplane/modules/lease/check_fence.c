@@ -56,7 +56,8 @@ void sl_check_fence(const struct sl_doctor *d, struct sl_findings *f)
         return;
     struct if_nameindex *all = if_nameindex();
     for (const struct if_nameindex *one = all; one != NULL && one->if_index != 0; one++)
-        check_interface_fence(d, f, one->if_name, sl_filter_find(netlink, one->if_index, NULL));
+        check_interface_fence(d, f, one->if_name,
+                              sl_filter_find_fence_position(netlink, one->if_index, NULL));
     if (all != NULL)
         if_freenameindex(all);
     close(netlink);

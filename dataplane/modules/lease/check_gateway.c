@@ -9,7 +9,7 @@ void sl_check_vip_gateway(const struct sl_doctor *d, struct sl_findings *f)
     /* Without a running node, the number of voters is the best estimate of the cluster's size. */
     const uint32_t members =
         (d->has & SL_HAS_NODE) != 0 ? d->sample_count + 1 : o->ownership.voters.count;
-    if (!sl_options_has_planes(o) || members != 2)
+    if (!sl_options_has_plane_b(o) || members != 2)
         return;
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
         const struct sl_options_group *g = &o->groups[i];

@@ -38,8 +38,8 @@ struct comparison {
     uint64_t seen[SL_OWNER_VOTERS_MAX + SL_OWNER_GROUPS_MAX * SL_OWNER_CANDIDATES_MAX];
 };
 
-static uint32_t hash_cell(const struct comparison *c, const void *bytes, size_t count,
-                          uint64_t salt)
+static uint32_t hash_setting(const struct comparison *c, const void *bytes, size_t count,
+                             uint64_t salt)
 {
     return htobe32((uint32_t)sl_item_id(&c->cluster, salt, bytes, count));
 }
@@ -54,19 +54,19 @@ static void hash_local_settings(struct comparison *c)
     const struct sl_owner_voters *w = &c->mgr->voters;
     c->own.count = 1 + o->ownership.group_count;
     for (uint32_t i = 0; i < w->count; i++)
-        c->own.rows[0][1] ^= hash_cell(c, w->names[i], strlen(w->names[i]), 0);
+        c->own.rows[0][1] ^= hash_setting(c, w->names[i], strlen(w->names[i]), 0);
     c->own.rows[0][2] = htobe32(w->version);
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
         const struct sl_owner_group *g = &o->leases[i];
         uint32_t *row = c->own.rows[1 + i];
-        row[0] = hash_cell(c, g->name, strlen(g->name), 0);
+        row[0] = hash_setting(c, g->name, strlen(g->name), 0);
         for (const struct sl_owner_candidate *one = g->candidates;
              one < g->candidates + g->candidate_count; one++)
-            row[1] ^= hash_cell(c, one->name, strlen(one->name), one->priority);
+            row[1] ^= hash_setting(c, one->name, strlen(one->name), one->priority);
         row[2] = htobe32(g->quorum);
         row[3] = htobe32((uint32_t)(g->preempt_delay_ns / 1000000));
-        row[4] = hash_cell(c, g->address4, sizeof(g->address4), o->groups[i].v4.prefix_bits);
-        row[5] = hash_cell(c, g->address6, sizeof(g->address6), o->groups[i].v6.prefix_bits);
+        row[4] = hash_setting(c, g->address4, sizeof(g->address4), o->groups[i].v4.prefix_bits);
+        row[5] = hash_setting(c, g->address6, sizeof(g->address6), o->groups[i].v6.prefix_bits);
     }
 }
 
@@ -87,7 +87,8 @@ static bool fetch_settings(const struct comparison *c, uint64_t id, struct setti
     return true;
 }
 
-static int write_page(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes)
+static int write_settings_page(struct sl_engine *engine, uint64_t now_ns, const void *write,
+                               uint32_t bytes)
 {
     (void)bytes;
     return sl_soft_write(engine, now_ns, write);
@@ -100,7 +101,7 @@ static void publish_settings(const struct comparison *c)
         const uint32_t rows = RTE_MIN(c->own.count - first, (uint32_t)PAGE_ROWS);
         struct sl_soft_write write = {.value_bytes = (uint16_t)(rows * sizeof(c->own.rows[0]))};
         const struct sl_command command = {
-            .run = write_page, .arguments = &write, .bytes = sizeof(write)};
+            .run = write_settings_page, .arguments = &write, .bytes = sizeof(write)};
         struct sl_soft_item old;
         write.key_bytes = (uint8_t)sprintf(write.bytes, KEY, first / PAGE_ROWS);
         if (c->node->get(c->node->context, 0, write.bytes, &old) == 0 &&
@@ -120,8 +121,8 @@ static void append_option_name(struct sl_alarm *t, const char *group, const char
              group != NULL ? "vip " : "failover", group != NULL ? group : "", key);
 }
 
-static void compare_rows(struct sl_alarm *t, const char *group, const uint32_t *a,
-                         const uint32_t *b)
+static void append_differing_options(struct sl_alarm *t, const char *group, const uint32_t *a,
+                                     const uint32_t *b)
 {
     const char *const *keys = group != NULL ? GROUP_KEYS : LIST_KEYS;
     for (uint32_t i = 0; i < CELLS; i++) {
@@ -143,14 +144,14 @@ static void compare_with_member(struct comparison *c, const char *name)
     c->seen[c->seen_count++] = id;
     if (strcmp(name, c->mgr->options->config.name) == 0 || !fetch_settings(c, id, &other))
         return;
-    compare_rows(&t, NULL, c->own.rows[0], other.rows[0]);
+    append_differing_options(&t, NULL, c->own.rows[0], other.rows[0]);
     for (uint32_t i = 1; i < c->own.count; i++) {
         const struct sl_owner_group *g = &c->mgr->options->leases[i - 1];
         uint32_t at = 1;
         while (at < other.count && other.rows[at][0] != c->own.rows[i][0])
             at++;
         if (at < other.count)
-            compare_rows(&t, g->name, c->own.rows[i], other.rows[at]);
+            append_differing_options(&t, g->name, c->own.rows[i], other.rows[at]);
         else if (sl_vip_group_has_candidate(g, name))
             append_option_name(&t, g->name, "(missing on that member)");
     }

@@ -207,13 +207,13 @@ static void print_section(FILE *out)
 
 static bool has_section(const char *section)
 {
-    return sl_section_name(section, SECTION_KIND) != NULL;
+    return sl_section_instance_name(section, SECTION_KIND) != NULL;
 }
 
 /* Find or create the section's group. Return its index, or -EINVAL. */
 static int find_group(struct sl_options *o, const char *section, char *errbuf, size_t errbuf_size)
 {
-    const char *name = sl_section_name(section, SECTION_KIND);
+    const char *name = sl_section_instance_name(section, SECTION_KIND);
     uint32_t *count = &o->ownership.group_count;
     if (!sl_name_is_valid(name, strlen(name)) || name[strcspn(name, " \t")] != '\0')
         return sl_option_error(errbuf, errbuf_size,
@@ -416,7 +416,7 @@ static int check_options(const struct sl_option_check *all)
     const char *key = strncmp(message, "lease_duration", strlen("lease_duration")) == 0
                           ? "lease_duration"
                           : "voters";
-    return sl_option_check_error(all, "failover", key, "%s", message);
+    return sl_option_report_invalid(all, "failover", key, "%s", message);
 }
 
 const struct sl_config_module sl_lease_config_module = {

@@ -38,7 +38,7 @@ static uint64_t read_clock(void *context)
 
 static void announce_vips(struct sl_owner_mgr *k, uint32_t group)
 {
-    const struct sl_neighbor_host host = sl_engine_port_neighbors(&k->runtime->host.ports[0]);
+    const struct sl_neighbor_host host = sl_engine_port_neighbor_ops(&k->runtime->host.ports[0]);
     k->announcements[group].left -= k->announcements[group].left > 0;
     k->announcements[group].next_ns =
         k->runtime->host.now_ns + (k->announcements[group].left > 0 ? ANNOUNCE_NS : REANNOUNCE_NS);
@@ -70,7 +70,7 @@ static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 static bool is_lease_applied(void *context, uint32_t group)
 {
     const struct sl_owner_mgr *k = context;
-    return sl_vip_proc_is_confirmed(&k->vip_proc, group) ||
+    return sl_vip_proc_is_acquisition_confirmed(&k->vip_proc, group) ||
            !sl_vip_proc_has_group(k->options, group);
 }
 
@@ -147,7 +147,7 @@ static bool is_link_on_failed_plane(const struct sl_owner_mgr *k, const struct s
  * earlier and clears it later than the owner, so that an outage that affects both does not cause a
  * failover.
  */
-static uint32_t plane_blocker(struct sl_owner_mgr *k, uint32_t group)
+static uint32_t plane_down_blocker_bit(struct sl_owner_mgr *k, uint32_t group)
 {
     const struct sl_options_group *g = &k->options->groups[group];
     /* Prefer track_ip if set: in a two-node cluster, both nodes see the plane as down. */
@@ -209,7 +209,7 @@ static void check_vm_restore(struct sl_owner_mgr *k)
 }
 
 /* Removing a VIP also removes its routes, so repeat the vip-acquired event to rerun the hook. */
-static void report_restorations(struct sl_owner_mgr *k)
+static void report_restored_vips(struct sl_owner_mgr *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count && k->commands < COMMANDS_MAX; i++) {
         const uint32_t count =
@@ -239,11 +239,11 @@ static void poll_groups(struct sl_source *source, short ready)
     }
     const bool lacks_vip_proc = is_vip_proc_down(k);
     for (uint32_t i = 0; i < k->options->ownership.group_count && is_sent; i++)
-        is_sent =
-            submit_blockers(k, i, collect_blockers(k, i, lacks_vip_proc) | plane_blocker(k, i));
+        is_sent = submit_blockers(
+            k, i, collect_blockers(k, i, lacks_vip_proc) | plane_down_blocker_bit(k, i));
     source->due_ns = sl_loop_now_ns() + (is_sent ? TICK_NS : SL_LOOP_COALESCE_NS);
     check_vm_restore(k);
-    report_restorations(k);
+    report_restored_vips(k);
     (void)sl_address_lock_poll_contender(&k->lock); /* drain the lock socket's queue */
     update_alarms(k);
 }
@@ -254,8 +254,8 @@ static void poll_groups(struct sl_source *source, short ready)
 static void remove_old_fence(const struct sl_options *o)
 {
     struct sl_process_name holder;
-    if (sl_fence_has_mark(sl_vip_proc_fence_mark(o)) && !sl_address_lock_is_fence_held(&holder) &&
-        sl_fence_sweep(NULL, 0) > 0)
+    if (sl_fence_is_attached_with_mark(sl_vip_proc_fence_mark(o)) &&
+        !sl_address_lock_is_fence_held(&holder) && sl_fence_remove_vips_and_filters(NULL, 0) > 0)
         SL_LOG(SL_LOG_NOTICE, "removed the fence from the kernel, because no group needs it");
 }
 
@@ -280,7 +280,7 @@ static void add_port_vips(struct sl_owner_mgr *k, uint32_t group)
         const struct sl_options_family *f = is_v6 ? &g->v6 : &g->v4;
         if (f->set && sl_vip_proc_is_candidate(k->options, group))
             k->served.all[k->served.count++] = (struct sl_served_address){
-                sl_options_endpoint(f->address, is_v6), &k->vip_proc.until_ns[group]};
+                sl_options_make_endpoint(f->address, is_v6), &k->vip_proc.until_ns[group]};
     }
 }
 

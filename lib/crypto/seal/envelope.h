@@ -22,7 +22,7 @@ __BEGIN_DECLS
  */
 #define SL_KEY_FRAMES_BITS 24
 
-static inline uint32_t sl_key_number(uint64_t counter)
+static inline uint32_t sl_key_number_from_counter(uint64_t counter)
 {
     return (uint32_t)(counter >> SL_KEY_FRAMES_BITS);
 }
@@ -31,8 +31,8 @@ static inline uint32_t sl_key_number(uint64_t counter)
  * Compute the 16-bit keyed check value, which lets a receiver drop an off-path attacker's flood
  * without decrypting it. It is a filter, not authentication.
  */
-static inline uint16_t sl_envelope_check_value(const struct sl_group_key *group, uint64_t sender_id,
-                                               uint64_t lane_counter)
+static inline uint16_t sl_envelope_compute_filter_tag(const struct sl_group_key *group,
+                                                      uint64_t sender_id, uint64_t lane_counter)
 {
     return (uint16_t)((sender_id ^ group->check[0]) * (lane_counter * 2 ^ group->check[1]) >> 48);
 }
@@ -43,7 +43,7 @@ static inline void sl_envelope_write_header(uint8_t *frame, const struct sl_grou
 {
     uint64_t lane_counter = (uint64_t)lane << 56 | counter;
     uint64_t sender_id = sl_be64_load(frame + SL_HEADER_SENDER_AT);
-    uint16_t check = sl_envelope_check_value(group, sender_id, lane_counter);
+    uint16_t check = sl_envelope_compute_filter_tag(group, sender_id, lane_counter);
     frame[AT_SUITE] = group->suite;
     sl_be64_store(frame + SL_HEADER_SALT_AT, boot_salt);
     sl_be64_store(frame + SL_HEADER_LANE_AT, lane_counter);

@@ -32,7 +32,8 @@ static bool exceeds_tx_counter(const struct sl_seal_node *node, uint64_t lane_co
     const struct sl_seal *lane = node->lanes;
     while (lane != NULL && lane->lane != lane_counter >> 56)
         lane = lane->next;
-    return lane != NULL && sl_key_number(reported) >= sl_key_epoch_load(node).count_from &&
+    return lane != NULL &&
+           sl_key_number_from_counter(reported) >= sl_key_epoch_load(node).count_from &&
            reported > __atomic_load_n(&lane->counter, __ATOMIC_RELAXED);
 }
 

@@ -20,10 +20,10 @@ __BEGIN_DECLS
 
 struct sl_group_key {
     uint8_t secret[SL_SECRET_BYTES]; /* random */
-    uint64_t check[2];               /* derived from the secret; see sl_envelope_check_value() */
-    uint32_t fingerprint;            /* derived from the secret; advertised during a rotation */
-    uint16_t id;                     /* sent in each frame; never 0, and not globally unique */
-    uint8_t suite;                   /* enum sl_suite */
+    uint64_t check[2];    /* derived from the secret; see sl_envelope_compute_filter_tag() */
+    uint32_t fingerprint; /* derived from the secret; advertised during a rotation */
+    uint16_t id;          /* sent in each frame; never 0, and not globally unique */
+    uint8_t suite;        /* enum sl_suite */
 };
 
 struct sl_key_ring {

@@ -50,7 +50,7 @@ static bool create_lane(struct sl_key_store *s, struct sl_arena *arena, const st
 
 int sl_key_store_open_lane(struct sl_key_store *s, const struct sl_config *config)
 {
-    struct sl_arena arena = sl_arena_dry();
+    struct sl_arena arena = sl_arena_for_sizing();
     (void)create_lane(s, &arena, config);
     if (sl_secret_memory_alloc(&s->lane_memory, arena.used_bytes) != 0)
         return -ENOMEM;

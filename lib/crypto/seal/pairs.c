@@ -54,7 +54,8 @@ static bool try_copy_secret(struct sl_pair *p, uint64_t id, uint64_t out[SL_SECR
     return id_matches && seq % 2 == 0 && __atomic_load_n(&p->seq, __ATOMIC_RELAXED) == seq;
 }
 
-bool sl_pairs_read(struct sl_pairs *pairs, uint64_t id, uint8_t secret[SL_SECRET_BYTES])
+bool sl_pairs_read_or_request_secret(struct sl_pairs *pairs, uint64_t id,
+                                     uint8_t secret[SL_SECRET_BYTES])
 {
     uint64_t words[SL_SECRET_BYTES / 8];
     struct sl_pair *p = find_entry(pairs, id, id);
@@ -104,8 +105,8 @@ static struct sl_pair *choose_entry(struct sl_pairs *pairs, uint64_t id)
     return p != NULL ? p : candidate_entry(pairs, id, pairs->next_victim++ % (2 * BUCKET_SIZE));
 }
 
-void sl_pairs_put(struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
-                  const uint8_t secret[SL_SECRET_BYTES])
+void sl_pairs_put_secret(struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
+                         const uint8_t secret[SL_SECRET_BYTES])
 {
     struct sl_pair *p = choose_entry(pairs, id);
     const bool is_new = p->id != id;

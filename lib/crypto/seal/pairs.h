@@ -46,7 +46,8 @@ bool sl_pairs_create(struct sl_pairs *pairs, struct sl_arena *arena, uint64_t se
 void sl_pairs_wipe(struct sl_pairs *pairs);
 
 /* Copy a peer's secret. On a miss, request it from the writer and return false. */
-bool sl_pairs_read(struct sl_pairs *pairs, uint64_t id, uint8_t secret[SL_SECRET_BYTES]);
+bool sl_pairs_read_or_request_secret(struct sl_pairs *pairs, uint64_t id,
+                                     uint8_t secret[SL_SECRET_BYTES]);
 
 /* ---- Writer thread only ---- */
 
@@ -60,7 +61,7 @@ bool sl_pairs_contain(const struct sl_pairs *pairs, uint64_t id);
  */
 bool sl_pairs_should_derive(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
                             bool is_wanted);
-void sl_pairs_put(struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
-                  const uint8_t secret[SL_SECRET_BYTES]);
+void sl_pairs_put_secret(struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
+                         const uint8_t secret[SL_SECRET_BYTES]);
 
 __END_DECLS

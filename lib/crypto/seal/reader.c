@@ -51,7 +51,8 @@ bool sl_seal_reader_open(struct sl_seal_reader *reader, uint8_t *frame, uint32_t
         frame[AT_SUITE] != group->suite)
         return false;
     uint64_t counter = sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX;
-    sl_envelope_prepare_key(reader->aeads, group, NULL, frame, sl_key_number(counter), reader->key);
+    sl_envelope_prepare_key(reader->aeads, group, NULL, frame, sl_key_number_from_counter(counter),
+                            reader->key);
     memcpy(copy, frame, length_bytes);
     sl_envelope_init_op(&text, reader->key, copy, length_bytes);
     sl_aead_open_burst(&reader->aeads[group->suite], &text, 1);

@@ -33,7 +33,7 @@ static inline uint64_t *sl_replay_word(struct sl_replay *replay, uint64_t counte
 }
 
 /* Rebuild an evicted bitmap conservatively, marking all counters up to `newest` as seen. */
-static inline void sl_replay_fill(struct sl_replay *replay, uint64_t newest)
+static inline void sl_replay_mark_all_seen(struct sl_replay *replay, uint64_t newest)
 {
     for (uint32_t i = 0; i < SL_REPLAY_WORDS; i++)
         replay->seen[i] = UINT64_MAX;

@@ -45,7 +45,7 @@ static uint64_t update_tx_key(struct sl_seal *s, const struct sl_key_ring *ring,
     const struct sl_key_epoch epoch = sl_key_epoch_load(s->node);
     const uint64_t epoch_salt = sl_key_epoch_salt(s->node, epoch);
     uint64_t counter = s->counter;
-    uint32_t number = sl_key_number(counter + count);
+    uint32_t number = sl_key_number_from_counter(counter + count);
     if (number < epoch.count_from)
         number = epoch.count_from;
     if (__builtin_expect(number == s->key_number && epoch_salt == s->epoch_salt &&
@@ -104,7 +104,8 @@ static __attribute__((noinline)) const struct sl_aead_key *
 prepare_pair_key(struct sl_seal *s, const struct sl_group_key *group, const struct sl_sealed *f)
 {
     uint8_t secret[SL_SECRET_BYTES];
-    if (f->to_id == s->node->pairs->self_id || !sl_pairs_read(s->node->pairs, f->to_id, secret))
+    if (f->to_id == s->node->pairs->self_id ||
+        !sl_pairs_read_or_request_secret(s->node->pairs, f->to_id, secret))
         return NULL;
     const uint32_t slot = sl_pair_keys_find_or_add(&s->pair_keys, f->to_id);
     struct sl_aead_key *key = sl_pair_key_at(&s->pair_keys, slot);
@@ -119,7 +120,7 @@ prepare_pair_key(struct sl_seal *s, const struct sl_group_key *group, const stru
  * Erase a private message (marked with SL_LANE_PAIR) rather than send it under the group key. The
  * record header remains, so the receiver counts the loss.
  */
-static void erase_if_private(const struct sl_sealed *f)
+static void wipe_private_message_body(const struct sl_sealed *f)
 {
     const uint32_t at = SL_HEADER_BYTES + SL_RECORD_HEAD_BYTES;
     if (f->frame[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP &&
@@ -146,7 +147,7 @@ static uint32_t prepare_pairwise_tx_ops(struct sl_seal *s, const struct sl_group
             sealed = i;
             pair = prepare_pair_key(s, group, f);
             if (pair == NULL)
-                erase_if_private(f);
+                wipe_private_message_body(f);
         }
         if (f->frame[SL_HEADER_TYPE_AT] == SL_FRAME_PING && sl_probe_has_pair_key_flag(f->frame)) {
             sl_probe_set_pair_key_flag(f->frame, pair != NULL);
@@ -242,10 +243,10 @@ static bool derive_trial_key(struct sl_seal *s, const struct candidate *c)
     const struct sl_header *header = c->frame->header;
     const bool is_pair = uses_pair_key(c->frame);
     uint8_t secret[SL_SECRET_BYTES];
-    if (is_pair && !sl_pairs_read(s->node->pairs, header->sender_id, secret))
+    if (is_pair && !sl_pairs_read_or_request_secret(s->node->pairs, header->sender_id, secret))
         return false;
     sl_envelope_derive_key(c->group, is_pair ? secret : NULL, c->frame->frame,
-                           sl_key_number(header->counter), s->trial_raw);
+                           sl_key_number_from_counter(header->counter), s->trial_raw);
     sl_aead_key_set(&s->node->aeads[c->group->suite], s->trial_key, s->trial_raw);
     explicit_bzero(secret, sizeof(secret));
     return true;
@@ -262,7 +263,8 @@ static void record_pair_sender(struct sl_seal *s, const struct sl_sealed *f)
 static void cache_trial_key(struct sl_seal *s, const struct candidate *c, struct sl_association *a)
 {
     const struct sl_header *header = c->frame->header;
-    if (sl_key_number(header->counter) < sl_key_number(a->accepted.newest))
+    if (sl_key_number_from_counter(header->counter) <
+        sl_key_number_from_counter(a->accepted.newest))
         return; /* reordered frame; the sender has already rekeyed */
     a->key_id = c->group->id;
     memcpy(sl_association_key(c->sas, a), s->trial_key, c->sas->key_bytes);
@@ -279,7 +281,8 @@ static void cache_trial_key(struct sl_seal *s, const struct candidate *c, struct
 static const struct sl_derived_key *find_derived_key(const struct candidate *c)
 {
     const struct sl_association *a = c->association;
-    if (a == NULL || sl_key_number(a->accepted.newest) != sl_key_number(c->frame->header->counter))
+    if (a == NULL || sl_key_number_from_counter(a->accepted.newest) !=
+                         sl_key_number_from_counter(c->frame->header->counter))
         return NULL;
     const struct sl_derived_key *key = sl_association_derived_key(c->sas, a);
     return key != NULL && key->epoch == c->sas->key_epoch && key->key_id == c->group->id ? key
@@ -403,7 +406,7 @@ static inline enum sl_drop check_header(const struct sl_seal *s, const struct sl
         return SL_DROP_PAIR_KEY_UNKNOWN;
     *group = key;
     uint16_t check = sl_be16_load(f->frame + AT_CHECK);
-    return sl_envelope_check_value(key, header->sender_id, lane_counter) == check
+    return sl_envelope_compute_filter_tag(key, header->sender_id, lane_counter) == check
                ? SL_DROP_COUNT
                : SL_DROP_AUTH_FAILED;
 }
@@ -426,7 +429,8 @@ static inline const struct sl_aead_key *find_rx_key(const struct candidate *c)
 {
     const struct sl_association *a = c->association;
     return a != NULL && a->key_id == c->group->id &&
-                   sl_key_number(a->accepted.newest) == sl_key_number(c->frame->header->counter)
+                   sl_key_number_from_counter(a->accepted.newest) ==
+                       sl_key_number_from_counter(c->frame->header->counter)
                ? sl_association_key(c->sas, a)
                : NULL;
 }

@@ -13,7 +13,7 @@ bool sl_sign_must_defer_frame(uint8_t frame_type)
     return frame_type == SL_FRAME_SYNC || frame_type == SL_FRAME_STATE;
 }
 
-bool sl_sign_must_check(const uint8_t *record, bool members_sign)
+bool sl_sign_must_verify_record(const uint8_t *record, bool members_sign)
 {
     const uint8_t type = *record;
     bool is_member_record = type < SL_RECORD_SKIPPABLE || sl_record_is_state(type);
@@ -40,7 +40,7 @@ uint32_t sl_sign_count_signatures(const struct sl_input *input,
     uint32_t length, count = 0;
     while ((length = next_record(&cursor)) != 0) {
         const uint8_t *record = cursor.at - length;
-        if (sl_sign_must_check(record, credentials != NULL))
+        if (sl_sign_must_verify_record(record, credentials != NULL))
             count += has_certificates && *record == SL_RECORD_ALIVE ? 2 : 1;
     }
     return count;
@@ -99,8 +99,8 @@ static bool verify_certificate(struct sl_sign_check *c, const struct sl_record *
 static const uint8_t *find_member_key(const struct sl_sign_check *c, uint64_t id)
 {
     uint32_t slot = sl_view_find(c->view, id, NULL);
-    const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(c->view, slot);
-    return cold == NULL ? NULL : sl_cold_key(cold);
+    const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(c->view, slot);
+    return cold == NULL ? NULL : sl_cold_public_key(cold);
 }
 
 /* Return the ID of the signer of a LEFT, accusation, or item, or 0 if the record is malformed. */
@@ -215,7 +215,7 @@ void sl_sign_check_input(struct sl_sign_check *c, uint64_t wall_us, struct sl_in
     input->refused_count = 0;
     while ((length = next_record(&cursor)) != 0) {
         uint8_t *record = input->records + (cursor.at - length - input->records);
-        bool is_checked = sl_sign_must_check(record, c->credentials != NULL);
+        bool is_checked = sl_sign_must_verify_record(record, c->credentials != NULL);
         uint32_t kept = keep_unsigned ? length : 0;
         if (is_checked)
             kept = filter_record(c, wall_us, record, length);

@@ -56,7 +56,7 @@ bool sl_sign_must_defer_frame(uint8_t frame_type);
  * Return whether a record must be verified before use. If `members_sign` is false, this applies
  * only to policy records.
  */
-bool sl_sign_must_check(const uint8_t *record, bool members_sign);
+bool sl_sign_must_verify_record(const uint8_t *record, bool members_sign);
 /** Count the signatures to verify in an input. @p credentials is NULL if members do not sign. */
 uint32_t sl_sign_count_signatures(const struct sl_input *input,
                                   const struct sl_credentials *credentials);

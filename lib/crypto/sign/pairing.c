@@ -31,15 +31,15 @@ static void bind_secret_to_members(const struct sl_pairing *p, uint64_t id, cons
 
 static bool derive_pair_secret(struct sl_pairing *p, uint32_t slot, bool is_wanted)
 {
-    const struct sl_cold *cold = sl_view_cold(p->view, slot);
-    const uint8_t *key = cold == NULL ? NULL : sl_cold_key(cold);
+    const struct sl_cold *cold = sl_view_cold_record(p->view, slot);
+    const uint8_t *key = cold == NULL ? NULL : sl_cold_public_key(cold);
     uint8_t shared[SL_SECRET_BYTES], secret[SL_SECRET_BYTES];
     if (key == NULL || cold->id == p->pairs->self_id ||
         !sl_pairs_should_derive(p->pairs, cold->id, sl_be64_load(key), is_wanted) ||
         !p->agree(p->own, key, shared))
         return false;
     bind_secret_to_members(p, cold->id, key, shared, secret);
-    sl_pairs_put(p->pairs, cold->id, sl_be64_load(key), secret);
+    sl_pairs_put_secret(p->pairs, cold->id, sl_be64_load(key), secret);
     explicit_bzero(shared, sizeof(shared));
     explicit_bzero(secret, sizeof(secret));
     sl_secret_scrub();
@@ -55,7 +55,7 @@ static bool replace_stale_secret(struct sl_pairing *p)
 {
     uint32_t slot;
     while ((slot = sl_view_next_key_change(p->view, &p->key_cursor)) != SL_SLOT_NONE) {
-        const struct sl_cold *cold = sl_view_cold(p->view, slot);
+        const struct sl_cold *cold = sl_view_cold_record(p->view, slot);
         if (cold != NULL && sl_pairs_contain(p->pairs, cold->id) &&
             derive_pair_secret(p, slot, false))
             return true;
@@ -77,7 +77,7 @@ bool sl_pairing_derive_next(struct sl_pairing *p, bool is_idle)
     }
     for (uint32_t i = 0; is_idle && i < IDLE_SCAN_SLOTS; i++) {
         const uint32_t slot = p->next_slot;
-        p->next_slot = (slot + 1) % sl_view_store(p->view)->config.max_items;
+        p->next_slot = (slot + 1) % sl_view_get_store(p->view)->config.max_items;
         if (derive_pair_secret(p, slot, false))
             return true;
     }

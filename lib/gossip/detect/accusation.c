@@ -158,7 +158,7 @@ static void verify_dead_record(struct sl_engine *e, const struct sl_member_sourc
                                uint32_t slot, uint64_t word)
 {
     bool is_long = sl_suspicion_is_overdue(e, slot, word);
-    if (!is_long && !sl_select_self_as_verifier(e, verifier_count(e, source)))
+    if (!is_long && !sl_select_should_self_verify(e, verifier_count(e, source)))
         return;
     if (can_afford_verification(e))
         sl_probe_start(e, slot, is_long ? SL_PROBE_FINAL : SL_PROBE_CHECK, word);
@@ -194,10 +194,10 @@ void sl_accusation_handle_removed(struct sl_engine *e, const struct sl_member_so
      * and lose the accusers' signatures.
      */
     if (e->evidence.accusers_needed != 0 && sl_word_status(stored) == SL_DEAD &&
-        sl_rumors_class(&e->gossip->rumors, slot) == SL_CLASS_SUSPICION)
+        sl_rumors_item_traffic_class(&e->gossip->rumors, slot) == SL_CLASS_SUSPICION)
         return;
     bool open = sl_zones_is_responsive(&e->zones, slot);
-    if (!sl_word_is_live(stored) || sl_engine_is_exempt(e, slot))
+    if (!sl_word_is_live(stored) || sl_engine_is_exempt_from_suspicion(e, slot))
         sl_merge_dead_or_left(e, slot, r->word, r->accuser_id, sl_merge_rumor_mode(source));
     else if (source->via_sync && open)
         verify_dead_record(e, source, slot, r->word);

@@ -159,11 +159,12 @@ void sl_accusers_probe_to_confirm(struct sl_engine *e, const struct sl_suspicion
                                   bool from_accuser)
 {
     if (!sl_accusers_allow_dead(e, s) && sl_zones_is_responsive(&e->zones, slot) &&
-        (from_accuser || sl_select_self_as_verifier(e, SL_VERIFIERS)))
+        (from_accuser || sl_select_should_self_verify(e, SL_VERIFIERS)))
         sl_probe_start(e, slot, SL_PROBE_FINAL, s->word);
 }
 
-void sl_accusers_save(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot)
+void sl_accusers_save_from_suspicion(struct sl_engine *e, const struct sl_suspicion *s,
+                                     uint32_t slot)
 {
     if (!e->evidence.keeps_signatures)
         return;

@@ -56,7 +56,8 @@ bool sl_accusers_allow_dead(const struct sl_engine *e, const struct sl_suspicion
 void sl_accusers_probe_to_confirm(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
                                   bool from_accuser);
 /* Save the accusers of a suspicion that has ended in DEAD. */
-void sl_accusers_save(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot);
+void sl_accusers_save_from_suspicion(struct sl_engine *e, const struct sl_suspicion *s,
+                                     uint32_t slot);
 /* Like sl_claim_write(), but include accusers' signatures in SUSPECT and DEAD records. */
 uint32_t sl_accusers_write_record(struct sl_engine *e, uint8_t *out, uint32_t capacity,
                                   uint32_t slot, uint8_t record_type, uint64_t accuser_id);

@@ -24,7 +24,7 @@ static bool send_relayed_ping(struct sl_engine *e, const struct sl_deferred_rela
     if (!sl_engine_alloc_frame(e, SL_FRAME_PING, entry->number, &buffer, &length))
         return false;
     sl_probe_body_write(buffer.bytes, &entry->body);
-    sl_count(&e->counters.relays, 1);
+    sl_counter_add(&e->counters.relays, 1);
     sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, to, entry->body.target_id);
     return true;
 }
@@ -36,10 +36,10 @@ static bool send_relayed_ping(struct sl_engine *e, const struct sl_deferred_rela
  */
 static void relay_in_other_plane(struct sl_engine *e, const struct sl_input *input, uint32_t slot)
 {
-    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
     const uint32_t plane =
         sl_paths_choose(&e->fast, slot, cold, input->from.plane, false).plane ^ 1u;
-    const struct sl_endpoint to = sl_engine_plane_endpoint(e, slot, plane);
+    const struct sl_endpoint to = sl_engine_member_plane_endpoint(e, slot, plane);
     if (!sl_endpoint_is_set(&to) || !sl_view_is_validated_in_plane(e->view, slot, plane) ||
         sl_paths_is_down(&e->planes->paths, slot, plane) ||
         !sl_engine_is_from_validated(e, input) ||
@@ -60,7 +60,7 @@ void sl_deferred_relays_handle_request(struct sl_engine *e, const struct sl_inpu
             relay_in_other_plane(e, input, slot);
         return;
     }
-    const struct sl_endpoint at = sl_engine_endpoint(e, slot);
+    const struct sl_endpoint at = sl_engine_member_endpoint(e, slot);
     if (sl_addr_limiter_is_contested(&e->addr_limiter, &at, e->now_ns))
         return;
     relays->all[relays->next++ % SL_DEFERRED_RELAYS_MAX] = make_relay(e, input);

@@ -14,7 +14,7 @@ static uint8_t network_mask(bool has_v4, bool has_v6, struct sl_endpoint second)
 
 static uint8_t member_network_mask(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
     return network_mask(cold->v4_port != 0, cold->v6_port != 0, sl_cold_second_endpoint(cold));
 }
 
@@ -22,7 +22,7 @@ static bool is_dual_stack_peer(const struct sl_engine *e, const struct sl_dual_s
                                uint32_t slot)
 {
     if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_slot_is_revoked(e, slot) ||
-        sl_engine_slot_is_expired(e, slot))
+        sl_engine_slot_is_cert_expired(e, slot))
         return false;
     const uint8_t mask = member_network_mask(e, slot);
     return (mask & s->own_networks) != 0 && (mask & s->target_networks) != 0;

@@ -28,7 +28,7 @@ void sl_evict_probe_candidate(struct sl_engine *e)
          * Evict a member at a contested address without a probe. At one PING per second, probing
          * every member at that address would take too long.
          */
-        const struct sl_endpoint at = sl_engine_endpoint(e, slot);
+        const struct sl_endpoint at = sl_engine_member_endpoint(e, slot);
         if (sl_addr_limiter_is_contested(&e->addr_limiter, &at, e->now_ns))
             sl_retention_reap_member(e, slot);
         else

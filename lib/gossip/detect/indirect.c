@@ -44,7 +44,7 @@ static void update_entry(struct sl_engine *e, struct sl_indirect *d, uint64_t id
 static void handle_direct_ack(struct sl_engine *e, struct sl_indirect *d)
 {
     if (d->lost_tries < LOSS_THRESHOLD) {
-        sl_round_trip_update_loss(sl_probe_round_trip(e, d->slot), d->lost_tries, 0);
+        sl_round_trip_update_loss(sl_probe_zone_rtt_estimator(e, d->slot), d->lost_tries, 0);
         sl_engine_publish_path_stats(e);
     }
     update_entry(e, d, 0, 0);

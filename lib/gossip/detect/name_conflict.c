@@ -45,7 +45,7 @@ static bool failed_conflict_probe_recently(const struct sl_engine *e,
 }
 
 /* Guess the duplicate's address: a recently unresponsive claimant's, or else this node's own. */
-static const struct sl_endpoint *duplicate_endpoint(const struct sl_engine *e)
+static const struct sl_endpoint *conflicting_node_endpoint(const struct sl_engine *e)
 {
     const struct sl_endpoint *holder = &e->detect->silent_holder;
     if (sl_endpoint_is_set(holder) && failed_conflict_probe_recently(e, holder))
@@ -65,7 +65,7 @@ bool sl_name_conflict_detect_duplicate(struct sl_engine *e, uint64_t word)
     duplicate->since_ns = e->now_ns;
     if (++duplicate->superseded <= SUPERSEDE_MAX)
         return false;
-    notify_conflict(e, SL_EVENT_NAME_CONFLICT, duplicate_endpoint(e), word);
+    notify_conflict(e, SL_EVENT_NAME_CONFLICT, conflicting_node_endpoint(e), word);
     return true;
 }
 
@@ -143,7 +143,7 @@ void sl_name_conflict_handle_claim(struct sl_engine *e, const struct sl_record *
     if (failed_conflict_probe_recently(e, address))
         supersede_stale_claim(e, claim->word);
     else if (has_v4 || has_v6 || address == &second)
-        sl_probe_start_conflict(e, address, claim->word, 0);
+        sl_probe_start_name_conflict_check(e, address, claim->word, 0);
     else
         sl_name_conflict_handle_timeout(e, address, claim->word);
 }
@@ -250,9 +250,9 @@ void sl_name_conflict_handle_ack(struct sl_engine *e, const struct sl_probe *pro
         replies = count_holder_reply(e, &probe->endpoint);
         if (replies >= REPLIES_TO_YIELD)
             wait_for_name(e);
-        sl_probe_start_conflict(e, &probe->endpoint, probe->word,
-                                replies < REPLIES_TO_YIELD ? HOLDER_PROBE_NS
-                                                           : HOLDER_SLOW_PROBE_NS);
+        sl_probe_start_name_conflict_check(e, &probe->endpoint, probe->word,
+                                           replies < REPLIES_TO_YIELD ? HOLDER_PROBE_NS
+                                                                      : HOLDER_SLOW_PROBE_NS);
     } else {
         sl_refute_claim(e, probe->word);
     }

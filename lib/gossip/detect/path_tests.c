@@ -61,7 +61,7 @@ static bool test_next_failed_path(struct sl_engine *e, uint32_t plane, bool is_r
         *cursor = slot + 1 < e->config.max_members ? slot + 1 : 0;
         if (fail_count == 0 || (fail_count == SL_PATH_FAILURES_REPORTED) != is_reported)
             continue;
-        const struct sl_endpoint at = sl_engine_plane_endpoint(e, slot, plane);
+        const struct sl_endpoint at = sl_engine_member_plane_endpoint(e, slot, plane);
         if (!sl_endpoint_is_set(&at))
             sl_planes_reset_path(e, slot, plane);
         sl_path_tests_start(e, slot, plane, SL_TEST_RETRY);
@@ -76,7 +76,7 @@ static void test_random_member(struct sl_engine *e, uint32_t plane)
     uint32_t slots[SL_PICK_MAX];
     const uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, SL_PICK_MAX);
     for (uint32_t i = 0; i < count; i++) {
-        const struct sl_endpoint at = sl_engine_plane_endpoint(e, slots[i], plane);
+        const struct sl_endpoint at = sl_engine_member_plane_endpoint(e, slots[i], plane);
         if (sl_endpoint_is_set(&at) &&
             sl_paths_fail_count(&e->planes->paths, slots[i], plane) == 0) {
             sl_path_tests_start(e, slots[i], plane, SL_TEST_SAMPLE);
@@ -101,7 +101,7 @@ static void handle_sample_ack(struct sl_engine *e, uint32_t plane)
     if (++e->detect->tests.retests[plane].sampled < SAMPLES_NEEDED)
         test_random_member(e, plane);
     else
-        sl_planes_set_partial(e, plane);
+        sl_planes_mark_partially_up(e, plane);
 }
 
 static bool should_retest_reported_path(struct sl_engine *e, const struct sl_plane *p)
@@ -196,7 +196,7 @@ static bool is_target_unchanged(const struct sl_engine *e, const struct sl_path_
 static void schedule_next_step(struct sl_engine *e, struct sl_path_test *t)
 {
     struct sl_timer *timer = &e->detect->tests.timer;
-    uint64_t wait_ns = sl_round_trip_timeout_ns(sl_probe_round_trip(e, t->slot));
+    uint64_t wait_ns = sl_round_trip_timeout_ns(sl_probe_zone_rtt_estimator(e, t->slot));
     if (wait_ns < e->config.probe_try_interval_ns)
         wait_ns = e->config.probe_try_interval_ns;
     if (t->pings_left > 0)
@@ -342,7 +342,7 @@ static struct sl_path_test *alloc_test(struct sl_engine *e, uint32_t slot,
 void sl_path_tests_start(struct sl_engine *e, uint32_t slot, uint32_t plane,
                          enum sl_path_test_kind kind)
 {
-    const struct sl_endpoint at = sl_engine_plane_endpoint(e, slot, plane);
+    const struct sl_endpoint at = sl_engine_member_plane_endpoint(e, slot, plane);
     struct sl_path_test *t = sl_endpoint_is_set(&at) && !is_test_active(e, slot, plane)
                                  ? alloc_test(e, slot, &at, kind)
                                  : NULL;
@@ -354,7 +354,7 @@ void sl_path_tests_start(struct sl_engine *e, uint32_t slot, uint32_t plane,
 }
 
 /* Paths that are known to be down are left to the periodic retests. */
-void sl_path_tests_validate(struct sl_engine *e, uint32_t slot, uint32_t plane)
+void sl_path_tests_start_validation(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
     if (!sl_view_is_validated_in_plane(e->view, slot, plane) &&
         !sl_paths_is_down(&e->planes->paths, slot, plane))

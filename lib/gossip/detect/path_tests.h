@@ -69,7 +69,7 @@ void sl_path_tests_start(struct sl_engine *e, uint32_t slot, uint32_t plane,
  * Test this path if it is unvalidated and not known to be down. Call this after a reply in the
  * other plane.
  */
-void sl_path_tests_validate(struct sl_engine *e, uint32_t slot, uint32_t plane);
+void sl_path_tests_start_validation(struct sl_engine *e, uint32_t slot, uint32_t plane);
 /*
  * Start a path test for a finished probe whose PINGs to `at` are still unacknowledged. If the path
  * is already down or being tested, only listen for a late ACK.

@@ -26,7 +26,7 @@ struct sl_probe *sl_probe_find(struct sl_engine *e, uint32_t number)
     return same ? p : NULL;
 }
 
-static void assign_numbers(struct sl_engine *e, struct sl_probe *p)
+static void assign_request_numbers(struct sl_engine *e, struct sl_probe *p)
 {
     p->number = sl_reply_auth_generate_number(e, NUMBERS, p->timer.index * SL_TRIES_MAX);
     if (e->planes != NULL)
@@ -43,7 +43,7 @@ static struct sl_probe *alloc_probe(struct sl_engine *e)
     memset(p, 0, sizeof(*p));
     p->timer = timer;
     p->started_ns = e->now_ns;
-    assign_numbers(e, p);
+    assign_request_numbers(e, p);
     e->detect->probes_used |= 1ull << i;
     return p;
 }
@@ -65,7 +65,7 @@ bool sl_probe_is_active(const struct sl_engine *e, uint32_t slot, enum sl_probe_
     return false;
 }
 
-struct sl_round_trip *sl_probe_round_trip(struct sl_engine *e, uint32_t slot)
+struct sl_round_trip *sl_probe_zone_rtt_estimator(struct sl_engine *e, uint32_t slot)
 {
     return &e->detect->round_trips[sl_zones_get_index(&e->zones,
                                                       slot == SL_SLOT_NONE ? e->self_slot : slot)];
@@ -74,7 +74,7 @@ struct sl_round_trip *sl_probe_round_trip(struct sl_engine *e, uint32_t slot)
 static struct sl_probe_plan make_plan(struct sl_engine *e, uint32_t slot,
                                       enum sl_probe_purpose purpose)
 {
-    return sl_probe_plan_make(&e->config, sl_probe_round_trip(e, slot), &e->health,
+    return sl_probe_plan_make(&e->config, sl_probe_zone_rtt_estimator(e, slot), &e->health,
                               purpose == SL_PROBE_FINAL);
 }
 
@@ -104,7 +104,7 @@ uint32_t sl_probe_canary_ping_count(const struct sl_engine *e, uint32_t zone)
  * A lightweight probe sends one PING but waits as long as for all tries. A canary probe has only
  * one round of helpers.
  */
-static void limit_plan(struct sl_engine *e, struct sl_probe *p)
+static void reduce_probe_plan(struct sl_engine *e, struct sl_probe *p)
 {
     if (p->purpose == SL_PROBE_CANARY) {
         p->plan.helper_rounds = 1;
@@ -125,7 +125,7 @@ static void init_probe(struct sl_engine *e, struct sl_probe *p, enum sl_probe_pu
     p->slot = slot;
     p->word = word;
     p->plan = make_plan(e, slot, purpose);
-    limit_plan(e, p);
+    reduce_probe_plan(e, p);
 }
 
 /* Apply the rate limits for unvalidated addresses. */
@@ -155,7 +155,7 @@ static bool select_address(struct sl_engine *e, uint32_t slot, enum sl_probe_pur
         return true;
     if (e->planes == NULL || !sl_endpoint_is_set(at))
         return false;
-    *at = sl_engine_plane_endpoint(e, slot, at->plane ^ 1u);
+    *at = sl_engine_member_plane_endpoint(e, slot, at->plane ^ 1u);
     return sl_endpoint_is_set(at) && admit_probe(e, slot, purpose, at);
 }
 
@@ -171,13 +171,13 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
     p->target_id = sl_view_slot_id(e->view, slot);
     p->endpoint = endpoint;
     if (e->planes != NULL && sl_endpoint_is_set(&endpoint))
-        p->other.at = sl_engine_plane_endpoint(e, slot, endpoint.plane ^ 1u);
+        p->other.at = sl_engine_member_plane_endpoint(e, slot, endpoint.plane ^ 1u);
     p->zone = sl_zones_get_index(&e->zones, slot);
     p->is_lightweight = purpose == SL_PROBE_RECONNECT || !sl_zones_is_responsive(&e->zones, slot);
     SL_STAT(e, probes);
     init_probe(e, p, purpose, slot, word);
     if (sl_endpoint_is_set(&endpoint)) {
-        sl_count(&e->detect->counts.started_v4, sl_endpoint_is_v4(&endpoint));
+        sl_counter_add(&e->detect->counts.started_v4, sl_endpoint_is_v4(&endpoint));
         sl_probe_send_try(e, p, e->now_ns);
     } else {
         sl_dual_stack_start_search(e, &p->dual_stack_peers, slot);
@@ -186,8 +186,8 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
     return true;
 }
 
-bool sl_probe_start_conflict(struct sl_engine *e, const struct sl_endpoint *endpoint, uint64_t word,
-                             uint64_t wait_ns)
+bool sl_probe_start_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *endpoint,
+                                        uint64_t word, uint64_t wait_ns)
 {
     if (sl_probe_is_active(e, SL_SLOT_NONE, SL_PROBE_CONFLICT))
         return false;
@@ -212,7 +212,7 @@ bool sl_probe_affects_health(const struct sl_probe *p)
 
 static void restart_probe(struct sl_engine *e, struct sl_probe *p, uint64_t at_ns)
 {
-    assign_numbers(e, p);
+    assign_request_numbers(e, p);
     p->tries = p->other.tries = 0;
     p->helper_rounds = 0;
     p->helper_count = 0;
@@ -253,8 +253,9 @@ static int32_t health_penalty(const struct sl_probe *p)
 
 static bool has_same_addresses(const struct sl_engine *e, const struct sl_probe *p)
 {
-    const struct sl_endpoint first = sl_engine_plane_endpoint(e, p->slot, p->endpoint.plane);
-    const struct sl_endpoint other = sl_engine_plane_endpoint(e, p->slot, p->endpoint.plane ^ 1u);
+    const struct sl_endpoint first = sl_engine_member_plane_endpoint(e, p->slot, p->endpoint.plane);
+    const struct sl_endpoint other =
+        sl_engine_member_plane_endpoint(e, p->slot, p->endpoint.plane ^ 1u);
     return sl_endpoint_equal(&first, &p->endpoint) && sl_endpoint_equal(&other, &p->other.at);
 }
 
@@ -303,9 +304,9 @@ static void resend_own_claim(struct sl_engine *e, const struct sl_probe *p)
 {
     if (!e->evidence.keeps_signatures || p->is_unvalidated || !is_target_unchanged(e, p))
         return;
-    sl_self_introduce(e, &p->endpoint);
+    sl_self_send_claim(e, &p->endpoint);
     if (sl_view_is_validated_in_plane(e->view, p->slot, p->other.at.plane))
-        sl_self_introduce(e, &p->other.at);
+        sl_self_send_claim(e, &p->other.at);
 }
 
 static void handle_probe_failure(struct sl_engine *e, struct sl_probe *p)
@@ -356,7 +357,7 @@ static uint32_t required_missed_pings(struct sl_engine *e, const struct sl_probe
     if (p->purpose != SL_PROBE_FINAL || are_probes_scarce(e))
         return usual;
     const uint32_t tries =
-        sl_round_trip_tries_needed(sl_probe_round_trip(e, p->slot), usual, 2 * usual);
+        sl_round_trip_tries_needed(sl_probe_zone_rtt_estimator(e, p->slot), usual, 2 * usual);
     return sl_suspicion_is_unconfirmed(e, p->slot) ? 2 * tries : tries;
 }
 

@@ -72,8 +72,8 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
  * `word`. The result goes to name_conflict.h. Return false if a conflict probe is already active or
  * the probe table is full.
  */
-bool sl_probe_start_conflict(struct sl_engine *e, const struct sl_endpoint *endpoint, uint64_t word,
-                             uint64_t wait_ns);
+bool sl_probe_start_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *endpoint,
+                                        uint64_t word, uint64_t wait_ns);
 bool sl_probe_is_active(const struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose);
 /* Handle a helper's NACK, which confirms that it received the PING_REQ. */
 void sl_probe_handle_helper_nack(struct sl_engine *e, const struct sl_input *input);
@@ -82,7 +82,7 @@ uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_pu
 /* Return the number of direct and relayed PINGs in a failing canary probe of this zone. */
 uint32_t sl_probe_canary_ping_count(const struct sl_engine *e, uint32_t zone);
 /* Return the RTT estimator of the member's zone, or of the local zone for SL_SLOT_NONE. */
-struct sl_round_trip *sl_probe_round_trip(struct sl_engine *e, uint32_t slot);
+struct sl_round_trip *sl_probe_zone_rtt_estimator(struct sl_engine *e, uint32_t slot);
 /*
  * Extend active probes after a local stall. Restart them instead if replies were lost or they are
  * final probes. Probes older than max_age_ns are not affected.

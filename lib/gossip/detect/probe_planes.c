@@ -11,8 +11,8 @@
 struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot)
 {
     if (e->planes == NULL)
-        return sl_engine_endpoint(e, slot);
-    return sl_paths_choose(&e->fast, slot, sl_view_cold(e->view, slot),
+        return sl_engine_member_endpoint(e, slot);
+    return sl_paths_choose(&e->fast, slot, sl_view_cold_record(e->view, slot),
                            sl_planes_next_probe_plane(e->planes), true);
 }
 
@@ -75,5 +75,6 @@ void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *p,
     else if (via_other_plane && p->tries > 0)
         sl_path_tests_continue_probe(e, p->slot, &p->endpoint, p->number);
     else
-        sl_path_tests_validate(e, p->slot, via_other_plane ? p->endpoint.plane : p->other.at.plane);
+        sl_path_tests_start_validation(e, p->slot,
+                                       via_other_plane ? p->endpoint.plane : p->other.at.plane);
 }

@@ -49,7 +49,7 @@ static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t 
     /* Always fetch after a reconnect or restart, since gossip may not deliver that ALIVE record. */
     bool should_fetch = p->purpose == SL_PROBE_RECONNECT ||
                         sl_word_generation(acked_word) != sl_word_generation(stored) ||
-                        sl_select_self_as_verifier(e, SL_VERIFIERS);
+                        sl_select_should_self_verify(e, SL_VERIFIERS);
     if (is_newer && should_fetch &&
         sl_view_is_validated_in_plane(e->view, p->slot, p->endpoint.plane) &&
         sl_endpoint_is_set(&p->endpoint))
@@ -60,7 +60,7 @@ static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t 
 /* Only the first try of a probe is large, so the acknowledged try shows whether it arrived. */
 static void update_pmtu(struct sl_engine *e, const struct sl_probe *p, uint32_t acked_try)
 {
-    uint32_t zone = sl_pmtu_zone(e, p->slot);
+    uint32_t zone = sl_pmtu_zone_index(e, p->slot);
     if (acked_try == 1)
         sl_pmtu_confirm_black_hole(e, zone, p->first_bytes);
     if (p->first_bytes > sl_pmtu_bytes(e, zone))
@@ -82,7 +82,7 @@ static void update_path_estimates(struct sl_engine *e, const struct sl_probe *p,
     /* Skip the sample if a local stall may have delayed the ACK in the RX queue. */
     if (p->first_try_ns < e->detect->stalled_ns)
         return;
-    struct sl_round_trip *trip = sl_probe_round_trip(e, p->slot);
+    struct sl_round_trip *trip = sl_probe_zone_rtt_estimator(e, p->slot);
     uint64_t timeout_ns = sl_round_trip_timeout_ns(trip);
     uint32_t acked_try = input->header.probe % SL_TRIES_MAX;
     uint32_t lost = 0;
@@ -107,8 +107,8 @@ static void update_path_estimates(struct sl_engine *e, const struct sl_probe *p,
 static void validate_target(struct sl_engine *e, const struct sl_probe *p, bool via_other_plane)
 {
     const struct sl_endpoint *at = via_other_plane ? &p->other.at : &p->endpoint;
-    sl_count(&e->detect->counts.acked, 1);
-    sl_count(&e->detect->counts.acked_v4, sl_endpoint_is_v4(at));
+    sl_counter_add(&e->detect->counts.acked, 1);
+    sl_counter_add(&e->detect->counts.acked_v4, sl_endpoint_is_v4(at));
     sl_member_validate_address(e, p->target_id, at);
     if (p->is_unvalidated)
         sl_deferred_relays_flush(e, p->target_id, at);
@@ -136,7 +136,7 @@ static void apply_probe_success(struct sl_engine *e, const struct sl_probe *p,
      * so resend this node's ALIVE record.
      */
     if (direct && input->used_group_key && sl_word_status(p->word) == SL_DEAD)
-        sl_self_introduce(e, &p->endpoint);
+        sl_self_send_claim(e, &p->endpoint);
     if (p->purpose != SL_PROBE_FINAL)
         return;
     if (e->evidence.is_signed && (input->used_group_key || !direct))

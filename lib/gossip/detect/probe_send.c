@@ -14,7 +14,7 @@ static uint64_t ping_target_word(const struct sl_engine *e, const struct sl_prob
 static uint32_t append_ping_payload(struct sl_engine *e, const struct sl_probe *p, uint8_t *frame,
                                     uint32_t length_bytes, struct sl_payload *payload)
 {
-    uint32_t zone = sl_pmtu_zone(e, p->slot);
+    uint32_t zone = sl_pmtu_zone_index(e, p->slot);
     uint32_t test_bytes = sl_pmtu_test_bytes(e, zone);
     if (test_bytes == 0)
         return sl_gossip_append_rumors(e, frame, length_bytes, sl_pmtu_bytes(e, zone), payload);
@@ -147,7 +147,7 @@ static uint32_t add_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t wa
         uint64_t id = sl_view_slot_id(e->view, slots[i]);
         uint32_t zone = sl_zones_get_index(&e->zones, slots[i]);
         uint64_t timeout_ns = sl_round_trip_timeout_ns(&e->detect->round_trips[zone]);
-        struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
+        struct sl_endpoint endpoint = sl_engine_member_endpoint(e, slots[i]);
         if (!sl_endpoint_is_set(&endpoint) || sl_self_has_endpoint(e, &endpoint) ||
             sl_probe_helper_index(p, id) != SL_HELPERS_MAX ||
             is_address_used(p, to, count, &endpoint))
@@ -206,7 +206,7 @@ uint64_t sl_probe_send_indirect(struct sl_engine *e, struct sl_probe *p)
     if (sent == 0)
         return p->plan.try_interval_ns;
     p->helper_rounds++;
-    uint64_t target_ns = sl_round_trip_timeout_ns(sl_probe_round_trip(e, p->slot));
+    uint64_t target_ns = sl_round_trip_timeout_ns(sl_probe_zone_rtt_estimator(e, p->slot));
     return sl_probe_plan_helper_wait(&e->config, &p->plan, slowest_ns, target_ns);
 }
 
@@ -219,7 +219,7 @@ static void prefer_request_plane(struct sl_engine *e, const struct sl_input *inp
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     if (slot == SL_SLOT_NONE)
         return;
-    sl_planes_prefer(e->planes, slot, input->from.plane);
+    sl_planes_set_member_preference(e->planes, slot, input->from.plane);
     if (sl_paths_is_down(&e->planes->paths, slot, input->from.plane))
         sl_path_tests_start(e, slot, input->from.plane, SL_TEST_RETRY);
 }

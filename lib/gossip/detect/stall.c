@@ -17,7 +17,7 @@ static uint64_t max_postponement_ns(const struct sl_engine *e)
 
 void sl_stall_adjust_health(struct sl_engine *e, int32_t delta)
 {
-    sl_health_add(&e->health, delta);
+    sl_health_adjust_score(&e->health, delta);
     __atomic_store_n(&e->stats.health, (uint64_t)e->health.score, __ATOMIC_RELAXED);
 }
 
@@ -134,7 +134,7 @@ uint32_t sl_engine_pick_members(struct sl_engine *e, uint32_t plane, struct sl_e
     uint32_t picked = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots,
                                     count < SL_PICK_MAX ? count : SL_PICK_MAX);
     for (uint32_t i = 0; i < picked; i++)
-        out[i] = sl_engine_plane_endpoint(e, slots[i], plane);
+        out[i] = sl_engine_member_plane_endpoint(e, slots[i], plane);
     return picked;
 }
 

@@ -296,7 +296,7 @@ void sl_suspicion_raise_local(struct sl_engine *e, uint32_t slot, uint64_t probe
     uint64_t word = sl_word_with_status(sl_view_slot_word(e->view, slot), SL_SUSPECT);
     /* Peers reject a suspicion at the maximum incarnation because it could not be refuted. */
     if (!sl_word_is_acceptable(word) || should_suppress_accusation(e, slot) ||
-        sl_engine_is_exempt(e, slot) || sl_reachability_is_exempt(e, slot))
+        sl_engine_is_exempt_from_suspicion(e, slot) || sl_reachability_is_exempt(e, slot))
         return;
     struct sl_suspicion *s =
         merge_accusation(e, slot, word, (struct sl_accuser){e->self_id, NULL, true});
@@ -324,7 +324,7 @@ void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uin
     if (word != 0 && sl_word_status(word) == SL_ALIVE && s->has_failed_probe)
         sl_health_record_local_fault(&e->health);
     if (sl_word_status(word) == SL_DEAD)
-        sl_accusers_save(e, s, slot);
+        sl_accusers_save_from_suspicion(e, s, slot);
     sl_timer_cancel(&e->timers, &s->timer);
     sl_slot_map_remove(&e->detect->suspicion_map, s->timer.index);
 }
@@ -415,7 +415,8 @@ void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_
     if (acked) {
         /* The PING carried the suspicion to the member. Wait for its refutation. */
         reset_suspicion(e, s, slot, false);
-    } else if (sl_engine_is_isolated(e, probe_start_ns) || sl_engine_is_exempt(e, slot)) {
+    } else if (sl_engine_is_isolated(e, probe_start_ns) ||
+               sl_engine_is_exempt_from_suspicion(e, slot)) {
         /* Inconclusive: this node is isolated, or the member is exempt from failure detection. */
         reset_suspicion(e, s, slot, s->has_failed_probe);
     } else if (is_probe_premature(e, s)) {

@@ -48,7 +48,7 @@ struct sl_zone_watch *sl_zone_get_watch(struct sl_engine *e, uint32_t zone)
         SL_ASSERT(was_silent == e->zones.all[zone].is_silent);
         sl_zones_set_silent(&e->zones, zone, false);
         if (e->fast.unreachable_zones[zone] != 0)
-            sl_count(&e->stats.zones_unreachable, UINT64_MAX);
+            sl_counter_add(&e->stats.zones_unreachable, UINT64_MAX);
         *w = (struct sl_zone_watch){.zone_id = e->zones.all[zone].id};
         __atomic_store_n(&e->fast.unreachable_zones[zone], 0, __ATOMIC_RELAXED);
     }
@@ -126,7 +126,7 @@ static void probe_canaries(struct sl_engine *e, uint32_t zone, uint32_t except, 
         sl_zone_probe(e, zone, sl_select_zone_member(e, zone, except));
 }
 
-void sl_zone_check(struct sl_engine *e, uint32_t zone, uint32_t except)
+void sl_zone_probe_canaries(struct sl_engine *e, uint32_t zone, uint32_t except)
 {
     probe_canaries(e, zone, except, CANARIES_PROBED);
 }
@@ -160,7 +160,7 @@ void sl_zone_handle_ping_timeout(struct sl_engine *e, uint32_t slot, uint64_t pr
         return;
     const struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     if (w->state == SL_ZONE_OPEN && w->last_reply_ns < probe_start_ns)
-        sl_zone_check(e, zone, slot);
+        sl_zone_probe_canaries(e, zone, slot);
 }
 
 static void apply_deferred_accusation(struct sl_engine *e, const struct sl_zone_deferred *deferred)
@@ -189,7 +189,7 @@ bool sl_zone_admit_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
         return true;
     if (w->deferred_count < SL_ZONE_DEFERRED_MAX)
         w->deferred[w->deferred_count++] = (struct sl_zone_deferred){slot, word, final};
-    sl_zone_check(e, zone, slot);
+    sl_zone_probe_canaries(e, zone, slot);
     if (w->probing == 0)
         w->deferred_count = 0; /* no check is running, so drop the accusations */
     return false;
@@ -214,7 +214,7 @@ void sl_zone_handle_reply(struct sl_engine *e, uint32_t slot)
     w->last_reply_ns = e->now_ns;
     sl_zones_record_reply(&e->zones, slot);
     if (w->state != SL_ZONE_OPEN)
-        sl_zone_reopen(e, zone);
+        sl_zone_mark_reachable(e, zone);
     uint32_t count = w->deferred_count;
     w->deferred_count = 0;
     for (uint32_t i = 0; i < count; i++)
@@ -241,7 +241,7 @@ static void emit_zone_event(struct sl_engine *e, enum sl_event_type type, uint32
     struct sl_event event = {
         .type = type,
         .id = e->zones.all[zone].id,
-        .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot),
+        .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(e->view, slot),
     };
     e->host.event(e->host.context, &event);
 }
@@ -254,7 +254,7 @@ static void publish_unreachable(struct sl_engine *e, uint32_t zone, bool unreach
     __atomic_store_n(&e->fast.unreachable_zones[zone], id, __ATOMIC_RELAXED);
     if (zone >= e->fast.unreachable_end)
         __atomic_store_n(&e->fast.unreachable_end, zone + 1, __ATOMIC_RELAXED);
-    sl_count(&e->stats.zones_unreachable, unreachable ? 1 : UINT64_MAX);
+    sl_counter_add(&e->stats.zones_unreachable, unreachable ? 1 : UINT64_MAX);
     sl_engine_mark_member_dirty(e, SL_SLOT_NONE);
 }
 
@@ -322,7 +322,7 @@ void sl_zone_check_convergence(struct sl_engine *e, const struct sl_input *input
         publish_unreachable(e, zone, false);
 }
 
-void sl_zone_reopen(struct sl_engine *e, uint32_t zone)
+void sl_zone_mark_reachable(struct sl_engine *e, uint32_t zone)
 {
     struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     bool was_unreachable = w->state == SL_ZONE_UNREACHABLE;
@@ -408,7 +408,7 @@ static bool poll_silent_zone(struct sl_engine *e, uint32_t zone)
 {
     struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     if (e->zones.all[zone].live_count == 0) {
-        sl_zone_reopen(e, zone);
+        sl_zone_mark_reachable(e, zone);
         return false;
     }
     mark_unreachable_if_confirmed(e, zone);

@@ -68,7 +68,7 @@ struct sl_zone_watch {
 /* Mark a zone as silent after a failed check. */
 void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone);
 /* Reopen a zone because a member has replied or no live members remain. */
-void sl_zone_reopen(struct sl_engine *e, uint32_t zone);
+void sl_zone_mark_reachable(struct sl_engine *e, uint32_t zone);
 /* Resume traffic to the sender's reopened zone if the frame's view hash matches. */
 void sl_zone_check_convergence(struct sl_engine *e, const struct sl_input *input);
 void sl_zone_handle_timer(struct sl_engine *e);
@@ -82,7 +82,7 @@ uint32_t sl_zone_count_reports(const struct sl_engine *e, const struct sl_zone_w
 /* Start a canary probe of one member. Return false if it could not be started. */
 bool sl_zone_probe(struct sl_engine *e, uint32_t zone, uint32_t slot);
 /* Probe a few members other than `except`, unless a check is active or was recent. */
-void sl_zone_check(struct sl_engine *e, uint32_t zone, uint32_t except);
+void sl_zone_probe_canaries(struct sl_engine *e, uint32_t zone, uint32_t except);
 /* Return the interval at which every node can send this many PINGs without overloading the zone. */
 uint64_t sl_zone_probe_interval_ns(const struct sl_engine *e, uint32_t zone, uint32_t pings);
 /*

@@ -72,7 +72,7 @@ static void submit_verification(struct sl_engine *e, const struct sl_input *inpu
                                 uint32_t signatures)
 {
     const bool is_reply = sl_sync_is_reply(e, input);
-    const struct sl_cpu_account account = sl_work_account(e, input, is_reply);
+    const struct sl_cpu_account account = sl_work_select_cpu_account(e, input, is_reply);
     if (is_state_gossip(input) && !sl_cpu_has_reserve(account, e->now_ns, RESERVED_BURST_NS))
         sl_engine_count_drop(e, SL_DROP_CPU_BUDGET);
     else if ((is_reply && e->phase == SL_PHASE_JOINING) ||
@@ -94,9 +94,9 @@ static bool handle_signed_input(struct sl_engine *e, const struct sl_input *inpu
             submit_verification(e, input, signatures);
         return signatures > 0 && is_held;
     }
-    sl_cpu_refund(sl_work_account(e, input, sl_sync_is_reply(e, input)),
+    sl_cpu_refund(sl_work_select_cpu_account(e, input, sl_sync_is_reply(e, input)),
                   input->skipped_count * (SL_COST_VERIFY_NS - COST_SKIPPED_NS));
-    sl_count(&e->counters.drops[SL_DROP_CLAIM_UNSIGNED], input->refused_count);
+    sl_counter_add(&e->counters.drops[SL_DROP_CLAIM_UNSIGNED], input->refused_count);
     if (is_held)
         return false;
     sl_records_merge(e, input);
@@ -160,7 +160,7 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
     sl_stall_check_step_delay(e);
-    if (input != NULL && e->phase != SL_PHASE_LEFT && sl_join_admit(e, input))
+    if (input != NULL && e->phase != SL_PHASE_LEFT && sl_join_admit_frame(e, input))
         handle_input(e, input);
     if (e->evidence.keeps_signatures)
         sl_signing_begin_step(e);
@@ -207,7 +207,7 @@ int sl_engine_set_wall_clock(struct sl_engine *e, uint64_t now_ns, const void *z
     return 0;
 }
 
-const struct sl_fast *sl_engine_fast(const struct sl_engine *e)
+const struct sl_fast *sl_engine_fast_path_state(const struct sl_engine *e)
 {
     return &e->fast;
 }
@@ -301,7 +301,7 @@ void sl_engine_prefetch_deep(const struct sl_engine *e)
 /* Reconnect intervals that members need after a partition to learn of and refute DEAD records. */
 #define RECOVERY_RECONNECTS 5
 
-struct sl_contact sl_engine_contact(const struct sl_engine *e)
+struct sl_contact sl_engine_peer_contact_times(const struct sl_engine *e)
 {
     const uint64_t last_rx_ns = __atomic_load_n(&e->detect->last_rx_ns, __ATOMIC_RELAXED);
     return (struct sl_contact){

@@ -75,7 +75,7 @@ static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
     };
     struct sl_arena *arrays = layout->array_arena != NULL ? layout->array_arena : arena;
     e->view = sl_view_create(arena, &view);
-    e->stores[SL_STORE_MEMBERS] = sl_view_store(e->view);
+    e->stores[SL_STORE_MEMBERS] = sl_view_get_store(e->view);
     sl_timers_create(&e->timers, arena, sl_engine_timer_count(e));
     e->up.is_up = sl_arena_alloc(arrays, c->max_members, sizeof(*e->up.is_up));
     sl_peers_create(&e->peers, arrays, c->max_members);
@@ -134,7 +134,7 @@ static void retire_immediately(void *host, struct sl_retire_ticket *ticket)
 
 size_t sl_engine_arena_bytes(const struct sl_config *config, const struct sl_engine_layout *layout)
 {
-    struct sl_arena arena = sl_arena_dry();
+    struct sl_arena arena = sl_arena_for_sizing();
     struct sl_whole_engine whole = {.leave.started_ns = 0};
     struct sl_engine *e = init_engine(&whole, config);
     e->host.retire = retire_immediately;

@@ -82,7 +82,8 @@ int sl_command_leave(struct sl_engine *e, uint64_t now_ns, const void *none, uin
 
 void sl_leave_handle_timer(struct sl_engine *e)
 {
-    bool is_disseminated = sl_rumors_class(&e->gossip->rumors, e->self_slot) == SL_CLASS_COUNT;
+    bool is_disseminated =
+        sl_rumors_item_traffic_class(&e->gossip->rumors, e->self_slot) == SL_CLASS_COUNT;
     bool is_done = (is_disseminated && !has_unsent_events(e)) || e->peers.count == 0;
     SL_MODULES_WITH (sl_modules, delays_leave, m)
         is_done &= !m->delays_leave(e);

@@ -52,7 +52,7 @@ static bool are_all_reachable(const struct sl_engine *e)
 static __attribute__((noinline)) bool is_member_reachable(const struct sl_engine *e, uint64_t id,
                                                           uint32_t slot)
 {
-    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
     return cold != NULL && shares_address_family(e, cold) && has_direct_path(e, id) &&
            is_in_reachable_zone(e, cold);
 }
@@ -72,7 +72,7 @@ static bool is_service_known(const struct sl_engine *e, uint32_t slot)
            slot == e->self_slot;
 }
 
-static enum sl_pending_state pending_state(const struct sl_engine *e, uint32_t slot)
+static enum sl_pending_state tags_pending_state(const struct sl_engine *e, uint32_t slot)
 {
     return e->pending.states == NULL ? SL_PENDING_NOT
                                      : __atomic_load_n(&e->pending.states[slot], __ATOMIC_RELAXED);
@@ -80,12 +80,12 @@ static enum sl_pending_state pending_state(const struct sl_engine *e, uint32_t s
 
 bool sl_engine_tags_pending(const struct sl_engine *e, uint32_t slot)
 {
-    return pending_state(e, slot) != SL_PENDING_NOT;
+    return tags_pending_state(e, slot) != SL_PENDING_NOT;
 }
 
 bool sl_engine_tags_overdue(const struct sl_engine *e, uint32_t slot)
 {
-    return pending_state(e, slot) == SL_PENDING_OVERDUE;
+    return tags_pending_state(e, slot) == SL_PENDING_OVERDUE;
 }
 
 uint64_t sl_engine_tag_changes(const struct sl_engine *e)
@@ -102,7 +102,7 @@ static inline bool is_usable(const struct sl_engine *e, uint64_t id, uint32_t sl
     return sl_word_is_live(word) && is_service_known(e, slot) &&
            !sl_reachability_is_lost(&e->detect->reachability, slot) &&
            !sl_engine_tags_pending(e, slot) && !sl_engine_id_is_revoked(e, id) &&
-           !sl_engine_slot_is_expired(e, slot) &&
+           !sl_engine_slot_is_cert_expired(e, slot) &&
            (are_all_reachable(e) || is_member_reachable(e, id, slot));
 }
 
@@ -178,7 +178,7 @@ bool sl_up_events_report(struct sl_engine *e)
     up->dirty_count = 0;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && up->slots_left > 0; i++) {
         /* Skip all slots that were never used. */
-        const bool is_last = up->next_slot + 1 == sl_view_store(e->view)->used_slots;
+        const bool is_last = up->next_slot + 1 == sl_view_get_store(e->view)->used_slots;
         const uint32_t scanned = is_last ? e->config.max_members - up->next_slot : 1;
         reevaluate_member(e, up->next_slot);
         up->next_slot = is_last ? 0 : up->next_slot + 1;

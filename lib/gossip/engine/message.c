@@ -50,7 +50,8 @@ static bool is_supported(const uint8_t *record)
  * node that start in the same second share a generation. No message is delivered during that
  * second, so only the last of these runs can receive any.
  */
-static bool is_in_start_second(const struct sl_engine *e, uint64_t word, uint64_t margin_us)
+static bool is_in_generation_start_second(const struct sl_engine *e, uint64_t word,
+                                          uint64_t margin_us)
 {
     const uint64_t now_us = sl_engine_wall_us(e), start_us = sl_word_generation(word) * 1000000;
     return now_us + margin_us >= start_us && now_us < start_us + 1000000 + margin_us;
@@ -65,7 +66,7 @@ static bool is_addressed_to_self(const struct sl_engine *e, const uint8_t *recor
     return sl_be64_load(record + SL_RECORD_AT_ID) == e->self_id &&
            sl_be64_load(record + AT_GENERATION) >> GENERATION_SHIFT ==
                sl_word_generation(e->self_word) &&
-           !is_in_start_second(e, e->self_word, 0);
+           !is_in_generation_start_second(e, e->self_word, 0);
 }
 
 static void deliver_message(struct sl_engine *e, uint32_t sender_slot, const void *payload,
@@ -75,7 +76,7 @@ static void deliver_message(struct sl_engine *e, uint32_t sender_slot, const voi
         .type = SL_EVENT_MESSAGE,
         .id = sl_view_slot_id(e->view, sender_slot),
         .word = sl_view_slot_word(e->view, sender_slot),
-        .cold = sl_view_cold(e->view, sender_slot),
+        .cold = sl_view_cold_record(e->view, sender_slot),
         .user = {.payload = payload,
                  .payload_bytes = (uint16_t)bytes,
                  .is_pair_key_required = e->evidence.is_signed},
@@ -111,7 +112,7 @@ static int validate_recipient(struct sl_engine *e, uint32_t slot)
 
 static int send_message_frame(struct sl_engine *e, uint32_t slot, const struct sl_user_message *m)
 {
-    const struct sl_endpoint to = sl_engine_endpoint(e, slot);
+    const struct sl_endpoint to = sl_engine_member_endpoint(e, slot);
     const uint64_t generation = sl_word_generation(sl_view_slot_word(e->view, slot));
     const uint32_t record_bytes = HEAD_BYTES + m->payload_bytes;
     const uint32_t frame_bytes = SL_HEADER_BYTES + record_bytes;
@@ -123,7 +124,7 @@ static int send_message_frame(struct sl_engine *e, uint32_t slot, const struct s
         return -EAGAIN;
     if (!sl_engine_is_validated_at(e, slot, &to) || sl_reply_auth_needs_pairing(e, slot))
         return validate_recipient(e, slot);
-    if (is_in_start_second(e, sl_view_slot_word(e->view, slot), CLOCK_MARGIN_US))
+    if (is_in_generation_start_second(e, sl_view_slot_word(e->view, slot), CLOCK_MARGIN_US))
         return -EAGAIN;
     if (!sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &at))
         return -EAGAIN;
@@ -152,7 +153,7 @@ int sl_message_send(struct sl_engine *e, uint64_t now_ns, const void *message, u
     if (slot == SL_SLOT_NONE)
         return e->phase == SL_PHASE_MEMBER ? -ENXIO : -EAGAIN;
     if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) ||
-        sl_engine_id_is_revoked(e, m->to_id) || sl_engine_slot_is_expired(e, slot))
+        sl_engine_id_is_revoked(e, m->to_id) || sl_engine_slot_is_cert_expired(e, slot))
         return -EHOSTUNREACH;
     if (slot != e->self_slot)
         return send_message_frame(e, slot, m);

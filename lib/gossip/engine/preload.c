@@ -21,7 +21,7 @@ int sl_engine_preload(struct sl_engine *e, const struct sl_preload_member *membe
         int error = sl_view_add(e->view, m->id, m->word, m->identity, &slot);
         if (error)
             return error;
-        sl_view_validate(e->view, slot);
+        sl_view_mark_validated(e->view, slot);
         sl_engine_add_peer(e, slot);
         e->up.is_up[slot] = true;
     }
@@ -53,7 +53,7 @@ void sl_engine_preload_clone(struct sl_engine *e, const struct sl_engine *other)
     e->gossip->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
     sl_peers_remove(&e->peers, e->self_slot);
     sl_peers_add(&e->peers, other->self_slot, &e->random);
-    sl_view_validate(e->view, other->self_slot);
+    sl_view_mark_validated(e->view, other->self_slot);
     randomize_canaries(e);
     enter_member_phase(e);
 }

@@ -6,7 +6,7 @@
 
 static bool is_my_identity(const struct sl_engine *e, const struct sl_record *r)
 {
-    const struct sl_cold *mine = sl_view_cold(e->view, e->self_slot);
+    const struct sl_cold *mine = sl_view_cold_record(e->view, e->self_slot);
     return mine == NULL || sl_cold_equal(mine, &r->identity);
 }
 
@@ -26,7 +26,7 @@ static bool is_at_my_address(const struct sl_engine *e, const struct sl_identity
 static bool is_from_unexpired_peer(const struct sl_engine *e, const struct sl_member_source *source)
 {
     const uint32_t slot = sl_view_find(e->view, source->input->header.sender_id, NULL);
-    if (slot == e->self_slot || sl_engine_slot_is_expired(e, slot))
+    if (slot == e->self_slot || sl_engine_slot_is_cert_expired(e, slot))
         return false;
     return source->is_solicited ||
            (slot != SL_SLOT_NONE && sl_engine_member_has_address(e, slot, &source->input->from));
@@ -108,7 +108,7 @@ static uint32_t parse_prefixes(const struct sl_input *input, struct sl_record_pr
  */
 static bool needs_verification(const struct sl_engine *e, const struct sl_record_prefix *r)
 {
-    return sl_sign_must_check(r->at, e->evidence.keeps_signatures) &&
+    return sl_sign_must_verify_record(r->at, e->evidence.keeps_signatures) &&
            (!sl_record_is_accusation(r->type) || r->id != e->self_id);
 }
 
@@ -216,7 +216,7 @@ void sl_records_merge(struct sl_engine *e, const struct sl_input *input)
         .via_sync = is_sync_frame(input),
         .is_solicited = is_reply && sl_sync_is_solicited(e, input),
         .is_from_sync_peer = is_reply && e->evidence.is_signed && sl_sync_is_from_peer(e, input) &&
-                             !sl_engine_id_is_expired(e, input->header.sender_id),
+                             !sl_engine_id_is_cert_expired(e, input->header.sender_id),
     };
     const uint32_t changes_before = e->member->settle.changes;
     merge_member_records(e, &source);

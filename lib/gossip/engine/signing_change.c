@@ -23,7 +23,7 @@
 static bool request_claim(struct sl_engine *e, uint32_t slot)
 {
     uint64_t id = sl_view_slot_id(e->view, slot);
-    const struct sl_endpoint to = sl_engine_endpoint(e, slot);
+    const struct sl_endpoint to = sl_engine_member_endpoint(e, slot);
     return sl_endpoint_is_set(&to) &&
            sl_request_range(e, &to, id, id, 0, true, SL_CLAIM_REQUEST_BYTES);
 }

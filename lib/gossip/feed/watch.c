@@ -92,8 +92,8 @@ static uint32_t pack_change(struct packed *p, enum sl_node_change_type type, uin
     return (uint32_t)offsetof(struct packed, text) + item->key_bytes + item->value_bytes;
 }
 
-void sl_watch_add(const struct sl_watches *watches, enum sl_node_change_type type, uint64_t time_ns,
-                  const struct sl_soft_item *item, const void *value)
+void sl_watches_publish_change(const struct sl_watches *watches, enum sl_node_change_type type,
+                               uint64_t time_ns, const struct sl_soft_item *item, const void *value)
 {
     struct packed p; /* not zeroed: most of its text is not used */
     uint32_t bytes = 0;

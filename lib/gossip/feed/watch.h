@@ -41,7 +41,8 @@ bool sl_soft_query_matches(const struct sl_soft_query *query, uint64_t originato
 /* ---- the engine's thread ---- */
 
 /* Append a change to all matching watches. The data is read from `value`, not from item->value. */
-void sl_watch_add(const struct sl_watches *watches, enum sl_node_change_type type, uint64_t time_ns,
-                  const struct sl_soft_item *item, const void *value);
+void sl_watches_publish_change(const struct sl_watches *watches, enum sl_node_change_type type,
+                               uint64_t time_ns, const struct sl_soft_item *item,
+                               const void *value);
 
 __END_DECLS

@@ -45,7 +45,7 @@ void sl_haves_handle_frame(struct sl_engine *e, const struct sl_input *input)
         if (o == NULL)
             continue;
         /* Charge the CPU budget per record, because each one can cause a reply frame. */
-        if (!sl_work_admit(e, sl_work_account(e, input, false), SL_COST_REPLY_NS))
+        if (!sl_work_admit(e, sl_work_select_cpu_account(e, input, false), SL_COST_REPLY_NS))
             return;
         if (haves.type == SL_RECORD_HAVE)
             sl_wants_request_missing(e, o, slot, input, &haves);

@@ -131,9 +131,10 @@ static void notify_write(struct sl_engine *e, struct sl_items *o, const struct s
         notify_change(e, o, (struct sl_items_change){.type = SL_ITEMS_DELETE, before, word});
 }
 
-enum sl_items_result sl_items_store(struct sl_engine *e, struct sl_items *o,
-                                    struct sl_item_ref *ref, const struct sl_state_record *r,
-                                    const struct sl_items_cold *before)
+enum sl_items_result sl_items_insert_or_replace(struct sl_engine *e, struct sl_items *o,
+                                                struct sl_item_ref *ref,
+                                                const struct sl_state_record *r,
+                                                const struct sl_items_cold *before)
 {
     enum sl_items_result result =
         ref->slot == SL_SLOT_NONE ? insert_item(e, o, ref, r) : replace_item(e, o, ref, r);
@@ -145,8 +146,8 @@ enum sl_items_result sl_items_store(struct sl_engine *e, struct sl_items *o,
     uint32_t after_bytes = sl_items_text_bytes(after, r->word);
     if (originator->item_count == 1 || sl_items_coarse_timestamp(r->word) > originator->latest)
         originator->latest = sl_items_coarse_timestamp(r->word);
-    originator->digest +=
-        sl_items_digest(e, o, after, r->word) - sl_items_digest(e, o, before, ref->stored_word);
+    originator->digest += sl_items_item_digest(e, o, after, r->word) -
+                          sl_items_item_digest(e, o, before, ref->stored_word);
     originator->bytes += after_bytes - before_bytes;
     originator->live_count +=
         sl_items_is_live_key(after, r->word) - sl_items_is_live_key(before, ref->stored_word);
@@ -162,7 +163,7 @@ enum sl_items_result sl_items_store(struct sl_engine *e, struct sl_items *o,
 /* Replace an expired item's cold record with one without key and value, to save memory. */
 static void shrink_tombstone(struct sl_engine *e, struct sl_items *o, uint32_t slot, uint64_t word)
 {
-    const struct sl_items_cold *stored = sl_store_cold(&o->store, slot);
+    const struct sl_items_cold *stored = sl_store_cold_record(&o->store, slot);
     if (o->store.cold == NULL)
         return;
     const struct sl_state_record bare = {.id = stored->id,
@@ -251,7 +252,8 @@ bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record
  * The cold record and the state word are not updated atomically, so retry until their versions
  * match.
  */
-const struct sl_items_cold *sl_items_read(const struct sl_items *o, uint64_t id, uint64_t *word)
+const struct sl_items_cold *sl_items_find_cold_record(const struct sl_items *o, uint64_t id,
+                                                      uint64_t *word)
 {
     sl_store_prefetch_item(&o->store, id); /* overlap the cell and slot cache misses */
     for (;;) {

@@ -41,8 +41,8 @@ static inline uint32_t sl_items_text_bytes(const struct sl_items_cold *cold, uin
 }
 
 /* Return the item's contribution to its originator's `digest`. */
-static inline uint32_t sl_items_digest(const struct sl_engine *e, const struct sl_items *o,
-                                       const struct sl_items_cold *cold, uint64_t word)
+static inline uint32_t sl_items_item_digest(const struct sl_engine *e, const struct sl_items *o,
+                                            const struct sl_items_cold *cold, uint64_t word)
 {
     return o->config.digest_of != NULL && sl_items_is_present(word) ? o->config.digest_of(e, cold)
                                                                     : 0;
@@ -55,9 +55,10 @@ void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record
  * Store an item without checking quotas (see merge.h), and set ref->slot if it is new. `before` is
  * the cold record that it replaces, or NULL.
  */
-enum sl_items_result sl_items_store(struct sl_engine *e, struct sl_items *o,
-                                    struct sl_item_ref *ref, const struct sl_state_record *record,
-                                    const struct sl_items_cold *before);
+enum sl_items_result sl_items_insert_or_replace(struct sl_engine *e, struct sl_items *o,
+                                                struct sl_item_ref *ref,
+                                                const struct sl_state_record *record,
+                                                const struct sl_items_cold *before);
 /* Turn an expired item into a tombstone. */
 void sl_items_expire(struct sl_engine *e, struct sl_items *o, uint32_t slot);
 /* Remove an item from the store. It must already be unlinked from its originator's list. */
@@ -78,7 +79,8 @@ bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record
  * unknown or deleted; the TTL is not checked. Safe on any thread inside an RCU read-side critical
  * section.
  */
-const struct sl_items_cold *sl_items_read(const struct sl_items *o, uint64_t id, uint64_t *word);
+const struct sl_items_cold *sl_items_find_cold_record(const struct sl_items *o, uint64_t id,
+                                                      uint64_t *word);
 
 /* Encode the item in `slot`. Return the length, or 0 if it does not fit. */
 uint32_t sl_items_encode_slot(const struct sl_engine *e, const struct sl_items *o, uint32_t slot,

@@ -72,7 +72,7 @@ bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
     struct sl_items *o = allocated != NULL ? allocated : &dry;
     bool ok = sl_store_create(&o->store, arena, &store_config);
     o->config = *config;
-    o->members = e->view != NULL ? sl_view_store(e->view) : NULL;
+    o->members = e->view != NULL ? sl_view_get_store(e->view) : NULL;
     o->keeps_signatures = keeps_signatures;
     o->originator_count = originator_count;
     o->walk.originator_slot = SL_SLOT_NONE;
@@ -87,8 +87,8 @@ bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
     o->gone.bits = sl_arena_alloc(arena, (originator_count + 63) / 64, sizeof(*o->gone.bits));
     if (config->kept_ms == 0 && config->sole_originator_id == 0) {
         const uint32_t each = config->max_items_each + config->urgent_items;
-        o->manifest.parts_max =
-            1u << sl_manifest_bits(each < store_config.max_items ? each : store_config.max_items);
+        o->manifest.parts_max = 1u << sl_manifest_part_bits_for_count(
+                                    each < store_config.max_items ? each : store_config.max_items);
         o->manifest.parts =
             sl_arena_alloc(arena, o->manifest.parts_max, sizeof(*o->manifest.parts));
     }
@@ -115,7 +115,7 @@ const struct sl_items_cold *sl_items_cold(const struct sl_items *o, uint32_t slo
 {
     const struct sl_items_shared *shared = o->config.shared;
     return is_shared(&o->config) ? shared->find(shared->host, id, word)
-                                 : sl_store_cold(&o->store, slot);
+                                 : sl_store_cold_record(&o->store, slot);
 }
 
 void sl_items_schedule_sweep(struct sl_engine *e, struct sl_items *o)

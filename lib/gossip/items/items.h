@@ -8,7 +8,7 @@
  * linked list. Items are removed by a manifest (manifest.h), after a retention time, or when their
  * originator is reaped or evicted.
  *
- * The engine thread writes. Any thread may read with sl_items_read() (item.h).
+ * The engine thread writes. Any thread may read with sl_items_find_cold_record() (item.h).
  */
 #include <stdbool.h>
 #include <stdint.h>

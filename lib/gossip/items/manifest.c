@@ -4,7 +4,7 @@
 #include "lib/gossip/items/items_state.h"
 
 /* Keep parts at most half full on average, so that only one in 500 million overflows. */
-uint32_t sl_manifest_bits(uint32_t live_items)
+uint32_t sl_manifest_part_bits_for_count(uint32_t live_items)
 {
     uint32_t bits = 0;
     while (bits < SL_MANIFEST_BITS_MAX && live_items > (SL_MANIFEST_MARKS_MAX / 2u) << bits)
@@ -19,7 +19,7 @@ static bool find_part(const struct sl_items *o, uint64_t originator_id, uint32_t
 {
     const uint64_t id = sl_manifest_part_id(&o->store.config.cluster, originator_id, index);
     uint64_t word;
-    const struct sl_items_cold *cold = sl_items_read(o, id, &word);
+    const struct sl_items_cold *cold = sl_items_find_cold_record(o, id, &word);
     if (cold == NULL || cold->key_bytes != 0 || cold->originator_id != originator_id)
         return false;
     *out = sl_items_to_record(cold, word, 0);
@@ -52,7 +52,7 @@ static void start_manifest(struct sl_engine *e, struct sl_items *o)
     const struct sl_originator *self = &o->originators[e->self_slot];
     manifest->version = sl_items_next_version(e, o);
     manifest->next = self->first;
-    manifest->bits = sl_manifest_bits(self->live_count);
+    manifest->bits = sl_manifest_part_bits_for_count(self->live_count);
     manifest->parts_left = 1u << manifest->bits;
     SL_ASSERT(manifest->parts_left <= manifest->parts_max);
     for (uint32_t i = 0; i < manifest->parts_left; i++)

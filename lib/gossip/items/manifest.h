@@ -44,7 +44,7 @@ struct sl_manifest {
 };
 
 /* Return log2 of the number of parts for this many live items. */
-uint32_t sl_manifest_bits(uint32_t live_items);
+uint32_t sl_manifest_part_bits_for_count(uint32_t live_items);
 
 /* Return true if the stored manifest of the item's originator invalidates it. */
 bool sl_manifest_invalidates(const struct sl_items *o, const struct sl_state_record *item);

@@ -52,8 +52,10 @@ static bool is_within_originator_quota(const struct sl_items *o,
 }
 
 /* A few members could fill the store, so originators with very little data may use a reserve. */
-static bool is_light_user(const struct sl_items *o, const struct sl_originator *originator,
-                          const struct sl_state_record *r, uint64_t stored, uint32_t before_bytes)
+static bool is_low_usage_originator(const struct sl_items *o,
+                                    const struct sl_originator *originator,
+                                    const struct sl_state_record *r, uint64_t stored,
+                                    uint32_t before_bytes)
 {
     const uint32_t bytes = originator->bytes - before_bytes + r->key_bytes + r->value_bytes;
     return o->config.sole_originator_id == 0 && !sl_state_record_is_manifest(r) &&
@@ -77,8 +79,9 @@ static bool is_within_store_quota(const struct sl_items *o, const struct sl_stat
                           o->config.bytes + o->config.bytes / more);
 }
 
-enum sl_items_result sl_items_put(struct sl_engine *e, struct sl_items *o, struct sl_item_ref *ref,
-                                  const struct sl_state_record *r)
+enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_items *o,
+                                               struct sl_item_ref *ref,
+                                               const struct sl_state_record *r)
 {
     SL_ASSERT((r->word | SL_ITEM_HIDDEN) >= ref->stored_word);
     const struct sl_items_cold *before =
@@ -105,9 +108,9 @@ enum sl_items_result sl_items_put(struct sl_engine *e, struct sl_items *o, struc
                             e->pending.states[ref->originator_slot] != SL_PENDING_NOT;
     if (is_urgent(o, originator, r) ||
         is_within_store_quota(o, r, ref->stored_word, before_bytes,
-                              is_pending ||
-                                  is_light_user(o, originator, r, ref->stored_word, before_bytes)))
-        result = sl_items_store(e, o, ref, r, before);
+                              is_pending || is_low_usage_originator(
+                                                o, originator, r, ref->stored_word, before_bytes)))
+        result = sl_items_insert_or_replace(e, o, ref, r, before);
     if (result != SL_ITEMS_STORED) {
         sl_eviction_start(e, o);
         return sl_originators_any_sweep_pending(o) ? SL_ITEMS_TRY_AGAIN : result;
@@ -127,7 +130,7 @@ enum sl_items_result sl_items_put(struct sl_engine *e, struct sl_items *o, struc
 /* An update is assumed to have reached most members after this many dissemination times. */
 #define RECENT_DISSEMINATIONS 4
 
-static enum sl_store_kind record_store_kind(uint8_t type)
+static enum sl_store_kind record_type_to_store_kind(uint8_t type)
 {
     switch (type) {
 #define KIND(number, name, kind) \
@@ -168,7 +171,7 @@ static void record_age(struct sl_engine *e, struct sl_items *o, const struct sl_
     if (o->age_ns == NULL)
         return;
     SL_STAT(e, state_updates_received);
-    sl_count(&e->stats.state_hops, r->hops);
+    sl_counter_add(&e->stats.state_hops, r->hops);
     if (written_us <= now_us)
         sl_histogram_record(o->age_ns, (now_us - written_us) * 1000);
     else
@@ -247,7 +250,7 @@ static void forward_item(struct sl_engine *e, struct sl_items *o, const struct s
 static bool lacks_valid_certificate(const struct sl_engine *e, const struct sl_items *o,
                                     const struct sl_state_record *r)
 {
-    return sl_engine_id_is_expired(e, r->originator_id) &&
+    return sl_engine_id_is_cert_expired(e, r->originator_id) &&
            (o->config.ignores_cert_expiry == NULL ||
             !o->config.ignores_cert_expiry(r->text, r->key_bytes));
 }
@@ -260,7 +263,7 @@ static void store_and_forward(struct sl_engine *e, struct sl_items *o, struct sl
         e->refused[o->config.kind]++; /* anti-entropy backs off */
         return;
     }
-    enum sl_items_result result = sl_items_put(e, o, ref, r);
+    enum sl_items_result result = sl_items_put_within_quota(e, o, ref, r);
     if (result != SL_ITEMS_STORED) {
         sl_engine_count_drop(e, result_to_drop_reason(result));
         e->refused[o->config.kind]++;
@@ -360,9 +363,10 @@ static uint64_t max_version(const struct sl_engine *e)
 static bool parse_item(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes,
                        bool is_checked, struct incoming *in)
 {
-    in->o = sl_items_get_store(e, record_store_kind(*record));
+    in->o = sl_items_get_store(e, record_type_to_store_kind(*record));
     /* The host resubmits the record after verifying its signature. */
-    if (in->o == NULL || (!is_checked && sl_sign_must_check(record, e->evidence.keeps_signatures)))
+    if (in->o == NULL ||
+        (!is_checked && sl_sign_must_verify_record(record, e->evidence.keeps_signatures)))
         return false;
     const bool is_well_formed = sl_state_record_read(record, length_bytes, &in->record);
     if (e->evidence.is_signed && !sl_record_is_signed(record)) {
@@ -389,7 +393,7 @@ static void prefetch_batch(const struct sl_engine *e, struct incoming *in, uint3
 {
     for (uint32_t i = 0; i < count; i++) {
         sl_store_prefetch_item(&in[i].o->store, in[i].record.id);
-        sl_store_prefetch_item(sl_view_store(e->view), in[i].record.originator_id);
+        sl_store_prefetch_item(sl_view_get_store(e->view), in[i].record.originator_id);
     }
     for (uint32_t i = 0; i < count; i++) {
         in[i].originator_slot = sl_items_find_originator(in[i].o, in[i].record.originator_id);

@@ -199,7 +199,7 @@ static void sweep_item(struct sl_engine *e, struct sl_items *o, uint32_t slot)
     const bool is_live = sl_items_is_originator_live(o, o->walk.originator_slot);
     if ((originator->is_evicted && !is_live) || sl_manifest_invalidates(o, &item) ||
         sl_items_is_past_retention(o, cold, word, e->now_ns)) {
-        originator->digest -= sl_items_digest(e, o, cold, word);
+        originator->digest -= sl_items_item_digest(e, o, cold, word);
         originator->bytes -= sl_items_text_bytes(cold, word);
         originator->live_count -= sl_items_is_live_key(cold, word);
         unlink_item(o, originator, o->walk.previous, slot);

@@ -109,7 +109,7 @@ void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_coun
 }
 
 /* An originator never waits longer than its fair share of the bandwidth requires. */
-static uint64_t local_gap_ns(struct sl_engine *e, const struct sl_pace *pace)
+static uint64_t local_batch_interval_ns(struct sl_engine *e, const struct sl_pace *pace)
 {
     const uint64_t all_bytes = (uint64_t)pace->batch_bytes * (e->peers.count + 1);
     const uint64_t equal_ns = all_bytes * 1000 / sl_budget_kv_sustainable_rate(e) * 1000000;
@@ -118,7 +118,7 @@ static uint64_t local_gap_ns(struct sl_engine *e, const struct sl_pace *pace)
 
 bool sl_pace_start_batch(struct sl_engine *e, struct sl_pace *pace)
 {
-    if (e->now_ns - pace->batch_ns < local_gap_ns(e, pace) / 100 * pace->gap_percent)
+    if (e->now_ns - pace->batch_ns < local_batch_interval_ns(e, pace) / 100 * pace->gap_percent)
         return false;
     pace->batch_ns = e->now_ns;
     pace->batch_bytes = 0;

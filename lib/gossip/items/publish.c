@@ -51,7 +51,7 @@ static enum sl_items_result store_and_gossip(struct sl_engine *e, struct sl_item
         return SL_ITEMS_ID_CONFLICT;
     if (o->config.shared != NULL)
         share_with_simulator(e, o, record);
-    enum sl_items_result result = sl_items_put(e, o, ref, record);
+    enum sl_items_result result = sl_items_put_within_quota(e, o, ref, record);
     if (result == SL_ITEMS_STORED)
         sl_updates_queue_local(e, o, ref);
     return result;

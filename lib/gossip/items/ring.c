@@ -14,7 +14,7 @@ static bool is_eligible_successor(const struct sl_engine *e, const struct sl_ite
     if (sl_word_status(member->word) != SL_ALIVE ||
         !sl_zones_is_responsive(&e->zones, member->slot) || sl_engine_id_is_revoked(e, member->id))
         return false;
-    const struct sl_endpoint endpoint = sl_engine_endpoint(e, member->slot);
+    const struct sl_endpoint endpoint = sl_engine_member_endpoint(e, member->slot);
     return sl_endpoint_is_set(&endpoint);
 }
 
@@ -32,7 +32,7 @@ static uint32_t find_first_in_range(struct sl_engine *e, struct sl_ring *ring, u
 {
     struct sl_store_range range;
     struct sl_item member;
-    sl_store_range_begin(&range, sl_view_store(e->view), first_id, last_id);
+    sl_store_range_begin(&range, sl_view_get_store(e->view), first_id, last_id);
     for (uint32_t i = 0; i < SEARCHED_MAX && sl_store_range_next(&range, &member); i++) {
         if (member.id == e->self_id || !is_eligible_successor(e, &member))
             continue;
@@ -55,8 +55,8 @@ static uint32_t get_successor(struct sl_engine *e, struct sl_ring *ring)
     return ring->next_slot;
 }
 
-void sl_ring_add_successor(struct sl_engine *e, struct sl_ring *ring, uint32_t fanout,
-                           struct sl_gossip_peers *peers)
+void sl_ring_add_successor_to_peers(struct sl_engine *e, struct sl_ring *ring, uint32_t fanout,
+                                    struct sl_gossip_peers *peers)
 {
     /* Keep at least one random peer. The ring by itself would take one round per member. */
     if (fanout < 2 || peers->count == 0)
@@ -64,14 +64,14 @@ void sl_ring_add_successor(struct sl_engine *e, struct sl_ring *ring, uint32_t f
     const uint32_t slot = get_successor(e, ring);
     if (slot == SL_SLOT_NONE)
         return;
-    const struct sl_endpoint next = sl_engine_endpoint(e, slot);
+    const struct sl_endpoint next = sl_engine_member_endpoint(e, slot);
     for (uint32_t i = 0; i < peers->count; i++) {
         if (sl_endpoint_equal(&peers->to[i], &next))
             return;
     }
     peers->count += peers->count < fanout;
     peers->to[peers->count - 1] = next;
-    const uint32_t pmtu_bytes = sl_pmtu_bytes(e, sl_pmtu_zone(e, slot));
+    const uint32_t pmtu_bytes = sl_pmtu_bytes(e, sl_pmtu_zone_index(e, slot));
     if (pmtu_bytes < peers->pmtu_bytes)
         peers->pmtu_bytes = pmtu_bytes;
 }

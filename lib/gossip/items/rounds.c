@@ -401,7 +401,7 @@ static bool send_round(struct sl_engine *e, struct sl_items *o, bool has_updates
     if (is_busy && fanout > BUSY_PEERS && !sl_items_has_urgent(o))
         fanout = BUSY_PEERS;
     sl_gossip_pick_peers(e, fanout, &peers);
-    sl_ring_add_successor(e, &o->ring, fanout, &peers);
+    sl_ring_add_successor_to_peers(e, &o->ring, fanout, &peers);
     o->pace.was_throttled |= has_updates && budget < SL_SMALL_FRAME_BYTES;
     bool is_full = false;
     if (peers.count > 0 && (budget > 0 || (with_piggyback && has_piggyback(e, o))))

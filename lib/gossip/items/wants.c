@@ -318,7 +318,7 @@ bool sl_wants_retry(struct sl_engine *e, struct sl_items *o)
     uint32_t affordable = affordable_items(e, o);
     for (uint32_t i = 0; i < retries.count; i++) {
         struct retry *retry = &retries.all[i];
-        const struct sl_endpoint to = sl_engine_endpoint(e, retry->member_slot);
+        const struct sl_endpoint to = sl_engine_member_endpoint(e, retry->member_slot);
         uint8_t *retry_count = &o->wants.retries[retry->member_slot % SL_WANTS_RETRY_COUNTERS];
         struct sl_buffer buffer;
         const uint32_t length = write_wants(e, o, &buffer, &retry->haves, &affordable);

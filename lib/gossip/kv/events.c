@@ -40,7 +40,7 @@ static void deliver_event(struct sl_engine *e, const struct sl_items_cold *cold)
         .type = SL_EVENT_USER,
         .id = cold->originator_id,
         .word = sl_view_slot_word(e->view, slot),
-        .cold = sl_view_cold(e->view, slot),
+        .cold = sl_view_cold_record(e->view, slot),
         .user = {.event_id = cold->id,
                  .lamport_time = sl_be64_load((const uint8_t *)cold->text),
                  .name = (const char *)value + 1,

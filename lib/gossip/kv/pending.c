@@ -108,7 +108,7 @@ static void add_if_missing(const struct sl_items *o, uint32_t id_high, uint32_t 
 static bool find_missing(const struct sl_engine *e, uint32_t slot, struct sl_haves *missing)
 {
     const struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
-    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
     const struct sl_identity identity = sl_cold_identity(cold);
     const struct sl_tag_info info = sl_identity_tag_info(&identity);
     const uint32_t count_before = missing->count;
@@ -134,7 +134,7 @@ static bool lacks_items(const struct sl_engine *e, uint32_t slot)
  */
 static bool has_digest_mismatch(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_identity identity = sl_cold_identity(sl_view_cold(e->view, slot));
+    const struct sl_identity identity = sl_cold_identity(sl_view_cold_record(e->view, slot));
     return e->pending.states[slot] != SL_PENDING_OVERDUE &&
            sl_items_get_store(e, SL_STORE_SOFT)->originators[slot].digest !=
                sl_identity_tag_info(&identity).digest;
@@ -202,7 +202,7 @@ void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
      * Tags of a member with an expired certificate are refused, so a join must not wait for them.
      */
     const enum sl_pending_state first =
-        sl_engine_slot_is_expired(e, slot) ? SL_PENDING_OVERDUE : SL_PENDING_NEW;
+        sl_engine_slot_is_cert_expired(e, slot) ? SL_PENDING_OVERDUE : SL_PENDING_NEW;
     if (is_pending != was_pending)
         set_pending_state(e, slot, is_pending ? first : SL_PENDING_NOT);
     if (is_pending)
@@ -221,7 +221,7 @@ void sl_pending_handle_tag_change(struct sl_engine *e, const struct sl_items_cha
         if (!lacks_items(e, slot) && !has_digest_mismatch(e, slot))
             set_pending_state(e, slot, SL_PENDING_NOT);
     } else if (!change->is_same && sl_word_is_live(sl_view_slot_word(e->view, slot))) {
-        sl_count(&e->pending.tag_changes, 1);
+        sl_counter_add(&e->pending.tag_changes, 1);
     }
 }
 
@@ -231,10 +231,10 @@ void sl_pending_handle_tag_change(struct sl_engine *e, const struct sl_items_cha
  * Move all members from one pending state to another, and return their number. This bypasses
  * set_pending_state(), which is too slow for a join.
  */
-static uint32_t transition_all(struct sl_engine *e, enum sl_pending_state from,
-                               enum sl_pending_state to)
+static uint32_t transition_all_pending_states(struct sl_engine *e, enum sl_pending_state from,
+                                              enum sl_pending_state to)
 {
-    uint8_t *at = e->pending.states, *end = at + sl_view_store(e->view)->used_slots;
+    uint8_t *at = e->pending.states, *end = at + sl_view_get_store(e->view)->used_slots;
     uint32_t count = 0;
     for (; at < end; at++) {
         if (*at != from)
@@ -285,9 +285,9 @@ void sl_pending_handle_timer(struct sl_engine *e)
     if (p->count == 0 || e->phase >= SL_PHASE_LEAVING)
         return;
     if (p->awaited > 0 && e->now_ns - p->progress_ns >= SL_TAGS_TIMEOUT_NS)
-        p->awaited -= transition_all(e, SL_PENDING_AWAITED, SL_PENDING_OVERDUE);
+        p->awaited -= transition_all_pending_states(e, SL_PENDING_AWAITED, SL_PENDING_OVERDUE);
     else if (p->awaited == 0 && !is_early)
-        p->awaited = transition_all(e, SL_PENDING_NEW, SL_PENDING_AWAITED);
+        p->awaited = transition_all_pending_states(e, SL_PENDING_NEW, SL_PENDING_AWAITED);
     if (p->awaited == 0 && !is_early) /* all are overdue, so a joiner has nobody to wait for */
         end_wait(e);
     request_missing_tags(e);

@@ -52,7 +52,7 @@ static void emit_service_event(struct sl_engine *e, uint32_t slot, enum sl_servi
         .type = SL_EVENT_SERVICE_CHANGED,
         .id = sl_view_slot_id(e->view, slot),
         .word = sl_view_slot_word(e->view, slot),
-        .cold = sl_view_cold(e->view, slot),
+        .cold = sl_view_cold_record(e->view, slot),
         .user = {.name = sl_service_name(service),
                  .name_bytes = (uint8_t)strlen(sl_service_name(service))},
     };
@@ -144,8 +144,9 @@ static int write_service_key(struct sl_engine *e, uint64_t now_ns, enum sl_servi
 static bool read_service_key(const struct sl_engine *e, uint64_t id, uint64_t now_ns,
                              struct sl_soft_item *item)
 {
-    return sl_engine_soft(e) != NULL && sl_soft_get(sl_engine_soft(e), id, SL_SERVICE_KEY,
-                                                    sizeof(SL_SERVICE_KEY) - 1, now_ns, item);
+    return sl_engine_soft_store(e) != NULL &&
+           sl_soft_get(sl_engine_soft_store(e), id, SL_SERVICE_KEY, sizeof(SL_SERVICE_KEY) - 1,
+                       now_ns, item);
 }
 
 void sl_service_refresh(struct sl_engine *e)
@@ -171,7 +172,7 @@ int sl_service_set_failed_checks(struct sl_engine *e, uint64_t now_ns, const voi
 {
     if (bytes >= sizeof(e->failed_checks))
         return -EINVAL;
-    if (sl_engine_soft(e) == NULL)
+    if (sl_engine_soft_store(e) == NULL)
         return -EOPNOTSUPP;
     memcpy(e->failed_checks, names, bytes);
     e->failed_checks[bytes] = '\0';
@@ -195,7 +196,8 @@ void sl_service_get_failed_checks(const struct sl_engine *e, uint64_t id, uint64
         snprintf(names, SL_FAILED_CHECKS_SIZE, "%s", space + 1);
 }
 
-int sl_service_write(struct sl_engine *e, uint64_t now_ns, const struct sl_service_command *command)
+int sl_service_publish_state(struct sl_engine *e, uint64_t now_ns,
+                             const struct sl_service_command *command)
 {
     int error = write_service_key(e, now_ns, (enum sl_service)command->service, command->for_ns);
     if (error == 0)
@@ -214,7 +216,7 @@ int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *argume
         if (error != 0)
             return error;
     }
-    return sl_service_write(e, now_ns, command);
+    return sl_service_publish_state(e, now_ns, command);
 }
 
 enum sl_service sl_service_get_state(const struct sl_engine *e, uint64_t id)

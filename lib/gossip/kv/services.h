@@ -26,8 +26,8 @@ bool sl_service_is_valid_record(const struct sl_state_record *record);
 void sl_service_handle_key_change(struct sl_engine *e, const struct sl_items_change *change);
 
 /* Like sl_service_announce(), but skip validation and the modules' prepare_service hooks. */
-int sl_service_write(struct sl_engine *e, uint64_t now_ns,
-                     const struct sl_service_command *command);
+int sl_service_publish_state(struct sl_engine *e, uint64_t now_ns,
+                             const struct sl_service_command *command);
 
 /*
  * Bring this node's service key and ALIVE record up to date. This is the handler of

@@ -44,8 +44,8 @@ static void notify_watches(const struct sl_engine *e, const struct sl_items_chan
     copy_metadata(change->cold, change->word, e->now_ns, &item);
     if (change->type != SL_ITEMS_SET)
         item.value_bytes = 0;
-    sl_watch_add(&e->watches, types[change->type], sl_engine_wall_us(e) * 1000, &item,
-                 change->cold->text + change->cold->key_bytes);
+    sl_watches_publish_change(&e->watches, types[change->type], sl_engine_wall_us(e) * 1000, &item,
+                              change->cold->text + change->cold->key_bytes);
 }
 
 static void emit_value_event(struct sl_engine *e, const struct sl_items_cold *cold)
@@ -58,7 +58,7 @@ static void emit_value_event(struct sl_engine *e, const struct sl_items_cold *co
     if (slot == SL_SLOT_NONE || cold->key_bytes == 0 || cold->key_bytes < prefix_bytes ||
         memcmp(cold->text, e->config.watch, prefix_bytes) != 0)
         return;
-    event.cold = sl_view_cold(e->view, slot);
+    event.cold = sl_view_cold_record(e->view, slot);
     e->host.event(e->host.context, &event);
 }
 
@@ -192,7 +192,7 @@ static int check_phase(const struct sl_engine *e)
     return sl_items_get_store(e, SL_STORE_SOFT) == NULL ? -EOPNOTSUPP : 0;
 }
 
-int sl_soft_check(const struct sl_soft_write *write, uint32_t bytes)
+int sl_soft_validate_write(const struct sl_soft_write *write, uint32_t bytes)
 {
     const uint32_t head = offsetof(struct sl_soft_write, bytes);
     if (bytes < head || bytes < head + write->key_bytes + (uint32_t)write->value_bytes ||
@@ -206,7 +206,7 @@ static int validate_command(const struct sl_engine *e, const struct sl_soft_writ
                             uint32_t bytes)
 {
     int error = check_phase(e);
-    return error != 0 ? error : sl_soft_check(write, bytes);
+    return error != 0 ? error : sl_soft_validate_write(write, bytes);
 }
 
 int sl_soft_set(struct sl_engine *e, uint64_t now_ns, const void *write, uint32_t bytes)
@@ -275,7 +275,7 @@ static const struct sl_items *get_item_store(const struct sl_soft *soft)
     return (const struct sl_items *)(const void *)soft;
 }
 
-const struct sl_soft *sl_engine_soft(const struct sl_engine *e)
+const struct sl_soft *sl_engine_soft_store(const struct sl_engine *e)
 {
     return (const struct sl_soft *)(const void *)e->stores[SL_STORE_SOFT];
 }
@@ -301,8 +301,8 @@ static bool copy_item(const struct sl_items_cold *cold, uint64_t word, uint64_t 
     return true;
 }
 
-uint64_t sl_soft_id(const struct sl_soft *soft, uint64_t originator_id, const char *key,
-                    size_t key_bytes)
+uint64_t sl_soft_item_id(const struct sl_soft *soft, uint64_t originator_id, const char *key,
+                         size_t key_bytes)
 {
     return sl_item_id(&get_item_store(soft)->store.config.cluster, originator_id, key, key_bytes);
 }
@@ -311,7 +311,7 @@ bool sl_soft_get_by_id(const struct sl_soft *soft, uint64_t id, uint64_t now_ns,
                        struct sl_soft_item *out)
 {
     uint64_t word;
-    const struct sl_items_cold *cold = sl_items_read(get_item_store(soft), id, &word);
+    const struct sl_items_cold *cold = sl_items_find_cold_record(get_item_store(soft), id, &word);
     return cold != NULL && cold->key_bytes > 0 && copy_item(cold, word, now_ns, out);
 }
 
@@ -319,7 +319,8 @@ bool sl_soft_get(const struct sl_soft *soft, uint64_t originator_id, const char 
                  size_t key_bytes, uint64_t now_ns, struct sl_soft_item *out)
 {
     return key_bytes > 0 && key_bytes <= SL_KEY_BYTES_MAX &&
-           sl_soft_get_by_id(soft, sl_soft_id(soft, originator_id, key, key_bytes), now_ns, out);
+           sl_soft_get_by_id(soft, sl_soft_item_id(soft, originator_id, key, key_bytes), now_ns,
+                             out);
 }
 
 /* ---- lists ---- */
@@ -350,7 +351,7 @@ static uint32_t collect_originator_ids(const struct sl_items *o, const struct sl
     for (; next != 0; next = __atomic_load_n(&o->next_by_originator[next - 1], __ATOMIC_ACQUIRE)) {
         uint64_t word, id = sl_store_slot_id(&o->store, next - 1);
         const struct sl_items_cold *cold =
-            id > query->after_id ? sl_items_read(o, id, &word) : NULL;
+            id > query->after_id ? sl_items_find_cold_record(o, id, &word) : NULL;
         if (cold != NULL && !is_expired(cold, now_ns) &&
             sl_soft_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
             found = insert_sorted(out, found, count, id);
@@ -408,7 +409,7 @@ uint32_t sl_soft_list(const struct sl_soft *soft, const struct sl_soft_query *qu
     sl_store_range_begin(&range, &o->store, query->after_id + 1, UINT64_MAX);
     while (found < count && sl_store_range_next(&range, &item)) {
         uint64_t word;
-        const struct sl_items_cold *cold = sl_items_read(o, item.id, &word);
+        const struct sl_items_cold *cold = sl_items_find_cold_record(o, item.id, &word);
         if (cold != NULL &&
             sl_soft_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
             found += copy_item(cold, word, now_ns, &out[found]);

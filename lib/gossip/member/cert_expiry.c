@@ -30,11 +30,11 @@ static bool is_valid_at(const struct sl_certificate *certificate, uint64_t now_s
 
 static bool read_certificate(const struct sl_engine *e, uint32_t slot, struct sl_certificate *out)
 {
-    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
     if (cold == NULL || cold->tail_bytes != SL_TAIL_BYTES_MAX)
         return false;
     /* For this node, read the signing state, because the view's copy can lag behind a renewal. */
-    const uint8_t *tail = slot == e->self_slot ? e->member->signing.tail : sl_cold_key(cold);
+    const uint8_t *tail = slot == e->self_slot ? e->member->signing.tail : sl_cold_public_key(cold);
     return sl_certificate_read(tail + SL_PUBLIC_KEY_BYTES, out);
 }
 
@@ -104,7 +104,7 @@ static void add_to_tally(struct sl_cert_tally *tally, const struct sl_certificat
         tally->expiring++;
 }
 
-static bool is_mostly_expired(const struct sl_cert_tally *tally)
+static bool are_most_certs_expired(const struct sl_cert_tally *tally)
 {
     return tally->invalid > 0 && tally->invalid + tally->expiring > tally->total / 2;
 }
@@ -162,7 +162,7 @@ static bool start_scan(struct sl_cert_expiry *expiry, uint64_t now_s)
 static void finish_scan_phase(struct sl_cert_expiry *expiry)
 {
     const bool is_mass_expiry =
-        is_mostly_expired(&expiry->live) || is_mostly_expired(&expiry->live_or_dead);
+        are_most_certs_expired(&expiry->live) || are_most_certs_expired(&expiry->live_or_dead);
     __atomic_store_n(&expiry->status.is_mass_expiry, is_mass_expiry, __ATOMIC_RELAXED);
     expiry->scan = expiry->scan == SL_CERT_SCAN_COUNT ? SL_CERT_SCAN_APPLY : SL_CERT_SCAN_IDLE;
     expiry->next_slot = 0;
@@ -173,7 +173,7 @@ bool sl_cert_expiry_poll(struct sl_engine *e)
     struct sl_cert_expiry *expiry = &e->member->cert_expiry;
     if (expiry->scan == SL_CERT_SCAN_IDLE && !start_scan(expiry, wall_s(e)))
         return false;
-    const uint32_t end = sl_view_store(e->view)->used_slots;
+    const uint32_t end = sl_view_get_store(e->view)->used_slots;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && expiry->next_slot < end; i++) {
         const uint32_t slot = expiry->next_slot++;
         struct sl_certificate certificate;
@@ -191,14 +191,14 @@ bool sl_cert_expiry_poll(struct sl_engine *e)
 
 /* ---- queries ---- */
 
-bool sl_engine_is_expired(const struct sl_engine *e, uint32_t slot)
+bool sl_engine_is_cert_expired(const struct sl_engine *e, uint32_t slot)
 {
-    return sl_engine_slot_is_expired(e, slot);
+    return sl_engine_slot_is_cert_expired(e, slot);
 }
 
 bool sl_cert_expiry_refuses(struct sl_engine *e, uint64_t id)
 {
-    const bool is_expired = sl_engine_id_is_expired(e, id);
+    const bool is_expired = sl_engine_id_is_cert_expired(e, id);
     if (is_expired)
         sl_engine_count_drop(e, SL_DROP_CERT_EXPIRED);
     return is_expired;
@@ -213,7 +213,7 @@ bool sl_cert_expiry_is_superseded(const struct sl_engine *e, uint32_t slot,
         !sl_certificate_read(signed_last->tail + SL_PUBLIC_KEY_BYTES, &claimed) ||
         wall_s(e) <= claimed.until_s || !read_certificate(e, slot, &stored))
         return false;
-    const uint8_t *held_key = sl_cold_key(sl_view_cold(e->view, slot));
+    const uint8_t *held_key = sl_cold_public_key(sl_view_cold_record(e->view, slot));
     return memcmp(held_key, signed_last->tail, SL_PUBLIC_KEY_BYTES) != 0 &&
            (wall_s(e) <= stored.until_s || claimed.from_s < stored.from_s);
 }

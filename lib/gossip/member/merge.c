@@ -17,7 +17,7 @@
 void sl_merge_prefetch(const struct sl_engine *e, const struct sl_record_prefix *records,
                        uint32_t count, uint32_t *slots)
 {
-    const struct sl_store *store = sl_view_store(e->view);
+    const struct sl_store *store = sl_view_get_store(e->view);
     for (uint32_t i = 0; i < count; i++)
         sl_store_prefetch_item(store, records[i].id);
     for (uint32_t i = 0; i < count; i++) {
@@ -43,15 +43,15 @@ void sl_member_emit_event(struct sl_engine *e, enum sl_event_type type, uint32_t
         .word = word,
         .previous_word = previous_word,
         .accuser_id = accuser_id,
-        .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot),
-        .accuser = accuser == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, accuser),
+        .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(e->view, slot),
+        .accuser = accuser == SL_SLOT_NONE ? NULL : sl_view_cold_record(e->view, accuser),
     };
     e->host.event(e->host.context, &event);
 }
 
 bool sl_member_has_field(const struct sl_engine *e, uint32_t slot, uint8_t type)
 {
-    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
     if (cold == NULL || cold->fields_bytes == 0)
         return false;
     const struct sl_identity identity = sl_cold_identity(cold);
@@ -199,7 +199,7 @@ bool sl_merge_id_matches_name(const struct sl_engine *e, const struct sl_record 
     /*
      * Skip hashing if the name equals the stored one, which was checked when the member was added.
      */
-    const struct sl_cold *stored = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot);
+    const struct sl_cold *stored = slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(e->view, slot);
     return (stored != NULL && sl_cold_name_equal(stored, &r->identity)) ||
            r->id == sl_member_id(&e->cluster, r->identity.name, r->identity.name_bytes);
 }
@@ -262,7 +262,7 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
     uint32_t slot = claim->type == SL_RECORD_ALIVE
                         ? find_member(e, source->slot_hint, claim->id, &stored)
                         : SL_SLOT_NONE;
-    const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot);
+    const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(e->view, slot);
     /*
      * Use the general path if the stored record is signed. Its signature is valid for one state
      * word only, so the whole record must be replaced.
@@ -270,7 +270,7 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
     if (cold == NULL || cold->tail_bytes != 0)
         return false;
     struct sl_packed_identity identity = sl_cold_packed_identity(cold);
-    if (!sl_record_body_matches(claim, &identity))
+    if (!sl_record_body_matches_identity(claim, &identity))
         return false;
     if (claim->word > stored)
         sl_merge_word(e, slot, claim->word, 0, sl_merge_rumor_mode(source));
@@ -287,7 +287,7 @@ static bool wins_tie(const struct sl_engine *e, uint32_t slot, const struct sl_r
     const bool is_signed = r->signature != NULL;
     if (e->evidence.keeps_signatures && is_signed == sl_signing_is_claim_unsigned(e, slot))
         return is_signed;
-    return sl_store_compare_content(sl_view_store(e->view), slot,
+    return sl_store_compare_content(sl_view_get_store(e->view), slot,
                                     sl_claim_content_hash(&e->cluster, &r->identity)) > 0;
 }
 
@@ -317,7 +317,8 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
     if (r->word < stored || (is_tie && !wins_tie(e, slot, r)) ||
         !sl_signing_accepts_key(e, slot, r))
         return;
-    const bool is_conflict = is_tie && !sl_cold_equal(sl_view_cold(e->view, slot), &r->identity);
+    const bool is_conflict =
+        is_tie && !sl_cold_equal(sl_view_cold_record(e->view, slot), &r->identity);
     const bool has_moved = sl_view_address_differs(e->view, slot, &r->identity);
     int error = sl_merge_set_identity(e, slot, &r->identity);
     if (error) {
@@ -350,13 +351,14 @@ void sl_member_validate_address(struct sl_engine *e, uint64_t id, const struct s
         sl_planes_record_reply(e, address_matches ? slot : SL_SLOT_NONE, from->plane);
     if (!address_matches)
         return;
-    sl_view_validate_in_plane(e->view, slot, from->plane);
+    sl_view_mark_validated_in_plane(e->view, slot, from->plane);
     (void)sl_admission_clear_provisional(e, slot);
 }
 
 /* Removal of a member by an operator. A member that is revoked or in maintenance may be removed
  * while it counts as live, because no node would ever declare it dead. */
-int sl_engine_remove(struct sl_engine *e, uint64_t now_ns, const char *name, uint32_t name_bytes)
+int sl_engine_remove_member(struct sl_engine *e, uint64_t now_ns, const char *name,
+                            uint32_t name_bytes)
 {
     uint64_t id = sl_member_id(&e->cluster, name, name_bytes), stored = 0;
     uint32_t slot = sl_view_find(e->view, id, &stored);
@@ -366,7 +368,7 @@ int sl_engine_remove(struct sl_engine *e, uint64_t now_ns, const char *name, uin
         return -EINVAL;
     if (slot == SL_SLOT_NONE)
         return -ENOENT;
-    if (sl_word_is_live(stored) && !sl_engine_is_exempt(e, slot))
+    if (sl_word_is_live(stored) && !sl_engine_is_exempt_from_suspicion(e, slot))
         return -EBUSY;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;

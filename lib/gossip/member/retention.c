@@ -42,7 +42,8 @@ static uint32_t eviction_priority(const struct sl_engine *e, uint32_t slot, bool
         return 0;
     if (sl_word_is_live(word))
         return or_provisional && sl_admission_is_provisional(e, slot) ? 1 : 0;
-    if (e->peers.count > 0 && sl_rumors_class(&e->gossip->rumors, slot) != SL_CLASS_COUNT)
+    if (e->peers.count > 0 &&
+        sl_rumors_item_traffic_class(&e->gossip->rumors, slot) != SL_CLASS_COUNT)
         return 0; /* its departure is still being gossiped */
     if (sl_word_status(word) == SL_LEFT)
         return 4;
@@ -76,7 +77,7 @@ void sl_retention_sweep(struct sl_engine *e)
         [SL_LEFT] = e->config.left_retention_ns,
     };
     uint32_t slots = SLOTS_PER_SWEEP, slot;
-    while ((slot = sl_ages_next_expired(&e->member->ages, sl_view_store(e->view), keep_ns,
+    while ((slot = sl_ages_next_expired(&e->member->ages, sl_view_get_store(e->view), keep_ns,
                                         e->now_ns - e->started_ns, &slots)) != SL_SLOT_NONE) {
         if (slot != e->self_slot)
             sl_retention_reap_member(e, slot);

@@ -59,7 +59,7 @@ static void build_identity(struct sl_engine *e)
 void sl_self_publish_word(struct sl_engine *e, uint64_t word)
 {
     e->self_word = word;
-    sl_engine_mark_slice(e, e->self_id);
+    sl_engine_mark_slice_changed(e, e->self_id);
     __atomic_store_n(&sl_view_summary_mutable(e->view)->self_word, word, __ATOMIC_RELAXED);
 }
 
@@ -175,7 +175,7 @@ void sl_self_handle_dead(struct sl_engine *e, uint64_t word)
 static void disseminate_update(struct sl_engine *e)
 {
     enum sl_class traffic = SL_CLASS_MEMBERSHIP;
-    if (sl_rumors_class(&e->gossip->rumors, e->self_slot) == SL_CLASS_REFUTATION)
+    if (sl_rumors_item_traffic_class(&e->gossip->rumors, e->self_slot) == SL_CLASS_REFUTATION)
         traffic = SL_CLASS_REFUTATION;
     sl_gossip_disseminate(e, e->self_slot, SL_RECORD_ALIVE, traffic, 0);
 }
@@ -288,9 +288,9 @@ uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, ui
     uint64_t id = sl_view_slot_id(e->view, slot);
     uint64_t word = sl_view_slot_word(e->view, slot);
     if (record_type == SL_RECORD_ALIVE)
-        return sl_cold_write_claim(sl_view_cold(e->view, slot), out, capacity, id, word);
+        return sl_cold_write_claim(sl_view_cold_record(e->view, slot), out, capacity, id, word);
     if (record_type == SL_RECORD_LEFT)
-        return sl_cold_write_left(sl_view_cold(e->view, slot), out, capacity, id, word);
+        return sl_cold_write_left(sl_view_cold_record(e->view, slot), out, capacity, id, word);
     return sl_record_write_accusation(out, capacity, id, word, accuser_id);
 }
 
@@ -339,7 +339,7 @@ bool sl_request_range(struct sl_engine *e, const struct sl_endpoint *to, uint64_
     return true;
 }
 
-void sl_self_introduce(struct sl_engine *e, const struct sl_endpoint *to)
+void sl_self_send_claim(struct sl_engine *e, const struct sl_endpoint *to)
 {
     if (sl_endpoint_is_set(to) && sl_budget_allows_member_sync(e, SL_CLAIM_REQUEST_BYTES) &&
         sl_addr_limiter_admit_ping(&e->addr_limiter, to, e->now_ns, false))

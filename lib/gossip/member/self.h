@@ -81,6 +81,6 @@ bool sl_request_range(struct sl_engine *e, const struct sl_endpoint *to, uint64_
  * request the peer's record of this node. Nothing is sent if the budget, or the address's limit of
  * one packet per second, is used up.
  */
-void sl_self_introduce(struct sl_engine *e, const struct sl_endpoint *to);
+void sl_self_send_claim(struct sl_engine *e, const struct sl_endpoint *to);
 
 __END_DECLS

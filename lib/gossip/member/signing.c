@@ -85,7 +85,7 @@ static void report_key_mismatch(struct sl_engine *e, uint32_t slot, const struct
         .previous_word = claim->word,
         .endpoint =
             sl_endpoint_is_set(&claim->identity.v4) ? claim->identity.v4 : claim->identity.v6,
-        .cold = is_own ? NULL : sl_view_cold(e->view, slot),
+        .cold = is_own ? NULL : sl_view_cold_record(e->view, slot),
     };
     e->host.event(e->host.context, &event);
 }
@@ -98,7 +98,7 @@ bool sl_signing_accepts_key(struct sl_engine *e, uint32_t slot, const struct sl_
     }
     if (claim->signature == NULL || e->evidence.is_certified)
         return true;
-    const uint8_t *pinned = sl_cold_key(sl_view_cold(e->view, slot));
+    const uint8_t *pinned = sl_cold_public_key(sl_view_cold_record(e->view, slot));
     if (pinned == NULL ||
         memcmp(pinned, claim->identity.signed_last.tail, SL_PUBLIC_KEY_BYTES) == 0)
         return true;
@@ -112,7 +112,7 @@ bool sl_signing_store_left_signature(struct sl_engine *e, uint32_t slot,
     uint8_t tail[SL_TAIL_BYTES_MAX];
     if (!e->evidence.keeps_signatures)
         return true;
-    struct sl_identity identity = sl_cold_identity(sl_view_cold(e->view, slot));
+    struct sl_identity identity = sl_cold_identity(sl_view_cold_record(e->view, slot));
     struct sl_signed *s = &identity.signed_last;
     if (s->tail_bytes == 0)
         return true;
@@ -131,7 +131,7 @@ bool sl_signing_store_left_signature(struct sl_engine *e, uint32_t slot,
 
 bool sl_signing_is_claim_unsigned(const struct sl_engine *e, uint32_t slot)
 {
-    return e->evidence.keeps_signatures && sl_view_cold(e->view, slot)->tail_bytes == 0;
+    return e->evidence.keeps_signatures && sl_view_cold_record(e->view, slot)->tail_bytes == 0;
 }
 
 bool sl_signing_is_future_incarnation(const struct sl_engine *e, uint64_t stored, uint64_t accused)

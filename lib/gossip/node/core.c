@@ -44,8 +44,8 @@ static void send_metered(struct sl_engine *e, struct sl_buffer *buffer, uint32_t
 {
     SL_ASSERT(length_bytes <= e->config.frame_bytes && to_count > 0);
     sl_meter_add(&e->meter, e->now_ns, (uint64_t)length_bytes * to_count);
-    sl_count(&e->counters.tx_frames[traffic], to_count);
-    sl_count(&e->counters.tx_bytes[traffic], (uint64_t)length_bytes * to_count);
+    sl_counter_add(&e->counters.tx_frames[traffic], to_count);
+    sl_counter_add(&e->counters.tx_bytes[traffic], (uint64_t)length_bytes * to_count);
     e->host.send(e->host.context, buffer, length_bytes, traffic, to, to_count, to_id);
 }
 
@@ -64,8 +64,8 @@ void sl_engine_send_to_member(struct sl_engine *e, struct sl_buffer *buffer, uin
 void sl_engine_send_unmetered(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                               enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id)
 {
-    sl_count(&e->counters.tx_frames[traffic], 1);
-    sl_count(&e->counters.tx_bytes[traffic], length_bytes);
+    sl_counter_add(&e->counters.tx_frames[traffic], 1);
+    sl_counter_add(&e->counters.tx_bytes[traffic], length_bytes);
     e->host.send(e->host.context, buffer, length_bytes, traffic, to, 1, to_id);
 }
 
@@ -81,7 +81,7 @@ uint32_t sl_engine_max_reply_bytes(struct sl_engine *e, const struct sl_input *i
     if (!sl_engine_is_from_validated(e, input))
         return sl_budget_unvalidated_reply_bytes(e, input->reply_credit_bytes - e->replied_bytes);
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    return sl_budget_allows_reply(e, traffic) ? sl_pmtu_bytes(e, sl_pmtu_zone(e, slot)) : 0;
+    return sl_budget_allows_reply(e, traffic) ? sl_pmtu_bytes(e, sl_pmtu_zone_index(e, slot)) : 0;
 }
 
 void sl_engine_send_reply(struct sl_engine *e, const struct sl_input *input,
@@ -98,7 +98,7 @@ void sl_engine_send_reply(struct sl_engine *e, const struct sl_input *input,
 
 void sl_engine_count_drop(struct sl_engine *e, enum sl_drop reason)
 {
-    sl_count(&e->counters.drops[reason], 1);
+    sl_counter_add(&e->counters.drops[reason], 1);
 }
 
 void sl_engine_add_lane(struct sl_engine *e, const struct sl_counters *counters)
@@ -107,7 +107,7 @@ void sl_engine_add_lane(struct sl_engine *e, const struct sl_counters *counters)
     e->lanes[e->lane_count++] = counters;
 }
 
-uint64_t sl_engine_lane_total(const struct sl_engine *e, size_t offset)
+uint64_t sl_engine_sum_lane_counter(const struct sl_engine *e, size_t offset)
 {
     uint64_t total = 0;
     for (uint32_t i = 0; i < e->lane_count; i++) {
@@ -135,7 +135,7 @@ void sl_engine_track_slices(struct sl_engine *e, struct sl_slices *slices)
  * Store the value that the view's change counter will have after this step, so that a reader that
  * races with the step rereads the slice.
  */
-void sl_engine_mark_slice(struct sl_engine *e, uint64_t id)
+void sl_engine_mark_slice_changed(struct sl_engine *e, uint64_t id)
 {
     if (e->slices != NULL)
         __atomic_store_n(id != 0 ? &e->slices->each[id / SL_SLICE_IDS] : &e->slices->all,
@@ -155,7 +155,7 @@ void sl_engine_mark_member_dirty(struct sl_engine *e, uint32_t slot)
  * A member whose service key is still expected may be in maintenance, so it is exempt too. A node
  * without a kv store never gets the key and leaves the decision to other nodes.
  */
-bool sl_engine_is_exempt(const struct sl_engine *e, uint32_t slot)
+bool sl_engine_is_exempt_from_suspicion(const struct sl_engine *e, uint32_t slot)
 {
     const uint8_t service = e->services[slot];
     const uint8_t wait = e->pending.states == NULL ? SL_PENDING_AWAITED : e->pending.states[slot];
@@ -173,21 +173,21 @@ void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase)
     __atomic_store_n(&e->stats.phase, (uint64_t)phase, __ATOMIC_RELEASE);
 }
 
-struct sl_endpoint sl_engine_endpoint(const struct sl_engine *e, uint32_t slot)
+struct sl_endpoint sl_engine_member_endpoint(const struct sl_engine *e, uint32_t slot)
 {
-    return sl_paths_default_address(&e->fast, slot, sl_view_cold(e->view, slot));
+    return sl_paths_default_address(&e->fast, slot, sl_view_cold_record(e->view, slot));
 }
 
-struct sl_endpoint sl_engine_plane_endpoint(const struct sl_engine *e, uint32_t slot,
-                                            uint32_t plane)
+struct sl_endpoint sl_engine_member_plane_endpoint(const struct sl_engine *e, uint32_t slot,
+                                                   uint32_t plane)
 {
-    return sl_paths_address(&e->fast, sl_view_cold(e->view, slot), plane);
+    return sl_paths_address(&e->fast, sl_view_cold_record(e->view, slot), plane);
 }
 
 bool sl_engine_member_has_address(const struct sl_engine *e, uint32_t slot,
                                   const struct sl_endpoint *at)
 {
-    const struct sl_endpoint stored = sl_engine_plane_endpoint(e, slot, at->plane);
+    const struct sl_endpoint stored = sl_engine_member_plane_endpoint(e, slot, at->plane);
     return sl_endpoint_is_set(&stored) && sl_ip_equal(&stored, at);
 }
 
@@ -215,7 +215,7 @@ void sl_engine_add_peer(struct sl_engine *e, uint32_t slot)
 {
     if (sl_engine_slot_is_revoked(e, slot))
         return;
-    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
     uint32_t zone = sl_engine_intern_zone(e, cold->text + cold->name_bytes, cold->zone_bytes);
     sl_peers_add(&e->peers, slot, &e->random);
     if (!sl_view_is_validated(e->view, slot))

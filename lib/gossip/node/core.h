@@ -146,21 +146,21 @@ static inline uint32_t sl_generate_request_number(struct sl_random *random, uint
 }
 
 /* Increment a statistic that other threads may read. */
-#define SL_STAT(engine, name) sl_count(&(engine)->stats.name, 1)
+#define SL_STAT(engine, name) sl_counter_add(&(engine)->stats.name, 1)
 
 /* Return the sum of one counter over all lanes. */
 #define SL_LANE_TOTAL(engine, field) \
-    sl_engine_lane_total(engine, offsetof(struct sl_counters, field))
-uint64_t sl_engine_lane_total(const struct sl_engine *e, size_t offset);
+    sl_engine_sum_lane_counter(engine, offsetof(struct sl_counters, field))
+uint64_t sl_engine_sum_lane_counter(const struct sl_engine *e, size_t offset);
 
 /* Mark the slice that contains member `id` as changed, or all slices if `id` is 0. */
-void sl_engine_mark_slice(struct sl_engine *e, uint64_t id);
+void sl_engine_mark_slice_changed(struct sl_engine *e, uint64_t id);
 
 /* Flag a change to a member, such as its tags or paths. An `id` of 0 stands for all members. */
 static inline void sl_engine_mark_changed(struct sl_engine *e, uint64_t id)
 {
     e->has_changed = true;
-    sl_engine_mark_slice(e, id);
+    sl_engine_mark_slice_changed(e, id);
 }
 
 /*
@@ -204,10 +204,10 @@ void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes);
  * Return the member's preferred address, with port 0 if none is usable. If the member is validated,
  * so is this address.
  */
-struct sl_endpoint sl_engine_endpoint(const struct sl_engine *e, uint32_t slot);
+struct sl_endpoint sl_engine_member_endpoint(const struct sl_engine *e, uint32_t slot);
 /* Return the member's address in a plane, with port 0 if none is usable. */
-struct sl_endpoint sl_engine_plane_endpoint(const struct sl_engine *e, uint32_t slot,
-                                            uint32_t plane);
+struct sl_endpoint sl_engine_member_plane_endpoint(const struct sl_engine *e, uint32_t slot,
+                                                   uint32_t plane);
 /* Return true if the member has this IP address in the plane of `at`. The port is ignored. */
 bool sl_engine_member_has_address(const struct sl_engine *e, uint32_t slot,
                                   const struct sl_endpoint *at);
@@ -255,21 +255,22 @@ static inline bool sl_engine_slot_is_revoked(const struct sl_engine *e, uint32_t
  * Return true if a member is excluded because its certificate has expired or is not valid yet. Safe
  * on any thread.
  */
-static inline bool sl_engine_slot_is_expired(const struct sl_engine *e, uint32_t slot)
+static inline bool sl_engine_slot_is_cert_expired(const struct sl_engine *e, uint32_t slot)
 {
     return e->is_expired != NULL && slot != SL_SLOT_NONE &&
            __atomic_load_n(&e->is_expired[slot], __ATOMIC_RELAXED);
 }
-static inline bool sl_engine_id_is_expired(const struct sl_engine *e, uint64_t id)
+static inline bool sl_engine_id_is_cert_expired(const struct sl_engine *e, uint64_t id)
 {
-    return e->is_expired != NULL && sl_engine_slot_is_expired(e, sl_view_find(e->view, id, NULL));
+    return e->is_expired != NULL &&
+           sl_engine_slot_is_cert_expired(e, sl_view_find(e->view, id, NULL));
 }
 /*
  * Return true if the member is exempt from failure detection. That applies if it is revoked or in
  * maintenance, or if it is not serving and the service key that would give the reason is still
  * awaited.
  */
-bool sl_engine_is_exempt(const struct sl_engine *e, uint32_t slot);
+bool sl_engine_is_exempt_from_suspicion(const struct sl_engine *e, uint32_t slot);
 /* Returns the duration plus or minus up to 1/8, so that nodes do not act at the same time. */
 uint64_t sl_engine_jitter(struct sl_engine *e, uint64_t duration_ns);
 

@@ -21,7 +21,7 @@ static uint32_t add_clamped(uint32_t value, int32_t delta)
     return sum > SL_HEALTH_MAX ? SL_HEALTH_MAX : (uint32_t)sum;
 }
 
-void sl_health_add(struct sl_health *health, int32_t delta)
+void sl_health_adjust_score(struct sl_health *health, int32_t delta)
 {
     health->score = add_clamped(health->score, delta);
     if (delta < 0)

@@ -29,7 +29,7 @@ struct sl_health {
 };
 
 /* Adjust the score, clamping it to 0..SL_HEALTH_MAX. */
-void sl_health_add(struct sl_health *health, int32_t delta);
+void sl_health_adjust_score(struct sl_health *health, int32_t delta);
 
 /*
  * Return the score penalty for a failed probe: one per missing NACK, or one if there were no

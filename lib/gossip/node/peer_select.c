@@ -145,7 +145,7 @@ uint32_t sl_select_responder(struct sl_engine *e)
 static bool is_eligible_peer(const struct sl_engine *e, uint32_t slot, uint32_t target)
 {
     return sl_view_is_validated(e->view, slot) &&
-           (target == SL_SLOT_NONE || !sl_engine_slot_is_expired(e, slot));
+           (target == SL_SLOT_NONE || !sl_engine_slot_is_cert_expired(e, slot));
 }
 
 static uint32_t pick_substitute(struct sl_engine *e, uint32_t zone, uint32_t except,
@@ -271,7 +271,7 @@ uint32_t sl_select_helpers_outside_zone(struct sl_engine *e, uint32_t target, ui
     return picked;
 }
 
-bool sl_select_self_as_verifier(struct sl_engine *e, uint32_t verifiers)
+bool sl_select_should_self_verify(struct sl_engine *e, uint32_t verifiers)
 {
     return sl_random_below(&e->random, e->peers.count + 1) < verifiers;
 }

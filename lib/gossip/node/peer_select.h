@@ -43,6 +43,6 @@ uint32_t sl_select_zone_member(struct sl_engine *e, uint32_t zone, uint32_t exce
  * Decide at random whether this node verifies a report, such that `verifiers` nodes in the cluster
  * do so on average.
  */
-bool sl_select_self_as_verifier(struct sl_engine *e, uint32_t verifiers);
+bool sl_select_should_self_verify(struct sl_engine *e, uint32_t verifiers);
 
 __END_DECLS

@@ -48,8 +48,8 @@ static void notify_path(struct sl_engine *e, enum sl_event_type type, uint32_t s
         .type = type,
         .id = sl_view_slot_id(e->view, slot),
         .word = sl_view_slot_word(e->view, slot),
-        .endpoint = sl_engine_plane_endpoint(e, slot, plane),
-        .cold = sl_view_cold(e->view, slot),
+        .endpoint = sl_engine_member_plane_endpoint(e, slot, plane),
+        .cold = sl_view_cold_record(e->view, slot),
         .user = {.name = sl_plane_name(plane), .name_bytes = 1},
     };
     e->host.event(e->host.context, &event);
@@ -84,7 +84,7 @@ void sl_planes_reset_path(struct sl_engine *e, uint32_t slot, uint32_t plane)
     set_fail_count(e, slot, plane, 0);
 }
 
-void sl_planes_prefer(struct sl_planes *planes, uint32_t slot, uint32_t plane)
+void sl_planes_set_member_preference(struct sl_planes *planes, uint32_t slot, uint32_t plane)
 {
     uint8_t *byte = &planes->paths.by_slot[slot];
     const uint8_t preferring =
@@ -120,7 +120,8 @@ static bool is_majority_down(const struct sl_engine *e, uint32_t plane)
     const struct sl_plane *p = &e->planes->all[plane];
     uint32_t peers = e->peers.count;
     for (uint32_t i = 0; e->peers.count <= FEW_PEERS && i < e->peers.count; i++) {
-        const struct sl_endpoint at = sl_engine_plane_endpoint(e, sl_peers_at(&e->peers, i), plane);
+        const struct sl_endpoint at =
+            sl_engine_member_plane_endpoint(e, sl_peers_at(&e->peers, i), plane);
         peers -= !sl_endpoint_is_set(&at);
     }
     return 2 * (p->unreported + p->reported) > peers;
@@ -138,7 +139,7 @@ void sl_planes_record_reply(struct sl_engine *e, uint32_t slot, uint32_t plane)
         const bool was_reported =
             sl_paths_fail_count(paths, slot, plane) == SL_PATH_FAILURES_REPORTED;
         set_fail_count(e, slot, plane, 0);
-        sl_planes_prefer(e->planes, slot, plane);
+        sl_planes_set_member_preference(e->planes, slot, plane);
         if (was_reported)
             notify_path(e, SL_EVENT_PATH_UP, slot, plane);
     }
@@ -152,7 +153,7 @@ void sl_planes_record_reply(struct sl_engine *e, uint32_t slot, uint32_t plane)
         set_plane_state(e, plane, SL_PLANE_UP);
 }
 
-void sl_planes_set_partial(struct sl_engine *e, uint32_t plane)
+void sl_planes_mark_partially_up(struct sl_engine *e, uint32_t plane)
 {
     set_plane_state(e, plane, SL_PLANE_PARTIAL);
 }
@@ -218,12 +219,13 @@ void sl_planes_set_link(struct sl_engine *e, uint32_t plane, bool has_link)
 
 /* ---- Queries, safe on any thread ---- */
 
-enum sl_path_state sl_engine_path(const struct sl_engine *e, uint64_t id, uint32_t plane)
+enum sl_path_state sl_engine_member_path_state(const struct sl_engine *e, uint64_t id,
+                                               uint32_t plane)
 {
     uint64_t word;
     const struct sl_paths *paths = e->fast.paths;
     const uint32_t slot = paths != NULL ? sl_view_find(e->view, id, &word) : SL_SLOT_NONE;
-    const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(e->view, slot) : NULL;
+    const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold_record(e->view, slot) : NULL;
     if (cold == NULL)
         return SL_PATH_NONE;
     const struct sl_endpoint claimed =
@@ -240,10 +242,10 @@ enum sl_path_state sl_engine_path(const struct sl_engine *e, uint64_t id, uint32
                : SL_PATH_UNKNOWN;
 }
 
-struct sl_endpoint sl_engine_address(const struct sl_engine *e, uint64_t id)
+struct sl_endpoint sl_engine_member_endpoint_by_id(const struct sl_engine *e, uint64_t id)
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);
-    const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(e->view, slot) : NULL;
+    const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold_record(e->view, slot) : NULL;
     return cold != NULL ? sl_paths_default_address(&e->fast, slot, cold)
                         : (struct sl_endpoint){.port = 0};
 }

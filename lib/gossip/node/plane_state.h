@@ -43,9 +43,9 @@ uint32_t sl_planes_next_probe_plane(struct sl_planes *planes);
 /* Record a reply in a plane. `slot` is SL_SLOT_NONE if the source is not the member's address. */
 void sl_planes_record_reply(struct sl_engine *e, uint32_t slot, uint32_t plane);
 /* Mark a silent plane as only partially down, because randomly sampled members reply in it. */
-void sl_planes_set_partial(struct sl_engine *e, uint32_t plane);
+void sl_planes_mark_partially_up(struct sl_engine *e, uint32_t plane);
 /* Prefer this plane for frames to the member, as long as that path is up. */
-void sl_planes_prefer(struct sl_planes *planes, uint32_t slot, uint32_t plane);
+void sl_planes_set_member_preference(struct sl_planes *planes, uint32_t slot, uint32_t plane);
 /* Record a failed test of the path to a live member. */
 void sl_planes_record_failure(struct sl_engine *e, uint32_t slot, uint32_t plane);
 /* Reset a path's failure count, because the member or its address is gone. */

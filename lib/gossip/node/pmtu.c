@@ -34,12 +34,12 @@ static void set_zone_pmtu(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 
 static void emit_pmtu_event(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
 {
-    uint32_t own = sl_pmtu_zone(e, SL_SLOT_NONE);
+    uint32_t own = sl_pmtu_zone_index(e, SL_SLOT_NONE);
     uint32_t slot = zone == own ? e->self_slot : sl_select_zone_member(e, zone, SL_SLOT_NONE);
     struct sl_event event = {
         .type = type,
         .id = e->zones.all[zone].id,
-        .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot),
+        .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(e->view, slot),
     };
     e->host.event(e->host.context, &event);
 }
@@ -53,7 +53,7 @@ void sl_pmtu_create(struct sl_engine *e)
     set_zone_pmtu(e, SL_ZONE_NONE, e->config.frame_bytes);
 }
 
-uint32_t sl_pmtu_zone(const struct sl_engine *e, uint32_t slot)
+uint32_t sl_pmtu_zone_index(const struct sl_engine *e, uint32_t slot)
 {
     return sl_zones_get_index(&e->zones, slot == SL_SLOT_NONE ? e->self_slot : slot);
 }

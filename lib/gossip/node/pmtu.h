@@ -30,7 +30,7 @@ struct sl_pmtu {
 
 void sl_pmtu_create(struct sl_engine *e);
 /* Return the member's zone index, or the local zone's for SL_SLOT_NONE. */
-uint32_t sl_pmtu_zone(const struct sl_engine *e, uint32_t slot);
+uint32_t sl_pmtu_zone_index(const struct sl_engine *e, uint32_t slot);
 /* Return the frame size limit for one zone, or the minimum over all zones. */
 uint32_t sl_pmtu_bytes(const struct sl_engine *e, uint32_t zone);
 uint32_t sl_pmtu_min_bytes(const struct sl_engine *e);

@@ -3,8 +3,8 @@
 
 #include "lib/gossip/node/core.h"
 
-struct sl_cpu_account sl_work_account(struct sl_engine *e, const struct sl_input *input,
-                                      bool is_reply)
+struct sl_cpu_account sl_work_select_cpu_account(struct sl_engine *e, const struct sl_input *input,
+                                                 bool is_reply)
 {
     const uint64_t id = input->header.sender_id;
     if (is_reply || (input->header.lane & SL_LANE_PAIR) != 0)
@@ -29,5 +29,5 @@ bool sl_work_admit(struct sl_engine *e, struct sl_cpu_account account, uint64_t 
 bool sl_work_admit_refutation(struct sl_engine *e, const struct sl_input *input, uint64_t word)
 {
     return !e->evidence.keeps_signatures || word <= e->self_word ||
-           sl_work_admit(e, sl_work_account(e, input, false), SL_COST_SIGN_NS);
+           sl_work_admit(e, sl_work_select_cpu_account(e, input, false), SL_COST_SIGN_NS);
 }

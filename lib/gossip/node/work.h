@@ -26,8 +26,8 @@ enum sl_work_class {
 };
 
 /** Return the account to charge for @p input. Set @p is_reply if it matches an open request. */
-struct sl_cpu_account sl_work_account(struct sl_engine *e, const struct sl_input *input,
-                                      bool is_reply);
+struct sl_cpu_account sl_work_select_cpu_account(struct sl_engine *e, const struct sl_input *input,
+                                                 bool is_reply);
 
 /** Charge @p cost_ns and return true, or count a drop and return false if there is no credit. */
 bool sl_work_admit(struct sl_engine *e, struct sl_cpu_account account, uint64_t cost_ns);

@@ -109,7 +109,7 @@ static uint32_t pack_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length
     struct packer packer = init_packer(e, frame, length_bytes, limit_bytes, payload);
     /* This node's own record goes first, because no other node can originate it. */
     packer.first = sl_slot_map_find(&rumors->map, e->gossip->own_item);
-    if (sl_rumors_class(rumors, e->gossip->own_item) != SL_CLASS_COUNT)
+    if (sl_rumors_item_traffic_class(rumors, e->gossip->own_item) != SL_CLASS_COUNT)
         pack_rumor(e, &packer, packer.first);
     uint32_t free_bytes = packer.limit_bytes - packer.length_bytes, sum = sum_of_shares(rumors);
     for (int c = 0; c < SL_CLASS_COUNT; c++)
@@ -298,7 +298,7 @@ void sl_gossip_count_sends(struct sl_engine *e, const struct sl_payload *payload
         sl_rumors_add_sends(&s->rumors, payload->entries[i], sends, limit, pull_only_until_ns);
     }
     sl_meter_add(&s->transitives.meter, e->now_ns, payload->transitive_bytes * (uint64_t)sends);
-    sl_count(&e->stats.rumors_sent, (uint64_t)payload->count * sends);
+    sl_counter_add(&e->stats.rumors_sent, (uint64_t)payload->count * sends);
     __atomic_store_n(&e->stats.rumors_queued, sl_rumors_count(&s->rumors), __ATOMIC_RELAXED);
 }
 
@@ -337,8 +337,8 @@ void sl_gossip_pick_peers(struct sl_engine *e, uint32_t fanout, struct sl_gossip
     uint32_t slots[SL_FANOUT_MAX];
     uint32_t picked = replace_unvalidated(e, slots, sl_select_gossip_peers(e, slots, fanout));
     for (uint32_t i = 0; i < picked; i++) {
-        uint32_t bytes = sl_pmtu_bytes(e, sl_pmtu_zone(e, slots[i]));
-        out->to[out->count] = sl_engine_endpoint(e, slots[i]);
+        uint32_t bytes = sl_pmtu_bytes(e, sl_pmtu_zone_index(e, slots[i]));
+        out->to[out->count] = sl_engine_member_endpoint(e, slots[i]);
         if (!sl_endpoint_is_set(&out->to[out->count]))
             continue;
         out->pmtu_bytes = bytes < out->pmtu_bytes ? bytes : out->pmtu_bytes;

@@ -74,7 +74,8 @@ static inline uint32_t sl_rumors_count(const struct sl_rumors *rumors)
 }
 
 /* Return the class of the item's rumor, or SL_CLASS_COUNT if none is being pushed. */
-static inline enum sl_class sl_rumors_class(const struct sl_rumors *rumors, uint32_t item)
+static inline enum sl_class sl_rumors_item_traffic_class(const struct sl_rumors *rumors,
+                                                         uint32_t item)
 {
     uint32_t entry = sl_slot_map_find(&rumors->map, item);
     bool pushed = entry != SL_ENTRY_NONE && rumors->all[entry].pushed;

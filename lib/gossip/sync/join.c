@@ -41,9 +41,9 @@ struct sl_endpoint sl_seed_assign_plane(const struct sl_engine *e, const struct 
 static bool member_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *seed,
                                 uint32_t slot)
 {
-    const struct sl_endpoint first = sl_engine_plane_endpoint(e, slot, 0);
+    const struct sl_endpoint first = sl_engine_member_plane_endpoint(e, slot, 0);
     /* Check plane b even on a single-plane node, whose seed list may include such addresses. */
-    const struct sl_endpoint second = sl_cold_second_endpoint(sl_view_cold(e->view, slot));
+    const struct sl_endpoint second = sl_cold_second_endpoint(sl_view_cold_record(e->view, slot));
     return sl_ip_and_port_equal(seed, &first) || sl_ip_and_port_equal(seed, &second);
 }
 
@@ -234,7 +234,7 @@ static void end_standalone(struct sl_engine *e)
     __atomic_store_n(&e->fast.stays_out, false, __ATOMIC_RELAXED);
 }
 
-bool sl_join_admit(struct sl_engine *e, const struct sl_input *input)
+bool sl_join_admit_frame(struct sl_engine *e, const struct sl_input *input)
 {
     if (e->fast.stays_out && sl_frame_is_seed_query(input->header.type, &input->body.sync))
         end_standalone(e);
@@ -347,8 +347,8 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     return 0;
 }
 
-void sl_join_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t id, uint32_t number,
-                   uint32_t pad_to_bytes)
+void sl_join_send_member_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t id,
+                               uint32_t number, uint32_t pad_to_bytes)
 {
     const struct sl_join *join = &e->sync->join;
     uint32_t flags = 0;
@@ -371,7 +371,8 @@ void sl_join_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t i
 static void query_own_record(struct sl_engine *e, const struct sl_endpoint *at)
 {
     if (sl_endpoint_is_set(at))
-        sl_join_query(e, at, e->self_id, e->sync->join.query_number, SL_CLAIM_REQUEST_BYTES);
+        sl_join_send_member_query(e, at, e->self_id, e->sync->join.query_number,
+                                  SL_CLAIM_REQUEST_BYTES);
 }
 
 static void query_contact(struct sl_engine *e, const struct sl_endpoint *list, uint32_t count,
@@ -405,7 +406,7 @@ static void query_members(struct sl_engine *e)
     const uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, SL_PICK_MAX);
     for (uint32_t i = 0; i < count && sl_budget_allows_member_sync(e, SL_CLAIM_REQUEST_BYTES);
          i++) {
-        const struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
+        const struct sl_endpoint endpoint = sl_engine_member_endpoint(e, slots[i]);
         if (sl_addr_limiter_admit_ping(&e->addr_limiter, &endpoint, e->now_ns, false))
             query_own_record(e, &endpoint);
     }
@@ -515,7 +516,7 @@ bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync)
     if (!sync->is_quiet || !sl_endpoint_is_set(&join->established))
         return false;
     sync->peer = join->established;
-    sync->peer_zone = sl_pmtu_zone(e, SL_SLOT_NONE);
+    sync->peer_zone = sl_pmtu_zone_index(e, SL_SLOT_NONE);
     return true;
 }
 

@@ -61,8 +61,8 @@ bool sl_join_seed_is_live(const struct sl_engine *e, uint32_t index);
  * A saved member may have left since it was saved. Unless it is also a seed, the request therefore
  * gets no reply from a node that is running standalone.
  */
-void sl_join_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t id, uint32_t number,
-                   uint32_t pad_to_bytes);
+void sl_join_send_member_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t id,
+                               uint32_t number, uint32_t pad_to_bytes);
 
 /*
  * Direct a joiner's next session to an established contact, if its last session was with another
@@ -77,7 +77,7 @@ void sl_join_restart(struct sl_engine *e);
  * Return false if the frame must be ignored because of sl_engine_disable_rejoin(). A join query
  * that addresses this node as a seed is admitted, and lifts the restriction.
  */
-bool sl_join_admit(struct sl_engine *e, const struct sl_input *input);
+bool sl_join_admit_frame(struct sl_engine *e, const struct sl_input *input);
 
 void sl_join_handle_timer(struct sl_engine *e);
 /*

@@ -45,7 +45,7 @@ static void refresh_tombstone(struct sl_engine *e, uint64_t dead_id)
         sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 0 ||
         sl_select_replace_unvalidated(e, SL_SLOT_NONE, &slot, 1) == 0)
         return;
-    const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
+    const struct sl_endpoint endpoint = sl_engine_member_endpoint(e, slot);
     if (sl_endpoint_is_set(&endpoint))
         (void)sl_request_range(e, &endpoint, dead_id, dead_id, 0, false, pad_bytes);
 }
@@ -86,7 +86,8 @@ static bool is_seed_monitored(const struct sl_engine *e, uint32_t index)
 {
     if (e->is_revoked || !sl_join_seed_is_live(e, index))
         return false;
-    return !sl_engine_is_exempt(e, sl_view_find(e->view, e->sync->join.seed_ids[index], NULL));
+    return !sl_engine_is_exempt_from_suspicion(
+        e, sl_view_find(e->view, e->sync->join.seed_ids[index], NULL));
 }
 
 /*
@@ -104,7 +105,7 @@ static bool is_seed_undiscovered(const struct sl_engine *e, uint32_t index)
 
 /* Return the contact at this index, or NULL if it needs no hello. Saved members follow the seeds,
  * and are retried for as long as a dead member would be. */
-static const struct sl_endpoint *missing_contact(const struct sl_engine *e, uint32_t index)
+static const struct sl_endpoint *missing_contact_endpoint(const struct sl_engine *e, uint32_t index)
 {
     const struct sl_join *join = &e->sync->join;
     if (index < join->seed_count && is_seed_undiscovered(e, index))
@@ -124,10 +125,10 @@ static void send_hellos(struct sl_engine *e)
 {
     struct sl_reconnect *r = &e->sync->reconnect;
     for (uint32_t sent = 0; sent < CONTACTS_PER_STEP && r->contacts_left > 0;) {
-        const struct sl_endpoint *contact = missing_contact(e, --r->contacts_left);
+        const struct sl_endpoint *contact = missing_contact_endpoint(e, --r->contacts_left);
         if (contact == NULL || !sl_budget_allows_member_sync(e, HELLO_BYTES))
             continue;
-        sl_join_query(e, contact, HELLO_ID, 0, 0);
+        sl_join_send_member_query(e, contact, HELLO_ID, 0, 0);
         sent++;
     }
 }
@@ -141,7 +142,7 @@ bool sl_reconnect_handle_reply(struct sl_engine *e, const struct sl_input *input
     if (word == 0 && !e->is_revoked && !sl_sync_get_run(e, SL_STORE_MEMBERS)->active)
         sl_sync_start(e, &input->from, SL_SLOT_NONE, false);
     else if (!sl_word_is_live(word) || e->is_revoked)
-        sl_self_introduce(e, &input->from);
+        sl_self_send_claim(e, &input->from);
     return true;
 }
 
@@ -155,8 +156,8 @@ static void request_readmission(struct sl_engine *e)
     uint32_t slot;
     if (sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 0)
         return;
-    const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
-    sl_self_introduce(e, &endpoint);
+    const struct sl_endpoint endpoint = sl_engine_member_endpoint(e, slot);
+    sl_self_send_claim(e, &endpoint);
 }
 
 /* ---- the timer ---- */

@@ -69,7 +69,7 @@ static bool record_mismatch(struct sl_engine *e, struct sl_mismatch *m, uint64_t
 
 void sl_sync_start(struct sl_engine *e, const struct sl_endpoint *peer, uint32_t slot, bool joining)
 {
-    sl_sync_start_run(e, sl_sync_get_run(e, SL_STORE_MEMBERS), peer, sl_pmtu_zone(e, slot),
+    sl_sync_start_run(e, sl_sync_get_run(e, SL_STORE_MEMBERS), peer, sl_pmtu_zone_index(e, slot),
                       joining);
 }
 
@@ -130,9 +130,9 @@ void sl_sync_check_store_hash(struct sl_engine *e, enum sl_store_kind kind, uint
     bool is_validated = sl_engine_is_validated_at(e, slot, from);
     if (is_validated && sync->active)
         sync->unequal[sync->unequal_count++ % SL_SYNC_UNEQUAL] =
-            (struct sl_sync_peer){*from, sl_pmtu_zone(e, slot)};
+            (struct sl_sync_peer){*from, sl_pmtu_zone_index(e, slot)};
     else if (is_validated)
-        sl_sync_start_run(e, sync, from, sl_pmtu_zone(e, slot), false);
+        sl_sync_start_run(e, sync, from, sl_pmtu_zone_index(e, slot), false);
     else
         sl_probe_validate_address(e, slot);
 }

@@ -84,7 +84,7 @@ void sl_sync_start_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl
 void sl_sync_set_peer_count(struct sl_engine *e, struct sl_sync *sync, uint32_t count)
 {
     sync->their_count = count;
-    if (sl_sync_is_initial_view(sync))
+    if (sl_sync_is_initial_member_sync(sync))
         __atomic_store_n(&e->stats.join_members, count, __ATOMIC_RELAXED);
 }
 
@@ -147,8 +147,8 @@ static uint32_t session_change_count(const struct sl_engine *e, const struct sl_
 static void update_session_stats(struct sl_engine *e, struct sl_sync *sync)
 {
     SL_STAT(e, syncs_finished);
-    sl_count(&e->stats.syncs_failed, sync->failed);
-    sl_count(&e->stats.syncs_updates_received, session_change_count(e, sync));
+    sl_counter_add(&e->stats.syncs_failed, sync->failed);
+    sl_counter_add(&e->stats.syncs_updates_received, session_change_count(e, sync));
 }
 
 /* Two joiners could converge on a view of only themselves, so require an established peer. */

@@ -29,7 +29,7 @@ static bool pick_responder(struct sl_engine *e, struct sl_endpoint *out, uint32_
     if (slot != SL_SLOT_NONE && !sl_word_is_live(word))
         return false;
     *out = responder->endpoint;
-    *zone = sl_pmtu_zone(e, slot);
+    *zone = sl_pmtu_zone_index(e, slot);
     return true;
 }
 
@@ -40,16 +40,17 @@ static bool pick_responder(struct sl_engine *e, struct sl_endpoint *out, uint32_
  */
 static bool admit_sync_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t slot)
 {
-    const struct sl_endpoint at = sl_engine_endpoint(e, slot);
+    const struct sl_endpoint at = sl_engine_member_endpoint(e, slot);
     return sl_view_is_validated(e->view, slot) ||
-           (sl_sync_is_initial_view(sync) && (is_seed(e, sl_view_slot_id(e->view, slot)) ||
-                                              sl_addr_limiter_admit_sync(&e->addr_limiter, &at)));
+           (sl_sync_is_initial_member_sync(sync) &&
+            (is_seed(e, sl_view_slot_id(e->view, slot)) ||
+             sl_addr_limiter_admit_sync(&e->addr_limiter, &at)));
 }
 
 static bool is_preferred_peer(const struct sl_engine *e, const struct sl_sync *sync, uint32_t slot,
                               bool wants_seed)
 {
-    if (!sl_sync_is_initial_view(sync) && !sl_view_is_validated(e->view, slot))
+    if (!sl_sync_is_initial_member_sync(sync) && !sl_view_is_validated(e->view, slot))
         return false;
     /*
      * Seeds are overrepresented in a partial view, so they are normally avoided. Once the view is
@@ -90,7 +91,7 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
     uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, 4);
     uint32_t slot = SL_SLOT_NONE;
     for (uint32_t i = 0; i < count; i++) {
-        const struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
+        const struct sl_endpoint endpoint = sl_engine_member_endpoint(e, slots[i]);
         if (!sl_endpoint_is_set(&endpoint))
             continue;
         slot = slots[i];
@@ -104,7 +105,7 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
         if (sl_select_replace_unvalidated(e, SL_SLOT_NONE, &slot, 1) == 0)
             return pick_responder(e, out, zone);
     }
-    *out = sl_engine_endpoint(e, slot);
-    *zone = sl_pmtu_zone(e, slot);
+    *out = sl_engine_member_endpoint(e, slot);
+    *zone = sl_pmtu_zone_index(e, slot);
     return true;
 }

@@ -62,7 +62,7 @@ void sl_sync_fill_window(struct sl_engine *e, struct sl_sync *sync);
 /* Records the size of the peer's store, which also serves as the join's progress target. */
 void sl_sync_set_peer_count(struct sl_engine *e, struct sl_sync *sync, uint32_t count);
 
-static inline bool sl_sync_is_initial_view(const struct sl_sync *sync)
+static inline bool sl_sync_is_initial_member_sync(const struct sl_sync *sync)
 {
     return sync->joining && sl_sync_is_membership(sync);
 }

@@ -164,7 +164,7 @@ bool sl_sync_is_from_peer(const struct sl_engine *e, const struct sl_input *inpu
     if (slot == SL_SLOT_NONE || input->used_group_key || !matches_exchange(sync, input))
         return false;
     struct sl_endpoint destination = sync->pulls[input->header.probe % sync->pull_count].to;
-    struct sl_endpoint stored = sl_engine_plane_endpoint(e, slot, destination.plane);
+    struct sl_endpoint stored = sl_engine_member_plane_endpoint(e, slot, destination.plane);
     return sl_endpoint_equal(&destination, &stored) && sl_ip_equal(&destination, &input->from);
 }
 

@@ -178,7 +178,7 @@ static void merge_sample_record(struct sl_engine *e, struct sl_samples *s,
     merge_sketch(s, cursor);
     for (uint32_t i = 0; i < 2 * SAMPLES_SENT_MAX && sl_samples_next(cursor, &sample); i++) {
         uint32_t slot = find_member(e, sample.member);
-        if (slot == SL_SLOT_NONE || slot == e->self_slot || sl_engine_slot_is_expired(e, slot))
+        if (slot == SL_SLOT_NONE || slot == e->self_slot || sl_engine_slot_is_cert_expired(e, slot))
             continue;
         const struct sl_sample one = {
             .value = sample.value,
@@ -372,7 +372,7 @@ static void add_local_sample(struct sl_engine *e, struct sl_samples *s)
 {
     struct sl_soft_item item;
     bool has_value =
-        sl_soft_get(sl_engine_soft(e), e->self_id, s->key, s->key_bytes, e->now_ns, &item) &&
+        sl_soft_get(sl_engine_soft_store(e), e->self_id, s->key, s->key_bytes, e->now_ns, &item) &&
         item.type == SL_VALUE_NUMBER;
     const struct sl_sample own = {
         .value = has_value ? item.number : 0,
@@ -390,7 +390,7 @@ static void correct_sketch(struct sl_samples *s)
 {
     struct sl_aggregate own;
     if (sl_estimate_from_samples(s, SL_ZONE_ALL, &own))
-        sl_sketch_correct(&s->sketch, &own);
+        sl_sketch_blend_local_estimate(&s->sketch, &own);
 }
 
 static void count_members(const struct sl_engine *e, struct sl_samples *s)
@@ -411,7 +411,7 @@ static void exclude_expired(const struct sl_engine *e, struct sl_samples *s)
 {
     if (e->is_expired == NULL)
         return;
-    const bool *end = e->is_expired + sl_view_store(e->view)->used_slots;
+    const bool *end = e->is_expired + sl_view_get_store(e->view)->used_slots;
     for (const bool *at = e->is_expired; (at = memchr(at, true, (size_t)(end - at))) != NULL;
          at++) {
         const uint32_t slot = (uint32_t)(at - e->is_expired);
@@ -420,7 +420,7 @@ static void exclude_expired(const struct sl_engine *e, struct sl_samples *s)
             --*members;
     }
     for (uint32_t i = s->count; i-- > 0;) {
-        if (sl_engine_slot_is_expired(e, s->all[i].slot))
+        if (sl_engine_slot_is_cert_expired(e, s->all[i].slot))
             sl_samples_remove(s, s->all[i].slot);
     }
 }
@@ -509,7 +509,7 @@ static void receive_samples(struct sl_engine *e, const struct sl_input *input)
     if (cursor.head.key_bytes != 0)
         add_interest(e, cursor.head.key, cursor.head.key_bytes, cursor.head.left_s * SL_SECOND_NS);
     const uint32_t sender_slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (sl_engine_slot_is_expired(e, sender_slot))
+    if (sl_engine_slot_is_cert_expired(e, sender_slot))
         return;
     for (uint32_t i = 0; i < SL_AGGREGATES_MAX && sender_slot != SL_SLOT_NONE; i++) {
         if (is_requested(e, i) && e->aggregates->interests[i].key_hash == cursor.head.key_hash)
@@ -544,7 +544,8 @@ bool sl_aggregate_read(const struct sl_engine *e, const char *key, size_t key_by
         struct sl_samples s;
         read_published_samples(&e->aggregates->published[i], &s);
         if (key_bytes != 0 && s.key_bytes == key_bytes && memcmp(s.key, key, key_bytes) == 0)
-            return sl_estimate(&s, zone == NULL ? SL_ZONE_ALL : find_zone(e, &s, zone), out);
+            return sl_estimate_aggregate(&s, zone == NULL ? SL_ZONE_ALL : find_zone(e, &s, zone),
+                                         out);
     }
     return false;
 }

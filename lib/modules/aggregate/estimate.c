@@ -146,7 +146,7 @@ bool sl_estimate_from_samples(const struct sl_samples *s, uint32_t zone, struct 
     return true;
 }
 
-bool sl_estimate(const struct sl_samples *s, uint32_t zone, struct sl_aggregate *out)
+bool sl_estimate_aggregate(const struct sl_samples *s, uint32_t zone, struct sl_aggregate *out)
 {
     if (!sl_estimate_from_samples(s, zone, out))
         return false;
@@ -157,6 +157,6 @@ bool sl_estimate(const struct sl_samples *s, uint32_t zone, struct sl_aggregate 
         out->percentiles[0] = s->minima.all[0].value;
     if (s->maxima.count > 0 && s->maxima.all[0].value > out->percentiles[100])
         out->percentiles[100] = s->maxima.all[0].value;
-    sl_sketch_apply(&s->sketch, out);
+    sl_sketch_apply_to_aggregate(&s->sketch, out);
     return true;
 }

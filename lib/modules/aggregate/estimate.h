@@ -19,6 +19,7 @@ bool sl_estimate_from_samples(const struct sl_samples *samples, uint32_t zone,
  * Like sl_estimate_from_samples(), but refine cluster-wide estimates with the gossiped sketch,
  * minima, and maxima.
  */
-bool sl_estimate(const struct sl_samples *samples, uint32_t zone, struct sl_aggregate *out);
+bool sl_estimate_aggregate(const struct sl_samples *samples, uint32_t zone,
+                           struct sl_aggregate *out);
 
 __END_DECLS

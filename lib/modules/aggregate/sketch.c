@@ -4,8 +4,8 @@
 #include <math.h>
 
 /*
- * Fraction by which sl_sketch_correct() moves the sketch toward the local estimate, if the sample
- * table is full. A lower value is more precise but tracks changes more slowly.
+ * Fraction by which sl_sketch_blend_local_estimate() moves the sketch toward the local estimate, if
+ * the sample table is full. A lower value is more precise but tracks changes more slowly.
  */
 #define CORRECTION 0.2
 
@@ -52,7 +52,7 @@ static struct local_estimate estimate_component(const struct sl_aggregate *own, 
     };
 }
 
-void sl_sketch_correct(struct sl_sketch *o, const struct sl_aggregate *own)
+void sl_sketch_blend_local_estimate(struct sl_sketch *o, const struct sl_aggregate *own)
 {
     double correction = CORRECTION * own->sample_count / SL_SAMPLES_MAX;
     if (o->weight == 0 && own->sample_count < SAMPLES_MIN)
@@ -101,7 +101,7 @@ static void shift_percentiles(const struct sl_sketch *o, int64_t *percentiles)
     shift_range(percentiles, before, 100, previous_offset, 0);
 }
 
-void sl_sketch_apply(const struct sl_sketch *o, struct sl_aggregate *out)
+void sl_sketch_apply_to_aggregate(const struct sl_sketch *o, struct sl_aggregate *out)
 {
     if (o->weight == 0)
         return;

@@ -32,8 +32,8 @@ struct sl_sketch {
 /* Add a received sketch to the running mean in `sum`. */
 void sl_sketch_add(struct sl_sketch *sum, const struct sl_sketch *received);
 /* Move the sketch toward the local estimate and clamp it to that estimate's error bounds. */
-void sl_sketch_correct(struct sl_sketch *sketch, const struct sl_aggregate *own);
+void sl_sketch_blend_local_estimate(struct sl_sketch *sketch, const struct sl_aggregate *own);
 /* Refine a local estimate with the sketch. */
-void sl_sketch_apply(const struct sl_sketch *sketch, struct sl_aggregate *own);
+void sl_sketch_apply_to_aggregate(const struct sl_sketch *sketch, struct sl_aggregate *own);
 
 __END_DECLS

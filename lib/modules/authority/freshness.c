@@ -49,12 +49,12 @@ static bool is_heartbeat_due(const struct sl_engine *e)
            (is_elected ? SL_HEARTBEAT_SILENCE_NS : SL_HEARTBEAT_MISSED_NS);
 }
 
-void sl_freshness_heartbeat(struct sl_engine *e, uint64_t revision)
+void sl_freshness_record_heartbeat(struct sl_engine *e, uint64_t revision)
 {
     __atomic_store_n(&e->policies->heartbeat.revision, revision, __ATOMIC_RELAXED);
     __atomic_store_n(&e->policies->heartbeat.at_ns, e->now_ns, __ATOMIC_RELAXED);
     if (is_heartbeat_due(e))
-        sl_heartbeats_write(e, revision);
+        sl_heartbeats_publish_revision(e, revision);
 }
 
 /* ---- Reaction to stale policy ---- */
@@ -81,7 +81,7 @@ static bool announce_service(struct sl_engine *e, bool must_drain)
                              : e->is_drained;
     if (!is_due)
         return true;
-    if (sl_service_write(e, e->now_ns, &command) != 0)
+    if (sl_service_publish_state(e, e->now_ns, &command) != 0)
         return false;
     e->is_drained = must_drain;
     return true;
@@ -92,7 +92,8 @@ static bool announce_service(struct sl_engine *e, bool must_drain)
  */
 static void announce_changes(struct sl_engine *e, struct sl_freshness_state *f)
 {
-    if (f->announced_stale != f->is_stale && sl_freshness_write(e, f->is_stale ? "stale" : "fresh"))
+    if (f->announced_stale != f->is_stale &&
+        sl_freshness_publish_level(e, f->is_stale ? "stale" : "fresh"))
         f->announced_stale = f->is_stale;
     if (f->announced_drain != f->must_drain && announce_service(e, f->must_drain))
         f->announced_drain = f->must_drain;
@@ -118,7 +119,7 @@ void sl_freshness_poll(struct sl_engine *e)
     enum sl_freshness level = sl_freshness_from_age(e, sl_freshness_age_ns(e, e->now_ns));
     bool is_stale = time_without_heartbeat_ns(e, e->now_ns) > e->config.stale_ns;
     __atomic_store_n(&e->stats.policy_freshness, (uint64_t)level, __ATOMIC_RELAXED);
-    sl_count(&e->stats.policy_stale_s, is_stale);
+    sl_counter_add(&e->stats.policy_stale_s, is_stale);
     if (is_stale != f->is_stale)
         emit_freshness_event(e, is_stale);
     f->is_stale = is_stale;
@@ -149,7 +150,7 @@ static void run_election(struct sl_engine *e, struct sl_relays *r)
     struct sl_store_range range;
     struct sl_item item;
     uint32_t scanned = 0;
-    sl_store_range_begin(&range, sl_view_store(e->view), r->next_id + 1, e->self_id - 1);
+    sl_store_range_begin(&range, sl_view_get_store(e->view), r->next_id + 1, e->self_id - 1);
     while (r->found < SL_RELAYS_PER_ZONE && sl_store_range_next(&range, &item)) {
         r->next_id = item.id;
         r->found += is_eligible_relay(e, &item);

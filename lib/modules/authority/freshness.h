@@ -40,7 +40,7 @@ bool sl_freshness_must_drain(const struct sl_engine *e, uint64_t now_ns);
 /* ---- the engine's thread ---- */
 
 /* Record a successful read of the store, whose highest revision is `revision`. */
-void sl_freshness_heartbeat(struct sl_engine *e, uint64_t revision);
+void sl_freshness_record_heartbeat(struct sl_engine *e, uint64_t revision);
 /* Reevaluate freshness and announce changes. Call it once per second. */
 void sl_freshness_poll(struct sl_engine *e);
 

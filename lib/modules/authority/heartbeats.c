@@ -36,7 +36,7 @@ void sl_heartbeats_on_key_changed(struct sl_engine *e, const struct sl_items_cha
     __atomic_store_n(&e->policies->heartbeat.at_ns, at_ns, __ATOMIC_RELAXED);
 }
 
-void sl_heartbeats_write(struct sl_engine *e, uint64_t revision)
+void sl_heartbeats_publish_revision(struct sl_engine *e, uint64_t revision)
 {
     struct sl_soft_write write = {
         .ttl_ns = SL_HEARTBEAT_TTL_NS,
@@ -48,7 +48,7 @@ void sl_heartbeats_write(struct sl_engine *e, uint64_t revision)
     (void)sl_soft_write(e, e->now_ns, &write); /* on failure, the next heartbeat retries */
 }
 
-bool sl_freshness_write(struct sl_engine *e, const char *level)
+bool sl_freshness_publish_level(struct sl_engine *e, const char *level)
 {
     struct sl_soft_write write = {
         .key_bytes = sizeof(SL_FRESHNESS_KEY) - 1,

@@ -33,8 +33,8 @@ struct sl_heartbeat {
 void sl_heartbeats_on_key_changed(struct sl_engine *e, const struct sl_items_change *change);
 
 /* Announces that this node has just reached the store. */
-void sl_heartbeats_write(struct sl_engine *e, uint64_t revision);
+void sl_heartbeats_publish_revision(struct sl_engine *e, uint64_t revision);
 /* Publish this node's freshness level. Return false if the write fails. */
-bool sl_freshness_write(struct sl_engine *e, const char *level);
+bool sl_freshness_publish_level(struct sl_engine *e, const char *level);
 
 __END_DECLS

@@ -114,8 +114,8 @@ int sl_policies_put(struct sl_engine *e, uint64_t now_ns, const void *record, ui
     return error;
 }
 
-int sl_policies_heartbeat(struct sl_engine *e, uint64_t now_ns, const void *arguments,
-                          uint32_t bytes)
+int sl_policies_handle_heartbeat(struct sl_engine *e, uint64_t now_ns, const void *arguments,
+                                 uint32_t bytes)
 {
     const struct sl_authority_heartbeat *heartbeat = arguments;
     int error = check_accepts_commands(e);
@@ -126,7 +126,7 @@ int sl_policies_heartbeat(struct sl_engine *e, uint64_t now_ns, const void *argu
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
     if (heartbeat->is_complete)
-        sl_freshness_heartbeat(e, heartbeat->revision);
+        sl_freshness_record_heartbeat(e, heartbeat->revision);
     return 0;
 }
 
@@ -171,7 +171,7 @@ bool sl_policies_is_relay(const struct sl_engine *e)
 static bool copy_policy(const struct sl_items *o, uint64_t id, struct sl_policy *out)
 {
     uint64_t word;
-    const struct sl_items_cold *cold = sl_items_read(o, id, &word);
+    const struct sl_items_cold *cold = sl_items_find_cold_record(o, id, &word);
     if (cold == NULL)
         return false;
     const struct sl_state_record record = sl_items_to_record(cold, word, 0);

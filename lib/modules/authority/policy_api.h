@@ -75,8 +75,8 @@ struct sl_authority_heartbeat {
  * fresh. The argument is a struct sl_authority_heartbeat. Return 0, -EINVAL, -EOPNOTSUPP, or
  * -ESHUTDOWN.
  */
-int sl_policies_heartbeat(struct sl_engine *engine, uint64_t now_ns, const void *heartbeat,
-                          uint32_t bytes);
+int sl_policies_handle_heartbeat(struct sl_engine *engine, uint64_t now_ns, const void *heartbeat,
+                                 uint32_t bytes);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 

@@ -36,7 +36,7 @@ static void emit_revocation_event(struct sl_engine *e, uint64_t id, uint32_t pol
     static const char prefix[] = "member/";
     const struct sl_items *o = sl_items_get_store(e, SL_STORE_POLICIES);
     uint64_t policy_id = sl_store_slot_id(&o->store, policy_slot), word;
-    const struct sl_items_cold *policy = sl_items_read(o, policy_id, &word);
+    const struct sl_items_cold *policy = sl_items_find_cold_record(o, policy_id, &word);
     char name[SL_KEY_BYTES_MAX + 1] = "";
     uint32_t slot = sl_view_find(e->view, id, &word);
     if (memcmp(policy->text, prefix, sizeof(prefix) - 1) == 0)
@@ -46,7 +46,8 @@ static void emit_revocation_event(struct sl_engine *e, uint64_t id, uint32_t pol
         .id = id,
         .word = word,
         .previous_word = word,
-        .cold = slot == SL_SLOT_NONE || id == e->self_id ? NULL : sl_view_cold(e->view, slot),
+        .cold =
+            slot == SL_SLOT_NONE || id == e->self_id ? NULL : sl_view_cold_record(e->view, slot),
         .text = name,
     };
     e->host.event(e->host.context, &event);
@@ -171,7 +172,7 @@ void sl_revocations_notify_member(struct sl_engine *e, uint64_t member_id, const
     uint32_t length, slot = sl_view_find(e->view, member_id, NULL);
     struct sl_endpoint to = {0};
     if (slot != SL_SLOT_NONE && slot != e->self_slot)
-        to = sl_engine_endpoint(e, slot);
+        to = sl_engine_member_endpoint(e, slot);
     if (!sl_endpoint_is_set(&to) || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     memcpy(buffer.bytes + length, record, bytes);

@@ -125,7 +125,7 @@ static void post_request(struct sl_bfd_mailbox *b, uint32_t slot,
     queue_push(&b->requests, slot);
 }
 
-int sl_bfd_mailbox_set(struct sl_bfd_mailbox *b, const struct sl_bfd_config *config)
+int sl_bfd_mailbox_set_session(struct sl_bfd_mailbox *b, const struct sl_bfd_config *config)
 {
     if (!sl_bfd_config_is_valid(config))
         return -EINVAL;
@@ -138,7 +138,7 @@ int sl_bfd_mailbox_set(struct sl_bfd_mailbox *b, const struct sl_bfd_config *con
     return 0;
 }
 
-void sl_bfd_mailbox_remove(struct sl_bfd_mailbox *b, uint32_t discriminator)
+void sl_bfd_mailbox_remove_session(struct sl_bfd_mailbox *b, uint32_t discriminator)
 {
     const struct sl_bfd_config none = {.discriminator = 0};
     uint32_t slot = sl_slot_map_find(&b->map, discriminator);
@@ -148,8 +148,8 @@ void sl_bfd_mailbox_remove(struct sl_bfd_mailbox *b, uint32_t discriminator)
     post_request(b, slot, &none);
 }
 
-bool sl_bfd_mailbox_read(const struct sl_bfd_mailbox *b, uint32_t discriminator,
-                         struct sl_bfd_report *out)
+bool sl_bfd_mailbox_read_report(const struct sl_bfd_mailbox *b, uint32_t discriminator,
+                                struct sl_bfd_report *out)
 {
     uint32_t slot = sl_slot_map_find(&b->map, discriminator);
     if (slot == SL_ENTRY_NONE)
@@ -172,7 +172,8 @@ bool sl_bfd_mailbox_next_changed(struct sl_bfd_mailbox *b, uint32_t *discriminat
     return false;
 }
 
-bool sl_bfd_mailbox_next(const struct sl_bfd_mailbox *b, uint32_t slot, struct sl_bfd_config *out)
+bool sl_bfd_mailbox_next_config(const struct sl_bfd_mailbox *b, uint32_t slot,
+                                struct sl_bfd_config *out)
 {
     while (slot < b->map.capacity && b->slots[slot].request.config.discriminator == 0)
         slot++;
@@ -207,8 +208,8 @@ static void write_report(struct sl_bfd_mailbox *b, uint32_t slot,
     seqlock_write(&at->report_version, at->report.words, report, WORDS(struct sl_bfd_report));
 }
 
-void sl_bfd_mailbox_write(struct sl_bfd_mailbox *b, const struct sl_bfd_status *status,
-                          uint64_t now_ns, bool notify)
+void sl_bfd_mailbox_write_report(struct sl_bfd_mailbox *b, const struct sl_bfd_status *status,
+                                 uint64_t now_ns, bool notify)
 {
     struct sl_bfd_report report = b->slots[status->slot].report.report;
     bool is_first = report.status.discriminator == 0;
@@ -225,13 +226,13 @@ void sl_bfd_mailbox_write(struct sl_bfd_mailbox *b, const struct sl_bfd_status *
     sl_wake_signal(b->wake);
 }
 
-void sl_bfd_mailbox_clear(struct sl_bfd_mailbox *b, uint32_t slot)
+void sl_bfd_mailbox_clear_report(struct sl_bfd_mailbox *b, uint32_t slot)
 {
     const struct sl_bfd_report none = {.since_ns = 0};
     write_report(b, slot, &none);
 }
 
-void sl_bfd_mailbox_copy(struct sl_bfd_mailbox *b, uint32_t from, uint32_t to)
+void sl_bfd_mailbox_copy_report(struct sl_bfd_mailbox *b, uint32_t from, uint32_t to)
 {
     write_report(b, to, &b->slots[from].report.report);
 }

@@ -34,21 +34,21 @@ struct sl_bfd_mailbox *sl_bfd_mailbox_create(struct sl_arena *arena, uint32_t ca
 /*
  * Request that a session be created or updated, and assign its slot. Return 0, -EINVAL, or -ENOSPC.
  */
-int sl_bfd_mailbox_set(struct sl_bfd_mailbox *mailbox, const struct sl_bfd_config *config);
+int sl_bfd_mailbox_set_session(struct sl_bfd_mailbox *mailbox, const struct sl_bfd_config *config);
 
 /* Request that a session be removed. Unknown discriminators are ignored. */
-void sl_bfd_mailbox_remove(struct sl_bfd_mailbox *mailbox, uint32_t discriminator);
+void sl_bfd_mailbox_remove_session(struct sl_bfd_mailbox *mailbox, uint32_t discriminator);
 
 /* Copy a session's report. Return false if it does not exist or has not started yet. */
-bool sl_bfd_mailbox_read(const struct sl_bfd_mailbox *mailbox, uint32_t discriminator,
-                         struct sl_bfd_report *out);
+bool sl_bfd_mailbox_read_report(const struct sl_bfd_mailbox *mailbox, uint32_t discriminator,
+                                struct sl_bfd_report *out);
 
 /* Dequeue the next session that has started or changed. Return false if there is none. */
 bool sl_bfd_mailbox_next_changed(struct sl_bfd_mailbox *mailbox, uint32_t *discriminator);
 
 /* Copy the first configuration at or after `slot`. Return false if there is none. */
-bool sl_bfd_mailbox_next(const struct sl_bfd_mailbox *mailbox, uint32_t slot,
-                         struct sl_bfd_config *out);
+bool sl_bfd_mailbox_next_config(const struct sl_bfd_mailbox *mailbox, uint32_t slot,
+                                struct sl_bfd_config *out);
 
 /* ---- Session thread ---- */
 
@@ -62,13 +62,13 @@ bool sl_bfd_mailbox_next_request(struct sl_bfd_mailbox *mailbox, struct sl_bfd_c
  * Publish a session's status. If `notify` is set, also queue the session for
  * sl_bfd_mailbox_next_changed() and wake the configuring thread.
  */
-void sl_bfd_mailbox_write(struct sl_bfd_mailbox *mailbox, const struct sl_bfd_status *status,
-                          uint64_t now_ns, bool notify);
+void sl_bfd_mailbox_write_report(struct sl_bfd_mailbox *mailbox, const struct sl_bfd_status *status,
+                                 uint64_t now_ns, bool notify);
 
 /* Clear the report of a removed session. */
-void sl_bfd_mailbox_clear(struct sl_bfd_mailbox *mailbox, uint32_t slot);
+void sl_bfd_mailbox_clear_report(struct sl_bfd_mailbox *mailbox, uint32_t slot);
 
 /* Copy a report to another slot that now shares the same session. */
-void sl_bfd_mailbox_copy(struct sl_bfd_mailbox *mailbox, uint32_t from, uint32_t to);
+void sl_bfd_mailbox_copy_report(struct sl_bfd_mailbox *mailbox, uint32_t from, uint32_t to);
 
 __END_DECLS

@@ -260,7 +260,7 @@ static bool matches_packet_path(const struct sl_bfd_path *own, const struct sl_b
     return own->is_multihop == path->is_multihop &&
            memcmp(own->remote, path->remote, sizeof(own->remote)) == 0 &&
            (own->interface == 0 || own->interface == path->interface) &&
-           sl_bfd_is_local(own, path->local);
+           sl_bfd_matches_local_address(own, path->local);
 }
 
 /* A wildcard local address on either side matches any address. */
@@ -268,7 +268,7 @@ static bool is_same_path(const struct sl_bfd_path *a, const struct sl_bfd_path *
 {
     return a->is_multihop == b->is_multihop && a->interface == b->interface &&
            memcmp(a->remote, b->remote, sizeof(a->remote)) == 0 &&
-           (sl_bfd_is_local(a, b->local) || sl_bfd_is_local(b, a->local));
+           (sl_bfd_matches_local_address(a, b->local) || sl_bfd_matches_local_address(b, a->local));
 }
 
 static struct sl_bfd_session *
@@ -301,7 +301,8 @@ struct sl_bfd_session *sl_bfd_find_neighbor(const struct sl_bfd_sessions *t,
     return find_by_address(t, &path, is_single_hop_peer);
 }
 
-uint32_t sl_bfd_find(const struct sl_bfd_sessions *t, const struct sl_bfd_path *path)
+uint32_t sl_bfd_discriminator_for_path(const struct sl_bfd_sessions *t,
+                                       const struct sl_bfd_path *path)
 {
     const struct sl_bfd_session *s = find_by_address(t, path, is_same_path);
     return s != NULL ? s->status.discriminator : 0;
@@ -373,8 +374,8 @@ static void set_discriminator(struct sl_bfd_sessions *t, struct sl_bfd_session *
     s->status.discriminator = discriminator;
 }
 
-void sl_bfd_renumber(struct sl_bfd_sessions *t, uint32_t discriminator, uint32_t other,
-                     uint32_t slot, uint64_t now_ns)
+void sl_bfd_change_discriminator(struct sl_bfd_sessions *t, uint32_t discriminator, uint32_t other,
+                                 uint32_t slot, uint64_t now_ns)
 {
     struct sl_bfd_session *s = find_by_discriminator(t, discriminator);
     if (s == NULL || find_by_discriminator(t, other) != NULL)
@@ -409,7 +410,7 @@ static bool set_admin_down(struct sl_bfd_sessions *t, struct sl_bfd_session *s, 
 }
 
 /* Send AdminDown first, or the peer would report a failure one Detection Time later. */
-void sl_bfd_remove(struct sl_bfd_sessions *t, uint32_t discriminator, uint64_t now_ns)
+void sl_bfd_remove_session(struct sl_bfd_sessions *t, uint32_t discriminator, uint64_t now_ns)
 {
     struct sl_bfd_session *s = find_by_discriminator(t, discriminator);
     if (s == NULL)
@@ -431,7 +432,7 @@ static struct sl_bfd_session *find_session_to_update(struct sl_bfd_sessions *t,
     if (s != NULL && is_same_path(&s->config.path, &config->path))
         return s;
     if (s != NULL)
-        sl_bfd_remove(t, config->discriminator, now_ns);
+        sl_bfd_remove_session(t, config->discriminator, now_ns);
     return find_by_address(t, &config->path, is_same_path);
 }
 
@@ -440,11 +441,12 @@ static void apply_config(struct sl_bfd_session *s, const struct sl_bfd_config *c
     const struct sl_bfd_path before = s->config.path;
     s->config = *config;
     /* keep the old local address if the new one is a wildcard */
-    if (sl_bfd_is_local(&config->path, before.local))
+    if (sl_bfd_matches_local_address(&config->path, before.local))
         s->config.path = before;
 }
 
-int sl_bfd_set(struct sl_bfd_sessions *t, const struct sl_bfd_config *config, uint64_t now_ns)
+int sl_bfd_add_or_update_session(struct sl_bfd_sessions *t, const struct sl_bfd_config *config,
+                                 uint64_t now_ns)
 {
     if (!sl_bfd_config_is_valid(config))
         return -EINVAL;
@@ -543,7 +545,8 @@ static struct sl_bfd_session *demux_session(const struct sl_bfd_sessions *t,
     if (slot == SL_ENTRY_NONE)
         return NULL;
     const struct sl_bfd_path *own = &t->all[slot].config.path;
-    bool is_ours = own->is_multihop == path->is_multihop && sl_bfd_is_local(own, path->local);
+    bool is_ours =
+        own->is_multihop == path->is_multihop && sl_bfd_matches_local_address(own, path->local);
     return is_ours ? &t->all[slot] : NULL;
 }
 

@@ -70,25 +70,27 @@ struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t 
  * adopts the new discriminator and keeps its state (6.3), so it survives a client restart. A
  * wildcard local address matches any. Return 0, -EINVAL, or -ENOSPC.
  */
-int sl_bfd_set(struct sl_bfd_sessions *sessions, const struct sl_bfd_config *config,
-               uint64_t now_ns);
+int sl_bfd_add_or_update_session(struct sl_bfd_sessions *sessions,
+                                 const struct sl_bfd_config *config, uint64_t now_ns);
 
 /*
  * Change a session's discriminator and slot without changing its state. Does nothing if the session
  * does not exist or `other` is in use.
  */
-void sl_bfd_renumber(struct sl_bfd_sessions *sessions, uint32_t discriminator, uint32_t other,
-                     uint32_t slot, uint64_t now_ns);
+void sl_bfd_change_discriminator(struct sl_bfd_sessions *sessions, uint32_t discriminator,
+                                 uint32_t other, uint32_t slot, uint64_t now_ns);
 
 /* Signal AdminDown to the host and the peer, and delete the session if it exists. */
-void sl_bfd_remove(struct sl_bfd_sessions *sessions, uint32_t discriminator, uint64_t now_ns);
+void sl_bfd_remove_session(struct sl_bfd_sessions *sessions, uint32_t discriminator,
+                           uint64_t now_ns);
 
 /* Return a session's status, valid until the next call, or NULL if it does not exist. */
 const struct sl_bfd_status *sl_bfd_status(const struct sl_bfd_sessions *sessions,
                                           uint32_t discriminator);
 
 /* Return the discriminator of the session on `path`, or 0 if there is none. */
-uint32_t sl_bfd_find(const struct sl_bfd_sessions *sessions, const struct sl_bfd_path *path);
+uint32_t sl_bfd_discriminator_for_path(const struct sl_bfd_sessions *sessions,
+                                       const struct sl_bfd_path *path);
 
 /*
  * Process a Control packet that arrived on `path` with `ttl`.

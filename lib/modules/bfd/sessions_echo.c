@@ -152,7 +152,7 @@ static struct sl_bfd_session *find_sender(const struct sl_bfd_sessions *t,
     if (s != NULL)
         return s;
     s = sl_bfd_find_neighbor(t, head->from.ip);
-    if (s == NULL || !sl_bfd_is_local(&s->config.path, head->to.ip))
+    if (s == NULL || !sl_bfd_matches_local_address(&s->config.path, head->to.ip))
         return NULL;
     const struct sl_endpoint from = head->from;
     head->from = head->to;

@@ -76,7 +76,8 @@ static inline bool sl_bfd_has_wildcard_local(const struct sl_bfd_path *path)
 }
 
 /* Return true if `address` matches the path's local address or wildcard. */
-static inline bool sl_bfd_is_local(const struct sl_bfd_path *own, const uint8_t address[16])
+static inline bool sl_bfd_matches_local_address(const struct sl_bfd_path *own,
+                                                const uint8_t address[16])
 {
     return sl_bfd_has_wildcard_local(own) || memcmp(own->local, address, sizeof(own->local)) == 0;
 }

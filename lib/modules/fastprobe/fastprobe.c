@@ -81,13 +81,13 @@ static struct sl_endpoint next_address(struct sl_engine *e, struct sl_fastprobe_
     const uint32_t other = p->endpoint.plane ^ 1u;
     if (e->planes == NULL || !sl_view_is_validated_in_plane(e->view, p->slot, other) ||
         sl_paths_is_down(&e->planes->paths, p->slot, other))
-        return sl_engine_endpoint(e, p->slot);
+        return sl_engine_member_endpoint(e, p->slot);
     if (!p->has_switched && sl_fastprobe_is_ack_overdue(e, p)) {
         p->has_switched = true;
         p->missed_plane = (uint8_t)p->endpoint.plane;
     }
-    const struct sl_endpoint at = sl_engine_plane_endpoint(e, p->slot, other);
-    return sl_endpoint_is_set(&at) ? at : sl_engine_endpoint(e, p->slot);
+    const struct sl_endpoint at = sl_engine_member_plane_endpoint(e, p->slot, other);
+    return sl_endpoint_is_set(&at) ? at : sl_engine_member_endpoint(e, p->slot);
 }
 
 /*
@@ -203,7 +203,7 @@ static void record_plane_ack(struct sl_engine *e, struct sl_fastprobe_peer *p, u
         !sl_paths_is_down(&e->planes->paths, p->slot, p->missed_plane))
         sl_path_tests_start(e, p->slot, p->missed_plane, SL_TEST_VERIFY);
     else
-        sl_path_tests_validate(e, p->slot, plane ^ 1);
+        sl_path_tests_start_validation(e, p->slot, plane ^ 1);
     p->has_switched = false;
 }
 
@@ -246,7 +246,7 @@ static bool is_listed(const struct sl_fastprobe *fastprobe, uint64_t id)
 
 static bool is_in_local_zone(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_cold *cold = sl_view_cold(e->view, slot);
+    const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
     const char *own = e->config.zone;
     return sl_engine_zone_id(e, cold->text + cold->name_bytes, cold->zone_bytes) ==
            sl_engine_zone_id(e, own, strlen(own));

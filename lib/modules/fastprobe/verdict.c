@@ -78,9 +78,9 @@ void sl_fastprobe_set_state(struct sl_engine *e, struct sl_fastprobe_peer *p,
     };
     enum sl_fastprobe_state before = sl_fastprobe_peer_state(e->fastprobe, p);
     if (counts[before] != NULL)
-        sl_count(counts[before], UINT64_MAX);
+        sl_counter_add(counts[before], UINT64_MAX);
     if (counts[state] != NULL)
-        sl_count(counts[state], 1);
+        sl_counter_add(counts[state], 1);
     store_relaxed(&sl_fastprobe_peer_stats(e->fastprobe, p)->state, state);
     sl_engine_mark_member_dirty(e, p->slot);
 }
@@ -93,7 +93,7 @@ static void emit_neighbor_event(struct sl_engine *e, const struct sl_fastprobe_p
         .type = type,
         .id = p->id,
         .word = sl_view_slot_word(e->view, p->slot),
-        .cold = sl_view_cold(e->view, p->slot),
+        .cold = sl_view_cold_record(e->view, p->slot),
         .user = {.name = reason, .name_bytes = reason != NULL ? (uint8_t)strlen(reason) : 0},
     };
     e->host.event(e->host.context, &event);

@@ -95,11 +95,11 @@ static void update_retry_backoff(struct sl_lease *l)
 }
 
 /* Keep first_number recent. Otherwise it would appear to be in the future after 2^31 ASKs. */
-static void advance_first_numbers(struct sl_lease *l)
+static void advance_first_ask_numbers(struct sl_lease *l)
 {
     const uint32_t oldest = l->number - SL_LEASE_ASKS;
     for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
-        if (sl_lease_is_newer(oldest, g->first_number))
+        if (sl_lease_is_number_newer(oldest, g->first_number))
             g->first_number = oldest;
     }
 }
@@ -112,7 +112,7 @@ void sl_candidate_send_ask(struct sl_engine *e)
     l->repeats -= l->repeats > 0;
     l->must_send_ask = false;
     l->sent_ns[++l->number % SL_LEASE_ASKS] = l->now_ns;
-    advance_first_numbers(l);
+    advance_first_ask_numbers(l);
     l->renew_ns =
         l->now_ns + l->duration_ns / 4 - sl_random_next(&e->random) % (l->duration_ns / 100);
     build_ask(l, &ask);
@@ -170,7 +170,7 @@ static void record_votes(struct sl_lease *l, struct sl_voter *v)
 {
     for (uint32_t i = 0; i < l->config->group_count; i++) {
         const struct sl_group *g = &l->groups[i];
-        if (g->is_wanted && !sl_lease_is_newer(g->first_number, v->grant.number) &&
+        if (g->is_wanted && !sl_lease_is_number_newer(g->first_number, v->grant.number) &&
             sl_group_bits_has(&v->grant.granted, i))
             v->valid_ns[i] = v->ask_sent_ns + sl_lease_validity_ns(l);
     }
@@ -328,7 +328,7 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *g, uint64
     const uint32_t from = sl_group_candidate_index(g, id);
     const bool has_released = step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE;
     if (from != SL_LEASE_NOBODY && has_released)
-        g->contenders[from]->roles[sl_lease_index(e->lease, g)] = SL_ROLE_WANTS;
+        g->contenders[from]->roles[sl_lease_group_index(e->lease, g)] = SL_ROLE_WANTS;
     if (step == SL_HANDOVER_INVITE) {
         if (from != SL_LEASE_NOBODY || sl_voters_find(e->lease, id) != NULL)
             accept_invitation(e, g);
@@ -471,7 +471,7 @@ static void evaluate_lease(struct sl_engine *e, struct sl_group *g, const struct
     struct sl_lease *l = e->lease;
     uint32_t vote_count;
     const uint64_t voted_until_ns =
-        sl_voters_majority_expiry_ns(l, sl_lease_index(l, g), &vote_count);
+        sl_voters_majority_expiry_ns(l, sl_lease_group_index(l, g), &vote_count);
     const bool serves_anyway = g->until_ns != 0 && g->config->quorum == SL_QUORUM_OPTIONAL;
     const bool is_over = g->until_ns == 0 && l->now_ns >= attempt_deadline_ns(g, contention);
     const bool is_ask_recent = l->now_ns - sl_lease_last_ask_ns(l) < sl_lease_validity_ns(l);
@@ -490,7 +490,7 @@ static void evaluate_lease(struct sl_engine *e, struct sl_group *g, const struct
     else if (serves_anyway || is_over)
         release_and_back_off(e, g);
     if (g->until_ns != 0)
-        sl_report_owner(e, g, e->self_id, vote_count, g->until_ns);
+        sl_lease_publish_owner(e, g, e->self_id, vote_count, g->until_ns);
 }
 
 /* ---- Standby ---- */
@@ -520,16 +520,18 @@ static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl
     const uint32_t possible = l->voter_count - votes->replies +
                               (votes->contender_id == known_id ? votes->contender_votes : 0);
     if (votes->contender_votes >= min_votes) {
-        sl_report_owner(e, g, votes->contender_id, votes->contender_votes, votes->contender_ns);
+        sl_lease_publish_owner(e, g, votes->contender_id, votes->contender_votes,
+                               votes->contender_ns);
         return SL_OWNER_STANDBY;
     }
     if (contention->owner_id != 0) {
-        sl_report_owner(e, g, contention->owner_id, votes->contender_votes, contention->owner_ns);
+        sl_lease_publish_owner(e, g, contention->owner_id, votes->contender_votes,
+                               contention->owner_ns);
         return SL_OWNER_STANDBY;
     }
     if (!lacks_quorum && known_id != 0 && possible >= majority)
         return SL_OWNER_STANDBY;
-    sl_report_owner(e, g, 0, 0, 0);
+    sl_lease_publish_owner(e, g, 0, 0, 0);
     if (lacks_quorum)
         return is_voter_list_rejected(l) ? SL_OWNER_VOTER_MISMATCH : SL_OWNER_NO_QUORUM;
     return votes->replies - votes->free >= majority ? SL_OWNER_WAITING : SL_OWNER_REQUESTING;
@@ -609,7 +611,7 @@ static void withdraw_candidacy(struct sl_engine *e, struct sl_group *g,
  * While an owner is impaired (SL_LEASE_IMPAIRMENTS), it periodically offers the group to all
  * candidates. Only healthy ones accept.
  */
-static void offer_if_impaired(struct sl_lease *l, struct sl_group *g)
+static void offer_handover_if_impaired(struct sl_lease *l, struct sl_group *g)
 {
     if (!sl_group_is_impaired(g)) {
         g->offer_ns = 0;
@@ -656,7 +658,7 @@ static void update_deadlines(const struct sl_lease *l, const struct sl_group *g,
 void sl_candidate_update_group(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)
 {
     struct sl_lease *l = e->lease;
-    const struct sl_votes votes = sl_voters_tally(e, sl_lease_index(l, g));
+    const struct sl_votes votes = sl_voters_tally(e, sl_lease_group_index(l, g));
     const enum sl_owner_reason blocker = sl_group_blocker(e, g);
     const bool is_eligible = blocker == SL_LEASE_ELIGIBLE;
     if (!is_eligible || sl_group_is_impaired(g) || sl_lease_is_isolated(l))
@@ -670,12 +672,12 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *g, struct s
         evaluate_lease(e, g, &votes, &contention);
     if (g->until_ns != 0 && is_preempt_backoff_over(l, g, 2))
         g->preempt_count = 0;
-    offer_if_impaired(l, g);
+    offer_handover_if_impaired(l, g);
     if (g->until_ns == 0) {
         const enum sl_owner_reason reason = update_observed_owner(e, g, &votes, &contention);
         const enum sl_owner_reason own =
             sl_group_is_impaired(g) ? (enum sl_owner_reason)__builtin_ctz(g->blockers) : reason;
-        sl_report_owner_reason(g, is_eligible ? own : blocker);
+        sl_lease_publish_owner_reason(g, is_eligible ? own : blocker);
     }
     if (is_eligible && !g->is_wanted)
         run_standby(e, g, &votes, &contention);

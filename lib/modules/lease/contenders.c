@@ -33,8 +33,9 @@ void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_reques
     const struct sl_lease *l = e->lease;
     for (const struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
         const enum sl_role role = g->self == SL_LEASE_NOBODY ? SL_ROLE_NONE : local_role(e, g);
-        const bool is_unconfirmed = role >= SL_ROLE_SERVES && l->is_confirmed != NULL &&
-                                    !l->is_confirmed(l->config->context, sl_lease_index(l, g));
+        const bool is_unconfirmed =
+            role >= SL_ROLE_SERVES && l->is_confirmed != NULL &&
+            !l->is_confirmed(l->config->context, sl_lease_group_index(l, g));
         for (uint32_t position = 0; role != SL_ROLE_NONE && position < requester->count;
              position++) {
             if (!sl_group_ids_overlap(
@@ -90,7 +91,7 @@ void sl_contender_handle_grant(const struct sl_lease *l, struct sl_contender *r,
 {
     const uint64_t ask_sent_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
     if (ask_sent_ns < r->ask_sent_ns ||
-        (ask_sent_ns == r->ask_sent_ns && !sl_lease_is_newer(grant->number, r->number)))
+        (ask_sent_ns == r->ask_sent_ns && !sl_lease_is_number_newer(grant->number, r->number)))
         return;
     r->silent_ns = 0;
     record_voter_list_match(l, r, (grant->flags & SL_GRANT_SAME_LIST) != 0);
@@ -127,7 +128,7 @@ static enum sl_role contender_role(const struct sl_lease *l, const struct sl_con
 {
     const bool is_current =
         r != NULL && r->ask_sent_ns != 0 && l->now_ns < r->ask_sent_ns + sl_lease_validity_ns(l);
-    return is_current ? (enum sl_role)r->roles[sl_lease_index(l, g)] : SL_ROLE_NONE;
+    return is_current ? (enum sl_role)r->roles[sl_lease_group_index(l, g)] : SL_ROLE_NONE;
 }
 
 /*
@@ -156,8 +157,8 @@ static bool has_consented(const struct sl_lease *l, const struct sl_contender *r
                           const struct sl_group *g)
 {
     return r->ask_sent_ns != 0 && r->ask_sent_ns >= g->wanted_ns &&
-           sl_lease_is_newer(r->number, g->wanted_number) &&
-           r->roles[sl_lease_index(l, g)] < SL_ROLE_WANTS;
+           sl_lease_is_number_newer(r->number, g->wanted_number) &&
+           r->roles[sl_lease_group_index(l, g)] < SL_ROLE_WANTS;
 }
 
 /*

@@ -47,7 +47,7 @@ static enum coverage contender_coverage(const struct sl_engine *e, const struct 
         return COVERAGE_NONE;
     const bool is_fresh = r->ask_sent_ns != 0 &&
                           l->now_ns < r->ask_sent_ns + sl_lease_validity_ns(l) &&
-                          sl_lease_is_newer(r->number, l->drain.last_stale_number);
+                          sl_lease_is_number_newer(r->number, l->drain.last_stale_number);
     if (!is_fresh)
         return sl_word_is_live(sl_view_word(e->view, r->id)) ? COVERAGE_UNKNOWN : COVERAGE_NONE;
     /*

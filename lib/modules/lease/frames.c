@@ -6,8 +6,8 @@
 bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_endpoint *endpoint)
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);
-    if (slot != SL_SLOT_NONE && sl_view_cold(e->view, slot) != NULL)
-        *endpoint = sl_engine_endpoint(e, slot);
+    if (slot != SL_SLOT_NONE && sl_view_cold_record(e->view, slot) != NULL)
+        *endpoint = sl_engine_member_endpoint(e, slot);
     return sl_endpoint_is_set(endpoint);
 }
 
@@ -22,7 +22,7 @@ static void send_record(struct sl_engine *e, const uint8_t *record, uint32_t byt
     SL_ASSERT(length + bytes <= e->config.frame_bytes);
     memcpy(buffer.bytes + length, record, bytes);
     length += bytes;
-    sl_count(&e->stats.vip_tx_bytes, length);
+    sl_counter_add(&e->stats.vip_tx_bytes, length);
     sl_engine_send_unmetered(e, &buffer, length, SL_CLASS_MEMBERSHIP, to, id);
 }
 
@@ -33,7 +33,7 @@ void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, u
     send_record(e, record, bytes, id, to);
     if (slot == SL_SLOT_NONE)
         return;
-    const struct sl_endpoint other = sl_engine_plane_endpoint(e, slot, to->plane ^ 1u);
+    const struct sl_endpoint other = sl_engine_member_plane_endpoint(e, slot, to->plane ^ 1u);
     if (sl_endpoint_is_set(&other))
         send_record(e, record, bytes, id, &other);
 }
@@ -52,7 +52,7 @@ static void reply_unvalidated(struct sl_engine *e, const struct sl_input *input,
         return;
     memcpy(buffer.bytes + length, record, bytes);
     length += bytes;
-    sl_count(&e->stats.vip_tx_bytes, length);
+    sl_counter_add(&e->stats.vip_tx_bytes, length);
     sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_MEMBERSHIP, input->header.sender_id);
 }
 
@@ -119,7 +119,8 @@ static enum sl_drop handle_record(struct sl_engine *e, const struct sl_input *in
         if (record.ask.voter_id != e->self_id)
             return SL_DROP_TARGET_MISMATCH;
         sl_cpu_charge(account, e->now_ns,
-                      COST_COMPARISON_NS * sl_voter_max_comparisons(e->lease, id, &record.ask));
+                      COST_COMPARISON_NS *
+                          sl_voter_max_group_comparisons(e->lease, id, &record.ask));
         sl_contenders_handle_ask(e->lease, id, &record.ask);
         reply_to_ask(e, input, &record.ask);
     } else if (sl_grant_read(input->records, input->records_bytes, &record.grant)) {
@@ -148,7 +149,7 @@ bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
     const struct sl_cpu_account account = sender_cpu_account(e->lease, input->header.sender_id);
     if (!sl_work_admit(e, account, frame_cost_ns(e->lease)))
         return false;
-    sl_count(&e->stats.vip_rx_bytes, SL_HEADER_BYTES + input->records_bytes);
+    sl_counter_add(&e->stats.vip_rx_bytes, SL_HEADER_BYTES + input->records_bytes);
     sl_lease_read_clock(e->lease);
     const enum sl_drop refused = handle_record(e, input, account);
     if (refused != SL_DROP_COUNT) {

@@ -29,7 +29,7 @@ static void report_event(struct sl_engine *e, const struct sl_group *g, enum sl_
         .type = type,
         .id = id,
         .word = word,
-        .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot),
+        .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(e->view, slot),
         .text = candidate == SL_LEASE_NOBODY ? NULL : g->config->candidates[candidate].name,
         .user = {.name = g->config->name,
                  .name_bytes = (uint8_t)strlen(g->config->name),
@@ -39,8 +39,8 @@ static void report_event(struct sl_engine *e, const struct sl_group *g, enum sl_
     e->host.event(e->host.context, &event);
 }
 
-void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id, uint32_t votes,
-                     uint64_t until_ns)
+void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id,
+                            uint32_t votes, uint64_t until_ns)
 {
     struct sl_owner_report *r = &g->report;
     store_relaxed(&r->votes, votes);
@@ -57,12 +57,12 @@ void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id,
         report_event(e, g, SL_EVENT_VIP_MOVED, owner_id, SL_OWNER_STANDBY);
 }
 
-void sl_report_owner_reason(struct sl_group *g, enum sl_owner_reason reason)
+void sl_lease_publish_owner_reason(struct sl_group *g, enum sl_owner_reason reason)
 {
     store_relaxed(&g->report.reason, reason);
 }
 
-void sl_report_voters(struct sl_lease *l)
+void sl_lease_publish_voters(struct sl_lease *l)
 {
     for (uint32_t i = 0; i < l->voter_count; i++) {
         const struct sl_voter *v = &l->voters[i];
@@ -172,7 +172,7 @@ enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl
         return SL_OWNER_LEAVING;
     if (e->is_revoked)
         return SL_OWNER_REVOKED;
-    if (sl_engine_slot_is_expired(e, e->self_slot))
+    if (sl_engine_slot_is_cert_expired(e, e->self_slot))
         return SL_OWNER_CERT_EXPIRED;
     if (e->stats.key_mismatch != 0)
         return SL_OWNER_KEY_MISMATCH;
@@ -184,7 +184,7 @@ enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl
     if ((g->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
         return (enum sl_owner_reason)__builtin_ctz(g->blockers & ~SL_LEASE_IMPAIRMENTS);
     if (g->until_ns == 0 && g->config->quorum == SL_QUORUM_REQUIRED &&
-        sl_voters_have_list_conflict(e->lease, sl_lease_index(e->lease, g)))
+        sl_voters_have_list_conflict(e->lease, sl_lease_group_index(e->lease, g)))
         return SL_OWNER_VOTER_MISMATCH;
     return SL_LEASE_ELIGIBLE;
 }
@@ -205,7 +205,7 @@ static void set_deadline(struct sl_lease *l, struct sl_group *g, uint64_t until_
 {
     __atomic_store_n(&g->until_ns, until_ns, __ATOMIC_RELEASE);
     if (l->config->set_deadline != NULL)
-        l->config->set_deadline(l->config->context, sl_lease_index(l, g), until_ns);
+        l->config->set_deadline(l->config->context, sl_lease_group_index(l, g), until_ns);
 }
 
 void sl_group_open_fence(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
@@ -214,13 +214,13 @@ void sl_group_open_fence(struct sl_engine *e, struct sl_group *g, uint64_t until
     const bool is_new = g->until_ns == 0;
     if (until_ns > g->until_ns)
         set_deadline(e->lease, g, until_ns);
-    sl_report_owner_reason(g, reason);
+    sl_lease_publish_owner_reason(g, reason);
     g->was_elected |= reason == SL_OWNER_MAJORITY;
     if (!is_new)
         return;
     SL_STAT(e, vip_acquisitions);
     SL_STAT(e, vip_groups_owned);
-    sl_report_owner(e, g, e->self_id, 0, until_ns);
+    sl_lease_publish_owner(e, g, e->self_id, 0, until_ns);
     report_event(e, g, SL_EVENT_VIP_ACQUIRED, e->self_id, reason);
 }
 
@@ -230,9 +230,9 @@ void sl_group_close_fence(struct sl_engine *e, struct sl_group *g, enum sl_owner
         return;
     set_deadline(e->lease, g, 0);
     __atomic_store_n(&e->stats.vip_groups_owned, e->stats.vip_groups_owned - 1, __ATOMIC_RELAXED);
-    sl_count(&e->stats.vip_leases_expired, reason == SL_OWNER_EXPIRED);
-    sl_report_owner_reason(g, SL_OWNER_REQUESTING);
-    sl_report_owner(e, g, 0, 0, 0);
+    sl_counter_add(&e->stats.vip_leases_expired, reason == SL_OWNER_EXPIRED);
+    sl_lease_publish_owner_reason(g, SL_OWNER_REQUESTING);
+    sl_lease_publish_owner(e, g, 0, 0, 0);
     report_event(e, g, SL_EVENT_VIP_RELEASED, e->self_id, reason);
 }
 
@@ -242,7 +242,7 @@ void sl_group_release(struct sl_engine *e, struct sl_group *g, enum sl_owner_rea
     sl_group_close_fence(e, g, reason);
     g->is_wanted = false;
     for (uint32_t i = 0; i < l->voter_count; i++)
-        l->voters[i].valid_ns[sl_lease_index(l, g)] = 0;
+        l->voters[i].valid_ns[sl_lease_group_index(l, g)] = 0;
     l->must_send_ask = true;
     l->repeats = SL_LEASE_SENDS;
 }
@@ -298,15 +298,15 @@ static void start_module(struct sl_engine *e)
 static void observe_group(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)
 {
     const struct sl_lease *l = e->lease;
-    const struct sl_requester *holder = sl_voter_holder(l, sl_lease_index(l, g), NULL);
-    const struct sl_votes votes = sl_voters_tally(e, sl_lease_index(l, g));
+    const struct sl_requester *holder = sl_voter_holder(l, sl_lease_group_index(l, g), NULL);
+    const struct sl_votes votes = sl_voters_tally(e, sl_lease_group_index(l, g));
     if (votes.contender_votes >= sl_lease_majority(l)) {
-        sl_report_owner(e, g, votes.contender_id, votes.contender_votes, votes.contender_ns);
+        sl_lease_publish_owner(e, g, votes.contender_id, votes.contender_votes, votes.contender_ns);
     } else if (holder != NULL) {
-        sl_report_owner(e, g, holder->id, 1, holder->until_ns);
+        sl_lease_publish_owner(e, g, holder->id, 1, holder->until_ns);
         due->update_ns = sl_lease_min(due->update_ns, holder->until_ns);
     } else if (l->quorum_lost_ns == 0 || sl_lease_is_isolated(l) || !l->is_candidate) {
-        sl_report_owner(e, g, 0, 0, 0);
+        sl_lease_publish_owner(e, g, 0, 0, 0);
     }
 }
 
@@ -340,7 +340,7 @@ void sl_lease_update(struct sl_engine *e)
     }
     if (l->handover_ns != 0 && l->handover_ns <= l->now_ns)
         sl_handover_send(e);
-    sl_report_voters(l);
+    sl_lease_publish_voters(l);
 
     /* The timer is set with a relative delay, so the lease and engine clocks need not agree. */
     uint64_t next_ns = sl_lease_min(due.ask_ns, due.update_ns);

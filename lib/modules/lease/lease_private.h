@@ -259,7 +259,7 @@ static inline bool sl_group_is_impaired(const struct sl_group *g)
 }
 
 /* Compare ASK sequence numbers modulo 2^32. */
-static inline bool sl_lease_is_newer(uint32_t number, uint32_t than)
+static inline bool sl_lease_is_number_newer(uint32_t number, uint32_t than)
 {
     return (int32_t)(number - than) > 0;
 }
@@ -276,7 +276,7 @@ static inline bool sl_lease_is_isolated(const struct sl_lease *l)
     return sl_lease_lacks_quorum_for(l, l->duration_ns / 2);
 }
 
-static inline uint32_t sl_lease_index(const struct sl_lease *l, const struct sl_group *g)
+static inline uint32_t sl_lease_group_index(const struct sl_lease *l, const struct sl_group *g)
 {
     return (uint32_t)(g - l->groups);
 }
@@ -312,10 +312,10 @@ void sl_group_close_fence(struct sl_engine *e, struct sl_group *g, enum sl_owner
 /* Stop serving the group, and schedule the ASKs that release its votes. */
 void sl_group_release(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason);
 
-void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id, uint32_t votes,
-                     uint64_t until_ns);
-void sl_report_owner_reason(struct sl_group *g, enum sl_owner_reason reason);
-void sl_report_voters(struct sl_lease *l);
+void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id,
+                            uint32_t votes, uint64_t until_ns);
+void sl_lease_publish_owner_reason(struct sl_group *g, enum sl_owner_reason reason);
+void sl_lease_publish_voters(struct sl_lease *l);
 
 /* voter.c */
 void sl_voter_start(struct sl_lease *l);
@@ -323,7 +323,7 @@ void sl_voter_start(struct sl_lease *l);
 bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
                          struct sl_grant *grant);
 /** Return an upper bound on the group IDs that sl_voter_handle_ask() compares for this ASK. */
-uint32_t sl_voter_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
+uint32_t sl_voter_max_group_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
 /* Shorten a GRANT by merging multiple holders into one with ID 0 and the earliest expiry. */
 void sl_voter_merge_holders(struct sl_grant *grant);
 /*

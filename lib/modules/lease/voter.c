@@ -170,7 +170,7 @@ static struct sl_requester *admit_requester(struct sl_lease *l, uint64_t id,
  */
 #define ADMISSION_SCANS 5
 
-uint32_t sl_voter_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
+uint32_t sl_voter_max_group_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
 {
     const struct sl_requester *requester = find_requester(&l->vote_table, id, ask->instance_id);
     const uint32_t entries = l->vote_table.count + l->config->group_count;
@@ -319,11 +319,11 @@ bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *
      * Ignore a reordered ASK, which could release a newer vote. Reply to a duplicate of the newest,
      * because it may have arrived on the only plane with a working return path.
      */
-    if (requester->until_ns > l->now_ns && sl_lease_is_newer(requester->number, ask->number))
+    if (requester->until_ns > l->now_ns && sl_lease_is_number_newer(requester->number, ask->number))
         return false;
     if (l->now_ns < p->ready_ns)
         withhold_votes(requester, grant, p->ready_ns - l->now_ns);
-    else if (requests_any_group(ask) && sl_engine_id_is_expired(e, id))
+    else if (requests_any_group(ask) && sl_engine_id_is_cert_expired(e, id))
         withhold_votes(requester, grant, ask->lease_duration_ms * SL_LEASE_MS);
     else
         grant_votes(l, requester, ask, grant);
@@ -391,7 +391,7 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
     l->list_ns = l->now_ns;
     l->is_voter = sl_voters_find(l, e->self_id) != NULL;
     l->must_send_ask = true;
-    sl_report_voters(l);
+    sl_lease_publish_voters(l);
 }
 
 /*
@@ -443,7 +443,8 @@ static bool would_vote_under_next_list(const struct sl_lease *l, const struct sl
 void sl_proposal_handle_grant(struct sl_lease *l, uint64_t id, const struct sl_grant *grant)
 {
     struct sl_proposal *p = &l->proposal;
-    if (l->now_ns >= p->expires_ns || !sl_lease_is_newer(grant->number, p->last_stale_number))
+    if (l->now_ns >= p->expires_ns ||
+        !sl_lease_is_number_newer(grant->number, p->last_stale_number))
         return;
     for (uint32_t i = 0; i < p->count; i++) {
         if (p->ids[i] == id && would_vote_under_next_list(l, grant, id == l->newcomer.id))

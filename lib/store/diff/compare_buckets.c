@@ -25,7 +25,7 @@ struct step {
     uint8_t bytes[SL_FRAME_BYTES_MAX];
 };
 
-static uint32_t free_bytes(const struct step *t)
+static uint32_t output_bytes_left(const struct step *t)
 {
     return t->c->capacity - t->c->length_bytes;
 }
@@ -95,7 +95,7 @@ static bool add_sums(struct step *t, struct sl_bucket *bucket)
     uint64_t sums[1 << SL_BUCKET_BITS_MAX];
     if (!sl_compare_get_sums(t->c, bucket->depth, bucket->number, bucket->count, sums))
         return false;
-    uint8_t *at = sl_buckets_add(&t->requests, free_bytes(t), bucket);
+    uint8_t *at = sl_buckets_add(&t->requests, output_bytes_left(t), bucket);
     for (uint32_t i = 0; at != NULL && i < 1u << bucket->count; i++)
         sl_be16_store(at + 2 * (size_t)i, sl_bucket_fingerprint(sums[i], t->c->salt));
     return at != NULL;
@@ -112,7 +112,7 @@ static bool write_bucket(struct step *t, uint32_t depth, uint32_t number)
         (list_items(t, depth, number, items, &bucket.count) || depth >= SL_BUCKETS_DEPTH_MAX)) {
         if (!sl_compare_charge_work(t->c, bucket.count))
             return false;
-        uint8_t *at = sl_buckets_add(&t->requests, free_bytes(t), &bucket);
+        uint8_t *at = sl_buckets_add(&t->requests, output_bytes_left(t), &bucket);
         if (at != NULL)
             memcpy(at, items, SL_BUCKET_ITEM_BYTES * (size_t)bucket.count);
         return at != NULL;
@@ -185,7 +185,8 @@ static void write_wanted(struct step *t, const struct sl_bucket *theirs, const b
             memcpy(fingerprints + 2 * (size_t)bucket.count++,
                    theirs->bytes + SL_BUCKET_ITEM_BYTES * (size_t)i, 2);
     }
-    uint8_t *at = bucket.count == 0 ? NULL : sl_buckets_add(&t->requests, free_bytes(t), &bucket);
+    uint8_t *at =
+        bucket.count == 0 ? NULL : sl_buckets_add(&t->requests, output_bytes_left(t), &bucket);
     if (at != NULL)
         memcpy(at, fingerprints, 2 * (size_t)bucket.count);
 }
@@ -198,7 +199,7 @@ static bool handle_items(struct step *t, const struct sl_bucket *b)
     uint32_t reserved = SL_BUCKETS_HEAD_BYTES + SL_BUCKET_HEAD_BYTES + 2u * b->count;
     struct sl_store_range range;
     struct sl_item item;
-    if (t->requests.length_bytes + reserved > free_bytes(t))
+    if (t->requests.length_bytes + reserved > output_bytes_left(t))
         return stop_at_id(t, sl_bucket_first_id(b->depth, b->number));
     for (uint32_t i = 0; i < b->count; i++)
         is_wanted[i] =

@@ -5,8 +5,8 @@ bool sl_have_find_item(const struct sl_store *store, struct sl_have have, struct
 {
     struct sl_table_item items[SL_TABLE_READ_MAX];
     uint64_t first_id = (uint64_t)have.id_high << 32;
-    uint32_t count =
-        sl_table_read(&store->table, first_id == 0 ? 1 : first_id, first_id | UINT32_MAX, items);
+    uint32_t count = sl_table_read_range(&store->table, first_id == 0 ? 1 : first_id,
+                                         first_id | UINT32_MAX, items);
     if (count > 0)
         *out = items[0];
     return count > 0;

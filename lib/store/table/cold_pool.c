@@ -103,7 +103,7 @@ uint32_t sl_cold_pool_alloc(struct sl_cold_pool *pool, size_t bytes)
         if (rest > 0)
             hole_insert(pool, reference + size, rest);
         else
-            *sl_cold_link(pool, reference + size) &= ~SL_COLD_PREV_FREE;
+            *sl_cold_pool_link_ptr(pool, reference + size) &= ~SL_COLD_PREV_FREE;
         return reference;
     }
     if (pool->unit_count - pool->unused_from < size)
@@ -116,7 +116,7 @@ uint32_t sl_cold_pool_alloc(struct sl_cold_pool *pool, size_t bytes)
 void sl_cold_pool_free(struct sl_cold_pool *pool, uint32_t reference, size_t bytes)
 {
     uint32_t size = bytes_to_units(bytes);
-    if (*sl_cold_link(pool, reference) & SL_COLD_PREV_FREE) {
+    if (*sl_cold_pool_link_ptr(pool, reference) & SL_COLD_PREV_FREE) {
         uint32_t prev_size = (uint32_t)pool->region[reference - 1];
         reference -= prev_size;
         size += prev_size;
@@ -133,5 +133,5 @@ void sl_cold_pool_free(struct sl_cold_pool *pool, uint32_t reference, size_t byt
         return;
     }
     hole_insert(pool, reference, size);
-    *sl_cold_link(pool, next_block) |= SL_COLD_PREV_FREE;
+    *sl_cold_pool_link_ptr(pool, next_block) |= SL_COLD_PREV_FREE;
 }

@@ -57,7 +57,7 @@ static inline void *sl_cold_pool_ptr(const struct sl_cold_pool *pool, uint32_t r
 }
 
 /* Return a record's link field, which holds SL_COLD_PREV_FREE and a list link. */
-static inline uint32_t *sl_cold_link(const struct sl_cold_pool *pool, uint32_t reference)
+static inline uint32_t *sl_cold_pool_link_ptr(const struct sl_cold_pool *pool, uint32_t reference)
 {
     return (uint32_t *)(void *)(pool->region + reference + 1);
 }

@@ -12,9 +12,9 @@ static void link_slot(struct sl_retired *r, uint32_t item, uint32_t next)
     r->table->slot_to_cell[item - 1] = next;
 }
 
-static void link_cold(struct sl_retired *r, uint32_t item, uint32_t next)
+static void link_cold_record(struct sl_retired *r, uint32_t item, uint32_t next)
 {
-    uint32_t *link = sl_cold_link(r->pool, item);
+    uint32_t *link = sl_cold_pool_link_ptr(r->pool, item);
     *link = (*link & SL_COLD_PREV_FREE) | next;
 }
 
@@ -47,7 +47,8 @@ void sl_retired_add_slot(struct sl_retired *r, uint32_t slot)
 void sl_retired_add_cold(struct sl_retired *r, uint32_t reference)
 {
     r->has_work = true;
-    splice_list(r, &r->gathering.colds, (struct sl_retired_list){reference, reference}, link_cold);
+    splice_list(r, &r->gathering.colds, (struct sl_retired_list){reference, reference},
+                link_cold_record);
 }
 
 /* ---- grace periods ---- */
@@ -55,7 +56,7 @@ void sl_retired_add_cold(struct sl_retired *r, uint32_t reference)
 static void complete_batch(struct sl_retired *r)
 {
     splice_list(r, &r->free_slots, r->waiting.slots, link_slot);
-    splice_list(r, &r->reclaimable, r->waiting.colds, link_cold);
+    splice_list(r, &r->reclaimable, r->waiting.colds, link_cold_record);
     sl_table_end_grace_period(r->table);
     r->is_waiting = false;
 }
@@ -82,7 +83,7 @@ uint32_t sl_retired_free_records(struct sl_retired *r, uint32_t max)
     uint32_t returned = 0;
     for (; returned < max && r->reclaimable.first != 0; returned++) {
         uint32_t reference = r->reclaimable.first;
-        r->reclaimable.first = *sl_cold_link(r->pool, reference) & ~SL_COLD_PREV_FREE;
+        r->reclaimable.first = *sl_cold_pool_link_ptr(r->pool, reference) & ~SL_COLD_PREV_FREE;
         /* Prefetch the next record, which is unlikely to be cached after a grace period. */
         __builtin_prefetch(sl_cold_pool_ptr(r->pool, r->reclaimable.first));
         size_t bytes = r->kind->cold_bytes(sl_cold_pool_ptr(r->pool, reference));

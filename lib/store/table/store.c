@@ -124,7 +124,7 @@ uint32_t sl_store_cold_alloc(struct sl_store *store, size_t bytes)
  * the size of the values. Returns the difference from the previous hash. */
 static uint64_t update_content_hash(struct sl_store *store, uint32_t slot)
 {
-    const void *cold = sl_store_cold(store, slot);
+    const void *cold = sl_store_cold_record(store, slot);
     if (store->content_hashes == NULL || cold == NULL)
         return 0;
     const uint64_t before = store->content_hashes[slot];
@@ -183,7 +183,7 @@ void sl_store_add(struct sl_store *store, const struct sl_store_reservation *res
     if (store->cold != NULL)
         __atomic_store_n(&store->cold[reservation->slot], reservation->cold, __ATOMIC_RELEASE);
     (void)update_content_hash(store, reservation->slot);
-    sl_table_put(&store->table, id, word, reservation->slot);
+    sl_table_insert(&store->table, id, word, reservation->slot);
     account_word_change(store, reservation->slot, id, 0, word);
     store->totals.item_count++;
 }
@@ -192,7 +192,7 @@ static void set_word(struct sl_store *store, uint32_t slot, const struct sl_cell
                      uint64_t word)
 {
     uint64_t id = cell->id, old_word = cell->word;
-    sl_table_set(&store->table, slot, word);
+    sl_table_set_word(&store->table, slot, word);
     account_word_change(store, slot, id, old_word, word);
 }
 
@@ -245,7 +245,7 @@ static void prefetch_batch(const struct sl_store_range *range)
     for (uint32_t i = 0; i < range->count; i++)
         __builtin_prefetch(&store->cold[range->batch[i].slot]);
     for (uint32_t i = 0; i < range->count; i++)
-        __builtin_prefetch(sl_store_cold(store, range->batch[i].slot));
+        __builtin_prefetch(sl_store_cold_record(store, range->batch[i].slot));
 }
 
 bool sl_store_range_read(struct sl_store_range *range)
@@ -253,8 +253,8 @@ bool sl_store_range_read(struct sl_store_range *range)
     range->at = range->count = 0;
     if (range->is_done)
         return false;
-    range->count =
-        (uint8_t)sl_table_read(&range->store->table, range->next_id, range->last_id, range->batch);
+    range->count = (uint8_t)sl_table_read_range(&range->store->table, range->next_id,
+                                                range->last_id, range->batch);
     range->is_done = range->count == 0;
     if (range->is_done)
         return false;

@@ -115,7 +115,7 @@ static inline void sl_store_prefetch_slot(const struct sl_store *store, uint32_t
 }
 
 /* Return a slot's cold record, or NULL if it has none. */
-static inline const void *sl_store_cold(const struct sl_store *store, uint32_t slot)
+static inline const void *sl_store_cold_record(const struct sl_store *store, uint32_t slot)
 {
     if (store->cold == NULL || slot >= store->config.max_items)
         return NULL;
@@ -155,7 +155,7 @@ static inline int sl_store_compare_content(const struct sl_store *store, uint32_
  */
 static inline void sl_store_prefetch_cold(const struct sl_store *store, uint32_t slot)
 {
-    const uint8_t *cold = (const uint8_t *)sl_store_cold(store, slot);
+    const uint8_t *cold = (const uint8_t *)sl_store_cold_record(store, slot);
     if (cold == NULL)
         return;
     __builtin_prefetch(cold);
@@ -199,7 +199,7 @@ static inline bool sl_store_range_next(struct sl_store_range *range, struct sl_i
             out->id = item->id;
             out->word = item->word;
             out->slot = item->slot;
-            out->cold = sl_store_cold(range->store, item->slot);
+            out->cold = sl_store_cold_record(range->store, item->slot);
             bool is_erased = out->cold == NULL && range->store->cold != NULL;
             if (!is_erased)
                 return true;

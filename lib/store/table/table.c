@@ -135,7 +135,7 @@ static void publish_cell(struct sl_table *table, uint64_t cell, uint64_t id, uin
     table->slot_to_cell[slot] = SL_SLOT_IN_USE | (uint32_t)cell;
 }
 
-void sl_table_put(struct sl_table *table, uint64_t id, uint64_t word, uint32_t slot)
+void sl_table_insert(struct sl_table *table, uint64_t id, uint64_t word, uint32_t slot)
 {
     SL_ASSERT(sl_table_is_valid_id(id));
     const uint64_t home = sl_table_home_index(table, id);
@@ -154,7 +154,7 @@ void sl_table_put(struct sl_table *table, uint64_t id, uint64_t word, uint32_t s
     sl_overflow_insert(&table->overflow, id, slot);
 }
 
-void sl_table_set(struct sl_table *table, uint32_t slot, uint64_t word)
+void sl_table_set_word(struct sl_table *table, uint32_t slot, uint64_t word)
 {
     struct sl_cell *cell = sl_table_cell(table, slot);
     SL_ASSERT(cell != NULL);
@@ -279,8 +279,8 @@ static inline uint32_t insert_sorted(const struct sl_table *table, const struct 
     return count;
 }
 
-uint32_t sl_table_read(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
-                       struct sl_table_item *items)
+uint32_t sl_table_read_range(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
+                             struct sl_table_item *items)
 {
     struct scan scan = scan_begin(table, first_id, last_id);
     const struct sl_cell *cell;

@@ -159,10 +159,10 @@ struct sl_table_item {
  * ID order, and return their number. `first_id` must not be 0.
  */
 #define SL_TABLE_READ_MAX 48
-uint32_t sl_table_read(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
-                       struct sl_table_item *items);
+uint32_t sl_table_read_range(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
+                             struct sl_table_item *items);
 
-/* Reader. Prefetches what sl_table_read() reads first. */
+/* Reader. Prefetches what sl_table_read_range() reads first. */
 void sl_table_prefetch_range(const struct sl_table *table, uint64_t first_id, uint64_t last_id);
 
 /*
@@ -176,10 +176,10 @@ void sl_table_visit(const struct sl_table *table, uint64_t first_id, uint64_t la
 void sl_table_finish_clone(struct sl_table *table, const struct sl_table *from);
 
 /* Writer. Inserts a valid ID that is not in the table. */
-void sl_table_put(struct sl_table *table, uint64_t id, uint64_t word, uint32_t slot);
+void sl_table_insert(struct sl_table *table, uint64_t id, uint64_t word, uint32_t slot);
 
 /* Writer. Set the state word of the item in a slot. */
-void sl_table_set(struct sl_table *table, uint32_t slot, uint64_t word);
+void sl_table_set_word(struct sl_table *table, uint32_t slot, uint64_t word);
 
 /* Writer. Erase the item in a slot. The caller may then overwrite slot_to_cell[slot]. */
 void sl_table_erase(struct sl_table *table, uint32_t slot);

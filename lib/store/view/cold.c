@@ -100,7 +100,7 @@ struct sl_identity sl_cold_identity(const struct sl_cold *cold)
     return identity;
 }
 
-const uint8_t *sl_cold_key(const struct sl_cold *cold)
+const uint8_t *sl_cold_public_key(const struct sl_cold *cold)
 {
     return cold->tail_bytes == 0 ? NULL : (const uint8_t *)signed_word_ptr(cold) + sizeof(uint64_t);
 }

@@ -61,7 +61,7 @@ static inline struct sl_endpoint sl_cold_second_endpoint(const struct sl_cold *c
 }
 
 /* Return the member's public key, or NULL if its ALIVE record was unsigned. */
-const uint8_t *sl_cold_key(const struct sl_cold *cold);
+const uint8_t *sl_cold_public_key(const struct sl_cold *cold);
 
 /*
  * Encode the latest ALIVE or LEFT record that the member signed, which must exist. Returns the

@@ -39,8 +39,8 @@ struct sl_endpoint sl_paths_choose(const struct sl_fast *fast, uint32_t slot,
     return path_penalty(fast, slot, &other, is_for_probe) < penalty ? other : first_choice;
 }
 
-struct sl_endpoint sl_paths_choose_latest(const struct sl_fast *fast, uint32_t slot,
-                                          const struct sl_cold *cold)
+struct sl_endpoint sl_paths_choose_by_last_reply(const struct sl_fast *fast, uint32_t slot,
+                                                 const struct sl_cold *cold)
 {
     const struct sl_paths *paths = fast->paths;
     const uint32_t preferred =

@@ -79,15 +79,15 @@ struct sl_endpoint sl_paths_choose(const struct sl_fast *fast, uint32_t slot,
                                    bool is_for_probe);
 
 /* Like sl_paths_choose(), preferring the plane of the latest reply. */
-struct sl_endpoint sl_paths_choose_latest(const struct sl_fast *fast, uint32_t slot,
-                                          const struct sl_cold *cold);
+struct sl_endpoint sl_paths_choose_by_last_reply(const struct sl_fast *fast, uint32_t slot,
+                                                 const struct sl_cold *cold);
 
 /* Return the destination for frames other than probes. The port is 0 if there is none. */
 static inline struct sl_endpoint sl_paths_default_address(const struct sl_fast *fast, uint32_t slot,
                                                           const struct sl_cold *cold)
 {
     return fast->paths == NULL ? sl_paths_address(fast, cold, 0)
-                               : sl_paths_choose_latest(fast, slot, cold);
+                               : sl_paths_choose_by_last_reply(fast, slot, cold);
 }
 
 __END_DECLS

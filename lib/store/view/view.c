@@ -17,10 +17,10 @@ void sl_view_prefetch_head(const struct sl_view *view)
     __builtin_prefetch(&view->summary);
 }
 
-const struct sl_cold *sl_view_cold(const struct sl_view *view, uint32_t slot)
+const struct sl_cold *sl_view_cold_record(const struct sl_view *view, uint32_t slot)
 {
     if (view->shared_cold == NULL)
-        return sl_store_cold(&view->store, slot);
+        return sl_store_cold_record(&view->store, slot);
     uint64_t id = slot < view->store.config.max_items ? sl_view_slot_id(view, slot) : 0;
     return id == 0 ? NULL : view->shared_cold(view->shared_cold_host, id);
 }
@@ -69,7 +69,7 @@ bool sl_view_range_next(struct sl_view_range *range, struct sl_view_item *out)
         .word = item.word,
         .slot = item.slot,
         .removed = sl_word_status(item.word) == SL_LEFT && sl_view_is_removed(view, item.slot),
-        .cold = item.cold != NULL ? item.cold : sl_view_cold(view, item.slot),
+        .cold = item.cold != NULL ? item.cold : sl_view_cold_record(view, item.slot),
     };
     return true;
 }
@@ -81,7 +81,7 @@ static uint32_t write_tombstone(const struct sl_view *view, const struct sl_item
 {
     if (sl_word_status(item->word) == SL_LEFT && !sl_view_is_removed(view, item->slot)) {
         const struct sl_cold *cold =
-            item->cold != NULL ? item->cold : sl_view_cold(view, item->slot);
+            item->cold != NULL ? item->cold : sl_view_cold_record(view, item->slot);
         return sl_cold_write_left(cold, out, capacity, item->id, item->word);
     }
     return sl_record_write_accusation(out, capacity, item->id, item->word, self_id);
@@ -92,7 +92,8 @@ static inline uint32_t write_member(const struct sl_view *view, const struct sl_
 {
     if (!sl_word_is_live(item->word))
         return write_tombstone(view, item, self_id, out, capacity);
-    const struct sl_cold *cold = item->cold != NULL ? item->cold : sl_view_cold(view, item->slot);
+    const struct sl_cold *cold =
+        item->cold != NULL ? item->cold : sl_view_cold_record(view, item->slot);
     return sl_cold_write_claim(cold, out, capacity, item->id, item->word);
 }
 
@@ -128,7 +129,7 @@ static uint32_t write_departed_identity(const struct sl_view *view, const struct
                                         uint8_t *out, uint32_t capacity)
 {
     const struct sl_identity identity =
-        sl_cold_identity(item->cold != NULL ? item->cold : sl_view_cold(view, item->slot));
+        sl_cold_identity(item->cold != NULL ? item->cold : sl_view_cold_record(view, item->slot));
     return sl_record_write_departed(out, capacity, item->id, item->word, &identity);
 }
 
@@ -176,7 +177,7 @@ uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint
 
 /* ---- Store callbacks ---- */
 
-_Static_assert(offsetof(struct sl_view, store) == 0, "sl_view_store() relies on it");
+_Static_assert(offsetof(struct sl_view, store) == 0, "sl_view_get_store() relies on it");
 
 static size_t cold_bytes(const void *cold)
 {
@@ -369,10 +370,10 @@ void sl_view_advance_word(struct sl_view *view, uint32_t slot, uint64_t word)
 
 uint32_t sl_view_cold_bytes(const struct sl_view *view, uint32_t slot)
 {
-    return view->shared_cold != NULL ? 0 : (uint32_t)cold_bytes(sl_view_cold(view, slot));
+    return view->shared_cold != NULL ? 0 : (uint32_t)cold_bytes(sl_view_cold_record(view, slot));
 }
 
-void sl_view_validate_in_plane(struct sl_view *view, uint32_t slot, uint32_t plane)
+void sl_view_mark_validated_in_plane(struct sl_view *view, uint32_t slot, uint32_t plane)
 {
     SL_ASSERT(get_state_word(view, slot) != 0);
     if (sl_view_is_validated_in_plane(view, slot, plane)) /* common case: avoid dirtying the line */
@@ -386,10 +387,10 @@ static uint32_t plane_count(const struct sl_view *view)
     return view->validated_in[1] != NULL ? SL_PLANES : 1;
 }
 
-void sl_view_validate(struct sl_view *view, uint32_t slot)
+void sl_view_mark_validated(struct sl_view *view, uint32_t slot)
 {
     for (uint32_t plane = 0; plane < plane_count(view); plane++)
-        sl_view_validate_in_plane(view, slot, plane);
+        sl_view_mark_validated_in_plane(view, slot, plane);
 }
 
 static void clear_validation(struct sl_view *view, uint32_t slot, uint32_t plane)
@@ -417,7 +418,7 @@ static bool address_differs(const struct sl_cold *stored, const struct sl_identi
 bool sl_view_address_differs(const struct sl_view *view, uint32_t slot,
                              const struct sl_identity *identity)
 {
-    const struct sl_cold *stored = sl_view_cold(view, slot);
+    const struct sl_cold *stored = sl_view_cold_record(view, slot);
     return address_differs(stored, identity, 0) || address_differs(stored, identity, 1);
 }
 
@@ -425,7 +426,7 @@ int sl_view_set_identity(struct sl_view *view, uint32_t slot, const struct sl_id
 {
     if (view->shared_cold != NULL)
         return 0;
-    const struct sl_cold *stored = sl_view_cold(view, slot);
+    const struct sl_cold *stored = sl_view_cold_record(view, slot);
     SL_ASSERT(stored != NULL);
     if (sl_cold_equal(stored, identity) && sl_cold_signature_equal(stored, &identity->signed_last))
         return 0;
@@ -438,7 +439,7 @@ int sl_view_set_identity(struct sl_view *view, uint32_t slot, const struct sl_id
             clear_validation(view, slot, plane);
     }
     record_address_families(view, identity);
-    const bool is_new_key = has_new_key(identity, sl_cold_key(stored));
+    const bool is_new_key = has_new_key(identity, sl_cold_public_key(stored));
     sl_store_cold_replace(&view->store, slot, reference);
     if (is_new_key)
         log_key_change(&view->key_log, slot);

@@ -80,7 +80,7 @@ void sl_view_finish_clone(struct sl_view *view, const struct sl_view *from);
 /* ---- readers: any thread inside a read-side critical section ---- */
 
 /* The store is the first field of the opaque struct. */
-static inline const struct sl_store *sl_view_store(const struct sl_view *view)
+static inline const struct sl_store *sl_view_get_store(const struct sl_view *view)
 {
     return (const struct sl_store *)(const void *)view;
 }
@@ -88,13 +88,13 @@ static inline const struct sl_store *sl_view_store(const struct sl_view *view)
 /* Return a member's state word, or 0 if the member is unknown. */
 static inline uint64_t sl_view_word(const struct sl_view *view, uint64_t id)
 {
-    return sl_table_word(&sl_view_store(view)->table, id);
+    return sl_table_word(&sl_view_get_store(view)->table, id);
 }
 
 /* Return whether the table is large enough for prefetching to pay off. The result is constant. */
 static inline bool sl_view_exceeds_cache(const struct sl_view *view)
 {
-    return sl_table_exceeds_cache(&sl_view_store(view)->table);
+    return sl_table_exceeds_cache(&sl_view_get_store(view)->table);
 }
 
 /*
@@ -103,7 +103,7 @@ static inline bool sl_view_exceeds_cache(const struct sl_view *view)
  */
 static inline bool sl_view_word_or_prefetch(const struct sl_view *view, uint64_t id, uint64_t *word)
 {
-    const struct sl_table *table = &sl_view_store(view)->table;
+    const struct sl_table *table = &sl_view_get_store(view)->table;
     if (__builtin_expect(sl_table_lookup_fast(table, id, word), 1))
         return true;
     sl_table_prefetch_next_line(table, id);
@@ -113,7 +113,7 @@ static inline bool sl_view_word_or_prefetch(const struct sl_view *view, uint64_t
 /* Prefetch a member's hash table entry, for bulk lookups. */
 static inline void sl_view_prefetch(const struct sl_view *view, uint64_t id)
 {
-    sl_table_prefetch(&sl_view_store(view)->table, id);
+    sl_table_prefetch(&sl_view_get_store(view)->table, id);
 }
 
 /* Prefetch the view's table descriptor, totals, and summary. */
@@ -122,11 +122,11 @@ void sl_view_prefetch_head(const struct sl_view *view);
 /* Return a member's slot, or SL_SLOT_NONE. If `word` is not NULL, also return the state word. */
 static inline uint32_t sl_view_find(const struct sl_view *view, uint64_t id, uint64_t *word)
 {
-    return sl_store_find(sl_view_store(view), id, word);
+    return sl_store_find(sl_view_get_store(view), id, word);
 }
 
 /* Return a slot's cold record, or NULL if the slot is free. */
-const struct sl_cold *sl_view_cold(const struct sl_view *view, uint32_t slot);
+const struct sl_cold *sl_view_cold_record(const struct sl_view *view, uint32_t slot);
 
 struct sl_view_item {
     uint64_t id, word;
@@ -214,9 +214,9 @@ uint32_t sl_view_cold_bytes(const struct sl_view *view, uint32_t slot);
 bool sl_view_has_pending_reclaim(const struct sl_view *view);
 
 /* Mark a member's address in a plane as validated, until it changes or the member is erased. */
-void sl_view_validate_in_plane(struct sl_view *view, uint32_t slot, uint32_t plane);
+void sl_view_mark_validated_in_plane(struct sl_view *view, uint32_t slot, uint32_t plane);
 /* Validates a known member in all planes. */
-void sl_view_validate(struct sl_view *view, uint32_t slot);
+void sl_view_mark_validated(struct sl_view *view, uint32_t slot);
 
 /* Erase a member. Its slot becomes reusable after a grace period. */
 void sl_view_erase(struct sl_view *view, uint32_t slot);
@@ -225,17 +225,17 @@ void sl_view_erase(struct sl_view *view, uint32_t slot);
 static inline bool sl_view_slot_has_id(const struct sl_view *view, uint32_t slot, uint64_t id,
                                        uint64_t *word)
 {
-    return sl_store_slot_has_id(sl_view_store(view), slot, id, word);
+    return sl_store_slot_has_id(sl_view_get_store(view), slot, id, word);
 }
 
 /* Return the state word or the ID in a slot (below max_members), or 0 if the slot is free. */
 static inline uint64_t sl_view_slot_word(const struct sl_view *view, uint32_t slot)
 {
-    return sl_store_slot_word(sl_view_store(view), slot);
+    return sl_store_slot_word(sl_view_get_store(view), slot);
 }
 static inline uint64_t sl_view_slot_id(const struct sl_view *view, uint32_t slot)
 {
-    return sl_store_slot_id(sl_view_store(view), slot);
+    return sl_store_slot_id(sl_view_get_store(view), slot);
 }
 
 /* Runs sl_store_reclaim() on the view's store. */

@@ -7,7 +7,7 @@
 __BEGIN_DECLS
 
 struct sl_view {
-    struct sl_store store; /* first: sl_view_store() relies on it */
+    struct sl_store store; /* first: sl_view_get_store() relies on it */
     struct sl_view_summary summary __attribute__((aligned(SL_CACHE_LINE)));
 
     /* Written by the engine and read by any thread. */

@@ -89,7 +89,7 @@ static const struct {
     {"STATUS", 12}, {"NAME", 18}, {"ZONE", 12}, {"SINCE", 11}, {"ADDRESS", 22},
 };
 
-static void set_widths(int widths[SL_TOP_COLUMNS])
+static void set_column_widths(int widths[SL_TOP_COLUMNS])
 {
     int left = sl_screen_columns();
     for (int i = 0; i < SL_TOP_COLUMNS; i++) {
@@ -191,7 +191,7 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
         sl_top_roster_select_rows(&node->roster, view->filter, view->order, count, rows);
         update_selection(view, rows, count, (size_t)lines - 2);
     }
-    set_widths(widths);
+    set_column_widths(widths);
     draw_headings(row, view->order, widths);
     for (size_t i = 0; i < view->page && view->first + i < count; i++)
         draw_member(row + 1 + (int)i, &rows[view->first + i], widths,

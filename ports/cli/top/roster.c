@@ -63,8 +63,8 @@ static uint64_t status_since_ns(const struct sl_top_events *events, const struct
     return m->status == SL_STATUS_ALIVE ? sl_word_generation(m->word) * SL_SECOND_NS : 0;
 }
 
-static int replace_slice(struct sl_top_slice *slice, const struct sl_member_info *members,
-                         size_t count, const struct sl_top_events *events, uint64_t now_ns)
+static int replace_roster_slice(struct sl_top_slice *slice, const struct sl_member_info *members,
+                                size_t count, const struct sl_top_events *events, uint64_t now_ns)
 {
     struct sl_top_entry *old = slice->entries, *entries = calloc(count + 1, sizeof(*entries));
     if (entries == NULL)
@@ -92,8 +92,9 @@ int sl_top_roster_update(struct sl_top_roster *roster, const struct sl_member_li
         while (end < members->count && members->all[end].id / SL_SLICE_IDS == i)
             end++;
         if (members->slices[i] && error == 0)
-            error = replace_slice(&roster->slices[i], end > first ? &members->all[first] : NULL,
-                                  end - first, events, now_ns);
+            error =
+                replace_roster_slice(&roster->slices[i], end > first ? &members->all[first] : NULL,
+                                     end - first, events, now_ns);
         roster->count += roster->slices[i].count;
     }
     return error;

@@ -39,7 +39,7 @@ int sl_screen_open(void)
 {
     if (!isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
         return -ENOTTY;
-    if (!sl_terminal_has_cursor() || (terminal = newterm(NULL, stdout, stdin)) == NULL)
+    if (!sl_terminal_can_move_cursor() || (terminal = newterm(NULL, stdout, stdin)) == NULL)
         return -EINVAL;
     set_escdelay(ESCAPE_MS);
     cbreak();

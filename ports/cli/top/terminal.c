@@ -6,7 +6,7 @@
 #include <term.h>
 #include <unistd.h>
 
-bool sl_terminal_has_cursor(void)
+bool sl_terminal_can_move_cursor(void)
 {
     int found;
     if (setupterm(NULL, STDOUT_FILENO, &found) != OK)

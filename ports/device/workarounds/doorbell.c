@@ -4,7 +4,7 @@
 
 #include "ports/device/workarounds/driver_socket.h"
 
-int sl_doorbell_find_existing(const struct sl_port_spec *spec)
+int sl_doorbell_find_existing_xdp_fd(const struct sl_port_spec *spec)
 {
     int fd = 0;
     if (spec->kind == SL_PORT_AF_XDP)
@@ -12,7 +12,7 @@ int sl_doorbell_find_existing(const struct sl_port_spec *spec)
     return fd;
 }
 
-int sl_doorbell_find(const struct sl_port_spec *spec, int exclude_fd)
+int sl_doorbell_find_driver_fd(const struct sl_port_spec *spec, int exclude_fd)
 {
     int fds[2] = {0, 0};
     sl_driver_sockets_find(spec, fds, 2);

@@ -12,10 +12,10 @@
  * or 0 if there is none. Skips exclude_fd. The driver owns the descriptor, so use it only with
  * poll().
  */
-int sl_doorbell_find(const struct sl_port_spec *spec, int exclude_fd);
+int sl_doorbell_find_driver_fd(const struct sl_port_spec *spec, int exclude_fd);
 
 /*
  * Return the AF_XDP socket of the node's other port, or 0. An AF_XDP socket does not reveal its
  * interface, so call this before setting up the queues and pass the result as exclude_fd.
  */
-int sl_doorbell_find_existing(const struct sl_port_spec *spec);
+int sl_doorbell_find_existing_xdp_fd(const struct sl_port_spec *spec);

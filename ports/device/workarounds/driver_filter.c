@@ -42,7 +42,7 @@ static bool is_library_needed(const char *path)
     return is_driver(name, "mempool_ring");
 }
 
-void sl_driver_filter_set(const struct sl_port_spec *const *specs)
+void sl_driver_filter_limit_to_ports(const struct sl_port_spec *const *specs)
 {
     limited_to = specs;
 }

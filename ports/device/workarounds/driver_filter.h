@@ -8,4 +8,4 @@
  * @param specs
  *   NULL-terminated list of the ports whose drivers are needed, or NULL to lift the restriction.
  */
-void sl_driver_filter_set(const struct sl_port_spec *const *specs);
+void sl_driver_filter_limit_to_ports(const struct sl_port_spec *const *specs);

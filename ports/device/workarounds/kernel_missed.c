@@ -16,14 +16,14 @@ static uint64_t read_and_clear_drops(int fd)
     return getsockopt(fd, SOL_PACKET, PACKET_STATISTICS, &stats, &bytes) == 0 ? stats.tp_drops : 0;
 }
 
-void sl_kernel_missed_start(struct sl_kernel_missed *m, const struct sl_port_spec *spec)
+void sl_kernel_drop_counter_init(struct sl_kernel_missed *m, const struct sl_port_spec *spec)
 {
     memset(m, 0, sizeof(*m));
     if (spec->kind == SL_PORT_AF_PACKET && RTE_VERSION < RTE_VERSION_NUM(25, 3, 0, 0))
         m->count = sl_driver_sockets_find(spec, m->fd, SL_WORKERS_MAX);
 }
 
-uint64_t sl_kernel_missed_read(struct sl_kernel_missed *m)
+uint64_t sl_kernel_drop_counter_read(struct sl_kernel_missed *m)
 {
     uint64_t drops = 0;
     if (m->count == 0)
@@ -33,7 +33,7 @@ uint64_t sl_kernel_missed_read(struct sl_kernel_missed *m)
     return __atomic_add_fetch(&m->total, drops, __ATOMIC_RELAXED);
 }
 
-void sl_kernel_missed_stop(struct sl_kernel_missed *m)
+void sl_kernel_drop_counter_close(struct sl_kernel_missed *m)
 {
     m->count = 0;
 }

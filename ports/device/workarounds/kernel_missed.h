@@ -18,11 +18,11 @@ struct sl_kernel_missed {
 };
 
 /* Starts counting on a started device. Counts nothing for other kinds of port. */
-void sl_kernel_missed_start(struct sl_kernel_missed *missed, const struct sl_port_spec *spec);
+void sl_kernel_drop_counter_init(struct sl_kernel_missed *missed, const struct sl_port_spec *spec);
 
-/* Returns the frames missed since sl_kernel_missed_start(). */
-uint64_t sl_kernel_missed_read(struct sl_kernel_missed *missed);
+/* Returns the frames missed since sl_kernel_drop_counter_init(). */
+uint64_t sl_kernel_drop_counter_read(struct sl_kernel_missed *missed);
 
-void sl_kernel_missed_stop(struct sl_kernel_missed *missed);
+void sl_kernel_drop_counter_close(struct sl_kernel_missed *missed);
 
 __END_DECLS

@@ -56,24 +56,24 @@ static bool is_memif_channel(int fd)
 
 /* DPDK's header reserves rte_intr_fd_set() for drivers, so it needs other names in C. */
 #ifdef SL_STATIC_DPDK
-int sl_memif_intercept_fd_set(void *handle, int fd) __asm__("__wrap_rte_intr_fd_set");
-int real_fd_set(void *handle, int fd) __asm__("__real_rte_intr_fd_set");
+int sl_memif_intercept_intr_fd_set(void *handle, int fd) __asm__("__wrap_rte_intr_fd_set");
+int real_rte_intr_fd_set(void *handle, int fd) __asm__("__real_rte_intr_fd_set");
 #else
-int sl_memif_intercept_fd_set(void *handle, int fd) __asm__("rte_intr_fd_set");
+int sl_memif_intercept_intr_fd_set(void *handle, int fd) __asm__("rte_intr_fd_set");
 
-static int real_fd_set(void *handle, int fd)
+static int real_rte_intr_fd_set(void *handle, int fd)
 {
     int (*next)(void *, int) = dlsym(RTLD_NEXT, "rte_intr_fd_set");
     return next(handle, fd);
 }
 #endif
 
-int sl_memif_intercept_fd_set(void *handle, int fd)
+int sl_memif_intercept_intr_fd_set(void *handle, int fd)
 {
     if (pending_count > 0 && pending_fds[pending_count - 1].fd == fd) /* the ring is accepted */
         pending_count--;
-    sl_memif_guard_set_fd(handle, fd);
-    return real_fd_set(handle, fd);
+    sl_memif_guard_handle_intr_fd(handle, fd);
+    return real_rte_intr_fd_set(handle, fd);
 }
 
 /* Reports a message to a closed channel as sent. The driver then sees the EOF when it reads. */

@@ -109,7 +109,7 @@ static void set_ring_state(struct queue *q, bool has_ring)
         usleep(POLL_US);
 }
 
-void sl_memif_guard_set_fd(const void *handle, int fd)
+void sl_memif_guard_handle_intr_fd(const void *handle, int fd)
 {
     last_handle = handle;
     for (struct direction *direction = directions; direction < directions + RTE_DIM(directions);

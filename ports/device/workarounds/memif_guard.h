@@ -16,7 +16,7 @@ void sl_memif_guard_add(uint16_t ethdev_id, enum sl_memif_direction direction, u
 void sl_memif_guard_start(uint16_t ethdev_id);
 
 /** Handle a call of rte_intr_fd_set(). If a guarded queue loses its ring, wait for its burst. */
-void sl_memif_guard_set_fd(const void *handle, int fd);
+void sl_memif_guard_handle_intr_fd(const void *handle, int fd);
 
 /*
  * Stop and close the device on DPDK's interrupt thread, and wait for completion. That thread also

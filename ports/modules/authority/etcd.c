@@ -128,7 +128,8 @@ static bool check_read_revision(struct sl_etcd *e, const json_t *reply, uint64_t
  * Process an etcd key-value pair. Return the record's revision, or 0 if it is not a valid record.
  * Set *counter if the pair is the revision counter.
  */
-static uint64_t process_pair(struct sl_etcd *e, const json_t *pair, struct sl_etcd_counter *counter)
+static uint64_t process_kv_pair(struct sl_etcd *e, const json_t *pair,
+                                struct sl_etcd_counter *counter)
 {
     char first[SL_ETCD_KEY_BYTES];
     size_t key_bytes = 0, value_bytes = 0;
@@ -157,14 +158,14 @@ static bool handle_heartbeat_reply(void *context, const json_t *reply)
     e->beat_counter = (struct sl_etcd_counter){0};
     if (!check_read_revision(e, reply, e->beat_since))
         return false;
-    process_pair(e, json_array_get(json_object_get(reply, "kvs"), 0), &e->beat_counter);
+    process_kv_pair(e, json_array_get(json_object_get(reply, "kvs"), 0), &e->beat_counter);
     return true;
 }
 
 static void fail_session(struct sl_etcd *e, const char *failure);
 static void start_listing(struct sl_etcd *e);
 static void start_watch(struct sl_etcd *e);
-static void check_watch(struct sl_etcd *e);
+static void keep_watch_alive(struct sl_etcd *e);
 
 static void complete_heartbeat(void *context, const char *failure)
 {
@@ -178,7 +179,7 @@ static void complete_heartbeat(void *context, const char *failure)
         e->failures = 0;
     sl_intake_report_reachable(e->in);
     bool is_complete = e->beat_counter.revision == e->processed.revision;
-    sl_intake_heartbeat(e->in, e->beat_counter.revision, is_complete);
+    sl_intake_report_heartbeat(e->in, e->beat_counter.revision, is_complete);
     if (!is_complete) /* the watch is lagging or has missed an event */
         start_listing(e);
 }
@@ -196,7 +197,7 @@ static void send_heartbeat(struct sl_etcd *e)
         sl_etcd_call_begin(&e->beat, e->http, current_server(e), "/v3/kv/range", e->token,
                            json_pack("{s:o}", "key", sl_json_encode_base64(key, strlen(key))));
     }
-    check_watch(e);
+    keep_watch_alive(e);
 }
 
 /* ---- sessions ---- */
@@ -408,7 +409,7 @@ static bool handle_page_reply(void *context, const json_t *reply)
         e->list_at = sl_etcd_get_u64(json_object_get(reply, "header"), "revision");
     json_array_foreach(pairs, i, pair)
     {
-        uint64_t revision = process_pair(e, pair, &e->list_counter);
+        uint64_t revision = process_kv_pair(e, pair, &e->list_counter);
         if (revision > e->list_greatest)
             e->list_greatest = revision;
         e->list_count += revision != 0;
@@ -435,7 +436,7 @@ static void complete_listing(struct sl_etcd *e)
     uint64_t revision = e->processed.revision;
     sl_intake_end_list(e->in, e->list_greatest > revision ? e->list_greatest : revision,
                        e->list_count);
-    sl_intake_heartbeat(e->in, revision, true);
+    sl_intake_report_heartbeat(e->in, revision, true);
     set_deadline(e, &e->list_ns,
                  e->list_again ? now_ns : now_ns + add_jitter(e, RELIST_INTERVAL_NS));
     if (is_watched)
@@ -507,7 +508,7 @@ static void process_watch_events(struct sl_etcd *e, const json_t *events)
         if (type != NULL && strcmp(type, "DELETE") == 0)
             has_deleted = true;
         else
-            process_pair(e, pair, &counter);
+            process_kv_pair(e, pair, &counter);
         has_gap |= counter.writes > last.writes + 1; /* an event was lost */
         if (counter.writes > last.writes)
             last = counter;
@@ -555,13 +556,13 @@ static void start_watch(struct sl_etcd *e)
     e->watch.end = handle_watch_end;
     e->watch_rx_ns = sl_loop_now_ns();
     json_object_set_new(range, "start_revision", sl_etcd_encode_u64(e->watch_next));
-    /* If the stream cannot start, check_watch() fails the session at the next heartbeat. */
+    /* If the stream cannot start, keep_watch_alive() fails the session at the next heartbeat. */
     sl_etcd_stream_begin(&e->watch, e->http, current_server(e), "/v3/watch", e->token,
                          json_pack("{s:o}", "create_request", range));
 }
 
 /* Requests a progress report from the watch, or restarts a watch that is silent for too long. */
-static void check_watch(struct sl_etcd *e)
+static void keep_watch_alive(struct sl_etcd *e)
 {
     if (!sl_etcd_call_is_busy(&e->watch))
         fail_session(e, "out of memory while creating an etcd watch");

@@ -131,7 +131,7 @@ static int start_request(struct sl_etcd_call *call, struct sl_http *http, struct
     call->request.end = end_call;
     post->url = url;
     post->body = text;
-    int error = sl_http_begin(http, &call->request, post);
+    int error = sl_http_begin_post(http, &call->request, post);
     free(text);
     return error;
 }

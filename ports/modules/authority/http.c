@@ -56,7 +56,7 @@ static struct {
 #define FIELD(name) __typeof__(&curl_##name) name;
     FUNCTIONS(FIELD)
 #undef FIELD
-} libcurl; /* valid after sl_http_load() has succeeded */
+} libcurl; /* valid after sl_http_load_libcurl() has succeeded */
 static bool is_loaded;
 
 /* The library's name depends on the TLS library that it was built with. */
@@ -88,7 +88,7 @@ static void load_libcurl(void)
  * Load libcurl once, from any thread. It is loaded on demand because it depends on thirty other
  * libraries, which take twice as long to load as a typical `starling` command takes to run.
  */
-bool sl_http_load(void)
+bool sl_http_load_libcurl(void)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, load_libcurl);
@@ -103,7 +103,7 @@ static size_t discard_data(char *bytes, size_t size, size_t count, void *context
 
 const char *sl_http_get_status(const char *url, long *status)
 {
-    CURL *handle = sl_http_load() ? libcurl.easy_init() : NULL;
+    CURL *handle = sl_http_load_libcurl() ? libcurl.easy_init() : NULL;
     if (handle == NULL)
         return "cannot load libcurl";
     libcurl.easy_setopt(handle, CURLOPT_URL, url);
@@ -215,7 +215,7 @@ static int update_socket_events(CURL *handle, curl_socket_t fd, int what, void *
 int sl_http_open(struct sl_http **out, struct sl_loop *loop,
                  const struct sl_http_identity *identity)
 {
-    if (!sl_http_load())
+    if (!sl_http_load_libcurl())
         return -ELIBACC;
     struct sl_http *http = calloc(1, sizeof(*http));
     if (http == NULL)
@@ -300,7 +300,7 @@ static int set_headers(struct sl_http_request *request, const struct sl_http_pos
     return list != NULL ? 0 : -ENOMEM;
 }
 
-int sl_http_copy_file(const char *path, const void *unused)
+int sl_http_copy_file_to_memfd_job(const char *path, const void *unused)
 {
     const int file = sl_broker_open_file_job(path, unused);
     if (file < 0)
@@ -322,8 +322,10 @@ static void set_tls_file(CURL *handle, CURLoption option, const char *path, int 
     char name[32];
     if (null_if_empty(path) == NULL)
         return;
-    const bool needs_copy = sl_broker_has_job(sl_http_copy_file, path) && access(path, R_OK) != 0;
-    const int fresh = needs_copy ? sl_broker_run(sl_http_copy_file, path, NULL) : -1;
+    const bool needs_copy =
+        sl_broker_has_job(sl_http_copy_file_to_memfd_job, path) && access(path, R_OK) != 0;
+    const int fresh =
+        needs_copy ? sl_broker_run_job(sl_http_copy_file_to_memfd_job, path, NULL) : -1;
     if (fresh > 0 && *copy != 0) {
         dup2(fresh, *copy);
         close(fresh);
@@ -376,8 +378,8 @@ static void set_transport_options(struct sl_http_request *request, const struct 
     libcurl.easy_setopt(handle, CURLOPT_PRIVATE, request);
 }
 
-int sl_http_begin(struct sl_http *http, struct sl_http_request *request,
-                  const struct sl_http_post *post)
+int sl_http_begin_post(struct sl_http *http, struct sl_http_request *request,
+                       const struct sl_http_post *post)
 {
     request->http = http;
     request->handle = libcurl.easy_init();

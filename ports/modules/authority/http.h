@@ -23,7 +23,7 @@ struct sl_http_identity {
 };
 
 /* Broker job (ports/os/broker.h) that returns a memfd copy of a TLS file. */
-int sl_http_copy_file(const char *path, const void *unused);
+int sl_http_copy_file_to_memfd_job(const char *path, const void *unused);
 
 /*
  * The caller sets the callbacks and keeps the struct alive until `end` runs or it cancels the
@@ -65,8 +65,8 @@ struct sl_http_post {
 };
 
 /* Start a POST request. Return 0, or -errno without calling `end`. */
-int sl_http_begin(struct sl_http *http, struct sl_http_request *request,
-                  const struct sl_http_post *post);
+int sl_http_begin_post(struct sl_http *http, struct sl_http_request *request,
+                       const struct sl_http_post *post);
 
 /*
  * Queue more body text for a `stays_open` request. Return false if the previous text has not been
@@ -78,7 +78,7 @@ bool sl_http_send(struct sl_http_request *request, const char *text);
 void sl_http_cancel(struct sl_http_request *request);
 
 /** Load libcurl ahead of its first use. Return false if it cannot be loaded or initialized. */
-bool sl_http_load(void);
+bool sl_http_load_libcurl(void);
 
 /**
  * Send a blocking GET request without a proxy, and store the HTTP status in *status. Return NULL on

@@ -207,7 +207,7 @@ void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
                 "them back to the store");
 }
 
-void sl_intake_heartbeat(struct sl_intake *in, uint64_t revision, bool is_complete)
+void sl_intake_report_heartbeat(struct sl_intake *in, uint64_t revision, bool is_complete)
 {
     const struct sl_authority_heartbeat heartbeat = {.revision = revision,
                                                      .is_complete = is_complete};

@@ -51,7 +51,7 @@ uint64_t sl_intake_process_record(struct sl_intake *in, const char *where, const
 void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count);
 
 /* Report that the store responded. `is_complete` means that all its records have been processed. */
-void sl_intake_heartbeat(struct sl_intake *in, uint64_t revision, bool is_complete);
+void sl_intake_report_heartbeat(struct sl_intake *in, uint64_t revision, bool is_complete);
 
 /* Reports whether the store's servers belong to different clusters. */
 void sl_intake_report_cluster_mismatch(struct sl_intake *in, bool is_mismatch);

@@ -24,9 +24,9 @@ static json_t *authority_to_json(const struct sl_node_authority *a)
         "{s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:b, s:b}",
         "authority", key_json(store->authority.first), "second_authority",
         sl_public_key_is_set(second) ? key_json(second) : json_null(), "store",
-        sl_text_json_or_null(store->url), "cluster", sl_text_json(store->cluster), "prefix",
-        sl_text_json(store->prefix), "ca", sl_text_json_or_null(store->ca), "freshness",
-        freshness[s->freshness], "heartbeat_age_ns",
+        sl_json_from_text_or_null(store->url), "cluster", sl_json_from_text(store->cluster),
+        "prefix", sl_json_from_text(store->prefix), "ca", sl_json_from_text_or_null(store->ca),
+        "freshness", freshness[s->freshness], "heartbeat_age_ns",
         s->heartbeat_age_ns != UINT64_MAX ? json_integer((json_int_t)s->heartbeat_age_ns)
                                           : json_null(),
         "revision", (json_int_t)s->revision, "peer_revision", (json_int_t)s->advertised_revision,
@@ -38,7 +38,7 @@ static json_t *authority_to_json(const struct sl_node_authority *a)
 static int handle_authority(struct sl_call *call)
 {
     struct sl_node_authority found = {0};
-    if (sl_call_is_embedded(call))
+    if (sl_call_node_is_embedded(call))
         return -ENOSYS;
     const int error = SL_NODE_MODULE(call->node, authority)->status(call->node->context, &found);
     return error != 0 ? error : sl_call_set_result(call, authority_to_json(&found));
@@ -47,7 +47,7 @@ static int handle_authority(struct sl_call *call)
 static int handle_policy(struct sl_call *call)
 {
     struct sl_policy page[SL_CALL_ITEMS] = {0};
-    if (sl_call_is_embedded(call))
+    if (sl_call_node_is_embedded(call))
         return -ENOSYS;
     const int count = SL_NODE_MODULE(call->node, authority)
                           ->policies(call->node->context, &call->after, page, SL_CALL_ITEMS);

@@ -25,7 +25,7 @@ int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *l
         return -ENOMEM;
     source->store = *store;
     int error = sl_intake_open(&source->intake, &source->store, callbacks);
-    if (error == 0 && sl_store_path(store->url) != NULL)
+    if (error == 0 && sl_store_file_path_from_url(store->url) != NULL)
         error = sl_watched_file_open(&source->file, loop, &source->intake);
     else if (error == 0)
         error = sl_etcd_open(&source->etcd, loop, &source->intake);

@@ -10,7 +10,7 @@
 
 static const char FILE_SCHEME[] = "file:";
 
-const char *sl_store_path(const char *url)
+const char *sl_store_file_path_from_url(const char *url)
 {
     bool is_file = strncmp(url, FILE_SCHEME, sizeof(FILE_SCHEME) - 1) == 0;
     return is_file ? url + sizeof(FILE_SCHEME) - 1 : NULL;
@@ -55,7 +55,7 @@ int sl_store_parse_servers(const char *url, char out[SL_ETCD_SERVERS][SL_ETCD_SE
 bool sl_store_is_valid(const char *url)
 {
     char servers[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES];
-    const char *path = sl_store_path(url);
+    const char *path = sl_store_file_path_from_url(url);
     return path != NULL ? path[0] == '/' : sl_store_parse_servers(url, servers) > 0;
 }
 

@@ -25,7 +25,7 @@ __BEGIN_DECLS
 bool sl_store_is_valid(const char *url);
 
 /* Returns the path after "file:", or NULL for another kind of store. */
-const char *sl_store_path(const char *url);
+const char *sl_store_file_path_from_url(const char *url);
 
 /*
  * Split a list of etcd URLs. Return their number, or -EINVAL if one is malformed or there are too

@@ -131,7 +131,7 @@ static void poll_file(struct sl_source *source, short ready)
     if (detect_file_change(f) || !f->is_good)
         read_file(f);
     if (f->is_good)
-        sl_intake_heartbeat(f->in, f->revision, true);
+        sl_intake_report_heartbeat(f->in, f->revision, true);
     source->due_ns = sl_loop_now_ns() + POLL_INTERVAL_NS;
 }
 
@@ -142,8 +142,10 @@ int sl_watched_file_open(struct sl_watched_file **out, struct sl_loop *loop, str
     if (f == NULL)
         error = -ENOMEM;
     if (error == 0) {
-        *f = (struct sl_watched_file){
-            .in = in, .loop = loop, .path = sl_store_path(in->store->url), .watch = -1};
+        *f = (struct sl_watched_file){.in = in,
+                                      .loop = loop,
+                                      .path = sl_store_file_path_from_url(in->store->url),
+                                      .watch = -1};
         f->source = (struct sl_source){.fd = fd, .events = POLLIN, .run = poll_file, .context = f};
         error = sl_loop_add(loop, &f->source);
     }

@@ -179,8 +179,8 @@ static int sign_with_next_revision(struct sl_writer *writer, const struct snapsh
  * Make one read-modify-write attempt. Return 0, -EAGAIN on a conflict with another writer,
  * -ECONNABORTED if the outcome is unknown, or another -errno.
  */
-static int try_write(struct sl_writer *writer, const struct writer_ops *ops, void *context,
-                     struct sl_policy *policy)
+static int try_write_policy(struct sl_writer *writer, const struct writer_ops *ops, void *context,
+                            struct sl_policy *policy)
 {
     struct snapshot snapshot = {0};
     struct timespec now;
@@ -221,7 +221,7 @@ struct file_store {
 static int lock_store(struct sl_writer *writer, struct file_store *o)
 {
     char path[SL_STORE_URL_BYTES];
-    strcpy(path, sl_store_path(writer->store->url));
+    strcpy(path, sl_store_file_path_from_url(writer->store->url));
     snprintf(o->lock_path, sizeof(o->lock_path), "%s.lock", path);
     const char *directory = dirname(path);
     struct sl_process_name holder;
@@ -243,7 +243,7 @@ static int lock_store(struct sl_writer *writer, struct file_store *o)
 static int load_store(struct sl_writer *writer, struct file_store *o)
 {
     char errbuf[SL_POLICY_FILE_ERRBUF_SIZE];
-    const char *path = sl_store_path(writer->store->url);
+    const char *path = sl_store_file_path_from_url(writer->store->url);
     int error;
     o->root = sl_policy_file_read(path, &error, errbuf, sizeof(errbuf));
     if (error == -ENOENT)
@@ -314,7 +314,7 @@ static int commit_file(struct sl_writer *writer, void *context, const struct sna
                        const struct sl_policy *policy, uint64_t counter)
 {
     struct file_store *o = context;
-    const char *path = sl_store_path(writer->store->url);
+    const char *path = sl_store_file_path_from_url(writer->store->url);
     json_t *policies = json_object_get(o->root, "facts");
     size_t at = find_record(policies, policy->key);
     (void)snapshot;
@@ -568,9 +568,9 @@ static const struct writer_ops etcd_writer = {open_session, read_etcd, commit_et
 
 /* ---- Entry point ---- */
 
-int sl_writer_put(struct sl_writer *writer, struct sl_policy *policy)
+int sl_writer_put_policy(struct sl_writer *writer, struct sl_policy *policy)
 {
-    bool is_file = sl_store_path(writer->store->url) != NULL;
+    bool is_file = sl_store_file_path_from_url(writer->store->url) != NULL;
     const struct writer_ops *ops = is_file ? &file_writer : &etcd_writer;
     void *context;
     if (!sl_ed25519_init())
@@ -584,7 +584,7 @@ int sl_writer_put(struct sl_writer *writer, struct sl_policy *policy)
     bool was_lost = false;
     error = -EAGAIN;
     for (int i = 0; i < TRIES && error == -EAGAIN; i++) {
-        error = try_write(writer, ops, context, policy);
+        error = try_write_policy(writer, ops, context, policy);
         if (error == -ECONNABORTED && !was_lost) {
             was_lost = true;
             error = -EAGAIN;

@@ -37,7 +37,7 @@ struct sl_writer {
  * store it unchanged unless the store has a newer one. Return 0, or -errno with a message in
  * writer->errbuf.
  */
-int sl_writer_put(struct sl_writer *writer, struct sl_policy *policy);
+int sl_writer_put_policy(struct sl_writer *writer, struct sl_policy *policy);
 
 /*
  * Return the revision for a new record: the Unix time `now_s`, or `last` + 1 if that is greater.

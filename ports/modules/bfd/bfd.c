@@ -9,7 +9,8 @@
 
 #include "ports/net/next_hop.h"
 
-void sl_net_bfd_read(const struct rte_mbuf *m, const struct sl_net_l3 *l3, struct sl_net_bfd_rx *rx)
+void sl_net_bfd_parse_headers(const struct rte_mbuf *m, const struct sl_net_l3 *l3,
+                              struct sl_net_bfd_rx *rx)
 {
     const void *at = rte_pktmbuf_mtod_offset(m, const void *, l3->at);
     const struct rte_udp_hdr *udp;
@@ -76,16 +77,17 @@ static void prepend_headers(const struct sl_net *net, struct rte_mbuf *m,
     sl_net_encapsulate(&own, m, &to, next_hop, 0);
 }
 
-void sl_net_bfd_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_bfd_path *path,
-                     const struct rte_ether_addr *next_hop, uint16_t source_port)
+void sl_net_bfd_encapsulate(const struct sl_net *net, struct rte_mbuf *m,
+                            const struct sl_bfd_path *path, const struct rte_ether_addr *next_hop,
+                            uint16_t source_port)
 {
     prepend_headers(net, m, path, next_hop, source_port, sl_bfd_remote_endpoint(path).port,
                     SL_BFD_TTL_DIRECT);
 }
 
-void sl_net_bfd_wrap_echo(const struct sl_net *net, struct rte_mbuf *m,
-                          const struct sl_bfd_echo_head *head,
-                          const struct rte_ether_addr *next_hop)
+void sl_net_bfd_encapsulate_echo(const struct sl_net *net, struct rte_mbuf *m,
+                                 const struct sl_bfd_echo_head *head,
+                                 const struct rte_ether_addr *next_hop)
 {
     struct sl_bfd_path path = {.is_multihop = false};
     memcpy(path.local, head->from.ip, sizeof(path.local));

@@ -24,19 +24,19 @@ struct sl_net_bfd_rx {
  * Return the interface number that sessions use for a plane. Unlike an ifindex, it survives
  * recreation of the interface. Single-plane nodes use 0, which matches any interface.
  */
-static inline uint32_t sl_net_bfd_interface(uint32_t plane)
+static inline uint32_t sl_net_bfd_plane_to_interface(uint32_t plane)
 {
     return plane + 1;
 }
 
-static inline uint32_t sl_net_bfd_plane(uint32_t interface)
+static inline uint32_t sl_net_bfd_interface_to_plane(uint32_t interface)
 {
-    return interface == sl_net_bfd_interface(1);
+    return interface == sl_net_bfd_plane_to_interface(1);
 }
 
 /* Parse a packet that sl_net_classify() identified as BFD. */
-void sl_net_bfd_read(const struct rte_mbuf *m, const struct sl_net_l3 *l3,
-                     struct sl_net_bfd_rx *rx);
+void sl_net_bfd_parse_headers(const struct rte_mbuf *m, const struct sl_net_l3 *l3,
+                              struct sl_net_bfd_rx *rx);
 
 /*
  * Find the next hop, or return false if there is none. Single-hop peers are always treated as
@@ -49,12 +49,13 @@ bool sl_net_bfd_next_hop(const struct sl_net *net, const struct sl_bfd_path *pat
  * Prepend Ethernet, IP, and UDP headers to a BFD control packet, with the path's addresses and TTL
  * 255.
  */
-void sl_net_bfd_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_bfd_path *path,
-                     const struct rte_ether_addr *next_hop, uint16_t source_port);
+void sl_net_bfd_encapsulate(const struct sl_net *net, struct rte_mbuf *m,
+                            const struct sl_bfd_path *path, const struct rte_ether_addr *next_hop,
+                            uint16_t source_port);
 
 /* Prepend the headers described by `head` to an echo packet. */
-void sl_net_bfd_wrap_echo(const struct sl_net *net, struct rte_mbuf *m,
-                          const struct sl_bfd_echo_head *head,
-                          const struct rte_ether_addr *next_hop);
+void sl_net_bfd_encapsulate_echo(const struct sl_net *net, struct rte_mbuf *m,
+                                 const struct sl_bfd_echo_head *head,
+                                 const struct rte_ether_addr *next_hop);
 
 __END_DECLS

@@ -333,7 +333,7 @@ int sl_bfdd_connect_job(const char *path, const void *unused)
 
 int sl_bfdd_connect(const char *path)
 {
-    return sl_broker_run(sl_bfdd_connect_job, path, NULL);
+    return sl_broker_run_job(sl_bfdd_connect_job, path, NULL);
 }
 
 int sl_bfdd_open(struct sl_bfdd **out, struct sl_loop *loop, const char *path, int initial_fd,

@@ -78,9 +78,9 @@ static void log_refused(struct sl_bfdd_link *link, const struct sl_bfd_config *c
 {
     static const struct sl_log_event event = {.id = SL_LOG_ID_OTHER};
     struct sl_endpoint remote = sl_bfd_remote_endpoint(&config->path);
-    sl_log_rate_line(link->refusals, sl_loop_now_ns(), SL_LOG_WARNING, &event,
-                     "bfdd: rejected the session with %s: %s", sl_endpoint_text(&remote).text,
-                     describe_error(error));
+    sl_log_rate_limited_line(link->refusals, sl_loop_now_ns(), SL_LOG_WARNING, &event,
+                             "bfdd: rejected the session with %s: %s",
+                             sl_endpoint_text(&remote).text, describe_error(error));
 }
 
 /*
@@ -114,7 +114,7 @@ static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *c
  * Queue dummy echo replies. bfdd reclaims input buffer space only when it reads three messages at
  * once, so without them it closes the connection after about 100 replies.
  */
-static void write_fillers(struct sl_bfdd_link *link, uint8_t version)
+static void write_filler_echo_replies(struct sl_bfdd_link *link, uint8_t version)
 {
     const struct sl_bfdd_message dummy_request = {.version = version};
     for (int i = 0; i < SL_BFDD_FILLERS; i++)
@@ -129,7 +129,7 @@ static void send_counters(struct sl_bfdd_link *link, const struct sl_bfdd_messag
     struct sl_bfd_status status;
     if (!link->provider->status(link->provider->context, discriminator, &status))
         status = (struct sl_bfd_status){.discriminator = discriminator};
-    write_fillers(link, message->version);
+    write_filler_echo_replies(link, message->version);
     link->out_end += sl_bfdd_counters_write(reserve_output(link), message, &status);
 }
 

@@ -10,7 +10,7 @@
 
 int sl_bfd_registry_init(struct sl_bfd_registry *w)
 {
-    struct sl_arena arena = sl_arena_dry();
+    struct sl_arena arena = sl_arena_for_sizing();
     memset(w, 0, sizeof(*w));
     sl_slot_map_create(&w->map, &arena, SL_BFD_REGISTRY_MAX);
     w->memory = sl_arena_allocate(&arena);
@@ -49,7 +49,7 @@ static uint32_t find_path(const struct sl_bfd_registry *w, const struct sl_bfd_p
     return slot < SL_BFD_REGISTRY_MAX ? slot : SL_ENTRY_NONE;
 }
 
-static uint32_t find_unlinked(const struct sl_bfd_registry *w)
+static uint32_t find_orphaned_session_slot(const struct sl_bfd_registry *w)
 {
     uint32_t slot = 0;
     while (w->unlinked > 0 && (!w->entries[slot].in_use || w->entries[slot].link != NULL))
@@ -74,7 +74,7 @@ int sl_bfd_registry_add(struct sl_bfd_registry *w, const struct sl_bfd_config *c
     if (same != SL_ENTRY_NONE && w->entries[same].link != NULL)
         return -EADDRINUSE;
     if (same == SL_ENTRY_NONE && w->map.count == SL_BFD_REGISTRY_MAX)
-        same = find_unlinked(w);
+        same = find_orphaned_session_slot(w);
     if (same != SL_ENTRY_NONE)
         *replaced = evict_slot(w, same);
     uint32_t slot = sl_slot_map_add(&w->map, config->discriminator);

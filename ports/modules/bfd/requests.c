@@ -30,7 +30,7 @@ static json_t *session_to_json(const struct sl_node_bfd *b)
     static const char *const states[] = {"admin-down", "down", "init", "up"};
     return json_pack(
         "{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:s, s:o, s:o}", "peer",
-        sl_text_json_endpoint(&b->remote), "state", b->state < 4 ? states[b->state] : "?", "reason",
+        sl_json_from_endpoint(&b->remote), "state", b->state < 4 ? states[b->state] : "?", "reason",
         b->has_no_member ? "no member has this address" : sl_bfd_diagnostic_name(b->diagnostic),
         "state_ns", (json_int_t)b->state_ns, "detection_us", (json_int_t)detection_us(b), "echo_us",
         (json_int_t)b->echo_us, "ups", (json_int_t)b->ups, "downs", (json_int_t)b->downs,

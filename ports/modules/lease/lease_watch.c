@@ -35,8 +35,8 @@ struct name {
 };
 
 /* Return how long the value has been unchanged. */
-static uint64_t track_stable_ns(const struct snapshot *s, struct sl_tracked_value *tracked,
-                                uint64_t value)
+static uint64_t track_time_since_change_ns(const struct snapshot *s,
+                                           struct sl_tracked_value *tracked, uint64_t value)
 {
     if (tracked->since_ns == 0 || tracked->value != value)
         *tracked = (struct sl_tracked_value){value, s->alarms->now_ns};
@@ -54,7 +54,7 @@ static bool find_member(const struct snapshot *s, uint64_t id, struct name *name
     const struct sl_view *view = sl_engine_view(reader->engine);
     reader->rcu_online();
     const uint32_t slot = sl_view_find(view, id, NULL);
-    const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(view, slot) : NULL;
+    const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold_record(view, slot) : NULL;
     if (cold != NULL && name != NULL)
         snprintf(name->text, sizeof(name->text), "%.*s", cold->name_bytes, cold->text);
     reader->rcu_offline();
@@ -93,7 +93,7 @@ static void report_no_quorum(const struct snapshot *s)
     while (group < s->group_count && !is_awaiting_quorum(s->groups[group].reason))
         group++;
     const bool has_stuck_group = group < s->group_count;
-    if (track_stable_ns(s, &s->monitor->lease.is_stuck, has_stuck_group) < TIMEOUT_NS ||
+    if (track_time_since_change_ns(s, &s->monitor->lease.is_stuck, has_stuck_group) < TIMEOUT_NS ||
         !has_stuck_group)
         sl_alarms_clear(s->alarms, SL_ALARM_NO_QUORUM, "");
     else
@@ -112,11 +112,12 @@ static void report_unreachable_voter(const struct snapshot *s)
     for (uint32_t i = 0; i < s->group_count; i++)
         is_requesting |= s->groups[i].reason < SL_OWNER_NO_CANDIDATE;
     for (uint32_t i = s->voter_count; i-- > 0;) {
-        if (track_stable_ns(s, &watch->replies[i], s->voters[i].last_reply_ns) >= TIMEOUT_NS)
+        if (track_time_since_change_ns(s, &watch->replies[i], s->voters[i].last_reply_ns) >=
+            TIMEOUT_NS)
             silent_id = s->voters[i].id;
     }
-    if (track_stable_ns(s, &watch->is_requesting, is_requesting) < TIMEOUT_NS || !is_requesting ||
-        silent_id == 0)
+    if (track_time_since_change_ns(s, &watch->is_requesting, is_requesting) < TIMEOUT_NS ||
+        !is_requesting || silent_id == 0)
         sl_alarms_clear(s->alarms, SL_ALARM_VOTER_UNREACHABLE, "");
     else
         sl_alarms_raise(s->alarms, SL_ALARM_VOTER_UNREACHABLE, "", 0,
@@ -144,7 +145,7 @@ static void report_ownerless_groups(const struct snapshot *s, bool is_starting)
         const struct sl_owner_group *group = &s->config->groups[i];
         const uint64_t owner_id = s->groups[i].owner_id;
         const bool is_out =
-            track_stable_ns(s, &s->monitor->lease.owners[i], owner_id) >= OUTAGE_NS &&
+            track_time_since_change_ns(s, &s->monitor->lease.owners[i], owner_id) >= OUTAGE_NS &&
             owner_id == 0;
         if (is_out && !is_starting && is_voter_or_candidate(s, group) && count++ < OUTAGES_MAX)
             sl_alarms_raise(s->alarms, SL_ALARM_NO_OWNER, group->name, 0,

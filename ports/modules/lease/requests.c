@@ -12,17 +12,17 @@ static json_t *group_to_json(const struct sl_node_owner *o)
     json_t *candidates = json_array();
     for (const char *at = o->candidates; *at != '\0'; at += strspn(at, " ")) {
         const size_t bytes = strcspn(at, " ");
-        json_array_append_new(candidates, sl_text_json_bytes(at, bytes));
+        json_array_append_new(candidates, sl_json_from_text_bytes(at, bytes));
         at += bytes;
     }
     return json_pack(
         "{s:o, s:o, s:b, s:s, s:o, s:o, s:b, s:o, s:I, s:I, s:I, s:I, s:I}", "group",
-        sl_text_json(o->name), "owner", sl_text_json_or_null(o->owner), "active", o->serves != 0,
-        "reason", sl_owner_reason_name(o->reason), "address4", sl_text_json_or_null(o->address4),
-        "address6", sl_text_json_or_null(o->address6), "require_quorum",
-        o->prefer == SL_QUORUM_REQUIRED, "candidates", candidates, "votes", (json_int_t)o->votes,
-        "voters", (json_int_t)o->voters, "uptime_ns", (json_int_t)o->for_ns, "lease_remaining_ns",
-        (json_int_t)o->left_ns, "changes", (json_int_t)o->changes);
+        sl_json_from_text(o->name), "owner", sl_json_from_text_or_null(o->owner), "active",
+        o->serves != 0, "reason", sl_owner_reason_name(o->reason), "address4",
+        sl_json_from_text_or_null(o->address4), "address6", sl_json_from_text_or_null(o->address6),
+        "require_quorum", o->prefer == SL_QUORUM_REQUIRED, "candidates", candidates, "votes",
+        (json_int_t)o->votes, "voters", (json_int_t)o->voters, "uptime_ns", (json_int_t)o->for_ns,
+        "lease_remaining_ns", (json_int_t)o->left_ns, "changes", (json_int_t)o->changes);
 }
 
 static int handle_vip(struct sl_call *call)
@@ -30,7 +30,7 @@ static int handle_vip(struct sl_call *call)
     struct sl_node_owner all[SL_OWNER_GROUPS_MAX] = {0};
     const struct sl_lease_access *lease = SL_NODE_MODULE(call->node, lease);
     if (lease == NULL)
-        return sl_call_is_embedded(call) ? -ENOSYS : -EOPNOTSUPP;
+        return sl_call_node_is_embedded(call) ? -ENOSYS : -EOPNOTSUPP;
     const int count = lease->owners(call->node->context, all);
     for (int i = 0; i < count; i++)
         sl_call_send_item(call, group_to_json(&all[i]));
@@ -50,7 +50,7 @@ static int handle_move_vip(struct sl_call *call)
     struct sl_node_move request = {.group = ""};
     const struct sl_lease_access *lease = SL_NODE_MODULE(call->node, lease);
     if (lease == NULL)
-        return sl_call_is_embedded(call) ? -ENOSYS : -EOPNOTSUPP;
+        return sl_call_node_is_embedded(call) ? -ENOSYS : -EOPNOTSUPP;
     if (!sl_name_is_valid(group, strlen(group)) || !sl_name_is_valid(to, strlen(to)))
         return -EILSEQ;
     strcpy(request.group, group);

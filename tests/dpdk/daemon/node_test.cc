@@ -103,7 +103,7 @@ class Traffic : public Node
     {
         for (int i = 0; i < 2; i++) {
             context.inspection.census.due_ns = context.inspection.traffic_due_ns = 0;
-            sl_traffic_event_poll(&context.inspection, api.submit, api.context);
+            sl_up_set_event_poll(&context.inspection, api.submit, api.context);
         }
         return events();
     }
@@ -123,7 +123,7 @@ class Traffic : public Node
     {
         char fields[SL_FIELDS_BYTES_MAX];
         const sl_endpoint second = sl_endpoint_v4(address.data(), 7947);
-        sl_identity identity = sl_cold_identity(sl_view_cold(view(), find_slot(number)));
+        sl_identity identity = sl_cold_identity(sl_view_cold_record(view(), find_slot(number)));
         identity.fields = fields;
         identity.fields_bytes = sl_fields_write_second_endpoint(fields, &second);
         ASSERT_EQ(sl_view_set_identity(view(), find_slot(number), &identity), 0);
@@ -162,7 +162,7 @@ TEST_F(Traffic, MemberThatDiesAndReturnsBetweenPollsStillProducesEvent)
     for (sl_status status : {SL_DEAD, SL_ALIVE}) { // a program may list the members in between
         raise(0, status);
         context.inspection.census.due_ns = 0;
-        const sl_engine_reader reader = sl_inspection_reader(&context.inspection);
+        const sl_engine_reader reader = sl_inspection_engine_reader(&context.inspection);
         sl_census_update(&context.inspection.census, &reader);
     }
     EXPECT_EQ(poll_events(), 1u);

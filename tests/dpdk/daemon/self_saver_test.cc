@@ -16,7 +16,7 @@ void poll_and_write(sl_self_saver *saver)
 {
     sl_self_saver_poll(saver);
     for (; saver->disk.began_ns != 0; std::this_thread::yield())
-        sl_self_saver_finish(saver);
+        sl_self_saver_collect_write_result(saver);
 }
 
 TEST(SelfSaver, ReplacesDeadMembersAndRemovesThoseThatLeft)

@@ -34,7 +34,7 @@ class Checker : public testing::Test
         view_config.load_percent = 35;
         view_config.member_record_bytes = 128;
         view_config.retire = [](void *, sl_retire_ticket *ticket) { sl_retire_done(ticket); };
-        sl_arena dry = sl_arena_dry();
+        sl_arena dry = sl_arena_for_sizing();
         sl_view_create(&dry, &view_config);
         memory = aligned_alloc(64, (dry.used_bytes + 127) & ~(size_t)63);
         memset(memory, 0, dry.used_bytes);
@@ -76,7 +76,7 @@ class Checker : public testing::Test
     sl_input dequeue()
     {
         sl_input *input;
-        while (sl_handoff_dequeue(&handoff, &input, 1) == 0)
+        while (sl_handoff_dequeue_inputs(&handoff, &input, 1) == 0)
             sched_yield();
         sl_input copy = *input;
         sl_handoff_release_inputs(&handoff, &input, 1);

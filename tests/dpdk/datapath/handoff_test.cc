@@ -34,7 +34,7 @@ class Handoff : public testing::Test
         spare->urgent = urgent;
         spare->is_checked = false;
         spare->header.probe = mark;
-        spare = sl_handoff_enqueue(&handoff, spare, &counters);
+        spare = sl_handoff_enqueue_input(&handoff, spare, &counters);
         ASSERT_NE(spare, nullptr);
     }
 
@@ -42,7 +42,7 @@ class Handoff : public testing::Test
     {
         std::vector<sl_input *> inputs(count);
         std::vector<uint32_t> marks;
-        unsigned n = sl_handoff_dequeue(&handoff, inputs.data(), count);
+        unsigned n = sl_handoff_dequeue_inputs(&handoff, inputs.data(), count);
         for (unsigned i = 0; i < n; i++)
             marks.push_back(inputs[i]->header.probe);
         sl_handoff_release_inputs(&handoff, inputs.data(), n);
@@ -184,7 +184,7 @@ TEST_F(Handoff, DestroyFreesQueuedEntries)
     ASSERT_EQ(sl_handoff_create(&other, &config), 0);
     sl_input *input = sl_handoff_alloc_input(&other);
     input->urgent = false;
-    input = sl_handoff_enqueue(&other, input, &counters);
+    input = sl_handoff_enqueue_input(&other, input, &counters);
     sl_handoff_enqueue_packet(&other, pool.allocate(), &counters);
     sl_handoff_free_input(&other, input);
     sl_handoff_destroy(&other);

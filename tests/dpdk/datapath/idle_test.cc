@@ -157,17 +157,17 @@ TEST_F(Idle, SleepDoesNotBlockRcuGracePeriod)
     urcu_qsbr_synchronize_rcu();
     EXPECT_FALSE(awake) << "the grace period waited for the sleeper";
     sleeper.join();
-    sl_idler_account(&idler, false, 4000000000);
+    sl_idler_record_load(&idler, false, 4000000000);
     EXPECT_GE(load.asleep_ns, 1900000000u) << "EAL rounds the rate of the TSC";
 }
 
 TEST_F(Idle, LoadSeparatesBusyEmptyAndSleepTime)
 {
     start(false);
-    sl_idler_account(&idler, true, 100);
-    sl_idler_account(&idler, false, 50);
+    sl_idler_record_load(&idler, true, 100);
+    sl_idler_record_load(&idler, false, 50);
     idler.slept_ns = 30;
-    sl_idler_account(&idler, true, 40);
+    sl_idler_record_load(&idler, true, 40);
     EXPECT_EQ(load.polls, 3u);
     EXPECT_EQ(load.empty_polls, 1u);
     EXPECT_EQ(load.busy_ns, 110u);
@@ -189,10 +189,10 @@ TEST(Clock, IsMonotonicAndDoesNotOverflowInAYear)
         last = now;
     }
     const sl_clock_line &line = clock.lines[0];
-    EXPECT_EQ(sl_clock_at(&clock, line.bend_tsc), line.bend_ns);
+    EXPECT_EQ(sl_clock_tsc_to_ns(&clock, line.bend_tsc), line.bend_ns);
     double ns_per_tick = (double)line.rate_after / 4294967296.0;
     auto year_tsc = (uint64_t)(31536000e9 / ns_per_tick);
-    double year_ns = (double)(sl_clock_at(&clock, line.bend_tsc + year_tsc) - line.bend_ns);
+    double year_ns = (double)(sl_clock_tsc_to_ns(&clock, line.bend_tsc + year_tsc) - line.bend_ns);
     EXPECT_NEAR(year_ns / 31536000e9, 1.0, 1e-6) << "the multiplication does not overflow";
 }
 } // namespace

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The receiver's path for predicted PINGs, without its fallback to sl_fast_act(). */
+/* The receiver's path for predicted PINGs, without its fallback to sl_fast_act_on_frame(). */
 #include "dataplane/datapath/receiver.h"
 #include "lib/fastpath/stages.h"
 
@@ -20,10 +20,10 @@ static inline bool reply_if_predicted(struct sl_predicted *predicted, const stru
     frame.io = &io;
     scratch.counters = &counters;
     sl_fast_admit(predicted->fast, &scratch, &frame, 1);
-    sl_fast_open(predicted->fast, &scratch, predicted->now_ns, &frame, 1);
+    sl_fast_decrypt_burst(predicted->fast, &scratch, predicted->now_ns, &frame, 1);
     if (frame.verdict != SL_VERDICT_DONE || !sl_predicted_try_reply(predicted, &frame))
         return false;
-    sl_fast_seal(predicted->lane, &frame, 1);
-    sl_net_reply(net, m, &rx, (uint16_t)io.length_bytes);
+    sl_fast_encrypt_burst(predicted->lane, &frame, 1);
+    sl_net_rewrite_as_reply(net, m, &rx, (uint16_t)io.length_bytes);
     return true;
 }

@@ -203,7 +203,7 @@ class Predicted : public FastTest
         frame.to_engine = false;
         if (sl_fast_process_frame(&fast, own_lane, now, &frame, input) != SL_VERDICT_REPLY)
             return false;
-        sl_net_reply(&net, &packet->m, &rx, (uint16_t)frame.length_bytes);
+        sl_net_rewrite_as_reply(&net, &packet->m, &rx, (uint16_t)frame.length_bytes);
         return !frame.to_engine;
     }
 

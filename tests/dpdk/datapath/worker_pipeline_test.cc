@@ -111,7 +111,7 @@ class WorkerPipeline : public Worker
     /* Mark the member's address as validated, which PING relaying requires. */
     void validate(const Host &h)
     {
-        sl_view_validate(engine()->view, sl_view_find(engine()->view, h.id, nullptr));
+        sl_view_mark_validated(engine()->view, sl_view_find(engine()->view, h.id, nullptr));
     }
 
     /* The host answers the node's ARP request. */
@@ -415,7 +415,7 @@ TEST_F(WorkerPipeline, DetectedStallRecomputesEngineDeadline)
     step_engine();
     now += loop.watch.every_ns;
     uint64_t stalls = sl_engine_stats(engine())->stalls;
-    sl_count(&worker->counters.drops[SL_DROP_ENGINE_RING_FULL], 1);
+    sl_counter_add(&worker->counters.drops[SL_DROP_ENGINE_RING_FULL], 1);
     loop.step = {now + 3600000 * MS, false}; /* Only the stall check is due. */
     step_engine();
     ASSERT_GT(sl_engine_stats(engine())->stalls, stalls);

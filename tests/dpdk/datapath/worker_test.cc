@@ -247,7 +247,7 @@ TEST_F(Worker, EngineRingDropCountsAsStall)
     step_engine();
     run_ms(10);
     uint64_t before = stats->stalls;
-    sl_count(&worker->counters.drops[SL_DROP_ENGINE_RING_FULL], 1);
+    sl_counter_add(&worker->counters.drops[SL_DROP_ENGINE_RING_FULL], 1);
     run_ms(10);
     EXPECT_EQ(stats->stalls, before + 1);
     EXPECT_GT(stats->health, 0u);

@@ -96,7 +96,7 @@ TEST_P(UdpSocket, DeliversDatagramAsEthernetFrame)
     EXPECT_EQ(sl_udp_socket_counts(socket[1]).received, 1u);
 
     /* The reply reuses the mbuf. */
-    sl_net_reply(&net[1], got[0], &rx, 40);
+    sl_net_rewrite_as_reply(&net[1], got[0], &rx, 40);
     EXPECT_EQ(sl_udp_socket_send(socket[1], got.data(), 1), 1);
     rte_pktmbuf_free(got[0]);
     std::swap(socket[0], socket[1]);

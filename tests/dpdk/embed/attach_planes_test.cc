@@ -79,8 +79,9 @@ TEST_F(AttachPlanes, SilentPortMarksOnlyItsPlaneDown)
 {
     form_cluster();
     const uint64_t id = sl_node_member_id(sl_dpdk_node(dpdk[0]), "b");
-    EXPECT_TRUE(until_with_second(
-        [&] { return sl_engine_path(dpdk[0]->runtime.loop.engine, id, 1) == SL_PATH_UP; }));
+    EXPECT_TRUE(until_with_second([&] {
+        return sl_engine_member_path_state(dpdk[0]->runtime.loop.engine, id, 1) == SL_PATH_UP;
+    }));
     EXPECT_TRUE(until([&] { return is_up_in(0) && !is_up_in(1); }));
     EXPECT_TRUE(until_with_second([&] { return is_up_in(0) && is_up_in(1); }));
     uint8_t mac[6];

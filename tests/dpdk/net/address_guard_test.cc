@@ -35,7 +35,7 @@ class AddressGuard : public Neighbor
     /* Complete probing without a conflict. */
     void acquire_address()
     {
-        sl_neighbor_start(table, now);
+        sl_neighbor_start_address_guard(table, now);
         run(150 * MS);
         ASSERT_EQ(state(), SL_ADDRESS_HELD);
         drain_sent();
@@ -79,7 +79,7 @@ class AddressGuard : public Neighbor
 
 TEST_F(AddressGuard, ProbesBothFamiliesThenAnnounces)
 {
-    sl_neighbor_start(table, now);
+    sl_neighbor_start_address_guard(table, now);
     EXPECT_EQ(state(), SL_ADDRESS_PROBING);
     run(149 * MS);
     Frames expected;
@@ -98,7 +98,7 @@ TEST_F(AddressGuard, YieldsToExistingHolder)
 {
     for (const Bytes &reply : {reply_v4(PEER_MAC), conflict_v4(PEER_MAC), conflict_v6(PEER_MAC)}) {
         restart();
-        sl_neighbor_start(table, now);
+        sl_neighbor_start_address_guard(table, now);
         run(10 * MS);
         receive(reply);
         EXPECT_EQ(state(), SL_ADDRESS_DUPLICATE);
@@ -115,7 +115,7 @@ TEST_F(AddressGuard, YieldsToExistingHolder)
 /* The other host may shut down, or a switch's proxy ARP entry may expire. */
 TEST_F(AddressGuard, RetriesUntilAddressIsFree)
 {
-    sl_neighbor_start(table, now);
+    sl_neighbor_start_address_guard(table, now);
     for (int i = 0; i < 3; i++) {
         run(10 * MS);
         receive(reply_v4(PEER_MAC));
@@ -150,7 +150,7 @@ TEST_F(AddressGuard, KeepsAddressOnConflictAfterFirstFiveSeconds)
 
 TEST_F(AddressGuard, LowerMacWinsSimultaneousProbes)
 {
-    sl_neighbor_start(table, now);
+    sl_neighbor_start_address_guard(table, now);
     run(10 * MS);
     receive(probe_v4(OTHER_MAC));
     receive(probe_v6(OTHER_MAC));
@@ -203,7 +203,7 @@ TEST_F(AddressGuard, ProbeForHeldAddressGetsReplyAndIsReported)
 
 TEST_F(AddressGuard, ProbeForUnspecifiedAddressIsNoConflict)
 {
-    sl_neighbor_start(table, now);
+    sl_neighbor_start_address_guard(table, now);
     run(10 * MS);
     receive(ethernet(BROADCAST_MAC, LOWER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, ZERO_MAC, ZERO)));
     EXPECT_EQ(state(), SL_ADDRESS_PROBING);
@@ -219,7 +219,7 @@ TEST_F(AddressGuard, SwitchTrackingProbeIsNotConflict)
     Ip ip = nd_ip("::", MY_V6);
     const Bytes unicast_v6 =
         ethernet(MY_MAC, LOWER_MAC, 0x86dd, ipv6(ip, nd(ip, 135, 0, MY_V6, 0, {})));
-    sl_neighbor_start(table, now);
+    sl_neighbor_start_address_guard(table, now);
     run(10 * MS);
     for (const Bytes &frame : {unicast, proxied, unicast_v6})
         receive(frame);
@@ -238,7 +238,7 @@ TEST_F(AddressGuard, SwitchTrackingProbeIsNotConflict)
 
 TEST_F(AddressGuard, DoesNotReplyWhileProbing)
 {
-    sl_neighbor_start(table, now);
+    sl_neighbor_start_address_guard(table, now);
     receive_arp(1, PEER_MAC, PEER_V4);
     EXPECT_TRUE(drain_sent().empty());
 }
@@ -261,7 +261,7 @@ TEST_F(AddressGuard, KernelLinkLocalTrafficIsNotConflict)
     ip = nd_ip(MY_LINK_LOCAL, "ff02::1");
     const Bytes claim = ethernet({0x33, 0x33, 0, 0, 0, 1}, MY_MAC, 0x86dd,
                                  ipv6(ip, nd(ip, 136, 0x20, MY_LINK_LOCAL, 2, MY_MAC)));
-    sl_neighbor_start(table, now);
+    sl_neighbor_start_address_guard(table, now);
     run(10 * MS);
     receive(claim);
     EXPECT_EQ(state(), SL_ADDRESS_PROBING);
@@ -291,7 +291,7 @@ TEST_F(AddressGuard, YieldsToAnnouncementFromClonedMac)
 {
     for (const Bytes &claim : {conflict_v4(MY_MAC), conflict_v6(MY_MAC)}) {
         restart();
-        sl_neighbor_start(table, now);
+        sl_neighbor_start_address_guard(table, now);
         run(10 * MS);
         receive(reply_v4(MY_MAC));
         EXPECT_EQ(state(), SL_ADDRESS_PROBING) << "a switch answers in its hosts' names";
@@ -304,7 +304,7 @@ TEST_F(AddressGuard, YieldsToAnnouncementFromClonedMac)
 TEST_F(AddressGuard, ReannouncesImmediatelyAfterPortReopen)
 {
     acquire_address();
-    sl_neighbor_start(table, now);
+    sl_neighbor_start_address_guard(table, now);
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
     EXPECT_EQ(announcements(), 1u);
 }

@@ -34,7 +34,8 @@ TEST(Sum, MatchesRfc1071AtEveryLength)
             uint16_t expected = sum_of_sixteen_bits(bytes);
             EXPECT_EQ(sl_cksum_fold(sl_cksum_raw(bytes.data(), (uint32_t)length)), expected)
                 << length;
-            EXPECT_EQ(sl_cksum_fold(sl_cksum_after_write(bytes.data(), (uint32_t)length)), expected)
+            EXPECT_EQ(sl_cksum_fold(sl_cksum_raw_after_write(bytes.data(), (uint32_t)length)),
+                      expected)
                 << length;
         }
     }

@@ -54,7 +54,7 @@ struct Race {
             uint32_t hop = sl_prng_below(&prng, HOPS), serial = 0;
             rte_ether_addr mac = {};
             make_ip(hop, ip);
-            if (!sl_neighbor_table_find(&table, ip, &mac))
+            if (!sl_neighbor_table_find_mac(&table, ip, &mac))
                 continue;
             memcpy(&serial, mac.addr_bytes, sizeof(serial));
             wrong += assignments[serial].hop != hop;
@@ -70,10 +70,10 @@ struct Race {
             uint32_t hop = sl_prng_below(&prng, HOPS);
             uint8_t ip[16];
             make_ip(hop, ip);
-            uint32_t slot = sl_neighbor_table_lookup(&table, ip);
+            uint32_t slot = sl_neighbor_table_find_slot(&table, ip);
             if (slot == SL_NEIGHBOR_NONE) {
                 slot = sl_neighbor_table_bucket(&table, ip) + sl_prng_below(&prng, 2);
-                sl_neighbor_table_assign(&table, slot, ip);
+                sl_neighbor_table_assign_slot(&table, slot, ip);
             }
             assignments[serial].hop = hop;
             rte_ether_addr mac = {};

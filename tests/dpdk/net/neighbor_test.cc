@@ -404,14 +404,14 @@ TEST(NeighborTable, ReadersNeverSeeTornEntry)
         sched_setaffinity(0, sizeof(any), &any);
         for (unsigned i = 0; !__atomic_load_n(&stop, __ATOMIC_RELAXED); i ^= 1) {
             rte_ether_addr got;
-            if (!sl_neighbor_table_find(&table, address[i].data(), &got))
+            if (!sl_neighbor_table_find_mac(&table, address[i].data(), &got))
                 continue;
             __atomic_store_n(&hits, hits + 1, __ATOMIC_RELAXED);
             wrong += !rte_is_same_ether_addr(&got, &mac[i]);
         }
     });
     for (unsigned i = 0; i < 3000000 || __atomic_load_n(&hits, __ATOMIC_RELAXED) < 1000; i++) {
-        sl_neighbor_table_assign(&table, slot, address[i & 1].data());
+        sl_neighbor_table_assign_slot(&table, slot, address[i & 1].data());
         sl_neighbor_table_set_mac(&table, slot, &mac[i & 1]);
     }
     __atomic_store_n(&stop, true, __ATOMIC_RELAXED);

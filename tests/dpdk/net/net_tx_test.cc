@@ -16,7 +16,7 @@ class Reply : public Net
         rte_mbuf *m = pool.allocate(frame);
         EXPECT_EQ(sl_net_classify(&net, m, &rx), SL_NET_GOSSIP);
         std::copy(response.begin(), response.end(), rx.payload);
-        sl_net_reply(&net, m, &rx, (uint16_t)response.size());
+        sl_net_rewrite_as_reply(&net, m, &rx, (uint16_t)response.size());
         EXPECT_EQ(m->pkt_len, m->data_len);
         ol_flags = m->ol_flags;
         tx_offload = m->tx_offload;

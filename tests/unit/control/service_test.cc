@@ -20,9 +20,9 @@ class Service : public CapturedLog
 TEST_F(Service, NotifiesThroughPathSocket)
 {
     ServiceManager manager(dir_.file("notify"));
-    sl_service_notify(SL_SERVICE_READY);
+    sl_service_manager_notify(SL_SERVICE_READY);
     EXPECT_EQ(manager.receive(), "READY=1");
-    sl_service_notify(SL_SERVICE_STOPPING);
+    sl_service_manager_notify(SL_SERVICE_STOPPING);
     EXPECT_EQ(manager.receive(), "STOPPING=1");
     EXPECT_TRUE(lines().empty());
 }
@@ -32,7 +32,7 @@ TEST_F(Service, NotifiesReloadTimeThroughAbstractSocket)
     ServiceManager manager("@starling-test-" + std::to_string(getpid()));
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
-    sl_service_notify_reloading();
+    sl_service_manager_notify_reloading();
     unsigned long long began_us = 0;
     ASSERT_EQ(sscanf(manager.receive().c_str(), "RELOADING=1\nMONOTONIC_USEC=%llu", &began_us), 1);
     EXPECT_GE(began_us, (unsigned long long)now.tv_sec * 1000000 + now.tv_nsec / 1000);
@@ -42,10 +42,10 @@ TEST_F(Service, NotifiesReloadTimeThroughAbstractSocket)
 
 TEST_F(Service, IsSilentWithoutServiceManager)
 {
-    sl_service_notify(SL_SERVICE_READY);
+    sl_service_manager_notify(SL_SERVICE_READY);
     setenv("NOTIFY_SOCKET", "", 1);
-    sl_service_notify(SL_SERVICE_READY);
-    EXPECT_FALSE(sl_service_is_managed());
+    sl_service_manager_notify(SL_SERVICE_READY);
+    EXPECT_FALSE(sl_service_manager_is_present());
     unsetenv("NOTIFY_SOCKET");
     EXPECT_TRUE(lines().empty());
 }
@@ -54,27 +54,27 @@ TEST_F(Service, UnreachableManagerIsLoggedOncePerOutage)
 {
     for (int i = 0; i < 2; i++) {
         setenv("NOTIFY_SOCKET", dir_.file("gone").c_str(), 1);
-        sl_service_notify(SL_SERVICE_READY);
+        sl_service_manager_notify(SL_SERVICE_READY);
         setenv("NOTIFY_SOCKET", std::string(200, 'x').c_str(), 1);
-        sl_service_notify(SL_SERVICE_READY);
+        sl_service_manager_notify(SL_SERVICE_READY);
         EXPECT_EQ(lines().size(), 1u);
         ServiceManager manager("@starling-test-" + std::to_string(getpid()));
-        sl_service_notify(SL_SERVICE_READY);
+        sl_service_manager_notify(SL_SERVICE_READY);
     }
 }
 
 TEST_F(Service, WatchdogAppliesOnlyToNamedPid)
 {
     setenv("WATCHDOG_USEC", "10000000", 1);
-    EXPECT_EQ(sl_service_watchdog_ns(), 0u) << "there is no manager";
+    EXPECT_EQ(sl_service_manager_watchdog_ns(), 0u) << "there is no manager";
     ServiceManager manager(dir_.file("notify"));
-    EXPECT_EQ(sl_service_watchdog_ns(), 10000000000u);
+    EXPECT_EQ(sl_service_manager_watchdog_ns(), 10000000000u);
     setenv("WATCHDOG_PID", "1", 1);
-    EXPECT_EQ(sl_service_watchdog_ns(), 0u);
+    EXPECT_EQ(sl_service_manager_watchdog_ns(), 0u);
     setenv("WATCHDOG_PID", std::to_string(getpid()).c_str(), 1);
-    EXPECT_EQ(sl_service_watchdog_ns(), 10000000000u);
+    EXPECT_EQ(sl_service_manager_watchdog_ns(), 10000000000u);
     unsetenv("WATCHDOG_USEC");
-    EXPECT_EQ(sl_service_watchdog_ns(), 0u);
+    EXPECT_EQ(sl_service_manager_watchdog_ns(), 0u);
 }
 
 } // namespace

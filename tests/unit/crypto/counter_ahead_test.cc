@@ -27,7 +27,7 @@ struct CounterAhead : ::testing::Test {
     /* Forge a frame with this salt and counter. */
     sl_drop send_forged(uint32_t salt, uint64_t counter)
     {
-        Node adversary(10, sl_key_number(counter), salt);
+        Node adversary(10, sl_key_number_from_counter(counter), salt);
         adversary.seal.counter = counter - 1;
         return b.receive(adversary.send());
     }
@@ -37,7 +37,7 @@ struct CounterAhead : ::testing::Test {
     {
         uint64_t newest = 0;
         const sl_drop refused = b.receive(member.send(), nullptr, &newest);
-        const uint64_t next = sl_key_number(newest) + 1;
+        const uint64_t next = sl_key_number_from_counter(newest) + 1;
         if (newest == 0)
             return refused;
         if (next + 60 <= now_s + SL_GENERATION_AHEAD_S)
@@ -85,8 +85,9 @@ TEST_F(CounterAhead, SmallForgedCounterJumpBlocksMemberOnlyUntilOldCounterReply)
     ASSERT_EQ(send_forged(2, last_counter(LATEST)), SL_DROP_COUNT);
     uint64_t newest = 0;
     ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_REPLAYED);
-    ASSERT_EQ(sl_key_number(newest), NOW + 1000);
-    sl_key_epoch_handle_old_counter(&member.shared, newest, sl_key_number(newest) + 1, 1);
+    ASSERT_EQ(sl_key_number_from_counter(newest), NOW + 1000);
+    sl_key_epoch_handle_old_counter(&member.shared, newest, sl_key_number_from_counter(newest) + 1,
+                                    1);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
 }
 
@@ -98,8 +99,9 @@ TEST_F(CounterAhead, NearFutureEpochBlocksMemberOnlyUntilOldCounterReply)
         ASSERT_EQ(send_forged(salt, last_counter(number)), SL_DROP_COUNT);
         uint64_t newest = 0;
         ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_OLD_KEY_EPOCH);
-        ASSERT_EQ(sl_key_number(newest), number);
-        sl_key_epoch_handle_old_counter(&member.shared, newest, sl_key_number(newest) + 1, salt);
+        ASSERT_EQ(sl_key_number_from_counter(newest), number);
+        sl_key_epoch_handle_old_counter(&member.shared, newest,
+                                        sl_key_number_from_counter(newest) + 1, salt);
         EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     }
 }
@@ -109,13 +111,13 @@ TEST_F(CounterAhead, MemberRecoversFromForgedFarFutureOldCounterReply)
 {
     sl_key_epoch_handle_old_counter(&member.shared, last_counter(LATEST - 101), LATEST - 100, 1);
     ASSERT_EQ(b.receive(member.send()), SL_DROP_COUNT);
-    ASSERT_EQ(sl_key_number(member.seal.counter), LATEST - 100);
+    ASSERT_EQ(sl_key_number_from_counter(member.seal.counter), LATEST - 100);
     ASSERT_EQ(send_forged(2, last_counter(LATEST)), SL_DROP_COUNT);
     uint64_t newest = 0;
     ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_OLD_KEY_EPOCH);
     sl_key_epoch_handle_excessive_counter(&member.shared, newest, NOW + 1, 2);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
-    EXPECT_EQ(sl_key_number(member.seal.counter), NOW + 1);
+    EXPECT_EQ(sl_key_number_from_counter(member.seal.counter), NOW + 1);
     const uint64_t salt = member.seal.boot_salt;
     sl_key_epoch_handle_excessive_counter(&member.shared, newest, NOW + 2, 3);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
@@ -140,7 +142,7 @@ TEST_F(CounterAhead, RepeatedCounterJumpsBlockMemberOnlyForSeconds)
             refused = send_and_handle_nack(NOW + second);
     }
     EXPECT_EQ(refused, SL_DROP_COUNT);
-    member.seal.counter = last_counter(sl_key_number(member.seal.counter));
+    member.seal.counter = last_counter(sl_key_number_from_counter(member.seal.counter));
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT) << "under the next key";
 }
 
@@ -167,7 +169,7 @@ TEST_F(CounterAhead, RolledBackSenderLearnsItsNewestCounter)
     next.seal.counter--;
     uint64_t newest = 0;
     ASSERT_EQ(b.receive(next.send(), nullptr, &newest), SL_DROP_REPLAYED);
-    EXPECT_EQ(sl_key_number(newest), NOW + 2 * SL_KEY_EPOCH_AHEAD_S);
+    EXPECT_EQ(sl_key_number_from_counter(newest), NOW + 2 * SL_KEY_EPOCH_AHEAD_S);
 }
 
 /* An attacker recorded frames while the member's clock was wrong. */

@@ -31,7 +31,7 @@ uint64_t frame_tag(const Bytes &frame)
  */
 void deliver_nack(Node &a, Node &member, uint64_t received)
 {
-    sl_key_epoch_handle_old_counter(&a.shared, received, sl_key_number(received) + 1,
+    sl_key_epoch_handle_old_counter(&a.shared, received, sl_key_number_from_counter(received) + 1,
                                     frame_tag(member.send()));
 }
 
@@ -140,7 +140,8 @@ TEST(KeyEpoch, IsRenewedWhenWallClockJumps)
         EXPECT_EQ(std::count(salts.begin(), salts.end(), frame_salt(frame)), 0);
         salts.push_back(frame_salt(frame));
     }
-    EXPECT_EQ(sl_key_number(a.seal.counter), BORN) << "the next start would be refused";
+    EXPECT_EQ(sl_key_number_from_counter(a.seal.counter), BORN)
+        << "the next start would be refused";
 }
 
 uint64_t frames()

@@ -26,7 +26,7 @@ class KeyInfo : public ::testing::Test
     {
         const sl_view *view = sl_engine_view(cluster.node(1).engine);
         const uint32_t slot = sl_view_find(view, cluster.node(1).id_of(name), nullptr);
-        const sl_identity identity = sl_cold_identity(sl_view_cold(view, slot));
+        const sl_identity identity = sl_cold_identity(sl_view_cold_record(view, slot));
         const sl_key_info info = sl_identity_key_info(&identity);
         return {info.fingerprints, info.fingerprints + info.count};
     }

@@ -42,7 +42,7 @@ struct PairTest : ::testing::Test {
         memset(&frame[SL_HEADER_BYTES], 0, frame.size() - SL_HEADER_BYTES);
         sl_envelope_write_header(frame.data(), &adversary.ring.keys[0], 1, lane, counter);
         sl_envelope_prepare_key(suites(), &adversary.ring.keys[0], nullptr, frame.data(),
-                                sl_key_number(counter), key);
+                                sl_key_number_from_counter(counter), key);
         sl_envelope_init_op(&text, key, frame.data(), (uint32_t)frame.size());
         sl_aead_seal_burst(&suites()[adversary.ring.keys[0].suite], &text, 1);
         return frame;

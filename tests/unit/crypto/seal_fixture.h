@@ -157,7 +157,7 @@ struct Pairs {
     {
         uint8_t secret[SL_SECRET_BYTES];
         memset(secret, number, sizeof(secret));
-        sl_pairs_put(&all, id, key_start, secret);
+        sl_pairs_put_secret(&all, id, key_start, secret);
     }
 };
 

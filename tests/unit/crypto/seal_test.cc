@@ -287,7 +287,7 @@ TEST(Seal, ReportsNewestCounterAfterSenderClockRollback)
     uint64_t newest = 0;
     ASSERT_EQ(b.receive(after.send(), nullptr, &newest), SL_DROP_OLD_KEY_EPOCH);
     EXPECT_EQ(newest, before.seal.counter);
-    after.shared.epoch.count_from = sl_key_number(newest) + 1;
+    after.shared.epoch.count_from = sl_key_number_from_counter(newest) + 1;
     EXPECT_EQ(b.receive(after.send()), SL_DROP_COUNT);
 }
 

@@ -112,7 +112,7 @@ struct SealedFrame : ::testing::Test {
             sl_group_key_from_secret(SL_SUITE_AES_128_GCM, secret().data());
         node.ring = {};
         ASSERT_EQ(sl_key_ring_install(&node.ring, &key), 0);
-        sl_pairs_put(&node.all, Vectors{}.merlin, 1, pair_secret().data());
+        sl_pairs_put_secret(&node.all, Vectors{}.merlin, 1, pair_secret().data());
     }
 
     /* Seal a frame for `member_id`, or with the group key if it is 0. */

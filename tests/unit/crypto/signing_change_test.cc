@@ -70,7 +70,7 @@ class ChangingCluster : public SignedCluster
         uint32_t count = 0;
         for (uint32_t slot = 0; slot < node.config.max_members; slot++)
             count += sl_word_is_live(sl_view_slot_word(view, slot)) &&
-                     sl_cold_key(sl_view_cold(view, slot)) == nullptr;
+                     sl_cold_public_key(sl_view_cold_record(view, slot)) == nullptr;
         for (uint32_t slot = 0; slot < state->store.config.max_items; slot++) {
             uint64_t word = sl_store_slot_word(&state->store, slot);
             count += word != 0 && (word & SL_ITEM_DELETED) == 0 &&

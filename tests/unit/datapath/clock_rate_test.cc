@@ -28,7 +28,7 @@ struct SimulatedClock {
 
     int64_t error() const
     {
-        return (int64_t)(sl_clock_line_at(&line, truth.tsc) - truth.ns);
+        return (int64_t)(sl_clock_line_tsc_to_ns(&line, truth.tsc) - truth.ns);
     }
 
     void advance_second(int64_t jitter_ns = 0)
@@ -41,15 +41,16 @@ struct SimulatedClock {
     void sample(int64_t jitter_ns = 0)
     {
         sl_clock_pair seen = {truth.tsc, truth.ns + (uint64_t)jitter_ns};
-        uint64_t rate = sl_clock_rate_next(&discipline, &seen, sl_clock_line_at(&line, truth.tsc));
+        uint64_t rate =
+            sl_clock_rate_update(&discipline, &seen, sl_clock_line_tsc_to_ns(&line, truth.tsc));
         sl_clock_line old = line;
         line = sl_clock_line_change_rate(&line, truth.tsc + AHEAD, rate);
         sl_clock_wide last = 0;
         for (uint64_t tsc = line.bend_tsc - 2000; tsc < line.bend_tsc + 2000; tsc++) {
-            sl_clock_wide now = sl_clock_line_at_q32(&line, tsc);
+            sl_clock_wide now = sl_clock_line_tsc_to_ns_q32(&line, tsc);
             ASSERT_GT(now, last) << "the clock went back or stood";
             if (tsc <= line.bend_tsc) {
-                ASSERT_EQ(sl_clock_line_at(&old, tsc), sl_clock_line_at(&line, tsc));
+                ASSERT_EQ(sl_clock_line_tsc_to_ns(&old, tsc), sl_clock_line_tsc_to_ns(&line, tsc));
             }
             last = now;
         }

@@ -56,7 +56,7 @@ struct FastTest : ::testing::Test {
         view = sl_view_create(&arena, &config);
         ASSERT_NE(view, nullptr);
         fast.view = view;
-        fast.stores[SL_STORE_MEMBERS] = sl_view_store(view);
+        fast.stores[SL_STORE_MEMBERS] = sl_view_get_store(view);
         fast.summary = sl_view_summary(view);
         fast.self_id = SELF;
         fast.initial_word = sl_word(77, 0, SL_ALIVE);
@@ -94,7 +94,7 @@ struct FastTest : ::testing::Test {
         uint32_t slot;
         ASSERT_EQ(sl_view_add(view, id, w, &identity.it, &slot), 0);
         if (adds_validated)
-            sl_view_validate(view, slot);
+            sl_view_mark_validated(view, slot);
     }
 
     void raise(uint64_t id, uint64_t w)

@@ -180,7 +180,7 @@ TEST_F(FastTest, OversizedFrameDoesNotOverflowEngineInput)
 
 TEST_F(FastTest, SamplesLargerThanEngineInputAreIgnored)
 {
-    fast.stores[SL_STORE_SOFT] = sl_view_store(view);
+    fast.stores[SL_STORE_SOFT] = sl_view_get_store(view);
     Bytes unread_summary(SL_SUMMARY_BYTES, 0xff);
     sl_be32_store(unread_summary.data(), SL_RECORD_SUMMARY << 24 | SL_SUMMARY_BYTES);
     const Bytes head = gossip() + unread_summary;

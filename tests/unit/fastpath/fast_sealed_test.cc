@@ -175,7 +175,7 @@ TEST_F(SealedFast, OldCounterReplyLetsPeerRecoverFromClockRollback)
     sl_old_counter_body_read(reply.data(), &body);
     EXPECT_EQ(reply[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
     EXPECT_EQ(body.member_id, A);
-    rolled_back.shared.epoch.count_from = sl_key_number(body.lane_counter) + 1;
+    rolled_back.shared.epoch.count_from = sl_key_number_from_counter(body.lane_counter) + 1;
     EXPECT_EQ(run(rolled_back_ping()), SL_VERDICT_REPLY);
     EXPECT_EQ(open_reply()[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
 }
@@ -272,7 +272,7 @@ TEST_F(SealedFast, OldCounterReplyAdvancesOwnCounter)
             << "members whose clocks are behind would refuse it";
     }
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
-    EXPECT_EQ(sl_key_number(self.seal.counter), GENERATION + 500);
+    EXPECT_EQ(sl_key_number_from_counter(self.seal.counter), GENERATION + 500);
     EXPECT_NE(reply_salt(), first_salt);
     EXPECT_EQ(open_reply()[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
 }
@@ -291,7 +291,7 @@ TEST_F(SealedFast, CounterResetsToCurrentTimeIfItCannotAdvance)
     run(sealed_by(peer, old_counter(latest - 1)));
     EXPECT_EQ(self.shared.epoch.count_from, now_s);
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
-    EXPECT_EQ(sl_key_number(self.seal.counter), now_s);
+    EXPECT_EQ(sl_key_number_from_counter(self.seal.counter), now_s);
 }
 
 /* Peers also send OLD_COUNTER when an attacker replays this node's frames to them. */
@@ -375,10 +375,10 @@ TEST_F(SealedFast, DroppedFramesDoNotAffectRestOfBurst)
     }
     auto count = (uint32_t)frames.size();
     sl_fast_admit(&fast, &lane, frames.data(), count);
-    sl_fast_open(&fast, &lane, now, frames.data(), count);
+    sl_fast_decrypt_burst(&fast, &lane, now, frames.data(), count);
     for (sl_frame &frame : frames)
-        sl_fast_act(&fast, &lane, now, &frame, input);
-    sl_fast_seal(&lane, frames.data(), count);
+        sl_fast_act_on_frame(&fast, &lane, now, &frame, input);
+    sl_fast_encrypt_burst(&lane, frames.data(), count);
     const sl_verdict expected[] = {SL_VERDICT_REPLY, SL_VERDICT_DROP, SL_VERDICT_REPLY,
                                    SL_VERDICT_REPLY /* the counter that was received */,
                                    SL_VERDICT_DROP};

@@ -27,14 +27,14 @@ struct Burst : FastTest {
             frames[i].io = &ios[i];
         }
         sl_fast_admit(&fast, &lane, frames.data(), (uint32_t)frames.size());
-        sl_fast_open(&fast, &lane, now, frames.data(), (uint32_t)frames.size());
+        sl_fast_decrypt_burst(&fast, &lane, now, frames.data(), (uint32_t)frames.size());
     }
 
     void act()
     {
         for (sl_frame &frame : frames)
-            sl_fast_act(&fast, &lane, now, &frame, input);
-        sl_fast_seal(&lane, frames.data(), (uint32_t)frames.size());
+            sl_fast_act_on_frame(&fast, &lane, now, &frame, input);
+        sl_fast_encrypt_burst(&lane, frames.data(), (uint32_t)frames.size());
     }
 
     sl_header sent(size_t i) const

@@ -107,7 +107,7 @@ TEST_F(FastTest, ItemListGetsMissingRecordsAndWantList)
     head.count = 2;
     head.live_count = 2;
     ASSERT_EQ(sl_digest_write(items.data(), (uint32_t)items.size(), &head), items.size());
-    uint64_t known = sl_store_item_hash(sl_view_store(view), A, sl_view_word(view, A));
+    uint64_t known = sl_store_item_hash(sl_view_get_store(view), A, sl_view_word(view, A));
     sl_be32_store(items.data() + SL_DIGEST_HEAD_BYTES, sl_digest_hash(known, salt));
     sl_be32_store(items.data() + SL_DIGEST_HEAD_BYTES + 4, 0xdeadbeef);
     ASSERT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, salt) + items), SL_VERDICT_REPLY);
@@ -233,7 +233,7 @@ TEST_F(FastTest, PullingRangeByRangeYieldsEveryMemberOnce)
 // The view stands in for another kind of store.
 TEST_F(FastTest, StateRequestRequiresValidatedMember)
 {
-    fast.stores[SL_STORE_SOFT] = sl_view_store(view);
+    fast.stores[SL_STORE_SOFT] = sl_view_get_store(view);
     auto request = [&](uint64_t sender, uint8_t kind) {
         Bytes f = sync(SL_FRAME_STATE_REQUEST, sender, 0, UINT64_MAX, 77);
         f[SL_HEADER_BYTES + SL_SYNC_BODY_BYTES - 4] = kind;

@@ -172,7 +172,7 @@ TEST_F(UnvalidatedSenders, ValidatedAddressIsExemptFromAmplificationLimit)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
     add_unvalidated(STRANGER, 50);
-    sl_view_validate(view, sl_view_find(view, STRANGER, nullptr));
+    sl_view_mark_validated(view, sl_view_find(view, STRANGER, nullptr));
     run(ping(STRANGER));
     EXPECT_GT(io.length_bytes, PROBE_BYTES);
     from = v4(51);

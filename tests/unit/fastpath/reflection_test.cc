@@ -48,8 +48,8 @@ TEST_F(Reflection, RepliesToAccusationFloodRespectBandwidthLimit)
 {
     ClusterNode &node = cluster.start(1, {});
     attacker.introduce(node);
-    sl_view_validate(node.engine->view,
-                     sl_view_find(node.engine->view, node.id_of("attacker"), nullptr));
+    sl_view_mark_validated(node.engine->view,
+                           sl_view_find(node.engine->view, node.id_of("attacker"), nullptr));
     CountFramesToAttacker(SL_FRAME_GOSSIP);
     for (uint32_t i = 1; i <= 50000; i++) {
         const uint64_t accused = sl_word_with_status(node.word(), SL_SUSPECT);

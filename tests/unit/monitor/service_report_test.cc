@@ -129,7 +129,7 @@ TEST_F(ServiceReport, RetriesWhenManagerQueueIsFull)
         return output + poll_at(ns);
     };
     auto fill = [] {
-        while (sl_service_notify("FILLER"))
+        while (sl_service_manager_notify("FILLER"))
             continue;
     };
     fill();

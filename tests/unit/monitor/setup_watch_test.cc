@@ -44,7 +44,7 @@ Names find_mismatches(const std::vector<std::string> &fields_of_members)
         identity.name_bytes = 1;
         identity.fields = fields.data();
         identity.fields_bytes = (uint8_t)fields.size();
-        sl_setup_watch_compare(&watch, &own, &identity);
+        sl_setup_watch_compare_member(&watch, &own, &identity);
         name++;
     }
     return {watch.names, watch.names + SL_SETUP_KEYS};

@@ -32,7 +32,7 @@ class KeyFile : public ::testing::Test
     }
 
     TempDir dir_;
-    sl_key_user user_ = sl_key_current_user();
+    sl_key_user user_ = sl_key_file_current_user();
     sl_key_ring ring_{};
     char errbuf_[SL_KEY_FILE_ERRBUF_SIZE] = "";
 };

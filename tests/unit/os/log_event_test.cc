@@ -29,9 +29,9 @@ std::string format_line(enum sl_log_form form, const struct sl_log_event &event,
 struct sl_log_event make_dead_event()
 {
     struct sl_log_event event = {SL_LOG_ID_MEMBER_DEAD, 0, ""};
-    sl_log_field(&event, "member", "%s", "a\"b\\c]\n");
-    sl_log_field(&event, "accuser", "%s", "");
-    sl_log_field_number(&event, "more", 3);
+    sl_log_add_field(&event, "member", "%s", "a\"b\\c]\n");
+    sl_log_add_field(&event, "accuser", "%s", "");
+    sl_log_add_number_field(&event, "more", 3);
     return event;
 }
 
@@ -45,7 +45,7 @@ class LogEvent : public CapturedLog
     }
     ~LogEvent() override
     {
-        sl_log_set_form(SL_LOG_TEXT);
+        sl_log_set_output_format(SL_LOG_TEXT);
         unsetenv("TZ");
         tzset();
     }
@@ -106,8 +106,8 @@ TEST_F(LogEvent, JournalPriorityPrefixesEveryFormat)
 TEST_F(LogEvent, LongestLineIsWellFormed)
 {
     struct sl_log_event event = {SL_LOG_ID_OTHER, 0, ""};
-    sl_log_field(&event, "long", "%s", std::string(SL_LOG_FIELDS_BYTES - 7, '"').c_str());
-    sl_log_field(&event, "left_out", "x");
+    sl_log_add_field(&event, "long", "%s", std::string(SL_LOG_FIELDS_BYTES - 7, '"').c_str());
+    sl_log_add_field(&event, "left_out", "x");
     std::string text(2 * SL_LOG_LINE_BYTES_MAX, '\\');
     std::string line = format_line(SL_LOG_JSON, event, text.c_str());
     std::unique_ptr<json_t, decltype(&json_decref)> json(json_loads(line.c_str(), 0, nullptr),
@@ -123,9 +123,9 @@ TEST_F(LogEvent, SuppressedLineCountIsAField)
 {
     struct sl_log_rate rate = {};
     struct sl_log_event event = {SL_LOG_ID_DROPS, 0, ""};
-    sl_log_set_form(SL_LOG_JSON);
+    sl_log_set_output_format(SL_LOG_JSON);
     for (uint64_t i = 0; i < 4; i++)
-        sl_log_rate_line(&rate, 1 + i, SL_LOG_ERROR, &event, "x");
+        sl_log_rate_limited_line(&rate, 1 + i, SL_LOG_ERROR, &event, "x");
     sl_log_rate_finish(&rate);
     SL_LOG(SL_LOG_ERROR, "plain");
     std::vector<std::string> output = lines();

@@ -205,7 +205,7 @@ class LogRate : public CapturedLog
 TEST_F(LogRate, WritesFirstLineImmediatelyAndSummaryAfterOneSecond)
 {
     for (int i = 0; i < 300; i++)
-        sl_log_rate_line(&rate_, S + (uint64_t)i, SL_LOG_ERROR, &event_, "line %d", i);
+        sl_log_rate_limited_line(&rate_, S + (uint64_t)i, SL_LOG_ERROR, &event_, "line %d", i);
     EXPECT_EQ(lines(), std::vector<std::string>{"error starlingd: line 0"});
     sl_log_rate_flush(&rate_, 2 * S - 1);
     EXPECT_TRUE(lines().empty());
@@ -218,8 +218,8 @@ TEST_F(LogRate, WritesFirstLineImmediatelyAndSummaryAfterOneSecond)
 
 TEST_F(LogRate, SingleDelayedLineHasNoSummary)
 {
-    sl_log_rate_line(&rate_, S, SL_LOG_ERROR, &event_, "one");
-    sl_log_rate_line(&rate_, S + 1, SL_LOG_ERROR, &event_, "two");
+    sl_log_rate_limited_line(&rate_, S, SL_LOG_ERROR, &event_, "one");
+    sl_log_rate_limited_line(&rate_, S + 1, SL_LOG_ERROR, &event_, "two");
     sl_log_rate_finish(&rate_);
     EXPECT_EQ(lines(), (std::vector<std::string>{"error starlingd: one", "error starlingd: two"}));
 }
@@ -227,9 +227,9 @@ TEST_F(LogRate, SingleDelayedLineHasNoSummary)
 TEST_F(LogRate, FilteredLinesAreNotCounted)
 {
     for (int i = 0; i < 5; i++)
-        sl_log_rate_line(&rate_, S, SL_LOG_INFO, &event_, "quiet");
+        sl_log_rate_limited_line(&rate_, S, SL_LOG_INFO, &event_, "quiet");
     sl_log_set_level(SL_LOG_INFO);
-    sl_log_rate_line(&rate_, S, SL_LOG_INFO, &event_, "loud");
+    sl_log_rate_limited_line(&rate_, S, SL_LOG_INFO, &event_, "loud");
     EXPECT_EQ(lines(), std::vector<std::string>{"info starlingd: loud"});
 }
 

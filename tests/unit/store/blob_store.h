@@ -59,7 +59,7 @@ class Blobs
         config.cold_bytes_max = kBlobBytesMax;
         config.retire = retire;
         config.retire_host = host;
-        sl_arena dry = sl_arena_dry();
+        sl_arena dry = sl_arena_for_sizing();
         sl_store_create(&store, &dry, &config);
         memory_ = std::make_unique<ArenaMemory>(dry.used_bytes);
         sl_store_create(&store, memory_->arena(), &config);

@@ -53,7 +53,7 @@ struct Record {
 /* Allocate and free records at random, then free them all. The pool must end up empty. */
 void churn_pool(uint32_t max_bytes, uint32_t pool_bytes)
 {
-    sl_arena arena = sl_arena_dry();
+    sl_arena arena = sl_arena_for_sizing();
     sl_cold_pool pool;
     EXPECT_FALSE(sl_cold_pool_create(&pool, &arena, pool_bytes, max_bytes));
     ArenaMemory memory(arena.used_bytes);

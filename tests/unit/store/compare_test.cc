@@ -16,8 +16,8 @@ class Compare : public testing::Test
     {
         uint32_t slot;
         EXPECT_EQ(view.add(7, alive(3), &slot, "seven"), 0);
-        member = {7, alive(3), slot, sl_view_cold(view.v, slot)};
-        c.store = sl_view_store(view.v);
+        member = {7, alive(3), slot, sl_view_cold_record(view.v, slot)};
+        c.store = sl_view_get_store(view.v);
         c.out = out;
     }
 

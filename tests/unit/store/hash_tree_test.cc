@@ -13,7 +13,7 @@ namespace
 
 struct Tree {
     sl_hash_tree tree{};
-    sl_arena arena = sl_arena_dry();
+    sl_arena arena = sl_arena_for_sizing();
 
     explicit Tree(uint32_t max_members)
     {

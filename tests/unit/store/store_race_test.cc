@@ -49,7 +49,7 @@ struct Race {
         found->foreign += version % kIds != n;
         found->backwards += version < *seen;
         *seen = version;
-        const Blob *blob = static_cast<const Blob *>(sl_store_cold(&blobs.store, slot));
+        const Blob *blob = static_cast<const Blob *>(sl_store_cold_record(&blobs.store, slot));
         found->torn += blob != nullptr && blob_store::is_torn(blob, ids[n]);
     }
 

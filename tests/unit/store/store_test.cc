@@ -61,7 +61,7 @@ class Counters
         config.cold_bytes_mean = 48;
         config.retire = view_test::retire;
         config.retire_host = &host;
-        sl_arena dry = sl_arena_dry();
+        sl_arena dry = sl_arena_for_sizing();
         EXPECT_FALSE(sl_store_create(&store, &dry, &config));
         EXPECT_FALSE(sl_ages_create(&ages, &dry, max_items));
         memory = std::make_unique<ArenaMemory>(dry.used_bytes);

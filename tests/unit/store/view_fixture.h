@@ -72,7 +72,7 @@ inline sl_view_config make_config(Host *host, uint32_t max_members, uint32_t loa
 
 /* A view in memory of exactly the size that the dry run counted. */
 struct View {
-    sl_arena arena = sl_arena_dry();
+    sl_arena arena = sl_arena_for_sizing();
     std::unique_ptr<uint8_t, decltype(&free)> memory{nullptr, free};
     sl_view *v = nullptr;
     sl_view_config config;
@@ -100,7 +100,7 @@ struct View {
 
     std::string name(uint32_t slot)
     {
-        sl_identity identity = sl_cold_identity(sl_view_cold(v, slot));
+        sl_identity identity = sl_cold_identity(sl_view_cold_record(v, slot));
         return std::string(identity.name, identity.name_bytes);
     }
 

@@ -21,7 +21,7 @@ TEST(View, MemberCanBeReapedAndAddedRepeatedly)
         sl_view_erase(view.v, slot);
         EXPECT_EQ(sl_view_word(view.v, 42), 0u);
         EXPECT_EQ(sl_view_find(view.v, 42, nullptr), SL_SLOT_NONE);
-        EXPECT_EQ(sl_view_cold(view.v, slot), nullptr);
+        EXPECT_EQ(sl_view_cold_record(view.v, slot), nullptr);
         sl_view_reclaim(view.v, 1);
     }
     ASSERT_EQ(view.add(42, alive(4), &slot), 0);
@@ -35,7 +35,7 @@ TEST(View, SlotAndColdRecordAreReusedOnlyAfterRcuGracePeriod)
     uint32_t a, b, c;
     view.add(1ull << 60, alive(5), &a, "first");
     view.add(2ull << 60, alive(5), &b, "second");
-    const sl_cold *held = sl_view_cold(view.v, a);
+    const sl_cold *held = sl_view_cold_record(view.v, a);
     sl_view_erase(view.v, a);
     EXPECT_EQ(view.add(3ull << 60, alive(5), &c), -ENOBUFS);
     EXPECT_EQ(host.retire_calls, 1u);
@@ -81,12 +81,12 @@ TEST(View, RetiredRecordsAreFreedInBatches)
     host.grace_period_ends();
     for (uint32_t given = 10; given <= 90; given += 10) {
         EXPECT_TRUE(sl_view_reclaim(view.v, 10));
-        EXPECT_EQ(sl_view_store(view.v)->retired.returned_count, given);
+        EXPECT_EQ(sl_view_get_store(view.v)->retired.returned_count, given);
     }
     for (uint32_t i = 0; i < 100; i++)
         ASSERT_EQ(view.add((i * 2 + 1ull) << 56, alive(5)), 0);
     EXPECT_FALSE(sl_view_reclaim(view.v, 10));
-    EXPECT_EQ(sl_view_store(view.v)->retired.returned_count, 100u);
+    EXPECT_EQ(sl_view_get_store(view.v)->retired.returned_count, 100u);
 }
 
 TEST(View, ExhaustedPoolReclaimsRetiredRecords)
@@ -111,7 +111,7 @@ TEST(View, ExhaustedPoolReclaimsRetiredRecords)
         ;
     /* all but the latest batch is reused, and no more records are returned than were needed */
     EXPECT_GE(replaced, 2 * refused_at - 3);
-    EXPECT_LE(sl_view_store(view.v)->retired.returned_count, replaced - refused_at + 1);
+    EXPECT_LE(sl_view_get_store(view.v)->retired.returned_count, replaced - refused_at + 1);
 }
 
 TEST(View, SetIdentityReplacesTheRecordOnlyIfItDiffers)
@@ -120,16 +120,16 @@ TEST(View, SetIdentityReplacesTheRecordOnlyIfItDiffers)
     View view(make_config(&host, 16));
     uint32_t slot;
     view.add(7, alive(5), &slot, "alpha");
-    const sl_cold *before = sl_view_cold(view.v, slot);
+    const sl_cold *before = sl_view_cold_record(view.v, slot);
     Identity same("alpha");
     EXPECT_EQ(sl_view_set_identity(view.v, slot, &same.c), 0);
-    EXPECT_EQ(sl_view_cold(view.v, slot), before);
+    EXPECT_EQ(sl_view_cold_record(view.v, slot), before);
 
     Identity other("alpha", "north");
     EXPECT_EQ(sl_view_set_identity(view.v, slot, &other.c), 0);
-    sl_identity now = sl_cold_identity(sl_view_cold(view.v, slot));
+    sl_identity now = sl_cold_identity(sl_view_cold_record(view.v, slot));
     EXPECT_EQ(std::string(now.zone, now.zone_bytes), "north");
-    EXPECT_EQ(sl_view_cold(view.v, slot)->id, 7u);
+    EXPECT_EQ(sl_view_cold_record(view.v, slot)->id, 7u);
 }
 
 TEST(View, ExhaustedPoolKeepsOldRecord)
@@ -149,8 +149,8 @@ TEST(View, ExhaustedPoolKeepsOldRecord)
         result = sl_view_set_identity(view.v, slot, &identity.c);
     }
     EXPECT_EQ(result, -ENOBUFS);
-    EXPECT_NE(sl_view_cold(view.v, slot), nullptr);
-    EXPECT_EQ(sl_view_cold(view.v, slot)->zone_bytes, SL_ZONE_BYTES_MAX);
+    EXPECT_NE(sl_view_cold_record(view.v, slot), nullptr);
+    EXPECT_EQ(sl_view_cold_record(view.v, slot)->zone_bytes, SL_ZONE_BYTES_MAX);
 
     Identity big("b", long_zone);
     uint32_t refused;

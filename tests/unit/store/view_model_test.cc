@@ -116,13 +116,13 @@ struct Model {
         }
         ASSERT_FALSE(sl_view_range_next(&range, &item));
         ASSERT_FALSE(sl_view_range_next(&range, &item));
-        ASSERT_EQ(sl_store_range_hash(sl_view_store(view.v), first, last), hash(first, last));
+        ASSERT_EQ(sl_store_range_hash(sl_view_get_store(view.v), first, last), hash(first, last));
     }
 
     void check_sums(uint32_t depth, uint32_t bucket, uint32_t bits)
     {
         uint64_t sums[1 << 8];
-        sl_store_bucket_sums(sl_view_store(view.v), depth, bucket, bits, sums);
+        sl_store_bucket_sums(sl_view_get_store(view.v), depth, bucket, bits, sums);
         for (uint32_t i = 0; i < 1u << bits; i++) {
             uint32_t part = (bucket << bits) + i;
             ASSERT_EQ(sums[i], hash(sl_bucket_first_id(depth + bits, part),
@@ -172,8 +172,8 @@ TEST(View, IdRangesMatchReferenceModelAndTheirHashesAddUp)
             ASSERT_NO_FATAL_FAILURE(model.check_range(split, last));
             ASSERT_NO_FATAL_FAILURE(model.check_range(model.random_member()->first, last));
             ASSERT_NO_FATAL_FAILURE(model.check_range(0, model.random_member()->first));
-            ASSERT_EQ(sl_store_range_hash(sl_view_store(model.view.v), 0, split - 1) +
-                          sl_store_range_hash(sl_view_store(model.view.v), split, UINT64_MAX),
+            ASSERT_EQ(sl_store_range_hash(sl_view_get_store(model.view.v), 0, split - 1) +
+                          sl_store_range_hash(sl_view_get_store(model.view.v), split, UINT64_MAX),
                       sl_view_summary(model.view.v)->view_hash);
         }
         ASSERT_NO_FATAL_FAILURE(model.check_range(9, 8));

@@ -78,7 +78,7 @@ struct Race {
         config.load_percent = 60;
         config.member_record_bytes = 400;
         config.retire = rcu_race::retire;
-        sl_arena arena = sl_arena_dry();
+        sl_arena arena = sl_arena_for_sizing();
         sl_view_create(&arena, &config);
         memory.resize(arena.used_bytes + SL_CACHE_LINE);
         uintptr_t at = reinterpret_cast<uintptr_t>(memory.data());
@@ -99,7 +99,7 @@ struct Race {
             found->backwards += word < (*seen)[n] || again < word;
             (*seen)[n] = again;
         }
-        const sl_cold *cold = slot == SL_SLOT_NONE ? nullptr : sl_view_cold(view, slot);
+        const sl_cold *cold = slot == SL_SLOT_NONE ? nullptr : sl_view_cold_record(view, slot);
         found->missed += n < KNOWN && cold == nullptr;
         found->torn += cold != nullptr && is_torn(cold, n);
     }
@@ -124,7 +124,7 @@ struct Race {
         }
         for (bool m : met)
             found->ranges_short += !m;
-        sl_store_range_hash(sl_view_store(view), 1ull << 62, 3ull << 62);
+        sl_store_range_hash(sl_view_get_store(view), 1ull << 62, 3ull << 62);
     }
 
     void read(uint32_t reader, Findings *found)

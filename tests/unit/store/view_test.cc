@@ -21,7 +21,7 @@ TEST(View, AddedMemberIsFoundByIdAndSlot)
     EXPECT_EQ(word, alive(5));
     EXPECT_EQ(sl_view_slot_id(view.v, slot), 77u);
     EXPECT_EQ(sl_view_slot_word(view.v, slot), alive(5));
-    EXPECT_EQ(sl_view_cold(view.v, slot)->id, 77u);
+    EXPECT_EQ(sl_view_cold_record(view.v, slot)->id, 77u);
     EXPECT_EQ(view.name(slot), "alpha");
 }
 
@@ -40,7 +40,7 @@ TEST(View, FlagsOfLastSlotDoNotAffectOthers)
             view.add(0x9e3779b97f4a7c15ull * (i + 1), alive(3), &slots[i], "m" + std::to_string(i)),
             0);
     ASSERT_EQ(slots.back(), kMembers - 1);
-    sl_view_validate(view.v, slots.back());
+    sl_view_mark_validated(view.v, slots.back());
     for (uint32_t i = 0; i < kMembers; i++)
         ASSERT_FALSE(sl_view_is_removed(view.v, slots[i]));
     sl_view_mark_removed(view.v, slots.back(), sl_word(3, 0, SL_LEFT));
@@ -86,8 +86,8 @@ TEST(View, UnknownIdAndIdZeroHaveWordZeroAndNoSlot)
     EXPECT_EQ(sl_view_find(view.v, 0, &word), SL_SLOT_NONE);
     EXPECT_EQ(word, 0u);
     EXPECT_EQ(sl_view_find(view.v, UINT64_MAX, nullptr), SL_SLOT_NONE);
-    EXPECT_EQ(sl_view_cold(view.v, 5), nullptr);
-    EXPECT_EQ(sl_view_cold(view.v, SL_SLOT_NONE), nullptr);
+    EXPECT_EQ(sl_view_cold_record(view.v, 5), nullptr);
+    EXPECT_EQ(sl_view_cold_record(view.v, SL_SLOT_NONE), nullptr);
     EXPECT_EQ(sl_view_slot_word(view.v, 5), 0u);
     EXPECT_EQ(sl_view_slot_id(view.v, 5), 0u);
 }
@@ -101,7 +101,7 @@ TEST(View, SummaryCountsLiveMembersAndSumsTheirHashes)
     uint32_t a, b;
     view.add(10, alive(5), &a);
     view.add(20, sl_word(6, 0, SL_DEAD), &b);
-    const uint64_t content = sl_store_content_hash(sl_view_store(view.v), a); // same for b
+    const uint64_t content = sl_store_content_hash(sl_view_get_store(view.v), a); // same for b
     uint64_t a_hash = content + sl_item_hash(cluster, 10, sl_word_incarnation(alive(5)));
     EXPECT_EQ(s->view_hash, a_hash);
     EXPECT_EQ(s->live_count, 1u);
@@ -156,7 +156,7 @@ TEST(View, CollidingMembersOverflowAndAreListedInOrder)
             ASSERT_EQ(item.id, id);
         }
         EXPECT_FALSE(sl_view_range_next(&range, &item));
-        EXPECT_EQ(sl_store_range_hash(sl_view_store(view.v), 0, UINT64_MAX),
+        EXPECT_EQ(sl_store_range_hash(sl_view_get_store(view.v), 0, UINT64_MAX),
                   sl_view_summary(view.v)->view_hash);
     }
 }
@@ -209,10 +209,10 @@ TEST(View, PackedViewWithSharedColdRecordsUses30BytesPerPeer)
         ASSERT_EQ(sl_view_add(view.v, id, alive(i + 1), nullptr, &slots[i]), 0) << i;
         host.shared[id] = cold;
     }
-    EXPECT_EQ(sl_view_cold(view.v, slots[5]), cold);
+    EXPECT_EQ(sl_view_cold_record(view.v, slots[5]), cold);
     EXPECT_EQ(sl_view_set_identity(view.v, slots[5], nullptr), 0);
     sl_view_erase(view.v, slots[5]);
-    EXPECT_EQ(sl_view_cold(view.v, slots[5]), nullptr);
+    EXPECT_EQ(sl_view_cold_record(view.v, slots[5]), nullptr);
     uint32_t count = 0;
     sl_view_range range;
     sl_view_item item;
@@ -249,7 +249,7 @@ TEST(View, RangeScanSkipsEmptyBlocks)
     ASSERT_TRUE(sl_view_range_next(&range, &item));
     EXPECT_EQ(item.id, 3ull << 62);
     EXPECT_FALSE(sl_view_range_next(&range, &item));
-    EXPECT_EQ(sl_store_range_hash(sl_view_store(view.v), 0, UINT64_MAX),
+    EXPECT_EQ(sl_store_range_hash(sl_view_get_store(view.v), 0, UINT64_MAX),
               sl_view_summary(view.v)->view_hash);
 }
 

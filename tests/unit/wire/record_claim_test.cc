@@ -253,7 +253,7 @@ struct StoredClaim {
         struct sl_record_prefix p = {};
         p.at = reader.cursor.at;
         p.length_bytes = (uint32_t)changed.size();
-        return sl_record_body_matches(&p, &held);
+        return sl_record_body_matches_identity(&p, &held);
     }
 };
 

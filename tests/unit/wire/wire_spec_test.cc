@@ -176,7 +176,7 @@ TEST_F(WireSpec, PairwiseSecretMatchesVector)
         &pairs.all, view, sl_ed25519_key_exchange, &kestrel_key, sl_ed25519_public(&kestrel_key),
         slot,       0};
     ASSERT_TRUE(sl_pairing_derive_next(&pairing, true));
-    ASSERT_TRUE(sl_pairs_read(&pairs.all, merlin, secret.data()));
+    ASSERT_TRUE(sl_pairs_read_or_request_secret(&pairs.all, merlin, secret.data()));
     EXPECT_EQ(secret, read_table_row("secret of kestrel and merlin"));
 }
 

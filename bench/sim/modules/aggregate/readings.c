@@ -35,7 +35,7 @@ static struct truth collect_true_values(const struct sim_world *w, const struct 
         const struct sim_node *node = &w->nodes[i];
         bool zone_matches = a->number == SIM_ALL_ZONES || w->directory.entries[i].zone == a->number;
         if (node->state == SIM_NODE_DOWN || !zone_matches ||
-            !sl_soft_get(sl_engine_soft(node->engine), w->directory.entries[i].id, a->text,
+            !sl_soft_get(sl_engine_soft_store(node->engine), w->directory.entries[i].id, a->text,
                          strlen(a->text), sim_node_now_ns(node), &item) ||
             item.type != SL_VALUE_NUMBER)
             continue;
@@ -120,7 +120,7 @@ static void add_summary(struct sim_readings *r, const struct sim_world *w,
                         const struct sim_action *a, uint32_t first)
 {
     struct sim_reading_summary m = {
-        .at_ns = sim_world_ns(w), .line = a->line, .count = r->count - first};
+        .at_ns = sim_world_elapsed_ns(w), .line = a->line, .count = r->count - first};
     for (int i = 0; i < SIM_READINGS; i++) {
         m.p50[i] = sim_percentile(r->errors[i] + first, m.count, 50);
         m.p99[i] = sim_percentile(r->errors[i] + first, m.count, 99);
@@ -134,7 +134,7 @@ void sim_measure_aggregate_errors(struct sim_world *w, const struct sim_action *
 {
     struct truth truth = collect_true_values(w, a);
     const char *zone = a->number == SIM_ALL_ZONES ? NULL : w->scenario->zones[a->number].name;
-    uint8_t *readers = sim_world_pick_set(w, &a->selector, a->verb);
+    uint8_t *readers = sim_world_pick_node_set(w, &a->selector, a->verb);
     uint32_t count_before = w->readings.count;
     struct sl_aggregate read;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {

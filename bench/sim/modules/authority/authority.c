@@ -67,7 +67,8 @@ uint32_t sim_count_policy_converged(const struct sim_world *w, uint32_t *total)
         const struct sim_node *node = &w->nodes[i];
         if (node->state == SIM_NODE_DOWN || sim_is_revoked(w, i))
             continue;
-        const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_POLICIES];
+        const struct sl_store *store =
+            sl_engine_fast_path_state(node->engine)->stores[SL_STORE_POLICIES];
         equal += store->totals.hash == w->authority.hash;
         ++*total;
     }
@@ -179,7 +180,7 @@ static void record_revocation(struct sim_world *w, uint32_t member)
     for (uint32_t i = 0; i < list->count; i++)
         sim_incident_exclude_viewer(&list->all[i], member);
     struct sim_incident incident = {
-        .at_ns = sim_world_ns(w), .node = member, .earlier = w->nodes[member].revocation};
+        .at_ns = sim_world_elapsed_ns(w), .node = member, .earlier = w->nodes[member].revocation};
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (sim_is_revoked(w, i) && i != member)
             sim_incident_exclude_viewer(&incident, i);
@@ -190,7 +191,7 @@ static void record_revocation(struct sim_world *w, uint32_t member)
 
 /*
  * Return a policy record's contribution to the store hash. Nodes include the record's contents only
- * in scenarios with an adversary; see sim_items_shared().
+ * in scenarios with an adversary; see sim_items_callbacks().
  */
 static uint64_t hash_policy(const struct sim_world *w, const struct sim_policy *f)
 {
@@ -216,8 +217,10 @@ void sim_authority_commit(struct sim_world *w, uint32_t member, bool is_revoked)
         a->hash -= hash_policy(w, before);
     a->policies = sim_array_grow(a->policies, a->count, &a->capacity, sizeof(*a->policies));
     struct sim_policy *f = &a->policies[a->count++];
-    *f = (struct sim_policy){
-        .at_ns = sim_world_ns(w), .member = member, .is_revocation = is_revoked, .is_stored = true};
+    *f = (struct sim_policy){.at_ns = sim_world_elapsed_ns(w),
+                             .member = member,
+                             .is_revocation = is_revoked,
+                             .is_stored = true};
     encode_policy(w, f, &policy);
     a->hash += hash_policy(w, f);
     a->refused_until_ns[member] = is_revoked ? SIM_ENDLESS : w->now_ns + sim_fault_aftermath_ns(w);
@@ -236,7 +239,7 @@ void sim_authority_start_outage(struct sim_world *w, uint32_t node, uint64_t unt
 void sim_authority_restore(struct sim_world *w, uint64_t back_ns)
 {
     struct sim_authority *a = &w->authority;
-    uint64_t now_ns = sim_world_ns(w);
+    uint64_t now_ns = sim_world_elapsed_ns(w);
     for (uint32_t i = 0; i < a->count; i++) {
         if (a->policies[i].at_ns + back_ns > now_ns)
             a->policies[i].is_stored = false;
@@ -287,7 +290,7 @@ static void read_policies(struct sim_world *w, struct sim_reader *r, sim_step_fn
 {
     const struct sim_authority *a = &w->authority;
     struct sim_node *node = &w->nodes[r->node];
-    for (; r->seen < a->count && a->policies[r->seen].at_ns + COMMIT_NS <= sim_world_ns(w);
+    for (; r->seen < a->count && a->policies[r->seen].at_ns + COMMIT_NS <= sim_world_elapsed_ns(w);
          r->seen++) {
         const struct sim_policy *f = &a->policies[r->seen];
         if (!f->is_stored)
@@ -305,7 +308,8 @@ static void deliver_heartbeat(struct sim_world *w, struct sim_reader *r, sim_ste
     r->heartbeat_ns = w->now_ns + HEARTBEAT_NS;
     struct sim_node *node = &w->nodes[r->node];
     const struct sl_authority_heartbeat heartbeat = {max_stored_revision(&w->authority), true};
-    (void)sl_policies_heartbeat(node->engine, sim_node_now_ns(node), &heartbeat, sizeof(heartbeat));
+    (void)sl_policies_handle_heartbeat(node->engine, sim_node_now_ns(node), &heartbeat,
+                                       sizeof(heartbeat));
     step(node, NULL);
 }
 

@@ -73,7 +73,7 @@ bool sim_is_revoked(const struct sim_world *world, uint32_t member);
 bool sim_is_recently_revoked(const struct sim_world *world, uint32_t member);
 /* Return whether the authority has ever allowed `member` again. */
 bool sim_was_unrevoked(const struct sim_world *world, uint32_t member);
-/* The policy store's part of the shared-record callbacks; see sim_items_shared(). */
+/* The policy store's part of the shared-record callbacks; see sim_items_callbacks(). */
 const struct sl_items_cold *sim_policy_find(const struct sim_world *world, uint64_t id,
                                             uint64_t word);
 void sim_policy_on_change(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word);

@@ -102,7 +102,7 @@ static uint64_t healthy_since_ns(const struct sim_node *node, uint64_t max_pause
 }
 
 /* When the last fault of the session's path and nodes has ended, or will end. */
-static uint64_t good_since_ns(const struct sim_world *w, const struct sim_bfd_side *side)
+static uint64_t fault_free_since_ns(const struct sim_world *w, const struct sim_bfd_side *side)
 {
     uint64_t nodes_ns = max_u64(healthy_since_ns(&w->nodes[side->node], tolerated_pause_ns(side)),
                                 healthy_since_ns(&w->nodes[side->other], tolerated_pause_ns(side)));
@@ -121,7 +121,7 @@ static struct sim_timed_condition make_timed_condition(const struct sim_world *w
                                                        const struct sim_bfd_side *side,
                                                        uint64_t lasted_ns, uint64_t bound_ns)
 {
-    return (struct sim_timed_condition){sim_world_ns(w), side->node, side->other, lasted_ns,
+    return (struct sim_timed_condition){sim_world_elapsed_ns(w), side->node, side->other, lasted_ns,
                                         bound_ns};
 }
 
@@ -146,14 +146,15 @@ static void check_false_timeout(struct sim_world *w, const struct sim_bfd_side *
     bool by_gossip = sim_bfd_follows_gossip(side);
     uint64_t echo_ns =
         by_gossip ? sim_fault_aftermath_ns(w) : side->detection_ns + 2 * side->delay_ns;
-    if (w->now_ns < good_since_ns(w, side) + echo_ns || (!by_gossip && !peer_side(w, side)->is_up))
+    if (w->now_ns < fault_free_since_ns(w, side) + echo_ns ||
+        (!by_gossip && !peer_side(w, side)->is_up))
         return;
     if (w->nodes[side->other].has_left || sim_is_revoked(w, side->other))
         return;
     sim_metric_add(w, SIM_METRIC_sessions_false_down, 1);
     uint64_t calm_ns = w->now_ns - max_u64(side->lost_ns, side->late_ns);
     if (!by_gossip && calm_ns > side->detection_ns + side->params->interval_ns + echo_ns)
-        sim_check_bfd_pause(&w->invariants, sim_world_ns(w), side->node, side->other);
+        sim_check_bfd_pause(&w->invariants, sim_world_elapsed_ns(w), side->node, side->other);
 }
 
 static void handle_session_down(struct sim_world *w, struct sim_bfd_side *side, bool is_timeout)
@@ -182,9 +183,9 @@ static void record_state_change(struct sim_world *w, struct sim_bfd_side *side, 
     side->is_up = is_up;
     if (!is_up)
         handle_session_down(w, side, is_timeout);
-    else if (side->changed_ns != 0 && good_since_ns(w, side) <= w->now_ns)
+    else if (side->changed_ns != 0 && fault_free_since_ns(w, side) <= w->now_ns)
         sim_times_add(&w->sessions.up,
-                      w->now_ns - max_u64(side->changed_ns, good_since_ns(w, side)));
+                      w->now_ns - max_u64(side->changed_ns, fault_free_since_ns(w, side)));
     side->changed_ns = w->now_ns;
 }
 
@@ -193,7 +194,8 @@ static void record_state_change(struct sim_world *w, struct sim_bfd_side *side, 
 /* Return how long a side may stay up without receiving, or SIM_NEVER if there is no bound. */
 static uint64_t max_silence_ns(const struct sim_world *w, const struct sim_bfd_side *side)
 {
-    const struct sl_fastprobe_config *fastprobe = sim_settings_fastprobe(w->scenario, side->node);
+    const struct sl_fastprobe_config *fastprobe =
+        sim_find_fastprobe_config(w->scenario, side->node);
     uint64_t id = w->directory.entries[side->other].id;
     if (!sim_bfd_follows_gossip(side))
         return side->detection_ns + side->detection_ns / DRIFT_SHARE + SLACK_NS;
@@ -236,7 +238,8 @@ static uint64_t recovery_deadline_ns(const struct sim_world *w, const struct sim
 /* Allow time for the views to converge and for a fast neighbor's longest backoff. */
 static void check_gossip_recovery(struct sim_world *w, const struct sim_bfd_side *side)
 {
-    uint64_t calm_ns = sim_world_ns(w) - min_u64(w->watch.last_action_ns, sim_world_ns(w));
+    uint64_t calm_ns =
+        sim_world_elapsed_ns(w) - min_u64(w->watch.last_action_ns, sim_world_elapsed_ns(w));
     struct sim_timed_condition wait =
         make_timed_condition(w, side, calm_ns, sim_settle_ns(w->scenario) + SIM_HOLD_DOWN_NS_MAX);
     if (sim_path_is_healthy(&w->network, side->node, side->other) &&
@@ -247,7 +250,7 @@ static void check_gossip_recovery(struct sim_world *w, const struct sim_bfd_side
 static void check_down_session(struct sim_world *w, const struct sim_bfd_side *side)
 {
     uint64_t lost_ns = max_u64(side->lost_ns, peer_side(w, side)->lost_ns);
-    uint64_t from_ns = max_u64(side->changed_ns, max_u64(good_since_ns(w, side), lost_ns));
+    uint64_t from_ns = max_u64(side->changed_ns, max_u64(fault_free_since_ns(w, side), lost_ns));
     if (from_ns >= w->now_ns || fault_since_ns(w, side) != SIM_NEVER)
         return;
     if (sim_bfd_follows_gossip(side)) {
@@ -309,8 +312,8 @@ static void add_side(struct sim_sessions *s, const struct sim_bfd *params, uint3
 
 static bool have_session(const struct sim_bfd *params, uint32_t a, uint32_t b)
 {
-    return (sim_pick_has(&params->selector, a) && sim_pick_has(&params->peers, b)) ||
-           (sim_pick_has(&params->selector, b) && sim_pick_has(&params->peers, a));
+    return (sim_pick_has_node(&params->selector, a) && sim_pick_has_node(&params->peers, b)) ||
+           (sim_pick_has_node(&params->selector, b) && sim_pick_has_node(&params->peers, a));
 }
 
 /* Return the first `bfd` statement that covers both nodes, or NULL. */
@@ -448,7 +451,7 @@ static struct sl_bfd_sessions *create_table(struct sim_node *node, struct sim_sp
                                      .send = send_packet,
                                      .changed = on_state_change};
     const struct sl_hash_key secret = {sl_prng_next(&node->world->prng), 0};
-    struct sl_arena arena = sl_arena_dry();
+    struct sl_arena arena = sl_arena_for_sizing();
     sl_bfd_sessions_create(&arena, count, &host, secret);
     speaker->memory = sl_arena_allocate(&arena);
     return sl_bfd_sessions_create(&arena, count, &host, secret);
@@ -468,7 +471,8 @@ bool sim_bfd_start(struct sim_node *node)
     for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = sides[at].next) {
         struct sl_bfd_config config = make_session_config(node, at);
         if (!sim_bfd_follows_gossip(&sides[at]))
-            SL_ASSERT(sl_bfd_set(speaker->table, &config, sim_node_now_ns(node)) == 0);
+            SL_ASSERT(
+                sl_bfd_add_or_update_session(speaker->table, &config, sim_node_now_ns(node)) == 0);
     }
     sim_bfd_run_timers(node);
     return true;
@@ -500,7 +504,7 @@ static void arm_timer(struct sim_node *node, struct sim_speaker *speaker)
     uint64_t due_ns = sl_bfd_deadline_ns(speaker->table);
     if (due_ns == UINT64_MAX)
         return;
-    uint64_t tick = sim_tick_at(sim_node_world_ns(node, due_ns));
+    uint64_t tick = sim_tick_at(sim_node_to_world_ns(node, due_ns));
     if (!sim_timer_is_armed(&speaker->wake) || tick < speaker->wake.tick)
         sim_wheel_set(&node->world->wheel, &speaker->wake, tick);
 }
@@ -554,7 +558,7 @@ void sim_bfd_receive(struct sim_node *node, const struct sim_packet *packet)
     struct sl_endpoint from = sim_make_endpoint(packet->from, 0);
     bool was_up = side->is_up;
     w->trace = sim_trace_mix(w->trace, w->now_ns ^ (uint64_t)node->number << 40);
-    w->trace = sim_trace_bytes(w->trace, packet->bytes, packet->length_bytes);
+    w->trace = sim_trace_mix_bytes(w->trace, packet->bytes, packet->length_bytes);
     memcpy(path.remote, from.ip, sizeof(path.remote));
     detect_reordering(side, packet, w->now_ns);
     if (sl_bfd_receive(speaker->table, packet->bytes, packet->length_bytes, &path,
@@ -564,7 +568,7 @@ void sim_bfd_receive(struct sim_node *node, const struct sim_packet *packet)
     }
     SL_ASSERT(sl_bfd_packet_read(packet->bytes, packet->length_bytes, &parsed) == SL_BFD_ACCEPTED);
     record_rx(side, &parsed, w->now_ns);
-    sim_check_bfd_follows_peer(&w->invariants, sim_world_ns(w), side->node, side->other,
+    sim_check_bfd_follows_peer(&w->invariants, sim_world_elapsed_ns(w), side->node, side->other,
                                parsed.state >= SL_BFD_INIT ? !was_up || side->is_up : !side->is_up);
     arm_timer(node, speaker);
 }

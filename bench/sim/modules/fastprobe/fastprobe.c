@@ -14,7 +14,7 @@
 static uint64_t tolerated_pause_ns(const struct sim_node *viewer)
 {
     const struct sl_fastprobe_config *fastprobe =
-        sim_settings_fastprobe(viewer->world->scenario, viewer->number);
+        sim_find_fastprobe_config(viewer->world->scenario, viewer->number);
     return (fastprobe->multiplier - 1) * fastprobe->interval_ns;
 }
 
@@ -44,7 +44,7 @@ static struct sim_flaps *get_flap_state(struct sim_world *w, const struct sim_no
 static void start_hold_down(struct sim_world *w, const struct sim_node *viewer, struct sim_flaps *f)
 {
     const struct sl_fastprobe_config *fastprobe =
-        sim_settings_fastprobe(w->scenario, viewer->number);
+        sim_find_fastprobe_config(w->scenario, viewer->number);
     uint64_t calm = f->up_ns == 0 ? 0 : (w->now_ns - f->up_ns) / CALM_NS;
     f->doublings -= calm < f->doublings ? (uint32_t)calm : f->doublings;
     f->held_ns = fastprobe->multiplier * fastprobe->interval_ns << f->doublings;
@@ -58,7 +58,7 @@ static void handle_neighbor_up(struct sim_world *w, const struct sim_node *viewe
 {
     struct sim_flaps *f = get_flap_state(w, viewer, member);
     struct sim_timed_condition absence = {
-        .at_ns = sim_world_ns(w),
+        .at_ns = sim_world_elapsed_ns(w),
         .node = viewer->number,
         .other = member->number,
         .lasted_ns = w->now_ns - f->down_ns,
@@ -99,7 +99,7 @@ void sim_fastprobe_event(struct sim_world *w, const struct sim_node *viewer,
         handle_neighbor_down(w, viewer, member);
     } else if (event->type == SL_EVENT_NEIGHBOR_DEGRADED) {
         sim_metric_add(w, SIM_METRIC_neighbors_degraded, 1);
-        sim_times_add(&w->fastprobe.degraded, sim_world_ns(w) - w->watch.last_action_ns);
+        sim_times_add(&w->fastprobe.degraded, sim_world_elapsed_ns(w) - w->watch.last_action_ns);
     }
 }
 

@@ -36,7 +36,7 @@ static uint64_t fence_close_ns(const struct sim_world *w, uint32_t group, uint32
     const uint64_t until_ns = w->fences.groups[group].fences[candidate].until_ns;
     return node->frozen_at_ns != 0 || until_ns <= node->drift_at_ns
                ? 0
-               : sim_node_world_ns(node, until_ns);
+               : sim_node_to_world_ns(node, until_ns);
 }
 
 static void update_group_stats(struct sim_world *w, uint32_t group)
@@ -91,14 +91,14 @@ static void check_single_owner(struct sim_world *w, uint32_t group, uint32_t can
         return;
     for (uint32_t i = 0; i < config->candidate_count; i++) {
         if (i != candidate)
-            sim_check_one_owner(&w->invariants, sim_world_ns(w), config->name,
+            sim_check_one_owner(&w->invariants, sim_world_elapsed_ns(w), config->name,
                                 candidate_node(w, group, candidate)->number,
                                 candidate_node(w, group, i)->number,
                                 has_nonexempt_lease(w, group, i));
     }
 }
 
-void sim_fences_set(struct sim_node *node, uint32_t group, uint64_t until_ns)
+void sim_fences_set_deadline(struct sim_node *node, uint32_t group, uint64_t until_ns)
 {
     struct sim_world *w = node->world;
     struct sim_served *g = &w->fences.groups[group];
@@ -177,7 +177,7 @@ static uint64_t read_clock(void *context)
 
 static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 {
-    sim_fences_set(context, group, until_ns == 0 ? 0 : until_ns - CLOCK_AHEAD_NS);
+    sim_fences_set_deadline(context, group, until_ns == 0 ? 0 : until_ns - CLOCK_AHEAD_NS);
 }
 
 static bool contains_node(const uint32_t *nodes, uint32_t count, uint32_t node)
@@ -218,7 +218,7 @@ const struct sl_ownership_config *sim_leases_config(struct sim_node *node)
     if (l->config == NULL && (l->config = malloc(bytes)) == NULL)
         errx(1, "out of memory for groups");
     struct sl_ownership_config *c = &l->config->is;
-    *c = sim_scenario_ownership(s, l->list);
+    *c = sim_scenario_ownership_config(s, l->list);
     c->groups = l->config->groups;
     c->context = node;
     c->read_clock = read_clock;

@@ -81,7 +81,7 @@ struct sim_fences {
 /* Update the ownership statistics. Call this before changing a node's clock or state. */
 void sim_fences_advance(struct sim_world *world);
 /* Record a fence deadline, given on the node's own clock. */
-void sim_fences_set(struct sim_node *node, uint32_t group, uint64_t until_ns);
+void sim_fences_set_deadline(struct sim_node *node, uint32_t group, uint64_t until_ns);
 void sim_fences_crash(struct sim_node *node);
 /* Return true if the node currently serves any group. */
 bool sim_fences_is_owner(const struct sim_node *node);

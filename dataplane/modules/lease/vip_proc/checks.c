@@ -48,7 +48,7 @@ uint32_t sl_vip_proc_checks_fds(const struct sl_vip_proc_child *p, struct pollfd
     return count;
 }
 
-bool sl_vip_proc_check_fails(const struct sl_vip_proc_check *c, bool is_owner)
+bool sl_vip_proc_is_check_failing(const struct sl_vip_proc_check *c, bool is_owner)
 {
     return is_owner ? c->failures >= c->failures_max && c->failures >= HYSTERESIS_PINGS
                     : c->replies_needed > 0;

@@ -83,7 +83,7 @@ static void init_group(struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
             p, i == 0 ? o->interface : o->uplinks.names[i - 1], sl_group_is_fenced(o));
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
         const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
-        const struct sl_endpoint gateway = sl_options_endpoint(f->gateway, is_v6);
+        const struct sl_endpoint gateway = sl_options_make_endpoint(f->gateway, is_v6);
         if (f->has_gateway)
             g->checks[g->check_count++] = sl_vip_proc_checks_add(p, g, &gateway);
     }
@@ -107,7 +107,7 @@ int sl_vip_proc_groups_open(struct sl_vip_proc_child *p)
 static int open_file(const struct sl_vip_proc_group *g, int flags)
 {
     const mode_t mask = umask(022); /* the unit's umask would hide the file from other users */
-    const int fd = sl_privilege_open(g->options->file, flags, SL_ANY_USER);
+    const int fd = sl_privilege_open_trusted_path(g->options->file, flags, SL_ANY_USER);
     umask(mask);
     return fd;
 }
@@ -210,7 +210,8 @@ static void announce_vips(const struct sl_vip_proc_child *p, struct sl_vip_proc_
  * Remove any existing copy of the IPv6 VIP. One added manually while another node owned it has
  * failed DAD, and stays unusable even if it is replaced.
  */
-static void remove_duplicate(const struct sl_vip_proc_child *p, const struct sl_vip_proc_group *g)
+static void remove_existing_ipv6_vip(const struct sl_vip_proc_child *p,
+                                     const struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[2];
     const uint32_t count =
@@ -222,7 +223,7 @@ static void remove_duplicate(const struct sl_vip_proc_child *p, const struct sl_
 static void set_serving(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g, bool serves)
 {
     if (serves && !g->serves)
-        remove_duplicate(p, g);
+        remove_existing_ipv6_vip(p, g);
     g->serves = serves;
     g->missed_ns = p->now_ns + (ASSIGN_NS << g->doublings);
     g->announcements = 0;
@@ -337,7 +338,7 @@ union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *
         state.blockers |= 1u << SL_OWNER_NO_CARRIER;
     for (uint32_t i = 0; i < g->check_count; i++) {
         const struct sl_vip_proc_check *c = g->checks[i];
-        if (sl_vip_proc_check_fails(c, g->serves))
+        if (sl_vip_proc_is_check_failing(c, g->serves))
             state.blockers |= 1u << SL_OWNER_NO_GATEWAY;
     }
     return state;

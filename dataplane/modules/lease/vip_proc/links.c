@@ -47,14 +47,15 @@ static void set_link_problem(const struct sl_vip_proc_child *p, struct sl_vip_pr
  */
 static void ensure_fence(struct sl_vip_proc_child *p, struct sl_vip_proc_link *l)
 {
-    enum sl_filter_state state = sl_filter_find(p->netlink, l->info.index, &p->fence).state;
+    enum sl_filter_state state =
+        sl_filter_find_fence_position(p->netlink, l->info.index, &p->fence).state;
     if (state == SL_FILTER_MISSING && l->has_fence)
         set_link_problem(p, l, SL_VIP_PROC_FENCE_LOST, 0);
     if (state != SL_FILTER_FIRST) {
         if (sl_filter_create_qdisc(p->netlink, l->info.index))
             l->added_qdisc_on = l->info.index;
         int error = sl_filter_attach(p->netlink, l->info.index, &p->fence);
-        state = sl_filter_find(p->netlink, l->info.index, &p->fence).state;
+        state = sl_filter_find_fence_position(p->netlink, l->info.index, &p->fence).state;
         if (error != 0 || state == SL_FILTER_MISSING)
             set_link_problem(p, l, SL_VIP_PROC_FENCE_REFUSED, error != 0 ? error : -ENOENT);
     }
@@ -131,7 +132,8 @@ int sl_vip_proc_links_start(struct sl_vip_proc_child *p)
         if (l->has_fence)
             fenced[count++] = l->info.index;
     }
-    int result = sl_vip_proc_has_fence(p->options) ? sl_fence_sweep(fenced, count) : 0;
+    int result =
+        sl_vip_proc_has_fence(p->options) ? sl_fence_remove_vips_and_filters(fenced, count) : 0;
     return result < 0 ? sl_vip_proc_log_fence_error(result) : 0;
 }
 

@@ -62,7 +62,7 @@ static bool publish_state(const struct sl_vip_proc_child *p)
         const struct sl_vip_proc_group *g = &p->groups[i];
         bool lacks_gateway = false;
         for (uint32_t n = 0; n < g->check_count; n++)
-            lacks_gateway |= sl_vip_proc_check_fails(g->checks[n], true);
+            lacks_gateway |= sl_vip_proc_is_check_failing(g->checks[n], true);
         __atomic_store_n(&mailbox->lacks_gateway[i], lacks_gateway, __ATOMIC_RELAXED);
         __atomic_store_n(&mailbox->confirmed[i], is_group_ready(p, g) ? g->acquisitions : 0,
                          __ATOMIC_RELEASE);
@@ -136,7 +136,7 @@ static void clean_up_after_daemon(struct sl_vip_proc_child *p)
     for (start_iteration(p); sl_vip_proc_groups_poll(p, false) > 0; start_iteration(p))
         sleep_until_next(p, NULL, 0);
     if (may_remove_fence(p))
-        sl_fence_sweep(NULL, 0);
+        sl_fence_remove_vips_and_filters(NULL, 0);
     /*
      * Restore the interface settings only once all VIPs are gone. With promote_secondaries off,
      * removing a leftover primary VIP would also delete the host's addresses in that subnet.

@@ -77,7 +77,7 @@ int sl_vip_proc_start(struct sl_vip_proc *m, const struct sl_options *o)
     *m = (struct sl_vip_proc){.socket = -1};
     if (has_fence && check_time_namespace() != 0)
         return -EINVAL;
-    const int deadlines = has_fence ? sl_fence_create_deadlines() : -1;
+    const int deadlines = has_fence ? sl_fence_create_deadline_map() : -1;
     if (has_fence && deadlines < 0)
         return sl_vip_proc_log_fence_error(deadlines);
     m->until_ns = map_shared(deadlines, SL_FENCE_BYTES);

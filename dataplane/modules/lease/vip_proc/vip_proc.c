@@ -60,7 +60,7 @@ uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
     uint32_t count = 0;
     for (int is_v6 = 0; is_v6 < 2 && g->link_count > 0; is_v6++) {
         const struct sl_options_family *f = is_v6 ? &g->options->v6 : &g->options->v4;
-        const struct sl_endpoint at = sl_options_endpoint(f->address, is_v6);
+        const struct sl_endpoint at = sl_options_make_endpoint(f->address, is_v6);
         out[count] = (struct sl_link_address){.prefix_bits = f->prefix_bits,
                                               .link = g->links[0]->info.index};
         memcpy(out[count].ip, at.ip, sizeof(at.ip));
@@ -101,7 +101,7 @@ bool sl_vip_proc_set_deadline(const struct sl_vip_proc *m, uint32_t group, uint6
     return is_acquired;
 }
 
-bool sl_vip_proc_is_confirmed(const struct sl_vip_proc *m, uint32_t group)
+bool sl_vip_proc_is_acquisition_confirmed(const struct sl_vip_proc *m, uint32_t group)
 {
     const uint64_t confirmed = __atomic_load_n(&m->mailbox->confirmed[group], __ATOMIC_ACQUIRE);
     return confirmed != 0 &&

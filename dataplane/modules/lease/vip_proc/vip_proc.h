@@ -89,7 +89,7 @@ bool sl_vip_proc_set_deadline(const struct sl_vip_proc *vip_proc, uint32_t group
                               uint64_t until_ns);
 
 /** Return true if the group's addresses and file are in place for its current lease. */
-bool sl_vip_proc_is_confirmed(const struct sl_vip_proc *vip_proc, uint32_t group);
+bool sl_vip_proc_is_acquisition_confirmed(const struct sl_vip_proc *vip_proc, uint32_t group);
 
 /* Discard pending wakeups. Return false if the other process has exited. */
 bool sl_vip_proc_drain_wakeups(const struct sl_vip_proc *vip_proc);

@@ -117,7 +117,7 @@ struct sl_vip_proc_check *sl_vip_proc_checks_add(struct sl_vip_proc_child *p,
 /* Fill `fds` with the sockets that have a ping outstanding, and return their number. */
 uint32_t sl_vip_proc_checks_fds(const struct sl_vip_proc_child *p, struct pollfd *fds);
 void sl_vip_proc_checks_poll(struct sl_vip_proc_child *p);
-bool sl_vip_proc_check_fails(const struct sl_vip_proc_check *check, bool is_owner);
+bool sl_vip_proc_is_check_failing(const struct sl_vip_proc_check *check, bool is_owner);
 
 /* conflicts.c */
 int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *p); /* 0 or -errno */

@@ -63,7 +63,7 @@ static int collect_samples(struct sl_cli *cli, const struct query *query, json_t
 {
     const struct timespec pause = {.tv_nsec = POLL_INTERVAL_NS};
     json_auto_t *wanted =
-        json_pack("{s:s, s:o}", "key", query->key, "zone", sl_text_json(query->zone));
+        json_pack("{s:s, s:o}", "key", query->key, "zone", sl_json_from_text(query->zone));
     int code = sl_cli_request(cli, "sample", json_incref(wanted), NULL);
     uint64_t samples = 0;
     for (uint64_t at_ns = 0; code == SL_CLI_OK; at_ns += POLL_INTERVAL_NS) {

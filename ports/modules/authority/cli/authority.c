@@ -63,7 +63,8 @@ static void set_default(char *field, const char *known)
 static int apply_store_defaults(const struct sl_cli *cli, struct sl_authority_store *store,
                                 const struct sl_authority_store *known)
 {
-    if (store->url[0] == '\0' && (sl_store_path(known->url) != NULL || store->user[0] != '\0'))
+    if (store->url[0] == '\0' &&
+        (sl_store_file_path_from_url(known->url) != NULL || store->user[0] != '\0'))
         return sl_cli_fail(
             cli, SL_CLI_REFUSED,
             "--store is required for a file store or with --user, because the node is not trusted "
@@ -217,13 +218,14 @@ static bool exceeds_record_limit(const struct sl_cli_writer *w, const struct sl_
     return w->node.status.bytes_max != 0 && bytes > w->node.status.bytes_max;
 }
 
-int sl_cli_writer_put(const struct sl_cli *cli, struct sl_cli_writer *w, struct sl_policy *policy)
+int sl_cli_writer_put_policy(const struct sl_cli *cli, struct sl_cli_writer *w,
+                             struct sl_policy *policy)
 {
     if (exceeds_record_limit(w, policy))
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "the policy record does not fit in one packet; shorten its value, or "
                            "raise protocol.max_udp_payload on every node");
-    if (sl_writer_put(&w->writer, policy) != 0)
+    if (sl_writer_put_policy(&w->writer, policy) != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", w->writer.errbuf);
     return SL_CLI_OK;
 }

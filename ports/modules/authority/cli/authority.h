@@ -69,5 +69,5 @@ bool sl_cli_writer_uses_node(const struct sl_cli_writer *writer);
 int sl_authority_check_store(const struct sl_cli *cli, const struct sl_authority_store *store);
 
 /* Write a policy record. Return SL_CLI_OK, or an exit code after printing an error. */
-int sl_cli_writer_put(const struct sl_cli *cli, struct sl_cli_writer *writer,
-                      struct sl_policy *policy);
+int sl_cli_writer_put_policy(const struct sl_cli *cli, struct sl_cli_writer *writer,
+                             struct sl_policy *policy);

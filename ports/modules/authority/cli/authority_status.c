@@ -12,7 +12,7 @@ static void print_freshness(const json_t *a)
 {
     char age[32];
     sl_text_duration(age, sizeof(age), sl_json_number(a, "heartbeat_age_ns"));
-    printf("%-12s %s: ", "freshness", sl_text_field(a, "freshness").text);
+    printf("%-12s %s: ", "freshness", sl_text_sanitized_json_field(a, "freshness").text);
     if (sl_json_has_field(a, "heartbeat_age_ns"))
         printf("a member reached the store %s ago\n", age);
     else
@@ -35,10 +35,10 @@ static void print_revision(const json_t *a)
 
 static int print_text(const json_t *a)
 {
-    const struct sl_text store = sl_text_field(a, "store");
-    printf("%-12s %s\n", "authority", sl_text_field(a, "authority").text);
+    const struct sl_text store = sl_text_sanitized_json_field(a, "store");
+    printf("%-12s %s\n", "authority", sl_text_sanitized_json_field(a, "authority").text);
     if (sl_json_has_field(a, "second_authority"))
-        printf("%-12s %s\n", "and", sl_text_field(a, "second_authority").text);
+        printf("%-12s %s\n", "and", sl_text_sanitized_json_field(a, "second_authority").text);
     printf("%-12s %s\n", "store",
            store.text[0] != '\0' ? store.text : "none (policy arrives by gossip)");
     printf("%-12s %s\n", "reads store",

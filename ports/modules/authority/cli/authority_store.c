@@ -30,7 +30,7 @@ int sl_authority_check_store(const struct sl_cli *cli, const struct sl_authority
     if (store->url[0] == '\0')
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "no policy store is configured; pass --store, or set authority.store");
-    if (sl_store_path(store->url) != NULL)
+    if (sl_store_file_path_from_url(store->url) != NULL)
         return SL_CLI_OK;
     if ((store->certificate[0] == '\0') != (store->key[0] == '\0'))
         sl_cli_usage(cli, "--certificate and --key must be used together");

@@ -136,7 +136,7 @@ static int write_value(struct sl_cli *cli, struct sl_authority_args *args, struc
     snprintf(done, sizeof(done), "'%s' is %s", clean, outcome);
     int code = sl_cli_writer_open(cli, &writer, args, true);
     if (code == SL_CLI_OK)
-        code = sl_cli_writer_put(cli, &writer, policy);
+        code = sl_cli_writer_put_policy(cli, &writer, policy);
     if (code == SL_CLI_OK)
         code = sl_cli_print_policy_result(cli, &writer, policy, done, NULL);
     sl_cli_writer_close(&writer);
@@ -172,7 +172,7 @@ static int restore_records(const struct sl_cli *cli, struct sl_writer *writer,
                            const struct policies *policies)
 {
     for (size_t i = 0; i < policies->count; i++) {
-        if (sl_writer_put(writer, &policies->all[i]) != 0)
+        if (sl_writer_put_policy(writer, &policies->all[i]) != 0)
             return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", writer->errbuf);
     }
     if (cli->json)
@@ -215,7 +215,7 @@ static int sign_with_new_key(const struct sl_cli *cli, struct sl_writer *writer,
     }
     for (size_t i = 0; i < policies->count; i++) {
         writer->renewed_revision = policies->all[i].revision;
-        if (sl_writer_put(writer, &policies->all[i]) != 0)
+        if (sl_writer_put_policy(writer, &policies->all[i]) != 0)
             return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", writer->errbuf);
     }
     if (cli->json)

@@ -98,7 +98,7 @@ static int reject_self_revocation(const struct sl_cli *cli, const struct sl_cli_
 static int check_member(struct sl_cli *cli, const struct sl_cli_writer *w, const char *name,
                         uint8_t operation, struct sl_member_match **member)
 {
-    bool is_file = sl_store_path(w->args->store.url) != NULL;
+    bool is_file = sl_store_file_path_from_url(w->args->store.url) != NULL;
     int code = SL_CLI_OK;
     if (!w->has_node || strcmp(w->node.store.cluster, w->args->store.cluster) != 0)
         *member = NULL;
@@ -125,7 +125,7 @@ static int write_member_policy(struct sl_cli *cli, struct sl_cli_writer *w, cons
         sl_cli_usage(cli, "invalid member name '%.80s'", name);
     int code = check_member(cli, w, name, policy->operation, &member);
     if (code == SL_CLI_OK)
-        code = sl_cli_writer_put(cli, w, policy);
+        code = sl_cli_writer_put_policy(cli, w, policy);
     if (code != SL_CLI_OK)
         return code;
     sl_text_sanitize(clean, sizeof(clean), name);

@@ -22,7 +22,7 @@ static int print_json(const struct sl_cli *cli, const struct sl_writer *writer,
     if (member != NULL) {
         json_object_set_new(object, "is_member", json_boolean(member->is_known));
         json_object_set_new(object, "closest_member",
-                            member->closest[0] != '\0' ? sl_text_json(member->closest)
+                            member->closest[0] != '\0' ? sl_json_from_text(member->closest)
                                                        : json_null());
     }
     return sl_cli_print_json(cli, object, 0);

@@ -112,15 +112,17 @@ static int move_group(struct sl_cli *cli, const char *group, const char *to)
         sl_cli_usage(cli, "group and member names are limited to %d bytes", SL_NAME_BYTES_MAX);
     int code = sl_cli_request(
         cli, "move-vip",
-        json_pack("{s:o, s:o}", "group", sl_text_json(group), "to", sl_text_json(to)), NULL);
+        json_pack("{s:o, s:o}", "group", sl_json_from_text(group), "to", sl_json_from_text(to)),
+        NULL);
     if (code == SL_CLI_OK)
         code = await_move(cli, group, to);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
-        return sl_cli_print_json(
-            cli, json_pack("{s:o, s:o}", "group", sl_text_json(group), "owner", sl_text_json(to)),
-            0);
+        return sl_cli_print_json(cli,
+                                 json_pack("{s:o, s:o}", "group", sl_json_from_text(group), "owner",
+                                           sl_json_from_text(to)),
+                                 0);
     printf("Moved group '%s' to '%s'.\n", group, to);
     return SL_CLI_OK;
 }
@@ -133,7 +135,7 @@ static int remove_fence(const struct sl_cli *cli)
     if (sl_address_lock_is_fence_held(&holder))
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s is using the fence; stop that node first",
                            holder.text);
-    const int count = sl_fence_sweep(NULL, 0);
+    const int count = sl_fence_remove_vips_and_filters(NULL, 0);
     if (count < 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "cannot remove the VIP fence: %s; run this command as root",

@@ -38,7 +38,7 @@ static int sys_bpf(enum bpf_cmd command, union bpf_attr *a)
     return result < 0 ? -errno : (int)result;
 }
 
-int sl_fence_create_deadlines(void)
+int sl_fence_create_deadline_map(void)
 {
     union bpf_attr a;
     zero_attr(&a)->map_type = BPF_MAP_TYPE_ARRAY;
@@ -401,7 +401,8 @@ static int detach_fences(int netlink, uint32_t link)
     return count;
 }
 
-struct sl_filter_position sl_filter_find(int netlink, uint32_t link, const struct sl_fence *fence)
+struct sl_filter_position sl_filter_find_fence_position(int netlink, uint32_t link,
+                                                        const struct sl_fence *fence)
 {
     struct sl_filter_position position = {.state = SL_FILTER_FIRST};
     struct filter_dump s;
@@ -421,7 +422,7 @@ struct sl_filter_position sl_filter_find(int netlink, uint32_t link, const struc
 
 /* ---- Cleanup after a stopped node ---- */
 
-static bool contains_link(uint32_t link, const uint32_t *links, uint32_t count)
+static bool contains_ifindex(uint32_t link, const uint32_t *links, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         if (links[i] == link)
@@ -437,7 +438,7 @@ static int detach_all(int netlink, const uint32_t *kept, uint32_t kept_count)
     if (all == NULL)
         return -errno;
     for (const struct if_nameindex *one = all; one->if_index != 0 && count >= 0; one++) {
-        if (contains_link(one->if_index, kept, kept_count))
+        if (contains_ifindex(one->if_index, kept, kept_count))
             continue;
         int filters = detach_fences(netlink, one->if_index);
         count = filters < 0 ? filters : count + (filters > 0);
@@ -446,13 +447,14 @@ static int detach_all(int netlink, const uint32_t *kept, uint32_t kept_count)
     return count;
 }
 
-bool sl_fence_has_mark(uint32_t mark)
+bool sl_fence_is_attached_with_mark(uint32_t mark)
 {
     struct if_nameindex *all = if_nameindex();
     const int netlink = all != NULL ? sl_netlink_open(0) : -1;
     bool has = false;
     for (const struct if_nameindex *one = all; netlink >= 0 && one->if_index != 0; one++) {
-        const struct sl_filter_position position = sl_filter_find(netlink, one->if_index, NULL);
+        const struct sl_filter_position position =
+            sl_filter_find_fence_position(netlink, one->if_index, NULL);
         has |= position.state != SL_FILTER_MISSING && position.mark == mark;
     }
     if (netlink >= 0)
@@ -462,7 +464,7 @@ bool sl_fence_has_mark(uint32_t mark)
     return has;
 }
 
-int sl_fence_sweep(const uint32_t *kept, uint32_t kept_count)
+int sl_fence_remove_vips_and_filters(const uint32_t *kept, uint32_t kept_count)
 {
     int netlink = sl_netlink_open(0);
     if (netlink < 0)

@@ -39,7 +39,7 @@ struct sl_fence {
  * SL_FENCE_BYTES, a process can update it without privileges or system calls. Return a descriptor
  * or -errno.
  */
-int sl_fence_create_deadlines(void);
+int sl_fence_create_deadline_map(void);
 
 /*
  * Load the ingress and egress programs for sl_filter_attach(). Return 0 or -errno. Their
@@ -68,7 +68,8 @@ struct sl_filter_position {
  * Find `fence`, or any fence if it is NULL, on the interface with index `link`. Requires no
  * privileges.
  */
-struct sl_filter_position sl_filter_find(int netlink, uint32_t link, const struct sl_fence *fence);
+struct sl_filter_position sl_filter_find_fence_position(int netlink, uint32_t link,
+                                                        const struct sl_fence *fence);
 
 /*
  * Attach the fence ahead of other filters if possible. Older fences are removed afterward, so the
@@ -85,13 +86,13 @@ void sl_filter_remove_empty_qdisc(int netlink, uint32_t link);
 /* ---- Cleanup after a stopped node; check sl_address_lock_is_fence_held() first ---- */
 
 /* Whether an interface has a fence with this mark (struct sl_fence). */
-bool sl_fence_has_mark(uint32_t mark);
+bool sl_fence_is_attached_with_mark(uint32_t mark);
 
 /*
  * Remove all VIPs that Starling added, and then the fence from all interfaces whose indexes are not
  * in `kept`. Return the number of interfaces from which a fence was removed, or -errno. Requires no
  * privileges if there is nothing to remove.
  */
-int sl_fence_sweep(const uint32_t *kept, uint32_t kept_count);
+int sl_fence_remove_vips_and_filters(const uint32_t *kept, uint32_t kept_count);
 
 __END_DECLS

@@ -258,7 +258,7 @@ TEST_F(BfdMgr, ReloadPreservesRetainedSessions)
     EXPECT_EQ(session(9).multiplier, 5);
     sl_bfd_config config;
     after = 0;
-    ASSERT_TRUE(sl_bfd_providers_next(&mgr.providers, &after, &config));
+    ASSERT_TRUE(sl_bfd_providers_next_session(&mgr.providers, &after, &config));
     EXPECT_EQ(config.echo_tx_us, 20000u);
     EXPECT_EQ(config.min_echo_rx_us, 20000u);
     EXPECT_FALSE(session(9).by_gossip);
@@ -297,7 +297,7 @@ TEST_F(BfdMgr, RejectedSessionRaisesAlarmUntilWithdrawn)
     const uint32_t other = if_nametoindex("lo") + 1000;
     auto alarms = std::make_unique<sl_alarms>();
     auto alarm_text = [&] {
-        sl_bfd_refusals_report(&mgr.refusals, &options, alarms.get());
+        sl_bfd_report_refused_sessions(&mgr.refusals, &options, alarms.get());
         return std::string(alarms->count == 1 ? alarms->list[0].shown.text : "");
     };
     EXPECT_EQ(alarm_text(), "");

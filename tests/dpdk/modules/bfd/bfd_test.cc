@@ -39,7 +39,7 @@ class Side
         memcpy(config.path.remote, sl_endpoint_v4(remote, 0).ip, 16);
         config.min_ttl = SL_BFD_TTL_DIRECT;
         config.echo_tx_us = config.min_echo_rx_us = echo_us;
-        EXPECT_EQ(sl_bfd_mailbox_set(mailbox.mailbox, &config), 0);
+        EXPECT_EQ(sl_bfd_mailbox_set_session(mailbox.mailbox, &config), 0);
     }
 
     void step(uint64_t now)
@@ -53,7 +53,7 @@ class Side
     sl_bfd_report report(uint32_t discriminator) const
     {
         sl_bfd_report found = {};
-        sl_bfd_mailbox_read(mailbox.mailbox, discriminator, &found);
+        sl_bfd_mailbox_read_report(mailbox.mailbox, discriminator, &found);
         return found;
     }
     uint64_t dropped(sl_drop reason) const
@@ -162,7 +162,7 @@ TEST_F(BfdSpeaker, SessionSurvivesDiscriminatorChange)
     run(10);
     EXPECT_EQ(a.report(9).status.state, SL_BFD_UP);
     EXPECT_EQ(a.report(9).ups, 1u);
-    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7); /* bfdd's old session is removed later. */
+    sl_bfd_mailbox_remove_session(a.mailbox.mailbox, 7); /* bfdd's old session is removed later. */
     run(1000);
     EXPECT_EQ(a.report(9).status.state, SL_BFD_UP);
     EXPECT_EQ(b.report(8).downs, 0u);
@@ -187,11 +187,11 @@ TEST_F(BfdSpeaker, SessionLastsUntilLastClientLeaves)
     establish();
     a.request_session(9, 1, 2);
     run(10);
-    sl_bfd_mailbox_remove(a.mailbox.mailbox, 9);
+    sl_bfd_mailbox_remove_session(a.mailbox.mailbox, 9);
     run(1000);
     EXPECT_EQ(a.report(7).status.state, SL_BFD_UP);
     EXPECT_EQ(b.report(8).downs, 0u);
-    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
+    sl_bfd_mailbox_remove_session(a.mailbox.mailbox, 7);
     run(UNWANTED_MS);
     EXPECT_EQ(b.report(8).status.state, SL_BFD_DOWN);
 }
@@ -202,8 +202,8 @@ TEST_F(BfdSpeaker, SessionsSurviveReload)
     establish();
     a.request_session(9, 1, 3);
     run(10);
-    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
-    sl_bfd_mailbox_remove(a.mailbox.mailbox, 9);
+    sl_bfd_mailbox_remove_session(a.mailbox.mailbox, 7);
+    sl_bfd_mailbox_remove_session(a.mailbox.mailbox, 9);
     a.request_session(17, 1, 2);
     a.request_session(19, 1, 3);
     run(1000);
@@ -215,7 +215,7 @@ TEST_F(BfdSpeaker, SessionsSurviveReload)
 TEST_F(BfdSpeaker, SessionSurvivesBriefRemoval)
 {
     establish();
-    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
+    sl_bfd_mailbox_remove_session(a.mailbox.mailbox, 7);
     run(UNWANTED_MS / 2);
     a.request_session(9, 1, 2);
     run(1000);
@@ -230,8 +230,8 @@ TEST_F(BfdSpeaker, SessionSurvivesMoveToAnotherMailboxSlot)
     a.request_session(9, 1, 3);
     run(10);
     a.request_session(9, 1, 3); /* Makes the engine read this slot first. */
-    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
-    sl_bfd_mailbox_remove(a.mailbox.mailbox, 9);
+    sl_bfd_mailbox_remove_session(a.mailbox.mailbox, 7);
+    sl_bfd_mailbox_remove_session(a.mailbox.mailbox, 9);
     a.request_session(7, 1, 2);
     run(1000);
     EXPECT_EQ(a.report(7).status.state, SL_BFD_UP);
@@ -244,7 +244,7 @@ TEST_F(BfdSpeaker, RemovedSessionsFreeCapacity)
         a.request_session(10u + i, 1, uint8_t(10 + i));
     run(10);
     for (uint32_t i = 0; i < SESSIONS; i++)
-        sl_bfd_mailbox_remove(a.mailbox.mailbox, 10 + i);
+        sl_bfd_mailbox_remove_session(a.mailbox.mailbox, 10 + i);
     for (uint8_t i = 0; i < SESSIONS; i++)
         a.request_session(20u + i, 1, uint8_t(20 + i));
     run(10);
@@ -255,7 +255,7 @@ TEST_F(BfdSpeaker, RemovedSessionsFreeCapacity)
 TEST_F(BfdSpeaker, RemovalSendsAdminDown)
 {
     establish();
-    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
+    sl_bfd_mailbox_remove_session(a.mailbox.mailbox, 7);
     EXPECT_LE(sl_bfd_speaker_deadline(&a.node.runtime.bfd), now + UNWANTED_MS * MS);
     run(UNWANTED_MS);
     EXPECT_EQ(b.report(8).status.state, SL_BFD_DOWN);

@@ -98,7 +98,7 @@ BfdSpeaker::BfdSpeaker(const std::string &space) : memory(nullptr, std::free)
         self->changed.push_back(status->discriminator);
         sl_wake_signal(&self->loop.wake);
     };
-    sl_arena arena = sl_arena_dry();
+    sl_arena arena = sl_arena_for_sizing();
     sl_bfd_sessions_create(&arena, SESSIONS, &host, {0, 0});
     memory.reset(static_cast<uint8_t *>(aligned_alloc(SL_CACHE_LINE, arena.used_bytes)));
     memset(memory.get(), 0, arena.used_bytes);
@@ -219,7 +219,7 @@ sl_bfd_config BfdSpeaker::neighbor(const std::string &address, uint32_t discrimi
 void BfdSpeaker::set(const sl_bfd_config &config)
 {
     std::lock_guard<std::mutex> guard(mutex);
-    EXPECT_EQ(sl_bfd_set(table, &config, now()), 0);
+    EXPECT_EQ(sl_bfd_add_or_update_session(table, &config, now()), 0);
 }
 
 struct sl_bfd_status BfdSpeaker::status(uint32_t discriminator)
@@ -259,11 +259,11 @@ void BfdSpeaker::serve(const std::string &socket_path)
         memset(anywhere.path.local, 0, sizeof(anywhere.path.local));
         anywhere.path.interface = 0;
         self->states[config->discriminator]; /* down, if it is new */
-        return sl_bfd_set(self->table, &anywhere, now());
+        return sl_bfd_add_or_update_session(self->table, &anywhere, now());
     };
     provider.remove = [](void *context, uint32_t discriminator) {
         auto *self = static_cast<BfdSpeaker *>(context);
-        sl_bfd_remove(self->table, discriminator, now());
+        sl_bfd_remove_session(self->table, discriminator, now());
         self->states.erase(discriminator);
     };
     provider.status = [](void *context, uint32_t discriminator, struct sl_bfd_status *out) {

@@ -94,7 +94,7 @@ TEST_F(IndirectProbes, OneProbeWithManyTriesDoesNotMarkMemberIndirect)
 {
     Start();
     ProbeDirectly();
-    sl_round_trip_update_loss(sl_probe_round_trip(&engine(), SlotOf("m")), 5, 0);
+    sl_round_trip_update_loss(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m")), 5, 0);
     ProbeByHelper();
     EXPECT_GT(m.received.size(), 3u);
     EXPECT_FALSE(IsIndirect(cluster, 1, "m"));
@@ -139,7 +139,8 @@ TEST_F(IndirectProbes, LostTriesCountAsLossAfterDirectAck)
     Start();
     ProbeDirectly();
     ProbeByHelper();
-    EXPECT_EQ(sl_probe_round_trip(&engine(), SlotOf("m"))->lost, 0u) << "the path may be cut";
+    EXPECT_EQ(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m"))->lost, 0u)
+        << "the path may be cut";
     ProbeDirectly();
     EXPECT_EQ(node().stats().path_loss_permille, 90u) << "each of three tries weighs 1/32";
 }
@@ -151,7 +152,7 @@ TEST_F(IndirectProbes, TriesOnBrokenPathDoNotCountAsLoss)
     ProbeByHelper();
     ProbeByHelper();
     ProbeDirectly();
-    EXPECT_EQ(sl_probe_round_trip(&engine(), SlotOf("m"))->lost, 0u);
+    EXPECT_EQ(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m"))->lost, 0u);
 }
 
 TEST(IndirectPaths, EntryIsRemovedWhenMemberDies)

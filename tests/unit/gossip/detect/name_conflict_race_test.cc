@@ -36,7 +36,7 @@ void expect_single_winner(Cluster &cluster, int stays, int yields)
     EXPECT_TRUE(cluster.converged());
     const sl_view *view = sl_engine_view(cluster.node(1).engine);
     const uint32_t slot = sl_view_find(view, cluster.node(1).id_of("x"), nullptr);
-    const sl_endpoint held = sl_cold_identity(sl_view_cold(view, slot)).v4;
+    const sl_endpoint held = sl_cold_identity(sl_view_cold_record(view, slot)).v4;
     EXPECT_TRUE(sl_endpoint_equal(&held, &cluster.node(stays).config.v4));
 }
 

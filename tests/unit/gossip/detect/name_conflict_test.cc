@@ -260,7 +260,7 @@ TEST(NameConflict, RestartInSameSecondPropagatesNewIdentity)
         for (int viewer : {1, 2, 3}) {
             const sl_view *view = sl_engine_view(cluster.node(viewer).engine);
             const sl_cold *cold =
-                sl_view_cold(view, sl_view_find(view, now.id_of("twice"), nullptr));
+                sl_view_cold_record(view, sl_view_find(view, now.id_of("twice"), nullptr));
             EXPECT_EQ(sl_cold_identity(cold).zone_bytes, strlen("new"));
             EXPECT_EQ(sl_cold_identity(cold).v4.ip[15], now.number);
             EXPECT_EQ(cluster.node(viewer).count_events(SL_EVENT_MEMBER_DEAD, "twice"), 0u);

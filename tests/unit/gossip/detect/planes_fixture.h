@@ -37,7 +37,7 @@ class Planes : public testing::Test
     }
     sl_path_state Path(int from, int to, uint32_t plane)
     {
-        return sl_engine_path(cluster.node(from).engine, Id(to), plane);
+        return sl_engine_member_path_state(cluster.node(from).engine, Id(to), plane);
     }
     uint64_t Id(int number)
     {

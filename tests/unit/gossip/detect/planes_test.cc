@@ -40,7 +40,7 @@ TEST_F(Planes, PathFailureRaisesOneEventAtEachEnd)
     EXPECT_EQ(Path(1, 2, 0), SL_PATH_DOWN);
     EXPECT_EQ(Path(1, 2, 1), SL_PATH_UP);
     EXPECT_EQ(Path(1, 3, 0), SL_PATH_UP);
-    EXPECT_EQ(sl_engine_address(cluster.node(1).engine, Id(2)).plane, 1);
+    EXPECT_EQ(sl_engine_member_endpoint_by_id(cluster.node(1).engine, Id(2)).plane, 1);
     cluster.plane_reachable = [](int, int, int) { return true; };
     cluster.run(2 * kS);
     EXPECT_EQ(Events(SL_EVENT_PATH_UP), 2u);
@@ -114,12 +114,12 @@ TEST_F(PlanesProbe, MovesTrafficToWorkingPlane)
         cluster.plane_reachable = [=](int, int to, int plane) {
             return plane != failed_plane || to != member;
         };
-        sl_planes_prefer(engine()->planes, Slot(member), failed_plane);
+        sl_planes_set_member_preference(engine()->planes, Slot(member), failed_plane);
         (void)sl_probe_start(engine(), Slot(member), SL_PROBE_ROUND,
                              sl_view_slot_word(engine()->view, Slot(member)));
         cluster.node(1).step(nullptr);
         cluster.run(105 * kMs);
-        EXPECT_EQ(sl_engine_address(engine(), Id(member)).plane, failed_plane ^ 1);
+        EXPECT_EQ(sl_engine_member_endpoint_by_id(engine(), Id(member)).plane, failed_plane ^ 1);
     }
 }
 
@@ -180,7 +180,7 @@ TEST_F(Planes, LinkDownMovesTrafficAndRecoveryRequiresReply)
     ClusterNode &n1 = cluster.node(1);
     sl_engine_set_link(n1.engine, cluster.now(), 1, false);
     for (int other = 2; other <= 4; other++)
-        EXPECT_EQ(sl_engine_address(n1.engine, Id(other)).plane, 0);
+        EXPECT_EQ(sl_engine_member_endpoint_by_id(n1.engine, Id(other)).plane, 0);
     sl_engine_set_link(n1.engine, cluster.now(), 1, true);
     n1.step(nullptr);
     EXPECT_EQ(n1.stats().plane_b_down, 1u);

@@ -43,7 +43,7 @@ class ProbeFixture : public ::testing::Test
     void AddValidated(Puppet &p)
     {
         p.introduce(node());
-        sl_view_validate(engine().view, SlotOf(p.name));
+        sl_view_mark_validated(engine().view, SlotOf(p.name));
     }
 
     ClusterNode &node()

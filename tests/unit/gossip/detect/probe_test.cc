@@ -104,7 +104,7 @@ TEST_F(Al8nProbe, HelpersAreDistinctByAddressAndNeverAnAliasOfTargetOrSelf)
                       m.alive("alias of n1", m.word, 1)});
     ASSERT_EQ(node().live_count(), 8u);
     for (const char *alias : {"alias of m", "alias of h1", "alias of n1"})
-        sl_view_validate(engine().view, SlotOf(alias));
+        sl_view_mark_validated(engine().view, SlotOf(alias));
     size_t to_itself = 0;
     cluster.tap = [&](const ClusterPacket &p) {
         to_itself += p.bytes[1] == SL_FRAME_PING_REQ && sl_ip_equal(&p.from, &p.to);
@@ -244,7 +244,7 @@ TEST_F(Probes, PacketLossIncreasesTriesAndHelpers)
 {
     helper_count = 1;
     Start();
-    sl_round_trip_update_loss(sl_probe_round_trip(&engine(), SlotOf("m")), 40, 0);
+    sl_round_trip_update_loss(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m")), 40, 0);
     Probe();
     cluster.run(Window() - kMs);
     size_t pings = 0;
@@ -274,8 +274,9 @@ TEST_F(Probes, BrokenReturnPathDoesNotIncreaseTriesOrHelpers)
         ASSERT_EQ(node().stats().probes_indirect, saved);
     }
     EXPECT_EQ(m.received.size(), node().config.probe_tries);
-    sl_probe_plan plan = sl_probe_plan_make(
-        &engine().config, sl_probe_round_trip(&engine(), SlotOf("m")), &engine().health, false);
+    sl_probe_plan plan =
+        sl_probe_plan_make(&engine().config, sl_probe_zone_rtt_estimator(&engine(), SlotOf("m")),
+                           &engine().health, false);
     EXPECT_EQ(plan.tries, node().config.probe_tries);
     EXPECT_EQ(plan.helpers, node().config.probe_helpers);
 }

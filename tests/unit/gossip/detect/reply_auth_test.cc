@@ -152,7 +152,8 @@ struct PairSecrets {
     std::vector<uint8_t> secret(uint64_t id)
     {
         std::vector<uint8_t> out(SL_SECRET_BYTES);
-        return sl_pairs_read(&pairs, id, out.data()) ? out : std::vector<uint8_t>();
+        return sl_pairs_read_or_request_secret(&pairs, id, out.data()) ? out
+                                                                       : std::vector<uint8_t>();
     }
 };
 

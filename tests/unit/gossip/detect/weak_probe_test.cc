@@ -68,14 +68,14 @@ TEST_F(WeakProbe, ThreePingsSufficeIfPeerReportsDeath)
 TEST_F(WeakProbe, LossyPathDoublesPings)
 {
     StartUnvalidated();
-    sl_round_trip_update_loss(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
+    sl_round_trip_update_loss(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(SL_DEAD), 6u);
 }
 
 TEST_F(WeakProbe, SoleAccuserOnLossyPathSendsTwelvePings)
 {
     StartUnvalidated();
-    sl_round_trip_update_loss(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
+    sl_round_trip_update_loss(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(), 12u);
 }
 
@@ -89,7 +89,7 @@ TEST_F(WeakProbe, TriesNeverExceedMaximum)
 TEST_F(WeakProbe, SuspicionNeedsOnlyThreePingsOnLossyPath)
 {
     StartUnvalidated();
-    sl_round_trip_update_loss(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
+    sl_round_trip_update_loss(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m")), 100, 0);
     Probe();
     for (int i = 0; i < 400 && !Suspected(); i++) {
         node().step(nullptr);

@@ -166,7 +166,7 @@ TEST_F(ZoneRule, ReportsExpire)
         EXPECT_EQ(e->detect->zone_watches[zone].state, SL_ZONE_OPEN);
         sl_zone_mark_silent(e, zone);
         bool unreachable = finds_unreachable(101, 'a');
-        sl_zone_reopen(e, zone);
+        sl_zone_mark_reachable(e, zone);
         return unreachable;
     };
     EXPECT_FALSE(finds_unreachable_with_reports_of_age(60 * kS));

@@ -125,7 +125,7 @@ TEST_F(ZoneRule, ChecksOfReachableZoneAreRateLimited)
     uint32_t zone = sl_zones_get_index(&e->zones, slot);
     auto check = [&] {
         uint64_t before = cluster.node(1).stats().probes;
-        sl_zone_check(e, zone, slot);
+        sl_zone_probe_canaries(e, zone, slot);
         return cluster.node(1).stats().probes - before;
     };
     uint64_t pause_ns = sl_zone_probe_interval_ns(e, zone, 3 * sl_probe_canary_ping_count(e, zone));
@@ -143,7 +143,7 @@ TEST_F(ZoneRule, FailedReconnectProbeTriggersNoZoneCheck)
     sl_engine *e = cluster.node(1).engine;
     const uint32_t slot = sl_view_find(e->view, cluster.node(1).id_of("n105"), nullptr);
     const sl_zone_watch *watch = sl_zone_get_watch(e, sl_zones_get_index(&e->zones, slot));
-    sl_view_validate(e->view, slot);
+    sl_view_mark_validated(e->view, slot);
     cluster.reachable = [](int from, int to) { return !(from == 105 && to == 1); };
     cluster.node(1).step(nullptr);
     ASSERT_TRUE(sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot)));
@@ -166,7 +166,7 @@ TEST_F(ZoneRule, ZoneChecksRotateThroughMembers)
     };
     for (int i = 0; i < 60; i++) {
         cluster.node(1).step(nullptr);
-        sl_zone_check(e, zone, SL_SLOT_NONE);
+        sl_zone_probe_canaries(e, zone, SL_SLOT_NONE);
         cluster.run(2 *
                     sl_zone_probe_interval_ns(e, zone, 3 * sl_probe_canary_ping_count(e, zone)));
     }
@@ -190,7 +190,7 @@ TEST_F(ZoneRule, ZoneCheckProbesTwoOfLastThreeResponders)
         cluster.node(1).step(nullptr);
         for (int number : {101, 102, 103})
             sl_zones_record_reply(&e->zones, slot_of(number));
-        sl_zone_check(e, zone, SL_SLOT_NONE);
+        sl_zone_probe_canaries(e, zone, SL_SLOT_NONE);
         int probed = 0;
         for (int number : {101, 102, 103})
             probed += sl_probe_is_active(e, slot_of(number), SL_PROBE_CANARY);

@@ -117,8 +117,8 @@ class EngineRace : public ::testing::Test
             io.capacity_bytes = sizeof(frame);
             io.from = address_of(1 + i % MEMBERS);
             io.length_bytes = write_request(frame, i);
-            sl_verdict verdict = sl_fast_process_frame(sl_engine_fast(engine), lane.get(),
-                                                       1000000 * MS + i * MS / 50, &io,
+            sl_verdict verdict = sl_fast_process_frame(sl_engine_fast_path_state(engine),
+                                                       lane.get(), 1000000 * MS + i * MS / 50, &io,
                                                        reinterpret_cast<sl_input *>(input.data()));
             piggybacked += verdict == SL_VERDICT_REPLY &&
                            io.length_bytes > SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;

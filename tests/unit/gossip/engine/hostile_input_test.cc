@@ -96,7 +96,7 @@ TEST_F(HostileInput, CorruptedClaimDoesNotCorruptKnownMember)
         memcpy(input.it->records, claim.data(), claim.size());
         input.it->records[bit / 8] ^= (uint8_t)(1 << bit % 8);
         node().step(input.it);
-        sl_identity held = sl_cold_identity(sl_view_cold(engine().view, slot));
+        sl_identity held = sl_cold_identity(sl_view_cold_record(engine().view, slot));
         ASSERT_TRUE(sl_identity_is_valid(&held)) << "bit " << bit;
         ASSERT_EQ(std::string(held.name, held.name_bytes), "m") << "bit " << bit;
     }

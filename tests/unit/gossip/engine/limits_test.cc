@@ -59,7 +59,7 @@ Outcome offer_tags(uint64_t bytes)
     memset(write.bytes + 5, 'v', write.value_bytes);
     EXPECT_EQ(sl_soft_set(n.engine, cluster.now(), &write, sizeof(write)), 0);
     char text[SL_TAGS_BYTES_MAX + 1];
-    bool fits = sl_tags_read(sl_engine_soft(n.engine), sl_engine_self_id(n.engine), 0, text);
+    bool fits = sl_tags_read(sl_engine_soft_store(n.engine), sl_engine_self_id(n.engine), 0, text);
     return {fits ? strlen(text) : SL_TAGS_BYTES_MAX, !fits};
 }
 
@@ -136,7 +136,7 @@ Outcome offer_probes(uint64_t count)
     sl_engine *e = n.node->engine;
     uint64_t started = 0;
     for (uint64_t i = 0; i < count; i++)
-        sl_view_validate(e->view, n.slot(i));
+        sl_view_mark_validated(e->view, n.slot(i));
     for (uint64_t i = 0; i < count; i++)
         started +=
             sl_probe_start(e, n.slot(i), SL_PROBE_ROUND, sl_view_slot_word(e->view, n.slot(i)));
@@ -216,7 +216,7 @@ Outcome offer_write(uint64_t key_bytes, uint64_t value_bytes, uint64_t ttl_ns, u
     int error = sl_soft_set(n.engine, cluster.now(), &w, sizeof(w));
     EXPECT_TRUE(error == 0 || error == -EINVAL);
     sl_soft_item item = {};
-    bool held = sl_soft_get(sl_engine_soft(n.engine), sl_engine_self_id(n.engine), w.bytes,
+    bool held = sl_soft_get(sl_engine_soft_store(n.engine), sl_engine_self_id(n.engine), w.bytes,
                             key_bytes, cluster.now(), &item);
     EXPECT_EQ(held, error == 0);
     EXPECT_EQ(item.value_bytes, held ? value_bytes : 0);

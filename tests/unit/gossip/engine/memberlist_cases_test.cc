@@ -114,7 +114,7 @@ TEST_F(MemberlistState, ConflictingAliveDoesNotChangeAddress)
     other.gossip(node(), {m.alive("m", m.word, 52)});
     const sl_view *view = sl_engine_view(node().engine);
     uint32_t slot = sl_view_find(view, m.id_of("m"), nullptr);
-    EXPECT_EQ(sl_cold_endpoint(sl_view_cold(view, slot), true, false).ip[15], 50);
+    EXPECT_EQ(sl_cold_endpoint(sl_view_cold_record(view, slot), true, false).ip[15], 50);
 }
 
 TEST_F(MemberlistState, SuspicionOfUnknownMemberIsIgnored)
@@ -194,7 +194,7 @@ TEST_F(MemberlistState, MemberThatLeftRejoinsAtNewAddress)
     EXPECT_EQ(Events(SL_EVENT_MEMBER_ALIVE), 2u);
     const sl_view *view = sl_engine_view(node().engine);
     uint32_t slot = sl_view_find(view, m.id_of("m"), nullptr);
-    EXPECT_EQ(sl_cold_endpoint(sl_view_cold(view, slot), true, false).ip[15], 52);
+    EXPECT_EQ(sl_cold_endpoint(sl_view_cold_record(view, slot), true, false).ip[15], 52);
 }
 
 TEST_F(MemberlistState, ReapsDeadMemberOnlyAfterRetention)

@@ -153,7 +153,7 @@ TEST(TarantoolSwim, AddressChangeIsNotUndoneByTheOldAddress)
     EXPECT_EQ(cluster.node(1).word_of("n3"), cluster.node(33).word());
     const sl_view *view = sl_engine_view(cluster.node(1).engine);
     uint32_t slot = sl_view_find(view, puppet.id_of("n3"), nullptr);
-    sl_endpoint where = sl_cold_endpoint(sl_view_cold(view, slot), true, false);
+    sl_endpoint where = sl_cold_endpoint(sl_view_cold_record(view, slot), true, false);
     EXPECT_EQ(where.ip[15], 33);
 }
 
@@ -167,7 +167,8 @@ void set_tags(ClusterNode &node, const std::string &tags)
 std::string tags_of(ClusterNode &viewer, const Puppet &hash, const std::string &name)
 {
     char text[SL_TAGS_BYTES_MAX + 1];
-    (void)sl_tags_read(sl_engine_soft(viewer.engine), hash.id_of(name), viewer.cluster.now(), text);
+    (void)sl_tags_read(sl_engine_soft_store(viewer.engine), hash.id_of(name), viewer.cluster.now(),
+                       text);
     return text;
 }
 

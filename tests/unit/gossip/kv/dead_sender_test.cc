@@ -49,7 +49,7 @@ TEST_P(DeadSender, JoinerStoresItsEventsAndAcceptsItsRestart)
 
 TEST_P(DeadSender, JoinerStoresItsEventsAndLearnsOfItsRemoval)
 {
-    ASSERT_EQ(sl_engine_remove(cluster.node(1).engine, cluster.now(), "n4", 2), 0);
+    ASSERT_EQ(sl_engine_remove_member(cluster.node(1).engine, cluster.now(), "n4", 2), 0);
     cluster.node(1).step(nullptr);
     cluster.run(5 * kS);
     expect_joiner_converges();

@@ -43,8 +43,8 @@ class KvCluster : public ::testing::Test
     std::string get(int reader, int originator, const std::string &key)
     {
         sl_soft_item item;
-        if (!sl_soft_get(sl_engine_soft(cluster.node(reader).engine), id_of(originator), key.data(),
-                         key.size(), cluster.now(), &item))
+        if (!sl_soft_get(sl_engine_soft_store(cluster.node(reader).engine), id_of(originator),
+                         key.data(), key.size(), cluster.now(), &item))
             return "-";
         std::string value((const char *)item.value, item.value_bytes);
         return item.is_orphan ? value + " (orphan)" : value;

@@ -34,9 +34,9 @@ class Manifests : public KvCluster
     }
     uint64_t word_at(int reader, const std::string &name)
     {
-        const sl_soft *soft = sl_engine_soft(cluster.node(reader).engine);
+        const sl_soft *soft = sl_engine_soft_store(cluster.node(reader).engine);
         return sl_table_word(&kv_items(reader)->store.table,
-                             sl_soft_id(soft, id_of(1), name.data(), name.size()));
+                             sl_soft_item_id(soft, id_of(1), name.data(), name.size()));
     }
     uint32_t items(int number)
     {
@@ -115,10 +115,11 @@ TEST_F(Manifests, PartsDoNotCountAgainstKeyQuota)
 TEST_F(Manifests, KeysThatDoNotFitInManifestPartAreNotPurged)
 {
     std::vector<std::string> crowded;
-    const sl_soft *soft = sl_engine_soft(cluster.node(1).engine);
+    const sl_soft *soft = sl_engine_soft_store(cluster.node(1).engine);
     for (int i = 0; crowded.size() < SL_MANIFEST_MARKS_MAX + 10; i++) {
         const std::string name = key("route", i);
-        if (sl_manifest_index_for_id(sl_soft_id(soft, id_of(1), name.data(), name.size()), 2) == 3)
+        if (sl_manifest_index_for_id(sl_soft_item_id(soft, id_of(1), name.data(), name.size()),
+                                     2) == 3)
             crowded.push_back(name);
     }
     for (const std::string &name : crowded)

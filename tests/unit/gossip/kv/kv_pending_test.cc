@@ -168,7 +168,7 @@ TEST_F(Pending, ClaimListsAllTagsAfterFullReplacement)
     cluster.run(3 * kS);
     const sl_view *view = sl_engine_view(engine(2));
     const sl_identity claimed =
-        sl_cold_identity(sl_view_cold(view, sl_view_find(view, id_of(4), nullptr)));
+        sl_cold_identity(sl_view_cold_record(view, sl_view_find(view, id_of(4), nullptr)));
     EXPECT_EQ(sl_identity_tag_info(&claimed).count, (uint32_t)SL_TAGS_NAMED_MAX);
 }
 

@@ -79,7 +79,7 @@ class KvRace : public ::testing::Test
     {
         rcu_race::Reader reader;
         std::vector<uint64_t> versions(KEYS, 0);
-        const sl_soft *soft = sl_engine_soft(engine);
+        const sl_soft *soft = sl_engine_soft_store(engine);
         auto items = std::make_unique<sl_soft_item[]>(KEYS);
         ready++;
         for (uint32_t i = 0; !ended.load(std::memory_order_relaxed); i++) {

@@ -91,8 +91,8 @@ TEST_F(KvRate, LastUpdateOfCrashedMemberReachesAllSurvivors)
     cluster.run(15 * kS);
     for (auto &[number, node] : cluster.nodes) {
         sl_soft_item item;
-        EXPECT_TRUE(
-            sl_soft_get(sl_engine_soft(node->engine), owner_id, "load", 4, cluster.now(), &item))
+        EXPECT_TRUE(sl_soft_get(sl_engine_soft_store(node->engine), owner_id, "load", 4,
+                                cluster.now(), &item))
             << number;
     }
 }

@@ -17,8 +17,8 @@ class KvRead : public KvCluster
         std::vector<sl_soft_item> items(page);
         uint32_t count;
         do {
-            count = sl_soft_list(sl_engine_soft(cluster.node(reader).engine), &query, cluster.now(),
-                                 items.data(), page);
+            count = sl_soft_list(sl_engine_soft_store(cluster.node(reader).engine), &query,
+                                 cluster.now(), items.data(), page);
             for (uint32_t i = 0; i < count; i++) {
                 EXPECT_GT(items[i].id, query.after_id);
                 query.after_id = items[i].id;
@@ -72,13 +72,13 @@ TEST_F(KvRead, GetsKeyById)
     form(cluster, 2);
     set(2, "load", "17");
     ASSERT_TRUE(cluster.run_until([&] { return get(1, 2, "load") == "17"; }, 5 * kS));
-    const sl_soft *soft = sl_engine_soft(cluster.node(1).engine);
+    const sl_soft *soft = sl_engine_soft_store(cluster.node(1).engine);
     sl_soft_item item;
     ASSERT_TRUE(
-        sl_soft_get_by_id(soft, sl_soft_id(soft, id_of(2), "load", 4), cluster.now(), &item));
+        sl_soft_get_by_id(soft, sl_soft_item_id(soft, id_of(2), "load", 4), cluster.now(), &item));
     EXPECT_STREQ(item.key, "load");
     EXPECT_FALSE(
-        sl_soft_get_by_id(soft, sl_soft_id(soft, id_of(1), "load", 4), cluster.now(), &item));
+        sl_soft_get_by_id(soft, sl_soft_item_id(soft, id_of(1), "load", 4), cluster.now(), &item));
 }
 
 // Node 1 has a lower per-member quota than the originator.

@@ -115,7 +115,7 @@ TEST_F(Kv, VersionsFollowHostWallClock)
         0);
     set(1, "load", "1");
     sl_soft_item item;
-    ASSERT_TRUE(sl_soft_get(sl_engine_soft(cluster.node(1).engine), id_of(1), "load", 4,
+    ASSERT_TRUE(sl_soft_get(sl_engine_soft_store(cluster.node(1).engine), id_of(1), "load", 4,
                             cluster.now(), &item));
     EXPECT_EQ(item.version, zero_us + cluster.now() / 1000);
 }

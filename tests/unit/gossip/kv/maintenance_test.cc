@@ -51,10 +51,10 @@ class Maintenance : public ::testing::Test
 
     sl_step step(const sl_input *input = nullptr)
     {
-        uint64_t before = sl_view_store(e->view)->retired.returned_count;
+        uint64_t before = sl_view_get_store(e->view)->retired.returned_count;
         std::fill(events.begin(), events.end(), 0);
         sl_step done = sl_engine_step(e, now_ns, input);
-        records = sl_view_store(e->view)->retired.returned_count - before;
+        records = sl_view_get_store(e->view)->retired.returned_count - before;
         return done;
     }
 
@@ -151,12 +151,12 @@ TEST_F(Maintenance, StepFreesBoundedNumberOfRetiredRecords)
     create(kMembers);
     for (uint32_t i = 0; i < kMembers; i++)
         receive_claim(i, sl_word(1000, 1, SL_ALIVE), true);
-    EXPECT_EQ(sl_view_store(e->view)->retired.returned_count, 0u);
+    EXPECT_EQ(sl_view_get_store(e->view)->retired.returned_count, 0u);
     end_grace_period(); // covers the first retired record
     step_until_idle();
     end_grace_period(); // covers the remaining records
     EXPECT_GE(step_until_idle(), (kMembers - 1) / SL_STEP_RETURNS_MAX);
-    EXPECT_EQ(sl_view_store(e->view)->retired.returned_count, kMembers);
+    EXPECT_EQ(sl_view_get_store(e->view)->retired.returned_count, kMembers);
 }
 
 TEST_F(Maintenance, StepReapsBoundedNumberOfMembers)

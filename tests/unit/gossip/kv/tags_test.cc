@@ -25,8 +25,8 @@ class Tags : public KvCluster
     std::string read(int reader, int originator)
     {
         char text[SL_TAGS_BYTES_MAX + 1];
-        bool is_whole = sl_tags_read(sl_engine_soft(cluster.node(reader).engine), id_of(originator),
-                                     cluster.now(), text);
+        bool is_whole = sl_tags_read(sl_engine_soft_store(cluster.node(reader).engine),
+                                     id_of(originator), cluster.now(), text);
         return text + std::string(is_whole ? "" : " (cut)");
     }
 };
@@ -49,7 +49,7 @@ TEST_F(Tags, ReadingTagsSkipsNewerKeysEvenAfterTheNewestTagIsPurged)
     const auto count_visits = [&] {
         int visits = 0;
         sl_soft_for_each(
-            sl_engine_soft(engine), id_of(1), SL_SOFT_TAGS, cluster.now(),
+            sl_engine_soft_store(engine), id_of(1), SL_SOFT_TAGS, cluster.now(),
             [](void *count, const sl_soft_item *) { ++*static_cast<int *>(count); }, &visits);
         return visits;
     };

@@ -11,8 +11,8 @@ namespace
 
 int remove(ClusterNode &node, const std::string &name)
 {
-    int error =
-        sl_engine_remove(node.engine, node.cluster.now(), name.data(), (uint32_t)name.size());
+    int error = sl_engine_remove_member(node.engine, node.cluster.now(), name.data(),
+                                        (uint32_t)name.size());
     node.step(nullptr);
     return error;
 }

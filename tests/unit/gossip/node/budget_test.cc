@@ -35,7 +35,7 @@ TEST_F(SingleEngine, UnlimitedBandwidthNeverThrottlesRumors)
     run(900 * kMs);
     EXPECT_GT(peak_bytes_per_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; }),
               10000u);
-    EXPECT_GT(sl_engine_fast(e)->bandwidth_limit / 4, line_rate_bytes)
+    EXPECT_GT(sl_engine_fast_path_state(e)->bandwidth_limit / 4, line_rate_bytes)
         << "workers keep to the fast path";
 }
 
@@ -232,15 +232,15 @@ TEST_F(SingleEngine, EffectiveBandwidthLimitIsPublishedToWorkers)
 {
     config.join_grace_ns = 10 * kS;
     start();
-    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.join_bandwidth_limit);
+    EXPECT_EQ(sl_engine_fast_path_state(e)->bandwidth_limit, config.join_bandwidth_limit);
     run(12 * kS);
-    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.bandwidth_limit);
+    EXPECT_EQ(sl_engine_fast_path_state(e)->bandwidth_limit, config.bandwidth_limit);
     const sl_endpoint seeds[] = {address(0), address(1)};
     ASSERT_EQ(sl_engine_join(e, now, seeds, 2), 0);
-    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.seed_bandwidth_limit)
+    EXPECT_EQ(sl_engine_fast_path_state(e)->bandwidth_limit, config.seed_bandwidth_limit)
         << "others ask it to join";
     ASSERT_EQ(sl_engine_join(e, now, seeds + 1, 1), 0);
-    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.bandwidth_limit);
+    EXPECT_EQ(sl_engine_fast_path_state(e)->bandwidth_limit, config.bandwidth_limit);
 }
 
 TEST_F(SingleEngine, JoinBandwidthLimitAppliesUntilJoined)
@@ -250,9 +250,9 @@ TEST_F(SingleEngine, JoinBandwidthLimitAppliesUntilJoined)
     const sl_endpoint seed = address(1);
     ASSERT_EQ(sl_engine_join(e, now, &seed, 1), 0);
     run(60 * kS);
-    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.join_bandwidth_limit);
+    EXPECT_EQ(sl_engine_fast_path_state(e)->bandwidth_limit, config.join_bandwidth_limit);
     ASSERT_EQ(sl_engine_join(e, now, nullptr, 0), 0);
-    EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.bandwidth_limit)
+    EXPECT_EQ(sl_engine_fast_path_state(e)->bandwidth_limit, config.bandwidth_limit)
         << "it has joined: it is the first";
 }
 

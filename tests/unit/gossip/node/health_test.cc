@@ -12,7 +12,7 @@ TEST(Health, FollowsMemberlistsAwarenessTable)
                  {-1, 5}, {-1, 4}, {-1, 3},  {-1, 2}, {-1, 1}, {-1, 0}, {-1, 0}};
     sl_health health = {};
     for (auto &row : table) {
-        sl_health_add(&health, row.delta);
+        sl_health_adjust_score(&health, row.delta);
         EXPECT_EQ(health.score, row.score) << "after " << row.delta;
     }
 }
@@ -31,11 +31,11 @@ TEST(Health, ScoreScalesTimeoutsLikeMemberlistOnceLocalFaultIsEvident)
 TEST(Health, ScoreDoesNotScaleTimeoutsWithoutEvidenceOfLocalFault)
 {
     sl_health health = {};
-    sl_health_add(&health, SL_HEALTH_MAX);
+    sl_health_adjust_score(&health, SL_HEALTH_MAX);
     EXPECT_EQ(sl_health_scale_duration(&health, kS), kS);
     sl_health_record_local_fault(&health);
     EXPECT_EQ(sl_health_scale_duration(&health, kS), 2 * kS);
-    sl_health_add(&health, -1);
+    sl_health_adjust_score(&health, -1);
     EXPECT_EQ(sl_health_scale_duration(&health, kS), kS);
 }
 
@@ -50,7 +50,7 @@ TEST(Health, MassFailureIsAssumedIfQuarterOfProbesFailWithoutLocalFault)
     EXPECT_TRUE(sl_health_is_mass_failure(&health));
     sl_health_record_local_fault(&health);
     EXPECT_FALSE(sl_health_is_mass_failure(&health));
-    sl_health_add(&health, -1);
+    sl_health_adjust_score(&health, -1);
     EXPECT_TRUE(sl_health_is_mass_failure(&health));
     for (int i = 0; i < 3; i++)
         sl_health_record_probe(&health, true);
@@ -71,7 +71,7 @@ TEST(Health, MassFailureIsRememberedForAboutTwentyAcks)
     EXPECT_TRUE(sl_health_had_mass_failure(&health));
     sl_health_record_local_fault(&health);
     EXPECT_FALSE(sl_health_had_mass_failure(&health));
-    sl_health_add(&health, -1);
+    sl_health_adjust_score(&health, -1);
     for (int i = 0; i < 10; i++)
         sl_health_record_probe(&health, true);
     EXPECT_FALSE(sl_health_had_mass_failure(&health));

@@ -195,7 +195,7 @@ TEST(PathCluster, RandomLossIsNotReportedAsABlackHole)
     cluster.loss_percent = 40;
     for (int i = 0; i < 20; i++) {
         for (auto &[number, node] : cluster.nodes)
-            sl_pmtu_request_test(node->engine, sl_pmtu_zone(node->engine, SL_SLOT_NONE));
+            sl_pmtu_request_test(node->engine, sl_pmtu_zone_index(node->engine, SL_SLOT_NONE));
         cluster.run(10 * kS);
     }
     uint64_t fallbacks = 0;

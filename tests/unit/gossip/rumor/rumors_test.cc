@@ -80,7 +80,7 @@ TEST_F(Rumors, BecomesPullOnlyAtSendLimit)
     charge(1, 1, 4);
     EXPECT_EQ(walk(), (std::vector<uint32_t>{2}));
     EXPECT_EQ(sl_rumors_count(&rumors), 1u);
-    EXPECT_EQ(sl_rumors_class(&rumors, 1), SL_CLASS_COUNT);
+    EXPECT_EQ(sl_rumors_item_traffic_class(&rumors, 1), SL_CLASS_COUNT);
     charge(2, 4, 4);
     EXPECT_EQ(pull_only(), (std::vector<uint32_t>{2, 1})) << "latest first";
 }

@@ -30,7 +30,7 @@ class ContentConflict : public KvCluster, public testing::WithParamInterface<boo
     {
         sl_engine *e = cluster.node(kVictim).engine;
         uint64_t word;
-        const struct sl_items_cold *cold = sl_items_read(
+        const struct sl_items_cold *cold = sl_items_find_cold_record(
             kv_items(kOriginator), sl_item_id(&e->cluster, id_of(kOriginator), "k", 1), &word);
         sl_state_record r = sl_items_to_record(cold, word, cluster.now());
         const uint64_t real_hash = sl_state_content_hash(&e->cluster, &r);
@@ -43,7 +43,7 @@ class ContentConflict : public KvCluster, public testing::WithParamInterface<boo
         sl_items *o = kv_items(kVictim);
         sl_item_ref position =
             sl_items_find(o, r.id, sl_items_find_originator(o, r.originator_id), SL_SLOT_NONE);
-        EXPECT_EQ(sl_items_put(e, o, &position, &r), SL_ITEMS_STORED);
+        EXPECT_EQ(sl_items_put_within_quota(e, o, &position, &r), SL_ITEMS_STORED);
         return text.substr(1);
     }
 
@@ -52,7 +52,7 @@ class ContentConflict : public KvCluster, public testing::WithParamInterface<boo
     {
         sl_engine *e = cluster.node(kVictim).engine;
         const uint32_t slot = sl_view_find(e->view, id_of(kOriginator), nullptr);
-        sl_identity claim = sl_cold_identity(sl_view_cold(e->view, slot));
+        sl_identity claim = sl_cold_identity(sl_view_cold_record(e->view, slot));
         const uint64_t real_hash = sl_claim_content_hash(&e->cluster, &claim);
         uint8_t fields[] = {SL_FIELD_NOT_SERVING, 0, 99, 1, 0};
         claim.fields = (const char *)fields;
@@ -68,7 +68,7 @@ class ContentConflict : public KvCluster, public testing::WithParamInterface<boo
         for (auto &[number, node] : cluster.nodes) {
             const sl_view *view = sl_engine_view(node->engine);
             const sl_identity claim = sl_cold_identity(
-                sl_view_cold(view, sl_view_find(view, node->id_of("n2"), nullptr)));
+                sl_view_cold_record(view, sl_view_find(view, node->id_of("n2"), nullptr)));
             count += sl_identity_has_field(&claim, 99);
         }
         return count;
@@ -140,7 +140,7 @@ TEST_P(ContentConflict, ValuesForgedAfterOriginatorDiesConverge)
     cluster.run(30 * kS);
     for (int number : {1, kVictim}) {
         uint64_t word;
-        const struct sl_items_cold *cold = sl_items_read(kv_items(number), id, &word);
+        const struct sl_items_cold *cold = sl_items_find_cold_record(kv_items(number), id, &word);
         sl_state_record r = sl_items_to_record(cold, word, cluster.now());
         r.word += 1u << SL_ITEM_STATUS_BITS;
         r.text = (number == kVictim) == GetParam() ? "kfake" : "kevil";

@@ -131,7 +131,7 @@ TEST_F(MissedDeparture, RemovalIsLearnedAfterHeal)
 {
     cluster.kill(5);
     cluster.run(20 * kS);
-    ASSERT_EQ(sl_engine_remove(cluster.node(1).engine, cluster.now(), "n5", 2), 0);
+    ASSERT_EQ(sl_engine_remove_member(cluster.node(1).engine, cluster.now(), "n5", 2), 0);
     cluster.node(1).step(nullptr);
     settle();
     EXPECT_TRUE(

@@ -43,7 +43,7 @@ class Items
         config.max_items = max_items;
         config.load_percent = 35;
         config.retire = retire;
-        sl_arena dry = sl_arena_dry();
+        sl_arena dry = sl_arena_for_sizing();
         EXPECT_FALSE(sl_store_create(&store, &dry, &config));
         memory = std::make_unique<ArenaMemory>(dry.used_bytes);
         EXPECT_TRUE(sl_store_create(&store, memory->arena(), &config));

@@ -145,7 +145,7 @@ TEST(SyncPace, LargeRepliesResetPmtuLossCount)
 {
     Walk walk(4000);
     sl_engine *e = walk.cluster.node(1).engine;
-    uint32_t zone = sl_pmtu_zone(e, SL_SLOT_NONE);
+    uint32_t zone = sl_pmtu_zone_index(e, SL_SLOT_NONE);
     for (int i = 0; i < 6; i++) { // enough losses to reduce the PMTU if consecutive
         if (i == 3) {
             walk.start_sync(false);

@@ -118,8 +118,8 @@ TEST(Sync, SuspectIsSentToPeerOnlyIfItsAddressIsValidated)
             m.gossip(holder, {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "x")});
             ASSERT_EQ(holder.status_of("m"), SL_SUSPECT);
             if (is_validated)
-                sl_view_validate(holder.engine->view,
-                                 sl_view_find(holder.engine->view, m.id_of("m"), nullptr));
+                sl_view_mark_validated(holder.engine->view,
+                                       sl_view_find(holder.engine->view, m.id_of("m"), nullptr));
             sl_sync_start(pair.cluster.node(1).engine, &pair.cluster.node(2).endpoint, SL_SLOT_NONE,
                           false);
             pair.cluster.node(1).step(nullptr);
@@ -154,7 +154,7 @@ TEST(Sync, UnvalidatedMemberIsWithheldOnlyWhileSuspect)
     Puppet m(pair.cluster, 50, "m");
     m.introduce(pair.cluster.node(1));
     const sl_view *view = pair.cluster.node(1).engine->view;
-    const sl_store *store = sl_view_store(view);
+    const sl_store *store = sl_view_get_store(view);
     for (sl_status status : {SL_ALIVE, SL_SUSPECT, SL_DEAD, SL_LEFT}) {
         struct sl_item item {
         };

@@ -240,7 +240,7 @@ TEST_F(Aggregate, RequestOfReadOnlyClientIsRenewedAfterHalfOfTtl)
         sl_soft_item item = {};
         cluster.run(wait_ns);
         EXPECT_EQ(request(1, "load", false), 0);
-        EXPECT_TRUE(sl_soft_get(sl_engine_soft(engine), sl_engine_self_id(engine), key.data(),
+        EXPECT_TRUE(sl_soft_get(sl_engine_soft_store(engine), sl_engine_self_id(engine), key.data(),
                                 key.size(), cluster.now(), &item));
         return item.version;
     };

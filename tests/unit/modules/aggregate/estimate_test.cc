@@ -24,7 +24,7 @@ sl_aggregate estimate(uint32_t samples, uint32_t members)
         s.has_value = true;
         sl_samples_put(all.get(), &s);
     }
-    EXPECT_TRUE(sl_estimate(all.get(), SL_ZONE_ALL, &out));
+    EXPECT_TRUE(sl_estimate_aggregate(all.get(), SL_ZONE_ALL, &out));
     return out;
 }
 

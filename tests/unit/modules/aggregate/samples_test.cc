@@ -49,7 +49,7 @@ class Samples : public ::testing::Test
     sl_aggregate estimate(uint32_t zone = SL_ZONE_ALL)
     {
         sl_aggregate a;
-        EXPECT_TRUE(sl_estimate(samples.get(), zone, &a));
+        EXPECT_TRUE(sl_estimate_aggregate(samples.get(), zone, &a));
         return a;
     }
 };

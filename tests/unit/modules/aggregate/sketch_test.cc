@@ -55,14 +55,14 @@ TEST(Sketch, GossipReducesEstimationError)
             const sl_sketch &received = before[sl_prng_below(&prng, nodes)];
             if (received.weight != 0)
                 sl_sketch_add(&sketches[i], &received);
-            sl_sketch_correct(&sketches[i], &own[i]);
+            sl_sketch_blend_local_estimate(&sketches[i], &own[i]);
         }
     }
     std::vector<double> mean_before, mean_after, median_before, median_after;
     for (uint32_t i = 0; i < nodes; i++) {
         mean_before.push_back(own[i].mean - 499.5);
         median_before.push_back((double)own[i].percentiles[50] - 499.5);
-        sl_sketch_apply(&sketches[i], &own[i]);
+        sl_sketch_apply_to_aggregate(&sketches[i], &own[i]);
         mean_after.push_back(own[i].mean - 499.5);
         median_after.push_back((double)own[i].percentiles[50] - 499.5);
     }
@@ -75,13 +75,13 @@ TEST(Sketch, ForgeryIsClampedToLocalErrorBounds)
     sl_prng prng = {7};
     const sl_aggregate own = own_estimate(&prng, 300);
     sl_sketch sketch = {}, forgery = {};
-    sl_sketch_correct(&sketch, &own);
+    sl_sketch_blend_local_estimate(&sketch, &own);
     std::fill(std::begin(forgery.parts), std::end(forgery.parts), 1e18);
     for (int i = 0; i < 20; i++)
         sl_sketch_add(&sketch, &forgery);
-    sl_sketch_correct(&sketch, &own);
+    sl_sketch_blend_local_estimate(&sketch, &own);
     sl_aggregate out = own;
-    sl_sketch_apply(&sketch, &out);
+    sl_sketch_apply_to_aggregate(&sketch, &out);
     EXPECT_NEAR(out.count, 10000, 1e-6);
     EXPECT_LE(out.mean, own.mean + own.mean_error);
     EXPECT_LE(out.percentiles[50], own.percentiles[50 + (int)std::ceil(own.rank_error)]);
@@ -93,11 +93,11 @@ TEST(Sketch, TooFewSamplesCreateNoSketch)
     sl_prng prng = {7};
     sl_sketch sketch = {}, received = {};
     const sl_aggregate few = own_estimate(&prng, 20), many = own_estimate(&prng, 500);
-    sl_sketch_correct(&sketch, &few);
+    sl_sketch_blend_local_estimate(&sketch, &few);
     EXPECT_EQ(sketch.weight, 0);
-    sl_sketch_correct(&received, &many);
+    sl_sketch_blend_local_estimate(&received, &many);
     sl_sketch_add(&sketch, &received);
-    sl_sketch_correct(&sketch, &few);
+    sl_sketch_blend_local_estimate(&sketch, &few);
     EXPECT_NEAR(sketch.parts[SL_SKETCH_MEAN], many.mean, many.mean_error)
         << "but others' count at once";
 }

@@ -66,8 +66,9 @@ TEST_F(Freshness, PartialReadDoesNotRefresh)
 {
     form(cluster, 1);
     const sl_authority_heartbeat partial = {5, false};
-    EXPECT_EQ(
-        sl_policies_heartbeat(cluster.node(1).engine, cluster.now(), &partial, sizeof(partial)), 0);
+    EXPECT_EQ(sl_policies_handle_heartbeat(cluster.node(1).engine, cluster.now(), &partial,
+                                           sizeof(partial)),
+              0);
     EXPECT_TRUE(all_are(SL_STALE));
     run_with_readers({1}, 1, 5);
     EXPECT_TRUE(all_are(SL_FRESH));

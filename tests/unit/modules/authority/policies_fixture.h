@@ -73,7 +73,8 @@ class PoliciesCluster : public KvCluster
     {
         const sl_authority_heartbeat heartbeat = {revision, true};
         ClusterNode &n = cluster.node(number);
-        int error = sl_policies_heartbeat(n.engine, cluster.now(), &heartbeat, sizeof(heartbeat));
+        int error =
+            sl_policies_handle_heartbeat(n.engine, cluster.now(), &heartbeat, sizeof(heartbeat));
         n.step(nullptr);
         return error;
     }

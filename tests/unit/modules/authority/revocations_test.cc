@@ -202,7 +202,7 @@ TEST_F(Revocations, RevokedMemberCanBeRemovedAndAllowedAgain)
     ClusterNode &node = cluster.node(1);
     EXPECT_EQ(revoke(1, "n4", 7), 0);
     ASSERT_TRUE(cluster.run_until([&] { return all_deny("n4"); }, 2 * kS));
-    EXPECT_EQ(sl_engine_remove(node.engine, cluster.now(), "n4", 2), 0);
+    EXPECT_EQ(sl_engine_remove_member(node.engine, cluster.now(), "n4", 2), 0);
     node.step(nullptr);
     auto is_removed = [&](auto &pair) { return pair.first == 4 || pair.second->is_removed("n4"); };
     auto all_have_it_removed = [&] {

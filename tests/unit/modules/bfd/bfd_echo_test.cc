@@ -163,11 +163,11 @@ TEST_F(BfdEchoes, AreNotSentIfDisabledOrLinkLocal)
     start_reflector();
     run_with_peer(2000);
     EXPECT_TRUE(echoes.empty()) << "not wanted here";
-    sl_bfd_remove(table, 1, now_ns);
+    sl_bfd_remove_session(table, 1, now_ns);
     start_sender(0);
     run_with_peer(2000);
     EXPECT_TRUE(echoes.empty()) << "not allowed there";
-    sl_bfd_remove(table, 1, now_ns);
+    sl_bfd_remove_session(table, 1, now_ns);
     auto link_local = config(10000, 0);
     memset(link_local.path.local, 0, 16);
     link_local.path.local[0] = 0xfe;

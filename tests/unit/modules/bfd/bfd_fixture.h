@@ -64,7 +64,7 @@ class BfdHost
 
     int set(const sl_bfd_config &config)
     {
-        return sl_bfd_set(table, &config, now_ns);
+        return sl_bfd_add_or_update_session(table, &config, now_ns);
     }
 
     // Advances time, firing each timer at its deadline.
@@ -112,7 +112,7 @@ class BfdHost
   private:
     static size_t bytes_for(uint32_t capacity)
     {
-        sl_arena dry = sl_arena_dry();
+        sl_arena dry = sl_arena_for_sizing();
         sl_bfd_host none = {};
         EXPECT_EQ(sl_bfd_sessions_create(&dry, capacity, &none, {1, 0}), nullptr);
         return dry.used_bytes;

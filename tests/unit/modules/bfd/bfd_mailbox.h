@@ -28,7 +28,7 @@ class Mailbox
     int set(uint32_t discriminator, uint32_t interval_us = 50000)
     {
         sl_bfd_config wanted = config(discriminator, interval_us);
-        return sl_bfd_mailbox_set(mailbox, &wanted);
+        return sl_bfd_mailbox_set_session(mailbox, &wanted);
     }
 
     sl_bfd_mailbox *mailbox;
@@ -36,7 +36,7 @@ class Mailbox
   private:
     static size_t bytes_for(uint32_t capacity)
     {
-        sl_arena dry = sl_arena_dry();
+        sl_arena dry = sl_arena_for_sizing();
         EXPECT_EQ(sl_bfd_mailbox_create(&dry, capacity, nullptr), nullptr);
         return dry.used_bytes;
     }

@@ -31,7 +31,7 @@ class BfdMailbox : public testing::Test, public Mailbox
         status.discriminator = discriminator;
         status.slot = slots.at(discriminator);
         status.state = state;
-        sl_bfd_mailbox_write(mailbox, &status, now_ns, is_change);
+        sl_bfd_mailbox_write_report(mailbox, &status, now_ns, is_change);
     }
     // Dequeues a session request and remembers its slot.
     void accept_request()
@@ -54,7 +54,7 @@ TEST_F(BfdMailbox, LatestRequestIsDequeuedOnce)
     EXPECT_EQ(request.discriminator, 7u);
     EXPECT_EQ(request.min_tx_us, 200u);
     EXPECT_EQ(next_request(), NONE);
-    sl_bfd_mailbox_remove(mailbox, 7);
+    sl_bfd_mailbox_remove_session(mailbox, 7);
     EXPECT_EQ(next_request(), 0u);
     EXPECT_EQ(next_request(), NONE);
 }
@@ -65,7 +65,7 @@ TEST_F(BfdMailbox, RejectsSessionsBeyondCapacity)
     EXPECT_EQ(set(2), 0);
     EXPECT_EQ(set(3), -ENOSPC);
     EXPECT_EQ(set(0), -EINVAL);
-    sl_bfd_mailbox_remove(mailbox, 1);
+    sl_bfd_mailbox_remove_session(mailbox, 1);
     EXPECT_EQ(set(3), 0);
 }
 
@@ -73,17 +73,17 @@ TEST_F(BfdMailbox, ReusedSlotDoesNotExposeOldReport)
 {
     struct sl_bfd_report report;
     set(7);
-    EXPECT_FALSE(sl_bfd_mailbox_read(mailbox, 7, &report)) << "nobody has taken it yet";
+    EXPECT_FALSE(sl_bfd_mailbox_read_report(mailbox, 7, &report)) << "nobody has taken it yet";
     accept_request();
     write(7, SL_BFD_DOWN, 5);
     EXPECT_EQ(next_changed(), 7u);
     EXPECT_EQ(next_changed(), NONE);
-    ASSERT_TRUE(sl_bfd_mailbox_read(mailbox, 7, &report));
+    ASSERT_TRUE(sl_bfd_mailbox_read_report(mailbox, 7, &report));
     EXPECT_EQ(report.since_ns, 5u);
-    sl_bfd_mailbox_remove(mailbox, 7);
-    EXPECT_FALSE(sl_bfd_mailbox_read(mailbox, 7, &report));
+    sl_bfd_mailbox_remove_session(mailbox, 7);
+    EXPECT_FALSE(sl_bfd_mailbox_read_report(mailbox, 7, &report));
     set(8); // reuses the slot
-    EXPECT_FALSE(sl_bfd_mailbox_read(mailbox, 8, &report));
+    EXPECT_FALSE(sl_bfd_mailbox_read_report(mailbox, 8, &report));
 }
 
 TEST_F(BfdMailbox, CounterUpdateIsNotReportedAsChange)
@@ -106,9 +106,9 @@ TEST_F(BfdMailbox, TransitionCountsSurviveDiscriminatorChange)
     write(7, SL_BFD_UP, 5);
     set(8);
     accept_request();
-    sl_bfd_mailbox_copy(mailbox, slots[7], slots[8]);
+    sl_bfd_mailbox_copy_report(mailbox, slots[7], slots[8]);
     write(8, SL_BFD_UP, 9);
-    ASSERT_TRUE(sl_bfd_mailbox_read(mailbox, 8, &report));
+    ASSERT_TRUE(sl_bfd_mailbox_read_report(mailbox, 8, &report));
     EXPECT_EQ(report.ups, 2u);
     EXPECT_EQ(report.downs, 1u);
     EXPECT_EQ(report.since_ns, 5u);
@@ -119,7 +119,7 @@ TEST_F(BfdMailbox, RemovedSessionIsNotReportedAsChanged)
     set(7);
     accept_request();
     write(7, SL_BFD_UP, 1);
-    sl_bfd_mailbox_remove(mailbox, 7);
+    sl_bfd_mailbox_remove_session(mailbox, 7);
     EXPECT_EQ(next_changed(), NONE);
 }
 
@@ -128,10 +128,10 @@ TEST_F(BfdMailbox, AllSessionsAreListed)
     sl_bfd_config found = {};
     set(7);
     set(8);
-    sl_bfd_mailbox_remove(mailbox, 7);
-    ASSERT_TRUE(sl_bfd_mailbox_next(mailbox, 0, &found));
+    sl_bfd_mailbox_remove_session(mailbox, 7);
+    ASSERT_TRUE(sl_bfd_mailbox_next_config(mailbox, 0, &found));
     EXPECT_EQ(found.discriminator, 8u);
-    EXPECT_FALSE(sl_bfd_mailbox_next(mailbox, found.slot + 1, &found));
+    EXPECT_FALSE(sl_bfd_mailbox_next_config(mailbox, found.slot + 1, &found));
 }
 
 } // namespace

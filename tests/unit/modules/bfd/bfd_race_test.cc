@@ -19,7 +19,7 @@ void run_sessions(sl_bfd_mailbox *mailbox, const std::atomic<bool> &should_stop)
         if (!sl_bfd_mailbox_next_request(mailbox, &request))
             continue;
         if (request.discriminator != held[request.slot])
-            sl_bfd_mailbox_clear(mailbox, request.slot);
+            sl_bfd_mailbox_clear_report(mailbox, request.slot);
         held[request.slot] = request.discriminator;
         struct sl_bfd_status status = {};
         status.discriminator = request.discriminator;
@@ -27,7 +27,7 @@ void run_sessions(sl_bfd_mailbox *mailbox, const std::atomic<bool> &should_stop)
         status.sent.packets = request.min_tx_us;
         status.sent.bytes = request.min_rx_us;
         if (request.discriminator != 0)
-            sl_bfd_mailbox_write(mailbox, &status, 1, true);
+            sl_bfd_mailbox_write_report(mailbox, &status, 1, true);
     }
 }
 
@@ -42,15 +42,15 @@ TEST(BfdRace, ReportsAreNotTornAndLastRequestIsApplied)
     for (uint32_t i = 1; i <= ROUNDS; i++) {
         uint32_t discriminator = 1 + i % SLOTS;
         if (i % 97 == 0)
-            sl_bfd_mailbox_remove(b.mailbox, discriminator);
+            sl_bfd_mailbox_remove_session(b.mailbox, discriminator);
         EXPECT_EQ(b.set(discriminator, i), 0);
         while (sl_bfd_mailbox_next_changed(b.mailbox, &changed)) {
-            if (sl_bfd_mailbox_read(b.mailbox, changed, &report))
+            if (sl_bfd_mailbox_read_report(b.mailbox, changed, &report))
                 torn += report.status.sent.packets != report.status.sent.bytes;
         }
     }
     for (uint32_t i = ROUNDS - SLOTS + 1; i <= ROUNDS; i++) {
-        while (!sl_bfd_mailbox_read(b.mailbox, 1 + i % SLOTS, &report) ||
+        while (!sl_bfd_mailbox_read_report(b.mailbox, 1 + i % SLOTS, &report) ||
                report.status.sent.packets != i)
             std::this_thread::yield();
     }

@@ -22,7 +22,7 @@ TEST_F(BfdSession, StateTransitionsMatchRfc)
             receive_state(received);
             EXPECT_EQ(status().state, expected[own - 1][received])
                 << int(own) << " " << int(received);
-            sl_bfd_remove(table, 1, now_ns);
+            sl_bfd_remove_session(table, 1, now_ns);
         }
     }
 }
@@ -118,7 +118,7 @@ TEST_F(BfdSession, AdminDownIsAdvertisedUntilReenabled) // 6.8.16
 TEST_F(BfdSession, RemovalSendsAdminDown)
 {
     bring_up();
-    sl_bfd_remove(table, 1, now_ns);
+    sl_bfd_remove_session(table, 1, now_ns);
     EXPECT_EQ(sent.back().packet.state, SL_BFD_ADMIN_DOWN);
     EXPECT_EQ(sl_bfd_status(table, 1), nullptr);
     EXPECT_EQ(sl_bfd_deadline_ns(table), UINT64_MAX);
@@ -376,7 +376,7 @@ TEST_F(BfdSession, FilterTracksSessionLifetime)
     for (uint8_t host = 3; host < 253; host++)
         passed += classify(host, initial) != SL_BFD_SENDER_UNKNOWN;
     EXPECT_LT(passed, 250 / 8);
-    sl_bfd_remove(table, 7, now_ns);
+    sl_bfd_remove_session(table, 7, now_ns);
     EXPECT_EQ(classify(2, initial), SL_BFD_SENDER_UNKNOWN);
     EXPECT_EQ(classify(2, with_discriminator), SL_BFD_SENDER_UNKNOWN);
 }
@@ -385,7 +385,7 @@ TEST(BfdFilter, FalsePositiveRateStaysLowWithManySessions)
 {
     const uint32_t kSessions = 10000;
     struct sl_bfd_filter filter = {};
-    sl_arena dry = sl_arena_dry();
+    sl_arena dry = sl_arena_for_sizing();
     sl_bfd_filter_create(&filter, &dry, kSessions);
     ArenaMemory memory(dry.used_bytes);
     sl_bfd_filter_create(&filter, memory.arena(), kSessions);
@@ -407,7 +407,7 @@ TEST(BfdFilter, FalsePositiveRateStaysLowWithManySessions)
 TEST_F(BfdSession, RemovingUpSessionReportsDown)
 {
     bring_up();
-    sl_bfd_remove(table, 1, now_ns);
+    sl_bfd_remove_session(table, 1, now_ns);
     ASSERT_EQ(transitions.size(), 2u);
     EXPECT_FALSE(transitions[1].is_up);
     EXPECT_EQ(transitions[1].diagnostic, SL_BFD_DIAGNOSTIC_ADMIN_DOWN);

@@ -209,7 +209,7 @@ TEST_F(BfdSession, RemoteDemandModeStopsPeriodicPackets) // 6.6, 6.8.7
 TEST_F(BfdSession, NewDiscriminatorIsSentImmediately)
 {
     bring_up();
-    sl_bfd_renumber(table, 1, 5, 3, now_ns);
+    sl_bfd_change_discriminator(table, 1, 5, 3, now_ns);
     EXPECT_EQ(sent.back().packet.my_discriminator, 5u);
     EXPECT_EQ(status(5).state, SL_BFD_UP);
     EXPECT_EQ(status(5).slot, 3u);

@@ -40,7 +40,7 @@ class CheckVerdict : public testing::Test
     std::string play(std::string results)
     {
         for (char &result : results) {
-            sl_check_record(&verdict, &config, result == '+', now_ns += 1000000000);
+            sl_check_record_result(&verdict, &config, result == '+', now_ns += 1000000000);
             result = verdict.is_passing ? '+' : '-';
         }
         return results;
