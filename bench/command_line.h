@@ -13,7 +13,7 @@ enum bench_option_kind {
     BENCH_OPTION_U64,      /* struct bench_u64 */
 };
 
-/** A number for which every value is valid, such as a seed. */
+/** A 64-bit option value, such as a seed, that has no spare value to mean "not given". */
 struct bench_u64 {
     uint64_t value;
     bool is_set;

@@ -158,7 +158,8 @@ static __rte_always_inline unsigned respond_sealed(struct bench_worker *worker, 
                             v.payload, b.in[i]->data_len - v.header_bytes);
     }
     sl_aead_open_burst(aead, texts, b.in_count);
-    for (unsigned i = 0; i < b.in_count; i++) { /* any key will do for the replies */
+    /* Encrypt all replies with the first request's key, because only the cost matters. */
+    for (unsigned i = 0; i < b.in_count; i++) {
         const struct view v = locate_headers(b.in[i], v6);
         if (handle_packet(worker, &b, b.in[i], &v, texts[i].is_authentic))
             sl_envelope_init_op(&texts[b.sent_count - 1], texts[0].key, v.payload,

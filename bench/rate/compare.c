@@ -63,7 +63,10 @@ static void record_trial(struct row *row, double acks_per_s, double cpu_ns)
     row->cpu_ns[row->trials++] = cpu_ns;
 }
 
-/* A polling core is always busy, so a packet's CPU time is the inverse of the rate. */
+/*
+ * Measure the node in poll mode. A polling core is always busy, so the CPU time per packet is the
+ * inverse of the packet rate.
+ */
 static int run_node(struct comparison *c)
 {
     struct bench_trials trials = {2 * options.trial_ms, 1};

@@ -31,8 +31,11 @@ static uint32_t member_count = 130000, zone_count, tag_bytes, rtt_ms, udp_port;
 static const char *key_file = SL_KEY_FILE;
 
 struct member {
-    struct sl_meter meter, unvalidated_syncs; /* per-member state of the shared lane */
-    bool has_validated;                       /* the real node has sent an ACK to this member */
+    /*
+     * The member's rate limiters, which are copied into the shared fast-path state for each frame.
+     */
+    struct sl_meter meter, unvalidated_syncs;
+    bool has_validated; /* the real node has sent an ACK to this member */
 };
 
 struct delayed {
@@ -44,7 +47,8 @@ struct delayed {
 struct crowd {
     struct bench_members members; /* a member's number is its slot; number 0 is the node */
     struct member *each;
-    struct sl_engine *engine; /* holds the view and the tags, and never runs */
+    /* This engine only stores the shared view and the tags. It never runs the protocol. */
+    struct sl_engine *engine;
     struct sl_lane lane;
     struct sl_counters counters;
     struct bench_sealing sealing;
@@ -255,7 +259,11 @@ static void run_fast_path(struct crowd *c, uint32_t member, uint8_t *frame, uint
     fast.word_max = UINT64_MAX;
     if (member == 1)
         fast.bandwidth_limit = c->engine->config.seed_bandwidth_limit;
-    io.from.ip[15] ^= !m->has_validated; /* alter the source so that it appears unvalidated */
+    /*
+     * Until the real node has sent this member an ACK, flip a bit of the source address so that the
+     * fast path treats the address as unvalidated.
+     */
+    io.from.ip[15] ^= !m->has_validated;
     c->lane.meter = m->meter;
     c->lane.unvalidated_syncs = m->unvalidated_syncs;
     sl_share_bucket(&c->lane.shares, sl_be64_load(frame + SL_HEADER_SENDER_AT))->bytes = 0;
@@ -427,7 +435,8 @@ static int run_crowd(char **argv)
     c.senders.gap = 1;
     c.socket = open_socket();
     create_members(&c);
-    setvbuf(stdin, NULL, _IONBF, 0); /* poll() cannot see buffered input */
+    /* Disable stdin buffering, because poll() cannot see input that stdio has already read. */
+    setvbuf(stdin, NULL, _IONBF, 0);
     setvbuf(stdout, NULL, _IOLBF, 0);
     printf("%u members are waiting for a node with these flags:\n--cluster.name=bench "
            "--port.address=127.0.0.1/8 --join.seeds=127.1.0.1:%u\n" COMMAND_HELP "\n",

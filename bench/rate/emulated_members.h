@@ -43,7 +43,10 @@ static inline uint32_t bench_member_from_ip(const uint8_t ip[4])
 }
 struct sl_endpoint bench_member_v6(uint32_t number);
 
-/* The identity points into `name`. It has an IPv6 address only if the cluster uses IPv6. */
+/*
+ * Return a member's identity, which points into the buffer `name`. It has an IPv6 address only if
+ * the cluster uses IPv6.
+ */
 struct sl_identity bench_member_identity(const struct bench_members *m, uint32_t number,
                                          char name[BENCH_NAME_BYTES]);
 
@@ -80,7 +83,7 @@ uint32_t bench_item_put_stale(const struct bench_members *m, uint32_t number, ui
                               uint32_t capacity_bytes);
 uint32_t bench_item_put_new(struct bench_members *m, uint32_t number, uint8_t *at,
                             uint32_t capacity_bytes);
-/* Loads all values into an engine that does not run yet. */
+/* Load every member's kv item into the engine. Call this before the engine starts. */
 void bench_items_preload(const struct bench_members *m, struct sl_engine *engine);
 
 __END_DECLS

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Load generator for end-to-end benchmarks. It writes to one node's control socket and records when
- * each write arrives at another node's. Latency is measured from the time a write was due, so a
- * slow sender cannot hide its backlog (no coordinated omission).
- *
- * Lines are scanned instead of parsed, so that the generator uses far less CPU than the nodes.
+ * each write arrives at another node's. With --rate, latency is measured from the time a write was
+ * due, so a slow sender cannot hide its backlog (no coordinated omission). Without --rate, it is
+ * measured from the time the write was queued.
+ * Received JSON lines are scanned instead of parsed, so that the generator uses far less CPU than
+ * the nodes.
  */
 #include <err.h>
 #include <errno.h>
@@ -72,7 +73,8 @@ struct connection {
 
 struct counts {
     uint32_t sent, accepted, refused, delivered, on_time;
-    uint32_t delivered_steady; /* during the load, after its first quarter */
+    /* Deliveries in the last three quarters of the time for which load is offered. */
+    uint32_t delivered_steady;
     uint32_t watch_overflows;
 };
 
@@ -235,7 +237,10 @@ static void subscribe(struct flow *f)
     }
 }
 
-/* Requests are due in batches, one per millisecond, which keeps the number of system calls low. */
+/*
+ * Send the trial's requests. They are due in batches, one per millisecond, which keeps the number
+ * of system calls low.
+ */
 static void offer_load(struct flow *f)
 {
     const uint32_t rate = options.rate != 0 ? options.rate : RATE_MAX;
@@ -310,7 +315,7 @@ static int run_trial(struct flow *f)
 
 static int run_flow(char **argv)
 {
-    static struct flow flow; /* too large for the stack */
+    static struct flow flow; /* static because it is too large for the stack */
     (void)argv;
     if (options.sender == NULL)
         errx(2, "flow requires --sender SOCKET");

@@ -42,14 +42,14 @@ struct bench_frames {
     uint8_t starts[SL_FRAME_TYPE_END][BENCH_START_BYTES_MAX];
 };
 
-/* Common to all frames of a set. */
+/* Settings that apply to all frames of one struct bench_frames. */
 struct bench_frames_config {
     const struct bench_load *load;
     struct bench_members *members;
     struct bench_senders *senders;  /* NULL if encryption is off */
     const struct sl_net *net;       /* the node's addresses */
     struct rte_ether_addr peer_mac; /* the sender's MAC address */
-    uint64_t target_id;             /* the target that PINGs name */
+    uint64_t target_id;             /* member ID that the PINGs are addressed to */
     uint64_t self_word, view_hash;
     uint32_t count;
     uint32_t first, step;

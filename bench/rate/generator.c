@@ -55,7 +55,7 @@ static uint8_t *write_frame_header(const struct bench_generator *g, struct rte_m
                                      .boot_salt = g->boot_salt,
                                      .counter = 1,
                                      .probe = probe,
-                                     .unsettled = 1}; /* prevents view hash comparison */
+                                     .unsettled = 1}; /* so the node skips comparing view hashes */
     sl_header_write(frame, &header);
     /*
      * Make the PING look relayed. It follows the same code path, but its ACK carries no rumors,
@@ -145,10 +145,11 @@ static void neighbor_transmit(void *context, struct rte_mbuf *m)
 
 static void on_address_conflict(void *context, const struct sl_address_conflict *conflict)
 {
-    (void)context, (void)conflict; /* resolve_addresses() reads the state of the address */
+    /* Ignore the callback, because resolve_addresses() polls the address state for conflicts. */
+    (void)context, (void)conflict;
 }
 
-static volatile sig_atomic_t is_interrupted; /* the signal's number */
+static volatile sig_atomic_t is_interrupted; /* number of the received signal, or 0 */
 
 static void handle_signal(int number)
 {
@@ -161,7 +162,8 @@ static void defer_signals(void)
     const struct sigaction action = {.sa_handler = handle_signal};
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
-    if (signal(SIGHUP, SIG_IGN) != SIG_IGN) /* respects nohup */
+    /* Leave SIGHUP ignored if it already is, as under nohup. */
+    if (signal(SIGHUP, SIG_IGN) != SIG_IGN)
         sigaction(SIGHUP, &action, NULL);
 }
 
@@ -173,7 +175,8 @@ static void exit_if_interrupted(struct bench_generator *g)
     sl_port_close(&g->port);
     signal(is_interrupted, SIG_DFL);
     raise(is_interrupted);
-    _Exit(1); /* PID 1 of a container survives the signal */
+    /* Exit explicitly, because the signal does not terminate PID 1 of a container. */
+    _Exit(1);
 }
 
 static int await_link(struct bench_generator *g)
@@ -445,7 +448,7 @@ int bench_generator_join_members(struct bench_generator *g)
     for (uint32_t i = 0; !t->is_echo && i < count; i++)
         g->members.words[i] = sl_word(sl_word_generation(t->word), 1, SL_ALIVE);
     g->senders.gap = 1; /* keep the TX counter from running ahead of the clock */
-    /* A signal takes effect between two batches, when no invented member is alive. */
+    /* Stop for a signal only between batches, so that no emulated member is left alive. */
     for (uint32_t first = 1; is_done && !is_interrupted && !t->is_echo && first < count;
          first += BATCH) {
         bench_progress("introducing member %u of %u", first, count);
@@ -658,7 +661,8 @@ static bool receive_replies(struct bench_queue *q)
             continue;
         uint64_t *due = &g->queues[queue].due_tsc[slot];
         const uint64_t due_tsc = __atomic_load_n(due, __ATOMIC_RELAXED);
-        if (due_tsc < g->start_tsc) /* a duplicate, or too late for its part of the trial */
+        /* Ignore duplicate replies, and replies to PINGs from an earlier part of the trial. */
+        if (due_tsc < g->start_tsc)
             continue;
         __atomic_store_n(due, 0, __ATOMIC_RELAXED);
         replies[queue]++;
@@ -701,7 +705,10 @@ static uint32_t send_pings(struct bench_queue *q, uint32_t count, double due_tsc
     return sent;
 }
 
-/* Latency counts from when a PING was due, so there is no coordinated omission. */
+/*
+ * Open loop: send PINGs at a fixed rate. Latency counts from when a PING was due, so there is no
+ * coordinated omission.
+ */
 static void send_at_rate(struct bench_queue *q)
 {
     const struct bench_generator *g = q->generator;
@@ -717,7 +724,8 @@ static void send_at_rate(struct bench_queue *q)
         const uint32_t sent = count > 0 ? send_pings(q, count, due_tsc, interval) : 0;
         for (uint32_t i = 0; i < sent && due_tsc + i * interval + late_tsc < (double)now_tsc; i++)
             q->late++;
-        if (sent == 0 && q->prepared - q->used < count) /* the part ends early */
+        /* End this part of the trial early if the prepared PINGs have run out. */
+        if (sent == 0 && q->prepared - q->used < count)
             break;
         q->offered += sent;
         q->unsent += count - sent;
@@ -848,7 +856,10 @@ struct bench_flow bench_generator_run(struct bench_generator *g, const struct be
     for (g->done_tsc = 0; g->done_tsc < trial_tsc; g->done_tsc += g->end_tsc - g->start_tsc) {
         g->end_tsc = g->start_tsc + trial_tsc - g->done_tsc;
         run_on_queues(g, refill_ring);
-        /* After an idle period, a node treats the first PINGs as stale backlog and drops most. */
+        /*
+         * Wake the node first, because after an idle period it treats the first PINGs as stale
+         * backlog and drops most of them.
+         */
         wake_node(g);
         g->start_tsc = rte_rdtsc() + ms_to_tsc(2 * SL_BACKLOG_NS / 1000000);
         g->end_tsc = g->start_tsc + trial_tsc - g->done_tsc;

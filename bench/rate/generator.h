@@ -20,7 +20,8 @@
 #include "ports/net/neighbor.h"
 
 #define BENCH_QUEUES_MAX 16
-#define BENCH_AHEAD_BITS 26 /* ring slot bits in a probe number; the queue is above them */
+/* A probe number holds the PING's ring slot in this many low bits, and its queue in the rest. */
+#define BENCH_AHEAD_BITS 26
 
 struct bench_generator_config {
     struct sl_port_spec spec;
@@ -55,8 +56,9 @@ struct bench_queue {
     uint64_t prepared, used; /* producer and consumer counters of the ring */
 
     /* Counts of the running trial. */
-    uint64_t offered, unsent, late;       /* see struct bench_flow */
-    uint64_t ramp_tsc;                    /* closed loop: when the first window was answered */
+    uint64_t offered, unsent, late; /* see struct bench_flow */
+    /* In a closed loop, the time at which the first full window of PINGs had been replied to. */
+    uint64_t ramp_tsc;
     uint64_t reply_tsc;                   /* when the last reply came to this queue */
     struct sl_histogram **latency_ns;     /* one histogram for each second of the trial */
     uint64_t replied __rte_cache_aligned; /* replies to this queue's PINGs; updated atomically */
@@ -81,13 +83,15 @@ struct bench_generator {
     uint32_t frame_bytes; /* length of each PING, without the FCS */
     struct sl_neighbors *neighbors;
     rte_spinlock_t neighbors_lock;
-    struct bench_queue *locker; /* the lock holder, whose queue sends ARP and ND packets */
+    /* Queue that sends ARP and ND packets: the one that holds the lock, or else queue 0. */
+    struct bench_queue *locker;
 
     /* The current part of a trial. A queue that runs out of PINGs lowers end_tsc atomically. */
     struct bench_pace pace;
     uint64_t start_tsc, end_tsc;
     uint64_t done_tsc; /* TSC cycles spent in earlier parts of the trial */
-    bool was_slow;     /* in some trial, the generator dropped more than the node did */
+    /* Set if a trial had more unsent PINGs and missed replies than PINGs that the node lost. */
+    bool was_slow;
     struct bench_queue queues[BENCH_QUEUES_MAX];
 };
 
@@ -110,8 +114,9 @@ struct bench_flow {
     double seconds; /* duration of the trial, extended to the last reply */
     uint64_t offered, replied, lost;
     uint64_t missed; /* replies that the generator's own port dropped */
-    uint64_t unsent; /* due, but not offered: the port was full, or the generator too slow */
-    uint64_t late;   /* offered over a millisecond after they were due */
+    /* PINGs that were due but not sent, because the TX queue was full or the generator too slow. */
+    uint64_t unsent;
+    uint64_t late; /* PINGs sent more than 1 ms after they were due */
 };
 
 /* Latency accumulated over trials. The caller frees the histograms and `intervals`. */

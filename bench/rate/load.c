@@ -17,7 +17,7 @@ const char *const bench_case_counts[] = {"PINGs answered",    "packets filtered"
                                          "requests answered", "packets filtered", "packets merged",
                                          "packets handled"};
 
-/* Header and body of the frames that carry a case's records. */
+/* Return the number of bytes that precede the records in a frame of this workload. */
 static uint32_t header_and_body_bytes(enum bench_case what)
 {
     switch (what) {

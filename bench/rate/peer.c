@@ -396,7 +396,7 @@ void bench_memberlist_peer_stop(struct bench_memberlist_peer *p)
     if (p == NULL)
         return;
     if (p->to != NULL)
-        fclose(p->to); /* the program ends when its input does */
+        fclose(p->to); /* the memberlist process exits when its stdin is closed */
     if (p->from != NULL)
         fclose(p->from);
     if (p->pid > 0)
@@ -414,7 +414,8 @@ struct bench_node_peer {
     struct bench_node *node;
     struct sl_udp_socket *socket;
     struct sl_endpoint member; /* source address that is presented to the node */
-    rte_be32_t client_ip;      /* real source address; the node would reject it as loopback */
+    /* The client's real address, which is rewritten because the node rejects loopback sources. */
+    rte_be32_t client_ip;
     rte_be16_t client_port;
     pthread_t thread;
     clockid_t clock; /* measures the server's CPU time */
@@ -493,7 +494,7 @@ static int open_socket(struct bench_node_peer *p, uint16_t port)
 int bench_node_peer_run(struct bench_node *node, const struct bench_node_ping *ping, int cpu,
                         uint32_t ms, struct bench_peer_result *out)
 {
-    static struct bench_node_peer p; /* one at a time */
+    static struct bench_node_peer p; /* static, so only one measurement can run at a time */
     struct sl_transmitter *t = &node->workers[0].core->transmitter;
     uint64_t elapsed_ns = 0, replies = 0;
     p = (struct bench_node_peer){.node = node, .member = ping->from};

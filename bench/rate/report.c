@@ -78,7 +78,10 @@ static void add_point(struct curve *c, double pps)
     c->points[i] = (struct point){pps, c->trial(c->context, pps)};
 }
 
-/* Bisect between the highest point that passed and the next one (RFC 2544, 26.1). */
+/*
+ * Narrow down the highest rate with at most `max_loss`, by bisecting between the highest rate that
+ * passed and the next higher rate that was tried (RFC 2544, 26.1).
+ */
 static void bisect_rate(struct curve *c, double max_loss)
 {
     for (int step = 0; step < BISECTIONS_MAX; step++) {
@@ -122,7 +125,7 @@ json_t *bench_search_ndr_pdr(bench_trial_fn trial, void *context, double pps, ui
                      highest_rate(&c, PDR_LOSS), "load", load, "trial_ms", (int)trial_ms);
 }
 
-#define NINES          4 /* up to 99.99 % */
+#define NINES          4 /* latency percentiles go up to four nines (99.99%) */
 #define STEPS_PER_NINE 8
 
 void bench_search_add_latency(json_t *search, const struct sl_histogram *latency_ns, double pps)
@@ -273,7 +276,8 @@ int bench_report_files_check(const struct bench_files *files)
 
 static int write_svg(const char *path, const struct bench_report *report)
 {
-    const int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0666); /* gnuplot inherits it */
+    /* Omit O_CLOEXEC, because gnuplot must inherit the descriptor. */
+    const int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0666);
     if (fd < 0)
         return option_error("svg", path, strerror(errno));
     FILE *gnuplot = popen("gnuplot", "we");

@@ -43,7 +43,7 @@ struct bench_node;
 struct bench_worker {
     struct bench_node *node;
     struct sl_worker *core;   /* the daemon's worker */
-    struct rte_mempool *pool; /* holds the frames */
+    struct rte_mempool *pool; /* mempool whose mbufs hold the test frames */
     struct bench_frames frames;
     struct bench_senders senders;          /* unused if encryption is off */
     struct bench_keys baseline_keys;       /* sender keys for the baseline responder */

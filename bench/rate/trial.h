@@ -56,7 +56,7 @@ int bench_trial_run(struct bench_node *node, struct bench_node *clear,
 /* ---- open loop ---- */
 
 struct bench_open_loop_result {
-    uint64_t offered; /* frames due */
+    uint64_t offered; /* frames that were scheduled to arrive */
     uint64_t lost;
     double seconds;     /* virtual time until the last frame was handled */
     uint64_t disturbed; /* number of preempted bursts */

@@ -56,7 +56,7 @@ static const struct bench_option options[] = {
 /* ---- members ---- */
 
 static struct bench_members members;
-static uint8_t *colds;  /* the cold records, which all views share */
+static uint8_t *colds;  /* the members' identity (cold) records, shared by all views */
 static uint32_t *by_id; /* hash table from ID to member index + 1 */
 
 static struct sl_cold *member_cold_record(uint32_t member)
@@ -315,7 +315,11 @@ static void init_config(bool is_whole)
     sl_config_scale(&config);
     config.kv_max_keys = config.max_events = 0;
     config.join_grace_ns = 0;
-    if (is_whole) /* larger tables would stay empty, and take minutes to set up */
+    /*
+     * Without --fold, shrink the rumor and suspicion tables, because larger ones would stay empty
+     * and take minutes to set up.
+     */
+    if (is_whole)
         config.max_rumors = config.max_suspicions = 64 + crash_count;
     sl_arena_alloc(&own, 1, sizeof(struct sl_lane));
     sl_arena_alloc(&own, 1, sizeof(struct sl_counters));
@@ -379,7 +383,7 @@ static void form_cluster(void)
         switch_to_node(i);
         sl_engine_preload_clone(node->engine, model);
         sl_peers_remove(&node->engine->peers,
-                        node->engine->self_slot); /* it may have the template's identity */
+                        node->engine->self_slot); /* the template may list this node as a peer */
         step_engine(NULL);
         save_node(SIZE_MAX);
     }

@@ -32,7 +32,10 @@ void *pieces_map(size_t bytes)
 
 uint8_t *pieces_create(size_t bytes)
 {
-    /* Each new node briefly needs a long list. Keep that memory in the heap for the next node. */
+    /*
+     * Keep large freed blocks in the heap for reuse, because each new node briefly needs a long
+     * list of pieces.
+     */
     mallopt(M_MMAP_THRESHOLD, 1 << 24);
     mallopt(M_TRIM_THRESHOLD, 1 << 26);
     region_bytes = bytes;

@@ -136,7 +136,7 @@ int main(int argc, char **argv)
     if (strcmp(command, "swarm") == 0)
         return sim_swarm_main(argc - 1, argv + 1, argv[0]);
     if (strcmp(command, "--help") == 0 || strcmp(command, "-h") == 0)
-        return run_command(argc, argv); /* its help covers all commands */
+        return run_command(argc, argv); /* the help text of `run` covers all commands */
     if (strcmp(command, "--version") == 0 || strcmp(command, "-V") == 0) {
         printf("starling-sim %s\n", sl_build_version);
         return 0;

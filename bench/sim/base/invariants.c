@@ -119,10 +119,11 @@ bool sim_check_queue_capacity(struct sim_invariants *v, uint64_t at_ns, uint32_t
 }
 
 /*
- * A node cannot control incoming bursts, such as the ACKs of many peers that resume from a pause
- * together. It compensates by sending less in the next second.
+ * A node's traffic in a single second may exceed its bandwidth limit by 1/PEAK_SHARE, because it
+ * cannot control incoming bursts, such as the ACKs of many peers that resume from a pause together.
+ * It compensates by sending less in the next second.
  */
-#define PEAK_SHARE 4 /* a single second may exceed the limit by 1/PEAK_SHARE */
+#define PEAK_SHARE 4
 
 bool sim_check_peak_bandwidth(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
                               uint64_t bytes, uint64_t cap_bytes)

@@ -81,8 +81,11 @@ struct sim_change {
 struct sim_item_change {
     uint64_t at_ns;
     uint32_t viewer, originator;
-    uint64_t word, before; /* `before` is 0 if the viewer did not have the item */
-    bool is_written;       /* the originator wrote this version, in any generation */
+    /*
+     * The item's new and previous version words. `before` is 0 if the node did not have the item.
+     */
+    uint64_t word, before;
+    bool is_written; /* the originator wrote this version, in any generation */
     /*
      * How long all nodes have had to learn that the item was deleted or invalidated. It is 0 if the
      * item is valid, or if this change does not make it live at the viewer.
@@ -98,7 +101,10 @@ void sim_record_violation(struct sim_invariants *invariants, enum sim_rule rule,
 /* Each check below returns true if its rule holds, and records a violation otherwise. */
 bool sim_check_item_change(struct sim_invariants *invariants,
                            const struct sim_item_change *holding);
-/* `is_duplicate` is true if the viewer has already reported this event since it started. */
+/*
+ * Check that node `viewer` reports a user event only once. `is_duplicate` is true if it has already
+ * reported this event since it started.
+ */
 bool sim_check_event_once(struct sim_invariants *invariants, uint64_t at_ns, uint32_t viewer,
                           uint32_t originator, bool is_duplicate);
 bool sim_check_member_change(struct sim_invariants *invariants, const struct sim_change *change);

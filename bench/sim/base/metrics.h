@@ -8,7 +8,7 @@ __BEGIN_DECLS
 
 enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* millionths */ };
 
-/* name, unit, meaning */
+/* The list of all metrics, as X(name, unit, description). */
 #define SIM_METRICS(X)                                                                          \
     X(events, COUNT, "packets delivered and timers fired")                                      \
     X(frames_sent, COUNT, "packets sent")                                                       \

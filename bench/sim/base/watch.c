@@ -71,7 +71,7 @@ uint64_t sim_incident_latency(const struct sim_incident *n, uint8_t *counts, uin
         uint8_t *state = &counts[n->observations[i].viewer];
         if (*state != 1)
             continue;
-        *state = 2; /* mark the viewer so that a repeated observation is not counted */
+        *state = 2; /* mark the observing node so that it is counted only once */
         if (++seen == wanted)
             latency_ns = n->observations[i].at_ns - n->at_ns;
     }

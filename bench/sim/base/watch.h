@@ -31,10 +31,18 @@ enum sim_incident_kind {
 /* An incident is a change that all other nodes are expected to learn about. */
 struct sim_incident {
     uint64_t at_ns;
-    uint64_t word; /* for updates and removals, the lowest state word that reflects it */
+    /*
+     * For an update or a removal, the affected member's state word (incarnation and status). A node
+     * has observed the incident once it reports this state word or a higher one.
+     */
+    uint64_t word;
     uint32_t node; /* affected node, or zone index if of_zone is set */
     bool of_zone;
-    uint32_t earlier; /* index of the node's previous incident, or SIM_INCIDENT_NONE */
+    /*
+     * Index of the node's previous incident of the same kind, or SIM_INCIDENT_NONE. Only updates,
+     * removals and revocations are linked in this way.
+     */
+    uint32_t earlier;
     struct sim_observation *observations; /* sorted by time */
     uint32_t count, capacity;
     /*
@@ -52,7 +60,7 @@ struct sim_start {
 
 struct sim_sample {
     uint64_t at_ns;
-    uint32_t converged, total; /* number of nodes that have converged, and that should */
+    uint32_t converged, total; /* `converged` out of `total` nodes were up to date */
 };
 
 struct sim_samples {
@@ -113,7 +121,7 @@ struct sim_times {
 };
 
 void sim_times_add(struct sim_times *times, uint64_t took_ns);
-/* Sorts the times. Returns 0 if there are none. */
+/* Sort the times in place and return the given percentile, or 0 if there are none. */
 uint64_t sim_times_percentile(struct sim_times *times, uint32_t percentile);
 void sim_times_destroy(struct sim_times *times);
 

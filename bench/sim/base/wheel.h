@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Timer wheel for virtual time. Timers that expire in the same tick fire in the order in which they
- * were set. With a million timers pending, an event costs 43 ns, against 350 ns with a heap.
- *
+ * first entered that tick's slot. With a million timers pending, an event costs 43 ns, against 350
+ * ns with a heap.
  * Each slot stores its entries in cache-line chunks, so setting a timer touches no other timer.
  * Canceling or rescheduling leaves a stale entry that is skipped later. Timers beyond the wheel's
  * range wait in an overflow list that is scanned once per revolution.

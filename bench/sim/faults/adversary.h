@@ -20,7 +20,8 @@ struct sim_world;
 #define SIM_FORGERIES_ECHO_NS 60000000000ull
 
 #define SIM_ATTACKS_MAX    32
-#define SIM_RECORDED_EACH  64 /* records that are kept for each topic */
+/* Number of captured records that the adversary keeps for replay, per attack topic. */
+#define SIM_RECORDED_EACH  64
 #define SIM_RECORDED_BYTES 400
 
 /*

@@ -325,7 +325,10 @@ static uint32_t write_have_or_want_record(struct sim_forgery *l)
 /* Enough space for the key name and the largest sketch. */
 #define SAMPLES_MIN_BYTES 100
 
-/* Receivers ignore samples unless a summary precedes them, so write both. */
+/*
+ * Write a summary followed by forged aggregation samples. Receivers ignore samples unless a summary
+ * precedes them.
+ */
 static uint32_t write_samples(struct sim_forgery *l)
 {
     static const char key[] = "load";

@@ -308,7 +308,10 @@ static void stop_serving(struct sim_node *node, const struct sim_action *a, stru
         return;
     if (a->verb == SIM_MAINTAIN)
         node->maintained_ns = node->world->now_ns + a->duration_ns;
-    /* Skip the last eighth of the period in the checks, to allow for clock drift. */
+    /*
+     * Record the announcement so that the simulator can check that peers honor it. Stop checking
+     * after 7/8 of its duration, because a peer with a fast clock sees it expire early.
+     */
     node->away = (struct sim_away){.service = command.service,
                                    .word = sl_engine_self_word(node->engine),
                                    .until_ns = node->world->now_ns + a->duration_ns / 8 * 7};

@@ -84,7 +84,7 @@ bool sim_require_keyword(struct sim_parser *w, const char *word)
     return sim_parse_error(w, "'%s', expected '%s'", w->words[w->next], word);
 }
 
-/* Check the first character explicitly, because strtoull() accepts signs and blanks. */
+/* Require a digit as the first character, because strtoull() also accepts signs and blanks. */
 bool sim_parse_digits(const char *word, uint64_t *value, const char **rest)
 {
     char *end;

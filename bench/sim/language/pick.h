@@ -27,10 +27,11 @@ struct sim_range {
 
 struct sim_pick {
     enum sim_pick_kind kind;
-    bool is_inverted; /* invert the selection; valid for the last four kinds */
-    uint32_t number;  /* COUNT: nodes; SHARE: millionths; NAMED: the name's index */
-    uint32_t count;   /* number of entries in `ranges` */
-    /* the complement of a list needs one extra range */
+    /* Select the nodes that do not match. Applies only to CRASHED, LEAVERS, OWNERS and NAMED. */
+    bool is_inverted;
+    uint32_t number; /* COUNT: nodes; SHARE: millionths; NAMED: the name's index */
+    uint32_t count;  /* number of entries in `ranges` */
+    /* There is one extra entry, because inverting a list for "all but" can add a range. */
     struct sim_range ranges[SIM_RANGES_MAX + 1];
 };
 

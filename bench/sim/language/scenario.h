@@ -17,13 +17,13 @@ __BEGIN_DECLS
 #define SIM_ACTIONS_MAX   4096
 #define SIM_EXPECTS_MAX   256
 #define SIM_SETTINGS_MAX  64
-#define SIM_PATHS_MAX     256   /* initial `rtt` and `delay` statements */
-#define SIM_SHARED_MAX    16    /* `name` statements */
-#define SIM_FASTPROBE_MAX 8     /* `fastprobe` statements */
-#define SIM_BFD_MAX       8     /* `bfd` statements */
-#define SIM_LISTS_MAX     16    /* voter lists */
-#define SIM_SESSIONS_MAX  16384 /* sessions per `bfd` statement */
-#define SIM_TEXT_MAX      160   /* bytes of one line */
+#define SIM_PATHS_MAX     256   /* maximum initial `rtt` and `delay` statements */
+#define SIM_SHARED_MAX    16    /* maximum `name` statements */
+#define SIM_FASTPROBE_MAX 8     /* maximum `fastprobe` statements */
+#define SIM_BFD_MAX       8     /* maximum `bfd` statements */
+#define SIM_LISTS_MAX     16    /* maximum voter lists */
+#define SIM_SESSIONS_MAX  16384 /* maximum sessions per `bfd` statement */
+#define SIM_TEXT_MAX      160   /* maximum bytes in one line */
 #define SIM_RING_MAX      1024  /* RX ring size, in packets */
 #define SIM_MILLION       1000000u
 #define SIM_ERRBUF_SIZE   512
@@ -167,9 +167,9 @@ enum sim_expect_kind {
     SIM_EXPECT_POLICIES,     /* convergence time of policy records */
     SIM_EXPECT_EQUAL,        /* convergence time of membership views */
     SIM_EXPECT_METRIC,
-    SIM_EXPECT_COUNT,   /* DEAD events for selected members and viewers */
-    SIM_EXPECT_FLAPS,   /* maximum recoveries per viewer and member */
-    SIM_EXPECT_CHANGES, /* maximum events per viewer and member */
+    SIM_EXPECT_COUNT,   /* DEAD events that selected nodes report for selected members */
+    SIM_EXPECT_FLAPS,   /* maximum recoveries that one node reports for one member */
+    SIM_EXPECT_CHANGES, /* maximum events that one node reports for one member */
     SIM_EXPECT_REVIVED, /* time for which a running member is considered dead */
 };
 
@@ -196,7 +196,7 @@ struct sim_expect {
 /* A `set KEY VALUE [for RANGE]` statement, which overrides a configuration option. */
 struct sim_setting {
     struct sim_pick selector; /* SIM_PICK_ALL or SIM_PICK_RANGES */
-    uint32_t option;          /* see option_at() in settings.c */
+    uint32_t option;          /* index of the option, for option_at() in settings.c */
     uint32_t line;
     char value[32];
 };
@@ -263,7 +263,7 @@ struct sim_scenario {
     bool is_sealed;
     bool is_formed;          /* the `formed` nodes start as members of one cluster */
     bool changes_identities; /* Identities can change, so views cannot share their cold records. */
-    bool signs_claims;       /* [security] signing = on */
+    bool signs_claims;       /* members sign their records ([security] signing = on) */
     bool has_authority;      /* an authority certified the members' keys */
     bool decides_policies;   /* an authority issues policy records */
     bool has_adversary;      /* `lie ... about` is used, so nodes may store forged data */

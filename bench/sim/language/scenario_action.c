@@ -183,7 +183,8 @@ static bool parse_key(struct sim_parser *w, struct sim_action *a)
                     keys == 0 || keys > SL_KEYS_MAX))
         return sim_parse_error(w, "'%s', expected a number of keys after '*', at most %u", key,
                                SL_KEYS_MAX);
-    if (length == 0 || length + 8 > SL_KEY_BYTES_MAX) /* allow 8 digits for the suffix */
+    /* Leave space for the number, of up to 8 digits, that a pattern appends to the key. */
+    if (length == 0 || length + 8 > SL_KEY_BYTES_MAX)
         return sim_parse_error(w, "'%s', expected a key of at most %d bytes", key,
                                SL_KEY_BYTES_MAX - 8);
     memcpy(a->text, key, length);
@@ -293,7 +294,11 @@ static bool rewrites_same_keys(const struct sim_scenario *s, uint32_t action)
 /* Keys reserved for status reports about the authority's store. */
 #define RELAYS_KEYS 256
 
-/* Allow one manifest per node. Aggregate requests and service states also use a key each. */
+/*
+ * In addition to tags and written keys, count one key for each aggregate request and each drain,
+ * maintenance or failed health check. If there are any keys, add one per node for its manifest (the
+ * list of its live keys).
+ */
 uint32_t sim_scenario_count_keys(const struct sim_scenario *s)
 {
     uint64_t keys = (uint64_t)s->tag_count * s->node_count;
@@ -366,7 +371,7 @@ static bool parse_restore(struct sim_parser *w, struct sim_scenario *s, struct s
 
 /* ---- other verbs ---- */
 
-#define DRIFT_MAX 100000u /* millionths */
+#define DRIFT_MAX 100000u /* maximum clock drift, in ppm */
 
 #define VERBS                                                                                \
     "at, crash, restart, pause, leave, remove, join, update, move, clock, drift, clog, "     \

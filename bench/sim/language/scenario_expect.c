@@ -202,7 +202,8 @@ static bool parse_pair_limit(struct sim_parser *w, const struct sim_scenario *s,
                              enum sim_expect_kind kind, struct sim_expect *x)
 {
     x->kind = kind;
-    x->metric = SIM_METRIC_dead_seen; /* gives the value its unit, a count */
+    /* Borrow a metric whose unit is a count, so that the limit is treated as a plain number. */
+    x->metric = SIM_METRIC_dead_seen;
     return sim_require_keyword(w, "of") && parse_members_and_viewers(w, s, x) &&
            parse_comparison(w, x);
 }

@@ -151,7 +151,7 @@ bool sim_parse_voters(struct sim_parser *w, struct sim_scenario *s)
            check_failover_config(w, s);
 }
 
-/* `vip*3` means the groups vip0, vip1 and vip2. */
+/* Add one failover group, or several for a pattern: `vip*3` adds vip0, vip1 and vip2. */
 static bool add_groups(struct sim_parser *w, struct sim_owners *o, const char *name,
                        const struct sl_owner_group *group, const uint32_t *nodes)
 {

@@ -146,7 +146,10 @@ static bool has_key(const struct sim_setting *setting, const char *key)
     return strcmp(option_at(setting->option)->key, key) == 0;
 }
 
-/* These settings determine the default suspicion timeouts, table sizes and bandwidth limits. */
+/*
+ * Return true for a setting from which the default suspicion timeouts, table sizes or bandwidth
+ * limits are derived.
+ */
 static bool is_base_setting(const struct sim_setting *setting)
 {
     return has_key(setting, "max_pause") || has_key(setting, "dissemination") ||

@@ -40,8 +40,8 @@ void sim_directory_destroy(struct sim_directory *directory);
 /* Returns the node with this id, or the first of two that share a name; SIM_NODE_NONE if
  * unknown. */
 uint32_t sim_directory_find(const struct sim_directory *directory, uint64_t id);
-const struct sl_cold *sim_directory_find_cold_record(void *directory,
-                                                     uint64_t id); /* a sl_cold_find_fn */
+/* Look up a member's shared identity (cold) record by ID. This is the views' sl_cold_find_fn. */
+const struct sl_cold *sim_directory_find_cold_record(void *directory, uint64_t id);
 
 /* Return the address that a node has after `moves` address changes. */
 struct sl_endpoint sim_make_endpoint(uint32_t node, uint8_t moves);

@@ -225,7 +225,8 @@ static uint64_t draw_delay(struct sim_network *n, const struct sim_path *path)
 
 static uint64_t salted_hash(uint64_t salt, uint64_t what)
 {
-    struct sl_prng prng = {salt + what * 0xd1342543de82ef95ull}; /* odd, so no two values collide */
+    /* The multiplier is odd, so different values of `what` give different PRNG states. */
+    struct sl_prng prng = {salt + what * 0xd1342543de82ef95ull};
     return sl_prng_next(&prng);
 }
 

@@ -12,7 +12,8 @@ __BEGIN_DECLS
 #define SIM_SIDE_NONE UINT32_MAX
 
 struct sim_packet {
-    struct sim_timer link;   /* must be first; its `owner` is the destination node */
+    /* Arrival timer, whose `owner` is the destination node. This must be the first field. */
+    struct sim_timer link;
     struct sim_packet *next; /* next packet in a queue or in the free list */
     uint64_t sent_ns;        /* simulator time */
     uint32_t from;           /* the sending node */
@@ -20,10 +21,10 @@ struct sim_packet {
     uint32_t side; /* receiving BFD side, or SIM_SIDE_NONE for gossip */
     uint8_t plane, flow;
     bool is_metered; /* the receiver has counted its bytes */
-    uint8_t bytes[]; /* sized by the pool */
+    uint8_t bytes[]; /* payload; the packet pool determines its capacity */
 };
 
-/* First in, first out. */
+/* A FIFO queue of packets. */
 struct sim_packet_queue {
     struct sim_packet *first, *last;
     uint32_t count;

@@ -86,7 +86,7 @@ static void install_initial_key(struct sl_key_ring *ring)
         (void)sl_key_ring_install(ring, &first);
 }
 
-/* A keyed hash of both public keys stands in for X25519, as one does for signatures. */
+/* Replace X25519 key agreement with a fast, insecure keyed hash of both public keys. */
 static bool fake_key_agreement(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES],
                                uint8_t shared[SL_SECRET_BYTES])
 {
@@ -142,8 +142,8 @@ void sim_sealing_stop(struct sim_node *node)
 }
 
 /*
- * Maximum pairwise secrets to derive per engine step. A real derivation takes 70 us, and steps are
- * a few milliseconds apart.
+ * Maximum pair secrets to derive per engine step. A real derivation takes 70 us, and steps are a
+ * few milliseconds apart.
  */
 #define SECRETS_A_STEP 64
 
@@ -178,8 +178,8 @@ void sim_sealing_rewind_counter(struct sim_node *node, uint32_t frames)
 /* ---- adversary support ---- */
 
 /*
- * Derive the frame's key into `trial_key`. If the pairwise secret for `peer_id` is unknown, fall
- * back to the group key, which the receiver will reject.
+ * Derive the frame's key into `trial_key`. If the pair secret for `peer_id` is unknown, fall back
+ * to the cluster key, which the receiver will reject.
  */
 static void prepare_key(struct sim_sealing *s, const struct sl_group_key *group,
                         const uint8_t *frame, uint64_t peer_id)

@@ -11,7 +11,8 @@ __BEGIN_DECLS
 
 struct sim_node;
 
-#define SIM_KEYS_MAX 9 /* keys 1 to 9 may be installed; all nodes have key 1 at first */
+/* Scenarios can install cluster keys numbered from 1 to this value. All nodes start with key 1. */
+#define SIM_KEYS_MAX 9
 
 enum sim_key_change { SIM_KEY_INSTALL, SIM_KEY_USE, SIM_KEY_RETIRE };
 
@@ -21,7 +22,7 @@ struct sim_sealing {
     struct sl_seal_node node;
     void *memory; /* NULL if the node is stopped or encryption is off */
     struct sl_seal seal;
-    struct sl_pairs pairs; /* used only when signing is enabled */
+    struct sl_pairs pairs; /* pair keys; used only when signing is enabled */
     struct sl_pairing pairing;
 };
 
@@ -30,8 +31,8 @@ int sim_sealing_start(struct sim_node *node, uint64_t wall_s);
 void sim_sealing_stop(struct sim_node *node);
 
 /*
- * Derive the pairwise secrets that the signature verification thread would have derived by now.
- * `is_idle` is true if that thread has had nothing to verify since the last step.
+ * Derive the pair secrets that the signature verification thread would have derived by now.
+ * `is_idle` is true if that thread has had nothing to verify since the last engine step.
  */
 void sim_sealing_derive_pair_keys(struct sim_node *node, bool is_idle);
 
@@ -50,7 +51,7 @@ struct sim_envelope {
 
 /*
  * Seal a frame that may have a spoofed sender, using this node's keys. SL_LANE_PAIR in the lane
- * selects the pairwise key for `to_id`.
+ * selects the pair key for `to_id`.
  */
 void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *envelope, uint8_t *frame,
                        uint32_t length_bytes, uint64_t to_id);

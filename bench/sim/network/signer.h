@@ -16,7 +16,7 @@ struct sim_world;
 struct sim_signer {
     struct sl_credentials *credentials; /* indexed by node; NULL if signing is off */
     struct sl_sign_check *check;        /* verifier shared by all nodes */
-    struct sl_input *input;             /* input to verify after the current step */
+    struct sl_input *input;             /* input to verify once the running engine step returns */
     bool waits;
 };
 

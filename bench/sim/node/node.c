@@ -308,10 +308,10 @@ int sim_node_start_preloaded(struct sim_node *node, const struct sim_node *like)
     struct sl_endpoint seeds[SL_SEEDS_MAX];
     uint64_t ids[SL_SEEDS_MAX];
     sim_build_node_config(node->world->scenario, node->number, &config);
-    config.join_grace_ns = 0; /* it is an established member */
+    config.join_grace_ns = 0; /* a preloaded node does not join, so it needs no grace period */
     /*
-     * The wall clock is normally backdated by a day. Signed TTLs and the adversary's boundary
-     * values need accurate clocks, so they disable that.
+     * Backdate the node's start by a day. With signing or an adversary, backdate it by only a
+     * second, because signed TTLs and forged boundary values need accurate wall clocks.
      */
     const bool has_right_clock = config.credentials != NULL || node->world->scenario->has_adversary;
     int error = create_engine(node, &config, SIM_WALL_S - (has_right_clock ? 1 : 86400));
@@ -651,7 +651,7 @@ void sim_node_wake(struct sim_node *node)
     struct sim_world *w = node->world;
     if (next_wakeup_ns(node) > w->now_ns &&
         !(node->is_starved && node->next_poll_ns <= w->now_ns)) {
-        arm_timer(node); /* the deadline has moved meanwhile */
+        arm_timer(node); /* the deadline was postponed after the timer was set */
         return;
     }
     sim_metric_add(w, SIM_METRIC_events, 1);

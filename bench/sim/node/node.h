@@ -44,18 +44,22 @@ struct sim_node {
     struct sim_world *world;
     enum sim_node_state state;
     uint32_t number;
-    uint64_t word; /* the node's own state word after the last step */
+    uint64_t word; /* the node's own state word after its last engine step */
     uint64_t started_ns;
     uint64_t join_limit_until_ns; /* end of the join bandwidth limit; SIM_NEVER while joining */
     struct sim_byte_window meter; /* TX and RX bytes; also counts RX while the node is down */
-    bool has_left;                /* it left or lost a name conflict; stop it after this step */
+    /* The node left or lost a name conflict, and is stopped when the engine step returns. */
+    bool has_left;
     bool is_starved;
     bool has_events; /* gossip-driven BFD sessions need a refresh */
     bool is_seed;
-    bool has_tags;                         /* it started with the scenario's tags */
-    uint32_t sent;                         /* frames sent in the current step */
-    uint32_t spare_bytes;                  /* bytes sent from ECMP ports in the current step */
-    uint8_t unplugged, reported_unplugged; /* bitmasks of planes whose link is down */
+    bool has_tags;        /* the node set the scenario's tags at startup */
+    uint32_t sent;        /* frames sent in the current engine step */
+    uint32_t spare_bytes; /* bytes sent from ECMP ports in the current step */
+    /*
+     * Bitmasks of the network planes whose link is down: now, and as last reported to the engine.
+     */
+    uint8_t unplugged, reported_unplugged;
 
     uint64_t item_hash; /* this node's contribution to the world's true_hash */
     enum sim_task task;
@@ -69,7 +73,7 @@ struct sim_node {
     struct sim_byte_window mean;
     struct sim_packet_queue backlog;
     uint32_t ring;       /* RX ring size, in packets */
-    uint32_t overflowed; /* packets lost since its last poll */
+    uint32_t overflowed; /* packets dropped by the full RX ring since the last poll */
     uint64_t poll_every_ns, next_poll_ns, starved_until_ns;
     uint64_t clog_from_ns, clog_until_ns; /* interval in which all its traffic is dropped */
     uint32_t start_count;                 /* number of starts */
@@ -80,7 +84,7 @@ struct sim_node {
      * positive.
      */
     uint64_t exempt_until_ns;
-    uint64_t issued;         /* highest state word in any generation */
+    uint64_t issued;         /* highest state word that the node has ever issued */
     uint64_t partition_word; /* highest state word declared dead because of a partition */
     uint32_t crash;          /* index of its last crash incident, or SIM_INCIDENT_NONE */
     uint32_t update;         /* index of its last update incident */
@@ -89,7 +93,7 @@ struct sim_node {
     uint32_t start;          /* index of its last entry in watch.starts */
     uint64_t forged;         /* highest state word that an adversary forged for it */
     bool has_forged;
-    bool is_adversary; /* it sends arbitrary frames, so most checks skip it */
+    bool is_adversary; /* the node sends arbitrary frames, so most checks skip it */
     bool was_full;     /* its member table has overflowed since it started */
     /* The latest anti-entropy session. sync_began_ns is 0 once it has ended. */
     uint64_t sync_number, sync_began_ns;
@@ -108,7 +112,7 @@ struct sim_node {
     struct sim_leases leases;
     struct sim_sealing sealing;
     struct sim_saved_state saved;
-    bool is_misadvertised;   /* it runs, but receives nothing at its advertised address */
+    bool is_misadvertised;   /* the node runs, but advertises a wrong UDP port */
     bool misadvertises_next; /* the value of is_misadvertised after its next start */
 } __attribute__((aligned(SL_CACHE_LINE)));
 
@@ -132,7 +136,7 @@ void sim_node_stop(struct sim_node *node);
 void sim_node_collect_stats(struct sim_node *node);
 
 void sim_node_step(struct sim_node *node, const struct sl_input *input);
-/* Takes ownership of the packet. */
+/* Deliver a packet to the node, which takes ownership of it. */
 void sim_node_receive(struct sim_node *node, struct sim_packet *packet);
 /* Runs the node when its deadline or its poll is due. */
 void sim_node_wake(struct sim_node *node);

@@ -198,7 +198,8 @@ void sim_curve_print(const struct sim_world *w, FILE *out)
 {
     static struct sim_curve curve;
     char total[32];
-    for (int kind = 0; kind < SIM_CURVE_VIEWS; kind++) { /* the view curve is not monotonic */
+    /* Skip the curve of correct views, because it is not monotonic. */
+    for (int kind = 0; kind < SIM_CURVE_VIEWS; kind++) {
         if (!sim_curve_make(w, (enum sim_curve_kind)kind, &curve))
             continue;
         write_thousands(curve.total, total, sizeof(total));

@@ -13,8 +13,8 @@ __BEGIN_DECLS
 #define SIM_CURVE_POINTS 400 /* maximum points per curve; enough for a smooth plot */
 
 enum sim_curve_kind {
-    SIM_CURVE_DEATHS,  /* viewers that have detected a crash */
-    SIM_CURVE_UPDATES, /* viewers that have received an update */
+    SIM_CURVE_DEATHS,  /* nodes that have detected a crash */
+    SIM_CURVE_UPDATES, /* nodes that have received an update */
     SIM_CURVE_JOINS,   /* started nodes that have joined */
     SIM_CURVE_VIEWS,   /* correct views after the last action, if sampled */
     SIM_CURVE_KINDS,

@@ -24,7 +24,7 @@ uint32_t sim_incident_mark_viewers(const struct sim_world *w, const struct sim_i
     return total;
 }
 
-/* For zone incidents, `node` is a zone index. */
+/* Return true if the selector matches `node`, which is a zone index for zone incidents. */
 static bool is_selected(const struct sim_world *w, enum sim_incident_kind kind,
                         const struct sim_pick *selector, uint32_t node)
 {
@@ -47,7 +47,7 @@ static uint64_t *incident_latencies(const struct sim_world *w, enum sim_incident
             continue;
         uint32_t total = sim_incident_mark_viewers(w, n, counts);
         if (total == 0 && n->excluded_count > 0)
-            values[(*count)++] = 0; /* no viewer had anything to learn */
+            values[(*count)++] = 0; /* no node had to learn of the incident, so the latency is 0 */
         else if (total > 0)
             values[(*count)++] = sim_incident_latency(n, counts, total, millionths);
     }

@@ -27,8 +27,10 @@
 
 /* ---- running a scenario ---- */
 
-/* CPU time after which a case counts as hanging; normal ones take seconds. Real time would depend
- * on the machine's load. */
+/*
+ * CPU seconds after which a scenario counts as hung; normal ones need only a few. A wall-clock
+ * limit would depend on the host's load.
+ */
 #define HANGS_S 300
 
 /*
@@ -146,7 +148,7 @@ static bool should_stop(const struct shrinking *s)
     return s->interrupted || sim_wall_ms() >= s->end_ms;
 }
 
-/* Keeps the smaller draft if it fails in the same way. */
+/* Run a smaller variant of the scenario, and keep it if it fails in the same way. */
 static bool try_candidate(struct shrinking *s, const struct sim_draft *smaller)
 {
     char text[SIM_DRAFT_TEXT_BYTES];
@@ -272,14 +274,18 @@ static bool shrink_zones(struct shrinking *s)
     struct sim_draft draft = *s->best;
     if (draft.zone_count == 1)
         return false;
-    draft.zone_count--; /* rejected by the parser if an action uses this zone */
+    /*
+     * Merge the last zone into the previous one. If an action names the removed zone, the scenario
+     * no longer parses and is discarded.
+     */
+    draft.zone_count--;
     draft.zone_nodes[draft.zone_count - 1] += draft.zone_nodes[draft.zone_count];
     for (uint32_t i = 0; i < draft.zone_count; i++)
         draft.far_rtt_us[i][draft.zone_count] = 0;
     return try_candidate(s, &draft);
 }
 
-/* Ends the faults earlier. */
+/* Try to reproduce the failure with the fault phase shortened to `faults_ms`. */
 static bool shrink_duration(struct shrinking *s, uint64_t faults_ms)
 {
     struct sim_draft draft = *s->best;
@@ -378,7 +384,7 @@ static void print_detection_times(struct sim_swarm *s, FILE *out)
             sim_percentile(s->detected_ns, s->detected_count, 100) / 1000000);
 }
 
-/* Sorts settled_ns as a side effect. */
+/* Print the summary of all runs as text. This sorts s->settled_ns in place. */
 static void report_text(struct sim_swarm *s, FILE *out)
 {
     print_failures(s, out);
@@ -626,7 +632,7 @@ int sim_swarm_main(int argc, char **argv, const char *program)
     parse_options(argc, argv, &r);
     if (access(r.out_dir, W_OK) != 0)
         err(2, "--out %s", r.out_dir);
-    /* no SA_RESTART, to interrupt waitpid() */
+    /* Omit SA_RESTART, so that the signal interrupts waitpid(). */
     const struct sigaction on_stop = {.sa_handler = handle_stop_signal};
     sigaction(SIGINT, &on_stop, NULL);
     sigaction(SIGTERM, &on_stop, NULL);

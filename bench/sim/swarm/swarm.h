@@ -17,7 +17,7 @@ __BEGIN_DECLS
 #define SIM_DRAFT_EVENTS_MAX 60
 #define SIM_DRAFT_KNOBS_MAX  8
 #define SIM_DRAFT_LINES_MAX  10
-#define SIM_DRAFT_NODES_MIN  4 /* events may name n1 to n4 */
+#define SIM_DRAFT_NODES_MIN  4 /* minimum cluster size, because actions may name n1 to n4 */
 #define SIM_DRAFT_TEXT_BYTES 8192
 
 /*
@@ -84,7 +84,7 @@ struct sim_verdict {
     uint64_t events;
     uint64_t settled_ns;  /* convergence time after the last action, or SIM_NEVER */
     uint64_t detected_ns; /* result of `expect dead`, or SIM_NEVER */
-    uint64_t verbs;       /* one bit for each verb in its timeline */
+    uint64_t verbs;       /* bitmask of the action types (enum sim_verb) in the scenario */
     bool interrupted;     /* stopped by SIGINT or SIGTERM, so there is no result */
 };
 

@@ -15,7 +15,7 @@
 struct profile_limits {
     const char *profile;
     uint32_t weight;         /* probability of choosing the profile, in tenths */
-    uint32_t nodes_max;      /* lower for the fast profile, which sends more packets */
+    uint32_t nodes_max;      /* maximum cluster size; lower for the busier fast profile */
     uint32_t near_rtt_us;    /* greatest round trip within a zone */
     uint32_t far_rtt_ms;     /* greatest round trip between zones */
     uint32_t pause_ms;       /* longest pause of a healthy member: max_pause */
@@ -266,7 +266,10 @@ static void gen_mtu(struct generator *d)
     add_action(d, random_fault_time(d, 0), "mtu %" PRIu64, random_between(d, 300, 1400));
 }
 
-/* A node without connectivity is correctly declared dead, so skip this in mild drafts. */
+/*
+ * Drop all traffic of some nodes for a while. Skip this in mild scenarios, which allow no false
+ * deaths, because peers would declare those nodes dead.
+ */
 static void gen_clog(struct generator *d)
 {
     if (d->draft->is_mild)
@@ -349,7 +352,7 @@ static void gen_updates(struct generator *d)
         repeat_last_action(d, random_between(d, 100, 5000), 0);
 }
 
-/* A clock step takes effect at the next start, so restart the node. */
+/* Shift a node's wall clock, and restart the node because the shift applies from its next start. */
 static void gen_clock(struct generator *d)
 {
     uint64_t at_ms = random_fault_time(d, 2000);
@@ -454,7 +457,9 @@ static void gen_freeze(struct generator *d)
 {
     const uint64_t long_ms = random_between(d, 1, 2ull * d->limits->pause_ms);
     const bool has_sessions =
-        /* the BFD checks assume that clocks never freeze */
+        /*
+         * Do not freeze nodes if BFD is used, because its checks assume that clocks keep running.
+         */
         strncmp(d->draft->lines[0], "bfd", 3) == 0;
     if (!d->draft->is_mild && !has_sessions)
         add_action(d, random_fault_time(d, long_ms), "freeze owners for %" PRIu64 "ms", long_ms);
@@ -543,7 +548,7 @@ static void gen_expiry(struct generator *d)
     repeat_last_action(d, random_between(d, 500, 5000), 0);
 }
 
-/* Delete up to 40 keys, which is enough to trigger a manifest. */
+/* Delete up to 40 keys, enough to make the node publish a manifest (a list of its live keys). */
 static void gen_deletions(struct generator *d)
 {
     uint64_t at_ms = random_fault_time(d, 2000);
@@ -601,7 +606,8 @@ static const struct profile_limits profiles[] = {
 static void gen_zones(struct generator *d)
 {
     struct sim_draft *draft = d->draft;
-    static const uint32_t sizes[] = {16, 40, 100, 300}; /* small clusters as often as large ones */
+    /* Draw the size limit first, so that small clusters are as common as large ones. */
+    static const uint32_t sizes[] = {16, 40, 100, 300};
     uint32_t max = sizes[random_between(d, 0, 3)];
     max = max < d->limits->nodes_max ? max : d->limits->nodes_max;
     uint32_t nodes = (uint32_t)random_between(d, 8, max);
@@ -629,7 +635,7 @@ static void gen_protocol_settings(struct generator *d)
     static const struct {
         const char *key;
         uint32_t min, max;
-        bool weakens; /* some values are not allowed in mild drafts */
+        bool weakens; /* the option can weaken failure detection or gossip */
     } knobs[] = {
         {"gossip_fanout", 2, 5, true},         {"probe_tries", 2, 5, true},
         {"probe_helpers", 1, 6, true},         {"suspicion_confirmations", 0, 4, true},

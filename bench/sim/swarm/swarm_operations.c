@@ -104,7 +104,10 @@ static void advertise_wrong_address(struct generator *g)
     crash_and_restart(g, "n4");
 }
 
-/* One key expires during the stall, one waits in the receive queue, and one is written after it. */
+/*
+ * Stall a node while keys are written. One key expires during the stall, one waits in the node's
+ * receive queue, and one is written afterward.
+ */
 static void stall_during_writes(struct generator *g)
 {
     const uint32_t stall_ms = random_between(g, 1000, 10000);

@@ -39,7 +39,7 @@ uint32_t sim_draft_node_count(const struct sim_draft *draft)
     return nodes;
 }
 
-/* `when` is a prefix for each line, such as "at 5s ", and may be empty. */
+/* Write the path delays. `when` is a prefix for each line, such as "at 5s ", and may be empty. */
 static void write_paths(struct page *p, const struct sim_draft *draft, const char *when)
 {
     append_text(p, "%srtt %" PRIu64 "us jitter %" PRIu64 "us\n", when, draft->rtt_us,
@@ -144,7 +144,7 @@ static void write_healing(struct page *p, const struct sim_draft *draft)
         {"mtu", "mtu 0"},
         {"flows", "flows 0%"},
         {"cut", "heal"},
-        {"crash", "restart n1-n3"}, /* joiners must find their seeds */
+        {"crash", "restart n1-n3"}, /* restart the seeds so that other nodes can join */
         /* Repeat `allow`, because a restore may have dropped it before any node read it. */
         {"revoke n2", "allow n2"},
         {"revoke n4", "allow n4"},
@@ -172,13 +172,19 @@ static void write_healing(struct page *p, const struct sim_draft *draft)
 /* Twice the worst detection time of the same drafts without an adversary. */
 #define ADVERSARY_DETECTS_MS 5600
 
-/* Without signing, there are no guarantees during an attack, but the cluster must recover. */
+/*
+ * Write the expectations for a scenario with an adversary. Without signing, nothing is guaranteed
+ * during the attack, so require only that the cluster recovers.
+ */
 static void write_adversary_expectations(struct page *p, const struct sim_draft *draft,
                                          uint64_t wait_ms)
 {
     if (draft->settles) {
         append_text(p, "at %" PRIu64 "ms crash n4\n", draft->faults_ms);
-        /* Relay heartbeats keep changing the kv state, so it converges only intermittently. */
+        /*
+         * Expect 99%, because 100% would also require the nodes to stay converged, and the
+         * heartbeats of the authority's relays keep changing the kv state.
+         */
         append_text(p, "expect states equal at 99%% within %" PRIu64 "ms\n", wait_ms);
         append_text(p, "expect state_lost == 0\n");
     }

@@ -12,7 +12,10 @@
 
 #define INDEX_CELLS_MIN 64u
 
-/* A TTL is relative on the wire, so rounding shortens it and network delay extends it. */
+/*
+ * How early or late a key may expire on other nodes. A TTL is relative on the wire, so rounding
+ * shortens it and network delay extends it.
+ */
 #define TTL_EARLY_TOLERANCE_MS 100
 #define TTL_LATE_TOLERANCE_MS  1000
 /*
@@ -442,7 +445,8 @@ static const struct sl_items_cold *find_shared_record(void *host, uint64_t id, u
     if (item == NULL)
         return sim_policy_find(w, id, word);
     const struct sim_version *version = version_find(items, item, word);
-    if (version == NULL) /* never written, which the invariants report */
+    /* If no engine wrote this version, use the latest one. The invariants report the error. */
+    if (version == NULL)
         version = &items->versions[item->latest];
     return version->cold;
 }
@@ -460,7 +464,7 @@ static void release_items(struct sim_node *node, const struct sl_store *store)
         if (word == 0)
             continue;
         struct sim_item *item = item_find(&node->world->items, sl_store_slot_id(store, slot));
-        if (item == NULL) /* forged by the adversary */
+        if (item == NULL) /* skip items that the adversary forged */
             continue;
         item->live -= is_live(word);
         remove_holder(&node->world->items, item, word);
@@ -494,7 +498,7 @@ void sim_items_on_user_event(struct sim_node *viewer, const struct sl_event *eve
 {
     struct sim_world *w = viewer->world;
     struct sim_item *item = item_find(&w->items, event->user.event_id);
-    if (item == NULL || !item->is_event) /* forged by the adversary */
+    if (item == NULL || !item->is_event) /* ignore events that the adversary forged */
         return;
     uint64_t *word = &item->reported[viewer->number / 64], bit = 1ull << viewer->number % 64;
     bool is_duplicate = (*word & bit) != 0 && !sim_world_may_be_forged(w, item->originator);

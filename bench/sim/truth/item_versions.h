@@ -39,7 +39,7 @@ struct sim_item {
     uint64_t id;
     uint32_t latest;     /* index of the highest version */
     uint32_t originator; /* node that writes the item */
-    uint32_t live;       /* running nodes that hold it, not deleted */
+    uint32_t live;       /* running nodes that have an undeleted version of the item */
     uint32_t voided_by;  /* manifest version that invalidated it, or SIM_VERSION_NONE */
     bool is_event;
     uint64_t *reported; /* bitmap of nodes that reported this event since they started */

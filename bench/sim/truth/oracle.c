@@ -131,7 +131,10 @@ static bool is_exempt(const struct sim_node *member)
     return paused || w->now_ns < member->exempt_until_ns;
 }
 
-/* After the retention time, a stale packet may legitimately resurrect a member for a while. */
+/*
+ * Return true if the retention time has passed since `ended_ns`. After that, a stale packet may
+ * legitimately resurrect the member for a while.
+ */
 static bool is_past_retention(const struct sim_world *w, uint64_t ended_ns)
 {
     const struct sl_config *c = &w->scenario->options.config;
@@ -173,7 +176,7 @@ uint64_t sim_time_since_generation_end(const struct sim_world *w, uint32_t viewe
 {
     uint64_t ended_ns = generation_end_ns(w, member, word);
     uint64_t joined_ns = w->nodes[viewer].joined_ns;
-    /* A revoked node receives no updates and is not probed. */
+    /* Skip the check if either node is revoked, because it gets no updates and is not probed. */
     if (sim_is_revoked(w, viewer) || sim_is_revoked(w, member))
         return 0;
     if (ended_ns == SIM_ENDLESS || joined_ns == SIM_NEVER || is_past_retention(w, ended_ns))
@@ -185,7 +188,10 @@ uint64_t sim_time_since_generation_end(const struct sim_world *w, uint32_t viewe
         from_ns = w->nodes[member].maintained_ns;
     if (w->now_ns - from_ns <= sim_world_grace_ns(w))
         return w->now_ns - from_ns;
-    /* A replayed packet restarts the grace period if the viewer has no way to know it is stale. */
+    /*
+     * A replayed packet restarts the grace period if the observing node cannot know that the packet
+     * is stale.
+     */
     if (w->replayed_ns > from_ns && (joined_ns > ended_ns || !is_known_gone(w, member, word)))
         return w->now_ns - w->replayed_ns;
     return sim_history_connected_ns(&w->history, w->directory.entries[member].zone, from_ns,
@@ -375,7 +381,7 @@ static void handle_zone_event(struct sim_world *w, const struct sim_node *viewer
     }
 }
 
-/* If two nodes share the name, returns the one that runs or ran last. */
+/* Find the node with this member ID. If two share a name, return the one that runs or ran last. */
 static struct sim_node *find_member(const struct sim_world *w, uint64_t id)
 {
     struct sim_node *first = &w->nodes[sim_directory_find(&w->directory, id)];

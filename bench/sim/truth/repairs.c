@@ -59,8 +59,8 @@ static bool involves_revoked_node(const struct sim_world *w, const struct sim_re
 }
 
 /*
- * A member's state cannot converge while a partition causes repeated accusations, or while two
- * nodes use its name.
+ * Return true if the views of this member cannot converge, because a partition causes repeated
+ * accusations or two nodes use its name.
  */
 static bool is_unstable(const struct sim_world *w, const struct sim_repair *r, uint32_t member)
 {
@@ -158,7 +158,10 @@ static bool refuses_members(const struct sim_node *node)
     return node->was_full || node->joined_ns == SIM_NEVER;
 }
 
-/* A session cannot repair entries that do not fit in the table or the path MTU. */
+/*
+ * Return true if the session may be unable to repair the views, because a node rejects new members
+ * or the path MTU drops long frames.
+ */
 static bool is_capacity_limited(const struct sim_world *w, const struct sim_repair *r)
 {
     return refuses_members(&w->nodes[r->node]) || refuses_members(&w->nodes[r->peer]) ||

@@ -11,7 +11,7 @@ __BEGIN_DECLS
 struct sim_world;
 struct sim_node;
 
-#define SIM_REPAIRS_MAX        8   /* sessions followed at once */
+#define SIM_REPAIRS_MAX        8   /* maximum anti-entropy sessions that are tracked at once */
 #define SIM_REPAIR_MEMBERS_MAX 256 /* differing members tracked per session */
 
 struct sim_repair {

@@ -36,7 +36,10 @@ void sim_tallies_destroy(struct sim_world *w)
     free(w->tallies);
 }
 
-/* Two nodes with the same name count as one member. */
+/*
+ * Return true if the expectation selects this observing node and this member. Two nodes with the
+ * same name count as one member.
+ */
 static bool expectation_matches(const struct sim_world *w, const struct sim_expect *x,
                                 const struct sim_node *viewer, const struct sim_node *member)
 {

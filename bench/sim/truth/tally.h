@@ -35,7 +35,7 @@ void sim_tallies_destroy(struct sim_world *world);
 /* Count a DEAD event for the expectations that use this metric. */
 void sim_tallies_increment_metric(struct sim_world *world, const struct sim_node *viewer,
                                   const struct sim_node *member, uint32_t metric);
-/* Start timing how long a viewer considers a running member dead. */
+/* Start timing how long node `viewer` considers a running member dead. */
 void sim_tallies_on_false_death(struct sim_world *world, const struct sim_node *viewer,
                                 const struct sim_node *member);
 /* Record a member event other than DEAD, which may be a recovery. */

@@ -83,7 +83,7 @@ static void check_last_crash(struct sim_world *w)
     const struct sim_incident *crash = &crashes->all[crashes->count - 1];
     const struct sl_config *c = &w->scenario->options.config;
     const uint64_t since_ns = sim_world_elapsed_ns(w) - crash->at_ns;
-    /* A node that has restarted and left since is down again, but not because of this crash. */
+    /* Skip a node that has restarted since this crash, even if it is down again because it left. */
     if (w->nodes[crash->node].crash != crashes->count - 1)
         return;
     if (crash->count == 0 || w->nodes[crash->node].state != SIM_NODE_DOWN ||

@@ -22,8 +22,8 @@ struct sim_world;
  * Prefetch distances in ticks. The second stage follows pointers that the first has loaded. A tick
  * of a busy cluster takes a few microseconds, and a load from memory about 0.1 us.
  */
-#define NODES_AHEAD 8 /* the packet, the node, its engine and its lane */
-#define DEEP_AHEAD  4 /* the data that the engine points to */
+#define NODES_AHEAD 8 /* ticks ahead to prefetch the packet, node, engine and lane */
+#define DEEP_AHEAD  4 /* ticks ahead to prefetch the data that the engine points to */
 
 static void prefetch_range(const void *from, size_t bytes)
 {

@@ -33,7 +33,7 @@ __BEGIN_DECLS
 
 /* Engines' clocks begin here, so that no time is 0. */
 #define SIM_START_TICK  (1ull << 25)
-#define SIM_WALL_S      1800000000ull /* seconds since 1970 at the start */
+#define SIM_WALL_S      1800000000ull /* Unix time at the start of every run */
 #define SIM_SAMPLE_NS   100000000ull
 #define SIM_WATCHED_MAX 8 /* randomly chosen nodes whose whole view is checked */
 
@@ -108,7 +108,7 @@ struct sim_world {
     uint8_t *tx_buffer;     /* TX buffer shared by all engines */
     struct sl_input *input; /* input buffer shared by all engines */
     struct sim_memory memory;
-    uint64_t strange_frames; /* TX counter for forged frames from outside */
+    uint64_t strange_frames; /* TX counter for frames forged by a non-member */
     struct sim_adversaries adversaries;
 };
 

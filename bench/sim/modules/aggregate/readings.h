@@ -30,7 +30,7 @@ struct sim_readings {
 
 /* Read the aggregate on the selected nodes. A missing estimate counts as a 100% error. */
 void sim_measure_aggregate_errors(struct sim_world *world, const struct sim_action *action);
-/* Sorts the errors. Returns 0 if no node has read. */
+/* Sort the errors in place and return the given percentile, or 0 if no aggregate was read. */
 uint64_t sim_readings_percentile(struct sim_readings *readings, enum sim_reading which,
                                  uint32_t percentile);
 void sim_readings_destroy(struct sim_readings *readings);

@@ -78,7 +78,8 @@ uint32_t sim_count_policy_converged(const struct sim_world *w, uint32_t *total)
 /* ---- the store ---- */
 
 #define POLL_NS 10000000ull
-#define SCAN_NS SL_SECOND_NS /* interval between scans for relays */
+/* Interval between scans for relays, which are the nodes that read the authority's store. */
+#define SCAN_NS SL_SECOND_NS
 
 /* Interval between heartbeats from the store. */
 #define HEARTBEAT_NS SL_SECOND_NS
@@ -173,7 +174,10 @@ static void encode_policy(struct sim_world *w, struct sim_policy *f, struct sl_p
     f->word = r.word;
 }
 
-/* Track a revocation. Revoked nodes receive no policy records, so exclude them as viewers. */
+/*
+ * Start timing the dissemination of a revocation. Leave revoked nodes out of the statistics,
+ * because they receive no policy records.
+ */
 static void record_revocation(struct sim_world *w, uint32_t member)
 {
     struct sim_incident_list *list = &w->watch.incidents[SIM_INCIDENT_REVOCATION];

@@ -50,7 +50,7 @@ static const struct sim_path *inbound_path(const struct sim_world *w,
 
 /*
  * Return the longest peer pause that the session must survive: multiplier - 1 intervals, plus slack
- * for tick rounding.
+ * for tick rounding. Return 0 for a session whose state comes from gossip.
  */
 static uint64_t tolerated_pause_ns(const struct sim_bfd_side *side)
 {
@@ -235,7 +235,10 @@ static uint64_t recovery_deadline_ns(const struct sim_world *w, const struct sim
     return (3 + detections * side->params->multiplier) * slow_ns + 3 * path_ns;
 }
 
-/* Allow time for the views to converge and for a fast neighbor's longest backoff. */
+/*
+ * Check that a session whose state comes from gossip does not stay down. Allow time for the views
+ * to converge and for a fast neighbor's longest backoff.
+ */
 static void check_gossip_recovery(struct sim_world *w, const struct sim_bfd_side *side)
 {
     uint64_t calm_ns =

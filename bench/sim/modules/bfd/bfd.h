@@ -22,7 +22,7 @@ struct sim_world;
 struct sim_bfd_side {
     const struct sim_bfd *params;
     uint32_t node, other;
-    uint32_t next; /* next side of this node, or SIM_SIDE_NONE */
+    uint32_t next; /* index of the node's next session endpoint, or SIM_SIDE_NONE */
     bool is_up;
     uint64_t changed_ns;   /* time of the last state change, or 0 */
     uint64_t last_rx_ns;   /* when this side last accepted a packet */
@@ -35,7 +35,8 @@ struct sim_bfd_side {
 
 /* A node's sessions. */
 struct sim_speaker {
-    struct sl_bfd_sessions *table; /* NULL if stopped, or without packet-based sessions */
+    /* NULL if the node is stopped or has no session that exchanges BFD packets. */
+    struct sl_bfd_sessions *table;
     void *memory;
     struct sim_timer wake;
     uint32_t first; /* index of the node's first session side, or SIM_SIDE_NONE */
@@ -63,7 +64,7 @@ bool sim_bfd_start(struct sim_node *node);
 void sim_bfd_pause(struct sim_node *node);
 void sim_bfd_stop(struct sim_node *node);
 
-/* Runs the timers that are due. Called after packets and by the wheel. */
+/* Run the node's expired BFD timers. Called after received packets and by the timer wheel. */
 void sim_bfd_run_timers(struct sim_node *node);
 void sim_bfd_receive(struct sim_node *node, const struct sim_packet *packet);
 /* Record that a BFD packet was dropped because the RX ring was full. */

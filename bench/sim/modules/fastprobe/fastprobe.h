@@ -26,12 +26,13 @@ struct sim_flaps {
 struct sim_fastprobe_oracle {
     struct sim_times down;     /* from a crash until a node reported its neighbor down */
     struct sim_times degraded; /* from the last action until a node reported a degraded path */
-    struct sim_flaps **flaps;  /* indexed by viewer and neighbor; allocated on demand */
+    /* Flap history, indexed by observing node and then by neighbor. It is allocated on demand. */
+    struct sim_flaps **flaps;
 };
 
 void sim_fastprobe_event(struct sim_world *world, const struct sim_node *viewer,
                          const struct sim_node *member, const struct sl_event *event);
-/* Reset the flap history when the viewer sees the member leave. */
+/* Reset the flap history that node `viewer` has for a member, when it sees that member leave. */
 void sim_fastprobe_reset_flaps(struct sim_world *world, const struct sim_node *viewer,
                                const struct sim_node *member);
 /* Sets the metrics, at the end of a run. */

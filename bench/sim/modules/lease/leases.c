@@ -11,7 +11,7 @@
 #include "lib/api/command.h"
 #include "lib/modules/lease/lease_record.h"
 
-#define RELOAD_TIMEOUT_NS 1000000000ull /* as in the daemon */
+#define RELOAD_TIMEOUT_NS 1000000000ull /* timeout of a configuration reload, as in starlingd */
 
 /* ---- fences: which nodes serve each group ---- */
 

@@ -23,8 +23,9 @@ struct sim_leases {
     uint32_t starts;
     uint32_t reload_list;     /* index of the list that a pending reload proposes */
     uint64_t reload_until_ns; /* timeout of the pending reload, or 0 if there is none */
-    uint64_t exempt_until_ns; /* latest deadline that an ASK sent before a freeze can obtain */
-    uint64_t bytes[2];        /* wire bytes sent and received since the node started */
+    /* Latest possible end of a lease that the node requested before its host was frozen. */
+    uint64_t exempt_until_ns;
+    uint64_t bytes[2]; /* wire bytes sent and received since the node started */
 };
 
 /* Build the failover configuration for a starting node. Return NULL if it needs none. */
