@@ -5,7 +5,10 @@
 #include "ports/agent/agent_private.h"
 #include "ports/dns/address_select.h"
 
-/* An agent cannot change its address later, as the daemon does, so it waits this long for DNS. */
+/*
+ * How long startup waits for the seeds' DNS results before selecting a local address. Unlike the
+ * daemon, an agent cannot change its address later.
+ */
 #define DNS_TIMEOUT_NS SL_SECOND_NS
 
 struct host_port {
@@ -33,7 +36,7 @@ static bool is_wildcard_for(const char *host, bool is_v6)
     return host[0] == '\0' || strcmp(host, is_v6 ? "::" : "0.0.0.0") == 0;
 }
 
-/* Leaves `out` unchanged for a wildcard. */
+/* Resolve `host` to one address. For an empty or wildcard host, leave `out` unchanged. */
 static int resolve_host(const char *host, struct sl_endpoint *out, char *errbuf)
 {
     if (is_wildcard_for(host, false) || is_wildcard_for(host, true) ||
@@ -43,14 +46,17 @@ static int resolve_host(const char *host, struct sl_endpoint *out, char *errbuf)
                      "cannot resolve '%.80s'; use an IP address", host);
 }
 
-/* Return false once all lookups have ended, or the deadline has passed. */
+/*
+ * Wait for the next DNS result. Return false if all lookups have ended or the deadline has passed.
+ */
 static bool await_lookups(struct sl_resolver *resolver, struct sl_seed_state *states,
                           uint64_t deadline_ns)
 {
     struct pollfd fd = {.fd = sl_resolver_fd(resolver), .events = POLLIN};
     struct sl_endpoint unused[SL_SEEDS_MAX];
     bool is_pending = false;
-    (void)sl_resolver_collect_endpoints(resolver, unused); /* resets the descriptor */
+    /* Discard the endpoints: this call only clears the readiness of the resolver's descriptor. */
+    (void)sl_resolver_collect_endpoints(resolver, unused);
     for (uint32_t i = sl_resolver_get_seed_states(resolver, states); i-- > 0;)
         is_pending |= states[i].looking_up;
     const uint64_t now_ns = sl_loop_now_ns();

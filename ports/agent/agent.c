@@ -48,7 +48,10 @@ static void wake_readers(struct sl_agent *a)
     pthread_cond_broadcast(&a->changed);
 }
 
-/* Log sink. Before the node exists, errors are reported through sl_agent_start() instead. */
+/*
+ * Queue a log line as an event for the application. Lines logged before the node exists are
+ * dropped, because sl_agent_start() returns startup errors itself.
+ */
 static void add_log_line(void *agent, enum sl_log_level level, const char *text)
 {
     struct sl_agent *a = agent;
@@ -64,7 +67,7 @@ static void log_node_failure(void *agent, const char *reason)
     add_log_line(agent, SL_LOG_ERROR, reason);
 }
 
-/* May run on an application thread. */
+/* Process a node event and wake the threads that wait for one. May run on an application thread. */
 static void handle_node_event(void *agent, const struct sl_node_event *event)
 {
     const struct sl_log_sink sink = {add_log_line, agent}, *before = sl_log_set_thread_sink(&sink);
@@ -152,13 +155,18 @@ static void poll_node(struct sl_source *source, short ready)
 {
     struct sl_agent *a = source->context;
     SL_NODE_LOCK(a->node);
-    sl_node_verify_next(a->node); /* first, because it releases the mutex */
+    /* Verify pending signatures before the other work, because verification releases the mutex. */
+    sl_node_verify_next(a->node);
     if (a->join_request != NULL)
         handle_join_request(a);
     if (ready != 0)
         sl_agent_udp_receive(a);
     source->due_ns = sl_node_poll(a->node, sl_loop_now_ns());
-    if (refresh_pools(a)) /* pause so that other threads can acquire the mutex */
+    /*
+     * If member pool rebuilding is unfinished, resume it in 1 ms, so that other threads can acquire
+     * the mutex in between.
+     */
+    if (refresh_pools(a))
         source->due_ns = sl_loop_now_ns() + MS_NS;
     if (sl_node_has_unverified(a->node))
         source->due_ns = 0;
@@ -188,7 +196,8 @@ static void *node_thread_main(void *agent)
     struct sl_agent *a = agent;
     const struct sl_log_sink sink = {add_log_line, a};
     sl_log_set_thread_sink(&sink);
-    while (!a->is_stopped) /* only this thread writes it */
+    /* Read is_stopped without the mutex, because only this thread writes it. */
+    while (!a->is_stopped)
         sl_loop_run_once(&a->loop, -1);
     return NULL;
 }
@@ -203,7 +212,7 @@ static void free_agent(struct sl_agent *a)
     while (a->node != NULL && a->node->pools != NULL)
         sl_pool_destroy(a->node->pools);
     if (a->node != NULL)
-        a->node->lock = NULL; /* detach it from the agent so that it can be destroyed */
+        a->node->lock = NULL; /* detach the node from the agent so that it can be destroyed */
     sl_node_destroy(a->node);
     if (a->socket.fd >= 0)
         close(a->socket.fd);
@@ -259,8 +268,8 @@ static int copy_node_options(struct sl_agent *a, const struct sl_agent_options *
 }
 
 /*
- * Limit the number of tags to what the member record can list, because peers wait only for those
- * before they report this node as up.
+ * Parse the tags, and reject more than this node's ALIVE record can list. Peers wait only for the
+ * listed tags before they report this node as up.
  */
 static int parse_tags(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf)
 {
@@ -435,7 +444,10 @@ int sl_agent_join(struct sl_agent *a, const char *const *seeds, char errbuf[SL_E
     const int state = join_result(a);
     if (state == -ESHUTDOWN || state == -ENOTRECOVERABLE)
         return state;
-    /* The joiner belongs to the node's thread, which handles this request before it can stop. */
+    /*
+     * Pass the seeds to the node's thread, which owns the joiner, and wait for the result. The wait
+     * always ends, because that thread handles a pending request before it stops.
+     */
     a->join_request = &request;
     sl_wake_signal(&a->loop.wake);
     while (a->join_request == &request)

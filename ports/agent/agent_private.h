@@ -25,7 +25,8 @@ struct sl_agent {
     struct sl_node *node;
     void (*event)(void *context, const struct sl_node_event *event);
     void *context;
-    struct sl_secret_memory memory; /* holds this struct, so it is all zero in a forked child */
+    /* The mapping that holds this struct. It is wiped on fork, so a child sees only zeros. */
+    struct sl_secret_memory memory;
     int event_fd;
     pthread_t thread, event_thread;
     bool has_thread, has_event_thread, has_disk_thread;
@@ -49,7 +50,8 @@ struct sl_agent {
     char key_file_errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     bool must_retry_keys; /* the last attempt to apply file_keys failed */
 
-    bool is_abandoned; /* event thread only: the callback called sl_agent_destroy() */
+    /* The event callback called sl_agent_destroy(). Used only by the event thread. */
+    bool is_abandoned;
 
     /* Protects the node and the fields below. Recursive, because node functions also lock it. */
     pthread_mutex_t mutex;

@@ -21,7 +21,7 @@ static int read_members(void *context, uint64_t after_id, struct sl_member_info 
     return (int)found;
 }
 
-/* Fills in only what the monitor uses. */
+/* Fill in the fields of `info` that the monitor uses, and leave the others zero. */
 static int read_info(void *context, struct sl_node_info *info)
 {
     struct sl_node *node = context;
@@ -101,8 +101,8 @@ void sl_node_monitor_poll(struct sl_node *node)
         return;
     }
     /*
-     * Force a member count if the application supplies the time, because the scan is otherwise
-     * paced by the system clock.
+     * If the application supplies the time, force a recount of the members now, because recounts
+     * are otherwise paced by the system clock.
      */
     if (node->read_clock == NULL)
         m->census.due_ns = 0;

@@ -12,7 +12,9 @@ struct sl_node_monitor {
     struct sl_node_access access;
 };
 
-/** Create node->monitor, which is freed with the node. @p joiner may be NULL. 0 or -ENOMEM. */
+/**
+ * Create node->monitor, which is freed with the node. @p joiner may be NULL. Return 0 or -ENOMEM.
+ */
 int sl_node_monitor_create(struct sl_node *node, struct sl_joiner *joiner);
 
 /** Update the alarms, and log to the calling thread's sink. */

@@ -5,7 +5,7 @@
 #include "lib/gossip/sync/sync_state.h"
 #include "ports/agent/agent_private.h"
 
-/* The engine uses no more seed addresses than fit here. */
+/* A set of seed addresses. Its capacity matches the number of seeds that the engine can use. */
 struct address_set {
     struct sl_endpoint addresses[SL_SEEDS_MAX];
     uint32_t count;

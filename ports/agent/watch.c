@@ -15,7 +15,7 @@ static int open_file(void *path)
     return fd < 0 ? -errno : fd;
 }
 
-/* Runs on the disk thread. */
+/* Check the key file for changes. Runs on the disk thread, because the read can block. */
 static int poll_key_file(void *agent)
 {
     struct sl_agent *a = agent;
@@ -88,7 +88,10 @@ static int explain_join_failure(struct sl_agent *a)
     return sl_errorf(EHOSTUNREACH, a->join_errbuf, SL_ERRBUF_SIZE, "%s", joining->text);
 }
 
-/* The engine reports a join even if it rejected every member record as not properly signed. */
+/*
+ * Return true if this node is not a seed, has no live peer, and has dropped ALIVE records as not
+ * properly signed. The engine reports a successful join even then.
+ */
 static bool has_rejected_all_members(const struct sl_engine *e)
 {
     return !e->is_seed && sl_view_summary(e->view)->live_count <= 1 &&

@@ -134,7 +134,7 @@ struct capture {
     FILE *out;
     int signal_fd;
     uint64_t duration_ns;                  /* 0 to capture until interrupted */
-    uint64_t end_ns;                       /* CLOCK_MONOTONIC */
+    uint64_t end_ns;                       /* CLOCK_MONOTONIC time at which the capture stops */
     const char *key_file;                  /* NULL unless --decrypt was given */
     struct sl_packet_decryptor *decryptor; /* packet decryptor, or NULL without --decrypt */
     uint64_t packets, lost, undecrypted;
@@ -162,7 +162,8 @@ static bool await_packet(struct capture *c)
                            {.fd = fileno(c->out)}};
     int ready = poll(fds, 3, 0);
     if (ready == 0) {
-        if (fflush(c->out) != 0) /* flush before blocking, for live readers */
+        /* Flush before blocking, so that a program reading the output sees packets immediately. */
+        if (fflush(c->out) != 0)
             return false;
         uint64_t now_ns = sl_time_ns(CLOCK_MONOTONIC);
         uint64_t left_ms = c->end_ns > now_ns ? (c->end_ns - now_ns) / 1000000 + 1 : 0;

@@ -46,7 +46,10 @@ struct sl_cli {
     const char *socket;
     bool has_socket_option; /* --socket was given, and overrides --config */
     const char *config;     /* the argument of --config, or NULL */
-    /* Sets `socket` from `config`. A callback, because the parser belongs to the daemon. */
+    /*
+     * Sets `socket` from the configuration file `config`. This is a callback because the
+     * configuration parser is part of the daemon's code.
+     */
     void (*load_config)(struct sl_cli *cli);
     bool json;
     uint32_t timeout_ms;

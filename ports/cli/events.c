@@ -130,7 +130,7 @@ static void event_order_free(struct event_order *o)
 
 /* ---- Handler execution (--exec) ---- */
 
-#define EXEC_SECONDS 10 /* the program is killed after this time */
+#define EXEC_SECONDS 10 /* time after which a handler is killed */
 
 static struct sl_follower own_follower, *follower = &own_follower;
 
@@ -239,7 +239,8 @@ static void kill_handler_and_exit(int signal)
     pid_t group = __atomic_load_n(&follower->group, __ATOMIC_RELAXED);
     if (group != 0)
         kill(-group, SIGKILL);
-    raise(signal); /* SA_RESETHAND restored the default action, which terminates */
+    /* Terminate with the same signal. SA_RESETHAND has already restored its default action. */
+    raise(signal);
 }
 
 static void block_exit_signals(sigset_t *before)
@@ -264,7 +265,7 @@ static struct sl_follower *event_exec_prepare(const struct sl_cli *cli)
     for (size_t i = 0; i < SL_COUNT_OF(exit_signals); i++) {
         struct sigaction before;
         sigaction(exit_signals[i], NULL, &before);
-        if (before.sa_handler != SIG_IGN) /* respects nohup */
+        if (before.sa_handler != SIG_IGN) /* keep ignored signals ignored, as under nohup */
             sigaction(exit_signals[i], &action, NULL);
     }
     return follower;
@@ -400,10 +401,10 @@ static int event_exec_resync(const struct sl_cli *cli, const char *program, bool
 struct events {
     struct sl_cli *cli;
     const char *program;          /* handler to run for each event, or NULL to print events */
-    struct sl_follower *follower; /* set only if there is a program */
+    struct sl_follower *follower; /* handler progress; set only with --exec */
     bool following, only_users, no_users, only_up_set;
     bool skip_history; /* --new: discard events until the history has been read */
-    bool needs_resync; /* the program's list of members may be outdated */
+    bool needs_resync; /* the handler's member list may be outdated */
     uint64_t wait_ns;  /* --reorder delay, or 0 to print immediately */
     uint64_t last;     /* sequence number of the last event received */
     uint64_t skips_to; /* sequence number of the last event of a backlog that is skipped */
@@ -669,7 +670,8 @@ static int follow_with_reconnect(struct events *e)
     for (;; sleep(RETRY_S)) {
         int error = sl_control_client_open(client, e->cli->socket, e->cli->timeout_ms);
         if (error == -ENOENT || error == -ECONNREFUSED)
-            e->skip_history = false; /* a node that starts later has only new events */
+            /* The daemon is not running yet, so all of its future events count as new. */
+            e->skip_history = false;
         if (error != 0 && ++failures == SILENT_RETRIES)
             sl_cli_fail_connection(e->cli, error);
         if (error != 0)

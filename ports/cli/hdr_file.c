@@ -128,7 +128,10 @@ static int write_log(FILE *out, const struct sl_hdr_entry *entries, uint32_t cou
             "Histogram\"\n",
             (double)sl_time_ns(CLOCK_REALTIME) / 1e9 - seconds);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
-        /* Unless HistogramLogProcessor is given a tag, it reads only lines without one. */
+        /*
+         * Write the first entry, and others with the same tag, as untagged lines, because
+         * HistogramLogProcessor reads only those by default.
+         */
         if (i == 0 || strcmp(entries[i].tag, entries[0].tag) != 0)
             fprintf(out, i == 0 ? "#[Without a tag: %s]\n" : "Tag=%s,", entries[i].tag);
         error = write_interval(out, &entries[i], seconds);

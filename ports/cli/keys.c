@@ -57,7 +57,8 @@ static int run_keygen(struct sl_cli *cli, int argc, char **argv)
     if (argc - optind > 1)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 1]);
     const char *path = optind < argc ? argv[optind] : SL_KEY_FILE;
-    if (optind == argc) /* systemd creates the same directory for the daemon */
+    /* Create the directory of the default key file, as systemd does when it starts the daemon. */
+    if (optind == argc)
         (void)mkdir(SL_KEY_DIRECTORY, 0700);
     int error = sl_key_file_create(path, suite, &key);
     snprintf(id, sizeof(id), "%04x", key.id);

@@ -96,7 +96,8 @@ static int run_get(struct sl_cli *cli, int argc, char **argv)
     if (code != SL_CLI_OK)
         return code;
     const struct value value = decode_value(item);
-    if (sl_json_flag(item, "orphan") && !cli->json) /* only the value goes to stdout */
+    /* Warn on stderr if the value's originator is gone, so that stdout contains only the value. */
+    if (sl_json_flag(item, "orphan") && !cli->json)
         fprintf(stderr, "starling kv get: %s is dead or has left; this is its last known value\n",
                 sl_text_sanitized_json_field(item, "member").text);
     if (path != NULL)

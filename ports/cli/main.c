@@ -76,7 +76,8 @@ static _Noreturn void reject_command(const struct sl_cli *cli, const char *name)
             best = command->name;
         }
     }
-    if (strcmp(name, "status") == 0) /* closest to `stats`, but the user means `info` */
+    /* Suggest `info` for "status", although `stats` is closer in spelling. */
+    if (strcmp(name, "status") == 0)
         best = "info";
     if (min_distance <= sl_typo_tolerance(name))
         sl_cli_usage(cli, "unknown command '%.80s' (did you mean '%s'?)", name, best);

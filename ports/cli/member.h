@@ -14,7 +14,10 @@ const char *sl_member_status(const struct sl_member_info *member);
  */
 enum sl_text_color sl_member_color(const struct sl_member_info *member);
 
-/* Counts members by status, such as "7 alive, 2 unreachable, 1 dead". Omits counts of zero. */
+/*
+ * Format the member counts by status, such as "7 alive, 2 unreachable, 1 dead". Counts of zero are
+ * omitted, except for "alive".
+ */
 #define SL_MEMBER_COUNTS_BYTES 256
 void sl_member_counts_text(char out[SL_MEMBER_COUNTS_BYTES], const struct sl_node_info *info);
 

@@ -306,7 +306,7 @@ static const char *const in_tables[] = {
     "drops.count",        "workers.cpu",         "workers.lcore",      "workers.polls",
     "workers.busy_ns",    "workers.empty_polls", "workers.asleep_ns"};
 
-/* Histogram buckets are left out of the text, because percentiles are shorter. */
+/* Identify histogram buckets, which the text output omits in favor of percentiles. */
 static bool is_histogram_bucket(const struct sl_control_metric *m)
 {
     return strcmp(m->label, "up_to_ns") == 0;

@@ -12,7 +12,7 @@
 #define SL_STATS_METRICS    2048 /* maximum metrics per snapshot, with headroom */
 
 struct sl_stats_snapshot {
-    uint64_t time_ns; /* monotonic */
+    uint64_t time_ns; /* the daemon's monotonic time at the snapshot */
     uint32_t count;
     struct sl_control_metric metrics[SL_STATS_METRICS];
 };

@@ -35,7 +35,8 @@ struct sl_cli_table *sl_cli_table_create(const char *const *headings, uint32_t r
     }
     scols_table_enable_colors(table->scols, true);
     scols_table_enable_noencoding(table->scols, true); /* cells are already sanitized */
-    scols_table_set_termforce(table->scols, SCOLS_TERMFORCE_NEVER); /* see truncate_cell() */
+    /* Keep libsmartcols from truncating cells, because truncate_cell() does that instead. */
+    scols_table_set_termforce(table->scols, SCOLS_TERMFORCE_NEVER);
     scols_table_set_column_separator(table->scols, SEPARATOR);
     /* The headings are an ordinary row, because the library omits them from an empty table. */
     scols_table_enable_noheadings(table->scols, true);

@@ -54,8 +54,10 @@ void sl_text_json_write_serialized(const char *json, FILE *out);
 /* Both write an empty string if the endpoint is not set. */
 void sl_text_address(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *endpoint);
 void sl_text_endpoint(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *endpoint);
-void sl_text_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns); /* local time, in ms precision */
-void sl_text_duration(char *out, size_t out_bytes, uint64_t ns);   /* "1.25 ms" */
+/* Format a Unix timestamp as local time, with millisecond precision. */
+void sl_text_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns);
+/* Format a duration with a suitable unit, such as "1.25 ms". */
+void sl_text_duration(char *out, size_t out_bytes, uint64_t ns);
 
 enum sl_text_color { SL_TEXT_GREEN, SL_TEXT_YELLOW, SL_TEXT_RED, SL_TEXT_FAINT };
 

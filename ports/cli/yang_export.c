@@ -52,7 +52,7 @@ static int compare_by_zone(const void *a, const void *b)
                   ((const struct sl_member_info *)b)->zone);
 }
 
-/* The members must be sorted by zone. */
+/* Build the list of zones with their member counts. `members` must be sorted by zone. */
 static json_t *zones_json(const struct sl_member_list *members)
 {
     json_t *zones = json_array();

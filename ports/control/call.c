@@ -265,7 +265,10 @@ int sl_call_start_kv_watch(struct sl_call *call)
     return error;
 }
 
-/* The output buffer is empty on a handler's first invocation, so it is safe to bypass it. */
+/*
+ * Send the reply with sendmsg() instead of through the output buffer. This cannot reorder output,
+ * because the buffer is empty on a handler's first invocation.
+ */
 int sl_call_pass_stream_socket(struct sl_call *call)
 {
     static char line[] = OK_LINE;
@@ -311,8 +314,8 @@ enum step {
     STEP_AGAIN, /* continue after the loop's other sources have run */
     STEP_NEXT,  /* a write was pipelined, so start the next request immediately */
     STEP_READ,  /* wait for more input */
-    STEP_WRITE, /* wait until the client has read */
-    STEP_WAIT,  /* wait for the node */
+    STEP_WRITE, /* wait until the client's socket is writable */
+    STEP_WAIT,  /* wait for a command result or an update from the node */
     STEP_CLOSE,
 };
 
@@ -411,7 +414,11 @@ static enum step read_request(struct sl_control_session *s)
     while ((end = memchr(s->in, '\n', s->in_bytes)) == NULL && s->in_bytes < sizeof(s->in)) {
         const ssize_t got =
             sl_local_peer_receive(s->source.fd, s->in + s->in_bytes, sizeof(s->in) - s->in_bytes);
-        if (got == 0 && !LIST_EMPTY(&s->pipeline)) /* a half-closed client still reads replies */
+        /*
+         * At end of input, wait for the pipelined writes, because the client may still read
+         * replies.
+         */
+        if (got == 0 && !LIST_EMPTY(&s->pipeline))
             return STEP_WAIT;
         if (got <= 0)
             return got == -EAGAIN ? STEP_READ : STEP_CLOSE;

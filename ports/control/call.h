@@ -39,7 +39,7 @@ struct sl_call {
 
     /* Outputs that the handler may set: */
     json_t *result;   /* fields for the last line of the reply */
-    bool is_stream;   /* an unbounded stream, exempt from the read timeout */
+    bool is_stream;   /* the reply never ends, so the timeout for unread replies does not apply */
     char text[160];   /* description for the log; defaults to the request name */
     char errbuf[512]; /* error message; if empty, the default text for the errno is used */
 
@@ -60,7 +60,8 @@ struct sl_call {
     struct sl_control_session *session; /* NULL if the client has disconnected */
     uint32_t uid, pid;
     bool is_pending;
-    int parse_error;          /* reported once all earlier requests have been answered */
+    /* Error from parsing the request. It is reported after the replies to all earlier requests. */
+    int parse_error;
     LIST_ENTRY(sl_call) link; /* in the session's pipeline, unless this is its current call */
     uint64_t retry_ns;        /* when to run the request again; 0 if no retry is scheduled */
 };
@@ -155,10 +156,11 @@ struct sl_control_session {
     bool has_request;     /* at least one complete request has arrived */
     uint64_t deadline_ns; /* timeout for the first request or a blocked reply, or UINT64_MAX */
     enum sl_control_end end;
-    struct sl_call *call;          /* current request; later requests wait for it */
-    LIST_HEAD(, sl_call) pipeline; /* earlier writes, whose results arrive in order */
-    uint32_t *pipelined_count;     /* shared by all sessions of the server */
-    uint64_t recipient_id;         /* cached ID of the last message's recipient, or 0 */
+    struct sl_call *call; /* current request; later requests wait for it */
+    /* Earlier write requests that still await their results, which arrive in order. */
+    LIST_HEAD(, sl_call) pipeline;
+    uint32_t *pipelined_count; /* pipelined requests of all the server's sessions */
+    uint64_t recipient_id;     /* cached ID of the last message's recipient, or 0 */
     char recipient[SL_NAME_BYTES_MAX + 1];
     char *out;
     size_t out_at, out_end, out_capacity; /* bytes [out_at, out_end) are unsent */

@@ -7,7 +7,8 @@
  */
 #include <stdint.h>
 
-#define SL_FOLLOWER_VARIABLE "STARLING_FOLLOWER" /* environment variable with its descriptor */
+/* Environment variable that holds the descriptor number of the shared memory. */
+#define SL_FOLLOWER_VARIABLE "STARLING_FOLLOWER"
 
 struct sl_follower {
     /* Resume position, preserved across follower restarts: */

@@ -18,9 +18,12 @@ __BEGIN_DECLS
 json_t *sl_json_from_text(const char *text);
 json_t *sl_json_from_text_bytes(const char *text, size_t bytes);
 
-json_t *sl_json_from_text_or_null(const char *text);        /* null for an empty text */
-json_t *sl_json_from_id(uint64_t id);                       /* 16 hexadecimal digits */
-json_t *sl_json_from_endpoint(const struct sl_endpoint *e); /* null if it is not set */
+/* Like sl_json_from_text(), but return JSON null for an empty string. */
+json_t *sl_json_from_text_or_null(const char *text);
+/* Encode an ID as a string of 16 hexadecimal digits. */
+json_t *sl_json_from_id(uint64_t id);
+/* Encode an endpoint, or return JSON null if it is not set. */
+json_t *sl_json_from_endpoint(const struct sl_endpoint *e);
 
 /*
  * Return true if the bytes are UTF-8 with no control characters except tab, CR, and LF.
@@ -51,10 +54,11 @@ void sl_json_set_bytes(json_t *object, const char *name, const void *bytes, size
  */
 ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t size);
 
-const char *sl_json_text(const json_t *object, const char *name); /* valid as long as `object` */
+/* Return a string field. The pointer is valid for as long as `object` is. */
+const char *sl_json_text(const json_t *object, const char *name);
 bool sl_json_field_equals(const json_t *object, const char *name, const char *text);
-bool sl_json_has_field(const json_t *object,
-                       const char *name); /* the field exists, and is not null */
+/* Return true if the field exists and is not JSON null. */
+bool sl_json_has_field(const json_t *object, const char *name);
 bool sl_json_flag(const json_t *object, const char *name);
 uint64_t sl_json_number(const json_t *object, const char *name);
 uint64_t sl_json_id(const json_t *object, const char *name);

@@ -39,7 +39,11 @@ static bool has_supplementary_admin_group(const struct sl_control_rights *rights
                                           int fd)
 {
     socklen_t bytes = 0;
-    getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &bytes); /* fails, but returns the size */
+    /*
+     * Query the size of the group list. This call fails if there are groups, but still sets
+     * `bytes`.
+     */
+    getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &bytes);
     gid_t *groups = malloc(bytes + sizeof(*groups));
     bool has = groups != NULL && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &bytes) == 0;
     bool allowed =
@@ -114,7 +118,8 @@ int sl_control_socket_validate(const struct sl_control_socket_config *config)
     snprintf(path, sizeof(path), "%s", config->path);
     if (lstat(path, &file) == 0 && !S_ISSOCK(file.st_mode))
         return log_failure(path, "replace a file that is not a socket", EEXIST);
-    if (access(dirname(dirname(path)), F_OK) != 0) /* startup creates only the last directory */
+    /* The parent of the socket's directory must exist, because startup creates only one level. */
+    if (access(dirname(dirname(path)), F_OK) != 0)
         return log_failure(config->path, "create its directory", errno);
     return find_groups(config, &group, &admins);
 }

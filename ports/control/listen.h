@@ -38,7 +38,7 @@ struct sl_control_socket_config {
 int sl_control_socket_validate(const struct sl_control_socket_config *config);
 
 struct sl_control_listener {
-    int fd; /* non-blocking */
+    int fd; /* nonblocking listening socket */
     struct sl_control_rights rights;
     dev_t device;
     ino_t inode; /* with `device`, identifies the file that this process created */

@@ -193,7 +193,8 @@ static int run_removal(struct sl_engine *engine, uint64_t now_ns, const void *na
 static int handle_remove(struct sl_call *call)
 {
     const char *name = sl_json_text(call->arguments, "name");
-    if (!sl_name_is_valid(name, strlen(name))) /* keeps such a name out of the log */
+    /* Reject an invalid name early, so that it never reaches the log. */
+    if (!sl_name_is_valid(name, strlen(name)))
         return -EILSEQ;
     snprintf(call->text, sizeof(call->text), "remove '%s'", name);
     return sl_call_submit(call, run_removal, name, strlen(name));
@@ -204,7 +205,7 @@ static int handle_remove(struct sl_call *call)
 struct filter {
     const char *id, *name, *status, *zone; /* NULL matches any value */
     bool or_unhealthy;                     /* with is_up, also match unhealthy members */
-    json_t *tags;                          /* texts "key" or "key=pattern" */
+    json_t *tags;                          /* required tags, each "key" or "key=pattern" */
     int is_up, is_silent;
 };
 
@@ -231,7 +232,10 @@ static int parse_filter(struct sl_call *call, struct filter *f)
                                SL_CONTROL_TAGS_MAX, PATTERN_BYTES_MAX);
 }
 
-/* The tags in the member record may be truncated, so fall back to the key-value state. */
+/*
+ * Return true if the member has a tag that matches `wanted`. If m->tags is truncated, also search
+ * the member's key-value state.
+ */
 static bool has_tag(const struct sl_node_access *node, const struct sl_member_info *m,
                     const char *wanted)
 {
@@ -279,7 +283,10 @@ static int start_member_listing(struct sl_call *call, const struct filter *filte
     const int error = call->node->info(call->node->context, &node);
     if (error != 0)
         return error;
-    /* A client would mistake a partial list for a complete one and drop the missing members. */
+    /*
+     * Refuse to list the members that are up before the join completes, because a client would
+     * mistake the partial list for a complete one and drop the missing members.
+     */
     if (filter->is_up && node.phase < SL_PHASE_MEMBER)
         return sl_call_fail(call, ENOTCONN,
                             "this node has not joined yet, so it does not know which members are "
@@ -511,7 +518,8 @@ static int handle_events(struct sl_call *call)
             return found == 0 && follows ? SL_CALL_WAIT : found;
         }
         if (call->has_event && call->cursor.lost > 0)
-            break; /* the session detects the gap and disconnects */
+            /* Events were lost, so stop sending. The session then disconnects the slow client. */
+            break;
         call->cursor.lost = 0;
         call->has_event = true;
         if (event.type == SL_EVENT_MESSAGE && event.sequence < call->skip_messages_before)

@@ -16,7 +16,8 @@
 #include "ports/control/reports.h"
 #include "ports/os/plain_text.h"
 
-#define NAMED_MAX 3 /* larger groups are shown as a count */
+/* Up to this many members are named in a message; for more, only their count is shown. */
+#define NAMED_MAX 3
 #define ZONES_MAX 6 /* dead members in additional zones are reported together */
 
 #define ALARM_ISOLATED "isolated" /* alarm kinds */
@@ -27,16 +28,16 @@
 /* Members that have the same problem. */
 struct group {
     uint32_t count;
-    struct sl_member_info first[NAMED_MAX]; /* sorted by name */
+    struct sl_member_info first[NAMED_MAX]; /* the first members found, sorted by name */
 };
 
 /* Results of the member scan so far. */
 struct survey {
     struct sl_node_info info;
     struct group of_status[SL_STATUS_COUNT];
-    struct group idle;                /* live but not serving, such as while draining */
-    struct group lost;                /* unreachable, in a zone that is reachable */
-    struct group dead[ZONES_MAX + 1]; /* by zone */
+    struct group idle;                /* live members that are not serving, such as draining ones */
+    struct group lost;                /* unreachable members whose zone is reachable */
+    struct group dead[ZONES_MAX + 1]; /* dead members, grouped by zone */
     struct group silent[SL_PLANES];   /* alive members whose path is down, by plane */
 };
 
@@ -207,7 +208,7 @@ static void add_path_problems(json_t *list, const struct survey *s)
     append_text(json_object_get(problem, "advice"),
                 "check the routes and firewalls between those members and this host: ");
     append_marked_text(json_object_get(problem, "advice"), "code", "starling doctor");
-    /* A plane-down alarm makes per-member reports redundant. */
+    /* Report the members that do not respond on one plane, unless a plane-down alarm is active. */
     for (uint32_t plane = 0; plane < SL_PLANES && !has_alarm(&s->info, ALARM_PLANE, NULL);
          plane++) {
         problem = add_problem(list, "alarm", &s->silent[plane], ARE_SILENT);
@@ -218,7 +219,7 @@ static void add_path_problems(json_t *list, const struct survey *s)
     }
 }
 
-/* These conditions are transient or intentional, so they have no remedy. */
+/* Add problems for members that are suspect or not serving. These entries carry no advice. */
 static void add_suspect_and_idle_members(json_t *list, const struct survey *s)
 {
     add_problem(list, "suspect", &s->of_status[SL_STATUS_SUSPECT], ARE_SILENT);

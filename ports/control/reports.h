@@ -33,7 +33,8 @@ uint32_t sl_member_status_from_name(const char *name);
 uint32_t sl_service_from_name(const char *name);
 
 json_t *sl_member_json(const struct sl_member_info *member);
-json_t *sl_member_tags_json(const char *tags); /* lines of key=value as an object */
+/* Convert tags, given as key=value lines, to a JSON object. */
+json_t *sl_member_tags_json(const char *tags);
 void sl_member_from_json(const json_t *json, struct sl_member_info *out);
 
 json_t *sl_info_json(const struct sl_node_info *info);

@@ -18,7 +18,11 @@
 #define WAITING_MAX      256         /* limit on threads that close descriptors passed by clients */
 #define BUSY_NS          10000000ull /* pause in accepting when WAITING_MAX is reached */
 #define SLOT_COUNT       (SL_CONTROL_ADMINS_MAX + SL_CONTROL_READERS_MAX)
-#define NEWCOMERS        16 /* the newest clients never count as idle; they may be between requests */
+/*
+ * This many of the most recently accepted clients never count as idle for eviction, because they
+ * may just be between two requests.
+ */
+#define NEWCOMERS        16
 #define READER_BUDGET_NS 5000000ull /* time budget for read-only clients per loop iteration */
 /*
  * Maximum accepts per loop iteration. The listen backlog must drain quickly, or read-only clients
@@ -36,8 +40,8 @@ struct client {
     enum rank rank;
     uint32_t slot;
     uint64_t number;     /* value of counts.accepted when the client connected */
-    uint64_t active_ns;  /* when it last sent or read something */
-    uint64_t next_round; /* a reader does not run before this round */
+    uint64_t active_ns;  /* when the client last sent or read data */
+    uint64_t next_round; /* first round-robin round in which a read-only client may run again */
 };
 
 struct sl_control_server {
@@ -48,11 +52,13 @@ struct sl_control_server {
     struct sl_control_listener listener;
     uint64_t restore_ns; /* earliest time to recreate the socket file */
     struct sl_control_timeouts timeouts;
-    struct client *clients[SLOT_COUNT]; /* admins, then readers; NULL = free */
-    const int32_t *hook_pid;            /* written by the hook process; NULL if there is no hook */
+    /* Slots for admin clients, followed by slots for read-only clients. A free slot is NULL. */
+    struct client *clients[SLOT_COUNT];
+    const int32_t *hook_pid; /* written by the hook process; NULL if there is no hook */
     struct sl_control_readers readers;
     uint32_t pipelined_count;
-    struct sl_source budget_reset; /* resets the readers' time budget before the clients run */
+    /* Event source that resets the read-only clients' time budget before any client runs. */
+    struct sl_source budget_reset;
     uint64_t round, readers_ns;
     struct sl_control_server_counts counts;
 };

@@ -24,7 +24,7 @@ struct sl_control_server; /* opaque */
 
 /* Timeouts that stop idle clients from holding connection slots. */
 struct sl_control_timeouts {
-    uint32_t first_ms;  /* time to send the first request, unless the server is full */
+    uint32_t first_ms;  /* time allowed for the first request; a full server may evict sooner */
     uint32_t unread_ms; /* time to read a reply; streams are exempt */
 };
 #define SL_CONTROL_DEFAULT_TIMEOUTS \

@@ -22,7 +22,7 @@ static int send_notification(const char *path, const char *state)
     if (bytes >= sizeof(address.sun_path))
         return ENAMETOOLONG;
     memcpy(address.sun_path, path, bytes);
-    if (path[0] == '@') /* in the abstract namespace */
+    if (path[0] == '@') /* a leading '@' denotes the abstract socket namespace */
         address.sun_path[0] = '\0';
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)

@@ -135,7 +135,8 @@ static bool skip_change_older_than_listing(struct listing *listing,
         return false;
     if (changed->version < listed->version)
         return true;
-    listed->version = 0; /* a key that is forgotten can return with a lower version */
+    /* Stop filtering this key, because it may be deleted and return with a lower version. */
+    listed->version = 0;
     return false;
 }
 

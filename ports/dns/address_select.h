@@ -44,14 +44,16 @@ struct sl_seed_family_address sl_address_of_seed_in_family(const struct sl_addre
                                                            bool *has_numeric_seed);
 
 /**
- * Select an address of one family.
+ * Select a local address of one family.
  *
- * In order of preference, it is the advertised address if that is local, the source of the route to
- * the first routable seed, or that of the default route. If no seed can have this family, no route
- * is used: members might try the address first and be unable to reach it.
+ * Use the advertised address if it is local. Otherwise, use the source address of the route to the
+ * first routable seed, or of the default route if no seed address is known. Without a route, the
+ * result is a guess (own.is_guess). If there are seeds but none can have this family, only the
+ * advertised address qualifies, because members might be unable to reach another.
  *
  * @param has_numeric_seed
- *   Set if a seed is an address. A guess is then useless, because that seed has no route.
+ *   Set if a seed that was examined is an IP address. The caller should then reject a guess,
+ *   because there is no route to that seed.
  */
 struct sl_address_choice sl_address_select(const struct sl_address_query *query, bool is_v6,
                                            bool *has_numeric_seed);

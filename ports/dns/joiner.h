@@ -38,7 +38,10 @@ struct sl_joiner {
     bool needs_submit;    /* the known endpoints still have to be submitted */
     uint64_t retry_ns;    /* current backoff interval */
     uint64_t refreshed_ns;
-    uint64_t names_until_ns; /* deadline for waiting for seeds other than this node */
+    /*
+     * Deadline for other seed names to resolve while all known seed addresses are this node's own.
+     */
+    uint64_t names_until_ns;
     /* Endpoints last submitted. Submitting them again would needlessly restart the join. */
     uint32_t submitted_count;
     struct sl_endpoint submitted[SL_SEEDS_MAX];

@@ -66,7 +66,8 @@ struct sl_resolver {
     int event_fd;
     pthread_mutex_t mutex;
     uint32_t refcount;
-    uint64_t version; /* counts changes of `targets`; older results are ignored */
+    /* Incremented when `targets` changes, so that results of lookups for old seeds are ignored. */
+    uint64_t version;
     uint32_t count;
     struct target targets[SL_SEEDS_MAX];
 };
@@ -244,7 +245,7 @@ uint32_t sl_resolver_collect_endpoints(struct sl_resolver *r, struct sl_endpoint
     uint32_t total = 0;
     pthread_mutex_lock(&r->mutex);
     if (read(r->event_fd, &results, sizeof(results)) < 0)
-        results = 0; /* nothing new */
+        results = 0; /* the eventfd was not signaled, which is not an error */
     for (uint32_t i = 0; i < r->count; i++) {
         const struct target *target = &r->targets[i];
         for (uint32_t j = 0; j < target->count && total < SL_SEEDS_MAX; j++) {

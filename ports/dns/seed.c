@@ -60,7 +60,11 @@ bool sl_host_port_split(const char *text, char host[SL_HOST_BYTES_MAX + 1], cons
             *port = end + 2;
     } else {
         const char *colon = strchr(text, ':');
-        if (colon != NULL && strchr(colon + 1, ':') == NULL) { /* two colons: a bare IPv6 address */
+        /*
+         * A single colon separates host and port. With more colons, the text is a bare IPv6
+         * address.
+         */
+        if (colon != NULL && strchr(colon + 1, ':') == NULL) {
             end = colon;
             *port = colon + 1;
         }

@@ -12,15 +12,17 @@
 
 __BEGIN_DECLS
 
-#define SL_HOST_BYTES_MAX 253                         /* RFC 1035, 2.3.4, in text form */
-#define SL_SEED_BYTES_MAX (SL_HOST_BYTES_MAX + 2 + 6) /* brackets and :port */
+/* Maximum length of a DNS name in text form (RFC 1035, 2.3.4). */
+#define SL_HOST_BYTES_MAX 253
+/* Maximum length of a seed: a host, two brackets, and ":PORT". */
+#define SL_SEED_BYTES_MAX (SL_HOST_BYTES_MAX + 2 + 6)
 
 struct sl_seed {
-    char text[SL_SEED_BYTES_MAX + 1]; /* as written */
+    char text[SL_SEED_BYTES_MAX + 1]; /* the seed as the user wrote it */
     char host[SL_HOST_BYTES_MAX + 1]; /* without brackets and port */
     uint16_t port;
-    bool numeric;                /* `endpoint` is set; else `host` is a name to resolve */
-    struct sl_endpoint endpoint; /* unset for a name */
+    bool numeric;                /* `host` is an IP address rather than a DNS name */
+    struct sl_endpoint endpoint; /* the parsed address; set only if `numeric` */
 };
 
 /* Parse a seed. Returns 0, or -EINVAL with a message in `errbuf`. */

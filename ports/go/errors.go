@@ -82,7 +82,8 @@ type errbuf [C.SL_ERRBUF_SIZE]C.char
 
 func (b *errbuf) String() string { return fieldNames.Replace(C.GoString(&b[0])) }
 
-// startError bypasses causes, because at startup codes such as ENOENT come from the system.
+// startError converts a startup failure to an error. It does not use the causes table, because at
+// startup, codes such as ENOENT come from the operating system.
 func startError(result C.int, message *errbuf) error {
 	var kind error = syscall.Errno(-result)
 	if kind == syscall.EINVAL {

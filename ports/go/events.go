@@ -52,7 +52,7 @@ type Event struct {
 
 // Message is a datagram from [Node.Send].
 type Message struct {
-	Time    time.Time      // when it arrived
+	Time    time.Time      // when the message arrived
 	From    string         // the sender's name
 	Addr    netip.AddrPort // the sender's gossip address
 	Payload []byte
@@ -132,7 +132,8 @@ func goEvent(e *C.struct_sl_node_event) Event {
 	return event
 }
 
-// readEvents uses the agent without the mutex, because shutDown waits for it to return.
+// readEvents forwards the agent's events until the agent stops. It needs no mutex, because shutDown
+// waits for readEvents to return before it destroys the agent.
 func (n *Node) readEvents(log func(level, message string)) {
 	defer close(n.eventsDone)
 	defer close(n.events)

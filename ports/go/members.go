@@ -47,10 +47,10 @@ func goMember(m *C.struct_sl_member) Member {
 	}
 }
 
-// memberID requires the mutex.
+// memberID returns the ID for a member name. The caller must hold n.mu.
 func (n *Node) memberID(name string) C.uint64_t { return C.sl_node_member_id(n.node, cString(name)) }
 
-// memberByID requires the mutex.
+// memberByID looks up a member. The caller must hold n.mu.
 func (n *Node) memberByID(id C.uint64_t) (Member, bool) {
 	m := C.struct_sl_member{size_bytes: C.sizeof_struct_sl_member}
 	if !C.sl_node_member(n.node, id, &m) {

@@ -97,9 +97,11 @@ func (n *Node) joinResult() error {
 // call it at any time.
 //
 // It waits until this node has joined and one of these seeds is a live member; other members can
-// appear slightly later. The node's own address counts only if there is no other. If no seed replies
-// for 5 seconds, Join returns [ErrUnreachable] or another error of [Node.WaitJoined]. The node keeps
-// trying the seeds afterward, and also after ctx is done.
+// appear slightly later. Seeds that refer to this node itself are ignored, and if all of them do, Join
+// waits only until this node has joined or bootstrapped a cluster.
+//
+// If no seed is a live member after 5 seconds, Join returns [ErrUnreachable] or another error of
+// [Node.WaitJoined]. The node keeps trying the seeds afterward, and also after ctx is done.
 func (n *Node) Join(ctx context.Context, seeds ...string) error {
 	var memory arena
 	defer memory.free()
@@ -117,7 +119,7 @@ func (n *Node) Join(ctx context.Context, seeds ...string) error {
 		switch err := n.joinResult(); {
 		case found && err == nil, errors.Is(err, ErrClosed):
 			return err
-		case time.Now().Before(deadline): // err may still be about earlier seeds
+		case time.Now().Before(deadline): // keep waiting, because err may refer to earlier seeds
 			return ErrBusy
 		case !found && (err == nil || errors.Is(err, ErrBusy)):
 			if n.rejectedClaims() > rejectedBefore {
@@ -203,7 +205,8 @@ func (n *Node) Close() error {
 	return n.Leave(ctx)
 }
 
-// shutDown is the only writer of the handles, so it can read them without the mutex.
+// shutDown leaves the cluster and destroys the agent. It can read n.agent without the mutex, because
+// nothing else changes that field after Start.
 func (n *Node) shutDown() {
 	defer close(n.closed)
 	C.sl_agent_stop(n.agent, -1)

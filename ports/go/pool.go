@@ -101,7 +101,8 @@ func (p *Pool) Close() {
 	C.sl_pool_destroy(p.handle)
 }
 
-// cachedName requires the mutex. An ID is a hash of the name, so entries never become wrong.
+// cachedName returns a member's name. The caller must hold n.mu. Cache entries never need to be
+// invalidated, because an ID is a hash of the name.
 func (n *Node) cachedName(id C.uint64_t) (string, bool) {
 	if name, ok := n.names[id]; ok || id == 0 {
 		return name, ok

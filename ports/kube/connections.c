@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-/* Oldest first. Only the server's thread uses the table. */
+/* Open connections, oldest first. Only the HTTP server's thread uses this table. */
 static struct client {
     struct MHD_Connection *connection;
     struct in6_addr ip;
@@ -47,7 +47,10 @@ static void evict_client(void)
             victim = clients[i].connection;
         }
     }
-    /* The server owns the descriptor, and closes it when it sees the end of the stream. */
+    /*
+     * Use shutdown() instead of close(), because libmicrohttpd owns the descriptor and closes it at
+     * the end of the stream.
+     */
     shutdown(MHD_get_connection_info(victim, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd,
              SHUT_RDWR);
     remove_client(victim);

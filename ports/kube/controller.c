@@ -12,7 +12,10 @@
 #include "ports/os/loop.h"
 
 #define REASON          "StarlingNodeDead"
-#define REFERENCE_TRIES 3 /* reference hosts to try before assuming isolation */
+/*
+ * Number of healthy hosts to try as a connectivity check before this pod considers itself isolated.
+ */
+#define REFERENCE_TRIES 3
 /*
  * Track a member that has left only while the host table is smaller than this, which reserves slots
  * for failed members.
@@ -20,8 +23,10 @@
 #define LEFT_CASES_MAX  (SL_KUBE_HOSTS_MAX / 2)
 
 #define LOCAL_SERVICE      "starling-local"
-#define SERVICE_RETRY_NS   (2 * SL_SECOND_NS)  /* lookup interval while a server is unreachable */
-#define SERVICE_REFRESH_NS (60 * SL_SECOND_NS) /* normal lookup interval; lookups can block */
+/* Interval between lookups of LOCAL_SERVICE while starling-web or the API server is unreachable. */
+#define SERVICE_RETRY_NS   (2 * SL_SECOND_NS)
+/* Normal interval between lookups of LOCAL_SERVICE. It is long because a lookup can block. */
+#define SERVICE_REFRESH_NS (60 * SL_SECOND_NS)
 
 /* Returns the first entry of status.LIST with this type, or NULL. */
 static const json_t *find_status_entry(const json_t *object, const char *list, const char *type)
@@ -204,7 +209,10 @@ static size_t record_down_members(struct sl_kube_controller *k, const json_t *me
     return recent;
 }
 
-/* Pick a random alive member as the reference host. This fetches the full list, which is costly. */
+/*
+ * Pick a random alive member as the reference host, which is probed to verify this pod's own
+ * connectivity. This fetches the full member list, which is costly.
+ */
 static void choose_reference_host(struct sl_kube_controller *k)
 {
     json_auto_t *reply = sl_kube_request(&k->starling, "GET", NULL, "/v1/members");
@@ -270,7 +278,7 @@ static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_host *m
     for (size_t i = 0; i < json_array_size(items); i++) {
         const json_t *pod = json_array_get(items, i);
         json_t *metadata = json_object_get(pod, "metadata");
-        json_object_del(metadata, "managedFields"); /* large and unused */
+        json_object_del(metadata, "managedFields"); /* drop this large, unused field */
         if (sl_json_field_equals(find_status_entry(pod, "conditions", "Ready"), "status", "True"))
             json_array_append(m->pods, metadata);
     }
@@ -281,7 +289,10 @@ static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_host *m
         !k->marks_pods && json_array_size(m->pods) > 0 ? SL_KUBE_EVENT_DUE : SL_KUBE_EVENT_NONE;
 }
 
-/* Mark one pod as not ready (R5). Pick it at random so that the replicas share the work. */
+/*
+ * Mark one pod as not ready (rule R5 in starling-kube(8)). Pick it at random so that the
+ * controller's replicas share the work.
+ */
 static void mark_pod_not_ready(struct sl_kube_controller *k, struct sl_kube_host *m)
 {
     const size_t index = arc4random_uniform((uint32_t)json_array_size(m->pods));
@@ -333,7 +344,7 @@ static void apply_decision(struct sl_kube_controller *k, struct sl_kube_host *m)
 
 /* ---- Round ---- */
 
-/* Advance every host's state machine. Returns true if any case is open. */
+/* Advance every host's state machine. Returns true if any host failure is being investigated. */
 static bool step_cases(struct sl_kube_controller *k, const json_t *down, uint64_t now_ns)
 {
     const size_t recent = record_down_members(k, down, now_ns);
@@ -345,7 +356,10 @@ static bool step_cases(struct sl_kube_controller *k, const json_t *down, uint64_
         m->evidence.recent = recent;
         report_outcome(k, m->name, sl_kube_case_step(&m->state, &m->evidence, now_ns));
         has_open |= m->state.stage == SL_KUBE_OPEN;
-        /* Refetch the address when a case opens, because the host may just have been renumbered. */
+        /*
+         * Drop the cached kubelet address and pod list when an investigation starts or ends,
+         * because the host's address may change between failures.
+         */
         if (m->state.stage == SL_KUBE_IDLE || m->state.stage == SL_KUBE_CLOSED ||
             m->state.opened_ns == now_ns || (m->pods != NULL && !m->state.was_confirmed))
             clear_cached_lookups(m);
@@ -389,7 +403,10 @@ uint64_t sl_kube_controller_run_round(struct sl_kube_controller *k)
     const uint64_t next_ns = sl_loop_now_ns() + SL_KUBE_ROUND_NS;
     for (size_t i = 0; i < k->count; i++)
         apply_decision(k, &k->hosts[i]);
-    /* Do this last, so that lookups after a scale-down cannot exhaust the request budget. */
+    /*
+     * Probe the hosts of members that have left last, so that their Node lookups after a scale-down
+     * cannot use up the API requests needed for failed hosts.
+     */
     start_probes(k, SL_KUBE_LEFT, now_ns);
     if (!has_open)
         refresh_service_address(k, now_ns);

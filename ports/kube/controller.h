@@ -18,11 +18,11 @@
 
 struct sl_kube_host {
     char name[SL_NAME_BYTES_MAX + 1];
-    struct addrinfo *kubelet; /* NULL until the Node has been fetched */
+    struct addrinfo *kubelet; /* kubelet address; NULL until the Node has been fetched */
     int probe_fd;             /* socket of the probe in progress, or 0 */
     struct sl_kube_evidence evidence;
     struct sl_kube_case state;
-    json_t *pods; /* pods that remain to be marked, or NULL if not listed yet */
+    json_t *pods; /* pods still to be marked as not ready, or NULL if not listed yet */
     enum { SL_KUBE_EVENT_NONE, SL_KUBE_EVENT_DUE, SL_KUBE_EVENT_SENT } event;
 };
 
@@ -39,10 +39,14 @@ struct sl_kube_controller {
 
     uint64_t service_lookup_ns; /* when the local Service was last requested from the API server */
 
-    json_t *live; /* set of the names of alive members; NULL while no case is open */
-    /* A healthy reference host, probed to verify this pod's own connectivity (R3). */
+    /* Set of the names of alive members. NULL unless a host failure is being investigated. */
+    json_t *live;
+    /* A healthy host that is probed to verify this pod's own connectivity (safety rule R3). */
     struct sl_kube_host reference;
-    uint32_t reference_failures; /* failed reference probes; reset when no case is open */
+    /*
+     * Number of failed probes of reference hosts. Reset when no host failure is being investigated.
+     */
+    uint32_t reference_failures;
     size_t count;
     struct sl_kube_host hosts[SL_KUBE_HOSTS_MAX];
 };

@@ -12,7 +12,8 @@
 #include "ports/os/loop.h"
 
 #define TIMEOUT_MS         2000l
-#define IDLE_S             5l /* do not reuse older connections: their server may have failed */
+/* Connections idle for longer than this are not reused, because their server may have failed. */
+#define IDLE_S             5l
 #define RESPONSE_BYTES_MAX (16l << 20)
 
 static size_t append_response_data(char *bytes, size_t size, size_t count, void *stream)
@@ -53,7 +54,9 @@ int sl_kube_client_open(struct sl_kube_client *c, const char *account)
     }
     curl_easy_setopt(c->curl, CURLOPT_PROXY, "");
     curl_easy_setopt(c->curl, CURLOPT_USERAGENT, "starling-kube");
-    /* HTTP/2 would keep a connection on which a request has timed out. */
+    /*
+     * Use HTTP/1.1, because with HTTP/2 libcurl would reuse a connection after a request timed out.
+     */
     curl_easy_setopt(c->curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(c->curl, CURLOPT_TIMEOUT_MS, TIMEOUT_MS);
     curl_easy_setopt(c->curl, CURLOPT_MAXAGE_CONN, IDLE_S);
@@ -120,7 +123,8 @@ json_t *sl_kube_request(struct sl_kube_client *c, const char *method, json_t *bo
         return json_incref(response);
     if (c->status == 409) /* conflict: another replica wrote first, which is normal */
         return NULL;
-    if (c->status == 404 && strstr(path, "/v1/nodes/") != NULL) /* routine with an autoscaler */
+    /* Do not report a missing Node as an error, because autoscalers routinely delete Nodes. */
+    if (c->status == 404 && strstr(path, "/v1/nodes/") != NULL)
         return NULL;
     curl_easy_getinfo(c->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
     if (c->status == 429 || c->status >= 500)

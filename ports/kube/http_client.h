@@ -16,7 +16,7 @@ struct sl_kube_client {
     char token_path[PATH_MAX];  /* bearer token file; empty to send no token */
     struct sl_kube_limit limit; /* rate limiter for callers; paused on 429 and 5xx */
     long status;                /* HTTP status of the last request, or 0 if the transfer failed */
-    uint64_t failures;          /* also read by the metrics thread */
+    uint64_t failures;          /* failed requests; also read by the metrics thread */
 };
 
 /**

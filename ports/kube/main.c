@@ -22,9 +22,14 @@
 
 #define ACCOUNT      "/var/run/secrets/kubernetes.io/serviceaccount"
 #define METRICS_PORT 7981
-#define SEED         "starling"          /* the chart's headless Service */
-#define SEED_WAIT_NS (40 * SL_SECOND_NS) /* CoreDNS may cache a missing name for 30 s */
-#define STALL_NS     (30 * SL_SECOND_NS) /* far more than all request timeouts of one round */
+#define SEED         "starling" /* seed name: the Helm chart's headless Service */
+/* Maximum wait for the seed name to resolve. CoreDNS may cache a negative answer for 30 s. */
+#define SEED_WAIT_NS (40 * SL_SECOND_NS)
+/*
+ * The liveness check fails if the control loop makes no progress for this long, which far exceeds
+ * the request timeouts of one round.
+ */
+#define STALL_NS     (30 * SL_SECOND_NS)
 
 static const char help[] =
     "Usage: starling-kube --node NAME [OPTION...]\n\n"

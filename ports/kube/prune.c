@@ -11,8 +11,13 @@
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 
-#define SCAN_INTERVAL_S    5 /* well below the one minute after which StarlingMemberFailed fires */
-#define SCANS_PER_INTERVAL 3 /* in the whole cluster, on average; bounds the API server's load */
+/*
+ * Interval between scans for dead members. It is well below the one minute after which the
+ * Prometheus alert StarlingMemberFailed fires.
+ */
+#define SCAN_INTERVAL_S    5
+/* Average number of pods in the cluster that scan per interval, which bounds API server load. */
+#define SCANS_PER_INTERVAL 3
 #define CONTROL_TIMEOUT_MS 5000
 
 /* Removals are gossiped, so a few pods, chosen at random in each interval, can do all the work. */
@@ -49,7 +54,10 @@ static int prune_member(struct sl_kube_client *api, struct sl_control_client *co
     return 0;
 }
 
-/* The order is random, so that dead members that still have a Node cannot starve the others. */
+/*
+ * Check the dead members in random order, so that those that still have a Node cannot keep the
+ * others from being pruned.
+ */
 static int scan_dead_members(struct sl_kube_client *api, struct sl_control_client *control)
 {
     json_auto_t *info = NULL;
@@ -71,7 +79,8 @@ static int scan_dead_members(struct sl_kube_client *api, struct sl_control_clien
 
 void sl_kube_prune_run(struct sl_kube_client *api, const char *socket_path)
 {
-    int last_error = -ENOENT; /* expected until the daemon has started */
+    /* Start with -ENOENT so that a missing socket is not logged while the daemon is starting. */
+    int last_error = -ENOENT;
     for (;;) {
         struct sl_control_client control;
         int error = sl_control_client_open(&control, socket_path, CONTROL_TIMEOUT_MS);

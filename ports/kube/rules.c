@@ -4,12 +4,21 @@
 
 #include <sys/param.h>
 
-#define LEFT_WATCH_NS     (300 * SL_SECOND_NS) /* R1: covers several 90 s stop timeouts of systemd */
-#define FAILED_PROBES_MIN 3                    /* R2: consecutive failures needed */
-#define WATCH_NS          (3 * SL_KUBE_ROUND_NS) /* R2: yields one probe per second */
-#define RECENT_NS         (60 * SL_SECOND_NS)    /* R4: window for counting mass failures */
-#define COOLDOWN_NS       (30 * SL_SECOND_NS)    /* R6: minimum time between actions on a host */
-#define CASE_NS           (20 * SL_SECOND_NS)    /* R7: maximum time that a case stays open */
+/*
+ * Rule R1: how long to keep probing a host after its member has left gracefully. This covers
+ * several of systemd's 90 s stop timeouts.
+ */
+#define LEFT_WATCH_NS     (300 * SL_SECOND_NS)
+/* Rule R2: consecutive failed kubelet probes needed to confirm a host failure. */
+#define FAILED_PROBES_MIN 3
+/* Rule R2: pause between probes of a host that is only being watched, for one probe per second. */
+#define WATCH_NS          (3 * SL_KUBE_ROUND_NS)
+/* Rule R4: a host failure counts toward the mass failure limit for this long. */
+#define RECENT_NS         (60 * SL_SECOND_NS)
+/* Rule R6: minimum time between two confirmed failures of the same host. */
+#define COOLDOWN_NS       (30 * SL_SECOND_NS)
+/* Rule R7: maximum duration of the investigation of one host failure. */
+#define CASE_NS           (20 * SL_SECOND_NS)
 #define PAUSE_S_MAX       300
 
 /* Return the outcome of the first rule that blocks action, or SL_KUBE_CONFIRMED. */
@@ -29,7 +38,10 @@ static enum sl_kube_outcome evaluate_rules(const struct sl_kube_case *c,
     return SL_KUBE_CONFIRMED;
 }
 
-/* Reevaluate all rules in each round, so that a violation also stops marking that has begun. */
+/*
+ * Advance the investigation of a host by one round. All safety rules are reevaluated each time, so
+ * that a violation stops the marking of pods even after it has begun.
+ */
 static enum sl_kube_outcome step_open_case(struct sl_kube_case *c, const struct sl_kube_evidence *e,
                                            uint64_t now_ns)
 {
@@ -58,15 +70,19 @@ static bool is_case_under_watch(const struct sl_kube_case *c)
 }
 
 /*
- * Start a new case if the host was idle, or its member changed between unresponsive and left. A
- * member was alive when it left, so earlier evidence no longer applies.
+ * Return true if the host's state must be reset: its member was responsive until now, or changed
+ * between unresponsive and left. A member was alive when it left, so earlier evidence no longer
+ * applies.
  */
 static bool is_new_case(const struct sl_kube_case *c, const struct sl_kube_evidence *e)
 {
     return c->stage == SL_KUBE_IDLE || c->has_left != e->has_left;
 }
 
-/* A graceful leave opens a case only if the kubelet then responds and later stops responding. */
+/*
+ * Return true to start investigating a host: its member has just become unresponsive, or its
+ * kubelet responded earlier and has now stopped. A graceful leave alone is not enough.
+ */
 static bool should_open_case(const struct sl_kube_case *c, const struct sl_kube_evidence *e)
 {
     if (is_new_case(c, e))

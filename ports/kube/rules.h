@@ -12,10 +12,11 @@
 
 __BEGIN_DECLS
 
-#define SL_KUBE_ROUND_NS       (SL_SECOND_NS / 4) /* also the timeout of a kubelet probe */
-#define SL_KUBE_ROUND_REQUESTS 12                 /* API requests per round (48 per second) */
+/* Duration of one round of the control loop, which is also the timeout of a kubelet probe. */
+#define SL_KUBE_ROUND_NS       (SL_SECOND_NS / 4)
+#define SL_KUBE_ROUND_REQUESTS 12 /* API requests per round (48 per second) */
 
-/* Outcomes of a case: X(name, metric label, log message). */
+/* Outcomes of investigating a host failure: X(name, metric label, log message). */
 #define SL_KUBE_OUTCOMES(X)                                                                      \
     X(CONFIRMED, "confirmed", "the member is down and the kubelet is not responding")            \
     X(RECOVERED, "recovered", "the member has recovered")                                        \
@@ -40,7 +41,7 @@ struct sl_kube_evidence {
     bool is_unresponsive, is_dead; /* member status; is_dead implies is_unresponsive */
     bool has_left;                 /* the member left gracefully; excludes is_unresponsive */
     enum sl_kube_probe probe;
-    bool reference_responded; /* the reference host responded in the same round */
+    bool reference_responded; /* a healthy reference host answered its probe in this round */
     size_t live, recent;      /* number of alive members and of recent failures */
 };
 
@@ -55,27 +56,31 @@ enum sl_kube_stage {
 /* Per-host state. Zero-initialize it. */
 struct sl_kube_case {
     enum sl_kube_stage stage;
-    bool may_write; /* pods may be marked until the next step */
+    bool may_write; /* the host's pods may be marked as not ready in this round */
     bool was_opened, was_confirmed;
-    bool has_left;          /* the case is about a member that has left */
+    bool has_left;          /* the host's member has left gracefully */
     uint32_t failed_probes; /* consecutive failed probes while the reference host responded */
     uint64_t opened_ns, next_probe_ns, cooldown_until_ns;
-    uint64_t watch_until_ns; /* applies only if has_left is set */
+    uint64_t watch_until_ns; /* when to stop watching the host; applies only if has_left is set */
 };
 
 /*
- * Advance a case by one round. Returns the outcome reached in this round, if any, or
- * SL_KUBE_NO_OUTCOME. A case can reach several outcomes, and can repeat one after it reopens.
+ * Advance a host's state by one round. Returns the outcome reached in this round, or
+ * SL_KUBE_NO_OUTCOME. One host failure can yield several outcomes, and can repeat one if the
+ * investigation is reopened.
  */
 enum sl_kube_outcome sl_kube_case_step(struct sl_kube_case *c, const struct sl_kube_evidence *e,
                                        uint64_t now_ns);
 
-/* Close a case that needs no further action. */
+/* Stop investigating a host until its member's status changes. */
 void sl_kube_case_close(struct sl_kube_case *c);
 
 bool sl_kube_case_wants_probe(const struct sl_kube_case *c, uint64_t now_ns);
 
-/* Return true if the case counts toward the mass failure limit (R4). Call before stepping it. */
+/*
+ * Return true if the host failed recently enough to count toward the mass failure limit (rule R4).
+ * Call this before sl_kube_case_step().
+ */
 bool sl_kube_case_is_recent(const struct sl_kube_case *c, const struct sl_kube_evidence *e,
                             uint64_t now_ns);
 

@@ -132,8 +132,9 @@ static void count_members_in_slice(struct sl_census *c, const struct sl_engine_r
             s->has_alarm |=
                 sl_setup_watch_compare_member(&c->setup, &reader->config->setup, &identity);
         /*
-         * Hash the up and unhealthy members. Unhealthy ones get a different seed, so that hooks
-         * that fall back to them also run when they change.
+         * Hash the up and unhealthy members to detect changes for the up-set-changed event.
+         * Unhealthy members are included because hooks may fall back to them. They get a different
+         * hash seed, so that a change between up and unhealthy is detected too.
          */
         if (status > SL_STATUS_SUSPECT && status != SL_STATUS_UNHEALTHY)
             continue;

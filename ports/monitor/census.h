@@ -16,7 +16,8 @@ struct sl_census_slice {
     uint32_t by_status[SL_NODE_STATUSES];
     uint64_t up;
     bool has_problem; /* a member is not "alive" or has a path that is down */
-    bool has_alarm;   /* a member has overdue tags or mismatched settings; always recount */
+    /* A member has overdue tags or mismatched settings, so every count rescans this slice. */
+    bool has_alarm;
 };
 
 struct sl_census {
@@ -25,7 +26,7 @@ struct sl_census {
     uint64_t due_ns;     /* earliest time of the next count; 0 forces one */
     uint32_t by_status[SL_NODE_STATUSES];
     uint64_t up;       /* hash of the up and unhealthy members, their addresses, and tag changes */
-    bool has_changed;  /* `up` has changed since the last event */
+    bool has_changed;  /* `up` has changed since the last up-set-changed event */
     char overdue[100]; /* names of members with overdue tags, as many as fit */
     struct sl_setup_watch setup; /* live members whose settings differ */
     struct sl_census_slice slices[SL_SLICES];

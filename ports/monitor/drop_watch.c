@@ -19,7 +19,10 @@
 
 /* Polls are one second apart, so a gap this long means that the process stalled. */
 #define STALL_NS       2000000000ull
-/* Grace period after a stall, while the backlog counts against the bandwidth limit. */
+/*
+ * Bandwidth limit drops raise no alarm for this long after a stall, because its backlog causes
+ * them.
+ */
 #define STALL_GRACE_NS 3000000000ull
 
 /*
@@ -30,7 +33,10 @@
 
 #define SENDER_BYTES (SL_ENDPOINT_BYTES + 18)
 
-/* A healthy network causes fewer drops than this in a minute. */
+/*
+ * Routine drops are logged as a NOTICE from this count on. A healthy network causes fewer per
+ * minute.
+ */
 #define NOTICE_THRESHOLD 100
 
 /*
@@ -150,7 +156,7 @@ static bool is_overload_drop(enum sl_drop reason)
 static bool is_explained_by_other_alarm(const struct sl_alarms *t, enum sl_drop reason)
 {
     switch (reason) {
-    case SL_DROP_AUTH_FAILED: /* coalesced frames fail authentication */
+    case SL_DROP_AUTH_FAILED: /* packets coalesced by GRO fail authentication */
         return sl_alarms_is_active(t, SL_ALARM_GRO_ENABLED);
     case SL_DROP_TX_FULL: /* a node whose link is down cannot send */
         return sl_alarms_is_active(t, SL_ALARM_LINK_DOWN);

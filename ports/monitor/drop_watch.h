@@ -17,7 +17,7 @@ __BEGIN_DECLS
 struct sl_drop_sender {
     struct sl_endpoint from;
     uint16_t key_id;   /* the unknown key that the sender used, or 0 */
-    uint64_t until_ns; /* keep reporting this sender until then */
+    uint64_t until_ns; /* time until which alarms keep naming this sender */
 };
 
 struct sl_drop_watch {
@@ -28,8 +28,8 @@ struct sl_drop_watch {
     uint64_t last_poll_ns;
     uint64_t grace_until_ns; /* ignore bandwidth limit drops until then, after a stall or join */
     uint8_t cap_history; /* one bit per recent poll that found unexplained bandwidth limit drops */
-    uint64_t logged[SL_DROP_COUNT]; /* count when it was last logged */
-    uint64_t seen[SL_DROP_COUNT];   /* count at the last poll */
+    uint64_t logged[SL_DROP_COUNT]; /* each drop counter when it was last logged */
+    uint64_t seen[SL_DROP_COUNT];   /* each drop counter at the last poll */
     bool grew[SL_DROP_COUNT];       /* the count increased at the last poll */
     uint64_t due_ns[SL_DROP_COUNT];
     struct sl_drop_sender senders[SL_DROP_COUNT];

@@ -113,7 +113,8 @@ static void report_event(struct sl_reporter *r, const struct sl_feed_event *even
     sl_event_line(&line, event);
     if (event->type == SL_EVENT_SELF_SUSPECTED &&
         sl_alarms_is_active(&r->alarms, SL_ALARM_INBOUND_BLOCKED))
-        line.level = SL_LOG_DEBUG; /* the inbound-blocked alarm already explains this */
+        /* Demote the message, because the inbound-blocked alarm already explains the event. */
+        line.level = SL_LOG_DEBUG;
     if (line.text[0] != '\0')
         report_line(r, event, &line, now_ns);
     sl_event_update_alarms(&r->alarms, event);
@@ -130,7 +131,8 @@ static void report_joined(struct sl_reporter *r, const struct sl_feed_event *eve
         return;
     }
     r->node->info(r->node->context, &info);
-    r->has_no_peers = false; /* prevent a false seed alarm before the next counter poll */
+    /* Clear the flag now, or a false seed alarm could be raised before the next counter poll. */
+    r->has_no_peers = false;
     sl_log_event_line(SL_LOG_NOTICE, &fields,
                       "joined cluster '%s' via %s after %" PRIu64 ".%03" PRIu64 " s: %u members",
                       r->cluster, seed.text, (now_ns - r->started_ns) / SL_SECOND_NS,
@@ -185,7 +187,10 @@ static void check_isolation(struct sl_reporter *r, const struct sl_node_info *in
 {
     char advice[200] =
         "check this node's switch, VLAN, and firewall, and that the other members are running";
-    if (stats->keys.used != 0) /* members ignore frames sealed with an unknown key */
+    /*
+     * Mention the cluster key, because members silently drop packets encrypted with an unknown key.
+     */
+    if (stats->keys.used != 0)
         snprintf(advice + strlen(advice), sizeof(advice) - strlen(advice),
                  " and still have key %04x (run `starling keyring` on them); if not, copy their "
                  "key file",
@@ -200,7 +205,8 @@ static void check_isolation(struct sl_reporter *r, const struct sl_node_info *in
         sl_alarms_raise(&r->alarms, SL_ALARM_ISOLATED, "", 0, advice,
                         "no other member responds to this node");
     if (sl_alarms_is_active(&r->alarms, SL_ALARM_ISOLATED))
-        sl_alarms_clear(&r->alarms, SL_ALARM_BANDWIDTH_LIMITED, NULL); /* a symptom of isolation */
+        /* An isolated node hits the bandwidth limit by probing, so that alarm is redundant. */
+        sl_alarms_clear(&r->alarms, SL_ALARM_BANDWIDTH_LIMITED, NULL);
 }
 
 static void report_reachability(struct sl_reporter *r, const struct sl_node_stats *stats,
@@ -259,7 +265,10 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
         check_isolation(r, &info, &stats);
         if (info.phase == SL_PHASE_JOINING && !r->has_no_peers && info.waits_for[0] != '\0')
             SL_LOG(SL_LOG_NOTICE, "joining: %s", info.waits_for);
-        if (info.phase == SL_PHASE_JOINING) /* a join is expected to hit the bandwidth limit */
+        /*
+         * Suppress the bandwidth-limited alarm during a join, which is expected to hit the limit.
+         */
+        if (info.phase == SL_PHASE_JOINING)
             r->drops.grace_until_ns = now_ns + 2 * SL_REPORTER_COUNTERS_NS;
         r->drops.has_no_peers = r->has_no_peers;
         sl_drop_watch_poll(&r->drops, &r->alarms, stats.counters.drops, now_ns);

@@ -35,7 +35,7 @@ struct sl_reporter {
     struct sl_log_rate events[SL_EVENT_COUNT];
     uint64_t held_ids[SL_EVENT_COUNT]; /* the member that each deferred message refers to */
     uint64_t held_sequences[SL_EVENT_COUNT];
-    char last_dead[SL_NAME_BYTES_MAX + 1]; /* subject of the latest DEAD event */
+    char last_dead[SL_NAME_BYTES_MAX + 1]; /* name of the member in the latest DEAD event */
     struct sl_log_rate missed;
 };
 

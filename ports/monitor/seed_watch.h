@@ -25,8 +25,9 @@ struct sl_seed_network {
 
 struct sl_seed_watch {
     struct sl_seed_network network;
-    bool is_manual;            /* the application calls sl_node_join(), so the seeds are unknown */
-    uint64_t joining_since_ns; /* 0 if not waiting for a seed */
+    bool is_manual; /* the application calls sl_node_join(), so the seeds are unknown */
+    /* When the node began waiting for a seed, or 0 if it is not waiting. */
+    uint64_t joining_since_ns;
     /*
      * The caller updates the remaining fields before each poll. This one is true if no other
      * member, live or dead, is known, as when a seed has bootstrapped without finding the others.
@@ -35,7 +36,7 @@ struct sl_seed_watch {
     bool has_reply;        /* a seed has responded */
     bool has_key_mismatch; /* the engine's key_mismatch gauge */
     bool gets_own_frames;  /* some seed address loops this node's frames back to it */
-    uint16_t key_id;       /* active encryption key, or 0 */
+    uint16_t key_id;       /* ID of the cluster key used for sending, or 0 */
 };
 
 /* Update the join alarms from the current state of each seed. Call this once per second. */

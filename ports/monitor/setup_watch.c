@@ -24,7 +24,8 @@ bool sl_setup_watch_compare_member(struct sl_setup_watch *w, const struct sl_set
         differs = true;
         if (w->names[key][0] == '\0')
             memcpy(w->names[key], member->name, member->name_bytes);
-        if (key == SL_SETUP_PROFILE) /* a different profile explains any other mismatch */
+        /* Stop at a profile mismatch, because it explains any mismatch of the other options. */
+        if (key == SL_SETUP_PROFILE)
             break;
     }
     return differs;

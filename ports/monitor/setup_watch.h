@@ -11,7 +11,7 @@ __BEGIN_DECLS
 
 /* Must be zeroed before each scan of the members. */
 struct sl_setup_watch {
-    /* one mismatched member per option, or empty */
+    /* For each option, the name of one member whose value differs from this node's, or empty. */
     char names[SL_SETUP_KEYS][SL_NAME_BYTES_MAX + 1];
 };
 

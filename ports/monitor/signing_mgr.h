@@ -9,7 +9,7 @@
 
 struct sl_signing_mgr {
     struct sl_signing_watch watch;
-    bool is_over; /* the permissive period has ended */
+    bool is_over; /* the period in which unsigned members are accepted has ended */
 };
 
 /* Count the unsigned members and update the alarm. Call this once per second. */

@@ -28,7 +28,7 @@ static struct {
     uid_t node;
     int socket;      /* the daemon's end; -1 in the broker or if there is no broker */
     bool is_late;    /* the last request timed out, and its reply is outstanding */
-    bool has_ended;  /* a call has found the socket closed; any thread reads it */
+    bool has_ended;  /* a request found that the broker has exited; read by any thread */
     bool is_running; /* this process is the broker */
     int held;
 } broker = {.socket = -1, .held = -1};
@@ -83,7 +83,8 @@ static _Noreturn void broker_main(int node)
     (void)sl_privilege_drop_except(SL_CAN(DAC_OVERRIDE) | SL_CAN(CHOWN));
     while (recv(node, &i, 1, 0) == 1 && i < broker.count)
         send_result(node, broker.jobs[i].run(broker.jobs[i].path, broker.jobs[i].context));
-    close_range(STDIN_FILENO, STDERR_FILENO, 0); /* let log readers see EOF now */
+    /* Close the standard descriptors now, so that programs reading the daemon's log see EOF. */
+    close_range(STDIN_FILENO, STDERR_FILENO, 0);
     struct pollfd held = {.fd = broker.held, .events = POLLIN};
     if (held.fd >= 0)
         poll(&held, 1, HOLD_MS);

@@ -15,8 +15,9 @@
 #include "ports/os/key_file.h"
 
 /*
- * Other users must not read a private key or modify a trust anchor. A node key is deployed like the
- * cluster key file, so it follows the same rule.
+ * Return the permission bits that a credential file must not have. Other users must not read a
+ * private key or modify a trust anchor. A node key follows the rule for the cluster key file,
+ * because both are deployed alike.
  */
 static mode_t forbidden_mode(const struct stat *file, enum sl_credential_kind kind)
 {
@@ -138,6 +139,7 @@ int sl_certificate_reload(const char *path, const struct sl_config *config,
         rc = sl_certificate_check_renewal(path, &parsed, config, errbuf, errbuf_size);
     if (rc == 0)
         *out = parsed.certificate;
-    explicit_bzero(&parsed, sizeof(parsed)); /* the file may hold a private key by mistake */
+    /* Wipe the parsed data, because the file may hold a private key by mistake. */
+    explicit_bzero(&parsed, sizeof(parsed));
     return rc;
 }

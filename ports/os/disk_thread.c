@@ -9,7 +9,7 @@
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 
-/* A wakeup without a pending job stops the thread. */
+/* Run the job each time the semaphore is posted. A post without a pending job stops the thread. */
 static void *disk_thread_main(void *thread)
 {
     struct sl_disk_thread *t = thread;

@@ -179,7 +179,7 @@ static int write_keys(int fd, const struct sl_key_ring *ring)
 {
     char text[SL_KEY_FILE_BYTES];
     const size_t length = sl_key_file_print(ring, text);
-    errno = ENOSPC; /* a short write does not set errno */
+    errno = ENOSPC; /* preset errno, because a short write does not set it */
     const int error = write(fd, text, length) == (ssize_t)length && fsync(fd) == 0 ? 0 : -errno;
     explicit_bzero(text, sizeof(text));
     return error;

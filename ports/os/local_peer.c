@@ -19,7 +19,7 @@
 
 #define INTERRUPT_INTERVAL_NS 1000000
 
-static unsigned waiting; /* threads in close_and_wait(); any thread reads and writes it */
+static unsigned waiting; /* number of threads in close_and_wait(); accessed atomically */
 
 struct ucred sl_local_peer_credentials(int fd)
 {

@@ -85,7 +85,9 @@ static size_t format_line(char line[SL_LOG_BUFFER_SIZE], enum sl_log_level level
     return sl_log_entry_format(line, &entry);
 }
 
-/* Write only if stderr is writable, in which case a single line should not block. */
+/*
+ * Write a line only if poll() reports stderr as writable, so that the write is unlikely to block.
+ */
 static bool write_line(const char *line, size_t bytes)
 {
     struct pollfd fd = {.fd = STDERR_FILENO, .events = POLLOUT};

@@ -61,7 +61,9 @@ static void add_to_list(void *context, const struct nlmsghdr *message)
         l->list.all = grown;
         l->capacity = 2 * l->capacity + 8;
     }
-    /* A kernel without IPv6 returns the addresses of all other families. */
+    /*
+     * Check the family, because a kernel without IPv6 answers an IPv6 dump with all other families.
+     */
     if (l->list.count < l->capacity && about->ifa_family == l->family)
         l->list.all[l->list.count++] = *one;
 }
@@ -109,7 +111,7 @@ union any_address {
 
 static socklen_t fill_sockaddr(union any_address *out, bool is_v6, const uint8_t *ip, uint16_t port)
 {
-    /* The port is at the same offset in both families. */
+    /* Set the UDP port through the IPv6 struct, because it has the same offset in both families. */
     *out = (union any_address){.v6 = {.sin6_port = htons(port)}};
     out->any.sa_family = is_v6 ? AF_INET6 : AF_INET;
     if (is_v6)
@@ -148,7 +150,7 @@ static struct sl_own_address query_route_source(const char *interface, bool is_v
         return found;
     if (is_v6)
         (void)setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &stable, sizeof(stable));
-    else /* the probed address may be the subnet's broadcast address */
+    else /* allow connect() to succeed even if `ip` is a broadcast address */
         (void)setsockopt(fd, SOL_SOCKET, SO_BROADCAST, &yes, sizeof(yes));
     if (connect(fd, &to.any, to_bytes) == 0 && getsockname(fd, &own.any, &bytes) == 0)
         found = from_sockaddr(&own.any);

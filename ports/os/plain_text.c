@@ -24,8 +24,8 @@ struct range {
 
 /* Sorted ranges of unsafe code points. Combining accents are allowed, because they are visible. */
 static const struct range unsafe[] = {
-    {0x0000, 0x001f},   /* C0 */
-    {0x007f, 0x009f},   /* DEL and C1 */
+    {0x0000, 0x001f},   /* C0 control characters */
+    {0x007f, 0x009f},   /* DEL and C1 control characters */
     {0x00ad, 0x00ad},   /* soft hyphen */
     {0x034f, 0x034f},   /* combining grapheme joiner */
     {0x061c, 0x061c},   /* Arabic letter mark */

@@ -24,7 +24,7 @@
 struct sl_process_name sl_process_name(pid_t pid)
 {
     struct sl_process_name name = {.text = "another process"};
-    char path[32], program[17] = ""; /* the kernel keeps 15 characters */
+    char path[32], program[17] = ""; /* the kernel truncates process names to 15 bytes */
     if (pid == 0)
         return name;
     snprintf(path, sizeof(path), "/proc/%d/comm", (int)pid);

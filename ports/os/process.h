@@ -31,7 +31,8 @@ void sl_process_exit_on_signals(void);
 
 /* ---- Privileges ---- */
 
-#define SL_CAN(name) (1ull << CAP_##name) /* needs <linux/capability.h> */
+/* Bit mask for one capability, such as SL_CAN(CHOWN). Requires <linux/capability.h>. */
+#define SL_CAN(name) (1ull << CAP_##name)
 #define SL_ANY_USER  ((uid_t)-1)
 
 /*

@@ -13,14 +13,15 @@
 
 int sl_saved_file_open(const char *path)
 {
-    const mode_t mask = umask(077); /* any user who can read the file could lock it */
+    /* Create the file as private, because any user who can read it could also hold its lock. */
+    const mode_t mask = umask(077);
     int fd = sl_privilege_open_trusted_path(path, O_RDWR | O_CREAT, SL_ANY_USER);
     umask(mask);
     if (fd == -EROFS) /* a read-only file can still supply the saved state */
         fd = sl_privilege_open_trusted_path(path, O_RDONLY, SL_ANY_USER);
     if (fd < 0)
         return fd;
-    (void)fchmod(fd, 0600); /* an existing file may have a wider mode */
+    (void)fchmod(fd, 0600); /* tighten the permissions of an existing file */
     if (flock(fd, LOCK_EX | LOCK_NB) == 0)
         return fd;
     int error = errno;
@@ -32,7 +33,8 @@ static int write_at(int fd, const char *text, size_t bytes, off_t at)
 {
     while (bytes > 0) {
         ssize_t written = pwrite(fd, text, bytes, at);
-        if (written < 0) /* EBADF: it was opened on a read-only file system */
+        /* EBADF means that the file was opened read-only, because its file system is read-only. */
+        if (written < 0)
             return errno == EBADF ? -EROFS : -errno;
         text += written;
         bytes -= (size_t)written;

@@ -46,7 +46,8 @@ int sl_socket_file_remove_stale(const char *path, char errbuf[SL_SOCKET_FILE_ERR
     int error = lstat(path, &file) == 0 ? 0 : -errno;
     if (error == -ENOENT)
         return 0;
-    if (error == 0 && !S_ISSOCK(file.st_mode)) { /* connect() would report it as a stale socket */
+    /* Check the file type first, because connect() cannot tell other files from a stale socket. */
+    if (error == 0 && !S_ISSOCK(file.st_mode)) {
         snprintf(errbuf, SL_SOCKET_FILE_ERRBUF_SIZE, "a file that is not a socket is there");
         return -EADDRINUSE;
     }

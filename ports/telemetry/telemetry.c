@@ -31,7 +31,7 @@ static struct {
     const struct sl_node_access *node;
     struct sl_source source; /* eventfd that wakes the control thread */
     bool is_open;
-    bool has_commands; /* DPDK cannot unregister commands */
+    bool has_commands; /* the commands are registered; DPDK cannot unregister them */
 } mailbox = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 
 /* Runs on the control thread. */

@@ -78,7 +78,8 @@ static void handle_completion_or_expiry(struct sl_source *source, short ready)
         complete_response(r);
         return;
     }
-    sl_loop_remove(r->cache->loop, source); /* expired; the last client frees it */
+    /* The response has expired. Free it now, or when its last client releases it. */
+    sl_loop_remove(r->cache->loop, source);
     if (r->clients == 0)
         destroy_response(r);
 }

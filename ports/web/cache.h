@@ -13,13 +13,14 @@
 
 #define SL_HTTP_FRESH_NS          SL_SECOND_NS
 #define SL_HTTP_URGENT_NS         (SL_SECOND_NS / 10)
-#define SL_HTTP_READER_TIMEOUT_NS 30000000000ull /* a reader that runs longer is killed */
-#define SL_HTTP_CACHE_BYTES       (64u << 20)    /* cache size; the oldest entries are evicted */
+/* A reader process that takes longer than this to generate a response is killed. */
+#define SL_HTTP_READER_TIMEOUT_NS 30000000000ull
+#define SL_HTTP_CACHE_BYTES       (64u << 20) /* cache size; the oldest entries are evicted */
 
 struct sl_http_cache;
 
 struct sl_http_response {
-    struct sl_source source; /* waits for the reader, then for expiry */
+    struct sl_source source; /* waits for the reader process to exit, then for cache expiry */
     struct sl_http_cache *cache;
     struct sl_http_response *older;
     const struct sl_http_resource *resource;

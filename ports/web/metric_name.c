@@ -28,7 +28,8 @@ static void strip_suffix(char *name, const char *suffix)
 }
 
 /*
- * Build the name without its unit. Labeled metrics other than ".count" are named after the label.
+ * Build the Prometheus name without its unit. For a labeled metric, drop a ".count" suffix, or else
+ * replace the prefix with the label: classes.tx_bytes becomes starling_class_tx_bytes.
  */
 static void format_base_name(char *out, size_t out_bytes, const struct sl_control_metric *m)
 {

@@ -16,7 +16,7 @@ __BEGIN_DECLS
 #define SL_METRIC_NAME_BYTES 80
 
 struct sl_metric_name {
-    char family[SL_METRIC_NAME_BYTES]; /* without _total */
+    char family[SL_METRIC_NAME_BYTES]; /* Prometheus name, without the "_total" suffix */
     const char *unit;                  /* unit suffix of `family`; may be empty */
     double factor;                     /* converts a value to the base unit */
 };

@@ -192,7 +192,7 @@ static void print_state_set(struct output *out, const struct state_set *set,
         printf("%s{%s=\"%s\"} %d\n", name.family, set->label, set->states[i], m->value == i);
 }
 
-/* The ID is formatted as in `starling keyring`. */
+/* Export the ID of the cluster key used for sending, in hexadecimal as in `starling keyring`. */
 static void print_primary_key(struct output *out, uint64_t id)
 {
     print_family_header(
@@ -259,8 +259,10 @@ static void print_alarm(struct output *out, const char *kind, uint32_t count)
     printf("} %" PRIu32 "\n", count);
 }
 
-/* Writes all kinds, even those with a count of zero. Unknown kinds of a newer node count as
- * "other". */
+/*
+ * Print the number of active alarms of each kind, even if it is zero. Kinds that only a newer
+ * daemon knows count as "other".
+ */
 static void print_alarms(struct output *out, const struct sl_node_info *info)
 {
     static const char prefix[] = "alarm-";

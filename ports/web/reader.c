@@ -88,7 +88,7 @@ static int exit_code_to_http_status(int code)
 int sl_http_reader_finish(struct sl_http_reader *reader, int *error_fd)
 {
     int status = 0;
-    kill(reader->pid, SIGKILL); /* has no effect if it has exited */
+    kill(reader->pid, SIGKILL); /* has no effect if the process has already exited */
     while (waitpid(reader->pid, &status, 0) < 0 && errno == EINTR)
         continue;
     if (reader->pidfd >= 0)

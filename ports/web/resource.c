@@ -69,7 +69,10 @@ static int check_enough_peers(struct sl_cli *cli)
         (unsigned)others, (unsigned)addresses);
 }
 
-/* Each failure becomes status 503, which probes and load balancers expect. */
+/*
+ * Run the readiness check. Any failure returns SL_CLI_UNREACHABLE, which maps to the HTTP status
+ * 503 that Kubernetes probes and load balancers expect.
+ */
 static int print_readiness(struct sl_cli *cli, int argc, char **argv)
 {
     cli->command = &sl_cli_health;

@@ -57,7 +57,10 @@ static socklen_t parse_listen_address(const char *spec, union address *out)
         return 0;
     memcpy(host, spec, bytes);
     host[bytes] = '\0';
-    /* IPv4 may have brackets, too, so that one template serves both families. */
+    /*
+     * Accept brackets around an IPv4 address too, so that a "[ADDRESS]:PORT" configuration template
+     * works for both families.
+     */
     bool has_brackets = bytes >= 2 && host[0] == '[' && host[bytes - 1] == ']';
     if (has_brackets)
         host[bytes - 1] = '\0';
@@ -99,7 +102,7 @@ int sl_http_listen(const char *spec, bool *is_local, char errbuf[SL_SOCKET_FILE_
     if (error != 0)
         return error;
     int fd = bind_and_listen(&address, bytes);
-    /* [::] means all addresses, also on a kernel without IPv6. */
+    /* On a kernel without IPv6, fall back from [::] to 0.0.0.0. */
     if (fd == -EAFNOSUPPORT && IN6_IS_ADDR_UNSPECIFIED(&address.v6.sin6_addr)) {
         const union address all = {.v4 = {.sin_family = AF_INET, .sin_port = address.v6.sin6_port}};
         fd = bind_and_listen(&all, sizeof(all.v4));
@@ -111,15 +114,17 @@ int sl_http_listen(const char *spec, bool *is_local, char errbuf[SL_SOCKET_FILE_
 
 /* ---- Limits and state ---- */
 
-#define CLIENTS_MAX     96  /* above this, slow clients are disconnected */
-#define FOLLOWERS_MAX   64  /* event stream clients; leaves slots for other requests */
-#define CONNECTIONS_MAX 128 /* above this, new clients wait in the listen backlog */
+#define CLIENTS_MAX     96 /* with more clients than this, slow ones are disconnected */
+/* Maximum event stream clients. It is below CLIENTS_MAX to leave slots for other requests. */
+#define FOLLOWERS_MAX   64
+#define CONNECTIONS_MAX 128 /* further connections wait in the listen backlog */
 
 #define FIRST_REQUEST_NS (10 * SL_SECOND_NS) /* time to send the first request */
 #define IDLE_NS          90000000000ull      /* time to send each further request */
 #define SEND_TIMEOUT_NS  60000000000ull      /* time allowed to read a response */
 #define HEARTBEAT_NS     15000000000ull      /* heartbeat interval, to detect lost clients */
-#define SLOW_NS          5000000ull          /* a client counts as slow only after this time */
+/* A client counts as slow if it takes longer than this to send a request or read a response. */
+#define SLOW_NS          5000000ull
 
 #define ERROR_TYPE "application/json"
 #define RETRY      "retry: 1000\n\n" /* a browser reconnects after 1,000 ms */
@@ -130,19 +135,19 @@ enum state {
     WAITING, /* waiting for a reader process to finish or to connect */
     SENDING,
     FOLLOWING,
-    DROPPED, /* shut down, but not yet closed by MHD */
+    DROPPED, /* the socket is shut down, but libmicrohttpd has not closed it yet */
 };
 
 struct client {
-    struct sl_source source; /* detects timeouts, and hangups while suspended */
+    struct sl_source source; /* detects timeouts, and hangups of a suspended connection */
     LIST_ENTRY(client) link;
     struct MHD_Connection *connection;
-    struct in6_addr peer; /* see identify_peer() */
+    struct in6_addr peer; /* client's IP address, or its UID on a UNIX socket */
     enum state state;
-    uint64_t since_ns; /* when it entered this state */
+    uint64_t since_ns; /* when the client entered `state` */
     bool is_suspended;
     bool has_body;              /* the request included a body */
-    struct MHD_Response *reply; /* built but not yet queued */
+    struct MHD_Response *reply; /* response not yet passed to libmicrohttpd */
     unsigned status;
     struct sl_http_response *response;
     bool is_follower;
@@ -152,7 +157,7 @@ struct client {
 };
 
 static struct {
-    struct sl_source source; /* MHD's epoll descriptor */
+    struct sl_source source; /* libmicrohttpd's epoll descriptor */
     struct sl_loop *loop;
     struct MHD_Daemon *mhd;
     int family; /* address family of the listening socket */
@@ -211,8 +216,9 @@ static void detach_client(struct client *c)
 }
 
 /*
- * MHD has no call to close a connection, but it closes one that has been shut down. It frees a
- * failed stream only on its next run, and only if the connection has its own timeout.
+ * Disconnect a client. libmicrohttpd has no call for that, so shut the socket down and let the
+ * library notice. Also set a timeout on the connection, because otherwise the library would not
+ * free a failed event stream on its next run.
  */
 static void drop_client(struct client *c)
 {
@@ -377,7 +383,8 @@ static void send_error(struct client *c, int status, const char *advice)
 /* Create a response from a file. Returns NULL if out of descriptors or memory. */
 static struct MHD_Response *create_file_response(int fd, uint64_t bytes)
 {
-    const int own_fd = fcntl(fd, F_DUPFD_CLOEXEC, 0); /* MHD closes it */
+    /* Duplicate the descriptor, because libmicrohttpd closes the one that it is given. */
+    const int own_fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
     struct MHD_Response *reply = own_fd >= 0 ? MHD_create_response_from_fd64(bytes, own_fd) : NULL;
     if (reply == NULL && own_fd >= 0)
         close(own_fd);
@@ -531,7 +538,8 @@ static enum MHD_Result count_host_headers(void *context, enum MHD_ValueKind kind
 static void dispatch_request(struct client *c, const char *method, const char *target)
 {
     char named[SL_HTTP_HOST_BYTES];
-    unsigned hosts = 0; /* MHD allows a missing Host header only in HTTP/1.0 */
+    /* Count the Host headers. libmicrohttpd already rejects a missing one, except in HTTP/1.0. */
+    unsigned hosts = 0;
     MHD_get_connection_values(c->connection, MHD_HEADER_KIND, count_host_headers, &hosts);
     const char *path = sl_http_target_split(target, named);
     const char *host = named[0] != '\0' ? named : get_header(c, "Host");
@@ -643,7 +651,7 @@ int sl_http_serve(struct sl_loop *loop, int listen_fd, const struct sl_cli *cli,
     server.follow.loop = loop;
     server.follow.cli = cli;
     server.follow.changed = handle_stream_change;
-    errno = ENOMEM; /* MHD does not always set errno */
+    errno = ENOMEM; /* preset errno, because libmicrohttpd does not always set it */
     server.mhd = MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
                                   handle_request, NULL, MHD_OPTION_ARRAY, options, MHD_OPTION_END);
     if (server.mhd == NULL)

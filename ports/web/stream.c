@@ -37,7 +37,10 @@ static void append_event(struct sl_http_stream *f, const char *line)
     struct sl_http_event event = {
         .instance_id = (uint64_t)json_integer_value(json_object_get(json, "instance_id")),
         .sequence = (uint64_t)json_integer_value(json_object_get(json, "sequence"))};
-    /* HTTP clients are anonymous, even if this process is an administrator of the node. */
+    /*
+     * Remove the payload of unicast messages, because HTTP clients are unauthenticated even if this
+     * process has admin rights on the control socket.
+     */
     char *redacted = NULL;
     if (json == NULL || sl_event_json_redact(json))
         line = redacted = json_dumps(json, JSON_COMPACT | JSON_ENSURE_ASCII);

@@ -27,11 +27,11 @@ struct sl_http_cursor {
 };
 
 struct sl_http_stream {
-    struct sl_source source; /* the reader's output */
+    struct sl_source source; /* waits for output from the reader process */
     struct sl_loop *loop;
     const struct sl_cli *cli;
     struct sl_http_reader reader;
-    bool is_connected; /* the reader has connected to the daemon */
+    bool is_connected; /* the reader process has connected to the daemon */
     uint32_t clients;
     uint64_t count; /* total events received; the ring's write index before wrapping */
     struct sl_http_event events[SL_HTTP_EVENTS_MAX];

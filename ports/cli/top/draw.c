@@ -53,7 +53,7 @@ static int draw_problems(const struct sl_top_node *node, int rows)
 
 /* ---- Node summary ---- */
 
-/* The member counts come first, because a narrow terminal truncates the line. */
+/* Draw the node's summary, with the member counts first so that they fit on a narrow terminal. */
 static int draw_node(const struct sl_node_info *info, int row)
 {
     char counts[SL_MEMBER_COUNTS_BYTES], text[768];
@@ -137,7 +137,10 @@ static void draw_member(int row, const struct sl_top_row *r, const int widths[SL
     }
 }
 
-/* Keeps the selection on its member, and scrolls it into view. */
+/*
+ * Keep the same member selected when rows move, unless the first row is selected. Then scroll the
+ * selection into view.
+ */
 static void update_selection(struct sl_top_view *view, const struct sl_top_row *rows, size_t count,
                              size_t page)
 {
@@ -187,7 +190,8 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
         sl_top_roster_select_rows(&node->roster, view->filter, view->order, wanted, rows);
     uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
     update_selection(view, rows, count, (size_t)lines - 2);
-    if (view->first + view->page > wanted) { /* the selection moved beyond the sorted rows */
+    /* Sort all rows if the view has scrolled past the ones that were sorted. */
+    if (view->first + view->page > wanted) {
         sl_top_roster_select_rows(&node->roster, view->filter, view->order, count, rows);
         update_selection(view, rows, count, (size_t)lines - 2);
     }

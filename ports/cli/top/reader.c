@@ -43,7 +43,10 @@ static int fetch_events(struct poller *w)
     return code;
 }
 
-/* This request is expensive after a mass failure, so send it only if something changed. */
+/*
+ * Refetch the problem list only if the members or alarms have changed, because the request is
+ * expensive after a mass failure.
+ */
 static int fetch_problems(struct poller *w)
 {
     const struct sl_node_info *before = &w->reader->node.info;

@@ -18,7 +18,7 @@ __BEGIN_DECLS
 struct sl_top_event {
     uint64_t id, time_ns;
     uint32_t status; /* the member's new status, or SL_STATUS_COUNT if unchanged */
-    char text[512];  /* sanitized */
+    char text[512];  /* event description, escaped for the terminal */
 };
 
 /* Ring buffer of the most recent events. */

@@ -159,7 +159,7 @@ static void write_sessions(FILE *out, const struct sl_top_node *node,
 
 static const struct {
     const char *label;
-    bool has_rates; /* needs two snapshots */
+    bool has_rates; /* the line shows rates, so it needs two metric snapshots */
     void (*write)(FILE *out, const struct sl_top_node *node, const struct sl_stats_interval *view);
 } summaries[SL_TOP_SUMMARY_LINES] = {
     {"traffic", true, write_traffic}, {"drops", true, write_drops},

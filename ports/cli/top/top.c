@@ -38,7 +38,8 @@ static void run_ui_loop(struct sl_top_reader *reader)
 
 static int run_top(struct sl_cli *cli, int argc, char **argv)
 {
-    static struct sl_top_reader reader; /* the reader thread outlives this function */
+    /* Static, because the reader thread keeps using it after this function returns. */
+    static struct sl_top_reader reader;
     sl_cli_expect_no_arguments(cli, argc, argv);
     if (cli->json)
         sl_cli_usage(cli, "--json is not supported; use `starling --json info` instead");

@@ -15,9 +15,13 @@ struct sl_top_view {
     bool is_typing;  /* the filter is being edited */
     bool shows_help; /* the help screen is displayed */
     size_t selected; /* index of the selected row */
-    uint64_t id;     /* selected member; the selection follows it, except in the first row */
-    size_t first;    /* index of the first visible row */
-    size_t page;     /* number of visible rows */
+    /*
+     * ID of the selected member. The selection follows this member when rows move, unless the first
+     * row is selected.
+     */
+    uint64_t id;
+    size_t first; /* index of the first visible row */
+    size_t page;  /* number of visible rows */
 };
 
 /* Handle an ncurses key code. Returns false if the user wants to quit. */

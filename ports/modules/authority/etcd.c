@@ -18,7 +18,10 @@
 
 #define SL_ETCD_NEVER UINT64_MAX
 
-/* The revision counter's value and etcd version. The counter is written once per record. */
+/*
+ * The store's revision counter key: its value, and how often it has been written (the key's etcd
+ * "version"). Each write of a policy record also writes the counter.
+ */
 struct sl_etcd_counter {
     uint64_t revision, writes;
 };
@@ -39,10 +42,12 @@ struct sl_etcd {
 
     /* State of the session with the current server. */
     uint64_t begun_ns;
-    uint64_t retry_ns, list_ns, beat_ns; /* deadlines, or SL_ETCD_NEVER */
-    uint64_t read_revision;              /* etcd's own revision at the last linearizable read */
-    struct sl_etcd_counter processed;    /* all records up to this counter have been processed */
-    const char *reason;                  /* fatal session error found in a reply, or NULL */
+    /* Deadlines for reconnecting, relisting, and the next heartbeat, or SL_ETCD_NEVER. */
+    uint64_t retry_ns, list_ns, beat_ns;
+    /* Highest etcd revision that a linearizable read has returned in this session. */
+    uint64_t read_revision;
+    struct sl_etcd_counter processed; /* all records up to this counter have been processed */
+    const char *reason;               /* fatal session error found in a reply, or NULL */
     struct sl_etcd_call login, list, watch, beat;
     uint64_t watch_next;  /* etcd revision at which the watch resumes */
     uint64_t watch_rx_ns; /* when the watch last received a message */
@@ -180,7 +185,8 @@ static void complete_heartbeat(void *context, const char *failure)
     sl_intake_report_reachable(e->in);
     bool is_complete = e->beat_counter.revision == e->processed.revision;
     sl_intake_report_heartbeat(e->in, e->beat_counter.revision, is_complete);
-    if (!is_complete) /* the watch is lagging or has missed an event */
+    /* List all records again if the watch is lagging or has missed an event. */
+    if (!is_complete)
         start_listing(e);
 }
 
@@ -487,7 +493,10 @@ static void schedule_listing(struct sl_etcd *e)
 
 /* ---- Watching for new records ---- */
 
-/* Restart a silent watch; progress is requested every second. */
+/*
+ * A watch that receives nothing for this long is restarted. A healthy one answers a progress
+ * request every second.
+ */
 #define WATCH_TIMEOUT_NS 5000000000ull
 
 static void process_watch_events(struct sl_etcd *e, const json_t *events)
@@ -509,7 +518,8 @@ static void process_watch_events(struct sl_etcd *e, const json_t *events)
             has_deleted = true;
         else
             process_kv_pair(e, pair, &counter);
-        has_gap |= counter.writes > last.writes + 1; /* an event was lost */
+        /* If the counter's write count skipped a value, the watch has lost an event. */
+        has_gap |= counter.writes > last.writes + 1;
         if (counter.writes > last.writes)
             last = counter;
     }

@@ -13,7 +13,8 @@
 #include "ports/os/broker.h"
 
 #define CALL_TIMEOUT_MS 3000l
-#define LINE_BYTES_MAX  (16u << 20) /* etcd's own limit for a request is 1.5 MB */
+/* Maximum size of one reply object. It is well above etcd's request limit of 1.5 MB. */
+#define LINE_BYTES_MAX  (16u << 20)
 
 /* ---- Replies ---- */
 
@@ -37,7 +38,8 @@ static bool parse_reply_line(struct sl_etcd_call *call)
     json_error_t parse_error;
     json_t *root = json_loadb(call->line, call->line_bytes, 0, &parse_error);
     const char *error = get_reply_error(root);
-    const json_t *result = json_object_get(root, "result"); /* only streams have it */
+    /* Streams wrap each reply in a "result" object, and other calls do not. */
+    const json_t *result = json_object_get(root, "result");
     call->line_bytes = 0;
     if (root == NULL)
         snprintf(call->error, sizeof(call->error), "the reply is not JSON: %.200s",

@@ -41,7 +41,7 @@ struct sl_http_request {
 
     /* Private to http.c. */
     struct sl_http *http;
-    void *handle; /* NULL while idle */
+    void *handle; /* libcurl easy handle; NULL unless the request is in progress */
     void *headers;
     bool stays_open, is_paused;
     size_t upload_at, upload_bytes;
@@ -59,7 +59,7 @@ void sl_http_close(struct sl_http *http);
 struct sl_http_post {
     const char *url;
     const char *token; /* Authorization header; may be NULL or empty */
-    const char *body;  /* copied */
+    const char *body;  /* request body, which is copied */
     bool stays_open;   /* stream the request body with sl_http_send() */
     long timeout_ms;   /* for the whole request; 0 for no timeout */
 };

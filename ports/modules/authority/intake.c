@@ -13,7 +13,8 @@
 #include "ports/modules/authority/policy_file.h"
 
 #define CACHE_SLOTS_MIN 256u
-#define CACHE_SLOTS_MAX (1u << 20) /* at this size the cache is cleared */
+/* At this size, the cache of verified records is cleared when it fills, instead of growing. */
+#define CACHE_SLOTS_MAX (1u << 20)
 
 int sl_intake_open(struct sl_intake *in, const struct sl_authority_store *store,
                    const struct sl_authority_callbacks *callbacks)
@@ -143,7 +144,8 @@ uint64_t sl_intake_process_record(struct sl_intake *in, const char *where, const
                                   size_t bytes)
 {
     struct sl_policy policy;
-    uint64_t digest = sl_hash(&in->secret, text, bytes) | 1; /* 0 marks a free slot */
+    /* Set the low bit of the digest, because 0 marks a free cache slot. */
+    uint64_t digest = sl_hash(&in->secret, text, bytes) | 1;
     struct sl_intake_seen *seen =
         reserve_cache_slot(in) ? find_cache_slot(in->seen, in->seen_capacity, digest) : NULL;
     if (seen != NULL && seen->digest == digest)

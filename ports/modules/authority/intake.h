@@ -23,10 +23,14 @@ struct sl_intake {
     uint32_t seen_count, seen_capacity; /* the capacity is a power of two, or 0 */
     uint64_t max_revision;              /* highest revision of any verified record */
     uint32_t max_count;                 /* highest record count seen; records are never deleted */
-    uint64_t list_min_revision; /* max_revision when the listing started; less means data loss */
-    uint32_t list_min_count;    /* max_count at the start of the listing */
-    bool has_lost;              /* the last listing was missing records */
-    bool list_has_bad;          /* an invalid record was seen since the listing started */
+    /*
+     * Value of max_revision when the listing started. If the listing ends with a lower revision,
+     * the store has lost records.
+     */
+    uint64_t list_min_revision;
+    uint32_t list_min_count; /* max_count at the start of the listing */
+    bool has_lost;           /* the last listing was missing records */
+    bool list_has_bad;       /* an invalid record was seen since the listing started */
     bool raised[SL_AUTHORITY_ALARMS];
 };
 

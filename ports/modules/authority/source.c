@@ -38,8 +38,8 @@ int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *l
 }
 
 /*
- * Apply the expectation only to etcd. A file store is local to one host, so it may legitimately
- * lack records that other members have.
+ * Check only etcd for records that other members know. A file store is local to one host, so it may
+ * legitimately lack them.
  */
 void sl_authority_source_expect_records(struct sl_authority_source *source, uint64_t revision,
                                         uint32_t count)

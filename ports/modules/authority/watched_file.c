@@ -155,7 +155,8 @@ int sl_watched_file_open(struct sl_watched_file **out, struct sl_loop *loop, str
             close(fd);
         return error;
     }
-    watch_directory(f); /* do this now, because the sandbox may prevent it later */
+    /* Add the inotify watch now, because the sandbox may prevent it later. */
+    watch_directory(f);
     *out = f;
     return 0;
 }

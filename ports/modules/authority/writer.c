@@ -20,7 +20,10 @@
 #include "ports/modules/authority/policy_file.h"
 #include "ports/os/lock_file.h"
 
-/* Number of recent records sampled to verify the key. One is not enough, as it could be forged. */
+/*
+ * Number of recent records sampled to check that the signing key matches the store. One record is
+ * not enough, because it could be forged.
+ */
 #define KEY_SAMPLE_RECORDS 16
 
 /* The result of reading the store. */
@@ -187,7 +190,9 @@ static int try_write_policy(struct sl_writer *writer, const struct writer_ops *o
     int error = ops->read(writer, context, policy->key, &snapshot);
     if (error != 0)
         return error;
-    /* An earlier attempt may have succeeded even though its reply was lost. */
+    /*
+     * Skip the write if the store already has the record, as after an attempt whose reply was lost.
+     */
     if (writer->renewed_revision != 0 ? adopt_stored_record(writer, &snapshot, policy)
                                       : is_already_stored(&snapshot, policy))
         return 0;
@@ -501,7 +506,7 @@ static json_t *build_sample_request(const struct sl_authority_store *store)
 {
     char last[SL_ETCD_KEY_BYTES];
     sl_store_format_key(store, SL_ETCD_POLICIES, last);
-    last[strlen(last) - 1]++; /* end of the prefix range */
+    last[strlen(last) - 1]++; /* increment the trailing '/' to get the end of the prefix range */
     return json_pack("{s:{s:o, s:o, s:s, s:s, s:i}}", "request_range", "key",
                      encode_key(store, SL_ETCD_POLICIES), "range_end",
                      sl_json_encode_base64(last, strlen(last)), "sort_order", "DESCEND",

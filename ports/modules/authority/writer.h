@@ -13,19 +13,20 @@ __BEGIN_DECLS
 #define SL_WRITER_TIMEOUT_MS 5000u
 
 struct sl_writer {
-    const struct sl_authority_store *store; /* with the authority's public keys */
-    const struct sl_private_key *authority; /* NULL if the records are already signed */
+    const struct sl_authority_store *store; /* store location and the authority's public keys */
+    /* Signing key; NULL if the records are already signed. */
+    const struct sl_private_key *authority;
     uint64_t known_revision; /* highest signed revision known from another source, or 0 */
     /* If nonzero, re-sign the existing record of this revision with a new key. */
     uint64_t renewed_revision;
-    uint32_t timeout_ms; /* per record, for etcd; 0 selects SL_WRITER_TIMEOUT_MS */
+    uint32_t timeout_ms; /* etcd timeout per record; 0 selects SL_WRITER_TIMEOUT_MS */
     /*
      * A member or an earlier write has confirmed that the key matches the store. If false, the
      * writer samples the store's records and fails if the key signed none of them.
      */
     bool is_right_key;
 
-    /* Results. */
+    /* Outputs of sl_writer_put_policy(): */
     bool is_first;    /* the store had no records for this cluster */
     uint8_t replaced; /* operation of the replaced record, or SL_POLICY_OPERATIONS if none */
     uint64_t sent_ns; /* CLOCK_REALTIME just before the record was written */

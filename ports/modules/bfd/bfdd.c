@@ -21,9 +21,9 @@ struct sl_bfdd {
     struct sl_loop *loop;
     const struct sl_bfd_provider *provider;
     const char *path;
-    int initial_fd;         /* connection not yet assigned to a link, or -1 */
+    int initial_fd;         /* bfdd socket opened at startup and not yet in `links`, or -1 */
     bool has_connect_error; /* the last connection attempt failed; suppresses repeated warnings */
-    bool is_quiet;          /* bfdd's silence was logged */
+    bool is_quiet;          /* the notice that bfdd has sent nothing was already logged */
     uint64_t added_ns;      /* when the newest connection was opened */
     uint32_t count;
     struct sl_bfdd_link *links[SL_BFDD_LINKS_MAX]; /* connections to bfdd, oldest first */
@@ -108,7 +108,7 @@ static void send_due_states(struct sl_bfdd *b, uint64_t now_ns)
     resend_states(b, now_ns);
 }
 
-/* ---- Link management ---- */
+/* ---- Connection management ---- */
 
 _Static_assert((SL_BFDD_LINKS_MAX - 1) * SL_BFDD_LINK_FILL >= SL_BFD_REGISTRY_MAX,
                "all sessions can be handed over");
@@ -153,10 +153,14 @@ static void handle_link_failure(struct sl_bfdd *b, struct sl_bfdd_link *link, in
     while (b->links[index] != link)
         index++;
     sl_bfd_registry_detach_link(&b->wanted, link, now_ns);
-    shutdown(link->source.fd, SHUT_RDWR); /* the broker may also hold this socket */
+    /*
+     * Shut the socket down, because close() would not end a connection that the broker also holds.
+     */
+    shutdown(link->source.fd, SHUT_RDWR);
     drop_link(b, index);
     sl_bfd_registry_schedule_all_reports(&b->wanted, now_ns);
-    bool is_new = now_ns - b->added_ns < SL_BFDD_RETRY_NS; /* avoids reconnecting in a tight loop */
+    /* Delay the reconnect if the last connection was opened recently, to avoid a tight loop. */
+    bool is_new = now_ns - b->added_ns < SL_BFDD_RETRY_NS;
     schedule_poll(b, is_new ? b->added_ns + SL_BFDD_RETRY_NS : now_ns);
     if (b->count == 0 || error == -EPROTO)
         SL_LOG(SL_LOG_WARNING,
@@ -175,7 +179,8 @@ static void handle_link_event(struct sl_source *source, short ready)
         handle_link_failure(b, link, error);
         return;
     }
-    send_state_changes(b); /* output space may have become available */
+    /* Send queued state changes, because the output buffer may have space again. */
+    send_state_changes(b);
     if (!has_spare_link(b))
         schedule_poll(b, sl_loop_now_ns() + SL_BFDD_BURST_NS);
 }
@@ -222,7 +227,8 @@ static int add_link(struct sl_bfdd *b)
     link->refusals = &b->refusals;
     b->links[b->count++] = link;
     b->added_ns = sl_loop_now_ns();
-    b->resend_ns = b->added_ns + SL_BFDD_ROUND_NS; /* new sessions get their own report */
+    /* Postpone the periodic resend of all states, because each new session is reported anyway. */
+    b->resend_ns = b->added_ns + SL_BFDD_ROUND_NS;
     return 0;
 }
 
@@ -346,7 +352,7 @@ int sl_bfdd_open(struct sl_bfdd **out, struct sl_loop *loop, const char *path, i
     b->provider = provider;
     b->path = path;
     b->initial_fd = initial_fd;
-    b->source = (struct sl_source){.fd = -1, /* due_ns is 0, so it runs immediately */
+    b->source = (struct sl_source){.fd = -1, /* due_ns is 0, so the source runs immediately */
                                    .run_on_wakeup = true,
                                    .run = poll_bfdd,
                                    .close = close_source,

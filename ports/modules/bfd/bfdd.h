@@ -14,10 +14,12 @@
 __BEGIN_DECLS
 
 #define SL_BFDD_RETRY_NS        SL_SECOND_NS /* interval between connection attempts */
-/* wait for a burst of sessions before connecting again */
+/*
+ * Delay before opening another connection, so that bfdd can finish its burst of session requests.
+ */
 #define SL_BFDD_BURST_NS        10000000ull
 #define SL_BFDD_QUIET_NS        5000000000ull /* log a notice if bfdd sends nothing for this long */
-/* suspend session expiry this long while bfdd starts */
+/* Maximum time for which session expiry is suspended while bfdd is starting. */
 #define SL_BFDD_START_NS        60000000000ull
 #define SL_BFDD_ROUND_NS        5000000000ull /* pause between rounds that resend all states */
 #define SL_BFDD_RESENDS_PER_SEC 100           /* states resent per second during a round */

@@ -102,9 +102,11 @@ static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *c
                                     sl_loop_now_ns() + SL_BFD_DOWN_HELD_NS);
     link->handed_over++;
     error = provider->set(provider->context, config);
-    if (replaced != 0) /* after set(), so that the new session can inherit from the old one */
+    /* Remove the displaced session only after set(), so that the new one can inherit its state. */
+    if (replaced != 0)
         provider->remove(provider->context, replaced);
-    if (error != 0 && error != -ENODEV && error != -EAFNOSUPPORT) /* see provider.h */
+    /* Do not log -ENODEV and -EAFNOSUPPORT, because the provider reports them itself. */
+    if (error != 0 && error != -ENODEV && error != -EAFNOSUPPORT)
         log_refused(link, config, error);
     if (provider->status(provider->context, config->discriminator, &status))
         sl_bfdd_link_send_state(link, &status);
@@ -141,7 +143,7 @@ static int read_session(const struct sl_bfdd_message *message, struct sl_bfd_con
     return error;
 }
 
-/* The output buffer must have space for a reply. */
+/* Handle one message from bfdd. The output buffer must have space for a reply. */
 static int handle_message(struct sl_bfdd_link *link, const struct sl_bfdd_message *message)
 {
     struct sl_bfd_config config;

@@ -34,7 +34,7 @@ enum {
 enum {
     FLAG_MULTIHOP = 0x01,
     FLAG_INDEPENDENT = 0x04,
-    FLAG_ECHO = 0x08, /* this side is to send echo packets */
+    FLAG_ECHO = 0x08, /* the data plane should send echo packets */
     FLAG_IPV6 = 0x10,
     FLAG_PASSIVE = 0x20,
     FLAG_ADMIN_DOWN = 0x40,

@@ -57,7 +57,7 @@ static uint32_t find_orphaned_session_slot(const struct sl_bfd_registry *w)
     return w->unlinked > 0 ? slot : SL_ENTRY_NONE;
 }
 
-/* Returns the session's discriminator. */
+/* Remove the session in `slot`, and return its discriminator. */
 static uint32_t evict_slot(struct sl_bfd_registry *w, uint32_t slot)
 {
     uint32_t discriminator = w->map.slots[slot];

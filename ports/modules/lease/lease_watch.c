@@ -12,13 +12,14 @@
 #include "ports/monitor/monitor.h"
 
 /*
- * How long a problem must last to raise an alarm. This exceeds both a voter's silent period after
- * startup and the interval between ASK frames.
+ * How long a problem must last to raise an alarm. This exceeds both the time for which a voter
+ * withholds votes after startup and the interval between lease requests (ASK frames).
  */
 #define TIMEOUT_NS  (2 * SL_OWNER_LEASE_NS_MAX)
-/* time without an owner before an alarm; exceeds any handover gap */
+/* How long a VIP group must lack an owner to raise an alarm. A normal handover is shorter. */
 #define OUTAGE_NS   (3 * SL_SECOND_NS)
-#define OUTAGES_MAX 3 /* limit on no-owner alarms, to leave table space for the root cause */
+/* Maximum no-owner alarms, so that the alarm table has space for the alarm about their cause. */
+#define OUTAGES_MAX 3
 
 struct snapshot {
     struct sl_monitor *monitor;
@@ -126,7 +127,10 @@ static void report_unreachable_voter(const struct snapshot *s)
                         "voter '%s' is not responding", voter_name(s, silent_id).text);
 }
 
-/* Only voters and the group's candidates learn who owns it. */
+/*
+ * Return true if this node is a voter or a candidate of the group. Other nodes do not learn who
+ * owns the group.
+ */
 static bool is_voter_or_candidate(const struct snapshot *s, const struct sl_owner_group *group)
 {
     const struct sl_engine_reader *reader = &s->monitor->reader;

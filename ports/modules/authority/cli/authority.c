@@ -197,8 +197,8 @@ int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_au
     w->writer = (struct sl_writer){
         .store = store,
         .authority = signs ? &w->key : NULL,
-        .known_revision =
-            w->node.status.revision, /* signed, unlike the revisions that members report */
+        /* Use the node's revision, which is signed, unlike those that members report. */
+        .known_revision = w->node.status.revision,
         .timeout_ms = cli->timeout_ms,
         .is_right_key = sl_cli_writer_uses_node(w),
     };

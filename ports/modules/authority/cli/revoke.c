@@ -52,7 +52,7 @@ static const struct option options[] = {{"until", required_argument, NULL, 'U'},
                                         SL_AUTHORITY_OPTIONS,
                                         SL_CLI_OPTIONS};
 
-/* Returns the member's name. */
+/* Parse the command line, and return the name of the member that it refers to. */
 static const char *parse_arguments(struct sl_cli *cli, int argc, char **argv,
                                    struct revoke_args *revoke_args)
 {

@@ -137,8 +137,8 @@ static bool parse_address(const struct nlmsghdr *message, struct kernel_address 
     uint8_t *ip = out->address.ip + 16 - bytes;
     memcpy(out->address.ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
     get_attribute(message, IFA_ADDRESS, ip, bytes);
-    get_attribute(message, IFA_LOCAL, ip,
-                  bytes); /* differs from IFA_ADDRESS on point-to-point links */
+    /* Prefer IFA_LOCAL, because IFA_ADDRESS is the peer's address on a point-to-point link. */
+    get_attribute(message, IFA_LOCAL, ip, bytes);
     get_attribute(message, IFA_CACHEINFO, &lifetime, sizeof(lifetime));
     get_attribute(message, IFA_PROTO, &protocol, sizeof(protocol));
     out->is_secondary = out->is_v4 && (fixed->ifa_flags & IFA_F_SECONDARY) != 0;
@@ -149,8 +149,8 @@ static bool parse_address(const struct nlmsghdr *message, struct kernel_address 
 
 /* Filter and results of an address dump. With no filter set, all Starling addresses match. */
 struct search {
-    const uint8_t *ip; /* match a foreign address equal to this one */
-    /* match a Starling address that is primary in this subnet */
+    const uint8_t *ip; /* if set, match this address where another program has added it */
+    /* If set, match a VIP that is the primary address of this subnet. */
     const struct sl_link_address *subnet;
     uint32_t count;
     struct sl_link_address found[OURS_MAX];
@@ -191,7 +191,9 @@ bool sl_address_is_foreign_secondary(const struct nlmsghdr *message,
            is_in_network(&other, ours);
 }
 
-/* Each removal promotes the next address, which may be another VIP. */
+/*
+ * Remove VIPs in a loop, because each removal promotes the next address, which may also be a VIP.
+ */
 bool sl_address_yield_primary(int netlink, const struct sl_link_address *ours)
 {
     uint32_t removed = 0;
@@ -239,7 +241,8 @@ void sl_vip_link_refresh(struct sl_vip_link *l, int fd)
 
 int sl_vip_link_open_announce_socket(void)
 {
-    int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0); /* receives nothing */
+    /* Use protocol 0, so that the socket can send but receives no packets. */
+    int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     return fd >= 0 ? fd : -errno;
 }
 
@@ -343,7 +346,8 @@ void sl_vip_link_announce(const struct sl_vip_link *l, int announcer, const uint
 void sl_vip_link_probe_duplicate(const struct sl_vip_link *l, int announcer, bool is_v6,
                                  const uint8_t *ip)
 {
-    static const uint8_t unspecified[4] = {0}; /* RFC 5227, 2.1.1 */
+    /* An ARP probe has an all-zero sender IP address (RFC 5227, 2.1.1). */
+    static const uint8_t unspecified[4] = {0};
     if (!is_v6) {
         send_arp(l, announcer, unspecified, ip);
         return;

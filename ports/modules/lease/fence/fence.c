@@ -26,7 +26,7 @@
 /* BPF_TCX_INGRESS and BPF_TCX_EGRESS, which older headers lack. */
 static const uint32_t TCX_HOOKS[SL_FENCE_DIRECTIONS] = {46, 47};
 
-/* The kernel refuses a request whose unused bytes are not zero. */
+/* Zero the whole union, because bpf(2) rejects a request whose unused bytes are not zero. */
 static union bpf_attr *zero_attr(union bpf_attr *a)
 {
     return memset(a, 0, sizeof(*a));
@@ -55,7 +55,7 @@ static int create_address_map(void)
     zero_attr(&a)->map_type = BPF_MAP_TYPE_HASH;
     a.key_size = 16;
     a.value_size = sizeof(uint32_t);
-    a.max_entries = 2 * SL_FENCE_DEADLINES; /* one address of each family */
+    a.max_entries = 2 * SL_FENCE_DEADLINES; /* each lease can have an IPv4 and an IPv6 VIP */
     return sys_bpf(BPF_MAP_CREATE, &a);
 }
 
@@ -98,7 +98,7 @@ static int load_program(int addresses, int deadlines, bool is_out)
     const int arp_sender = ETH_HLEN + 14;
     struct bpf_insn code[] = {
         COPY(6, 1), LOAD(BPF_W, 7, 6, offsetof(struct __sk_buff, protocol)),
-        /* The key is on the stack, and begins as ::ffff:0.0.0.0. */
+        /* Initialize the lookup key of the VIP map, on the BPF stack, to ::ffff:0.0.0.0. */
         PUSH(-16, 0), PUSH(-12, 0), PUSH(-8, (int32_t)htonl(0xffff)), PUSH(-4, 0),
         /*
          * r2 is the address's offset in the packet, r3 its destination in the key, and r4 its
@@ -177,8 +177,9 @@ static uint32_t count_tcx_programs(uint32_t link, enum sl_fence_direction direct
  */
 #define USUAL_PRIORITY 100u
 #define PRIORITIES     65536u
-#define FIRST_HANDLE   0x53000000u /* other programs count their handles from 1 */
-#define MARK_AT        4           /* bit offset of the fence's mark in a filter handle */
+/* Base of the fence's tc filter handles. It is high because other programs count theirs from 1. */
+#define FIRST_HANDLE   0x53000000u
+#define MARK_AT        4 /* bit offset of sl_fence.mark in a tc filter handle */
 #define FENCES_MAX     8
 
 struct fence_filter {
@@ -194,7 +195,11 @@ struct filter_dump {
     uint8_t used[PRIORITIES / 8];
     uint32_t foreign; /* priority of the first filter that is not a fence, or 0 */
     bool has_filters; /* any filter exists in any chain, including fences */
-    bool may_join; /* the first foreign filter is all-protocol BPF, so its priority can be shared */
+    /*
+     * The first filter of another program is an all-protocol BPF filter, so the fence can share its
+     * priority.
+     */
+    bool may_join;
     uint32_t count;
     struct fence_filter fences[FENCES_MAX];
 };
@@ -229,7 +234,8 @@ static void collect_filter(void *context, const struct nlmsghdr *message)
         attribute_equals(sl_netlink_find_attr(message, sizeof(*t), TCA_KIND), "bpf");
     struct fence_filter one = {t->tcm_info >> 16, t->tcm_handle, 0, s->foreign == 0};
     s->used[one.priority / 8] |= (uint8_t)(1u << one.priority % 8);
-    if (is_bpf && one.handle == 0) /* the header entry of a priority, not a filter */
+    /* Skip the entry with handle 0, which describes the priority itself rather than a filter. */
+    if (is_bpf && one.handle == 0)
         return;
     if (is_bpf && attribute_equals(sl_netlink_find_nested(options, TCA_BPF_NAME), SL_FENCE_NAME)) {
         sl_netlink_copy_attr(sl_netlink_find_nested(options, TCA_BPF_ID), &one.program_id,

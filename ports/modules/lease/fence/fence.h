@@ -19,11 +19,11 @@ __BEGIN_DECLS
 
 /* ---- programs ---- */
 
-#define SL_FENCE_NAME      "starling_fence" /* as `tc filter show` prints it */
+#define SL_FENCE_NAME      "starling_fence" /* program name shown by `tc filter show` */
 #define SL_FENCE_DEADLINES 128u
 #define SL_FENCE_BYTES     (SL_FENCE_DEADLINES * sizeof(uint64_t))
 #define SL_FENCE_AHEAD_NS  (1ull << 32) /* a deadline this far in the future counts as expired */
-#define SL_FENCE_MARKS     0xfffffu     /* mask of valid mark bits */
+#define SL_FENCE_MARKS     0xfffffu     /* mask of the valid bits of sl_fence.mark */
 
 enum sl_fence_direction { SL_FENCE_IN, SL_FENCE_OUT, SL_FENCE_DIRECTIONS };
 
