@@ -9,7 +9,7 @@
 /* Conditions that determine how a received DEAD record is handled. */
 enum {
     LIVE = 1,          /* the member is ALIVE or SUSPECT in the local view */
-    OPEN = 2,          /* its zone is not silent, so a probe would be conclusive */
+    OPEN = 2,          /* the member's zone is not silent, so a probe would be conclusive */
     BY_SYNC = 4,       /* the record came from anti-entropy and may be old */
     AUTHENTIC = 8,     /* the accuser is authenticated, or signing is not enforced */
     SIGNED = 16,       /* signing is enforced, so several accusers are required */
@@ -30,7 +30,7 @@ enum verdict {
      */
     SUSPECT,
     DEAD,
-    DEAD_QUIETLY, /* apply without gossiping */
+    DEAD_QUIETLY, /* mark the member DEAD without gossiping the change */
 };
 
 /* The first rule with all `when` bits set and no `unless` bit set applies. */
@@ -43,7 +43,10 @@ static const struct {
      * not repeat.
      */
     {.when = UNCLAIMED | LIVE | OPEN, .then = PROBE},
-    /* The accusation is early or forged. Anti-entropy redelivers a genuine one. */
+    /*
+     * Ignore the record, because it either overtook the member's ALIVE record or is forged.
+     * Anti-entropy redelivers a genuine one.
+     */
     {.when = UNCLAIMED, .then = IGNORE},
     /*
      * The member is already gone, so only the incarnation changes. Anti-entropy compares only live
@@ -124,7 +127,8 @@ static uint32_t verifier_count(const struct sl_engine *e, const struct sl_member
     uint64_t doublings = (e->now_ns - since_ns) / (e->config.repair_delay_ns / 2);
     if (source->input->header.unsettled > 0 || sl_view_summary(e->view)->unsettled > 0)
         return SL_VERIFIERS;
-    return doublings < 24 ? SL_VERIFIERS << doublings : UINT32_MAX; /* SL_MEMBERS_MAX is 2^24 */
+    /* 2^24 already covers all members */
+    return doublings < 24 ? SL_VERIFIERS << doublings : UINT32_MAX;
 }
 
 /*
@@ -166,7 +170,10 @@ static void verify_dead_record(struct sl_engine *e, const struct sl_member_sourc
         sl_engine_count_drop(e, SL_DROP_BANDWIDTH_LIMIT);
 }
 
-/* Make the record a pending DEAD, or apply it now if it cannot or need not be held. */
+/*
+ * Hold a DEAD record as pending, so that the member can refute it. Apply it now if
+ * sl_suspicion_defer_dead() declines to hold it.
+ */
 static void hold_dead_record(struct sl_engine *e, const struct sl_member_source *source,
                              uint32_t slot, uint64_t word, struct sl_accuser accuser)
 {

@@ -94,7 +94,10 @@ static bool is_eligible_accuser(const struct sl_engine *e, const struct sl_accus
     return slot != SL_SLOT_NONE && sl_word_is_live(word) && sl_accusers_is_credible(e, slot);
 }
 
-/* Placeholder for a local accusation that is not signed yet, or one that arrived unsigned. */
+/*
+ * All-zero signature of a local accusation that is not signed yet, or of an accusation that arrived
+ * unsigned.
+ */
 static const uint8_t no_signature[SL_SIGNATURE_BYTES];
 
 static void store_accuser(struct sl_engine *e, struct sl_suspicion *s, uint32_t index,
@@ -203,7 +206,10 @@ static bool is_signed(const struct accuser_list *k, uint32_t index)
     return memcmp(k->signatures->bytes[index], no_signature, SL_SIGNATURE_BYTES) != 0;
 }
 
-/* Sign this node's accusation if necessary. Return false if the per-step limit is reached. */
+/*
+ * Sign this node's accusation if it is in the list and still unsigned. Return false if the limit on
+ * signatures per engine step has been reached.
+ */
 static bool sign_own_accusation(struct sl_engine *e, const struct accuser_list *k, uint64_t id,
                                 uint64_t suspected)
 {

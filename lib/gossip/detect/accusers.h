@@ -52,7 +52,10 @@ bool sl_accusers_meet_threshold(const struct sl_engine *e, const struct sl_suspi
  * Return true if a DEAD may take effect: no threshold applies, it is met, or a local probe failed.
  */
 bool sl_accusers_allow_dead(const struct sl_engine *e, const struct sl_suspicion *s);
-/* On the first DEAD record for a suspect, possibly start a final probe to add an accuser. */
+/*
+ * Handle the first DEAD record about a suspect. If it has too few accusers, possibly start a final
+ * probe, whose failure makes this node another accuser.
+ */
 void sl_accusers_probe_to_confirm(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
                                   bool from_accuser);
 /* Save the accusers of a suspicion that has ended in DEAD. */

@@ -11,7 +11,7 @@ static struct sl_deferred_relay make_relay(const struct sl_engine *e, const stru
     return (struct sl_deferred_relay){
         .body = input->body.probe,
         .until_ns = e->now_ns + SL_WAIT_STRETCH_MAX * e->config.probe_helper_wait_ns,
-        /* Use the same kind of key as the request, as a worker would (see reply_auth.h). */
+        /* Like a worker, relay under the cluster key if the PING_REQ used it (see reply_auth.h). */
         .number = input->header.probe | (input->used_group_key ? SL_PROBE_HAS_PAIR_KEY : 0),
     };
 }

@@ -25,24 +25,28 @@ struct sl_detect_state {
     struct sl_timer probe_timer;
     uint64_t probes_used; /* bitmap of active entries in `probes` */
     struct sl_probe probes[SL_PROBES_MAX];
-    struct sl_round_trip *round_trips; /* per zone */
+    struct sl_round_trip *round_trips; /* RTT and loss estimates, indexed by zone */
     struct sl_indirect indirect[SL_INDIRECT_MEMBERS_MAX];
     struct sl_deferred_relays deferred_relays;
     struct sl_path_tests tests;
     uint64_t validating_ns; /* when sl_probe_validate_address() last tried to probe */
     struct sl_slot_map suspicion_map;
     struct sl_suspicion *suspicions;
-    uint32_t unsearched_slots; /* slots left in the scan for untracked suspects */
-    uint32_t search_cursor;    /* next slot to scan for untracked suspects */
-    uint64_t search_ns;        /* start time of the scan for untracked suspects */
-    uint64_t next_search_ns;   /* start time of a follow-up scan, or 0 */
+    /*
+     * State of the scan for untracked suspects, which are SUSPECT members that did not fit in the
+     * suspicion table.
+     */
+    uint32_t unsearched_slots;
+    uint32_t search_cursor;  /* next slot to scan for untracked suspects */
+    uint64_t search_ns;      /* start time of the scan for untracked suspects */
+    uint64_t next_search_ns; /* start time of the next scan for suspects, or 0 */
     /* The next two arrays exist only if signing is enabled. */
     struct sl_signatures *signatures; /* the accusers' signatures, per suspicion */
     struct sl_accusers *accusers;     /* indexed by slot % SL_ACCUSER_LISTS_MAX */
     struct sl_reply_auth reply_auth;
     struct sl_reachability reachability;
 
-    uint64_t step_deadline_ns; /* deadline that the last step returned */
+    uint64_t step_deadline_ns; /* deadline that sl_engine_step() last returned */
     uint64_t last_rx_ns;       /* time of the last frame from another node */
     uint64_t last_reply_ns;    /* time of the last reply to one of this node's requests */
     uint64_t others_down_ns;   /* time of the last sl_engine_report_peers_down() */
@@ -51,7 +55,7 @@ struct sl_detect_state {
     uint64_t declared_dead_ns; /* when sl_stall_handle_declared_dead() last had an effect */
 
     struct sl_timer zone_timer;
-    struct sl_zone_watch *zone_watches; /* per zone */
+    struct sl_zone_watch *zone_watches; /* failure detection state, indexed by zone */
     uint32_t reported_zone;
     uint32_t death_cursor; /* scan position for members of timed-out zones */
 

@@ -12,7 +12,7 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-#define SL_DUAL_STACK_STEP_NS 1000000ull /* interval between search steps */
+#define SL_DUAL_STACK_STEP_NS 1000000ull /* pause between two batches of the table scan */
 
 struct sl_dual_stack_search {
     uint32_t slot;

@@ -9,8 +9,8 @@
 #define EVICTION_WINDOW_NS (10 * SL_SECOND_NS)
 
 /*
- * A fake member may be known only to this node, so no other node would declare it dead. A real
- * member replies and becomes validated.
+ * Fake members must be evicted locally: one may be known only to this node, so no other node would
+ * declare it dead. A real member replies to the probe and is kept.
  */
 void sl_evict_probe_candidate(struct sl_engine *e)
 {

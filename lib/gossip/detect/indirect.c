@@ -16,7 +16,7 @@
  * multiple of the normal cluster-wide probe rate.
  */
 #define REPROBE_RATE_FACTOR 16
-#define REPROBE_NS_MIN      SL_SECOND_NS /* minimum interval per member */
+#define REPROBE_NS_MIN      SL_SECOND_NS /* minimum time between extra probes of one member */
 
 static struct sl_indirect *find_entry(struct sl_engine *e, uint64_t id)
 {
@@ -40,7 +40,10 @@ static void update_entry(struct sl_engine *e, struct sl_indirect *d, uint64_t id
     __atomic_store_n(&e->stats.indirect_members, needed, __ATOMIC_RELAXED);
 }
 
-/* The path works. If it was not yet considered broken, count the missed PINGs as random loss. */
+/*
+ * Stop tracking a member that has replied directly. If its direct path was not yet considered
+ * broken, count the missed PINGs as random loss.
+ */
 static void handle_direct_ack(struct sl_engine *e, struct sl_indirect *d)
 {
     if (d->lost_tries < LOSS_THRESHOLD) {
@@ -58,7 +61,10 @@ static void handle_relayed_ack(struct sl_engine *e, struct sl_indirect *d, const
         d->since_ns = e->now_ns;
     if (d->lost_tries < LOSS_THRESHOLD)
         update_entry(e, d, p->target_id, d->lost_tries + tries);
-    /* Still inconclusive, so reprobe as soon as possible. */
+    /*
+     * Reprobe as soon as possible, because too few PINGs were lost to conclude that the direct path
+     * is broken.
+     */
     if (d->lost_tries < LOSS_THRESHOLD)
         d->due_ns = e->now_ns;
 }

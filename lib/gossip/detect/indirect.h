@@ -12,7 +12,10 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_probe;
 
-/* If there are more, the cause is probably this node's own link. */
+/*
+ * Maximum number of tracked members. If more members reply only through helpers, the cause is
+ * probably this node's own link.
+ */
 #define SL_INDIRECT_MEMBERS_MAX 64
 
 struct sl_indirect {

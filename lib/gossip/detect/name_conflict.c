@@ -44,7 +44,10 @@ static bool failed_conflict_probe_recently(const struct sl_engine *e,
            e->now_ns - e->detect->silent_since_ns < e->config.join_retry_max_ns;
 }
 
-/* Guess the duplicate's address: a recently unresponsive claimant's, or else this node's own. */
+/*
+ * Guess the address of the other node that uses this node's name. Return the address that recently
+ * failed a conflict probe, or else this node's own.
+ */
 static const struct sl_endpoint *conflicting_node_endpoint(const struct sl_engine *e)
 {
     const struct sl_endpoint *holder = &e->detect->silent_holder;
@@ -96,7 +99,10 @@ void sl_name_conflict_handle_timeout(struct sl_engine *e, const struct sl_endpoi
 {
     struct sl_name_holder *holder = &e->detect->name_holder;
     if (holder->replies >= REPLIES_TO_YIELD && sl_endpoint_equal(&holder->endpoint, endpoint)) {
-        /* The holder may have left, or a reply was lost. Rejoin through the seeds to find out. */
+        /*
+         * The node that holds this name may have left, or its reply was lost. Rejoin through the
+         * seeds to find out.
+         */
         holder->replies = 0;
     } else {
         e->detect->silent_holder = *endpoint;

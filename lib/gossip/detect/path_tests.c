@@ -7,7 +7,10 @@
 /* ---- Periodic retests of failed paths and planes ---- */
 
 #define RETEST_NS_MIN      SL_SECOND_NS
-/* One round in RETEST_CYCLE is reserved for already reported paths and for sampling the plane. */
+/*
+ * Retests favor failed paths that have not been reported yet. One round in RETEST_CYCLE is reserved
+ * for reported paths and for sampling a plane that is down.
+ */
 #define RETEST_CYCLE       4
 /*
  * Every node retests a member with a broken link. Their combined rate is limited to this multiple
@@ -16,7 +19,7 @@
 #define RETEST_RATE_FACTOR 3
 /* Consecutive sampled members that must reply for a silent plane to count as partially up. */
 #define SAMPLES_NEEDED     8
-/* Slots scanned per step, and the interval between the steps of one scan. */
+/* The search for a failed path scans SLOTS_PER_STEP member slots at a time, STEP_NS apart. */
 #define SLOTS_PER_STEP     4096
 #define STEP_NS            1000000ull
 
@@ -112,8 +115,8 @@ static bool should_retest_reported_path(struct sl_engine *e, const struct sl_pla
 }
 
 /*
- * Retest one failed path, or sample a plane that is down. Return false if the round needs another
- * step.
+ * Retest one failed path, or ping random members in a plane that is down. Return false if the scan
+ * for a failed path is unfinished and needs another call.
  */
 static bool run_retest_round(struct sl_engine *e, uint32_t plane, struct sl_path_retest *retest)
 {
@@ -353,7 +356,7 @@ void sl_path_tests_start(struct sl_engine *e, uint32_t slot, uint32_t plane,
     advance_test(e, t);
 }
 
-/* Paths that are known to be down are left to the periodic retests. */
+/* Skip a path that is known to be down, because the periodic retests cover it. */
 void sl_path_tests_start_validation(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
     if (!sl_view_is_validated_in_plane(e->view, slot, plane) &&
@@ -404,7 +407,7 @@ bool sl_path_tests_handle_ack(struct sl_engine *e, const struct sl_input *input)
     t->number = 0;
     t->due_ns = 0;
     sl_member_validate_address(e, t->id, &t->at);
-    /* Other failed paths may have recovered at the same time. */
+    /* Retest the plane's other failed paths now, because they may have recovered too. */
     if (is_retest(t->kind) && e->planes->all[plane].unreported > 0)
         retest_now(e, plane);
     if (t->kind == SL_TEST_SAMPLE)

@@ -29,7 +29,7 @@ enum sl_path_test_kind {
 struct sl_path_test {
     uint64_t id;
     uint64_t valid_since_ns; /* a local stall after this time invalidates the test */
-    uint64_t due_ns;         /* time of the next step, or 0 when finished */
+    uint64_t due_ns;         /* time of the next PING or the timeout; 0 when finished */
     uint32_t slot;
     uint32_t number; /* nonce for this address only; 0 once acknowledged */
     uint32_t pings_left;
@@ -40,8 +40,8 @@ struct sl_path_test {
 /* Per-plane schedule for retesting failed paths. */
 struct sl_path_retest {
     uint64_t due_ns;
-    uint32_t count;   /* completed rounds */
-    uint32_t cursor;  /* next slot to scan */
+    uint32_t count;   /* number of completed retest rounds */
+    uint32_t cursor;  /* next member slot to check for a failed path */
     uint32_t sampled; /* consecutive sampled members that replied */
     bool is_searching;
 };
@@ -80,7 +80,10 @@ void sl_path_tests_continue_probe(struct sl_engine *e, uint32_t slot, const stru
 bool sl_path_tests_handle_ack(struct sl_engine *e, const struct sl_input *input);
 void sl_path_tests_handle_timer(struct sl_engine *e);
 
-/* Retests: about one PING per second in each plane that is down or has failed paths. */
+/*
+ * Start the periodic retests, which send about one PING per second in each plane that is down or
+ * has failed paths.
+ */
 void sl_path_retests_start(struct sl_engine *e);
 void sl_path_retests_handle_timer(struct sl_engine *e);
 

@@ -101,8 +101,9 @@ uint32_t sl_probe_canary_ping_count(const struct sl_engine *e, uint32_t zone)
 }
 
 /*
- * A lightweight probe sends one PING but waits as long as for all tries. A canary probe has only
- * one round of helpers.
+ * Reduce the plan for two kinds of probes. A canary probe, which tests whether a zone is reachable,
+ * uses one small round of helpers. A lightweight probe sends one direct PING but waits as long as
+ * the full series of PINGs would take. It uses no helpers unless it is also a canary probe.
  */
 static void reduce_probe_plan(struct sl_engine *e, struct sl_probe *p)
 {
@@ -132,7 +133,11 @@ static void init_probe(struct sl_engine *e, struct sl_probe *p, enum sl_probe_pu
 static bool admit_probe(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
                         const struct sl_endpoint *at)
 {
-    if (!sl_endpoint_is_set(at)) /* a joiner may not know any dual-stack peers yet */
+    /*
+     * The target shares no address family with this node, so only dual-stack peers can probe it.
+     * Refuse until the join completes, because this node may not know any such peers yet.
+     */
+    if (!sl_endpoint_is_set(at))
         return purpose != SL_PROBE_RECONNECT && purpose != SL_PROBE_CANARY &&
                e->phase == SL_PHASE_MEMBER;
     if (sl_view_is_validated_in_plane(e->view, slot, at->plane))
@@ -228,7 +233,10 @@ void sl_probe_postpone_all(struct sl_engine *e, uint64_t delay_ns, bool replies_
         struct sl_probe *p = &e->detect->probes[__builtin_ctzll(left)];
         if (e->now_ns - p->started_ns >= max_age_ns || !sl_timer_is_set(&p->timer))
             continue;
-        /* The last probe before DEAD always starts over. */
+        /*
+         * Restart the probe if replies may have been lost, or if its failure would declare the
+         * member DEAD. Otherwise, just extend its timeout.
+         */
         if (replies_lost || p->purpose == SL_PROBE_FINAL)
             restart_probe(e, p,
                           e->now_ns + p->plan.try_interval_ns + (replies_lost ? delay_ns : 0));
@@ -266,7 +274,7 @@ static bool has_same_addresses(const struct sl_engine *e, const struct sl_probe 
 static bool is_target_unchanged(const struct sl_engine *e, const struct sl_probe *p)
 {
     uint64_t stored = sl_view_slot_word(e->view, p->slot);
-    /* A reaped member has no address to compare. */
+    /* Check the ID and status first, because a reaped member has no address to compare. */
     if (sl_view_slot_id(e->view, p->slot) != p->target_id || !sl_word_is_live(stored))
         return false;
     bool incarnation_matches = p->purpose == SL_PROBE_CHECK
@@ -407,7 +415,8 @@ static void advance_dual_stack_probe(struct sl_engine *e, struct sl_probe *p)
 void sl_probe_handle_timer(struct sl_engine *e, uint32_t index)
 {
     struct sl_probe *p = &e->detect->probes[index];
-    uint64_t due_ns = p->timer.deadline_ns; /* a late step does not make the probe longer */
+    /* Schedule from the deadline, not from now, so that a late timer does not extend the probe. */
+    uint64_t due_ns = p->timer.deadline_ns;
     SL_ASSERT(p->purpose != SL_PROBE_FREE);
     if (!sl_endpoint_is_set(&p->endpoint)) {
         advance_dual_stack_probe(e, p);
@@ -420,7 +429,11 @@ void sl_probe_handle_timer(struct sl_engine *e, uint32_t index)
     const bool awaits_other = sl_probe_awaits_other_plane(e, p);
     if (p->helper_rounds == 0 || awaits_other)
         sl_probe_ping_other_plane(e, p);
-    if (p->helper_rounds == 0 && sl_probe_affects_health(p)) /* other probes never accuse */
+    /*
+     * The direct PINGs have timed out. If this probe can lead to an accusation, check whether the
+     * target's whole zone is unreachable.
+     */
+    if (p->helper_rounds == 0 && sl_probe_affects_health(p))
         sl_zone_handle_ping_timeout(e, p->slot, p->started_ns);
     uint64_t wait_ns = sl_probe_send_indirect(e, p);
     if (wait_ns != 0) {

@@ -36,7 +36,7 @@ struct sl_probe_other {
 struct sl_probe {
     struct sl_timer timer;
     enum sl_probe_purpose purpose;
-    uint32_t number; /* wire number of the first try: nonce, probe index, and try */
+    uint32_t number; /* request number of the first PING; encodes a nonce and the probe's index */
     uint32_t slot;   /* SL_SLOT_NONE for SL_PROBE_CONFLICT */
     uint64_t target_id;
     uint64_t word; /* state word being probed; later incarnations are not accused */
@@ -47,9 +47,9 @@ struct sl_probe {
     uint64_t first_try_ns;
     uint32_t sent_us[SL_TRIES_MAX]; /* send time of each try, relative to first_try_ns */
     uint32_t zone;                  /* the target's zone when the probe began */
-    uint32_t first_bytes;           /* length of the first try's frame */
+    uint32_t first_bytes;           /* frame length of the probe's first PING */
     bool is_unvalidated;            /* the address is rate-limited and gets no rumors */
-    bool is_lightweight; /* one try and no accusation, for reconnects and targets in silent zones */
+    bool is_lightweight; /* one PING, no accusation; for reconnects and targets in silent zones */
     struct sl_dual_stack_search dual_stack_peers; /* used only if `endpoint` is not set */
     uint32_t tries;
     uint32_t helper_rounds;
@@ -79,7 +79,10 @@ bool sl_probe_is_active(const struct sl_engine *e, uint32_t slot, enum sl_probe_
 void sl_probe_handle_helper_nack(struct sl_engine *e, const struct sl_input *input);
 /* Return how long a probe of this member would take to fail. */
 uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose);
-/* Return the number of direct and relayed PINGs in a failing canary probe of this zone. */
+/*
+ * Return the number of direct and relayed PINGs that one canary probe (a test of the zone's
+ * reachability) sends before it fails.
+ */
 uint32_t sl_probe_canary_ping_count(const struct sl_engine *e, uint32_t zone);
 /* Return the RTT estimator of the member's zone, or of the local zone for SL_SLOT_NONE. */
 struct sl_round_trip *sl_probe_zone_rtt_estimator(struct sl_engine *e, uint32_t slot);
@@ -100,7 +103,7 @@ void sl_probe_handle_timer(struct sl_engine *e, uint32_t index);
 
 /* Return the address for the first PING of the next probe, with port 0 if none is usable. */
 struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot);
-/* Return true if the next try should use both planes. */
+/* Return true if the probe's next PING should be sent in both planes. */
 bool sl_probe_needs_both_planes(const struct sl_probe *p);
 /*
  * Send a PING in the other plane, if the target has an address there, tries remain, and the rate

@@ -8,7 +8,10 @@ __BEGIN_DECLS
 /* Returns the probe that uses this number on the wire, or NULL if it has ended. */
 struct sl_probe *sl_probe_find(struct sl_engine *e, uint32_t number);
 
-/* Sends the PING that was due at `due_ns`, and schedules the probe's next step. */
+/*
+ * Sends the PING that was due at `due_ns`, and arms the probe's timer for the next PING or the ACK
+ * timeout.
+ */
 void sl_probe_send_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns);
 
 /* Sends PING_REQs to the next round of helpers. Returns the time to wait in nanoseconds, or 0 if

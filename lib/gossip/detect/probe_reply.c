@@ -57,7 +57,10 @@ static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t 
                          SL_CLAIM_REQUEST_BYTES);
 }
 
-/* Only the first try of a probe is large, so the acknowledged try shows whether it arrived. */
+/*
+ * Update the path MTU estimate. Only a probe's first PING is large, so an ACK of a later PING
+ * suggests that the large one was lost.
+ */
 static void update_pmtu(struct sl_engine *e, const struct sl_probe *p, uint32_t acked_try)
 {
     uint32_t zone = sl_pmtu_zone_index(e, p->slot);

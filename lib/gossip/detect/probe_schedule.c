@@ -3,8 +3,9 @@
 #include "lib/gossip/detect/detect_state.h"
 
 /*
- * Maximum candidates per period. Members of silent zones and skipped suspects do not count as a
- * full probe. With two thirds of the cluster unreachable, 4% of periods find no other target.
+ * Maximum number of probe targets considered per period. Members of silent zones and skipped
+ * suspects do not count toward the period's probes, so another target is drawn. With two thirds of
+ * the cluster unreachable, 4% of periods find no reachable target.
  */
 #define CANDIDATES_MAX 8
 

@@ -72,8 +72,11 @@ uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *p,
 
 static bool send_ping(struct sl_engine *e, struct sl_probe *p)
 {
-    bool is_mute =
-        e->is_revoked && !p->is_lightweight; /* avoid accusing peers that ignore this node */
+    /*
+     * A revoked node sends only lightweight probes, which never accuse, because its peers ignore
+     * its PINGs.
+     */
+    bool is_mute = e->is_revoked && !p->is_lightweight;
     if (is_mute || !sl_budget_allows_ping(e) || !admit_ping(e, p))
         return false;
     /* Retries stay small in case of a PMTU black hole. Unvalidated addresses get no rumors. */

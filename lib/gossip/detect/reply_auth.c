@@ -9,7 +9,7 @@
 #define IS_REPORTED_DEAD 0x20000000u /* reported as DEAD and not yet refuted */
 #define SECONDS_MASK     0x1fffffffu
 #define GRACE_S          60
-/* Maximum slots scanned per call, which bounds step latency. */
+/* Maximum slots that sl_reply_auth_next_paired_peer() scans per call, to keep each call short. */
 #define SCAN_SLOTS       4096u
 
 static uint32_t uptime_s(const struct sl_engine *e)

@@ -25,7 +25,7 @@ struct sl_reply_auth {
      */
     uint32_t *members;
     uint32_t cursor;         /* scan position of sl_reply_auth_next_paired_peer() */
-    bool should_pick_paired; /* toggles so that every other probe goes to a paired member */
+    bool should_pick_paired; /* toggles so that every other probe picks a member with a pair key */
     bool has_paired;         /* some member has replied under a pair key */
 };
 
@@ -46,7 +46,12 @@ uint32_t sl_reply_auth_generate_number(struct sl_engine *e, uint32_t entries, ui
 /* Return the request number that a reply echoes, without the key flag. */
 uint32_t sl_reply_auth_request_number(const struct sl_engine *e, const struct sl_input *input);
 
-/* Return SL_PROBE_HAS_PAIR_KEY if the member must be probed under the cluster key, or else 0. */
+/*
+ * Return the flag to OR into the request number of a probe of this member. It is
+ * SL_PROBE_HAS_PAIR_KEY if the member may lack the pair key: it is DEAD or LEFT, or it is in its
+ * grace period and has not used that key yet. A flagged PING is sent under the cluster key, and its
+ * ACK may use either key. Return 0 for other members, for SL_SLOT_NONE, and if signing is off.
+ */
 uint32_t sl_reply_auth_key_flag(const struct sl_engine *e, uint32_t slot);
 
 /* Return true if pair keys are required and the member has not replied under one yet. */

@@ -48,7 +48,10 @@ void sl_stall_check_step_delay(struct sl_engine *e)
         sl_engine_report_stall(e, e->now_ns, SL_STALL_LATE_STEP, late_ns);
 }
 
-/* Running time in which a node drains the frames that were queued during a stall. */
+/*
+ * Time that a node is given, excluding further stalls, to drain the frames that were queued during
+ * a stall.
+ */
 #define BACKLOG_DRAIN_NS SL_SECOND_NS
 
 /*
@@ -73,7 +76,10 @@ void sl_engine_report_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall 
     e->now_ns = now_ns;
     /* A stall only delays replies, but an RX overflow or a link outage loses them. */
     bool lost = evidence == SL_STALL_RX_OVERFLOW || evidence == SL_STALL_LINK_DOWN;
-    /* A link outage fully explains the silence, so no age limit applies. */
+    /*
+     * After a link outage, postpone probes and suspicions of any age, because the outage fully
+     * explains the missing replies.
+     */
     uint64_t max_age_ns = evidence == SL_STALL_LINK_DOWN ? UINT64_MAX : max_postponement_ns(e);
     SL_STAT(e, stalls);
     e->detect->stalled_ns = now_ns;

@@ -27,7 +27,10 @@ void sl_stall_record_rx(struct sl_engine *e);
  * been received since then and for at least the minimum suspicion timeout.
  */
 void sl_stall_check_isolation(struct sl_engine *e, uint64_t since_ns);
-/* Report a stall if the current step started well after its deadline. */
+/*
+ * Report a local stall if sl_engine_step() was called at least half a PING retry interval after its
+ * deadline.
+ */
 void sl_stall_check_step_delay(struct sl_engine *e);
 /* Restart probes and suspicions because peers have declared this node dead. */
 void sl_stall_handle_declared_dead(struct sl_engine *e);

@@ -29,7 +29,7 @@ struct sl_suspicion {
     uint64_t death_accuser_id;   /* accuser of the pending DEAD, or 0 if none is pending */
     uint64_t death_accuser_word; /* state word of death_accuser_id when the DEAD arrived */
     bool is_death_forwarded;     /* a node other than its accuser has forwarded the DEAD record */
-    uint64_t removed_word, remover_id; /* the pending removal, or 0 */
+    uint64_t removed_word, remover_id; /* state word and issuer of a pending removal, or 0 */
     bool is_gone_elsewhere; /* a failed local probe was verifying a DEAD or REMOVED record */
     bool has_failed_probe;  /* a local probe of the member has failed */
 };

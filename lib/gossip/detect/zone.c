@@ -36,7 +36,7 @@
  * bandwidth limit.
  */
 #define BURST_WINDOW_NS 3000000000ull
-/* A PING and its ACK. */
+/* Combined size of a PING and its ACK. */
 #define PING_BYTES      (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 
 struct sl_zone_watch *sl_zone_get_watch(struct sl_engine *e, uint32_t zone)
@@ -82,7 +82,7 @@ uint64_t sl_zone_probe_interval_ns(const struct sl_engine *e, uint32_t zone, uin
     return per_second > 0 ? (uint64_t)e->peers.count * pings * SL_SECOND_NS / per_second : 0;
 }
 
-/* Return the minimum interval between checks. */
+/* Return the minimum interval between this node's checks of whether the zone is reachable. */
 static uint64_t check_interval_ns(struct sl_engine *e, uint32_t zone)
 {
     return sl_zone_probe_interval_ns(e, zone,
@@ -169,9 +169,12 @@ static void apply_deferred_accusation(struct sl_engine *e, const struct sl_zone_
     if (!sl_word_is_live(current) ||
         sl_word_incarnation(current) != sl_word_incarnation(deferred->word))
         return;
+    /*
+     * Pass the current time as the final probe's start time, so that the reply that just arrived
+     * from the zone shows that this node is not isolated.
+     */
     if (deferred->final)
-        sl_suspicion_handle_final_probe(e, deferred->slot, e->now_ns,
-                                        false); /* this node just got a reply */
+        sl_suspicion_handle_final_probe(e, deferred->slot, e->now_ns, false);
     else
         sl_suspicion_raise_local(e, deferred->slot, deferred->word);
 }
@@ -285,7 +288,8 @@ static void mark_unreachable_if_confirmed(struct sl_engine *e, uint32_t zone)
 
 static uint64_t next_probe_ns(struct sl_engine *e, uint32_t zone)
 {
-    uint64_t pause_ns = sl_zone_probe_interval_ns(e, zone, 1 + SL_CANARY_HELPERS); /* one try */
+    /* Each probe of a silent zone costs one direct PING plus one PING per helper. */
+    uint64_t pause_ns = sl_zone_probe_interval_ns(e, zone, 1 + SL_CANARY_HELPERS);
     uint64_t min_ns = e->config.gossip_idle_interval_ns;
     return e->now_ns + sl_engine_jitter(e, pause_ns > min_ns ? pause_ns : min_ns);
 }
@@ -471,7 +475,10 @@ uint32_t sl_zone_reports_write(struct sl_engine *e, uint8_t *frame, uint32_t len
     return length_bytes;
 }
 
-/* A new report is gossiped at the active rate for one dissemination time. */
+/*
+ * Gossip runs at its active rate for dissemination_ns after a zone becomes silent, so that other
+ * nodes get the report quickly.
+ */
 bool sl_zone_has_new_reports(const struct sl_engine *e)
 {
     for (uint32_t zone = 1; e->zones.silent_count != 0 && zone < e->zones.count; zone++) {

@@ -19,7 +19,11 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_input;
 
-#define SL_ZONE_RULE_MEMBERS_MIN 8 /* in smaller zones, all members may have crashed */
+/*
+ * Minimum number of live members for zone failure detection. If a smaller zone stops replying, its
+ * members may simply all have crashed.
+ */
+#define SL_ZONE_RULE_MEMBERS_MIN 8
 #define SL_ZONE_REPORTS_WANTED   2 /* reports by other nodes that make a zone unreachable */
 /*
  * Lifetime of another node's report that a zone is silent, in idle gossip intervals. With two
@@ -28,7 +32,10 @@ struct sl_input;
  */
 #define SL_ZONE_REPORT_INTERVALS 8
 #define SL_ZONE_DEFERRED_MAX     4 /* deferred accusations per zone; 1 or 2 is typical */
-/* Helpers per canary probe: one in a third zone, plus one for redundancy. */
+/*
+ * Helpers per canary probe, which tests whether a zone is reachable: one in a third zone, plus one
+ * for redundancy.
+ */
 #define SL_CANARY_HELPERS        2
 
 enum sl_zone_state {
@@ -52,24 +59,27 @@ struct sl_zone_deferred {
 struct sl_zone_watch {
     uint64_t zone_id;          /* 0 if the entry is unused */
     uint64_t last_reply_ns;    /* time of the last reply from the zone, or 0 */
-    uint64_t checked_ns;       /* start of the latest check */
+    uint64_t checked_ns;       /* when the latest probe of the zone's reachability started */
     uint64_t silent_ns;        /* when the zone became silent */
-    uint64_t next_probe_ns;    /* earliest time of the next canary probe or zone check */
+    uint64_t next_probe_ns;    /* earliest time to probe the zone's reachability again */
     uint64_t holdoff_until_ns; /* earliest time at which a single report triggers a check */
     uint64_t repaired_ns;      /* deadline for resuming traffic after the zone reopens */
     enum sl_zone_state state;
-    uint32_t probing; /* active canary probes */
+    uint32_t probing; /* number of active SL_PROBE_CANARY probes of this zone */
     uint32_t deferred_count;
     struct sl_zone_deferred deferred[SL_ZONE_DEFERRED_MAX];
-    /* the latest reports from distinct nodes */
+    /* The latest reports, from distinct nodes, that this zone does not reply. */
     struct sl_zone_report reports[SL_ZONE_REPORTS_WANTED];
 };
 
-/* Mark a zone as silent after a failed check. */
+/* Mark a zone as silent because none of the members probed in a zone check replied. */
 void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone);
 /* Reopen a zone because a member has replied or no live members remain. */
 void sl_zone_mark_reachable(struct sl_engine *e, uint32_t zone);
-/* Resume traffic to the sender's reopened zone if the frame's view hash matches. */
+/*
+ * Resume traffic to the sender's zone after a partition, if the zone replies again and the frame's
+ * view hash matches the local one.
+ */
 void sl_zone_check_convergence(struct sl_engine *e, const struct sl_input *input);
 void sl_zone_handle_timer(struct sl_engine *e);
 void sl_zone_postpone_timeouts(struct sl_engine *e, uint64_t delay_ns);
@@ -79,9 +89,15 @@ void sl_zone_postpone_timeouts(struct sl_engine *e, uint64_t delay_ns);
 struct sl_zone_watch *sl_zone_get_watch(struct sl_engine *e, uint32_t zone);
 /* Count other nodes' recent reports that the zone is silent, up to SL_ZONE_REPORTS_WANTED. */
 uint32_t sl_zone_count_reports(const struct sl_engine *e, const struct sl_zone_watch *watch);
-/* Start a canary probe of one member. Return false if it could not be started. */
+/*
+ * Probe one member to test whether its zone is reachable (a canary probe). Return false if the
+ * probe could not be started.
+ */
 bool sl_zone_probe(struct sl_engine *e, uint32_t zone, uint32_t slot);
-/* Probe a few members other than `except`, unless a check is active or was recent. */
+/*
+ * Check whether the zone is reachable by probing a few of its members other than `except`. Do
+ * nothing if such a check is active or was recent.
+ */
 void sl_zone_probe_canaries(struct sl_engine *e, uint32_t zone, uint32_t except);
 /* Return the interval at which every node can send this many PINGs without overloading the zone. */
 uint64_t sl_zone_probe_interval_ns(const struct sl_engine *e, uint32_t zone, uint32_t pings);
@@ -98,7 +114,10 @@ bool sl_zone_admit_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
                               uint64_t probe_start_ns, bool final);
 /* Record a reply from a member: reopen its zone and apply deferred accusations. */
 void sl_zone_handle_reply(struct sl_engine *e, uint32_t slot);
-/* Record the end of a canary probe. On success, call sl_zone_handle_reply() first. */
+/*
+ * Record the end of a probe that sl_zone_probe() started. If it succeeded, call
+ * sl_zone_handle_reply() first.
+ */
 void sl_zone_handle_probe_end(struct sl_engine *e, uint32_t zone);
 
 /* ---- Zone reports ---- */

@@ -14,7 +14,7 @@
 
 __BEGIN_DECLS
 
-#define SL_COMMANDS_MAX 128 /* submitted and not yet delivered; a power of two */
+#define SL_COMMANDS_MAX 128 /* maximum commands awaiting result delivery; a power of two */
 
 struct sl_command_slot {
     sl_command_run_fn run;
@@ -29,9 +29,10 @@ struct sl_command_slot {
 struct sl_command_ring {
     struct sl_wake *wake;        /* signals a result; NULL if the submitter polls */
     struct sl_wake *wake_engine; /* signals a command; NULL if the engine polls */
-    uint64_t submitted;          /* written by the submitter */
-    uint64_t delivered;          /* private to the submitter */
-    uint64_t finished __attribute__((aligned(SL_CACHE_LINE))); /* written by the engine */
+    uint64_t submitted;          /* commands enqueued; written by the submitter */
+    uint64_t delivered;          /* results delivered; private to the submitter */
+    /* Number of completed commands. The engine writes it, except in sl_command_ring_shutdown(). */
+    uint64_t finished __attribute__((aligned(SL_CACHE_LINE)));
     struct sl_command_slot slots[SL_COMMANDS_MAX];
 };
 

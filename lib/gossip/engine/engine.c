@@ -105,7 +105,10 @@ static bool handle_signed_input(struct sl_engine *e, const struct sl_input *inpu
     return true;
 }
 
-/* Replies are tracked separately, because only they prove that this node's frames get through. */
+/*
+ * Record that a frame has arrived from another node. Replies get their own timestamp, because only
+ * they prove that this node's frames get through.
+ */
 static void record_rx(struct sl_engine *e, uint8_t type)
 {
     if (type == SL_FRAME_ACK || type == SL_FRAME_NACK || type == SL_FRAME_SYNC ||
@@ -143,7 +146,10 @@ static void handle_input(struct sl_engine *e, const struct sl_input *input)
         frame_handlers[input->header.type](e, input);
     sl_sync_check_view_hash(e, input);
     sl_zone_check_convergence(e, input);
-    /* Summaries, HAVEs, and messages precede any member records, so test only the first type. */
+    /*
+     * Store summaries, HAVEs, and user messages precede any member records, so the type of the
+     * first record shows whether the frame can contain them.
+     */
     if (input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE) {
         compare_store_summary(e, input);
         sl_haves_handle_frame(e, input);

@@ -19,11 +19,14 @@ static uint32_t load_percent(const struct sl_config *c)
     return c->max_members > SL_MEMBERS_MANY ? 65 : 35;
 }
 
-/* Bytes per cold record for the largest key info, which all members have during key rotation. */
+/*
+ * Bytes reserved in each member record for the field that describes its cluster keys. The field is
+ * largest during key rotation.
+ */
 #define KEY_INFO_BYTES   24u
-/* Bytes per cold record for the tag info of three tags. */
+/* Bytes reserved in each member record for the field that lists its tags, assuming three tags. */
 #define TAG_INFO_BYTES   22u
-/* Bytes per cold record for the setup info. */
+/* Bytes reserved in each member record for the digests of its configuration. */
 #define SETUP_INFO_BYTES 8u
 
 /*
@@ -104,7 +107,7 @@ static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
     sl_planes_create(e, arena, arrays);
     sl_path_tests_create(e, arena);
     bool ok = sl_soft_create(e, arena, layout->shared_items);
-    /* runs even after a failure, so that a sizing run counts it */
+    /* Continue after a failure, because sl_engine_arena_bytes() must count every allocation. */
     ok &= sl_events_create(e, arena, layout->shared_items);
     SL_MODULES_WITH (sl_modules, create, m)
         ok &= m->create(e, arena, layout->shared_items);

@@ -34,7 +34,7 @@ static void ping_random_peer(struct sl_engine *e)
         (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
 }
 
-/* A user event that was never transmitted may be lost when this node stops. */
+/* Return true if a queued user event has not been sent yet. It may be lost when this node stops. */
 static bool has_unsent_events(const struct sl_engine *e)
 {
     const struct sl_items *o = sl_items_get_store(e, SL_STORE_EVENTS);
@@ -60,13 +60,15 @@ int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
     e->now_ns = now_ns;
     e->leave->started_ns = now_ns;
     sl_engine_set_phase(e, SL_PHASE_LEAVING);
-    SL_MODULES_WITH (sl_modules, traffic_changed, m) /* start handovers first */
+    /* Notify the modules before announcing LEFT, so that failover handovers start first. */
+    SL_MODULES_WITH (sl_modules, traffic_changed, m)
         m->traffic_changed(e);
     sl_self_publish_word(e, sl_word_with_status(e->self_word, SL_LEFT));
     sl_view_advance_word(e->view, e->self_slot, e->self_word);
     sl_settle_record_change(e);
     sl_engine_mark_member_dirty(e, e->self_slot);
-    if (sl_word_is_acceptable(e->self_word)) /* peers would reject it otherwise */
+    /* Gossip LEFT unless peers would reject its state word as out of range. */
+    if (sl_word_is_acceptable(e->self_word))
         sl_gossip_disseminate(e, e->self_slot, SL_RECORD_LEFT, SL_CLASS_REFUTATION, 0);
     ping_random_peer(e);
     sl_timer_set(&e->timers, &e->leave->timer, now_ns);

@@ -30,7 +30,10 @@ static bool shares_address_family(const struct sl_engine *e, const struct sl_col
     return sl_endpoint_is_set(&endpoint);
 }
 
-/* Prefer the fast probe state, if there is one, since it is the most current. */
+/*
+ * Return false if the direct path to the member is known to be broken. If the member is monitored
+ * by fast probes, use their result, which is the most current.
+ */
 static bool has_direct_path(const struct sl_engine *e, uint64_t id)
 {
     enum sl_fastprobe_state state = sl_fastprobe_state(e, id);
@@ -38,7 +41,10 @@ static bool has_direct_path(const struct sl_engine *e, uint64_t id)
                                       : state != SL_FASTPROBE_DOWN;
 }
 
-/* Fast path: if no zone or path has a problem, the per-member checks can be skipped. */
+/*
+ * Return true if no zone or path is known to have a problem, so that the caller can skip the
+ * per-member reachability checks.
+ */
 static bool are_all_reachable(const struct sl_engine *e)
 {
     const struct sl_engine_stats *stats = &e->stats;
@@ -151,7 +157,8 @@ void sl_up_events_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uin
 {
     (void)previous;
     sl_engine_mark_member_dirty(e, slot);
-    if (word == 0) /* report now, while the reaped member still has a name */
+    /* The member is being reaped. Emit its `down` event now, while its name is still stored. */
+    if (word == 0)
         emit_if_changed(e, slot, false);
 }
 

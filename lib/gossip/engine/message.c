@@ -100,7 +100,10 @@ void sl_message_deliver(struct sl_engine *e, const struct sl_input *input)
         deliver_message(e, slot, input->records + HEAD_BYTES, length - HEAD_BYTES);
 }
 
-/* Probe the recipient to validate it, leaving most of the probe table for failure detection. */
+/*
+ * Probe the recipient to validate its address, and return -EAGAIN so that the caller retries. Skip
+ * the probe if a quarter of the probe table is in use, to leave the rest for failure detection.
+ */
 static int validate_recipient(struct sl_engine *e, uint32_t slot)
 {
     if (__builtin_popcountll(e->detect->probes_used) < SL_PROBES_MAX / 4 &&
@@ -128,7 +131,11 @@ static int send_message_frame(struct sl_engine *e, uint32_t slot, const struct s
         return -EAGAIN;
     if (!sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &at))
         return -EAGAIN;
-    if (e->evidence.is_signed) /* without a pair key, sealing then erases the payload */
+    /*
+     * Require the pair key. If it is missing, the payload is erased instead of being sent under the
+     * cluster key.
+     */
+    if (e->evidence.is_signed)
         buffer.bytes[SL_HEADER_LANE_AT] = SL_LANE_PAIR;
     sl_be32_store(buffer.bytes + at, (uint32_t)SL_RECORD_MESSAGE << 24 | record_bytes);
     sl_be64_store(buffer.bytes + at + SL_RECORD_AT_ID, m->to_id);

@@ -120,7 +120,8 @@ static bool is_unsigned_claim(const struct sl_engine *e, const struct sl_record_
 }
 
 /*
- * Return true if the record has a signature or a certificate, and this node's own records do not.
+ * Return true if the record has a signature although this node does not sign, or a certificate
+ * although this node has no authority key.
  */
 static bool has_stronger_credentials(const struct sl_engine *e, const struct sl_record *r)
 {

@@ -4,7 +4,10 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/engine/engine_state.h"
 
-/* Slots scanned per step, and the intervals between steps, between requests, and between scans. */
+/*
+ * The scan for unsigned ALIVE records checks SLOTS_PER_STEP member slots at a time, STEP_NS apart.
+ * It waits longer after requesting a record, and between two full scans.
+ */
 #define SLOTS_PER_STEP       256
 #define STEP_NS              1000000ull
 #define REQUEST_INTERVAL_NS  100000000ull

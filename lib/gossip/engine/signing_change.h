@@ -18,7 +18,7 @@ struct sl_engine;
 
 struct sl_signing_change {
     struct sl_timer timer;
-    uint32_t next_slot; /* scan position */
+    uint32_t next_slot; /* next member slot to check for an unsigned ALIVE record */
     bool has_found;     /* this scan found an unsigned ALIVE record */
     /* kv state was republished after the last unsigned record was replaced */
     bool has_written_state;

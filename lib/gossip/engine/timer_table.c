@@ -65,7 +65,7 @@ static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
     [SESSION] = sl_sync_handle_session_timer,
     [PULL] = sl_sync_handle_exchange_timer,
     [SUSPICION] = sl_suspicion_handle_timer,
-    [ROUND] = run_item_round, /* indexed by kind of store, like SWEEP */
+    [ROUND] = run_item_round, /* the index of item timers is an enum sl_store_kind */
     [SWEEP] = run_item_sweep,
     [EXTRA_ROUND] = run_extra_item_round,
 };

@@ -80,7 +80,7 @@ static struct sl_endpoint event_endpoint(const struct sl_event *event)
                                                               : first;
 }
 
-/* Append the user name and payload, and return their combined length. */
+/* Append the name and payload of a user event or message, and return their combined length. */
 static size_t pack_user_data(struct packed *p, const struct sl_event_user_data *user)
 {
     char *text = p->text + p->name_bytes + p->accuser_bytes;

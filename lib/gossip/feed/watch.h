@@ -17,8 +17,11 @@
 
 __BEGIN_DECLS
 
-/* The size for sl_broadcast_init(): 2 MB, or about 15,000 changes of short values. Gossip arrives
- * in bursts of thousands, and a reader that overflows must list all keys again. */
+/*
+ * Log2 of a watch ring's size in 64-bit words: 2 MB, or about 15,000 changes of short values. The
+ * ring is large because gossip arrives in bursts of thousands, and a reader that overflows must
+ * list all keys again.
+ */
 #define SL_WATCH_BITS 18
 
 struct sl_watch {

@@ -13,7 +13,7 @@ __BEGIN_DECLS
 
 struct sl_items_cold {
     uint64_t id;
-    uint32_t link; /* list link, owned by the cold pool allocator */
+    uint32_t link; /* links a retired record into the list that awaits an RCU grace period */
     /*
      * Low bits of the version. Readers use them to check that the record matches the item's state
      * word.

@@ -8,7 +8,10 @@
 /* Initial weight of a sample, so that it survives several halvings. */
 #define WEIGHT 16
 
-/* The half-life is short while there are at least ENOUGH_SAMPLES samples, and long otherwise. */
+/*
+ * Half-life of the histogram's weights. The short one applies while there are at least
+ * ENOUGH_SAMPLES samples, and the long one otherwise.
+ */
 #define ENOUGH_SAMPLES     1024
 #define SHORT_HALF_LIFE_NS 4000000000ull
 #define LONG_HALF_LIFE_NS  60000000000ull

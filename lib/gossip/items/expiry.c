@@ -16,10 +16,14 @@ static void arm_sweep_timer(struct sl_engine *e, struct sl_items *o)
         sl_timer_set(&e->timers, &o->sweep_timer, next_ns);
 }
 
-/* Use the bucket after the expiry time, or the farthest one if that is out of range. */
+/*
+ * Add the item to the first timer wheel bucket after its expiry time, or to the farthest bucket if
+ * that time is beyond the wheel's range.
+ */
 void sl_expiry_add(struct sl_engine *e, struct sl_items *o, uint32_t slot, uint32_t left_ms)
 {
-    if (o->next_to_expire[slot] != 0) /* the sweep will reschedule it */
+    /* Leave a scheduled item in its bucket. When that is due, the sweep requeues the item. */
+    if (o->next_to_expire[slot] != 0)
         return;
     uint64_t now_s = e->now_ns / SL_SECOND_NS;
     uint64_t due_s = (e->now_ns + left_ms * 1000000ull) / SL_SECOND_NS + 1;
@@ -111,7 +115,7 @@ static bool expiry_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *item
 
 /* ---- Incremental sweep ---- */
 
-/* Work budget per step, which bounds its latency. Each item takes up to 0.8 us. */
+/* Maximum items per sl_items_sweep() call, which bounds its latency. Each takes up to 0.8 us. */
 #define ITEMS_PER_STEP 32
 
 void sl_items_sweep(struct sl_engine *e, struct sl_items *o)

@@ -22,7 +22,10 @@ void sl_expiry_remove(struct sl_items *o, uint32_t slot);
 
 /* ---- Incremental sweep: eviction, originator scans, expiry, and manifests ---- */
 
-/* Run one bounded step of the sweep and rearm its timer. */
+/*
+ * Do a bounded amount of store maintenance (eviction, expiry, and manifest building), and rearm the
+ * sweep timer if work remains.
+ */
 void sl_items_sweep(struct sl_engine *e, struct sl_items *o);
 
 /**

@@ -50,7 +50,7 @@ void sl_haves_handle_frame(struct sl_engine *e, const struct sl_input *input)
         if (haves.type == SL_RECORD_HAVE)
             sl_wants_request_missing(e, o, slot, input, &haves);
         else if (!sl_engine_is_from_validated(e, input))
-            sl_items_validate_peer(e, slot); /* so that the sender's retry is served */
+            sl_items_validate_peer(e, slot); /* validate the sender so that its retry is served */
         else if (!is_draining_backlog(e))
             send_wanted_items(e, o, input, &haves);
     }

@@ -100,12 +100,16 @@ static enum sl_items_result replace_item(struct sl_engine *e, struct sl_items *o
         sl_items_init_cold(sl_cold_pool_ptr(&o->store.pool, cold), r, e->now_ns);
         sl_store_cold_replace(&o->store, ref->slot, cold);
     }
-    if (r->word > ref->stored_word) /* a tie-break replaces only the contents */
+    /* The state word stays the same if the record won a tie-break between equal versions. */
+    if (r->word > ref->stored_word)
         sl_store_advance_word(&o->store, ref->slot, local_word(o, ref->originator_slot, r->word));
     return SL_ITEMS_STORED;
 }
 
-/* Rewriting a key with a TTL always counts as a change, because its expiry time moves. */
+/*
+ * Return true if two records have the same key and value, and neither has a TTL. Rewriting a key
+ * with a TTL counts as a change, because its expiry time moves.
+ */
 static bool has_same_value(const struct sl_items_cold *a, const struct sl_items_cold *b)
 {
     return !a->has_ttl && !b->has_ttl && a->is_number == b->is_number &&
@@ -222,7 +226,11 @@ struct sl_state_record sl_items_to_record(const struct sl_items_cold *cold, uint
                                           uint64_t now_ns)
 {
     bool is_deleted = (word & SL_ITEM_DELETED) != 0;
-    bool is_expired = is_deleted && cold->has_ttl; /* an expiry has no signature */
+    /*
+     * An expired item is sent without its signature, because the originator did not sign the
+     * expiry.
+     */
+    bool is_expired = is_deleted && cold->has_ttl;
     return (struct sl_state_record){
         .id = cold->id,
         .word = word & ~(uint64_t)SL_ITEM_HIDDEN,
@@ -255,7 +263,8 @@ bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record
 const struct sl_items_cold *sl_items_find_cold_record(const struct sl_items *o, uint64_t id,
                                                       uint64_t *word)
 {
-    sl_store_prefetch_item(&o->store, id); /* overlap the cell and slot cache misses */
+    /* Prefetch the hash cell and the slot together, so that their cache misses overlap. */
+    sl_store_prefetch_item(&o->store, id);
     for (;;) {
         uint32_t slot = sl_store_find(&o->store, id, word);
         if (slot == SL_SLOT_NONE || *word & SL_ITEM_DELETED)

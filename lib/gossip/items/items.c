@@ -3,7 +3,7 @@
 
 #include "lib/gossip/items/items_state.h"
 
-/* Pause between sweep steps, which lets other work run. */
+/* Pause between two sl_items_sweep() calls, which lets other work run. */
 #define SWEEP_PAUSE_NS 50000ull
 
 /* ---- Store callbacks ---- */

@@ -60,8 +60,8 @@ struct sl_items_change {
     enum sl_items_change_type type;
     const struct sl_items_cold *cold; /* the new record for SET, and otherwise the old one */
     uint64_t word;
-    bool is_new;  /* SET: this node did not know the item */
-    bool is_same; /* SET: only the version has changed */
+    bool is_new;  /* for SL_ITEMS_SET: this node did not know the item */
+    bool is_same; /* for SL_ITEMS_SET: only the version has changed */
 };
 
 /* Called after any local or remote item has changed, except for manifest parts. */
@@ -69,8 +69,8 @@ typedef void (*sl_items_changed_fn)(struct sl_engine *e, struct sl_items *o,
                                     const struct sl_items_change *change);
 
 /*
- * Reserve for light users: originators within these item and byte counts may overfill the store by
- * 1/SL_LIGHT_USER_SHARE.
+ * A member that has at most this many items and bytes may exceed the store's total limits by
+ * 1/SL_LIGHT_USER_SHARE, so that a few heavy writers cannot lock it out.
  */
 #define SL_LIGHT_USER_ITEMS 4
 #define SL_LIGHT_USER_BYTES 2048
@@ -82,13 +82,17 @@ struct sl_items_config {
     uint64_t
         sole_originator_id; /* originator and signer of all items, or 0 if members write them */
     uint32_t max_items;
-    uint32_t max_items_each; /* per originator, excluding tombstones */
+    uint32_t max_items_each; /* item limit per originator, excluding tombstones */
     uint32_t urgent_items;   /* extra quota for urgent items, per originator and in total */
     uint32_t bytes;          /* limit of all keys and values, plus 32 bytes per item */
     uint32_t bytes_each;     /* limit of one originator's keys and values */
     uint32_t spare_bytes;    /* extra space for replaced records that await an RCU grace period */
     uint32_t max_rumors;
-    uint32_t kept_ms; /* retention of expired items, or 0 to use manifests */
+    /*
+     * How long an expired item's tombstone is kept. If this is 0, tombstones are kept until a
+     * manifest removes them (manifest.h).
+     */
+    uint32_t kept_ms;
     sl_items_changed_fn changed;
     /* Return true if a received record meets the same limits as local writes. May be NULL. */
     bool (*is_within_limits)(const struct sl_state_record *record);
@@ -108,17 +112,25 @@ struct sl_items_config {
 
 /* Per-originator state, indexed by member slot. A sole originator has index 0. */
 struct sl_originator {
-    uint32_t first, last; /* item list, as slot + 1 or 0; any thread may read `first` */
-    uint32_t item_count;  /* includes tombstones */
-    uint32_t live_count;  /* live keys; this and `bytes` exclude manifest parts */
-    uint32_t bytes;       /* bytes of keys and values */
-    uint32_t digest;      /* sum of config.digest_of() over the live items */
-    uint32_t refused;     /* rejected records; any thread may read this */
-    bool is_evicted;      /* the sweep will remove the items, unless the originator is live again */
-    bool needs_regossip;  /* the originator has departed, and its items await a final gossip */
-    bool was_quiet;       /* the originator had no recent updates when it died or left */
-    uint16_t second, changes; /* second of the latest rumor, and rumors queued in that second */
-    uint32_t latest;          /* sl_items_coarse_timestamp() of the newest item */
+    /*
+     * Head and tail of the originator's item list, as slot + 1, or 0 if the list is empty. Any
+     * thread may read `first`.
+     */
+    uint32_t first, last;
+    uint32_t item_count; /* includes tombstones */
+    uint32_t live_count; /* live keys; this and `bytes` exclude manifest parts */
+    uint32_t bytes;      /* bytes of keys and values */
+    uint32_t digest;     /* sum of config.digest_of() over the live items */
+    uint32_t refused;    /* rejected records; any thread may read this */
+    bool is_evicted;     /* the sweep will remove the items, unless the originator is live again */
+    bool needs_regossip; /* the originator has departed, and its items await a final gossip */
+    bool was_quiet;      /* the originator had no recent updates when it died or left */
+    /*
+     * `second` is the engine time, in seconds, at which one of this originator's items was last
+     * queued for gossip. `changes` counts the items queued in that second.
+     */
+    uint16_t second, changes;
+    uint32_t latest; /* sl_items_coarse_timestamp() of the newest item */
     /* Slot + 1 of the item at which a search for tags starts, or 0. The list is ordered newest
      * first, so this skips all keys that were added after the last tag. Any thread reads it. */
     uint32_t tags_from;
@@ -140,7 +152,10 @@ struct sl_originators_walk {
     bool should_regossip;     /* gossip this originator's items again */
 };
 
-/* Under load, only updates this close to a departed originator's last one are announced again. */
+/*
+ * When a member departs and the rumor queue is busy, only items written within this many seconds of
+ * its last write are announced again.
+ */
 #define SL_LAST_CHANGES_S 120
 
 /* Originators that died or left recently and whose items have not been gossiped again yet. */
@@ -173,7 +188,7 @@ struct sl_items {
     uint32_t *previous_to_expire; /* slot + 1, or a flagged bucket index at the head */
     uint32_t expiring[SL_EXPIRY_PARTS];
     uint32_t expiring_count;
-    uint64_t expired_s; /* next second to process */
+    uint64_t expired_s; /* engine time, in seconds, of the next bucket to expire */
 
     /* This node's own items. */
     uint64_t version; /* the latest version of this node's items that it wrote or received */
@@ -183,9 +198,13 @@ struct sl_items {
     uint64_t lamport_time; /* Lamport clock of the user event store */
 
     struct sl_rumors rumors;
-    uint32_t leftover;         /* slot + 1 of a record that did not fit in the last frame, or 0 */
-    bool has_local_updates;    /* a local update was queued since the last round */
-    uint64_t initial_burst_ns; /* virtual time of the initial burst rate limiter (rounds.c) */
+    uint32_t leftover;      /* slot + 1 of a record that did not fit in the last frame, or 0 */
+    bool has_local_updates; /* a local update was queued since the last round */
+    /*
+     * Rate limiter for the first, high-fanout send of local updates. Each such send moves this time
+     * forward, and they pause while it is too far ahead (rounds.c).
+     */
+    uint64_t initial_burst_ns;
     struct sl_pace pace;
     struct sl_ring ring;
     uint64_t text_bytes;         /* bytes of all keys and values */
@@ -193,13 +212,13 @@ struct sl_items {
     struct sl_meter changes;     /* rate of item writes; counts items, not bytes */
     uint64_t last_round_ns;
     struct sl_timer round_timer, sweep_timer;
-    struct sl_timer extra_timer; /* for extra rounds (rounds.h) */
+    struct sl_timer extra_timer; /* starts gossip rounds between the regular ones */
     uint64_t next_extra_ns;      /* when the bandwidth limit allows the next extra round */
     uint32_t queued_bytes;       /* size of the records queued since the last round */
     uint64_t clock_ns;           /* time of the last write; workers use relaxed loads */
     struct sl_delays delays;     /* propagation delays; recorded only for the kv store */
     struct sl_wants wants;
-    uint64_t piggyback_ns; /* earliest time of the next piggyback-only frame */
+    uint64_t piggyback_ns; /* earliest time of the next frame with only module data */
 };
 
 /*
@@ -209,7 +228,7 @@ struct sl_items {
 bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
                      const struct sl_items_config *config);
 
-/* Policy records have their own traffic class and budget. */
+/* Return true for the store of policy records, which has its own traffic class and budget. */
 static inline bool sl_items_is_policy(const struct sl_items *o)
 {
     return o->config.sole_originator_id != 0;
@@ -219,7 +238,10 @@ static inline enum sl_class sl_items_traffic_class(const struct sl_items *o)
     return sl_items_is_policy(o) ? SL_CLASS_POLICY : SL_CLASS_STATE;
 }
 
-/* Return true if the update rate calls for reduced redundancy (pace.h). Policy is never reduced. */
+/*
+ * Return true if the update rate is so high that gossip should send fewer copies (pace.h). This is
+ * never true for the policy store.
+ */
 static inline bool sl_items_is_busy(const struct sl_engine *e, struct sl_items *o)
 {
     return !sl_items_is_policy(o) && sl_pace_is_busy(e, &o->pace);

@@ -31,7 +31,10 @@ static bool is_older(const struct sl_state_record *a, const struct sl_state_reco
     return sl_item_version(a->word) < sl_item_version(b->word);
 }
 
-/* Part 0 gives the number of parts. The other stored parts may belong to a different version. */
+/*
+ * Read the number of manifest parts from part 0. Check the version of the part that covers the item
+ * separately, because it may belong to a different manifest.
+ */
 bool sl_manifest_invalidates(const struct sl_items *o, const struct sl_state_record *item)
 {
     struct sl_state_record first, part;
@@ -61,7 +64,10 @@ static void start_manifest(struct sl_engine *e, struct sl_items *o)
     sl_items_schedule_sweep(e, o);
 }
 
-/* Wait for any pending sweep, which removes the tombstones covered by the previous manifest. */
+/*
+ * Do not start a manifest while a sweep of this node's items is pending. That sweep removes the
+ * tombstones that the previous manifest covers.
+ */
 void sl_manifest_start_if_needed(struct sl_engine *e, struct sl_items *o)
 {
     const struct sl_originator *self = &o->originators[e->self_slot];
@@ -133,7 +139,7 @@ static bool add_next_item_to_manifest(struct sl_engine *e, struct sl_items *o, u
     return true;
 }
 
-/* Return false if the store has no space for the part. */
+/* Publish the next part of the manifest. Return false if the store has no space for it. */
 static bool write_part(struct sl_engine *e, struct sl_items *o, uint32_t *cost)
 {
     struct sl_manifest *manifest = &o->manifest;

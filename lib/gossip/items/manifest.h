@@ -26,7 +26,7 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_items;
 
-/* The value of a part that is being prepared. */
+/* The encoded contents of one manifest part while it is being built. */
 struct sl_manifest_part {
     uint16_t bytes;
     uint8_t value[SL_MANIFEST_HEAD_BYTES + SL_MANIFEST_MARKS_MAX * SL_MANIFEST_MARK_BYTES];
@@ -43,7 +43,7 @@ struct sl_manifest {
     struct sl_manifest_part *parts;
 };
 
-/* Return log2 of the number of parts for this many live items. */
+/* Return log2 of the number of parts in a manifest that lists this many live items. */
 uint32_t sl_manifest_part_bits_for_count(uint32_t live_items);
 
 /* Return true if the stored manifest of the item's originator invalidates it. */

@@ -51,7 +51,10 @@ static bool is_within_originator_quota(const struct sl_items *o,
            (stored != 0 || originator->item_count < max + tombstone_quota(o));
 }
 
-/* A few members could fill the store, so originators with very little data may use a reserve. */
+/*
+ * Return true if the originator stores so little that it may use the store's reserve. Without the
+ * reserve, a few members could fill the store and lock out the rest.
+ */
 static bool is_low_usage_originator(const struct sl_items *o,
                                     const struct sl_originator *originator,
                                     const struct sl_state_record *r, uint64_t stored,
@@ -260,7 +263,7 @@ static void store_and_forward(struct sl_engine *e, struct sl_items *o, struct sl
 {
     if (lacks_valid_certificate(e, o, r)) {
         sl_engine_count_drop(e, SL_DROP_CERT_EXPIRED);
-        e->refused[o->config.kind]++; /* anti-entropy backs off */
+        e->refused[o->config.kind]++; /* refused items make anti-entropy back off */
         return;
     }
     enum sl_items_result result = sl_items_put_within_quota(e, o, ref, r);
@@ -315,9 +318,13 @@ static void merge_item(struct sl_engine *e, const struct incoming *in, bool is_r
     }
     struct sl_item_ref ref = sl_items_find(in->o, r->id, in->originator_slot, in->slot);
     const bool is_new = ref.stored_word == 0;
-    if (is_new && r->has_ttl && r->left_ms == 0) /* expired, but not yet swept by the sender */
+    /* Ignore an unknown item that has expired but that the sender has not removed yet. */
+    if (is_new && r->has_ttl && r->left_ms == 0)
         return;
-    /* A stored item can be invalid only while the sweep for a new manifest is pending. */
+    /*
+     * Check new items against the originator's manifest. Stored items need that check only until
+     * the sweep has applied a new manifest.
+     */
     const bool may_be_invalid =
         is_new || sl_originators_is_sweep_pending(in->o, in->originator_slot);
     if (!is_update(e, in->o, &ref, r) || (may_be_invalid && sl_manifest_invalidates(in->o, r)))
@@ -364,7 +371,10 @@ static bool parse_item(struct sl_engine *e, const uint8_t *record, uint32_t leng
                        bool is_checked, struct incoming *in)
 {
     in->o = sl_items_get_store(e, record_type_to_store_kind(*record));
-    /* The host resubmits the record after verifying its signature. */
+    /*
+     * Skip a record whose store is disabled or whose signature is still unverified. The host
+     * resubmits the record after verifying it.
+     */
     if (in->o == NULL ||
         (!is_checked && sl_sign_must_verify_record(record, e->evidence.keeps_signatures)))
         return false;

@@ -181,7 +181,7 @@ static void unlink_item(struct sl_items *o, struct sl_originator *originator, ui
         __atomic_store_n(&originator->tags_from, o->next_by_originator[slot], __ATOMIC_RELEASE);
     if (originator->last == slot + 1)
         originator->last = previous;
-    if (o->manifest.next == slot + 1) /* the manifest builder walks the same list */
+    if (o->manifest.next == slot + 1) /* keep the manifest builder's cursor valid */
         o->manifest.next = o->next_by_originator[slot];
     originator->item_count--;
 }
@@ -276,7 +276,10 @@ bool sl_originators_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *ite
 /* Originators scanned per unit of the work budget. */
 #define ORIGINATORS_PER_ITEM 16
 
-/* Work done synchronously, so that a write in a small cluster can report whether to retry. */
+/*
+ * Work budget that sl_eviction_start() spends immediately. In a small cluster this finishes the
+ * scan, so the failed write can report whether a retry may succeed.
+ */
 #define IMMEDIATE_WORK 16
 
 void sl_eviction_start(struct sl_engine *e, struct sl_items *o)

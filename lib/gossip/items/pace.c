@@ -8,33 +8,45 @@
 /* Per-update overhead of HAVEs and headers, on top of an average of 1.25 copies of the record. */
 #define OVERHEAD_BYTES 40
 
-/* Above 1/BUSY_SHARE of the bandwidth limit, three copies of each record would fill the budget. */
+/*
+ * A store counts as busy when its updates cost more than 1/BUSY_SHARE of the bandwidth limit.
+ * Sending three copies of each record would then fill the budget.
+ */
 #define BUSY_SHARE 10
 
 /* The nominal drain rate is 1/USUAL_SHARE of the bandwidth limit. */
 #define USUAL_SHARE 3
 
-/* A backlog that drains within this many rounds is normal variance and causes no gap. */
+/* A backlog that drains within this many gossip rounds is normal and does not delay updates. */
 #define SLACK_ROUNDS 2
 
 /*
- * Controller gain: the gap as a multiple of the backlog's drain time. Too low a gain lets the real
- * queues grow, and too high a gain oscillates.
+ * Controller gain: the pause between batches of updates, as a multiple of the backlog's drain time.
+ * Too low a gain lets the real queues grow, and too high a gain oscillates.
  */
 #define GAIN 7
 
-/* The backlog also decays with this time constant, so that all nodes converge on the same gap. */
+/*
+ * The backlog also decays with this time constant, so that all nodes converge on the same pause
+ * between batches.
+ */
 #define DECAY_S 32
 
-/* The maximum gap includes 1/SPARE_SHARE of headroom, so that the real queues can drain. */
+/*
+ * The longest pause between batches includes 1/SPARE_SHARE of headroom, so that the real queues can
+ * drain.
+ */
 #define SPARE_SHARE 4
 
-/* The throttle rate is a Q16 average over THROTTLE_ROUNDS, and matters above THROTTLE_THRESHOLD. */
+/*
+ * The fraction of gossip rounds that ran out of budget is averaged over THROTTLE_ROUNDS, in Q16.
+ * Above THROTTLE_THRESHOLD, the virtual queue drains more slowly.
+ */
 #define ONE                65536u
 #define THROTTLE_ROUNDS    48
 #define THROTTLE_THRESHOLD (ONE * 5 / 8)
 
-/* Jitter on each gap, which desynchronizes originators. */
+/* Jitter on the pause between batches, so that originators do not all send at once. */
 #define JITTER_PERCENT 10
 
 static uint64_t forwarding_cost(uint64_t count, uint64_t records_bytes)
@@ -108,7 +120,10 @@ void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_coun
     __atomic_store_n(&e->stats.state_throttle_delay_ns, pace->gap_ns, __ATOMIC_RELAXED);
 }
 
-/* An originator never waits longer than its fair share of the bandwidth requires. */
+/*
+ * Return the pause before this node's next batch: gap_ns or, if that is shorter, the time that its
+ * last batch takes at an equal share of the bandwidth.
+ */
 static uint64_t local_batch_interval_ns(struct sl_engine *e, const struct sl_pace *pace)
 {
     const uint64_t all_bytes = (uint64_t)pace->batch_bytes * (e->peers.count + 1);

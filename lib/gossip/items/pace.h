@@ -27,8 +27,8 @@ struct sl_pace {
     uint64_t gap_ns;        /* mean time between batches, or 0 if pacing is inactive */
     uint64_t batch_ns;      /* start of this node's last batch */
     uint32_t batch_bytes;   /* cost of the updates in the last batch */
-    bool is_batch_open;     /* the batch hit the per-step work limit and may continue */
-    uint32_t gap_percent;   /* jitter factor for the next gap */
+    bool is_batch_open;     /* the batch stopped at BATCH_ITEMS and may continue */
+    uint32_t gap_percent;   /* random scale factor for the wait until the next batch */
 };
 
 /* Add an update with a record of this size to the virtual queue, and return its cost. */
@@ -38,7 +38,7 @@ bool sl_pace_is_busy(const struct sl_engine *e, struct sl_pace *pace);
 /* Drain the virtual queue and recompute gap_ns, given the store's size. Call this every round. */
 void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_count,
                    uint64_t records_bytes);
-/* Start a batch of local updates. Return false if the gap has not elapsed. */
+/* Start a batch of local updates. Return false if the previous batch was too recent. */
 bool sl_pace_start_batch(struct sl_engine *e, struct sl_pace *pace);
 
 __END_DECLS

@@ -26,7 +26,8 @@ static bool pack_record(struct sl_engine *e, struct sl_items *o, struct sl_packe
                                           limit_bytes - packer->length_bytes);
     if (bytes == 0)
         return false;
-    record[SL_STATE_AT_HOPS] = o->rumors.all[entry].hops; /* simulated nodes share cold records */
+    /* Take the hop count from the rumor, because simulated nodes share the stored record. */
+    record[SL_STATE_AT_HOPS] = o->rumors.all[entry].hops;
     packer->records.entries[packer->records.count++] = entry;
     packer->length_bytes += bytes;
     return true;
@@ -183,7 +184,10 @@ void sl_packer_count_sends(struct sl_engine *e, struct sl_items *o, const struct
     for (uint32_t i = 0; i < packer->announced_count; i++)
         sl_rumors_add_sends(&o->rumors, packer->announced[i], sends,
                             retransmit_limit(e, o, packer->announced[i]), e->now_ns);
-    /* Cap the count so that every item still gets a round of HAVEs. */
+    /*
+     * Cap the send count at SL_SENDS_EAGER, so that every pushed item is later announced in a round
+     * of HAVEs too.
+     */
     for (uint32_t i = 0; i < packer->records.count; i++) {
         const uint32_t entry = packer->records.entries[i];
         const uint32_t left = SL_SENDS_EAGER - o->rumors.all[entry].sends;

@@ -46,8 +46,8 @@ static enum sl_items_result store_and_gossip(struct sl_engine *e, struct sl_item
                                              struct sl_item_ref *ref,
                                              const struct sl_state_record *record)
 {
-    if (record->word <=
-        ref->stored_word) /* only a forged item can have this id and a greater word */
+    /* Only a forged item can already have this ID with an equal or greater version. */
+    if (record->word <= ref->stored_word)
         return SL_ITEMS_ID_CONFLICT;
     if (o->config.shared != NULL)
         share_with_simulator(e, o, record);

@@ -3,10 +3,13 @@
 
 #include "lib/gossip/items/items_state.h"
 
-/* Maximum members scanned per search, which bounds step latency. */
+/* Maximum members scanned per ID range when searching for the ring successor, to bound latency. */
 #define SEARCHED_MAX 256
 
-/* Cache lifetime in rounds. Validations and silent zones do not invalidate the cache. */
+/*
+ * Gossip rounds for which the ring successor is cached. The cache must expire, because a newly
+ * validated address or silent zone does not invalidate it.
+ */
 #define VALID_ROUNDS 4
 
 static bool is_eligible_successor(const struct sl_engine *e, const struct sl_item *member)

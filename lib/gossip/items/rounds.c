@@ -10,10 +10,16 @@
 
 /* ---- pacing of extra rounds ---- */
 
-/* Full frames to BUSY_PEERS use 1/ROUNDS_SHARE of the bandwidth limit. */
+/*
+ * Rounds are spaced so that sending full frames to BUSY_PEERS peers uses 1/ROUNDS_SHARE of the
+ * bandwidth limit.
+ */
 #define ROUNDS_SHARE 4
 
-/* Bounds the work of an engine step, and the burst after a late one. */
+/*
+ * Maximum extra gossip rounds per timer expiry. This bounds the CPU time, and the burst that
+ * follows a late timer.
+ */
 #define STEP_ROUNDS_MAX 4
 
 /*
@@ -82,9 +88,9 @@ static void charge_round(struct sl_engine *e, struct sl_items *o)
  * originator with many keys.
  */
 #define BATCH_SHARE 3
-#define BATCH_ITEMS 256 /* bounds the work of a step */
+#define BATCH_ITEMS 256 /* maximum updates released per call, to bound latency */
 
-/* The initial burst goes to at most 1/FIRST_SHARE of the members. */
+/* A new local update is first sent to at most 1/FIRST_SHARE of the members at once. */
 #define FIRST_SHARE 16
 
 static const struct sl_items_cold *get_cold_record(const struct sl_items *o, uint32_t slot)
@@ -166,7 +172,7 @@ static struct sl_rumor *queue_rumor(struct sl_engine *e, struct sl_items *o, uin
 uint32_t sl_updates_initial_fanout(const struct sl_engine *e, const struct sl_items *o)
 {
     const uint32_t count = e->peers.count / FIRST_SHARE;
-    /* Policy records need no burst, because several relays inject them. */
+    /* Policy records need no high initial fanout, because several nodes inject them. */
     if (sl_items_is_policy(o) || count <= e->config.gossip_fanout)
         return 0;
     return count < SL_FANOUT_MAX ? count : SL_FANOUT_MAX;
@@ -334,7 +340,7 @@ static bool has_piggyback(const struct sl_engine *e, const struct sl_items *o)
     return false;
 }
 
-/* Return the number of bytes appended. */
+/* Let the modules append their data to a kv gossip frame. Return the number of bytes appended. */
 static uint32_t write_piggyback(struct sl_engine *e, const struct sl_items *o, uint8_t *frame,
                                 uint32_t length_bytes, const struct sl_gossip_peers *peers)
 {
@@ -387,7 +393,7 @@ static void send_piggyback_frame(struct sl_engine *e, struct sl_items *o)
         send_frame(e, o, &peers, 0, true);
 }
 
-/* Returns whether more updates are ready than the round could carry. */
+/* Send one gossip round. Return true if more updates are ready than it could carry. */
 static bool send_round(struct sl_engine *e, struct sl_items *o, bool has_updates, bool is_extra)
 {
     const bool is_busy = sl_items_is_busy(e, o);

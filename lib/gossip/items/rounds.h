@@ -58,7 +58,10 @@ void sl_updates_release_batch(struct sl_engine *e, struct sl_items *o);
 /* Downgrade forwarded items that did not fit in this round to HAVEs, which are smaller. */
 void sl_updates_downgrade_to_haves(struct sl_items *o);
 
-/* Return the fanout of an originator's initial burst, or 0 if a normal round is enough. */
+/*
+ * Return how many members a new local update is first sent to (the initial burst), or 0 if a normal
+ * gossip round is enough.
+ */
 uint32_t sl_updates_initial_fanout(const struct sl_engine *e, const struct sl_items *o);
 /* Schedule the next round as early as gossip_interval allows. */
 void sl_rounds_expedite(struct sl_engine *e, struct sl_items *o);

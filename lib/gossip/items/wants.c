@@ -153,7 +153,7 @@ static uint32_t request_frame_bytes(const struct sl_engine *e, const struct sl_i
     return SL_HEADER_BYTES + (count + each - 1) / each * SL_HAVES_HEAD + count * SL_HAVE_BYTES;
 }
 
-/* Returns the new length of the frame. */
+/* Append WANT_ITEMS records for the `wanted` items, and return the new length of the frame. */
 static uint32_t append_requests(const struct sl_engine *e, const struct sl_items *o, uint8_t *frame,
                                 uint32_t length, const struct sl_haves *wanted)
 {
@@ -196,11 +196,14 @@ static uint32_t write_wants(struct sl_engine *e, struct sl_items *o, struct sl_b
     o->wants.in_flight += haves->count;
     for (uint32_t i = 0; i < haves->count; i++) {
         const uint32_t index = find_want(&o->wants, haves->all[i].id_high);
-        if (index == NONE) /* displaced by a later HAVE */
+        if (index == NONE) /* a later HAVE has overwritten this item's entry */
             continue;
         struct sl_want *want = &o->wants.all[index];
         update_loss_rate(&o->wants, want, false);
-        /* Sample only the first item, since later ones may not fit in the reply. */
+        /*
+         * Measure loss only on the first requested item, because later ones may be missing just for
+         * lack of space in the reply.
+         */
         want->is_sample = i == 0 && want->tries == 0 && want->member_slot != SL_SLOT_NONE &&
                           !is_unresponsive(&o->wants, want->member_slot);
         want->sent_us = now_us(e);
@@ -285,7 +288,10 @@ static bool may_retry(const struct sl_engine *e, const struct sl_want *want)
            sl_view_is_validated(e->view, want->member_slot);
 }
 
-/* Collect the WANTs that are due, and drop hopeless ones. Return true if any were outstanding. */
+/*
+ * Collect the WANTs that are due for a retry, and drop those that have no live, responsive member
+ * to ask. Return true if any WANTs were outstanding.
+ */
 static bool collect_retries(const struct sl_engine *e, struct sl_items *o, struct retries *retries)
 {
     struct sl_wants *wants = &o->wants;

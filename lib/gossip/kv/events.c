@@ -168,7 +168,7 @@ static int check_quota(const struct sl_engine *e, const struct sl_items *o, uint
     const uint64_t all_bytes = o->text_bytes + bytes + all_items * sizeof(struct sl_items_cold);
     if (own_items > c->max_items_each / SENDER_SHARE || own_bytes > c->bytes_each / SENDER_SHARE)
         return -EDQUOT;
-    /* Light users get a reserve, so that a few busy members cannot lock out all others. */
+    /* A node with few stored events may use a reserve, so that busy members cannot lock it out. */
     const bool is_light_user = own_items <= SL_LIGHT_USER_ITEMS && own_bytes <= SL_LIGHT_USER_BYTES;
     const uint32_t more = is_light_user ? SL_LIGHT_USER_SHARE : UINT32_MAX;
     if (all_items > c->max_items / SENDER_SHARE + c->max_items / more ||

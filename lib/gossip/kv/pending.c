@@ -244,7 +244,8 @@ static uint32_t transition_all_pending_states(struct sl_engine *e, enum sl_pendi
     }
     if (count > 0)
         e->pending.progress_ns = e->now_ns;
-    if (count > 0 && to == SL_PENDING_OVERDUE) /* only this transition is visible to readers */
+    /* Signal a change only for overdue members, because readers cannot tell NEW from AWAITED. */
+    if (count > 0 && to == SL_PENDING_OVERDUE)
         sl_engine_mark_changed(e, 0);
     return count;
 }
@@ -288,7 +289,8 @@ void sl_pending_handle_timer(struct sl_engine *e)
         p->awaited -= transition_all_pending_states(e, SL_PENDING_AWAITED, SL_PENDING_OVERDUE);
     else if (p->awaited == 0 && !is_early)
         p->awaited = transition_all_pending_states(e, SL_PENDING_NEW, SL_PENDING_AWAITED);
-    if (p->awaited == 0 && !is_early) /* all are overdue, so a joiner has nobody to wait for */
+    /* Let the join complete, because every member whose tags are missing is overdue. */
+    if (p->awaited == 0 && !is_early)
         end_wait(e);
     request_missing_tags(e);
     const uint64_t wait_ns = p->awaited > 0 || is_early ? e->config.gossip_interval_ns

@@ -16,11 +16,14 @@
 
 __BEGIN_DECLS
 
-/* Member observer that decides whether a changed member is pending. */
+/* Member observer that marks a changed member as pending if some of its tags are missing. */
 void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 /* Handle a change to a local or remote tag. */
 void sl_pending_handle_tag_change(struct sl_engine *e, const struct sl_items_change *change);
-/* Request missing tags, and end the current wait if it has timed out. */
+/*
+ * Request missing tags from peers. Mark the awaited members as overdue if none has become complete
+ * for SL_TAGS_TIMEOUT_NS.
+ */
 void sl_pending_handle_timer(struct sl_engine *e);
 /* Return an item's contribution to the tag digest. This is the kv store's `digest_of` callback. */
 uint32_t sl_pending_tag_digest(const struct sl_engine *e, const struct sl_items_cold *cold);

@@ -82,7 +82,10 @@ static uint8_t service_from_claim(const struct sl_engine *e, uint32_t slot)
     return SL_SERVICE_SERVING;
 }
 
-/* by_key is the state in the member's service key, or SERVING if there is no such key. */
+/*
+ * Recompute whether the member is serving, draining, in maintenance, or unhealthy. by_key is the
+ * state in its SL_SERVICE_KEY, or SL_SERVICE_SERVING if it has no such key.
+ */
 static void update_service(struct sl_engine *e, uint32_t slot, enum sl_service by_key)
 {
     const uint8_t stored = e->services[slot];
@@ -105,7 +108,8 @@ void sl_service_handle_key_change(struct sl_engine *e, const struct sl_items_cha
 {
     const char *value = change->cold->text + change->cold->key_bytes;
     const uint32_t slot = sl_view_find(e->view, change->cold->originator_id, NULL);
-    sl_engine_mark_changed(e, change->cold->originator_id); /* the failed checks may have changed */
+    /* Always signal a change, because the key's list of failed health checks may differ. */
+    sl_engine_mark_changed(e, change->cold->originator_id);
     if (slot != SL_SLOT_NONE)
         update_service(e, slot,
                        change->type == SL_ITEMS_SET
@@ -124,7 +128,7 @@ void sl_service_handle_key_change(struct sl_engine *e, const struct sl_items_cha
 void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
-    if (word == 0) /* the slot will be reused */
+    if (word == 0) /* the member is being reaped, so reset its slot for reuse */
         __atomic_store_n(&e->services[slot], SL_SERVICE_SERVING, __ATOMIC_RELAXED);
     else if (e->services[slot] == SL_SERVICE_SERVING || e->services[slot] & SL_SERVICE_BY_CLAIM)
         update_service(e, slot, SL_SERVICE_SERVING);
@@ -161,8 +165,11 @@ void sl_service_refresh(struct sl_engine *e)
     e->is_service_key_stale =
         write_service_key(e, e->now_ns, service, has_key ? item.left_ns : 0) != 0;
     if (e->is_service_key_stale) {
-        update_service(e, e->self_slot,
-                       service); /* the ALIVE record is enough to take the node out of rotation */
+        /*
+         * The key could not be written, so retry later. Update the ALIVE record now, which is
+         * enough to take this node out of rotation.
+         */
+        update_service(e, e->self_slot, service);
         sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns + WRITE_RETRY_NS);
     }
 }

@@ -100,7 +100,7 @@ static void handle_item_change(struct sl_engine *e, struct sl_items *o,
 
 /* Item quota reserved for urgent internal keys, in case user keys fill the store. */
 #define URGENT_ITEMS 16
-#define URGENT_SHARE 32 /* 1/32 of kv_max_keys */
+#define URGENT_SHARE 32 /* a further 1/32 of kv_max_keys is added for urgent keys */
 
 /* Age of updates on arrival: 1 ms to one hour. One significant digit keeps the histogram small. */
 static const struct sl_histogram_config age_histogram = {
@@ -264,7 +264,7 @@ int sl_soft_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, 
         .key_bytes = write->key_bytes,
         .text = write->bytes,
     };
-    sl_items_schedule_sweep(e, o); /* a new manifest may be due */
+    sl_items_schedule_sweep(e, o); /* the sweep checks whether to collect tombstones */
     return sl_items_set_local(e, o, &r);
 }
 

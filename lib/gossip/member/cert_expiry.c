@@ -74,7 +74,11 @@ void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
     struct sl_certificate certificate;
     if (e->is_expired == NULL)
         return;
-    if (expiry->live_or_dead.invalid > 0) /* a mass expiry may have begun or ended */
+    /*
+     * If some certificates are invalid, rescan soon, because this change may affect whether they
+     * are the majority (a mass expiry).
+     */
+    if (expiry->live_or_dead.invalid > 0)
         schedule_scan(expiry, expiry->scan_s + 1);
     if (word == 0 || !read_certificate(e, slot, &certificate)) {
         set_expired(e, slot, false);
@@ -262,7 +266,8 @@ int sl_engine_set_certificate(struct sl_engine *e, uint64_t now_ns, const void *
     if (rc != 0)
         return rc;
     memcpy(current, encoded, sizeof(encoded));
-    e->member->signing.word = 0; /* the signature covers the certificate */
+    /* Invalidate the cached signature of the ALIVE record, because it covers the certificate. */
+    e->member->signing.word = 0;
     sl_signing_sign_claim(e);
     __atomic_store_n(&expiry->status.until_s, certificate->until_s, __ATOMIC_RELAXED);
     schedule_scan(expiry, 0);

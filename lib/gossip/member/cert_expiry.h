@@ -40,7 +40,10 @@ void sl_cert_expiry_create(struct sl_engine *e, struct sl_arena *arena);
 /** Member observer that reevaluates the certificate of a member that has changed. */
 void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
-/** Advance the scan, if one is due. Return true if work is left for the next step. */
+/**
+ * Check the next batch of member certificates, if a scan is due. Return true if the scan is
+ * unfinished.
+ */
 bool sl_cert_expiry_poll(struct sl_engine *e);
 
 /** Return true and count a drop if member @p id is excluded for an invalid certificate. */

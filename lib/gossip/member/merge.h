@@ -30,9 +30,9 @@ struct sl_member_source {
 
 /* Whether to gossip a change to a member's state word. */
 enum sl_merge_rumor {
-    SL_RUMOR,        /* always */
-    SL_RUMOR_IF_FEW, /* only refutations, or if the view is quiet; used for sync results */
-    SL_RUMOR_NONE,   /* never, because other nodes detect the change themselves */
+    SL_RUMOR,        /* always gossip the change */
+    SL_RUMOR_IF_FEW, /* gossip only refutations, or if recent changes are few; for syncs */
+    SL_RUMOR_NONE,   /* do not gossip, because other nodes detect the change themselves */
 };
 
 static inline enum sl_merge_rumor sl_merge_rumor_mode(const struct sl_member_source *source)
