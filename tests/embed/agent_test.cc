@@ -250,7 +250,7 @@ TEST(Agent, StartErrorNamesCause)
     }
 }
 
-TEST(Agent, JoinFailureReportsCauseAndLeavesPoolsEmpty)
+TEST(Agent, FailedJoinReportsCauseAndKeepsMemberPoolsEmpty)
 {
     Agent a("a"), twin("a"), wrong("b"), contacted("c"), contacter("d"), lost("e");
     twin.options.listen = "127.0.0.2:0";
@@ -293,7 +293,7 @@ TEST(Agent, PoolsAreEmptyAfterStopAndDestroyedWithAgent)
     EXPECT_EQ(sl_pool_destroy(last), -EBADF);
 }
 
-TEST(Agent, NotJoinedWhileAllPeersAreRejected)
+TEST(Agent, JoinFailsWhileSigningNodeHasOnlyUnsignedPeers)
 {
     Agent a("a"), b("b"), c("c");
     const Credentials of_b("b", 2, (uint32_t)time(nullptr)), of_c("c", 3, (uint32_t)time(nullptr));
@@ -374,7 +374,7 @@ TEST(Agent, ReloadsRelativeKeyFileAndSurvivesInvalidOne)
     EXPECT_TRUE(b.WaitForEvent(SL_EVENT_SELF_JOINED));
 }
 
-TEST(Agent, FdSignalsEventsAndOverflowLeavesSequenceGap)
+TEST(Agent, FdPollsReadableAndEventOverflowLeavesSequenceGap)
 {
     Agent a("a");
     auto e = Sized<sl_node_event>();

@@ -114,7 +114,7 @@ class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_ow
 INSTANTIATE_TEST_SUITE_P(Prefer, CertificateExpiry,
                          testing::Values(SL_QUORUM_REQUIRED, SL_QUORUM_OPTIONAL));
 
-TEST_P(CertificateExpiry, ExcludesTheMemberEverywhereUntilItRenews)
+TEST_P(CertificateExpiry, ExpiredMemberIsDownEverywhereUntilItRenews)
 {
     Certify(d, SHORT_S);
     Form();
@@ -184,7 +184,7 @@ TEST_P(CertificateExpiry, AllMembersStayUpIfAllCertificatesExpire)
     Until([&] { return !IsMassExpiry(a) && !IsMassExpiry(e) && UpAt(d) == 5; });
 }
 
-TEST_P(CertificateExpiry, ExpiredMajorityStaysUpAfterPartition)
+TEST_P(CertificateExpiry, ExpiredMemberReturnsAfterPartitionIfMajorityIsExpired)
 {
     for (Member *member : {&c, &d, &e})
         Certify(*member, SHORT_S);
@@ -196,7 +196,7 @@ TEST_P(CertificateExpiry, ExpiredMajorityStaysUpAfterPartition)
     Until([&] { return UpAt(c) == 5 && UpAt(d) == 5; });
 }
 
-TEST_P(CertificateExpiry, ExpiredStoreReaderKeepsPolicyFresh)
+TEST_P(CertificateExpiry, PolicyHeartbeatFromExpiredMemberIsStillAccepted)
 {
     Certify(c, SHORT_S);
     Form();
@@ -205,7 +205,7 @@ TEST_P(CertificateExpiry, ExpiredStoreReaderKeepsPolicyFresh)
     Until([&] { return sl_freshness_age_ns(a.node->engine, network.now_ns) != UINT64_MAX; });
 }
 
-TEST_P(CertificateExpiry, ClockAYearAheadKeepsMembersButReadmitsNone)
+TEST_P(CertificateExpiry, ClockOneYearAheadDoesNotChangeWhichMembersAreUp)
 {
     Certify(c, SHORT_S);
     Form();
@@ -234,7 +234,7 @@ TEST_P(CertificateExpiry, ClockSkewNeverCausesTwoOwners)
     EXPECT_TRUE(GetParam() == SL_QUORUM_REQUIRED ? e.Serves() : d.Serves());
 }
 
-TEST_P(CertificateExpiry, CrashesAreStillDetectedAndExpiredMemberStaysOutOfPool)
+TEST_P(CertificateExpiry, ExpiredMemberStaysOutOfPoolWhenAllOtherPeersCrash)
 {
     Certify(b, SHORT_S);
     Form();
@@ -250,7 +250,7 @@ TEST_P(CertificateExpiry, CrashesAreStillDetectedAndExpiredMemberStaysOutOfPool)
     sl_pool_destroy(pool);
 }
 
-TEST_P(CertificateExpiry, KeepsAnOldKeyFromTakingOverItsName)
+TEST_P(CertificateExpiry, StolenExpiredKeyCannotTakeOverMemberName)
 {
     Form();
     Member thief(network, 'x');
@@ -262,7 +262,7 @@ TEST_P(CertificateExpiry, KeepsAnOldKeyFromTakingOverItsName)
         START_S);
 }
 
-TEST_P(CertificateExpiry, KeepsAnOldKeyFromRaisingTheGenerationOfItsName)
+TEST_P(CertificateExpiry, StolenExpiredKeyCannotRaiseMemberGeneration)
 {
     Form();
     Member thief(network, 'x');
@@ -278,12 +278,12 @@ TEST_P(CertificateExpiry, KeepsAnOldKeyFromRaisingTheGenerationOfItsName)
     EXPECT_EQ(sl_word_generation(c.node->engine->self_word), START_S);
 }
 
-TEST_P(CertificateExpiry, JoinerRecoversFromOldKeyWithEarlierGeneration)
+TEST_P(CertificateExpiry, JoinerRecoversFromImpostorWithExpiredKeyAndOlderGeneration)
 {
     ExpectRecoveryFromPlantedKey(START_S - 1);
 }
 
-TEST_P(CertificateExpiry, JoinerRecoversFromPlantedOldKeyThatClaimsNewerGeneration)
+TEST_P(CertificateExpiry, JoinerRecoversFromImpostorWithExpiredKeyAndNewerGeneration)
 {
     ExpectRecoveryFromPlantedKey(START_S + 1);
 }
@@ -321,7 +321,7 @@ TEST_P(CertificateExpiry, AccusationsFromExpiredMemberAreRejected)
     EXPECT_EQ(a.Count(SL_EVENT_MEMBER_SUSPECT, "b"), 1u);
 }
 
-TEST_P(CertificateExpiry, ExcludesTheMemberFromIndirectProbes)
+TEST_P(CertificateExpiry, ExpiredMemberIsExcludedFromIndirectProbes)
 {
     Certify(c, SHORT_S);
     Form();
@@ -339,7 +339,7 @@ TEST_P(CertificateExpiry, ExcludesTheMemberFromIndirectProbes)
     EXPECT_EQ(to_expired, 0u);
 }
 
-TEST_P(CertificateExpiry, ExcludesTheMemberFromAggregatesUntilItRenews)
+TEST_P(CertificateExpiry, ExpiredMemberIsExcludedFromAggregatesUntilItRenews)
 {
     Certify(c, SHORT_S);
     Form();

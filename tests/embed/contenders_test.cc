@@ -50,7 +50,7 @@ class Contenders : public Owner
     Member f{network, 'f'}, g{network, 'g'};
 };
 
-TEST_F(Contenders, DisjointVotersStillElectOneOwner)
+TEST_F(Contenders, CandidatesWithDisjointVoterListsStillElectOneOwner)
 {
     StartWithDisjointVoters();
     EXPECT_EQ(Run(3000), 0u);
@@ -71,7 +71,7 @@ TEST_F(Contenders, OneOfTwoOwnersYieldsAfterPartition)
     EXPECT_EQ(Run(2000), 0u);
 }
 
-TEST_F(Contenders, OptionalQuorumKeepsOneOwnerWithoutVoters)
+TEST_F(Contenders, FailoverWorksWithAllVotersDownIfQuorumIsOptional)
 {
     MakeQuorumOptional();
     Form();
@@ -102,7 +102,7 @@ TEST_F(Contenders, OwnerKeepsServingIfVotersReloadVoterListFirst)
     }
 }
 
-TEST_F(Contenders, VoterChangeIsRefusedIfNeededVoterJustCrashed)
+TEST_F(Contenders, VoterListChangeIsRefusedIfNewListHasNoLiveQuorum)
 {
     Form();
     c.Kill();
@@ -126,7 +126,7 @@ TEST_F(Contenders, VoterChangeIgnoresRepliesToEarlierAttempt)
     EXPECT_EQ(Reload(e, next), -EHOSTUNREACH);
 }
 
-TEST_F(Contenders, DeadVoterIsReplacedOnlyOnceNewOneVotes)
+TEST_F(Contenders, DeadVoterCanBeReplacedOnlyOnceReplacementIsRunning)
 {
     Form();
     c.Kill();
@@ -148,7 +148,7 @@ TEST_F(Contenders, LastOwnerResumesAfterNetworkOutage)
     ExpectOwnerSurvivesOutages();
 }
 
-TEST_F(Contenders, LastOwnerStaysAfterOutageWithOptionalQuorum)
+TEST_F(Contenders, OwnerKeepsVipAfterNetworkOutageIfQuorumIsOptional)
 {
     MakeQuorumOptional();
     for (Member *member : all)
@@ -168,7 +168,7 @@ TEST_F(Contenders, ConflictingPrioritiesDoNotPreemptForever)
     EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), acquisitions);
 }
 
-TEST_F(Contenders, GatewayFailureMovesGroupOnlyToHealthyCandidate)
+TEST_F(Contenders, GatewayFailureMovesVipOnlyToHealthyCandidate)
 {
     Form();
     SetBlocker(e, SL_OWNER_NO_GATEWAY, true);
@@ -181,7 +181,7 @@ TEST_F(Contenders, GatewayFailureMovesGroupOnlyToHealthyCandidate)
     Until([&] { return d.Serves(); });
 }
 
-TEST_F(Contenders, OperatorMovesTheGroupBetweenImpairedCandidates)
+TEST_F(Contenders, OperatorCanMoveVipBetweenImpairedCandidates)
 {
     Form();
     SetBlocker(e, SL_OWNER_NO_PLANE, true);

@@ -158,7 +158,7 @@ class CpuBudget : public Owner
     Member joiner{network, 'j'};
 };
 
-TEST_F(CpuBudget, FloodWithVaryingSenderIdsSharesOneBudgetAndDoesNotBlockJoin)
+TEST_F(CpuBudget, FloodWithSpoofedSenderIdsIsThrottledAndDoesNotBlockJoin)
 {
     FormUnlimited(true);
     joiner.credentials.ApplyTo(joiner.options);
@@ -173,7 +173,7 @@ TEST_F(CpuBudget, FloodWithVaryingSenderIdsSharesOneBudgetAndDoesNotBlockJoin)
     EXPECT_EQ(a.Count(SL_EVENT_MEMBER_UP, "j"), 1u);
 }
 
-TEST_F(CpuBudget, StateFloodLeavesBudgetForMembershipRecords)
+TEST_F(CpuBudget, KvRecordFloodLeavesCpuForMembershipRecords)
 {
     FormUnlimited(true);
     const Bytes tail = Forge(Bytes(4));
@@ -185,7 +185,7 @@ TEST_F(CpuBudget, StateFloodLeavesBudgetForMembershipRecords)
     EXPECT_EQ(drops, 1u);
 }
 
-TEST_F(CpuBudget, SpoofedAddressesShareOneBudgetAndANodeStillJoins)
+TEST_F(CpuBudget, FloodFromSpoofedAddressesIsThrottledAndDoesNotBlockJoin)
 {
     FormUnlimited(true);
     joiner.credentials.ApplyTo(joiner.options);
@@ -204,7 +204,7 @@ TEST_F(CpuBudget, OneMemberGetsAtMostQuarterOfVerificationBudget)
     EXPECT_LE(VerifyPercent([&](uint32_t) { Inject(IdOf("c"), c.endpoint, ForgedLeft()); }), 7u);
 }
 
-TEST_F(CpuBudget, LimitsSignedRefutations)
+TEST_F(CpuBudget, AccusationFloodCannotForceUnlimitedSigning)
 {
     FormUnlimited(true);
     for (uint32_t n = 1; n <= 1000; n++) {
@@ -214,7 +214,7 @@ TEST_F(CpuBudget, LimitsSignedRefutations)
     EXPECT_EQ(engine->stats.refutations, 5 * MS / SL_COST_SIGN_NS);
 }
 
-TEST_F(CpuBudget, LimitsSyncComparisonsAndItemRequests)
+TEST_F(CpuBudget, FloodsOfSyncAndItemRequestsAreThrottled)
 {
     FormUnlimited(false);
     Bytes want = Record(SL_RECORD_WANT_ITEMS, SL_HAVES_HEAD + SL_HAVE_BYTES);
@@ -228,7 +228,7 @@ TEST_F(CpuBudget, LimitsSyncComparisonsAndItemRequests)
     EXPECT_GT(drops, 0u);
 }
 
-TEST_F(CpuBudget, AskFloodFromNonCandidateDoesNotBlockLeaseRenewals)
+TEST_F(CpuBudget, VoteRequestFloodDoesNotBlockLeaseRenewals)
 {
     all.push_back(&joiner);
     FormUnlimited(false);
@@ -245,7 +245,7 @@ TEST_F(CpuBudget, AskFloodFromNonCandidateDoesNotBlockLeaseRenewals)
     EXPECT_TRUE(d.Serves());
 }
 
-TEST_F(CpuBudget, AskWithOverlappingGroupsIsRefused)
+TEST_F(CpuBudget, VoteRequestWithOverlappingVipGroupsGetsNoReply)
 {
     FormUnlimited(false);
     const unsigned before = a.grants;

@@ -51,7 +51,7 @@ TEST_F(Drain, OwnerDrainsOnlyOnceTheStandbyServes)
     EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip not-serving");
 }
 
-TEST_F(Drain, WaitsUntilTheSuccessorConfirmsTheAddress)
+TEST_F(Drain, CompletesOnlyOnceSuccessorHasAddedVip)
 {
     Form();
     sl_ownership_require_confirmation(e.node->engine, [](void *, uint32_t) { return false; });
@@ -62,7 +62,7 @@ TEST_F(Drain, WaitsUntilTheSuccessorConfirmsTheAddress)
     EXPECT_EQ(Complete(d), 0);
 }
 
-TEST_F(Drain, OwnerRegainsTheGroupIfTheSuccessorCannotAddTheAddress)
+TEST_F(Drain, OwnerRegainsVipIfSuccessorCannotAddIt)
 {
     Form();
     sl_ownership_require_confirmation(e.node->engine, [](void *, uint32_t) { return false; });
@@ -92,7 +92,7 @@ TEST_F(Drain, ImpairedStandbyTakesOverFromImpairedOwner)
     EXPECT_TRUE(e.Serves());
 }
 
-TEST_F(Drain, OwnerRegainsTheGroupIfTheSuccessorSetsABlockerOnAcquiringIt)
+TEST_F(Drain, OwnerRegainsVipIfSuccessorBecomesUnhealthyDuringHandover)
 {
     static uint32_t blocker;
     e.options.event = [](void *context, const sl_node_event *event) {
@@ -109,7 +109,7 @@ TEST_F(Drain, OwnerRegainsTheGroupIfTheSuccessorSetsABlockerOnAcquiringIt)
     }
 }
 
-TEST_F(Drain, RollingRestartWithSigningKeepsTheGroupWhileOnePlaneIsDown)
+TEST_F(Drain, RollingRestartKeepsVipServedWhileOnePlaneIsDown)
 {
     const char *drained[] = {"start_drained=yes", nullptr};
     for (Member *member : all) {
@@ -192,7 +192,7 @@ TEST_F(Drain, ThirdCandidateTakesOverFromTwoConcurrentDrains)
     }
 }
 
-TEST_F(Drain, OwnerKeepsTheGroupIfTheStandbyJustCrashed)
+TEST_F(Drain, OwnerKeepsVipIfStandbyJustCrashed)
 {
     Form();
     e.Kill();
@@ -208,7 +208,7 @@ TEST_F(Drain, DrainOfStandbyIsRefusedIfTheOwnerJustCrashed)
     Until([&] { return e.Serves(); });
 }
 
-TEST_F(Drain, OwnerRegainsTheGroupIfTheStandbyCrashesDuringTheHandover)
+TEST_F(Drain, OwnerRegainsVipIfStandbyCrashesDuringHandover)
 {
     Form();
     ASSERT_EQ(Request(d), -EINPROGRESS);
@@ -218,7 +218,7 @@ TEST_F(Drain, OwnerRegainsTheGroupIfTheStandbyCrashesDuringTheHandover)
     EXPECT_EQ(Request(d), -EBUSY);
 }
 
-TEST_F(Drain, AbandonedRequestLeavesTheNodeEligible)
+TEST_F(Drain, NodeRemainsStandbyIfCallerAbandonsDrain)
 {
     Form();
     ASSERT_EQ(Request(d), -EINPROGRESS);
@@ -226,7 +226,7 @@ TEST_F(Drain, AbandonedRequestLeavesTheNodeEligible)
     EXPECT_EQ(d.Reason(), "standby");
 }
 
-TEST_F(Drain, BlockerReleasesTheGroupDuringADrainAndLetsItComplete)
+TEST_F(Drain, FailedHealthCheckReleasesVipAndCompletesPendingDrain)
 {
     Form();
     e.Kill();

@@ -48,7 +48,7 @@ TEST(EmbeddedKeys, InvalidUpdateKeepsCurrentKeys)
     EXPECT_TRUE(a.Sees(b) && b.Sees(a));
 }
 
-TEST(EmbeddedKeys, SecondUpdateWaitsForReaders)
+TEST(EmbeddedKeys, SecondKeyUpdateReturnsEagainUntilRcuGracePeriodEnds)
 {
     Network network;
     Host a(network, "a", 1);

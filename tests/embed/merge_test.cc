@@ -47,7 +47,7 @@ class Merge : public LanCluster
 
 INSTANTIATE_TEST_SUITE_P(Signing, Merge, testing::Bool());
 
-TEST_P(Merge, SeedsThatRestartTogetherJoinThroughTheirLastSavedMember)
+TEST_P(Merge, RestartedSeedsRejoinThroughMemberSavedBeforeRestart)
 {
     Form(3, {1, 2});
     Start(1, {1, 2}, {2, 3});
@@ -56,7 +56,7 @@ TEST_P(Merge, SeedsThatRestartTogetherJoinThroughTheirLastSavedMember)
     EXPECT_EQ(At(3).Count(SL_EVENT_MEMBER_DEAD, "n1"), 0u);
 }
 
-TEST_P(Merge, SeedsInMaintenanceThatRestartWithoutSavedMembersAreFound)
+TEST_P(Merge, ClusterRediscoversSeedsThatRestartDuringMaintenance)
 {
     Form(5, {1, 2});
     EnterMaintenance(1);
@@ -66,7 +66,7 @@ TEST_P(Merge, SeedsInMaintenanceThatRestartWithoutSavedMembersAreFound)
     EXPECT_TRUE(MergesWithin(5000));
 }
 
-TEST_P(Merge, MemberInMaintenanceThatRestartsWithoutContactsIsFound)
+TEST_P(Merge, ClusterRediscoversSeedlessMemberThatRestartsDuringMaintenance)
 {
     Form(4, {1});
     EnterMaintenance(4);
@@ -74,7 +74,7 @@ TEST_P(Merge, MemberInMaintenanceThatRestartsWithoutContactsIsFound)
     EXPECT_TRUE(MergesWithin(5000));
 }
 
-TEST_P(Merge, NodeThatReplacesSeedInMaintenanceIsFound)
+TEST_P(Merge, ClusterDiscoversNewNodeAtAddressOfSeedInMaintenance)
 {
     Form(3, {1});
     EnterMaintenance(1);
@@ -98,7 +98,7 @@ TEST_P(Merge, MemberThatLeftAndRestartsWithoutSeedsStaysOut)
     EXPECT_EQ(PoolSize(3), 1u);
 }
 
-TEST_P(Merge, NodeThatWasDownDuringLeaveDoesNotPullSavedMemberBackIn)
+TEST_P(Merge, StaleSavedMemberListDoesNotBringBackMemberThatLeft)
 {
     Form(3, {1});
     At(2).Kill();
@@ -114,7 +114,7 @@ TEST_P(Merge, NodeThatWasDownDuringLeaveDoesNotPullSavedMemberBackIn)
     EXPECT_TRUE(MergesWithin(8000)) << "a seed is always pulled in";
 }
 
-TEST_P(Merge, NodeThatMissedTheLeaveDoesNotPullMemberBackIn)
+TEST_P(Merge, MemberThatLeftStaysOutEvenIfPeersMissedItsLeave)
 {
     for (int downtime_ms : {0, 20000}) {
         SCOPED_TRACE(downtime_ms);
@@ -146,7 +146,7 @@ TEST_P(Merge, NodeThatLeftCanBeTheSeedOfAnotherNode)
     EXPECT_TRUE(MergesWithin(8000));
 }
 
-TEST_P(Merge, LateSeedThatOnlyOneMemberOfLargeClusterKnowsIsFound)
+TEST_P(Merge, LateStartingSeedIsFoundQuicklyEvenIfOnlyOneMemberListsIt)
 {
     Form(8, {1});
     Start(9, {1, 10, 11, 12, 13});
@@ -183,7 +183,7 @@ TEST_P(Merge, JoinerEndsBackoffWhenMemberContactsIt)
     }
 }
 
-TEST_P(Merge, NodeJoinsThroughTheMembersOfEveryRestoredPool)
+TEST_P(Merge, MembersOfAllRestoredPoolsAreUsedAsJoinContacts)
 {
     Start(1, {});
     Node &host = At(2);
@@ -229,7 +229,7 @@ TEST_P(Merge, NodeWithDeadSeedsJoinsThroughTheOnlySurvivor)
     }
 }
 
-TEST_P(Merge, StoppedNodeRejoinsThroughSavedMemberThatHasNoSeeds)
+TEST_P(Merge, NodeRejoinsThroughSavedPeerWhenNeitherHasSeeds)
 {
     Start(1, {});
     Start(2, {1});
@@ -240,7 +240,7 @@ TEST_P(Merge, StoppedNodeRejoinsThroughSavedMemberThatHasNoSeeds)
     EXPECT_TRUE(MergesWithin(2000));
 }
 
-TEST_P(Merge, SeedQueriesEverySeedBeforeItBootstraps)
+TEST_P(Merge, SeedTriesAllOtherSeedsBeforeStartingNewCluster)
 {
     for (int attempt = 0; attempt < 8; attempt++) {
         At(2).Kill();
@@ -274,7 +274,7 @@ TEST_P(Merge, BootstrappedNodeRetriesSavedMembersAtMostOncePerSecond)
     EXPECT_TRUE(MergesWithin(7000));
 }
 
-TEST_P(Merge, NewSeedWithWrongKeyHasEmptyPoolsUntilItsKeyIsReplaced)
+TEST_P(Merge, SeedWithWrongClusterKeyHasEmptyPoolUntilKeyIsFixed)
 {
     Form(2, {1, 2, 3});
     At(3).options.keys = other_key.c_str();
@@ -289,7 +289,7 @@ TEST_P(Merge, NewSeedWithWrongKeyHasEmptyPoolsUntilItsKeyIsReplaced)
     EXPECT_TRUE(MergesWithin(2000));
 }
 
-TEST_P(Merge, KeyMismatchExpires)
+TEST_P(Merge, NodeServesAgainAfterSeedWithDifferentClusterKeyStops)
 {
     At(2).options.keys = other_key.c_str();
     Start(1, {1, 2});
@@ -301,7 +301,7 @@ TEST_P(Merge, KeyMismatchExpires)
     EXPECT_EQ(PoolSize(1), 1u);
 }
 
-TEST_P(Merge, UnknownKeyIsIgnoredWithSavedMembersOrFromOtherAddresses)
+TEST_P(Merge, KeyMismatchIsIgnoredIfSenderIsNotSeedOrNodeHasSavedPeers)
 {
     At(3).options.keys = other_key.c_str();
     Start(1, {1, 3}, {4});
@@ -332,7 +332,7 @@ class Readmission : public LanCluster
 
 INSTANTIATE_TEST_SUITE_P(Signing, Readmission, testing::Values(true));
 
-TEST_P(Readmission, ForgottenMemberStaysOutWhileRevokedAndReturnsWhenAllowed)
+TEST_P(Readmission, RevokedMemberStaysOutAcrossPeerRestartsUntilAllowedAgain)
 {
     Form(3, {1, 2});
     Decide(SL_POLICY_REVOKE, 1);

@@ -76,7 +76,7 @@ TEST(Message, ReceiverValidatesLengthSenderAndRecipient)
     EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REJECTED), 2u);
 }
 
-TEST(Message, ForEarlierGenerationIsRefused)
+TEST(Message, IsRejectedIfAddressedToEarlierGenerationOfRecipient)
 {
     Network network;
     auto hosts = Cluster(network, 2);
@@ -106,7 +106,7 @@ TEST(Message, CannotBeReplayedAfterRestartInSameSecond)
     EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), 1u) << "a sender waits, and loses nothing";
 }
 
-TEST(Message, WithUnknownTopicOrCriticalFlagIsRefused)
+TEST(Message, IsRejectedIfTopicOrCriticalFlagIsUnknown)
 {
     Network network;
     auto hosts = Cluster(network, 2);
@@ -195,7 +195,7 @@ TEST(Message, FloodIsRateLimitedAndDoesNotBlockJoin)
     EXPECT_GT(accepted_bytes, 4 * seconds * cap);
 }
 
-TEST(Message, DefaultRateIsLosslessAndIndependentOfGossipAndUptime)
+TEST(Message, SendingAtDefaultRateLimitLosesNoMessages)
 {
     Network network;
     auto hosts = Cluster(network, 2);

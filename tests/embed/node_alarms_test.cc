@@ -37,7 +37,7 @@ class NodeAlarms : public testing::Test
     Host a{network, "a", 1}, b{network, "b", 2}, c{network, "c", 3};
 };
 
-TEST_F(NodeAlarms, HealthyClusterHasNone)
+TEST_F(NodeAlarms, HealthyClusterRaisesNoAlarms)
 {
     a.Start();
     b.Start({&a});
@@ -48,7 +48,7 @@ TEST_F(NodeAlarms, HealthyClusterHasNone)
     }
 }
 
-TEST_F(NodeAlarms, JoiningIsListedAndLoggedUntilASeedReplies)
+TEST_F(NodeAlarms, NotJoinedAlarmLastsUntilSeedReplies)
 {
     sl_node_alarm alarm = {};
     b.Start({&a});
@@ -76,7 +76,7 @@ TEST_F(NodeAlarms, ExpiringCertificateIsReportedUntilRenewed)
     EXPECT_TRUE(Becomes(a, "cert-expiring", false));
 }
 
-TEST_F(NodeAlarms, UnsignedNodeAmongSignersReportsItAndTakesNoTraffic)
+TEST_F(NodeAlarms, UnsignedNodeInSigningClusterRaisesAlarmAndStaysDown)
 {
     const Credentials of_a("a", 1, kNowS), of_b("b", 2, kNowS);
     of_a.ApplyTo(a.options);
@@ -88,7 +88,7 @@ TEST_F(NodeAlarms, UnsignedNodeAmongSignersReportsItAndTakesNoTraffic)
     EXPECT_FALSE(c.Sees(c));
 }
 
-TEST_F(NodeAlarms, NodeWithoutRequiredCertificateReportsItAndTakesNoTraffic)
+TEST_F(NodeAlarms, NodeWithoutRequiredCertificateRaisesAlarmAndStaysDown)
 {
     const Credentials of_a("a", 1, kNowS), of_b("b", 2, kNowS);
     of_a.ApplyTo(a.options);
@@ -127,7 +127,7 @@ class ReplacedSigningKey : public NodeAlarms, public testing::WithParamInterface
 };
 
 // The parameter is the downtime in milliseconds, after which the old member is alive or dead.
-TEST_P(ReplacedSigningKey, KeepsTheNodeOutOfServiceUntilItsNameIsForgotten)
+TEST_P(ReplacedSigningKey, NodeStaysDownUntilPeersForgetItsOldKey)
 {
     RestartWithNewKey();
     EXPECT_FALSE(network.Until([&] { return c.Sees(c); }, 20000));
@@ -168,7 +168,7 @@ TEST_F(NodeAlarms, UnsignedNodeStaysUpWhileSignersAcceptIt)
     EXPECT_NE(AlarmText(a.node, "signing-incomplete"), "");
 }
 
-TEST_F(NodeAlarms, DifferingSettingNamesTheMember)
+TEST_F(NodeAlarms, ConfigMismatchAlarmNamesDifferingMember)
 {
     b.options.max_pause_ns = 70000000;
     a.Start();
@@ -195,7 +195,7 @@ TEST_F(NodeAlarms, DroppedMessagesRaiseAlarmUntilSendersSlowDown)
     EXPECT_TRUE(Becomes(a, "messages-dropped", false));
 }
 
-TEST_F(NodeAlarms, OutgrownPoolIsReportedUntilItIsRecreated)
+TEST_F(NodeAlarms, UndersizedPoolRaisesAlarmUntilRecreatedLarger)
 {
     sl_pool_options options = {};
     sl_pool *pool;

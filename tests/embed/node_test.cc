@@ -46,7 +46,7 @@ TEST(EmbeddedNode, LeavesWithoutASuspicion)
     EXPECT_EQ(0u, hosts[0]->Count(SL_EVENT_MEMBER_SUSPECT, "c"));
 }
 
-TEST(EmbeddedNode, DuplicateNameJoinsAfterHolderDies)
+TEST(EmbeddedNode, NodeWithDuplicateNameJoinsAfterOriginalDies)
 {
     Network network;
     Host a(network, "a", 1), first(network, "b", 2), later(network, "b", 3);

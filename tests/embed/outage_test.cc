@@ -101,7 +101,7 @@ TEST_P(Outage, InboundLossFreezesMemberPool)
     EXPECT_FALSE(sl_pool_is_held(pool));
 }
 
-TEST_P(Outage, FrozenPoolIncludesMemberAddedDuringEarlierOutage)
+TEST_P(Outage, MemberAddedAfterOneOutageStaysInPoolDuringNext)
 {
     StartCluster(2);
     backends.clear();
@@ -155,7 +155,7 @@ TEST_P(Outage, SingleFailureRemovesMemberImmediately)
     EXPECT_EQ(GetParam(), balancer.Count(SL_EVENT_NEIGHBOR_DOWN, "b0") == 1);
 }
 
-TEST_P(Outage, PoolEmptiesIfAllBackendsDieWhileAnotherMemberReplies)
+TEST_P(Outage, PoolEmptiesIfAllBackendsDieAndNodeIsNotIsolated)
 {
     StartCluster(2);
     Host other(network, "other", 101);
@@ -176,7 +176,7 @@ TEST_P(Outage, PoolEmptiesIfPeersAreConfirmedDown)
     EXPECT_EQ(0u, CountOf(pool));
 }
 
-TEST_P(Outage, IsolatedPoolMemberKeepsOnlyItself)
+TEST_P(Outage, IsolatedNodeThatIsAlsoBackendKeepsOnlyItselfInPool)
 {
     StartCluster(2, true);
     ASSERT_EQ(0, sl_node_set(balancer.node, network.now_ns, "tag/role", "backend", 7, 0));
@@ -217,7 +217,7 @@ TEST_P(Outage, ShortIsolationFreezesMemberPoolOnlyBriefly)
     EXPECT_TRUE(Until([&] { return CountOf(pool) < 3; }, 2 * outage_ms + 2000));
 }
 
-TEST_P(Outage, RestoredPoolServesAndSuppliesJoinContacts)
+TEST_P(Outage, RestartedNodeUsesSavedPoolForLookupsAndRejoining)
 {
     StartCluster(3);
     std::vector<struct sl_pool_member> saved = MembersOf(pool);

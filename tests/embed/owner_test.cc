@@ -33,7 +33,7 @@ TEST_F(Owner, KeepsLeaseAcrossWraparoundOfRequestNumber)
     }
 }
 
-TEST_F(Owner, IsolatedOwnerReleasesFirstAndDoesNotPreempt)
+TEST_F(Owner, IsolatedOwnerLosesVipAndReturnsAsStandby)
 {
     Form();
     Isolate(d);
@@ -86,7 +86,7 @@ TEST_F(Owner, LeaseExpiresDuringHostSuspend)
     EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip expired");
 }
 
-TEST_F(Owner, MoveTakesOneAndAHalfRoundTrips)
+TEST_F(Owner, VipHandoverTakesOneAndAHalfRoundTrips)
 {
     Form();
     ASSERT_EQ(sl_owner_hand_over(b.node, network.now_ns, 0, "e"), 0);
@@ -111,7 +111,7 @@ TEST_F(Owner, MoveToIneligibleCandidateChangesNothing)
     EXPECT_EQ(Run(500), 0u) << "it has no majority";
 }
 
-TEST_F(Owner, BlockerMaintenanceAndLeaveTriggerHandover)
+TEST_F(Owner, HandsOverVipOnFenceFailureMaintenanceOrLeave)
 {
     Form();
     const uint32_t groups = SL_OWNER_ALL_GROUPS;
@@ -142,7 +142,7 @@ TEST_F(Owner, UnreachableOwnerHandsOverToReachableCandidate)
     Until([&] { return d.Reason() == "unreachable"; });
 }
 
-TEST_F(Owner, CandidateWithWrongKeyDoesNotAcquireGroupEvenWithOptionalQuorum)
+TEST_F(Owner, CandidateWithWrongKeyCannotAcquireVipEvenIfQuorumIsOptional)
 {
     const std::string other_key = "AES-128-GCM " + std::string(64, '2') + "\n";
     a.options.keys = KEYS;
@@ -202,7 +202,7 @@ TEST_F(Owner, VotersRejectDifferentListWithSameVersion)
     EXPECT_EQ(sl_owner_set_voters(d.node, network.now_ns, &next), -EAGAIN);
 }
 
-TEST_F(Owner, ReportsMismatchIfVoterNeededForQuorumHasDifferentList)
+TEST_F(Owner, ReportsMismatchIfDifferingVoterListPreventsQuorum)
 {
     Form();
     b.Kill();
@@ -213,7 +213,7 @@ TEST_F(Owner, ReportsMismatchIfVoterNeededForQuorumHasDifferentList)
     EXPECT_EQ(d.Reason(), "voter-mismatch");
 }
 
-TEST_F(Owner, MismatchedVoterAddedByReloadDoesNotBlockCandidate)
+TEST_F(Owner, AddingMisconfiguredVoterDoesNotPreventAcquiringVip)
 {
     d.config.voters.version = 5;
     Start();
@@ -229,7 +229,7 @@ TEST_F(Owner, MismatchedVoterAddedByReloadDoesNotBlockCandidate)
     EXPECT_TRUE(e.Serves());
 }
 
-TEST_F(Owner, ReleaseIsSentThreeTimes)
+TEST_F(Owner, LeaseReleaseIsSentThreeTimes)
 {
     Form();
     const uint64_t *asks = &sl_engine_stats(d.node->engine)->vip_vote_requests, before = *asks;
@@ -238,7 +238,7 @@ TEST_F(Owner, ReleaseIsSentThreeTimes)
     EXPECT_EQ(*asks - before, 3u);
 }
 
-TEST_F(Owner, BlockerCancelsHandoverRequest)
+TEST_F(Owner, CandidateCancelsHandoverRequestWhenItBecomesIneligible)
 {
     Form();
     network.blocked_links = {{&e, &d}};
@@ -360,7 +360,7 @@ TEST_F(Owner, RollingRenameAndReaddressKeepsOneOwner)
     }
 }
 
-TEST_F(Owner, RetriesEarlyWhenRepliesLackQuorum)
+TEST_F(Owner, LeaseRenewalIsRetriedEarlyIfTooFewVotesAreGranted)
 {
     Form();
     /* Voter c now replies without granting votes. */

@@ -92,7 +92,7 @@ TEST(Placeholders, MemberWithoutFirstPlaneIsReportedWithSecondPlaneAddress)
     EXPECT_TRUE(!member.is_up_in[0] && member.is_up_in[1]);
 }
 
-TEST(Placeholders, OtherClassEAddressIsNotPlaceholder)
+TEST(Placeholders, OrdinaryClassEAddressIsTreatedAsRealAddress)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -125,7 +125,7 @@ TEST(Placeholders, Ipv6NodesWithoutCommonPlaneAreNotSuspected)
     EXPECT_TRUE(network.Until([&] { return b.Count(SL_EVENT_MEMBER_DEAD, "c") > 0; }));
 }
 
-TEST(Placeholders, LaterNodeWithDuplicateNameWaits)
+TEST(Placeholders, NodeWithDuplicateNameJoinsOnlyAfterOriginalDies)
 {
     Network network;
     Host a(network, "a", 1), first(network, "b", 2), later(network, "b", 3);
@@ -182,7 +182,7 @@ TEST(Placeholders, Ipv6NameConflictIsDetectedIfOneNodeLacksFirstPlane)
     }
 }
 
-TEST(Placeholders, OneOfTwoNodesStartedTogetherWithSameNameWaits)
+TEST(Placeholders, OnlyOneOfTwoSimultaneousNodesWithSameNameJoins)
 {
     Network network;
     Host a(network, "a", 1), one(network, "b", 2), other(network, "b", 3);
@@ -219,7 +219,7 @@ struct EcmpHost : Host {
     std::vector<int> ports;
 };
 
-TEST(EcmpPorts, ProbeRetriesAreDuplicated)
+TEST(EcmpPorts, ProbeRetriesAreAlsoSentFromAlternateSourcePorts)
 {
     Network network;
     EcmpHost a(network);

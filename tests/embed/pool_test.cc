@@ -313,7 +313,7 @@ TEST(Pool, LargePoolAssignsKeysToEveryMember)
     EXPECT_EQ(last.id, sl_pool_find(pool.pool, &last.v4)->id);
 }
 
-TEST(Pool, OutgrowingDefaultTableKeepsMapping)
+TEST(Pool, GrowingBeyondDefaultTableSizeRemapsFewKeys)
 {
     Network network;
     Host a(network, "a", 1);
@@ -414,7 +414,7 @@ TEST(Pool, IncludesSelfOnlyWhileJoinedAndUndrained)
     }
 }
 
-TEST(Pool, FallsBackToUndrainedMembersOnlyWhileAllChecksFail)
+TEST(Pool, FallsBackToUnhealthyMembersOnlyIfNoneIsHealthy)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
@@ -517,7 +517,7 @@ TEST(Pool, FollowsAMemberToItsNewAddress)
     EXPECT_NE(nullptr, sl_pool_find(pool.pool, &moved.endpoint));
 }
 
-TEST(Pool, WaitsForReadersBeforeItChangesAgain)
+TEST(Pool, SecondRefreshReturnsEagainUntilRcuGracePeriodEnds)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);

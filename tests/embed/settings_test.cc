@@ -22,7 +22,7 @@ std::string ErrorOf(const char *first, const char *second = nullptr)
     return errbuf;
 }
 
-TEST(Settings, OverrideFieldsAndDerivedDefaultsInAnyOrder)
+TEST(Settings, ExplicitValuesOverrideDefaultsRegardlessOfOrder)
 {
     Network network;
     Host a(network, "a", 1);

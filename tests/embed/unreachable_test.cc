@@ -65,7 +65,7 @@ TEST_P(Unreachable, MemberBehindFirewallStaysDownUntilProbesArrive)
     }
 }
 
-TEST_P(Unreachable, MemberIsProbedAtNormalRate)
+TEST_P(Unreachable, MemberBehindFirewallIsProbedAtNormalRate)
 {
     Form(20, {1});
     BlockInbound(6);
@@ -76,7 +76,7 @@ TEST_P(Unreachable, MemberIsProbedAtNormalRate)
     EXPECT_LT(blocked_pings, 400u);
 }
 
-TEST_P(Unreachable, CrashIsStillDetected)
+TEST_P(Unreachable, CrashOfMemberBehindFirewallIsDetected)
 {
     Form(6, {1});
     BlockInbound(6);
@@ -86,7 +86,7 @@ TEST_P(Unreachable, CrashIsStillDetected)
     EXPECT_TRUE(network.Until([&] { return At(1).Count(SL_EVENT_MEMBER_DEAD, "n6") > 0; }, 40000));
 }
 
-TEST_P(Unreachable, NodeServesAgainWhenItHasNoPeers)
+TEST_P(Unreachable, NodeBehindFirewallMarksItselfUpOnceLastPeerDies)
 {
     Form(2, {1});
     BlockInbound(2);
@@ -95,7 +95,7 @@ TEST_P(Unreachable, NodeServesAgainWhenItHasNoPeers)
     EXPECT_TRUE(network.Until([&] { return At(2).Sees(At(2)); }));
 }
 
-TEST_P(Unreachable, MemberStaysDownAcrossPartition)
+TEST_P(Unreachable, MemberBehindFirewallStaysDownAfterPartitionHeals)
 {
     Form(2, {1});
     BlockInbound(2);
@@ -106,7 +106,7 @@ TEST_P(Unreachable, MemberStaysDownAcrossPartition)
     EXPECT_FALSE(network.Until([&] { return At(1).Sees(At(2)); }));
 }
 
-TEST_P(Unreachable, TimeInIsolationDoesNotCountAsMissingProbes)
+TEST_P(Unreachable, PartitionIsNotMistakenForInboundFirewall)
 {
     Form(6, {1});
     BlockInbound(6);

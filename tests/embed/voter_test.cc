@@ -6,7 +6,7 @@
 
 namespace owner_test
 {
-TEST_F(Owner, VoterGrantsToOneInstanceAndIgnoresStaleRequests)
+TEST_F(Owner, VoterGrantsLeaseToOneProcessAndIgnoresStaleRequests)
 {
     Form();
     EXPECT_TRUE(InjectAsk(d, 1, 7, true));
@@ -77,7 +77,7 @@ TEST_F(Owner, SigningRequiresPairKeyForVoteRequests)
     EXPECT_EQ(stats->vip_vote_replies, before + 1);
 }
 
-TEST_F(Owner, VoterGrantsEachGroupNameAndVipToOneRequester)
+TEST_F(Owner, VoterNeverGrantsSameGroupNameOrVipToTwoRequesters)
 {
     Form();
     ASSERT_TRUE(InjectAsk(b, 1, 1, true, Group("x", 5, 5)));
@@ -88,7 +88,7 @@ TEST_F(Owner, VoterGrantsEachGroupNameAndVipToOneRequester)
     EXPECT_TRUE(InjectAsk(c, instance, 1, true, Group("y", 6, 6)));
 }
 
-TEST_F(Owner, ExpiredVoteCannotBeRenewedOverNewHolder)
+TEST_F(Owner, ExpiredVoteCannotBeRenewedOnceGrantedToAnotherNode)
 {
     Form();
     ASSERT_TRUE(InjectAsk(b, 1, 1, true, Group("x", 5)));
@@ -130,7 +130,7 @@ TEST_F(Owner, DelayedVoteFromBeforeReleaseIsIgnored)
     EXPECT_FALSE(d.Serves());
 }
 
-TEST_F(Owner, DuplicateAskDoesNotExtendVote)
+TEST_F(Owner, DuplicateVoteRequestDoesNotExtendVote)
 {
     Form();
     ASSERT_TRUE(InjectAsk(b, 1, 7, true));
@@ -223,7 +223,7 @@ class UnvalidatedRequester : public Owner
     uint32_t number = 0;
 };
 
-TEST_F(UnvalidatedRequester, ReplyReportsHeldGroupsWithoutAmplification)
+TEST_F(UnvalidatedRequester, VoterReportsTakenVipGroupsInReplyNoLargerThanRequest)
 {
     AskForBoth(true);
     EXPECT_EQ(AskForBoth(false), SL_HEADER_BYTES + SL_ASK_BYTES);
@@ -333,7 +333,7 @@ TEST_P(OwnerAdversary, MaliciousVoterCausesTwoOwnersOnlyIfHonestVotersDisagree)
     EXPECT_TRUE(MakesTwoOwners(forgery));
 }
 
-TEST(OwnerRecords, AskMatchesWireFormat)
+TEST(OwnerRecords, VoteRequestMatchesWireFormat)
 {
     const std::vector<uint8_t> expected = {139, 0, 0, 64, 0, 0,    0, 0, 0, 0, 0, 9,  0, 0, 0, 0,
                                            0,   0, 0, 1,  0, 0,    0, 2, 0, 3, 1, 44, 0, 0, 0, 0,

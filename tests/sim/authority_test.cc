@@ -16,7 +16,7 @@ std::string parse_error(const std::string &lines)
     return errbuf;
 }
 
-TEST(Authority, ActionsRequireAuthorityLine)
+TEST(Authority, ScenarioMustDeclareAuthorityToUsePolicyActions)
 {
     for (const char *line : {"revoke n1", "allow n1", "outage n1 for 1s", "restore 1s"})
         EXPECT_EQ(parse_error(std::string("nodes 5\nstart formed\nat 1s ") + line),
@@ -36,7 +36,7 @@ TEST(Authority, RevocationReachesAllMembersWithinSeconds)
     EXPECT_LE(run.metric(SIM_METRIC_policies_readers), 15u);
 }
 
-TEST(Authority, AllowedMemberRejoins)
+TEST(Authority, MemberRejoinsAfterRevocationIsLifted)
 {
     ScenarioRun run(std::string(kThreeZones) + "run 40s\nat 3s revoke n5\nat 10s allow n5\n"
                                                "at 25s update n5\n"
@@ -47,7 +47,7 @@ TEST(Authority, AllowedMemberRejoins)
     EXPECT_TRUE(run.meets_expectations());
 }
 
-TEST(Authority, CanAllowMemberThatIsDown)
+TEST(Authority, RevocationCanBeLiftedWhileMemberIsDown)
 {
     ScenarioRun run(std::string(kThreeZones) + "run 30s\nat 3s revoke n5\nat 6s crash n5\n"
                                                "at 7s allow n5\nat 10s restart n5\n"
@@ -58,7 +58,7 @@ TEST(Authority, CanAllowMemberThatIsDown)
 }
 
 // No node has read the permission when the store loses it.
-TEST(Authority, LostRecordCanBeRewritten)
+TEST(Authority, PolicyRecordLostByStoreCanBeWrittenAgain)
 {
     ScenarioRun run(std::string(kThreeZones) + "run 40s\nat 3s revoke n5\nat 6s outage all for 4s\n"
                                                "at 7s allow n5\nat 9s restore 3s\nat 15s allow n5\n"

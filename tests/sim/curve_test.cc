@@ -49,7 +49,7 @@ class Curve : public ::testing::Test
     sim_curve curve = {};
 };
 
-TEST_F(Curve, RisesMonotonicallyToAllObservers)
+TEST_F(Curve, ShareOfInformedNodesRisesMonotonicallyTo100Percent)
 {
     run_scenario("nodes 100\nstart formed\nrun 15s\nat 1s crash n1-n3\n");
     ASSERT_TRUE(make(SIM_CURVE_DEATHS));
@@ -64,7 +64,7 @@ TEST_F(Curve, RisesMonotonicallyToAllObservers)
     EXPECT_EQ(sim_curve_at(&curve, SIM_NEVER), SIM_MILLION);
 }
 
-TEST_F(Curve, EndsBelow100PercentIfObserverNeverLearns)
+TEST_F(Curve, EndsBelow100PercentIfSomeNodesNeverLearnOfCrash)
 {
     run_scenario("nodes 100\nstart formed\nrun 1500ms\nat 100ms crash n1\n");
     if (make(SIM_CURVE_DEATHS)) {

@@ -48,7 +48,7 @@ TEST(SimFaults, CloggedLinksRecoverAtDifferentTimes)
     EXPECT_LE(last_ns - run.world.start_ns, 10100000000u);
 }
 
-TEST(SimFaults, StarvedNodeStallsAndOverflowsRing)
+TEST(SimFaults, CpuStarvedNodeStallsAndOverflowsRxRing)
 {
     std::string text = std::string(kCluster) + "run 10s\nat 1s ring n7 to 2 packets\n";
     ScenarioRun run(text + "at 2s starve n7 to 0.2% for 5s\n", 1), well(text, 1);
@@ -60,7 +60,7 @@ TEST(SimFaults, StarvedNodeStallsAndOverflowsRing)
     EXPECT_EQ(run.world.nodes[6].backlog.count, 0u);
 }
 
-TEST(SimFaults, StarvedNodePollsWhileEngineIsIdle)
+TEST(SimFaults, CpuStarvedNodeKeepsDrainingRxRingBetweenTimers)
 {
     ScenarioRun run("nodes 5\nprofile lan\nstart formed\nrun 10s\nat 1s ring n4 to 2 packets\n"
                     "at 1s starve n4 to 50% for 8s\nexpect false_dead == 0\n",
@@ -200,7 +200,7 @@ TEST(SimFaults, ClockDriftChangesNodeTimeAndProbeRate)
     EXPECT_NEAR((double)quick->probes / slow->probes, 1.1 / 0.9, 0.05);
 }
 
-TEST(SimFaults, DriftingClockConvertsToWorldTime)
+TEST(SimFaults, DriftingNodeClockConvertsToSimulationTime)
 {
     ScenarioRun run("nodes 3\nstart formed\nrun 9s\nat 1s drift n1 by 3.3333% faster\n"
                     "at 1s drift n2 by 0.0001% slower\nat 5s drift n1 by 9.9% slower\n",

@@ -47,7 +47,7 @@ class SimUpdate : public ::testing::Test
     sim_incident *update = nullptr;
 };
 
-TEST_F(SimUpdate, LatencyIsThatOfLastRequiredObserver)
+TEST_F(SimUpdate, LatencyIsTimeUntilRequiredShareOfNodesIsInformed)
 {
     EXPECT_EQ(latency({1, 1, 1}, 3, 330000), 10u);
     EXPECT_EQ(latency({1, 1, 1}, 3, 660000), 20u);

@@ -65,7 +65,7 @@ TEST(SimGenerations, ConnectedTimeExcludesPartitions)
     EXPECT_EQ(sim_history_connected_ns(&l.history, 1, 350, 400), 50u);
 }
 
-TEST(SimGenerations, OverlappingBlackoutsAreSubtractedOnceFromConnectedTime)
+TEST(SimGenerations, OverlappingOutagesAreNotCountedTwice)
 {
     Generations l;
     l.silence(SIM_BLACKOUT_NODE, 3, 0, 200, 300);
@@ -92,7 +92,7 @@ uint64_t count_resurrections(const std::string &timeline)
     return run.world.invariants.broken[SIM_RULE_RESURRECTION];
 }
 
-TEST(SimGenerations, RevivalLongAfterMemberStoppedIsCountedAsResurrection)
+TEST(SimGenerations, MarkingLongStoppedMemberAliveCountsAsResurrection)
 {
     EXPECT_EQ(count_resurrections("at 10s crash n7\n"), 1u);
     EXPECT_EQ(count_resurrections("at 10s leave n7\n"), 1u);
@@ -101,7 +101,7 @@ TEST(SimGenerations, RevivalLongAfterMemberStoppedIsCountedAsResurrection)
     EXPECT_EQ(count_resurrections("at 10s crash n7\nat 20s pause n30 for 300ms\n"), 1u);
 }
 
-TEST(SimGenerations, RevivalIsNotResurrectionIfObserverCouldNotKnowMemberStopped)
+TEST(SimGenerations, ResurrectionIsNotCountedIfNodeCouldNotKnowMemberStopped)
 {
     EXPECT_EQ(count_resurrections(""), 0u);
     EXPECT_EQ(count_resurrections("at 100s crash n7\n"), 0u);

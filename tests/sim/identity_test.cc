@@ -147,7 +147,7 @@ TEST(SimIdentity, MemberStaysAliveWhenDuplicateCrashes)
     EXPECT_EQ(run.world.nodes[2].state, SIM_NODE_UP);
 }
 
-TEST(SimIdentity, BytesToDownNodesCanBeSampledMidRun)
+TEST(SimIdentity, TrafficToCrashedNodesCanBeCheckedMidRun)
 {
     ScenarioRun run(std::string(kZones) + "at 5s crash n7\n"
                                           "expect bytes_to_down_1s == 0KB at 4s\n"

@@ -51,7 +51,7 @@ TEST(SimInvariants, DetectsUnrefutedAccusation)
     EXPECT_EQ(v.broken[SIM_RULE_REFUTES], 1u);
 }
 
-TEST(SimInvariants, DetectsUnboundedStep)
+TEST(SimInvariants, DetectsExcessiveWorkInOneEngineStep)
 {
     sim_invariants v = {};
     EXPECT_FALSE(sim_check_bounded_work(&v, 0, 0, 1, 2049));

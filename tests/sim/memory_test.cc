@@ -23,7 +23,7 @@ size_t resident_bytes(uint8_t *start, size_t bytes)
                                               [](unsigned char page) { return page & 1; });
 }
 
-TEST(SimMemory, NodeWithTheTablesOfTheLargestScenarioStaysWithinItsBudget)
+TEST(SimMemory, NodeSizedForLargestScenarioFitsMemoryBudget)
 {
     if ((size_t)getpagesize() != kPageBytes)
         GTEST_SKIP() << "the budget assumes 4 KiB pages";

@@ -206,7 +206,7 @@ TEST_F(Network, OneWayDelayDoesNotAffectReverseDirection)
     EXPECT_GE(sim_network_plan_delivery(&network, &back).delay_ns[0], 20000000u);
 }
 
-TEST_F(Network, LastFaultOnPathWins)
+TEST_F(Network, LaterFaultOverridesEarlierFaultOnSamePath)
 {
     const std::vector<uint8_t> all(6, 1);
     act_between(SIM_LOSS, SIM_MILLION, {1, 0, 0, 0, 0, 0}, all);

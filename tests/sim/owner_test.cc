@@ -69,7 +69,7 @@ TEST(SimOwner, CandidateWithHighRttAcquiresGroups)
     EXPECT_EQ(p.metric(SIM_METRIC_leases_expired), 0u);
 }
 
-TEST(SimOwner, FrozenClockOverlapsOwnersForAtMostOneLease)
+TEST(SimOwner, FrozenClockCausesTwoOwnersForAtMostOneLeaseDuration)
 {
     ScenarioRun p(kNodes + "group vip n4-n5\nrun 10s\nat 6s freeze owners for 2s\n", 1);
     EXPECT_GT(p.metric(SIM_METRIC_two_owners_max), 0u);
@@ -91,7 +91,7 @@ TEST(SimOwner, NinetyGroupsUseLittleMoreBandwidthThanOne)
     EXPECT_EQ(many.metric(SIM_METRIC_bystander_bytes), 0u);
 }
 
-TEST(SimOwner, FailsOverWithMoreOwnersThanFitInGrant)
+TEST(SimOwner, FailoverWorksIfVoteReplyCannotListAllOwners)
 {
     std::string text = "nodes 24\nstart formed\nvoters n1-n3\nrun 9s\nat 6s crash n23\n";
     for (int i = 4; i < 24; i++)
@@ -126,7 +126,7 @@ TEST(SimOwner, RejectsInvalidScenarioLines)
 }
 // With this seed an owner crashes, and starts with its contender's list while its fence is still
 // open.
-TEST(SimOwner, RestartWithVoterListOfOtherCandidateCausesNoSecondOwner)
+TEST(SimOwner, OwnerRestartWithDifferentVoterListCausesNoSecondOwner)
 {
     std::ifstream file(SL_SCENARIOS "/owner_files.scenario");
     std::string text((std::istreambuf_iterator<char>(file)), {});

@@ -22,7 +22,7 @@ TEST(SimPlanes, PlaneFailureRaisesOneEventPerNodeAndNoSuspicion)
     }
 }
 
-TEST(SimPlanes, OneWayLinkFailureIsPlaneDownLocallyAndPathDownRemotely)
+TEST(SimPlanes, NodeWithTxFailureReportsPlaneDownAndPeersReportPathDown)
 {
     ScenarioRun p(kFastCluster + "loss 1%\nrun 12s\nat 1s block a n7 -> all\n", 1);
     EXPECT_EQ(p.metric(SIM_METRIC_suspicions), 0u);

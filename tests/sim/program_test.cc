@@ -75,7 +75,7 @@ TEST_F(Program, JsonHasEveryExpectationAndMetric)
     json_decref(all);
 }
 
-TEST_F(Program, JsonListsLatenciesBehindPercentile)
+TEST_F(Program, JsonListsLatencySamplesUsedForPercentile)
 {
     write("nodes 20\nstart formed\nrun 8s\nat 1s crash n4-n6\nexpect dead n4-n6 at 99% p50 within "
           "5s\n");

@@ -9,7 +9,7 @@ namespace
 const char *const kMissed = "nodes 80\nprofile lan\nstart formed\nrun 30s\nat 1s loss 97%\n"
                             "at 2s update n1-n20\nat 3s loss 0%\n";
 
-TEST(SimRepairs, SessionsAreTrackedAndRepairViews)
+TEST(SimRepairs, SyncSessionsAreCheckedAndMakeViewsConverge)
 {
     ScenarioRun run(kMissed, 1);
     EXPECT_GT(run.metric(SIM_METRIC_repairs_checked), 0u);
@@ -39,7 +39,7 @@ TEST(SimRepairs, DetectsIneffectiveRepair)
 }
 
 // Only n1 reaches n50, and it relays to each side what the other side claims.
-TEST(SimRepairs, PartialPartitionIsNotViolation)
+TEST(SimRepairs, PartialPartitionViolatesNoInvariant)
 {
     for (uint64_t seed : {2, 3}) {
         ScenarioRun run("nodes 50\nprofile lan\nstart formed\nrun 120s\nat 5s cut n50 n2-n49\n",
@@ -50,7 +50,7 @@ TEST(SimRepairs, PartialPartitionIsNotViolation)
 }
 
 // n2 is considered dead when it is revoked, so the others reject its refutation.
-TEST(SimRepairs, RejectedClaimOfRevokedNodeIsNotViolation)
+TEST(SimRepairs, RejectingRevokedNodeViolatesNoInvariant)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
         ScenarioRun run("nodes 4\nprofile fast\nauthority\nstart formed\nrun 22s\n"
@@ -60,7 +60,7 @@ TEST(SimRepairs, RejectedClaimOfRevokedNodeIsNotViolation)
     }
 }
 
-TEST(SimRepairs, FullTableOrSmallMtuIsNotViolation)
+TEST(SimRepairs, FullTableOrSmallMtuViolatesNoInvariant)
 {
     for (const char *narrow : {"", "at 3s mtu 600 n80 -> n1\n"}) {
         ScenarioRun run(std::string("zone a 40\nzone b 40\nprofile lan\nstart formed\nrun 20s\n"

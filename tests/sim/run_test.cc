@@ -79,7 +79,7 @@ TEST(SimRun, RandomRestartPicksStoppedNodes)
     EXPECT_TRUE(run.meets_expectations());
 }
 
-TEST(SimRun, LeaveAfterRestartIsNotHeldToTheDeadlineOfTheEarlierCrash)
+TEST(SimRun, CrashThenRestartThenLeaveViolatesNoInvariant)
 {
     // The invariant is sampled at 151 s, when n9 has stopped and its LEFT is still spreading.
     ScenarioRun run("nodes 30\nprofile wan\nrtt 100ms\nstart formed\nrun 153s\nat 120s crash n9\n"
@@ -88,7 +88,7 @@ TEST(SimRun, LeaveAfterRestartIsNotHeldToTheDeadlineOfTheEarlierCrash)
     EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
 }
 
-TEST(SimRun, JoinCanceledByLeaveIsTimedUntilTheLeave)
+TEST(SimRun, MeasuredJoinTimeEndsWhenJoiningNodeLeaves)
 {
     const std::string text = "nodes 5\nstart formed n1-n4\nloss 100%\nrun 6s\nat 1s join n5\n"
                              "expect joined n5 within 2s\n";
@@ -96,7 +96,7 @@ TEST(SimRun, JoinCanceledByLeaveIsTimedUntilTheLeave)
     EXPECT_FALSE(ScenarioRun(text + "at 4s leave n5\n", 1).meets_expectations());
 }
 
-TEST(SimRun, JoinTimeExcludesTheTimeInWhichAllSeedsHaveLeft)
+TEST(SimRun, MeasuredJoinTimeExcludesPeriodsWithoutRunningSeeds)
 {
     ScenarioRun run("nodes 6\nstart formed n1-n5\nrun 70s\nat 1s leave n1-n3\nat 5s join n6\n"
                     "at 45s join n1-n3\nexpect joined n6 within 20s\n",
@@ -213,7 +213,7 @@ TEST(SimRun, ReceivingLaterUpdateMarksEarlierOnesAsDelivered)
     EXPECT_EQ(run.world.watch.incidents[SIM_INCIDENT_UPDATE].count, 3u);
 }
 
-TEST(SimRun, LateDeathIsStillAttributedToPartition)
+TEST(SimRun, DeathDeclaredJustAfterPartitionIsNotCountedAsFalse)
 {
     std::string zones = "zone a 5\nzone b 1\nzone c 1\nzone d 1\nrtt 158us jitter 1us\n";
     for (const char *pair : {"a b", "a c", "a d", "b c", "b d", "c d"})

@@ -138,7 +138,7 @@ TEST_F(Scenario, ParsesNodeLists)
     EXPECT_NE(parse_error("nodes 9\ncrash n1,n10").find("n10 does not exist"), std::string::npos);
 }
 
-TEST_F(Scenario, AllButSelectsComplement)
+TEST_F(Scenario, AllButSyntaxSelectsAllOtherNodes)
 {
     ASSERT_EQ(parse("zone a 4\nzone b 5\nstart formed all but n1\ncrash all but n2,n4-n8\n"
                     "crash all but zone b\n"),

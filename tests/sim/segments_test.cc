@@ -53,7 +53,7 @@ TEST_F(Segments, SelectingWholeZoneCreatesNoNewSegment)
     EXPECT_EQ(segments.count, 2u);
 }
 
-TEST_F(Segments, SplitInheritsZonePaths)
+TEST_F(Segments, NodesSplitFromZoneInheritItsPathSettings)
 {
     split({3, 1500});
     EXPECT_EQ(segments.count, 4u);

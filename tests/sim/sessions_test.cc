@@ -49,7 +49,7 @@ TEST(SimSessions, ToleratesPauseOfUpToTwoIntervals)
     EXPECT_EQ(beyond.metric(SIM_METRIC_violations), 0u);
 }
 
-TEST(SimSessions, FalseDownFromLossIsNotViolation)
+TEST(SimSessions, BfdFlapCausedByPacketLossViolatesNoInvariant)
 {
     ScenarioRun p(kBfd + "run 60s\nat 2s loss 20%\nat 50s loss 0%\n", 1);
     EXPECT_GT(p.metric(SIM_METRIC_sessions_false_down), 0u);
@@ -69,7 +69,7 @@ TEST(SimSessions, RttAboveDetectionTimeCausesNoFalseDown)
     EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
 }
 
-TEST(SimSessions, FalseDownFromReorderingIsNotViolation)
+TEST(SimSessions, BfdFlapCausedByReorderingViolatesNoInvariant)
 {
     for (uint64_t seed = 1; seed <= 10; seed++) {
         ScenarioRun p(kLongPath + "run 60s\nat 1s reorder 20% by 698ms\n", seed);
@@ -78,7 +78,7 @@ TEST(SimSessions, FalseDownFromReorderingIsNotViolation)
     }
 }
 
-TEST(SimSessions, GossipDetectsPathFailureAndFastProbeIsFaster)
+TEST(SimSessions, GossipBackedBfdDetectsPathFailureSoonerWithFastProbes)
 {
     ScenarioRun p(kGossip + "run 10s\nat 5s cut n2 -> n1\nat 5s cut n8 -> n1\n", 1);
     EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 10u);
@@ -88,7 +88,7 @@ TEST(SimSessions, GossipDetectsPathFailureAndFastProbeIsFaster)
     EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
 }
 
-TEST(SimSessions, FirstMatchingLineDefinesSession)
+TEST(SimSessions, FirstMatchingScenarioLineConfiguresBfdSession)
 {
     ScenarioRun p("nodes 4\nstart formed\nrun 2s\nbfd n1 n2 every 50ms x3\nbfd all all by gossip\n",
                   1);

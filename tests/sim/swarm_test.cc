@@ -123,7 +123,7 @@ TEST_P(SimSwarmDrawn, MeetsAllGuarantees)
 INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmDrawn, testing::Range<uint64_t>(1, kDrawn + 1),
                          [](const auto &seed) { return std::to_string(seed.param); });
 
-TEST(SimSwarm, ClustersRecoverFromOperationsInTime)
+TEST(SimSwarm, ClustersRecoverInTimeFromRandomOperatorActions)
 {
     for (uint64_t seed = 1; seed <= kDrawn; seed++) {
         const std::string text = operations_scenario_text(seed);

@@ -74,7 +74,7 @@ TEST(SimTally, RevivalTimeIsInfiniteIfMemberStaysDead)
     EXPECT_TRUE(evaluate(run, 1, &measured));
 }
 
-TEST(SimTally, StoppedMemberNeedsNoRevival)
+TEST(SimTally, RecoveryExpectationIgnoresCrashedMember)
 {
     ScenarioRun run("nodes 20\nprofile lan\nstart formed\nrun 10s\nat 2s cut n7\nat 6s crash n7\n"
                     "expect revived n7 within 10s\n",
@@ -126,7 +126,7 @@ TEST(SimTally, NamedRandomSelectionAlwaysRefersToSameNodes)
 }
 
 // Simulate a clock that was set back: the earlier run has the higher generation.
-TEST(SimTally, DeathOfPreviousGenerationIsNotFalseAfterClockRollback)
+TEST(SimTally, FalseDeathMetricIgnoresEarlierRunOfNodeWithClockSetBack)
 {
     ScenarioRun run("nodes 5\nstart formed\nrun 1s\n", 1);
     sim_world *w = &run.world;

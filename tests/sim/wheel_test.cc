@@ -73,7 +73,7 @@ TEST_F(Wheel, SettingAgainMovesAndCancelingRemoves)
     EXPECT_EQ(run(1010), (Happened{{1007, 0}}));
 }
 
-TEST_F(Wheel, TimerMovedBackFiresOnce)
+TEST_F(Wheel, TimerRescheduledToOriginalDeadlineFiresOnce)
 {
     sim_timer a = {};
     sim_wheel_set(&wheel, &a, 1002);

@@ -110,7 +110,7 @@ TEST_F(Joiner, FullListEvictsOldestAddedSeed)
     EXPECT_EQ(seeds().back(), "192.0.2.200");
 }
 
-TEST_F(Joiner, AddingSeedDropsPreviouslyAddedSeedThatDidNotResolve)
+TEST_F(Joiner, AddingSeedEvictsUnresolvableSeedAddedEarlier)
 {
     sl_resolver_destroy(joiner.resolver);
     const auto none = [](const char *, uint16_t, sl_endpoint *, uint32_t) { return EAI_NONAME; };

@@ -95,7 +95,7 @@ TEST_F(Control, WritesArePipelinedAndRepliesStayInOrder)
     }
 }
 
-TEST_F(Control, FullPipelineAdmitsOtherClientsAndIsReleasedOnDisconnect)
+TEST_F(Control, ClientThatFillsCommandPipelineDoesNotBlockOthers)
 {
     std::string writes;
     for (int i = 0; i < 2 * SL_CALL_PIPELINE_MAX; i++)
@@ -204,7 +204,7 @@ int status_for_reader(const struct sl_node_access *node, const std::string &requ
     return got > 0 ? Reply(line).status : 0;
 }
 
-TEST_F(Control, ReadOnlyClientChangesAreDeniedAndLogged)
+TEST_F(Control, WritesByReadOnlyClientAreDeniedAndLogged)
 {
     testing::internal::CaptureStderr();
     for (const char *name : {"join", "leave", "replace-tags", "remove", "set", "del", "set-service",

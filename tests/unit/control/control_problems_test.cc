@@ -66,7 +66,7 @@ class Problems : public Control
     Texts texts_, advice_;
 };
 
-TEST_F(Problems, EmptyWhileAllMembersAreAliveOrLeft)
+TEST_F(Problems, NoneAreListedIfAllMembersAreAliveOrLeft)
 {
     add("gone", SL_STATUS_LEFT);
     EXPECT_EQ(fetch_summary(), "good: The only member is alive.");
@@ -121,7 +121,7 @@ TEST_F(Problems, SoleSurvivorReportsDeathsInsteadOfIsolation)
     EXPECT_EQ(fetch_summary(), "bad: <b> is dead.");
 }
 
-TEST_F(Problems, ListLiveMemberThatIsNotUp)
+TEST_F(Problems, LiveMemberThatReceivesNoTrafficIsListed)
 {
     struct sl_member_info &c = add("c", SL_STATUS_UNREACHABLE);
     EXPECT_EQ(fetch_summary(), "warn: <c> is unreachable from this node.");
@@ -134,7 +134,7 @@ TEST_F(Problems, ListLiveMemberThatIsNotUp)
     }
 }
 
-TEST_F(Problems, ThreeDeadMembersAreNamedAndFourAreCounted)
+TEST_F(Problems, SummaryNamesUpToThreeDeadMembersThenShowsOnlyCount)
 {
     for (const char *name : {"c", "a", "b"})
         add(name, SL_STATUS_DEAD);
@@ -165,7 +165,7 @@ TEST_F(Problems, ShellUnsafeNameIsOmittedFromAdvice)
     }
 }
 
-TEST_F(Problems, PathDownIsListedUnlessPlaneIsDown)
+TEST_F(Problems, FailedPathIsListedUnlessItsWholePlaneIsDown)
 {
     add("b", SL_STATUS_ALIVE).paths[1] = SL_PATH_DOWN;
     EXPECT_EQ(fetch_summary(), "warn: All 2 members are alive.");

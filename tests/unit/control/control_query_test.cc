@@ -23,7 +23,7 @@ TEST_F(Control, StatsStreamEndsWithTimestamp)
     EXPECT_EQ(a.number("time_ns"), 1000000000u);
 }
 
-TEST_F(Control, MemberStreamEndsWithEventSequence)
+TEST_F(Control, MemberListEndsWithEventSequenceNumber)
 {
     fake_.add_member("a", SL_ALIVE);
     fake_.add_member("b", SL_DEAD);
@@ -44,7 +44,7 @@ TEST_F(Control, MemberStreamEndsWithEventSequence)
     EXPECT_EQ(end.number("sequence"), 41u);
 }
 
-TEST_F(Control, ALongListHasEachMemberOnce)
+TEST_F(Control, LongMemberListHasEachMemberOnce)
 {
     for (int i = 0; i < 16 * SL_CALL_ITEMS; i++)
         fake_.add_member("member", SL_ALIVE);
@@ -56,7 +56,7 @@ TEST_F(Control, ALongListHasEachMemberOnce)
     EXPECT_EQ(next, 0x1000u + 16 * SL_CALL_ITEMS);
 }
 
-TEST_F(Control, StalledClientBuffersAtMostOnePage)
+TEST_F(Control, ServerBuffersAtMostOnePageOfMembersForStalledClient)
 {
     for (int i = 0; i < 2000; i++)
         fake_.add_member("member-with-a-name", SL_ALIVE);
@@ -70,7 +70,7 @@ TEST_F(Control, StalledClientBuffersAtMostOnePage)
     EXPECT_LE(fake_.largest_page.load(), (uint32_t)SL_CALL_ITEMS);
 }
 
-TEST_F(Control, EventsWithoutFollowEndAfterHistory)
+TEST_F(Control, EventsRequestWithoutFollowReturnsOnlyPastEvents)
 {
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "a");
     fake_.add_event(SL_EVENT_MEMBER_SUSPECT, "a");
@@ -111,7 +111,7 @@ TEST_F(Control, EventSubscriberGetsEventsAsTheyHappen)
     }
 }
 
-TEST_F(Control, EventSubscriberThatDoesNotReadIsDisconnectedOnceEventsAreLost)
+TEST_F(Control, StalledSubscriberIsDisconnectedOnceItMissesEvents)
 {
     fake_.event_capacity = 64;
     int slow = connect_with_hello(), quick = connect_with_hello();
@@ -129,7 +129,7 @@ TEST_F(Control, EventSubscriberThatDoesNotReadIsDisconnectedOnceEventsAreLost)
     EXPECT_EQ(read_reply(fds_.back()).status, 0);
 }
 
-TEST_F(Control, EventSubscriberStaysConnectedUntilItHasClosedBothDirections)
+TEST_F(Control, SubscriberStillReceivesEventsAfterHalfClose)
 {
     int fd = connect_with_hello();
     const uint32_t sources = loop_.count;

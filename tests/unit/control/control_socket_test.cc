@@ -128,7 +128,7 @@ TEST(ControlSocket, GroupAndModeIgnoreUmask)
     }
 }
 
-TEST_F(Control, FileSwappedInAfterBindKeepsItsMode)
+TEST_F(Control, ServerDoesNotChmodFileThatReplacedItsSocket)
 {
     const std::string path = dir_.file("second");
     using Put = int (*)(const char *, const char *);
@@ -149,7 +149,7 @@ TEST_F(Control, FileSwappedInAfterBindKeepsItsMode)
     }
 }
 
-TEST(ControlSocket, HardLinkAtLockPathIsNotWritten)
+TEST(ControlSocket, ServerDoesNotWriteToHardLinkedLockFile)
 {
     TempDir dir;
     FakeNode fake;
@@ -247,7 +247,7 @@ int status_of_leave(const std::string &path, uid_t user, gid_t group,
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-TEST(ControlSocket, OnlyRootOwnerAndAdminsMayWrite)
+TEST(ControlSocket, OnlyRootDaemonUserAndAdminGroupMayChangeState)
 {
     if (geteuid() != 0)
         GTEST_SKIP() << "only root can become other users";
@@ -301,7 +301,7 @@ TEST(ControlSocket, StarlingReadGroupAlwaysHasReadAccess)
         .join();
 }
 
-TEST(ControlRights, BelongToRootTheOwnerAndAdmins)
+TEST(ControlRights, OnlyRootDaemonUserAndAdminGroupAreAdmins)
 {
     const struct sl_control_rights rights = {100, ADMINS};
     const gid_t some[] = {1, 2}, with[] = {1, ADMINS, 2};

@@ -173,7 +173,7 @@ TEST_F(ControlState, WatchListsExistingKeysThenChanges)
     EXPECT_EQ(next_change(of_other), "deleted load");
 }
 
-TEST_F(ControlState, WatchRelistsAfterOverflow)
+TEST_F(ControlState, WatchResendsAllKeysAfterItsQueueOverflows)
 {
     fake_.soft.watch_capacity = 4;
     int fd = open_watch(key_fields("", ""));
@@ -192,7 +192,7 @@ TEST_F(ControlState, WatchRelistsAfterOverflow)
     EXPECT_EQ(fake_.soft.watches(), 1u);
 }
 
-TEST_F(ControlState, WatchLargerThanSocketBufferIsComplete)
+TEST_F(ControlState, WatchDeliversAllKeysEvenIfTheyExceedSocketBuffer)
 {
     constexpr int KEYS = 2000;
     for (int i = 0; i < KEYS; i++)
@@ -206,7 +206,7 @@ TEST_F(ControlState, WatchLargerThanSocketBufferIsComplete)
     EXPECT_EQ(next_change(fd), "set load");
 }
 
-TEST_F(ControlState, WatchSkipsChangesOlderThanItsListing)
+TEST_F(ControlState, WatchSkipsUpdatesOlderThanValuesAlreadySent)
 {
     constexpr int KEYS = 2000; // more than the socket holds, so the listing pauses
     for (int i = 0; i < KEYS; i++)

@@ -45,7 +45,7 @@ TEST_F(Control, InvalidRequestFailsButKeepsConnection)
     EXPECT_EQ(counts().ended_protocol, 0u);
 }
 
-TEST_F(Control, AnOversizedRequestEndsTheConnectionUnread)
+TEST_F(Control, OversizedRequestClosesConnection)
 {
     int fd = connect_with_hello();
     send_raw(fd, std::string(SL_CONTROL_REQUEST_BYTES_MAX, ' '));
@@ -183,7 +183,7 @@ TEST_F(ControlLimits, LongestIdleClientIsEvicted)
     EXPECT_TRUE(closed(oldest));
 }
 
-TEST_F(ControlLimits, EventSubscribersCannotLockOutRootOrHook)
+TEST_F(ControlLimits, SubscriberFloodNeitherBlocksRootNorEvictsHookProcess)
 {
     static int32_t pid;
     pid = getpid();
@@ -216,7 +216,7 @@ TEST_F(ControlLimits, QueuedReadOnlyClientsDoNotDelayRoot)
     EXPECT_EQ(counts().accepted, 16u);
 }
 
-TEST_F(ControlLimits, ReadOnlyClientsGetAtMostHalfOfWatches)
+TEST_F(ControlLimits, ReadOnlyClientsMayUseAtMostHalfOfKeyWatchSlots)
 {
     fake_.soft.change(FakeKv::item("n2", "load", 1));
     const auto watches = [&](uid_t user) {
@@ -321,7 +321,7 @@ TEST_F(Control, OnlyAdministratorsReadMessagePayloads)
     }
 }
 
-TEST_F(Control, LaggingSubscriberSkipsMessagesOnlyToReachMembershipEvent)
+TEST_F(Control, MessageBacklogIsSkippedToDeliverMembershipEventToSlowClient)
 {
     constexpr unsigned kMessages = 2000; // several socket buffers
     fake_.event_capacity = kMessages + 1;
@@ -350,7 +350,7 @@ TEST_F(Control, LaggingSubscriberSkipsMessagesOnlyToReachMembershipEvent)
     EXPECT_EQ(count_messages_before(SL_EVENT_MEMBER_DEAD, false), kMessages);
 }
 
-TEST_F(Control, PassingManyLingeringSocketsDoesNotBlockNewClients)
+TEST_F(Control, LingeringSocketsSentByScmRightsDoNotBlockNewClients)
 {
     const int pass_rights = 83, yes = 1; // as before Linux 6.16
     setsockopt(loop_.sources[1]->fd, SOL_SOCKET, pass_rights, &yes, sizeof(yes));
@@ -361,7 +361,7 @@ TEST_F(Control, PassingManyLingeringSocketsDoesNotBlockNewClients)
     }
 }
 
-TEST_F(Control, PassingLingeringSocketDisconnectsOnlyTheSender)
+TEST_F(Control, ClientThatSendsLingeringSocketByScmRightsIsDisconnected)
 {
     const int pass_rights = 83, yes = 1; // as before Linux 6.16
     setsockopt(loop_.sources[1]->fd, SOL_SOCKET, pass_rights, &yes, sizeof(yes));

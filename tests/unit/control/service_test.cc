@@ -63,7 +63,7 @@ TEST_F(Service, UnreachableManagerIsLoggedOncePerOutage)
     }
 }
 
-TEST_F(Service, WatchdogAppliesOnlyToNamedPid)
+TEST_F(Service, WatchdogIsDisabledIfWatchdogPidIsAnotherProcess)
 {
     setenv("WATCHDOG_USEC", "10000000", 1);
     EXPECT_EQ(sl_service_manager_watchdog_ns(), 0u) << "there is no manager";

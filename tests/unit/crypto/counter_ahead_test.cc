@@ -79,7 +79,7 @@ TEST_F(CounterAhead, ForgedEpochsBlockNeitherCurrentNorNextEpoch)
 }
 
 /* A receiver must accept counters that an honest sender may have reached since its last frame. */
-TEST_F(CounterAhead, SmallForgedCounterJumpBlocksMemberOnlyUntilOldCounterReply)
+TEST_F(CounterAhead, MemberRecoversFromSmallForgedJumpOfItsCounter)
 {
     ASSERT_EQ(send_forged(member.salt, last_counter(NOW + 1000)), SL_DROP_COUNT);
     ASSERT_EQ(send_forged(2, last_counter(LATEST)), SL_DROP_COUNT);
@@ -91,7 +91,7 @@ TEST_F(CounterAhead, SmallForgedCounterJumpBlocksMemberOnlyUntilOldCounterReply)
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
 }
 
-TEST_F(CounterAhead, NearFutureEpochBlocksMemberOnlyUntilOldCounterReply)
+TEST_F(CounterAhead, MemberRecoversFromForgedNearFutureKeyEpoch)
 {
     ASSERT_EQ(send_forged(2, last_counter(LATEST)), SL_DROP_COUNT);
     for (uint32_t salt = 3; salt < 6; salt++) {

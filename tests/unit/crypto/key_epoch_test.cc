@@ -104,7 +104,7 @@ TEST(KeyEpoch, RenewalCanChangeEverySaltBit)
 }
 
 /* Each return reuses counters, so frequent returns would risk a salt collision. */
-TEST(KeyEpoch, RepeatedResetsFromFarFutureEpochBackOffWithPairwiseKeys)
+TEST(KeyEpoch, RepeatedResetsOfFarFutureEpochBackOffExponentially)
 {
     PairNode a(10);
     uint32_t returns = 0;

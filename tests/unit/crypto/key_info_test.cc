@@ -51,7 +51,7 @@ TEST_F(KeyInfo, IsAdvertisedOnlyWhileTheMemberHasSeveralKeys)
     EXPECT_TRUE(claimed_fingerprints("n2").empty());
 }
 
-TEST_F(KeyInfo, FitsForEveryMemberOfFullTable)
+TEST_F(KeyInfo, KeyFingerprintsOfAllMembersFitInFullTable)
 {
     constexpr int kMembers = 4000;
     cluster.configure = [](sl_config &c) {

@@ -49,7 +49,7 @@ struct PairTest : ::testing::Test {
     }
 };
 
-TEST_F(PairTest, OnlyIntendedPeerCanDecryptPairwiseFrame)
+TEST_F(PairTest, OnlyIntendedPeerCanDecryptPairKeyFrame)
 {
     const Bytes frame = seal_for(a, B);
     Bytes opened;
@@ -60,7 +60,7 @@ TEST_F(PairTest, OnlyIntendedPeerCanDecryptPairwiseFrame)
     EXPECT_EQ(b.receive(frame), SL_DROP_REPLAYED);
 }
 
-TEST_F(PairTest, AllMembersCanDecryptGroupKeyFrames)
+TEST_F(PairTest, AllMembersCanDecryptClusterKeyFrames)
 {
     const Bytes frame = a.send();
     EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
@@ -140,7 +140,7 @@ TEST_F(PairTest, EachFrameOfABurstDecryptsAtItsReceiver)
     }
 }
 
-TEST_F(PairTest, GroupKeyCannotForgeOrBlockPairwiseFrames)
+TEST_F(PairTest, ClusterKeyCannotForgeOrBlockPairKeyFrames)
 {
     const uint64_t later = (BORN + 100) << SL_KEY_FRAMES_BITS;
     ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
@@ -150,7 +150,7 @@ TEST_F(PairTest, GroupKeyCannotForgeOrBlockPairwiseFrames)
     EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
 }
 
-TEST_F(PairTest, WorkerRequestsMissingPairwiseSecret)
+TEST_F(PairTest, WorkerRequestsMissingPairSecret)
 {
     PairNode d(13);
     d.share(A, 4);
@@ -162,7 +162,7 @@ TEST_F(PairTest, WorkerRequestsMissingPairwiseSecret)
     EXPECT_EQ(a.receive(frame), SL_DROP_COUNT);
 }
 
-TEST_F(PairTest, FallsBackToGroupKeyWithoutSecret)
+TEST_F(PairTest, FallsBackToClusterKeyWithoutSecret)
 {
     PairNode d(13);
     const Bytes frame = seal_for(d, A);
@@ -185,7 +185,7 @@ TEST_F(PairTest, NewEpochReusesSecretAndInvalidatesOldEpoch)
     EXPECT_EQ(other.receive(undelivered), SL_DROP_OLD_KEY_EPOCH);
 }
 
-TEST_F(PairTest, ANewGroupKeyChangesTheKeysOfPairs)
+TEST_F(PairTest, NewClusterKeyChangesAllPairKeys)
 {
     const struct sl_group_key key = group_key(2);
     ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);

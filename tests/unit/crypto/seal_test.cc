@@ -361,7 +361,7 @@ TEST(Seal, RekeysAtFrameLimit)
     EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
 }
 
-TEST(Seal, SenderIdCollisionsFoundOnOneNodeCannotEvictReplayWindowOnAnother)
+TEST(Seal, AttackerCannotEvictReplayWindowWithPrecomputedIdCollisions)
 {
     Node member(1), attacker(2), target(3);
     target.shared.secret = {7, 8};

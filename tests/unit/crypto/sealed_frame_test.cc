@@ -134,7 +134,7 @@ struct SealedFrame : ::testing::Test {
     }
 };
 
-TEST_F(SealedFrame, GroupFrameMatchesReference)
+TEST_F(SealedFrame, ClusterKeyFrameMatchesReference)
 {
     const Bytes plain = Vectors{}.ping();
     const uint64_t counter = START << 24;
@@ -150,19 +150,19 @@ TEST_F(SealedFrame, ProbeNumberIsUnchangedWithoutSigning)
     EXPECT_EQ(seal(ping, Vectors{}.merlin)[SL_HEADER_PROBE_AT], 0xff);
 }
 
-TEST_F(SealedFrame, PairwiseFrameMatchesReference)
+TEST_F(SealedFrame, PairKeyFrameMatchesReference)
 {
     const Vectors v;
     const uint64_t counter = START << 24;
     EXPECT_EQ(seal(v.ping(), v.merlin), seal_per_spec(v.ping(), 0x82, counter + 1));
 }
 
-TEST_F(SealedFrame, GroupFrameMatchesSpecVector)
+TEST_F(SealedFrame, ClusterKeyFrameMatchesSpecVector)
 {
     expect_spec_vector("sealed", seal(Vectors{}.ping()));
 }
 
-TEST_F(SealedFrame, PairwiseFrameMatchesSpecVector)
+TEST_F(SealedFrame, PairKeyFrameMatchesSpecVector)
 {
     expect_spec_vector("pair", seal(Vectors{}.ping(), Vectors{}.merlin));
 }

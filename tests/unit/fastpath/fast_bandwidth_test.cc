@@ -206,7 +206,7 @@ TEST_F(FastTest, ProbeRetriesGetAtMostThreeAcksUnderLoad)
 }
 
 /* With packet loss, two ACKs per probe would be too few. */
-TEST_F(FastTest, NonAckLoadDoesNotSuppressAcksToHelpers)
+TEST_F(FastTest, RelayedPingsAreStillAckedUnderUnrelatedLoad)
 {
     fast.bandwidth_limit = 50000;
     sl_meter_add(&lane.meter, now, 20000);

@@ -49,7 +49,7 @@ struct PairFast : FastTest {
     }
 };
 
-TEST_F(PairFast, PairwisePingGetsPairwiseAck)
+TEST_F(PairFast, PairKeyPingGetsPairKeyAck)
 {
     for (int i = 0; i < 3; i++) {
         ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_REPLY);
@@ -58,7 +58,7 @@ TEST_F(PairFast, PairwisePingGetsPairwiseAck)
     }
 }
 
-TEST_F(PairFast, PingWithHasPairKeyFlagGetsPairwiseAck)
+TEST_F(PairFast, PingWithHasPairKeyFlagGetsPairKeyAck)
 {
     ASSERT_EQ(run(sealed(a, with_either_flag(ping()), SELF)), SL_VERDICT_REPLY);
     EXPECT_TRUE(is_pairwise());
@@ -70,7 +70,7 @@ TEST_F(PairFast, PingWithHasPairKeyFlagGetsPairwiseAck)
  * An attacker with the group key impersonates A to obtain a pairwise ACK, which it could replay to
  * A later.
  */
-TEST_F(PairFast, GroupKeyProbeCannotObtainPairwiseReply)
+TEST_F(PairFast, ClusterKeyProbeCannotObtainPairKeyReply)
 {
     ASSERT_EQ(run(sealed(a, ping(), 0)), SL_VERDICT_REPLY);
     EXPECT_FALSE(is_pairwise());
@@ -79,7 +79,7 @@ TEST_F(PairFast, GroupKeyProbeCannotObtainPairwiseReply)
     EXPECT_NE(io.bytes[SL_HEADER_PROBE_AT] & SL_PROBE_HAS_PAIR_KEY >> 24, 0);
 }
 
-TEST_F(PairFast, GroupKeyPingsDoNotConsumePairwiseAckQuotaAfterPause)
+TEST_F(PairFast, ClusterKeyPingsDoNotConsumePairKeyAckQuotaAfterPause)
 {
     run(sealed(a, ping(), SELF));
     now += 2 * SECOND;
@@ -88,7 +88,7 @@ TEST_F(PairFast, GroupKeyPingsDoNotConsumePairwiseAckQuotaAfterPause)
     EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_REPLY);
 }
 
-TEST_F(PairFast, HelperRelaysWithItsOwnPairwiseKeys)
+TEST_F(PairFast, HelperRelaysWithItsOwnPairKeys)
 {
     ASSERT_EQ(run(sealed(a, probe(SL_FRAME_PING_REQ, A, B, A), SELF)), SL_VERDICT_RELAY);
     EXPECT_TRUE(is_pairwise());
@@ -99,14 +99,14 @@ TEST_F(PairFast, HelperRelaysWithItsOwnPairwiseKeys)
     EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
 }
 
-TEST_F(PairFast, HelperRelaysGroupKeyAckWithGroupKey)
+TEST_F(PairFast, HelperRelaysClusterKeyAckWithClusterKey)
 {
     from = v4(2);
     ASSERT_EQ(run(sealed(b, probe(SL_FRAME_ACK, B, B, A), 0)), SL_VERDICT_RELAY);
     EXPECT_FALSE(is_pairwise());
 }
 
-TEST_F(PairFast, SyncReplyIsPairwiseOnceRequesterUsedPairwiseKey)
+TEST_F(PairFast, SyncReplyUsesPairKeyOnceRequesterUsedPairKey)
 {
     const Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0);
     ASSERT_EQ(run(sealed(a, request, SELF)), SL_VERDICT_REPLY);
@@ -188,7 +188,7 @@ TEST_F(PairFast, EngineInputReportsKeyType)
     EXPECT_TRUE(input->used_group_key);
 }
 
-TEST_F(PairFast, NodeWithoutSigningUsesOnlyGroupKey)
+TEST_F(PairFast, NodeWithoutSigningUsesOnlyClusterKey)
 {
     seal_test::Node plain{SELF, GENERATION, 77, 3};
     lane.seal = &plain.seal;

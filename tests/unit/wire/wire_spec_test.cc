@@ -109,7 +109,7 @@ struct WireSpec : ::testing::Test, Vectors {
     }
 };
 
-TEST_F(WireSpec, GroupKeyDerivationMatchesVectors)
+TEST_F(WireSpec, ClusterKeyDerivationMatchesVectors)
 {
     /* A library whose prepared key is the raw one. */
     static const sl_aead_backend raw = {
@@ -150,7 +150,7 @@ TEST_F(WireSpec, OldCounterFrameMatchesVector)
     EXPECT_EQ(sealed(SL_SUITE_AES_128_GCM, frame), read_spec_vector("old-counter"));
 }
 
-TEST_F(WireSpec, PairwiseSecretMatchesVector)
+TEST_F(WireSpec, PairSecretMatchesVector)
 {
     EXPECT_EQ(public_key_bytes(kestrel_key), read_table_row("public key of kestrel"));
     EXPECT_EQ(public_key_bytes(merlin_key), read_table_row("public key of merlin"));

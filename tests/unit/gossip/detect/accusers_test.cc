@@ -93,7 +93,7 @@ TEST_F(Accusers, ThreeAdversariesCannotKillResponsiveMember)
 }
 
 // The adversary can time its accusation by probing the member continuously.
-TEST_F(Accusers, AdversaryCannotKillMemberWithinMaxPause)
+TEST_F(Accusers, AdversaryCannotGetBrieflyPausedMemberDeclaredDead)
 {
     acks = false;
     receive_verified(dead_by_id(5, id_of(0)));
@@ -148,7 +148,7 @@ TEST_F(Accusers, RecentlyJoinedMembersWithoutCertificateDoNotConfirmDeath)
     }
 }
 
-TEST_F(Accusers, MemberOfSilentZoneStillNeedsFourAccusers)
+TEST_F(Accusers, DeathInUnresponsiveZoneStillNeedsFourAccusers)
 {
     sl_zone_mark_silent(e, sl_zones_get_index(&e->zones, sl_view_find(e->view, id_of(6), nullptr)));
     for (uint32_t accuser = 1; accuser <= 4; accuser++) {

@@ -62,7 +62,7 @@ TEST_F(FalseAccusation, FalseSuspicionsDoNotDegradeLocalHealth)
     }
 }
 
-TEST_F(FalseAccusation, RefutationOfLaterGenerationIsRateLimited)
+TEST_F(FalseAccusation, RepeatedAccusationsRaiseVictimGenerationOnlyOnce)
 {
     const uint64_t first = generation();
     for (int i = 0; i < 5; i++)
@@ -84,7 +84,7 @@ TEST_F(FalseAccusation, CannotExhaustRefutationCounter)
     EXPECT_EQ(cluster.node(2).word(), sl_word_refute(before));
 }
 
-TEST_F(FalseAccusation, MemberStaysUpWhenAccusedAroundRestart)
+TEST_F(FalseAccusation, MemberRefutesAccusationsBeforeAndAfterRestart)
 {
     suspect_n2(generation() + 2, 0);
     cluster.kill(2);

@@ -27,7 +27,7 @@ class FinalProbeJitter : public SingleEngine
     }
 };
 
-TEST_F(FinalProbeJitter, StaggersProbesFromThousandNodes)
+TEST_F(FinalProbeJitter, ThousandNodesDoNotProbeSuspectAtSameTime)
 {
     create();
     preload(1000);

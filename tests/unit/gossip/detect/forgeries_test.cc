@@ -85,7 +85,7 @@ TEST_F(Forgeries, DeletionCannotHijackAnotherMembersManifestId)
 }
 
 // This also happens with honest members if a manifest overtakes a value.
-TEST_F(Forgeries, DeletedKeyIsNotResurrectedBeforeManifestSweep)
+TEST_F(Forgeries, DeletedKeyStaysDeletedIfManifestOvertakesOlderValue)
 {
     const sl_state_record deletion = item(item_id("n3", "load"), SL_ITEM_DELETED, "load");
     sl_state_record value = item(deletion.id, 0, "load"), manifest = item(id_of("n3"), 0);
@@ -123,7 +123,7 @@ TEST_F(Forgeries, EventWithMissingOrExcessiveTtlIsRejected)
     EXPECT_EQ(events.totals.item_count, 1u);
 }
 
-TEST_F(Forgeries, ShortenedTtlExpiresOnTime)
+TEST_F(Forgeries, KeyRewrittenWithShorterTtlExpiresOnTime)
 {
     ASSERT_EQ(set(1, "other", "x", 3600 * kS), 0);
     ASSERT_EQ(set(1, "lease", "x", 3600 * kS), 0);
@@ -157,7 +157,7 @@ TEST_F(Forgeries, SignedAccusationsCannotForceRepeatedNewGenerations)
     EXPECT_EQ(sl_word_generation(cluster.node(1).word()), first + 11);
 }
 
-TEST_F(Forgeries, AccusationOfUnusedIncarnationIsIgnoredAfterJoinGracePeriod)
+TEST_F(Forgeries, EstablishedNodeIgnoresAccusationOfIncarnationItNeverUsed)
 {
     Puppet carrier(cluster, 9, "n9");
     engine(1)->config.join_grace_ns = 0;
@@ -204,7 +204,7 @@ TEST_F(Forgeries, AlreadyRefutedDeathTriggersOneProbe)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
 }
 
-TEST_F(Forgeries, FarFutureDeathOnlyTriggersProbe)
+TEST_F(Forgeries, DeathWithFarFutureIncarnationOnlyTriggersProbe)
 {
     Puppet carrier(cluster, 9, "n9");
     const uint64_t ahead = sl_word_with_status(sl_self_max_refutable_word(engine(1)), SL_DEAD);
@@ -215,7 +215,7 @@ TEST_F(Forgeries, FarFutureDeathOnlyTriggersProbe)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
 }
 
-TEST_F(Forgeries, OnlyPairwiseAckProvesThatPeerHasPairwiseKey)
+TEST_F(Forgeries, OnlyAckEncryptedWithPairKeyProvesThatPeerHasIt)
 {
     const uint32_t slot = sl_view_find(sl_engine_view(engine(1)), id_of("n2"), nullptr);
     sl_input late = {};

@@ -36,7 +36,7 @@ class FutureWord : public SignedCluster, public ::testing::WithParamInterface<bo
     }
 };
 
-TEST_P(FutureWord, AccusationDoesNotKillMember)
+TEST_P(FutureWord, AccusationWithFarFutureIncarnationDoesNotKillMember)
 {
     for (sl_status status : {SL_SUSPECT, SL_DEAD, SL_LEFT})
         accuse({1, 3, 4}, status,
@@ -84,7 +84,7 @@ TEST_P(FutureWord, FarFutureIncarnationInPingIsRefutedOnlyWithoutSigning)
 }
 
 // The member has refuted a forged claim that was close to the maximum word.
-TEST_P(FutureWord, DelaysRejoinByLessThanFiveSeconds)
+TEST_P(FutureWord, ForgedFarFutureIncarnationDelaysRejoinByUnderFiveSeconds)
 {
     if (GetParam())
         return; // signing prevents forged claims

@@ -58,7 +58,7 @@ class IndirectProbes : public ProbeFixture
     }
 };
 
-TEST_F(IndirectProbes, TwoIndirectSuccessesMarkMemberIndirect)
+TEST_F(IndirectProbes, MemberIsMarkedIndirectAfterTwoProbesSucceedOnlyViaHelpers)
 {
     Start();
     m.acks = true; // an address that never replies is rate-limited
@@ -90,7 +90,7 @@ TEST_F(IndirectProbes, UnvalidatedMemberIsProbedAgainOnceRateLimitAllows)
     EXPECT_NE(FirstPingNumber(), 0u);
 }
 
-TEST_F(IndirectProbes, OneProbeWithManyTriesDoesNotMarkMemberIndirect)
+TEST_F(IndirectProbes, SingleProbeViaHelperDoesNotMarkMemberIndirect)
 {
     Start();
     ProbeDirectly();
@@ -134,7 +134,7 @@ TEST_F(IndirectProbes, DirectPathRetestUsesOnePingAndNoHelpers)
     EXPECT_TRUE(IsIndirect(cluster, 1, "m"));
 }
 
-TEST_F(IndirectProbes, LostTriesCountAsLossAfterDirectAck)
+TEST_F(IndirectProbes, UnansweredPingsCountAsLossOnlyOnceDirectPathIsKnownToWork)
 {
     Start();
     ProbeDirectly();
@@ -145,7 +145,7 @@ TEST_F(IndirectProbes, LostTriesCountAsLossAfterDirectAck)
     EXPECT_EQ(node().stats().path_loss_permille, 90u) << "each of three tries weighs 1/32";
 }
 
-TEST_F(IndirectProbes, TriesOnBrokenPathDoNotCountAsLoss)
+TEST_F(IndirectProbes, PingsOnBrokenPathDoNotCountAsPacketLoss)
 {
     Start();
     ProbeDirectly();
@@ -155,7 +155,7 @@ TEST_F(IndirectProbes, TriesOnBrokenPathDoNotCountAsLoss)
     EXPECT_EQ(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m"))->lost, 0u);
 }
 
-TEST(IndirectPaths, EntryIsRemovedWhenMemberDies)
+TEST(IndirectPaths, DeadMemberIsNoLongerListedAsIndirectlyReachable)
 {
     Cluster cluster("fast");
     form(cluster, 5);

@@ -102,7 +102,7 @@ TEST_F(MassFailure, MemberWithTwoAccusersIsNotProbed)
     EXPECT_EQ(probed_suspect_percent(400), 0);
 }
 
-TEST_F(MassFailure, SkippedProbesCountAsUnanswered)
+TEST_F(MassFailure, SkippedProbesOfSuspectsCountTowardProbeFailureRate)
 {
     suspect_all(kMembers, 2);
     set_failure_rate(4);
@@ -127,7 +127,7 @@ TEST_F(MassFailure, GossipAvoidsSuspects)
     }
 }
 
-TEST_F(MassFailure, PreferenceForRecentRespondersGrowsWithProbeFailureRate)
+TEST_F(MassFailure, PeerSelectionFavorsRecentRespondersWhenProbesFail)
 {
     sl_endpoint there = address(7);
     sl_responders_add(&e->responders, id_of(7), &there);
@@ -170,7 +170,7 @@ TEST_F(MassFailure, SuspicionIsPushedForOneRound)
     EXPECT_LE(sl_engine_stats(e)->rumors_sent, config.gossip_fanout + 1u);
 }
 
-TEST_F(MassFailure, DeathFromSyncIsAppliedAfterBriefSuspicion)
+TEST_F(MassFailure, DeathLearnedBySyncIsAppliedAfterBriefSuspicion)
 {
     kill(kMembers / 8 + 1);
     set_failure_rate(4);
@@ -181,7 +181,7 @@ TEST_F(MassFailure, DeathFromSyncIsAppliedAfterBriefSuspicion)
 }
 
 // An adversary can easily cause many suspicions, but not many deaths.
-TEST_F(MassFailure, DeathFromSyncIsNotTrustedWhenFewAreDead)
+TEST_F(MassFailure, DeathLearnedBySyncIsNotTrustedIfFewMembersAreDead)
 {
     kill(kMembers / 16);
     suspect_all(kMembers / 2, 1);
@@ -190,7 +190,7 @@ TEST_F(MassFailure, DeathFromSyncIsNotTrustedWhenFewAreDead)
     EXPECT_EQ(status_of(kMembers / 2 + 7), SL_ALIVE);
 }
 
-TEST_F(MassFailure, DeathFromSyncIsNotTrustedInHealthyCluster)
+TEST_F(MassFailure, DeathLearnedBySyncIsNotTrustedInHealthyCluster)
 {
     receive_death_by_sync(7);
     EXPECT_EQ(status_of(7), SL_ALIVE);

@@ -78,7 +78,7 @@ class SignedNameConflictRace : public SignedCluster
 };
 
 // Each member pins the key that it saw first.
-TEST_F(SignedNameConflictRace, ExactlyOneNodeYieldsWithPinnedKeys)
+TEST_F(SignedNameConflictRace, ExactlyOneOfTwoNodesGivesUpDuplicateName)
 {
     cluster.delay_ns = 40 * kMs;
     form(cluster, 4);

@@ -35,7 +35,7 @@ class Impostor
     Puppet puppet_;
 };
 
-TEST(NameConflict, SingleReplyDoesNotMakeNodeYield)
+TEST(NameConflict, NodeKeepsNameIfDuplicateRepliesOnlyOnce)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -49,7 +49,7 @@ TEST(NameConflict, SingleReplyDoesNotMakeNodeYield)
     EXPECT_EQ(cluster.node(2).stats().phase, (uint64_t)SL_PHASE_MEMBER);
 }
 
-TEST(NameConflict, NodeYieldsAfterFiveReplies)
+TEST(NameConflict, NodeGivesUpNameAfterDuplicateRepliesToFiveProbes)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -63,7 +63,7 @@ TEST(NameConflict, NodeYieldsAfterFiveReplies)
 
 // Further claims from an unresponsive address are refuted without a probe, but only for that
 // address and for a limited time.
-TEST(NameConflict, FailedCheckIsCachedPerAddressAndExpires)
+TEST(NameConflict, SilentImpostorIsProbedAgainOnlyAfterTimeoutOrAtNewAddress)
 {
     for (bool elsewhere : {true, false}) {
         Cluster cluster;
@@ -99,7 +99,7 @@ TEST(NameConflict, JoinerReportsConflictImmediately)
 
 // The original node is isolated until it is declared dead. By the time it returns, a replacement
 // runs at another address.
-TEST(NameConflict, NodeDeclaredDeadYieldsToReplacement)
+TEST(NameConflict, NodeDeclaredDeadGivesUpNameToReplacement)
 {
     for (bool paused : {false, true}) {
         SCOPED_TRACE(paused ? "stood still" : "was cut off");
@@ -134,7 +134,7 @@ TEST(NameConflict, NodeDeclaredDeadYieldsToReplacement)
 
 // A cloned appliance: name and address are the same, and each refutes the other's word with a
 // greater one.
-TEST(NameConflict, CloneAtSameAddressIsNotRefutedForever)
+TEST(NameConflict, NodeStopsRefutingCloneWithSameNameAndAddress)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -160,7 +160,7 @@ TEST(NameConflict, CloneAtSameAddressIsNotRefutedForever)
     EXPECT_EQ(node.stats().phase, (uint64_t)SL_PHASE_MEMBER);
 }
 
-TEST(NameConflict, InfrequentClaimsAtOwnAddressAreAlwaysRefuted)
+TEST(NameConflict, OccasionalAliveRecordsWithOwnAddressAreRefutedWithoutConflict)
 {
     Cluster cluster;
     form(cluster, 3);

@@ -74,7 +74,7 @@ TEST_F(PlaneState, IsDownWhileMajorityOfPathsFail)
     EXPECT_FALSE(IsDown());
 }
 
-TEST_F(PlaneState, PathDownIsReportedOnlyIfPlaneWorksForOthers)
+TEST_F(PlaneState, PathDownIsReportedOnlyIfPlaneReachesOtherMembers)
 {
     Form(4);
     RecordTimeouts({2, 2, 2, 2, 2, 2});
@@ -84,7 +84,7 @@ TEST_F(PlaneState, PathDownIsReportedOnlyIfPlaneWorksForOthers)
     EXPECT_EQ(Events(SL_EVENT_PATH_DOWN), 1u);
 }
 
-TEST_F(PlaneState, ProbesStartOnSuspectPlaneUntilReply)
+TEST_F(PlaneState, ProbesPreferPossiblyFailedPlaneUntilReplyArrivesOnIt)
 {
     Form(3);
     sl_planes *planes = engine()->planes;
@@ -95,7 +95,7 @@ TEST_F(PlaneState, ProbesStartOnSuspectPlaneUntilReply)
     EXPECT_EQ(sl_planes_next_probe_plane(planes), 0u);
 }
 
-TEST_F(PlaneState, FailedPathIsRemovedWithMemberOrAddress)
+TEST_F(PlaneState, FailedPathIsForgottenWhenMemberDiesOrDropsAddress)
 {
     Form(6);
     cluster.plane_reachable = [](int from, int to, int plane) {
@@ -147,7 +147,7 @@ TEST_F(PlaneState, RepeatedFailureOfOnePathCountsOnce)
     EXPECT_FALSE(IsDown());
 }
 
-TEST_F(PlaneState, WorkingPathsRecoverQuicklyFromFalsePlaneDown)
+TEST_F(PlaneState, WorkingPathsRecoverQuicklyIfPlaneIsWronglyMarkedDown)
 {
     Form(16);
     DropRepliesFrom(2, 5);
@@ -163,7 +163,7 @@ TEST_F(PlaneState, WorkingPathsRecoverQuicklyFromFalsePlaneDown)
     EXPECT_FALSE(IsDown());
 }
 
-TEST_F(PlaneState, WorkingPathStaysUpInDownPlane)
+TEST_F(PlaneState, PathToResponsiveMemberStaysUpWhilePlaneIsDown)
 {
     Form(4);
     DropRepliesFrom(2, 3);
@@ -176,7 +176,7 @@ TEST_F(PlaneState, WorkingPathStaysUpInDownPlane)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_PLANE_DOWN), 1u);
 }
 
-TEST_F(PlaneState, EightConsecutiveFailuresMarkAllPathsDownAgain)
+TEST_F(PlaneState, EightTimeoutsInFailedPlaneMarkRecoveredPathsDownAgain)
 {
     Form(15);
     DropRepliesFrom(2, 5);
@@ -190,7 +190,7 @@ TEST_F(PlaneState, EightConsecutiveFailuresMarkAllPathsDownAgain)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_PLANE_DOWN), 1u);
 }
 
-TEST_F(PlaneState, FewRepliesInDownPlaneDoNotAffectOtherPaths)
+TEST_F(PlaneState, FewRepliesOnFailedPlaneDoNotMarkOtherPathsUp)
 {
     Form(12);
     DropRepliesFrom(2, 10);
@@ -213,7 +213,7 @@ TEST_F(PlaneState, PathTestDuringLocalStallIsNotPathFailure)
     EXPECT_EQ(FailedPaths(), 1u);
 }
 
-TEST_F(PlaneState, FirstFailedPathTriggersFourMoreProbes)
+TEST_F(PlaneState, FirstFailedPathTriggersProbesOfFourOtherMembers)
 {
     Form(6);
     DropRepliesFrom(2, 6);

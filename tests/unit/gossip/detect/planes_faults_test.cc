@@ -21,7 +21,7 @@ TEST_F(SomePlanes, PlaneStaysUpWhileSinglePlaneMembersReply)
     EXPECT_EQ(Path(1, 3, 0), SL_PATH_UP);
 }
 
-TEST_F(SomePlanes, SecondPlaneIsDownIfAllItsMembersFail)
+TEST_F(SomePlanes, SecondPlaneIsDownIfNoMemberRepliesOnIt)
 {
     has_two_planes = [](int number) { return number <= 2; };
     Form(4);
@@ -31,7 +31,7 @@ TEST_F(SomePlanes, SecondPlaneIsDownIfAllItsMembersFail)
     EXPECT_EQ(Events(SL_EVENT_PATH_DOWN), 0u);
 }
 
-TEST_F(SomePlanes, FailureOfOnlyPathIsReportedInLargeCluster)
+TEST_F(SomePlanes, PathDownIsReportedIfOnlyTwoOfManyMembersHaveSecondPlane)
 {
     has_two_planes = [](int number) { return number <= 2; };
     Form(19);
@@ -43,7 +43,7 @@ TEST_F(SomePlanes, FailureOfOnlyPathIsReportedInLargeCluster)
 }
 
 // An address that has never answered gets one PING a second, so its test takes seconds.
-TEST_F(Planes, StallingNodeDetectsPathThatNeverWorked)
+TEST_F(Planes, RepeatedLocalStallsDoNotHidePlaneThatNeverWorked)
 {
     cluster.plane_reachable = [](int, int, int plane) { return plane == 0; };
     form(cluster, 2);
@@ -99,7 +99,7 @@ TEST_F(PlanesAdversary, ReplayedNackDoesNotValidateNewAddress)
     EXPECT_NE(Path(requester, adversary, 1), SL_PATH_UP);
 }
 
-TEST_F(PlanesAdversary, FlappingSecondAddressGetsOnePingWithoutRecordsPerSecond)
+TEST_F(PlanesAdversary, VictimAdvertisedAsSecondAddressGetsAtMostOnePingPerSecond)
 {
     claimed = second_of(adversary);
     Form(5);

@@ -28,7 +28,7 @@ class PlanesHelper : public Planes
     }
 };
 
-TEST_F(PlanesHelper, PingsOnSecondPlaneOnlyForValidatedRequester)
+TEST_F(PlanesHelper, RelaysPingOnSecondPlaneOnlyIfRequesterIsValidated)
 {
     EXPECT_EQ(PingsForRequest(), 1u);
     EXPECT_EQ(PingsForRequest(Cluster::address_of(kVictim)), 0u);

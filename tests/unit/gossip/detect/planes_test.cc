@@ -61,7 +61,7 @@ TEST_F(Planes, DownPlaneGetsOnlyOnePingPerSecond)
 }
 
 // All nodes together probe a member five times a second.
-TEST_F(Planes, FailedLinkIsTestedAtThreeTimesProbeRate)
+TEST_F(Planes, ClusterRetestsFailedLinkAtThreeTimesNormalProbeRate)
 {
     Form(20);
     cluster.plane_reachable = [](int from, int to, int plane) {
@@ -162,7 +162,7 @@ TEST_F(PlanesProbe, UnvalidatedPathDoesNotDelaySuspicionIfLocalPlaneIsUp)
 }
 
 // The first PING on plane b is lost, and an unvalidated address gets only one per second.
-TEST_F(PlanesProbe, WaitsForTheUnvalidatedPlaneIfTheValidatedOneFails)
+TEST_F(PlanesProbe, MemberIsNotSuspectedIfOnlyItsUnvalidatedPathWorks)
 {
     cluster.plane_reachable = [](int, int, int plane) { return plane == 0; };
     form(cluster, 2);
@@ -174,7 +174,7 @@ TEST_F(PlanesProbe, WaitsForTheUnvalidatedPlaneIfTheValidatedOneFails)
     EXPECT_EQ(Path(1, 2, 1), SL_PATH_UP);
 }
 
-TEST_F(Planes, LinkDownMovesTrafficAndRecoveryRequiresReply)
+TEST_F(Planes, LinkDownDisablesPlaneUntilPeerRepliesOnIt)
 {
     Form(4);
     ClusterNode &n1 = cluster.node(1);

@@ -37,7 +37,7 @@ TEST_F(ProbePlan, UsesConfiguredValuesWithoutMeasurements)
                                                   c.probe_helper_rounds * c.probe_helper_wait_ns);
 }
 
-TEST_F(ProbePlan, WindowCoversMaxPause)
+TEST_F(ProbePlan, ProbeLastsLongEnoughToTolerateMaxPause)
 {
     for (const char *profile : {"lan", "wan", "fast"}) {
         ASSERT_EQ(sl_profile_load(&c, profile), 0);
@@ -68,7 +68,7 @@ TEST_F(ProbePlan, LowRttDoesNotShortenTimeouts)
     EXPECT_EQ(sl_probe_plan_helper_wait(&c, &plan, kMs, kMs), c.probe_helper_wait_ns);
 }
 
-TEST_F(ProbePlan, ExtraTriesFitInSameWindow)
+TEST_F(ProbePlan, RetriesAddedForPacketLossDoNotLengthenProbe)
 {
     sl_round_trip_update_loss(&path, 1000, 0);
     struct sl_probe_plan plan = Plan();
@@ -86,14 +86,14 @@ TEST_F(ProbePlan, PoorLocalHealthExtendsTimeoutsUpToLimit)
     EXPECT_EQ(Plan().helper_wait_ns, SL_WAIT_STRETCH_MAX * c.probe_helper_wait_ns);
 }
 
-TEST_F(ProbePlan, WindowExcludesHelperWaitWithoutHelpers)
+TEST_F(ProbePlan, ProbeWithoutHelpersSkipsWaitForIndirectAcks)
 {
     c.probe_helpers = 0;
     struct sl_probe_plan plan = Plan();
     EXPECT_EQ(sl_probe_plan_window_ns(&plan), c.probe_tries * c.probe_try_interval_ns);
 }
 
-TEST_F(ProbePlan, FinalProbeHalvesWindowIfRttAllows)
+TEST_F(ProbePlan, FinalProbeTakesHalfAsLongUnlessRttIsHigh)
 {
     struct sl_probe_plan plan = Plan();
     hasty = true;

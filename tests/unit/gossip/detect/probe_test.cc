@@ -17,7 +17,7 @@ TEST_F(Al8nProbe, ForgedAckFromAWrongSourceIsRejected)
     EXPECT_TRUE(cluster.run_until([&] { return Suspected(); }, 2 * kS));
 }
 
-TEST_F(Al8nProbe, RelayedAckOnlyFromAChosenHelper)
+TEST_F(Al8nProbe, RelayedAckIsAcceptedOnlyFromChosenHelper)
 {
     helper_count = 1;
     Start();
@@ -41,7 +41,7 @@ TEST_F(Al8nProbe, RelayedAckOnlyFromAChosenHelper)
     EXPECT_EQ(node().stats().probes_indirect, 1u);
 }
 
-TEST_F(Al8nProbe, NackFloodFromOnePeerDoesNotSuppressTheHealthPenalty)
+TEST_F(Al8nProbe, RepeatedNacksFromOneHelperCountOnceForLocalHealth)
 {
     Start();
     helpers[0].nacks = true;
@@ -84,7 +84,7 @@ TEST_F(Al8nProbe, AllowsOneProbePerMemberAndPurpose)
     EXPECT_FALSE(sl_probe_start(&engine(), slot, SL_PROBE_FINAL, word));
 }
 
-TEST_F(Al8nProbe, AckWithDifferentViewHashIsNotConvergence)
+TEST_F(Al8nProbe, AckWithDifferentViewHashDoesNotCountAsConvergence)
 {
     Start();
     ASSERT_TRUE(engine().member->settle.awaiting_agreement) << "members were met";
@@ -96,7 +96,7 @@ TEST_F(Al8nProbe, AckWithDifferentViewHashIsNotConvergence)
     EXPECT_EQ(sl_histogram_total(sl_engine_convergence(&engine())), agreed);
 }
 
-TEST_F(Al8nProbe, HelpersAreDistinctByAddressAndNeverAnAliasOfTargetOrSelf)
+TEST_F(Al8nProbe, HelpersNeverShareAddressWithEachOtherTargetOrSelf)
 {
     helper_count = 16;
     Start();
@@ -134,7 +134,7 @@ TEST_F(Al8nProbe, LateTickDoesNotExtendTheProbeWindow)
     EXPECT_LE(cluster.now() - from, window + tick);
 }
 
-TEST_F(Al8nProbe, LateDirectAckInsideTheCumulativeWindowCompletesProbe)
+TEST_F(Al8nProbe, LateDirectAckBeforeProbeDeadlineCompletesProbe)
 {
     Start();
     Probe();
@@ -174,7 +174,7 @@ TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatWasReaddressed)
 
 // A peer knows a later incarnation of m. This node learns of it, and of the new address, during the
 // probe.
-TEST_F(Al8nProbe, ExpiredVerificationProbeDoesNotSuspectATargetThatMovedMeanwhile)
+TEST_F(Al8nProbe, FailedVerificationProbeDoesNotSuspectTargetThatChangedAddress)
 {
     Start();
     helpers[0].nacks = true;

@@ -38,7 +38,7 @@ class ReplyAuth : public SignedCluster
     }
 };
 
-TEST_F(ReplyAuth, GroupKeyAcksPreventSuspicionForOneMinute)
+TEST_F(ReplyAuth, AcksWithoutPairKeyPreventSuspicionOnlyForOneMinute)
 {
     form(cluster, 5);
     const uint64_t began = cluster.node(1).stats().suspicions_raised;
@@ -49,7 +49,7 @@ TEST_F(ReplyAuth, GroupKeyAcksPreventSuspicionForOneMinute)
     EXPECT_GT(cluster.node(1).stats().suspicions_raised, began);
 }
 
-TEST_F(ReplyAuth, GroupKeyAckIsRejectedAfterPairwiseAck)
+TEST_F(ReplyAuth, ClusterKeyAckIsRejectedOncePeerHasUsedPairKey)
 {
     form(cluster, 3);
     EXPECT_EQ(sl_reply_auth_key_flag(engine(), slot_of("n2")), SL_PROBE_HAS_PAIR_KEY);
@@ -71,7 +71,7 @@ TEST_F(ReplyAuth, AckWithHasPairKeyFlagIsAcceptedForOneMinute)
 }
 
 // A node that has just joined may miss the rumor of a death, and learn of it only by syncs.
-TEST_F(ReplyAuth, GroupKeyAckIsRejectedForOlderMemberReportedDead)
+TEST_F(ReplyAuth, EstablishedMemberReportedDeadMustAckWithPairKey)
 {
     cluster.start(2, {2});
     cluster.start(1, {2});
@@ -92,7 +92,7 @@ TEST_F(ReplyAuth, GroupKeyAckIsRejectedForOlderMemberReportedDead)
 }
 
 // For example a seed, or a member that was reaped while a request was outstanding.
-TEST_F(ReplyAuth, GroupKeyAckIsAcceptedFromUnknownNode)
+TEST_F(ReplyAuth, ClusterKeyAckIsAcceptedFromUnknownNode)
 {
     form(cluster, 3);
     sl_input input = {};
@@ -106,7 +106,7 @@ TEST_F(ReplyAuth, GroupKeyAckIsAcceptedFromUnknownNode)
     EXPECT_TRUE(sl_reply_auth_accept(engine(), SL_SLOT_NONE, &input));
 }
 
-TEST_F(ReplyAuth, GroupKeyAcksAreAcceptedAgainAfterMemberRestarts)
+TEST_F(ReplyAuth, ClusterKeyAcksAreAcceptedAgainAfterMemberRestarts)
 {
     form(cluster, 3);
     ASSERT_TRUE(accepts_ack("n2", false, SL_LANE_PAIR));
@@ -119,7 +119,7 @@ TEST_F(ReplyAuth, GroupKeyAcksAreAcceptedAgainAfterMemberRestarts)
     EXPECT_TRUE(accepts_ack("n2", true));
 }
 
-TEST_F(ReplyAuth, AccusationInGroupKeyPingIsIgnored)
+TEST_F(ReplyAuth, AccusationInClusterKeyPingIsIgnored)
 {
     form(cluster, 3);
     Puppet adversary(cluster, 9, "n9");
@@ -175,7 +175,7 @@ TEST_F(ReplyAuth, EachPairDerivesDistinctSharedSecret)
     EXPECT_TRUE(one.secret(id_of("n1")).empty()) << "none with itself";
 }
 
-TEST_F(ReplyAuth, RequestedSecretIsDerivedFirstAndOnce)
+TEST_F(ReplyAuth, PairSecretIsDerivedOnDemandAndOnlyOnce)
 {
     form(cluster, 3);
     PairSecrets one(cluster.node(1), keys_of(1));

@@ -71,7 +71,7 @@ TEST_F(Stall, MissedPollsExtendProbeWindow)
     EXPECT_EQ(cluster.now() - from, window + 100 * kMs);
 }
 
-TEST_F(Stall, RestartsFinalProbeOfOwnSuspicion)
+TEST_F(Stall, LocalStallRestartsFinalProbeOfSuspect)
 {
     Start();
     for (Puppet &h : helpers)
@@ -91,7 +91,7 @@ TEST_F(Stall, RestartsFinalProbeOfOwnSuspicion)
 }
 
 // Other nodes' evidence does not depend on whether this node could receive.
-TEST_F(Stall, DoesNotPostponeSuspicionsFromOthers)
+TEST_F(Stall, LocalStallDoesNotExtendSuspicionsRaisedByOtherNodes)
 {
     Start();
     m.gossip(node(), {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "h1")});
@@ -106,7 +106,7 @@ TEST_F(Stall, DoesNotPostponeSuspicionsFromOthers)
     EXPECT_EQ(s.started_ns, started_ns);
 }
 
-TEST_F(Stall, BeingDeclaredDeadRestartsProbes)
+TEST_F(Stall, NodeDeclaredDeadRestartsItsActiveProbes)
 {
     Start();
     helpers[0].nacks = true;
@@ -123,7 +123,7 @@ TEST_F(Stall, BeingDeclaredDeadRestartsProbes)
     EXPECT_NE(FirstPingNumber() / SL_TRIES_MAX, probe);
 }
 
-TEST_F(Stall, BeingDeclaredDeadRestartsPendingDeaths)
+TEST_F(Stall, NodeDeclaredDeadRestartsTimersOfUnconfirmedDeaths)
 {
     Start();
     m.acks = true;
@@ -137,7 +137,7 @@ TEST_F(Stall, BeingDeclaredDeadRestartsPendingDeaths)
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(Stall, BeingDeclaredDeadStopsOwnDeathRumors)
+TEST_F(Stall, NodeDeclaredDeadStopsGossipingDeathsItDeclared)
 {
     Start();
     for (Puppet &h : helpers)
@@ -161,7 +161,7 @@ TEST_F(Stall, BeingDeclaredDeadStopsOwnDeathRumors)
     EXPECT_EQ(death_rumors, 1u);
 }
 
-TEST_F(Stall, FinalProbeWithoutAnyTrafficIsInconclusive)
+TEST_F(Stall, NodeThatReceivesNothingDuringFinalProbeDeclaresNoDeath)
 {
     Start();
     for (Puppet &h : helpers)
@@ -211,7 +211,7 @@ TEST(Isolated, NodeWithLinkDownNeverAccuses)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 30 * kS));
 }
 
-TEST(Isolated, IsReportedWithinFailureDetectionTime)
+TEST(Isolated, IsolationIsReportedWithinFailureDetectionTime)
 {
     for (int size : {2, 5, 40}) {
         Cluster cluster("lan");
@@ -269,7 +269,7 @@ TEST(Isolated, NodeWithWorkingLinkDeclaresAllPeersDeadPromptly)
     }
 }
 
-TEST(Isolated, HostReportThatPeersAreDownIsClearedByReplyOrTimeout)
+TEST(Isolated, PeersDownHintFromApplicationIsClearedByReplyOrTimeout)
 {
     Cluster cluster("lan");
     form(cluster, 6);
@@ -287,7 +287,7 @@ TEST(Isolated, HostReportThatPeersAreDownIsClearedByReplyOrTimeout)
     EXPECT_FALSE(sl_stall_are_others_down(isolated.engine)) << "the host said nothing more";
 }
 
-TEST(Isolated, IsolatedNodeDefersDeaths)
+TEST(Isolated, IsolatedNodeDelaysDeclaringPeersDead)
 {
     Cluster cluster("lan");
     form(cluster, 6);
@@ -329,7 +329,7 @@ TEST(Isolated, LastSurvivorDeclaresDeathsInBoundedTime)
     EXPECT_EQ(last.stats().deaths_declared, 5u);
 }
 
-TEST(Isolated, SurvivorOfTwoNodeClusterDoesNotWait)
+TEST(Isolated, SurvivorOfTwoNodeClusterDeclaresPeerDeadPromptly)
 {
     Cluster cluster("lan");
     form(cluster, 2);
@@ -339,7 +339,7 @@ TEST(Isolated, SurvivorOfTwoNodeClusterDoesNotWait)
     EXPECT_LE(cluster.now() - from, 3 * kS);
 }
 
-TEST(Isolated, DeathAfterLongOutageIsNotFalsePositive)
+TEST(Isolated, MemberReturningFromLongOutageIsNotCountedAsFalsePositive)
 {
     for (auto [away_ns, is_false] : {std::pair{5 * kS, true}, {60 * kS, false}}) {
         Cluster cluster("lan");

@@ -90,7 +90,7 @@ class Accusers : public ProbeFixture, public ::testing::WithParamInterface<int>
 {
 };
 
-TEST_F(Dogpile, AccusationIsNotSuppressedWhenManyAreSuspected)
+TEST_F(Dogpile, NodeAddsOwnAccusationIfManyMembersAreSuspected)
 {
     Start();
     engine().config.suspicion_confirmations = 3;
@@ -105,7 +105,7 @@ TEST_F(Dogpile, AccusationIsNotSuppressedWhenManyAreSuspected)
     EXPECT_EQ(sl_engine_stats(&engine())->suspicions_raised, 1u);
 }
 
-TEST_P(Accusers, AccusationIsSuppressedOnceFullyConfirmed)
+TEST_P(Accusers, NodeAddsNoAccusationToFullyConfirmedSuspicion)
 {
     Start();
     engine().config.suspicion_confirmations = 3;
@@ -154,7 +154,7 @@ TEST_F(Dogpile, ZeroRequiredConfirmationsUsesMinimumTimeout)
 }
 
 // memberlist: TestSuspicion_Timer_Immediate. Here "at once" is the final probe.
-TEST_F(Dogpile, ConfirmationPastTheDeadlineFiresAtOnce)
+TEST_F(Dogpile, FinalProbeStartsAtOnceIfConfirmationsMoveDeadlineIntoPast)
 {
     Start();
     for (Puppet &h : helpers)

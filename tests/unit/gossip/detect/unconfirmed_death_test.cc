@@ -108,7 +108,7 @@ TEST_F(UnconfirmedDeath, IsDelayedAfterRecentSuspicionBySameAccuser)
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(UnconfirmedDeath, ForwardedDeathWaitsOnlyForDisseminationTime)
+TEST_F(UnconfirmedDeath, DeathRelayedByThirdNodeIsAppliedAfterDisseminationTime)
 {
     helpers[1].gossip(node(), {m.accusation("m", Word(SL_DEAD), "h1")});
     cluster.run(node().config.dissemination_ns - kMs);
@@ -117,7 +117,7 @@ TEST_F(UnconfirmedDeath, ForwardedDeathWaitsOnlyForDisseminationTime)
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(UnconfirmedDeath, ForwardedDeathOfSuspectIsAppliedImmediately)
+TEST_F(UnconfirmedDeath, DeathOfSuspectRelayedByThirdNodeIsAppliedImmediately)
 {
     Accuse(helpers[0], SL_SUSPECT);
     cluster.run(node().config.dissemination_ns);
@@ -140,7 +140,7 @@ TEST_F(UnconfirmedDeath, DepartedAccuserCannotKillResponsiveMember)
 }
 
 // The accuser may have been unable to receive when it made the accusation.
-TEST_F(UnconfirmedDeath, AccusationMadeWhileDepartedStaysInvalidAfterRejoin)
+TEST_F(UnconfirmedDeath, AccusationByMemberThatLeftStaysInvalidAfterItRejoins)
 {
     helpers[1].gossip(node(), {m.left("h1", Word(SL_LEFT))});
     Accuse(helpers[0], SL_DEAD);
@@ -188,7 +188,7 @@ TEST_F(UnconfirmedDeath, DepartureOfAccuserTriggersOneFinalProbe)
     EXPECT_EQ(node().stats().probes, 2u);
 }
 
-TEST_F(UnconfirmedDeath, LaterGenerationOfDeadMemberIsAppliedImmediately)
+TEST_F(UnconfirmedDeath, NewerDeathOfAlreadyDeadMemberIsAppliedImmediately)
 {
     Accuse(helpers[0], SL_DEAD);
     cluster.run(node().config.suspicion_min_ns);
@@ -209,7 +209,7 @@ TEST_F(UnconfirmedDeath, IsPostponedByLocalStall)
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(UnconfirmedDeath, LaterGenerationReplacesPendingDeath)
+TEST_F(UnconfirmedDeath, DeathOfLaterGenerationReplacesPendingDeathAndRestartsTimer)
 {
     Accuse(helpers[0], SL_DEAD);
     uint64_t later = sl_word(2000, 0, SL_DEAD);
@@ -222,7 +222,7 @@ TEST_F(UnconfirmedDeath, LaterGenerationReplacesPendingDeath)
 }
 
 // If the table of pending deaths is full, the death is applied immediately instead of lost.
-TEST(UnconfirmedDeathTableFull, IsAppliedImmediately)
+TEST(UnconfirmedDeathTableFull, DeathIsAppliedWithoutWaitingForConfirmation)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) {

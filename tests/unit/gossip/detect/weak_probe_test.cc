@@ -38,13 +38,13 @@ class WeakProbe : public ProbeFixture
     bool has_second_accuser = false;
 };
 
-TEST_F(WeakProbe, SoleAccuserWithoutHelpersSendsSixPings)
+TEST_F(WeakProbe, SoleAccuserWithoutHelpersPingsSixTimesBeforeDeclaringDeath)
 {
     StartUnvalidated();
     EXPECT_EQ(PingsUntilDead(), 6u);
 }
 
-TEST_F(WeakProbe, ThreePingsSufficeIfHelpersAlsoProbed)
+TEST_F(WeakProbe, DeathNeedsOnlyThreePingsIfHelpersAlsoProbed)
 {
     StartUnvalidated();
     for (Puppet &h : helpers)
@@ -52,34 +52,34 @@ TEST_F(WeakProbe, ThreePingsSufficeIfHelpersAlsoProbed)
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
-TEST_F(WeakProbe, ThreePingsSufficeWithSecondAccuser)
+TEST_F(WeakProbe, DeathNeedsOnlyThreePingsWithSecondAccuser)
 {
     StartUnvalidated();
     has_second_accuser = true;
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
-TEST_F(WeakProbe, ThreePingsSufficeIfPeerReportsDeath)
+TEST_F(WeakProbe, DeathNeedsOnlyThreePingsIfPeerAlsoReportsIt)
 {
     StartUnvalidated();
     EXPECT_EQ(PingsUntilDead(SL_DEAD), 3u);
 }
 
-TEST_F(WeakProbe, LossyPathDoublesPings)
+TEST_F(WeakProbe, DeathNeedsTwiceAsManyPingsOnLossyPath)
 {
     StartUnvalidated();
     sl_round_trip_update_loss(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(SL_DEAD), 6u);
 }
 
-TEST_F(WeakProbe, SoleAccuserOnLossyPathSendsTwelvePings)
+TEST_F(WeakProbe, SoleAccuserOnLossyPathPingsTwelveTimesBeforeDeclaringDeath)
 {
     StartUnvalidated();
     sl_round_trip_update_loss(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(), 12u);
 }
 
-TEST_F(WeakProbe, TriesNeverExceedMaximum)
+TEST_F(WeakProbe, PingsPerProbeNeverExceedMaximum)
 {
     StartUnvalidated();
     engine().config.probe_tries = SL_TRIES_MAX / 2 + 1;
@@ -121,21 +121,21 @@ TEST_F(WeakProbe, SuspicionIsUnconfirmedUntilPeerReportsMemberGone)
     EXPECT_FALSE(sl_suspicion_is_unconfirmed(&engine(), slot)) << "a later probe changes nothing";
 }
 
-TEST_F(WeakProbe, ThreePingsSufficeWhileFewProbeSlotsAreFree)
+TEST_F(WeakProbe, FinalProbeSendsNoExtraPingsIfProbeTableIsNearlyFull)
 {
     StartUnvalidated();
     engine().detect->probes_used = UINT64_MAX << 16; // the final probe is the 49th of 64
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
-TEST_F(WeakProbe, SoleAccuserSendsSixPingsWhileQuarterOfProbeSlotsAreFree)
+TEST_F(WeakProbe, FinalProbeSendsExtraPingsIfQuarterOfProbeTableIsFree)
 {
     StartUnvalidated();
     engine().detect->probes_used = UINT64_MAX << 17;
     EXPECT_EQ(PingsUntilDead(), 6u);
 }
 
-TEST_F(WeakProbe, ValidatedMemberGetsNoExtraTries)
+TEST_F(WeakProbe, FinalProbeSendsNoExtraPingsToValidatedAddress)
 {
     Start();
     EXPECT_EQ(PingsUntilDead(), 3u);

@@ -108,7 +108,7 @@ TEST_F(ZoneRule, UnreachableZoneReportMakesReceiverProbeTheZone)
 }
 
 // A report is attributed to the frame's sender, which any holder of the group key can forge.
-TEST_F(ZoneRule, GroupKeyReportIsIgnoredWithPairwiseKeys)
+TEST_F(ZoneRule, ZoneReportWithoutPairKeyIsIgnoredIfPairKeysAreInUse)
 {
     passive = 101;
     form(10, 10, 10);
@@ -151,7 +151,7 @@ TEST_F(ZoneRule, ReportsWithInvalidZoneOrSenderAreIgnored)
     EXPECT_EQ(cluster.node(101).stats().probes, before);
 }
 
-TEST_F(ZoneRule, ReportsExpire)
+TEST_F(ZoneRule, UnreachableZoneReportsExpire)
 {
     passive = 101;
     form(10, 10, 10);

@@ -177,7 +177,7 @@ TEST_F(ZoneRule, ZoneChecksRotateThroughMembers)
 }
 
 // They are the most likely to be alive if most of the zone has died.
-TEST_F(ZoneRule, ZoneCheckProbesTwoOfLastThreeResponders)
+TEST_F(ZoneRule, ZoneCheckPrefersMembersThatRepliedMostRecently)
 {
     passive = 1;
     form(10, 10, 0);
@@ -254,7 +254,7 @@ TEST_F(ZoneRule, FailedZoneIsDeclaredDeadOnlyAfterTimeout)
     EXPECT_TRUE(all_find("bc", 'a', false));
 }
 
-TEST_F(ZoneRule, LateJoinerAdoptsDeathOfZone)
+TEST_F(ZoneRule, LateJoinerLearnsFromPeersThatZoneIsDead)
 {
     zone_timeout_ns = 30 * kS;
     form(10, 10, 10);
@@ -268,7 +268,7 @@ TEST_F(ZoneRule, LateJoinerAdoptsDeathOfZone)
     EXPECT_TRUE(cluster.converged());
 }
 
-TEST_F(ZoneRule, ZoneRejoinsAfterTimeout)
+TEST_F(ZoneRule, ZoneDeclaredDeadRejoinsAfterPartitionHeals)
 {
     zone_timeout_ns = 15 * kS;
     form(10, 10, 10);
@@ -280,7 +280,7 @@ TEST_F(ZoneRule, ZoneRejoinsAfterTimeout)
     ASSERT_TRUE(cluster.run_until([this] { return cluster.converged(); }, 120 * kS));
 }
 
-TEST_F(ZoneRule, PartitionSuspendsEarlierSuspicion)
+TEST_F(ZoneRule, SuspectIsNotDeclaredDeadWhileItsZoneIsUnreachable)
 {
     form(10, 10, 10);
     // A member of zone a is suspected while its zone still answers; then the whole zone is
@@ -297,7 +297,7 @@ TEST_F(ZoneRule, PartitionSuspendsEarlierSuspicion)
     EXPECT_EQ(events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST_F(ZoneRule, ZoneCheckPacingIncludesRetriesAddedForLoss)
+TEST_F(ZoneRule, ZoneCheckBudgetsMorePingsOnLossyPath)
 {
     form(10, 10, 10);
     sl_engine *e = cluster.node(1).engine;

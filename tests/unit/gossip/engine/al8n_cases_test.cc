@@ -70,7 +70,7 @@ TEST(Al8nEndpoint, RejectsIrrefutableIncarnation)
     EXPECT_EQ(cluster.node(1).word_of("m"), 0u);
 }
 
-TEST(Al8nEndpoint, DatagramDelayedAcrossAPartitionOpeningChangesNothing)
+TEST(Al8nEndpoint, DelayedAliveFromBeforePartitionDoesNotReviveDeadMember)
 {
     Cluster cluster("lan");
     form(cluster, 4);
@@ -121,7 +121,7 @@ TEST(Al8nEndpoint, LocalStallCausesNoAccusation)
 }
 
 // All nodes restart at once without their incarnations, while one old peer survives.
-TEST(Al8nEndpoint, MassRestartBesideOneSurvivorConverges)
+TEST(Al8nEndpoint, ClusterConvergesAfterAllButOneNodeRestart)
 {
     Cluster cluster("fast");
     form(cluster, 8);

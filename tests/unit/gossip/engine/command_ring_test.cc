@@ -68,7 +68,7 @@ TEST_F(CommandRing, ResultsAreDeliveredInOrderOnRequest)
     EXPECT_EQ(results_, (Results{{1, -7}, {2, 0}}));
 }
 
-TEST_F(CommandRing, FullRingRejectsUntilResultIsDelivered)
+TEST_F(CommandRing, FullRingRejectsCommandsUntilResultIsCollected)
 {
     for (int round = 0; round < 3; round++) {
         for (int i = 0; i < SL_COMMANDS_MAX; i++)
@@ -100,7 +100,7 @@ TEST_F(CommandRing, PendingCommandsFailWithEshutdown)
     EXPECT_EQ(results_.size(), 2u);
 }
 
-TEST_F(CommandRing, LastResultWakesSubmitterEvenIfAnEventUsedTheWakeUp)
+TEST_F(CommandRing, SubmitterWokenEarlyIsWokenAgainForLastResult)
 {
     int wakes = 0;
     sl_wake wake = {0, [](void *count) { ++*static_cast<int *>(count); }, &wakes};

@@ -168,7 +168,7 @@ TEST(Engine, AnnouncedIncarnationReachesAllMembers)
     }
 }
 
-TEST(Engine, JoinUsesPreviouslyAnnouncedIncarnation)
+TEST(Engine, IncarnationRaisedBeforeJoinReachesSeed)
 {
     Cluster cluster;
     cluster.start(2, {1});
@@ -309,7 +309,7 @@ TEST(Engine, NodeWithFutureClockJoinsAndRejoinsAfterCorrection)
     }
 }
 
-TEST(Engine, LaterNodeWithDuplicateNameYields)
+TEST(Engine, LaterNodeGivesUpDuplicateName)
 {
     Cluster cluster("lan");
     form(cluster, 4);
@@ -324,7 +324,7 @@ TEST(Engine, LaterNodeWithDuplicateNameYields)
 }
 
 // Only the seed itself knows that the name is in use, and the clocks may be wrong.
-TEST(Engine, JoinerWithNameOfItsSeedYieldsDespiteClockSkew)
+TEST(Engine, JoinerNamedLikeItsSeedGivesUpNameDespiteClockSkew)
 {
     for (int members : {1, 3}) {
         for (int ahead_s : {-50, 0, 50}) {

@@ -96,7 +96,7 @@ TEST_F(MemberUpByChecks, MembersAndJoinersSeeWhichChecksFail)
     EXPECT_TRUE(cluster.run_until([&] { return n3_is_up(1) && n3_is_up(4); }, 2 * kS));
 }
 
-TEST_F(MemberUpByChecks, ClaimDistinguishesFailureFromDrainWithoutKv)
+TEST_F(MemberUpByChecks, NodeWithoutKvStoreDistinguishesUnhealthyFromDrainingPeer)
 {
     cluster.configure = [](sl_config &config) { config.kv_max_keys = 0; };
     cluster.start(4, {1});
@@ -122,7 +122,7 @@ TEST_F(MemberUpByChecks, ChecksAndDrainDoNotCancelEachOther)
     EXPECT_EQ(seen_by(1), "unhealthy:web");
 }
 
-TEST_F(MemberUpByChecks, MaintenanceKeepsItsDeadlineAndExpiresToUnhealthy)
+TEST_F(MemberUpByChecks, MemberWithFailedCheckBecomesUnhealthyWhenMaintenanceExpires)
 {
     announce(cluster, 3, SL_SERVICE_MAINTENANCE, 20 * kS);
     cluster.run(15 * kS);
@@ -197,7 +197,7 @@ TEST_F(MemberUpByService, MemberThatStartsDrainedIsDownUntilItResumes)
     EXPECT_TRUE(cluster.run_until([&] { return is_up(1) && is_up(2) && is_up(3); }, 2 * kS));
 }
 
-TEST_F(MemberUpByService, JoinerSeesMemberUpAfterInitialMaintenanceExpired)
+TEST_F(MemberUpByService, JoinerSeesMemberUpIfItsMaintenanceAlreadyExpired)
 {
     cluster.start(4, {1});
     announce(cluster, 4, SL_SERVICE_MAINTENANCE, 2 * kS);

@@ -78,7 +78,7 @@ class Traffic : public SignedCluster, public testing::WithParamInterface<bool>
     }
 };
 
-TEST_P(Traffic, JoinerWithManyKeysHonorsDrainAndMaintenance)
+TEST_P(Traffic, JoinerNeverSeesDrainedMembersUpWhileSyncingLargeKvStore)
 {
     form(cluster, 4);
     for (int i = 0; i < 1200; i++)
@@ -96,7 +96,7 @@ TEST_P(Traffic, JoinerWithManyKeysHonorsDrainAndMaintenance)
     }
 }
 
-TEST_P(Traffic, NodeWithoutKvLearnsMaintenanceFromClaim)
+TEST_P(Traffic, NodeWithoutKvStoreLearnsMaintenanceFromAliveRecord)
 {
     form(cluster, 3);
     announce(3, SL_SERVICE_MAINTENANCE, 3600 * kS);

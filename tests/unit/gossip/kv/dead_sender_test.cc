@@ -39,7 +39,7 @@ class DeadSender : public SignedCluster, public ::testing::WithParamInterface<bo
     }
 };
 
-TEST_P(DeadSender, JoinerStoresItsEventsAndAcceptsItsRestart)
+TEST_P(DeadSender, JoinerSyncsEventsOfDeadMemberAndAcceptsItsRestart)
 {
     expect_joiner_converges();
     EXPECT_TRUE(all_peers_see(cluster, "n4", SL_DEAD));
@@ -47,7 +47,7 @@ TEST_P(DeadSender, JoinerStoresItsEventsAndAcceptsItsRestart)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 10 * kS));
 }
 
-TEST_P(DeadSender, JoinerStoresItsEventsAndLearnsOfItsRemoval)
+TEST_P(DeadSender, JoinerSyncsEventsOfDeadMemberAndLearnsOfItsRemoval)
 {
     ASSERT_EQ(sl_engine_remove_member(cluster.node(1).engine, cluster.now(), "n4", 2), 0);
     cluster.node(1).step(nullptr);

@@ -59,7 +59,7 @@ TEST_F(KvCapacity, DeadMembersKeysAreEvictedWhenFull)
 }
 
 // Its state may still be being evicted when the member returns.
-TEST_F(KvCapacity, AccountingSurvivesUpdatesDuringEviction)
+TEST_F(KvCapacity, QuotaCountersStayValidIfKeysArriveDuringEviction)
 {
     start(4, 200, 100);
     EXPECT_EQ(fill(3, 99), 99);
@@ -167,7 +167,7 @@ TEST_F(KvCapacity, TombstonesArePurgedWhenTheyOutnumberLiveKeys)
     EXPECT_EQ(get(2, 1, "key50"), "x");
 }
 
-TEST_F(KvCapacity, ManifestCanBeRenewedDuringSweep)
+TEST_F(KvCapacity, ManifestCanBeRepublishedWhileTombstonesAreBeingPurged)
 {
     start(2, 1000, 100);
     sl_engine *engine = cluster.node(1).engine;

@@ -49,7 +49,7 @@ class Manifests : public KvCluster
     }
 };
 
-TEST_F(Manifests, UntouchedKeysKeepTheirVersionsAndAreNeverAbsent)
+TEST_F(Manifests, PurgingDeletedKeysDoesNotDisturbLiveKeys)
 {
     set_many("route", 300, std::string(200, 'r'));
     ASSERT_TRUE(settle());
@@ -81,7 +81,7 @@ TEST_F(Manifests, NodeThatMissedDeletionsPurgesOnlyDeletedKeys)
     EXPECT_EQ(count_held(2, "session", 250), 0);
 }
 
-TEST_F(Manifests, SmallerManifestPurgesPartsOfLargerOne)
+TEST_F(Manifests, ShrinkingManifestRemovesItsSurplusParts)
 {
     set_many("route", 200);
     set_many("session", 250);

@@ -61,7 +61,7 @@ TEST_F(Pending, NewMemberIsUpOnlyAfterAllTagsArrive)
     EXPECT_EQ(get(2, 4, "tag/rack"), "7");
 }
 
-TEST_F(Pending, WaitEndsAsSoonAsTagArrives)
+TEST_F(Pending, MemberStopsBeingPendingAsSoonAsItsTagArrives)
 {
     start(4, "role=web");
     cluster.run(3 * kS);
@@ -71,7 +71,7 @@ TEST_F(Pending, WaitEndsAsSoonAsTagArrives)
     EXPECT_FALSE(sl_engine_tags_pending(engine(5), slot));
 }
 
-TEST_F(Pending, DeletedTagCountsAsReceived)
+TEST_F(Pending, JoinerDoesNotWaitForDeletedTag)
 {
     start(4, "role=web");
     cluster.run(3 * kS);
@@ -85,7 +85,7 @@ TEST_F(Pending, DeletedTagCountsAsReceived)
     EXPECT_TRUE(is_up(5, 4));
 }
 
-TEST_F(Pending, TagsOfEarlierGenerationDoNotEndWait)
+TEST_F(Pending, RestartedMemberIsUpOnlyAfterItsNewTagsArrive)
 {
     start(4, "role=web");
     cluster.run(3 * kS);
@@ -172,7 +172,7 @@ TEST_F(Pending, ClaimListsAllTagsAfterFullReplacement)
     EXPECT_EQ(sl_identity_tag_info(&claimed).count, (uint32_t)SL_TAGS_NAMED_MAX);
 }
 
-TEST_F(Pending, TagPurgedByManifestIsNotAwaited)
+TEST_F(Pending, JoinerDoesNotWaitForTagWhoseTombstoneWasPurged)
 {
     start(4, "role=web\nrack=7");
     cluster.run(2 * kS);

@@ -20,7 +20,7 @@ TEST_F(KvRate, EveryUpdateIsSentToRingSuccessor)
     }
 }
 
-TEST_F(KvRate, SmallClusterSendsUpdateInOneRoundChargedToKvBudget)
+TEST_F(KvRate, SmallClusterGossipsUpdateAtOnceAndChargesKvBudget)
 {
     form_validated(12);
     uint32_t frames = 0, bytes = 0;
@@ -36,7 +36,7 @@ TEST_F(KvRate, SmallClusterSendsUpdateInOneRoundChargedToKvBudget)
 }
 
 // A member that has the previous version might not detect the change from a HAVE.
-TEST_F(KvRate, DeferredLocalUpdateIsNotDowngradedToHaveRecord)
+TEST_F(KvRate, DelayedLocalUpdateIsStillGossipedWithItsValue)
 {
     form_validated(2);
     set_silently(1, "load", "17");
@@ -50,7 +50,7 @@ TEST_F(KvRate, DeferredLocalUpdateIsNotDowngradedToHaveRecord)
     EXPECT_EQ(o->rumors.all[sl_slot_map_find(&o->rumors.map, position.slot)].sends, 0);
 }
 
-TEST_F(KvRate, UnvalidatedSuccessorGetsPingInsteadOfUpdates)
+TEST_F(KvRate, RingSuccessorWithUnvalidatedAddressGetsPingInsteadOfUpdates)
 {
     form_validated(12);
     const int next = successor(1);
@@ -119,7 +119,7 @@ TEST_F(KvRate, LeavingMemberFlushesThrottledUpdates)
     EXPECT_TRUE(is_sent);
 }
 
-TEST_F(KvRate, LightWriterIsNotThrottledByBacklog)
+TEST_F(KvRate, InfrequentWriterIsNotThrottledByClusterBacklog)
 {
     form_validated(3);
     fill(2);
@@ -132,7 +132,7 @@ TEST_F(KvRate, LightWriterIsNotThrottledByBacklog)
     EXPECT_GT(cluster.node(1).stats().state_throttle_delay_ns, kS);
 }
 
-TEST_F(KvRate, ThrottleDelayIsBoundedByStoreTransferTime)
+TEST_F(KvRate, WriteDelayIsBoundedByTimeToTransferWholeStore)
 {
     form_validated(3);
     fill(2);
@@ -166,7 +166,7 @@ TEST_F(KvRate, PropagationEstimateIncludesHalfOfThrottleDelay)
     EXPECT_EQ(of_slow_ns, sl_delays_p99_ns(&kv_items(1)->delays) - kv_items(1)->pace.gap_ns / 2);
 }
 
-TEST_F(KvRate, MaximumThrottleDelayAssumesOneItemPerMember)
+TEST_F(KvRate, WriteDelayLimitAssumesAtLeastOneKeyPerMember)
 {
     form_validated(12);
     sl_engine *e = cluster.node(1).engine;
@@ -181,7 +181,7 @@ TEST_F(KvRate, MaximumThrottleDelayAssumesOneItemPerMember)
     EXPECT_LT(gap_with(12), gap_with(13));
 }
 
-TEST_F(KvRate, JoinBandwidthDoesNotInflateCapacityEstimate)
+TEST_F(KvRate, HigherBandwidthLimitDuringJoinDoesNotInflateSustainableRate)
 {
     form_validated(3);
     sl_engine *e = cluster.node(1).engine;
@@ -234,7 +234,7 @@ TEST(Delays, EstimatesP99OfRecentSamples)
     EXPECT_NEAR((double)sl_delays_p99_ns(&delays), 100e6, 10e6);
 }
 
-TEST_F(KvRate, WithUnlimitedBandwidthBacklogDrainsQuicklyInSmallBursts)
+TEST_F(KvRate, BacklogDrainsQuicklyInSmallBurstsIfBandwidthIsUnlimited)
 {
     cluster.configure = [](sl_config &c) {
         c.bandwidth_limit = SL_BANDWIDTH_UNLIMITED;
@@ -253,7 +253,7 @@ TEST_F(KvRate, WithUnlimitedBandwidthBacklogDrainsQuicklyInSmallBursts)
         EXPECT_LE(frames, 5) << time_ns;
 }
 
-TEST_F(KvRate, LargeItemsAreFetchedInOneRoundTripUnderHighLimit)
+TEST_F(KvRate, LargeValuesAreFetchedInOneRoundTripIfBandwidthIsUnlimited)
 {
     cluster.configure = [](sl_config &c) { c.bandwidth_limit = SL_BANDWIDTH_UNLIMITED; };
     form_validated(2);

@@ -136,7 +136,7 @@ TEST_F(Kv, MemberInMaintenanceIsNotAccusedUntilItEnds)
 }
 
 // Most members already have an item that arrives by repair, unless it was just written.
-TEST_F(Kv, ItemLearnedBySyncIsGossipedWithValueOnlyIfRecent)
+TEST_F(Kv, ValueLearnedBySyncIsGossipedOnlyIfRecentlyWritten)
 {
     form(cluster, 2);
     cluster.reachable = [](int, int) { return false; };

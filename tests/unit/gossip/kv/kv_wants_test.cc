@@ -97,7 +97,7 @@ TEST_F(KvRate, ItemRequestFromUnvalidatedMemberIsNotServed)
     EXPECT_EQ(replies, 0);
 }
 
-TEST_F(KvRate, OutstandingRepliesLimitNewItemRequests)
+TEST_F(KvRate, NodeRequestsNoMoreItemsThanBandwidthLimitCanDeliver)
 {
     constexpr uint32_t kValueBytes = 900;
     form_validated(2);
@@ -136,7 +136,7 @@ TEST_F(KvRate, ItemRequestStaysOutstandingUntilReplyOrTimeout)
 }
 
 // WANTs to the adversary use the whole budget, but only until they time out.
-TEST_F(KvRate, FakeHaveRecordsDelayRealItemsByAtMostTwoRounds)
+TEST_F(KvRate, AdvertisingFakeItemsDelaysRealItemsByAtMostTwoRounds)
 {
     form_validated(3);
     fill(1);
@@ -159,7 +159,7 @@ TEST_F(KvRate, FakeHaveRecordsDelayRealItemsByAtMostTwoRounds)
     }
 }
 
-TEST_F(KvRate, DuplicateHaveRecordTriggersRequestOnlyIfVersionChanged)
+TEST_F(KvRate, ItemAdvertisedTwiceIsRequestedAgainOnlyIfVersionChanged)
 {
     form_validated(3);
     int wants = 0;
@@ -203,7 +203,7 @@ TEST_F(KvRate, ItemRequestIsNotRedirectedToUnresponsiveMember)
     EXPECT_EQ(to_unresponsive, 0);
 }
 
-TEST_F(KvRate, UnresponsiveMemberIsNotCountedAsLossAndRecovers)
+TEST_F(KvRate, ItemRequestsResumeOnceUnresponsiveMemberReplies)
 {
     form_validated(2);
     advertise_fake_items(1, 2, 1);
@@ -222,7 +222,7 @@ TEST_F(KvRate, UnresponsiveMemberIsNotCountedAsLossAndRecovers)
 }
 
 // The version in a HAVE is truncated and wraps every 71 minutes.
-TEST_F(KvRate, HaveRecordRevealsUpdateOfHourOldKey)
+TEST_F(KvRate, TruncatedVersionStillRevealsUpdateOfHourOldKey)
 {
     form(cluster, 2);
     set(1, "load", "1");

@@ -42,7 +42,7 @@ TEST_F(Tags, ReplicateAsKvKeysAndReadSorted)
     EXPECT_EQ(read(3, 2), "") << "another member's";
 }
 
-TEST_F(Tags, ReadingTagsSkipsNewerKeysEvenAfterTheNewestTagIsPurged)
+TEST_F(Tags, ReadingTagsDoesNotScanKeysWrittenAfterThem)
 {
     const sl_engine *engine = cluster.start(1, {}).engine;
     const sl_originator &self = kv_items(1)->originators[engine->self_slot];

@@ -62,7 +62,7 @@ TEST_P(TtlStall, KeyQueuedDuringStallExpiresAtSameTimeAsOnOriginator)
     expect_key_until(cluster.now() + 6 * kS);
 }
 
-TEST_P(TtlStall, KeyThatExpiredInTheQueueIsDroppedDespiteASecondShortStall)
+TEST_P(TtlStall, SecondStallDoesNotReviveKeyThatExpiredInRxQueue)
 {
     write_during_stall(10 * kS, 20 * kS);
     cluster.node(3).step(nullptr);

@@ -253,7 +253,7 @@ TEST_F(UserEvents, RestartedMemberSkipsEarlierEvents)
 }
 
 // Receivers do not report an event with an implausible TTL.
-TEST_F(UserEvents, ServedTtlNeverExceedsRetention)
+TEST_F(UserEvents, TtlSentToPeersNeverExceedsRetentionTime)
 {
     form(cluster, 3);
     send(1, "first");

@@ -107,7 +107,7 @@ TEST_F(Admission, SmallTableStillAdmitsAFewProvisionalMembers)
     EXPECT_EQ(node->live_count(), 1u + SL_PROVISIONAL_FEW);
 }
 
-TEST_F(Admission, UnvalidatedSenderFillsLimitedShareOfColdRecords)
+TEST_F(Admission, UnvalidatedSenderCanFillOnlyPartOfMemberRecordPool)
 {
     member_record_bytes = 64 - 18; // space for the tag info field is added to this
     start();

@@ -292,7 +292,7 @@ TEST(Merge, SuspectsThatDoNotFitInSuspicionTableGetExtraProbes)
 }
 
 // The suspects reply but never refute, so the table stays full and m8 never gets an entry.
-TEST(Merge, RescanIsRateLimitedWhileSuspicionTableIsFull)
+TEST(Merge, ExtraProbesAreRateLimitedWhileSuspicionTableIsFull)
 {
     constexpr int kPuppets = 10, kSeconds = 120;
     Cluster cluster;
@@ -326,7 +326,7 @@ TEST(Merge, RescanIsRateLimitedWhileSuspicionTableIsFull)
         << "all nodes would probe a new suspect at once";
 }
 
-TEST(Merge, AccusationOfLeftMemberWithFullSuspicionTableIsHarmless)
+TEST(Merge, FullSuspicionTableToleratesAccusationOfMemberThatLeft)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &config) { config.max_suspicions = 4; };

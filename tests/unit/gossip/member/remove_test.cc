@@ -119,7 +119,7 @@ TEST(Remove, IsIdempotent)
     }
 }
 
-TEST(Remove, StopsReconnectsAndReapsAfterLeftRetention)
+TEST(Remove, RemovedMemberGetsNoReconnectsAndIsForgottenAfterRetention)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) {

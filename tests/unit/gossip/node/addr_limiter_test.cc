@@ -217,7 +217,7 @@ void claim_only_v6(Puppet &member, ClusterNode &to)
     member.gossip(to, {claim});
 }
 
-TEST(DualStackPeers, OtherFamilyMemberIsDeclaredDeadWithoutHelper)
+TEST(DualStackPeers, MemberOfOtherIpFamilyIsDeclaredDeadWithoutDualStackHelper)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) { c.max_members = 3000; };
@@ -227,7 +227,7 @@ TEST(DualStackPeers, OtherFamilyMemberIsDeclaredDeadWithoutHelper)
     EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "six", SL_DEAD); }, 5 * kS));
 }
 
-TEST(DualStackPeers, OtherFamilyMemberIsMonitoredThroughHelper)
+TEST(DualStackPeers, MemberOfOtherIpFamilyIsProbedThroughDualStackHelper)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) {

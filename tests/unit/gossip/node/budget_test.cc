@@ -174,7 +174,7 @@ TEST_F(SingleEngine, RepairUsesAtMostHalfOfBandwidth)
     EXPECT_FALSE(sl_budget_allows_member_sync(e, 1));
 }
 
-TEST_F(SingleEngine, KvBorrowsBandwidthUntilMembershipChurns)
+TEST_F(SingleEngine, KvTrafficUsesSpareBandwidthUntilMembershipUpdatesNeedIt)
 {
     start();
     run(2 * kS);
@@ -191,7 +191,7 @@ TEST_F(SingleEngine, KvBorrowsBandwidthUntilMembershipChurns)
     EXPECT_EQ(sl_budget_kv_priority_bytes(e), 0u);
 }
 
-TEST_F(SingleEngine, StateRepairBorrowsBandwidthUnderKvLoad)
+TEST_F(SingleEngine, KvSyncMayExceedHalfOfBandwidthLimitUnderKvLoad)
 {
     start();
     run(2 * kS);

@@ -17,7 +17,7 @@ TEST(Health, FollowsMemberlistsAwarenessTable)
     }
 }
 
-TEST(Health, ScoreScalesTimeoutsLikeMemberlistOnceLocalFaultIsEvident)
+TEST(Health, ScoreScalesTimeoutsGivenEvidenceOfLocalFault)
 {
     for (uint32_t score : {0u, 3u, 7u}) {
         sl_health health = {};
@@ -57,7 +57,7 @@ TEST(Health, MassFailureIsAssumedIfQuarterOfProbesFailWithoutLocalFault)
     EXPECT_FALSE(sl_health_is_mass_failure(&health));
 }
 
-TEST(Health, MassFailureIsRememberedForAboutTwentyAcks)
+TEST(Health, MassFailureIsForgottenAfterAboutTwentySuccessfulProbes)
 {
     sl_health health = {};
     sl_health_record_probe(&health, false);
@@ -77,7 +77,7 @@ TEST(Health, MassFailureIsRememberedForAboutTwentyAcks)
     EXPECT_FALSE(sl_health_had_mass_failure(&health));
 }
 
-TEST(Health, FewSurvivorsProbeMore)
+TEST(Health, NodeProbesFasterWhenNearlyAllProbesFail)
 {
     sl_health health = {};
     for (int i = 0; i < 10; i++)
@@ -90,7 +90,7 @@ TEST(Health, FewSurvivorsProbeMore)
     EXPECT_EQ(sl_health_probes_per_period(&health), 1u);
 }
 
-TEST(Health, FailedProbeCostsOnePointPerMissedNackOrOneWithoutHelpers)
+TEST(Health, PenaltyForFailedProbeIsNumberOfMissedNacksOrOneWithoutHelpers)
 {
     EXPECT_EQ(sl_health_failure_penalty(0, 0), 1);
     EXPECT_EQ(sl_health_failure_penalty(3, 3), 0);
@@ -129,7 +129,7 @@ TEST_F(HealthOfProbe, AckImprovesHealth)
 }
 
 // memberlist: TestMemberList_ProbeNode_Awareness_MissedNack
-TEST_F(HealthOfProbe, MissedNackRaisesTheScore)
+TEST_F(HealthOfProbe, MissedNackDegradesLocalHealth)
 {
     Start();
     helpers[0].nacks = helpers[1].nacks = true;
@@ -140,7 +140,7 @@ TEST_F(HealthOfProbe, MissedNackRaisesTheScore)
 }
 
 // memberlist: TestMemberList_ProbeNode_Awareness_OldProtocol
-TEST_F(HealthOfProbe, FailureWithoutHelpersRaisesScoreByOne)
+TEST_F(HealthOfProbe, FailedProbeWithoutHelpersDegradesLocalHealthByOne)
 {
     helper_count = 0;
     Start();
@@ -150,7 +150,7 @@ TEST_F(HealthOfProbe, FailureWithoutHelpersRaisesScoreByOne)
 }
 
 // memberlist: TestMemberList_SuspectNode_Refute
-TEST_F(HealthOfProbe, OwnRefutationRaisesTheScore)
+TEST_F(HealthOfProbe, HavingToRefuteAccusationDegradesLocalHealth)
 {
     Start();
     uint64_t word = sl_word_with_status(node().word(), SL_SUSPECT);
@@ -159,7 +159,7 @@ TEST_F(HealthOfProbe, OwnRefutationRaisesTheScore)
     EXPECT_EQ(engine().health.score, 1u);
 }
 
-TEST_F(HealthOfProbe, RefutedOwnAccusationIsEvidenceOfLocalFault)
+TEST_F(HealthOfProbe, WronglyAccusingPeerIsEvidenceOfLocalFault)
 {
     Start();
     Probe();
@@ -169,7 +169,7 @@ TEST_F(HealthOfProbe, RefutedOwnAccusationIsEvidenceOfLocalFault)
     EXPECT_EQ(engine().health.contradicted, 1u);
 }
 
-TEST_F(HealthOfProbe, RefutedRemoteAccusationIsNotEvidenceOfLocalFault)
+TEST_F(HealthOfProbe, WrongAccusationByAnotherNodeIsNotEvidenceOfLocalFault)
 {
     Start();
     helpers[0].gossip(node(), {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "h2")});

@@ -97,7 +97,7 @@ TEST(RoundTrip, TriesAndHelpersRiseWithTheLossUpToTheirBounds)
     EXPECT_EQ(sl_round_trip_helpers_needed(&dead, 3, 16), 16u);
 }
 
-TEST(RoundTrip, ShortLosslessRunKeepsExtraTries)
+TEST(RoundTrip, BriefPeriodWithoutLossDoesNotReduceProbeRetries)
 {
     sl_round_trip path = lossy(9);
     sl_round_trip_update_loss(&path, 0, 40);

@@ -68,7 +68,7 @@ TEST_F(Zones, LiveCountsAreUpdatedWhenMemberChangesZone)
     EXPECT_EQ(sl_zones_get_index(&zones, 2), SL_ZONE_NONE);
 }
 
-TEST_F(Zones, CanariesAreLiveMembersOfTheZone)
+TEST_F(Zones, ZoneProbeTargetsAreLiveMembersOfThatZone)
 {
     uint32_t east = sl_zones_find_or_add(&zones, 111);
     for (uint32_t slot = 0; slot < 20; slot++)
@@ -79,7 +79,7 @@ TEST_F(Zones, CanariesAreLiveMembersOfTheZone)
     EXPECT_TRUE(Canaries(east).empty());
 }
 
-TEST_F(Zones, RespondersReplaceDeadCanaries)
+TEST_F(Zones, MembersThatReplyReplaceDeadZoneProbeTargets)
 {
     uint32_t east = sl_zones_find_or_add(&zones, 111);
     for (uint32_t slot = 0; slot < 20; slot++)
@@ -92,7 +92,7 @@ TEST_F(Zones, RespondersReplaceDeadCanaries)
     EXPECT_EQ(Canaries(east), (std::set<uint32_t>{11, 12}));
 }
 
-TEST_F(Zones, LastResponderIsNewestCanary)
+TEST_F(Zones, LastMemberToReplyBecomesNewestZoneProbeTarget)
 {
     uint32_t east = sl_zones_find_or_add(&zones, 111);
     for (uint32_t slot = 0; slot < 20; slot++)
@@ -106,7 +106,7 @@ TEST_F(Zones, LastResponderIsNewestCanary)
     EXPECT_EQ(Canaries(east).count(3), 0u);
 }
 
-TEST_F(Zones, NonLiveMemberDoesNotBecomeCanary)
+TEST_F(Zones, NonLiveMemberDoesNotBecomeZoneProbeTarget)
 {
     uint32_t east = sl_zones_find_or_add(&zones, 111);
     sl_zones_assign_member(&zones, 1, east);

@@ -120,7 +120,7 @@ TEST_F(SingleEngine, LeaveIsPushedInPullMode)
     EXPECT_GE(notified, 2u * config.gossip_fanout);
 }
 
-TEST_F(SingleEngine, ViewSummaryCountsChangeAsUnsettledForDisseminationTime)
+TEST_F(SingleEngine, ViewChangeCountsAsRecentUntilDisseminationTimeElapses)
 {
     start();
     const uint32_t *unsettled = &sl_view_summary(sl_engine_view(e))->unsettled;

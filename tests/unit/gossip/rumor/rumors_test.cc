@@ -115,7 +115,7 @@ TEST_F(Rumors, PullOnlyRumorsExpire)
     EXPECT_GT(rumors.version, version);
 }
 
-TEST_F(Rumors, UpdateMakesPullOnlyRumorPushedAgain)
+TEST_F(Rumors, PullOnlyRumorIsPushedAgainAfterUpdate)
 {
     add(1);
     charge(1, 4, 4);
@@ -150,7 +150,7 @@ TEST_F(Rumors, FullQueueEvictsPullOnlyRumorsFirstThenLowerPriorityOnes)
     EXPECT_EQ(walk(), (std::vector<uint32_t>{99, 7, 5, 3, 1, 0, 4}));
 }
 
-TEST_F(Rumors, FullStateQueueEvictsAlreadySentRumor)
+TEST_F(Rumors, FullQueueEvictsKvRumorOnlyIfAlreadySent)
 {
     for (uint32_t slot = 0; slot < 8; slot++)
         add(slot, SL_CLASS_STATE);

@@ -46,14 +46,14 @@ TEST_F(HostilePeer, FalseLiveCountDoesNotProlongSession)
     EXPECT_TRUE(ends_within(5 * kS));
 }
 
-TEST_F(HostilePeer, SessionEndsEvenIfEachReplyCoversOneId)
+TEST_F(HostilePeer, SyncSessionEndsEvenIfPeerAdvancesOneIdPerReply)
 {
     sync_with_adversary([](sl_sync_body &body) { body.last_id = body.first_id; });
     EXPECT_FALSE(ends_within(10 * kS));
     EXPECT_TRUE(ends_within(15 * kS));
 }
 
-TEST_F(HostilePeer, ClusteredIdsDoNotBlockAnotherMembersKey)
+TEST_F(HostilePeer, KeysCraftedToCollideDoNotBlockAnotherMembersKey)
 {
     cluster.configure = [](sl_config &c) { c.kv_max_keys = 4096; };
     form(cluster, 3);

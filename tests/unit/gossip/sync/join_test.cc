@@ -174,7 +174,7 @@ TEST_F(Rejoin, NodeWithDeadSeedsJoinsThroughIncomingReconnect)
 }
 
 /* Otherwise applications would briefly send traffic to a draining member. */
-TEST_F(Rejoin, KnowsDrainingMembersOnJoin)
+TEST_F(Rejoin, NodeKnowsWhichMembersAreDrainingWhenJoinCompletes)
 {
     const sl_service_command draining = {0, SL_SERVICE_DRAINING, 0};
     ASSERT_EQ(
@@ -192,7 +192,7 @@ TEST_F(Rejoin, KnowsDrainingMembersOnJoin)
     }
 }
 
-TEST_F(Rejoin, WaitsForSeedThatIsStillJoining)
+TEST_F(Rejoin, JoinCompletesOnlyAfterSeedItselfHasJoined)
 {
     cluster.kill(1);
     cluster.kill(6);
@@ -246,7 +246,7 @@ TEST_F(Rejoin, FullRestartIsFastAndToleratesMissingNode)
     }
 }
 
-TEST(Bootstrap, SeedlessNodeJoinsImmediatelyAndSeedAfterOneSecond)
+TEST(Bootstrap, NodeStartsClusterAtOnceWithoutSeedsOrInOneSecondIfItIsSeed)
 {
     Cluster cluster;
     EXPECT_EQ(cluster.start(1, {}).engine->phase, SL_PHASE_MEMBER);
@@ -319,7 +319,7 @@ class JoinPick : public single_engine::SingleEngine
     }
 };
 
-TEST_F(JoinPick, JoinerWithFewMembersPullsFromSeeds)
+TEST_F(JoinPick, JoinerThatKnowsFewMembersSyncsFromSeeds)
 {
     start_with_members(4, true);
     EXPECT_EQ(seeds_picked(), 100u);
@@ -332,13 +332,13 @@ TEST_F(JoinPick, JoinerAvoidsSeedsAfterTwoTimeouts)
     EXPECT_EQ(seeds_picked(2), 0u);
 }
 
-TEST_F(JoinPick, JoinerWithManyMembersAvoidsSeeds)
+TEST_F(JoinPick, JoinerThatKnowsManyMembersDoesNotSyncFromSeeds)
 {
     start_with_members(100, true);
     EXPECT_EQ(seeds_picked(), 0u);
 }
 
-TEST_F(JoinPick, RepairAvoidsSeedsInSmallCluster)
+TEST_F(JoinPick, JoinedNodeDoesNotSyncFromSeedsEvenInSmallCluster)
 {
     start_with_members(4, false);
     EXPECT_EQ(seeds_picked(), 0u);

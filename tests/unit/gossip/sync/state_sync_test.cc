@@ -17,7 +17,7 @@ TEST_F(StateSync, EmptyStoreGetsEverythingAfterAJoin)
     EXPECT_TRUE(cluster.run_until([&] { return hash(1) == hash(2); }, 60 * kS));
 }
 
-TEST_F(StateSync, HashMismatchWithoutRecentUpdatesIsRepairedImmediately)
+TEST_F(StateSync, HashMismatchStartsSyncAtOnceIfNoUpdatesAreRecent)
 {
     start(2, 4000);
     add(2, 7);
@@ -26,7 +26,7 @@ TEST_F(StateSync, HashMismatchWithoutRecentUpdatesIsRepairedImmediately)
     EXPECT_EQ(hash(1), hash(2));
 }
 
-TEST_F(StateSync, HashMismatchWithRecentUpdatesWaitsForGossip)
+TEST_F(StateSync, HashMismatchStartsSyncLaterIfUpdatesAreStillSpreading)
 {
     start(2, 4000);
     add(2, 7);
@@ -37,7 +37,7 @@ TEST_F(StateSync, HashMismatchWithRecentUpdatesWaitsForGossip)
     EXPECT_EQ(hash(1), hash(2));
 }
 
-TEST_F(StateSync, FullStoreBacksOff)
+TEST_F(StateSync, SyncBacksOffIfStoreIsTooFullToConverge)
 {
     start(2, 100);
     for (uint64_t i = 0; i < 100; i++) {
@@ -65,7 +65,7 @@ TEST_F(StateSync, SessionsRepeatUntilOneFindsFewDifferences)
     EXPECT_GE(items[0]->store.totals.live_count, 10u);
 }
 
-TEST_F(StateSync, MemberSyncHasPriority)
+TEST_F(StateSync, KvSyncWaitsForMembershipSyncToFinish)
 {
     start(2, 4000);
     add(2, 7);
@@ -79,7 +79,7 @@ TEST_F(StateSync, MemberSyncHasPriority)
     EXPECT_EQ(hash(1), hash(2));
 }
 
-TEST_F(StateSync, WaitsAboveHalfOfBandwidthLimit)
+TEST_F(StateSync, KvSyncWaitsWhileTrafficExceedsHalfOfBandwidthLimit)
 {
     start(2, 4000);
     add(2, 7);

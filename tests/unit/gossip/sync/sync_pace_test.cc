@@ -42,7 +42,7 @@ struct Walk : Pair {
     }
 };
 
-TEST(SyncPace, WindowStartsAtOneAndGrowsPerReply)
+TEST(SyncPace, RequestWindowStartsAtOneAndGrowsWithEachReply)
 {
     Walk walk(4000);
     walk.start_sync(true);

@@ -129,7 +129,7 @@ TEST(Sync, SuspectIsSentToPeerOnlyIfItsAddressIsValidated)
     }
 }
 
-TEST(Sync, WithheldSuspectDoesNotBlockOtherMembers)
+TEST(Sync, OmittingUnvalidatedSuspectDoesNotBlockSyncOfOtherMembers)
 {
     for (int knows : {1, 2}) {
         Pair pair;
@@ -148,7 +148,7 @@ TEST(Sync, WithheldSuspectDoesNotBlockOtherMembers)
     }
 }
 
-TEST(Sync, UnvalidatedMemberIsWithheldOnlyWhileSuspect)
+TEST(Sync, UnvalidatedMemberIsOmittedFromSyncOnlyWhileSuspect)
 {
     Pair pair;
     Puppet m(pair.cluster, 50, "m");
@@ -165,7 +165,7 @@ TEST(Sync, UnvalidatedMemberIsWithheldOnlyWhileSuspect)
 }
 
 // An adversary can give one node thousands of fake suspects.
-TEST(Sync, SuspectsAreSharedIfTooManyToProbe)
+TEST(Sync, UnvalidatedSuspectsAreSyncedIfThereAreTooManyToProbe)
 {
     for (int count : {256, 257}) {
         Pair pair;
@@ -189,7 +189,7 @@ TEST(Sync, SuspectsAreSharedIfTooManyToProbe)
 }
 
 // A death learned by sync is not trusted until this node has probed the member.
-TEST(Sync, MissedDeathTriggersProbe)
+TEST(Sync, DeathLearnedBySyncIsVerifiedByProbe)
 {
     for (int knows : {1, 2}) {
         Pair pair;
@@ -209,7 +209,7 @@ TEST(Sync, MissedDeathTriggersProbe)
 
 // After a partition heals, thousands of nodes learn of the same death at once, so only a few may
 // probe. If only this node missed the death, or only the sender has it, this node must probe.
-TEST(Sync, WidelyMissedDeathIsProbedByFewNodes)
+TEST(Sync, OnlyFewNodesProbeMemberWhoseDeathManyMissed)
 {
     for (int others : {0, 1, 2, 3}) {
         bool one_agrees = (others & 1) != 0, one_differs = (others & 2) != 0;

@@ -153,7 +153,7 @@ TEST_F(Samples, ExtremesExpireUnlessRenewed)
     EXPECT_EQ(samples->maxima.all[0].value, 90);
 }
 
-TEST_F(Samples, MemberWhoseValueIsNoLongerExtremeIsReplaced)
+TEST_F(Samples, MaximumIsReplacedWhenItsMemberReportsLowerValue)
 {
     put_extreme(sample(1, 100, 1000));
     put_extreme(sample(2, 90, 1000));

@@ -223,7 +223,7 @@ TEST_F(Policies, TombstonesManifestsAndRecordsWithTtlAreRejected)
 }
 
 // A HAVE carries the low 16 bits of the revision, which counts seconds.
-TEST_F(Policies, HaveRecordRevealsAnyLaterRevision)
+TEST_F(Policies, TruncatedRevisionStillRevealsNewerRecord)
 {
     form(cluster, 1);
     const uint64_t held = 1800000000;
