@@ -13,7 +13,12 @@ __BEGIN_DECLS
 
 struct sl_items_cold {
     uint64_t id;
-    uint32_t link; /* links a retired record into the list that awaits an RCU grace period */
+    /*
+     * Reserved for the store. It links a retired record into the list that awaits an RCU grace
+     * period, and holds the allocator's SL_COLD_PREV_FREE flag. Unlike the other fields, it can
+     * change after publication.
+     */
+    uint32_t link;
     /*
      * Low bits of the version. Readers use them to check that the record matches the item's state
      * word.

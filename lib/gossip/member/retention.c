@@ -44,7 +44,7 @@ static uint32_t eviction_priority(const struct sl_engine *e, uint32_t slot, bool
         return or_provisional && sl_admission_is_provisional(e, slot) ? 1 : 0;
     if (e->peers.count > 0 &&
         sl_rumors_item_traffic_class(&e->gossip->rumors, slot) != SL_CLASS_COUNT)
-        return 0; /* its departure is still being gossiped */
+        return 0; /* keep the member while its departure is still being gossiped */
     if (sl_word_status(word) == SL_LEFT)
         return 4;
     return sl_view_is_validated(e->view, slot) ? 2 : 3;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The local state word and claim. Only this node increments its own incarnation. */
+/* This node's state word and ALIVE record. Only this node increments its own incarnation. */
 #include <errno.h>
 #include <string.h>
 
@@ -273,7 +273,8 @@ int sl_engine_set_addresses(struct sl_engine *e, uint64_t now_ns, const void *ad
     c->bound_second = to->bound_second;
     publish_addresses(e);
     build_identity(e);
-    sl_engine_mark_member_dirty(e, SL_SLOT_NONE); /* the usable address families may have changed */
+    /* Recheck which members are up, because this node's address families may have changed. */
+    sl_engine_mark_member_dirty(e, SL_SLOT_NONE);
     int error = sl_view_set_identity(e->view, e->self_slot, &e->member->identity);
     return error ? error : sl_engine_announce(e, now_ns);
 }

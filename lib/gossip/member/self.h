@@ -47,9 +47,15 @@ bool sl_self_advertise_service(struct sl_engine *e, uint8_t service_field);
 /* Publish a new incarnation with or without SL_FIELD_UNREACHABLE. Return false if there is no space
  * for the record. */
 bool sl_self_advertise_unreachable(struct sl_engine *e, bool is_unreachable);
-/* Publish a new incarnation with this key info. Return false if there is no space for it. */
+/*
+ * Publish a new ALIVE record that describes this node's cluster keys. Return false if there is no
+ * space for the record.
+ */
 bool sl_self_advertise_keys(struct sl_engine *e, const struct sl_key_info *info);
-/* Like sl_self_advertise_keys(), for the tag info. */
+/*
+ * Publish a new ALIVE record that lists this node's tags. Return false if there is no space for the
+ * record.
+ */
 bool sl_self_advertise_tags(struct sl_engine *e, const struct sl_tag_info *info);
 void sl_self_disseminate(struct sl_engine *e);
 bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *endpoint);

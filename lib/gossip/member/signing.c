@@ -23,7 +23,11 @@ void sl_signing_sign_claim(struct sl_engine *e)
     struct sl_message message;
     if (s->word == e->self_word)
         return;
-    if (s->tail_bytes == 0) /* only once, because a renewal replaces the configured certificate */
+    /*
+     * Copy the configured key and certificate only once, so that a renewed certificate is not
+     * overwritten.
+     */
+    if (s->tail_bytes == 0)
         s->tail_bytes = sl_signing_write_tail(s->tail, e->config.credentials);
     identity->signed_last = (struct sl_signed){
         .word = e->self_word,
@@ -34,7 +38,10 @@ void sl_signing_sign_claim(struct sl_engine *e)
     sl_signing_input_from_record(&message, &e->cluster, record, length);
     e->host.sign(e->host.context, message.text, message.bytes,
                  s->tail + identity->signed_last.tail_bytes - SL_SIGNATURE_BYTES);
-    /* If there is no space for the record, the next step retries. */
+    /*
+     * If the view has no space for the record, leave s->word unchanged so that the next call
+     * retries.
+     */
     if (e->self_slot == SL_SLOT_NONE || sl_view_set_identity(e->view, e->self_slot, identity) == 0)
         s->word = e->self_word;
 }

@@ -20,10 +20,13 @@ struct sl_signing {
     uint8_t tail[SL_TAIL_BYTES_MAX];
     uint8_t tail_bytes;
     uint64_t notified_ns;  /* when a key mismatch was last reported, or 0 */
-    uint32_t signed_count; /* accusations signed in this step */
+    uint32_t signed_count; /* accusations signed since sl_signing_begin_step() */
 };
 
-/* Maximum accusations signed per step. This bounds step latency, at about 20 us each. */
+/*
+ * Maximum accusations signed per sl_engine_step() call. This bounds the call's latency, because
+ * each signature takes about 20 us.
+ */
 #define SL_STEP_SIGNATURES_MAX 8
 
 /*
@@ -41,7 +44,10 @@ void sl_signing_sign_claim(struct sl_engine *e);
 /* Reset the per-step signature limit and call sl_signing_sign_claim(). Requires credentials. */
 void sl_signing_begin_step(struct sl_engine *e);
 
-/* Sign an accusation by this node. Return false if the per-step limit has been reached. */
+/*
+ * Sign an accusation by this node. Return false if SL_STEP_SIGNATURES_MAX accusations have already
+ * been signed since sl_signing_begin_step().
+ */
 bool sl_signing_sign_accusation(struct sl_engine *e, uint64_t id, uint64_t word,
                                 uint8_t signature[SL_SIGNATURE_BYTES]);
 

@@ -8,7 +8,10 @@
 #define REFILL_NS   SL_SECOND_NS /* time to refill one token */
 /* Capacity of the token bucket: enough for all three PINGs of a default probe. */
 #define BURST_PINGS 3
-/* The pause between probes of a shared address grows fourfold, this many times. */
+/*
+ * If several members advertise one address, the pause between its probes quadruples after each
+ * unanswered probe, up to this many times.
+ */
 #define GROWTH_MAX  2
 
 static uint64_t hash_address(const struct sl_endpoint *at)

@@ -132,7 +132,10 @@ void sl_budget_publish(struct sl_engine *e)
 /* More recent view changes than this may indicate the start of a membership update storm. */
 #define FEW_CHANGES 8
 
-/* Return the headroom that this kind may borrow. None is available during an update storm. */
+/*
+ * Return the extra sixteenths of the bandwidth limit that this kind of traffic may use under heavy
+ * kv load. Return 0 during a storm of membership updates.
+ */
 static uint8_t borrowable_share(struct sl_engine *e, enum traffic kind)
 {
     const bool is_storm = sl_view_summary(e->view)->unsettled > FEW_CHANGES ||

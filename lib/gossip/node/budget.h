@@ -31,8 +31,9 @@ uint32_t sl_budget_kv_bytes(struct sl_engine *e);
 /* Return the bytes available for a policy gossip round, which has priority over kv traffic. */
 uint32_t sl_budget_policy_bytes(struct sl_engine *e);
 /*
- * Return the bytes available for the initial burst of a kv update, urgent keys, or a few user
- * events. This budget remains available at a higher load than the ordinary kv budget.
+ * Return the bytes available for the first transmission of a local kv update, for urgent keys, or
+ * for a few user events. This budget remains available at a higher load than the ordinary kv
+ * budget.
  */
 uint32_t sl_budget_kv_priority_bytes(struct sl_engine *e);
 /* Return how many bytes of items this node may request now. */

@@ -168,7 +168,8 @@ void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase)
 {
     uint32_t changes = sl_view_summary(e->view)->unsettled & ~SL_UNSETTLED_JOINING;
     e->phase = phase;
-    sl_engine_mark_member_dirty(e, SL_SLOT_NONE); /* the phase affects which members are up */
+    /* Recheck all members, because no other member counts as up while this node is joining. */
+    sl_engine_mark_member_dirty(e, SL_SLOT_NONE);
     sl_engine_set_unsettled(e, changes);
     __atomic_store_n(&e->stats.phase, (uint64_t)phase, __ATOMIC_RELEASE);
 }

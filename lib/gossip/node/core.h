@@ -73,7 +73,7 @@ struct sl_engine {
     /* Records that could not be stored since the last sync run. */
     uint32_t refused[SL_STORE_KINDS];
     uint32_t learned[SL_STORE_KINDS]; /* total changes learned through anti-entropy */
-    uint8_t *services; /* service state per member slot; other threads load it relaxed */
+    uint8_t *services; /* enum sl_service per member slot; other threads load it relaxed */
     bool *is_expired;  /* per slot: certificate is invalid; NULL without certificates */
     struct sl_pending pending;
     struct sl_watches watches; /* kv subscriptions */
@@ -83,12 +83,13 @@ struct sl_engine {
     bool is_revoked;          /* a policy record has revoked this node */
     bool is_drained;          /* this node announced DRAINING because its policy is stale */
     uint64_t wall_us;         /* Unix time at which now_ns was 0 */
-    bool has_changed;         /* `generation` needs to be incremented */
-    uint64_t generation;      /* change counter, read by other threads */
-    struct sl_slices *slices; /* NULL unless the host tracks changes per slice */
+    bool has_changed;    /* a member changed, so sl_engine_step() must increment `generation` */
+    uint64_t generation; /* counts changes to members; read by other threads */
+    /* change counters per member ID range; NULL unless the host uses them */
+    struct sl_slices *slices;
 
     char failed_checks[SL_FAILED_CHECKS_SIZE]; /* this node's failed health checks */
-    bool is_service_key_stale;                 /* the service key does not reflect failed_checks */
+    bool is_service_key_stale;                 /* SL_SERVICE_KEY does not list failed_checks yet */
 
     /* Workers read this for every frame, so it is aligned to avoid false sharing. */
     struct sl_fast fast __attribute__((aligned(SL_CACHE_LINE)));
@@ -98,7 +99,7 @@ struct sl_engine {
     struct sl_zones zones;
     struct sl_up_events up;
     struct sl_health health;
-    struct sl_pmtu *pmtu; /* per zone */
+    struct sl_pmtu *pmtu; /* path MTU state, indexed by zone */
     struct sl_responders responders;
     struct sl_addr_limiter addr_limiter;
     struct sl_timer join_timer;             /* retries the seeds */
@@ -119,8 +120,12 @@ struct sl_engine {
     struct sl_meter
         reply_meters[SL_CLASS_COUNT];  /* part of `meter`: replies to validated members */
     struct sl_meter unvalidated_meter; /* part of `meter`: replies to unvalidated senders */
-    uint64_t messages_paid_ns;         /* virtual finish time of the message rate limiter */
-    uint32_t replied_bytes;            /* reply bytes sent for the current unvalidated frame */
+    /*
+     * Rate limiter for user messages: the time at which the messages sent so far would have
+     * finished at message_bandwidth_limit.
+     */
+    uint64_t messages_paid_ns;
+    uint32_t replied_bytes; /* reply bytes sent for the current unvalidated frame */
 
     const struct sl_counters *lanes[SL_WORKERS_MAX]; /* written by the workers; load relaxed */
     uint32_t lane_count;
@@ -153,7 +158,7 @@ static inline uint32_t sl_generate_request_number(struct sl_random *random, uint
     sl_engine_sum_lane_counter(engine, offsetof(struct sl_counters, field))
 uint64_t sl_engine_sum_lane_counter(const struct sl_engine *e, size_t offset);
 
-/* Mark the slice that contains member `id` as changed, or all slices if `id` is 0. */
+/* Mark the ID range (slice) that contains member `id` as changed, or all ranges if `id` is 0. */
 void sl_engine_mark_slice_changed(struct sl_engine *e, uint64_t id);
 
 /* Flag a change to a member, such as its tags or paths. An `id` of 0 stands for all members. */

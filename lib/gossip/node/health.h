@@ -15,7 +15,7 @@
 
 __BEGIN_DECLS
 
-#define SL_HEALTH_MAX 7 /* memberlist: AwarenessMaxMultiplier 8, less one */
+#define SL_HEALTH_MAX 7 /* memberlist's AwarenessMaxMultiplier (8) minus 1 */
 
 struct sl_health {
     uint32_t score;

@@ -72,8 +72,8 @@ struct sl_module {
     /* A member's tag, or a key that starts with SL_RESERVED_PREFIX, changed. */
     void (*key_changed)(struct sl_engine *e, const struct sl_items_change *change);
     /*
-     * Called at the end of a step that changed any member's state, tags, or paths, so that members
-     * may have gone up or down. Also called when this node begins to leave.
+     * Called at the end of an sl_engine_step() in which any member's state, tags, or paths changed,
+     * which may have taken members up or down. Also called when this node begins to leave.
      */
     void (*traffic_changed)(struct sl_engine *e);
     /*

@@ -46,7 +46,10 @@ static bool contains(const uint32_t *slots, uint32_t count, uint32_t slot)
     return false;
 }
 
-/* Pick a random canary of the zone. This finds members of zones too small to hit by sampling. */
+/*
+ * Pick a random member from the zone's short list of live members (its canaries). This works for
+ * zones too small to hit by sampling all peers.
+ */
 static uint32_t pick_canary(struct sl_engine *e, uint32_t zone, uint32_t except,
                             const uint32_t *chosen, uint32_t count)
 {
@@ -128,7 +131,7 @@ static uint32_t find_responder_slot(const struct sl_engine *e, const struct sl_r
     uint64_t word = 0;
     uint32_t slot = responder == NULL ? SL_SLOT_NONE : sl_view_find(e->view, responder->id, &word);
     bool is_usable = slot != SL_SLOT_NONE && sl_word_is_live(word) &&
-                     sl_view_is_validated(e->view, slot); /* its address may have changed since */
+                     sl_view_is_validated(e->view, slot); /* an address change clears validation */
     return is_usable ? slot : SL_SLOT_NONE;
 }
 

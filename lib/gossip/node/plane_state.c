@@ -26,7 +26,7 @@ void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_are
         return;
     uint8_t *of_slot = sl_arena_alloc(arrays, e->config.max_members, sizeof(*of_slot));
     struct sl_planes *planes = sl_arena_alloc(arena, 1, sizeof(*planes));
-    if (planes == NULL || of_slot == NULL) /* a dry run */
+    if (planes == NULL || of_slot == NULL) /* the arena is only being sized, or is too small */
         return;
     planes->paths.by_slot = of_slot;
     e->planes = planes;
@@ -158,7 +158,11 @@ void sl_planes_mark_partially_up(struct sl_engine *e, uint32_t plane)
     set_plane_state(e, plane, SL_PLANE_PARTIAL);
 }
 
-/* One flapping path can appear in the history several times, so count distinct paths too. */
+/*
+ * Return true if recent path failures show that the whole plane is down. One flapping path can
+ * appear in the history several times, so a plane that is up also needs enough distinct failed
+ * paths.
+ */
 static bool has_plane_failed(const struct sl_engine *e, uint32_t plane)
 {
     const struct sl_plane *p = &e->planes->all[plane];

@@ -2,11 +2,14 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/node/core.h"
 
-/* Consecutive losses of large PINGs before the fallback. Fewer would react more to random loss. */
+/*
+ * Consecutive losses of large PINGs before falling back to the minimum frame size. A lower value
+ * would trigger more often on random loss.
+ */
 #define LONG_LOST_MIN    4
 #define TEST_NS_MIN      (10 * SL_SECOND_NS)
 #define TEST_NS_MAX      (600 * SL_SECOND_NS)
-/* Resolution of the search, about two records. A smaller gain is not worth a lost PING. */
+/* Resolution of the path MTU search, about two records. A smaller gain is not worth a lost PING. */
 #define SEARCH_BYTES_MIN 64
 
 /*
@@ -142,7 +145,7 @@ void sl_pmtu_record_test_result(struct sl_engine *e, uint32_t zone, uint32_t byt
         return;
     }
     set_zone_pmtu(e, zone, bytes);
-    pmtu->test_ns = e->now_ns; /* continue immediately after a success */
+    pmtu->test_ns = e->now_ns; /* this size works, so test a larger one immediately */
     if (pmtu->search_max_bytes < bytes)
         pmtu->search_max_bytes = e->config.frame_bytes;
     if (bytes < e->config.frame_bytes)

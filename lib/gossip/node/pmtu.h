@@ -25,7 +25,7 @@ struct sl_pmtu {
     uint8_t
         confirmations; /* test PINGs lost since the fallback; see sl_pmtu_confirm_black_hole() */
     uint64_t test_ns;  /* earliest time of the next padded PING */
-    uint64_t wait_ns;  /* backoff between searches */
+    uint64_t wait_ns;  /* time between path MTU searches; doubles after each */
 };
 
 void sl_pmtu_create(struct sl_engine *e);

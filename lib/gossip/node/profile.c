@@ -35,7 +35,7 @@ static void load_common(struct sl_config *c)
     c->probe_tries = 3;
     c->probe_helpers = 3;
     c->probe_helper_rounds = 1;
-    c->suspicion_confirmations = 2; /* memberlist: suspicion multiplier 4 less 2 */
+    c->suspicion_confirmations = 2; /* memberlist's SuspicionMult (4) minus 2 */
     c->gossip_mode = SL_GOSSIP_PUSH_PULL;
     c->gossip_fanout = 3;
     c->gossip_near_percent = 50;
@@ -62,7 +62,7 @@ static void load_lan(struct sl_config *c)
 {
     c->probe_period_ns = 200 * MS;
     c->probe_try_interval_ns = 100 * MS;
-    c->probe_helper_wait_ns = 250 * MS; /* 550 ms per probe */
+    c->probe_helper_wait_ns = 250 * MS; /* a failing probe takes 550 ms in total */
     c->max_pause_ns = 500 * MS;
     c->dissemination_ns = 300 * MS;
     c->gossip_interval_ns = 100 * MS;
@@ -79,7 +79,7 @@ static void load_wan(struct sl_config *c)
     c->probe_try_interval_ns = 250 * MS; /* twice the RTT of an intercontinental path */
     c->probe_helpers = 5;
     c->probe_helper_rounds = 2;
-    c->probe_helper_wait_ns = 750 * MS; /* 2,250 ms per probe */
+    c->probe_helper_wait_ns = 750 * MS; /* a failing probe takes 2,250 ms in total */
     c->max_pause_ns = 2 * S;
     c->dissemination_ns = 900 * MS;
     c->gossip_interval_ns = 200 * MS;
@@ -94,7 +94,7 @@ static void load_fast(struct sl_config *c)
 {
     c->probe_period_ns = 20 * MS;
     c->probe_try_interval_ns = 10 * MS;
-    c->probe_helper_wait_ns = 30 * MS; /* 60 ms per probe */
+    c->probe_helper_wait_ns = 30 * MS; /* a failing probe takes 60 ms in total */
     c->max_pause_ns = 50 * MS;
     c->dissemination_ns = 60 * MS;
     c->gossip_interval_ns = 10 * MS;

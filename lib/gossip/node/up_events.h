@@ -15,7 +15,7 @@ struct sl_up_events {
     uint8_t *is_up;                      /* per member slot: the last reported state */
     uint32_t dirty[SL_STEP_RECORDS_MAX]; /* slots to check; overflow triggers a full scan */
     uint32_t dirty_count;
-    uint32_t next_slot, slots_left; /* progress of a full scan, which spans several steps */
+    uint32_t next_slot, slots_left; /* progress of an incremental check of all members */
 
     /*
      * The `joined` event is still to be emitted. It waits for the initial `up` events, which could

@@ -19,8 +19,8 @@ struct sl_input;
 
 /* Each class has its own budget, so spoofed senders cannot starve authenticated ones. */
 enum sl_work_class {
-    SL_WORK_UNVALIDATED,   /* not a member, or not at that member's address */
-    SL_WORK_MEMBER,        /* a member's ID and address, which any key holder can spoof */
+    SL_WORK_UNVALIDATED,   /* the sender is unknown, or is not at its advertised address */
+    SL_WORK_MEMBER,        /* the sender has a member's ID and address, which can be spoofed */
     SL_WORK_AUTHENTICATED, /* sealed with a pair key, or a reply to an open request */
     SL_WORK_CLASSES
 };

@@ -16,7 +16,7 @@ static void clear_canaries(struct sl_zone *zone)
         zone->canaries[i] = SL_SLOT_NONE;
 }
 
-/* Return the member's index among the canaries, or SL_ZONE_CANARIES if it is not one. */
+/* Return the member's index in zone->canaries, or SL_ZONE_CANARIES if it is absent. */
 static uint32_t find_canary(const struct sl_zone *zone, uint32_t slot)
 {
     uint32_t i = 0;
@@ -95,7 +95,10 @@ void sl_zones_assign_member(struct sl_zones *zones, uint32_t slot, uint32_t zone
     struct sl_zone *z = &zones->all[zone];
     __atomic_store_n(&zones->of_slot[slot], (uint16_t)zone, __ATOMIC_RELAXED);
     z->live_count++;
-    /* Use only a free entry: existing canaries may have replied, and this member has not. */
+    /*
+     * Add the member to the zone's probe targets only if an entry is free, so that it does not
+     * displace a member that has already replied.
+     */
     if (find_canary(z, SL_SLOT_NONE) != SL_ZONE_CANARIES)
         z->canaries[find_canary(z, SL_SLOT_NONE)] = slot;
 }

@@ -15,14 +15,21 @@
 
 __BEGIN_DECLS
 
-#define SL_ZONE_NONE     0u /* the default zone, or one that did not fit */
-#define SL_ZONE_CANARIES 8  /* per zone; enough to probe two sets of three */
+#define SL_ZONE_NONE     0u /* the default zone, or a zone that did not fit in the table */
+/*
+ * Members remembered per zone as targets for testing its reachability (canaries). This is enough
+ * for two sets of three.
+ */
+#define SL_ZONE_CANARIES 8
 
 struct sl_zone {
     uint64_t id;          /* hash of the zone name */
     uint32_t live_count;  /* ALIVE and SUSPECT members */
-    uint32_t next_canary; /* next canary to replace, modulo the array size */
-    /* Slots of live members, preferably recent responders. Unused entries are SL_SLOT_NONE. */
+    uint32_t next_canary; /* next entry of `canaries` to replace, modulo its size */
+    /*
+     * Slots of live members to probe when testing whether the zone is reachable, preferably ones
+     * that replied recently. Unused entries are SL_SLOT_NONE.
+     */
     uint32_t canaries[SL_ZONE_CANARIES];
     uint16_t next;  /* hash chain link, terminated by SL_ZONE_NONE */
     bool is_silent; /* none of its members reply (gossip/detect/zone.h) */
@@ -58,7 +65,10 @@ void sl_zones_assign_member(struct sl_zones *zones, uint32_t slot, uint32_t zone
 /* Remove a member from its zone, if it has one. */
 void sl_zones_remove_member(struct sl_zones *zones, uint32_t slot);
 
-/* Make a member that has just replied the newest canary of its zone. */
+/*
+ * Remember a member that has just replied as the preferred target for testing its zone's
+ * reachability.
+ */
 void sl_zones_record_reply(struct sl_zones *zones, uint32_t slot);
 
 static inline uint32_t sl_zones_get_index(const struct sl_zones *zones, uint32_t slot)
@@ -66,7 +76,7 @@ static inline uint32_t sl_zones_get_index(const struct sl_zones *zones, uint32_t
     return zones->of_slot[slot];
 }
 
-/* Return true unless the member's zone is silent. */
+/* Return true unless the member's whole zone has stopped replying to this node. */
 static inline bool sl_zones_is_responsive(const struct sl_zones *zones, uint32_t slot)
 {
     return zones->silent_count == 0 || !zones->all[zones->of_slot[slot]].is_silent;

@@ -129,7 +129,10 @@ static uint32_t pack_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length
     return packer.length_bytes;
 }
 
-/* Appends pull-only rumors. Call it after pack_rumors(), because pushed ones go first. */
+/*
+ * Append the rumors that are no longer pushed but are still included in replies. Call this after
+ * pack_rumors(), because pushed rumors have priority.
+ */
 static uint32_t pack_pull_only(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                                uint32_t limit_bytes, struct sl_payload *payload)
 {
@@ -329,8 +332,8 @@ void sl_gossip_pick_peers(struct sl_engine *e, uint32_t fanout, struct sl_gossip
     out->pmtu_bytes = e->config.frame_bytes;
     out->count = 0;
     /*
-     * Simultaneous joiners know the same few members and would flood them. Their sync sessions
-     * carry their updates instead.
+     * Pick no peers until the join has fetched the view, because simultaneous joiners know the same
+     * few members and would flood them. Sync sessions carry the joiner's updates instead.
      */
     if (e->phase == SL_PHASE_JOINING && !e->has_view)
         return;
@@ -400,7 +403,7 @@ static bool send_frame(struct sl_engine *e, struct round *round, enum sl_frame_t
     return payload.count > 0 && round->waiting > 0;
 }
 
-/* Maximum distinct frames per round, which bounds step latency. */
+/* Maximum distinct frames per gossip round, which bounds the round's CPU time. */
 #define ROUND_FRAMES_MAX 16
 
 /* Keep sending frames to new random peers while rumors remain and the budget covers full frames. */

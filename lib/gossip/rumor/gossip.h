@@ -47,7 +47,11 @@ struct sl_payload {
 
 /* ---- Rumor blocks: preencoded rumors that workers append to replies ---- */
 
-#define SL_BLOCKS 4 /* one published; the others free or in an RCU grace period */
+/*
+ * Number of rumor blocks. At most one is published to the workers; the others are free or waiting
+ * for an RCU grace period.
+ */
+#define SL_BLOCKS 4
 
 struct sl_block_slot {
     struct sl_rumor_block block;

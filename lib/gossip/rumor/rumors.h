@@ -29,7 +29,7 @@ __BEGIN_DECLS
 
 struct sl_rumor {
     uint64_t accuser_id;         /* for SUSPECT, DEAD, and REMOVED records; otherwise 0 */
-    uint64_t pull_only_until_ns; /* expiry time once pull-only */
+    uint64_t pull_only_until_ns; /* when replies stop carrying a rumor that is no longer pushed */
     uint32_t previous, next;     /* links in `lists` or `pull_only` */
     uint8_t record_type;         /* enum sl_record_type */
     uint8_t traffic;             /* enum sl_class */
@@ -48,7 +48,7 @@ struct sl_rumors {
     struct sl_rumor *all;
     struct sl_rumor_list lists[SL_CLASS_COUNT][SL_SENDS_MAX];
     uint64_t used_lists[SL_CLASS_COUNT]; /* per class: bitmap of nonempty lists */
-    struct sl_rumor_list pull_only;      /* latest first */
+    struct sl_rumor_list pull_only;      /* rumors that only replies still carry, newest first */
     uint32_t pushed_count;
     uint64_t version; /* incremented when a rumor is added, removed, or made pull-only */
 };

@@ -79,7 +79,10 @@ static struct sl_endpoint other_plane_contact(const struct sl_endpoint *list, ui
  */
 #define BATCH_SIZE_MIN    3
 #define ONE_BY_ONE_TRIES  3
-/* Long lists are queried in this many batches, so that a sweep takes about a second. */
+/*
+ * Long lists of seeds or saved members are queried in this many batches, so that querying all of
+ * them takes about a second.
+ */
 #define BATCHES_PER_SWEEP 4
 
 /* Only a seed, or a node without seeds, may start a new cluster. */
@@ -241,7 +244,7 @@ bool sl_join_admit_frame(struct sl_engine *e, const struct sl_input *input)
     return !e->fast.stays_out;
 }
 
-/* A member that has just appeared may reply, so cut a long backoff short. */
+/* Retry the join within a second, because a member that has just appeared may reply. */
 static void expedite_retry(struct sl_engine *e)
 {
     const uint64_t due_ns = e->now_ns + SL_SECOND_NS;
@@ -335,7 +338,7 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     e->detect->reachability.is_joiner = !may_bootstrap(e);
     if (seed_count > 0)
         end_standalone(e);
-    /* Joiners start at different seeds. */
+    /* Start at a random seed, so that simultaneous joiners spread their load. */
     join->next_seed = join->seed_count ? sl_random_below(&e->random, join->seed_count) : 0;
     e->sync->reconnect.has_new_seeds = e->phase == SL_PHASE_MEMBER || e->has_view;
     if (e->sync->reconnect.has_new_seeds)
@@ -412,7 +415,10 @@ static void query_members(struct sl_engine *e)
     }
 }
 
-/* Query the next batch of contacts. Return true if that completes the sweep. */
+/*
+ * Query the next batch of seeds and saved members. Return true if all of them have now been
+ * queried.
+ */
 static bool continue_sweep(struct sl_engine *e, bool in_session)
 {
     struct sl_join *join = &e->sync->join;
@@ -532,7 +538,10 @@ void sl_join_handle_sync_end(struct sl_engine *e, struct sl_sync *sync, bool is_
     sl_timer_set(&e->timers, &e->join_timer, e->now_ns + sl_engine_jitter(e, join->wait_ns));
 }
 
-/* Record who replies at a contact's address. Return false if the address is not a contact's. */
+/*
+ * Record which member replied from the address of a seed or saved member. Return true for a seed,
+ * or for a saved member that is not in the view yet.
+ */
 static bool record_contact(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_join *join = &e->sync->join;
@@ -554,7 +563,7 @@ static bool record_contact(struct sl_engine *e, const struct sl_input *input)
     return is_contact;
 }
 
-/* Return true if the frame replies to a join query or a hello rather than a sync request. */
+/* Handle a reply to a join query or a reconnect attempt. Return false if the frame is neither. */
 static bool handle_contact_reply(struct sl_engine *e, const struct sl_input *input)
 {
     if (record_contact(e, input) && sl_reconnect_handle_reply(e, input))

@@ -37,9 +37,16 @@ struct sl_join {
     bool had_peers;       /* an earlier run had peers, even if all have left since */
     uint32_t former_seen; /* bitmap of saved members seen since startup */
     uint32_t next_former;
-    uint32_t seeds_left, former_left; /* contacts that the current sweep has yet to query */
-    uint64_t swept_ns; /* when the last reply to the first sweep is due, or UINT64_MAX */
-    /* A contact that replied and already has its view. Unset if only joiners have replied. */
+    uint32_t seeds_left, former_left; /* seeds and saved members yet to query in this sweep */
+    /*
+     * Time by which every seed and saved member should have replied to its first query, or
+     * UINT64_MAX if some have not been queried yet.
+     */
+    uint64_t swept_ns;
+    /*
+     * A seed or other queried node that has replied and already has its view. Unset if only joiners
+     * have replied.
+     */
     struct sl_endpoint established;
     uint64_t started_ns;
     uint64_t state_until_ns; /* deadline for the initial kv, event, and policy syncs */

@@ -11,7 +11,7 @@
 
 #include "lib/api/macros.h"
 
-/* Slots scanned per step, and the interval between the steps of one round. */
+/* The search for a dead member scans SLOTS_PER_STEP slots at a time, STEP_NS apart. */
 #define SLOTS_PER_STEP 256
 #define STEP_NS        1000000ull
 
@@ -39,7 +39,7 @@ static void refresh_tombstone(struct sl_engine *e, uint64_t dead_id)
     /* Padding is unnecessary once peers have validated this node. */
     const uint32_t pad_bytes = e->now_ns < e->validated_ns ? SL_CLAIM_REQUEST_BYTES : 0;
     uint32_t slot;
-    /* While the view is changing, gossip may still deliver the update. */
+    /* Skip the request while the view is changing, because gossip may still deliver the update. */
     if (sl_view_summary(e->view)->unsettled > 0 ||
         !sl_budget_allows_member_sync(e, 2 * SL_CLAIM_REQUEST_BYTES) ||
         sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 0 ||
@@ -70,7 +70,7 @@ static void probe_next_dead_member(struct sl_engine *e)
 
 /* ---- seeds and saved members that are missing from the view ---- */
 
-/* Contacts that are queried in one step. */
+/* Maximum seeds and saved members that are queried per timer expiry. */
 #define CONTACTS_PER_STEP 8
 
 /*
@@ -103,8 +103,11 @@ static bool is_seed_undiscovered(const struct sl_engine *e, uint32_t index)
            e->now_ns - join->seeds_set_ns < e->config.dead_retention_ns;
 }
 
-/* Return the contact at this index, or NULL if it needs no hello. Saved members follow the seeds,
- * and are retried for as long as a dead member would be. */
+/*
+ * Return the address of the seed or saved member at this index, or NULL if it needs no query in
+ * this round. Saved members follow the seeds, and are retried for as long as a dead member would
+ * be.
+ */
 static const struct sl_endpoint *missing_contact_endpoint(const struct sl_engine *e, uint32_t index)
 {
     const struct sl_join *join = &e->sync->join;

@@ -88,7 +88,7 @@ void sl_sync_check_view_hash(struct sl_engine *e, const struct sl_input *input)
     if (sl_engine_is_from_validated(e, input))
         sl_sync_start(e, &input->from, slot, false);
     else
-        sl_probe_validate_address(e, slot); /* the next frame from there may start the sync */
+        sl_probe_validate_address(e, slot); /* once validated, its next frame can start the sync */
 }
 
 /* ---- Item stores ---- */
@@ -146,5 +146,5 @@ void sl_sync_handle_state_request(struct sl_engine *e, const struct sl_input *in
 {
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     if (slot != SL_SLOT_NONE)
-        sl_probe_validate_address(e, slot); /* so that the sender's retry is served */
+        sl_probe_validate_address(e, slot); /* validate the sender so that its retry is served */
 }

@@ -14,7 +14,10 @@
 #define LARGE_SHARE         6
 /* Number of regions into which the remaining ID space is divided for parallel exchanges. */
 #define REGIONS             32
-/* Minimum spans per region, because the last span of each is only partly used. */
+/*
+ * Minimum width of a parallel exchange's ID range (region), in spans. Narrower regions waste
+ * requests, because the last span of each is only partly used.
+ */
 #define REGION_SPANS        4
 /* Exchanges without progress before the session fails, in case the peer stalls deliberately. */
 #define FRUITLESS_MAX       8
@@ -30,7 +33,9 @@ void sl_spans_start(struct sl_engine *e, struct sl_sync *sync)
     sl_sync_start_exchange(e, sync, &sync->pulls[0], SL_PULL_SPAN, 0, UINT64_MAX);
 }
 
-/* Begins the next exchange of a region. */
+/*
+ * Start comparing the next span of IDs, from first_id to at most the end of the exchange's region.
+ */
 static void open_span(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
                       uint64_t first_id)
 {
@@ -140,7 +145,10 @@ static bool send_response_frame(struct sl_engine *e, struct sl_sync *sync, struc
     return true;
 }
 
-/* Respond to the peer's buckets. Return true if another reply is expected. */
+/*
+ * Compare the peer's bucket sums with the local store, and respond for those that differ. Return
+ * true if another reply is expected.
+ */
 static bool continue_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
                               const struct sl_input *input)
 {

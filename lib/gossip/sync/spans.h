@@ -24,8 +24,8 @@ struct sl_spans {
     uint64_t next_id, last_id; /* the next unassigned range */
     uint64_t wrap_id; /* start of the range before begin_id, covered last; 0 if there is none */
     uint64_t begin_id;
-    uint64_t region;     /* width of a region */
-    uint64_t width;      /* width of a span whose differences fit one exchange */
+    uint64_t region;     /* width of the ID range given to each parallel exchange */
+    uint64_t width;      /* width of an ID range whose differences fit in one exchange */
     bool is_share_large; /* a large share of the items differs */
     uint32_t exchanged;  /* records transferred, whether or not they were accepted */
     uint32_t fruitless;  /* consecutive truncated exchanges without any records */

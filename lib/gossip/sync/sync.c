@@ -90,7 +90,8 @@ void sl_sync_set_peer_count(struct sl_engine *e, struct sl_sync *sync, uint32_t 
 
 static void open_session(struct sl_engine *e, struct sl_sync *sync)
 {
-    sync->salt = sl_random_next(&e->random) | 1; /* 0 marks requests outside a session */
+    /* never 0, which marks requests outside a session */
+    sync->salt = sl_random_next(&e->random) | 1;
     sync->sessions++;
     sync->learned_before = e->learned[sync->subject->kind];
     sync->records_sent = 0;
@@ -186,12 +187,15 @@ static void close_session(struct sl_engine *e, struct sl_sync *sync)
         end_run(e, sync, true);
     else if (sync->agreed > 0 && sync->agreed < wanted)
         sl_timer_set(&e->timers, &sync->timer, e->now_ns);
-    else /* pause so that other members can catch up too */
+    else /* pause before the next session, so that other members can catch up */
         sl_timer_set(&e->timers, &sync->timer,
                      e->now_ns + sl_engine_jitter(e, e->config.gossip_interval_ns));
 }
 
-/* Return true if a span is waiting for budget or a retry, so that no more should be started. */
+/*
+ * Return true if an item store exchange is waiting for budget or a retry. No more exchanges should
+ * be started in that case.
+ */
 static bool has_blocked_span(const struct sl_sync *sync)
 {
     for (uint32_t i = 0; i < sync->pull_count; i++) {
@@ -285,7 +289,10 @@ static void schedule_retry(struct sl_engine *e, struct sl_sync *sync, struct sl_
 {
     bool is_span = pull->kind == SL_PULL_SPAN;
     uint64_t max_ns = sl_sync_timeout_ns(e, sync);
-    /* Spans need no backoff: retries rotate among peers and are limited by the budget. */
+    /*
+     * Item store exchanges do not back off, because their retries rotate among peers and are
+     * limited by the budget.
+     */
     if (is_span)
         max_ns /= 4;
     for (uint32_t i = 1; i < pull->failures && max_ns < WAIT_NS_MAX && !is_span; i++)
@@ -321,7 +328,10 @@ void sl_sync_handle_exchange_timer(struct sl_engine *e, uint32_t index)
      */
     if (pull->max_bytes > SL_FRAME_BYTES_MIN)
         sl_pmtu_request_test(e, pull->zone);
-    /* An interrupted membership exchange is left to the next session. A span is restarted. */
+    /*
+     * Leave an interrupted membership exchange to the next session, but restart an item store
+     * exchange.
+     */
     bool is_span = pull->kind == SL_PULL_SPAN;
     bool is_abandoned = pull->kind == SL_PULL_FOLLOW || (pull->round_trips > 0 && !is_span);
     pull->round_trips = 0;

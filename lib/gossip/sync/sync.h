@@ -29,11 +29,11 @@ struct sl_sync;
 
 enum sl_pull_kind {
     SL_PULL_FREE = 0,
-    SL_PULL_OPENING, /* digests of the whole view */
-    SL_PULL_FOLLOW,  /* digests of parts that differ */
+    SL_PULL_OPENING, /* compares digests of the whole view */
+    SL_PULL_FOLLOW,  /* compares finer digests of the ID ranges that differ */
     SL_PULL_WALK_OPENING,
-    SL_PULL_WALK, /* the members of a range */
-    SL_PULL_SPAN, /* item stores: the differences in a span of IDs */
+    SL_PULL_WALK, /* compares the members of one ID range individually */
+    SL_PULL_SPAN, /* compares one ID range of a kv, event, or policy store */
 };
 
 /* One exchange: a request, its reply, and any follow-up round trips. */
@@ -54,7 +54,7 @@ struct sl_pull {
 };
 
 struct sl_walk {
-    bool active; /* ranges are left to request */
+    bool active; /* some ID ranges have not been requested yet */
     bool opened; /* the size of the peer's store is known */
     bool wrapped;
     uint64_t begin_id;
@@ -73,7 +73,7 @@ struct sl_sync_subject {
 struct sl_mismatch {
     uint64_t peer_id; /* last member with a different hash, or 0 */
     uint64_t since_ns;
-    uint64_t wait_ns; /* jittered, so that nodes do not all repair at once */
+    uint64_t wait_ns; /* delay before a sync run; jittered so that nodes do not start together */
     uint64_t seen_ns;
     /* Consecutive runs without progress, each of which doubles the wait. Item stores only. */
     uint32_t futile;
@@ -114,7 +114,11 @@ struct sl_sync {
     struct sl_endpoint peer;
     uint32_t peer_zone;
     uint8_t differs[(1 << SL_DIGEST_BITS_MAX) / 8]; /* bitmap of differing parts to follow up */
-    uint32_t part_bits, next_part; /* 2^part_bits parts, or none if part_bits is 0 */
+    /*
+     * `differs` splits the ID space into 2^part_bits parts, and is unused if part_bits is 0.
+     * next_part is the next part to examine.
+     */
+    uint32_t part_bits, next_part;
     struct sl_walk walk;
     struct sl_spans spans;
     struct sl_pull *pulls;

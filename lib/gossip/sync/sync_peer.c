@@ -65,7 +65,10 @@ static bool pick_mismatched_peer(struct sl_engine *e, const struct sl_sync *sync
                                  struct sl_endpoint *out, uint32_t *zone)
 {
     uint32_t count = sync->unequal_count;
-    if (count == 0 || sync->spans.is_behind) /* when far behind, any member will do */
+    /*
+     * A node that lacks most items can fetch them from any member, so it needs no particular peer.
+     */
+    if (count == 0 || sync->spans.is_behind)
         return false;
     const struct sl_sync_peer *peer = &sync->unequal[sl_random_below(
         &e->random, count < SL_SYNC_UNEQUAL ? count : SL_SYNC_UNEQUAL)];

@@ -33,7 +33,8 @@ static bool record_differing_parts(struct sl_sync *sync, const struct sl_input *
             sync->part_bits = d.bits;
             sync->next_part = 0;
         } else if (sync->part_bits != 0 && d.depth == sync->part_bits) {
-            sync->differs[d.bucket / 8] &= (uint8_t) ~(0x80 >> d.bucket % 8); /* already expanded */
+            /* The reply already has finer digests for this part, so it needs no follow-up. */
+            sync->differs[d.bucket / 8] &= (uint8_t) ~(0x80 >> d.bucket % 8);
         }
     }
     return false;
@@ -113,7 +114,10 @@ static void update_pmtu(struct sl_engine *e, const struct sl_pull *pull,
                             reply_bytes > pull->request_bytes ? reply_bytes : pull->request_bytes);
 }
 
-/* The peer's item count determines the range width. Clamp it to the local capacity. */
+/*
+ * Record the peer's item count, clamped to the local capacity. It determines the width of the ID
+ * ranges to request.
+ */
 static void update_peer_count(struct sl_engine *e, struct sl_sync *sync, uint32_t live_count)
 {
     const uint32_t max = e->stores[sync->subject->kind]->config.max_items;
@@ -177,7 +181,8 @@ void sl_sync_handle_reply(struct sl_engine *e, const struct sl_input *input)
     }
     struct sl_sync *sync = sl_sync_get_run(e, (enum sl_store_kind)body->kind);
     struct sl_pull *pull = &sync->pulls[input->header.probe % sync->pull_count];
-    if (pull->number == input->header.probe) /* even if the exchange has ended */
+    /* Charge a reply to this node's request to the budget, even if its exchange has ended. */
+    if (pull->number == input->header.probe)
         sl_budget_charge_reply(e, input);
     if (is_claim_reply(e, input)) {
         sl_member_validate_address(e, input->header.sender_id, &input->from);

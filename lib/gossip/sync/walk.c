@@ -31,7 +31,7 @@ void sl_walk_start(struct sl_engine *e, struct sl_sync *sync)
 
 static uint64_t range_width(const struct sl_engine *e, const struct sl_sync *sync)
 {
-    uint32_t mine = sl_sync_totals(e, sync)->item_count; /* tombstones are listed too */
+    uint32_t mine = sl_sync_totals(e, sync)->item_count; /* includes DEAD and LEFT members */
     uint64_t all = mine > sync->their_count ? mine : sync->their_count;
     /* Each range ends with a partly empty reply, so use wider ranges in large views. */
     const uint32_t min = sl_sync_max_exchanges(sync->their_count);
