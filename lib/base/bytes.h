@@ -56,7 +56,7 @@ static inline void sl_copy_short(void *out, const void *from, size_t bytes)
     if (bytes >= 8) {
         for (size_t done = 0; done < bytes - 8; done += 8)
             memcpy(to + done, at + done, 8);
-        memcpy(to + bytes - 8, at + bytes - 8, 8); /* may overlap the previous copy */
+        memcpy(to + bytes - 8, at + bytes - 8, 8); /* last 8 bytes; may overlap the loop's copies */
     } else if (bytes >= 4) {
         memcpy(to, at, 4);
         memcpy(to + bytes - 4, at + bytes - 4, 4);

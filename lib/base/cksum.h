@@ -14,8 +14,9 @@ __BEGIN_DECLS
 typedef uint64_t sl_cksum_vec __attribute__((vector_size(16)));
 
 /*
- * SIMD accumulator. Each lane sums whole 64-bit words, discarding carries, and separately their
- * upper halves. The sum of the lower halves is recovered from the difference.
+ * SIMD checksum accumulator. Each vector element of `whole` sums 64-bit words, discarding carries,
+ * and `upper` sums their upper halves. The sum of the lower halves is recovered from the
+ * difference.
  */
 struct sl_cksum_acc {
     sl_cksum_vec whole, upper;
@@ -105,8 +106,9 @@ static inline uint64_t sl_cksum_load64(const uint8_t *at)
 }
 
 /*
- * A packet of up to this size (a reply without records) may still be in the CPU's store buffer.
- * Store forwarding works only for a load that is covered by a single store.
+ * Largest packet (a reply without records) that is summed with 8-byte loads right after it was
+ * written. Its data may still be in the CPU's store buffer, where a wider load would stall because
+ * store forwarding fails.
  */
 #define SL_CKSUM_STORE_BUFFER_BYTES 128
 

@@ -17,23 +17,29 @@
 
 __BEGIN_DECLS
 
-/* Only the senders with the most debt are tracked. At most four can stay at their limit. */
+/*
+ * Number of senders that a budget tracks: those that have recently used the most CPU time. A few
+ * entries suffice, because four senders at their own limit use up the whole budget.
+ */
 #define SL_CPU_BUDGET_SENDERS 8
 
 /* One sender may use 1/4 of a budget's rate, so three compromised members cannot exhaust it. */
 #define SL_CPU_SENDER_PARTS 4
 
-/* Percent of a core for all unvalidated senders together, and for each class of members. */
+/*
+ * Size of a CPU budget, in percent of one core. Senders whose address is not validated share a
+ * smaller budget than members do.
+ */
 #define SL_CPU_PERCENT_UNVALIDATED 5
 #define SL_CPU_PERCENT_MEMBERS     20
 
 struct sl_cpu_budget {
-    uint64_t repaid_ns; /* when all work so far will have been paid for */
+    uint64_t repaid_ns; /* time at which the budget is full again if nothing more is charged */
     uint64_t senders[SL_CPU_BUDGET_SENDERS];
     uint64_t sender_repaid_ns[SL_CPU_BUDGET_SENDERS];
 };
 
-/** One sender's access to a budget. */
+/** Identifies the CPU budget and the sender to which work is charged. */
 struct sl_cpu_account {
     struct sl_cpu_budget *budget;
     uint32_t percent; /**< The whole budget's share of a core. */
@@ -46,7 +52,10 @@ static inline uint64_t sl_cpu_sender_from_address(const struct sl_endpoint *from
     return sl_hash_mix(sl_be64_load(from->ip), sl_be64_load(from->ip + 8));
 }
 
-/** Return whether the sender may start more work. That work may overdraw the account. */
+/**
+ * Return whether both the sender and the whole budget have credit left. The work that follows may
+ * cost more than that credit.
+ */
 bool sl_cpu_has_credit(struct sl_cpu_account account, uint64_t now_ns);
 
 /** Like sl_cpu_has_credit(), but require unused credit that takes @p reserve_ns to accrue. */

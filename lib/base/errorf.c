@@ -8,7 +8,7 @@ int sl_errorf(int error, char *errbuf, size_t errbuf_size, const char *format, .
 {
     va_list arguments;
     va_start(arguments, format);
-    if (errbuf != NULL) /* optional in the public API */
+    if (errbuf != NULL) /* callers of the public API may pass NULL */
         vsnprintf(errbuf, errbuf_size, format, arguments);
     va_end(arguments);
     return -error;

@@ -11,7 +11,7 @@
 __BEGIN_DECLS
 
 struct sl_guard {
-    bool is_tripped; /* accessed atomically by any thread */
+    bool is_tripped; /* the node is disabled; accessed atomically by any thread */
     /* Called once, on the thread that disables the node. If NULL, the reason goes to stderr. */
     void (*failed)(void *context, const char *reason);
     void *context;
@@ -32,7 +32,10 @@ int sl_guard_run(struct sl_guard *guard, int (*run)(void *argument), void *argum
 /* Disable the node. Only the first reason is reported. Thread-safe. */
 void sl_guard_trip(struct sl_guard *guard, const char *reason);
 
-/* Trip this thread's innermost guard and unwind to its sl_guard_run(). Returns if there is none. */
+/*
+ * Disable the node of this thread's innermost sl_guard_run(), and jump back to that call. Does
+ * nothing if the thread is not inside sl_guard_run().
+ */
 void sl_guard_unwind(const char *reason);
 
 __END_DECLS

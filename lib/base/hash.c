@@ -37,7 +37,7 @@ static inline void sip_absorb(struct sip_state *s, uint64_t block)
 
 static inline struct sip_state sip_init(const struct sl_hash_key *key)
 {
-    /* The paper's constants: "somepseudorandomlygeneratedbytes". */
+    /* SipHash's initialization constants: ASCII for "somepseudorandomlygeneratedbytes". */
     return (struct sip_state){key->k0 ^ 0x736f6d6570736575ull, key->k1 ^ 0x646f72616e646f6dull,
                               key->k0 ^ 0x6c7967656e657261ull, key->k1 ^ 0x7465646279746573ull};
 }
@@ -67,7 +67,8 @@ uint64_t sl_hash(const struct sl_hash_key *key, const void *bytes, size_t length
         sip_absorb(&s, load_block(at));
     uint64_t last = (uint64_t)length_bytes << 56;
     if (left > 0 && length_bytes >= 8) {
-        last |= load_block(at + left - 8) >> (64 - 8 * left); /* overlaps absorbed bytes */
+        /* Load the last 8 bytes, and shift out those that were already hashed. */
+        last |= load_block(at + left - 8) >> (64 - 8 * left);
     } else {
         for (size_t i = 0; i < left; i++)
             last |= (uint64_t)at[i] << (8 * i);

@@ -36,7 +36,7 @@ uint32_t sl_histogram_config_slots(const struct sl_histogram_config *config)
     uint64_t untrackable = UINT64_C(2) << (half_shift + calc_unit_shift(config->lowest));
     uint32_t halves = 2;
     while (untrackable <= config->highest) {
-        untrackable <<= 1; /* at most 2^63, as highest fits an int64 */
+        untrackable <<= 1; /* cannot overflow, because `highest` is below 2^63 */
         halves++;
     }
     return halves << half_shift;
@@ -153,8 +153,10 @@ void sl_histogram_count_up_to(const struct sl_histogram *h, const uint64_t *boun
     }
 }
 
-/* Rank of the value at a percentile. The step of one ulp keeps 0.999 * 1000 from rounding up past
- * an exact rank. */
+/*
+ * Return the 1-based rank of the value at a percentile. Subtract one ULP before rounding up, so
+ * that floating-point error does not push an exact rank, such as 0.999 * 1000, to the next one.
+ */
 static uint64_t percentile_to_rank(double percentile, uint64_t total)
 {
     double rank = percentile / 100 * (double)total;

@@ -15,8 +15,8 @@
 
 struct sl_meter {
     uint64_t intervals[SL_METER_INTERVALS]; /* bytes in each completed interval */
-    uint64_t
-        completed_sum; /* total of the completed intervals; `sum` also includes the current one */
+    /* Bytes in the window's completed intervals. `sum` also includes the current interval. */
+    uint64_t completed_sum;
     uint64_t sum;
     uint64_t interval_number; /* number of the current interval, counted from time 0 */
     uint64_t end_ns;          /* end of the current interval */

@@ -44,7 +44,7 @@ void sl_secret_memory_free(struct sl_secret_memory *memory)
         munmap(mapping.addr, mapping.bytes);
 }
 
-/* Clears only caller-saved registers. */
+/* Zero the caller-saved vector registers. The ABI requires any others to be preserved. */
 static void clear_vector_registers(void)
 {
 #if defined(__x86_64__)

@@ -11,7 +11,10 @@ enum {
     AT_FIRST = 8,
 };
 
-#define COUNT_BITS 6 /* low bits of the byte; the form is above them */
+/*
+ * One byte of a bucket header holds the count in its low bits and enum sl_bucket_form above them.
+ */
+#define COUNT_BITS 6
 
 static uint32_t contents_bytes(uint8_t form, uint8_t count)
 {

@@ -15,12 +15,12 @@ __BEGIN_DECLS
 #define SL_DIGEST_HEAD_BYTES 12  /* header that precedes the digests */
 #define SL_DIGEST_BITS_MAX   8   /* at most 2^8 sub-buckets */
 #define SL_DIGEST_DEPTH_MAX  32  /* bucket numbers are 32 bits */
-#define SL_DIGEST_HASHES_MAX 256 /* per record; bounds the work for one reply */
+#define SL_DIGEST_HASHES_MAX 256 /* digests per record; bounds the work for one reply */
 #define SL_DIFFERS_BYTES_MAX (SL_DIGEST_HEAD_BYTES + (1 << SL_DIGEST_BITS_MAX) / 8)
 
 struct sl_digest {
     uint8_t type;        /* SL_RECORD_DIGESTS .. SL_RECORD_DIFFERS */
-    uint8_t depth;       /* the bucket's depth */
+    uint8_t depth;       /* the bucket's ID prefix length, in bits */
     uint8_t bits;        /* DIGESTS, DIFFERS: log2 of the number of sub-buckets */
     uint16_t live_count; /* ITEMS: number of live members, which precede the tombstones */
     uint32_t bucket;

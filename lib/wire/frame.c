@@ -14,7 +14,7 @@ static bool is_body_valid(const uint8_t *frame, uint8_t type)
     struct sl_sync_body sync;
     if (sl_frame_is_gossip(type))
         return true;
-    if (type == SL_FRAME_OLD_COUNTER) /* valid only in a sealed frame */
+    if (type == SL_FRAME_OLD_COUNTER) /* OLD_COUNTER is never valid unencrypted */
         return false;
     if (type > SL_FRAME_PING_REQ) {
         sl_sync_body_read(frame, &sync);
@@ -68,7 +68,8 @@ void sl_sync_body_read(const uint8_t *frame, struct sl_sync_body *out)
     out->kind = 0;
     if (sl_frame_is_state(frame[SL_HEADER_TYPE_AT])) {
         out->kind = (uint8_t)(out->max_reply_bytes >> 24);
-        out->max_reply_bytes &= 0xffffff; /* keep the reserved byte for validation */
+        /* Strip `kind`, but keep the reserved byte so that validation can reject a nonzero one. */
+        out->max_reply_bytes &= 0xffffff;
     }
 }
 

@@ -22,7 +22,10 @@ __BEGIN_DECLS
 #define SL_PING_REQ_PADDED_BYTES  (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 #define SL_PROBE_BODY_BYTES       24
 #define SL_SYNC_BODY_BYTES        32
-/** Space that the longest record leaves in a frame, so a future suite can have a longer tag. */
+/**
+ * Bytes left unused in a frame with the longest record, so that a future cipher suite can have a
+ * longer authentication tag.
+ */
 #define SL_FRAME_RESERVE_BYTES    16
 /** Difference between the maximum frame length and the maximum record length. */
 #define SL_FRAME_OVERHEAD_BYTES   (SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + SL_FRAME_RESERVE_BYTES)
@@ -56,18 +59,18 @@ enum sl_frame_type {
 #define SL_HEADER_TYPE_AT      1
 #define SL_HEADER_SENDER_AT    8
 #define SL_HEADER_SALT_AT      16
-#define SL_HEADER_LANE_AT      24 /* lane | counter */
-#define SL_HEADER_KEY_AT       32 /* key id, check */
+#define SL_HEADER_LANE_AT      24 /* 8-bit lane number, then 56-bit counter */
+#define SL_HEADER_KEY_AT       32 /* 16-bit cluster key ID, then 16-bit flood filter value */
 #define SL_HEADER_PROBE_AT     36
-#define SL_HEADER_SUMMARY_AT   56 /* authority revision | unsettled; encrypted from here on */
+#define SL_HEADER_SUMMARY_AT   56 /* summary of the sender's view; encryption starts here */
 #define SL_HEADER_VIEW_HASH_AT 64
 #define SL_PROBE_WORD_AT       88 /* the only field of a probe's body that an ACK rewrites */
 #define SL_COUNTER_MAX         ((1ull << 56) - 1)
 
-/* Flag in the lane field: the frame is sealed with a pairwise key. */
+/* Flag in the lane field: the frame is sealed with a pair key. */
 #define SL_LANE_PAIR          0x80
 /*
- * Flag in the probe number of a PING under the group key: the sender also has the pairwise key, so
+ * Flag in the probe number of a PING under the cluster key: the sender also has the pair key, so
  * the ACK may use either. The ACK echoes it. In a PING_REQ, it tells the helper to set the flag.
  */
 #define SL_PROBE_HAS_PAIR_KEY 0x80000000u
@@ -84,14 +87,14 @@ struct sl_header {
     uint64_t sender_id;
     /* Random value that identifies the sender's key epoch (lib/crypto/seal/key_epoch.h). */
     uint64_t boot_salt;
-    uint16_t key_id;  /* group key ID, or 0 if the frame is not encrypted */
+    uint16_t key_id;  /* cluster key ID, or 0 if the frame is not encrypted */
     uint8_t lane;     /* the sender's lane number, ORed with the SL_LANE_PAIR flag */
     uint64_t counter; /* 56-bit per-lane sequence number; never 0 */
     uint32_t probe;   /* probe or sync session number, echoed in replies; 0 if unused */
     /* The remaining fields summarize the sender's view, and are encrypted in a sealed frame. */
     /*
-     * Number of view changes within the last dissemination time, plus the SL_UNSETTLED_JOINING
-     * flag.
+     * Number of changes to the sender's member table that are too recent to have reached all nodes,
+     * ORed with the SL_UNSETTLED_JOINING flag.
      */
     uint32_t unsettled;
     uint64_t view_hash;          /* sum of item hashes of the sender's live members */
@@ -115,7 +118,7 @@ struct sl_probe_body {
  * are inclusive.
  */
 struct sl_sync_body {
-    uint64_t first_id;   /* echoed in the reply */
+    uint64_t first_id;   /* start of the ID range; echoed in the reply */
     uint64_t last_id;    /* in a reply, the last ID covered before the frame filled up */
     uint64_t salt;       /* digest salt (digest.h), or 0 to pull all records in the range */
     uint32_t live_count; /* live items in the sender's whole store */
@@ -137,7 +140,9 @@ static inline bool sl_frame_is_seed_query(uint8_t type, const struct sl_sync_bod
     return type == SL_FRAME_SYNC_REQUEST && (body->max_reply_bytes & SL_SYNC_TO_SEED) != 0;
 }
 
-/* Body of OLD_COUNTER. */
+/*
+ * Body of OLD_COUNTER, which tells a sender that its frame was dropped because of a stale counter.
+ */
 struct sl_old_counter_body {
     uint64_t member_id;    /* sender of the dropped frame */
     uint64_t lane_counter; /* the frame's lane (top 8 bits) and that lane's highest counter */

@@ -76,7 +76,7 @@ static inline enum sl_wire_error sl_header_parse(const uint8_t *frame, uint32_t 
     out->probe = (uint32_t)key_probe;
     if (out->cluster_id == 0 || out->sender_id == 0 || out->counter == 0)
         return SL_WIRE_FIELD_BAD;
-    if (out->suite != 0) /* the other fields are checked when the frame is opened */
+    if (out->suite != 0) /* encrypted: the key ID and tag are checked during decryption */
         return SL_WIRE_OK;
     uint64_t seal = key_probe >> 32 | sl_be64_load(frame + AT_TAG) |
                     sl_be64_load(frame + AT_TAG + 8) | (out->lane & SL_LANE_PAIR);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/wire/have_record.h"
 
-#define AT_KIND 4 /* three reserved bytes follow */
+#define AT_KIND 4 /* offset of the store kind, which three reserved bytes follow */
 
 static bool parse_have_record(const uint8_t *record, uint32_t length, struct sl_haves *out)
 {

@@ -16,16 +16,19 @@
 __BEGIN_DECLS
 
 /* A signed ALIVE record ends with a tail: public key, optional certificate, and signature. */
-#define SL_CERTIFICATE_HEAD_BYTES 13 /* algorithm, signer, from, until, roles */
+#define SL_CERTIFICATE_HEAD_BYTES 13 /* algorithm, signer ID, validity period, and roles */
 #define SL_CERTIFICATE_BYTES      (SL_CERTIFICATE_HEAD_BYTES + SL_SIGNATURE_BYTES)
 #define SL_TAIL_BYTES             (SL_PUBLIC_KEY_BYTES + SL_SIGNATURE_BYTES)
 #define SL_TAIL_BYTES_MAX         (SL_TAIL_BYTES + SL_CERTIFICATE_BYTES)
 
 /* The signature data of the latest ALIVE or LEFT record that a member signed. */
 struct sl_signed {
-    uint64_t word;       /* the signed state word; its status is ALIVE or LEFT */
-    const uint8_t *tail; /* a LEFT record carries only the signature part */
-    uint8_t tail_bytes;  /* 0 if the record is unsigned */
+    uint64_t word; /* the signed state word; its status is ALIVE or LEFT */
+    /*
+     * Public key, optional certificate, and signature. A LEFT record transmits only the signature.
+     */
+    const uint8_t *tail;
+    uint8_t tail_bytes; /* 0 if the record is unsigned */
 };
 
 /*
@@ -33,18 +36,21 @@ struct sl_signed {
  * fields. An ALIVE record encodes their total size in one byte.
  */
 #define SL_FIELDS_BYTES_MAX 255
-/* Endpoint in the second plane: UDP port (2 bytes) and address (4 or 16). */
+/* The member's endpoint in network plane b: UDP port (2 bytes) and IP address (4 or 16). */
 #define SL_FIELD_SECOND     1
 /* Bitmap of capabilities added after version 1.0. Omitted if empty. */
 #define SL_FIELD_ABILITIES  2
-#ifndef SL_ABILITIES /* overridden by tests/later */
+#ifndef SL_ABILITIES /* the compatibility tests in tests/later override this */
 #define SL_ABILITIES 0
 #endif
 /* Empty field: the member is draining or in maintenance. */
 #define SL_FIELD_NOT_SERVING 3
-/* Fingerprints of the member's group keys (4 bytes each). Sent only if it has several. */
+/* Fingerprints of the member's cluster keys (4 bytes each). Sent only if it has several. */
 #define SL_FIELD_KEYS        4
-/* Tag info: `since`, `digest`, and then `ids_high`, 4 bytes each. */
+/*
+ * Summary of the member's tags (struct sl_tag_info): `since`, `digest`, and then `ids_high`, 4
+ * bytes each.
+ */
 #define SL_FIELD_TAGS        5
 /* Software version and configuration digests (struct sl_setup_info). */
 #define SL_FIELD_SETUP       6
@@ -62,11 +68,11 @@ struct sl_tag_info {
 };
 
 struct sl_identity {
-    struct sl_endpoint v4; /* port 0 = has no IPv4 endpoint */
-    struct sl_endpoint v6; /* port 0 = has no IPv6 endpoint */
+    struct sl_endpoint v4; /* the port is 0 if the member has no IPv4 endpoint */
+    struct sl_endpoint v6; /* the port is 0 if the member has no IPv6 endpoint */
     const char *name;      /* 1..SL_NAME_BYTES_MAX bytes of UTF-8 */
-    const char *zone;      /* 0..SL_ZONE_BYTES_MAX bytes; none means "default" */
-    const char *fields;    /* 0..SL_FIELDS_BYTES_MAX bytes */
+    const char *zone;      /* 0..SL_ZONE_BYTES_MAX bytes; empty means "default" */
+    const char *fields;    /* extension TLVs, 0..SL_FIELDS_BYTES_MAX bytes */
     uint8_t name_bytes;
     uint8_t zone_bytes;
     uint8_t fields_bytes;
@@ -78,23 +84,26 @@ struct sl_packed_identity {
     const uint8_t *v4_ip, *v6_ip; /* four and sixteen bytes in network order */
     uint16_t v4_port, v6_port;    /* 0 if there is no address of that family */
     uint8_t name_bytes, zone_bytes, fields_bytes;
-    const char *text; /* name, zone, fields */
+    const char *text; /* name, zone, and extension fields, concatenated */
 };
 
 /* Whether a valid identity has a field of this type. */
 bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type);
 
 /*
- * Return the second-plane endpoint from validated fields. The port is 0 if it is absent or invalid.
+ * Return the plane b endpoint from validated extension fields. The port is 0 if it is absent or
+ * invalid.
  */
 struct sl_endpoint sl_fields_second_endpoint(const char *fields, uint32_t fields_bytes);
-/* Encode the second-plane endpoint, unless its port is 0. Returns the number of bytes written. */
+/* Encode the plane b endpoint, unless its port is 0. Returns the number of bytes written. */
 uint8_t sl_fields_write_second_endpoint(char out[SL_FIELDS_BYTES_MAX],
                                         const struct sl_endpoint *second);
 
-/* Decode the key info of a valid identity. The count is 0 if the field is absent. */
+/*
+ * Decode the cluster key fingerprints in a valid identity. The count is 0 if the field is absent.
+ */
 struct sl_key_info sl_identity_key_info(const struct sl_identity *identity);
-/* Encode the key info, unless it has fewer than two keys. Returns the number of bytes written. */
+/* Encode the cluster key fingerprints if there are at least two. Returns the bytes written. */
 uint8_t sl_fields_write_key_info(char *out, const struct sl_key_info *info);
 
 /* Decode the tag info of a valid identity. The count is 0 if the field is absent. */
@@ -102,9 +111,12 @@ struct sl_tag_info sl_identity_tag_info(const struct sl_identity *identity);
 /* Encode the tag info, unless it has no tags. Returns the number of bytes written. */
 uint8_t sl_fields_write_tag_info(char *out, const struct sl_tag_info *info);
 
-/* Decode the setup info of a valid identity. Missing bytes are 0. */
+/*
+ * Decode the software version and configuration digests in a valid identity. Any part that the
+ * member did not send is zero.
+ */
 struct sl_setup_info sl_identity_setup_info(const struct sl_identity *identity);
-/* Encode the setup info, unless it is empty. Returns the number of bytes written. */
+/* Encode the software version and configuration digests, if set. Returns the bytes written. */
 uint8_t sl_fields_write_setup_info(char *out, const struct sl_setup_info *info);
 
 /* Return whether the identity has at least one endpoint and all lengths are within their limits. */

@@ -14,7 +14,7 @@
 #include "lib/wire/frame.h"
 
 struct sl_input {
-    uint64_t received_ns; /* the burst's time on the engine's clock */
+    uint64_t received_ns; /* time of the RX burst, on the engine's clock */
     struct sl_header header;
     union {
         struct sl_probe_body probe; /* PING, ACK, NACK, PING_REQ */
@@ -28,21 +28,21 @@ struct sl_input {
     uint32_t uncharged_bytes;
     uint32_t reply_credit_bytes; /* frame length minus the bytes already sent in reply */
     /*
-     * An ACK, a NACK, or an update about this node. It uses a separate ring, which a flood of
-     * records cannot fill.
+     * Set for an ACK, a NACK, or an update about this node. Such inputs reach the engine through a
+     * separate ring, which a flood of records cannot fill.
      */
     bool urgent;
-    bool has_transitives; /* contains transitive records */
+    bool has_transitives; /* has records that are forwarded even if their type is unknown */
     bool is_checked;      /* signatures have been verified (lib/crypto/sign/check.h) */
     /*
-     * Sealed with the group key although pairwise keys are in use, so any holder of the group key
+     * Sealed with the cluster key although pair keys are in use, so any holder of the cluster key
      * could have forged the sender ID.
      */
     bool used_group_key;
     uint16_t refused_count; /* records removed by signature verification */
-    uint16_t skipped_count; /* signatures that the check did not have to verify */
+    uint16_t skipped_count; /* signature verifications avoided, for example by cache hits */
     uint16_t record_count;  /* at most SL_STEP_RECORDS_MAX */
-    uint16_t records_bytes; /* at most the frame limit */
+    uint16_t records_bytes; /* length of `records`; at most the maximum frame size */
     uint8_t records[];      /* wire format: updates, then a SYNC's comparison records */
 };
 

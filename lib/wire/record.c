@@ -224,7 +224,9 @@ static __attribute__((unused)) void assert_unique_record_types(uint8_t type)
 uint64_t sl_claim_content_hash(const struct sl_cluster *cluster, const struct sl_identity *identity)
 {
     uint8_t record[SL_RECORD_ALIVE_BYTES_MAX];
-    /* The prefix is not hashed, so any valid ID and word will do. */
+    /*
+     * Encode with a dummy ID and state word, because they are in the prefix, which is not hashed.
+     */
     const uint32_t length =
         sl_record_write_alive(record, sizeof(record), 1, sl_word(1, 0, SL_ALIVE), identity);
     return sl_cluster_hash(cluster, SL_HASH_CLAIM_CONTENT, record + SL_RECORD_PREFIX_BYTES,

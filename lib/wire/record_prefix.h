@@ -14,12 +14,15 @@
 /* Field offsets; see WIRE.md. */
 #define SL_RECORD_AT_ID       4
 #define SL_RECORD_AT_WORD     12
-#define SL_RECORD_AT_ACCUSER  20 /* in an accusation */
-#define SL_RECORD_AT_PORTS    20 /* in an ALIVE: IPv4, IPv6 */
-#define SL_RECORD_AT_LENGTHS  24 /* in an ALIVE: name, zone, and field lengths; departure mark */
+#define SL_RECORD_AT_ACCUSER  20 /* accuser's ID in a SUSPECT, DEAD, or REMOVED */
+#define SL_RECORD_AT_PORTS    20 /* UDP ports for IPv4 and IPv6 in an ALIVE */
+#define SL_RECORD_AT_LENGTHS  24 /* name, zone, and extension field lengths in an ALIVE */
 #define SL_RECORD_AT_HAS_LEFT 27
 
-/* Values at SL_RECORD_AT_HAS_LEFT, other than 0 for a live member. */
+/*
+ * Values of the byte at SL_RECORD_AT_HAS_LEFT when an ALIVE record only supplies the identity of a
+ * member that has left or died. The byte is 0 for a live member.
+ */
 #define SL_RECORD_MARK_LEFT   1
 #define SL_RECORD_MARK_DEAD   2
 #define SL_RECORD_AT_VARIABLE 28 /* in an ALIVE: addresses, strings and fields */
@@ -45,7 +48,10 @@ struct sl_record_rule {
     {min_bytes, (max_bytes) - (min_bytes), SL_RECORD_WORD_MIN(SL_##status),     \
      SL_RECORD_WORD_SPAN - (SL_##status != SL_ALIVE)},
 
-/* Indexed by the type's low three bits. Unused types accept no length. */
+/*
+ * Validation rules, indexed by record type. The entries of unused types are zero, so no record
+ * passes them.
+ */
 static const struct sl_record_rule SL_RECORD_RULES[8] = {{0, 0, 0, 0},
                                                          SL_MEMBER_RECORDS(SL_RECORD_RULE)};
 

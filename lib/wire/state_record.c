@@ -4,8 +4,8 @@
 #include <string.h>
 
 #define AT_ORIGINATOR 20
-#define AT_HEAD       29 /* length of the key, and two flags */
-#define AT_TTL        30 /* only with HAS_TTL */
+#define AT_HEAD       29 /* offset of the byte with the key length, HAS_TTL, and IS_NUMBER */
+#define AT_TTL        30 /* offset of the remaining TTL, present only if HAS_TTL is set */
 
 #define KEY_BYTES 0x3f
 #define HAS_TTL   0x40
@@ -68,7 +68,10 @@ static bool is_manifest_part(const struct sl_state_record *r)
 
 /* ---- records ---- */
 
-/* A tombstone has no value and may lack its key. Only a manifest may use the originator's ID. */
+/*
+ * Validate a parsed item. A tombstone must have no value or TTL, and may lack its key. Only a
+ * manifest may have an item ID equal to its originator's ID.
+ */
 static bool is_valid_record(const struct sl_state_record *r)
 {
     const uint32_t status = r->word & SL_ITEM_STATUS;
@@ -171,7 +174,10 @@ bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *pa
     return age_ms <= ttl_ms + (ttl_ms > CLOCK_SKEW_MIN_MS ? ttl_ms : CLOCK_SKEW_MIN_MS);
 }
 
-/* A summary: type, flags, length (4 bytes); kind (1); changes (3); hash (8). */
+/*
+ * Largest change count that fits in a SUMMARY record, which has a header (4 bytes), the store kind
+ * (1), that count (3), and a hash (8).
+ */
 #define UNSETTLED_MAX 0xffffffu
 
 bool sl_summary_read(const uint8_t *at, const uint8_t *end, struct sl_summary *out)

@@ -40,7 +40,7 @@ struct sl_state_record {
     uint64_t originator_id;
     uint32_t left_ms;  /* remaining TTL; valid only if has_ttl */
     uint8_t hops;      /* number of times the record has been forwarded */
-    uint8_t key_bytes; /* 0 for a manifest part; may also be 0 for a tombstone */
+    uint8_t key_bytes; /* 0 in a manifest (list of live keys); may be 0 in a tombstone */
     uint16_t value_bytes;
     bool has_ttl, is_number;
     const char *text;    /* the key, followed directly by the value */
@@ -100,8 +100,9 @@ bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *pa
                                uint64_t wall_us);
 
 /*
- * The value of a manifest part (lib/gossip/items/manifest.h): log2 of the part count (1 byte), the
- * index (2), and the low 32 bits of each listed ID. A signed part fits in the smallest frame.
+ * A manifest lists an originator's live items, in one or more parts (lib/gossip/items/manifest.h).
+ * A part's value has log2 of the part count (1 byte), its index (2), and the low 32 bits of each
+ * listed ID. A signed part fits in the smallest frame.
  */
 #define SL_MANIFEST_HEAD_BYTES 3
 #define SL_MANIFEST_MARK_BYTES 4
@@ -127,9 +128,11 @@ static inline uint32_t sl_manifest_index_for_id(uint64_t id, uint32_t bits)
 }
 uint64_t sl_manifest_part_id(const struct sl_cluster *cluster, uint64_t originator_id,
                              uint32_t index);
-/* Return whether this part covers the item but does not list it. */
+/*
+ * Return whether the item's ID maps to this manifest part, but the part does not list it as live.
+ */
 bool sl_manifest_part_omits(const struct sl_state_record *part, uint64_t id);
-/* Encode a part's header or one entry. Both return the number of bytes written. */
+/* Encode a manifest part's header or one entry. Both return the number of bytes written. */
 uint16_t sl_manifest_write_header(uint8_t *value, uint32_t bits, uint32_t index);
 uint16_t sl_manifest_write_entry(uint8_t *out, uint64_t id);
 
@@ -146,7 +149,7 @@ struct sl_summary {
 
 /* Parse the SUMMARY at the start of a frame's records. Returns false if there is none. */
 bool sl_summary_read(const uint8_t *at, const uint8_t *end, struct sl_summary *out);
-/* Returns SL_SUMMARY_BYTES. */
+/* Encode a SUMMARY record. Returns its length, SL_SUMMARY_BYTES. */
 uint32_t sl_summary_write(uint8_t *out, const struct sl_summary *summary);
 
 /*

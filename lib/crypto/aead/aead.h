@@ -52,7 +52,7 @@ struct sl_aead;
 struct sl_aead_backend {
     const char *name;
     uint32_t struct_bytes; /* size of the backend's expanded key struct */
-    bool can_trim_key;     /* the tail of that struct is unused unless key_set writes it */
+    bool can_trim_key; /* the backend is expected to use only the key bytes that key_set writes */
     /* Returns false if the backend is not usable on this host. */
     bool (*init)(struct sl_aead *aead);
     void (*key_set)(const struct sl_aead *aead, struct sl_aead_key *key, const uint8_t *raw);
@@ -65,7 +65,7 @@ struct sl_aead {
     enum sl_suite suite;
     void *manager; /* backend state in caller-provided memory; may be NULL */
     uint32_t manager_bytes;
-    uint32_t prepared_bytes; /* size of a struct sl_aead_key on this CPU; whole cache lines */
+    uint32_t prepared_bytes; /* expanded key size on this CPU, rounded up to cache lines */
 };
 
 /* Returns a name such as "AES-128-GCM". */

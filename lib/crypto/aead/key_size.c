@@ -61,10 +61,12 @@ uint32_t sl_aead_trimmed_key_bytes(const struct sl_aead *aead)
     struct sl_secret_memory pages;
     if (trimmed >= full || full > page_bytes || sl_secret_memory_alloc(&pages, 2 * page_bytes) != 0)
         return full;
-    madvise(pages.addr, pages.bytes, MADV_NOHUGEPAGE); /* so that each page faults on its own */
+    /* Disable huge pages, so that touching the key's page does not also map the guard page. */
+    madvise(pages.addr, pages.bytes, MADV_NOHUGEPAGE);
     uint8_t *guard = (uint8_t *)pages.addr + page_bytes;
     exercise_key(aead, (struct sl_aead_key *)(void *)(guard - trimmed));
-    (void)is_page_untouched(guard - 1); /* faults in the check's own code and stack */
+    /* Run the check once first, so that page faults on its own code and stack are not counted. */
+    (void)is_page_untouched(guard - 1);
     const bool is_safe = is_page_untouched(guard);
     sl_secret_memory_free(&pages);
     return is_safe ? trimmed : full;

@@ -5,9 +5,9 @@
 
 __BEGIN_DECLS
 
-/* ipsec_mb.c; only where SL_IPSEC_MB is defined */
+/* Defined in ipsec_mb.c, which is built only if SL_IPSEC_MB is defined. */
 extern const struct sl_aead_backend sl_ipsec_mb_aes_128_gcm, sl_ipsec_mb_aes_256_gcm;
-/* nettle.c */
+/* Defined in nettle.c, which is always built. */
 extern const struct sl_aead_backend sl_nettle_aes_128_gcm, sl_nettle_aes_256_gcm,
     sl_nettle_chacha20_poly1305;
 

@@ -6,8 +6,8 @@
  * may have the same name by mistake. Only an authenticated frame creates an association, so
  * outsiders cannot fill the table.
  *
- * Implausibly high counters are rejected. Any holder of the group key can impersonate a member, and
- * a maximal counter would make all of that member's later frames look like replays.
+ * Implausibly high counters are rejected. Any holder of the cluster key can impersonate a member,
+ * and a maximal counter would make all of that member's later frames look like replays.
  *
  * The table uses two-choice hashing with four entries per bucket. An expanded key and a replay
  * bitmap need about 1 KB, so at most SL_PREPARED_KEYS_MAX associations have a slot for them. The
@@ -41,21 +41,24 @@ struct sl_association {
     struct sl_replay_head accepted;
     uint64_t boot_salt;
     /*
-     * ID of the group key from which the expanded key was derived, or 0 if there is no expanded
-     * key. Its key number is that of accepted.newest.
+     * ID of the cluster key from which the cached expanded key was derived, or 0 if none is cached.
+     * The cached key is the one that decrypts the frame with counter accepted.newest.
      */
     uint16_t key_id;
     uint8_t lane;
-    bool is_far_future : 1; /* see SL_KEY_EPOCH_AHEAD_S */
+    bool is_far_future : 1; /* key epoch began over SL_KEY_EPOCH_AHEAD_S ahead of our clock */
     bool is_recent : 1;     /* reference bit for clock eviction */
     uint32_t slot;          /* index into `replays` and `keys`; slot_count if none is assigned */
 };
 
-/* The key of an association's newest frame, before the cipher's key schedule. */
+/*
+ * The raw (unexpanded) key that decrypted an association's newest frame. Caching it avoids
+ * repeating HKDF after the expanded key was evicted.
+ */
 struct sl_derived_key {
     uint8_t raw[SL_AEAD_KEY_BYTES_MAX];
     uint32_t epoch;  /* the entry is stale unless this is the table's key_epoch */
-    uint16_t key_id; /* group key ID, or 0 if the entry is empty */
+    uint16_t key_id; /* cluster key ID, or 0 if the entry is empty */
 };
 
 /*
@@ -64,10 +67,11 @@ struct sl_derived_key {
  */
 struct sl_associations {
     struct sl_association *entries;
-    struct sl_derived_key *derived; /* parallel to `entries`; NULL if all members fit in slots */
+    struct sl_derived_key *derived; /* raw key per entry; NULL unless members outnumber the slots */
+    /* Incremented to invalidate all of `derived`. It is unrelated to the senders' key epochs. */
     uint32_t key_epoch;
     struct sl_replay *replays;
-    uint8_t *keys;     /* prepared keys: a struct sl_aead_key every key_bytes bytes */
+    uint8_t *keys;     /* expanded keys: a struct sl_aead_key every key_bytes bytes */
     uint32_t *holders; /* by slot: index of the association that uses it */
     uint32_t slots_used, slot_count;
     uint32_t next_slot; /* next slot to assign or evict, in FIFO order */
@@ -143,8 +147,9 @@ static inline struct sl_association *sl_associations_find(const struct sl_associ
 }
 
 /*
- * Return the highest counter accepted from the sender's lane, or 0. Far-future and normal key
- * epochs are tracked separately, so a forged far-future epoch cannot lock out the real sender.
+ * Return the highest counter accepted from the sender's lane, or 0. Key epochs that start far in
+ * the future (SL_KEY_EPOCH_AHEAD_S) are compared only with each other, so a forged one cannot lock
+ * out the real sender.
  */
 uint64_t sl_associations_max_counter(const struct sl_associations *table,
                                      const struct sl_header *header);
@@ -168,7 +173,7 @@ struct sl_association *sl_associations_add(struct sl_associations *table,
 void sl_associations_assign_slot(struct sl_associations *table, struct sl_association *a);
 
 /*
- * Invalidate all cached keys after a key ring or pairwise secret has changed. Replay windows are
+ * Invalidate all cached keys after a key ring or pair secret has changed. Replay windows are
  * preserved, so reinstalling an old key does not allow replays.
  */
 void sl_associations_invalidate_keys(struct sl_associations *table);

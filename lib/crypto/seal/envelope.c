@@ -6,7 +6,7 @@
 #include "lib/base/secret_memory.h"
 
 #define LABEL_BYTES  16
-#define SENDER_BYTES (SL_HEADER_LANE_AT - AT_CLUSTER) /* cluster, sender, boot salt */
+#define SENDER_BYTES (SL_HEADER_LANE_AT - AT_CLUSTER) /* cluster ID, sender ID, and boot salt */
 
 void sl_envelope_derive_key(const struct sl_group_key *group, const uint8_t *pair_secret,
                             const uint8_t *frame, uint32_t number,
@@ -14,7 +14,8 @@ void sl_envelope_derive_key(const struct sl_group_key *group, const uint8_t *pai
 {
     struct {
         uint8_t label[LABEL_BYTES], suite, sender[SENDER_BYTES], number[4];
-        uint8_t group_secret[SL_SECRET_BYTES]; /* makes pairwise keys require the group key too */
+        /* Hashed only for pair keys, so that deriving one requires the cluster key too. */
+        uint8_t group_secret[SL_SECRET_BYTES];
     } info = {.suite = group->suite};
     const uint32_t raw_bytes = sl_suite_key_bytes((enum sl_suite)group->suite);
     memcpy(info.label, "starling 1 frame", LABEL_BYTES);

@@ -16,9 +16,9 @@ __BEGIN_DECLS
 #define SL_NONCE_AT (SL_HEADER_LANE_AT + 8 - SL_AEAD_NONCE_BYTES)
 
 /*
- * A lane rekeys every 2^24 frames: the counter bits above these are the key number, an input to key
- * derivation. The key number starts at the node's start time in seconds, so counters keep
- * increasing across restarts.
+ * A lane changes its TX key every 2^24 frames. The bits of the frame counter above the low 24 are
+ * the key number, an input to key derivation. The key number starts at the node's start time in
+ * seconds, so counters keep increasing across restarts.
  */
 #define SL_KEY_FRAMES_BITS 24
 
@@ -65,7 +65,7 @@ static inline void sl_envelope_init_op(struct sl_aead_op *op, const struct sl_ae
 
 /*
  * Derive and expand the sender's key for a key number. The header must already contain the cluster
- * ID, sender ID, and boot salt. `pair_secret` is the pairwise secret, or NULL for a frame that any
+ * ID, sender ID, and boot salt. `pair_secret` is the pair secret, or NULL for a frame that any
  * member can open.
  */
 void sl_envelope_prepare_key(const struct sl_aead *aeads, const struct sl_group_key *group,

@@ -3,7 +3,7 @@
 
 /*
  * Publish a new key epoch with a fresh salt. Two epochs with the same counters differ only in their
- * salt. The salt is keyed with a node-local secret, because a holder of the group key can control
+ * salt. The salt is keyed with a node-local secret, because a holder of the cluster key can control
  * `entropy` and the counters.
  */
 static void start_epoch(struct sl_seal_node *node, struct sl_key_epoch current, uint32_t count_from,

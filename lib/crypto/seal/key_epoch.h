@@ -36,11 +36,11 @@ void sl_key_epoch_handle_old_counter(struct sl_seal_node *node, uint64_t lane_co
 
 /*
  * Handle an OLD_COUNTER report whose counter is too high for other peers to accept. Any holder of
- * the group key can provoke one.
+ * the cluster key can provoke one.
  *
  * If this node's key epoch is far-future (SL_KEY_EPOCH_AHEAD_S) and the lane has not reached the
  * reported counter, start a new epoch at `now_s`. Peers accept its lower counters because they
- * track far-future epochs separately. With pairwise keys, these resets are rate-limited.
+ * track far-future epochs separately. With pair keys, these resets are rate-limited.
  */
 void sl_key_epoch_handle_excessive_counter(struct sl_seal_node *node, uint64_t lane_counter,
                                            uint64_t now_s, uint64_t entropy);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The cluster's group keys. A member decrypts with any key in its ring and encrypts with the first,
- * the primary key. Rotation is therefore lossless: install the new key everywhere, make it primary
- * everywhere, and then remove the old one.
+ * The cluster's cluster keys. A member decrypts with any key in its ring and encrypts with the
+ * first, the primary key. Rotation is therefore lossless: install the new key everywhere, make it
+ * primary everywhere, and then remove the old one.
  *
  * A published ring is immutable. Use these functions on a private copy, and then publish that.
  *
@@ -19,8 +19,9 @@
 __BEGIN_DECLS
 
 struct sl_group_key {
-    uint8_t secret[SL_SECRET_BYTES]; /* random */
-    uint64_t check[2];    /* derived from the secret; see sl_envelope_compute_filter_tag() */
+    uint8_t secret[SL_SECRET_BYTES]; /* random key material from the key file */
+    /* Key for sl_envelope_compute_filter_tag(), derived from the secret. */
+    uint64_t check[2];
     uint32_t fingerprint; /* derived from the secret; advertised during a rotation */
     uint16_t id;          /* sent in each frame; never 0, and not globally unique */
     uint8_t suite;        /* enum sl_suite */

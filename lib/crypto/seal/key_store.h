@@ -14,7 +14,7 @@ struct sl_key_store {
     struct sl_secret_memory memory; /* holds this struct and the state of `aeads` */
     struct sl_aead aeads[SL_SUITE_COUNT];
     struct sl_seal_node node;
-    struct sl_key_ring rings[2];    /* the active ring and the spare one */
+    struct sl_key_ring rings[2];    /* double buffer: the active key ring and a spare */
     struct sl_key_ring file_ring;   /* owned by the thread that reads the key file */
     struct sl_retire_ticket ticket; /* pending while lanes may still read the spare ring */
 
@@ -42,7 +42,10 @@ void sl_key_store_destroy(struct sl_key_store *store);
 /** Create `seal` for a single-lane node, and `pairs` if members sign. Return 0 or -ENOMEM. */
 int sl_key_store_open_lane(struct sl_key_store *store, const struct sl_config *config);
 
-/** Wipe and return the spare ring. A grace period must have passed since the last activation. */
+/**
+ * Zero and return the inactive key ring, so that the caller can fill in the next keys. An RCU grace
+ * period must have passed since the last sl_key_store_activate().
+ */
 struct sl_key_ring *sl_key_store_clear_spare(struct sl_key_store *store);
 
 /** Return the name of a cipher suite in `ring` that this host does not support, or NULL. */
@@ -52,7 +55,10 @@ const char *sl_key_store_missing_suite(const struct sl_key_store *store,
 /** Publish the spare ring to the lanes. `now_ns` is on the engine's clock. */
 void sl_key_store_activate(struct sl_key_store *store, uint64_t now_ns);
 
-/** Describe the active ring; all zero if `store` is NULL. Any RCU reader may call it. */
+/**
+ * Return the primary key's ID and the number of keys, or zeros if `store` is NULL. Any RCU reader
+ * may call it.
+ */
 struct sl_key_stats sl_key_store_stats(const struct sl_key_store *store);
 
 __END_DECLS

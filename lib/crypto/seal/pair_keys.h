@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Per-lane cache of expanded TX keys derived from pairwise secrets (pairs.h). The RX keys are in
+ * Per-lane cache of expanded TX keys derived from pair secrets (pairs.h). The RX keys are in
  * the security associations. Each cache belongs to one thread.
  */
 #include <stdbool.h>
@@ -14,7 +14,7 @@ __BEGIN_DECLS
 
 struct sl_pair_key {
     uint64_t peer_id;
-    uint64_t boot_salt; /* the peer's latest key epoch that has used the pairwise key */
+    uint64_t boot_salt; /* identifies the key epoch in which the peer last used the pair key */
     bool is_prepared;
     bool is_recent; /* reference bit for clock eviction */
 };
@@ -28,7 +28,10 @@ struct sl_pair_keys {
     uint32_t bucket_mask;
 };
 
-/* Parameters and result are those of sl_associations_create(). */
+/*
+ * Allocate the cache. `prepared_bytes` is the size of an expanded key. Returns false during a
+ * sizing dry run or if the arena is too small.
+ */
 bool sl_pair_keys_create(struct sl_pair_keys *keys, struct sl_arena *arena, uint32_t max_members,
                          uint32_t prepared_bytes);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Cache of pairwise secrets: 32 bytes per peer, derived from both members' signing keys (WIRE.md,
+ * Cache of pair secrets: 32 bytes per peer, derived from both members' signing keys (WIRE.md,
  * "Pairwise keys"). They do not change with the key epoch. One writer thread derives them
  * (lib/crypto/sign/pairing.h). Any lane may read them and request missing ones.
  */
@@ -53,11 +53,14 @@ bool sl_pairs_read_or_request_secret(struct sl_pairs *pairs, uint64_t id,
 
 /* Dequeue a requested peer ID. Returns 0 if there is none. */
 uint64_t sl_pairs_dequeue_request(struct sl_pairs *pairs);
-/* Return whether there is a secret for the member, from any of its keys. */
+/*
+ * Return whether a secret is cached for the member, even one derived from an outdated public key.
+ */
 bool sl_pairs_contain(const struct sl_pairs *pairs, uint64_t id);
 /*
- * Return whether a secret should be derived for the public key that starts with `key_start`. A
- * missing secret justifies an eviction only if `is_wanted` is set.
+ * Return whether to derive a secret from the peer's public key, whose first bytes are `key_start`.
+ * If a secret is cached, this is true only if it came from another key. Otherwise it is true if
+ * there is a free entry, or if a lane has requested the secret (`is_wanted`).
  */
 bool sl_pairs_should_derive(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
                             bool is_wanted);

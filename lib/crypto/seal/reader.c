@@ -43,7 +43,7 @@ bool sl_seal_reader_is_sealed(const uint8_t *frame, uint32_t length_bytes)
 
 bool sl_seal_reader_open(struct sl_seal_reader *reader, uint8_t *frame, uint32_t length_bytes)
 {
-    uint8_t copy[SL_FRAME_BYTES_MAX]; /* a failed decryption destroys its input */
+    uint8_t copy[SL_FRAME_BYTES_MAX]; /* decrypt a copy, because a failure destroys the input */
     struct sl_aead_op text;
     const struct sl_group_key *group =
         sl_key_ring_find(&reader->ring, sl_be16_load(frame + SL_HEADER_KEY_AT));

@@ -14,14 +14,20 @@
 #include "lib/wire/frame.h"
 
 #define SL_REPLAY_WORDS  24
-/* Window size in frames. It excludes the word of the newest counter, which is only partly used. */
+/*
+ * Replay window size, in frames. It excludes the bitmap word that holds the newest counter, because
+ * that word is only partly used.
+ */
 #define SL_REPLAY_FRAMES ((SL_REPLAY_WORDS - 1) * 64)
 
 struct sl_replay {
     uint64_t seen[SL_REPLAY_WORDS];
 };
 
-/* A zeroed head is an empty window, regardless of the bitmap's contents. */
+/*
+ * The part of a replay window that is stored outside the bitmap. If it is all zero, the window is
+ * empty, regardless of the bitmap's contents.
+ */
 struct sl_replay_head {
     uint64_t newest : 56;  /* greatest counter accepted */
     uint64_t has_ring : 1; /* if 0, the bitmap is stale and the window holds only `newest` */

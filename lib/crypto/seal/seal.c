@@ -52,7 +52,8 @@ static uint64_t update_tx_key(struct sl_seal *s, const struct sl_key_ring *ring,
                              ring->number == s->ring_number,
                          1))
         return counter;
-    if (epoch.count_from < s->epoch_start) /* reset from a far-future epoch */
+    /* If the key epoch moved backward, restart key numbering from it. */
+    if (epoch.count_from < s->epoch_start)
         number = epoch.count_from;
     if (number != s->key_number)
         counter = (uint64_t)number << SL_KEY_FRAMES_BITS;
@@ -68,8 +69,8 @@ static uint64_t update_tx_key(struct sl_seal *s, const struct sl_key_ring *ring,
 }
 
 /*
- * Write the headers and set up the AEAD operations for frames under the group key. Loop invariants
- * are copied to locals because stores to a frame could alias them.
+ * Write the headers and set up the AEAD operations for frames under the cluster key. Loop
+ * invariants are copied to locals because stores to a frame could alias them.
  */
 static inline void prepare_tx_ops(const struct sl_seal *s, const struct sl_group_key *group,
                                   uint64_t counter, const struct sl_sealed *frames, uint32_t count,
@@ -117,7 +118,7 @@ prepare_pair_key(struct sl_seal *s, const struct sl_group_key *group, const stru
 }
 
 /*
- * Erase a private message (marked with SL_LANE_PAIR) rather than send it under the group key. The
+ * Erase a private message (marked with SL_LANE_PAIR) rather than send it under the cluster key. The
  * record header remains, so the receiver counts the loss.
  */
 static void wipe_private_message_body(const struct sl_sealed *f)
@@ -130,7 +131,7 @@ static void wipe_private_message_body(const struct sl_sealed *f)
 }
 
 /*
- * Like prepare_tx_ops(), with pairwise keys. A cache miss may evict a key that an earlier frame
+ * Like prepare_tx_ops(), with pair keys. A cache miss may evict a key that an earlier frame
  * uses, so those frames are encrypted first. Returns how many frames are already encrypted.
  */
 static uint32_t prepare_pairwise_tx_ops(struct sl_seal *s, const struct sl_group_key *group,
@@ -197,8 +198,8 @@ bool sl_seal_peer_has_pair_key(const struct sl_seal *s, uint64_t member_id, uint
 struct candidate {
     struct sl_sealed *frame;
     const struct sl_group_key *group;
-    struct sl_associations *sas;        /* the group or the pairwise association table */
-    struct sl_association *association; /* NULL for an unknown key epoch */
+    struct sl_associations *sas;        /* rx_sas, or pair_rx_sas if the frame uses a pair key */
+    struct sl_association *association; /* NULL if the sender's lane or key epoch is new */
 };
 
 /* Frames with cached keys and the same suite, which are decrypted in one call. */
@@ -224,7 +225,11 @@ static inline enum sl_drop update_replay_window(const struct candidate *c, struc
         a->is_recent = true;
         return SL_DROP_COUNT;
     }
-    f->newest = 0; /* a duplicate within the burst needs no OLD_COUNTER */
+    /*
+     * Send no OLD_COUNTER reply, because the frame was merely duplicated or reordered within this
+     * burst.
+     */
+    f->newest = 0;
     return SL_DROP_REPLAYED;
 }
 
@@ -237,7 +242,7 @@ static bool try_decrypt(const struct sl_aead *aead, const struct sl_aead_key *ke
     return text.is_authentic;
 }
 
-/* Derive the frame's key into s->trial_key. Returns false if the pairwise secret is missing. */
+/* Derive the frame's key into s->trial_key. Returns false if the pair secret is missing. */
 static bool derive_trial_key(struct sl_seal *s, const struct candidate *c)
 {
     const struct sl_header *header = c->frame->header;
@@ -263,9 +268,10 @@ static void record_pair_sender(struct sl_seal *s, const struct sl_sealed *f)
 static void cache_trial_key(struct sl_seal *s, const struct candidate *c, struct sl_association *a)
 {
     const struct sl_header *header = c->frame->header;
+    /* Keep the cached key if this is a reordered frame from before the sender's last rekey. */
     if (sl_key_number_from_counter(header->counter) <
         sl_key_number_from_counter(a->accepted.newest))
-        return; /* reordered frame; the sender has already rekeyed */
+        return;
     a->key_id = c->group->id;
     memcpy(sl_association_key(c->sas, a), s->trial_key, c->sas->key_bytes);
     record_pair_sender(s, c->frame);
@@ -449,8 +455,12 @@ open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
     }
     const struct sl_aead_key *key = find_rx_key(c);
     bool is_cache_miss = key == NULL;
+    /*
+     * Decrypt the pending batch first: a batch has one cipher suite, and a cache miss may evict
+     * keys that it uses.
+     */
     if (__builtin_expect(is_cache_miss || b->suite != c->group->suite, 0))
-        open_batch(s, b); /* the batch may use an association that this frame changes */
+        open_batch(s, b);
     if (__builtin_expect(is_cache_miss, 0)) {
         const struct sl_derived_key *derived = find_derived_key(c);
         b->has_changed |= derived == NULL;
@@ -499,7 +509,7 @@ find_candidates(struct sl_seal *s, const struct sl_key_ring *ring, struct sl_sea
     return found;
 }
 
-/* Inlined twice, so that nodes without pairwise keys skip the related branches. */
+/* Inlined twice, so that nodes without pair keys skip the related branches. */
 static inline __attribute__((always_inline)) void
 open_burst(struct sl_seal *s, struct sl_sealed *frames, uint32_t count, bool has_pairs)
 {

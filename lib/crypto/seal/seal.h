@@ -2,7 +2,7 @@
 #pragma once
 /*
  * Frame encryption and decryption (WIRE.md, "Sealed frames"). Each sender uses its own key, derived
- * from the group key for each key epoch. A struct sl_seal belongs to one lane and its thread, and
+ * from the cluster key for each key epoch. A struct sl_seal belongs to one lane and its thread, and
  * handles both TX and RX.
  */
 #include <stdbool.h>
@@ -24,8 +24,8 @@ __BEGIN_DECLS
 #define SL_SEAL_BURST_MAX 32
 
 /*
- * The period in which a node uses one boot salt. It ends on evidence of a counter rollback
- * (key_epoch.h).
+ * A key epoch: the period in which a node derives its TX keys from one random salt. A new one
+ * starts if the TX counters may have rolled back, so that no nonce is reused (key_epoch.h).
  */
 struct sl_key_epoch {
     /*
@@ -38,18 +38,23 @@ struct sl_key_epoch {
 
 /* Encryption state shared by all lanes of a node. */
 struct sl_seal_node {
-    const struct sl_aead *aeads;    /* SL_SUITE_COUNT entries, by suite; fixed */
-    const struct sl_key_ring *ring; /* RCU-published by the host; load with acquire */
+    const struct sl_aead *aeads;    /* constant array, indexed by enum sl_suite */
+    const struct sl_key_ring *ring; /* cluster keys; published under RCU, so load with acquire */
     struct sl_key_epoch epoch;      /* replaced atomically by key_epoch.c */
     /* High half of sl_key_epoch_salt(). It is written before `epoch`. */
     uint32_t salt_high;
     /* Wall clock minus monotonic clock at the last check, or 0 before the first. */
     uint64_t wall_zero_us;
-    struct sl_seal *lanes;     /* linked list; constant once the lanes run */
+    struct sl_seal *lanes;     /* list of all lanes' states; constant once the lanes run */
     struct sl_pairs *pairs;    /* NULL if signing is off; set before creating lanes */
     struct sl_hash_key secret; /* random and constant; makes salts unpredictable */
-    uint64_t reset_count;      /* resets from a far-future epoch; relaxed atomic */
-    uint64_t next_reset_s;     /* earliest time of the next reset; relaxed atomic */
+    /*
+     * Rate limit for restarting the TX counters from the current time after they were pushed far
+     * into the future: the number of resets so far, and the earliest Unix time of the next. Both
+     * are accessed with relaxed atomics.
+     */
+    uint64_t reset_count;
+    uint64_t next_reset_s;
 };
 
 static inline struct sl_key_epoch sl_key_epoch_load(const struct sl_seal_node *node)
@@ -69,7 +74,8 @@ static inline uint64_t sl_key_epoch_salt(const struct sl_seal_node *node, struct
     return (uint64_t)__atomic_load_n(&node->salt_high, __ATOMIC_RELAXED) << 32 | epoch.salt;
 }
 
-#define SL_OLD_QUOTAS       128 /* senders are hashed into this many quotas */
+/* Number of struct sl_old_quota per lane. Senders are mapped to them by a hash. */
+#define SL_OLD_QUOTAS       128
 #define SL_OLD_QUOTA_FRAMES 4
 
 /*
@@ -84,7 +90,7 @@ struct sl_old_quota {
 struct sl_seal {
     struct sl_seal_node *node;
     struct sl_seal *next; /* the node's next lane */
-    uint64_t counter;     /* the last frame's counter; other lanes load it relaxed */
+    uint64_t counter;     /* last TX counter used; other lanes read it with relaxed loads */
     uint8_t lane;
 
     /* The inputs from which the current TX keys were derived. */
@@ -92,21 +98,22 @@ struct sl_seal {
     uint64_t boot_salt; /* salt sent in each frame header */
     uint64_t ring_number;
     uint32_t epoch_start, key_number;
-    struct sl_aead_key *tx_key;    /* expanded key for frames under the group key */
+    struct sl_aead_key *tx_key;    /* expanded key for frames under the cluster key */
     struct sl_aead_key *trial_key; /* scratch key for a frame that is not authenticated yet */
     uint8_t *trial_raw;            /* trial_key before key expansion */
 
     struct sl_associations rx_sas;
     uint64_t rx_ring_number; /* version of the ring that the cached RX keys came from */
 
-    /* Used only with pairwise keys. */
-    struct sl_associations pair_rx_sas; /* associations for frames under pairwise keys */
+    /* Used only with pair keys. */
+    struct sl_associations pair_rx_sas; /* associations for frames under pair keys */
     struct sl_pair_keys pair_keys;
     uint32_t pair_changes; /* sl_pairs.changes when the caches were last invalidated */
 
     /*
-     * Remaining budget for decrypting frames with old counters, which the lane refills. It limits
-     * the CPU cost of a replay flood.
+     * Number of frames that may still be decrypted although they failed the replay check, in order
+     * to detect a sender whose counters rolled back. The limit bounds the CPU cost of a replay
+     * flood. The lane refills it.
      */
     uint32_t old_frame_budget;
     uint32_t old_period; /* current quota period; incrementing it resets old_quotas */
@@ -120,7 +127,7 @@ struct sl_sealed {
     /* RX result: the drop reason, or SL_DROP_COUNT if the frame was accepted. */
     enum sl_drop drop_reason;
     const struct sl_header *header; /* RX: the parsed header */
-    uint64_t to_id;                 /* TX: peer whose pairwise key to use, or 0 for the group key */
+    uint64_t to_id;                 /* TX: peer whose pair key to use, or 0 for the cluster key */
     /*
      * For SL_DROP_OLD_KEY_EPOCH and SL_DROP_REPLAYED: the counter that the sender must exceed, or 0
      * if no OLD_COUNTER should be sent, as for an unauthenticated frame.
@@ -136,7 +143,7 @@ struct sl_sealed {
 bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal_node *node,
                     uint32_t max_members, uint8_t lane);
 
-/* Invalidate the cached pairwise keys if any secret has changed. Requires node->pairs. */
+/* Invalidate the cached pair keys if any secret has changed. Requires node->pairs. */
 static inline void sl_seal_refresh_pairs(struct sl_seal *seal)
 {
     const uint32_t changes = __atomic_load_n(&seal->node->pairs->changes, __ATOMIC_ACQUIRE);
@@ -151,8 +158,9 @@ static inline void sl_seal_refresh_pairs(struct sl_seal *seal)
  * Encrypt frames in place, setting their lane, counter, and boot salt. Call inside an RCU read-side
  * critical section.
  *
- * A frame with a to_id falls back to the group key if the pairwise secret is missing; the payload
- * of a private message is then erased. A PING with SL_PROBE_HAS_PAIR_KEY always uses the group key.
+ * A frame with a to_id falls back to the cluster key if the pair secret is missing; the payload
+ * of a private message is then erased. A PING with SL_PROBE_HAS_PAIR_KEY always uses the cluster
+ * key.
  */
 void sl_seal_encrypt_burst(struct sl_seal *seal, struct sl_sealed *frames, uint32_t count);
 
@@ -160,7 +168,7 @@ void sl_seal_encrypt_burst(struct sl_seal *seal, struct sl_sealed *frames, uint3
 void sl_seal_encrypt(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes, uint64_t to_id);
 
 /*
- * Return whether this lane's cache shows that the peer has used the pairwise key in the key epoch
+ * Return whether this lane's cache shows that the peer has used the pair key in the key epoch
  * that `boot_salt` identifies. This proves that the peer has derived the key.
  */
 bool sl_seal_peer_has_pair_key(const struct sl_seal *seal, uint64_t member_id, uint64_t boot_salt);

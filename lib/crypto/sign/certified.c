@@ -44,7 +44,7 @@ static int check_names(const char *path, const struct sl_credential *c,
     return error;
 }
 
-/* Check everything except the dates. */
+/* Check the certificate's signature, key, roles, and names, but not its validity period. */
 static int check_binding(const struct sl_credential_names *names,
                          const struct sl_credential *certificate, const struct sl_credentials *own,
                          const struct sl_config *config, char *errbuf, size_t errbuf_size)

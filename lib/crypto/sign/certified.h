@@ -10,7 +10,7 @@
 __BEGIN_DECLS
 
 struct sl_node_credentials {
-    struct sl_credentials pub;      /* the public part */
+    struct sl_credentials pub;      /* public key, certificate, and authority keys */
     struct sl_private_key node_key; /* must be zeroized after use */
 };
 

@@ -60,7 +60,9 @@ static bool verify_cached(struct sl_sign_check *c, const uint8_t *key,
     c->verified_count++;
     if (c->lock != NULL)
         c->lock(c->lock_context, false);
-    /* `key` may point into the view, which can change now, so use its copy. */
+    /*
+     * With the lock released, the record that holds `key` may be freed, so use the copy in `proof`.
+     */
     const bool is_valid = c->verify(proof, message->text, message->bytes, signature);
     if (c->lock != NULL)
         c->lock(c->lock_context, true);
@@ -186,7 +188,10 @@ static bool verify_record(struct sl_sign_check *c, uint64_t wall_us, uint8_t *re
     if (r.type != SL_RECORD_ALIVE)
         return verify_signature(c, find_member_key(c, r.accuser_id != 0 ? r.accuser_id : r.id),
                                 record, length);
-    /* sl_record_write_departed() reuses another record's signature, so rebuild that record. */
+    /*
+     * An ALIVE record that describes a dead or departed member carries the signature of the
+     * member's last ALIVE or LEFT record. Rebuild that record in order to verify the signature.
+     */
     uint8_t original[SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX];
     if (!sl_word_is_live(r.word)) {
         length = sl_record_write_signed(original, sizeof(original), r.id, &r.identity);

@@ -86,7 +86,7 @@ static bool parse_value(const struct field *f, const char *value, size_t length,
     case TEXT:
         if (!sl_name_is_valid(value, length))
             return false;
-        memcpy(at, value, length); /* the field is zeroed and longer than any valid name */
+        memcpy(at, value, length); /* stays NUL-terminated: the zeroed field exceeds any name */
         return true;
     case NUMBER:
         if (!parse_number(value, length, UINT32_MAX, &number))

@@ -35,8 +35,8 @@ enum sl_credential_kind {
 
 struct sl_credential {
     enum sl_credential_kind kind;
-    uint8_t seed[SL_PRIVATE_KEY_BYTES];       /* private keys only */
-    uint8_t key[SL_PUBLIC_KEY_BYTES];         /* authorities and certificates only */
+    uint8_t seed[SL_PRIVATE_KEY_BYTES];       /* private key; set only for the two *_KEY kinds */
+    uint8_t key[SL_PUBLIC_KEY_BYTES];         /* public key; set for authorities and certificates */
     uint8_t earlier_key[SL_PUBLIC_KEY_BYTES]; /* first of two authority keys, or all zeros */
     /* Only certificates have the fields below. */
     char cluster[SL_NAME_BYTES_MAX + 1];

@@ -49,7 +49,7 @@ static bool derive_pair_secret(struct sl_pairing *p, uint32_t slot, bool is_want
 /*
  * Derive a new secret for one member whose public key has changed, and return whether there was
  * one. Lanes cannot detect a stale secret, so they never request this. Until the secret is
- * replaced, the two members cannot decrypt each other's pairwise frames.
+ * replaced, the two members cannot decrypt each other's frames under the pair key.
  */
 static bool replace_stale_secret(struct sl_pairing *p)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Derivation of pairwise secrets (lib/crypto/seal/pairs.h) from this node's private key and the
- * public key in each member's signed claim. One derivation takes about 70 us, so it runs on the
- * signature verification thread. Requests for unknown members are ignored.
+ * Derivation of pair secrets (lib/crypto/seal/pairs.h) from this node's private key and the
+ * public key in each member's signed ALIVE record. One derivation takes about 70 us, so it runs on
+ * the signature verification thread. Requests for unknown members are ignored.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -30,7 +30,7 @@ struct sl_pairing {
     const void *own;           /* private key */
     const uint8_t *public_key; /* this node's public key */
     uint32_t next_slot;
-    uint32_t key_cursor; /* position in the view's key log */
+    uint32_t key_cursor; /* read position in the log of public key changes (key_log.h) */
 };
 
 /*

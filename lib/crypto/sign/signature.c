@@ -25,7 +25,10 @@ static void append_bytes(struct sl_message *out, const void *bytes, size_t count
     out->bytes += count;
 }
 
-/* A DEAD record reuses the signature of the same accuser's SUSPECT record. */
+/*
+ * Rewrite a DEAD record as a SUSPECT record, because it carries the signature of the same accuser's
+ * earlier SUSPECT record.
+ */
 static void normalize_to_suspect(uint8_t *accusation)
 {
     uint64_t word = sl_be64_load(accusation + SL_RECORD_AT_WORD);

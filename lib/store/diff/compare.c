@@ -98,8 +98,8 @@ bool sl_compare_write_items(struct sl_compare *c, uint32_t depth, uint32_t bucke
 struct peer_list {
     const struct sl_digest *d;
     uint8_t matched[SL_DIGEST_HASHES_MAX]; /* set for entries that need not be requested */
-    uint32_t next;                         /* search hint; both lists are in ID order */
-    bool lacks_live;      /* a local live item is missing or a tombstone on the peer */
+    uint32_t next;        /* index at which to start the next search; items are in ID order */
+    bool lacks_live;      /* the peer lacks one of our live items, or has it as a tombstone */
     bool lacks_tombstone; /* a local tombstone is missing on the peer */
     uint32_t reached;     /* entries before this index have been compared */
 };
@@ -135,7 +135,10 @@ static bool compare_item(struct sl_compare *c, struct peer_list *l, const struct
         l->next = at + 1;
         l->reached = at + 1;
     }
-    if (live && !listed_live) { /* write_want() will request the peer's tombstone */
+    /*
+     * The peer has a tombstone for this item. Leave it unmatched, so that write_want() requests it.
+     */
+    if (live && !listed_live) {
         l->lacks_live = true;
         return true;
     }
@@ -191,7 +194,10 @@ static void handle_items(struct sl_compare *c, const struct sl_digest *d)
     struct sl_store_range range;
     struct sl_item item;
     bool full = false;
-    /* Reserve up to a quarter of the space for WANT, so that repair works in both directions. */
+    /*
+     * Reserve up to a quarter of the reply for a WANT record, so that this node can request the
+     * peer's items as well as send its own.
+     */
     uint32_t want_bytes = SL_DIGEST_HEAD_BYTES + 4 * d->count;
     uint32_t quarter = (c->capacity - c->length_bytes) / 4;
     uint32_t available = c->capacity - (want_bytes < quarter ? want_bytes : quarter);

@@ -21,11 +21,15 @@
 
 __BEGIN_DECLS
 
-/* Maximum number of items hashed per step, which bounds a step to about 25 us. */
+/*
+ * Maximum number of members hashed to build one anti-entropy frame. It bounds the work to about 25
+ * us.
+ */
 #define SL_COMPARE_WORK             1024
 /*
- * Maximum number of items hashed per step for stores other than the member table. Most of this
- * budget is spent on bucket sums, which are charged at twice their average item count.
+ * Maximum number of items hashed to build one anti-entropy frame for stores other than the member
+ * table. Most of this budget is spent on bucket sums, which are charged at twice their average item
+ * count.
  */
 #define SL_COMPARE_WORK_STATE       2048
 #define SL_COMPARE_WORK_UNVALIDATED 256
@@ -44,12 +48,12 @@ struct sl_compare {
     uint32_t capacity;
 
     /* results */
-    uint32_t length_bytes;  /* written to out */
+    uint32_t length_bytes;  /* bytes written to `out` */
     uint32_t request_bytes; /* bytes of written records that expect a reply */
     uint32_t written;       /* number of item records written */
     bool is_truncated;      /* an item record did not fit */
     uint64_t covered_id;    /* last ID compared; below last_id if space or budget ran out */
-    uint32_t searched;      /* WANT entries searched */
+    uint32_t searched;      /* requested hashes searched, summed over the local items */
 };
 
 /* Write the reply to all DIGESTS, ITEMS, and WANT records. Other records are skipped. */

@@ -30,13 +30,15 @@ static uint32_t output_bytes_left(const struct step *t)
     return t->c->capacity - t->c->length_bytes;
 }
 
-/* End the step, leaving `id` and higher IDs for a later exchange. Always returns false. */
+/*
+ * Stop building this frame, leaving `id` and higher IDs for a later exchange. Always returns false.
+ */
 static bool stop_at_id(struct step *t, uint64_t id)
 {
     t->is_done = true;
     if (id < t->c->first_id)
         id = t->c->first_id;
-    t->c->covered_id = id == 0 ? 0 : id - 1; /* no item has id 0 */
+    t->c->covered_id = id == 0 ? 0 : id - 1; /* avoid underflow; no item has ID 0 */
     return false;
 }
 
@@ -79,7 +81,10 @@ static bool list_items(struct step *t, uint32_t depth, uint32_t number, uint8_t 
     return true;
 }
 
-/* Aim for about one item per sub-bucket, but do not skip the deepest level with cached sums. */
+/*
+ * Return log2 of the number of sub-buckets to split a bucket into. Aim for about one item in each,
+ * but do not skip the deepest tree level with cached sums.
+ */
 static uint8_t choose_split_bits(const struct sl_compare *c, uint32_t depth, uint64_t mean)
 {
     uint32_t stored = c->store->tree.depth, bits = 1;
@@ -118,7 +123,10 @@ static bool write_bucket(struct step *t, uint32_t depth, uint32_t number)
         return at != NULL;
     }
     bucket.form = SL_BUCKET_SUMS;
-    /* If the list overflowed, the bucket is larger than the average suggests. */
+    /*
+     * If listing the items failed, the bucket has more than LISTED_MAX, so split it by that size
+     * instead of the average.
+     */
     bucket.count = choose_split_bits(t->c, depth, is_listed ? LISTED_MAX : all >> depth);
     return add_sums(t, &bucket);
 }

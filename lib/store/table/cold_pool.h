@@ -21,8 +21,9 @@ __BEGIN_DECLS
 
 #define SL_COLD_UNIT_BYTES 8
 #define SL_COLD_SIZE_WORDS 3
-#define SL_COLD_UNITS_MAX  (SL_COLD_SIZE_WORDS * 64 - 5) /* maximum record size */
-#define SL_COLD_PREV_FREE  0x80000000u /* link flag: the preceding block is free */
+#define SL_COLD_UNITS_MAX  (SL_COLD_SIZE_WORDS * 64 - 5) /* maximum record size, in 8-byte units */
+/* Flag in a record's link field: the block that precedes it in memory is free. */
+#define SL_COLD_PREV_FREE  0x80000000u
 
 /* Records are addressed by reference: an offset in units, below 2^31. Reference 0 is null. */
 struct sl_cold_pool {
@@ -30,11 +31,14 @@ struct sl_cold_pool {
     uint32_t unit_count;
     uint32_t unused_from; /* start of the unallocated tail of the region */
     /*
-     * Smallest hole, in units, that can be split for a record of any size while leaving a usable
+     * Size, in units, of the smallest free block that fits any record and still leaves a usable
      * remainder.
      */
     uint32_t large;
-    uint32_t *holes; /* free list heads by size; list `large` also has all larger holes */
+    /*
+     * Free list heads, indexed by block size in units. holes[large] also lists all larger blocks.
+     */
+    uint32_t *holes;
     uint64_t sizes[SL_COLD_SIZE_WORDS]; /* bitmap of nonempty free lists */
 };
 
@@ -56,7 +60,10 @@ static inline void *sl_cold_pool_ptr(const struct sl_cold_pool *pool, uint32_t r
     return pool->region + reference;
 }
 
-/* Return a record's link field, which holds SL_COLD_PREV_FREE and a list link. */
+/*
+ * Return a pointer to a record's link field. It holds the SL_COLD_PREV_FREE flag and, once the
+ * record is retired, the reference of the next retired record.
+ */
 static inline uint32_t *sl_cold_pool_link_ptr(const struct sl_cold_pool *pool, uint32_t reference)
 {
     return (uint32_t *)(void *)(pool->region + reference + 1);

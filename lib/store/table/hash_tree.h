@@ -15,14 +15,19 @@
 
 __BEGIN_DECLS
 
-#define SL_HASH_TREE_FANOUT_BITS 4  /* only every fourth depth is stored */
-#define SL_HASH_TREE_DEPTH_MIN   8  /* a comparison starts with at most 2^8 buckets */
-#define SL_HASH_TREE_DEPTH_MAX   18 /* one bucket per 64 of SL_MEMBERS_MAX members */
+#define SL_HASH_TREE_FANOUT_BITS 4 /* only every fourth depth is stored */
+/*
+ * Range of the tree's depth. The minimum covers the up to 2^8 buckets with which an anti-entropy
+ * session starts. The maximum gives 64 members per bucket at SL_MEMBERS_MAX.
+ */
+#define SL_HASH_TREE_DEPTH_MIN   8
+#define SL_HASH_TREE_DEPTH_MAX   18
 #define SL_HASH_TREE_LEVELS      5
 
 struct sl_hash_tree {
-    uint32_t depth;                        /* the deepest stored level */
-    uint64_t *levels[SL_HASH_TREE_LEVELS]; /* depth, depth - 4, ...; NULL once that is <= 0 */
+    uint32_t depth; /* the deepest stored level */
+    /* levels[i] holds the bucket sums at depth - 4 * i, or is NULL if that is not positive. */
+    uint64_t *levels[SL_HASH_TREE_LEVELS];
 };
 
 static inline uint64_t sl_bucket_first_id(uint32_t depth, uint32_t bucket)

@@ -10,7 +10,11 @@ struct sl_overflow_node {
     uint64_t sum;
     union {
         uint32_t children[2]; /* inner node: subtrees with IDs < id and >= id */
-        uint32_t spare;       /* leaf: inner node for the next insertion, or 0 to use leaf - 1 */
+        /*
+         * In a leaf: the inner node that was freed when this leaf was last removed, which its next
+         * insertion reuses. If 0, that insertion uses the node at index leaf - 1.
+         */
+        uint32_t spare;
     };
 };
 

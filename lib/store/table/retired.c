@@ -74,7 +74,7 @@ void sl_retired_poll(struct sl_retired *r)
     r->is_waiting = true;
     __atomic_store_n(&r->ticket.pending, 1, __ATOMIC_RELAXED);
     r->retire(r->retire_host, &r->ticket);
-    if (!sl_retire_is_pending(&r->ticket)) /* completes immediately if there are no readers */
+    if (!sl_retire_is_pending(&r->ticket)) /* without readers, the grace period ends at once */
         complete_batch(r);
 }
 

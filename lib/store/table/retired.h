@@ -37,8 +37,8 @@ struct sl_retired {
     bool is_waiting;
     bool has_work;                      /* some objects have not been reclaimed yet */
     struct sl_retire_ticket ticket;     /* tracks the grace period of `waiting` */
-    struct sl_retired_list free_slots;  /* `last` is unused */
-    struct sl_retired_list reclaimable; /* past their grace period, but not yet freed */
+    struct sl_retired_list free_slots;  /* slots ready for reuse; `last` is unused */
+    struct sl_retired_list reclaimable; /* cold records past their grace period, not yet freed */
     uint64_t returned_count;            /* total cold records freed */
 };
 

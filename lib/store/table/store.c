@@ -8,8 +8,8 @@
 #include "lib/base/assert.h"
 
 /*
- * Maximum number of retired records to free when an allocation fails. A frame carries about 20
- * records, so a higher limit would make an engine step too long.
+ * Maximum number of retired records to free when an allocation fails. Each of a frame's roughly 20
+ * records may allocate, so a higher limit would block the engine for too long.
  */
 #define RECLAIM_ON_ALLOC_MAX 4
 
@@ -111,7 +111,7 @@ uint32_t sl_store_cold_alloc(struct sl_store *store, size_t bytes)
     uint32_t reference = sl_cold_pool_alloc(&store->pool, bytes);
     if (reference == 0)
         sl_retired_poll(&store->retired);
-    /* Freeing a single record is usually enough. */
+    /* Free retired records one at a time and retry, because one is usually enough. */
     for (uint32_t i = 0; i < RECLAIM_ON_ALLOC_MAX && reference == 0; i++) {
         if (sl_retired_free_records(&store->retired, 1) == 0)
             break;
@@ -230,7 +230,7 @@ void sl_store_range_begin(struct sl_store_range *range, const struct sl_store *s
                           uint64_t first_id, uint64_t last_id)
 {
     range->store = store;
-    range->next_id = first_id == 0 ? 1 : first_id; /* 0 is an empty cell's id */
+    range->next_id = first_id == 0 ? 1 : first_id; /* skip ID 0, which marks unused cells */
     range->last_id = last_id;
     range->is_done = range->next_id > last_id;
     range->at = range->count = 0;

@@ -34,14 +34,14 @@ __BEGIN_DECLS
 
 struct sl_store_config {
     const struct sl_kind *kind;
-    struct sl_cluster cluster; /* keys the item hashes */
+    struct sl_cluster cluster; /* provides the SipHash key for item hashes */
     uint32_t max_items;        /* number of slots, for live items and tombstones */
     uint32_t load_percent;     /* 5..95: cells = max_items * 100 / load_percent */
     uint32_t cold_bytes_mean;  /* pool space per item; 0 disables cold records */
     uint32_t cold_bytes_max;   /* maximum cold record size; 0 selects the default */
     /*
-     * Extra pool space for replaced records that await a grace period. 0 selects enough for one
-     * engine step.
+     * Extra pool space for replaced records that await an RCU grace period. If 0, there is space
+     * for SL_STEP_RECORDS_MAX records of the maximum size.
      */
     uint32_t cold_bytes_spare;
     sl_retire_fn retire;
@@ -58,17 +58,17 @@ struct sl_store_totals {
 };
 
 struct sl_store {
-    struct sl_table table; /* must be first */
+    struct sl_table table; /* must be first, because sl_view_word() relies on it */
 
     /*
      * Shared with readers. `cold` maps each slot to its record's reference, or to 0. It is NULL if
      * the store has no cold records.
      */
     uint32_t *cold __attribute__((aligned(SL_CACHE_LINE)));
-    uint64_t *content_hashes; /* by slot; NULL without cold records or hash_content */
+    uint64_t *content_hashes; /* one hash per slot; NULL without cold records or hash_content */
     struct sl_cold_pool pool;
     struct sl_hash_tree tree;
-    struct sl_store_config config; /* constant */
+    struct sl_store_config config; /* constant after sl_store_create() */
 
     /* Writer only, except that any thread may load totals.live_count. */
     struct sl_store_totals totals __attribute__((aligned(SL_CACHE_LINE)));
@@ -94,8 +94,8 @@ void sl_store_finish_clone(struct sl_store *store, const struct sl_store *from);
 /* ---- readers: any thread inside a read-side critical section ---- */
 
 /*
- * First stage of a lookup's prefetch pipeline. Continue with sl_store_prefetch_slot() and
- * sl_store_prefetch_cold().
+ * Prefetch the hash table entry for an ID. In a pipelined lookup, follow this with
+ * sl_store_prefetch_slot() and then sl_store_prefetch_cold().
  */
 static inline void sl_store_prefetch_item(const struct sl_store *store, uint64_t id)
 {

@@ -5,8 +5,10 @@
 
 #include "lib/base/assert.h"
 
-#define PROBE_LINES_MAX 256 /* the home line, plus the largest reach that fits a byte */
-#define EPOCHS          16  /* grace periods that a vacant cell's ID distinguishes */
+/* Maximum cache lines per lookup: the first, plus the 255 that a byte of reach[] can count. */
+#define PROBE_LINES_MAX 256
+/* An erased cell's ID records the number of the RCU grace period, modulo this value. */
+#define EPOCHS          16
 
 _Static_assert(SL_ID_VACANT + EPOCHS == 0, "every ID from SL_ID_VACANT on encodes a grace period");
 _Static_assert(SL_LINE_CELLS == 4, "sl_table_lookup_fast() compares four cells");
@@ -63,7 +65,10 @@ bool sl_table_create(struct sl_table *table, struct sl_arena *arena, uint32_t ma
     bool fits = sl_overflow_create(&table->overflow, arena, max_items);
     table->slot_to_cell = sl_arena_alloc(arena, max_items, sizeof(*table->slot_to_cell));
     table->reach = sl_arena_alloc(arena, table->line_count, sizeof(*table->reach));
-    /* Once an allocation fails, all later ones fail too. */
+    /*
+     * Checking the last allocation covers the earlier ones, because an exhausted arena keeps
+     * failing.
+     */
     return sl_occupancy_create(&table->occupancy, arena, table->cell_count) && fits;
 }
 
@@ -96,7 +101,7 @@ const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id)
         const uint64_t cell_id = load_id(cell);
         if (cell_id == id)
             return cell;
-        if (cell_id == 0) /* never used, so no item was displaced beyond it */
+        if (cell_id == 0) /* probing never displaces an item past an unused cell */
             return NULL;
     }
     const struct sl_cell *end = table->cells + probe_range_end(table, home_line(table, id));
@@ -305,7 +310,7 @@ uint32_t sl_table_read_range(const struct sl_table *table, uint64_t first_id, ui
 void sl_table_prefetch_range(const struct sl_table *table, uint64_t first_id, uint64_t last_id)
 {
     uint64_t at = sl_table_home_index(table, first_id), last = sl_table_home_index(table, last_id);
-    /* This covers one batch of a table that is half full. */
+    /* Prefetch enough cells to hold SL_TABLE_READ_MAX items if the table is half full. */
     const uint64_t end = at + 2 * SL_TABLE_READ_MAX;
     for (; at < end && at <= last; at += SL_LINE_CELLS) {
         __builtin_prefetch(&table->cells[at]);

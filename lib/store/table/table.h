@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The hot half of a store: the word and the slot of each id. See store.h for the whole.
+ * A store's hash table, which maps each item ID to its state word and slot (see store.h).
  *
  * The table uses linear probing without wraparound. An ID's home is the cache line numbered
  * (ID * line_count) >> 64, so a range of IDs maps to a run of cells. About 90% of the items are in
@@ -16,7 +16,8 @@
  * lowers it after an erasure. An item that finds no free cell within probe_limit goes to the
  * overflow area (overflow.h), in the cell at cell_count + its slot.
  *
- * Threads: one writer; any number of readers of the functions marked "reader".
+ * Only the store's writer may modify the table. Any RCU reader may call the other functions,
+ * except sl_table_cell().
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -52,7 +53,7 @@ struct sl_table {
     uint32_t probe_limit; /* maximum number of cells that a lookup reads */
     uint32_t cell_count;  /* excluding the overflow area */
     uint32_t *slots;      /* per cell: the item's slot */
-    uint8_t *reach;       /* per home line: how many further lines a lookup must search */
+    uint8_t *reach; /* for each cache line: how many following lines may hold its displaced items */
     /*
      * Writer only. For each slot, SL_SLOT_IN_USE plus the cell index, or a list link if the slot
      * is free (retired.h).
@@ -84,16 +85,19 @@ static inline uint64_t sl_table_home_index(const struct sl_table *table, uint64_
     return (uint64_t)(((unsigned __int128)id * table->line_count) >> 64) * SL_LINE_CELLS;
 }
 
-/* Reader. Return the cell of an ID, or NULL if it is not in the table. */
+/* Return the cell of an ID, or NULL if it is not in the table. Safe for RCU readers. */
 const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id);
 
-/* Reader. Slow path of sl_table_word(): return the state word, or 0 if the ID is absent. */
+/*
+ * Slow path of sl_table_word(): return the state word, or 0 if the ID is absent. Safe for RCU
+ * readers.
+ */
 uint64_t sl_table_lookup_slow(const struct sl_table *table, uint64_t id);
 
 /*
- * Reader. Search only the ID's home cache line, selecting among its four cells without branches.
- * Returns false if the caller must do a full lookup. An invalid ID yields word 0, because it can
- * match a free cell that the writer is filling.
+ * Search only the cache line that the ID hashes to, selecting among its four cells without
+ * branches. Returns false if the caller must do a full lookup. For a reserved ID, a match sets
+ * *word to 0, because the cell is a free one that the writer may be filling. Safe for RCU readers.
  */
 static inline bool sl_table_lookup_fast(const struct sl_table *table, uint64_t id, uint64_t *word)
 {
@@ -115,13 +119,16 @@ static inline uint64_t sl_table_word(const struct sl_table *table, uint64_t id)
     return sl_table_lookup_fast(table, id, &word) ? word : sl_table_lookup_slow(table, id);
 }
 
-/* Reader. Prefetch the ID's home cache line. */
+/* Prefetch the cache line that the ID hashes to. Safe for RCU readers. */
 static inline void sl_table_prefetch(const struct sl_table *table, uint64_t id)
 {
     __builtin_prefetch(table->cells + sl_table_home_index(table, id));
 }
 
-/* Reader. Prefetch the line after the home line, which holds most displaced items. */
+/*
+ * Prefetch the cache line after the one that the ID hashes to, because linear probing puts most
+ * displaced items there. Safe for RCU readers.
+ */
 static inline void sl_table_prefetch_next_line(const struct sl_table *table, uint64_t id)
 {
     __builtin_prefetch(table->cells + sl_table_home_index(table, id) + SL_LINE_CELLS);
@@ -136,13 +143,13 @@ static inline bool sl_table_exceeds_cache(const struct sl_table *table)
     return table->cell_count > SL_TABLE_CACHED_BYTES / sizeof(struct sl_cell);
 }
 
-/* Reader. Return the slot of a cell. */
+/* Return the slot of a cell. Safe for RCU readers. */
 static inline uint32_t sl_table_slot(const struct sl_table *table, const struct sl_cell *cell)
 {
     return __atomic_load_n(&table->slots[cell - table->cells], __ATOMIC_RELAXED);
 }
 
-/* Writer. Return the cell of a slot, or NULL if the slot is free. */
+/* Return the cell of a slot, or NULL if the slot is free. Writer thread only. */
 static inline struct sl_cell *sl_table_cell(const struct sl_table *table, uint32_t slot)
 {
     uint32_t entry = table->slot_to_cell[slot];
@@ -155,19 +162,19 @@ struct sl_table_item {
 };
 
 /*
- * Reader. Read the first SL_TABLE_READ_MAX items (about one frame's worth) of first_id..last_id in
- * ID order, and return their number. `first_id` must not be 0.
+ * Read the first SL_TABLE_READ_MAX items (about one frame's worth) of first_id..last_id in ID
+ * order, and return their number. `first_id` must not be 0. Safe for RCU readers.
  */
 #define SL_TABLE_READ_MAX 48
 uint32_t sl_table_read_range(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
                              struct sl_table_item *items);
 
-/* Reader. Prefetches what sl_table_read_range() reads first. */
+/* Prefetches what sl_table_read_range() reads first. Safe for RCU readers. */
 void sl_table_prefetch_range(const struct sl_table *table, uint64_t first_id, uint64_t last_id);
 
 /*
- * Reader. Call `visit` for each item in first_id..last_id, in unspecified order. Items in the
- * overflow area are skipped.
+ * Call `visit` for each item in first_id..last_id, in unspecified order. Items in the overflow area
+ * are skipped. Safe for RCU readers.
  */
 void sl_table_visit(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
                     void (*visit)(void *context, uint64_t id, uint64_t word), void *context);
@@ -175,16 +182,21 @@ void sl_table_visit(const struct sl_table *table, uint64_t first_id, uint64_t la
 /* Finish cloning `from`, which has the same parameters, after the caller has copied its arrays. */
 void sl_table_finish_clone(struct sl_table *table, const struct sl_table *from);
 
-/* Writer. Inserts a valid ID that is not in the table. */
+/* Inserts a valid ID that is not in the table. Writer thread only. */
 void sl_table_insert(struct sl_table *table, uint64_t id, uint64_t word, uint32_t slot);
 
-/* Writer. Set the state word of the item in a slot. */
+/* Set the state word of the item in a slot. Writer thread only. */
 void sl_table_set_word(struct sl_table *table, uint32_t slot, uint64_t word);
 
-/* Writer. Erase the item in a slot. The caller may then overwrite slot_to_cell[slot]. */
+/*
+ * Erase the item in a slot. The caller may then overwrite slot_to_cell[slot]. Writer thread only.
+ */
 void sl_table_erase(struct sl_table *table, uint32_t slot);
 
-/* Writer. Begin or end the grace period for the cells erased so far. Periods must not overlap. */
+/*
+ * Begin or end the grace period for the cells erased so far. Periods must not overlap. Writer
+ * thread only.
+ */
 static inline void sl_table_begin_grace_period(struct sl_table *table)
 {
     table->epoch++;

@@ -13,13 +13,16 @@
 
 __BEGIN_DECLS
 
-/* Use sl_cold_identity() and sl_cold_endpoint(): absent fields take no space in a record. */
+/*
+ * A member's rarely read fields. The layout is variable, because absent fields take no space, so
+ * read it with sl_cold_identity() or sl_cold_endpoint().
+ */
 struct sl_cold {
     uint64_t id;
     uint32_t link;    /* reserved for the allocator (cold_pool.h) */
     uint8_t v4_ip[4]; /* network byte order */
-    uint16_t v4_port; /* 0 = has no IPv4 endpoint */
-    uint16_t v6_port; /* 0 = has no IPv6 endpoint */
+    uint16_t v4_port; /* 0 if the member has no IPv4 endpoint */
+    uint16_t v6_port; /* 0 if the member has no IPv6 endpoint */
     uint8_t name_bytes;
     uint8_t zone_bytes;
     uint8_t fields_bytes;
@@ -53,7 +56,7 @@ static inline size_t sl_cold_text_bytes(const struct sl_cold *cold)
     return (size_t)cold->name_bytes + cold->zone_bytes + cold->fields_bytes;
 }
 
-/* Return the member's endpoint in the second plane. The port is 0 if it has none. */
+/* Return the member's endpoint in network plane b. The port is 0 if it has none. */
 static inline struct sl_endpoint sl_cold_second_endpoint(const struct sl_cold *cold)
 {
     return sl_fields_second_endpoint(cold->text + cold->name_bytes + cold->zone_bytes,

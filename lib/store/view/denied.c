@@ -70,7 +70,7 @@ static void rebuild_bitmap_word(struct sl_denied *denied, uint64_t id)
     for (uint32_t i = 0; i <= denied->index_mask; i++) {
         uint64_t other = load_id(denied, at * HOMES_PER_WORD + i);
         if (other == 0 && i >= HOMES_PER_WORD - 1)
-            break; /* end of all probe sequences that start in this word */
+            break; /* no ID of this bitmap word can be stored beyond this empty entry */
         uint32_t bit = (uint32_t)other & denied->bit_mask;
         if (other != 0 && other != SL_DENIED_TOMBSTONE && bit / 64 == at)
             word |= 1ull << bit % 64;

@@ -19,7 +19,10 @@ enum sl_plane_state {
     SL_PLANE_NO_LINK,
 };
 
-/* Each member has one byte: a failure count per plane, and the plane of its latest reply. */
+/*
+ * Layout of a member's byte in sl_paths.by_slot: a 3-bit count of failed path tests for each plane,
+ * and a flag that is set if its latest reply came through plane b.
+ */
 #define SL_PATH_FAILURE_BITS 3
 #define SL_PATHS_LAST_IS_B   0x80u
 
@@ -30,7 +33,7 @@ struct sl_paths {
     uint8_t last;              /* plane of the latest reply from any member */
 };
 
-/* Return the number of consecutive failed tests of a path. */
+/* Return the number of consecutive failed tests of the path to a member in one network plane. */
 static inline uint32_t sl_paths_fail_count(const struct sl_paths *paths, uint32_t slot,
                                            uint32_t plane)
 {
@@ -70,9 +73,9 @@ static inline struct sl_endpoint sl_paths_address(const struct sl_fast *fast,
 }
 
 /*
- * Return the address of the better path, or of the `preferred` plane on a tie. For probes, an
- * unvalidated path ranks above a failed one. Other frames always use a validated address if there
- * is one. Requires two planes.
+ * Return the member's address in the healthier plane, or in the `preferred` plane on a tie. For
+ * probes, an unvalidated address ranks above a failed path. Other frames always use a validated
+ * address if there is one. Requires two planes.
  */
 struct sl_endpoint sl_paths_choose(const struct sl_fast *fast, uint32_t slot,
                                    const struct sl_cold *cold, uint32_t preferred,

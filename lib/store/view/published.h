@@ -36,44 +36,53 @@ struct sl_fast {
     const struct sl_denied *denied;        /* load with acquire; NULL until a member is denied */
     uint64_t self_id;
     /*
-     * This node's first state word in its current generation. If a dead member had the same name
-     * when this node joined, the value is instead one generation below that member's. Load relaxed.
+     * This node's state word at startup, which decides name conflicts: the older generation keeps
+     * the name. If this node took over a dead member's name, the value is lowered to one generation
+     * below that member's. Load relaxed.
      */
     uint64_t initial_word;
     struct sl_endpoint self_v4, self_v6;   /* advertised addresses */
     struct sl_endpoint bound_v4, bound_v6; /* the local addresses, see struct sl_config */
     /*
-     * Bitmask of the signed record types that can be updates even if their state word equals the
-     * stored one.
+     * Bitmask of the record types that the stale filter must pass to the engine if they are signed
+     * and their state word equals the stored one.
      */
     uint32_t signed_update_if_equal;
     uint32_t cluster_id;
     uint64_t boot_salt;
     uint32_t frame_bytes;
     uint32_t pmtu_bytes_min; /* smallest frame size limit of any zone; load relaxed */
-    uint64_t
-        bandwidth_limit; /* current bandwidth limit, RX plus TX bytes per second; load relaxed */
-    uint64_t word_max;   /* highest state word currently accepted; load relaxed */
+    /* Current limit on RX plus TX bytes per second. Load relaxed. */
+    uint64_t bandwidth_limit;
+    uint64_t word_max;                   /* highest state word currently accepted; load relaxed */
     uint32_t piggyback_bytes_per_second; /* piggyback budget shared by all lanes */
     uint32_t message_bandwidth_limit;    /* bytes per second, or 0 if there is no limit */
     /*
-     * Key-value traffic that yields to anti-entropy repairs, in sixteenths of the bandwidth limit.
-     * Load relaxed.
+     * Key-value traffic, in sixteenths of the bandwidth limit, that workers disregard when they
+     * decide whether there is bandwidth to serve a sync request. Load relaxed.
      */
     uint32_t soft_sixteenths;
-    uint64_t *unreachable_zones;  /* by zone index: its ID if unreachable, else 0; load relaxed */
+    /* For each zone index, the zone's ID if it is unreachable, or else 0. Load relaxed. */
+    uint64_t *unreachable_zones;
     uint32_t unreachable_end;     /* high-water mark of unreachable_zones; load relaxed */
     uint16_t *pmtu_bytes;         /* frame size limit by zone index; load relaxed */
     const uint16_t *zone_of_slot; /* zone index by member slot; load relaxed */
     const struct sl_paths *paths; /* NULL if this node has a single plane */
     struct sl_endpoint self_second, bound_second;
-    /* The seeds to monitor for a key mismatch, by sl_seed_hash(). Load relaxed. */
+    /*
+     * sl_seed_hash() of each seed node whose frames are monitored for a cluster key mismatch. Load
+     * relaxed.
+     */
     uint32_t seed_count;
     uint32_t seed_hashes[SL_SEEDS_MAX];
     /* False while this node is standalone: it has had no seeds, saved members or peers since it
      * started. Load relaxed. */
     bool has_cluster;
-    bool stays_out; /* see sl_engine_disable_rejoin(); load relaxed */
+    /*
+     * After sl_engine_disable_rejoin(), a standalone node ignores frames, except from a node that
+     * has it as a seed. Load relaxed.
+     */
+    bool stays_out;
 };
 
 /**

@@ -190,7 +190,10 @@ static uint64_t hash_claim(const struct sl_cluster *cluster, const void *cold)
     return sl_claim_content_hash(cluster, &identity);
 }
 
-/* The SL_DEAD bit is set in both DEAD and LEFT. */
+/*
+ * Store operations for members. The SL_DEAD bit identifies all tombstones, because status LEFT has
+ * it set too.
+ */
 static const struct sl_kind members = {
     .tombstone_bits = SL_DEAD,
     .status_bits = 2,
@@ -279,7 +282,10 @@ static void advance_word(struct sl_view *view, uint32_t slot, uint64_t stored, u
     publish_totals(view);
 }
 
-/* Must be called before the member becomes visible to readers. */
+/*
+ * Record in the summary whether a member lacks IPv4 or IPv6. Call this before the identity becomes
+ * visible to readers.
+ */
 static void record_address_families(struct sl_view *view, const struct sl_identity *identity)
 {
     if (!sl_endpoint_is_set(&identity->v4))
@@ -295,7 +301,7 @@ static bool has_new_key(const struct sl_identity *identity, const uint8_t *old_k
             memcmp(old_key, identity->signed_last.tail, SL_PUBLIC_KEY_BYTES) != 0);
 }
 
-/* Must be called after the new key is visible to readers. */
+/* Log that a member's public key has changed. Call this after the new key is visible to readers. */
 static void log_key_change(struct sl_key_log *log, uint32_t slot)
 {
     __atomic_store_n(&log->slots[log->count % SL_KEY_LOG_SIZE], slot, __ATOMIC_RELAXED);
@@ -313,12 +319,13 @@ int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
         return error;
     if (!is_shared)
         sl_cold_write(sl_cold_pool_ptr(&view->store.pool, reservation.cold), id, identity);
-    if (identity != NULL) /* NULL is possible with shared records */
+    if (identity != NULL) /* the identity may be NULL if the view uses shared_cold */
         record_address_families(view, identity);
     sl_store_add(&view->store, &reservation, id, word);
     adjust_status_count(view, word, 1);
     publish_totals(view);
-    if (!is_shared && has_new_key(identity, NULL)) /* a reaped member may return with a new key */
+    /* Log a new member's key too, because it may have had another key before it was reaped. */
+    if (!is_shared && has_new_key(identity, NULL))
         log_key_change(&view->key_log, reservation.slot);
     *slot = reservation.slot;
     return 0;
@@ -376,7 +383,8 @@ uint32_t sl_view_cold_bytes(const struct sl_view *view, uint32_t slot)
 void sl_view_mark_validated_in_plane(struct sl_view *view, uint32_t slot, uint32_t plane)
 {
     SL_ASSERT(get_state_word(view, slot) != 0);
-    if (sl_view_is_validated_in_plane(view, slot, plane)) /* common case: avoid dirtying the line */
+    /* The bit is usually set already, so avoid writing to a cache line that workers read. */
+    if (sl_view_is_validated_in_plane(view, slot, plane))
         return;
     set_bit(view->validated_in[plane], slot, true);
     set_bit(view->validated, slot, true);

@@ -79,7 +79,7 @@ void sl_view_finish_clone(struct sl_view *view, const struct sl_view *from);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 
-/* The store is the first field of the opaque struct. */
+/* Return the view's store. The cast is valid because the store is the view's first field. */
 static inline const struct sl_store *sl_view_get_store(const struct sl_view *view)
 {
     return (const struct sl_store *)(const void *)view;
@@ -135,7 +135,7 @@ struct sl_view_item {
     const struct sl_cold *cold; /* never NULL */
 };
 
-/* An iterator like struct sl_store_range. */
+/* Iterator over the members in an ID range, in ascending order. See struct sl_store_range. */
 struct sl_view_range {
     struct sl_store_range items;
 };
@@ -173,7 +173,7 @@ bool sl_view_is_validated_in_plane(const struct sl_view *view, uint32_t slot, ui
 /* Return whether an operator removed the member. Meaningful only if its status is LEFT. */
 bool sl_view_is_removed(const struct sl_view *view, uint32_t slot);
 
-/* The function has its type's name, like stat(), which g++ reports as a shadow. */
+/* Suppress g++'s -Wshadow warning about a function that has the same name as a struct. */
 #ifdef __cplusplus
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wshadow"
@@ -215,7 +215,7 @@ bool sl_view_has_pending_reclaim(const struct sl_view *view);
 
 /* Mark a member's address in a plane as validated, until it changes or the member is erased. */
 void sl_view_mark_validated_in_plane(struct sl_view *view, uint32_t slot, uint32_t plane);
-/* Validates a known member in all planes. */
+/* Mark a member's addresses in all planes as validated. */
 void sl_view_mark_validated(struct sl_view *view, uint32_t slot);
 
 /* Erase a member. Its slot becomes reusable after a grace period. */
