@@ -17,11 +17,18 @@
 #include "ports/os/plain_text.h"
 #include "ports/os/process.h"
 
-#define BACKLOG 128 /* listen() backlog; lets contenders detect a holder that is hung */
+/*
+ * listen() backlog. It lets other processes connect and identify the lock holder even if that is
+ * hung.
+ */
+#define BACKLOG 128
 #define TRIES   5
 #define TRY_NS  20000000
 
-/* Much lower than the control socket's limit, because any user can connect to a lock. */
+/*
+ * Stop accepting connections while this many are still being closed in the background. The limit is
+ * low because any user can connect to a lock socket.
+ */
 #define WAITING_MAX 16
 
 static bool is_trusted_peer(const struct ucred *peer)
@@ -196,7 +203,7 @@ int sl_address_lock_acquire_fence(struct sl_address_lock *lock, const struct sl_
 int sl_address_lock_acquire_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
                                  const char *path)
 {
-    const size_t bytes = strlen(path), max_bytes = 90; /* only the tail of a long path fits */
+    const size_t bytes = strlen(path), max_bytes = 90; /* a socket name fits only the path's tail */
     const struct name name =
         format_lock_name("starlingd/file %s", path + (bytes > max_bytes ? bytes - max_bytes : 0));
     struct sl_process_name holder;

@@ -19,7 +19,7 @@ static inline const uint8_t *sl_ipv6_destination(const struct rte_ipv6_hdr *ip)
     return (const uint8_t *)&ip->dst_addr;
 }
 
-/* DPDK 23.03 renamed this function. */
+/* Add an unsigned integer to a telemetry dictionary. DPDK 23.03 renamed the underlying function. */
 static inline int sl_telemetry_add_uint(struct rte_tel_data *dict, const char *name, uint64_t value)
 {
 #if RTE_VERSION < RTE_VERSION_NUM(23, 3, 0, 0)

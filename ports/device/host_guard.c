@@ -18,12 +18,12 @@
 #include "ports/os/netlink.h"
 #include "ports/os/own_address.h"
 
-#define DUMP_ATTEMPTS 16 /* a concurrent change interrupts a netlink dump */
+#define DUMP_ATTEMPTS 16 /* tries per netlink dump, which a concurrent change can interrupt */
 
 struct link {
     uint32_t index;
-    uint32_t master; /* the bridge or bond above it, or 0 */
-    uint32_t parent; /* the interface below a VLAN or macvlan, or 0 */
+    uint32_t master; /* ifindex of the bridge or bond that it belongs to, or 0 */
+    uint32_t parent; /* for a VLAN or macvlan, ifindex of the underlying interface; else 0 */
     bool is_affected;
     char name[IF_NAMESIZE];
 };
@@ -38,7 +38,7 @@ struct scan {
     size_t link_count;
     struct nexthop *nexthops; /* the nexthop objects and groups that lead to one of the links */
     size_t nexthop_count;
-    char use[SL_HOST_USE_SIZE]; /* empty until a use is found */
+    char use[SL_HOST_USE_SIZE]; /* describes how the host uses the interface; empty if unused */
 };
 
 /*
@@ -68,7 +68,9 @@ static void add_link(void *context, const struct nlmsghdr *message)
     snprintf(link.name, sizeof(link.name), "%s", name != NULL ? mnl_attr_get_str(name) : "");
     sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*info), IFLA_MASTER), &link.master,
                          sizeof(link.master));
-    /* IFLA_LINK may also be a veth's peer, or an index in another namespace. */
+    /*
+     * Treat IFLA_LINK as the parent, unless it is a veth's peer or an index in another namespace.
+     */
     const bool is_veth = kind != NULL && strcmp(mnl_attr_get_str(kind), "veth") == 0;
     if (!is_veth && sl_netlink_find_attr(message, sizeof(*info), IFLA_LINK_NETNSID) == NULL)
         sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*info), IFLA_LINK), &link.parent,
@@ -166,10 +168,13 @@ static int load_nexthops(struct scan *scan)
     int rc = 0;
 
     sl_netlink_init_request(&request, RTM_GETNEXTHOP, NLM_F_DUMP, &any, sizeof(any));
-    /* A group may precede its members. Groups do not nest, so two passes find them all. */
+    /*
+     * Dump twice, because a nexthop group may be listed before its members. Groups do not nest, so
+     * two passes find them all.
+     */
     for (int pass = 0; pass < 2 && rc == 0; pass++)
         rc = dump_with_retry(&request, add_nexthop, scan);
-    return rc == -EOPNOTSUPP ? 0 : rc; /* before Linux 5.3 */
+    return rc == -EOPNOTSUPP ? 0 : rc; /* Linux has no nexthop objects before 5.3 */
 }
 
 /* ---- Addresses and routes ---- */
@@ -322,7 +327,10 @@ int sl_host_guard_check(const struct sl_port_spec *spec, char *errbuf, size_t er
     if (spec->kind == SL_PORT_AF_XDP && !spec->is_shared &&
         strstr(spec->options, "xdp_prog=") == NULL)
         return check_interface(spec, spec->device, errbuf, errbuf_size);
-    /* A bifurcated driver keeps its interfaces, but DPDK gets all frames to their MAC address. */
+    /*
+     * Check a PCI NIC's kernel interfaces too. A bifurcated driver keeps them, but DPDK would
+     * receive all traffic to their MAC address.
+     */
     for (unsigned i = 0; rc == 0 && sl_interface_find_by_pci(spec, i, interface); i++)
         rc = check_interface(spec, interface, errbuf, errbuf_size);
     return rc;
@@ -332,7 +340,8 @@ bool sl_kernel_has_address(const char *interface, const uint8_t *v4, const uint8
                            char use[SL_HOST_USE_SIZE])
 {
     struct scan scan = {.links = NULL};
-    (void)load_links(&scan, interface); /* without netlink, the link watch refuses to start */
+    /* Ignore errors, because sl_link_watch_open() already fails if netlink is unavailable. */
+    (void)load_links(&scan, interface);
     if (v4 != NULL)
         scan_addresses(&scan, false, v4);
     if (v6 != NULL)

@@ -35,7 +35,10 @@ bool sl_interface_is_promiscuous(const char *name);
  */
 uint64_t sl_interface_feature_bit_if_enabled(const char *name, const char *feature);
 
-/** Enable or disable @p features, a mask of such bits. Returns 0 or a negative errno value. */
+/**
+ * Enable or disable ethtool features, given as a mask of bits from
+ * sl_interface_feature_bit_if_enabled(). Returns 0 or a negative errno value.
+ */
 int sl_interface_set_features(const char *name, uint64_t features, bool enable);
 
 /**

@@ -33,7 +33,7 @@ int sl_interface_changes_add_filter(struct sl_interface_changes *changes, const 
         request.mr_alen = ETH_ALEN;
         memcpy(request.mr_address, group, ETH_ALEN);
     }
-    if (!changes->has_socket) /* with protocol 0 it receives nothing itself */
+    if (!changes->has_socket) /* use protocol 0, so that this socket receives no packets */
         changes->socket = socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0);
     changes->has_socket = changes->socket >= 0;
     if (!changes->has_socket || setsockopt(changes->socket, SOL_PACKET, PACKET_ADD_MEMBERSHIP,

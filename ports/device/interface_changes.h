@@ -18,7 +18,7 @@ struct sl_interface_changes {
     uint16_t applied_mtu; /**< 0 if the MTU was not changed. */
     uint64_t disabled_features;
     bool has_socket;
-    int socket; /**< Holds the RX filters, so the kernel drops them even after a crash. */
+    int socket; /**< Packet socket that owns the RX filters, so even a crash removes them. */
 };
 
 /** Set the MTU of the interface in @p changes to @p mtu. */

@@ -64,7 +64,8 @@ void sl_link_watch_start(struct sl_link_watch *w, struct sl_port *port)
     if (w->fd < 0 || w->is_host_wide)
         return;
     w->index = if_nametoindex(w->interface);
-    if (if_indextoname(w->index, w->name) == NULL) /* port.device may be an altname */
+    /* Look up the primary name, because port.device may be an alternative name (altname). */
+    if (if_indextoname(w->index, w->name) == NULL)
         memcpy(w->name, w->interface, sizeof(w->name));
     w->mac = (struct rte_ether_addr){{0}};
     w->gone = w->index == 0;
@@ -73,7 +74,8 @@ void sl_link_watch_start(struct sl_link_watch *w, struct sl_port *port)
     port->trusts_kernel = true;
     __atomic_store_n(&port->kernel_link, w->gone ? SL_LINK_GONE : SL_LINK_UP, __ATOMIC_RELAXED);
     request_link_dump(w->fd);
-    sl_link_watch_run(w, port); /* the kernel queues the reply during send() */
+    /* Process the dump immediately, because the kernel has already queued the reply. */
+    sl_link_watch_run(w, port);
 }
 
 /* Ignore AF_BRIDGE messages, which use the same types for bridge port changes. */
@@ -113,7 +115,10 @@ static struct link_state parse_link_message(const struct nlmsghdr *header)
     return state;
 }
 
-/* After a MAC address change, the port must be reopened or it would receive nothing. */
+/*
+ * Mark the interface as replaced if its MAC address changes, because the port receives nothing
+ * until it is reopened.
+ */
 static void update_mac(struct sl_link_watch *w, const struct rte_ether_addr *mac)
 {
     if (mac == NULL)
@@ -140,7 +145,10 @@ static void update_name(struct sl_link_watch *w, const char *name)
         SL_LOG(SL_LOG_NOTICE, "interface %s has its original name again", w->interface);
 }
 
-/* Warn if the MTU becomes too small. Probes still pass, so the loss would be hard to diagnose. */
+/*
+ * Warn if the MTU becomes too small. Only large packets are then lost while the small probes still
+ * arrive, which would be hard to diagnose.
+ */
 static void update_mtu(struct sl_link_watch *w, unsigned mtu)
 {
     bool too_small = mtu != 0 && mtu < w->packet_bytes;

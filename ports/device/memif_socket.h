@@ -22,7 +22,10 @@ bool sl_memif_is_abstract(const struct sl_port_spec *spec);
 /* Return true if a server sends HELLO on a new connection within 100 ms. */
 bool sl_memif_server_is_up(const struct sl_port_spec *spec);
 
-/* Connect to the socket. Runs in the broker (ports/os/broker.h) for sl_memif_server_is_up(). */
+/*
+ * Connect to the memif socket. sl_memif_server_is_up() runs this in the broker, the process that
+ * opens descriptors for the sandboxed daemon (ports/os/broker.h).
+ */
 int sl_memif_dial(const char *path, const void *unused);
 
 /* Return true if this process has the file permissions to connect as a client. */

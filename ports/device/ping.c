@@ -18,7 +18,10 @@
 
 /* ---- Sockets ---- */
 
-/* A process may open a datagram ICMP socket if net.ipv4.ping_group_range includes its group. */
+/*
+ * Open an unprivileged ICMP socket or, if that fails, a raw one. The former requires the process's
+ * group to be in net.ipv4.ping_group_range.
+ */
 static int open_socket(int family, int protocol, bool *is_raw)
 {
     const int flags = SOCK_CLOEXEC | SOCK_NONBLOCK;
@@ -33,7 +36,7 @@ void sl_ping_open(struct sl_ping *p)
     *p = (struct sl_ping){.v4_fd = open_socket(AF_INET, IPPROTO_ICMP, &is_raw)};
     p->v4_is_raw = is_raw;
     p->v6_fd = open_socket(AF_INET6, IPPROTO_ICMPV6, &is_raw);
-    /* The token must differ from those of other processes on this host. */
+    /* Randomize the echo payload, so that replies to other processes are not mistaken for ours. */
     if (getrandom(&p->token, sizeof(p->token), 0) != (ssize_t)sizeof(p->token))
         p->token = (uint64_t)getpid() << 32;
 }

@@ -14,7 +14,7 @@ __BEGIN_DECLS
 #define SL_PING_HOSTS_MAX 16 /* concurrent targets; the oldest is replaced */
 
 struct sl_ping_host {
-    struct sl_endpoint at; /* the port is ignored */
+    struct sl_endpoint at; /* address to ping; its UDP port is ignored */
     uint64_t sent_ns, replied_ns;
     uint64_t token; /* payload of the latest request, echoed in the reply */
 };

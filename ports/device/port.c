@@ -36,7 +36,10 @@ static bool uses_kernel_interface(const struct sl_port_config *config)
     return config->spec.kind == SL_PORT_AF_PACKET || config->spec.kind == SL_PORT_AF_XDP;
 }
 
-/* Test by trying: the result depends on RLIMIT_MEMLOCK, capabilities, and current usage. */
+/*
+ * Return whether this much memory can be locked. Try it with mmap(), because the result depends on
+ * RLIMIT_MEMLOCK, capabilities, and current usage.
+ */
 static bool can_lock_memory(size_t bytes)
 {
     void *memory =
@@ -277,7 +280,10 @@ static int subscribe_to_faults(struct sl_port *port, const struct sl_port_config
 static int start_device(struct sl_port *port, const struct sl_port_config *config,
                         int other_doorbell)
 {
-    /* rte_eth_dev_start() would otherwise clear the interface's promiscuous flag. */
+    /*
+     * If the interface is already promiscuous, tell DPDK, or rte_eth_dev_start() would clear the
+     * flag.
+     */
     if (uses_kernel_interface(config) && sl_interface_is_promiscuous(config->spec.device))
         rte_eth_promiscuous_enable(port->ethdev_id);
     int error = rte_eth_dev_start(port->ethdev_id);
@@ -336,7 +342,10 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config)
     return error;
 }
 
-/* Closing an af_xdp device detaches whatever XDP program the interface has. */
+/*
+ * Return whether another application's XDP program has replaced ours. Closing an af_xdp device
+ * detaches whichever program the interface has.
+ */
 static bool would_detach_foreign_program(const struct sl_port *port)
 {
     if (strcmp(port->driver, "net_af_xdp") != 0)

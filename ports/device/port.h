@@ -25,7 +25,10 @@ struct rte_eth_rxtx_callback;
 #define SL_PORT_ECMP_SOCKETS_MAX 15
 #define SL_PORT_VIPS_MAX         90
 
-/** Default ring size. mlx5 and i40e prefer 256, which lasts only 85 us at 3 Mpps. */
+/**
+ * Default number of RX and TX descriptors per queue. The default of mlx5 and i40e, 256, would
+ * buffer only 85 us of traffic at 3 Mpps.
+ */
 #define SL_PORT_DESCRIPTORS 1024
 
 struct sl_port_config {
@@ -71,7 +74,11 @@ struct sl_port {
     struct sl_rss rss;     /* predicts the RX queue of a reply */
     /* The driver does not return all mbufs to the pool on close (af_xdp's fill ring). */
     bool keeps_mbufs;
-    int doorbell_fd;         /* for poll(): readable on RX; 0 if unavailable or multi-queue */
+    /*
+     * Descriptor that becomes readable when a packet arrives, so that an idle core can sleep in
+     * poll(). It is 0 if the port has none or has several queues.
+     */
+    int doorbell_fd;
     bool is_lost;            /* closed after a fault, and not yet reopened */
     uint64_t missed_earlier; /* missed packets from before the port was last reopened */
     struct sl_kernel_missed kernel_missed;
@@ -90,7 +97,11 @@ struct sl_port {
     bool is_subscribed;           /* DPDK device event callbacks are registered */
     struct sl_port_events events; /* event counts at the last sl_port_fault_poll() */
 
-    bool is_sampled;       /* port_sampler.h writes the next two fields; any thread loads them */
+    /*
+     * If set, the sampler thread (port_sampler.h) updates sampled_link and sampled_counts, which
+     * any thread may read instead of calling the driver.
+     */
+    bool is_sampled;
     uint32_t sampled_link; /* enum sl_link */
     struct sl_port_counts sampled_counts;
 };
@@ -124,7 +135,7 @@ void sl_port_close_and_unplug(struct sl_port *port, const struct sl_port_spec *s
  */
 int sl_port_replug(const struct sl_port_config *config);
 
-/* Safe to call from any thread. */
+/* Return whether the port was closed after a fault and has not been reopened. Thread-safe. */
 static inline bool sl_port_is_lost(const struct sl_port *port)
 {
     return __atomic_load_n(&port->is_lost, __ATOMIC_RELAXED);

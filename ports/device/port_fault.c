@@ -6,7 +6,7 @@
 #include <rte_dev.h>
 #include <rte_ethdev.h>
 
-/* DPDK 22.11 marks the device event API as experimental, by means of this warning. */
+/* Allow the device event API, which is experimental in DPDK 22.11 and triggers this warning. */
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 
 /*

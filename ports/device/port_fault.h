@@ -11,7 +11,7 @@ __BEGIN_DECLS
 /** Device faults, in order of severity. */
 enum sl_port_fault {
     SL_PORT_FAULT_NONE,
-    SL_PORT_FAULT_RESET, /**< It passes no traffic until it is initialized again. */
+    SL_PORT_FAULT_RESET, /**< The device passes no traffic until it is reinitialized. */
     SL_PORT_FAULT_REMOVED,
 };
 

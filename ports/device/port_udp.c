@@ -78,7 +78,10 @@ int sl_port_udp_create(struct sl_port *port, const struct sl_port_config *config
     return error;
 }
 
-/* Transmitted mbufs loop back through the ring, so free them on the RX side. */
+/*
+ * Free packets that the TX callback has already sent through a socket. net_ring loops their mbufs
+ * back to the RX side.
+ */
 static void free_sent_mbufs(struct rte_ring *ring, struct rte_mbuf **first, uint16_t count)
 {
     struct rte_mbuf *more[SL_UDP_BURST];

@@ -16,7 +16,7 @@
 #define RSS_UDP_TYPES (RTE_ETH_RSS_NONFRAG_IPV4_UDP | RTE_ETH_RSS_NONFRAG_IPV6_UDP)
 
 #define KEY_BYTES_MAX 64
-#define V4_WORDS      3 /* source, destination, ports */
+#define V4_WORDS      3 /* 32-bit words of RSS input: source IP, destination IP, and both ports */
 #define V6_WORDS      9
 
 static bool read_rss_key(struct sl_rss *s, uint16_t ethdev_id, const struct rte_eth_dev_info *info)

@@ -8,7 +8,11 @@
 
 #include "ports/os/log.h"
 
-#define OWN_GROUPS    3  /* all nodes, the link-local address and the node's address */
+/*
+ * Multicast groups needed without VIPs: all-nodes, and the solicited-node groups of the node's
+ * link-local and configured addresses.
+ */
+#define OWN_GROUPS    3
 #define VF_GROUPS_MAX 30 /* ixgbe and igb VFs silently ignore further groups */
 
 struct groups {
@@ -32,7 +36,7 @@ static struct groups list_multicast_groups(const struct sl_port *port,
 {
     const struct rte_ether_addr all_nodes = {{0x33, 0x33, 0, 0, 0, 1}};
     struct groups groups = {.count = 1, .macs = {all_nodes}};
-    add_solicited_node_group(&groups, port->mac.addr_bytes + 3); /* the link-local address */
+    add_solicited_node_group(&groups, port->mac.addr_bytes + 3); /* link-local ends like the MAC */
     if (config->v6.set)
         add_solicited_node_group(&groups, config->v6.ip + 13);
     for (uint32_t i = 0; i < config->vip6_count; i++)
@@ -61,7 +65,10 @@ static int join_multicast_groups(struct sl_port *port, struct groups *groups)
 void sl_rx_filter_apply(struct sl_port *port, const struct sl_port_config *config)
 {
     const enum sl_port_kind kind = config->spec.kind;
-    /* Promiscuous mode also lifts the NIC's filter for VLANs that the kernel does not know. */
+    /*
+     * Make a kernel interface promiscuous. This also disables the NIC's VLAN filter, which would
+     * drop VLANs that are not configured in the kernel.
+     */
     if (kind == SL_PORT_AF_PACKET || kind == SL_PORT_AF_XDP)
         (void)sl_interface_changes_add_filter(&port->changes, NULL);
     else if (kind != SL_PORT_PCI)

@@ -7,7 +7,7 @@
 
 __BEGIN_DECLS
 
-#define SL_PORT_RING_FRAMES 1024 /* per af_packet ring, unless framecnt is given */
+#define SL_PORT_RING_FRAMES 1024 /* packet slots per af_packet ring, unless framecnt is given */
 
 enum sl_port_kind {
     SL_PORT_UDP,       /* udp, udp:eth0 or eth0: the kernel's sockets */
@@ -26,7 +26,7 @@ struct sl_port_spec {
      * --single-file-segments.
      */
     char options[128];
-    char text[192];        /* for display: as written, but with secrets masked */
+    char text[192];        /* the specification for log messages, with secrets masked */
     bool is_shared;        /* the kernel uses the interface, too */
     char program[32];      /* path of the XDP program; set by sl_share_prepare_xdp_program() */
     unsigned number;       /* vdev name suffix; set by the caller after parsing */

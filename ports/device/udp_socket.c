@@ -22,7 +22,7 @@
 #include "lib/base/assert.h"
 #include "ports/os/udp_options.h"
 
-#define UNREACHABLE_MAX 16 /* remote hosts remembered; the oldest is replaced */
+#define UNREACHABLE_MAX 16 /* hosts tracked for ICMP port unreachable; oldest is replaced */
 
 /*
  * Recent delivery errors. A remote host sends ICMP port unreachable if the process has exited, but
@@ -34,15 +34,19 @@ struct udp_errors {
     int send_error;            /* errno of the last send, or 0 if it succeeded */
     uint64_t failing_since_ns; /* start of the current series of send failures */
     struct {
-        uint8_t ip[16]; /* as in struct sl_endpoint */
-        uint64_t at_ns; /* CLOCK_MONOTONIC */
+        uint8_t ip[16]; /* IPv6 or IPv4-mapped address */
+        uint64_t at_ns; /* CLOCK_MONOTONIC time of its last ICMP port unreachable */
     } all[UNREACHABLE_MAX];
 };
 
 /* ---- Error tracking ---- */
 
 #define UNREACHABLE_MAX_AGE_NS 5000000000ull
-#define SEND_ERROR_MIN_NS      SL_SECOND_NS /* shorter failures may affect only one destination */
+/*
+ * How long all sends must fail before the error is reported as persistent. Shorter failures may
+ * affect only one destination.
+ */
+#define SEND_ERROR_MIN_NS      SL_SECOND_NS
 
 static uint64_t now_ns(void)
 {
@@ -325,7 +329,8 @@ static void prepend_udp_header(const struct sl_udp_socket *s, struct rte_mbuf *m
     udp->src_port = from;
     udp->dst_port = rte_cpu_to_be_16(s->config.port);
     udp->dgram_len = rte_cpu_to_be_16(m->data_len);
-    udp->dgram_cksum = UINT16_MAX; /* already verified; 0 would be invalid over IPv6 */
+    /* Use a dummy checksum, because the kernel verified the real one and IPv6 forbids 0. */
+    udp->dgram_cksum = UINT16_MAX;
 }
 
 static void prepend_v4_headers(const struct sl_udp_socket *s, struct rte_mbuf *m,
@@ -423,7 +428,10 @@ static bool is_ipv6_frame(const struct rte_ether_hdr *ether)
     return ether->ether_type == rte_cpu_to_be_16(RTE_ETHER_TYPE_IPV6);
 }
 
-/* Return the UDP header, or NULL for other packets such as ARP, which the kernel handles. */
+/*
+ * Return the UDP header, or NULL for other packets. Those, such as ARP, need not be sent, because
+ * the kernel sends its own.
+ */
 static const struct rte_udp_hdr *find_udp_header(const struct rte_ether_hdr *ether)
 {
     const struct rte_ipv4_hdr *ip4 = (const struct rte_ipv4_hdr *)(ether + 1);

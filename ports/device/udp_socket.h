@@ -22,8 +22,9 @@ struct sl_udp_config {
     struct sl_own_address v4, v6; /* local addresses to bind to */
     uint16_t port;
     /*
-     * An ECMP socket binds to an ephemeral port, to avoid conflicts with other programs; mbufs
-     * still carry `port`. It is polled infrequently unless it has just sent a packet.
+     * Set for an extra socket whose source port varies the ECMP path of probe retries. It binds to
+     * an ephemeral port to avoid conflicts with other programs, but its mbufs still carry `port`.
+     * It is polled infrequently unless it has just sent a packet.
      */
     bool is_ecmp;
     uint8_t dscp;
@@ -63,7 +64,7 @@ struct sl_udp_counts {
     uint64_t refused; /* send failures, for example no route or a firewall rule */
 };
 
-/* Safe to call from any thread. */
+/* Return the socket's packet counters. Thread-safe. */
 struct sl_udp_counts sl_udp_socket_counts(const struct sl_udp_socket *s);
 
 /* Make the poll descriptor of `socket` also signal datagrams on `other`. Returns 0 or -errno. */

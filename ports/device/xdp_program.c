@@ -15,7 +15,7 @@
 #include "lib/api/macros.h"
 #include "ports/os/netlink.h"
 
-/* Indexed by XDP_ATTACHED_... */
+/* The `ip link` keyword and netlink flag of each XDP attach mode, indexed by XDP_ATTACHED_*. */
 static const struct mode {
     const char *word;
     uint32_t flag;
@@ -109,7 +109,7 @@ int sl_xdp_program_remove_stale(const char *interface)
     struct sl_netlink_request request;
     struct nlmsghdr *m = sl_netlink_init_request(&request, RTM_SETLINK, 0, &link, sizeof(link));
     struct nlattr *xdp = mnl_attr_nest_start(m, IFLA_XDP);
-    mnl_attr_put_u32(m, IFLA_XDP_FD, (uint32_t)-1); /* no program */
+    mnl_attr_put_u32(m, IFLA_XDP_FD, (uint32_t)-1); /* descriptor -1 detaches the program */
     mnl_attr_put_u32(m, IFLA_XDP_FLAGS, a.mode->flag);
     mnl_attr_nest_end(m, xdp);
     return sl_netlink_transact_once(&request, NULL, NULL);

@@ -54,7 +54,7 @@ static void yield_address(struct sl_neighbors *n, uint64_t now_ns)
 void sl_address_guard_start(struct sl_neighbors *n, uint64_t now_ns)
 {
     struct sl_address_guard *g = &n->guard;
-    if (g->started_ns != 0) { /* the port was reopened */
+    if (g->started_ns != 0) { /* the port was reopened, so do not probe again */
         sl_neighbor_announce(n);
         return;
     }
@@ -160,7 +160,10 @@ void sl_address_guard_check_conflict(struct sl_neighbors *n, const struct sl_nei
     if (should_yield_address(n, msg, now_ns))
         yield_address(n, now_ns);
     report_conflict(n, &msg->mac, msg->is_v4, now_ns);
-    /* Announce to a clone too, because switches would not forward a reply to our own MAC. */
+    /*
+     * Defend the address with a rate-limited announcement. Also do so for a probe from a cloned
+     * host with our MAC address, because switches would not forward a unicast reply to it.
+     */
     if ((uses_our_address || own_mac) && g->state == SL_ADDRESS_HELD &&
         (g->defended_ns == 0 || now_ns - g->defended_ns >= SL_ADDRESS_DEFEND_NS)) {
         g->defended_ns = now_ns;

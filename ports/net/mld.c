@@ -8,10 +8,10 @@
 #include "ports/net/link.h"
 #include "ports/net/nd.h"
 
-#define MLD_V1_REPORT 131 /* switches of either MLD version understand it */
+#define MLD_V1_REPORT 131 /* ICMPv6 type; both MLDv1 and MLDv2 switches accept it */
 #define MLD_HOP_LIMIT 1
 
-/* RFC 2710, section 3. */
+/* MLDv1 message format (RFC 2710, section 3). */
 struct mld_message {
     uint8_t type, code;
     rte_be16_t checksum, max_delay, reserved;

@@ -13,7 +13,7 @@
 
 #define REACHABLE_NS     30000000000ull /* RFC 4861's REACHABLE_TIME */
 #define SWEEP_NS         50000000ull
-#define SWEEP_SLOTS      64 /* per sweep; covers the whole table in 6.4 s */
+#define SWEEP_SLOTS      64 /* slots scanned every SWEEP_NS; the whole table takes 6.4 s */
 #define RETRIES_PER_TICK 64
 /* Minimum interval between verifications of an entry, which limits the effect of spoofed ARP. */
 #define CONTEST_NS       250000000ull
@@ -181,7 +181,7 @@ uint32_t sl_neighbors_list_seen_hosts(const struct sl_neighbors *n,
 static void record_seen_host(struct sl_neighbors *n, const uint8_t ip[16])
 {
     static const uint8_t none[4];
-    if (memcmp(ip + 12, none, sizeof(none)) == 0) /* the sender has no address yet */
+    if (memcmp(ip + 12, none, sizeof(none)) == 0) /* ignore ARP probes, whose sender IP is 0 */
         return;
     uint32_t count = RTE_MIN(n->seen_host_count, (uint32_t)SL_SEEN_HOSTS_MAX);
     for (uint32_t i = 0; i < count; i++) {

@@ -19,7 +19,8 @@ __BEGIN_DECLS
 #define SL_NEIGHBORS_MAX 4096 /* nominal capacity; a full bucket evicts its LRU entry */
 #define SL_NEIGHBOR_HOLD 2    /* packets held per unresolved next hop */
 
-#define SL_SEEN_HOSTS_MAX 4 /* hosts remembered from ARP and ND traffic without a cache entry */
+/* Number of recent ARP and ND senders to remember among those that have no cache entry. */
+#define SL_SEEN_HOSTS_MAX 4
 
 struct sl_neighbors; /* opaque */
 
@@ -49,12 +50,12 @@ struct sl_neighbor_host {
 enum sl_address_state {
     SL_ADDRESS_HELD,
     SL_ADDRESS_PROBING,   /* duplicate address detection is in progress */
-    SL_ADDRESS_DUPLICATE, /* another host uses it; the node only retries the probes */
+    SL_ADDRESS_DUPLICATE, /* another host uses the address; the node only retries the probes */
 };
 
 struct sl_neighbors *sl_neighbors_create(const struct sl_net *net,
                                          const struct sl_neighbor_host *host);
-void sl_neighbors_destroy(struct sl_neighbors *n); /* frees held packets */
+void sl_neighbors_destroy(struct sl_neighbors *n); /* also frees packets awaiting resolution */
 
 /*
  * Free the packets that await resolution, but keep the entries. Any thread may call this while the

@@ -132,7 +132,9 @@ void sl_neighbor_entry_solicit(struct sl_neighbors *n, struct sl_neighbor_entry 
         n->host.transmit(n->host.context, m);
     }
     e->tries++;
-    /* Retry a contested entry sooner, because its traffic may be going to the wrong MAC. */
+    /*
+     * Retry sooner if the cached MAC is in doubt, because traffic may be going to the wrong host.
+     */
     e->retry_ns = now_ns + (e->state == SL_NEIGHBOR_CONTESTED ? SL_ADDRESS_PROBE_NS : RETRY_NS);
     TAILQ_INSERT_TAIL(select_retry_queue(n, e), e, retry_link);
 }

@@ -102,12 +102,12 @@ struct sl_neighbors {
     struct sl_address_guard guard;
     struct sl_neighbor_entry *entry;
     struct sl_neighbor_queue soliciting, contested;
-    uint32_t known; /* entries not SL_NEIGHBOR_FREE */
+    uint32_t known; /* number of entries in use */
     uint8_t seen_hosts[SL_SEEN_HOSTS_MAX][16];
-    uint32_t seen_host_count; /* total recorded; the ring's write index before wrapping */
+    uint32_t seen_host_count; /* hosts ever added to the circular buffer seen_hosts */
     uint32_t sweep_at;
     uint64_t sweep_ns;
-    uint64_t unresolved_drops; /* readable by any thread */
+    uint64_t unresolved_drops; /* packets dropped while awaiting a MAC; readable by any thread */
 };
 
 struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *n, const uint8_t ip[16]);

@@ -152,7 +152,10 @@ static inline enum sl_net_kind classify_v4(const struct sl_net *net, const struc
     if (!is_checksum_verified(net, m, RTE_MBUF_F_RX_IP_CKSUM_MASK, RTE_MBUF_F_RX_IP_CKSUM_GOOD) &&
         unlikely(!sl_cksum_v4_header_is_valid(ip)))
         return drop_packet(rx, SL_DROP_CHECKSUM);
-    /* A node on loopback uses kernel sockets, so the kernel has already checked the source. */
+    /*
+     * Drop martian sources, unless the node has a loopback address. It then uses kernel sockets, so
+     * the kernel has already checked the source.
+     */
     if (unlikely(!sl_net_is_valid_source_v4(ip->src_addr)) && net->v4.address[0] != IN_LOOPBACKNET)
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
 
@@ -326,7 +329,8 @@ static inline void set_checksums_v4(const struct sl_net *net, struct rte_mbuf *m
     else
         ip->hdr_checksum = (uint16_t)~sl_cksum_fold(sl_cksum_raw_after_write(ip, sizeof(*ip)));
     m->ol_flags |= flags;
-    if (flags != 0) /* otherwise avoid touching the mbuf's second cache line */
+    /* Set tx_offload only if it is needed, because it is in the mbuf's second cache line. */
+    if (flags != 0)
         m->tx_offload = l2_bytes | (uint64_t)sizeof(*ip) << RTE_MBUF_L2_LEN_BITS;
 }
 

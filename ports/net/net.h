@@ -19,7 +19,7 @@ __BEGIN_DECLS
 /* Headroom needed for the Ethernet, 802.1Q, IPv6, and UDP headers. */
 #define SL_NET_HEADERS_MAX (14 + 4 + 40 + 8)
 
-struct sl_vip_responder; /* responder.h */
+struct sl_vip_responder; /* answers ARP and ND for VIPs; see responder.h */
 
 struct sl_net_family {
     uint8_t address[16]; /* network order; IPv4 in the first 4 bytes */
@@ -33,14 +33,18 @@ struct sl_net_family {
 struct sl_net {
     struct rte_ether_addr mac;
     struct sl_net_family v4, v6;
-    uint8_t link_local[16]; /* fe80::/64 from the MAC (RFC 4291, appendix A) */
-    uint16_t vlan_id;       /* the only VLAN accepted, or 0 for untagged */
-    uint8_t dscp;           /* 0..63; 48 = CS6 */
+    /*
+     * IPv6 link-local address, derived from the MAC (RFC 4291, appendix A). If the port is shared
+     * with the kernel or an application, this is a copy of v6.address instead.
+     */
+    uint8_t link_local[16];
+    uint16_t vlan_id; /* the only VLAN accepted, or 0 for untagged */
+    uint8_t dscp;     /* DSCP of outgoing packets, 0..63; 48 is CS6 */
     uint8_t hop_limit;
     /* First of udp_ports gossip ports. Lane i sends from udp_port + i, unless `rss` is set. */
     uint16_t udp_port;
-    uint16_t udp_ports;                    /* at least one per lane, plus the ECMP ports */
-    const struct sl_rss *rss;              /* for source port selection; NULL if RSS is unknown */
+    uint16_t udp_ports;       /* number of UDP ports: at least one per lane, plus ECMP ports */
+    const struct sl_rss *rss; /* for source port selection; NULL if RSS is unknown */
     const struct sl_vip_responder *served; /* VIPs served on this port, or NULL */
     uint16_t mtu;
     uint16_t plane; /* the port's network plane, as in struct sl_endpoint */
@@ -62,12 +66,12 @@ enum sl_net_kind {
     SL_NET_NEIGHBOR, /* ARP or neighbor discovery, for the engine thread */
     SL_NET_BFD,      /* BFD, for the core that runs the sessions */
     SL_NET_ECHO,     /* ICMP or ICMPv6 echo request for this node */
-    SL_NET_DROP,     /* reason in `drop` */
+    SL_NET_DROP,     /* drop the packet; sl_net_rx.drop has the reason */
 };
 
 /* The IP header or ARP message of a received packet. */
 struct sl_net_l3 {
-    uint16_t at; /* its offset in the mbuf's data */
+    uint16_t at; /* offset of the L3 header in the mbuf's data */
     bool is_v6;
 };
 

@@ -47,7 +47,10 @@ void sl_driver_filter_limit_to_ports(const struct sl_port_spec *const *specs)
     limited_to = specs;
 }
 
-/* DPDK treats NULL as fatal, so an unneeded driver gets the handle of the program itself. */
+/*
+ * Interpose dlopen() to skip unneeded drivers. For those, return the main program's handle, because
+ * DPDK treats NULL as fatal.
+ */
 void *dlopen(const char *path, int flags)
 {
     void *(*next)(const char *, int) = dlsym(RTLD_NEXT, "dlopen");

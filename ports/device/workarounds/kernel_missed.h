@@ -14,7 +14,7 @@ __BEGIN_DECLS
 struct sl_kernel_missed {
     unsigned count;
     int fd[SL_WORKERS_MAX]; /* the driver's sockets */
-    uint64_t total; /* accumulated atomically, because reading resets the kernel's counter */
+    uint64_t total; /* drops so far; summed atomically, as each read resets the kernel's count */
 };
 
 /* Starts counting on a started device. Counts nothing for other kinds of port. */

@@ -19,10 +19,13 @@
 
 #include "ports/device/workarounds/memif_guard.h"
 
-/* A later driver may close the descriptors itself, and a double close is worse than a leak. */
+/*
+ * Close leaked descriptors only on DPDK 22.x. A later memif driver may close them itself, and a
+ * double close is worse than a leak.
+ */
 #define DRIVER_LEAKS_FDS (RTE_VER_YEAR == 22)
 
-enum { MESSAGE_CONNECT = 6, MESSAGE_DISCONNECT = 8 }; /* a message's first byte */
+enum { MESSAGE_CONNECT = 6, MESSAGE_DISCONNECT = 8 }; /* memif message types (first byte) */
 
 /*
  * Client descriptors that the driver would leak if the handshake ended now: those of memory regions
@@ -54,7 +57,10 @@ static bool is_memif_channel(int fd)
            type == SOCK_SEQPACKET;
 }
 
-/* DPDK's header reserves rte_intr_fd_set() for drivers, so it needs other names in C. */
+/*
+ * Interpose rte_intr_fd_set(). The wrapper has a different C name and an assembler label, because
+ * DPDK's header forbids using that function outside drivers.
+ */
 #ifdef SL_STATIC_DPDK
 int sl_memif_intercept_intr_fd_set(void *handle, int fd) __asm__("__wrap_rte_intr_fd_set");
 int real_rte_intr_fd_set(void *handle, int fd) __asm__("__real_rte_intr_fd_set");
@@ -70,13 +76,17 @@ static int real_rte_intr_fd_set(void *handle, int fd)
 
 int sl_memif_intercept_intr_fd_set(void *handle, int fd)
 {
-    if (pending_count > 0 && pending_fds[pending_count - 1].fd == fd) /* the ring is accepted */
+    /* The driver has accepted this ring's descriptor and will close it, so stop tracking it. */
+    if (pending_count > 0 && pending_fds[pending_count - 1].fd == fd)
         pending_count--;
     sl_memif_guard_handle_intr_fd(handle, fd);
     return real_rte_intr_fd_set(handle, fd);
 }
 
-/* Reports a message to a closed channel as sent. The driver then sees the EOF when it reads. */
+/*
+ * Interpose sendmsg() to report success on a closed memif control socket, because the driver's
+ * error path has a use-after-free. The driver sees the EOF on its next read instead.
+ */
 ssize_t sendmsg(int fd, const struct msghdr *message, int flags)
 {
     if (!is_memif_channel(fd))

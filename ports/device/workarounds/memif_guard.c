@@ -17,7 +17,7 @@
 #include "lib/base/assert.h"
 
 #define POLL_US 50
-#define CLOSED  UINT16_MAX /* overwrites the port ID to signal completion */
+#define CLOSED  UINT16_MAX /* close_device() overwrites the port ID with this when it is done */
 
 struct queue {
     /* The control thread writes these before the first burst. */
@@ -36,7 +36,10 @@ static struct direction {
 
 static __thread const void *last_handle;
 
-/* A ring is mapped only when the link comes up, at the end of the handshake. */
+/*
+ * Check the link state too, because the driver maps the rings only at the end of the handshake,
+ * when the link comes up.
+ */
 static bool is_ring_mapped(const struct queue *q)
 {
     struct rte_eth_link link;

@@ -15,7 +15,10 @@ void sl_memif_guard_add(uint16_t ethdev_id, enum sl_memif_direction direction, u
 /* Wrap the burst functions until the device stops. Call after start, before the first burst. */
 void sl_memif_guard_start(uint16_t ethdev_id);
 
-/** Handle a call of rte_intr_fd_set(). If a guarded queue loses its ring, wait for its burst. */
+/**
+ * Track an intercepted rte_intr_fd_set() call. A negative @p fd means that the driver is about to
+ * unmap the queue's ring, so wait for any burst in progress to finish.
+ */
 void sl_memif_guard_handle_intr_fd(const void *handle, int fd);
 
 /*
