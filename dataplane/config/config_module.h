@@ -17,7 +17,7 @@ __BEGIN_DECLS
 /* X-macro list of modules. Each defines `sl_NAME_config_module`. */
 #define SL_CONFIG_MODULES(X) X(fastprobe) X(checks) X(lease) X(authority) X(bfd)
 
-/* Any function may be NULL. */
+/* The options and parsing callbacks of one module. Any callback may be NULL. */
 struct sl_config_module {
     const struct sl_option *options;
     uint32_t option_count;
@@ -32,14 +32,14 @@ struct sl_config_module {
     /* Return 0, or -EINVAL with a message in `errbuf`. The caller adds the file and line. */
     int (*parse_entry)(struct sl_options *options, const struct sl_config_entry *entry,
                        char *errbuf, size_t errbuf_size);
-    void (*print_section)(FILE *out); /* for the example file */
+    void (*print_section)(FILE *out); /* prints a sample section for --print-config */
 };
 
 #define SL_CONFIG_MODULE_DECLARE(name) \
     extern const struct sl_config_module sl_##name##_config_module;
 SL_CONFIG_MODULES(SL_CONFIG_MODULE_DECLARE)
 
-/* NULL-terminated. */
+/* NULL-terminated list of the modules in SL_CONFIG_MODULES. */
 extern const struct sl_config_module *const sl_config_modules[];
 
 __END_DECLS

@@ -42,8 +42,9 @@ static struct sl_address_query build_query(const struct sl_options *o,
 }
 
 /*
- * If an interface has no address, the kernel selects a source address from another interface. With
- * two planes, that address belongs to the other plane.
+ * Return true if a dual-plane node found a source address that is not on this port's interface. The
+ * kernel borrows another interface's address if this one has none, and that address belongs to the
+ * other plane.
  */
 static bool is_from_other_interface(const struct sl_options *o, bool is_v6,
                                     const struct sl_own_address *found)
@@ -115,7 +116,7 @@ static void set_endpoints(const struct sl_endpoint *own, const struct sl_endpoin
         claimed->port = own->port;
 }
 
-/* Every configured address must exist on the host, or binding its socket would fail. */
+/* Return true if the host lacks a configured address, so that binding to it would fail. */
 static bool is_configured_address_missing(const struct sl_options *o)
 {
     return (o->v4.set && get_address_state(o, false) == SL_OWN_MISSING) ||
@@ -148,7 +149,7 @@ static bool read_mtu(bool is_v6, const uint8_t *ip, struct ifreq *interface)
     return is_read;
 }
 
-#define HEADERS_V4_BYTES 28 /* IP and UDP */
+#define HEADERS_V4_BYTES 28 /* size of the IPv4 and UDP headers */
 #define HEADERS_V6_BYTES 48
 
 bool sl_host_address_check_mtu(const struct sl_options *o, char *errbuf, size_t bytes)

@@ -14,8 +14,12 @@ __BEGIN_DECLS
 struct sl_address_search {
     struct sl_seed_family_address seed_addresses[SL_SEEDS_MAX]
                                                 [2]; /* resolved seeds: IPv4, then IPv6 */
-    bool is_seed;         /* a seed name resolved to loopback, so this host is a seed */
-    uint32_t attempt;     /* cycles through the seeds, then through the host's addresses */
+    bool is_seed; /* a seed name resolved to loopback, so this host is a seed */
+    /*
+     * Index of the address selection attempt, which cycles through the seeds and then through the
+     * host's addresses.
+     */
+    uint32_t attempt;
     bool avoid_v4;        /* probes over IPv4 went unanswered */
     bool is_confirmed[2]; /* members have replied to the current address: IPv4, then IPv6 */
     struct sl_options_family lost[2]; /* last confirmed address that was removed from the host */

@@ -8,7 +8,7 @@ __BEGIN_DECLS
 
 struct sl_named_section {
     uint32_t key_count;
-    /* Return an option, with the offset that it has in the section at `index`. */
+    /* Return option number `key`, with its field offset adjusted for section instance `index`. */
     struct sl_option (*option_at)(uint32_t key, uint32_t index);
 };
 
@@ -18,7 +18,10 @@ const char *sl_section_instance_name(const char *section, const char *kind);
 void sl_section_set_defaults(const struct sl_named_section *section, struct sl_options *options,
                              uint32_t index);
 
-/** Parse an entry and record its line in `lines`, by key. Return like sl_option_parse(). */
+/**
+ * Parse an entry of section instance `index`, and store its line number in `lines`, which is
+ * indexed by option. Return 0, or -EINVAL with a message in `errbuf`.
+ */
 int sl_section_parse(const struct sl_named_section *section, struct sl_options *options,
                      uint32_t index, uint32_t *lines, const struct sl_config_entry *entry,
                      char *errbuf, size_t errbuf_size);

@@ -21,7 +21,7 @@ enum sl_option_type {
     SL_OPTION_STRING, /* min to max bytes, without control characters */
     SL_OPTION_TAGS,   /* comma-separated key=value pairs, stored one per line */
     SL_OPTION_WORD,   /* one of `choices`, stored as a string */
-    SL_OPTION_PORT,   /* struct sl_port_spec */
+    SL_OPTION_PORT,   /* device specification, stored as struct sl_port_spec */
     SL_OPTION_PREFIX4,
     SL_OPTION_PREFIX6,
     SL_OPTION_GATEWAY4,
@@ -46,7 +46,7 @@ struct sl_option {
     enum sl_option_type type;
     size_t offset; /* offset of its field in struct sl_options */
     uint64_t min, max;
-    const char *choices; /* "one|two" */
+    const char *choices; /* allowed values, separated by '|' */
     /* Default value, or NULL if the profile supplies it or the option is required. */
     const char *fallback;
     /*

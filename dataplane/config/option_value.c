@@ -371,7 +371,7 @@ static bool families_are_equal(const struct sl_options_family *a, const struct s
                         memcmp(a->address, b->address, sizeof(a->address)) == 0));
 }
 
-/* Compare the options too, because secrets are redacted in `text`. */
+/* Compare the driver options as well as `text`, because secrets are redacted in `text`. */
 static bool specs_are_equal(const struct sl_port_spec *a, const struct sl_port_spec *b)
 {
     return strcmp(a->text, b->text) == 0 && strcmp(a->options, b->options) == 0;

@@ -38,7 +38,7 @@ enum sl_huge {
 
 enum sl_security {
     SL_SECURITY_ENCRYPTED,
-    SL_SECURITY_OFF, /* frames are in the clear */
+    SL_SECURITY_OFF, /* frames are not encrypted */
 };
 
 enum sl_signing_mode {
@@ -122,7 +122,7 @@ static inline struct sl_endpoint sl_options_make_endpoint(const uint8_t *address
 }
 
 struct sl_options {
-    struct sl_config config; /* complete and checked, endpoints included */
+    struct sl_config config; /* validated engine configuration, including the endpoints */
     char profile[8];
     char tags[SL_TAGS_BYTES_MAX + 1]; /* initial tags; see tags.h */
     uint32_t start_drained;
@@ -151,27 +151,31 @@ struct sl_options {
     char control_group[64]; /* empty selects the process's group */
     uint32_t control_mode;
     char control_admin_group[64]; /* empty selects the socket's group */
-    char hook_program[256];       /* optional */
+    char hook_program[256];       /* path of the event hook, or empty */
     uint32_t hook_events;         /* enum sl_hook_events */
     uint32_t huge;                /* enum sl_huge */
     uint32_t memory_mb;
-    uint32_t workers;   /* 0 = one core for engine and packets */
+    uint32_t workers;   /* packet cores in addition to the engine core; may be 0 */
     uint32_t cpu_count; /* entries in `cpus`: workers + 1, or 0 if threads are not pinned */
     uint16_t cpus[SL_WORKERS_MAX + 1];
     uint32_t idle;                        /* enum sl_idle */
-    struct sl_fastprobe_config fastprobe; /* config points to it if there are fast neighbors */
+    struct sl_fastprobe_config fastprobe; /* used by `config` if fast probing is enabled */
     uint32_t log_level;                   /* enum sl_log_level */
     uint32_t log_form;                    /* enum sl_log_form */
-    uint32_t telemetry;                   /* 0 or 1 */
-    uint32_t sandbox;                     /* 0 or 1 */
+    uint32_t telemetry;                   /* 1 if DPDK telemetry is enabled */
+    uint32_t sandbox;                     /* 1 if the daemon enters its sandbox after startup */
     uint32_t signing_mode;                /* enum sl_signing_mode */
-    char node_key[256], authority[256], certificate[256]; /* paths */
-    struct sl_authority_store store; /* the strings of [authority]; the daemon sets the rest */
-    char policies_file[256];         /* optional */
-    uint32_t on_revoked;             /* enum sl_on_revoked */
+    char node_key[256], authority[256], certificate[256]; /* paths of the credential files */
+    /*
+     * Location and credentials of the policy store. The strings come from [authority], and the
+     * daemon sets the other fields.
+     */
+    struct sl_authority_store store;
+    char policies_file[256]; /* path of the policy record cache, or empty */
+    uint32_t on_revoked;     /* enum sl_on_revoked */
     struct sl_options_bfd bfd;
     struct sl_check_options checks;
-    struct sl_ownership_config ownership; /* config points to it if there are voters */
+    struct sl_ownership_config ownership; /* used by `config` if failover.voters is set */
     struct sl_owner_group leases[SL_OWNER_GROUPS_MAX];
     struct sl_options_group groups[SL_OWNER_GROUPS_MAX]; /* in the order of `leases` */
     bool lacks_name;          /* node.name is unset and the hostname is still a placeholder */

@@ -156,7 +156,7 @@ static int check_addresses(const struct sl_option_check *c)
 static int check_port(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
-    uint32_t headers = o->v6.set || o->auto_address ? 48 : 28; /* IP and UDP */
+    uint32_t headers = o->v6.set || o->auto_address ? 48 : 28; /* IP and UDP header bytes */
     if (o->mtu != 0 && o->mtu < o->config.frame_bytes + headers)
         return sl_option_report_invalid(
             c, "port", "mtu",
@@ -330,7 +330,10 @@ bool sl_options_is_on_polled_link(const struct sl_options *o, const uint8_t ip[1
 
 /* ---- other sections ---- */
 
-/* During boot, a host may receive its real name after services have started. */
+/*
+ * Return true for a default hostname such as "localhost". During boot, a host may receive its real
+ * name after services have started.
+ */
 static bool is_placeholder_hostname(const char *host)
 {
     return strcmp(host, "localhost") == 0 || strncmp(host, "localhost.", 10) == 0 ||
@@ -365,7 +368,7 @@ static int check_whitespace(const struct sl_option_check *c, const char *section
                                     "'%s' has a leading or trailing space; remove it", text);
 }
 
-/* Checks name and zone by the rules that other nodes will apply. */
+/* Validate the node's name and zone by the same rules that other nodes apply to them. */
 static int check_identity(const struct sl_option_check *c)
 {
     const struct sl_config *config = &c->options->config;
@@ -442,7 +445,9 @@ static bool is_executable(const char *path)
                                   : errno == EACCES;
 }
 
-/* Search PATH for a name without a slash, as execvp() does. */
+/*
+ * Check that hook.program is executable. Search PATH for a name without a slash, as execvp() does.
+ */
 static int check_hook(const struct sl_option_check *c)
 {
     const char *program = c->options->hook_program, *dirs = getenv("PATH");

@@ -7,12 +7,12 @@ __BEGIN_DECLS
 
 /*
  * Copy validated dual-plane options, substituting [port.b] for [port] so that the same code can
- * handle either port. In the copy, config.v4 and config.v6 are plane B's addresses, and
+ * handle either port. In the copy, config.v4 and config.v6 are plane b's addresses, and
  * config.second is the endpoint advertised on that plane.
  */
 void sl_options_for_plane_b(const struct sl_options *options, struct sl_options *second);
 
-/* If `port` describes plane B, copy its advertised and bound endpoints to `config`. */
+/* If `port` describes plane b, copy its advertised and bound endpoints to `config`. */
 void sl_options_copy_plane_b_endpoints(const struct sl_options *port, struct sl_config *config);
 
 /* Return true if `ip` is on-link for a poll-mode [port.b] but not for [port]. */
@@ -24,7 +24,7 @@ bool sl_options_is_on_plane_b(const struct sl_options *options, const uint8_t ip
  */
 int sl_options_check(struct sl_options *options, char *errbuf, size_t errbuf_size);
 
-/* Return the section name to show in messages: "port" becomes "port.b" for plane B. */
+/* Return the section name to show in messages: "port" becomes "port.b" for plane b. */
 const char *sl_options_section_for_plane(const struct sl_options *options, const char *section);
 
 /*

@@ -59,7 +59,7 @@ static const char *const forms[] = {
     [SL_OPTION_LIST] = "A comma-separated list.",
 };
 
-#define COMMENT_COLUMNS 98 /* after the leading "# " */
+#define COMMENT_COLUMNS 98 /* wrap width of help text, excluding the leading "# " */
 
 static void print_comment(const char *text, FILE *out)
 {
@@ -98,7 +98,7 @@ void sl_option_print_help(const struct sl_option *o, FILE *out)
     }
 }
 
-/* Print the defaults of the other profiles where they differ from those of lan. */
+/* Print the option's default in each profile where it differs from the `lan` profile's. */
 static void print_profiles(const struct sl_option *o, FILE *out)
 {
     char lan[64], wan[64], fast[64], metered[64];

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The privileged operations that the broker (ports/os/broker.h) performs for starlingd. */
+/*
+ * Operations that the broker, a privileged child process (ports/os/broker.h), performs for the
+ * sandboxed starlingd.
+ */
 #include "dataplane/daemon/daemon_private.h"
 
 /* Register the jobs and fork the broker. Return 0, or log the error and return -errno. */

@@ -118,7 +118,10 @@ static int submit_initial_tags(const struct sl_daemon *d)
     return change.after[0] == '\0' ? 0 : d->node.submit(d->node.context, &command);
 }
 
-/* Starts everything that needs the runtime. */
+/*
+ * Start the control thread's tasks, enter the sandbox, launch the workers, and start joining. The
+ * runtime must be open.
+ */
 static int start_services(struct sl_daemon *d)
 {
     d->context = (struct sl_node_context){.runtime = &d->runtime,
@@ -179,7 +182,9 @@ void sl_daemon_leave(struct sl_daemon *d)
     d->node.submit(d->node.context, &leave);
 }
 
-/* Only a restart can fork a new privileged child and clean up after the old one. */
+/*
+ * Shut down, because only a restart can fork a new privileged child and clean up after the old one.
+ */
 void sl_daemon_handle_child_exit(struct sl_daemon *d, const char *name)
 {
     if (d->leave_until_ns != 0)

@@ -3,7 +3,7 @@
 /* Per-plane setup and teardown for the daemon. Runs on the control thread. */
 #include "dataplane/daemon/daemon_private.h"
 
-/* Sets plane_count and planes. */
+/* Derive each plane's options from d->options, and set d->planes and d->plane_count. */
 void sl_daemon_init_planes(struct sl_daemon *d);
 /*
  * Lock the address of every plane. On failure, log the error, release all locks, and return -errno.

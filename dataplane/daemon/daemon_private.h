@@ -28,7 +28,7 @@ struct sl_daemon {
     bool should_exit;
     bool has_seeds; /* joining has started: the seeds were passed to the joiner */
     int signals;
-    unsigned signals_seen;   /* SIGTERM and SIGINT */
+    unsigned signals_seen;   /* number of SIGTERM and SIGINT signals received */
     uint64_t wall_zero_us;   /* wall-clock offset last sent to the engine */
     uint64_t leave_until_ns; /* leave deadline, or 0 until sl_daemon_leave() is called */
     struct sl_reload reload;
@@ -37,7 +37,7 @@ struct sl_daemon {
     uint32_t plane_count;
     struct sl_options *planes[SL_PLANES]; /* `options`, and a copy for [port.b] */
     struct sl_platform platforms[SL_PLANES];
-    struct sl_ping pings[SL_PLANES]; /* used with port.device = udp */
+    struct sl_ping pings[SL_PLANES]; /* ICMP sockets for the isolation check on udp ports */
     struct sl_runtime runtime;
     struct sl_joiner joiner;
     struct sl_address_mgr addresses[SL_PLANES];

@@ -75,7 +75,10 @@ static void exec_event_follower(const struct sl_hook *hook, const char *control_
     _exit(127);
 }
 
-/* Kill any hook left behind by the follower, so that it cannot overlap with the next run. */
+/*
+ * Kill any hook program that `starling events` left running when it exited, so that it cannot
+ * overlap with the next run.
+ */
 static void kill_hook_program(struct sl_follower *follower)
 {
     pid_t group = __atomic_exchange_n(&follower->group, 0, __ATOMIC_RELAXED);
@@ -84,7 +87,7 @@ static void kill_hook_program(struct sl_follower *follower)
     __atomic_store_n(&follower->is_gone, 1, __ATOMIC_RELAXED);
 }
 
-/* Run the follower, restarting it with exponential backoff whenever it exits. */
+/* Run `starling events --follow`, restarting it with exponential backoff whenever it exits. */
 static void supervise_event_follower(const struct sl_hook *hook, const char *control_socket,
                                      int shared, int node)
 {

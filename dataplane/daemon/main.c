@@ -45,7 +45,7 @@ static bool wait_for_host(const struct sl_options *options, bool lacks_address, 
     return poll(&wanted, 1, POLL_INTERVAL_MS) == 0 || sl_signals_read(signals).stops == 0;
 }
 
-/* A node with two planes needs an address in only one of them. */
+/* Return true if no plane has an address. A dual-plane node can start with only one. */
 static bool lacks_addresses(const struct sl_options *first)
 {
     static struct sl_options second;
@@ -76,7 +76,7 @@ static int load_options(struct sl_options *options, int signals, int argc, char 
     }
 }
 
-/* A missing address is not an error, because the node would wait for it. */
+/* Implement --check. A missing host address is not an error, because the node would wait for it. */
 static enum sl_exit check_config(struct sl_options *options)
 {
     char missing[128];

@@ -31,11 +31,12 @@ struct sl_task {
      * Return 0, or log the error and return -errno.
      */
     int (*open)(struct sl_daemon *d);
-    int (*fd)(const struct sl_daemon *d); /* readable when there is something to do */
+    int (*fd)(const struct sl_daemon *d); /* returns a descriptor that triggers `run` */
     uint32_t every_ms;                    /* period, or 0 for no timer */
-    bool run_on_wake;                     /* runs when the engine's thread wakes the loop */
+    bool run_on_wake;                     /* also run the task when the engine wakes the loop */
     void (*run)(struct sl_daemon *d);
-    void (*close)(struct sl_daemon *d); /* after the workers have stopped; needs `run` */
+    /* Called after the workers have stopped, but only if the task also has a `run` callback. */
+    void (*close)(struct sl_daemon *d);
 };
 
 /*
@@ -82,7 +83,7 @@ struct sl_daemon_module {
     extern const struct sl_daemon_module sl_##name##_daemon_module;
 SL_DAEMON_MODULES(SL_DAEMON_MODULE_DECLARE)
 
-/* NULL-terminated. */
+/* NULL-terminated list of the modules in SL_DAEMON_MODULES. */
 extern const struct sl_daemon_module *const sl_daemon_modules[];
 
 __END_DECLS

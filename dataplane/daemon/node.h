@@ -25,7 +25,7 @@ struct sl_node_context {
     struct sl_key_mgr *keys;
     struct sl_reload *reload;
     struct sl_self_saver *saver;
-    uint64_t started_ns;          /* CLOCK_MONOTONIC; the runtime's clock starts at it */
+    uint64_t started_ns;          /* node start time, by CLOCK_MONOTONIC */
     struct sl_daemon_stats stats; /* written by the modules */
 };
 

@@ -33,7 +33,10 @@ void sl_reload_append_option(char names[SL_NODE_KEYS_TEXT_BYTES], const char *se
              key);
 }
 
-/* An automatically selected address tracks the host, so a change needs no restart. */
+/*
+ * Return true if the option is an automatically selected address. Such an address follows the
+ * host's, so a change needs no restart.
+ */
 static bool is_auto_address(const struct sl_reload *r, const struct sl_option *o)
 {
     return (o->type == SL_OPTION_PREFIX4 || o->type == SL_OPTION_PREFIX6) &&
@@ -172,7 +175,10 @@ static void on_certificate_applied(void *context, uint64_t token, int result)
     apply_tags(r);
 }
 
-/* The broker's paths are fixed at startup, so only the file's contents can change. */
+/*
+ * Reread the certificate and pass it to the engine. A new path has no effect, because the
+ * privileged broker opens only the paths registered at startup.
+ */
 static void reload_certificate(struct sl_reload *r)
 {
     struct sl_certificate certificate;

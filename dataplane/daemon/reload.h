@@ -20,7 +20,7 @@ struct sl_reload {
     struct sl_service_report *service;
     struct sl_options *fresh; /* new options, or NULL if no reload is in progress */
     uint32_t next_module;     /* index of the next module to apply the new options */
-    bool again;               /* another reload was requested meanwhile */
+    bool again;               /* another reload was requested during this one */
     struct sl_node_reloaded result;
     sl_node_reloaded_fn done; /* optional completion callback */
     void *done_context;

@@ -77,7 +77,7 @@ static struct sl_self_state parse_state(const char *text, size_t bytes, enum sl_
     return stored;
 }
 
-/* Returns the length. */
+/* Format the contents of the state file into `out`, and return their length. */
 static size_t format_state(const struct sl_self_state *stored, char out[SL_SELF_TEXT_BYTES])
 {
     int used = snprintf(out, SL_SELF_TEXT_BYTES, "service %s",
@@ -124,7 +124,10 @@ static void append_name(char *path, size_t path_bytes, const char *name)
         *slash = '_';
 }
 
-/* Include the cluster and node names, because several nodes may share the directory. */
+/*
+ * Build the state file's path. It includes the cluster and node names, because several nodes may
+ * share the directory.
+ */
 static void build_path(struct sl_self_saver *s, const struct sl_options *o)
 {
     char keys[sizeof(o->key_file)];
@@ -167,7 +170,7 @@ static void update_save_alarm(const struct sl_self_saver *s)
                         sl_saved_file_strerror(s->error));
 }
 
-/* Runs on the disk thread. */
+/* Write the snapshot in s->writing to the state file. Runs on the disk thread. */
 static int write_file(void *saver)
 {
     const struct sl_self_saver *s = saver;
@@ -187,7 +190,10 @@ static void start_save(struct sl_self_saver *s)
 
 static void read_file(struct sl_self_saver *s, enum sl_service first)
 {
-    /* A crash may leave both the old and the new text; the new text comes last. */
+    /*
+     * Allow for twice the maximum size, because a crash during a write may leave the old contents
+     * followed by the new.
+     */
     char text[2 * SL_SELF_TEXT_BYTES + 2];
     ssize_t bytes = s->fd < 0 ? -1 : pread(s->fd, text, sizeof(text), 0);
     if (s->fd < 0 && access(s->path, F_OK) == 0)
@@ -196,9 +202,12 @@ static void read_file(struct sl_self_saver *s, enum sl_service first)
     s->current = s->saved = parse_state(text, bytes > 0 ? (size_t)bytes : 0, first);
 }
 
-/* ---- service ---- */
+/* ---- Service state changes (drain, maintenance, resume) ---- */
 
-/* An announcement that waits for the engine's result, and then for the file. */
+/*
+ * A pending service state change, such as a drain. It waits first for the engine to apply it and
+ * then for the state file to be written.
+ */
 struct sl_announcement {
     struct sl_self_saver *saver;
     struct sl_service_command service;
@@ -285,7 +294,7 @@ static int restore_service(const struct sl_self_saver *s)
     return s->node->submit(s->node->context, &command);
 }
 
-/* ---- members ---- */
+/* ---- Saved member addresses ---- */
 
 static bool is_live_peer(const struct sl_member_info *m)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Persists this node's service state and some member addresses, and restores them before the node
- * joins. The file is in systemd's STATE_DIRECTORY if set, or next to the key file. Runs on the
- * control thread; a background thread does the writes.
+ * Persists this node's service state (serving, draining, or maintenance) and some member addresses,
+ * and restores them before the node joins. The file is in systemd's STATE_DIRECTORY if set, or next
+ * to the key file. Runs on the control thread; a background thread does the writes.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -31,8 +31,8 @@ __BEGIN_DECLS
  */
 struct sl_self_state {
     uint32_t service; /* enum sl_service */
-    uint64_t for_s;   /* announced duration, or 0 if indefinite */
-    uint64_t until_s; /* end of that duration, as Unix time */
+    uint64_t for_s;   /* duration of the service state, or 0 if indefinite */
+    uint64_t until_s; /* Unix time at which the service state expires */
     bool had_peers, has_left;
     uint32_t member_count;
     struct sl_endpoint members[SL_FORMER_PEERS_MAX];
@@ -47,14 +47,17 @@ struct sl_self_saver {
     int fd;                              /* the open state file, or -errno if opening it failed */
     int error;                           /* error of the last write */
     struct sl_self_state current, saved; /* in-memory state; state on disk */
-    bool has_forgotten;                  /* members are no longer saved */
+    bool has_forgotten;                  /* sl_self_saver_forget_members() was called */
     bool has_v4, has_v6;                 /* address families that this node has */
-    uint64_t member_ids[SL_FORMER_PEERS_MAX]; /* 0 for an address restored from the file */
+    /*
+     * Member ID for each entry of current.members, or 0 if the address was restored from the file.
+     */
+    uint64_t member_ids[SL_FORMER_PEERS_MAX];
     uint64_t due_ns; /* member refreshes and write retries are postponed until this time */
     struct sl_disk_thread disk;
     struct sl_self_state writing;    /* snapshot that the disk thread is writing */
     bool is_dirty;                   /* `current` has changed since the write in progress began */
-    struct sl_announcement *waiting; /* announcements whose callers wait for the file */
+    struct sl_announcement *waiting; /* service state changes waiting for the disk write */
 };
 
 /*

@@ -9,8 +9,8 @@
 int sl_signals_open(void);
 
 struct sl_signals {
-    unsigned stops;   /* SIGTERM and SIGINT */
-    unsigned reloads; /* SIGHUP */
+    unsigned stops;   /* number of SIGTERM and SIGINT signals */
+    unsigned reloads; /* number of SIGHUP signals */
 };
 
 /* Returns how many signals came since the last call, usually none. Never blocks. */

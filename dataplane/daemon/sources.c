@@ -78,7 +78,8 @@ static int open_ports(struct sl_daemon *d)
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++)
         rc = sl_port_mgr_open(&d->port_mgrs[i], d->planes[i], &d->options->config, &d->platforms[i],
                               &d->runtime, &d->reporter.alarms);
-    if (rc != 0) /* the first plane's sampler may be running */
+    /* On failure, close plane a's port manager, whose sampler thread may already be running. */
+    if (rc != 0)
         sl_port_mgr_close(&d->port_mgrs[0]);
     return rc;
 }
@@ -99,7 +100,11 @@ static void poll_ports(struct sl_daemon *d)
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++)
         rc = sl_port_mgr_poll(&d->port_mgrs[i], &d->joiner);
     if (rc == -ENETRESET) {
-        if (d->leave_until_ns == 0) /* an exit that was requested must not become a restart */
+        /*
+         * Exit with an error so that the service manager restarts the node, unless it was already
+         * shutting down.
+         */
+        if (d->leave_until_ns == 0)
             d->status = SL_EXIT_FAILED;
         sl_daemon_leave(d);
     } else if (rc != 0 || sl_daemon_join(d) != 0) {
@@ -158,7 +163,8 @@ static void close_self_saver(struct sl_daemon *d)
 
 static void poll_hook(struct sl_daemon *d)
 {
-    if (d->leave_until_ns == 0) /* a shutdown signal may also have killed the hook */
+    /* Raise no hook alarm during shutdown, because the signal may also have killed the hook. */
+    if (d->leave_until_ns == 0)
         sl_hook_poll(&d->hook, &d->reporter.alarms);
 }
 

@@ -12,16 +12,16 @@
 /* Size of an Ethernet header with a VLAN tag. */
 #define LINK_BYTES 18u
 
-/* One worker's ring. */
+/* Ring of the packets that one worker has captured. */
 struct lane {
     struct sl_capture *capture;
-    uint8_t *packets; /* struct sl_node_packet, packet_bytes apart */
+    uint8_t *packets; /* ring slots of packet_bytes each, holding struct sl_node_packet */
     uint32_t lost;    /* drops since the last captured packet; private to the worker */
     uint8_t worker;
     const struct rte_eth_rxtx_callback *receiving[SL_PLANES],
         *sending[SL_PLANES];           /* NULL if detached */
-    uint64_t head __rte_cache_aligned; /* packets written; writer: the worker */
-    uint64_t tail __rte_cache_aligned; /* packets read; writer: the reader */
+    uint64_t head __rte_cache_aligned; /* packets enqueued; written by the worker */
+    uint64_t tail __rte_cache_aligned; /* packets dequeued; written by the control thread */
 } __rte_cache_aligned;
 
 struct sl_capture {
@@ -78,7 +78,8 @@ static uint16_t rx_callback(uint16_t port, uint16_t queue, struct rte_mbuf **pac
     uint64_t time_ns = count > 0 ? capture_timestamp_ns(capture) : 0;
     (void)port, (void)queue, (void)max;
     for (uint16_t i = 0; i < count; i++) {
-        packets[i]->ol_flags &= ~capture->offered; /* a ring port passes on the sender's mbuf */
+        /* Clear the already-captured flag, because a ring port delivers the sender's own mbuf. */
+        packets[i]->ol_flags &= ~capture->offered;
         capture_packet(lane, packets[i], time_ns, false);
     }
     if (count > 0)
@@ -157,7 +158,7 @@ void sl_capture_detach(struct sl_capture *capture, uint32_t plane)
         if (lane->sending[plane] != NULL)
             rte_eth_remove_tx_callback(capture->ethdev_ids[plane], i, lane->sending[plane]);
     }
-    urcu_qsbr_synchronize_rcu(); /* workers may still be in the callbacks */
+    urcu_qsbr_synchronize_rcu(); /* wait for workers that are still in the callbacks */
     for (uint16_t i = 0; i < capture->lane_count; i++) {
         struct lane *lane = &capture->lanes[i];
         rte_free((void *)(uintptr_t)lane->receiving[plane]);

@@ -11,7 +11,7 @@ static bool must_stop(const struct sl_checker *c)
     return __atomic_load_n(&c->stop, __ATOMIC_ACQUIRE);
 }
 
-/* A sleeping reader must not hold up a grace period. */
+/* Go RCU-offline while sleeping, so that this thread does not delay grace periods. */
 static void sleep_rcu_offline(void)
 {
     struct timespec t = {0, SL_CHECKER_SLEEP_NS};

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Background thread for public-key operations that are too slow for a packet core: verifying claim
- * signatures (lib/crypto/sign/check.h) and deriving pairwise secrets (lib/crypto/sign/pairing.h).
- * Inputs come from the engine core and return to it through the handoff rings. If the queue is
- * full, inputs are dropped and counted; anti-entropy recovers them later.
+ * Background thread for public-key operations that are too slow for a packet core: verifying the
+ * signatures of membership records (lib/crypto/sign/check.h) and deriving the secrets for pair keys
+ * (lib/crypto/sign/pairing.h). Inputs come from the engine core and return to it through the
+ * handoff rings. If the queue is full, inputs are dropped and counted; anti-entropy recovers them
+ * later.
  */
 #include <pthread.h>
 #include <stdbool.h>

@@ -45,7 +45,8 @@ struct sl_clock sl_clock_start(void)
     nanosleep(&wait, NULL);
     clock_sample(&to);
     uint64_t rate = sl_clock_rate_between(&from, &to);
-    if (rate == 0) /* the host was suspended or migrated during calibration */
+    /* Fall back to DPDK's estimate if a suspend or VM migration disturbed the calibration. */
+    if (rate == 0)
         rate = (SL_SECOND_NS << 32) / rte_get_tsc_hz();
     sl_clock_rate_start(&c.discipline, &to, rate);
     c.lines[0] = (struct sl_clock_line){

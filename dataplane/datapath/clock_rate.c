@@ -9,7 +9,7 @@
 
 #define SMOOTHING    8
 #define CATCH_UP_NS  8000000000ll
-#define CATCH_UP_MAX (CATCH_UP_NS / 2000) /* 500 ppm */
+#define CATCH_UP_MAX (CATCH_UP_NS / 2000) /* limits the slew rate to 500 ppm */
 
 struct sl_clock_line sl_clock_line_change_rate(const struct sl_clock_line *line, uint64_t bend_tsc,
                                                uint64_t rate)
@@ -55,7 +55,8 @@ uint64_t sl_clock_rate_update(struct sl_clock_rate *r, const struct sl_clock_pai
     int64_t error_ns = (int64_t)(pair->ns - clock_ns);
     r->last = *pair;
     if (deviation > r->rate / JUMP_DIVISOR) {
-        r->offset_ns = error_ns; /* accept the jump, since only intervals matter */
+        /* Keep the clock jump as a permanent offset, because only time intervals matter. */
+        r->offset_ns = error_ns;
         return r->rate;
     }
     if (measured > r->rate)

@@ -41,12 +41,14 @@ static inline uint64_t sl_clock_line_tsc_to_ns(const struct sl_clock_line *line,
     return (uint64_t)(sl_clock_line_tsc_to_ns_q32(line, tsc) >> 32);
 }
 
-/* Returns a line that equals `line` up to bend_tsc and has `rate` from there on. bend_tsc must be
- * later than the line's own bend. */
+/*
+ * Return a TSC-to-time mapping that continues from `line` at `bend_tsc` and advances at `rate` from
+ * then on. `bend_tsc` must be later than line->bend_tsc.
+ */
 struct sl_clock_line sl_clock_line_change_rate(const struct sl_clock_line *line, uint64_t bend_tsc,
                                                uint64_t rate);
 
-/* A reading of both clocks at the same moment. */
+/* Simultaneous readings of the TSC and the kernel's clock. */
 struct sl_clock_pair {
     uint64_t tsc;
     uint64_t ns;

@@ -133,7 +133,8 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
 {
     struct sl_engine_host *h = context;
     struct rte_mbuf *m = buffer->host;
-    (void)traffic; /* one queue: frames leave in the order in which the engine sends them */
+    /* Ignore the traffic class, because all frames share one FIFO TX queue per port. */
+    (void)traffic;
     SL_ASSERT(to_count > 0 && length_bytes <= buffer->capacity_bytes);
     /*
      * Do not send to a placeholder address. The frame would go to the default gateway, or the

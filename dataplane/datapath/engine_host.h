@@ -40,7 +40,7 @@ struct sl_engine_port {
 };
 
 struct sl_engine_host {
-    uint64_t now_ns;  /* time of the running step */
+    uint64_t now_ns;  /* the engine's current time, which never goes backward */
     uint64_t date_ns; /* cached CLOCK_REALTIME for events, or 0 if not read yet */
     uint64_t sent;    /* packets sent so far */
     struct sl_engine_port ports[SL_PLANES];
@@ -58,7 +58,7 @@ struct sl_engine_host {
 
 struct sl_host sl_engine_host(struct sl_engine_host *host);
 
-/* Adds an event to the feed, as the engine does. */
+/* Timestamp an event and add it to the event feed, in the same way as the engine's own events. */
 void sl_engine_host_notify(struct sl_engine_host *host, const struct sl_event *event);
 
 /*
@@ -68,7 +68,9 @@ void sl_engine_host_notify(struct sl_engine_host *host, const struct sl_event *e
 void sl_engine_host_notify_conflict(struct sl_engine_host *host, const struct sl_endpoint *address,
                                     const char *contender);
 
-/* Returns the send functions for the neighbor table; they use the same pool and queue. */
+/*
+ * Return the callbacks with which the neighbor table sends on this port's mbuf pool and TX queue.
+ */
 struct sl_neighbor_host sl_engine_port_neighbor_ops(struct sl_engine_port *port);
 
 /*

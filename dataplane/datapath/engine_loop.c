@@ -24,7 +24,10 @@ static uint64_t advance_time(struct sl_engine_loop *l, uint64_t now_ns)
     return l->host->now_ns;
 }
 
-/* Trust only the kernel's link state, because some drivers always report the link as down. */
+/*
+ * Return true if the port is lost or the kernel reports its link as down. Ignore the driver's link
+ * state, because some drivers always report down.
+ */
 static bool waits_for_link(const struct sl_port *port)
 {
     return sl_port_is_lost(port) ||
@@ -89,7 +92,8 @@ void sl_engine_loop_start(struct sl_engine_loop *l, uint64_t now_ns)
 static bool run_next_command(struct sl_engine_loop *l)
 {
     bool did_work = sl_command_run_next(l->commands, l->engine, l->host->now_ns);
-    l->step.more |= did_work; /* the command may have moved the deadline */
+    /* Run the engine again after a command, which may have changed its next deadline. */
+    l->step.more |= did_work;
     return did_work;
 }
 
@@ -215,7 +219,7 @@ bool sl_engine_loop_poll(struct sl_engine_loop *l, uint64_t now_ns)
     if (l->unannounced != 0)
         announce_addresses(l);
     if (sl_self_watch_poll(&l->watch, l->host->now_ns))
-        l->step.more = true; /* the engine's deadline may have moved */
+        l->step.more = true; /* run the engine, because its deadline may have changed */
     for (uint32_t plane = 0; plane < l->host->port_count; plane++)
         l->step.more |= sl_isolation_check_poll(&l->isolation_checks[plane], l->host->now_ns);
     if (l->step.more || l->host->now_ns >= l->step.next_deadline_ns)

@@ -37,7 +37,11 @@ struct sl_engine_loop {
     bool rx_is_behind;          /* the last RX burst was full, so more packets may be queued */
     const struct sl_counters *workers[SL_WORKERS_MAX]; /* for bandwidth accounting */
     unsigned worker_count;
-    uint64_t charged_bytes; /* sum over all workers, as last reported to the engine */
+    /*
+     * Sums of the workers' byte counters of the same names, as last reported to the engine for its
+     * bandwidth limit.
+     */
+    uint64_t charged_bytes;
     uint64_t served_bytes;
     uint64_t traffic_due_ns; /* next time to sum the workers' byte counters */
     uint64_t neighbor_due_ns;
@@ -45,8 +49,8 @@ struct sl_engine_loop {
     uint32_t unannounced; /* bitmask of planes with addresses not yet announced */
     struct sl_self_watch watch;
     struct sl_isolation_check isolation_checks[SL_PLANES];
-    struct sl_step step; /* result of the last step */
-    uint64_t generation; /* sl_engine_view_version() after the last step */
+    struct sl_step step; /* result of the last sl_engine_step() */
+    uint64_t generation; /* sl_engine_view_version() after the last engine run */
 };
 
 /* Call before the first iteration. The node announces its addresses as each link comes up. */

@@ -13,7 +13,10 @@ static struct rte_ring *create_elem_ring(const char *prefix, const char *what, u
 {
     char name[RTE_RING_NAMESIZE];
     snprintf(name, sizeof(name), "%s-%s", prefix, what);
-    /* RTS: producers may share a CPU, and a preempted one must not make the others spin. */
+    /*
+     * Use relaxed tail sync (RTS), because producers may share a CPU and a preempted one must not
+     * make the others spin.
+     */
     return rte_ring_create_elem(name, bytes, size, SOCKET_ID_ANY,
                                 RING_F_MP_RTS_ENQ | RING_F_SC_DEQ | RING_F_EXACT_SZ);
 }

@@ -21,7 +21,11 @@
 
 __BEGIN_DECLS
 
-#define SL_UNCHECKED_BUCKETS 64 /* sender ID buckets for sharing the signature checker */
+/*
+ * Number of buckets into which sender IDs are divided. Each bucket has a quota of inputs awaiting
+ * signature verification.
+ */
+#define SL_UNCHECKED_BUCKETS 64
 
 struct sl_handoff {
     struct rte_mempool *inputs; /* pool of struct sl_input for the rings and the workers */
@@ -30,7 +34,7 @@ struct sl_handoff {
     struct rte_ring *packets;
     struct rte_ring *bfd;                   /* struct sl_net_bfd_rx elements, or NULL without BFD */
     const struct sl_bfd_filter *bfd_filter; /* constant while workers run */
-    struct rte_ring *unchecked; /* inputs awaiting verification, or NULL without a checker */
+    struct rte_ring *unchecked; /* inputs for the signature checker, or NULL without one */
     /*
      * Packets of known BFD sessions dropped because the ring was full. All workers write this, so
      * it does not share a cache line with the read-only pointers above.
@@ -48,8 +52,8 @@ struct sl_handoff_config {
     uint32_t frame_bytes;
     unsigned workers;
     unsigned urgent_inputs, ordinary_inputs, packets; /* ring sizes, powers of two */
-    unsigned unchecked_inputs;                        /* ring size, or 0 without a checker */
-    unsigned bfd_packets;                             /* ring size, or 0 without BFD */
+    unsigned unchecked_inputs; /* ring size, or 0 without a signature checker */
+    unsigned bfd_packets;      /* ring size, or 0 without BFD */
 };
 
 /* Create the pool and rings on the control thread. Return 0, or -ENOMEM with nothing allocated. */

@@ -112,8 +112,8 @@ void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64
     urcu_qsbr_thread_online();
     idler->slept_ns += sl_clock_now(clock) - from_ns;
     /*
-     * Spinning pays off only when packets are closely spaced. Stop after a long sleep; each
-     * productive poll then earns back one spin.
+     * Stop spinning before sleeps once a sleep was long, because spinning pays off only when
+     * packets are closely spaced. Each poll that finds work raises pause_polls by one again.
      */
     if (idler->doorbell_fds[0] != 0 && idler->slept_ns > SL_IDLE_SLEEP_MAX_NS)
         idler->pause_polls = 0;

@@ -47,7 +47,7 @@ int sl_idle_bell_open(struct sl_idle_bell *bell);
 struct sl_idler {
     bool busy;                   /* never sleep */
     int doorbell_fds[SL_PLANES]; /* readable when a packet arrives; 0 ends the list */
-    struct sl_idle_bell *bell;   /* optional; set by the worker after initialization */
+    struct sl_idle_bell *bell;   /* eventfd that ends a sleep, or NULL; set by the worker */
     uint32_t pause_polls;        /* empty polls before the next sleep */
     uint32_t empty_polls;        /* consecutive empty polls */
     uint64_t sleep_ns;           /* length of the next sleep */

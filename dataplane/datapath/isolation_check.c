@@ -4,13 +4,16 @@
 /* Interval between rounds of probes, as a multiple of the reply timeout. */
 #define TIMEOUTS_PER_ROUND 3
 
-/* Returns whether all live members were considered. */
+/*
+ * Select the on-link members to probe. Return true if the selection is known to have considered
+ * every live member.
+ */
 static bool choose_members(struct sl_isolation_check *c)
 {
     struct sl_endpoint picked[SL_ISOLATION_MEMBERS_MAX];
     uint32_t count = sl_engine_pick_members(c->engine, c->plane, picked, SL_ISOLATION_MEMBERS_MAX);
     c->member_count = 0;
-    /* The check is inconclusive on plane B if any member has no address there. */
+    /* The check is inconclusive on plane b if any member has no address there. */
     for (uint32_t i = 0; i < count; i++) {
         if (c->plane != 0 && !sl_endpoint_is_set(&picked[i]))
             return false;
@@ -46,7 +49,8 @@ static void start_round(struct sl_isolation_check *c, uint64_t now_ns)
 {
     c->probed_ns = now_ns;
     choose_hosts(c, choose_members(c));
-    c->is_evaluated = c->member_count == 0 || c->host_count == 0; /* no verdict is possible */
+    /* Skip the round unless there is both a member and a non-member host to probe. */
+    c->is_evaluated = c->member_count == 0 || c->host_count == 0;
     for (uint32_t i = 0; !c->is_evaluated && i < c->host_count; i++)
         c->ops->send_probe(c, &c->hosts[i], now_ns);
     for (uint32_t i = 0; !c->is_evaluated && i < c->member_count; i++)

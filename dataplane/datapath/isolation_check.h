@@ -46,9 +46,9 @@ struct sl_isolation_check {
     struct sl_neighbors *neighbors; /* used by sl_isolation_neighbor_ops */
     const struct sl_net *net;       /* used by sl_isolation_neighbor_ops */
     struct sl_ping *ping;           /* used by sl_isolation_ping_ops */
-    const struct sl_port *port;     /* no probes are sent while it is lost */
+    const struct sl_port *port;     /* no probes are sent while this port is lost */
     uint64_t wait_ns;               /* reply timeout */
-    /* Internal. */
+    /* The remaining fields are private to isolation_check.c. */
     uint64_t probed_ns; /* start of the current round, or 0 if idle */
     bool is_evaluated;  /* this round's replies have been evaluated */
     uint32_t member_count, host_count;

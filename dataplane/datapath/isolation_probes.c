@@ -12,14 +12,15 @@ static uint32_t find_neighbors(struct sl_isolation_check *c, bool are_members_kn
 {
     uint8_t all[SL_ISOLATION_HOSTS_MAX][16];
     uint32_t count = sl_net_gateways(c->net, all);
-    if (are_members_known) /* else any host seen on the link may be a member */
+    /* Add other hosts seen on the link only if they can be told apart from the members. */
+    if (are_members_known)
         count += sl_neighbors_list_seen_hosts(c->neighbors, &all[count]);
     for (uint32_t i = 0; i < count; i++)
         out[i] = sl_endpoint_v6(all[i], 0);
     return count;
 }
 
-/* Members behind the gateway have no MAC address on this link. */
+/* Return true if the target is its own next hop. ARP and ND cannot reach one behind a gateway. */
 static bool is_on_link(const struct sl_isolation_check *c, const struct sl_endpoint *target)
 {
     uint8_t next_hop[16];
@@ -44,7 +45,10 @@ const struct sl_isolation_ops sl_isolation_neighbor_ops = {find_neighbors, is_on
 
 /* ---- ICMP echo ---- */
 
-/* Only a gateway on the members' network shows that this node still reaches that network. */
+/*
+ * Find the gateways on the members' interface. A reply from any other gateway would not show that
+ * this node can still reach the members' network.
+ */
 static uint32_t find_gateways(struct sl_isolation_check *c, bool are_members_known,
                               struct sl_endpoint out[SL_ISOLATION_HOSTS_MAX])
 {

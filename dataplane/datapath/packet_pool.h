@@ -9,11 +9,11 @@
 
 __BEGIN_DECLS
 
-#define SL_BURST 32 /* packets per RX burst and per free */
+#define SL_BURST 32 /* maximum packets per RX burst or bulk free */
 
 /* Why a packet goes to the engine's core. */
 enum sl_packet_reason {
-    SL_PACKET_RELAY,    /* a bare payload to send */
+    SL_PACKET_RELAY,    /* a UDP payload to relay, still without headers */
     SL_PACKET_NEIGHBOR, /* an ARP or neighbor discovery frame, as received */
 };
 

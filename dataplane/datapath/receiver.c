@@ -128,8 +128,9 @@ static void process_frames(struct sl_receiver *r, struct frame_batch *g, uint64_
     const uint32_t count = g->count;
     const bool is_sealed = r->lane->seal != NULL;
     /*
-     * With encryption, the sender keys evict even a small member table from the cache. Prefetch
-     * only a few frames ahead, because a core supports few outstanding loads.
+     * Prefetch the senders' state if the member table exceeds the cache, or if encryption is on,
+     * because the sender keys then evict even a small table. Stay only a few frames ahead, because
+     * a core supports few outstanding loads.
      */
     const uint32_t prefetch_count = sl_view_exceeds_cache(r->fast->view) || is_sealed ? count : 0;
     for (uint32_t i = 0, next = 0; i < count; i++) {

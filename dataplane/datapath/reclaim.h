@@ -13,7 +13,7 @@ __BEGIN_DECLS
 struct rcu_head;
 
 struct sl_reclaim {
-    void *helper; /* struct call_rcu_data */
+    void *helper; /* liburcu's handle for the call_rcu thread (struct call_rcu_data) */
 };
 
 /*
@@ -32,8 +32,10 @@ void sl_reclaim_stop(struct sl_reclaim *r);
  */
 void sl_reclaim_retire(struct sl_reclaim *r, struct sl_retire_ticket *ticket);
 
-/* Makes the helper thread run `done` after a grace period, to free memory that has no ticket. Any
- * thread may call it; it does not block. */
+/*
+ * Run `done` on the call_rcu thread after a grace period, for callers that have an rcu_head instead
+ * of a struct sl_retire_ticket. Thread-safe and nonblocking.
+ */
 void sl_reclaim_call_rcu(struct sl_reclaim *r, struct rcu_head *head,
                          void (*done)(struct rcu_head *head));
 

@@ -152,11 +152,11 @@ static void ports_close(struct sl_runtime *r)
     }
 }
 
-/* ---- Pairwise secrets ---- */
+/* ---- Secrets for pair keys ---- */
 
 /*
- * Allocate the table of pairwise secrets if both signing and encryption are on. Call after creating
- * the engine and before the lanes' cipher state. Return 0 or -ENOMEM.
+ * Allocate the table of per-member secrets for pair keys, if both signing and encryption are on.
+ * Call after creating the engine and before the lanes' cipher state. Return 0 or -ENOMEM.
  */
 static int create_pairwise_secrets(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
@@ -204,19 +204,27 @@ int sl_lcore_socket(unsigned lcore)
 
 /* ---- building, starting and stopping ---- */
 
-/* Urgent inputs are few: one per answered probe or accusation. The ordinary ring holds what the
- * engine processes in a few milliseconds; in a larger ring, inputs would only wait longer. */
+/*
+ * Sizes of the rings from the workers to the engine. The urgent ring is small, because it gets only
+ * one input per probe reply or accusation. The ordinary ring holds a few milliseconds of work; a
+ * larger one would only add latency.
+ */
 #define URGENT_INPUTS    256
 #define ORDINARY_INPUTS  1024
 #define PACKETS          256
-/* Holds the packets of 10,000 sessions at 50 ms intervals during a 20 ms engine stall. */
+/*
+ * Size of the BFD ring, enough for 10,000 sessions at 50 ms intervals during a 20 ms engine stall.
+ */
 #define BFD_PACKETS      4095
-/* Holds the signed ALIVE records of about 10,000 members, which take about a second to verify. */
+/*
+ * Size of the signature checker's ring. It holds the signed ALIVE records of about 10,000 members,
+ * which take about a second to verify.
+ */
 #define UNCHECKED_INPUTS 2048
 
 #define OTHER_MB 13 /* rings, caches, ethdev, events, and allocator overhead */
 
-/* Covers 1 ns to 1 s with 1% precision, in 24 KB per worker. */
+/* The reply latency histogram covers 1 ns to 1 s with 1% precision, in 24 KB per worker. */
 static const struct sl_histogram_config latency = {1, SL_SECOND_NS, 2};
 
 static bool needs_checker(const struct sl_config *config)

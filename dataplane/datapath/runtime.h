@@ -54,7 +54,7 @@ struct sl_runtime_config {
     void *resolve_context;
     struct sl_ping *ping;          /* for the isolation check on a kernel UDP port, or NULL */
     struct sl_wake *wake;          /* optional; signaled on events and command results */
-    struct sl_runtime_port second; /* plane B */
+    struct sl_runtime_port second; /* port of plane b, if there is one */
 };
 
 struct sl_runtime {
@@ -65,14 +65,14 @@ struct sl_runtime {
     struct sl_net second_net;
     struct sl_port second_port;
     struct sl_handoff handoff;
-    struct sl_command_ring commands; /* submitter: the control thread */
+    struct sl_command_ring commands; /* commands from other threads to the engine */
     struct sl_reclaim reclaim;
     struct sl_feed *feed;
     struct sl_slices slices;
     void *arena;
     size_t mapped_bytes;            /* size of `arena` if it was mapped with mmap(), or 0 */
     struct sl_idle_bell bell;       /* wakes worker 0; unused in an embedded node */
-    struct sl_neighbors *neighbors; /* plane A's neighbor table */
+    struct sl_neighbors *neighbors; /* plane a's neighbor table */
     struct sl_engine_host host;
     struct sl_engine_loop loop;
     struct sl_bfd_speaker bfd;  /* valid only if loop.bfd is set */
@@ -83,7 +83,7 @@ struct sl_runtime {
     unsigned launched;
     struct sl_worker *workers[SL_WORKERS_MAX];
     struct sl_secret_memory secrets[SL_WORKERS_MAX]; /* each worker's struct sl_seal */
-    struct sl_secret_memory pairs; /* holds struct sl_pairs, if pairwise keys are in use */
+    struct sl_secret_memory pairs; /* holds struct sl_pairs, if pair keys are in use */
 };
 
 /*

@@ -71,7 +71,8 @@ static bool check_worker_stalls(struct sl_self_watch *w)
     bool stalled = false;
     for (unsigned i = 1; i < w->worker_count; i++) {
         uint64_t polls = __atomic_load_n(&w->loads[i]->polls, __ATOMIC_RELAXED);
-        stalled |= polls == w->polls[i] && polls != 0; /* 0 until launched */
+        /* A poll count of 0 is not a stall: the worker has not started or is paused. */
+        stalled |= polls == w->polls[i] && polls != 0;
         w->polls[i] = polls;
     }
     return stalled;

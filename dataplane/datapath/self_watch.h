@@ -22,7 +22,7 @@ struct sl_self_watch {
     const struct sl_worker_load *loads[SL_WORKERS_MAX];
     unsigned worker_count;
     uint64_t every_ns; /* check interval */
-    /* Internal. */
+    /* The remaining fields are maintained by self_watch.c. */
     uint64_t checked_ns; /* time of the last check, or 0 before the first */
     uint64_t lost;       /* internal drops as of the last check */
     uint64_t links_ns;   /* time of the last per-plane link check */

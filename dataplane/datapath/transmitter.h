@@ -11,8 +11,9 @@
 
 __BEGIN_DECLS
 
-#define SL_TX_CAPACITY (2 * SL_BURST) /* the second half is for urgent packets */
-#define SL_TX_TRIES    4              /* TX attempts per flush while the queue is full */
+/* Size of the TX buffer, in packets. Half of it is reserved for urgent packets, such as BFD. */
+#define SL_TX_CAPACITY (2 * SL_BURST)
+#define SL_TX_TRIES    4 /* TX attempts per flush while the queue is full */
 
 struct sl_transmitter {
     struct sl_counters *counters;

@@ -26,8 +26,8 @@ struct sl_worker {
     /* Set before launch, then private to the worker. */
     const struct sl_clock *clock __attribute__((aligned(SL_CACHE_LINE)));
     struct sl_engine_loop *loop; /* NULL except in the worker that runs the engine */
-    bool busy;                   /* idle policy: never sleeps */
-    unsigned received;           /* packets since the last flush */
+    bool busy;                   /* busy-poll instead of sleeping when idle */
+    unsigned received;           /* packets received since the last TX flush */
     uint64_t received_ns;        /* arrival time of the first packet since the last flush */
     bool is_inside;              /* an embedded worker is in a library call; detects reentry */
     struct sl_idle_bell *bell;   /* lets the control thread wake this worker, or NULL */
@@ -78,8 +78,8 @@ void sl_worker_flush(struct sl_worker *w);
 int sl_worker_main(void *worker);
 
 /*
- * The steps of sl_worker_main(), for an application with its own loop. The thread must be
- * registered with RCU and report its own quiescent states.
+ * Initialize a worker for an application that runs its own loop instead of sl_worker_main(). The
+ * thread must be registered with RCU and report its own quiescent states.
  */
 int sl_worker_init(struct sl_worker *worker);
 /*

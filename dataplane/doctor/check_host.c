@@ -118,7 +118,10 @@ void sl_check_huge_pages(const struct sl_doctor *d, struct sl_findings *f)
         check_free_pages(d, f);
 }
 
-/* DMA requires locked memory. Root is exempt from the limit, and the systemd unit raises it. */
+/*
+ * Warn if the locked memory limit is too low for a PCI port's DMA memory. Root is exempt from the
+ * limit, and the systemd unit raises it.
+ */
 void sl_check_locked_memory(const struct sl_doctor *d, struct sl_findings *f)
 {
     uint64_t limit = sl_kernel_file_read_u64(d->root, "/proc/self/limits", "Max locked memory");
@@ -140,8 +143,8 @@ void sl_check_clock(const struct sl_doctor *d, struct sl_findings *f)
 }
 
 /*
- * The node's clock is based on the TSC. The kernel falls back to these sources if the TSC is
- * unstable.
+ * Warn if the kernel's clock source is hpet or acpi_pm. The kernel falls back to these if the TSC
+ * is unstable, and the node's clock is based on the TSC.
  */
 void sl_check_clock_source(const struct sl_doctor *d, struct sl_findings *f)
 {
@@ -287,7 +290,7 @@ static unsigned long next_numeric_entry(DIR *dir)
 struct contenders {
     uint32_t count;
     size_t bytes;
-    char names[256]; /* as many as fit */
+    char names[256]; /* names of the competing threads, as many as fit */
 };
 
 static void scan_process_threads(const struct sl_doctor *d, unsigned long pid, struct contenders *c)
@@ -398,7 +401,8 @@ void sl_check_key_file(const struct sl_doctor *d, struct sl_findings *f)
     const struct sl_key_user user = sl_key_file_current_user();
     struct sl_key_ring ring = {0};
     char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
-    const bool is_credential = strchr(d->options.key_file, '/') == NULL; /* a systemd credential */
+    /* A key file name without a slash refers to a systemd credential. */
+    const bool is_credential = strchr(d->options.key_file, '/') == NULL;
     if (d->options.security == SL_SECURITY_OFF)
         sl_finding_add(
             f, SL_LOG_NOTICE,
@@ -436,7 +440,8 @@ void sl_check_control_socket(const struct sl_doctor *d, struct sl_findings *f)
         return;
     }
     uint32_t mode = exists ? file.st_mode & 0777 : d->options.control_mode;
-    if ((mode & 2) != 0) /* connecting requires write permission */
+    /* Report a world-writable socket, because write permission lets any user connect. */
+    if ((mode & 2) != 0)
         sl_finding_add(f, SL_LOG_NOTICE,
                        "control socket %s: every user on this host can read the node's state (mode "
                        "%04o); set control.mode = 0660 and control.group",

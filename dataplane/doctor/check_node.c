@@ -12,7 +12,10 @@
 /* Report packet loss above 1/LOSS_DIVISOR. */
 #define LOSS_DIVISOR 10000
 
-/* Used only if no node is running; a running node raises its own seed alarms. */
+/*
+ * Warn about seed hostnames that do not resolve. Used only if no node is running, because a running
+ * node raises its own seed alarms.
+ */
 void sl_check_seeds(const struct sl_doctor *d, struct sl_findings *f)
 {
     for (uint32_t i = 0; i < d->options.seed_count; i++) {
@@ -35,7 +38,10 @@ void sl_check_alarms(const struct sl_doctor *d, struct sl_findings *f)
     }
 }
 
-/* A node without seeds forms a new cluster, which is correct only for the first node. */
+/*
+ * Warn about a lone node without seeds. It forms a new cluster, which is correct only for the first
+ * node.
+ */
 void sl_check_missing_seeds(const struct sl_doctor *d, struct sl_findings *f)
 {
     const uint32_t *members = d->info.members_by_status;
@@ -47,7 +53,10 @@ void sl_check_missing_seeds(const struct sl_doctor *d, struct sl_findings *f)
                        "the same address to `starling join`");
 }
 
-/* Skip local alarms and unreachable members, which other checks report. */
+/*
+ * Report the cluster problems that the node lists, except local alarms and unreachable members,
+ * which other checks report.
+ */
 void sl_check_members(const struct sl_doctor *d, struct sl_findings *f)
 {
     const json_t *problems = json_object_get(d->verdict, "problems");

@@ -93,7 +93,7 @@ void sl_check_link(const struct sl_doctor *d, struct sl_findings *f)
     if (!read_interface_attr(d, "flags", flags, sizeof(flags)) ||
         !read_interface_attr(d, "operstate", state, sizeof(state)))
         return;
-    if ((strtoul(flags, NULL, 16) & 1) == 0) /* IFF_UP */
+    if ((strtoul(flags, NULL, 16) & 1) == 0) /* IFF_UP is clear */
         sl_finding_add(f, SL_LOG_ERROR,
                        "interface %s is administratively down; run `ip link set %s up`", device,
                        device);
@@ -103,7 +103,10 @@ void sl_check_link(const struct sl_doctor *d, struct sl_findings *f)
             "interface %s has no link; check the cable, the switch port, or the veth peer", device);
 }
 
-/* If port.mtu is set, the node raises the interface's MTU to it. */
+/*
+ * Check that full-size frames fit the interface's MTU. A poll-mode port with port.mtu set is
+ * exempt, because the node raises the MTU itself.
+ */
 void sl_check_mtu(const struct sl_doctor *d, struct sl_findings *f)
 {
     const struct sl_options *o = &d->options;

@@ -90,7 +90,10 @@ static int fetch_indirect_members(struct sl_doctor *d, struct sl_cli *cli)
     return code;
 }
 
-/* Sample evenly across the list, because adjacent members may be in the same rack. */
+/*
+ * Select up to SL_SAMPLE_MAX live dual-plane members for the route check. Spread them evenly across
+ * the list, because adjacent members may be in the same rack.
+ */
 static int fetch_member_sample(struct sl_doctor *d, struct sl_cli *cli)
 {
     struct sl_member_list members = {.count = 0};
@@ -118,7 +121,10 @@ static int fetch_stats(struct sl_doctor *d, struct sl_cli *cli)
     return code;
 }
 
-/* The request fails if fast probing is disabled, which is not an error. */
+/*
+ * Fetch the statistics of the fast-probe neighbors. The request fails if fast probing is disabled,
+ * which is not an error.
+ */
 static int fetch_neighbors(struct sl_doctor *d, struct sl_cli *cli)
 {
     json_auto_t *list = NULL;
@@ -172,7 +178,10 @@ static int query_node(struct sl_doctor *d, struct sl_cli *cli)
     return SL_CLI_OK;
 }
 
-/* The control socket is owned by the user who started the node. Assume root if none is running. */
+/*
+ * Return true if this process runs as the user who started the node, who owns the control socket.
+ * Assume that user is root if no node is running.
+ */
 static bool is_node_user(const struct sl_doctor *d, const char *socket)
 {
     struct stat file;
@@ -283,7 +292,10 @@ static void print_text(const struct sl_cli *cli, const struct sl_doctor *d,
         puts("See `man starling-alarms` for details.");
 }
 
-/* An invalid file is fatal, except to `doctor`, which reports it as a finding. */
+/*
+ * Read the control socket's path from the configuration file. An invalid file is fatal, except to
+ * `doctor`, which reports it as a finding.
+ */
 static void load_config(struct sl_cli *cli)
 {
     static struct sl_doctor loaded;

@@ -82,7 +82,10 @@ static void sort_by_severity(struct sl_findings *f)
     }
 }
 
-/* The messages refer to [port] options, so prefix them with the actual section. */
+/*
+ * Run a port check on plane b. Its messages refer to [port] options, so prefix them with the actual
+ * section name.
+ */
 static void run_for_plane_b(const struct sl_doctor_check *check, const struct sl_doctor *d,
                             struct sl_findings *f)
 {

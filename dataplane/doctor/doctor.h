@@ -17,7 +17,7 @@
 
 __BEGIN_DECLS
 
-#define SL_FINDINGS_MAX 64 /* further findings are only counted */
+#define SL_FINDINGS_MAX 64 /* findings stored; any more are only counted */
 #define SL_SAMPLE_MAX   64 /* members whose routes are checked */
 
 /* Prerequisites of a check. */
@@ -40,9 +40,9 @@ struct sl_doctor {
     uint32_t has;     /* bits of enum sl_doctor_has */
     struct sl_options options;
     char load_error[SL_OPTIONS_ERRBUF_SIZE]; /* load error, if SL_HAS_OPTIONS is not set */
-    uint32_t pid;                            /* the node's process */
+    uint32_t pid;                            /* PID of the running node, or 0 if unknown */
     struct sl_node_info info;                /* the node's sanitized `info` response */
-    uint64_t indirect;                       /* live members reached only through others */
+    uint64_t indirect;        /* number of live members that answer only indirect probes */
     char indirect_names[256]; /* names and addresses of indirect members, as many as fit */
     uint32_t sample_count;
     struct sl_doctor_member sample[SL_SAMPLE_MAX]; /* other live members with two planes */

@@ -99,12 +99,12 @@ static int query_ethdev(struct sl_port *port, const struct sl_dpdk_options *o, u
 
 /* The port and network settings of one plane. */
 struct plane_setup {
-    struct sl_dpdk_options options; /* with this plane's values in the top-level fields */
+    struct sl_dpdk_options options; /* copy of the options with this plane's port settings */
     struct sl_port port;
     struct sl_net net;
 };
 
-#define IPV4_HEADERS_BYTES 28 /* including the UDP header */
+#define IPV4_HEADERS_BYTES 28 /* size of the IPv4 and UDP headers */
 #define IPV6_HEADERS_BYTES 48
 #define VLAN_ID_MAX        4094
 
@@ -141,9 +141,13 @@ static int init_net(struct sl_net *net, const struct sl_port *port, const struct
         .tx_checksum_ipv4 = port->tx_checksum_ipv4,
         .tx_checksum_udp = port->tx_checksum_udp,
     };
-    if (o->resolve != NULL) /* the application does the routing */
+    /* Treat every destination as on-link if the application's callback does the routing. */
+    if (o->resolve != NULL)
         net->v4.prefix_bits = net->v6.prefix_bits = 0;
-    /* The link-local address derived from this MAC belongs to the application. */
+    /*
+     * Use the node's IPv6 address in place of the MAC-derived link-local address, which belongs to
+     * the application.
+     */
     memcpy(net->link_local, net->v6.address, sizeof(net->link_local));
     if (config->frame_bytes + headers > port->mtu)
         return sl_node_fail_invalid(
@@ -202,7 +206,7 @@ static int setup_plane(struct plane_setup *p, const struct sl_config *config, ch
     return rc != 0 ? rc : init_net(&p->net, &p->port, &p->options, config, errbuf);
 }
 
-/* Set up plane B by substituting its options and address for those of plane A. */
+/* Set up plane b by substituting its options and address for those of plane a. */
 static int setup_plane_b(struct plane_setup *p, const struct sl_dpdk_options *o,
                          const struct sl_config *config, char *errbuf)
 {
@@ -389,8 +393,8 @@ static void stop_node(struct sl_dpdk *d)
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
         sl_port_sampler_stop(&d->samplers[plane]);
     sl_checker_stop(&d->runtime.checker);
-    if (!has_worker_except(
-            d, sl_dpdk_current_thread_id())) /* another worker could block the barrier */
+    /* Wait for pending RCU callbacks, unless another worker thread could block the barrier. */
+    if (!has_worker_except(d, sl_dpdk_current_thread_id()))
         urcu_qsbr_barrier();
     sl_dpdk_rcu_restore(was_online);
 }
@@ -622,7 +626,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
 
 struct attachment {
     struct sl_dpdk *dpdk;
-    struct sl_dpdk_options options; /* extended to this library version's size */
+    struct sl_dpdk_options options; /* the caller's options, padded to the current struct size */
     struct sl_dpdk_second_port second;
     struct sl_node_options node;
     char *errbuf;
@@ -654,7 +658,8 @@ static int build_node(void *argument)
     init_node_handle(d, &a->node);
     rc = register_port_events(d);
     for (uint32_t plane = 0; plane < d->runtime.host.port_count && rc == 0; plane++) {
-        sl_port_sampler_pause(&d->samplers[plane]); /* until worker 0 begins */
+        /* Keep the port sampler paused until worker 0 calls sl_dpdk_begin(). */
+        sl_port_sampler_pause(&d->samplers[plane]);
         rc = sl_self_watch_start_sampler(&d->runtime.loop.watch, plane, &d->samplers[plane]);
     }
     if (rc == 0)

@@ -80,7 +80,10 @@ static void collect_results(struct sl_changes *c)
     sl_command_deliver_results(loop->commands);
 }
 
-/* Call with the lock held. It is released while sleeping. */
+/*
+ * Wait up to WAIT_NS for the command's result. Call with c->lock held; it is released while
+ * sleeping.
+ */
 static void await_result(struct sl_changes *c, const struct sl_change *change)
 {
     const struct timespec interval = {0, POLL_INTERVAL_NS};
@@ -132,7 +135,8 @@ int sl_changes_run_command(struct sl_changes *c, sl_command_run_fn run, const vo
         return -ENOTRECOVERABLE;
     if (__atomic_load_n(&c->thread, __ATOMIC_RELAXED) != this_thread())
         return submit_and_wait(c, &command);
-    if (c->first->is_inside) /* `transmit` and `resolve` must not change the node */
+    /* Reject commands from inside the application's `transmit` and `resolve` callbacks. */
+    if (c->first->is_inside)
         return -EDEADLK;
     c->first->is_inside = true;
     const int rc = sl_guard_run(c->guard, run_on_worker0, &command);

@@ -83,7 +83,10 @@ static int post_command(void *changes, const struct sl_command *command)
     return sl_changes_post_command(changes, command);
 }
 
-/* Certificates and TTLs depend on the wall clock, which NTP may set after the node has started. */
+/*
+ * Tell the engine when the wall clock is stepped. Certificates and TTLs depend on that clock, and
+ * NTP may set it after the node has started.
+ */
 static void follow_wall_clock(struct sl_dpdk_control *c)
 {
     struct sl_dpdk *d = c->dpdk;
@@ -153,7 +156,7 @@ int sl_dpdk_control_run_once(struct sl_dpdk_control *c, unsigned wait_ms)
     const struct sl_log_sink *before = sl_log_set_thread_sink(&c->sink);
     c->wait_ms = wait_ms < TICK_MS ? wait_ms : TICK_MS;
     const int rc = must_stop(c) ? -EBADF : sl_guard_run(&c->guard, run_loop_once, c);
-    urcu_qsbr_thread_offline(); /* a failed assertion may have left it online */
+    urcu_qsbr_thread_offline(); /* a failed assertion may have left the thread RCU-online */
     (void)sl_log_set_thread_sink(before);
     pthread_mutex_unlock(&c->lock);
     return rc;

@@ -15,7 +15,11 @@
 __BEGIN_DECLS
 
 struct sl_dpdk_control {
-    struct sl_inspection inspection; /* first, because it is the context of `node` */
+    /*
+     * Must be the first field, because the accessors in `node` use one context pointer for both
+     * structs.
+     */
+    struct sl_inspection inspection;
     struct sl_dpdk *dpdk;
     struct sl_node_access node;
     struct sl_loop loop;
@@ -32,7 +36,11 @@ struct sl_dpdk_control {
         uint64_t fault_ns; /* time of an unrecovered device reset or removal, or 0 */
         uint64_t received; /* the port's RX counter at the previous tick */
     } devices[SL_PLANES];
-    struct sl_guard guard; /* separate from the node's, so a disabled node can be inspected */
+    /*
+     * Catches failed assertions in the control loop. It is separate from the node's guard, so that
+     * a disabled node can still be inspected.
+     */
+    struct sl_guard guard;
     struct sl_log_sink sink;
     void (*log)(void *context, int level, const char *line); /* optional */
     char *errbuf;         /* receives log messages during sl_dpdk_attach(); otherwise NULL */
@@ -72,7 +80,7 @@ void sl_dpdk_control_stop(struct sl_dpdk_control *control);
 /** Copy up to SL_NODE_ALARMS_MAX alarms of a DPDK node. Return their number. */
 int sl_dpdk_control_copy_alarms(struct sl_node *node, struct sl_alarm *out);
 
-/* NULL is ignored. */
+/* Free the control state. Does nothing if `control` is NULL. */
 void sl_dpdk_control_destroy(struct sl_dpdk_control *control);
 
 /* Return the accessors through which the control socket and telemetry query the node. */

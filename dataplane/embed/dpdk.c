@@ -81,7 +81,10 @@ static void release_worker_slot(struct sl_dpdk *d, uint16_t worker)
     if (worker == 0)
         sl_changes_unregister_worker(&d->changes);
     unregister_rcu_reader(d);
-    /* The application may stop its ports next, and ethdev gives no notice before it does. */
+    /*
+     * Pause port sampling when worker 0 ends, because the application may stop its ports next and
+     * ethdev gives no advance notice.
+     */
     for (uint32_t plane = 0; plane < SL_PLANES && worker == 0; plane++)
         sl_port_sampler_pause(&d->samplers[plane]);
     __atomic_store_n(&d->slots[worker].thread, 0, __ATOMIC_RELEASE);
@@ -136,7 +139,10 @@ static int fini_worker(void *worker)
     return 0;
 }
 
-/* Use a separate guard, because even a disabled node must free its mbufs. */
+/*
+ * Run the cleanup under a fresh assertion guard, because the node's own may have tripped and even a
+ * disabled node must free its mbufs.
+ */
 void sl_dpdk_end(struct sl_dpdk *d, uint16_t worker)
 {
     if (!is_worker(d, worker))
@@ -155,8 +161,10 @@ void sl_dpdk_end(struct sl_dpdk *d, uint16_t worker)
 
 /* ---- packets ---- */
 
-/* Reinserts VLAN tags that the port has stripped. If that fails for a packet, it does not match the
- * node's VLAN. */
+/*
+ * Reinsert the VLAN tags that the NIC has stripped. Errors are ignored, because a packet left
+ * untagged then fails the node's VLAN check.
+ */
 static void reinsert_vlan_tags(struct rte_mbuf **packets, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
@@ -257,7 +265,10 @@ uint16_t sl_dpdk_rx_second(struct sl_dpdk *d, uint16_t worker, struct rte_mbuf *
 
 /* ---- MAC addresses ---- */
 
-/* Only one request can be pending. Others are dropped, because their callers will retry. */
+/*
+ * Ask worker 0 to resolve a next hop. Drop the request if another is pending, because the caller
+ * will retry.
+ */
 static void request_mac(struct sl_mac_request *wanted, uint32_t plane, const uint8_t next_hop[16])
 {
     uint32_t state = SL_MAC_REQUEST_NONE;

@@ -15,7 +15,8 @@
 struct sl_dpdk_worker_slot {
     struct sl_dpdk *dpdk;
     uintptr_t thread; /* the worker's thread, or 0; accessed atomically */
-    const struct rte_eth_rxtx_callback *queue_watches[SL_PLANES]; /* TX thread checks, or NULL */
+    /* TX callbacks that detect use of this worker's queues by another thread, or NULL. */
+    const struct rte_eth_rxtx_callback *queue_watches[SL_PLANES];
 };
 
 enum { SL_MAC_REQUEST_NONE, SL_MAC_REQUEST_WRITING, SL_MAC_REQUEST_READY };
@@ -25,7 +26,7 @@ struct sl_mac_request {
     uint32_t state; /* accessed atomically */
     uint8_t ip[16];
     uint32_t plane;
-    uint64_t due_ns; /* rate limit; private to worker 0 */
+    uint64_t due_ns; /* earliest time of the next resolution; private to worker 0 */
 } __attribute__((aligned(SL_CACHE_LINE)));
 
 /* TX settings for one of the application's ports. */
@@ -51,7 +52,7 @@ struct sl_dpdk {
     struct sl_dpdk_worker_slot slots[SL_DPDK_WORKERS_MAX];
     bool exists;
     bool watches_port;
-    bool has_rcu; /* as in struct sl_dpdk_options */
+    bool has_rcu; /* the application registers its threads with RCU itself */
     struct sl_dpdk_tx_port tx_ports[SL_PLANES];
     struct sl_port_sampler samplers[SL_PLANES];
 

@@ -20,7 +20,8 @@ void sl_key_epoch_mgr_poll(struct sl_key_epoch_mgr *k, struct sl_seal_node *node
         sl_key_epoch_renew(node, 0, generation);
     k->generation = generation;
     sl_key_epoch_check_clock_jump(node, zero_us);
-    const uint32_t salt = sl_key_epoch_load(node).salt; /* workers may have changed it, too */
+    /* Detect a new key epoch by its salt, because workers can also start one. */
+    const uint32_t salt = sl_key_epoch_load(node).salt;
     if (salt != k->salt)
         SL_LOG(SL_LOG_NOTICE, "this host's clock or packet counters jumped, possibly because a VM "
                               "snapshot was restored; the node now encrypts with new keys");

@@ -11,7 +11,7 @@ __BEGIN_DECLS
 struct sl_key_epoch_mgr {
     int vm_clock;        /* descriptor from sl_vm_clock_open(), or -errno */
     uint64_t generation; /* the virtual machine's generation at the last check */
-    uint32_t salt;       /* the boot salt at the last poll */
+    uint32_t salt;       /* salt of the key epoch at the last poll, to detect a new epoch */
 };
 
 /* `vm_clock` is SL_VM_CLOCK_PATH, except in tests. */

@@ -175,7 +175,7 @@ static void on_keys_advertised(void *context, uint64_t token, int result)
     k->is_advertised &= result == 0;
 }
 
-/* After a failure the next poll tries again. */
+/* Have the engine gossip this node's key fingerprints. If that fails, the next poll retries. */
 static void advertise_keys(struct sl_key_mgr *k, struct sl_runtime *runtime)
 {
     const struct sl_key_info info = sl_key_ring_fingerprints(k->store->node.ring);
@@ -187,7 +187,7 @@ static void advertise_keys(struct sl_key_mgr *k, struct sl_runtime *runtime)
     k->is_advertised = sl_command_submit(&runtime->commands, &command) == 0;
 }
 
-/* Runs on the disk thread. */
+/* Poll the key file for changes and validate its cipher suites. Runs on the disk thread. */
 static int poll_key_file(void *mgr)
 {
     struct sl_key_mgr *k = mgr;

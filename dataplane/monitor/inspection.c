@@ -107,7 +107,7 @@ static void fill_accuser(struct sl_inspection *n, struct sl_member_info *m, uint
     }
 }
 
-/* The thread must be RCU-online. */
+/* Describe a member for the control socket. The thread must be RCU-online. */
 static void fill_member_info(struct sl_inspection *n, struct sl_member_info *m,
                              const struct sl_view_item *item)
 {

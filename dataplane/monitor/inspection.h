@@ -15,7 +15,7 @@ struct sl_inspection {
     struct sl_runtime *runtime;
     const struct sl_config *config;
     const struct sl_alarms *alarms;
-    uint64_t started_ns; /* CLOCK_MONOTONIC */
+    uint64_t started_ns; /* node start time, by CLOCK_MONOTONIC */
     bool shares_port;    /* the port also carries the application's traffic */
     struct sl_census census;
     uint32_t link_ups;       /* link recoveries as of the last up-set-changed event */
@@ -24,8 +24,9 @@ struct sl_inspection {
     bool has_dual_stack;
     uint64_t dual_stack_due_ns;
     /*
-     * For each member slot, the feed position of the last event with an accuser, up to `indexed`.
-     * Allocated on first use; the owner of this struct frees it.
+     * For each member slot, the position in the event feed of the last event that names the
+     * member's accuser. Events after the cursor `indexed` are not included yet. Allocated on first
+     * use; the owner of this struct frees it.
      */
     uint64_t *accusations;
     struct sl_event_cursor indexed;

@@ -13,8 +13,8 @@ _Static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "the report must hold a ful
 #define MEMBER_BATCH 512
 
 /*
- * How long a skipped key rotation step is reported. If the skip left this node's packets
- * undecryptable, the node will be suspecting the other members by then.
+ * How long to report that a key file change skipped a stage of key rotation. If other members can
+ * no longer decrypt this node's packets, it will be suspecting them by then.
  */
 #define ISOLATED_NS (10 * SL_SECOND_NS)
 

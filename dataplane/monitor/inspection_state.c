@@ -8,7 +8,7 @@
 #include "dataplane/monitor/inspection_private.h"
 #include "lib/gossip/feed/watch.h"
 
-/* The thread must be RCU-online. */
+/* Look up the name of the member that wrote the item. The thread must be RCU-online. */
 static void fill_originator_name(const struct sl_inspection *n, struct sl_soft_item *item)
 {
     const struct sl_view *view = sl_engine_view(n->runtime->loop.engine);
@@ -58,7 +58,7 @@ static int list_items(void *context, const struct sl_soft_query *query, struct s
 
 struct sl_node_watch {
     struct sl_watch watch;
-    uint64_t ring[]; /* sl_broadcast_bytes() */
+    uint64_t ring[]; /* ring of key-value changes, sized by sl_broadcast_bytes() */
 };
 
 static int open_watch(void *context, const struct sl_soft_query *query, struct sl_node_watch **out)
@@ -94,7 +94,7 @@ static void close_watch(void *context, struct sl_node_watch *watch)
 {
     struct sl_inspection *n = context;
     sl_watch_close(sl_engine_watches(n->runtime->loop.engine), &watch->watch);
-    urcu_qsbr_synchronize_rcu(); /* the engine may be adding a change */
+    urcu_qsbr_synchronize_rcu(); /* wait until the engine has stopped writing to the ring */
     free(watch);
 }
 

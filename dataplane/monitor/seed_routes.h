@@ -5,7 +5,10 @@
 
 __BEGIN_DECLS
 
-/** Describe the daemon's links and gateways to the seed watch. The result points to @p options. */
+/**
+ * Describe the daemon's subnets and gateways, for diagnosing unreachable seeds. The result points
+ * to @p options.
+ */
 struct sl_seed_network sl_seed_network_from_options(const struct sl_options *options);
 
 __END_DECLS

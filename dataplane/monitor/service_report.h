@@ -23,14 +23,14 @@ struct sl_service_report {
     uint64_t began_ns;
     uint64_t status_due_ns;
     bool is_managed;
-    bool is_ready; /* the manager was notified */
+    bool is_ready; /* readiness was reported to the service manager */
     bool is_reloading;
-    bool owes_reloading, owes_ready; /* messages still to be sent, in this order */
+    bool owes_reloading, owes_ready; /* RELOADING, then READY, must still be sent */
     uint64_t keepalive_interval_ns;  /* 0 if the watchdog is disabled */
     uint64_t keepalive_due_ns;
     uint64_t polls[SL_WORKERS_MAX]; /* each worker's poll count at the last check */
     bool has_stalled;               /* a worker was stalled at the last check */
-    char status[512];               /* as last sent */
+    char status[512];               /* STATUS text last sent to the service manager */
 };
 
 void sl_service_report_open(struct sl_service_report *report, const struct sl_node_access *node,

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#define MIN_INTERVAL_NS 100000000ull /* between two events */
+#define MIN_INTERVAL_NS 100000000ull /* minimum time between up-set-changed events */
 
 struct notice {
     struct sl_engine_host *host;
@@ -38,7 +38,10 @@ void sl_up_set_event_poll(struct sl_inspection *n, sl_traffic_submit_fn submit, 
     const uint64_t now_ns = sl_clock_now(&runtime->clock);
     const uint32_t link_ups = __atomic_load_n(&runtime->loop.watch.link_ups, __ATOMIC_RELAXED);
     sl_census_update(c, &reader);
-    /* Suppress the event during a join, when the set grows continuously. */
+    /*
+     * Raise the event only as a full member, because the set of up members grows continuously
+     * during a join.
+     */
     if (c->phase != SL_PHASE_MEMBER)
         return;
     const struct notice notice = {&runtime->host, sl_engine_self_id(engine),

@@ -75,7 +75,7 @@ static int format_lcores(const struct sl_eal_config *config, char *out, size_t o
     return at < out_bytes ? 0 : -ENAMETOOLONG;
 }
 
-/* Check in advance, because the EAL would only print its usage text. */
+/* Validate the CPUs before EAL initialization, which would only print its usage text. */
 int sl_eal_check_cpus(const uint16_t *cpus, uint32_t cpu_count)
 {
     cpu_set_t allowed, none;
@@ -96,7 +96,10 @@ int sl_eal_check_cpus(const uint16_t *cpus, uint32_t cpu_count)
     return 0;
 }
 
-/* Check in advance, because the EAL touches all of its memory before it can report an error. */
+/*
+ * Check that eal.memory is available, because the EAL touches all of its memory before it can
+ * report an error.
+ */
 static int check_memory(const struct sl_eal_config *config)
 {
     uint64_t available = sl_kernel_file_read_u64("", "/proc/meminfo", "MemAvailable:") / 1024;
@@ -232,7 +235,10 @@ static int run_eal_init(struct arguments *a, FILE *log)
     rte_log_set_global_level(RTE_LOG_ERR);
     rte_openlog_stream(log);
     dup2(quiet, STDERR_FILENO);
-    /* EAL binds the telemetry and memif sockets, and any client can monopolize them. */
+    /*
+     * Make the telemetry and memif sockets that the EAL creates private to this user, because any
+     * client could monopolize them.
+     */
     const mode_t mask = umask(077);
     int rc = rte_eal_init(a->count, a->value) < 0 ? -(rte_errno != 0 ? rte_errno : EIO) : 0;
     umask(mask);
@@ -264,7 +270,7 @@ int sl_eal_start(const struct sl_eal_config *config)
             rc = setenv(HUGEPAGES_FAILED_ENV, "1", 1) == 0 ? -EAGAIN : -ENOMEM;
         } else {
             log_eal_output(rc, lines);
-            rc = rc == -EAGAIN ? -EIO : rc; /* avoid a re-exec loop */
+            rc = rc == -EAGAIN ? -EIO : rc; /* -EAGAIN would make the caller re-execute */
         }
     }
     fclose(capture);

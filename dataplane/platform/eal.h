@@ -14,7 +14,7 @@ __BEGIN_DECLS
 struct sl_eal_config {
     const struct sl_port_spec *specs[SL_PLANES + 1]; /* NULL-terminated */
     bool is_missing[SL_PLANES]; /* the device does not exist yet, so only load its driver */
-    unsigned workers;           /* lcores besides the main one, and queue pairs of the port */
+    unsigned workers;           /* number of worker lcores, and of queue pairs per port */
     enum sl_huge huge;
     uint32_t memory_mb;
     uint32_t unused_mb;   /* subtracted from memory_mb when running without hugepages */

@@ -91,7 +91,10 @@ uint32_t sl_huge_page_sizes(const char *root, uint64_t sizes_kb[SL_HUGE_PAGE_SIZ
     return count;
 }
 
-/* Round up to whole pages, or munmap() would fail and leak them. */
+/*
+ * Try to allocate `bytes` in hugepages. Round up to whole pages, or munmap() would fail and leak
+ * them.
+ */
 static bool can_map_hugepages(uint64_t bytes, uint64_t page_bytes)
 {
     size_t whole = (bytes + page_bytes - 1) / page_bytes * page_bytes;
@@ -100,7 +103,10 @@ static bool can_map_hugepages(uint64_t bytes, uint64_t page_bytes)
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_HUGETLB | size, -1, 0);
     if (pages == MAP_FAILED)
         return false;
-    /* A cgroup limit applies only when a page is touched. Kernels before 5.14 return EINVAL. */
+    /*
+     * Fault the pages in, because a cgroup limit applies only then. Tolerate EINVAL, because
+     * kernels before 5.14 lack MADV_POPULATE_WRITE.
+     */
     const bool are_allowed = madvise(pages, whole, MADV_POPULATE_WRITE) == 0 || errno == EINVAL;
     return munmap(pages, whole) == 0 && are_allowed;
 }
@@ -142,7 +148,7 @@ static struct if_address find_interface_address(const struct sl_endpoint *claime
     return if_address;
 }
 
-/* The kernel uses the maximum of the interface's value and that of "all". */
+/* Return a sysctl's effective value: the maximum of the interface's value and that of "all". */
 static long read_ipv4_sysctl(const char *root, const struct if_address *if_address,
                              const char *name)
 {

@@ -37,7 +37,10 @@ static int platform_check_host(const struct sl_options *o)
     return -EADDRINUSE;
 }
 
-/* If the kernel had the node's address, it would answer for the node and refuse its packets. */
+/*
+ * Reject an address that the kernel also has on a polled interface, because the kernel would answer
+ * for the node and refuse its packets.
+ */
 static int platform_check_address(const struct sl_options *o)
 {
     bool polls_interface = o->port.kind == SL_PORT_AF_PACKET || o->port.kind == SL_PORT_AF_XDP;
@@ -118,7 +121,10 @@ static int check_and_prepare_port(const struct sl_options *o)
 
 /* ---- opening and closing ---- */
 
-/* A single worker on one kernel UDP port is the default setup, so its memory use is minimized. */
+/*
+ * Return true for the default setup, one worker on one kernel UDP port, for which memory use is
+ * minimized.
+ */
 static bool is_single_udp_worker(const struct sl_platform *s)
 {
     return s->options->port.kind == SL_PORT_UDP && s->workers == 1 && s->options->plane == 0 &&
@@ -173,7 +179,7 @@ static int start_eal(struct sl_platform *all, uint32_t count)
     };
     /*
      * DPDK keeps metadata for every page, even unused ones, so request only what is needed. The
-     * estimate is accurate only for a dense pool.
+     * estimate is accurate enough only with sl_packet_pool_create_dense().
      */
     if (is_single_udp_worker(all))
         eal.unused_mb = o->memory_mb - all->needed_mb +
@@ -297,7 +303,7 @@ static void init_net(struct sl_platform *s, const struct sl_options *o)
         .tx_checksum_ipv4 = s->port.tx_checksum_ipv4,
         .tx_checksum_udp = s->port.tx_checksum_udp,
     };
-    if (o->port.is_shared) /* the kernel has the link-local address */
+    if (o->port.is_shared) /* leave the MAC-derived link-local address to the kernel */
         memcpy(s->net.link_local, s->net.v6.address, sizeof(s->net.link_local));
     else
         sl_nd_link_local(s->net.link_local, &s->port.mac);
@@ -393,7 +399,7 @@ int sl_platform_check_devices(const struct sl_platform *all, uint32_t count)
     uint32_t missing = 0;
     for (const struct sl_platform *s = all; s < all + count; s++) {
         if (all[0].options->lacks_address && all[count - 1].options->lacks_address)
-            break; /* the node would wait for an address */
+            break; /* not an error, because the node would wait for an address */
         int rc = platform_check_device(s->options);
         if (rc == 0)
             rc = platform_check_address(s->options);
@@ -425,7 +431,10 @@ void sl_platform_close(struct sl_platform *all, uint32_t count)
         had_memif |= all[i].options->port.kind == SL_PORT_MEMIF;
         platform_release(&all[i]);
     }
-    /* With memif, rte_eal_cleanup() would unmap a handle that the interrupt thread still reads. */
+    /*
+     * Skip rte_eal_cleanup() if a port is still open or memif was used. With memif, it would unmap
+     * a handle that the interrupt thread still reads.
+     */
     if (!had_memif && !sl_port_any_left_open())
         sl_eal_stop();
 }

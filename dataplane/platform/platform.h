@@ -16,7 +16,7 @@ struct sl_platform {
     struct sl_port port;
     struct sl_net net;
     unsigned workers;   /* number of packet cores, including the engine core */
-    uint32_t needed_mb; /* estimated DPDK memory for the whole node; set in plane A only */
+    uint32_t needed_mb; /* estimated DPDK memory for the whole node; set in plane a only */
 };
 
 /*

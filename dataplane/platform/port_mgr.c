@@ -160,7 +160,10 @@ static void update_seed_addresses(struct sl_port_mgr *k, const struct sl_joiner 
     k->address_ns = 0;
 }
 
-/* The engine can detect the loss of large frames, but not that the local MTU is the cause. */
+/*
+ * Warn once if the interface's MTU is too small. The engine can detect the loss of large frames,
+ * but not that the local MTU is the cause.
+ */
 static void report_small_mtu(struct sl_port_mgr *k)
 {
     char errbuf[SL_OPTIONS_ERRBUF_SIZE];
@@ -236,7 +239,7 @@ static bool poll_host_address(struct sl_port_mgr *k)
 {
     struct sl_options *o = k->options;
     uint64_t now_ns = sl_loop_now_ns();
-    bool is_lost = k->plane->port->is_lost; /* the last attempt failed */
+    bool is_lost = k->plane->port->is_lost; /* the port could not be opened last time */
     if (o->port.kind != SL_PORT_UDP || now_ns < k->holdoff_ns ||
         (!is_lost && !k->watch.addresses_changed &&
          now_ns < RTE_MIN(k->address_ns, k->attempt_end_ns)))
@@ -341,7 +344,8 @@ static int detach_port(struct sl_port_mgr *k)
 {
     if (k->plane->port->is_lost)
         return 0;
-    sl_port_sampler_stop(&k->sampler); /* may block, so the workers must still be running */
+    /* Stop the sampler first, so that the workers keep running if this call blocks. */
+    sl_port_sampler_stop(&k->sampler);
     sl_runtime_stop(k->runtime);
     sl_runtime_drop_packets(k->runtime);
     if (k->runtime->capture != NULL)
@@ -446,7 +450,8 @@ static bool other_plane_is_up(const struct sl_port_mgr *k)
 static int handle_fault(struct sl_port_mgr *k)
 {
     const struct sl_port_spec *spec = &k->options->port;
-    k->platform->port.keeps_mbufs = true; /* the driver may fail to stop its queues */
+    /* Skip the mbuf leak check at close, because the driver may fail to stop its queues. */
+    k->platform->port.keeps_mbufs = true;
     if (k->is_exiting)
         return 0;
     if (!other_plane_is_up(k)) {
@@ -473,7 +478,8 @@ static int handle_fault(struct sl_port_mgr *k)
 
 #define DAD_POLL_NS   5000000l
 #define DAD_POLLS_MAX 200
-#define XDP_POLL_NS   2000000000ull /* rtnetlink does not report a change of queues */
+/* Polling interval for an AF_XDP port, needed because rtnetlink does not report queue changes. */
+#define XDP_POLL_NS   2000000000ull
 
 int sl_port_mgr_open(struct sl_port_mgr *k, struct sl_options *options, struct sl_config *config,
                      struct sl_platform *platform, struct sl_runtime *runtime,
@@ -597,7 +603,10 @@ static void disable_gro(struct sl_port_mgr *k)
         sl_alarms_clear(k->alarms, SL_ALARM_GRO_ENABLED, link_alarm_subject(k->options));
 }
 
-/* Do not exit if another XDP program replaced ours, because the restart would fail. */
+/*
+ * Raise an alarm if packets can bypass the AF_XDP port. Do not exit if another XDP program replaced
+ * ours, because the restart would fail.
+ */
 static void report_xdp_bypass(struct sl_port_mgr *k)
 {
     const struct sl_options *o = k->options;

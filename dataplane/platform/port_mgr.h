@@ -32,13 +32,13 @@ struct sl_port_mgr {
     uint64_t attempt_end_ns;  /* when to try the next candidate address */
     uint32_t tries;           /* addresses abandoned because no member replied */
     uint64_t seed_results;    /* joiner->results when the seeds were last recorded */
-    unsigned interface;       /* udp:IF: ifindex, used to detect a recreated interface */
+    unsigned interface;       /* ifindex of a udp:IF port, to detect a recreated interface */
     enum sl_port_fault fault; /* device reset or removal; only a restart clears it */
     enum sl_link reported_link;
-    uint64_t reopen_ns;         /* earliest retry after a failed attempt */
+    uint64_t reopen_ns;         /* earliest retry after a failed reopen of the port */
     uint64_t reopen_wait_ns;    /* current retry backoff, or 0 if no attempt has failed */
     uint64_t redial_ns;         /* memif: time of the next connection attempt */
-    uint64_t xdp_ns;            /* af_xdp: time of the next program and queue check */
+    uint64_t xdp_ns;            /* af_xdp: when to check the XDP program and queues next */
     uint64_t reported_conflict; /* MAC address of the conflicting host, or 0 */
     bool is_exiting;            /* the fault has been reported as fatal */
     bool was_up;                /* the link has been up since the port was opened */

@@ -40,7 +40,7 @@
 #define POLL_NS   1000000l
 #define POLLS_MAX 2000
 
-/* Set by the control thread before it sends signals. */
+/* Inputs of the signal handler, set by the control thread before it signals the other threads. */
 static uint64_t kept;
 static int domain; /* Landlock ruleset, never closed, or -1 if unsupported */
 static int signal_number;
@@ -87,8 +87,10 @@ static int find_free_signal(void)
     return -EBUSY;
 }
 
-/* Since liburcu 0.14 its helper thread blocks all signals. This callback runs on that thread and
- * unblocks ours. */
+/*
+ * Unblock the capability-dropping signal on liburcu's call_rcu thread, which runs this callback.
+ * Since liburcu 0.14, that thread blocks all signals.
+ */
 static void unblock_signal(struct rcu_head *head)
 {
     sigset_t ours;
@@ -109,7 +111,7 @@ static int signal_other_threads(void)
     while ((entry = readdir(threads)) != NULL) {
         pid_t thread = atoi(entry->d_name); /* 0 for "." and ".." */
         if (thread > 0 && thread != gettid())
-            count += tgkill(getpid(), thread, signal_number) == 0; /* fails if it has exited */
+            count += tgkill(getpid(), thread, signal_number) == 0; /* skip exited threads */
     }
     closedir(threads);
     return count;
@@ -191,7 +193,7 @@ static const struct row {
     {ANY, "socket", 0, INT_MASK, AF_INET},
     {ANY, "socket", 0, INT_MASK, AF_INET6},
     {ANY, "socket", 0, INT_MASK, AF_NETLINK},         /* link and address notifications */
-    {ANY, "socketpair", 0, INT_MASK, AF_UNIX},        /* libcurl's threads */
+    {ANY, "socketpair", 0, INT_MASK, AF_UNIX},        /* used by libcurl's threads */
     {ANY, "inotify_init1 inotify_add_watch", ALWAYS}, /* watches the policy file's directory */
 
     /*
@@ -223,14 +225,17 @@ static const struct row {
      "fstatfs access faccessat faccessat2 readlink readlinkat getdents64 getcwd",
      ALWAYS},
     {ANY, "fsync ftruncate", ALWAYS}, /* state files opened at startup */
-    /* F_DUPFD to F_SETLKW, but not F_SETOWN and F_SETSIG, which send signals. */
+    /*
+     * Allow the commands F_DUPFD to F_SETLKW, but not F_SETOWN and F_SETSIG, which can send
+     * signals.
+     */
     {ANY, "fcntl", 1, INT_MASK & ~7u, 0},
     {ANY, "fcntl", 1, INT_MASK, F_DUPFD_CLOEXEC},
 
     /* Process identity and system information. */
     {ANY, "getpid gettid getppid getuid geteuid getgid getegid getresuid getresgid uname sysinfo",
      ALWAYS},
-    {ANY, "prlimit64", 2, UINT64_MAX, 0}, /* reads limits */
+    {ANY, "prlimit64", 2, UINT64_MAX, 0}, /* may read resource limits but not set them */
 
     /*
      * Querying and reopening the port. Interface ioctls range from 0x8910 to 0x897f; lower ones can
@@ -241,7 +246,7 @@ static const struct row {
     {ANY, "ioctl", 1, 0xffc0, 0x8940},
     {ANY, "ioctl", 1, INT_MASK, FIONREAD}, /* used by the resolver */
     {PORT(AF_PACKET), "socket", 0, INT_MASK, AF_PACKET},
-    {PORT(MEMIF), "memfd_create", ALWAYS}, /* memory that both ends share */
+    {PORT(MEMIF), "memfd_create", ALWAYS}, /* memory shared with the memif peer */
     {PORT(MEMIF), "fcntl", 1, INT_MASK, F_ADD_SEALS},
     {PORT(PCI), "ioctl", 1, IOCTL_TYPE_MASK, IOCTL_VFIO},
     {PORT(PCI), "ioctl", 1, IOCTL_TYPE_MASK, IOCTL_RDMA},
@@ -276,7 +281,7 @@ static int add_allowlist(scmp_filter_ctx filter, unsigned ports)
         if ((rows[i].ports & ports) != 0)
             rc = allow_syscall_group(filter, &rows[i]);
     }
-    /* Allows the call that abort() makes. */
+    /* Allow tgkill() within this process, because abort() needs it. */
     if (rc == 0)
         rc = allow_syscall(filter, "tgkill", 0, INT_MASK, (uint64_t)getpid());
     return rc;
@@ -366,8 +371,8 @@ int sl_sandbox_prepare(struct sl_sandbox *s, const struct sl_options *o)
 }
 
 /*
- * The C library applies the change to all threads. The kernel clears PR_SET_PDEATHSIG, so restore
- * it.
+ * Switch all threads to the sandbox's user. The kernel clears PR_SET_PDEATHSIG on a UID change, so
+ * restore it.
  */
 static int become_user(const struct sl_sandbox *s)
 {

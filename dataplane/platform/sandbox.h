@@ -13,7 +13,8 @@
 
 __BEGIN_DECLS
 
-#define SL_NOBODY 65534 /* UID and GID; a container image may have no names for them */
+/* UID and GID of `nobody`, hardcoded because a container image may have no passwd entry for it. */
+#define SL_NOBODY 65534
 
 struct sl_sandbox {
     uid_t user; /* user to switch to */

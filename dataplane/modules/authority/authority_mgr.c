@@ -24,8 +24,8 @@
 #define RETRY_POLLS_MAX 10
 
 /*
- * Delay before rereading the store after a rejection. The records may fit by then, if some were
- * shortened or replaced.
+ * Delay before rereading the store after the engine rejected a policy record. The record may fit in
+ * the engine's table by then, if others were shortened or replaced.
  */
 #define REREAD_DELAY_NS 60000000000ull
 
@@ -259,7 +259,7 @@ static void update_save_alarm(const struct sl_policy_saver *s, int error)
                         s->path, sl_saved_file_strerror(error));
 }
 
-/* Runs on the disk thread. */
+/* Write the serialized policy records to the cache file. Runs on the disk thread. */
 static int write_file(void *saver)
 {
     const struct sl_policy_saver *s = saver;

@@ -31,7 +31,7 @@ struct sl_authority_mgr {
     uint32_t poll_count;
     bool is_refused;    /* a record was rejected since the source was opened */
     uint64_t reread_ns; /* when to reread the store after a rejection */
-    bool has_heartbeat; /* a heartbeat is waiting behind the queued records */
+    bool has_heartbeat; /* `heartbeat` is to be submitted after the queued records */
     struct sl_authority_heartbeat heartbeat;
 };
 

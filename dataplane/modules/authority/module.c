@@ -48,7 +48,10 @@ static int load_key(struct sl_daemon *d)
     return 0;
 }
 
-/* Startup does not require these files, but the store cannot be read without them. */
+/*
+ * Check that the policy store's TLS and password files are readable. The node starts without them,
+ * but then cannot read the store.
+ */
 static int check_files(struct sl_daemon *d)
 {
     const struct sl_authority_store *store = &d->options->store;
@@ -179,7 +182,7 @@ static const struct sl_task tasks[] = {
     {.open = open_authority, .every_ms = 1000, .run = poll_authority, .close = close_authority},
     {.every_ms = 1000,
      .run_on_wake = true,
-     .run = save_policies}, /* a revocation is saved at once */
+     .run = save_policies}, /* runs on every wakeup, so that revocations are saved promptly */
     {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = exit_if_revoked},
 };
 

@@ -18,7 +18,7 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_TAG       "bfd" /* the value is a '+'-separated list of addresses */
+#define SL_BFD_TAG       "bfd" /* member tag whose value is a '+'-separated list of addresses */
 /* Interval between scans that match peer addresses to members. */
 #define SL_BFD_SEARCH_NS SL_SECOND_NS
 
@@ -31,7 +31,7 @@ struct sl_bfd_gossip_session {
     uint16_t port;       /* the neighbor's BFD port */
     uint16_t plane;      /* the session is down if the member's path on this plane is down */
     uint64_t member_id;  /* member that the session tracks, or 0 */
-    uint64_t claimed_ns; /* when the tracked member was last seen to have `remote` */
+    uint64_t claimed_ns; /* when the member was last seen to advertise the address `remote` */
     uint8_t state;       /* enum sl_bfd_state last written to the mailbox */
     bool is_admin_down;
     bool was_up;         /* state reported by the last event */
@@ -45,7 +45,7 @@ struct sl_bfd_gossip {
     struct sl_bfd_gossip_session *all; /* indexed by mailbox slot */
     uint32_t *order;                   /* slots in use, sorted by remote address */
     uint32_t count;
-    uint64_t search_ns; /* time of the next scan */
+    uint64_t search_ns; /* time of the next scan that matches addresses to members */
     uint64_t searched_ns;
 };
 

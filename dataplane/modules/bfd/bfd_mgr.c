@@ -36,7 +36,10 @@ static uint32_t select_plane(const struct sl_options *o, const struct sl_bfd_pat
     return sl_options_is_on_plane_b(o, path->remote) || sl_options_is_on_plane_b(o, path->local);
 }
 
-/* `first` is the ifindex of plane A's port, or 0 if it has no kernel interface. */
+/*
+ * Check that the port of the session's plane can serve `path`. `first` is the ifindex of plane a's
+ * port, or 0 if it has no kernel interface.
+ */
 static int check_port(const struct sl_options *o, uint32_t first, const struct sl_bfd_path *path)
 {
     const struct sl_endpoint remote = sl_bfd_remote_endpoint(path);
@@ -156,10 +159,13 @@ void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *r,
 
 /* ---- the password ---- */
 
-/* Indexed by the value of bfd.auth. */
+/* BFD authentication types, indexed by the value of bfd.auth. */
 static const uint8_t types[] = {SL_BFD_AUTH_NONE, SL_BFD_AUTH_SHA1, SL_BFD_AUTH_METICULOUS_SHA1};
 
-/* A reload can change the path, so the broker reads it from the configuration itself. */
+/*
+ * Runs in the privileged broker, which rereads the configuration because a reload can change the
+ * password file's path.
+ */
 int sl_bfd_password_open(const char *key, const void *arguments)
 {
     static struct sl_options fresh; /* too large for the stack */
@@ -359,8 +365,8 @@ void sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
     running->by_gossip = fresh->by_gossip;
     while (sl_bfd_providers_next_session(&k->providers, &after, &config)) {
         if (!is_static_session(k, config.discriminator))
-            (void)sl_bfd_providers_set_session(&k->providers,
-                                               &config); /* the provider may change */
+            /* Set the session again, because it may switch between BFD packets and gossip. */
+            (void)sl_bfd_providers_set_session(&k->providers, &config);
     }
     for (uint32_t i = 0; i < running->peers.count; i++)
         (void)set_static_session(k, i);
@@ -427,7 +433,7 @@ int sl_bfd_mgr_serve_bfdd(struct sl_bfd_mgr *k, struct sl_loop *loop)
     return error;
 }
 
-/* If there is a bfdd, its loop source consumes the changes. Otherwise they are discarded here. */
+/* Without a bfdd connection to consume session state changes, discard them here. */
 void sl_bfd_mgr_poll(struct sl_bfd_mgr *k)
 {
     uint32_t discriminator;
@@ -446,7 +452,8 @@ void sl_bfd_mgr_leave(struct sl_bfd_mgr *k)
            sl_bfd_providers_next_session(&k->providers, &after, &config)) {
         config.is_admin_down = true;
         if (is_static_session(k, config.discriminator))
-            (void)sl_bfd_providers_set_session(&k->providers, &config); /* it already has a slot */
+            /* Updating an existing session cannot run out of mailbox slots. */
+            (void)sl_bfd_providers_set_session(&k->providers, &config);
     }
 }
 

@@ -18,7 +18,7 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_REFUSALS_MAX 64 /* further refusals are not counted */
+#define SL_BFD_REFUSALS_MAX 64 /* maximum number of rejected bfdd sessions that are tracked */
 
 /*
  * Sessions requested by bfdd that this node's ports cannot serve. bfdd delegates every session to
@@ -39,9 +39,9 @@ struct sl_bfd_mgr {
     struct sl_bfd_providers providers;
     struct sl_bfd_provider bfdd_ops; /* callbacks for the bfdd connection */
     struct sl_bfdd *bfdd;
-    struct sl_bfd_refusals refusals;          /* sessions of bfdd that the port cannot serve */
-    int bfdd_fd;                              /* socket to bfdd until `bfdd` owns it, or negative */
-    struct sl_bfd_auth auth;                  /* authentication settings of the static sessions */
+    struct sl_bfd_refusals refusals; /* sessions of bfdd that the port cannot serve */
+    int bfdd_fd;                     /* socket to bfdd until sl_bfd_mgr_serve_bfdd(), or negative */
+    struct sl_bfd_auth auth;         /* authentication settings of the static sessions */
     uint32_t discriminators[SL_PREFIXES_MAX]; /* discriminators of the static sessions */
 };
 
@@ -68,7 +68,7 @@ void sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
 /* Start serving bfdd, if configured. Return 0, or log the error and return -errno. */
 int sl_bfd_mgr_serve_bfdd(struct sl_bfd_mgr *k, struct sl_loop *loop);
 
-/* Call on every wakeup, and once per second. */
+/* Update the gossip-backed sessions. Call on every wakeup, and once per second. */
 void sl_bfd_mgr_poll(struct sl_bfd_mgr *k);
 
 /*

@@ -12,7 +12,7 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_NOTICES_MAX 24 /* notices per command */
+#define SL_BFD_NOTICES_MAX 24 /* maximum session state changes per engine command */
 
 struct sl_bfd_notice {
     struct sl_bfd_transition transition;

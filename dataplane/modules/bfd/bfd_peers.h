@@ -16,8 +16,8 @@ struct sl_bfd_peers {
 };
 
 /*
- * Request the sessions. Return 0, -ENOMEM, or -EINVAL with a message in `errbuf`. Call
- * sl_bfd_peers_destroy() even on failure.
+ * Queue a BFD session request for each peer in `options`. Return 0, -ENOMEM, or -EINVAL with a
+ * message in `errbuf`. Call sl_bfd_peers_destroy() even on failure.
  */
 int sl_bfd_peers_create(struct sl_bfd_peers *peers, const struct sl_dpdk_options *options,
                         const struct sl_cluster *cluster, struct sl_hash_key secret, char *errbuf);
@@ -26,7 +26,7 @@ void sl_bfd_peers_destroy(struct sl_bfd_peers *peers);
 /* Publish the session states. Call on worker 0. Return true if any peer went up or down. */
 bool sl_bfd_peers_poll(struct sl_bfd_peers *peers);
 
-/* Safe to call from any thread. */
+/* Return true if the peer with this ID has a BFD session that is up. Thread-safe. */
 bool sl_bfd_peers_is_up(const struct sl_bfd_peers *peers, uint64_t id);
 
 __END_DECLS

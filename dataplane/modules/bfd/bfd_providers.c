@@ -53,7 +53,10 @@ bool sl_bfd_providers_uses_gossip(const struct sl_bfd_providers *p, const uint8_
     return sl_prefixes_contain(p->by_gossip, remote);
 }
 
-/* Also remove the session from the other provider, in case its provider has changed. */
+/*
+ * A session can switch between BFD packets and gossip, so first remove it from the mailbox that it
+ * does not use.
+ */
 int sl_bfd_providers_set_session(struct sl_bfd_providers *p, const struct sl_bfd_config *config)
 {
     bool by_gossip = sl_bfd_providers_uses_gossip(p, config->path.remote);

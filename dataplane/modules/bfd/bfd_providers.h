@@ -10,10 +10,10 @@
 __BEGIN_DECLS
 
 struct sl_bfd_providers {
-    const struct sl_prefixes *by_gossip; /* bfd.gossip_peers */
+    const struct sl_prefixes *by_gossip; /* peers whose session state comes from gossip */
     uint32_t capacity;                   /* maximum sessions per provider */
-    struct sl_bfd_mailbox *packets;      /* served by the engine core; NULL without BFD */
-    struct sl_bfd_mailbox *members;      /* served by `gossip`; NULL without BFD */
+    struct sl_bfd_mailbox *packets;      /* sessions that exchange BFD packets; NULL without BFD */
+    struct sl_bfd_mailbox *members;      /* sessions that follow gossip; NULL without BFD */
     struct sl_bfd_gossip gossip;
     bool is_due; /* the gossip provider may have pending requests */
     void *memory[2];

@@ -17,8 +17,8 @@
 /* ---- clients ---- */
 
 /*
- * A session uses the discriminator and slot of one of its clients. The other clients' slots are
- * linked to that slot in a circular list.
+ * Return true if any client still requests the session. A session uses the discriminator and
+ * mailbox slot of one of its clients, so only that slot needs checking.
  */
 static bool has_clients(const struct sl_bfd_speaker *s, const struct sl_bfd_status *status)
 {
@@ -115,7 +115,11 @@ static void apply_request(struct sl_bfd_speaker *s, const struct sl_bfd_config *
     uint32_t slot = request->slot;
     const struct sl_bfd_status *same = sl_bfd_status(s->sessions, request->discriminator);
     if (same != NULL && same->slot != slot && has_clients(s, same))
-        detach_slot(s, same->slot); /* the request to free that slot is still queued */
+        /*
+         * The discriminator has moved to a new slot. Free its old slot now, because the request to
+         * do so is still queued.
+         */
+        detach_slot(s, same->slot);
     const struct sl_bfd_status *known =
         sl_bfd_status(s->sessions, sl_bfd_discriminator_for_path(s->sessions, &request->path));
     if (s->requested[slot] != 0 &&
@@ -241,7 +245,11 @@ static struct rte_mbuf *prepare_packet(struct sl_bfd_speaker *s, const struct sl
     uint8_t next_hop[16];
     m->data_len = (uint16_t)length_bytes;
     m->pkt_len = length_bytes;
-    if (!can_send_urgent(p)) { /* the buffer came from the other port */
+    /*
+     * Drop the packet if this session's port cannot send. alloc_buffer() succeeds as long as either
+     * port can.
+     */
+    if (!can_send_urgent(p)) {
         sl_counter_add(&s->host->counters->drops[SL_DROP_PLANE_DOWN], 1);
         rte_pktmbuf_free(m);
         return NULL;
@@ -290,7 +298,7 @@ static void on_status_changed(void *context, const struct sl_bfd_status *status)
     publish_status(s, status, true);
 }
 
-/* The session may have gone down because the next hop's MAC address changed. */
+/* Resolve the next hop again, in case a changed MAC address brought the session down. */
 static void revalidate_next_hop(const struct sl_bfd_speaker *s,
                                 const struct sl_bfd_transition *transition)
 {
@@ -371,7 +379,8 @@ static void write_counters(struct sl_bfd_speaker *s)
 static bool has_stalled(struct sl_bfd_source *source)
 {
     uint64_t polls = __atomic_load_n(&source->load->polls, __ATOMIC_RELAXED);
-    bool is_same = polls == source->polls && polls != 0; /* 0 until launched */
+    /* A poll count of 0 is not a stall: the worker has not started or is paused. */
+    bool is_same = polls == source->polls && polls != 0;
     source->polls = polls;
     return is_same;
 }

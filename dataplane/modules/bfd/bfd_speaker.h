@@ -21,7 +21,7 @@ __BEGIN_DECLS
 
 #define SL_BFD_POLL_REQUESTS   64         /* session requests and removals per poll */
 #define SL_BFD_LINGER_NS       200000000u /* how long a session lingers without clients */
-#define SL_BFD_POLL_REPORTS    256        /* slots whose counters are published at a time */
+#define SL_BFD_POLL_REPORTS    256        /* mailbox slots per batch of counter updates */
 #define SL_BFD_WORKER_STALL_NS 2000000u   /* a worker without a poll in this time has stalled */
 #define SL_BFD_REPORTS_NS      10000000u  /* minimum interval between counter updates */
 
@@ -39,7 +39,7 @@ struct sl_bfd_speaker {
     uint32_t *next;      /* circular list of the slots that share a session */
     uint32_t *unwanted;  /* discriminators of sessions queued for removal */
     uint32_t unwanted_count;
-    uint64_t unwanted_ns; /* when the last unwanted session was queued */
+    uint64_t unwanted_ns; /* when a session was last queued for removal */
     uint32_t capacity;
     uint32_t report_at; /* next slot whose counters are published */
     uint64_t report_ns; /* when counters are written next */

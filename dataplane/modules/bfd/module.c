@@ -11,7 +11,8 @@
 #include "ports/os/broker.h"
 #include "ports/os/plain_text.h"
 
-#define ALARM_DELAY_NS (3 * SL_SECOND_NS) /* a new session needs this long for its handshake */
+/* How long a session must be down to raise an alarm. This allows for a new session's handshake. */
+#define ALARM_DELAY_NS (3 * SL_SECOND_NS)
 
 struct sl_bfd_mgr sl_daemon_bfd = {.bfdd_fd = -1};
 
@@ -65,7 +66,10 @@ static void poll_sessions(struct sl_daemon *d)
     sl_bfd_report_refused_sessions(&sl_daemon_bfd.refusals, d->options, &d->reporter.alarms);
 }
 
-/* The alarm names one session, because thousands may go down together. */
+/*
+ * Count the up and down sessions, and update the alarm. It names only one session, because
+ * thousands may go down together.
+ */
 static void monitor_sessions(struct sl_daemon *d)
 {
     struct sl_daemon_stats *stats = &d->context.stats;
@@ -103,7 +107,10 @@ static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
     return is_bfd_enabled() && strcmp(o->section, "bfd") == 0 && strcmp(o->key, "frr_socket") != 0;
 }
 
-/* Return true if the password or an option has changed. */
+/*
+ * Add the changed BFD options to the reload result. Return true if the password or an option has
+ * changed.
+ */
 static bool list_applied_options(struct sl_reload *r, bool is_password_new)
 {
     bool has_changed = false;

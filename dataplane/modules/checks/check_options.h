@@ -7,7 +7,7 @@
 
 __BEGIN_DECLS
 
-#define SL_CHECKS_MAX      90 /* one for each VIP group */
+#define SL_CHECKS_MAX      90 /* enough for one health check per VIP group */
 #define SL_CHECK_NAME_SIZE 32
 #define SL_CHECK_LIST_MAX  8
 #define SL_CHECK_KEYS      10
@@ -25,7 +25,7 @@ struct sl_check_config {
 struct sl_check_options {
     uint32_t count;
     struct sl_check_config all[SL_CHECKS_MAX];
-    uint32_t lines[SL_CHECKS_MAX][SL_CHECK_KEYS]; /* where each option is set, or 0 */
+    uint32_t lines[SL_CHECKS_MAX][SL_CHECK_KEYS]; /* line number of each option, or 0 if unset */
 };
 
 /* The checks that a VIP group depends on. */

@@ -20,7 +20,7 @@
 #include "ports/modules/authority/http.h"
 #include "ports/os/clocks.h"
 
-#define START_TIME_FIELD 22 /* in /proc/PID/stat */
+#define START_TIME_FIELD 22 /* position of `starttime` in /proc/PID/stat */
 #define SECOND_MS        INT64_C(1000)
 #define MTIME_SLACK_MS   (2 * SECOND_MS) /* some file systems round timestamps to seconds */
 
@@ -61,7 +61,8 @@ static int64_t read_start_ms(pid_t pid)
     char path[32], text[1024] = "";
     snprintf(path, sizeof(path), "/proc/%d/stat", pid);
     read_file(path, text, sizeof(text));
-    const char *field = strrchr(text, ')'); /* ends field 2, which may contain spaces */
+    /* Count fields from the ')' that ends field 2, the command name, which may contain spaces. */
+    const char *field = strrchr(text, ')');
     for (int i = 2; i < START_TIME_FIELD && field != NULL; i++)
         field = strchr(field + 1, ' ');
     return field != NULL ? strtoll(field, NULL, 10) * SECOND_MS / sysconf(_SC_CLK_TCK) : -1;
@@ -111,7 +112,7 @@ int sl_check_open_pidfd(const char *path, struct sl_pid_file *file, const char *
         *file = (struct sl_pid_file){(pid_t)pid, written_ms, now_ms(CLOCK_BOOTTIME)};
     struct pollfd process = {.fd = (int)syscall(SYS_pidfd_open, pid, 0), .events = POLLIN};
     *reason = process.fd < 0 ? strerror(errno) : verify_start_time(file);
-    if (poll(&process, 1, 0) > 0) /* a zombie */
+    if (poll(&process, 1, 0) > 0) /* a readable pidfd means that the process has exited */
         *reason = strerror(ESRCH);
     if (*reason != NULL && process.fd >= 0)
         close(process.fd);
@@ -124,7 +125,10 @@ static _Noreturn void exit_with_error(const char *subject, const char *reason)
     _exit(1);
 }
 
-/* The child looks the user up, because a directory service may hang. */
+/*
+ * Switch to the check's user. The lookup runs in the forked child, because a directory service such
+ * as LDAP may hang.
+ */
 static void become_user(const char *name)
 {
     const struct passwd *user = getpwnam(name);
@@ -138,7 +142,10 @@ static void become_user(const char *name)
     setenv("LOGNAME", name, 1);
 }
 
-/* Without the right to become nobody, as in a rootless container, only capabilities are dropped. */
+/*
+ * Drop privileges before running a check. If switching to the user `nobody` is not permitted, as in
+ * a rootless container, drop only the capabilities.
+ */
 static void drop_privileges(const struct sl_check_config *c)
 {
     const bool is_command = c->command[0] != '\0';
@@ -182,7 +189,11 @@ static _Noreturn void get_http(const char *url)
 void sl_check_exec(const struct sl_check_config *c, int output_fd)
 {
     sigset_t none;
-    setsid(); /* detaches root's terminal, and lets the runner kill a whole pipeline */
+    /*
+     * Start a new session to detach from root's terminal, and so that the runner can kill the
+     * check's whole process group.
+     */
+    setsid();
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
     for (int number = 1; number < NSIG; number++)

@@ -1,20 +1,26 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The four types of health check. Only the runner and its children call these functions. */
+/*
+ * PID file, TCP, HTTP, and command health checks. Only the check runner process and its children
+ * call these functions.
+ */
 #include <linux/capability.h>
 
 #include "dataplane/modules/checks/check_options.h"
 #include "ports/os/process.h"
 
-/* A command may ping, use a service's files, signal its processes, and become its user. */
+/*
+ * Capabilities kept for check commands, which may need to ping, access the monitored program's
+ * files, signal its processes, or switch to its user.
+ */
 #define SL_CHECK_CAPABILITIES \
     (SL_CAN(NET_RAW) | SL_CAN(DAC_OVERRIDE) | SL_CAN(KILL) | SL_CAN(SETUID) | SL_CAN(SETGID))
 
 /* The last version of a PID file that was read. Zero it before the first use. */
 struct sl_pid_file {
     pid_t pid;
-    int64_t written_ms;    /* CLOCK_REALTIME */
-    int64_t first_seen_ms; /* CLOCK_BOOTTIME */
+    int64_t written_ms;    /* the file's mtime, by CLOCK_REALTIME */
+    int64_t first_seen_ms; /* when this version was first read, by CLOCK_BOOTTIME */
 };
 
 /** Return a pidfd for the running process that a PID file names, or -1 and set *reason. */

@@ -18,10 +18,12 @@
 #include "ports/os/plain_text.h"
 
 /*
- * Count missed heartbeats in timer ticks, so that a pause of the whole host does not fail checks.
+ * Heartbeats that the check runner may miss before all checks fail. They are counted in timer ticks
+ * rather than elapsed time, so that a pause of the whole host does not fail checks.
  */
 #define MISSED_HEARTBEATS_MAX 4
-#define ALARMS_MAX            8 /* leaves space in the alarm table for other kinds */
+/* Maximum number of failed-check alarms, which leaves space in the alarm table for other kinds. */
+#define ALARMS_MAX            8
 #define VALIDATE_JOB          "check.*"
 
 static struct sl_source source = {.fd = -1, .events = POLLIN};
@@ -82,8 +84,9 @@ static _Noreturn void write_validation_result(const struct sl_reload *r, int fd)
 }
 
 /*
- * Broker job, because the sandboxed daemon cannot look up users or load libraries. It forks to keep
- * those libraries out of the broker. Return a pipe with the error message, which may be empty.
+ * Validate the new health checks in the privileged broker, because the sandboxed daemon cannot look
+ * up users or load libraries. Fork to keep those libraries out of the broker. Return a pipe with
+ * the error message, which may be empty.
  */
 static int validate_job(const char *name, const void *reload)
 {
@@ -169,7 +172,7 @@ static int announce_failed_checks(const struct sl_daemon *d)
     return rc;
 }
 
-/* The alarm of a check that a reload has removed expires by itself. */
+/* Raise or clear each check's alarm. If a reload removes a check, its alarm expires by itself. */
 static void update_alarms(struct sl_alarms *alarms)
 {
     uint32_t raised = 0;
@@ -273,7 +276,10 @@ static bool accepts_reload(struct sl_reload *r)
     return r->result.error[0] == '\0';
 }
 
-/* A daemon that started without checks has no runner, and its sandbox forbids starting one. */
+/*
+ * Tell the check runner to reload. A daemon that started without checks needs a restart instead,
+ * because it has no runner and its sandbox forbids starting one.
+ */
 static void reload_checks(struct sl_reload *r)
 {
     struct sl_check_options *checks = &r->options->checks;

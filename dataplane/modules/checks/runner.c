@@ -27,8 +27,8 @@ struct check {
     struct sl_check_status status;
     struct sl_pid_file pid_file;
     uint64_t started_ns, due_ns;
-    pid_t child;   /* the current run, or 0 */
-    int pidfd;     /* of the child or of the watched process, or -1 */
+    pid_t child;   /* process that is running the check, or 0 */
+    int pidfd;     /* pidfd of `child` or of the PID file's process, or -1 */
     int output_fd; /* pipe from the child, or -1 */
     uint32_t column;
     char line[120]; /* the child's last nonempty line of output */
@@ -63,7 +63,8 @@ static void close_fd(int *fd)
 static void kill_child(const struct check *c)
 {
     if (c->child > 0) {
-        kill(c->child, SIGKILL); /* it may not have a process group yet */
+        /* Signal the child directly too, because it may not have created its process group yet. */
+        kill(c->child, SIGKILL);
         kill(-c->child, SIGKILL);
     }
 }
@@ -154,7 +155,10 @@ static void finish_run(struct check *c, int status)
 {
     const bool has_timed_out = c->due_ns != c->started_ns + c->config.timeout_ns;
     char summary[40] = "";
-    kill(-c->child, SIGKILL); /* background processes would pile up with every run */
+    /*
+     * Kill any background processes that the check left, or they would accumulate with every run.
+     */
+    kill(-c->child, SIGKILL);
     read_output(c);
     if (WIFSIGNALED(status))
         snprintf(summary, sizeof(summary), "signal %d", WTERMSIG(status));
@@ -187,7 +191,7 @@ static void configure_checks(const struct sl_check_options *options, bool is_rel
         memcpy(&next[i].config, &options->all[i], sizeof(next[i].config));
         strcpy(next[i].status.name, options->all[i].name);
         if (options->all[i].http[0] != '\0')
-            sl_http_load_libcurl(); /* once, rather than in every child */
+            sl_http_load_libcurl(); /* load it once here instead of in every child */
     }
     for (struct check *c = runner.checks; c < runner.checks + runner.count; c++) {
         const int i = sl_check_find(options, c->config.name);
@@ -293,7 +297,8 @@ static _Noreturn void supervise_runner(const struct sl_check_options *options)
             runner_main(options != NULL ? options : read_options());
         wait(NULL);
         send(runner.socket, &died, sizeof(died), MSG_NOSIGNAL);
-        options = NULL; /* a reload may have replaced them */
+        /* Make the next runner reread the configuration, which a reload may have changed. */
+        options = NULL;
     } while (poll(&hangup, 1, RESTART_DELAY_MS) <= 0);
     _exit(0);
 }

@@ -17,7 +17,7 @@ struct sl_check_status {
     bool is_passing, is_vip_only;
 };
 
-/* The message ends after `count` checks. */
+/* Message from the check runner to the daemon. Only the first `count` checks are sent. */
 struct sl_check_report {
     int32_t count; /* -1 if the runner has died */
     struct sl_check_status checks[SL_CHECKS_MAX];

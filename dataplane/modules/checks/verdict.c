@@ -5,9 +5,11 @@
 
 #include "lib/api/macros.h"
 
-/* Every change is gossiped to all members. The hold-down time doubles with each failure that
- * follows less than STABLE_NS of health, so a crash loop settles at two changes per maximum
- * hold-down time. Only recoveries are delayed. */
+/*
+ * Flap damping, needed because health changes are gossiped to all members. A failed check cannot
+ * recover until its hold-down time has passed. That time doubles with each failure that follows
+ * less than STABLE_NS of health. Failures are not delayed by it.
+ */
 #define HOLD_DOWN_NS_MIN (SL_SECOND_NS / 2)
 #define HOLD_DOWN_NS_MAX (30 * SL_SECOND_NS)
 #define STABLE_NS        (60 * SL_SECOND_NS)
@@ -16,7 +18,8 @@ void sl_check_record_result(struct sl_check_verdict *v, const struct sl_check_co
                             bool has_passed, uint64_t now_ns)
 {
     const uint64_t age_ns = now_ns - v->changed_ns;
-    const uint32_t fall = config->pid_file[0] != '\0' ? 1 : config->fall; /* an exit is final */
+    /* A pid_file check ignores `fall`, because a process exit is not a transient failure. */
+    const uint32_t fall = config->pid_file[0] != '\0' ? 1 : config->fall;
     v->streak = has_passed == v->is_passing ? 0 : v->streak + 1;
     if (v->has_result &&
         (has_passed ? v->streak < config->rise || age_ns < v->hold_down_ns : v->streak < fall))

@@ -9,7 +9,7 @@ __BEGIN_DECLS
 
 struct sl_check_verdict {
     bool is_passing, has_result;
-    uint32_t streak; /* consecutive results that contradict the verdict */
+    uint32_t streak; /* consecutive results that differ from is_passing */
     uint64_t changed_ns;
     uint64_t hold_down_ns; /* minimum time from a failure to the recovery */
 };

@@ -14,8 +14,14 @@
 #include "lib/gossip/kv/soft.h"
 
 #define KEY          SL_RESERVED_PREFIX "owners/%u"
-#define CELLS        6  /* cells per row; the first is a hash of the group name */
-#define PAGE_ROWS    12 /* a page must fit in the smallest allowed frame */
+/*
+ * Number of 32-bit values per row of settings. In a group's row, the first is a hash of its name.
+ */
+#define CELLS        6
+/*
+ * Rows of settings per key-value item, limited so that an item fits in the smallest allowed frame.
+ */
+#define PAGE_ROWS    12
 #define PAGES        ((1 + SL_OWNER_GROUPS_MAX) / PAGE_ROWS + 1)
 #define NODES_MAX    4 /* mismatch alarms at a time, to leave space for other alarms */
 #define ALARM_TTL_NS 2500000000ull
@@ -70,7 +76,10 @@ static void hash_local_settings(struct comparison *c)
     }
 }
 
-/* Return false unless all of the member's pages have been received. */
+/*
+ * Read a member's published failover settings from the key-value store. Return false if any part is
+ * missing.
+ */
 static bool fetch_settings(const struct comparison *c, uint64_t id, struct settings *out)
 {
     memset(out, 0, sizeof(*out));
@@ -94,7 +103,10 @@ static int write_settings_page(struct sl_engine *engine, uint64_t now_ns, const 
     return sl_soft_write(engine, now_ns, write);
 }
 
-/* Write the pages that changed. Failed writes are retried on the next call. */
+/*
+ * Write the changed parts of this node's failover settings to the key-value store. Failed writes
+ * are retried on the next call.
+ */
 static void publish_settings(const struct comparison *c)
 {
     for (uint32_t first = 0; first <= c->own.count; first += PAGE_ROWS) {

@@ -317,7 +317,7 @@ static int check_address(const struct check *c, bool is_v6)
         if (is_same_address(f, is_v6 ? &o->groups[i].v6 : &o->groups[i].v4))
             return group_error(c, key, "group '%s' already uses this address", o->leases[i].name);
     }
-    /* The kernel answers for the whole network of an IPv4 address on the loopback interface. */
+    /* Require /32 on lo, where the kernel would treat every address in the IPv4 subnet as local. */
     if (f->set && !is_v6 && f->prefix_bits != 32 && strcmp(g->interface, "lo") == 0)
         return group_error(c, key, "an address on lo must have a /32 prefix");
     return 0;
@@ -380,7 +380,8 @@ static int check_group(const struct check *c)
 }
 
 /*
- * Voters need the addresses, because two nodes might configure one VIP under different group names.
+ * Copy the VIPs into the lease configuration. Voters need them, because two nodes might configure
+ * one VIP under different group names.
  */
 static void copy_addresses(struct sl_owner_group *lease, const struct sl_options_group *g)
 {

@@ -18,10 +18,11 @@
 
 #define TICK_NS               200000000ull
 #define VIP_PROC_HANGS_NS     (3 * SL_VIP_PROC_TICK_NS)
-#define ANNOUNCEMENTS         4 /* initial announcements of a VIP on the node's own port */
+/* Number of gratuitous ARP or ND packets in the initial burst for a VIP on the node's own port. */
+#define ANNOUNCEMENTS         4
 #define ANNOUNCE_NS           20000000ull
 #define REANNOUNCE_NS         4000000000ull /* steady-state interval between VIP announcements */
-/* time for all nodes to detect that a plane has recovered */
+/* Time allowed for all nodes to detect that a plane has recovered. */
 #define PLANE_RECOVERY_NS     3000000000ull
 /* Maximum skew between nodes in detecting a plane failure. */
 #define PLANE_FAILURE_SKEW_NS 900000000ull
@@ -150,7 +151,10 @@ static bool is_link_on_failed_plane(const struct sl_owner_mgr *k, const struct s
 static uint32_t plane_down_blocker_bit(struct sl_owner_mgr *k, uint32_t group)
 {
     const struct sl_options_group *g = &k->options->groups[group];
-    /* Prefer track_ip if set: in a two-node cluster, both nodes see the plane as down. */
+    /*
+     * Ignore the plane's state if the group has track_ip, which is the better signal: in a two-node
+     * cluster, both nodes see the plane as down.
+     */
     if (k->planes == NULL || g->v4.has_gateway || g->v6.has_gateway ||
         !sl_vip_proc_is_candidate(k->options, group))
         return 0;
@@ -208,7 +212,10 @@ static void check_vm_restore(struct sl_owner_mgr *k)
         k->vm_generation = generation;
 }
 
-/* Removing a VIP also removes its routes, so repeat the vip-acquired event to rerun the hook. */
+/*
+ * Repeat the vip-acquired event for VIPs that were removed externally and then restored. The kernel
+ * deleted their routes too, so the hook must run again.
+ */
 static void report_restored_vips(struct sl_owner_mgr *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count && k->commands < COMMANDS_MAX; i++) {
@@ -259,7 +266,10 @@ static void remove_old_fence(const struct sl_options *o)
         SL_LOG(SL_LOG_NOTICE, "removed the fence from the kernel, because no group needs it");
 }
 
-/* A second instance must fail before its VIP process can disturb the running node. */
+/*
+ * Lock the fence or the state file, so that a second starlingd fails before its VIP process can
+ * disturb the running node.
+ */
 static int lock_groups(struct sl_owner_mgr *k)
 {
     const struct sl_options *o = k->options;
@@ -392,7 +402,8 @@ void sl_owner_mgr_fill_info(const struct sl_owner_mgr *k, struct sl_node_info *i
         count > 0 ? sl_ownership_drain_blocker(k->runtime->loop.engine) : NULL;
     if (blocker != NULL)
         snprintf(info->needed_for, sizeof(info->needed_for), "group '%.63s'", blocker->name);
-    if (info->phase == SL_PHASE_JOINING) /* keep the join progress message */
+    /* Do not overwrite info->waits_for while it describes the progress of the join. */
+    if (info->phase == SL_PHASE_JOINING)
         return;
     if (is_voter(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_LEASE_NS_MAX)
         strcpy(info->waits_for, "it cannot vote until 4 s after startup");
@@ -518,7 +529,10 @@ static void report_blockers(const struct sl_owner_mgr *k, uint64_t now_ns)
     }
 }
 
-/* The alarm outlasts one probe interval, in case a probe or its reply is lost. */
+/*
+ * Raise an alarm if another host answers for a VIP. The alarm outlasts one probe interval, in case
+ * a probe or its reply is lost.
+ */
 static void report_conflict(const struct sl_owner_mgr *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count; i++) {

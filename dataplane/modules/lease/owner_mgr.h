@@ -23,20 +23,21 @@ struct sl_owner_mgr {
     struct sl_vip_proc vip_proc;
     bool has_vip_proc_ended;
     struct sl_source source;
-    struct sl_owner_voters voters; /* the list that the engine uses */
-    /* reasons not to own each group, as sent to the engine */
+    struct sl_owner_voters voters; /* the voter list currently in effect in the engine */
+    /* Per group, a bitmask of the reasons why this node cannot own it, as sent to the engine. */
     uint32_t blockers[SL_OWNER_GROUPS_MAX];
-    uint32_t commands;   /* commands in flight */
-    uint64_t started_ns; /* CLOCK_BOOTTIME */
+    uint32_t commands;   /* engine commands submitted but not yet completed */
+    uint64_t started_ns; /* the manager's start time, by CLOCK_BOOTTIME */
     int vm_clock;        /* descriptor from sl_vm_clock_open(), or -errno */
     uint64_t vm_generation;
     struct sl_options *const *planes; /* each plane's options, or NULL with a single plane */
-    /* a standby treats its plane as down until this time */
+    /* Per group, the time until which a standby node still treats a recovered plane as down. */
     uint64_t doubted_ns[SL_OWNER_GROUPS_MAX];
-    uint64_t trusted_ns[SL_OWNER_GROUPS_MAX]; /* an owner ignores a plane failure until this time */
+    /* Per group, the time until which the VIP's owner still treats a failed plane as up. */
+    uint64_t trusted_ns[SL_OWNER_GROUPS_MAX];
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* VIP restorations already reported */
     struct sl_vip_responder served;
-    struct { /* private to the engine core */
+    struct { /* gratuitous ARP and ND schedule; private to the engine core */
         uint32_t left;
         uint64_t next_ns;
     } announcements[SL_OWNER_GROUPS_MAX];

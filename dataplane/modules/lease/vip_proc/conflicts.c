@@ -16,7 +16,8 @@
 
 #include "lib/base/bytes.h"
 
-#define REPLIES_MAX 16 /* more than fit in a listener's receive buffer */
+/* Maximum replies read from a socket at a time. This is more than its receive buffer can hold. */
+#define REPLIES_MAX 16
 
 #define REQUIRE(size, at, value)                                                               \
     BPF_STMT(BPF_LD | BPF_ABS | (size), at), BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 1, 0), \
@@ -111,7 +112,10 @@ void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *p)
     const uint32_t count = p->options->ownership.group_count;
     const struct sl_vip_proc_group *g = &p->groups[p->search.group];
     if (p->now_ns >= p->search.due_ns) {
-        /* If the lease lapsed since the probe, the reply may have come from a legitimate owner. */
+        /*
+         * Count replies as conflicts only if this node has held the lease since it sent the probe.
+         * Otherwise they may come from a legitimate owner.
+         */
         const bool same_lease =
             g->serves && p->search.acquisition != 0 && p->search.acquisition == g->acquisitions;
         uint64_t mac = 0;

@@ -25,7 +25,10 @@
  */
 #define ASSIGN_NS            (10 * SL_VIP_PROC_TICK_NS)
 #define ASSIGN_DOUBLINGS_MAX 2
-/* Interval of the checks for a missing address, on which a drain may be waiting. */
+/*
+ * Polling interval while another program has yet to add a VIP. It is short, because the previous
+ * owner's drain may be waiting for the VIP.
+ */
 #define ASSIGN_POLL_NS       (SL_VIP_PROC_TICK_NS / 5)
 
 /*
@@ -106,7 +109,8 @@ int sl_vip_proc_groups_open(struct sl_vip_proc_child *p)
 
 static int open_file(const struct sl_vip_proc_group *g, int flags)
 {
-    const mode_t mask = umask(022); /* the unit's umask would hide the file from other users */
+    /* Override the systemd unit's umask, which would make the file unreadable to other users. */
+    const mode_t mask = umask(022);
     const int fd = sl_privilege_open_trusted_path(g->options->file, flags, SL_ANY_USER);
     umask(mask);
     return fd;
@@ -174,8 +178,8 @@ static bool set_addresses(const struct sl_vip_proc_child *p, struct sl_vip_proc_
 }
 
 /*
- * Verify that the other program has added the VIPs. One that disappears gets a short grace period,
- * in case that program is reloading.
+ * With manage_address = no, verify that an external program has added the VIPs. A VIP that
+ * disappears gets a short grace period, in case that program is reloading.
  */
 static void check_external_addresses(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
 {
@@ -263,7 +267,8 @@ static void refresh_vips(struct sl_vip_proc_child *p, struct sl_vip_proc_group *
 }
 
 /*
- * A deadline beyond the maximum lease duration is invalid. Clear it before it can open the fence.
+ * Return the group's lease deadline. Reset one that is too far ahead to be valid, or the fence
+ * would later accept it and let the VIP's traffic through.
  */
 static uint64_t read_deadline(const struct sl_vip_proc_child *p, uint32_t group)
 {
@@ -305,7 +310,7 @@ uint32_t sl_vip_proc_groups_poll(struct sl_vip_proc_child *p, bool may_add)
     return served;
 }
 
-/* ---- Blockers ---- */
+/* ---- Conditions that prevent this node from owning a group ---- */
 
 static bool has_carrier(const struct sl_vip_proc_group *g)
 {

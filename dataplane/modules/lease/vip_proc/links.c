@@ -12,7 +12,8 @@
 #include "ports/os/netlink.h"
 
 /*
- * Netlink reports most changes immediately, but programs attached to the tcx hook require polling.
+ * Interval between checks of each interface. Netlink reports most changes immediately, but not BPF
+ * programs attached to the tcx hook.
  */
 #define POLL_INTERVAL_NS (10 * SL_VIP_PROC_TICK_NS)
 /*
@@ -163,8 +164,8 @@ _Static_assert(offsetof(struct ifinfomsg, ifi_index) == offsetof(struct tcmsg, t
 struct event_batch {
     struct sl_vip_proc_child *process;
     /*
-     * VIPs that may have to yield the primary role to a new host address. Unused entries have link
-     * 0.
+     * IPv4 VIPs in whose subnet the host has just gained a secondary address, which should become
+     * the primary address instead. Unused entries have link 0.
      */
     struct sl_link_address ahead[SL_OWNER_GROUPS_MAX];
 };

@@ -50,7 +50,10 @@ static bool is_group_ready(const struct sl_vip_proc_child *p, const struct sl_vi
            (sl_vip_proc_group_state(p, g).blockers & ~(1u << SL_OWNER_NO_GATEWAY)) == 0;
 }
 
-/* Returns whether a group's state has changed. */
+/*
+ * Write the heartbeat and each group's state to the memory shared with the daemon. Return true if a
+ * group's state has changed.
+ */
 static bool publish_state(const struct sl_vip_proc_child *p)
 {
     struct sl_vip_proc_mailbox *mailbox = p->node.mailbox;

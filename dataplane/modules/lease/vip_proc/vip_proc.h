@@ -24,7 +24,7 @@ __BEGIN_DECLS
  */
 enum sl_vip_proc_problem {
     SL_VIP_PROC_OK,
-    SL_VIP_PROC_FENCE_NOT_FIRST, /* another program runs before the fence */
+    SL_VIP_PROC_FENCE_NOT_FIRST, /* another packet filter runs before the fence */
     SL_VIP_PROC_FENCE_LOST,
     SL_VIP_PROC_FENCE_REFUSED,
     SL_VIP_PROC_NOT_ETHERNET,
@@ -33,7 +33,7 @@ enum sl_vip_proc_problem {
 };
 
 union sl_vip_proc_state {
-    uint64_t word; /* for atomic access */
+    uint64_t word; /* all fields as one value, for atomic access */
     struct {
         uint32_t blockers; /* bitmask of reasons why this node should not own the group */
         uint16_t error;    /* the problem's errno, or 0 */
@@ -42,17 +42,24 @@ union sl_vip_proc_state {
     };
 };
 
-/* Memory that both processes share. */
+/* Memory shared between the daemon and the VIP process. */
 struct sl_vip_proc_mailbox {
     /* Written by the VIP process. */
     uint64_t alive_ns; /* heartbeat, by CLOCK_MONOTONIC */
     union sl_vip_proc_state groups[SL_OWNER_GROUPS_MAX];
-    uint64_t confirmed[SL_OWNER_GROUPS_MAX];    /* `acquisitions` value that was applied, or 0 */
+    /*
+     * Per group, the value of `acquisitions` for which the VIPs and state file are in place, or 0.
+     */
+    uint64_t confirmed[SL_OWNER_GROUPS_MAX];
     uint64_t conflicts[SL_OWNER_GROUPS_MAX];    /* MAC address of a conflicting host, or 0 */
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* times that a removed VIP was restored */
-    bool lacks_gateway[SL_OWNER_GROUPS_MAX];    /* track_ip missed track_fall pings in a row */
+    /*
+     * Per group, true if a track_ip address has missed enough pings for an owner to give up the
+     * VIP.
+     */
+    bool lacks_gateway[SL_OWNER_GROUPS_MAX];
     /* Written by the daemon. */
-    uint64_t is_ending;                         /* graceful shutdown */
+    uint64_t is_ending; /* nonzero once the daemon is shutting down gracefully */
     uint64_t acquisitions[SL_OWNER_GROUPS_MAX]; /* times that each lease was acquired */
 };
 

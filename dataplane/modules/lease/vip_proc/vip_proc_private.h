@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Internal state of the VIP process. All times use CLOCK_BOOTTIME. */
+/*
+ * Internal state of the VIP process. Times use CLOCK_BOOTTIME, except for the heartbeat in the
+ * shared mailbox, which uses CLOCK_MONOTONIC.
+ */
 #include <poll.h>
 #include <sys/types.h>
 
@@ -28,7 +31,7 @@ struct sl_vip_proc_link {
     enum sl_vip_proc_problem problem;
     int error;
     uint64_t held_ns; /* the problem is reported at least until this time */
-    uint64_t due_ns;  /* time of the next refresh */
+    uint64_t due_ns;  /* when to check the interface and its fence again */
 };
 
 /* Ping state of one track_ip address. Groups with equal tracking settings share it. */
@@ -37,7 +40,7 @@ struct sl_vip_proc_check {
     const struct sl_vip_proc_link *link; /* interface of a link-local gateway, or NULL */
     uint64_t interval_ns, due_ns;
     uint32_t replies_needed;         /* replies needed before a standby considers the address up */
-    uint32_t failures, failures_max; /* consecutive lost pings */
+    uint32_t failures, failures_max; /* consecutive lost pings, and the track_fall limit */
     bool is_pending;                 /* a ping is outstanding */
     struct sl_ping ping;
 };
@@ -45,15 +48,16 @@ struct sl_vip_proc_check {
 struct sl_vip_proc_group {
     const struct sl_options_group *options; /* NULL if the group does not use this process */
     uint32_t link_count, check_count;
-    struct sl_vip_proc_link *links[SL_VIP_PROC_GROUP_LINKS]; /* `interface` comes first */
+    /* The interface that carries the VIPs, followed by the group's uplinks. */
+    struct sl_vip_proc_link *links[SL_VIP_PROC_GROUP_LINKS];
     struct sl_vip_proc_check *checks[SL_VIP_PROC_GROUP_CHECKS];
     bool serves;
-    uint64_t acquisitions;  /* last value read from the mailbox */
+    uint64_t acquisitions;  /* lease acquisition count last read from the mailbox */
     uint32_t announcements; /* index into ANNOUNCE_MS */
     uint64_t renew_ns, announce_ns;
-    /* Only with manage_address = no: */
+    /* The next three fields apply only if another program adds the VIPs (manage_address = no). */
     uint64_t missed_ns;     /* deadline for the VIPs to appear, or 0 if they are present */
-    uint64_t unassigned_ns; /* end of the SL_OWNER_NOT_ASSIGNED blocker */
+    uint64_t unassigned_ns; /* ownership is blocked until then, because the VIPs did not appear */
     uint32_t doublings;     /* backoff exponent for ASSIGN_NS */
     enum sl_vip_proc_problem problem; /* last address or state file error */
     int error;
@@ -70,7 +74,7 @@ struct sl_vip_proc_child {
     struct {
         int listeners[2]; /* sockets for ARP and ND replies to duplicate VIP probes */
         uint32_t group;
-        /* the group's acquisition count at the last probe, or 0 if none was sent */
+        /* The group's lease acquisition count at the last probe, or 0 if no probe was sent. */
         uint64_t acquisition;
         uint64_t due_ns;
     } search;
