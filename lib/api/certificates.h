@@ -29,12 +29,12 @@ struct sl_certificate_status sl_engine_certificate_status(const struct sl_engine
  */
 bool sl_engine_is_cert_expired(const struct sl_engine *engine, uint32_t slot);
 
-/** Return whether this node lacks a signature or certificate that a peer has. Any thread. */
+/** Return true if this node lacks a signature or certificate that a peer has. Thread-safe. */
 bool sl_engine_is_unsigned_among_signers(const struct sl_engine *engine);
 
 /**
- * Return whether peers may be rejecting this node because it lacks the signature or certificate
- * that they have. The evidence is that it has not answered any PING yet. Engine thread only.
+ * Return true if peers may be rejecting this node: it lacks the signature or certificate that they
+ * have, and it has not yet had a PING to answer. Engine thread only.
  */
 bool sl_engine_awaits_admission(const struct sl_engine *engine);
 

@@ -15,7 +15,10 @@ struct sl_engine;
 
 #define SL_COMMAND_BYTES_MAX (SL_SEEDS_MAX * sizeof(struct sl_endpoint))
 
-/* Runs on the engine thread between steps, with 8-byte aligned arguments. Returns 0 or -errno. */
+/*
+ * A command function, which the engine thread calls between calls to sl_engine_step(). `arguments`
+ * is 8-byte aligned. Return 0 or -errno.
+ */
 typedef int (*sl_command_run_fn)(struct sl_engine *engine, uint64_t now_ns, const void *arguments,
                                  uint32_t bytes);
 
@@ -31,8 +34,8 @@ int sl_command_leave(struct sl_engine *engine, uint64_t now_ns, const void *none
 struct sl_command {
     sl_command_run_fn run;
     const void *arguments;   /* copied on submission */
-    uint32_t bytes;          /* SL_COMMAND_BYTES_MAX at most */
-    sl_command_done_fn done; /* optional */
+    uint32_t bytes;          /* size of `arguments`, at most SL_COMMAND_BYTES_MAX */
+    sl_command_done_fn done; /* completion callback; may be NULL */
     void *context;           /* must outlive the command */
     uint64_t token;          /* opaque value passed to `done` */
 };

@@ -44,7 +44,7 @@ struct sl_config {
     struct sl_endpoint v6;
     /* Local addresses, if they differ from the advertised ones because of NAT. */
     struct sl_endpoint bound_v4, bound_v6;
-    /* Optional address on the second plane (planes.h), of either family. Its `plane` must be 1. */
+    /* Optional IPv4 or IPv6 address on plane b (planes.h). Its `plane` field must be 1. */
     struct sl_endpoint second, bound_second;
 
     struct sl_key_info keys; /* initial keys; see sl_engine_advertise_keys() */
@@ -66,17 +66,24 @@ struct sl_config {
 
     /* Memory. */
     uint32_t max_members;
-    uint32_t table_load_percent;  /* hash table load factor; 0 derives it from max_members */
-    uint32_t member_record_bytes; /* average space for name, zone, and addresses; 0 selects 128 */
-    uint32_t max_rumors;          /* updates gossiped concurrently */
-    uint32_t max_suspicions;      /* members under suspicion at once */
-    uint32_t frame_bytes;         /* UDP payload limit of frames sent */
+    uint32_t table_load_percent; /* hash table load factor; 0 derives it from max_members */
+    /*
+     * Average space reserved for a member's name, zone, and addresses. Use 0 for the default, 128.
+     */
+    uint32_t member_record_bytes;
+    uint32_t max_rumors;     /* maximum updates that are gossiped concurrently */
+    uint32_t max_suspicions; /* maximum members under suspicion at once */
+    uint32_t frame_bytes;    /* UDP payload limit of frames sent */
 
     /* Key-value state (soft_state.h). All members should use the same limits. */
-    uint32_t kv_max_keys;         /* limit for all members together; 0 disables key-value state */
-    uint32_t kv_max_member_keys;  /* keys of one member */
-    uint32_t kv_max_bytes;        /* keys and values of all members, with 32 bytes for each key */
-    uint32_t kv_max_member_bytes; /* keys and values of one member */
+    /* Maximum number of keys across all members. A value of 0 disables key-value state. */
+    uint32_t kv_max_keys;
+    /* Maximum number of keys that one member may set. */
+    uint32_t kv_max_member_keys;
+    /* Maximum size of all members' keys and values, counting 32 bytes of overhead per key. */
+    uint32_t kv_max_bytes;
+    /* Maximum size of one member's keys and values. */
+    uint32_t kv_max_member_bytes;
 
     /* Policy records (policy_api.h). */
     /* NULL disables policy records. Must remain valid and unchanged for the engine's lifetime. */
@@ -85,13 +92,14 @@ struct sl_config {
     uint64_t fresh_ns; /* the policy is fresh for this long after its store was last reached */
     uint64_t stale_ns; /* the policy becomes stale this long after its store was last reached */
     uint32_t on_stale; /* enum sl_on_stale */
-    uint64_t grace_ns; /* with SL_STALE_GRACE, how long to serve after the last heartbeat */
+    /* With SL_STALE_GRACE, how long to keep serving after the policy store was last reached. */
+    uint64_t grace_ns;
 
     uint32_t max_events; /* recent user events retained (user_event.h); 0 disables them */
 
     /* Failure detection. */
     uint64_t probe_period_ns; /* one member is probed per period */
-    uint32_t probe_tries;     /* PINGs of one probe, probe_try_interval_ns apart */
+    uint32_t probe_tries;     /* PINGs sent per probe, probe_try_interval_ns apart */
     /*
      * Time between the PINGs of one probe. It may be shorter than a round trip, because a late ACK
      * to an earlier PING still counts.
@@ -102,12 +110,18 @@ struct sl_config {
     uint64_t probe_helper_wait_ns; /* minimum wait for a reply to each round of indirect probes */
     uint64_t max_pause_ns;         /* longest pause that a healthy member survives */
     uint64_t dissemination_ns;     /* time for an update to reach nearly all members */
-    uint64_t suspicion_min_ns;     /* timeout once confirmed: max_pause_ns + dissemination_ns */
-    uint64_t suspicion_max_ns;     /* timeout with a single accuser */
-    uint32_t suspicion_confirmations; /* confirmations that reduce the timeout to its minimum */
+    /* Suspicion timeout once enough members have confirmed it: max_pause_ns + dissemination_ns. */
+    uint64_t suspicion_min_ns;
+    /* Suspicion timeout while only one member has reported the failure. */
+    uint64_t suspicion_max_ns;
+    /* Number of additional accusers that reduce the suspicion timeout to suspicion_min_ns. */
+    uint32_t suspicion_confirmations;
 
-    uint64_t zone_timeout_ns; /* how long members of an unreachable zone are not declared dead: the
-                                  longest partition tolerated, plus a margin */
+    /*
+     * How long to wait before declaring the members of an unreachable zone dead. This is the
+     * longest partition to tolerate, plus a margin.
+     */
+    uint64_t zone_timeout_ns;
 
     /* Optional fast probing (fast_neighbors.h). Must outlive the engine and not change. */
     const struct sl_fastprobe_config *fastprobe;
@@ -123,19 +137,20 @@ struct sl_config {
     uint64_t gossip_interval_ns; /* time between gossip rounds while updates are pending */
     /* Time between gossip rounds while no updates are pending. Unused in the pull modes. */
     uint64_t gossip_idle_interval_ns;
-    uint32_t gossip_fanout; /* peers per round */
+    uint32_t gossip_fanout; /* peers contacted in each gossip round */
     /* Percentage of peers chosen from this node's zone, if it is in a named zone. */
     uint32_t gossip_near_percent;
-    uint32_t transmit_multiplier; /* sends per rumor and node: multiplier * ceil(log10(n + 1)) */
+    /* Among n members, each node sends an update transmit_multiplier * ceil(log10(n + 1)) times. */
+    uint32_t transmit_multiplier;
     /*
-     * Bytes sent plus received in any second, or SL_BANDWIDTH_UNLIMITED. gossip/node/budget.c
-     * defines the traffic priorities.
+     * Limit on the bytes sent plus received in any second, or SL_BANDWIDTH_UNLIMITED.
+     * gossip/node/budget.c defines the traffic priorities.
      */
     uint32_t bandwidth_limit;
     uint32_t join_bandwidth_limit; /* applies while joining, and for join_grace_ns afterward */
     uint64_t join_grace_ns;
     uint32_t seed_bandwidth_limit; /* applies to seeds, which must serve joining nodes */
-    /* Bytes per second of messages that this node sends, or SL_BANDWIDTH_UNLIMITED. */
+    /* Limit on the direct messages that this node sends, in bytes/s, or SL_BANDWIDTH_UNLIMITED. */
     uint32_t message_bandwidth_limit;
 
     /* Joining, retention, repair. */

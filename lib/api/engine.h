@@ -32,15 +32,15 @@ struct sl_items_shared; /* lib/gossip/items/items.h */
 struct sl_view;         /* lib/store/view/view.h */
 
 struct sl_step {
-    uint64_t next_deadline_ns; /* step again by this time, even without input */
-    bool more;                 /* work is left: step again at once */
+    uint64_t next_deadline_ns; /* call sl_engine_step() again by this time, even without input */
+    bool more;                 /* work remains, so call sl_engine_step() again immediately */
 };
 
 enum sl_phase {
     SL_PHASE_STANDALONE, /* created, but has not started joining */
     SL_PHASE_JOINING,    /* fetching the view from seeds, or waiting for a name conflict to end */
     SL_PHASE_MEMBER,
-    SL_PHASE_LEAVING, /* gossiping LEFT */
+    SL_PHASE_LEAVING, /* announcing its departure by gossiping a LEFT record */
     SL_PHASE_LEFT,
 };
 
@@ -52,7 +52,10 @@ struct sl_engine_stats {
 
 /* Optional memory layout that lets several engines share storage (view.h). */
 struct sl_engine_layout {
-    /* Looks up a shared cold record (see sl_cold_find_fn). If NULL, the engine stores its own. */
+    /*
+     * Looks up a member's name and addresses in storage that several engines share (see
+     * sl_cold_find_fn). If NULL, the engine stores its own copy.
+     */
     const struct sl_cold *(*shared_cold)(void *host, uint64_t id);
     void *shared_cold_host;
     struct sl_arena *array_arena; /* optional separate arena for pointer-free arrays */
@@ -61,9 +64,9 @@ struct sl_engine_layout {
 };
 
 /*
- * Create an engine in the arena without sending anything. Return NULL if the arena is dry or too
- * small. `wall_s` is the Unix time, which determines the generation. `secret` seeds the random
- * generator (lib/base/random.h) and must differ on every start.
+ * Create an engine in the arena without sending anything. Return NULL if the arena is too small or
+ * is only being sized. `wall_s` is the Unix time, which determines this node's generation number.
+ * `secret` seeds the random generator (lib/base/random.h) and must differ on every start.
  */
 struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_config *config,
                                    const struct sl_engine_layout *layout,
@@ -71,8 +74,8 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
                                    uint64_t wall_s, uint64_t now_ns);
 
 /*
- * Return the arena size that a configuration needs. If the layout has an array arena, it must be
- * dry, and its size accumulates in its used_bytes.
+ * Return the arena size that a configuration needs. If layout->array_arena is set, it must come
+ * from sl_arena_for_sizing(), and the size that it needs is added to its used_bytes.
  */
 size_t sl_engine_arena_bytes(const struct sl_config *config, const struct sl_engine_layout *layout);
 
@@ -157,7 +160,7 @@ int sl_engine_set_wall_clock(struct sl_engine *engine, uint64_t now_ns, const vo
 
 /* Reasons why a node may have missed frames. */
 enum sl_stall {
-    SL_STALL_LATE_STEP,    /* the engine detected that it was stepped late */
+    SL_STALL_LATE_STEP,    /* sl_engine_step() was called well after its deadline */
     SL_STALL_MISSED_POLLS, /* a worker stalled, so frames are waiting in its queue */
     SL_STALL_RX_OVERFLOW,  /* a queue was full: frames are lost */
     SL_STALL_LINK_DOWN,
@@ -181,7 +184,8 @@ uint32_t sl_engine_pick_members(struct sl_engine *engine, uint32_t plane, struct
                                 uint32_t count);
 /*
  * Report that a non-member host responds while the members' hosts do not, so this node is not
- * isolated. Probe failures then count until a member replies or suspicion_max_ns elapses.
+ * isolated. The engine then treats failed probes as real member failures, until a member replies or
+ * suspicion_max_ns elapses.
  */
 void sl_engine_report_peers_down(struct sl_engine *engine, uint64_t now_ns);
 
@@ -234,7 +238,9 @@ bool sl_engine_member_is_up(const struct sl_engine *engine, uint64_t id);
  * thread that may read the view.
  */
 bool sl_engine_member_is_unhealthy(const struct sl_engine *engine, uint64_t id);
-/* Return true if the member reports that probes do not reach it. Any thread that may read the view.
+/*
+ * Return true if the member reports that probes do not reach it. Callable from any thread that may
+ * read the view.
  */
 bool sl_engine_reports_unreachable(const struct sl_engine *engine, uint64_t id);
 /* Return true if the member is revoked. Callable from any thread that may read the view. */

@@ -23,7 +23,7 @@ struct sl_event_user_data {
     const void *payload;
     uint16_t payload_bytes;
     uint8_t name_bytes;
-    bool is_pair_key_required; /* for MESSAGE: only the pairwise key would have been accepted */
+    bool is_pair_key_required; /* for MESSAGE: only the pair key would have been accepted */
 };
 
 struct sl_event {
@@ -43,7 +43,7 @@ struct sl_event {
      * member of the zone.
      */
     const struct sl_cold *cold;
-    const char *text;              /* the subject's name if it has no cold record, or NULL */
+    const char *text;              /* name of the event's subject if `cold` is NULL; may be NULL */
     const struct sl_cold *accuser; /* NULL if the accuser is unknown */
     uint64_t lasted_ns; /* BFD events: how long the session was down or up before this change */
     struct sl_event_user_data user; /* for USER and MESSAGE, `id` and `cold` are the sender's */
@@ -52,10 +52,11 @@ struct sl_event {
 /* A self-contained copy of an event, as read from the feed. lib/embed/events.c converts it to the
  * public type. */
 struct sl_feed_event {
-    uint64_t sequence;         /* starts at 1; a gap means that the reader fell behind */
-    uint64_t time_ns;          /* CLOCK_REALTIME */
-    uint32_t type;             /* enum sl_event_type */
-    bool is_pair_key_required; /* as in struct sl_event_user_data */
+    uint64_t sequence; /* starts at 1; a gap means that the reader fell behind */
+    uint64_t time_ns;  /* CLOCK_REALTIME */
+    uint32_t type;     /* enum sl_event_type */
+    /* For MESSAGE: true if the frame had to be encrypted with the sender's pair key. */
+    bool is_pair_key_required;
     uint64_t id, word, previous_word, accuser_id; /* as in struct sl_event */
     struct sl_endpoint endpoint;
     char name[SL_NAME_BYTES_MAX + 1];    /* the subject's name; may be empty for this node */

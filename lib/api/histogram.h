@@ -23,8 +23,11 @@ __BEGIN_DECLS
 
 /* Range and precision. The caller chooses the unit. */
 struct sl_histogram_config {
-    uint64_t lowest;         /* smallest difference that matters, >= 1 */
-    uint64_t highest;        /* >= 2 * lowest, <= INT64_MAX; <= 2^53 if JavaScript is to read it */
+    uint64_t lowest; /* smallest value that is distinguished from 0; at least 1 */
+    /*
+     * Largest trackable value, from 2 * lowest to INT64_MAX. JavaScript readers support up to 2^53.
+     */
+    uint64_t highest;
     uint32_t decimal_digits; /* significant digits kept, 1 to 5 */
 };
 
@@ -42,29 +45,29 @@ struct sl_histogram {
 /* Return 0, or -EINVAL if a parameter is out of range. */
 int sl_histogram_config_check(const struct sl_histogram_config *config);
 
-/* Slots that a valid configuration needs. */
+/* Return the number of slots that a valid configuration needs. */
 uint32_t sl_histogram_config_slots(const struct sl_histogram_config *config);
 
-/* Arena bytes that sl_histogram_create takes; 0 if the configuration is invalid. */
+/* Return the arena bytes that sl_histogram_create() needs, or 0 for an invalid configuration. */
 size_t sl_histogram_bytes(const struct sl_histogram_config *config);
 
 /*
- * Create an empty histogram. Return NULL if the arena is dry or too small, or the configuration is
- * invalid.
+ * Create an empty histogram. Return NULL if the arena is too small or is only being sized, or if
+ * the configuration is invalid.
  */
 struct sl_histogram *sl_histogram_create(struct sl_arena *arena,
                                          const struct sl_histogram_config *config);
 
 /* ---- writer ---- */
 
-/* The slot of a value not above `highest`. */
+/* Return the slot index for `value`, which must not exceed config.highest. */
 static inline uint32_t sl_histogram_slot(const struct sl_histogram *h, uint64_t value)
 {
     uint32_t bucket = h->bucket_base - (uint32_t)__builtin_clzll(value | h->mask);
     return (bucket << h->half_shift) + (uint32_t)(value >> (bucket + h->unit_shift));
 }
 
-/* Single-writer addition. */
+/* Add to a counter. No atomic read-modify-write is needed, because there is only one writer. */
 static inline void sl_histogram_add(uint64_t *counter, uint64_t count)
 {
     __atomic_store_n(counter, __atomic_load_n(counter, __ATOMIC_RELAXED) + count, __ATOMIC_RELAXED);
@@ -86,8 +89,10 @@ static inline void sl_histogram_record(struct sl_histogram *h, uint64_t value)
     sl_histogram_record_n(h, value, 1);
 }
 
-/* Adds the counts of `from`, which another thread may be writing. If the configurations differ,
- * each value counts as the largest of its slot. */
+/*
+ * Add the counts of `from`, which another thread may be writing. If the configurations differ, each
+ * sample is recorded as the upper bound of its slot in `from`.
+ */
 void sl_histogram_merge(struct sl_histogram *into, const struct sl_histogram *from);
 
 void sl_histogram_reset(struct sl_histogram *h);

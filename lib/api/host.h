@@ -27,12 +27,12 @@ struct sl_buffer {
 
 struct sl_host {
     void *context;
-    /* Allocate an empty buffer. On failure, count it and return false; the engine retries later. */
+    /* Allocate an empty TX buffer. Return false if none is available; the engine retries later. */
     bool (*alloc_buffer)(void *context, struct sl_buffer *buffer);
     /*
      * Seal the frame once, send it to each endpoint in `to`, and free the buffer. The host fills in
-     * the lane and counter. A nonzero `to_id` names the only recipient, which selects the pairwise
-     * key if both nodes sign.
+     * the header's lane and counter. A nonzero `to_id` names the only recipient, so that the host
+     * can encrypt with their pair key if both nodes have signing keys.
      */
     void (*send)(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                  enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,
@@ -50,7 +50,7 @@ struct sl_host {
      * if it counts them.
      */
     void (*check)(void *context, const struct sl_input *input);
-    /* Sign synchronously with this node's private key. A step needs only a few signatures. */
+    /* Sign synchronously with this node's private key. Each engine step needs few signatures. */
     void (*sign)(void *context, const uint8_t *message, size_t bytes,
                  uint8_t signature[SL_SIGNATURE_BYTES]);
 };

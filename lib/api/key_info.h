@@ -16,7 +16,7 @@ struct sl_engine;
 
 struct sl_key_info {
     uint32_t count;
-    uint32_t fingerprints[SL_RING_KEYS_MAX]; /* the member seals with the first key */
+    uint32_t fingerprints[SL_RING_KEYS_MAX]; /* the member encrypts with the first key */
 };
 
 /* Return the key ID used in frames and shown to users. It is never 0. */

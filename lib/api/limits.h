@@ -15,50 +15,66 @@
 #define SL_MEMBERS_MAX             (1u << 24)
 /* A table for more members than this exceeds the CPU caches, so it gets a higher load factor. */
 #define SL_MEMBERS_MANY            65536
-#define SL_FORMER_PEERS_MAX        16   /* peers from the previous run used to rejoin */
-#define SL_FANOUT_MAX              16   /* peers in one gossip round */
-#define SL_HELPERS_MAX             16   /* helpers per probe */
-#define SL_TRIES_MAX               16   /* attempts per probe; encoded in four bits */
-#define SL_PROBES_MAX              64   /* concurrent probes */
-#define SL_FASTPROBE_MAX           256  /* fast neighbors (fast_neighbors.h) */
-#define SL_FASTPROBE_TAG_BYTES_MAX 127  /* the tag that selects fast-probe neighbors */
-#define SL_ACCUSERS_MAX            8    /* distinct accusers remembered per suspicion */
-#define SL_ZONES_MAX               4096 /* zones that are distinguished; at most max_members / 8 */
-#define SL_ZONE_REPORTS_MAX        8    /* zone reports that one frame carries */
-#define SL_TRANSITIVES_MAX         512  /* transitive records being forwarded */
-#define SL_TRANSITIVE_BYTES_MAX    276  /* includes a 20-byte header */
-#define SL_TRANSITIVE_SHARE        4    /* transitive records use at most 1/N of rumor bytes */
-#define SL_STEP_RECORDS_MAX        64   /* records merged in one engine step */
-#define SL_STEP_TIMERS_MAX         64   /* timers fired in one engine step */
-#define SL_STEP_RETURNS_MAX        32 /* cold records freed per step: 0.2 us each with 1 M members */
+#define SL_FORMER_PEERS_MAX        16 /* peers from the previous run used to rejoin */
+#define SL_FANOUT_MAX              16 /* peers in one gossip round */
+#define SL_HELPERS_MAX             16 /* helpers per probe */
+#define SL_TRIES_MAX               16 /* attempts per probe; encoded in four bits */
+#define SL_PROBES_MAX              64 /* concurrent probes */
+/* Maximum number of neighbors that a node monitors with fast probes (fast_neighbors.h). */
+#define SL_FASTPROBE_MAX           256
+#define SL_FASTPROBE_TAG_BYTES_MAX 127 /* the tag that selects fast-probe neighbors */
+#define SL_ACCUSERS_MAX            8   /* distinct accusers remembered per suspicion */
+/* Maximum number of zones that a node tracks. A small max_members lowers the limit. */
+#define SL_ZONES_MAX               4096
+#define SL_ZONE_REPORTS_MAX        8   /* zone reports that one frame carries */
+#define SL_TRANSITIVES_MAX         512 /* transitive records being forwarded */
+/* Maximum size of a transitive record, including its 20-byte header. */
+#define SL_TRANSITIVE_BYTES_MAX    276
+/* Transitive records may use at most 1/N of the bytes spent on gossiping updates. */
+#define SL_TRANSITIVE_SHARE        4
+#define SL_STEP_RECORDS_MAX        64 /* records merged in one engine step */
+#define SL_STEP_TIMERS_MAX         64 /* timers fired in one engine step */
+/* Maximum cold records freed in one engine step. Each takes 0.2 us with a million members. */
+#define SL_STEP_RETURNS_MAX        32
 #define SL_LOAD_PERCENT_MIN        5  /* minimum load factor of the member table */
 #define SL_CELL_PROBE_MAX          64 /* maximum hash table probe length */
-/* Eighths of the table for members that only unvalidated senders reported. */
+/* Members that only unvalidated senders reported may fill this many eighths of the table. */
 #define SL_UNVALIDATED_SHARE       4
-#define SL_PROVISIONAL_SHARE       7 /* eighths of the table for provisional members */
-#define SL_NEWCOMERS_SHARE         4 /* provisional members may fill 1/N of the table per second */
-/* provisional members per second that even a small table admits */
+/*
+ * Provisional members, which were learned from gossip and have not replied yet, may fill this many
+ * eighths of the member table.
+ */
+#define SL_PROVISIONAL_SHARE       7
+/* New provisional members may fill at most 1/N of the member table per second. */
+#define SL_NEWCOMERS_SHARE         4
+/* Even a small member table admits this many provisional members per second. */
 #define SL_NEWCOMERS_FEW           1024
-#define SL_PROVISIONAL_FEW         16 /* provisional members allowed in any table */
+/* Even a small member table may hold this many provisional members. */
+#define SL_PROVISIONAL_FEW         16
 #define SL_WORKERS_MAX             32
-#define SL_RUMOR_BLOCK_BYTES       1024 /* records published for piggybacking on replies */
+/* Size of the block of recent updates that workers piggyback on their replies. */
+#define SL_RUMOR_BLOCK_BYTES       1024
 
 /* Key-value state (soft_state.h). */
-/* upper bound of kv_max_keys; leaves headroom in the table */
+/* Upper bound of kv_max_keys. It leaves headroom in the key-value hash table. */
 #define SL_KEYS_MAX                (1u << 23)
 /* User events (user_event.h). */
 /* How long a user event remains deliverable, and thus the longest partition that it survives. */
 #define SL_USER_EVENT_RETENTION_NS (300ull * SL_SECOND_NS)
 
-#define SL_POLICIES_MAX 16384 /* policy records; one step may scan all of them */
+/* Maximum number of policy records. A single engine step may have to scan all of them. */
+#define SL_POLICIES_MAX 16384
 
 /* Ownership (ownership.h). */
-#define SL_OWNER_REQUESTERS_MAX 256  /* candidates per voter */
-#define SL_OWNER_VOTES_MAX      1024 /* groups per voter, summed over all candidates */
+/* Maximum number of failover candidates that one voter serves. */
+#define SL_OWNER_REQUESTERS_MAX 256
+/* Maximum number of failover groups that one voter tracks, summed over all candidates. */
+#define SL_OWNER_VOTES_MAX      1024
 
 /* Aggregates of key-value state (aggregate.h). */
-#define SL_AGGREGATES_MAX           4  /* keys aggregated concurrently */
-#define SL_AGGREGATE_KEY_BYTES_MAX  49 /* leaves space for a key prefix */
+#define SL_AGGREGATES_MAX           4 /* keys aggregated concurrently */
+/* Maximum length of an aggregated key. It leaves space for the prefix "starling/want/". */
+#define SL_AGGREGATE_KEY_BYTES_MAX  49
 #define SL_AGGREGATE_REQUEST_TTL_NS (60ull * SL_SECOND_NS)
 #define SL_SAMPLES_MAX              768 /* sampled members per key */
 

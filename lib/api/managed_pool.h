@@ -6,7 +6,10 @@
  */
 #include "lib/starling/pool.h"
 
-/** Do one step of a refresh. Returns like sl_pool_refresh() for an unmanaged pool. */
+/**
+ * Do a bounded amount of work on refreshing the pool. The return values are those that
+ * sl_pool_refresh() has for a pool without an agent.
+ */
 int sl_pool_step(struct sl_pool *pool);
 
 /** Add a pool to its node's list. sl_pool_destroy() removes it. */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A message to one member: one frame, sent once (lib/wire/WIRE.md, "Messages"). */
+/*
+ * Direct messages to one member, each sent once in a single frame (lib/wire/WIRE.md, "Messages").
+ */
 #include <stdint.h>
 
 #include "lib/api/limits.h"
@@ -16,10 +18,13 @@ struct sl_user_message {
     uint8_t payload[SL_MESSAGE_BYTES_MAX];
 };
 
-/* A command (command.h) with a struct sl_user_message. Returns like sl_node_send() (state.h). */
+/* Engine command: send a struct sl_user_message. See sl_node_send() for the return values. */
 int sl_message_send(struct sl_engine *engine, uint64_t now_ns, const void *message, uint32_t bytes);
 
-/* Emit an event for the input's first record, a MESSAGE, or count a drop. Called during a step. */
+/*
+ * Emit an event for the MESSAGE record at the start of `input`, or count a drop if the message is
+ * rejected. Called from sl_engine_step().
+ */
 void sl_message_deliver(struct sl_engine *engine, const struct sl_input *input);
 
 __END_DECLS

@@ -158,15 +158,17 @@
     X(gossip_stale, "records.gossip_stale", COUNTER, "",                                       \
       "gossip packets that contained no new records")
 
-/* Metrics per class of frames: arrays in struct sl_counters. Bytes of UDP payload. */
+/* Metrics per traffic class, stored as arrays in struct sl_counters. Sizes count UDP payload. */
 #define SL_CLASS_METRICS(X)                                                            \
     X(rx_frames, "classes.rx_packets", COUNTER, "", "packets received")                \
     X(rx_bytes, "classes.rx_bytes", COUNTER, "bytes", "bytes of UDP payload received") \
     X(tx_frames, "classes.tx_packets", COUNTER, "", "packets sent")                    \
     X(tx_bytes, "classes.tx_bytes", COUNTER, "bytes", "bytes of UDP payload sent")
 
-/* Metrics per worker: struct sl_worker_load. Empty polls / polls near 1 is idle, near 0
- * saturated. */
+/*
+ * Metrics per worker: struct sl_worker_load. The ratio of empty_polls to polls is near 1 for an
+ * idle worker and near 0 for a saturated one.
+ */
 #define SL_WORKER_METRICS(X)                                                                      \
     X(polls, "workers.polls", COUNTER, "", "poll loop iterations")                                \
     X(empty_polls, "workers.empty_polls", COUNTER, "", "poll loop iterations that found no work") \

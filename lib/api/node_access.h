@@ -82,12 +82,12 @@ struct sl_member_info {
     uint64_t id;
     uint64_t word; /* generation << 24 | refutations << 2 | status (lib/api/word.h) */
     /*
-     * The accuser of a suspect or dead member while the event is retained, the node that issued a
-     * removal, or 0.
+     * ID of the node that reported this member as suspect or dead, or that removed it. It is 0 if
+     * there is none, or if the event that named the accuser is no longer retained.
      */
     uint64_t accuser_id;
     struct sl_endpoint v4, v6;
-    struct sl_endpoint second; /* address on the second plane, if any */
+    struct sl_endpoint second; /* address on plane b, if any */
     /*
      * Number of the member's key-value and event records that were rejected for lack of capacity.
      */
@@ -120,7 +120,10 @@ struct sl_member_query {
 struct sl_alarm {
     uint64_t since_ns; /* CLOCK_REALTIME */
     char kind[24];
-    char subject[64]; /* distinguishes alarms of one kind, such as by seed; may be empty */
+    /*
+     * What the alarm is about, such as a seed. It tells alarms of one kind apart and may be empty.
+     */
+    char subject[64];
     char text[240];   /* what is wrong, and where */
     char advice[240]; /* what to do */
 };
@@ -232,11 +235,11 @@ struct sl_node_seed {
 };
 
 enum sl_node_change_type {
-    SL_NODE_CHANGE_PRESENT, /* no change: `item` was there when the watch began */
+    SL_NODE_CHANGE_PRESENT, /* not a change: `item` already existed when the watch began */
     SL_NODE_CHANGE_SET,     /* `item` is the new value */
     SL_NODE_CHANGE_DELETED, /* deleted by its originator; `item` has no value */
     SL_NODE_CHANGE_EXPIRED,
-    SL_NODE_CHANGE_FORGOTTEN, /* its originator was reaped or restarted */
+    SL_NODE_CHANGE_FORGOTTEN, /* the member that wrote the key was reaped or restarted */
 };
 
 /* A change to key-value state. */
@@ -249,14 +252,14 @@ struct sl_node_change {
 
 struct sl_node_watch; /* opaque: one subscriber's ring of changes */
 
-/* An Ethernet header with a VLAN, IPv6, UDP and the longest frame. */
+/* Maximum packet size: Ethernet with a VLAN tag, IPv6, UDP, and the longest Starling frame. */
 #define SL_PACKET_BYTES_MAX (18u + 40 + 8 + SL_FRAME_BYTES_MAX)
 
 /* A packet as the port received or sent it, from its Ethernet header on. */
 struct sl_node_packet {
     uint64_t time_ns;     /* CLOCK_REALTIME */
     uint32_t lost;        /* preceding packets on this worker that were not captured */
-    uint16_t whole_bytes; /* original length */
+    uint16_t whole_bytes; /* packet length before any truncation */
     uint16_t bytes;       /* bytes in `data`, SL_PACKET_BYTES_MAX at most */
     uint8_t worker;
     uint8_t is_sent; /* 1 for TX, 0 for RX */
@@ -286,9 +289,9 @@ struct sl_node_access {
     /* Merge one of the node's histograms into `into`. */
     void (*histogram)(void *context, enum sl_node_histogram which, struct sl_histogram *into);
     /*
-     * Get the source of a frame dropped for `reason` since the last call, and its key ID if that
-     * key is unknown. Both can be spoofed. Return 1, or 0 if there is no sample. Supports only one
-     * caller.
+     * Get the source address of a frame dropped for `reason` since the last call, and its key ID if
+     * that key is unknown. Both can be spoofed. Return 1, or 0 if there is no sample. Reading
+     * consumes the sample, so there must be only one caller.
      */
     int (*refused)(void *context, enum sl_drop reason, struct sl_endpoint *from, uint16_t *key_id);
     /*
@@ -296,7 +299,7 @@ struct sl_node_access {
      * short count marks the last page. A member that exists throughout appears on exactly one page.
      */
     int (*members)(void *context, uint64_t after_id, struct sl_member_info *out, uint32_t count);
-    /* Like `members`, for the members of a query. */
+    /* Copy one page of the members that match `query`, in ID order. Return how many. */
     int (*search)(void *context, const struct sl_member_query *query, struct sl_member_info *out,
                   uint32_t count);
     /*
@@ -316,8 +319,9 @@ struct sl_node_access {
     /* Queue an engine command; its `done` is called later. Return -EAGAIN if the queue is full. */
     int (*submit)(void *context, const struct sl_command *command);
     /*
-     * Announce a service state and persist it across restarts. A failure to persist raises an
-     * alarm. `done` receives the result. Return -EAGAIN if the command queue is full.
+     * Announce whether this node is serving, draining, or in maintenance, and persist that state
+     * across restarts. A failure to persist raises an alarm. `done` receives the result. Return
+     * -EAGAIN if the command queue is full.
      */
     int (*announce)(void *context, const struct sl_service_command *service,
                     sl_command_done_fn done, void *done_context);
@@ -334,11 +338,12 @@ struct sl_node_access {
      */
     int (*watch)(void *context, const struct sl_soft_query *query, struct sl_node_watch **out);
     /*
-     * Dequeue a change. Return 1, or 0 if there is none. After a loss, resynchronize with `state`.
+     * Dequeue a key-value change. Return 1, or 0 if there is none. If out->lost is nonzero, reread
+     * the current values with the `state` accessor.
      */
     int (*watched)(void *context, struct sl_node_watch *watch, struct sl_node_change *out);
     void (*unwatch)(void *context, struct sl_node_watch *watch);
-    /* Compares this node's keys with those of all members. */
+    /* Compare this node's cluster keys with those that the other members advertise. */
     int (*keys)(void *context, struct sl_node_keys *out);
     /* Start capturing all packets into a bounded queue. Return -EBUSY if a capture is active. */
     int (*capture)(void *context, struct sl_capture **out);

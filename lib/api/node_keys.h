@@ -12,8 +12,8 @@ struct sl_node_key {
     uint16_t id;
     uint16_t reserved;
     uint32_t accepting_count; /* members that have this key installed */
-    uint32_t sealing_count;   /* members that seal their frames with it */
-    char suite[24];           /* "AES-128-GCM" */
+    uint32_t sealing_count;   /* members that encrypt their frames with this key */
+    char suite[24];           /* cipher suite name, such as "AES-128-GCM" */
 };
 
 /* A member that is not alive, or whose keys differ from this node's. */
@@ -39,5 +39,6 @@ struct sl_node_keys {
     uint32_t member_count; /* includes this node; excludes departed and revoked members */
     uint32_t left_count;   /* members that have left */
     uint32_t behind_count;
-    struct sl_node_key_behind behind[SL_NODE_KEYS_BEHIND_MAX]; /* truncated if there are more */
+    /* truncated if more members differ */
+    struct sl_node_key_behind behind[SL_NODE_KEYS_BEHIND_MAX];
 };

@@ -75,7 +75,10 @@ int sl_service_set_failed_checks(struct sl_engine *engine, uint64_t now_ns, cons
 void sl_service_get_failed_checks(const struct sl_engine *engine, uint64_t id, uint64_t now_ns,
                                   char names[SL_FAILED_CHECKS_SIZE]);
 
-/* Return a member's service state. Requires an RCU read-side critical section. */
+/*
+ * Return whether a member is serving, draining, in maintenance, or unhealthy. Requires an RCU
+ * read-side critical section.
+ */
 enum sl_service sl_service_get_state(const struct sl_engine *engine, uint64_t id);
 
 __END_DECLS

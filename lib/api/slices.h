@@ -10,7 +10,8 @@
 __BEGIN_DECLS
 
 #define SL_SLICES    1024u
-#define SL_SLICE_IDS (UINT64_MAX / SL_SLICES + 1) /* a member's slice is its id divided by this */
+/* Number of member IDs per slice. Divide an ID by this value to get its slice index. */
+#define SL_SLICE_IDS (UINT64_MAX / SL_SLICES + 1)
 
 /*
  * The sl_engine_view_version() at which each slice last changed. The engine writes with relaxed

@@ -27,7 +27,7 @@ enum sl_value_type {
 
 /* ---- Writers: engine thread only ---- */
 
-/* Arguments of the two commands below. The key comes first, then the value, without gaps. */
+/* Argument of sl_soft_set() and sl_soft_delete(). `bytes` holds the key and then the value. */
 struct sl_soft_write {
     uint64_t ttl_ns;      /* rounded up to ms, at most SL_SOFT_TTL_NS_MAX; 0 never expires */
     int64_t number;       /* the value, if `type` is SL_VALUE_NUMBER */
@@ -66,12 +66,12 @@ struct sl_soft_item {
     int64_t number;   /* the value, if `type` is SL_VALUE_NUMBER */
     uint16_t value_bytes;
     uint8_t type;      /* enum sl_value_type */
-    uint8_t is_orphan; /* the originator is dead or has left */
+    uint8_t is_orphan; /* the member that wrote the value is dead or has left */
     uint8_t key_bytes;
     uint8_t reserved[2];
     char key[SL_KEY_BYTES_MAX + 1]; /* NUL-terminated */
-    char originator_name[SL_NAME_BYTES_MAX +
-                         1];               /* Set only by the control socket. Empty if unknown. */
+    /* Name of the member that wrote the value, if known. Only the control socket fills it in. */
+    char originator_name[SL_NAME_BYTES_MAX + 1];
     uint8_t value[SL_VALUE_BYTES_MAX + 1]; /* includes space for a terminator */
 };
 
@@ -92,8 +92,8 @@ bool sl_soft_get(const struct sl_soft *soft, uint64_t originator_id, const char 
                  size_t key_bytes, uint64_t now_ns, struct sl_soft_item *out);
 
 /*
- * sl_soft_get() in two steps, so that frequent readers can cache the ID. Computing it costs a third
- * of a read. `key_bytes` must be 1 to SL_KEY_BYTES_MAX.
+ * These two functions split sl_soft_get(), so that frequent readers can cache the item ID.
+ * Computing the ID takes a third of the time of a read. `key_bytes` must be 1 to SL_KEY_BYTES_MAX.
  */
 uint64_t sl_soft_item_id(const struct sl_soft *soft, uint64_t originator_id, const char *key,
                          size_t key_bytes);

@@ -16,7 +16,7 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-/* Arguments of the command below: the name comes first, then the payload, without gaps. */
+/* Argument of sl_user_event_send(). `bytes` holds the name, directly followed by the payload. */
 struct sl_user_event {
     uint16_t payload_bytes; /* 0..SL_USER_EVENT_BYTES_MAX */
     uint8_t name_bytes;     /* 1..SL_NAME_BYTES_MAX; UTF-8 without control characters */

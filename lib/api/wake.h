@@ -14,7 +14,10 @@ struct sl_wake {
     void *context;
 };
 
-/* Call before sleeping. Afterward, all inputs published before an earlier signal are visible. */
+/*
+ * Request a wakeup on the next signal. The consumer must then recheck its inputs before sleeping:
+ * anything published before an earlier signal is now visible.
+ */
 static inline void sl_wake_arm(struct sl_wake *w)
 {
     __atomic_exchange_n(&w->armed, 1, __ATOMIC_ACQ_REL);

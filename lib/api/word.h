@@ -111,8 +111,9 @@ static inline bool sl_word_is_acceptable(uint64_t word)
 #define SL_GENERATION_AHEAD_S (1ull << 30)  /* 34 years */
 
 /*
- * The highest initial generation. Every member accepts it regardless of its clock, and it leaves
- * headroom for restarts. Beyond this time, each restart increments the generation by one.
+ * The highest generation that a node derives from its clock at startup. Every member accepts it,
+ * whatever its own clock reads, and it leaves headroom for restarts. Once the Unix time exceeds
+ * this value, each restart increments the generation by one.
  */
 #define SL_GENERATION_START_MAX (SL_GENERATION_EPOCH_S + SL_GENERATION_AHEAD_S - (1ull << 20))
 

@@ -203,7 +203,7 @@ static int check_callbacks(const struct sl_node_options *o, char *errbuf)
     return 0;
 }
 
-/* Allocate the node's buffers from the arena. A dry arena only measures them. */
+/* Allocate the node's buffers. With an arena from sl_arena_for_sizing(), only count their size. */
 static void alloc_buffers(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c)
 {
     const bool has_frame_allocator = node->options.alloc_frame != NULL;
@@ -449,7 +449,7 @@ void sl_node_verify_next(struct sl_node *node)
 
 struct command {
     struct sl_node *node;
-    sl_command_run_fn run; /* NULL only steps the engine */
+    sl_command_run_fn run; /* NULL to run sl_engine_step() without a command */
     const void *arguments;
     uint32_t bytes;
 };
@@ -536,7 +536,7 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRB
         return -EBADF;
     if (sl_guard_is_tripped(&node->guard))
         return -ENOTRECOVERABLE;
-    /* The call came from a callback, and the interrupted operation may be using the keys. */
+    /* Refuse calls from a callback, because the interrupted operation may be using the keys. */
     if (node->own != NULL && node->own->is_working)
         return -EDEADLK;
     struct sl_key_store *sealing = node->sealing;
@@ -643,7 +643,8 @@ int sl_node_destroy(struct sl_node *node)
     if (has_pending_grace_period(node))
         return -EBUSY;
     own->must_end = true;
-    if (!own->is_reporting) /* otherwise exit_node() frees it */
+    /* If called from the event callback, leave it to exit_node() to free the node. */
+    if (!own->is_reporting)
         free_running_node(node);
     return 0;
 }

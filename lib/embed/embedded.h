@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Operations on an embedded node that the library's parts and hosts share. */
+/* Internal operations on an embedded node, shared by lib/embed/ and the code that hosts a node. */
 #include "lib/embed/node_state.h"
 
 __BEGIN_DECLS
 
-/** Read all counters and gauges. Any thread that may read members. */
+/** Read all counters and gauges. Callable from any thread that may read the member table. */
 void sl_node_read_stats(const struct sl_node *node, const struct sl_engine *engine,
                         struct sl_node_stats *stats);
 
@@ -18,7 +18,7 @@ uint64_t sl_node_now_ns(const struct sl_node *node);
  */
 void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket);
 
-/* Run an engine command, followed by a step. Return the command's result or -errno. */
+/* Run an engine command and then sl_engine_step(). Return the command's result or -errno. */
 int sl_node_run_command(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run,
                         const void *arguments, uint32_t bytes);
 /* Like sl_node_run_command(), but always on the calling thread. node->own must be set. */
@@ -27,7 +27,7 @@ int sl_node_run_inline(struct sl_node *node, uint64_t now_ns, sl_command_run_fn 
 
 /**
  * Queue signed records instead of verifying them on receipt, so that they do not delay the probes
- * behind them. The node must have `own` and `lock`. Return 0 or -ENOMEM.
+ * behind them. node->own and node->lock must be set. Return 0 or -ENOMEM.
  */
 int sl_node_defer_verification(struct sl_node *node);
 

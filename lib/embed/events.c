@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Converts the feed's events to the public type, which has no state words. */
+/* Converts events from the internal feed to the public struct sl_node_event. */
 #include "lib/embed/events.h"
 
 #include <errno.h>

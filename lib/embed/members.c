@@ -29,7 +29,8 @@ bool sl_node_is_up(const struct sl_node *node, uint64_t id)
 static bool has_path(const struct sl_engine *engine, uint64_t id, unsigned plane)
 {
     const enum sl_path_state state = sl_engine_member_path_state(engine, id, plane);
-    if (state == SL_PATH_NONE) /* single plane, or only the other plane is shared */
+    /* If neither plane has path state, as on a single-plane node, report only plane a as usable. */
+    if (state == SL_PATH_NONE)
         return plane == 0 && sl_engine_member_path_state(engine, id, 1) == SL_PATH_NONE;
     return state != SL_PATH_DOWN;
 }
@@ -48,8 +49,8 @@ bool sl_node_is_revoked(const struct sl_node *node, uint64_t id)
 }
 
 /*
- * Replace a placeholder address with the second-plane address, so that pools and single-plane
- * applications get a usable one.
+ * Replace the member's placeholder IPv4 address with its real address on plane b, so that
+ * load-balancing pools and single-plane applications get a usable address.
  */
 static void promote_second_address(struct sl_member *member)
 {

@@ -186,7 +186,7 @@ static int copy_ownership(struct sl_node_options *o, struct sl_ownership_copy *c
                                     SL_SIZE_ERROR("options.ownership->", "sl_ownership_config"));
     o->ownership = config;
     if (config->groups == NULL || config->group_count > SL_OWNER_GROUPS_MAX)
-        return 0; /* sl_ownership_check() reports any error */
+        return 0; /* skip the copy; sl_ownership_check() validates the groups later */
     for (uint32_t i = 0; i < config->group_count; i++) {
         if (!SL_SIZED_LOAD(&copy->groups[i], config->groups, i, address6))
             return sl_node_fail_invalid(

@@ -24,17 +24,18 @@ __BEGIN_DECLS
 /* Size of the event feed, as log2 of its 8-byte words: 256 KB, or at least 256 events. */
 #define SL_EMBED_FEED_BITS 15
 
-/* An engine has one retire ticket per store and one per rumor block. */
+/* Maximum RCU grace periods that an engine tracks: one per store and one per rumor block. */
 #define SL_EMBED_TICKETS (SL_STORE_KINDS + SL_BLOCKS)
 
 /* The parts that a node has only if its engine runs in the caller's thread. */
 struct sl_node_local {
     void *memory;        /* allocation containing this struct and the engine */
-    struct sl_step step; /* result of the last step */
-    uint64_t now_ns;     /* monotonic; other threads use relaxed loads */
+    struct sl_step step; /* result of the last sl_engine_step() */
+    uint64_t now_ns;     /* monotonic engine time; other threads use relaxed loads */
     uint64_t zero_ns;    /* CLOCK_REALTIME when the node's clock was 0 */
     uint32_t frame_bytes;
-    uint32_t spare_bytes;        /* ECMP copies not yet charged to the bandwidth limit */
+    /* Bytes sent from the extra ECMP ports and not yet charged to the bandwidth limit. */
+    uint32_t spare_bytes;
     bool is_working;             /* guards against reentry from callbacks */
     bool is_reporting;           /* the event callback is running */
     bool must_end;               /* destruction was requested, possibly by the event callback */
@@ -63,7 +64,10 @@ struct sl_node {
     struct sl_node_local *own;    /* NULL if the engine runs on another thread */
     /* An agent's recursive lock, called with options.context. NULL for other nodes. */
     void (*lock)(void *context, bool acquire);
-    /* These are set if the engine runs in another thread. An agent sets read_clock and run. */
+    /*
+     * The following callbacks are set if the engine runs on another thread. An agent also sets
+     * read_clock and run.
+     */
     uint64_t (*read_clock)(const struct sl_node *node);
     void (*add_counters)(const struct sl_node *node,
                          struct sl_counters *sum); /* adds the workers' counters */
@@ -84,7 +88,10 @@ struct sl_node {
      * that refresh or destroy a pool update it atomically, and any thread may read it.
      */
     uint32_t outgrown_pools;
-    /* Set by an agent, which refreshes all pools. Its lock protects the two fields that follow. */
+    /*
+     * Registers a new load-balancing pool with the agent, which then refreshes it. NULL for other
+     * nodes. The agent's lock protects `pools` and `are_pools_closed`.
+     */
     void (*adopt_pool)(void *context, struct sl_pool *pool);
     struct sl_pool *pools;
     bool are_pools_closed; /* the agent has stopped, so its pools read as empty */

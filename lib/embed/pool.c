@@ -50,9 +50,9 @@ struct sl_pool_tables {
 
 /* How to treat members that have stopped responding. */
 enum sl_pool_verdict {
-    SL_POOL_SETTLE,    /* remove them */
-    SL_POOL_LEAVE_OUT, /* exclude them, but restore them if this node proves to be isolated */
-    SL_POOL_HOLD,      /* retain them, because the fault may be local */
+    SL_POOL_SETTLE,    /* remove unresponsive members from the pool */
+    SL_POOL_LEAVE_OUT, /* omit unresponsive members, but restore them if this node is isolated */
+    SL_POOL_HOLD,      /* keep unresponsive members, because the fault may be local */
 };
 
 struct sl_pool_silence {
@@ -78,10 +78,12 @@ struct sl_pool_work {
     enum sl_pool_stage stage;
     struct sl_pool_list *list;
     uint64_t after_id; /* ID of the last member scanned */
-    uint32_t at;       /* position in the settled list, or in the table that the stage writes */
+    /* Where the current stage resumes: an index into the member list or table that it processes. */
+    uint32_t at;
     uint32_t silent, up;
     bool has_self;
-    bool is_fallback;  /* second pass, which also accepts unhealthy members */
+    /* The first scan found no member up, so this second scan also accepts unhealthy members. */
+    bool is_fallback;
     bool differs;      /* the contents of `list` differ from the published list */
     bool is_too_small; /* the list overflowed */
     struct sl_maglev maglev;
@@ -96,22 +98,29 @@ struct sl_pool {
     const struct sl_pool_view *now; /* published view, or NULL once destroyed */
     bool is_held; /* unresponsive members are being retained; any thread may read this */
     struct sl_node *node;
-    struct sl_node_options options; /* a copy, because the node may be destroyed first */
-    struct sl_pool_tables *tables;  /* one allocation, with all arrays behind the struct */
+    /*
+     * Copy of the node's options, so that the pool can free its memory after the node is destroyed.
+     */
+    struct sl_node_options options;
+    struct sl_pool_tables *tables; /* one allocation: the struct, followed by its arrays */
     uint32_t max_members, table_size;
-    bool is_managed;      /* an agent refreshes it */
+    bool is_managed;      /* an agent refreshes this pool in the background */
     bool is_outgrown;     /* the table has too few slots per member; any thread may read this */
     struct sl_pool *next; /* next pool of the same agent */
     struct sl_retire_ticket ticket; /* RCU grace period of the previously published view */
-    bool has_self;                  /* the include_self option */
+    bool has_self;                  /* the pool may include this node (the include_self option) */
     bool has_fallback;
     bool was_refreshed;
-    uint64_t generation;                /* sl_node_view_version() when the last refresh began */
-    const struct sl_pool_list *settled; /* the members before any unconfirmed failures */
+    uint64_t generation; /* sl_node_view_version() when the last refresh began */
+    /*
+     * The last confirmed member list. Unresponsive members are restored from it if this node turns
+     * out to be isolated.
+     */
+    const struct sl_pool_list *settled;
     struct sl_pool_silence silence;
     struct sl_pool_work work;
     char zone[SL_ZONE_BYTES_MAX + 1];
-    char tag_key[SL_KEY_BYTES_MAX + 1]; /* empty matches any member */
+    char tag_key[SL_KEY_BYTES_MAX + 1]; /* tag that members must have, or empty for none */
     char tag_value[SL_VALUE_BYTES_MAX + 1];
 };
 
@@ -265,7 +274,11 @@ int sl_pool_destroy(struct sl_pool *pool)
 {
     if (current_view(pool) == NULL)
         return pool == NULL ? 0 : -EBADF;
-    if (pool->is_managed) /* an agent completes every ticket immediately */
+    /*
+     * Unlinking first is safe: an agent ends RCU grace periods immediately, so the -EBUSY return
+     * below cannot happen for its pools.
+     */
+    if (pool->is_managed)
         unlink_pool(pool);
     if (pool->node->settle != NULL && sl_retire_is_pending(&pool->ticket))
         pool->node->settle();
@@ -482,7 +495,10 @@ unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_
     struct rank *ranks = (struct rank *)out;
     ranks[0] = (struct rank){UINT64_MAX, first};
     const unsigned found = count > 1 ? rank_members(view->list, hash, ranks, count) : 1;
-    /* Members are larger than ranks, so going backward overwrites only ranks that were read. */
+    /*
+     * Convert the ranks to members in place. A member is larger than a rank, so iterate backward to
+     * avoid overwriting ranks that have not been read yet.
+     */
     for (unsigned i = found; i-- > 0;)
         sl_sized_store(out, size, i, ranks[i].member);
     return found;
@@ -504,9 +520,10 @@ unsigned sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out,
     return view->list->count;
 }
 
-/* ---- Handling of silent members ---- */
+/* ---- Handling of unresponsive members ---- */
 
-#define STEP_MEMBERS 16 /* members per step; each may cost several cache misses */
+/* Members scanned per call of sl_pool_step(). Each may cost several cache misses. */
+#define STEP_MEMBERS 16
 
 /*
  * Return true if unresponsive members should stay in the pool, because this node is joining or may
@@ -538,7 +555,7 @@ static bool is_recovering(const struct sl_pool_silence *s, const struct sl_conta
                s->last_ns + (lasted_ns < contact->recovery_ns ? lasted_ns : contact->recovery_ns);
 }
 
-/* Decide how to treat the silent members. There must be at least one. */
+/* Decide whether unresponsive members stay in the pool. There must be at least one of them. */
 static enum sl_pool_verdict evaluate_silent_members(struct sl_pool_silence *s,
                                                     const struct sl_engine *engine, uint64_t now_ns)
 {
@@ -609,7 +626,8 @@ static void append_member(struct sl_pool *pool, struct sl_pool_member member)
         w->is_too_small = true;
         return;
     }
-    member.size_bytes = 0; /* our size would be wrong in an older application's copy */
+    /* Clear the size, because an application built with older headers copies a shorter struct. */
+    member.size_bytes = 0;
     member.index = w->list->count++;
     w->list->members[member.index] = member;
     w->differs |= member.index >= now->count ||
@@ -676,10 +694,13 @@ static bool scan_batch(struct sl_pool *pool, const struct sl_engine *engine)
 
 /* ---- Incremental rebuild, in steps short enough for a packet loop ---- */
 
-/* Work limits that keep each step to about 10 us. */
-#define STEP_CLEARED     16384u /* slots and buckets */
-#define STEP_INDEXED     128u   /* members */
-#define STEP_SLOT_PROBES 6000   /* Maglev slot probes */
+/* Work limits that keep each call of sl_pool_step() to about 10 us. */
+/* Maglev slots, and address buckets, cleared per call. */
+#define STEP_CLEARED     16384u
+/* Members added to the address table per call. */
+#define STEP_INDEXED     128u
+/* Maglev slots examined per call while filling the table. */
+#define STEP_SLOT_PROBES 6000
 
 static struct sl_pool_view *next_view(const struct sl_pool *pool)
 {

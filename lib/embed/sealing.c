@@ -8,7 +8,7 @@
 #include "lib/api/macros.h"
 #include "lib/embed/node_options.h"
 
-/* `name` identifies the text in error messages. */
+/* Parse and activate the cluster keys in `keys`. Error messages are prefixed with `name`. */
 static int load_keys(struct sl_key_store *s, const char *name, const char *keys, uint64_t now_ns,
                      char *errbuf)
 {

@@ -128,7 +128,7 @@ int sl_node_apply_settings(const struct sl_node_options *o, struct sl_config *co
     return apply_host_values(&values, config, host, errbuf);
 }
 
-/* The drain does not set is_guarded, because a new node has no failover group to hand over. */
+/* Drain unconditionally (is_guarded is 0), because a new node owns no VIP group to hand over. */
 int sl_node_start_drained(struct sl_engine *engine, uint64_t now_ns, const void *none,
                           uint32_t bytes)
 {

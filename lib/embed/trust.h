@@ -8,7 +8,7 @@
 #include "lib/starling/node.h"
 
 struct sl_node_trust {
-    struct sl_secret_memory memory;         /* holds this struct */
+    struct sl_secret_memory memory;         /* the allocation that contains this struct */
     struct sl_node_credentials credentials; /* all zero if signing is off */
     struct sl_authority_keys authority;
     struct sl_sign_check check;

@@ -47,7 +47,7 @@ static inline bool may_ack(struct sl_frame_ctx *ctx)
 static inline enum sl_verdict reply_to_ping(struct sl_frame_ctx *ctx)
 {
     const struct sl_probe_body *body = &ctx->body.probe;
-    /* Even if the ACK is suppressed, the engine must see an accusation of this node. */
+    /* Even if no ACK is sent, pass a PING that accuses this node to the engine to be refuted. */
     if (!may_ack(ctx)) {
         ctx->to_engine = ctx->urgent = body->target_word > ctx->self_word;
         return SL_VERDICT_DONE;
@@ -217,7 +217,10 @@ static inline bool read_body(struct sl_frame_ctx *ctx, uint8_t type)
     memset(&ctx->body, 0, sizeof(ctx->body));
     if (sl_frame_is_gossip(type))
         return true;
-    /* An encrypted OLD_COUNTER is consumed by the open stage, and any other is invalid. */
+    /*
+     * Reject OLD_COUNTER frames. They must be encrypted, and the decryption stage has already
+     * consumed those that were.
+     */
     if (type == SL_FRAME_OLD_COUNTER)
         return false;
     sl_sync_body_read(ctx->io->bytes, sync);
@@ -250,8 +253,11 @@ static inline enum sl_drop validate_frame(struct sl_frame_ctx *ctx)
     if (__builtin_expect(__atomic_load_n(&ctx->fast->stays_out, __ATOMIC_RELAXED), 0)) {
         if (!sl_frame_is_seed_query(type, &ctx->body.sync))
             return SL_DROP_LEFT_CLUSTER;
-        ctx->to_engine =
-            true; /* sl_join_admit_frame() must see that this node is being used as a seed */
+        /*
+         * Hand the frame to the engine, so that sl_join_admit_frame() sees that this node is being
+         * used as a seed.
+         */
+        ctx->to_engine = true;
     }
 
     struct sl_counters *counters = ctx->lane->counters;
@@ -309,7 +315,9 @@ static inline void count_records(struct sl_frame_ctx *ctx)
     }
 }
 
-/* Apply the per-sender quota. Unvalidated senders are limited by sl_frame_ctx_charge_unvalidated().
+/*
+ * Charge a non-probe frame to its validated sender, and return true if that exceeds the sender's
+ * quota. Unvalidated senders are limited by sl_frame_ctx_charge_unvalidated() instead.
  */
 static __attribute__((noinline)) bool exceeds_sender_quota(struct sl_frame_ctx *ctx)
 {
@@ -352,7 +360,10 @@ static __attribute__((noinline)) enum sl_verdict handle_message(struct sl_frame_
         return SL_VERDICT_DROP;
     }
     sl_cpu_charge(account, ctx->now_ns, sl_message_cost_ns(ctx->fast, ctx->received_bytes));
-    /* Keep the engine from charging this frame to the bandwidth limit: messages have their own. */
+    /*
+     * Setting is_load_low marks the frame as already charged, so the engine does not count it
+     * against the bandwidth limit. Direct messages have a separate limit.
+     */
     ctx->is_load_low = true;
     fill_engine_input(ctx);
     return SL_VERDICT_DONE;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Per-frame pipeline state, and the act stage of the fast path (stages.h). */
+/* Per-frame pipeline state, and the fast path's act stage, which handles a decrypted frame. */
 #include <stdint.h>
 
 #include "lib/api/fast.h"
@@ -9,10 +9,10 @@
 __BEGIN_DECLS
 
 enum sl_sender_trust {
-    SL_SENDER_UNRESOLVED, /* not looked up yet */
+    SL_SENDER_UNRESOLVED, /* the sender has not been looked up in the member table yet */
     SL_SENDER_UNVALIDATED,
     SL_SENDER_KNOWN,     /* the source matches a member's address, which is not yet validated */
-    SL_SENDER_VALIDATED, /* the member has replied to this node from that address */
+    SL_SENDER_VALIDATED, /* the member has replied to this node from this source address */
 };
 
 /* The sender's entry in the view. It is looked up lazily, because most frames do not need it. */
@@ -25,7 +25,7 @@ struct sl_sender {
 /* A frame in the pipeline. */
 struct sl_frame {
     struct sl_frame_io *io;  /* set by the caller before sl_fast_admit() */
-    struct sl_header header; /* a copy, because the reply overwrites the buffer */
+    struct sl_header header; /* copy of the received header, which a reply overwrites */
     struct sl_sender sender;
     uint64_t relay_id;       /* RELAY only: the member that the frame goes to */
     enum sl_verdict verdict; /* stays SL_VERDICT_DONE until a stage drops or answers the frame */

@@ -6,9 +6,9 @@
 #define ACKS_MAX 2
 
 /*
- * Count ACKs per sender, key type, and plane. The key type keeps an impersonator with only the
- * cluster key from using up the quota of pairwise-keyed PINGs. Planes are separate because one may
- * have a broken return path.
+ * Count ACKs separately per sender, key type, and plane. Key types are separate so that an
+ * impersonator with only the cluster key cannot use up the quota of PINGs that use a pair key.
+ * Planes are separate because one may have a broken return path.
  */
 bool sl_backlog_may_ack(struct sl_frame_ctx *ctx)
 {

@@ -9,8 +9,8 @@
 /* ---- Item records: key-value state, user events, and policy ---- */
 
 /*
- * Minimum interval between forwarding summaries of one store to the engine. Every state frame
- * carries one.
+ * Minimum interval between handing a store's summary records to the engine. They are rate-limited
+ * because every state frame carries one.
  */
 #define SUMMARY_INTERVAL_NS 100000000ull
 
@@ -133,8 +133,8 @@ static const uint8_t *filter_item_run(struct sl_frame_ctx *ctx, const uint8_t *a
         uint64_t word = sl_be64_load(at + SL_RECORD_AT_WORD);
         const uint64_t stored = store != NULL ? sl_table_word(&store->table, id) : 0;
         /*
-         * Anti-entropy skips the items of a dead originator (SL_ITEM_HIDDEN), so check those for
-         * conflicting contents in gossip frames too.
+         * Anti-entropy skips items written by a member that is now dead (SL_ITEM_HIDDEN), so check
+         * those items for conflicting contents in gossip frames too.
          */
         const bool may_conflict = checks_content || (stored & SL_ITEM_HIDDEN) != 0;
         if (store == NULL ||
@@ -230,7 +230,9 @@ static bool is_first_occurrence(struct sl_frame_ctx *ctx, uint64_t key)
 static bool is_new_confirmation(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record)
 {
     uint64_t key = sl_hash_mix(sl_hash_mix(sl_record_accuser_id(record), record->id), record->word);
-    /* Hash the signature too, so that a forged copy cannot make the real one a duplicate. */
+    /*
+     * Hash the signature too, so that a forged copy cannot suppress the real record as a duplicate.
+     */
     for (uint32_t at = SL_RECORD_ACCUSATION_BYTES; at < record->length_bytes; at += 8)
         key = sl_hash_mix(key, sl_be64_load(record->at + at));
     return is_first_occurrence(ctx, key);
@@ -260,7 +262,7 @@ static bool is_new_record(struct sl_frame_ctx *ctx, const struct sl_record_prefi
     if (record->id == ctx->fast->self_id)
         return is_update_about_self(ctx, record);
     if (stored == 0)
-        return record->type == SL_RECORD_ALIVE; /* an accusation adds no member */
+        return record->type == SL_RECORD_ALIVE; /* only ALIVE can add an unknown member */
     if (record->word > stored)
         return true;
     if (record->type == SL_RECORD_ALIVE)
@@ -366,8 +368,8 @@ static uint32_t filter_skippable(struct sl_frame_ctx *ctx, const uint8_t *at, si
 }
 
 /*
- * Maximum deferred lookups. At a load factor of 2/3, about 9 of a frame's 100 lookups need a second
- * cache line.
+ * Maximum member lookups that are postponed while their second cache line is prefetched. At a load
+ * factor of 2/3, about 9 of a frame's 100 lookups need one.
  */
 #define DEFERRED_MAX 24
 
@@ -380,7 +382,10 @@ static inline bool is_stale(uint32_t new_if_equal, uint8_t type, uint64_t word, 
     return word < stored + (~(new_if_equal >> type) & 1);
 }
 
-/* Return a bitmask of the record types that can be new even if their state word is known. */
+/*
+ * Return a bitmask of the record types that can carry new information even if their state word
+ * equals the stored one.
+ */
 static inline uint32_t record_types_new_at_equal_word(const struct sl_frame_ctx *ctx)
 {
     return SL_RECORDS_UPDATE_IF_EQUAL | (is_anti_entropy(ctx) ? 1u << SL_RECORD_ALIVE : 0);

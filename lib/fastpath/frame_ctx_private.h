@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Per-frame context of the act stage. Private to lib/fastpath/ and modules. */
+/* Context for processing one decrypted frame. Private to lib/fastpath/ and modules. */
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
@@ -32,21 +32,23 @@ struct sl_frame_ctx {
     uint32_t received_bytes;
     uint32_t records_at; /* offset of the first record */
     bool is_load_low;    /* if set, bandwidth is charged without looking up the sender */
-    /* The fields through confirmed_count are adjacent so that a few stores clear them. */
+    /* The fields from here to confirmed_count are adjacent so that a few stores can zero them. */
     bool to_engine;
     bool urgent;
     bool has_transitives; /* the copied records include item or transitive records */
     bool has_prefetched;  /* table entries for the remaining records were prefetched */
     uint16_t new_count;   /* records copied to input->records */
     uint16_t new_bytes;
-    uint16_t digest_bytes; /* comparison records that follow the new records */
+    /* Length of the anti-entropy digests that follow the new records in input->records. */
+    uint16_t digest_bytes;
     uint32_t sent_bytes;
     uint32_t stale_count;
     uint32_t over_count;
     uint32_t unknown_count;
     uint32_t ahead_count;
     uint32_t confirmed_count;
-    uint64_t confirmed[SL_STEP_RECORDS_MAX]; /* added to the lane's duplicate cache on handoff */
+    /* Record hashes to add to the lane's duplicate cache once the frame is handed to the engine. */
+    uint64_t confirmed[SL_STEP_RECORDS_MAX];
 };
 
 /* Look up member `id` and check `from` against its known address. */
@@ -84,7 +86,7 @@ enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint6
 /* Handles a PING_REQ whose target is another member. */
 enum sl_verdict sl_frame_ctx_handle_ping_req(struct sl_frame_ctx *ctx);
 
-/* Reply to a PULL with the current rumors. */
+/* Reply to a PULL frame with the updates that are currently being gossiped. */
 enum sl_verdict sl_frame_ctx_reply_pull(struct sl_frame_ctx *ctx);
 /* Append rumors to a reply of `length_bytes` and return the new length. */
 uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_block *block,
@@ -109,7 +111,7 @@ enum sl_verdict sl_frame_ctx_reply_sync(struct sl_frame_ctx *ctx);
 enum sl_verdict sl_frame_ctx_reply_state(struct sl_frame_ctx *ctx);
 /* Prefetch the first table entries needed for a SYNC_REQUEST, which may be malformed. */
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame);
-/* Append the frame's comparison records to the engine input. Return their total length. */
+/* Append the frame's anti-entropy digests to the engine input. Return their total length. */
 uint32_t sl_frame_ctx_copy_digests(struct sl_frame_ctx *ctx);
 
 /*

@@ -19,7 +19,8 @@
 #define SL_LANE_BLOCKS    1024
 #define SL_LANE_CONFIRMED 256 /* size of the cache that suppresses duplicate confirmations */
 
-#define SL_LANE_ACKED 256 /* probes remembered while ACKs are limited */
+/* Entries in sl_lane.acked, which counts the ACKs sent per probe while ACKs are rate-limited. */
+#define SL_LANE_ACKED 256
 
 /*
  * Low-load threshold, in sixteenths of the bandwidth limit. Below it, traffic is charged to the
@@ -28,7 +29,7 @@
  */
 #define SL_LOW_LOAD_SIXTEENTHS 4
 
-/* Piggybacking stops above this fraction of the bandwidth limit. */
+/* Replies stop piggybacking updates above this load, in sixteenths of the bandwidth limit. */
 #define SL_BLOCKS_SIXTEENTHS 8
 
 /*
@@ -37,8 +38,8 @@
  */
 enum sl_ping_rank {
     SL_PING_ANY,
-    SL_PING_PAIRED,   /* authenticated with a pairwise key */
-    SL_PING_LOW_RATE, /* uses a pairwise key, and its sender's PING rate is low */
+    SL_PING_PAIRED,   /* authenticated with a pair key */
+    SL_PING_LOW_RATE, /* uses a pair key, and its sender's PING rate is low */
     SL_PING_RANKS
 };
 
@@ -53,14 +54,14 @@ struct sl_lane {
     struct sl_meter
         unvalidated_acks; /* bytes of ACKs and relays for unvalidated senders under load */
     struct sl_meter unvalidated_syncs;
-    struct sl_meter piggybacked; /* rumor bytes in replies */
+    struct sl_meter piggybacked; /* bytes of gossip updates piggybacked on replies */
     uint8_t id;
     uint8_t lane_count;            /* number of lanes, which share the bandwidth limit equally */
     uint64_t mismatch_reported_ns; /* last time a view hash mismatch was handed to the engine */
     uint64_t summary_reported_ns[SL_STORE_KINDS]; /* last time a summary of each kind was handed to
                                                      the engine */
-    uint64_t samples_reported_ns;                 /* last time samples were handed to the engine */
-    uint64_t old_counter_sent_ns;                 /* time of the last OLD_COUNTER reply */
+    uint64_t samples_reported_ns; /* last time aggregate samples were handed to the engine */
+    uint64_t old_counter_sent_ns; /* time of the last OLD_COUNTER reply */
     uint64_t old_epoch_refill_ns;
     /* Which rumor blocks were sent to which peers, as hashes from sl_lane_sent_block_hash(). */
     uint64_t blocks_sent[SL_LANE_BLOCKS];
@@ -68,11 +69,12 @@ struct sl_lane {
     uint64_t confirmed[SL_LANE_CONFIRMED];
     uint64_t acked[SL_LANE_ACKED]; /* hash of the probe, with an ACK count in the low byte */
     struct sl_shares shares;       /* per-sender bytes, tracked only under load */
-    struct sl_shares ping_shares;  /* per-sender bytes of pairwise-keyed PINGs */
+    struct sl_shares ping_shares;  /* per-sender bytes of PINGs that use a pair key */
     /* One sampled source per drop reason. Only sl_frame_drop() records samples. */
     struct sl_drop_sample refused[SL_DROP_COUNT];
     struct sl_cpu_budget comparisons, unvalidated_comparisons;
-    struct sl_cpu_budget messages; /* charged with sl_message_cost_ns() */
+    /* Rate limiter for received direct messages, each of which costs sl_message_cost_ns(). */
+    struct sl_cpu_budget messages;
 };
 
 /*
@@ -88,7 +90,7 @@ static inline void sl_lane_seal_frame(struct sl_lane *lane, uint8_t *frame, uint
         sl_seal_encrypt(lane->seal, frame, length_bytes, to_id);
 }
 
-/* The boot salt in the frames that this node sends now. */
+/* Return the boot salt that this node currently puts in its frame headers. */
 static inline uint64_t sl_lane_boot_salt(const struct sl_lane *lane, const struct sl_fast *fast)
 {
     if (lane->seal == NULL)
@@ -98,8 +100,8 @@ static inline uint64_t sl_lane_boot_salt(const struct sl_lane *lane, const struc
 }
 
 /*
- * Return the key for `blocks_sent`. It includes the source address, so that an impersonator cannot
- * suppress a peer's rumors.
+ * Return the hash that records in `blocks_sent` that a peer was sent a rumor block. It covers the
+ * source address, so that an impersonator cannot keep the real peer from receiving the block.
  */
 static inline uint64_t sl_lane_sent_block_hash(uint64_t peer_id, const struct sl_endpoint *from,
                                                uint64_t block_number)

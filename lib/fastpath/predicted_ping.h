@@ -19,7 +19,7 @@ __BEGIN_DECLS
 /* Header and body of a PING, and of an ACK. */
 #define SL_PREDICTED_BYTES (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES)
 
-/* The SIMD unit of comparison. */
+/* A 16-byte SIMD vector, the unit in which frames are compared with the template. */
 typedef uint64_t sl_predicted_chunk __attribute__((vector_size(16)));
 
 /* Per-worker state. */
@@ -37,7 +37,7 @@ struct sl_predicted {
     struct sl_lane *lane;
     const struct sl_rumor_block *block; /* NULL if there are no rumors */
     uint64_t now_ns;
-    uint64_t budget_bytes; /* RX and TX bytes left before the load is no longer low */
+    uint64_t budget_bytes; /* RX and TX bytes left until the load exceeds SL_LOW_LOAD_SIXTEENTHS */
     /*
      * Total traffic allowed before piggybacking stops, and the remaining piggyback quota. Valid
      * only if `block` is set.
@@ -146,7 +146,8 @@ sl_predicted_write_ack(struct sl_predicted *u, uint8_t *frame, const struct sl_p
                        bool with_block)
 {
     for (uint32_t i = 0; i < SL_PREDICTED_BYTES; i += sizeof(sl_predicted_chunk)) {
-        sl_predicted_chunk chunk; /* a memcpy of all may become a slow string instruction */
+        /* Copy in chunks, because a single memcpy() may compile to a slow string instruction. */
+        sl_predicted_chunk chunk;
         memcpy(&chunk, u->ack + i, sizeof(chunk));
         memcpy(frame + i, &chunk, sizeof(chunk));
     }

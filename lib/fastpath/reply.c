@@ -114,9 +114,9 @@ uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_
 #define ACKS_DIRECT      1
 #define ACKS_RELAYED     2
 /*
- * While ACKs use at most 1/N of the bandwidth limit, ACK every helper instead of only ACKS_RELAYED.
- * Two helpers are too few under packet loss, and key-value traffic can keep the node under load
- * indefinitely.
+ * While ACKs use at most 1/N of the bandwidth limit, acknowledge an indirect probe through every
+ * helper instead of only ACKS_RELAYED of them. Two helpers are too few under packet loss, and
+ * key-value traffic could otherwise keep that restriction in effect indefinitely.
  */
 #define FEW_ACKS_DIVISOR 32
 /*
@@ -216,7 +216,10 @@ static struct sl_endpoint select_relay_address(const struct sl_frame_ctx *ctx, u
     return sl_paths_default_address(ctx->fast, slot, cold);
 }
 
-/* Records are stripped: this node has already processed them, and relays must stay small. */
+/*
+ * Relay the probe without its piggybacked records, because this node has already processed them and
+ * relayed frames must stay small.
+ */
 enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint64_t to_id)
 {
     uint64_t word;
@@ -250,7 +253,10 @@ enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint6
 #define RELAY_BYTES      (4 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 #define RELAY_SIXTEENTHS 10
 
-/* An unvalidated requester must pad its PING_REQ to cover the NACK and the relayed ACK. */
+/*
+ * Return true if this node may relay the sender's PING_REQ. To prevent amplification, a member with
+ * an unvalidated address must pad it to cover the size of the NACK and the relayed ACK.
+ */
 static bool may_relay_for_sender(struct sl_frame_ctx *ctx)
 {
     if (sl_frame_ctx_sender_is_validated(ctx))

@@ -48,8 +48,9 @@ static void reply_old_counter(const struct sl_fast *fast, struct sl_lane *lane, 
     bool reply_fits =
         type == SL_FRAME_PING || type == SL_FRAME_ACK || type == SL_FRAME_SYNC_REQUEST;
     /*
-     * With pairwise keys, reply to gossip too. Probes then use separate counters, so they keep
-     * working and would not reveal that the sender's gossip is being dropped.
+     * If pair keys are enabled, reply to outdated gossip frames too. Probes then use separate
+     * counters, so they keep working and would not reveal that the sender's gossip is being
+     * dropped.
      */
     if (lane->seal->node->pairs != NULL && sl_frame_is_gossip(type))
         reply_fits = frame->io->length_bytes >= bytes;
@@ -74,8 +75,11 @@ static void reply_old_counter(const struct sl_fast *fast, struct sl_lane *lane, 
 /* Members' clocks usually differ by less than this. */
 #define CLOCK_SKEW_S 60
 
-/* Any holder of the cluster's key can send an OLD_COUNTER, so this node moves its counter only to
- * values that all others accept, even if their clocks are behind. */
+/*
+ * Handle a peer's report that this node's TX counter is outdated. Any holder of the cluster key can
+ * send one, so advance the counter only to values that all members accept, even if their clocks are
+ * behind.
+ */
 static void handle_old_counter(const struct sl_fast *fast, const struct sl_lane *lane,
                                const uint8_t *frame)
 {
@@ -93,7 +97,7 @@ static void handle_old_counter(const struct sl_fast *fast, const struct sl_lane 
                                               lane->seal->rx_sas.now_s, tag);
 }
 
-/* ---- Open stage ---- */
+/* ---- Open (decryption) stage ---- */
 
 /* Check the per-sender quota before spending time on decryption. */
 static inline bool exceeds_sender_quota(const struct sl_fast *fast, struct sl_lane *lane,
@@ -165,7 +169,7 @@ void sl_sealed_mark_key_type(const struct sl_seal *seal, struct sl_input *input)
         input->used_group_key = (input->header.lane & SL_LANE_PAIR) == 0;
 }
 
-/* ---- Seal stage ---- */
+/* ---- Seal (encryption) stage ---- */
 
 static inline bool uses_pair_key(const struct sl_header *header)
 {
@@ -178,9 +182,9 @@ static bool accepts_either_key(const struct sl_header *header)
 }
 
 /*
- * Return true if the response to a cluster-keyed frame may use a pairwise key. An attacker could
- * have forged the request to collect authentic replies, so such ACKs carry SL_PROBE_HAS_PAIR_KEY. A
- * SYNC needs no flag, because it is not evidence of liveness.
+ * Return true if the response may use a pair key although the request used the cluster key. An
+ * attacker could have forged the request to collect authentic replies, so such ACKs are marked with
+ * SL_PROBE_HAS_PAIR_KEY. A SYNC needs no mark, because it is not evidence of liveness.
  */
 static bool may_use_pair_key(const struct sl_lane *lane, const struct sl_frame *frame)
 {
@@ -191,7 +195,7 @@ static bool may_use_pair_key(const struct sl_lane *lane, const struct sl_frame *
            (from->type == SL_FRAME_PING_REQ && frame->verdict == SL_VERDICT_RELAY);
 }
 
-/* Return the member whose pairwise key should seal the response, or 0 for the cluster key. */
+/* Return the member whose pair key should encrypt the response, or 0 for the cluster key. */
 static inline uint64_t select_pair_key_peer(const struct sl_lane *lane,
                                             const struct sl_frame *frame)
 {

@@ -15,11 +15,11 @@
 __BEGIN_DECLS
 
 #define SL_SHARE_BUCKETS    512
-#define SL_SHARE_SIXTEENTHS 12 /* per-sender quota, as a fraction of the bandwidth limit */
+#define SL_SHARE_SIXTEENTHS 12 /* per-sender quota, in sixteenths of the bandwidth limit */
 
 struct sl_share {
     uint64_t id;
-    uint32_t second; /* in units of 2^30 ns */
+    uint32_t second; /* time window that `bytes` covers, in units of 2^30 ns */
     uint32_t bytes;
 };
 
@@ -34,8 +34,9 @@ static inline uint32_t sl_share_window_number(uint64_t now_ns)
 }
 
 /*
- * Return the quota key. Pairwise-keyed GOSSIP, such as lease traffic, has its own quota, so that
- * other holders of the cluster key cannot exhaust it by impersonation.
+ * Return the ID under which the sender's quota is tracked. GOSSIP frames that use a pair key, such
+ * as lease traffic, have their own quota, so that other holders of the cluster key cannot exhaust
+ * it by impersonation.
  */
 static inline uint64_t sl_share_sender_key(const struct sl_header *header)
 {

@@ -20,8 +20,9 @@
  */
 #define SL_SYNC_SIXTEENTHS_UNVALIDATED 5
 /*
- * Threshold for STATE replies. All nodes request state at once after a partition, and the key list
- * in one reply can trigger six frames of records.
+ * Load threshold for STATE replies, in sixteenths of the bandwidth limit. It leaves headroom
+ * because all nodes request state at once after a partition, and the key list in one reply can
+ * trigger six frames of records.
  */
 #define SL_STATE_SIXTEENTHS            6
 /*
@@ -181,7 +182,10 @@ static enum sl_verdict build_sync_reply(struct sl_frame_ctx *ctx, const struct s
     else
         bytes = write_range(ctx, ctx->io->bytes + records_at, capacity, &body);
     bool is_membership = body.kind == SL_STORE_MEMBERS;
-    /* A comparison may legitimately be empty if it spent its work budget on dead members. */
+    /*
+     * Drop a range reply in which not even one record fits. A digest comparison (nonzero salt) may
+     * be empty, because it can spend its whole work budget on dead members.
+     */
     bool stuck = body.salt == 0 && bytes == 0 && body.last_id != ctx->body.sync.last_id;
     if (stuck || body.last_id < body.first_id)
         return sl_frame_ctx_drop(ctx, SL_DROP_AMPLIFICATION_LIMIT);
@@ -216,7 +220,7 @@ enum sl_verdict sl_frame_ctx_reply_state(struct sl_frame_ctx *ctx)
     const struct sl_store *store = kind < SL_STORE_KINDS ? ctx->fast->stores[kind] : NULL;
     const enum sl_sender_trust trust = sl_frame_ctx_sender(ctx)->trust;
     if (store != NULL && trust == SL_SENDER_KNOWN) {
-        ctx->to_engine = true; /* the engine validates the member, which then retries */
+        ctx->to_engine = true; /* the engine validates the address, so that a retry succeeds */
         return SL_VERDICT_DONE;
     }
     if (store == NULL || trust != SL_SENDER_VALIDATED)

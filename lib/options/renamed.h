@@ -6,7 +6,8 @@
 __BEGIN_DECLS
 
 struct sl_rename {
-    const char *scope; /**< Current name of an option's section, or of a value's option. */
+    /* The section that contains a renamed option, or the option that takes a renamed value. */
+    const char *scope;
     const char *old_name, *new_name;
 };
 

@@ -24,10 +24,13 @@ extern const struct sl_unit sl_rate_units[]; /* the size units, with an optional
  */
 bool sl_digits_parse(const char **text, uint64_t *value);
 
-/* Parse a number with a unit, which 0 may omit. Return false if it is malformed or overflows. */
+/*
+ * Parse a number and one of `units`. The value 0 needs no unit. Return false if the text is
+ * malformed or the result overflows.
+ */
 bool sl_quantity_parse(const char *text, const struct sl_unit *units, uint64_t *value);
 
-/* Writes the value in the first unit that divides it. */
+/* Format the value using the first of `units` that divides it evenly. */
 void sl_quantity_format(char *out, size_t out_bytes, uint64_t value, const struct sl_unit *units);
 
 enum sl_syntax_type {

@@ -98,19 +98,19 @@ struct sl_dpdk_second_port {
     size_t size_bytes;
     /** Routing information for the family of the second address. */
     struct sl_dpdk_route route;
-    /** See sl_dpdk_options::packets. */
+    /** Mempool for the node's packets on this port; see sl_dpdk_options::packets. */
     struct rte_mempool *packets;
-    /** See sl_dpdk_options::transmit. */
+    /** Optional replacement for rte_eth_tx_burst(); see sl_dpdk_options::transmit. */
     uint16_t (*transmit)(void *context, uint16_t worker, struct rte_mbuf **packets, uint16_t count);
-    /** See sl_dpdk_options::resolve. */
+    /** Optional next-hop MAC address lookup; see sl_dpdk_options::resolve. */
     bool (*resolve)(void *context, const uint8_t ip[16], uint8_t mac[6]);
     /** First argument of both callbacks. */
     void *context;
-    /** See sl_dpdk_options::port_id. */
+    /** DPDK port ID. The port must be started. */
     uint16_t port_id;
-    /** See sl_dpdk_options::vlan_id. */
+    /** VLAN ID, or 0 for untagged. */
     uint16_t vlan_id;
-    /** See sl_dpdk_options::first_queue. */
+    /** TX queue of worker 0 on this port. */
     uint16_t first_queue;
     /** Padding. */
     uint8_t reserved[2];
@@ -181,7 +181,7 @@ struct sl_dpdk_options {
      * `/starling/stats`. Only one node per process can set this.
      */
     bool has_telemetry;
-    /** Start no control thread, because you call sl_dpdk_control(). */
+    /** Set if you call sl_dpdk_control() yourself. The node then starts no control thread. */
     bool has_control_loop;
     /** Padding. */
     uint8_t reserved[5];
@@ -208,7 +208,7 @@ struct sl_dpdk_options {
     /** BFD packet interval, in nanoseconds: 1 ms to 10 s. Defaults to 50 ms if 0. */
     uint64_t bfd_interval_ns;
 
-    /** Port for plane 1, or NULL if the node has one plane. */
+    /** Port for the second network (plane b), or NULL if the node has one plane. */
     const struct sl_dpdk_second_port *second;
 };
 

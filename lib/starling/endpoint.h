@@ -71,7 +71,7 @@ static inline bool sl_endpoint_is_set(const struct sl_endpoint *endpoint)
  * @param port
  *   UDP port, in host byte order.
  * @return
- *   The endpoint, in plane 0.
+ *   The endpoint, with `plane` set to 0 (plane a).
  */
 static inline struct sl_endpoint sl_endpoint_v4(const uint8_t address[4], uint16_t port)
 {
@@ -99,7 +99,7 @@ static inline struct sl_endpoint sl_endpoint_v4(const uint8_t address[4], uint16
  * @param port
  *   UDP port, in host byte order.
  * @return
- *   The endpoint, in plane 0.
+ *   The endpoint, with `plane` set to 0 (plane a).
  */
 static inline struct sl_endpoint sl_endpoint_v6(const uint8_t address[16], uint16_t port)
 {

@@ -54,11 +54,14 @@ enum sl_event_type {
     SL_EVENT_ZONE_UNREACHABLE,
     /** The zone `name` is reachable again. */
     SL_EVENT_ZONE_REACHABLE,
-    /** This node's link is down. It accuses no member until the link returns. */
+    /** This node's link is down. It reports no member as failed until the link returns. */
     SL_EVENT_LINK_DOWN,
     /** This node's link is up again. */
     SL_EVENT_LINK_UP,
-    /** The MAC address `name` also uses `endpoint`, an address of this node or of a neighbor. */
+    /**
+     * Another host also uses `endpoint`, an address of this node or of a neighbor. `name` is that
+     * host's MAC address.
+     */
     SL_EVENT_ADDRESS_CONFLICT,
     /** Large frames to the zone `name` are lost, so the node sends smaller ones. */
     SL_EVENT_PMTU_REDUCED,
@@ -92,7 +95,7 @@ enum sl_event_type {
     SL_EVENT_BFD_DOWN,
     /** The BFD session with `endpoint` came up. */
     SL_EVENT_BFD_UP,
-    /** No member responds to this node, so it postpones its accusations. */
+    /** No member responds to this node, so it postpones reporting them as failed. */
     SL_EVENT_ISOLATED,
     /** This node is no longer isolated. */
     SL_EVENT_RECONNECTED,

@@ -25,13 +25,13 @@ struct sl_member {
     /** A value of #sl_liveness. */
     uint32_t status;
     /**
-     * IPv4 address, if any. While the member has no address in plane 0, `v4` or `v6` repeats
-     * `second`.
+     * IPv4 address, if any. If the member has an address only on plane b, that address is reported
+     * both in `second` and in `v4` or `v6`, according to its family.
      */
     struct sl_endpoint v4;
     /** IPv6 address, if any. */
     struct sl_endpoint v6;
-    /** Address in plane 1, if any. */
+    /** Address on the member's second network (plane b), if any. */
     struct sl_endpoint second;
     /** Member name. */
     char name[SL_NAME_BYTES_MAX + 1];

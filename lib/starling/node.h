@@ -188,7 +188,7 @@ struct sl_node_options {
     const struct sl_ownership_config *ownership;
 
     /**
-     * Address in a second network (plane 1), if any. A member is up while it responds in either
+     * Address in a second network (plane b), if any. A member is up while it responds in either
      * plane. `send` must use the socket for `to->plane`, and you must set `from->plane` to 1 for
      * frames that arrive at this address.
      */

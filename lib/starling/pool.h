@@ -55,8 +55,8 @@ struct sl_pool_options {
      *
      * Members' shares differ by one slot, so 100 slots per member balance the load to 1%. With
      * fewer than 4 slots per member, the pool is outgrown; see sl_pool_is_outgrown(). Each slot
-     * costs 8 bytes, and refresh time grows with the size. 1048583 is enough for the largest
-     * cluster.
+     * costs 8 bytes, and refresh time grows with the size. 1048583 slots are enough for 262,000
+     * members.
      */
     uint32_t table_size;
     /**
@@ -74,7 +74,7 @@ struct sl_pool_options {
     uint8_t reserved[2];
 };
 
-/** A member of a pool. Pass its ID to sl_node_member() for its name or its address in plane 1. */
+/** A member of a pool. Pass its ID to sl_node_member() for its name or its address on plane b. */
 struct sl_pool_member {
     /** Set to `sizeof(struct sl_pool_member)`; see version.h. */
     size_t size_bytes;
@@ -116,7 +116,7 @@ int sl_pool_create(struct sl_node *node, const struct sl_pool_options *options,
  * Preload a new pool with the members that it had in the program's previous run.
  *
  * The pool contains them from its first refresh until the node has joined. The node also joins
- * through the first 16 members that are restored to its pools, at their addresses in plane 0; with
+ * through the first 16 members that are restored to its pools, at their addresses on plane a; with
  * two planes, list seeds in both. Call this function from the node's thread, before sl_node_join().
  *
  * @param pool

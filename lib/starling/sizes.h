@@ -11,7 +11,7 @@
 #define SL_NAME_BYTES_MAX       63
 /** Maximum length of a zone name. */
 #define SL_ZONE_BYTES_MAX       63
-/** Lowest `max_udp_payload`. Every membership record still fits. */
+/** Lowest allowed `max_udp_payload`, which still fits the largest membership record. */
 #define SL_FRAME_BYTES_MIN      722
 /** Default `max_udp_payload`: the minimum IPv6 MTU, less the IPv6 and UDP headers. */
 #define SL_FRAME_BYTES          1232

@@ -35,7 +35,7 @@ static inline struct sockaddr_in6 sl_endpoint_to_socket(const struct sl_endpoint
  * @param address
  *   Socket address, such as one from recvfrom(). Must not be NULL.
  * @return
- *   The endpoint, in plane 0.
+ *   The endpoint, with `plane` set to 0 (plane a).
  */
 static inline struct sl_endpoint sl_endpoint_from_socket(const struct sockaddr_in6 *address)
 {

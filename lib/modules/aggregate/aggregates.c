@@ -18,7 +18,7 @@
 #include "lib/modules/aggregate/samples.h"
 #include "lib/wire/state_record.h"
 
-/* A requested key. A member requests KEY by setting "starling/want/KEY" with a TTL. */
+/* A key whose aggregate was requested, by a member setting "starling/want/KEY" with a TTL. */
 struct sl_interest {
     uint64_t until_ns; /* the entry is free after this time */
     uint32_t key_hash; /* identifies the key in sample records */
@@ -129,8 +129,8 @@ static uint32_t samples_write_record(const struct sl_engine *e, const struct sl_
     struct sl_sample youngest[SAMPLES_SENT_MAX];
     struct writer w = {out, SL_SAMPLES_HEAD_BYTES, capacity, 0};
     struct sl_samples_head head = {.key_hash = interest->key_hash};
-    bool is_large_cluster =
-        e->peers.count >= SL_SAMPLES_MAX; /* smaller clusters are sampled completely */
+    /* Only large clusters gossip minima and maxima, because smaller ones sample every member. */
+    bool is_large_cluster = e->peers.count >= SL_SAMPLES_MAX;
     bool has_more_extremes = number % 4 == 2;
     if (number % 4 == 0)
         write_key(e, &w, interest, &head);
@@ -238,8 +238,8 @@ static void read_published_samples(const struct sl_published_samples *p, struct 
 /* ---- Requested keys ---- */
 
 /*
- * Sample bytes per round, summed over all recipients. Five rounds per second use 1,900 bytes. A
- * larger round delays the next one.
+ * Budget for samples per gossip round, summed over all recipients, which is 1,900 bytes/s at five
+ * rounds per second. A round that exceeds the budget delays the next one.
  */
 #define ROUND_BYTES   380
 /* Maximum pacing credit, which compensates for gossip rounds that come after the due time. */
@@ -248,9 +248,10 @@ static void read_published_samples(const struct sl_published_samples *p, struct 
 struct sl_aggregates {
     struct sl_interest interests[SL_AGGREGATES_MAX];
     uint64_t next_round_ns;
-    uint32_t current;                             /* index of the key that was sent last */
-    uint32_t records[SL_AGGREGATES_MAX];          /* number of records written for each key */
-    struct sl_samples samples[SL_AGGREGATES_MAX]; /* parallel to `interests` */
+    uint32_t current;                    /* index of the key that was sent last */
+    uint32_t records[SL_AGGREGATES_MAX]; /* number of records written for each key */
+    /* samples[i] belongs to the key in interests[i] */
+    struct sl_samples samples[SL_AGGREGATES_MAX];
     struct sl_published_samples published[SL_AGGREGATES_MAX];
 };
 

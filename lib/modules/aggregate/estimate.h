@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Estimates from samples. The functions are pure. They use floating point, because no decision
- * depends on them. */
+/*
+ * Pure functions that estimate a key's statistics from samples. Floating point is acceptable,
+ * because no protocol decision depends on the results.
+ */
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/modules/aggregate/samples.h"
 

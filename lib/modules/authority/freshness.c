@@ -7,7 +7,10 @@
 #include "lib/modules/authority/heartbeats.h"
 #include "lib/modules/authority/policies_state.h"
 
-/* Cluster-wide rate of freshness announcements, since all members can become stale at once. */
+/*
+ * Cluster-wide target rate of policy freshness announcements. Nodes delay theirs randomly to meet
+ * it, because all members can become stale at once.
+ */
 #define ANNOUNCEMENTS_PER_SEC 200
 
 uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns)
@@ -129,10 +132,10 @@ void sl_freshness_poll(struct sl_engine *e)
 
 /* ---- the election of relays ---- */
 
-/* Members scanned per call. With few zones, the scan ends after about a dozen. */
+/* Members that run_election() scans per call. With few zones, it finishes after about a dozen. */
 #define SCAN_MAX 256
 
-/* Term of a temporary relay: long enough to connect to the store and read it. */
+/* How long a node acts as a temporary relay: enough to connect to the policy store and read it. */
 #define TERM_NS (10 * SL_SECOND_NS)
 #define TERM_S  10
 
@@ -144,7 +147,10 @@ static bool is_eligible_relay(const struct sl_engine *e, const struct sl_item *i
            !sl_engine_id_is_revoked(e, item->id);
 }
 
-/* This node is elected if fewer than SL_RELAYS_PER_ZONE eligible members have lower IDs. */
+/*
+ * Continue the election of the relays that read the policy store. This node is elected if fewer
+ * than SL_RELAYS_PER_ZONE eligible members of its zone have lower IDs.
+ */
 static void run_election(struct sl_engine *e, struct sl_relays *r)
 {
     struct sl_store_range range;
@@ -174,7 +180,10 @@ static uint32_t count_local_zone_members(const struct sl_engine *e)
     return e->peers.count + 1 > others ? e->peers.count + 1 - others : 1;
 }
 
-/* While heartbeats are missing, volunteer at a rate that averages one temporary relay per zone. */
+/*
+ * While no member reaches the policy store, randomly volunteer to read it. The probability yields
+ * one temporary relay per zone on average.
+ */
 static void maybe_volunteer_as_relay(struct sl_engine *e, struct sl_relays *r)
 {
     bool is_missed = sl_freshness_age_ns(e, e->now_ns) > e->config.fresh_ns;
@@ -206,7 +215,7 @@ void sl_relays_poll(struct sl_engine *e)
     __atomic_store_n(&r->is_relay, r->is_elected || e->now_ns < r->until_ns, __ATOMIC_RELAXED);
 }
 
-/* ---- revisions that others hold ---- */
+/* ---- Policy revisions that other members advertise ---- */
 
 /* Return true if a later read of the store showed that the advertised revision does not exist. */
 static bool is_advertised_revision_bogus(const struct sl_engine *e, const struct sl_relays *r)

@@ -24,14 +24,15 @@ __BEGIN_DECLS
 #define SL_HEARTBEAT_MISSED_NS  4000000000ull
 
 struct sl_freshness_state {
-    uint64_t announce_ns;      /* when to announce the current state, or 0 if not scheduled */
-    bool is_stale, must_drain; /* as of the last poll; revocation also sets must_drain */
+    uint64_t announce_ns; /* when to gossip the stale and drain state, or 0 if not scheduled */
+    /* Results of the last sl_freshness_poll(). must_drain is also set if this node is revoked. */
+    bool is_stale, must_drain;
     bool announced_stale, announced_drain;
 };
 
 /* ---- any thread ---- */
 
-/* Return the time since the last heartbeat, or UINT64_MAX if there was none. */
+/* Return the time since any member last reached the policy store, or UINT64_MAX if none has. */
 uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns);
 enum sl_freshness sl_freshness_from_age(const struct sl_engine *e, uint64_t age_ns);
 /* Return true if the on_stale setting requires this node to stop serving. */
@@ -39,7 +40,7 @@ bool sl_freshness_must_drain(const struct sl_engine *e, uint64_t now_ns);
 
 /* ---- the engine's thread ---- */
 
-/* Record a successful read of the store, whose highest revision is `revision`. */
+/* Record a successful read of the policy store, whose highest revision is `revision`. */
 void sl_freshness_record_heartbeat(struct sl_engine *e, uint64_t revision);
 /* Reevaluate freshness and announce changes. Call it once per second. */
 void sl_freshness_poll(struct sl_engine *e);
@@ -52,7 +53,7 @@ struct sl_engine;
 struct sl_input;
 
 struct sl_relays {
-    uint64_t next_id; /* cursor of the incremental election scan */
+    uint64_t next_id; /* member ID after which the relay election scan resumes */
     uint32_t found;   /* eligible members with lower IDs found so far */
     bool is_elected;
     uint64_t join_delay_ns; /* random delay before a joining node may be a relay; set lazily */

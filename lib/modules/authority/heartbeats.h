@@ -24,15 +24,15 @@ __BEGIN_DECLS
  * read `at_ns` and `revision` with relaxed loads.
  */
 struct sl_heartbeat {
-    uint64_t at_ns;        /* engine time, or 0 if there was none */
+    uint64_t at_ns;        /* engine time of the heartbeat, or 0 if there was none */
     uint64_t announced_ns; /* time of the latest gossiped heartbeat */
-    uint64_t revision;     /* greatest revision in the store */
+    uint64_t revision;     /* highest revision in the policy store */
 };
 
 /* The module's key_changed hook: record a heartbeat. */
 void sl_heartbeats_on_key_changed(struct sl_engine *e, const struct sl_items_change *change);
 
-/* Announces that this node has just reached the store. */
+/* Gossip a heartbeat, which announces that this node has just reached the policy store. */
 void sl_heartbeats_publish_revision(struct sl_engine *e, uint64_t revision);
 /* Publish this node's freshness level. Return false if the write fails. */
 bool sl_freshness_publish_level(struct sl_engine *e, const char *level);

@@ -29,7 +29,7 @@ struct sl_authority_store {
 struct sl_node_authority {
     struct sl_authority_store store;
     struct sl_authority_status status;
-    uint8_t is_reading; /* this node reads the store now */
+    uint8_t is_reading; /* this node is currently reading the policy store */
 };
 
 /* Accessors available through SL_NODE_MODULE(). */

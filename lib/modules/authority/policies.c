@@ -14,7 +14,7 @@
 #define SPARE_BYTES (1u << 16)
 
 #define POLL_INTERVAL_NS SL_SECOND_NS
-#define RESUME_DELAY_NS  50000ull /* delay before continuing an unfinished scan */
+#define RESUME_DELAY_NS  50000ull /* delay before continuing a scan of the revocations */
 
 /*
  * Handle a stored policy record. If this version cannot parse it, the previous revocation state
@@ -49,7 +49,8 @@ static bool create_module(struct sl_engine *e, struct sl_arena *arena,
         .sole_originator_id = sl_authority_id(&e->cluster),
         .max_items = c->max_policy_records,
         .urgent_items = sl_revocations_reserved_slots(c->max_policy_records),
-        .max_items_each = SL_KEYS_MAX, /* the authority may fill the store */
+        /* Apply no per-writer limit, because the authority writes all policy records. */
+        .max_items_each = SL_KEYS_MAX,
         .bytes = c->max_policy_records * BYTES_MEAN + LONG_BYTES,
         .bytes_each = UINT32_MAX,
         .spare_bytes = SPARE_BYTES,

@@ -130,7 +130,7 @@ uint32_t sl_policy_write(uint8_t *out, uint32_t capacity, const struct sl_cluste
                          const struct sl_policy *policy)
 {
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
-    uint8_t tail[SL_STATE_TAIL_BYTES] = {0}; /* no time to live */
+    uint8_t tail[SL_STATE_TAIL_BYTES] = {0}; /* policy records have no TTL */
     const uint64_t authority_id = sl_authority_id(cluster);
     if (!is_valid_policy(policy))
         return 0;

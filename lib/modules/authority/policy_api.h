@@ -31,7 +31,9 @@ enum sl_policy_operation {
  */
 #define SL_REVISION_MAX (1ull << 34)
 
-/* An until_s that is always in the past. A SET uses it to delete the value. */
+/*
+ * An until_s value that is always in the past. An SL_POLICY_SET record uses it to delete a value.
+ */
 #define SL_POLICY_UNSET_S 1u
 
 #define SL_POLICY_HEAD_BYTES      12 /* header of the encoded value */
@@ -66,8 +68,9 @@ int sl_policies_put(struct sl_engine *engine, uint64_t now_ns, const void *recor
 
 /* The result of a successful read of the policy store. */
 struct sl_authority_heartbeat {
-    uint64_t revision;   /* greatest revision in the store */
-    uint8_t is_complete; /* every record was submitted, even if some did not fit */
+    uint64_t revision; /* greatest revision in the store */
+    /* Nonzero if every stored record was passed to the engine, even if some did not fit there. */
+    uint8_t is_complete;
 };
 
 /*
@@ -82,9 +85,9 @@ int sl_policies_handle_heartbeat(struct sl_engine *engine, uint64_t now_ns, cons
 
 /* Classifies the time since any member last reached the policy store. */
 enum sl_freshness {
-    SL_FRESH,    /* at most sl_config.fresh_ns */
-    SL_DEGRADED, /* at most sl_config.stale_ns */
-    SL_STALE,    /* longer, or never; this node may be missing a revocation */
+    SL_FRESH,    /* the store was reached within sl_config.fresh_ns */
+    SL_DEGRADED, /* not fresh, but the store was reached within sl_config.stale_ns */
+    SL_STALE,    /* not reached within stale_ns, so this node may be missing a revocation */
 };
 
 struct sl_authority_status {

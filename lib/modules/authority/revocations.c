@@ -5,7 +5,7 @@
 
 #define DENIED_MIN 4u
 
-/* Maximum changes per poll. Each one may scan all revocations. */
+/* Maximum members revoked or reinstated per poll, because each change may scan all revocations. */
 #define CHANGES_MAX 8
 
 static uint32_t policy_slot_count(const struct sl_engine *e)
@@ -83,7 +83,10 @@ static bool is_revoked_by_any(const struct sl_engine *e, uint64_t member_id)
     return false;
 }
 
-/* Return true if the member's revocation state changed. */
+/*
+ * Apply the record in `slot` as of Unix time `wall_s`. Return true if its member became revoked or
+ * was reinstated.
+ */
 static bool evaluate_revocation(struct sl_engine *e, uint32_t slot, uint64_t wall_s)
 {
     struct sl_revocation *r = &e->policies->revocations.all[slot];
@@ -101,7 +104,7 @@ static bool evaluate_revocation(struct sl_engine *e, uint32_t slot, uint64_t wal
     return true;
 }
 
-/* ---- times ---- */
+/* ---- Validity periods ---- */
 
 /*
  * Return true if the wall clock went backward, which can put an expired revocation back in force.

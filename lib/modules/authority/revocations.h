@@ -18,7 +18,7 @@ struct sl_policy;
 
 /* The parsed form of a REVOKE or ALLOW record. */
 struct sl_revocation {
-    uint64_t member_id;       /* 0 for other records */
+    uint64_t member_id;       /* 0 if the record is neither REVOKE nor ALLOW */
     uint32_t from_s, until_s; /* validity period */
     bool is_revocation;
     bool is_in_force;
@@ -29,7 +29,7 @@ struct sl_revocations {
     uint64_t next_change_s;    /* Unix time when a revocation next starts or ends, or UINT64_MAX */
     uint64_t latest_s;         /* Unix time of the last evaluation, to detect clock rollback */
     uint32_t next_slot;        /* cursor of an unfinished scan, or 0 */
-    struct sl_denied denied;   /* published to workers on the first revocation */
+    struct sl_denied denied;   /* deny list; published to workers on the first revocation */
 };
 
 /*
@@ -46,7 +46,7 @@ bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena);
 void sl_revocations_update(struct sl_engine *e, uint32_t slot, const struct sl_policy *policy);
 /* Activate and expire revocations that are due. Return true if the scan is unfinished. */
 bool sl_revocations_poll(struct sl_engine *e);
-/* Send a policy record directly to its subject, because revoked members receive no gossip. */
+/* Send a policy record directly to the member it names, because revoked members get no gossip. */
 void sl_revocations_notify_member(struct sl_engine *e, uint64_t member_id, const void *record,
                                   uint32_t bytes);
 

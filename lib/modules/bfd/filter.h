@@ -31,7 +31,7 @@ struct sl_bfd_filter {
     uint8_t *counts;
 };
 
-/* Allocate a filter for `sessions` sessions. The arena may be dry (arena.h). */
+/* Allocate a filter for `sessions` sessions. The arena may come from sl_arena_for_sizing(). */
 void sl_bfd_filter_create(struct sl_bfd_filter *filter, struct sl_arena *arena, uint32_t sessions);
 
 void sl_bfd_filter_add(struct sl_bfd_filter *filter, const uint8_t remote[16],

@@ -185,7 +185,7 @@ bool sl_bfd_mailbox_next_config(const struct sl_bfd_mailbox *b, uint32_t slot,
 
 /* ---- Session thread ---- */
 
-/* A torn read can be skipped, because the writer queues the slot again when it finishes. */
+/* Skip a slot that is being written, because the writer queues it again when it finishes. */
 bool sl_bfd_mailbox_next_request(struct sl_bfd_mailbox *b, struct sl_bfd_config *out)
 {
     uint32_t slot;

@@ -23,8 +23,8 @@ struct sl_bfd_report {
 struct sl_bfd_mailbox; /* opaque, in the arena */
 
 /*
- * Create a mailbox, or return NULL if the arena is dry or too small. `wake` signals status changes
- * to the configuring thread.
+ * Create a mailbox, or return NULL if the arena is too small or is only being sized. `wake` signals
+ * status changes to the configuring thread.
  */
 struct sl_bfd_mailbox *sl_bfd_mailbox_create(struct sl_arena *arena, uint32_t capacity,
                                              struct sl_wake *wake);

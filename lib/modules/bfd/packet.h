@@ -33,13 +33,13 @@ enum sl_bfd_diagnostic {
 /* Return the diagnostic's name from RFC 9127, or "?" if it is unknown. */
 const char *sl_bfd_diagnostic_name(uint8_t number);
 
-/* Reasons to discard a packet: each is a counter. */
+/* Reasons to discard a received BFD packet. Each has its own drop counter. */
 enum sl_bfd_drop {
     SL_BFD_ACCEPTED,
     SL_BFD_DROP_VERSION,
     SL_BFD_DROP_LENGTH,
     SL_BFD_DROP_FIELD,      /* a field or flag has a forbidden value */
-    SL_BFD_DROP_TTL,        /* below the session's minimum */
+    SL_BFD_DROP_TTL,        /* the TTL is below the session's minimum */
     SL_BFD_DROP_NO_SESSION, /* unknown discriminator or address */
     /*
      * Authentication is missing, unexpected, wrong, or replayed. Also used for a packet without
@@ -55,7 +55,7 @@ enum sl_bfd_drop {
 
 struct sl_bfd_packet {
     uint32_t my_discriminator;   /* the sender's discriminator; never 0 */
-    uint32_t your_discriminator; /* 0 until learned */
+    uint32_t your_discriminator; /* 0 until the sender has learned the receiver's discriminator */
     uint32_t desired_min_tx_us;
     uint32_t required_min_rx_us;      /* 0 disables periodic transmission by the peer */
     uint32_t required_min_echo_rx_us; /* 0 if Echo is not supported */

@@ -32,7 +32,7 @@ static inline struct sl_endpoint sl_bfd_remote_endpoint(const struct sl_bfd_path
 struct sl_bfd_config {
     struct sl_bfd_path path;
     uint32_t discriminator; /* unique on this host, and not 0 */
-    uint32_t slot;          /* chosen by the host and returned in struct sl_bfd_status */
+    uint32_t slot;          /* caller-chosen index that is echoed in struct sl_bfd_status */
     uint32_t min_tx_us;     /* Desired Min TX Interval; must be nonzero */
     uint32_t min_rx_us;     /* Required Min RX Interval; must be nonzero */
     /*
@@ -72,7 +72,7 @@ struct sl_bfd_traffic {
 
 struct sl_bfd_status {
     uint32_t discriminator;
-    uint32_t slot;      /* see struct sl_bfd_config */
+    uint32_t slot;      /* the caller's index, from sl_bfd_config.slot */
     uint8_t state;      /* enum sl_bfd_state */
     uint8_t diagnostic; /* enum sl_bfd_diagnostic: reason for the last state change */
     struct sl_bfd_remote remote;
@@ -94,7 +94,7 @@ struct sl_bfd_transition {
     struct sl_endpoint remote; /* peer address and BFD UDP port */
     bool is_up;
     uint8_t diagnostic;
-    bool is_remote_admin_down; /* see struct sl_bfd_status */
+    bool is_remote_admin_down; /* the peer is AdminDown, which is not a failure */
     uint64_t lasted_ns;        /* time that the session was down or up before this change */
     uint32_t interface;
 };

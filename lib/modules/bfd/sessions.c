@@ -151,7 +151,8 @@ static void update_timers(struct sl_bfd_sessions *t, struct sl_bfd_session *s, u
     if (remote->discriminator == 0)
         return;
     s->detection_ns =
-        1000ull * remote->detect_multiplier * max_u32(s->rx_us, remote->min_tx_us); /* 6.8.4 */
+        /* RFC 5880, 6.8.4 */
+        1000ull * remote->detect_multiplier * max_u32(s->rx_us, remote->min_tx_us);
     uint64_t silent_ns = s->last_rx_ns + s->detection_ns;
     if (!sl_timer_is_set(&s->detect_timer) || silent_ns < s->detect_timer.deadline_ns)
         sl_timer_set(&t->timers, &s->detect_timer, max_u64(now_ns, silent_ns));
@@ -469,7 +470,10 @@ int sl_bfd_add_or_update_session(struct sl_bfd_sessions *t, const struct sl_bfd_
 
 /* ---- timers ---- */
 
-/* A stall is measured from the later of the previous call and the earliest timer deadline. */
+/*
+ * If this call is late, record the delay as a local stall. It is measured from the previous call or
+ * from the earliest timer deadline, whichever is later.
+ */
 void sl_bfd_advance_clock(struct sl_bfd_sessions *t, uint64_t now_ns)
 {
     uint64_t due_ns = sl_timers_next_ns(&t->timers);
@@ -551,8 +555,9 @@ static struct sl_bfd_session *demux_session(const struct sl_bfd_sessions *t,
 }
 
 /*
- * Multihop packets are easy to spoof (RFC 5883, 6), so an Up session requires its discriminator. As
- * a result, a restarted peer is ignored for one Detection Time.
+ * Return true for a multihop packet without Your Discriminator while the session is Up. Such
+ * packets are easy to spoof (RFC 5883, 6), so they are ignored, even though this delays a restarted
+ * peer by one Detection Time.
  */
 static bool may_be_spoofed(const struct sl_bfd_session *s, const struct sl_bfd_packet *packet)
 {
@@ -560,7 +565,10 @@ static bool may_be_spoofed(const struct sl_bfd_session *s, const struct sl_bfd_p
            packet->your_discriminator == 0;
 }
 
-/* The sequence number resynchronizes after twice the Detection Time (6.8.1, bfd.AuthSeqKnown). */
+/*
+ * Check the packet's authentication. After twice the Detection Time without a valid packet, accept
+ * any sequence number (RFC 5880, 6.8.1, bfd.AuthSeqKnown).
+ */
 static bool is_authentic(struct sl_bfd_session *s, const uint8_t *bytes,
                          const struct sl_bfd_packet *packet, uint64_t now_ns)
 {

@@ -25,7 +25,7 @@
 __BEGIN_DECLS
 
 #define SL_BFD_SLOW_US  1000000 /* minimum TX interval while not Up (6.8.3) */
-#define SL_BFD_FIRE_MAX 64      /* timers that one call fires */
+#define SL_BFD_FIRE_MAX 64      /* maximum timers per call of sl_bfd_run_timers() */
 #define SL_BFD_LATE_NS  1000000 /* timers that run later than this indicate a local stall */
 #define SL_BFD_RETRY_NS 1000000
 
@@ -58,8 +58,8 @@ struct sl_bfd_host {
 };
 
 /*
- * Create a table, or return NULL if the arena is dry or too small. `secret` seeds the random
- * generator.
+ * Create a session table, or return NULL if the arena is too small or is only being sized. `secret`
+ * seeds the random generator.
  */
 struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t capacity,
                                                const struct sl_bfd_host *host,
@@ -124,7 +124,7 @@ void sl_bfd_report_stall(struct sl_bfd_sessions *sessions, uint64_t lost_ns);
  */
 void sl_bfd_advance_clock(struct sl_bfd_sessions *sessions, uint64_t now_ns);
 
-/* The filter for the threads that receive packets. Its address is constant. */
+/* Return the Bloom filter with which RX threads discard unrelated packets. It never moves. */
 const struct sl_bfd_filter *sl_bfd_filter(const struct sl_bfd_sessions *sessions);
 
 /* Return when to call sl_bfd_run_timers() next, or UINT64_MAX if no timer is set. */

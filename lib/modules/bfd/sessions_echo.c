@@ -8,7 +8,7 @@
 #define TAG_AT     8
 #define ECHO_BYTES 16
 
-/* Echo packets come back through one router, or through a device that leaves the TTL unchanged. */
+/* Minimum TTL of a returned Echo packet. The peer that loops it back may decrement the TTL once. */
 #define TTL_BACK_MIN (SL_BFD_TTL_DIRECT - 1)
 
 /* Burst allowance for the peer's echoes, which delays on the path can bunch together. */
@@ -30,7 +30,7 @@ static uint32_t negotiated_echo_us(const struct sl_bfd_sessions *t, const struct
     return own_us > other_us ? own_us : other_us;
 }
 
-/* Send at the slow rate until the first echo returns. */
+/* Until the first echo returns, send echoes at intervals of at least SL_BFD_SLOW_US. */
 bool sl_bfd_schedule_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     uint32_t allowed = negotiated_echo_us(t, s), interval = allowed;

@@ -20,11 +20,11 @@ enum sl_bfd_timer { SL_BFD_TIMER_SEND, SL_BFD_TIMER_DETECT, SL_BFD_TIMER_ECHO };
 struct sl_bfd_poll {
     bool running;      /* periodic packets carry the Poll bit */
     bool wanted;       /* another sequence is pending */
-    bool ended_lately; /* no packet without Final came since the last sequence ended */
+    bool ended_lately; /* a Poll Sequence ended, and only Final packets have arrived since */
 };
 
 struct sl_bfd_echo {
-    uint32_t interval_us;    /* before jitter; 0 if Echo is off */
+    uint32_t interval_us;    /* Echo TX interval before jitter, or 0 if Echo is off */
     uint32_t sent, received; /* last sequence numbers sent and returned */
     uint64_t due_ns;
     uint64_t last_rx_ns;
@@ -43,8 +43,8 @@ struct sl_bfd_session {
     uint32_t tx_us, rx_us;       /* intervals in effect; some changes apply only after a Final */
     uint32_t interval_us;        /* TX interval before jitter, or 0 if not sending */
     uint64_t transition_ns;      /* time of creation or of the last up/down transition */
-    uint64_t sent_ns;            /* last packet sent, excluding Finals */
-    uint64_t last_rx_ns;         /* last valid packet received */
+    uint64_t sent_ns;            /* when the last Control packet other than a Final was sent */
+    uint64_t last_rx_ns;         /* when the last valid Control packet arrived */
     uint64_t detection_ns;       /* the Detection Time (6.8.4) */
     uint64_t stalled_ns;         /* snapshot of sl_bfd_sessions.stalled_ns at last_rx_ns */
     struct sl_bfd_poll poll;
@@ -90,7 +90,10 @@ struct sl_bfd_session *sl_bfd_find_neighbor(const struct sl_bfd_sessions *t,
 void sl_bfd_set_state(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_bfd_state state,
                       enum sl_bfd_diagnostic diagnostic, uint64_t now_ns);
 
-/* Applies the configured intervals, as far as the state allows it. */
+/*
+ * Recompute the TX and RX intervals from the configuration and the session state, and start a Poll
+ * Sequence if the advertised values change.
+ */
 void sl_bfd_set_intervals(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
 
 /*

@@ -46,7 +46,10 @@ static bool may_boost_rate(const struct sl_fastprobe *fastprobe, const struct sl
     return !is_far && p->boost_credit > 0 && is_within_quota;
 }
 
-/* Each regular PING earns BOOST_CREDIT boosted ones, up to one second's worth. */
+/*
+ * Spend one credit for a PING at the boosted rate, or earn BOOST_CREDIT for a regular PING. Credit
+ * is capped at about one second's earnings.
+ */
 static void update_boost_credit(const struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p)
 {
     if (p->is_boosted)
@@ -105,8 +108,8 @@ static void choose_address(struct sl_engine *e, struct sl_fastprobe_peer *p)
 }
 
 /*
- * Return false on a local failure to send. A PING suppressed by the rate limit for unvalidated
- * addresses counts as sent, so it does not extend the timeout.
+ * Send a fast probe, and return false on a local failure. A PING suppressed by the rate limit for
+ * unvalidated addresses counts as sent, so it does not extend the neighbor's timeout.
  */
 static bool send_ping(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
@@ -212,7 +215,7 @@ static void record_plane_ack(struct sl_engine *e, struct sl_fastprobe_peer *p, u
 #define SCAN_INTERVAL_NS 10000000ull
 #define SCAN_BATCH       64
 
-/* Schedule a scan for matching members that have no entry. */
+/* Schedule a scan for members that match the fast-probe configuration but are not yet probed. */
 static void schedule_scan(struct sl_engine *e)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
@@ -322,7 +325,9 @@ static void evict_dead_neighbor(struct sl_engine *e)
     free_neighbor(e, oldest);
 }
 
-/* Return false if the table is full. */
+/*
+ * Start probing the member, evicting a dead neighbor if needed. Return false if there is no space.
+ */
 static bool add_neighbor(struct sl_engine *e, uint32_t slot)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
@@ -477,7 +482,7 @@ uint32_t sl_fastprobe_list(const struct sl_engine *e,
 #define MS         1000000ull
 #define SCAN_TIMER SL_FASTPROBE_MAX /* lower timer indexes belong to the neighbors */
 
-/* A PING and an ACK in each direction. */
+/* Bytes per neighbor and interval: a PING and an ACK in each direction. */
 #define FASTPROBE_BYTES     (4ull * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 /* Fast probes may use 1/N of the bandwidth limit. ACKs are rate-limited above a quarter of it. */
 #define FASTPROBE_CAP_SHARE 4
@@ -546,7 +551,7 @@ static bool create_module(struct sl_engine *e, struct sl_arena *arena,
     struct sl_fastprobe *fastprobe = sl_arena_alloc(arena, 1, sizeof(*fastprobe));
     struct sl_slot_map map;
     sl_slot_map_create(&map, arena, SL_FASTPROBE_MAX);
-    if (fastprobe == NULL) /* a dry run */
+    if (fastprobe == NULL) /* the arena is too small or is only being sized */
         return false;
     e->fastprobe = fastprobe;
     fastprobe->config = c;

@@ -33,21 +33,24 @@ struct sl_fastprobe_peer {
     uint32_t boost_credit; /* boosted PINGs still allowed */
     bool is_dead;          /* the member is dead; its entry is kept until it is evicted or reaped */
 
-    uint64_t silent_since_ns; /* the last ACK, or the end of a local stall */
-    uint64_t stalled_ns;      /* sl_fastprobe.stalled_ns at silent_since_ns */
-    uint32_t restarts;        /* timeout restarts since the last ACK */
+    /*
+     * Start of the current timeout: the time of the last ACK, or of a restart after a local fault.
+     */
+    uint64_t silent_since_ns;
+    uint64_t stalled_ns; /* sl_fastprobe.stalled_ns at silent_since_ns */
+    uint32_t restarts;   /* timeout restarts since the last ACK */
 
     uint32_t acks;    /* consecutive ACKs while not up */
     uint64_t up_ns;   /* when the neighbor came up, or when `backoff` last decreased */
-    uint64_t hold_ns; /* end of the hold-down period */
-    uint32_t backoff; /* exponent of the hold-down time */
+    uint64_t hold_ns; /* earliest time at which a down neighbor may come up again */
+    uint32_t backoff; /* times that the hold-down period was doubled by flaps */
 };
 
 struct sl_fastprobe {
     const struct sl_fastprobe_config *config;
     uint64_t listed[SL_FASTPROBE_MAX]; /* ids of the names in the configuration */
     uint32_t capacity;                 /* neighbors that the bandwidth limit allows */
-    uint32_t boosted;                  /* number of boosted neighbors */
+    uint32_t boosted;                  /* neighbors that are probed at the increased rate */
     uint32_t dead;                     /* neighbors that are dead */
     struct sl_slot_map map;
     struct sl_fastprobe_peer peers[SL_FASTPROBE_MAX];
@@ -56,8 +59,8 @@ struct sl_fastprobe {
 
     struct sl_timer scan_timer;
     uint32_t cursor;   /* next member slot to scan */
-    uint32_t skipped;  /* matching members without an entry, in the current scan */
-    bool needs_rescan; /* something changed during the scan */
+    uint32_t skipped;  /* members that the current scan could not add for lack of capacity */
+    bool needs_rescan; /* another scan was requested while one was pending */
 
     /* Statistics for each entry of `peers`. An ID of 0 marks a free entry. */
     struct sl_fastprobe_stats figures[SL_FASTPROBE_MAX];

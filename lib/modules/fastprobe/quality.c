@@ -9,8 +9,8 @@
  */
 #define CONFIRM_NS 300000000ull
 /*
- * Loss-free time that clears is_lossy. At 1% loss and 100 PINGs per second, it practically never
- * elapses.
+ * A lossy path counts as healthy again after this long without a loss. At 1% loss and 100 PINGs per
+ * second, such a gap practically never occurs.
  */
 #define CLEAN_NS   30000000000ull
 
@@ -18,7 +18,8 @@
 #define LOST_SHIFT 9
 #define LOST_ONE   (1u << 24)
 
-#define SLOWER_NS 200000u /* a slow path exceeds twice the baseline RTT by this much */
+/* A path is slow if its median RTT exceeds twice the baseline RTT plus this margin. */
+#define SLOWER_NS 200000u
 
 void sl_quality_record_ping(struct sl_quality *q)
 {

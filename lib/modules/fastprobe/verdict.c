@@ -27,7 +27,10 @@
  * second, and the first ones may be lost.
  */
 #define UNVALIDATED_NS       3000000000ull
-/* A step that is late by 1/LATE_SHARE of an interval is a stall. Shorter delays are usual. */
+/*
+ * Count a local stall if the engine runs late by at least 1/LATE_SHARE of the probe interval.
+ * Shorter delays are normal.
+ */
 #define LATE_SHARE           8
 
 static uint64_t detection_time_ns(const struct sl_engine *e, const struct sl_fastprobe_peer *p)
@@ -162,7 +165,7 @@ static void update_degraded_state(struct sl_engine *e, struct sl_fastprobe_peer 
 
 /* ---- ACKs and timeouts ---- */
 
-/* Add the lateness of this engine step to the stall time, which does not count toward timeouts. */
+/* If the engine ran late, add the delay to the stall time, which does not count toward timeouts. */
 static void account_late_step(struct sl_engine *e)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
@@ -227,7 +230,10 @@ void sl_fastprobe_on_ack(struct sl_engine *e, struct sl_fastprobe_peer *p, uint6
     p->restarts = 0;
     publish_quality(e, p);
     if (!sl_fastprobe_is_up(e->fastprobe, p)) {
-        /* Ignore the late ACKs that follow a pause, but allow for an increased RTT. */
+        /*
+         * Count the ACK toward bringing the neighbor up only if it is timely. This excludes the
+         * late ACKs that follow a pause, but allows for an increased RTT.
+         */
         p->acks += rtt_ns < detection_time_ns(e, p) + p->round_trip.smoothed_ns;
         /*
          * If the ACK reports a newer state word, wait for that ALIVE record before marking the

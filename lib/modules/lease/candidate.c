@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The candidate side of the lease protocol (README.md): requesting votes, handovers, and the
- * per-group state machine. Only evaluate_lease() opens the fence. Engine thread only.
+ * per-group state machine. Only evaluate_lease() allows the host to serve. Engine thread only.
  */
 #include <errno.h>
 
@@ -15,7 +15,10 @@ static void lower_deadline(uint64_t *due_ns, uint64_t at_ns)
 /* ---- ASK and GRANT ---- */
 
 #define DOUBLINGS_MAX      10
-/* Packet loss alone rarely leaves this many consecutive ASKs without a quorum of replies. */
+/*
+ * The voters count as unresponsive once no majority has replied to this many consecutive vote
+ * requests (ASKs). Packet loss alone rarely causes that.
+ */
 #define MISSED_REPLIES_MAX 8
 
 static void build_ask(const struct sl_lease *l, struct sl_ask *ask)
@@ -83,8 +86,8 @@ static uint64_t retry_ns(const struct sl_lease *l)
 }
 
 /*
- * Back off only after a retry interval has elapsed, because acquisition attempts send ASKs in
- * bursts.
+ * Reset the retry backoff if the last ASK succeeded, or else double it. Double it only once the
+ * retry interval has elapsed, because acquisition attempts send ASKs in bursts.
  */
 static void update_retry_backoff(struct sl_lease *l)
 {
@@ -94,7 +97,10 @@ static void update_retry_backoff(struct sl_lease *l)
         l->retries++;
 }
 
-/* Keep first_number recent. Otherwise it would appear to be in the future after 2^31 ASKs. */
+/*
+ * Keep each group's first_number within the window of recent ASKs. Sequence numbers wrap, so it
+ * would otherwise appear to be in the future after 2^31 ASKs.
+ */
 static void advance_first_ask_numbers(struct sl_lease *l)
 {
     const uint32_t oldest = l->number - SL_LEASE_ASKS;
@@ -149,7 +155,10 @@ uint64_t sl_candidate_next_ask_ns(const struct sl_lease *l)
     return ask_sent_ns + l->duration_ns;
 }
 
-/* A pause inflates a single RTT sample, so the estimate rises slowly but falls immediately. */
+/*
+ * Update the voter's RTT estimate. It rises slowly but falls immediately, because a pause can
+ * inflate a single sample.
+ */
 static void update_rtt(struct sl_voter *v, uint64_t rtt_ns)
 {
     const bool is_shorter = v->ask_sent_ns == 0 || rtt_ns < v->round_trip_ns;
@@ -212,8 +221,8 @@ void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, const struct sl
     if (contender != NULL)
         sl_contender_handle_grant(l, contender, grant);
     /*
-     * Only candidates track votes. Other nodes send ASKs only to check a proposed voter list, so
-     * their copy would go stale.
+     * Record the votes only if this node is a candidate. Other nodes send ASKs only to check a
+     * proposed voter list, so their record of the votes would go stale.
      */
     if (voter != NULL && l->is_candidate)
         handle_voter_grant(l, voter, grant);
@@ -255,7 +264,7 @@ static void queue_handover(struct sl_lease *l, struct sl_group *g, enum sl_hando
     l->handover_ns = l->now_ns;
 }
 
-/* Send member `id` one HANDOVER for all groups that have this handover step pending for it. */
+/* Send member `id` one HANDOVER of type `step`, listing all groups that have one queued for it. */
 static void send_handover_to(struct sl_engine *e, uint8_t step, uint64_t id, uint8_t *waiting)
 {
     const struct sl_lease *l = e->lease;
@@ -397,8 +406,8 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
 /* ---- require_quorum = no ---- */
 
 /*
- * Return true if this node may serve without a majority. It never may just after startup, when it
- * might not know the voters' addresses.
+ * Return true if this node may serve the group without a majority of the votes. That is never
+ * allowed just after startup, when it might not know the voters' addresses yet.
  */
 static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
                          const struct sl_votes *votes)
@@ -537,7 +546,7 @@ static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl
     return votes->replies - votes->free >= majority ? SL_OWNER_WAITING : SL_OWNER_REQUESTING;
 }
 
-/* Return true if `times` the current preemption backoff has elapsed. */
+/* Return true if the time since the last preemption is at least `times` backoff periods. */
 static bool is_preempt_backoff_over(const struct sl_lease *l, const struct sl_group *g,
                                     uint32_t times)
 {
@@ -608,8 +617,8 @@ static void withdraw_candidacy(struct sl_engine *e, struct sl_group *g,
 /* ---- Per-group state machine ---- */
 
 /*
- * While an owner is impaired (SL_LEASE_IMPAIRMENTS), it periodically offers the group to all
- * candidates. Only healthy ones accept.
+ * If this node owns the group but has degraded connectivity (SL_LEASE_IMPAIRMENTS), periodically
+ * offer the group to the other candidates. Only unimpaired ones accept.
  */
 static void offer_handover_if_impaired(struct sl_lease *l, struct sl_group *g)
 {

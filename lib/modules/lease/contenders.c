@@ -74,9 +74,9 @@ void sl_contenders_add(struct sl_lease *l, struct sl_group *g)
 }
 
 /*
- * Record whether a contender uses this node's voter list. A match counts only after one lease
- * duration, because a lease obtained under its previous list can last that long, even after a
- * crash.
+ * Record whether another candidate uses this node's voter list. A match counts only after one lease
+ * duration, because a lease that it obtained under its previous list can last that long, even after
+ * a crash.
  */
 static void record_voter_list_match(const struct sl_lease *l, struct sl_contender *r, bool is_same)
 {
@@ -106,7 +106,7 @@ void sl_contender_handle_grant(const struct sl_lease *l, struct sl_contender *r,
     r->impaired = grant->impaired;
 }
 
-/* Reset a restarted contender's state, because its voter list may have changed. */
+/* If the ASK shows that its sender has restarted, check again which voter list it uses. */
 void sl_contenders_handle_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
 {
     struct sl_contender *r = sl_contenders_find(l, id);

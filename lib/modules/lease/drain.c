@@ -21,7 +21,7 @@
  * lease but is still adding the address. With its default timers, keepalived needs up to 4 s.
  */
 #define CONFIRM_TIMEOUT_NS  (4500 * SL_LEASE_MS)
-/* A request that the caller has not repeated for this long is abandoned. */
+/* A drain is abandoned if the caller does not repeat its request for this long. */
 #define REQUEST_TIMEOUT_NS  (4 * SL_SECOND_NS)
 /*
  * Limits the ASK rate during a drain. Receivers drop ASKs that exceed the per-sender quota, which
@@ -30,7 +30,7 @@
 #define ASKS_PER_LEASE      16
 #define ASK_INTERVAL_NS_MIN (SL_OWNER_LEASE_NS_MIN / 4)
 
-/* How well other candidates cover a group, from worst to best. */
+/* How close the other candidates are to serving a group, from worst to best. */
 enum coverage {
     COVERAGE_NONE,
     COVERAGE_UNKNOWN,
@@ -69,7 +69,10 @@ static enum coverage contender_coverage(const struct sl_engine *e, const struct 
     }
 }
 
-/* Return the coverage of the worst covered group, and publish that group as the blocker. */
+/*
+ * Return the coverage of the group that is furthest from having a successor. Unless another
+ * candidate already serves that group, publish it as the one that holds up the drain.
+ */
 static enum coverage evaluate_coverage(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
@@ -113,7 +116,10 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
                                      : l->drain.deadline_ns;
     const bool is_overdue = coverage != COVERAGE_SERVED && l->now_ns >= deadline_ns;
     if (l->drain.phase == SL_DRAIN_CHECKING && coverage >= COVERAGE_STANDBY) {
-        /* A standby that misses the HANDOVER finds the group free within one lease duration. */
+        /*
+         * Release the groups, and wait up to two lease durations for successors. Even a standby
+         * that misses the HANDOVER finds the group free within one.
+         */
         enter_drain_phase(l, SL_DRAIN_RELEASED, sl_lease_min(2 * l->duration_ns, PHASE_TIMEOUT_NS));
     } else if (coverage == COVERAGE_NONE || is_overdue) {
         l->drain.phase = SL_DRAIN_REFUSED;
@@ -169,7 +175,10 @@ int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
     const int result = is_guarded ? poll_drain(e) : 0;
     if (result != -EINPROGRESS && l->drain.phase != SL_DRAIN_IDLE) {
         l->drain.phase = SL_DRAIN_IDLE;
-        /* Reevaluate eligibility only after the caller has written the announcement. */
+        /*
+         * Defer the lease update to a timer, so that it runs after the caller has announced the new
+         * service state.
+         */
         sl_timer_set(&e->timers, &l->timer, e->now_ns);
     }
     return result;

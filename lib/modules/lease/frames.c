@@ -138,8 +138,8 @@ static enum sl_drop handle_record(struct sl_engine *e, const struct sl_input *in
 bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
 {
     /*
-     * If members sign, require a pairwise key, because any holder of the cluster key can
-     * impersonate another member.
+     * If members sign, require a pair key, because any holder of the cluster key can impersonate
+     * another member.
      */
     if (e->lease == NULL || input->header.sender_id == e->self_id ||
         (input->used_group_key && e->evidence.is_signed)) {
@@ -157,8 +157,8 @@ bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
         return false;
     }
     /*
-     * A candidate skips the update after an ASK. An ASK affects only its status reports, which it
-     * refreshes within a lease duration anyway.
+     * A candidate skips sl_lease_update() after another node's ASK. The ASK affects only its status
+     * reports, which it refreshes within a lease duration anyway.
      */
     const bool is_ask = input->records[0] == SL_RECORD_ASK;
     if (!is_ask || !e->lease->is_candidate)

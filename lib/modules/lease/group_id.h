@@ -11,7 +11,7 @@
 #define SL_GROUP_ID_BYTES 12
 
 struct sl_group_id {
-    uint32_t name;   /* never 0 */
+    uint32_t name;   /* hash of the group's name; never 0 */
     uint32_t v4, v6; /* 0 if the group has no address of that family */
 };
 

@@ -152,8 +152,8 @@ bool sl_group_outranks(const struct sl_group *g, uint32_t candidate, uint32_t th
 }
 
 /*
- * Membership is used only to stagger the attempts, so safety does not depend on it. If it is out of
- * date, two candidates try at once or one waits an extra step_ns.
+ * The membership view is used only to stagger the candidates' attempts, so mutual exclusion does
+ * not depend on it. If the view is outdated, two candidates try at once or one waits too long.
  */
 void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *g)
 {

@@ -14,15 +14,19 @@ __BEGIN_DECLS
 #define SL_LEASE_MS       1000000ull
 #define SL_LEASE_NEVER    UINT64_MAX
 #define SL_LEASE_ASKS     64 /* window of recent ASKs whose replies are accepted */
-#define SL_LEASE_SENDS    3  /* transmissions per release, HANDOVER, or attempt */
+/*
+ * Times that each vote release, HANDOVER, or acquisition request is sent, to survive packet loss.
+ */
+#define SL_LEASE_SENDS    3
 #define SL_LEASE_NOBODY   SL_OWNER_CANDIDATES_MAX
-#define SL_LEASE_ELIGIBLE SL_OWNER_MAJORITY /* sentinel for "no blocker" */
+/* Returned by sl_group_blocker() if nothing prevents this node from owning the group. */
+#define SL_LEASE_ELIGIBLE SL_OWNER_MAJORITY
 /* Time after which all votes from a previous instance or voter list have expired. */
 #define SL_LEASE_WAIT_NS  SL_OWNER_LEASE_NS_MAX
 
 /* ---- Voter state ---- */
 
-/* One running instance of a candidate. */
+/* A voter's record of one running instance of a candidate. */
 struct sl_requester {
     uint64_t id; /* 0 if the entry is free */
     uint64_t instance_id;
@@ -39,8 +43,9 @@ struct sl_requester {
 struct sl_vote {
     struct sl_group_id group_id;
     bool has_overlap; /* another entry may overlap, so lookups must scan the table */
-    uint16_t holder;  /* requester index + 1, or 0 if not granted */
-    uint16_t users;   /* references from requesters and the configuration; 0 if free */
+    /* Index + 1 of the requester that holds this vote, or 0 if the vote is not granted. */
+    uint16_t holder;
+    uint16_t users; /* references from requesters and the configuration; 0 if free */
 };
 
 struct sl_granted_votes {
@@ -62,7 +67,7 @@ struct sl_granted_votes {
 /* What this node knows of another candidate (contenders.c). */
 struct sl_contender {
     uint64_t id, instance_id;
-    struct sl_endpoint endpoint; /* retained if the member is reaped */
+    struct sl_endpoint endpoint; /* last known address; kept if the member is reaped */
     bool lacks_groups;
     /*
      * Time from which this contender is trusted to use our voter list, or 0 if its list is
@@ -74,7 +79,7 @@ struct sl_contender {
     uint32_t number;      /* sequence number of the ASK that returned `roles` */
     uint64_t round_trip_ns;
     uint8_t roles[SL_OWNER_GROUPS_MAX];         /* enum sl_role, by group */
-    struct sl_group_bits unconfirmed, impaired; /* as in struct sl_grant */
+    struct sl_group_bits unconfirmed, impaired; /* per-group flags from its latest GRANT */
 };
 
 /* A candidate's view of one voter. */
@@ -92,7 +97,8 @@ struct sl_voter {
     uint64_t has_list_ns; /* when the voter first reported our list version or a later one, or 0 */
     uint16_t version;
     uint8_t holders[SL_OWNER_GROUPS_MAX]; /* per group: index in grant.holders + 1, or 0 if free */
-    uint64_t valid_ns[SL_OWNER_GROUPS_MAX]; /* per group: when its vote stops counting */
+    /* For each group, the time until which this node may rely on this voter's vote. */
+    uint64_t valid_ns[SL_OWNER_GROUPS_MAX];
 };
 
 struct sl_group {
@@ -103,25 +109,28 @@ struct sl_group {
     uint32_t blockers; /* bitmask of enum sl_owner_reason */
     struct sl_contender *contenders[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
-    bool is_wanted;         /* ASKs request this group */
-    uint32_t first_number;  /* first ASK that requested the group; earlier votes do not count */
-    uint32_t wanted_number; /* the last ASK before the current attempt */
-    uint64_t wanted_ns;     /* start of the current attempt */
-    bool was_elected;       /* this node has had a majority at some point since it began to serve */
-    uint64_t until_ns;      /* serve until this time, or 0 if not serving; read by any thread */
-    uint64_t try_ns;        /* time of the next attempt, or 0 if none is scheduled */
-    uint64_t try_end_ns;    /* when an unsuccessful attempt releases its votes */
-    uint64_t holdoff_ns;    /* earliest time for the next attempt */
+    bool is_wanted; /* this node's ASKs request votes for this group */
+    /* Sequence number of the first ASK that requested the group. Earlier votes do not count. */
+    uint32_t first_number;
+    /* Sequence number of the last ASK before the current attempt to acquire the group. */
+    uint32_t wanted_number;
+    uint64_t wanted_ns; /* when the current attempt to acquire the group began */
+    bool was_elected;   /* this node has had a majority at some point since it began to serve */
+    uint64_t until_ns;  /* serve until this time, or 0 if not serving; read by any thread */
+    uint64_t try_ns;    /* when to try to acquire the group, or 0 if not scheduled */
+    /* When to abandon the current acquisition attempt and release any votes that it has won. */
+    uint64_t try_end_ns;
+    uint64_t holdoff_ns;    /* earliest time for the next acquisition attempt */
     uint64_t preempt_ns;    /* when to preempt a lower-priority owner */
     uint32_t preempt_count; /* consecutive preemptions after which this node did not stay owner */
-    bool is_preempting;     /* the last REQUEST was a preemption */
+    bool is_preempting;     /* the last handover request was sent to preempt the owner */
     uint64_t preempted_ns;  /* when the last preemption was accepted */
     uint64_t offer_ns;      /* when an impaired owner next offers the group */
     uint64_t last_owner_id;
-    bool needs_successor; /* this node was eligible when the pending drain began */
+    bool needs_successor; /* this node could own the group when the pending drain began */
     bool was_impaired;    /* this node was impaired when the pending drain began */
 
-    /* The HANDOVER that is being sent. */
+    /* Type (enum sl_handover_step) and remaining transmissions of the queued HANDOVER. */
     uint8_t handover_step, handover_sends;
     uint8_t handover_to; /* recipients, as a bitmask of candidate indexes */
 
@@ -130,18 +139,22 @@ struct sl_group {
 
 enum sl_drain_phase {
     SL_DRAIN_IDLE,
-    SL_DRAIN_CHECKING, /* still eligible; waiting for a standby or another owner of each group */
-    SL_DRAIN_RELEASED, /* not eligible; waiting until others serve each group */
-    SL_DRAIN_REFUSED,  /* eligible again; the caller has not collected the result yet */
+    /* This node keeps its groups while it checks that each has a standby or another owner. */
+    SL_DRAIN_CHECKING,
+    /* This node has released its groups and waits until other candidates serve them. */
+    SL_DRAIN_RELEASED,
+    /* The drain failed, so this node may own groups again. The caller has not been told yet. */
+    SL_DRAIN_REFUSED,
 };
 
-/* A guarded drain (drain.c). */
+/* State of a drain that waits until other candidates serve this node's groups (drain.c). */
 struct sl_drain {
     enum sl_drain_phase phase;
-    uint32_t last_stale_number; /* the last ASK before this phase */
-    uint64_t deadline_ns;       /* when the current phase times out */
-    uint64_t started_ns;        /* when the drain was first requested */
-    uint64_t requested_ns;      /* when the request was last repeated */
+    /* Sequence number of the last ASK before this phase. Only replies to later ASKs count. */
+    uint32_t last_stale_number;
+    uint64_t deadline_ns;  /* when the current phase times out */
+    uint64_t started_ns;   /* when the drain was first requested */
+    uint64_t requested_ns; /* when the request was last repeated */
     /* The group that the drain last waited for. Written by the engine and read by any thread. */
     const struct sl_owner_group *blocker;
 };
@@ -151,10 +164,11 @@ struct sl_proposal {
     uint64_t voters_hash;
     uint64_t expires_ns; /* 0 if there is no proposal */
     uint64_t next_ask_ns;
-    uint32_t last_stale_number; /* the last ASK before the proposal */
+    /* Sequence number of the last ASK before the proposal. Only replies to later ASKs count. */
+    uint32_t last_stale_number;
     uint32_t count;
     uint64_t ids[SL_OWNER_VOTERS_MAX];
-    uint32_t replied; /* bit mask over `ids` */
+    uint32_t replied; /* bit i is set if voter ids[i] replied that it can vote */
 };
 
 struct sl_lease {
@@ -166,7 +180,7 @@ struct sl_lease {
 
     uint16_t version; /* version of the voter list */
     uint64_t voters_hash;
-    uint64_t list_ns; /* when the list was installed */
+    uint64_t list_ns; /* when the voter list was installed */
     uint32_t voter_count;
     struct sl_voter voters[SL_OWNER_VOTERS_MAX];
     struct sl_contender newcomer; /* the voter that `proposal` adds, if any */
@@ -178,12 +192,16 @@ struct sl_lease {
     bool is_candidate, is_voter;
 
     uint32_t number;                 /* sequence number of the latest ASK */
-    uint64_t sent_ns[SL_LEASE_ASKS]; /* ring indexed by sequence number; 0 if unused */
+    uint64_t sent_ns[SL_LEASE_ASKS]; /* send times of recent ASKs, by sequence number, or 0 */
     uint64_t renew_ns;               /* when an owner sends the next ASK */
-    uint64_t step_ns;        /* protocol time unit: about 1.5 times the slowest voter's RTT */
+    /*
+     * Base delay for retransmissions and for staggering the candidates' attempts: 1.5 times the
+     * slowest voter's RTT, clamped between 5 ms and a quarter of the lease duration.
+     */
+    uint64_t step_ns;
     uint64_t quorum_lost_ns; /* when a majority stopped replying, or 0 while it replies */
     uint32_t retries;        /* backoff exponent for unsuccessful ASKs */
-    uint32_t repeats;        /* remaining ASKs that announce a release */
+    uint32_t repeats;        /* ASKs still to be sent to announce that votes were released */
     bool must_send_ask;
     uint64_t handover_ns; /* when to send queued HANDOVERs, or 0 */
 
@@ -195,22 +213,25 @@ struct sl_lease {
     struct sl_contender contenders[SL_OWNER_GROUPS_MAX * (SL_OWNER_CANDIDATES_MAX - 1)];
 };
 
-/* Summary of the contenders' roles in one group. */
+/* Summary of the roles that the other candidates (contenders) report for one group. */
 struct sl_contention {
-    uint64_t owner_id, owner_ns; /* a serving contender and the expiry of its reply, or 0 */
+    /* Another node that reports serving the group, and when that report expires. Both 0 if none. */
+    uint64_t owner_id, owner_ns;
     bool may_begin, must_stop;
-    bool is_contested;      /* this node needs the consent of some contenders */
+    bool is_contested;      /* other candidates must consent before this node serves */
     bool is_silent;         /* a contender whose consent is needed is unresponsive */
     uint64_t round_trip_ns; /* longest RTT of the contenders whose consent is needed */
     uint32_t standbys;
-    uint32_t responsive; /* a bit for each candidate that has a role */
+    /* Bit i is set if candidate i has recently reported a role other than SL_ROLE_NONE. */
+    uint32_t responsive;
 };
 
 /* Tally of the responsive voters for one group. */
 struct sl_votes {
     uint32_t replies;
-    uint32_t free;         /* voters whose vote is free or granted to this node */
-    uint64_t free_ns;      /* when a majority will be free, or SL_LEASE_NEVER without a quorum */
+    uint32_t free; /* voters whose vote is free or granted to this node */
+    /* When a majority of the votes will be free, or SL_LEASE_NEVER if too few voters respond. */
+    uint64_t free_ns;
     uint64_t contender_id; /* the other member with the most votes, or 0 */
     uint32_t contender_votes;
     uint64_t contender_ns; /* estimated expiry of the votes for contender_id */
@@ -247,8 +268,8 @@ static inline uint64_t sl_lease_last_ask_ns(const struct sl_lease *l)
 }
 
 /*
- * These blockers only lower a candidate's preference. They can affect all candidates at once, and
- * an impaired owner is better than none.
+ * Faults that make a candidate less preferred but still let it own a group. They can affect all
+ * candidates at once, and an impaired owner is better than none.
  */
 #define SL_LEASE_IMPAIRMENTS \
     (1u << SL_OWNER_NO_GATEWAY | 1u << SL_OWNER_NO_PLANE | 1u << SL_OWNER_UNREACHABLE)
@@ -324,7 +345,10 @@ bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *
                          struct sl_grant *grant);
 /** Return an upper bound on the group IDs that sl_voter_handle_ask() compares for this ASK. */
 uint32_t sl_voter_max_group_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
-/* Shorten a GRANT by merging multiple holders into one with ID 0 and the earliest expiry. */
+/*
+ * Shorten a GRANT by merging its list of vote holders into one entry, with member ID 0 and the
+ * earliest expiry. A single holder is left unchanged.
+ */
 void sl_voter_merge_holders(struct sl_grant *grant);
 /*
  * Return a requester other than `except` that holds this vote or an overlapping one, or NULL.
@@ -383,7 +407,11 @@ void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_
 /* drain.c */
 /* Advance a pending drain, and lower `due` to its next ASK. Call it before updating the groups. */
 void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due);
-/* The module's `prepare_service` hook. */
+/*
+ * Hook that runs before this node announces a service state. For a drain or maintenance with
+ * is_guarded set, return -EINPROGRESS until other candidates serve this node's groups, or -EBUSY if
+ * they cannot. Return 0 if the announcement may proceed.
+ */
 int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
                              const struct sl_service_command *command);
 

@@ -16,7 +16,11 @@
 
 __BEGIN_DECLS
 
-#define SL_ASK_BYTES    52 /* without group IDs; as long as a GRANT with one holder */
+/*
+ * Size of an ASK without group IDs. It is as large as a GRANT with one holder, so that such a reply
+ * causes no amplification.
+ */
+#define SL_ASK_BYTES    52
 #define SL_GRANT_BYTES  30 /* without roles and holders */
 #define SL_HOLDER_BYTES 22
 #define SL_HOLDERS_MAX  16
@@ -45,7 +49,8 @@ struct sl_group_ids {
 };
 
 struct sl_ask {
-    uint64_t voter_id;    /* the recipient, which prevents replay to another voter */
+    /* Member ID of the recipient, included so that the ASK cannot be replayed to another voter. */
+    uint64_t voter_id;
     uint64_t instance_id; /* random; voters treat each instance as a separate candidate */
     uint32_t number;
     uint16_t version; /* version of the voter list */
@@ -71,7 +76,8 @@ enum sl_role {
 };
 
 struct sl_holder {
-    uint64_t id; /* 0 if the votes are withheld or several holders were merged */
+    /* Member that holds the votes, or 0 if they are withheld or several holders were merged. */
+    uint64_t id;
     uint16_t left_ms;
     struct sl_group_bits groups;
 };
@@ -93,15 +99,15 @@ struct sl_grant {
 };
 
 enum sl_handover_step {
-    SL_HANDOVER_INVITE = 1, /* to a candidate: request these groups */
-    SL_HANDOVER_REQUEST,    /* to the owner: release these groups to the sender */
-    SL_HANDOVER_YOURS,      /* to the requester: acquire these groups now */
-    SL_HANDOVER_FREE,       /* to all other candidates: acquire these groups in priority order */
-    SL_HANDOVER_OFFER,      /* to all other candidates: like INVITE, unless you are impaired */
+    SL_HANDOVER_INVITE = 1, /* tells a candidate to request these groups from their owner */
+    SL_HANDOVER_REQUEST,    /* asks the owner to release these groups to the sender */
+    SL_HANDOVER_YOURS,      /* tells the requester to acquire these groups now */
+    SL_HANDOVER_FREE,  /* tells the other candidates to acquire these groups in priority order */
+    SL_HANDOVER_OFFER, /* like INVITE, but sent to all other candidates; impaired ones ignore it */
 };
 
 struct sl_handover {
-    uint64_t candidate_id; /* the receiver */
+    uint64_t candidate_id; /* member ID of the recipient */
     uint8_t step;          /* enum sl_handover_step */
     struct sl_group_ids groups;
 };

@@ -26,7 +26,7 @@ struct sl_node_owner {
 
 struct sl_node_move {
     char group[SL_NAME_BYTES_MAX + 1];
-    char to[SL_NAME_BYTES_MAX + 1]; /* one of its candidates */
+    char to[SL_NAME_BYTES_MAX + 1]; /* name of the candidate that should take over */
 };
 
 /* Accessors available through SL_NODE_MODULE(). */

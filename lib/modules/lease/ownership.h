@@ -107,7 +107,7 @@ struct sl_owner_voter_report {
 uint32_t sl_ownership_voters(const struct sl_engine *engine,
                              struct sl_owner_voter_report out[SL_OWNER_VOTERS_MAX]);
 
-/** Return the group that most recently held up a guarded drain, or NULL if none ever has. */
+/** Return the group that most recently delayed a drain for lack of a successor, or NULL. */
 const struct sl_owner_group *sl_ownership_drain_blocker(const struct sl_engine *engine);
 
 /* Return a pointer to the time until which this node may serve the group. Use an acquire load. */

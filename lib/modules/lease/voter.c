@@ -8,7 +8,7 @@
 
 #include "lib/modules/lease/lease_private.h"
 
-/* Concurrent instances per member, so that one member cannot fill the tables. */
+/* Maximum instances (runs) of one member that a voter tracks, so that it cannot fill the tables. */
 #define INSTANCES_MAX 4
 
 #define NO_VOTE SL_OWNER_VOTES_MAX
@@ -114,7 +114,10 @@ static uint32_t ref_vote_entry(struct sl_granted_votes *p, const struct sl_group
     return unused;
 }
 
-/* Return NULL if a table is full or the member has too many instances. */
+/*
+ * Register a candidate instance and its groups. Return NULL if the requester or vote table is full,
+ * or if the member has too many instances.
+ */
 static struct sl_requester *add_requester(struct sl_granted_votes *p, uint64_t id,
                                           const struct sl_ask *ask)
 {
@@ -234,7 +237,9 @@ static void grant_votes(struct sl_lease *l, struct sl_requester *requester,
                         const struct sl_ask *ask, struct sl_grant *grant)
 {
     const uint64_t duration_ns = ask->lease_duration_ms * SL_LEASE_MS;
-    /* Release first, so that extending until_ns does not revive an expired vote. */
+    /*
+     * Release the requester's old votes first, so that extending until_ns revives no expired vote.
+     */
     release_votes(&l->vote_table, requester);
     for (uint32_t position = 0; position < requester->count; position++) {
         const uint32_t index = requester->vote_indexes[position];
@@ -249,8 +254,8 @@ static void grant_votes(struct sl_lease *l, struct sl_requester *requester,
         }
     }
     /*
-     * A duplicate ASK needs no extension, because the candidate counts from when it sent the
-     * original.
+     * Extend the votes unless this ASK is a duplicate, because the candidate measures its lease
+     * from when it sent the original.
      */
     if (requester->until_ns <= l->now_ns || ask->number != requester->number)
         requester->until_ns = sl_lease_max(requester->until_ns, l->now_ns + duration_ns);
@@ -258,7 +263,8 @@ static void grant_votes(struct sl_lease *l, struct sl_requester *requester,
 }
 
 /*
- * Grant nothing new. Existing votes remain until they expire, because the requester relies on them.
+ * Fill in a GRANT that grants no votes. The requester's existing votes remain until they expire,
+ * because it may still rely on them.
  */
 static void withhold_votes(const struct sl_requester *requester, struct sl_grant *grant,
                            uint64_t retry_ns)
@@ -273,7 +279,7 @@ static bool requests_any_group(const struct sl_ask *ask)
     return memcmp(&ask->wanted, &none, sizeof(none)) != 0;
 }
 
-/* A voter accepts its own list and the next version. */
+/* Return true if the ASK uses the voter list under which this node votes, or the next version. */
 static bool accept_voter_list(struct sl_lease *l, const struct sl_ask *ask)
 {
     struct sl_granted_votes *p = &l->vote_table;
@@ -364,7 +370,7 @@ static bool is_listed(const struct sl_engine *e, const struct sl_owner_voters *l
     return is_found;
 }
 
-/* Votes from retained voters stay valid, so an owner keeps serving. */
+/* Install a voter list. Votes from voters that remain stay valid, so an owner keeps serving. */
 void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
 {
     struct sl_lease *l = e->lease;
@@ -427,8 +433,9 @@ static bool would_vote_under_next_list(const struct sl_lease *l, const struct sl
     if (grant->version < l->version || (l->is_candidate && (grant->flags & SL_GRANT_SEND_GROUPS)))
         return false;
     /*
-     * Holder 0 means that the voter has just started or does not know this candidate, except in the
-     * last entry, where it stands for the holders that did not fit.
+     * Do not count a voter that withholds a vote because it has just started or does not know this
+     * candidate. It shows this with holder ID 0. Skip the last possible entry, where ID 0 can stand
+     * for the holders that did not fit.
      */
     for (uint32_t h = 0; h < grant->holder_count && h < SL_HOLDERS_MAX - 1; h++) {
         for (uint32_t i = 0; grant->holders[h].id == 0 && i < l->config->group_count; i++) {
@@ -452,7 +459,7 @@ void sl_proposal_handle_grant(struct sl_lease *l, uint64_t id, const struct sl_g
     }
 }
 
-/* Start a proposal, unless one for this list is still running. */
+/* Start checking that the proposed voters respond, unless a check of this list is running. */
 static void start_proposal(struct sl_engine *e, const struct sl_owner_voters *list)
 {
     struct sl_lease *l = e->lease;
@@ -558,8 +565,9 @@ void sl_voters_update_reachability(struct sl_engine *e)
 }
 
 /*
- * A starting node cannot tell how its list differs from a voter's, so that voter has a veto. It
- * loses the veto once it has agreed, so that a later misconfiguration cannot block failover.
+ * A starting node cannot tell how its voter list differs from a voter's, so one voter that
+ * disagrees keeps it from acquiring the group. A voter that has agreed once loses this veto, so
+ * that a later misconfiguration cannot block failover.
  */
 bool sl_voters_have_list_conflict(const struct sl_lease *l, uint32_t group)
 {
