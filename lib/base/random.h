@@ -10,7 +10,7 @@
 #include "lib/base/hash.h"
 
 struct sl_random {
-    struct sl_hash_key key; /* seeded from the kernel at each start */
+    struct sl_hash_key key; /* the seed, which the caller supplies */
     uint64_t count;
 };
 

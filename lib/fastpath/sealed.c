@@ -10,8 +10,9 @@
 
 #define OLD_COUNTER_INTERVAL_NS 10000000ull
 /*
- * Frames from old key epochs to decrypt per OLD_COUNTER_INTERVAL_NS. More than one is allowed,
- * because not every frame is large enough for a reply.
+ * Maximum number of frames from old key epochs that a lane decrypts per OLD_COUNTER_INTERVAL_NS, so
+ * that it can warn their senders with an OLD_COUNTER reply. At most one reply is sent per interval,
+ * but several frames are tried because some are too short to be answered.
  */
 #define OLD_EPOCH_BUDGET        8
 /*

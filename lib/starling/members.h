@@ -73,6 +73,8 @@ uint64_t sl_node_member_id(const struct sl_node *node, const char *name);
  * not up. While this node is joining, no other member is up, because it does not yet know which
  * ones are draining. Pools and `starling members --up` use the same rule.
  *
+ * On a node embedded in a DPDK application, the ID of a BFD peer that is up also yields true.
+ *
  * @param node
  *   Node handle.
  * @param id

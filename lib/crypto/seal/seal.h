@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Frame encryption and decryption (WIRE.md, "Sealed frames"). Each sender uses its own key, derived
- * from the cluster key for each key epoch. A struct sl_seal belongs to one lane and its thread, and
- * handles both TX and RX.
+ * Frame encryption and decryption (WIRE.md, "Sealed frames"). Each sender derives its own keys for
+ * each key epoch, from the cluster key or, for pair keys, from a secret shared with one peer
+ * (pairs.h). A struct sl_seal belongs to one lane and its thread, and handles both TX and RX.
  */
 #include <stdbool.h>
 #include <stdint.h>

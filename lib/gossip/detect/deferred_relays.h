@@ -31,7 +31,7 @@ struct sl_deferred_relays {
 
 /* Handle a PING_REQ that a worker has accepted. */
 void sl_deferred_relays_handle_request(struct sl_engine *e, const struct sl_input *input);
-/* Send the relays that were waiting for this member to reply from `at`. */
+/* Send the unexpired deferred PINGs for this member to the destination address `at`. */
 void sl_deferred_relays_flush(struct sl_engine *e, uint64_t member_id,
                               const struct sl_endpoint *at);
 

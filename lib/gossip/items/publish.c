@@ -26,7 +26,10 @@ static void sign_item(const struct sl_engine *e, const struct sl_items *o,
     e->host.sign(e->host.context, message.text, message.bytes, tail + 4);
 }
 
-/* Simulated nodes share one copy of each cold record. */
+/*
+ * Build the item's cold record (its key, value, and metadata) and pass it to the simulator, which
+ * keeps one copy for all simulated nodes.
+ */
 static void share_with_simulator(const struct sl_engine *e, const struct sl_items *o,
                                  const struct sl_state_record *record)
 {

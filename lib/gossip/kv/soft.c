@@ -338,8 +338,9 @@ static uint32_t insert_sorted(struct sl_soft_item *out, uint32_t found, uint32_t
 }
 
 /*
- * Collect the smallest matching IDs from one originator's list. If the originator is reaped
- * meanwhile, the walk continues harmlessly into other reaped members' items.
+ * Collect the `count` smallest matching item IDs from one originator's list. If that member is
+ * reaped during the walk, the list may lead on to other reaped members' items. The query filters
+ * those out by originator ID.
  */
 static uint32_t collect_originator_ids(const struct sl_items *o, const struct sl_soft_query *query,
                                        uint64_t now_ns, struct sl_soft_item *out, uint32_t count)

@@ -103,8 +103,9 @@ void sl_join_try_complete(struct sl_engine *e);
 void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
 /*
- * Return the seed with its plane set, by longest prefix match against the local addresses. The
- * configuration does not say which plane a seed is in.
+ * Return the seed with its plane set. A single-plane node always uses plane a. Otherwise, a nonzero
+ * seed->plane selects plane b, and zero selects the plane by longest prefix match against the local
+ * addresses.
  */
 struct sl_endpoint sl_seed_assign_plane(const struct sl_engine *e, const struct sl_endpoint *seed);
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The candidate side of the lease protocol (README.md): requesting votes, handovers, and the
- * per-group state machine. Only evaluate_lease() allows the host to serve. Engine thread only.
+ * per-group state machine. evaluate_lease() decides whether this node acquires or renews a group's
+ * lease, which it needs to act as the group's owner. Engine thread only.
  */
 #include <errno.h>
 

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What a node reports about its groups (ownership.h). */
+/*
+ * Types for reporting which node owns each lease group (ownership.h), and for requesting a handover
+ * to another candidate.
+ */
 #include <stdint.h>
 
 #include "lib/api/command.h"

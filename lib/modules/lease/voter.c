@@ -279,7 +279,11 @@ static bool requests_any_group(const struct sl_ask *ask)
     return memcmp(&ask->wanted, &none, sizeof(none)) != 0;
 }
 
-/* Return true if the ASK uses the voter list under which this node votes, or the next version. */
+/*
+ * Return true if the vote request (ASK) uses the vote table's voter list, or a list one version
+ * newer. Each ASK that uses the table's list keeps that list in effect for two lease durations.
+ * Once that time has passed, the table adopts this node's current voter list.
+ */
 static bool accept_voter_list(struct sl_lease *l, const struct sl_ask *ask)
 {
     struct sl_granted_votes *p = &l->vote_table;
