@@ -165,8 +165,9 @@ static int handle_list(struct sl_call *call)
 }
 
 /*
- * Subscribe before listing, so that no change is missed. call->after is 0 until the listing is
- * complete.
+ * Start or restart a watch, which lists the existing items and then streams changes. Subscribe
+ * before listing, so that no change is missed. call->after is a flag that stays 0 until the listing
+ * is complete.
  */
 static int start_watch(struct sl_call *call)
 {

@@ -178,8 +178,9 @@ func (n *Node) Resume() error {
 // then closes the node and its pools. It is safe to call more than once.
 //
 // If ctx is done first, Leave closes the node immediately and returns an error that wraps ctx.Err().
-// The other members may then declare the node dead. On a closed node, methods that return an error
-// return [ErrClosed], and lookups find nothing.
+// The other members may then declare the node dead. Otherwise, Leave returns nil, even if the node
+// was already closed. On a closed node, lookups find nothing, and methods that return an error,
+// except Leave and Close, return [ErrClosed].
 func (n *Node) Leave(ctx context.Context) error {
 	shutDown := func() { go n.shutDown() }
 	if ctx.Err() == nil {

@@ -108,7 +108,10 @@ static void start_probe(struct sl_kube_host *m)
     m->evidence.probe = try_connect_kubelet(m, false);
 }
 
-/* Reset the evidence for a new round, and collect the probe's result with a second connect(). */
+/*
+ * Replace the previous round's evidence about the host with the result of the TCP probe of its
+ * kubelet, if any. If the nonblocking connect() was pending, call it again to get that result.
+ */
 static void finish_probe(struct sl_kube_host *m)
 {
     const enum sl_kube_probe first = m->evidence.probe;

@@ -42,8 +42,9 @@ controller:
   enabled: true
   # Only report failures. In a dry run, the controller has no RBAC permission to modify pods.
   dryRun: true
-  # Replicas never share a Node. "auto" is 3, or the number of eligible Nodes if there are fewer when Helm runs.
-  # Set a number if the cluster will grow from fewer than three: surplus replicas stay Pending, so omit --wait.
+  # Number of controller pods, each on a different Node. "auto" is one per eligible Node when Helm runs, up to 3.
+  # If the cluster will grow from fewer than three Nodes, set a number instead. Then run Helm without --wait,
+  # because the surplus pods stay Pending until there are Nodes for them.
   replicas: auto
   podDisruptionBudget: {enabled: false}
   podLabels: {}

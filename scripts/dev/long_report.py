@@ -45,7 +45,10 @@ def format_value(text, measured):
 
 
 def table_rows(runs):
-    """Yields (expected, measured, ok, latency count) for each table row."""
+    """Yields a row for each expectation, aggregated over all seeds, and then the rows for the invariants.
+
+    A row is (description, result text, whether it passed, number of latency samples or None).
+    """
     for at, expectation in enumerate(runs[0]["expectations"]):
         measured, ok, events = aggregate([run["expectations"][at] for run in runs])
         yield expectation["text"].removeprefix("expect "), format_value(expectation["text"], measured), ok, events

@@ -210,7 +210,10 @@ static bool parse_values(struct sim_parser *w, struct sim_action *a)
     return sim_parse_u32(w, "the maximum value", INT32_MAX, &a->number);
 }
 
-/* Parses `WHO KEY [of N bytes|to uniform|skewed N] [for TIME] [N times]`. */
+/*
+ * Parses `WHO KEY [of N bytes | to (uniform|skewed) N] [for TIME] [N times]`. Only SIM_SET accepts
+ * the `of`, `to`, and `for` clauses.
+ */
 static bool parse_kv_action(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     a->number = VALUE_BYTES;

@@ -46,7 +46,10 @@ void sim_capture_open(struct sim_capture *capture, const char *path, struct sim_
                       uint32_t node);
 void sim_capture_close(struct sim_capture *capture, const char *path);
 
-/* Records a frame that node `to` has received, if that is the captured node. */
+/*
+ * Records a frame that node `to` has received, if that is the captured node and it has not
+ * restarted (start_count == 1).
+ */
 void sim_capture_frame(struct sim_capture *capture, const struct sim_world *world, uint32_t to,
                        const struct sl_endpoint *from, const uint8_t *bytes, uint32_t length_bytes);
 

@@ -113,9 +113,10 @@ static bool is_already_stored(const struct snapshot *snapshot, const struct sl_p
 }
 
 /*
- * When re-signing, replace *policy with the stored record unless that is older. Giving a stale
- * record a new revision would undo a later change. Return true if the stored record is already
- * signed with the writer's key.
+ * Before re-signing, replace *policy with the stored record if its revision is at least
+ * writer->renewed_revision. The record may have changed since the caller read it, and re-signing
+ * the stale copy would undo that change. Return true if the stored record was adopted and is
+ * already signed with the writer's key.
  */
 static bool adopt_stored_record(const struct sl_writer *writer, const struct snapshot *snapshot,
                                 struct sl_policy *policy)

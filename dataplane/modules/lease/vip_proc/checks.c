@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Pings the groups' tracked addresses. An address counts as down until its first reply. */
+/*
+ * Pings the groups' tracked addresses. On a standby, an address starts as down. It comes up after
+ * one reply if no ping has been lost yet, and otherwise after HYSTERESIS_PINGS consecutive replies.
+ */
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 /*
