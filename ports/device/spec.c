@@ -227,7 +227,7 @@ int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *errbuf
     if (!are_valid_options(spec->options)) {
         sl_port_spec_redact(spec->options);
         return sl_errorf(EINVAL, errbuf, errbuf_size,
-                         "port \"%.64s\": options \"%.64s\" are not option=value; " FORMS, shown,
+                         "port \"%.64s\": malformed options \"%.64s\"; " FORMS, shown,
                          spec->options);
     }
     return 0;

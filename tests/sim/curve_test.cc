@@ -98,7 +98,7 @@ TEST_F(Curve, TextPlotIsAboutTenAsciiLines)
 {
     run_scenario("nodes 200\nstart formed\nloss 1%\nrun 15s\nat 1s crash 5 nodes\n");
     std::string all = text();
-    EXPECT_EQ(all.find("viewers that know of a death, of 975, by elapsed time:\n"), 0u) << all;
+    EXPECT_EQ(all.find("nodes that know of a death, of 975, by elapsed time:\n"), 0u) << all;
     EXPECT_NE(all.find("100.0 % |##################################################\n"),
               std::string::npos)
         << all;

@@ -73,7 +73,7 @@ TEST(SimFastprobe, RejectsInvalidScenarioLines)
         return std::string(errbuf);
     };
     EXPECT_EQ(parse_error("fastprobe n1 n2 every 10ms 3\n"),
-              "f:3: '3', expected x and a number of intervals, such as x3");
+              "f:3: invalid multiplier '3'; expected x and a number of intervals, such as x3");
     EXPECT_EQ(parse_error("fastprobe n1 n2 every 1s x3\n"),
               "f:3: interval is 1s, must be between 3ms and 50ms");
     EXPECT_EQ(parse_error("fastprobe n1 n2 every 10ms x3\n").substr(0, 34),

@@ -121,10 +121,8 @@ TEST_F(Program, InvalidScenarioExitsWith2)
 {
     write("nodes 20\nrun fast\n");
     EXPECT_EQ(run(SL_SIM_PROGRAM, "run " + path), 2);
-    EXPECT_EQ(
-        output,
-        path +
-            ":2: 'fast', expected a whole number and its unit (us, ms, s, m, h), such as 200ms\n");
+    EXPECT_EQ(output, path + ":2: invalid duration 'fast'; expected a whole number and its unit "
+                             "(us, ms, s, m, h), such as 200ms\n");
     EXPECT_EQ(run(SL_SIM_PROGRAM, "run /"), 2);
     EXPECT_EQ(output, "/: Is a directory; expected a scenario file\n");
     write(kGood + std::string(1 << 20, '\n') + "crash");
@@ -302,7 +300,7 @@ TEST_F(Program, PlotWritesSvgNamedAfterScenario)
     EXPECT_NE(output.find("-detection.svg\n"), std::string::npos) << output;
     std::ifstream file(svg);
     std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
-    EXPECT_NE(text.find("viewers that know of a death"), std::string::npos);
+    EXPECT_NE(text.find("nodes that know of a death"), std::string::npos);
     EXPECT_NE(text.find("time since the event (s)"), std::string::npos);
     unlink(svg.c_str());
     unlink((path.substr(0, path.find(".scenario")) + "-detection.svg").c_str());

@@ -20,12 +20,13 @@ std::string parse_error(const std::string &line)
 
 TEST(Readings, RejectsInvalidScenarioLines)
 {
-    EXPECT_EQ(parse_error("at 1s set n1 load to 5"), "f:7: '5', expected 'uniform' or 'skewed'");
+    EXPECT_EQ(parse_error("at 1s set n1 load to 5"),
+              "f:7: unknown distribution '5'; expected 'uniform' or 'skewed'");
     EXPECT_EQ(parse_error("at 1s ask n1"), "f:7: unexpected end of line, expected a key");
     EXPECT_EQ(parse_error("at 1s read n1 load of zone west"),
               "f:7: 'west' is not a zone, expected one of the zones declared above");
     EXPECT_EQ(parse_error("expect sum_error_p99 <= 5"),
-              "f:7: '5', expected a percentage such as 1% or 0.5%");
+              "f:7: invalid percentage '5'; expected a percentage such as 1% or 0.5%");
 }
 
 TEST(Readings, OverwritingKeysNeedsNoExtraCapacity)

@@ -153,7 +153,8 @@ TEST_F(Scenario, AllButSyntaxSelectsAllOtherNodes)
     }
     EXPECT_EQ(parse_error("nodes 9\ncrash all but n1-n9"),
               "f:2: the selection is empty; expected fewer nodes after 'but'");
-    EXPECT_NE(parse_error("nodes 9\ncrash all but 1%").find("'1%', expected"), std::string::npos);
+    EXPECT_NE(parse_error("nodes 9\ncrash all but 1%").find("invalid node selector '1%'; expected"),
+              std::string::npos);
 }
 
 TEST_F(Scenario, ParsesNamedNodeSelections)
@@ -171,7 +172,8 @@ TEST_F(Scenario, ParsesNamedNodeSelections)
     EXPECT_EQ(s->expects[1].kind, SIM_EXPECT_COUNT);
     EXPECT_TRUE(s->expects[1].selector.is_inverted);
     EXPECT_EQ(s->expects[1].viewers.number, 1u);
-    EXPECT_NE(parse_error("nodes 9\ncrash bad\npick bad n1").find("f:2: 'bad', expected nodes"),
+    EXPECT_NE(parse_error("nodes 9\ncrash bad\npick bad n1")
+                  .find("f:2: invalid node selector 'bad'; expected nodes"),
               std::string::npos);
     EXPECT_EQ(parse_error("nodes 9\nat 5s pick bad n1\nat 4s crash bad"),
               "f:3: 'bad' is picked at 5000 ms, expected that time or later");
@@ -204,7 +206,7 @@ TEST_F(Scenario, ParsesExpectationTimeMemberAndObserverFilters)
     EXPECT_EQ(parse_error("nodes 9\nexpect join_max <= 5s at 3s"),
               "f:2: 'join_max' is only known at the end of the run, not at a given time");
     EXPECT_EQ(parse_error("nodes 9\nexpect dead n1 at 99% after 5s"),
-              "f:2: '5s', expected 'first'");
+              "f:2: unexpected word '5s'; expected 'first'");
     EXPECT_EQ(parse_error("nodes 9\nstart formed\nrun 5s\nexpect nodes_up == 9 at 6s"),
               "f:4: 'expect' is scheduled at 6000 ms, but the run ends at 5000 ms; expected a "
               "longer 'run'");
@@ -240,40 +242,46 @@ TEST_F(Scenario, ParsesExpectations)
 TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
 {
     EXPECT_EQ(parse_error(""), "f: no nodes are declared, expected 'nodes' or 'zone' somewhere");
-    EXPECT_EQ(parse_error("run 5s\ncrash n1"), "f:2: 'crash', expected 'nodes' or 'zone' first");
-    EXPECT_EQ(parse_error("nodes many"), "f:1: 'many', expected a number of nodes");
-    EXPECT_EQ(parse_error("nodes 20000"), "f:1: 20000 nodes, expected 1 to 16384 in total");
-    EXPECT_EQ(parse_error("nodes 3\nrun 60"),
-              "f:2: '60', expected a whole number and its unit (us, ms, s, m, h), such as 200ms");
-    EXPECT_EQ(parse_error("nodes 3\nrun 6s 7s"), "f:2: '7s', expected the end of the line");
+    EXPECT_EQ(parse_error("run 5s\ncrash n1"),
+              "f:2: unexpected word 'crash'; expected a 'nodes' or 'zone' statement first");
+    EXPECT_EQ(parse_error("nodes many"), "f:1: invalid number 'many'; expected a number of nodes");
+    EXPECT_EQ(parse_error("nodes 20000"),
+              "f:1: invalid node count 20000; expected 1 to 16384 nodes in total");
+    EXPECT_EQ(parse_error("nodes 3\nrun 60"), "f:2: invalid duration '60'; expected a whole number "
+                                              "and its unit (us, ms, s, m, h), such as 200ms");
+    EXPECT_EQ(parse_error("nodes 3\nrun 6s 7s"),
+              "f:2: unexpected word '7s'; expected the end of the line");
     EXPECT_EQ(parse_error("nodes 3\nprofile moon"),
-              "f:2: 'moon', expected 'lan', 'wan', 'fast' or 'metered'");
+              "f:2: unknown profile 'moon'; expected 'lan', 'wan', 'fast' or 'metered'");
     EXPECT_EQ(
         parse_error("nodes 3\nset probe_periot 1s"),
         "f:2: unknown setting 'probe_periot', expected a key of starlingd's [protocol] or one from "
         "bench/sim/language/settings.c; did you mean "
         "'probe_period'?");
     EXPECT_EQ(parse_error("nodes 3\nset probe_tries x"),
-              "f:2: probe_tries is 'x', expected a non-negative integer");
+              "f:2: invalid value 'x' for probe_tries; expected a non-negative integer");
     EXPECT_EQ(parse_error("nodes 3\nat 5s crash n4"), "f:2: n4 does not exist, expected n1 to n3");
     EXPECT_EQ(parse_error("nodes 3\nat 5s crash"),
               "f:2: unexpected end of line, expected nodes: n7, n3-n10, "
               "n1,n5-n9, zone NAME, 1%, 5 nodes, crashed, leavers, owners, all, all but n7, or a "
               "pick's name");
     EXPECT_EQ(parse_error("nodes 3\nat 5s crash 101%"),
-              "f:2: '101%', expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, 1%, 5 nodes, crashed, "
+              "f:2: invalid node selector '101%'; expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, "
+              "1%, 5 nodes, crashed, "
               "leavers, owners, all, all but n7, or a pick's name");
-    EXPECT_EQ(parse_error("zone a 3\nmove n1 to a"), "f:2: 'a', expected 'zone'");
+    EXPECT_EQ(parse_error("zone a 3\nmove n1 to a"), "f:2: unexpected word 'a'; expected 'zone'");
     EXPECT_EQ(
         parse_error("nodes 3\nat 5s explode n1"),
-        "f:2: 'explode', expected at, crash, restart, pause, leave, remove, join, update, "
+        "f:2: unknown action 'explode'; expected at, crash, restart, pause, leave, remove, join, "
+        "update, "
         "move, clock, drift, clog, starve, ring, lie, set, delete, event, ask, read, revoke, "
         "allow, outage, restore, forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, "
         "reorder, replay, corrupt, key, rewind, freeze, unfit, fit, hand, relist, block, unblock, "
         "unplug, plug, flows, edit, fail_check, drain, maintain, misadvertise, expect or a "
         "topology line");
     EXPECT_EQ(parse_error("nodes 3\ncut mars"),
-              "f:2: 'mars', expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, 1%, 5 nodes, "
+              "f:2: invalid node selector 'mars'; expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, "
+              "1%, 5 nodes, "
               "crashed, leavers, owners, all, all but n7, or a pick's name");
     EXPECT_EQ(parse_error("nodes 3\ncut default"),
               "f:2: cannot partition all nodes from the rest; expected a subset "
@@ -284,42 +292,48 @@ TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
     EXPECT_EQ(parse_error("nodes 3\ndelay 1% 5ms"),
               "f:2: these nodes are selected at run time; name fixed nodes, or start the line with "
               "'at 0s'");
-    EXPECT_EQ(parse_error("nodes 3\npause n1 5s"), "f:2: '5s', expected 'for'");
-    EXPECT_EQ(parse_error("nodes 3\nexpect dead n1 within 5s"), "f:2: 'within', expected 'at'");
+    EXPECT_EQ(parse_error("nodes 3\npause n1 5s"), "f:2: unexpected word '5s'; expected 'for'");
+    EXPECT_EQ(parse_error("nodes 3\nexpect dead n1 within 5s"),
+              "f:2: unexpected word 'within'; expected 'at'");
     EXPECT_EQ(parse_error("nodes 3\nburst 5%"), "f:2: unexpected end of line, expected 'for'");
     EXPECT_EQ(parse_error("nodes 3\nburst 5% for 0s"),
               "f:2: burst duration is 0, expected a longer duration");
-    EXPECT_EQ(parse_error("nodes 3\nmtu wide"), "f:2: 'wide', expected a number of bytes");
+    EXPECT_EQ(parse_error("nodes 3\nmtu wide"),
+              "f:2: invalid number 'wide'; expected a number of bytes");
     EXPECT_EQ(parse_error("nodes 3\nmtu 9000"), "f:2: 9000 is too large, expected at most 8952");
-    EXPECT_EQ(parse_error("nodes 3\nclock n1 -1h"), "f:2: '-1h', expected 'forward' or 'back'");
+    EXPECT_EQ(parse_error("nodes 3\nclock n1 -1h"),
+              "f:2: invalid direction '-1h'; expected 'forward' or 'back'");
     EXPECT_EQ(parse_error("nodes 3\ndrift n1 by 11% faster"),
               "f:2: clock drift is too large, expected at most 10%");
     EXPECT_EQ(parse_error("nodes 3\ndrift n1 by 1%"),
               "f:2: unexpected end of line, expected 'faster' or 'slower'");
     EXPECT_EQ(parse_error("nodes 3\nat 0 crash n1"),
-              "f:2: '0', expected a whole number and its unit "
+              "f:2: invalid duration '0'; expected a whole number and its unit "
               "(us, ms, s, m, h), such as 200ms");
     EXPECT_EQ(parse_error("nodes 3\nclog n1"), "f:2: unexpected end of line, expected 'for'");
     EXPECT_EQ(parse_error("nodes 3\nstarve n1 to 0% for 5s"),
               "f:2: the percentage for 'starve' must be greater than 0%");
     EXPECT_EQ(parse_error("nodes 3\nring n1 to 2000 packets"),
               "f:2: 2000 is too large, expected at most 1024");
-    EXPECT_EQ(parse_error("nodes 3\nlie n1 loudly"), "f:2: 'loudly', expected 'for'");
+    EXPECT_EQ(parse_error("nodes 3\nlie n1 loudly"),
+              "f:2: unexpected word 'loudly'; expected 'for'");
     EXPECT_EQ(parse_error("nodes 3\nexpect unreachable zone mars at 99% within 5s"),
               "f:2: 'mars' is not a zone, expected one of the zones declared above");
     EXPECT_EQ(parse_error("nodes 3\nexpect spread n1 at 99% within six rounds"),
-              "f:2: 'six', expected a number of rounds");
+              "f:2: invalid number 'six'; expected a number of rounds");
     EXPECT_EQ(parse_error("nodes 3\nexpect spread crashed at 99% within 5s"),
-              "f:2: 'crashed', expected n7, n3-n10, n1,n5-n9, zone NAME, all, all but n7 or a "
+              "f:2: invalid node selector 'crashed'; expected n7, n3-n10, n1,n5-n9, zone NAME, "
+              "all, all but n7 or a "
               "pick's name");
     EXPECT_EQ(parse_error("nodes 3\nexpect luck >= 3"),
-              "f:2: 'luck', expected dead, removed, revoked, spread, unreachable, reachable, "
+              "f:2: unknown expectation 'luck'; expected dead, removed, revoked, spread, "
+              "unreachable, reachable, "
               "joined, revived, flaps, changes, views, state, states, facts or a metric (see "
               "bench/sim/README.md)");
     EXPECT_EQ(parse_error("nodes 3\nexpect false_dead = 0"),
-              "f:2: '=', expected '<=', '<', '==' or '>='");
+              "f:2: unknown operator '='; expected '<=', '<', '==' or '>='");
     EXPECT_EQ(parse_error("nodes 3\nexpect bytes_per_node_1s <= 5s"),
-              "f:2: '5s', expected a size such as 50KB");
+              "f:2: invalid size '5s'; expected a size such as 50KB");
 }
 
 TEST_F(Scenario, OutOfRangeSettingIsReportedOnItsLine)
@@ -366,7 +380,7 @@ TEST_F(Scenario, ParsesForgeAction)
     EXPECT_EQ(s->actions[1].from, 1u);
     EXPECT_EQ(s->actions[1].a.kind, SIM_PICK_ALL);
     EXPECT_EQ(parse_error("nodes 9\nforge gone of n7 from n2"),
-              "f:2: 'gone', expected 'alive', 'suspect', 'dead' or 'left'");
+              "f:2: unknown status 'gone'; expected 'alive', 'suspect', 'dead' or 'left'");
     EXPECT_EQ(parse_error("nodes 9\nforge dead of n7"),
               "f:2: unexpected end of line, expected 'from'");
     EXPECT_EQ(

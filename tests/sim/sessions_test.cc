@@ -113,8 +113,8 @@ TEST(SimSessions, RejectsInvalidScenarioLines)
     EXPECT_EQ(parse_error("bfd n1 n2 every 10us x3\n"),
               "f:3: the interval of 10 us is out of range, expected 3ms to 60s");
     EXPECT_EQ(parse_error("bfd n1 n2 every 10ms x256\n"),
-              "f:3: 'x256', expected x and a number of intervals, such as x3");
-    EXPECT_EQ(parse_error("bfd n1 n2 by hand\n"), "f:3: 'hand', expected 'gossip'");
+              "f:3: invalid multiplier 'x256'; expected x and a number of intervals, such as x3");
+    EXPECT_EQ(parse_error("bfd n1 n2 by hand\n"), "f:3: unexpected word 'hand'; expected 'gossip'");
 }
 
 } // namespace

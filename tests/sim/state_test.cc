@@ -56,7 +56,7 @@ TEST_F(StateLanguage, RejectsInvalidLines)
     EXPECT_EQ(parse_error("at 1s set n1"), "f:6: unexpected end of line, expected a key, such as "
                                            "load, or load*100 for load0 to load99");
     EXPECT_EQ(parse_error("at 1s set n1 load*0"),
-              "f:6: 'load*0', expected a number of keys after '*', at most 8388608");
+              "f:6: invalid key count in 'load*0'; expected 1 to 8388608 after '*'");
     EXPECT_EQ(parse_error("at 1s set n1 load of 2000 bytes"),
               "f:6: 2000 is too large, expected at most 1024");
     EXPECT_EQ(parse_error("expect states equal at 50% within 1s"),

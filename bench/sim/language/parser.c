@@ -81,7 +81,7 @@ bool sim_require_keyword(struct sim_parser *w, const char *word)
         return true;
     if (sim_at_line_end(w))
         return sim_parse_error(w, "unexpected end of line, expected '%s'", word);
-    return sim_parse_error(w, "'%s', expected '%s'", w->words[w->next], word);
+    return sim_parse_error(w, "unexpected word '%s'; expected '%s'", w->words[w->next], word);
 }
 
 /* Require a digit as the first character, because strtoull() also accepts signs and blanks. */
@@ -103,7 +103,7 @@ bool sim_parse_number(struct sim_parser *w, const char *expected, uint64_t *valu
         return false;
     if (sim_parse_digits(word, value, &rest) && *rest == '\0')
         return true;
-    return sim_parse_error(w, "'%s', expected %s", word, expected);
+    return sim_parse_error(w, "invalid number '%s'; expected %s", word, expected);
 }
 
 bool sim_parse_u32(struct sim_parser *w, const char *expected, uint64_t max, uint32_t *value)
@@ -150,7 +150,7 @@ bool sim_parse_duration(struct sim_parser *w, uint64_t *ns)
         return false;
     if (parse_duration(word, ns))
         return true;
-    return sim_parse_error(w, "'%s', expected %s", word, expected);
+    return sim_parse_error(w, "invalid duration '%s'; expected %s", word, expected);
 }
 
 bool sim_parse_size(struct sim_parser *w, uint64_t *bytes)
@@ -163,7 +163,7 @@ bool sim_parse_size(struct sim_parser *w, uint64_t *bytes)
         return false;
     if (parse_with_unit(word, units, factors, bytes))
         return true;
-    return sim_parse_error(w, "'%s', expected %s", word, expected);
+    return sim_parse_error(w, "invalid size '%s'; expected %s", word, expected);
 }
 
 /* Parse a percentage with up to four decimal places, such as "0.5%". */
@@ -191,13 +191,14 @@ bool sim_parse_percentage(struct sim_parser *w, uint32_t *millionths)
     if (word == NULL)
         return false;
     return parse_percentage(word, millionths) ||
-           sim_parse_error(w, "'%s', expected %s", word, expected);
+           sim_parse_error(w, "invalid percentage '%s'; expected %s", word, expected);
 }
 
 bool sim_require_line_end(struct sim_parser *w)
 {
     return sim_at_line_end(w) ||
-           sim_parse_error(w, "'%s', expected the end of the line", w->words[w->next]);
+           sim_parse_error(w, "unexpected word '%s'; expected the end of the line",
+                           w->words[w->next]);
 }
 
 /* ---- node selectors ---- */
@@ -388,7 +389,7 @@ static bool parse_selector(struct sim_parser *w, const struct sim_scenario *s, u
     }
     if ((allowed & ALLOW_RANDOM) != 0 && !but && match_random_selector(w, word, selector, &good))
         return good;
-    return sim_parse_error(w, "'%s', expected %s", word, expected);
+    return sim_parse_error(w, "invalid node selector '%s'; expected %s", word, expected);
 }
 
 bool sim_parse_range(struct sim_parser *w, const struct sim_scenario *s, struct sim_pick *selector)

@@ -82,7 +82,7 @@ static bool check_zone_name(struct sim_parser *w, const struct sim_scenario *s, 
         .zone_bytes = (uint8_t)strlen(name),
     };
     if (strlen(name) > SL_ZONE_BYTES_MAX)
-        return sim_parse_error(w, "'%s' is too long, expected a name of at most %d bytes", name,
+        return sim_parse_error(w, "zone name '%s' is too long (maximum %d bytes)", name,
                                SL_ZONE_BYTES_MAX);
     if (!sl_identity_is_valid(&identity))
         return sim_parse_error(w, "invalid zone name, expected UTF-8 without control "
@@ -104,7 +104,7 @@ static bool add_zone(struct sim_parser *w, struct sim_scenario *s, const char *n
     if (s->zone_count == SIM_ZONES_MAX)
         return sim_parse_error(w, "too many zones, expected at most %d", SIM_ZONES_MAX);
     if (count == 0 || s->node_count + count > SIM_NODES_MAX)
-        return sim_parse_error(w, "%llu nodes, expected 1 to %d in total",
+        return sim_parse_error(w, "invalid node count %llu; expected 1 to %d nodes in total",
                                (unsigned long long)count, SIM_NODES_MAX);
     if (!check_zone_name(w, s, name))
         return false;
@@ -135,7 +135,7 @@ static bool parse_profile(struct sim_parser *w, struct sim_scenario *s)
     if (name == NULL)
         return false;
     if (sl_profile_load(&config, name) != 0)
-        return sim_parse_error(w, "'%s', expected %s", name, expected);
+        return sim_parse_error(w, "unknown profile '%s'; expected %s", name, expected);
     strcpy(s->profile, name);
     return true;
 }
@@ -277,7 +277,8 @@ static bool parse_line(struct sim_parser *w, struct sim_scenario *s, const char 
             return parse_statement(w, s, i, lines);
     }
     if (s->node_count == 0)
-        return sim_parse_error(w, "'%s', expected 'nodes' or 'zone' first", w->words[0]);
+        return sim_parse_error(
+            w, "unexpected word '%s'; expected a 'nodes' or 'zone' statement first", w->words[0]);
     if (sim_accept_keyword(w, "expect"))
         return sim_parse_expect(w, s, line, length);
     return sim_parse_action(w, s);

@@ -102,7 +102,7 @@ static bool parse_status(struct sim_parser *w, enum sl_status *status)
         if (strcmp(word, names[i]) == 0)
             return true;
     }
-    return sim_parse_error(w, "'%s', expected %s", word, expected);
+    return sim_parse_error(w, "unknown status '%s'; expected %s", word, expected);
 }
 
 /* Parse the sender of a forged record: a node, or "stranger" for an outside address. */
@@ -146,7 +146,7 @@ static bool parse_topic(struct sim_parser *w, struct sim_scenario *s, struct sim
                    (a->interval_ns != 0 ||
                     sim_parse_error(w, "the interval after 'every' must be greater than 0"));
     }
-    return word != NULL && sim_parse_error(w, "'%s', expected %s", word, expected);
+    return word != NULL && sim_parse_error(w, "unknown topic '%s'; expected %s", word, expected);
 }
 
 static bool parse_forgery(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
@@ -181,11 +181,13 @@ static bool parse_key(struct sim_parser *w, struct sim_action *a)
     bool is_list = key[length] == '*';
     if (is_list && (!sim_parse_digits(key + length + 1, &keys, &rest) || *rest != '\0' ||
                     keys == 0 || keys > SL_KEYS_MAX))
-        return sim_parse_error(w, "'%s', expected a number of keys after '*', at most %u", key,
+        return sim_parse_error(w, "invalid key count in '%s'; expected 1 to %u after '*'", key,
                                SL_KEYS_MAX);
     /* Leave space for the number, of up to 8 digits, that a pattern appends to the key. */
-    if (length == 0 || length + 8 > SL_KEY_BYTES_MAX)
-        return sim_parse_error(w, "'%s', expected a key of at most %d bytes", key,
+    if (length == 0)
+        return sim_parse_error(w, "key '%s' has no name before '*'", key);
+    if (length + 8 > SL_KEY_BYTES_MAX)
+        return sim_parse_error(w, "key '%s' is too long (maximum %d bytes)", key,
                                SL_KEY_BYTES_MAX - 8);
     memcpy(a->text, key, length);
     a->text[length] = '\0';
@@ -206,7 +208,7 @@ static bool parse_values(struct sim_parser *w, struct sim_action *a)
         return false;
     a->values = strcmp(word, "uniform") == 0 ? SIM_VALUES_UNIFORM : SIM_VALUES_SKEWED;
     if (a->values == SIM_VALUES_SKEWED && strcmp(word, "skewed") != 0)
-        return sim_parse_error(w, "'%s', expected %s", word, expected);
+        return sim_parse_error(w, "unknown distribution '%s'; expected %s", word, expected);
     return sim_parse_u32(w, "the maximum value", INT32_MAX, &a->number);
 }
 
@@ -236,7 +238,7 @@ static bool parse_event(struct sim_parser *w, struct sim_scenario *s, struct sim
     if (name == NULL)
         return false;
     if (strlen(name) >= sizeof(a->text))
-        return sim_parse_error(w, "'%s' is too long, expected a name of at most %zu bytes", name,
+        return sim_parse_error(w, "event name '%s' is too long (maximum %zu bytes)", name,
                                sizeof(a->text) - 1);
     strcpy(a->text, name);
     return true;
@@ -248,7 +250,7 @@ static bool parse_aggregate_key(struct sim_parser *w, struct sim_scenario *s, st
     if (key == NULL)
         return false;
     if (strlen(key) > SL_AGGREGATE_KEY_BYTES_MAX)
-        return sim_parse_error(w, "'%s' is too long, expected a key of at most %d bytes", key,
+        return sim_parse_error(w, "key '%s' is too long (maximum %d bytes)", key,
                                SL_AGGREGATE_KEY_BYTES_MAX);
     strcpy(a->text, key);
     return true;
@@ -410,7 +412,7 @@ static bool parse_named_selection(struct sim_parser *w, struct sim_scenario *s,
     if (name == NULL)
         return false;
     if (strlen(name) >= SIM_NAME_BYTES)
-        return sim_parse_error(w, "'%s' is too long, expected a name of at most %d bytes", name,
+        return sim_parse_error(w, "'pick' name '%s' is too long (maximum %d bytes)", name,
                                SIM_NAME_BYTES - 1);
     if (sim_word_is_selector(name))
         return sim_parse_error(
@@ -448,7 +450,7 @@ static bool parse_drift(struct sim_parser *w, struct sim_scenario *s, struct sim
         return false;
     a->back = strcmp(direction, "slower") == 0;
     return a->back || strcmp(direction, "faster") == 0 ||
-           sim_parse_error(w, "'%s', expected %s", direction, expected);
+           sim_parse_error(w, "invalid direction '%s'; expected %s", direction, expected);
 }
 
 static bool parse_clock_step(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
@@ -460,7 +462,7 @@ static bool parse_clock_step(struct sim_parser *w, struct sim_scenario *s, struc
         return false;
     a->back = strcmp(direction, "back") == 0;
     if (!a->back && strcmp(direction, "forward") != 0)
-        return sim_parse_error(w, "'%s', expected %s", direction, expected);
+        return sim_parse_error(w, "invalid direction '%s'; expected %s", direction, expected);
     return sim_parse_duration(w, &a->duration_ns);
 }
 
@@ -483,12 +485,12 @@ static bool parse_rx_ring_size(struct sim_parser *w, struct sim_scenario *s, str
 static bool require_sealed(struct sim_parser *w, const struct sim_scenario *s, const char *what)
 {
     return s->is_sealed ||
-           sim_parse_error(w, "%s, but encryption is off; expected an earlier 'sealed' line", what);
+           sim_parse_error(w, "'%s' requires encryption; expected an earlier 'sealed' line", what);
 }
 
 static bool parse_rewind(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return require_sealed(w, s, "a counter") && sim_parse_selector(w, s, &a->selector) &&
+    return require_sealed(w, s, "rewind") && sim_parse_selector(w, s, &a->selector) &&
            sim_require_keyword(w, "by") &&
            sim_parse_u32(w, "a number of packets", UINT32_MAX, &a->number) &&
            sim_require_keyword(w, "frames");
@@ -499,7 +501,7 @@ static bool parse_key_change(struct sim_parser *w, struct sim_scenario *s, struc
 {
     static const char *const changes[] = {"install", "use", "retire"}; /* enum sim_key_change */
     const char *expected = "'install', 'use' or 'retire'", *word;
-    if (!require_sealed(w, s, "a key") ||
+    if (!require_sealed(w, s, "key") ||
         !sim_parse_u32(w, "a key's number", SIM_KEYS_MAX, &a->number) ||
         (word = sim_next_word(w, expected)) == NULL)
         return false;
@@ -508,7 +510,7 @@ static bool parse_key_change(struct sim_parser *w, struct sim_scenario *s, struc
         if (strcmp(word, changes[i]) == 0)
             return sim_parse_selector(w, s, &a->selector);
     }
-    return sim_parse_error(w, "'%s', expected %s", word, expected);
+    return sim_parse_error(w, "unknown key operation '%s'; expected %s", word, expected);
 }
 
 static bool parse_percentage(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
@@ -689,5 +691,5 @@ bool sim_parse_action(struct sim_parser *w, struct sim_scenario *s)
         return !timed && (a.verb == SIM_RTT || a.verb == SIM_DELAY) ? add_path(w, s, &a)
                                                                     : add_action(w, s, &a);
     }
-    return sim_parse_error(w, "'%s', expected %s", word, VERBS);
+    return sim_parse_error(w, "unknown action '%s'; expected %s", word, VERBS);
 }

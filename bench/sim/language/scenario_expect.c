@@ -194,7 +194,8 @@ static bool parse_comparison(struct sim_parser *w, struct sim_expect *x)
         return parse_value(w, x);
     }
     const char *sign = sim_next_word(w, "'<=', '<', '==' or '>='");
-    return sign != NULL && sim_parse_error(w, "'%s', expected '<=', '<', '==' or '>='", sign);
+    return sign != NULL &&
+           sim_parse_error(w, "unknown operator '%s'; expected '<=', '<', '==' or '>='", sign);
 }
 
 /* Parse a limit on the number of events that any one node reports about any one member. */
@@ -218,7 +219,8 @@ static bool parse_metric(struct sim_parser *w, const struct sim_scenario *s, str
            strcmp(sim_metric_name((enum sim_metric)x->metric), name) != 0)
         x->metric++;
     if (x->metric == SIM_METRIC_COUNT)
-        return sim_parse_error(w, "'%s', expected " KINDS " (see bench/sim/README.md)", name);
+        return sim_parse_error(
+            w, "unknown expectation '%s'; expected " KINDS " (see bench/sim/README.md)", name);
     if (sim_accept_keyword(w, "of")) {
         x->kind = SIM_EXPECT_COUNT;
         if (!sim_metric_counts_deaths((enum sim_metric)x->metric))

@@ -33,7 +33,7 @@ static bool parse_multiplier(struct sim_parser *w, uint32_t max, uint32_t *multi
         return false;
     if (word[0] != 'x' || !sim_parse_digits(word + 1, &value, &rest) || *rest != '\0' ||
         value > max)
-        return sim_parse_error(w, "'%s', expected %s", word, expected);
+        return sim_parse_error(w, "invalid multiplier '%s'; expected %s", word, expected);
     *multiplier = (uint32_t)value;
     return true;
 }

@@ -126,7 +126,7 @@ bool sim_parse_set(struct sim_parser *w, struct sim_scenario *s)
             key, errbuf);
     }
     if (sl_option_parse(option_at((uint32_t)index), value, &tried, errbuf, sizeof(errbuf)) != 0)
-        return sim_parse_error(w, "%s is '%s', %s", key, value, errbuf);
+        return sim_parse_error(w, "invalid value '%s' for %s; %s", value, key, errbuf);
     struct sim_pick selector;
     if (!parse_for_clause(w, s, key, &selector))
         return false;

@@ -106,9 +106,9 @@ static void build_view_curve(const struct sim_world *w, struct sim_curve *c)
 
 const char *sim_curve_name(enum sim_curve_kind kind)
 {
-    static const char *const names[] = {
-        "viewers that know of a death", "viewers that hold an update",
-        "started nodes that have a view", "correct views after the last action"};
+    static const char *const names[] = {"nodes that know of a death", "nodes that hold an update",
+                                        "started nodes that have a view",
+                                        "correct views after the last action"};
     return names[kind];
 }
 

@@ -181,7 +181,7 @@ static bool plot_detection(const struct sim_world *w, const char *dir, const cha
     static const struct {
         uint32_t millionths;
         const char *title;
-    } of[] = {{1, "known to the first viewer"}, {990000, "known to 99 % of the viewers"}};
+    } of[] = {{1, "known to the first node"}, {990000, "known to 99 % of the nodes"}};
     uint64_t *values[2];
     uint32_t counts[2];
     for (int i = 0; i < 2; i++)

@@ -62,8 +62,8 @@ static int check_binding(const struct sl_credential_names *names,
                          names->certificate, names->node_key);
     if (certificate->certificate.roles != 0)
         return sl_errorf(EKEYREJECTED, errbuf, errbuf_size,
-                         "%s: unsupported certificate roles 0x%04x; upgrade Starling, or issue a "
-                         "certificate without roles with `starling cert sign`",
+                         "%s: unsupported certificate roles 0x%04x; upgrade Starling, or use "
+                         "`starling cert sign` to issue a certificate that has no roles",
                          names->certificate, certificate->certificate.roles);
     return check_names(names->certificate, certificate, config, errbuf, errbuf_size);
 }

@@ -507,9 +507,12 @@ static void format_limit_reason(char *out, size_t out_bytes,
                                 const struct sl_fastprobe_config *fastprobe)
 {
     if (bandwidth_divisor(fastprobe) == FASTPROBE_CAP_SHARE)
-        snprintf(out, out_bytes, "may use only a quarter of the limit");
+        snprintf(out, out_bytes, "probes may use only a quarter of the limit");
     else
-        snprintf(out, out_bytes, "may all arrive at one of %" PRIu32 " workers", fastprobe->lanes);
+        snprintf(out, out_bytes,
+                 "a single worker, which gets only 1/%" PRIu32
+                 " of the limit, may receive all probes",
+                 fastprobe->lanes);
 }
 
 static int check_config(const struct sl_config *c, char *errbuf, size_t errbuf_size)
@@ -530,12 +533,12 @@ static int check_config(const struct sl_config *c, char *errbuf, size_t errbuf_s
     uint32_t cap = is_joining ? c->join_bandwidth_limit : c->bandwidth_limit;
     if (cap >= required || c->bandwidth_limit == SL_BANDWIDTH_UNLIMITED)
         return 0;
-    char interval[32], share[64];
+    char interval[32], share[96];
     sl_bound_format(interval, sizeof(interval), fastprobe->interval_ns, SL_BOUND_TIME);
     format_limit_reason(share, sizeof(share), fastprobe);
     snprintf(errbuf, errbuf_size,
              "%s is %" PRIu32 ", must be at least %" PRIu64 ": probing %" PRIu32
-             " neighbors every %s uses %" PRIu64 " bytes per second, and probes %s",
+             " neighbors every %s uses %" PRIu64 " bytes per second, and %s",
              is_joining ? "join_bandwidth_limit" : "bandwidth_limit", cap, required, count,
              interval, required / bandwidth_divisor(fastprobe), share);
     return -EINVAL;

@@ -477,8 +477,8 @@ TEST_F(Fastprobe, InsufficientBandwidthLimitIsRejected)
     EXPECT_NE(sl_config_check(&config, errbuf, sizeof(errbuf)), 0);
     EXPECT_STREQ(errbuf,
                  "bandwidth_limit is 351085, must be at least 702171: probing 2 neighbors every "
-                 "10ms uses 87771 bytes per second, and probes may all arrive at one of 4 "
-                 "workers");
+                 "10ms uses 87771 bytes per second, and a single worker, which gets only 1/4 of "
+                 "the limit, may receive all probes");
 }
 
 } // namespace
