@@ -181,12 +181,8 @@ static const char help[] =
     "  starlingd -c node1.conf --check\n"
     "  starlingd -c node1.conf --log.level=debug --bandwidth_limit=1MB/s\n\n"
     "STARLING_SOCKET sets the default path of the control socket.\n\n"
-    "Exit status:\n"
-    "  0  The node shut down gracefully.\n"
-    "  1  The node failed during startup or while running.\n"
-    "  2  The configuration is invalid.\n"
-    "  4  The address or device is already in use.\n"
-    "  5  The node was revoked by the authority.\n";
+    "Exit status: 0 after a graceful shutdown, 1 on a failure, 2 if the configuration is\n"
+    "invalid, 4 if the address or device is in use, and 5 if the node was revoked.\n";
 
 static void print_help(FILE *out)
 {

@@ -463,7 +463,7 @@ TEST_F(Keys, InvalidOrMissingFileKeepsKeysAndRaisesAlarm)
 {
     ASSERT_NO_FATAL_FAILURE(start(2, 2));
     install_keys(2, new_key.line + "AES-128-GCM 12\n");
-    EXPECT_TRUE(n(2).await_output({"info"}, "line 2: expected 64"));
+    EXPECT_TRUE(n(2).await_output({"info"}, "line 2: expected exactly 64"));
     EXPECT_FALSE(is_safe(n(2), old_key.id));
     fs::remove(n(2).keys);
     EXPECT_TRUE(n(2).await_output({"info"}, "not found"));

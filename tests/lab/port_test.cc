@@ -215,7 +215,7 @@ TEST_F(Port, RxOverflowDuringStallIsCounted)
         EXPECT_LE(counted(), before + MORE_THAN_ANY_RING_HOLDS + 100) << "the kernel's own chatter";
         EXPECT_TRUE(await("it says so", [&] {
             return node.process().err().find(
-                       "this node cannot keep up and is dropping packets: missed") !=
+                       "this node cannot keep up and is dropping packets: packet missed") !=
                    std::string::npos;
         })) << port;
         node.process().signal(SIGTERM);
