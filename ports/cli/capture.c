@@ -330,12 +330,14 @@ const struct sl_cli_command sl_cli_capture = {
     .group = SL_CLI_GROUP_MONITORING,
     .arguments = "",
     .summary = "Capture this node's packets in pcapng format",
-    .help = "To decode the packets, Wireshark needs the starling.lua dissector, which it does\nnot "
-            "load when run as root. Probes between two members that both have signing keys\nuse "
-            "pairwise keys and cannot be decrypted.\n\nOptions:\n  -w, --output FILE    Write to a "
-            "file (default: - for standard output).\n  --for DURATION       Stop after this time "
-            "(default: run until interrupted).\n  --decrypt[=FILE]     Decrypt packets with this "
-            "key file (default:\n                       " SL_KEY_FILE ").\n",
+    .help = "To decode the packets, Wireshark needs the starling.lua dissector, which it does\n"
+            "not load when run as root. Probes between two members that both have signing keys\n"
+            "use pairwise keys and cannot be decrypted.\n\n"
+            "Options:\n"
+            "  -w, --output FILE    Write to a file (default: - for standard output).\n"
+            "  --for DURATION       Stop after this time (default: run until interrupted).\n"
+            "  --decrypt[=FILE]     Decrypt packets with this key file (default:\n"
+            "                       " SL_KEY_FILE ").\n",
     .examples = "  starling capture --for 10s -w node1.pcapng\n"
                 "  starling capture --decrypt | tshark -X lua_script:starling.lua -r -\n",
     .refusal = explain_refusal,

@@ -84,11 +84,13 @@ const struct sl_cli_command sl_cli_event = {
     .group = SL_CLI_GROUP_MESSAGING,
     .arguments = "NAME [PAYLOAD]",
     .summary = "Broadcast a user event to all members",
-    .help = "Each member reports the event once in `starling events --user`. A member that "
-            "is\nunreachable for less than five minutes receives the event when it "
-            "reconnects,\nunless the member has restarted. Event names are limited to 63 bytes and "
-            "payloads\nto 512 bytes.\n\nOptions:\n  --file PATH          Read the payload from a "
-            "file, or from standard input if\n                       PATH is -.\n",
+    .help = "Each member reports the event once in `starling events --user`. A member that is\n"
+            "unreachable for less than five minutes receives the event when it reconnects,\n"
+            "unless the member has restarted. Event names are limited to 63 bytes and payloads\n"
+            "to 512 bytes.\n\n"
+            "Options:\n"
+            "  --file PATH          Read the payload from a file, or from standard input if\n"
+            "                       PATH is -.\n",
     .examples = "  starling send-event deploy v1.2\n",
     .refusal = explain_event_refusal,
     .options = options,

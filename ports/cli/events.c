@@ -743,21 +743,26 @@ const struct sl_cli_command sl_cli_events = {
     .group = SL_CLI_GROUP_MONITORING,
     .arguments = "",
     .summary = "Show or follow the event log, or run a program for each event",
-    .help = "With --exec, the program receives each event as JSON on standard input, and "
-            "in\nSTARLING_EVENT, STARLING_NAME, STARLING_STATUS, and STARLING_ADDRESS. "
-            "STARLING_UP\nsays whether the member can receive traffic now (yes or no), and is "
-            "empty while\nthis node is joining.\n\nWith --follow, a 'resync' event tells the "
-            "program that it may have missed events\nand should read `starling members`. With "
-            "--up-set, the program also receives\n'resync' after each run that fails. To see which "
-            "tag changed, use\n`starling kv watch tag/`.\n\nOptions:\n  --follow             Keep "
-            "running and show new events.\n  --new                Like --follow, but skip past "
-            "events.\n  --recent             Show at most 4,096 past events.\n  --user             "
-            "  Show only user events and messages.\n  --members            Show everything except "
-            "user events and messages.\n  --up-set             Show only changes to the set of "
-            "members that are up, or to\n                       their tags.\n  --reorder DURATION  "
-            " Show only user events, and buffer each for this long to\n                       sort "
-            "them by Lamport time.\n  --exec PROGRAM       Run a program for each event, one at a "
-            "time, instead of\n                       printing it.\n",
+    .help = "With --exec, the program receives each event as JSON on standard input, and in\n"
+            "STARLING_EVENT, STARLING_NAME, STARLING_STATUS, and STARLING_ADDRESS. STARLING_UP\n"
+            "says whether the member can receive traffic now (yes or no), and is empty while\n"
+            "this node is joining.\n\n"
+            "With --follow, a 'resync' event tells the program that it may have missed events\n"
+            "and should read `starling members`. With --up-set, the program also receives\n"
+            "'resync' after each run that fails. To see which tag changed, use\n"
+            "`starling kv watch tag/`.\n\n"
+            "Options:\n"
+            "  --follow             Keep running and show new events.\n"
+            "  --new                Like --follow, but skip past events.\n"
+            "  --recent             Show at most 4,096 past events.\n"
+            "  --user               Show only user events and messages.\n"
+            "  --members            Show everything except user events and messages.\n"
+            "  --up-set             Show only changes to the set of members that are up, or to\n"
+            "                       their tags.\n"
+            "  --reorder DURATION   Show only user events, and buffer each for this long to\n"
+            "                       sort them by Lamport time.\n"
+            "  --exec PROGRAM       Run a program for each event, one at a time, instead of\n"
+            "                       printing it.\n",
     .examples = "  starling events --follow\n"
                 "  starling events --follow --up-set --exec /usr/local/bin/next-hops\n",
     .options = options,

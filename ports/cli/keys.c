@@ -309,14 +309,17 @@ const struct sl_cli_command sl_cli_keyring = {
     .group = SL_CLI_GROUP_SECURITY,
     .arguments = "[ACTION]",
     .summary = "Check or rotate the cluster's encryption keys",
-    .help =
-        "Without an action, the command succeeds if all members respond and have the same\nkeys as "
-        "this node. It is then safe to continue a key rotation. The actions below\nonly edit a key "
-        "file and do not contact the daemon.\n\nActions:\n  install FILE         Add the keys from "
-        "a file created by `starling keygen`.\n  use ID               Make this key the primary "
-        "key, which encrypts outgoing\n                       packets.\n  remove ID            "
-        "Remove this key.\n\nOptions:\n  --expect IDS         Also require exactly these key IDs, "
-        "in file order.\n  --key-file FILE      The file to edit (default: " SL_KEY_FILE ").\n",
+    .help = "Without an action, the command succeeds if all members respond and have the same\n"
+            "keys as this node. It is then safe to continue a key rotation. The actions below\n"
+            "only edit a key file and do not contact the daemon.\n\n"
+            "Actions:\n"
+            "  install FILE         Add the keys from a file created by `starling keygen`.\n"
+            "  use ID               Make this key the primary key, which encrypts outgoing\n"
+            "                       packets.\n"
+            "  remove ID            Remove this key.\n\n"
+            "Options:\n"
+            "  --expect IDS         Also require exactly these key IDs, in file order.\n"
+            "  --key-file FILE      The file to edit (default: " SL_KEY_FILE ").\n",
     .examples = "  starling keyring install new.keys\n"
                 "  starling keyring --expect 52e2,00a1\n",
     .options = keyring_options,

@@ -468,11 +468,12 @@ const struct sl_cli_command sl_cli_kv_list = {
     .group = SL_CLI_GROUP_DATA,
     .arguments = "[PREFIX]",
     .summary = "List the keys and values of all members",
-    .help =
-        "Members that are dead or have left are marked as 'gone'. Long values are\ntruncated; use "
-        "`starling kv get` or --json to see them in full.\n\nOptions:\n  --prefix PREFIX      "
-        "Filter by key prefix (same as the PREFIX argument).\n  --member NAME        Filter by "
-        "member.\n  --all                Include internal keys, which start with starling/.\n",
+    .help = "Members that are dead or have left are marked as 'gone'. Long values are\n"
+            "truncated; use `starling kv get` or --json to see them in full.\n\n"
+            "Options:\n"
+            "  --prefix PREFIX      Filter by key prefix (same as the PREFIX argument).\n"
+            "  --member NAME        Filter by member.\n"
+            "  --all                Include internal keys, which start with starling/.\n",
     .examples = "  starling kv list --member node2 tag/\n",
     .options = list_options,
     .run = run_list,
@@ -552,9 +553,11 @@ const struct sl_cli_command sl_cli_kv_watch = {
     .group = SL_CLI_GROUP_DATA,
     .arguments = "[PREFIX]",
     .summary = "List keys, then print changes as they occur",
-    .help = "The command runs until interrupted. If it cannot keep up with the changes, it\nprints "
-            "a warning and lists all keys again.\n\nOptions:\n  --member NAME        Filter by "
-            "member.\n  --all                Include internal keys, which start with starling/.\n",
+    .help = "The command runs until interrupted. If it cannot keep up with the changes, it\n"
+            "prints a warning and lists all keys again.\n\n"
+            "Options:\n"
+            "  --member NAME        Filter by member.\n"
+            "  --all                Include internal keys, which start with starling/.\n",
     .examples = "  starling kv watch tag/\n",
     .options = watch_options,
     .run = run_watch,

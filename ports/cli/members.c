@@ -281,20 +281,25 @@ const struct sl_cli_command sl_cli_members = {
     .group = SL_CLI_GROUP_CLUSTER,
     .arguments = "",
     .summary = "List the members of the cluster",
-    .help =
-        "An asterisk marks this node.\n\nOptions:\n  --up                 List only members that "
-        "can receive traffic (alive or\n                       suspect). The command fails until "
-        "this node has joined.\n  --fallback           With --up, list the unhealthy members if no "
-        "matching\n                       member is up.\n  --unresponsive       List only suspect, "
-        "unreachable, and dead members.\n  --status STATUS      Filter by status: alive, suspect, "
-        "dead, left, removed,\n                       revoked, unreachable, pending, maintenance, "
-        "draining,\n                       expired, or unhealthy. Removed members are listed "
-        "only\n                       with --status removed.\n  --zone ZONE          Filter by "
-        "zone.\n  --name GLOB          Filter by name.\n  --tag KEY[=GLOB]     Filter by tag. If "
-        "repeated, all tags must match.\n  --sort FIELD         Sort by name (default), status, "
-        "zone, address, or\n                       incarnation.\n  --tags               Show tags. "
-        "JSON output always includes them.\n  --paths              Show each member's address and "
-        "path state in both planes.\n  --names              Print only names, one per line.\n",
+    .help = "An asterisk marks this node.\n\n"
+            "Options:\n"
+            "  --up                 List only members that can receive traffic (alive or\n"
+            "                       suspect). The command fails until this node has joined.\n"
+            "  --fallback           With --up, list the unhealthy members if no matching\n"
+            "                       member is up.\n"
+            "  --unresponsive       List only suspect, unreachable, and dead members.\n"
+            "  --status STATUS      Filter by status: alive, suspect, dead, left, removed,\n"
+            "                       revoked, unreachable, pending, maintenance, draining,\n"
+            "                       expired, or unhealthy. Removed members are listed only\n"
+            "                       with --status removed.\n"
+            "  --zone ZONE          Filter by zone.\n"
+            "  --name GLOB          Filter by name.\n"
+            "  --tag KEY[=GLOB]     Filter by tag. If repeated, all tags must match.\n"
+            "  --sort FIELD         Sort by name (default), status, zone, address, or\n"
+            "                       incarnation.\n"
+            "  --tags               Show tags. JSON output always includes them.\n"
+            "  --paths              Show each member's address and path state in both planes.\n"
+            "  --names              Print only names, one per line.\n",
     .examples = "  starling members --up --tag role=cache\n"
                 "  starling members --name 'edge-*' --sort zone\n",
     .options = options,

@@ -199,9 +199,9 @@ const struct sl_cli_command sl_cli_remove = {
     .group = SL_CLI_GROUP_CLUSTER,
     .arguments = "NAME...",
     .summary = "Remove members that are dead, have left, or are in maintenance",
-    .help = "All nodes stop listing and contacting a removed member. If the member is "
-            "still\nalive, it refutes the removal and stays in the cluster. A removed member "
-            "that\nrestarts rejoins as usual.\n",
+    .help = "All nodes stop listing and contacting a removed member. If the member is still\n"
+            "alive, it refutes the removal and stays in the cluster. A removed member that\n"
+            "restarts rejoins as usual.\n",
     .examples = "  starling remove node3\n",
     .members = "dead left revoked maintenance",
     .run = run_remove,

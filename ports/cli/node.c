@@ -225,11 +225,12 @@ const struct sl_cli_command sl_cli_tags = {
     .group = SL_CLI_GROUP_NODE,
     .arguments = "[replace TAG...]",
     .summary = "Show or replace this node's tags",
-    .help = "Tags are stored as keys with the prefix tag/, so `starling kv set tag/KEY "
-            "VALUE`\nchanges a single tag. A restart resets the tags to the node.tags "
-            "option.\n\nActions:\n  replace TAG...       Replace all tags with these KEY=VALUE "
-            "pairs, separated by\n                       commas or spaces (up to 256 bytes). Pass "
-            "'' to remove all\n                       tags.\n",
+    .help = "Tags are stored as keys with the prefix tag/, so `starling kv set tag/KEY VALUE`\n"
+            "changes a single tag. A restart resets the tags to the node.tags option.\n\n"
+            "Actions:\n"
+            "  replace TAG...       Replace all tags with these KEY=VALUE pairs, separated by\n"
+            "                       commas or spaces (up to 256 bytes). Pass '' to remove all\n"
+            "                       tags.\n",
     .examples = "  starling tags replace role=cache rack=7\n",
     .run = run_tags,
 };
@@ -272,9 +273,9 @@ const struct sl_cli_command sl_cli_reload = {
     .group = SL_CLI_GROUP_NODE,
     .arguments = "",
     .summary = "Reload the configuration file",
-    .help = "Changes to the log level, seeds, tags, and BFD peers apply immediately. The\ncommand "
-            "lists any changed options that require a restart. If the file is invalid,\nthe daemon "
-            "keeps its current configuration.\n",
+    .help = "Changes to the log level, seeds, tags, and BFD peers apply immediately. The\n"
+            "command lists any changed options that require a restart. If the file is invalid,\n"
+            "the daemon keeps its current configuration.\n",
     .examples = "  starling reload\n",
     .refusal = explain_reload_refusal,
     .run = run_reload,

@@ -148,10 +148,11 @@ const struct sl_cli_command sl_cli_health = {
     .group = SL_CLI_GROUP_NODE,
     .arguments = "",
     .summary = "Show this node's service state, or check that it is ready",
-    .help = "The state is 'serving', 'unhealthy', 'draining', or 'maintenance'. The command\nfails "
-            "if the node is revoked.\n\nOptions:\n  --check              Fail unless the node has "
-            "joined and is serving. Use this\n                       option for readiness probes "
-            "and load balancer checks.\n",
+    .help = "The state is 'serving', 'unhealthy', 'draining', or 'maintenance'. The command\n"
+            "fails if the node is revoked.\n\n"
+            "Options:\n"
+            "  --check              Fail unless the node has joined and is serving. Use this\n"
+            "                       option for readiness probes and load balancer checks.\n",
     .examples = "  starling health --check\n",
     .refusal = sl_item_explain_refusal,
     .options = health_options,
@@ -163,11 +164,12 @@ const struct sl_cli_command sl_cli_drain = {
     .group = SL_CLI_GROUP_NODE,
     .arguments = "",
     .summary = "Stop this node from receiving new traffic",
-    .help =
-        "The node hands over its VIPs but remains a member of the cluster. The 'draining'\nstate "
-        "persists across restarts.\n\nOptions:\n  --for DURATION       Resume automatically after "
-        "this time, up to 24h (default:\n                       never).\n  --force              "
-        "Proceed even if no other candidate can take over a VIP.\n",
+    .help = "The node hands over its VIPs but remains a member of the cluster. The 'draining'\n"
+            "state persists across restarts.\n\n"
+            "Options:\n"
+            "  --for DURATION       Resume automatically after this time, up to 24h (default:\n"
+            "                       never).\n"
+            "  --force              Proceed even if no other candidate can take over a VIP.\n",
     .examples = "  starling drain --for 10m\n",
     .refusal = sl_item_explain_refusal,
     .options = drain_options,
@@ -179,10 +181,12 @@ const struct sl_cli_command sl_cli_maintenance = {
     .group = SL_CLI_GROUP_NODE,
     .arguments = "",
     .summary = "Drain this node and exempt it from failure detection",
-    .help = "Other members do not declare the node dead during maintenance. The maintenance\nstate "
-            "persists across restarts.\n\nOptions:\n  --for DURATION       Resume automatically "
-            "after this time, up to 24h (default:\n                       30m).\n  --force         "
-            "     Proceed even if no other candidate can take over a VIP.\n",
+    .help = "Other members do not declare the node dead during maintenance. The maintenance\n"
+            "state persists across restarts.\n\n"
+            "Options:\n"
+            "  --for DURATION       Resume automatically after this time, up to 24h (default:\n"
+            "                       30m).\n"
+            "  --force              Proceed even if no other candidate can take over a VIP.\n",
     .examples = "  starling maintenance --for 2h\n",
     .refusal = sl_item_explain_refusal,
     .options = drain_options,

@@ -497,11 +497,12 @@ const struct sl_cli_command sl_cli_stats = {
     .group = SL_CLI_GROUP_MONITORING,
     .arguments = "",
     .summary = "Show traffic, drops, suspicions, latency, and load",
-    .help =
-        "Options:\n  --interval DURATION  Measure rates over this period (default: 1s).\n  --hdr "
-        "FILE           Instead of printing statistics, save the histograms\n                      "
-        " collected since startup in HdrHistogram format. A .hgrm\n                       file "
-        "holds packet latency; a .hlog file holds all\n                       histograms.\n",
+    .help = "Options:\n"
+            "  --interval DURATION  Measure rates over this period (default: 1s).\n"
+            "  --hdr FILE           Instead of printing statistics, save the histograms\n"
+            "                       collected since startup in HdrHistogram format. A .hgrm\n"
+            "                       file holds packet latency; a .hlog file holds all\n"
+            "                       histograms.\n",
     .examples = "  starling stats --interval 10s\n",
     .options = options,
     .run = run_stats,

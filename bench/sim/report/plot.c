@@ -129,8 +129,12 @@ static void write_lines(const struct line *lines, uint32_t count, const char *ti
     until_s = until_s * 1.15 + 0.01;
     FILE *out = open_script(dir, svg, title);
     fprintf(out,
-            "set xlabel 'time since the event (s)'\nset ylabel 'share (%%)'\nset xrange "
-            "[0:%.6f]\nset yrange [0:103]\nset ytics 20\nplot",
+            "set xlabel 'time since the event (s)'\n"
+            "set ylabel 'share (%%)'\n"
+            "set xrange [0:%.6f]\n"
+            "set yrange [0:103]\n"
+            "set ytics 20\n"
+            "plot",
             until_s);
     for (uint32_t i = 0; i < count; i++) {
         char name[32];

@@ -194,9 +194,11 @@ static const struct sl_named_section group_section = {SL_GROUP_KEYS, group_optio
 static void print_section(FILE *out)
 {
     fprintf(out,
-            "\n# Each failover group has one owner at a time, which serves its virtual IP (VIP). "
-            "Add one section\n# per group, up to %d. These options cannot be set with flags.\n#   "
-            "[vip NAME]\n",
+            "\n"
+            "# Each failover group has one owner at a time, which serves its virtual IP (VIP). Add "
+            "one section\n"
+            "# per group, up to %d. These options cannot be set with flags.\n"
+            "#   [vip NAME]\n",
             SL_OWNER_GROUPS_MAX);
     sl_section_print(&group_section, out);
 }
