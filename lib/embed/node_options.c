@@ -103,9 +103,10 @@ static int report_invalid_profile(const char *profile, char *errbuf)
     const char *renamed = sl_renamed_value("profile", profile);
     if (renamed != NULL)
         return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
-                         "invalid profile '%s': it was renamed to '%s'", profile, renamed);
+                         "invalid options.profile '%s': it was renamed to '%s'", profile, renamed);
     return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
-                     "invalid profile '%.60s': expected lan, wan, fast, or metered", profile);
+                     "invalid options.profile '%.60s': expected lan, wan, fast, or metered",
+                     profile);
 }
 
 static int build_config(const struct sl_node_options *o, struct sl_config *c,

@@ -77,7 +77,7 @@ TEST(Settings, RenamedSettingOrProfileNamesItsReplacement)
     char errbuf[SL_ERRBUF_SIZE] = "";
     host.options.profile = "edge";
     EXPECT_EQ(sl_node_create(&host.options, network.now_ns, &host.node, errbuf), -EINVAL);
-    EXPECT_STREQ(errbuf, "invalid profile 'edge': it was renamed to 'fast'");
+    EXPECT_STREQ(errbuf, "invalid options.profile 'edge': it was renamed to 'fast'");
 }
 
 TEST(Settings, NodeThatStartsDrainedIsNeverUpUntilItResumes)
