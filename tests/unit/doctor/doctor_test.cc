@@ -56,7 +56,7 @@ TEST_F(Doctor, ReportsCgroupHugePageAndCpuLimits)
     d_->gets_huge_pages = [](uint32_t) { return false; };
     d_->find_usable_cpus = [](cpu_set_t *usable) { CPU_ZERO(usable); };
     expect("hugepages", "raise the cgroup's limit");
-    expect("cpus", "may not use CPUs 3 ");
+    expect("cpus", "may not use CPUs 3, which workers.cpus lists");
     d_->gets_huge_pages = [](uint32_t) { return true; };
     d_->find_usable_cpus = [](cpu_set_t *usable) { CPU_SET(3, usable); };
     EXPECT_EQ(findings("hugepages") + findings("cpus"), "");
