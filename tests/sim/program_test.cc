@@ -225,9 +225,9 @@ TEST_F(Program, ScriptPoolsResultsOfSeveralSeeds)
     }
     const char *script =
         "import json, sys; sys.dont_write_bytecode = True; sys.path.insert(0, sys.argv[1]); "
-        "from long_report import pool; "
+        "from long_report import aggregate; "
         "runs = [json.load(open(name))['expectations'] for name in sys.argv[2:]]; "
-        "print(''.join('ny'[pool(list(each))[1]] for each in zip(*runs)))";
+        "print(''.join('ny'[aggregate(list(each))[1]] for each in zip(*runs)))";
     EXPECT_EQ(run("python3", std::string("-c \"") + script + "\" " + SL_SCENARIOS +
                                  "/../../../scripts/dev" + files),
               0);

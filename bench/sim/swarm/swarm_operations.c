@@ -120,6 +120,13 @@ static void stall_during_writes(struct generator *g)
         add_after(g, 0, "maintain n2 for %ums", ttl_ms);
 }
 
+/* A simulated health check fails until the node restarts. */
+static void fail_health_check(struct generator *g)
+{
+    add_after(g, 0, "fail_check n3");
+    crash_and_restart(g, "n3");
+}
+
 static void generate_cluster(struct generator *g)
 {
     struct sim_draft *draft = g->draft;
@@ -140,8 +147,8 @@ static void generate_cluster(struct generator *g)
 void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed)
 {
     static void (*const episodes[])(struct generator *) = {
-        restart_all_seeds, restart_some_nodes,      restart_seed_gracefully,
-        revoke_and_allow,  advertise_wrong_address, stall_during_writes,
+        restart_all_seeds,       restart_some_nodes,  restart_seed_gracefully, revoke_and_allow,
+        advertise_wrong_address, stall_during_writes, fail_health_check,
     };
     struct generator g = {.prng = {seed}, .draft = draft, .now_ms = 5000};
     *draft = (struct sim_draft){
