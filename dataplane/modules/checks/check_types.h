@@ -30,4 +30,4 @@ int sl_check_open_pidfd(const char *path, struct sl_pid_file *file, const char *
  * Run a TCP, HTTP, or command check, and exit with status 0 on success. The caller must have forked
  * first, because this function takes over the calling process.
  */
-_Noreturn void sl_check_exec(const struct sl_check_config *config, int output_fd);
+__attribute__((noreturn)) void sl_check_exec(const struct sl_check_config *config, int output_fd);
