@@ -127,7 +127,7 @@ other_sources = lib_tables + files(
   'gossip/kv/events.c',
   'gossip/kv/pending.c',
   'gossip/kv/services.c',
-  'gossip/kv/soft.c',
+  'gossip/kv/kv.c',
   'gossip/kv/tags.c',
   'gossip/member/admission.c',
   'gossip/member/cert_expiry.c',

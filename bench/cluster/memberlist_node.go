@@ -106,8 +106,8 @@ func (n *node) NotifyMsg(message []byte) {
 	}
 }
 
-// stream writes deliveries in batches until another subscriber takes over.
-func (n *node) stream(conn net.Conn) {
+// streamDeliveries writes deliveries in batches until another subscriber takes over.
+func (n *node) streamDeliveries(conn net.Conn) {
 	wake := make(chan struct{}, 1)
 	n.mutex.Lock()
 	if n.wake != nil {
@@ -130,14 +130,14 @@ type request struct {
 	Follow          bool
 }
 
-func parse(line []byte) (r request) {
+func parseRequest(line []byte) (r request) {
 	if err := json.Unmarshal(line, &r); err != nil {
 		log.Fatalf("invalid request %q: %v", line, err)
 	}
 	return r
 }
 
-func (n *node) find(name string) *memberlist.Node {
+func (n *node) findMember(name string) *memberlist.Node {
 	for _, member := range n.list.Members() {
 		if member.Name == name {
 			return member
@@ -146,7 +146,7 @@ func (n *node) find(name string) *memberlist.Node {
 	return nil
 }
 
-func (n *node) query(r request, out io.Writer) {
+func (n *node) handleQuery(r request, out io.Writer) {
 	switch r.Request {
 	case "members":
 		for _, member := range n.list.Members() {
@@ -163,11 +163,11 @@ func (n *node) query(r request, out io.Writer) {
 	fmt.Fprintf(out, "{\"ok\": true, \"instance_id\": 1, \"pid\": %d}\n", os.Getpid())
 }
 
-func message(kind byte, line []byte) []byte {
+func encodeMessage(kind byte, line []byte) []byte {
 	return append([]byte{kind}, line[bytes.IndexByte(line, '@'):][:payloadSize]...)
 }
 
-func (n *node) serve(conn net.Conn) {
+func (n *node) serveClient(conn net.Conn) {
 	defer conn.Close()
 	in, out := bufio.NewReaderSize(conn, 1<<16), bufio.NewWriter(conn)
 	var target *memberlist.Node // a connection sends all its messages to one member
@@ -177,19 +177,19 @@ func (n *node) serve(conn net.Conn) {
 			return
 		}
 		if bytes.HasPrefix(line, []byte(`{"request":"set"`)) {
-			n.NotifyMsg(message(kindUpdate, line))
+			n.NotifyMsg(encodeMessage(kindUpdate, line))
 			out.WriteString("{\"ok\": true}\n")
 		} else if bytes.HasPrefix(line, []byte(`{"request":"send"`)) {
 			if target == nil {
-				target = n.find(parse(line).Member)
+				target = n.findMember(parseRequest(line).Member)
 			}
-			ok := target != nil && n.list.SendBestEffort(target, message(kindMessage, line)) == nil
+			ok := target != nil && n.list.SendBestEffort(target, encodeMessage(kindMessage, line)) == nil
 			fmt.Fprintf(out, "{\"ok\": %t}\n", ok)
-		} else if r := parse(line); r.Request == "watch" || r.Follow {
-			n.stream(conn)
+		} else if r := parseRequest(line); r.Request == "watch" || r.Follow {
+			n.streamDeliveries(conn)
 			return
 		} else {
-			n.query(r, out)
+			n.handleQuery(r, out)
 		}
 	}
 }
@@ -224,7 +224,7 @@ func main() {
 	for err == nil {
 		var conn net.Conn
 		if conn, err = listener.Accept(); err == nil {
-			go n.serve(conn)
+			go n.serveClient(conn)
 		}
 	}
 	log.Fatal(err)

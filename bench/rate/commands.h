@@ -9,7 +9,7 @@ __BEGIN_DECLS
 
 struct bench_command {
     const char *name, *about;
-    const struct bench_option *options; /* ends with a nameless entry */
+    const struct bench_option *options; /* terminated by an entry with a NULL name */
 
     /*
      * Run the command after its options are parsed. argv is needed to re-execute the program if EAL
@@ -18,7 +18,7 @@ struct bench_command {
     int (*run)(char **argv);
 };
 
-extern const struct bench_command bench_packet, bench_sealed, bench_generate, bench_compare,
+extern const struct bench_command bench_packet, bench_encrypted, bench_generate, bench_compare,
     bench_flow_command, bench_crowd;
 
 __END_DECLS

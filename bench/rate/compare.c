@@ -67,47 +67,47 @@ static void record_trial(struct row *row, double acks_per_s, double cpu_ns)
  * Measure the node in poll mode. A polling core is always busy, so the CPU time per packet is the
  * inverse of the packet rate.
  */
-static int run_node(struct comparison *c)
+static int measure_poll_mode_node(struct comparison *cmp)
 {
     struct bench_trials trials = {2 * options.trial_ms, 1};
     struct bench_closed_loop_result closed;
     urcu_qsbr_thread_online();
-    int rc = bench_trial_run(c->node, NULL, &trials, &closed);
+    int rc = bench_trial_run(cmp->node, NULL, &trials, &closed);
     urcu_qsbr_thread_offline();
     if (rc != 0 || closed.pps[BENCH_NODE][0] <= 0 || closed.pps[BENCH_BASELINE][0] <= 0)
         return -1;
-    record_trial(&c->rows[STARLING], closed.pps[BENCH_NODE][0], 1e9 / closed.pps[BENCH_NODE][0]);
-    record_trial(&c->rows[BASELINE], closed.pps[BENCH_BASELINE][0],
+    record_trial(&cmp->rows[STARLING], closed.pps[BENCH_NODE][0], 1e9 / closed.pps[BENCH_NODE][0]);
+    record_trial(&cmp->rows[BASELINE], closed.pps[BENCH_BASELINE][0],
                  1e9 / closed.pps[BENCH_BASELINE][0]);
     return 0;
 }
 
-static int run_once(struct comparison *c)
+static int measure_all_responders(struct comparison *cmp)
 {
     struct bench_peer_result result;
-    bench_pin_to_server_cpu(&c->cpus);
-    if (run_node(c) != 0)
+    bench_pin_to_server_cpu(&cmp->cpus);
+    if (measure_poll_mode_node(cmp) != 0)
         return -1;
-    bench_pin_to_client_cpus(&c->cpus);
+    bench_pin_to_client_cpus(&cmp->cpus);
     bench_progress("compare: %s", names[STARLING_UDP]);
-    if (bench_node_peer_run(c->node, &c->ping, c->cpus.cpu, options.trial_ms, &result) != 0)
+    if (bench_node_peer_run(cmp->node, &cmp->ping, cmp->cpus.cpu, options.trial_ms, &result) != 0)
         return -1;
-    record_trial(&c->rows[STARLING_UDP], result.acks_per_s, result.cpu_ns_per_ack);
+    record_trial(&cmp->rows[STARLING_UDP], result.acks_per_s, result.cpu_ns_per_ack);
     bench_progress("compare: a kernel socket");
-    if (bench_kernel_peer_run(c->kernel, options.trial_ms, &result) != 0)
+    if (bench_kernel_peer_run(cmp->kernel, options.trial_ms, &result) != 0)
         return -1;
-    record_trial(&c->rows[KERNEL], result.acks_per_s, result.cpu_ns_per_ack);
+    record_trial(&cmp->rows[KERNEL], result.acks_per_s, result.cpu_ns_per_ack);
     bench_progress("compare: %s", names[MEMBERLIST]);
-    if (c->memberlist != NULL &&
-        bench_memberlist_peer_run(c->memberlist, options.trial_ms, &result) == 0)
-        record_trial(&c->rows[MEMBERLIST], result.acks_per_s, result.cpu_ns_per_ack);
+    if (cmp->memberlist != NULL &&
+        bench_memberlist_peer_run(cmp->memberlist, options.trial_ms, &result) == 0)
+        record_trial(&cmp->rows[MEMBERLIST], result.acks_per_s, result.cpu_ns_per_ack);
     return 0;
 }
 
 /* Save a plaintext PING for the socket-based responders, so that all get the same input. */
-static void copy_ping(struct comparison *c)
+static void copy_ping(struct comparison *cmp)
 {
-    struct bench_worker *worker = &c->node->workers[0];
+    struct bench_worker *worker = &cmp->node->workers[0];
     struct rte_mbuf *m = rte_pktmbuf_alloc(worker->pool);
     uint32_t header_bytes = bench_header_bytes(false);
     if (m == NULL)
@@ -118,35 +118,37 @@ static void copy_ping(struct comparison *c)
     const struct rte_ipv4_hdr *ip =
         rte_pktmbuf_mtod_offset(m, const struct rte_ipv4_hdr *, sizeof(struct rte_ether_hdr));
     const struct rte_udp_hdr *udp = (const struct rte_udp_hdr *)(ip + 1);
-    c->ping.from = sl_endpoint_v4((const uint8_t *)&ip->src_addr, rte_be_to_cpu_16(udp->src_port));
-    c->ping.bytes = m->data_len - header_bytes;
-    memcpy(c->ping.frame, rte_pktmbuf_mtod_offset(m, uint8_t *, header_bytes), c->ping.bytes);
+    cmp->ping.from =
+        sl_endpoint_v4((const uint8_t *)&ip->src_addr, rte_be_to_cpu_16(udp->src_port));
+    cmp->ping.bytes = m->data_len - header_bytes;
+    memcpy(cmp->ping.frame, rte_pktmbuf_mtod_offset(m, uint8_t *, header_bytes), cmp->ping.bytes);
     rte_pktmbuf_free(m);
 }
 
-static double median_cpu_ratio(const struct comparison *c, enum system system)
+static double median_cpu_ratio(const struct comparison *cmp, enum system system)
 {
     double ratios[BENCH_TRIALS_MAX];
-    const struct row *row = &c->rows[system];
+    const struct row *row = &cmp->rows[system];
     for (uint32_t i = 0; i < row->trials; i++)
-        ratios[i] = row->cpu_ns[i] / c->rows[STARLING].cpu_ns[i];
-    return bench_summarize(ratios, row->trials).median;
+        ratios[i] = row->cpu_ns[i] / cmp->rows[STARLING].cpu_ns[i];
+    return bench_summarize_trials(ratios, row->trials).median;
 }
 
-static void print_json(const struct comparison *c)
+static void print_json(const struct comparison *cmp)
 {
     json_t *rows = json_array(), *ratios = json_object();
     for (int i = 0; i < SYSTEMS; i++) {
-        const struct row *row = &c->rows[i];
-        struct bench_spread cpu = bench_summarize(row->cpu_ns, row->trials);
+        const struct row *row = &cmp->rows[i];
+        struct bench_summary cpu = bench_summarize_trials(row->cpu_ns, row->trials);
         if (row->trials == 0)
             continue;
         json_array_append_new(
-            rows, json_pack("{s:s, s:f, s:f, s:f, s:f}", "system", names[i], "acks_per_s",
-                            bench_summarize(row->acks_per_s, row->trials).median, "cpu_ns_per_ack",
-                            cpu.median, "cpu_ns_min", cpu.min, "cpu_ns_max", cpu.max));
+            rows,
+            json_pack("{s:s, s:f, s:f, s:f, s:f}", "system", names[i], "acks_per_s",
+                      bench_summarize_trials(row->acks_per_s, row->trials).median, "cpu_ns_per_ack",
+                      cpu.median, "cpu_ns_min", cpu.min, "cpu_ns_max", cpu.max));
         if (i != STARLING)
-            json_object_set_new(ratios, names[i], json_real(median_cpu_ratio(c, (enum system)i)));
+            json_object_set_new(ratios, names[i], json_real(median_cpu_ratio(cmp, (enum system)i)));
     }
     bench_json_print(json_pack("{s:s, s:b, s:o, s:o, s:i, s:i, s:i, s:i}", "kind", "compare",
                                "sealed", (int)!options.clear, "rows", rows, "ratios", ratios,
@@ -155,7 +157,7 @@ static void print_json(const struct comparison *c)
                                (int)options.trial_ms));
 }
 
-static void print_table(const struct comparison *c)
+static void print_table(const struct comparison *cmp)
 {
     printf("PINGs answered%s, %u members, %u known records each; median [min .. max] of %u trials "
            "of %u ms\n\n  %-24s %11s  %26s  %8s\n",
@@ -163,39 +165,39 @@ static void print_table(const struct comparison *c)
            options.members, options.records, options.repetitions, options.trial_ms, "", "acks/s",
            "CPU ns per ack", "ratio");
     for (int i = 0; i < SYSTEMS; i++) {
-        const struct row *row = &c->rows[i];
-        struct bench_spread cpu = bench_summarize(row->cpu_ns, row->trials);
+        const struct row *row = &cmp->rows[i];
+        struct bench_summary cpu = bench_summarize_trials(row->cpu_ns, row->trials);
         if (row->trials > 0)
             printf("  %-24s %11.0f  %8.1f [%.1f .. %.1f]  %8.2f  %s\n", names[i],
-                   bench_summarize(row->acks_per_s, row->trials).median, cpu.median, cpu.min,
-                   cpu.max, median_cpu_ratio(c, (enum system)i), texts[i]);
+                   bench_summarize_trials(row->acks_per_s, row->trials).median, cpu.median, cpu.min,
+                   cpu.max, median_cpu_ratio(cmp, (enum system)i), texts[i]);
     }
     printf("\n  ratio: CPU time per ack relative to Starling\n  %s\n", bench_host_description());
 }
 
-static int run_on_node(struct comparison *c)
+static int run_all_trials(struct comparison *cmp)
 {
-    struct bench_worker *worker = &c->node->workers[0];
+    struct bench_worker *worker = &cmp->node->workers[0];
     urcu_qsbr_thread_online();
     int rc = bench_worker_start(worker);
     urcu_qsbr_thread_offline();
     if (rc != 0)
         return rc;
-    copy_ping(c);
-    c->kernel = bench_kernel_peer_start(c->cpus.cpu, c->ping.frame, c->ping.bytes,
-                                        SL_HEADER_BYTES + SL_PROBE_BODY_BYTES);
-    rc = c->kernel != NULL ? 0 : -1;
+    copy_ping(cmp);
+    cmp->kernel = bench_kernel_peer_start(cmp->cpus.cpu, cmp->ping.frame, cmp->ping.bytes,
+                                          SL_HEADER_BYTES + SL_PROBE_BODY_BYTES);
+    rc = cmp->kernel != NULL ? 0 : -1;
     for (uint32_t i = 0; rc == 0 && i < options.repetitions; i++)
-        rc = run_once(c);
+        rc = measure_all_responders(cmp);
     bench_progress_end();
-    bench_kernel_peer_stop(c->kernel);
+    bench_kernel_peer_stop(cmp->kernel);
     urcu_qsbr_thread_online();
     bench_worker_stop(worker);
     urcu_qsbr_thread_offline();
     return rc;
 }
 
-static int run_comparison(struct comparison *c, char **argv)
+static int run_comparison(struct comparison *cmp, char **argv)
 {
     const struct bench_load load = {.what = BENCH_PING_ACK,
                                     .members = options.members,
@@ -206,27 +208,27 @@ static int run_comparison(struct comparison *c, char **argv)
     bool hugepages = !options.no_huge;
     if (bench_session_start(argv, &load, &hugepages) != 0)
         return -1;
-    int rc = bench_node_create(c->node, &load);
+    int rc = bench_node_create(cmp->node, &load);
     if (rc == 0)
-        rc = run_on_node(c);
-    bench_node_destroy(c->node);
+        rc = run_all_trials(cmp);
+    bench_node_destroy(cmp->node);
     bench_session_end();
     return rc;
 }
 
 static int run_compare(char **argv)
 {
-    struct comparison *c = calloc(1, sizeof(*c));
-    if (c == NULL || (c->node = calloc(1, sizeof(*c->node))) == NULL)
+    struct comparison *cmp = calloc(1, sizeof(*cmp));
+    if (cmp == NULL || (cmp->node = calloc(1, sizeof(*cmp->node))) == NULL)
         return 1;
-    c->cpus = bench_cpus_select();
-    c->memberlist = bench_memberlist_peer_start(c->cpus.cpu, !options.clear);
-    int rc = run_comparison(c, argv);
-    bench_memberlist_peer_stop(c->memberlist);
+    cmp->cpus = bench_cpus_select();
+    cmp->memberlist = bench_memberlist_peer_start(cmp->cpus.cpu, !options.clear);
+    int rc = run_comparison(cmp, argv);
+    bench_memberlist_peer_stop(cmp->memberlist);
     if (rc == 0)
-        (options.json ? print_json : print_table)(c);
-    free(c->node);
-    free(c);
+        (options.json ? print_json : print_table)(cmp);
+    free(cmp->node);
+    free(cmp);
     return rc == 0 ? 0 : 1;
 }
 

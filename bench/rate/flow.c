@@ -92,16 +92,17 @@ struct flow {
     struct sl_histogram *latency_ns;
 };
 
-static void open_connection(struct connection *c, const char *path)
+static void open_connection(struct connection *conn, const char *path)
 {
-    c->path = path;
-    c->client.fd = -1;
-    const int error = path != NULL ? sl_control_client_open(&c->client, path, SETUP_TIMEOUT_MS) : 0;
+    conn->path = path;
+    conn->client.fd = -1;
+    const int error =
+        path != NULL ? sl_control_client_open(&conn->client, path, SETUP_TIMEOUT_MS) : 0;
     if (error != 0)
         errx(1, "cannot connect to %s: %s; check that the node is running", path, strerror(-error));
 }
 
-static double cpu_ns(uint32_t pid)
+static double process_cpu_ns(uint32_t pid)
 {
     clockid_t clock;
     return pid != 0 && clock_getcpuclockid((pid_t)pid, &clock) == 0 ? (double)sl_time_ns(clock) : 0;
@@ -110,130 +111,134 @@ static double cpu_ns(uint32_t pid)
 /*
  * Reset the counters and choose a new payload tag, so that earlier values and events are ignored.
  */
-static void reset_trial(struct flow *f)
+static void reset_trial(struct flow *flow)
 {
-    f->start_ns = sl_time_ns(CLOCK_MONOTONIC);
-    f->now_ns = f->last_reply_ns = f->last_delivery_ns = 0;
-    f->counts = (struct counts){0};
-    snprintf(f->tag, sizeof(f->tag), "@%08x", (uint32_t)(f->start_ns / 1000));
-    sl_histogram_reset(f->latency_ns);
-    free(f->seen);
-    f->seen = calloc((size_t)RATE_MAX / 8000 * options.trial_ms + 1, 1);
-    if (f->seen == NULL)
+    flow->start_ns = sl_time_ns(CLOCK_MONOTONIC);
+    flow->now_ns = flow->last_reply_ns = flow->last_delivery_ns = 0;
+    flow->counts = (struct counts){0};
+    snprintf(flow->tag, sizeof(flow->tag), "@%08x", (uint32_t)(flow->start_ns / 1000));
+    sl_histogram_reset(flow->latency_ns);
+    free(flow->seen);
+    flow->seen = calloc((size_t)RATE_MAX / 8000 * options.trial_ms + 1, 1);
+    if (flow->seen == NULL)
         errx(1, "out of memory; use a shorter --trial-time");
 }
 
-static bool queue_request(struct flow *f, uint64_t due_ns)
+static bool queue_request(struct flow *flow, uint64_t due_ns)
 {
-    if (f->out_bytes + REQUEST_BYTES_MAX > sizeof(f->out))
+    if (flow->out_bytes + REQUEST_BYTES_MAX > sizeof(flow->out))
         return false;
-    char *at = f->out + f->out_bytes;
-    const uint32_t sequence = f->counts.sent++, key = sequence % options.keys;
+    char *at = flow->out + flow->out_bytes;
+    const uint32_t sequence = flow->counts.sent++, key = sequence % options.keys;
     int bytes;
     if (options.request == REQUEST_GET)
         bytes = snprintf(at, REQUEST_BYTES_MAX, "{\"request\":\"get\",\"key\":\"k%u\"}\n", key);
     else if (options.request == REQUEST_SET)
         bytes = snprintf(at, REQUEST_BYTES_MAX,
                          "{\"request\":\"set\",\"key\":\"k%u\",\"value\":\"" PAYLOAD_FORMAT "\"}\n",
-                         key, f->tag, sequence, due_ns);
+                         key, flow->tag, sequence, due_ns);
     else
         bytes = snprintf(at, REQUEST_BYTES_MAX,
                          "{\"request\":\"send\",\"member\":\"%.64s\",\"payload\":\"" PAYLOAD_FORMAT
                          "\"}\n",
-                         options.member, f->tag, sequence, due_ns);
-    f->out_bytes += (size_t)bytes;
+                         options.member, flow->tag, sequence, due_ns);
+    flow->out_bytes += (size_t)bytes;
     return true;
 }
 
-static void handle_reply(struct flow *f, const char *line)
+static void handle_reply(struct flow *flow, const char *line)
 {
     if (strstr(line, "\"ok\": true") != NULL)
-        f->counts.accepted++;
+        flow->counts.accepted++;
     else
-        f->counts.refused++;
-    f->last_reply_ns = f->now_ns;
+        flow->counts.refused++;
+    flow->last_reply_ns = flow->now_ns;
 }
 
-static void handle_delivery(struct flow *f, const char *line)
+static void handle_delivery(struct flow *flow, const char *line)
 {
     const uint64_t trial_ns = options.trial_ms * MS_NS;
-    const char *payload = strstr(line, f->tag);
+    const char *payload = strstr(line, flow->tag);
     char *end;
-    f->is_listing = strstr(line, "\"change\": \"present\"") != NULL;
+    flow->is_listing = strstr(line, "\"change\": \"present\"") != NULL;
     if (payload == NULL) {
-        f->counts.watch_overflows += strstr(line, "\"change\": \"lost\"") != NULL;
+        flow->counts.watch_overflows += strstr(line, "\"change\": \"lost\"") != NULL;
         return;
     }
     const uint64_t sequence = strtoull(payload + TAG_BYTES, &end, 16);
-    if (*end != ':' || sequence >= f->counts.sent || (f->seen[sequence / 8] >> sequence % 8 & 1))
+    if (*end != ':' || sequence >= flow->counts.sent ||
+        (flow->seen[sequence / 8] >> sequence % 8 & 1))
         return;
-    const uint64_t latency_ns = f->now_ns - strtoull(end + 1, NULL, 16);
-    f->seen[sequence / 8] |= (uint8_t)(1u << sequence % 8);
-    f->counts.delivered++;
-    f->counts.on_time += latency_ns <= options.deadline_ms * MS_NS;
-    f->counts.delivered_steady += f->now_ns >= trial_ns / 4 && f->now_ns < trial_ns;
-    f->last_delivery_ns = f->now_ns;
-    sl_histogram_record(f->latency_ns, latency_ns);
+    const uint64_t latency_ns = flow->now_ns - strtoull(end + 1, NULL, 16);
+    flow->seen[sequence / 8] |= (uint8_t)(1u << sequence % 8);
+    flow->counts.delivered++;
+    flow->counts.on_time += latency_ns <= options.deadline_ms * MS_NS;
+    flow->counts.delivered_steady += flow->now_ns >= trial_ns / 4 && flow->now_ns < trial_ns;
+    flow->last_delivery_ns = flow->now_ns;
+    sl_histogram_record(flow->latency_ns, latency_ns);
 }
 
-static void read_lines(struct flow *f, struct connection *c,
+static void read_lines(struct flow *flow, struct connection *conn,
                        void (*handle)(struct flow *, const char *))
 {
-    const ssize_t bytes = read(c->client.fd, c->in + c->in_bytes, sizeof(c->in) - c->in_bytes);
+    const ssize_t bytes =
+        read(conn->client.fd, conn->in + conn->in_bytes, sizeof(conn->in) - conn->in_bytes);
     if (bytes <= 0)
-        errx(1, "%s closed the connection; see the node's log", c->path);
-    f->now_ns = sl_time_ns(CLOCK_MONOTONIC) - f->start_ns;
-    char *line = c->in, *limit = c->in + c->in_bytes + bytes, *end;
+        errx(1, "%s closed the connection; see the node's log", conn->path);
+    flow->now_ns = sl_time_ns(CLOCK_MONOTONIC) - flow->start_ns;
+    char *line = conn->in, *limit = conn->in + conn->in_bytes + bytes, *end;
     for (; (end = memchr(line, '\n', (size_t)(limit - line))) != NULL; line = end + 1) {
         *end = '\0';
-        handle(f, line);
+        handle(flow, line);
     }
-    c->in_bytes = (size_t)(limit - line);
-    memmove(c->in, line, c->in_bytes);
+    conn->in_bytes = (size_t)(limit - line);
+    memmove(conn->in, line, conn->in_bytes);
 }
 
 /* Write the queued requests, and wait up to a millisecond for input. */
-static void poll_connections(struct flow *f)
+static void poll_connections(struct flow *flow)
 {
-    struct pollfd fds[] = {{f->sender.client.fd, POLLIN, 0}, {f->receiver.client.fd, POLLIN, 0}};
-    const ssize_t sent =
-        f->out_bytes > 0 ? send(fds[0].fd, f->out, f->out_bytes, MSG_DONTWAIT | MSG_NOSIGNAL) : 0;
+    struct pollfd fds[] = {{flow->sender.client.fd, POLLIN, 0},
+                           {flow->receiver.client.fd, POLLIN, 0}};
+    const ssize_t sent = flow->out_bytes > 0 ? send(fds[0].fd, flow->out, flow->out_bytes,
+                                                    MSG_DONTWAIT | MSG_NOSIGNAL)
+                                             : 0;
     if (sent > 0) {
-        f->out_bytes -= (size_t)sent;
-        memmove(f->out, f->out + sent, f->out_bytes);
+        flow->out_bytes -= (size_t)sent;
+        memmove(flow->out, flow->out + sent, flow->out_bytes);
     }
     if (poll(fds, SL_COUNT_OF(fds), 1) < 0 && errno != EINTR)
         err(1, "poll");
     if (fds[0].revents != 0)
-        read_lines(f, &f->sender, handle_reply);
+        read_lines(flow, &flow->sender, handle_reply);
     if (fds[1].revents != 0)
-        read_lines(f, &f->receiver, handle_delivery);
-    f->now_ns = sl_time_ns(CLOCK_MONOTONIC) - f->start_ns;
+        read_lines(flow, &flow->receiver, handle_delivery);
+    flow->now_ns = sl_time_ns(CLOCK_MONOTONIC) - flow->start_ns;
 }
 
-static bool has_pending_replies(const struct flow *f)
+static bool has_pending_replies(const struct flow *flow)
 {
-    return f->counts.accepted + f->counts.refused < f->counts.sent;
+    return flow->counts.accepted + flow->counts.refused < flow->counts.sent;
 }
 
 /*
  * Subscribe on the receiver. A subscription first lists the existing keys or events, so send marker
  * requests until one is delivered and the listing has ended.
  */
-static void subscribe(struct flow *f)
+static void subscribe_on_receiver(struct flow *flow)
 {
     const int error =
         options.request == REQUEST_SET
-            ? sl_control_send(&f->receiver.client, "watch", NULL)
-            : sl_control_send(&f->receiver.client, "events", json_pack("{s:b}", "follow", 1));
-    reset_trial(f);
-    while (f->counts.delivered == 0 || has_pending_replies(f) || f->is_listing) {
-        if (error != 0 || f->now_ns > SETUP_TIMEOUT_MS * MS_NS)
+            ? sl_control_send(&flow->receiver.client, "watch", NULL)
+            : sl_control_send(&flow->receiver.client, "events", json_pack("{s:b}", "follow", 1));
+    reset_trial(flow);
+    while (flow->counts.delivered == 0 || has_pending_replies(flow) || flow->is_listing) {
+        if (error != 0 || flow->now_ns > SETUP_TIMEOUT_MS * MS_NS)
             errx(1, "nothing was delivered to %s; check that both nodes are in the same cluster",
                  options.receiver);
-        if (!has_pending_replies(f) && f->now_ns >= f->counts.sent * MARKER_RETRY_NS)
-            queue_request(f, f->now_ns);
-        poll_connections(f);
+        if (!has_pending_replies(flow) && flow->now_ns >= flow->counts.sent * MARKER_RETRY_NS)
+            queue_request(flow, flow->now_ns);
+        poll_connections(flow);
     }
 }
 
@@ -241,45 +246,47 @@ static void subscribe(struct flow *f)
  * Send the trial's requests. They are due in batches, one per millisecond, which keeps the number
  * of system calls low.
  */
-static void offer_load(struct flow *f)
+static void offer_load(struct flow *flow)
 {
     const uint32_t rate = options.rate != 0 ? options.rate : RATE_MAX;
     const uint64_t end_ms = options.trial_ms + (options.rate != 0 ? options.deadline_ms : 0);
-    f->planned = (uint32_t)((uint64_t)rate * options.trial_ms / 1000);
-    while (f->counts.sent < f->planned && f->now_ns < end_ms * MS_NS) {
-        const uint64_t due_ns = (uint64_t)f->counts.sent * 1000 / rate * MS_NS;
-        if (due_ns > f->now_ns || !queue_request(f, options.rate != 0 ? due_ns : f->now_ns))
-            poll_connections(f);
+    flow->planned = (uint32_t)((uint64_t)rate * options.trial_ms / 1000);
+    while (flow->counts.sent < flow->planned && flow->now_ns < end_ms * MS_NS) {
+        const uint64_t due_ns = (uint64_t)flow->counts.sent * 1000 / rate * MS_NS;
+        if (due_ns > flow->now_ns ||
+            !queue_request(flow, options.rate != 0 ? due_ns : flow->now_ns))
+            poll_connections(flow);
     }
     if (options.rate == 0)
-        f->planned = f->counts.sent;
+        flow->planned = flow->counts.sent;
 }
 
 /*
  * Wait for outstanding replies and deliveries. Give up on the deliveries, which then count as lost,
  * after no progress for twice the deadline.
  */
-static void wait_for_deliveries(struct flow *f)
+static void wait_for_deliveries(struct flow *flow)
 {
-    const uint64_t quiet_ns = 2 * options.deadline_ms * MS_NS, from_ns = f->now_ns;
-    while (has_pending_replies(f)) {
-        if (f->now_ns > from_ns + SETUP_TIMEOUT_MS * MS_NS)
+    const uint64_t quiet_ns = 2 * options.deadline_ms * MS_NS, from_ns = flow->now_ns;
+    while (has_pending_replies(flow)) {
+        if (flow->now_ns > from_ns + SETUP_TIMEOUT_MS * MS_NS)
             errx(1, "%s stopped replying; see the node's log", options.sender);
-        poll_connections(f);
+        poll_connections(flow);
     }
-    while (options.receiver != NULL && f->counts.delivered < f->counts.accepted &&
-           (f->now_ns < f->last_delivery_ns + quiet_ns || f->now_ns < f->last_reply_ns + quiet_ns))
-        poll_connections(f);
+    while (options.receiver != NULL && flow->counts.delivered < flow->counts.accepted &&
+           (flow->now_ns < flow->last_delivery_ns + quiet_ns ||
+            flow->now_ns < flow->last_reply_ns + quiet_ns))
+        poll_connections(flow);
 }
 
-static json_t *result_json(const struct flow *f)
+static json_t *result_json(const struct flow *flow)
 {
-    const struct counts *c = &f->counts;
+    const struct counts *c = &flow->counts;
     json_t *result = json_pack("{s:s, s:s, s:i, s:i, s:i, s:i, s:i, s:f}", "kind", "flow",
                                "request", request_names[options.request], "rate", options.rate,
-                               "trial_ms", options.trial_ms, "offered", f->planned, "unsent",
-                               f->planned - c->sent, "refused", c->refused, "accepted_per_s",
-                               c->accepted * 1e9 / (double)(f->last_reply_ns + 1));
+                               "trial_ms", options.trial_ms, "offered", flow->planned, "unsent",
+                               flow->planned - c->sent, "refused", c->refused, "accepted_per_s",
+                               c->accepted * 1e9 / (double)(flow->last_reply_ns + 1));
     if (options.receiver == NULL)
         return result;
     json_object_update_new(
@@ -287,33 +294,34 @@ static json_t *result_json(const struct flow *f)
                           "on_time", c->on_time, "lost", c->accepted - c->delivered,
                           "watch_overflows", c->watch_overflows, "delivered_per_s",
                           c->delivered_steady / (0.75e-3 * options.trial_ms), "p50_ns",
-                          (json_int_t)sl_histogram_percentile(f->latency_ns, 50), "p99_ns",
-                          (json_int_t)sl_histogram_percentile(f->latency_ns, 99)));
-    bench_search_add_latency(result, f->latency_ns, options.rate);
+                          (json_int_t)sl_histogram_percentile(flow->latency_ns, 50), "p99_ns",
+                          (json_int_t)sl_histogram_percentile(flow->latency_ns, 99)));
+    bench_search_add_latency(result, flow->latency_ns, options.rate);
     return result;
 }
 
-static int run_trial(struct flow *f)
+static int run_trial(struct flow *flow)
 {
     static const char *const names[] = {"sender_cpu_ns", "receiver_cpu_ns", "generator_cpu_ns"};
-    const uint32_t pids[] = {f->sender.client.pid, f->receiver.client.pid, (uint32_t)getpid()};
+    const uint32_t pids[] = {flow->sender.client.pid, flow->receiver.client.pid,
+                             (uint32_t)getpid()};
     double before_ns[SL_COUNT_OF(pids)];
     for (size_t i = 0; i < SL_COUNT_OF(pids); i++)
-        before_ns[i] = cpu_ns(pids[i]);
-    reset_trial(f);
-    offer_load(f);
-    wait_for_deliveries(f);
-    json_t *result = result_json(f);
+        before_ns[i] = process_cpu_ns(pids[i]);
+    reset_trial(flow);
+    offer_load(flow);
+    wait_for_deliveries(flow);
+    json_t *result = result_json(flow);
     for (size_t i = 0; i < SL_COUNT_OF(pids); i++)
-        json_object_set_new(result, names[i], json_real(cpu_ns(pids[i]) - before_ns[i]));
+        json_object_set_new(result, names[i], json_real(process_cpu_ns(pids[i]) - before_ns[i]));
     bench_json_print(result);
-    const struct sl_hdr_entry latency = {.histogram = f->latency_ns};
+    const struct sl_hdr_entry latency = {.histogram = flow->latency_ns};
     const struct bench_report report = {
-        .latencies = &latency, .latency_count = 1, .latency_s = (double)f->now_ns / 1e9};
+        .latencies = &latency, .latency_count = 1, .latency_s = (double)flow->now_ns / 1e9};
     return bench_report_files_write(&options.files, &report) == 0 ? 0 : 1;
 }
 
-static int run_flow(char **argv)
+static int run_flow_benchmark(char **argv)
 {
     static struct flow flow; /* static because it is too large for the stack */
     (void)argv;
@@ -330,10 +338,10 @@ static int run_flow(char **argv)
     open_connection(&flow.sender, options.sender);
     open_connection(&flow.receiver, options.receiver);
     if (options.receiver != NULL)
-        subscribe(&flow);
+        subscribe_on_receiver(&flow);
     return run_trial(&flow);
 }
 
 const struct bench_command bench_flow_command = {
     "flow", "updates or messages from one running node to another; prints JSON", option_table,
-    run_flow};
+    run_flow_benchmark};

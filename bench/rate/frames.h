@@ -56,18 +56,18 @@ struct bench_frames_config {
 };
 
 /* Return 0, or -1 after printing an error. */
-int bench_frames_create(struct bench_frames *f, const struct bench_frames_config *config);
-void bench_frames_destroy(struct bench_frames *f);
+int bench_frames_create(struct bench_frames *set, const struct bench_frames_config *config);
+void bench_frames_destroy(struct bench_frames *set);
 
 /* Generate new contents for frame `number` and bind it to the mbuf. */
-void bench_frames_generate(struct bench_frames *f, uint32_t number, struct rte_mbuf *m);
+void bench_frames_generate(struct bench_frames *set, uint32_t number, struct rte_mbuf *m);
 
 /*
  * Restore the headers and lengths that a reply overwrote. A PING also gets a new probe number. With
  * encryption, the frame gets the next sender and is sealed again.
  */
-void bench_frames_restore(struct bench_frames *f, struct rte_mbuf *m);
+void bench_frames_restore(struct bench_frames *set, struct rte_mbuf *m);
 
-/* The frame that an mbuf holds. */
-const struct bench_frame *bench_frame_from_mbuf(const struct bench_frames *f,
+/* Return the description of the test frame that is bound to this mbuf. */
+const struct bench_frame *bench_frame_from_mbuf(const struct bench_frames *set,
                                                 const struct rte_mbuf *m);

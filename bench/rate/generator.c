@@ -45,51 +45,53 @@
 /* ---- frames ---- */
 
 /* Write a frame header, and the body of a PING, to an empty mbuf. Return the frame. */
-static uint8_t *write_frame_header(const struct bench_generator *g, struct rte_mbuf *m,
+static uint8_t *write_frame_header(const struct bench_generator *gen, struct rte_mbuf *m,
                                    uint8_t type, uint32_t member, uint32_t probe)
 {
     uint8_t *frame = rte_pktmbuf_mtod(m, uint8_t *);
     const struct sl_header header = {.type = type,
-                                     .cluster_id = g->members.cluster.id,
-                                     .sender_id = g->members.ids[member],
-                                     .boot_salt = g->boot_salt,
+                                     .cluster_id = gen->members.cluster.id,
+                                     .sender_id = gen->members.ids[member],
+                                     .boot_salt = gen->boot_salt,
                                      .counter = 1,
                                      .probe = probe,
                                      .unsettled = 1}; /* so the node skips comparing view hashes */
     sl_header_write(frame, &header);
     /*
-     * Make the PING look relayed. It follows the same code path, but its ACK carries no rumors,
-     * which a standalone node would otherwise repeat indefinitely.
+     * Name another member as the prober, so that the PING looks relayed. It follows the same code
+     * path, but its ACK carries no piggybacked gossip, which a standalone node would otherwise
+     * repeat indefinitely.
      */
     if (type == SL_FRAME_PING)
-        sl_probe_body_write(
-            frame,
-            &(struct sl_probe_body){g->target.id, g->members.ids[CONTROL_SENDER], g->target.word});
+        sl_probe_body_write(frame, &(struct sl_probe_body){gen->target.id,
+                                                           gen->members.ids[CONTROL_SENDER],
+                                                           gen->target.word});
     return frame;
 }
 
 /* Seal the frame and prepend Ethernet, IP and UDP headers. `flow` selects the source port. */
-static void seal_and_encapsulate(struct bench_generator *g, struct rte_mbuf *m, uint32_t member,
+static void seal_and_encapsulate(struct bench_generator *gen, struct rte_mbuf *m, uint32_t member,
                                  uint32_t flow, uint32_t frame_bytes)
 {
-    struct sl_net net = g->net;
+    struct sl_net net = gen->net;
     net.udp_port = (uint16_t)(FIRST_PORT + flow % PORTS);
-    if (g->config.key != NULL)
-        bench_senders_seal_frame(&g->senders, member, rte_pktmbuf_mtod(m, uint8_t *), frame_bytes);
+    if (gen->config.key != NULL)
+        bench_senders_seal_frame(&gen->senders, member, rte_pktmbuf_mtod(m, uint8_t *),
+                                 frame_bytes);
     sl_link_set_length(m, (uint16_t)frame_bytes);
-    sl_net_encapsulate(&net, m, &g->config.to, &g->config.mac, 0);
+    sl_net_encapsulate(&net, m, &gen->config.to, &gen->config.mac, 0);
 }
 
-static struct rte_mbuf *alloc_mbuf(struct bench_generator *g)
+static struct rte_mbuf *alloc_mbuf(struct bench_generator *gen)
 {
-    struct rte_mbuf *m = rte_pktmbuf_alloc(g->queues[0].pool);
+    struct rte_mbuf *m = rte_pktmbuf_alloc(gen->queues[0].pool);
     SL_ASSERT(m != NULL);
     return m;
 }
 
-static void send_packet(struct bench_queue *q, struct rte_mbuf *m)
+static void send_packet(struct bench_queue *queue, struct rte_mbuf *m)
 {
-    if (rte_eth_tx_burst(q->generator->port.ethdev_id, q->number, &m, 1) == 0)
+    if (rte_eth_tx_burst(queue->generator->port.ethdev_id, queue->number, &m, 1) == 0)
         rte_pktmbuf_free(m);
 }
 
@@ -97,39 +99,39 @@ static void send_packet(struct bench_queue *q, struct rte_mbuf *m)
  * Return the payload if the packet is a frame of this cluster; the caller then frees the mbuf.
  * Otherwise consume the packet, handling ARP and ND, and return NULL.
  */
-static uint8_t *classify_packet(struct bench_queue *q, struct rte_mbuf *m)
+static uint8_t *classify_packet(struct bench_queue *queue, struct rte_mbuf *m)
 {
-    struct bench_generator *g = q->generator;
-    uint8_t *frame = rte_pktmbuf_mtod_offset(m, uint8_t *, g->payload_at);
+    struct bench_generator *gen = queue->generator;
+    uint8_t *frame = rte_pktmbuf_mtod_offset(m, uint8_t *, gen->payload_at);
     struct sl_net_rx rx;
-    if (m->data_len >= g->payload_at + SL_HEADER_BYTES + SL_PROBE_BODY_BYTES &&
+    if (m->data_len >= gen->payload_at + SL_HEADER_BYTES + SL_PROBE_BODY_BYTES &&
         frame[AT_VERSION] == SL_WIRE_VERSION &&
-        sl_be32_load(frame + AT_CLUSTER) == g->members.cluster.id)
+        sl_be32_load(frame + AT_CLUSTER) == gen->members.cluster.id)
         return frame;
-    if (sl_net_classify(&g->net, m, &rx) != SL_NET_NEIGHBOR) {
+    if (sl_net_classify(&gen->net, m, &rx) != SL_NET_NEIGHBOR) {
         rte_pktmbuf_free(m);
         return NULL;
     }
-    rte_spinlock_lock(&g->neighbors_lock);
-    g->locker = q;
-    sl_neighbor_input(g->neighbors, m, &rx.l3, sl_time_ns(CLOCK_MONOTONIC));
-    g->locker = g->queues;
-    rte_spinlock_unlock(&g->neighbors_lock);
+    rte_spinlock_lock(&gen->neighbors_lock);
+    gen->locker = queue;
+    sl_neighbor_input(gen->neighbors, m, &rx.l3, sl_time_ns(CLOCK_MONOTONIC));
+    gen->locker = gen->queues;
+    rte_spinlock_unlock(&gen->neighbors_lock);
     return NULL;
 }
 
-/* Polls each queue once. Returns a packet with a frame of the cluster, or NULL. */
-static struct rte_mbuf *poll_queues(struct bench_generator *g)
+/* Poll each RX queue once. Return the first packet that belongs to this cluster, or NULL. */
+static struct rte_mbuf *poll_queues(struct bench_generator *gen)
 {
     struct rte_mbuf *m;
-    for (uint16_t i = 0; i < g->port.queues; i++)
-        if (rte_eth_rx_burst(g->port.ethdev_id, i, &m, 1) == 1 &&
-            classify_packet(&g->queues[i], m) != NULL)
+    for (uint16_t i = 0; i < gen->port.queues; i++)
+        if (rte_eth_rx_burst(gen->port.ethdev_id, i, &m, 1) == 1 &&
+            classify_packet(&gen->queues[i], m) != NULL)
             return m;
     return NULL;
 }
 
-/* ---- the link ---- */
+/* ---- link setup and address resolution ---- */
 
 #define LINK_MS 10000
 
@@ -168,76 +170,77 @@ static void defer_signals(void)
 }
 
 /* After a signal, close the port and terminate. No other lcore may be using the port. */
-static void exit_if_interrupted(struct bench_generator *g)
+static void exit_if_interrupted(struct bench_generator *gen)
 {
     if (!is_interrupted)
         return;
-    sl_port_close(&g->port);
+    sl_port_close(&gen->port);
     signal(is_interrupted, SIG_DFL);
     raise(is_interrupted);
     /* Exit explicitly, because the signal does not terminate PID 1 of a container. */
     _Exit(1);
 }
 
-static int await_link(struct bench_generator *g)
+static int await_link(struct bench_generator *gen)
 {
     const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + LINK_MS * MS;
     for (; sl_time_ns(CLOCK_MONOTONIC) < end_ns; rte_delay_us_sleep(1000)) {
-        exit_if_interrupted(g);
-        if (sl_port_effective_link_state(&g->port) == SL_LINK_UP)
+        exit_if_interrupted(gen);
+        if (sl_port_effective_link_state(&gen->port) == SL_LINK_UP)
             return 0;
     }
-    warnx("the link of %s is down; %s", g->config.spec.text,
-          g->config.spec.kind == SL_PORT_MEMIF ? SL_MEMIF_REFUSED_ADVICE
-                                               : "check the cable, and that the node is running");
+    warnx("the link of %s is down; %s", gen->config.spec.text,
+          gen->config.spec.kind == SL_PORT_MEMIF ? SL_MEMIF_REFUSED_ADVICE
+                                                 : "check the cable, and that the node is running");
     return -1;
 }
 
 /* Run duplicate address detection, and resolve the node's MAC address if it was not given. */
-static int resolve_addresses(struct bench_generator *g)
+static int resolve_addresses(struct bench_generator *gen)
 {
-    const struct sl_neighbor_host host = {g, neighbor_allocate, neighbor_transmit,
+    const struct sl_neighbor_host host = {gen, neighbor_allocate, neighbor_transmit,
                                           on_address_conflict, NULL};
     uint64_t now_ns = sl_time_ns(CLOCK_MONOTONIC);
     const uint64_t end_ns = now_ns + LINK_MS * MS;
-    g->neighbors = sl_neighbors_create(&g->net, &host);
-    SL_ASSERT(g->neighbors != NULL);
-    sl_neighbor_start_address_guard(g->neighbors, now_ns);
+    gen->neighbors = sl_neighbors_create(&gen->net, &host);
+    SL_ASSERT(gen->neighbors != NULL);
+    sl_neighbor_start_address_guard(gen->neighbors, now_ns);
     for (; now_ns < end_ns; now_ns = sl_time_ns(CLOCK_MONOTONIC)) {
-        exit_if_interrupted(g);
-        rte_pktmbuf_free(poll_queues(g));
-        sl_neighbor_tick(g->neighbors, now_ns);
-        if (sl_neighbors_address_state(g->neighbors) == SL_ADDRESS_DUPLICATE) {
+        exit_if_interrupted(gen);
+        rte_pktmbuf_free(poll_queues(gen));
+        sl_neighbor_tick(gen->neighbors, now_ns);
+        if (sl_neighbors_address_state(gen->neighbors) == SL_ADDRESS_DUPLICATE) {
             warnx("another host has the address of %s; specify a free one with --from",
-                  sl_endpoint_text(&g->config.from).text);
+                  sl_endpoint_text(&gen->config.from).text);
             return -1;
         }
-        if (sl_neighbors_address_state(g->neighbors) == SL_ADDRESS_PROBING)
+        if (sl_neighbors_address_state(gen->neighbors) == SL_ADDRESS_PROBING)
             continue;
-        if (!rte_is_zero_ether_addr(&g->config.mac) ||
-            sl_neighbor_find(g->neighbors, g->config.to.ip, &g->config.mac))
+        if (!rte_is_zero_ether_addr(&gen->config.mac) ||
+            sl_neighbor_find(gen->neighbors, gen->config.to.ip, &gen->config.mac))
             return 0;
-        sl_neighbor_resolve(g->neighbors, g->config.to.ip, now_ns);
+        sl_neighbor_resolve(gen->neighbors, gen->config.to.ip, now_ns);
     }
     warnx("%s does not reply to ARP or neighbor discovery on %s; check that the node is running on "
           "that link with that address",
-          sl_endpoint_text(&g->config.to).text, g->config.spec.text);
+          sl_endpoint_text(&gen->config.to).text, gen->config.spec.text);
     return -1;
 }
 
-static void create_net(struct bench_generator *g)
+static void create_net(struct bench_generator *gen)
 {
-    const bool is_v4 = sl_endpoint_is_v4(&g->config.to);
-    struct sl_net_family *family = is_v4 ? &g->net.v4 : &g->net.v6;
-    g->net = (struct sl_net){.mac = g->port.mac,
-                             .vlan_id = g->config.vlan_id,
-                             .dscp = 48,
-                             .hop_limit = 64,
-                             .mtu = g->port.mtu};
+    const bool is_v4 = sl_endpoint_is_v4(&gen->config.to);
+    struct sl_net_family *family = is_v4 ? &gen->net.v4 : &gen->net.v6;
+    gen->net = (struct sl_net){.mac = gen->port.mac,
+                               .vlan_id = gen->config.vlan_id,
+                               .dscp = 48,
+                               .hop_limit = 64,
+                               .mtu = gen->port.mtu};
     family->set = true; /* prefix length 0 makes every address on-link */
-    memcpy(family->address, g->config.from.ip + (is_v4 ? 12 : 0), is_v4 ? 4 : 16);
-    sl_nd_link_local(g->net.link_local, &g->port.mac);
-    g->payload_at = sl_link_header_bytes(&g->net) + bench_header_bytes(!is_v4) - BENCH_ETHER_BYTES;
+    memcpy(family->address, gen->config.from.ip + (is_v4 ? 12 : 0), is_v4 ? 4 : 16);
+    sl_nd_derive_link_local(gen->net.link_local, &gen->port.mac);
+    gen->payload_at =
+        sl_link_header_bytes(&gen->net) + bench_header_bytes(!is_v4) - BENCH_ETHER_BYTES;
 }
 
 /* ---- control requests ---- */
@@ -252,41 +255,44 @@ struct request {
     uint8_t frame[SL_FRAME_BYTES];
 };
 
-/* Consume the packet. Return true if it is the reply, which is copied to `q`, or an echo. */
-static bool match_reply(struct bench_generator *g, struct rte_mbuf *m, uint32_t probe,
-                        struct request *q)
+/*
+ * Consume the packet. Return true if it is the reply, which then overwrites `request`, or an echo
+ * of the request.
+ */
+static bool match_reply(struct bench_generator *gen, struct rte_mbuf *m, uint32_t probe,
+                        struct request *request)
 {
-    uint8_t *frame = rte_pktmbuf_mtod_offset(m, uint8_t *, g->payload_at);
-    const uint32_t bytes = m->data_len - g->payload_at;
+    uint8_t *frame = rte_pktmbuf_mtod_offset(m, uint8_t *, gen->payload_at);
+    const uint32_t bytes = m->data_len - gen->payload_at;
     const bool is_for_probe =
-        sl_be32_load(frame + SL_HEADER_PROBE_AT) == probe && bytes <= sizeof(q->frame);
-    g->target.is_echo |= is_for_probe && frame[SL_HEADER_TYPE_AT] == q->type;
+        sl_be32_load(frame + SL_HEADER_PROBE_AT) == probe && bytes <= sizeof(request->frame);
+    gen->target.is_echo |= is_for_probe && frame[SL_HEADER_TYPE_AT] == request->type;
     const bool is_reply =
-        is_for_probe && frame[SL_HEADER_TYPE_AT] == q->reply_type &&
-        bytes >= sl_frame_records_offset(q->reply_type) &&
-        (g->config.key == NULL || bench_senders_open_frame(&g->senders, frame, bytes));
+        is_for_probe && frame[SL_HEADER_TYPE_AT] == request->reply_type &&
+        bytes >= sl_frame_records_offset(request->reply_type) &&
+        (gen->config.key == NULL || bench_senders_open_frame(&gen->senders, frame, bytes));
     if (is_reply)
-        memcpy(q->frame, frame, q->bytes = bytes);
+        memcpy(request->frame, frame, request->bytes = bytes);
     rte_pktmbuf_free(m);
-    return is_reply || (is_for_probe && g->target.is_echo);
+    return is_reply || (is_for_probe && gen->target.is_echo);
 }
 
 /* Send a request until it gets a reply. Return false after `tries` timeouts. */
-static bool send_request(struct bench_generator *g, struct request *q, int tries)
+static bool send_request(struct bench_generator *gen, struct request *request, int tries)
 {
     while (tries-- > 0) {
         const uint32_t probe =
             SL_PROBE_HAS_PAIR_KEY - 1 - (uint32_t)rte_rand_max(1u << BENCH_AHEAD_BITS);
-        const uint32_t at =
-            q->type == SL_FRAME_PING ? sl_frame_records_offset(q->type) : SL_HEADER_BYTES;
-        struct rte_mbuf *m = alloc_mbuf(g);
-        memcpy(write_frame_header(g, m, q->type, CONTROL_SENDER, probe) + at, q->frame + at,
-               q->bytes - at);
-        seal_and_encapsulate(g, m, CONTROL_SENDER, CONTROL_SENDER, q->bytes);
-        send_packet(g->queues, m);
+        const uint32_t at = request->type == SL_FRAME_PING ? sl_frame_records_offset(request->type)
+                                                           : SL_HEADER_BYTES;
+        struct rte_mbuf *m = alloc_mbuf(gen);
+        memcpy(write_frame_header(gen, m, request->type, CONTROL_SENDER, probe) + at,
+               request->frame + at, request->bytes - at);
+        seal_and_encapsulate(gen, m, CONTROL_SENDER, CONTROL_SENDER, request->bytes);
+        send_packet(gen->queues, m);
         for (const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + REQUEST_TIMEOUT_MS * MS;
              sl_time_ns(CLOCK_MONOTONIC) < end_ns;)
-            if ((m = poll_queues(g)) != NULL && match_reply(g, m, probe, q))
+            if ((m = poll_queues(gen)) != NULL && match_reply(gen, m, probe, request))
                 return true;
     }
     return false;
@@ -296,26 +302,26 @@ static bool send_request(struct bench_generator *g, struct request *q, int tries
  * Request the records in an ID range and update the live member count. The request is padded,
  * because a reply to an unvalidated address cannot be larger than the request.
  */
-static bool request_sync(struct bench_generator *g, uint64_t first_id, uint64_t last_id,
-                         struct request *q)
+static bool request_sync(struct bench_generator *gen, uint64_t first_id, uint64_t last_id,
+                         struct request *request)
 {
     const uint32_t at = sl_frame_records_offset(SL_FRAME_SYNC_REQUEST);
-    *q = (struct request){SL_FRAME_SYNC_REQUEST, SL_FRAME_SYNC, SL_FRAME_BYTES_MIN, {0}};
+    *request = (struct request){SL_FRAME_SYNC_REQUEST, SL_FRAME_SYNC, SL_FRAME_BYTES_MIN, {0}};
     struct sl_sync_body body = {.first_id = first_id, .last_id = last_id};
-    sl_sync_body_write(q->frame, &body);
-    sl_record_write_pad(q->frame + at, q->bytes - at);
-    if (!send_request(g, q, REQUEST_TRIES))
+    sl_sync_body_write(request->frame, &body);
+    sl_record_write_pad(request->frame + at, request->bytes - at);
+    if (!send_request(gen, request, REQUEST_TRIES))
         return false;
-    sl_sync_body_read(q->frame, &body);
-    g->target.live_count = body.live_count;
+    sl_sync_body_read(request->frame, &body);
+    gen->target.live_count = body.live_count;
     return true;
 }
 
 /* Find a record of the given type in a SYNC reply. */
-static bool find_record(const struct request *q, uint8_t type, struct sl_record *record)
+static bool find_record(const struct request *request, uint8_t type, struct sl_record *record)
 {
-    struct sl_record_cursor cursor = {q->frame + sl_frame_records_offset(SL_FRAME_SYNC),
-                                      q->frame + q->bytes};
+    struct sl_record_cursor cursor = {request->frame + sl_frame_records_offset(SL_FRAME_SYNC),
+                                      request->frame + request->bytes};
     enum sl_wire_error error;
     while (sl_record_next(&cursor, record, &error))
         if (record->type == type)
@@ -324,62 +330,65 @@ static bool find_record(const struct request *q, uint8_t type, struct sl_record 
 }
 
 /* A node silently drops frames that it cannot decrypt, so list all likely causes. */
-static int report_no_reply(const struct bench_generator *g)
+static int report_no_reply(const struct bench_generator *gen)
 {
     char sealed[48] = "unencrypted";
-    if (g->config.key != NULL)
-        snprintf(sealed, sizeof(sealed), "encrypted with key %04x", g->config.key->id);
+    if (gen->config.key != NULL)
+        snprintf(sealed, sizeof(sealed), "encrypted with key %04x", gen->config.key->id);
     warnx("%s does not reply to packets for cluster '%s' that are %s. It has stopped, or uses a "
           "different primary key, cluster, UDP port or MAC address: check `starling info` on the "
           "node. Pass a copy of its configuration with --config, or use --keys, --cluster and --to",
-          sl_endpoint_text(&g->config.to).text, g->config.cluster, sealed);
+          sl_endpoint_text(&gen->config.to).text, gen->config.cluster, sealed);
     return -1;
 }
 
-static int identify_node(struct bench_generator *g)
+static int identify_node(struct bench_generator *gen)
 {
-    struct bench_target *t = &g->target;
-    struct request q;
+    struct bench_target *target = &gen->target;
+    struct request request;
     struct sl_record own;
-    if (!request_sync(g, 1, UINT64_MAX, &q))
-        return report_no_reply(g);
-    if (t->is_echo) {
-        t->id = g->members.ids[0];
-        snprintf(t->name, sizeof(t->name), "an echo");
+    if (!request_sync(gen, 1, UINT64_MAX, &request))
+        return report_no_reply(gen);
+    if (target->is_echo) {
+        target->id = gen->members.ids[0];
+        snprintf(target->name, sizeof(target->name), "an echo");
         return 0;
     }
-    t->id = sl_be64_load(q.frame + SL_HEADER_SENDER_AT);
-    t->is_in_use = t->live_count > 1 || find_record(&q, SL_RECORD_DEAD, &own) ||
-                   (sl_be32_load(q.frame + SL_HEADER_SUMMARY_AT + 4) & SL_UNSETTLED_JOINING) != 0;
-    if (!request_sync(g, t->id, t->id, &q) || !find_record(&q, SL_RECORD_ALIVE, &own)) {
+    target->id = sl_be64_load(request.frame + SL_HEADER_SENDER_AT);
+    target->is_in_use =
+        target->live_count > 1 || find_record(&request, SL_RECORD_DEAD, &own) ||
+        (sl_be32_load(request.frame + SL_HEADER_SUMMARY_AT + 4) & SL_UNSETTLED_JOINING) != 0;
+    if (!request_sync(gen, target->id, target->id, &request) ||
+        !find_record(&request, SL_RECORD_ALIVE, &own)) {
         warnx("the node did not return its own record; try again once it has joined");
         return -1;
     }
-    t->word = own.word;
+    target->word = own.word;
     for (uint32_t i = 0; i < own.identity.name_bytes; i++)
-        t->name[i] = isprint((unsigned char)own.identity.name[i]) ? own.identity.name[i] : '?';
+        target->name[i] = isprint((unsigned char)own.identity.name[i]) ? own.identity.name[i] : '?';
     return 0;
 }
 
-int bench_generator_check_no_restart(struct bench_generator *g)
+int bench_generator_check_no_restart(struct bench_generator *gen)
 {
-    const uint64_t generation = sl_word_generation(g->target.word);
-    if (identify_node(g) != 0)
+    const uint64_t generation = sl_word_generation(gen->target.word);
+    if (identify_node(gen) != 0)
         return -1;
-    if (sl_word_generation(g->target.word) == generation)
+    if (sl_word_generation(gen->target.word) == generation)
         return 0;
-    warnx("%s restarted during the test; measure again", g->target.name);
+    warnx("%s restarted during the test; measure again", gen->target.name);
     return -1;
 }
 
 /* Sends one PING and waits for its reply, so that the node is awake. */
-static void wake_node(struct bench_generator *g)
+static void wake_node(struct bench_generator *gen)
 {
-    struct request q = {SL_FRAME_PING, SL_FRAME_ACK, sl_frame_records_offset(SL_FRAME_PING), {0}};
-    (void)send_request(g, &q, 1);
+    struct request request = {
+        SL_FRAME_PING, SL_FRAME_ACK, sl_frame_records_offset(SL_FRAME_PING), {0}};
+    (void)send_request(gen, &request, 1);
 }
 
-/* ---- introducing members ---- */
+/* ---- adding emulated members to the node's member table ---- */
 
 #define BATCH          16 /* members that are alive at once */
 #define BATCH_TRIES    20
@@ -390,91 +399,93 @@ static void wake_node(struct bench_generator *g)
  * from others. All members use one UDP flow, so that one worker receives the joins, leaves and sync
  * request in order.
  */
-static void send_join(struct bench_generator *g, uint32_t number)
+static void send_join(struct bench_generator *gen, uint32_t number)
 {
     char name[BENCH_NAME_BYTES];
-    struct sl_identity identity = bench_member_identity(&g->members, number, name);
-    struct rte_mbuf *m = alloc_mbuf(g);
+    struct sl_identity identity = bench_member_identity(&gen->members, number, name);
+    struct rte_mbuf *m = alloc_mbuf(gen);
     identity.v4 = (struct sl_endpoint){0};
-    *(sl_endpoint_is_v4(&g->config.from) ? &identity.v4 : &identity.v6) = g->config.from;
-    uint8_t *records = write_frame_header(g, m, SL_FRAME_GOSSIP, number, 0) + SL_HEADER_BYTES;
-    const uint32_t bytes = sl_record_write_alive(records, SL_FRAME_BYTES, g->members.ids[number],
-                                                 g->members.words[number], &identity);
-    seal_and_encapsulate(g, m, number, CONTROL_SENDER, SL_HEADER_BYTES + bytes);
-    send_packet(g->queues, m);
+    *(sl_endpoint_is_v4(&gen->config.from) ? &identity.v4 : &identity.v6) = gen->config.from;
+    uint8_t *records = write_frame_header(gen, m, SL_FRAME_GOSSIP, number, 0) + SL_HEADER_BYTES;
+    const uint32_t bytes = sl_record_write_alive(records, SL_FRAME_BYTES, gen->members.ids[number],
+                                                 gen->members.words[number], &identity);
+    seal_and_encapsulate(gen, m, number, CONTROL_SENDER, SL_HEADER_BYTES + bytes);
+    send_packet(gen->queues, m);
 }
 
-static void send_leaves(struct bench_generator *g, uint32_t first, uint32_t end)
+static void send_leaves(struct bench_generator *gen, uint32_t first, uint32_t end)
 {
-    struct rte_mbuf *m = alloc_mbuf(g);
-    uint8_t *frame = write_frame_header(g, m, SL_FRAME_GOSSIP, CONTROL_SENDER, 0);
+    struct rte_mbuf *m = alloc_mbuf(gen);
+    uint8_t *frame = write_frame_header(gen, m, SL_FRAME_GOSSIP, CONTROL_SENDER, 0);
     uint32_t bytes = SL_HEADER_BYTES;
     for (uint32_t number = first; number < end; number++)
-        bytes += sl_record_write_left(frame + bytes, SL_FRAME_BYTES - bytes, g->members.ids[number],
-                                      sl_word_with_status(g->members.words[number], SL_LEFT));
-    seal_and_encapsulate(g, m, CONTROL_SENDER, CONTROL_SENDER, bytes);
-    send_packet(g->queues, m);
+        bytes +=
+            sl_record_write_left(frame + bytes, SL_FRAME_BYTES - bytes, gen->members.ids[number],
+                                 sl_word_with_status(gen->members.words[number], SL_LEFT));
+    seal_and_encapsulate(gen, m, CONTROL_SENDER, CONTROL_SENDER, bytes);
+    send_packet(gen->queues, m);
 }
 
 /*
  * Make a batch of members join and leave. Retry until the node lists the last one as left and has
  * no other live members, because it ignores a LEFT that it processes before the member's ALIVE.
  */
-static bool join_and_leave_batch(struct bench_generator *g, uint32_t first, uint32_t end)
+static bool join_and_leave_batch(struct bench_generator *gen, uint32_t first, uint32_t end)
 {
-    struct request q;
+    struct request request;
     struct sl_record last;
     for (int try = 0; try < BATCH_TRIES; try++) {
         for (uint32_t number = first; number < end; number++)
-            send_join(g, number);
-        wake_node(g);
-        send_leaves(g, first, end);
-        wake_node(g);
-        if (!request_sync(g, g->members.ids[end - 1], g->members.ids[end - 1], &q))
+            send_join(gen, number);
+        wake_node(gen);
+        send_leaves(gen, first, end);
+        wake_node(gen);
+        if (!request_sync(gen, gen->members.ids[end - 1], gen->members.ids[end - 1], &request))
             return false;
-        if (find_record(&q, SL_RECORD_LEFT, &last) && g->target.live_count == 1)
+        if (find_record(&request, SL_RECORD_LEFT, &last) && gen->target.live_count == 1)
             return true;
         rte_delay_us_sleep(BATCH_PAUSE_MS * 1000);
     }
     return false;
 }
 
-int bench_generator_join_members(struct bench_generator *g)
+int bench_generator_join_members(struct bench_generator *gen)
 {
-    const struct bench_target *t = &g->target;
-    const uint32_t count = g->members.count;
-    bool is_done = !t->is_in_use;
+    const struct bench_target *target = &gen->target;
+    const uint32_t count = gen->members.count;
+    bool is_done = !target->is_in_use;
     /* Use the node's own generation, because it could mistake an older one for a replay. */
-    for (uint32_t i = 0; !t->is_echo && i < count; i++)
-        g->members.words[i] = sl_word(sl_word_generation(t->word), 1, SL_ALIVE);
-    g->senders.gap = 1; /* keep the TX counter from running ahead of the clock */
+    for (uint32_t i = 0; !target->is_echo && i < count; i++)
+        gen->members.words[i] = sl_word(sl_word_generation(target->word), 1, SL_ALIVE);
+    gen->senders.gap = 1; /* keep the TX counter from running ahead of the clock */
     /* Stop for a signal only between batches, so that no emulated member is left alive. */
-    for (uint32_t first = 1; is_done && !is_interrupted && !t->is_echo && first < count;
+    for (uint32_t first = 1; is_done && !is_interrupted && !target->is_echo && first < count;
          first += BATCH) {
         bench_progress("introducing member %u of %u", first, count);
-        is_done = join_and_leave_batch(g, first, RTE_MIN(first + BATCH, count));
+        is_done = join_and_leave_batch(gen, first, RTE_MIN(first + BATCH, count));
     }
-    g->senders.gap = count;
+    gen->senders.gap = count;
     bench_progress_end();
-    if (t->is_in_use || t->live_count > 1)
-        warnx("%s has other members; use --records 0, which adds no emulated members", t->name);
+    if (target->is_in_use || target->live_count > 1)
+        warnx("%s has other members; use --records 0, which adds no emulated members",
+              target->name);
     else if (!is_done)
         warnx("%s did not accept %u emulated members: its protocol.max_members is too low, or it "
               "accepts only signed claims; use fewer --members, or --records 0",
-              t->name, count);
+              target->name, count);
     return is_done && !is_interrupted ? 0 : -1;
 }
 
-/* ---- opening ---- */
+/* ---- opening and closing the generator ---- */
 
-static int open_queue(struct bench_generator *g, uint16_t number)
+static int open_queue(struct bench_generator *gen, uint16_t number)
 {
-    struct bench_queue *q = &g->queues[number];
+    struct bench_queue *queue = &gen->queues[number];
     char name[RTE_MEMPOOL_NAMESIZE];
     snprintf(name, sizeof(name), "queue%u", number);
-    *q = (struct bench_queue){.generator = g, .number = number, .random.state = number + 1u};
-    q->pool = sl_packet_pool_create(name, PACKETS, BENCH_FRAME_MAX, SOCKET_ID_ANY);
-    if (q->pool == NULL) {
+    *queue = (struct bench_queue){.generator = gen, .number = number, .random.state = number + 1u};
+    queue->pool = sl_packet_pool_create(name, PACKETS, BENCH_FRAME_MAX, SOCKET_ID_ANY);
+    if (queue->pool == NULL) {
         warnx("cannot allocate packet buffers: %s", rte_strerror(rte_errno));
         return -1;
     }
@@ -482,49 +493,51 @@ static int open_queue(struct bench_generator *g, uint16_t number)
 }
 
 /* Derive TX counters from the clock, because the node rejects those below an earlier run's. */
-static int open_senders(struct bench_generator *g)
+static int open_senders(struct bench_generator *gen)
 {
     const double counter = (double)sl_time_ns(CLOCK_REALTIME) / 1e9 * (1u << SL_KEY_FRAMES_BITS);
-    if (bench_sealing_create(&g->sealing, g->config.key) != 0)
+    if (bench_sealing_create(&gen->sealing, gen->config.key) != 0)
         return -1;
-    return bench_senders_create(&g->senders, &g->sealing, g->members.count, (uint64_t)counter);
+    return bench_senders_create(&gen->senders, &gen->sealing, gen->members.count,
+                                (uint64_t)counter);
 }
 
-int bench_generator_open(struct bench_generator *g, const struct bench_generator_config *c)
+int bench_generator_open(struct bench_generator *gen, const struct bench_generator_config *config)
 {
     struct sl_port_config port = {
-        .spec = c->spec, .queues = (uint16_t)c->load.workers, .udp_port = FIRST_PORT};
-    *g = (struct bench_generator){.config = *c, .boot_salt = rte_rand(), .locker = g->queues};
-    if (bench_members_create(&g->members, c->cluster, c->load.members, false) != 0 ||
-        (c->key != NULL && open_senders(g) != 0))
+        .spec = config->spec, .queues = (uint16_t)config->load.workers, .udp_port = FIRST_PORT};
+    *gen =
+        (struct bench_generator){.config = *config, .boot_salt = rte_rand(), .locker = gen->queues};
+    if (bench_members_create(&gen->members, config->cluster, config->load.members, false) != 0 ||
+        (config->key != NULL && open_senders(gen) != 0))
         return -1;
     for (uint16_t i = 0; i < port.queues; i++) {
-        if (open_queue(g, i) != 0)
+        if (open_queue(gen, i) != 0)
             return -1;
-        port.pool[i] = g->queues[i].pool;
+        port.pool[i] = gen->queues[i].pool;
     }
-    port.v6.set = !sl_endpoint_is_v4(&c->from);
-    memcpy(port.v6.ip, c->from.ip, sizeof(port.v6.ip));
+    port.v6.set = !sl_endpoint_is_v4(&config->from);
+    memcpy(port.v6.ip, config->from.ip, sizeof(port.v6.ip));
     defer_signals();
-    if (sl_port_open(&g->port, &port) != 0 || await_link(g) != 0)
+    if (sl_port_open(&gen->port, &port) != 0 || await_link(gen) != 0)
         return -1;
-    create_net(g);
-    return resolve_addresses(g) != 0 ? -1 : identify_node(g);
+    create_net(gen);
+    return resolve_addresses(gen) != 0 ? -1 : identify_node(gen);
 }
 
-void bench_generator_close(struct bench_generator *g)
+void bench_generator_close(struct bench_generator *gen)
 {
-    exit_if_interrupted(g);
-    if (g->neighbors != NULL)
-        sl_neighbors_destroy(g->neighbors);
-    sl_port_close(&g->port);
-    for (struct bench_queue *q = g->queues; q < g->queues + BENCH_QUEUES_MAX; q++) {
-        free(q->frames);
-        free(q->due_tsc);
+    exit_if_interrupted(gen);
+    if (gen->neighbors != NULL)
+        sl_neighbors_destroy(gen->neighbors);
+    sl_port_close(&gen->port);
+    for (struct bench_queue *queue = gen->queues; queue < gen->queues + BENCH_QUEUES_MAX; queue++) {
+        free(queue->frames);
+        free(queue->due_tsc);
     }
-    bench_senders_destroy(&g->senders);
-    bench_sealing_destroy(&g->sealing);
-    bench_members_destroy(&g->members);
+    bench_senders_destroy(&gen->senders);
+    bench_sealing_destroy(&gen->sealing);
+    bench_members_destroy(&gen->members);
 }
 
 /* ---- preparing PINGs ---- */
@@ -544,47 +557,48 @@ static double tsc_to_seconds(uint64_t tsc)
     return (double)tsc / (double)rte_get_tsc_hz();
 }
 
-static uint32_t next_sender(struct bench_queue *q)
+static uint32_t next_sender(struct bench_queue *queue)
 {
-    const struct bench_load *load = &q->generator->config.load;
-    q->sender += load->workers;
-    if (q->sender < FIRST_SENDER + load->workers || q->sender >= load->members)
-        q->sender = FIRST_SENDER + q->number;
-    return q->sender;
+    const struct bench_load *load = &queue->generator->config.load;
+    queue->sender += load->workers;
+    if (queue->sender < FIRST_SENDER + load->workers || queue->sender >= load->members)
+        queue->sender = FIRST_SENDER + queue->number;
+    return queue->sender;
 }
 
-static void write_ping(struct bench_queue *q, struct rte_mbuf *m, uint32_t slot)
+static void write_ping(struct bench_queue *queue, struct rte_mbuf *m, uint32_t slot)
 {
-    struct bench_generator *g = q->generator;
-    const uint32_t sender = next_sender(q), bytes = g->frame_bytes - g->payload_at;
+    struct bench_generator *gen = queue->generator;
+    const uint32_t sender = next_sender(queue), bytes = gen->frame_bytes - gen->payload_at;
     uint32_t at = sl_frame_records_offset(SL_FRAME_PING);
     rte_pktmbuf_reset(m);
-    uint8_t *frame = write_frame_header(g, m, SL_FRAME_PING, sender,
-                                        ((uint32_t)q->number << BENCH_AHEAD_BITS | slot) + 1);
-    for (uint32_t i = 0; i < g->config.load.records; i++)
-        at += bench_member_put_refuted_accusation(
-            &g->members, bench_random_member(&g->members, &q->random), frame + at, bytes - at);
+    uint8_t *frame = write_frame_header(gen, m, SL_FRAME_PING, sender,
+                                        ((uint32_t)queue->number << BENCH_AHEAD_BITS | slot) + 1);
+    for (uint32_t i = 0; i < gen->config.load.records; i++)
+        at += bench_member_write_refuted_accusation(
+            &gen->members, bench_random_member(&gen->members, &queue->random), frame + at,
+            bytes - at);
     if (at < bytes)
         sl_record_write_pad(frame + at, bytes - at);
-    seal_and_encapsulate(g, m, sender, sender, bytes);
+    seal_and_encapsulate(gen, m, sender, sender, bytes);
 }
 
 /* Prepare enough PINGs for the rest of the trial, up to the ring size. */
 static int refill_ring(void *queue)
 {
     struct bench_queue *q = queue;
-    const struct bench_generator *g = q->generator;
-    const double seconds = tsc_to_seconds(g->end_tsc - g->start_tsc);
-    const double pps = g->pace.pps > 0 ? g->pace.pps / g->port.queues : 1e9;
+    const struct bench_generator *gen = q->generator;
+    const double seconds = tsc_to_seconds(gen->end_tsc - gen->start_tsc);
+    const double pps = gen->pace.pps > 0 ? gen->pace.pps / gen->port.queues : 1e9;
     const uint64_t wanted =
-        RTE_MIN((uint64_t)(pps * seconds) + BENCH_BURST, (uint64_t)g->config.ahead);
+        RTE_MIN((uint64_t)(pps * seconds) + BENCH_BURST, (uint64_t)gen->config.ahead);
     struct rte_mbuf *m = rte_pktmbuf_alloc(q->pool);
     SL_ASSERT(m != NULL);
     for (; q->prepared - q->used < wanted; q->prepared++) {
-        const uint32_t slot = (uint32_t)(q->prepared % g->config.ahead);
+        const uint32_t slot = (uint32_t)(q->prepared % gen->config.ahead);
         write_ping(q, m, slot);
-        memcpy(q->frames + (size_t)slot * g->frame_bytes, rte_pktmbuf_mtod(m, void *),
-               g->frame_bytes);
+        memcpy(q->frames + (size_t)slot * gen->frame_bytes, rte_pktmbuf_mtod(m, void *),
+               gen->frame_bytes);
     }
     rte_pktmbuf_free(m);
     return 0;
@@ -594,32 +608,32 @@ static int refill_ring(void *queue)
  * Sealing a PING costs about as much as replying to it, so PINGs are sealed in advance. A trial is
  * split into parts, and the rings are refilled between them.
  */
-int bench_generator_prepare_pings(struct bench_generator *g)
+int bench_generator_prepare_pings(struct bench_generator *gen)
 {
-    const struct bench_load *load = &g->config.load;
-    const uint32_t min = g->payload_at + sl_frame_records_offset(SL_FRAME_PING) +
+    const struct bench_load *load = &gen->config.load;
+    const uint32_t min = gen->payload_at + sl_frame_records_offset(SL_FRAME_PING) +
                          load->records * SL_RECORD_ACCUSATION_BYTES;
-    g->frame_bytes = load->frame_bytes == 0 ? min : load->frame_bytes - BENCH_FCS_BYTES;
-    if (g->frame_bytes != min && g->frame_bytes < min + SL_RECORD_HEAD_BYTES) {
+    gen->frame_bytes = load->frame_bytes == 0 ? min : load->frame_bytes - BENCH_FCS_BYTES;
+    if (gen->frame_bytes != min && gen->frame_bytes < min + SL_RECORD_HEAD_BYTES) {
         warnx("--frame-bytes %u: a PING with %u records takes %u bytes, or with "
               "padding %u or more",
               load->frame_bytes, load->records, min + BENCH_FCS_BYTES,
               min + BENCH_FCS_BYTES + SL_RECORD_HEAD_BYTES);
         return -1;
     }
-    const uint32_t max = g->port.mtu + sl_link_header_bytes(&g->net);
-    if (g->frame_bytes > max) {
+    const uint32_t max = gen->port.mtu + sl_link_header_bytes(&gen->net);
+    if (gen->frame_bytes > max) {
         warnx("port %s: its MTU of %u allows Ethernet frames of %u bytes, not %u; lower "
               "--frame-bytes or --records",
-              g->config.spec.text, g->port.mtu, max + BENCH_FCS_BYTES,
-              g->frame_bytes + BENCH_FCS_BYTES);
+              gen->config.spec.text, gen->port.mtu, max + BENCH_FCS_BYTES,
+              gen->frame_bytes + BENCH_FCS_BYTES);
         return -1;
     }
-    for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
-        q->frames = malloc((size_t)g->config.ahead * g->frame_bytes);
-        q->due_tsc = calloc(g->config.ahead, sizeof(*q->due_tsc));
-        if (q->frames == NULL || q->due_tsc == NULL) {
-            warnx("--ahead %u: not enough memory for that many packets", g->config.ahead);
+    for (struct bench_queue *queue = gen->queues; queue < gen->queues + gen->port.queues; queue++) {
+        queue->frames = malloc((size_t)gen->config.ahead * gen->frame_bytes);
+        queue->due_tsc = calloc(gen->config.ahead, sizeof(*queue->due_tsc));
+        if (queue->frames == NULL || queue->due_tsc == NULL) {
+            warnx("--ahead %u: not enough memory for that many packets", gen->config.ahead);
             return -1;
         }
     }
@@ -628,9 +642,9 @@ int bench_generator_prepare_pings(struct bench_generator *g)
 
 /* ---- sending and receiving ---- */
 
-static uint64_t part_end_tsc(const struct bench_generator *g)
+static uint64_t trial_part_end_tsc(const struct bench_generator *gen)
 {
-    return is_interrupted ? 0 : __atomic_load_n(&g->end_tsc, __ATOMIC_RELAXED);
+    return is_interrupted ? 0 : __atomic_load_n(&gen->end_tsc, __ATOMIC_RELAXED);
 }
 
 /*
@@ -639,13 +653,13 @@ static uint64_t part_end_tsc(const struct bench_generator *g)
  */
 static bool receive_replies(struct bench_queue *q)
 {
-    struct bench_generator *g = q->generator;
+    struct bench_generator *gen = q->generator;
     struct rte_mbuf *burst[BENCH_BURST];
-    const uint8_t reply_type = g->target.is_echo ? SL_FRAME_PING : SL_FRAME_ACK;
-    const uint16_t count = rte_eth_rx_burst(g->port.ethdev_id, q->number, burst, BENCH_BURST);
+    const uint8_t reply_type = gen->target.is_echo ? SL_FRAME_PING : SL_FRAME_ACK;
+    const uint16_t count = rte_eth_rx_burst(gen->port.ethdev_id, q->number, burst, BENCH_BURST);
     const uint64_t now_tsc = rte_rdtsc();
-    const uint64_t part_tsc = RTE_MIN(now_tsc, part_end_tsc(g) - 1);
-    const uint64_t trial_tsc = g->done_tsc + RTE_MAX(part_tsc, g->start_tsc) - g->start_tsc;
+    const uint64_t part_tsc = RTE_MIN(now_tsc, trial_part_end_tsc(gen) - 1);
+    const uint64_t trial_tsc = gen->done_tsc + RTE_MAX(part_tsc, gen->start_tsc) - gen->start_tsc;
     struct sl_histogram *latency_ns = q->latency_ns[trial_tsc / ms_to_tsc(1000)];
     const double ns_per_tsc = 1e9 / (double)rte_get_tsc_hz();
     uint32_t done = 0, replies[BENCH_QUEUES_MAX] = {0};
@@ -656,13 +670,13 @@ static bool receive_replies(struct bench_queue *q)
         burst[done++] = burst[i];
         const uint32_t probe = sl_be32_load(frame + SL_HEADER_PROBE_AT) - 1;
         const uint32_t queue = probe >> BENCH_AHEAD_BITS, slot = probe % (1u << BENCH_AHEAD_BITS);
-        if (frame[SL_HEADER_TYPE_AT] != reply_type || queue >= g->port.queues ||
-            slot >= g->config.ahead)
+        if (frame[SL_HEADER_TYPE_AT] != reply_type || queue >= gen->port.queues ||
+            slot >= gen->config.ahead)
             continue;
-        uint64_t *due = &g->queues[queue].due_tsc[slot];
+        uint64_t *due = &gen->queues[queue].due_tsc[slot];
         const uint64_t due_tsc = __atomic_load_n(due, __ATOMIC_RELAXED);
         /* Ignore duplicate replies, and replies to PINGs from an earlier part of the trial. */
-        if (due_tsc < g->start_tsc)
+        if (due_tsc < gen->start_tsc)
             continue;
         __atomic_store_n(due, 0, __ATOMIC_RELAXED);
         replies[queue]++;
@@ -670,38 +684,44 @@ static bool receive_replies(struct bench_queue *q)
         sl_histogram_record(latency_ns,
                             (uint64_t)((double)(now_tsc - RTE_MIN(due_tsc, now_tsc)) * ns_per_tsc));
     }
-    for (uint16_t i = 0; done > 0 && i < g->port.queues; i++) /* one atomic add per burst */
-        __atomic_fetch_add(&g->queues[i].replied, replies[i], __ATOMIC_RELAXED);
+    for (uint16_t i = 0; done > 0 && i < gen->port.queues; i++) /* one atomic add per burst */
+        __atomic_fetch_add(&gen->queues[i].replied, replies[i], __ATOMIC_RELAXED);
     rte_pktmbuf_free_bulk(burst, done);
     return q->reply_tsc == now_tsc;
 }
 
-static uint64_t reply_count(const struct bench_queue *q)
+static uint64_t reply_count(const struct bench_queue *queue)
 {
-    return __atomic_load_n(&q->replied, __ATOMIC_RELAXED);
+    return __atomic_load_n(&queue->replied, __ATOMIC_RELAXED);
 }
 
-/* Sends up to a burst. The first PING is due at `due_tsc`, the next ones `interval` ticks apart.
- * Returns how many the port took. */
-static uint32_t send_pings(struct bench_queue *q, uint32_t count, double due_tsc, double interval)
+/*
+ * Send up to one burst of PINGs. The first is due at `due_tsc`, and the others follow `interval`
+ * TSC cycles apart. Return how many the TX queue accepted.
+ */
+static uint32_t send_pings(struct bench_queue *queue, uint32_t count, double due_tsc,
+                           double interval)
 {
-    struct bench_generator *g = q->generator;
+    struct bench_generator *gen = queue->generator;
     struct rte_mbuf *burst[BENCH_BURST];
-    if (q->prepared - q->used < count) {
-        __atomic_store_n(&g->end_tsc, RTE_MIN(rte_rdtsc(), part_end_tsc(g)), __ATOMIC_RELAXED);
+    if (queue->prepared - queue->used < count) {
+        __atomic_store_n(&gen->end_tsc, RTE_MIN(rte_rdtsc(), trial_part_end_tsc(gen)),
+                         __ATOMIC_RELAXED);
         return 0;
     }
-    if (rte_pktmbuf_alloc_bulk(q->pool, burst, count) != 0)
+    if (rte_pktmbuf_alloc_bulk(queue->pool, burst, count) != 0)
         return 0;
-    for (uint32_t i = 0, slot = (uint32_t)(q->used % g->config.ahead); i < count; i++) {
-        memcpy(rte_pktmbuf_append(burst[i], (uint16_t)g->frame_bytes),
-               q->frames + (size_t)slot * g->frame_bytes, g->frame_bytes);
-        __atomic_store_n(&q->due_tsc[slot], (uint64_t)(due_tsc + i * interval), __ATOMIC_RELAXED);
-        slot = slot + 1 < g->config.ahead ? slot + 1 : 0;
+    for (uint32_t i = 0, slot = (uint32_t)(queue->used % gen->config.ahead); i < count; i++) {
+        memcpy(rte_pktmbuf_append(burst[i], (uint16_t)gen->frame_bytes),
+               queue->frames + (size_t)slot * gen->frame_bytes, gen->frame_bytes);
+        __atomic_store_n(&queue->due_tsc[slot], (uint64_t)(due_tsc + i * interval),
+                         __ATOMIC_RELAXED);
+        slot = slot + 1 < gen->config.ahead ? slot + 1 : 0;
     }
-    const uint32_t sent = rte_eth_tx_burst(g->port.ethdev_id, q->number, burst, (uint16_t)count);
+    const uint32_t sent =
+        rte_eth_tx_burst(gen->port.ethdev_id, queue->number, burst, (uint16_t)count);
     rte_pktmbuf_free_bulk(burst + sent, count - sent);
-    q->used += sent;
+    queue->used += sent;
     return sent;
 }
 
@@ -709,49 +729,51 @@ static uint32_t send_pings(struct bench_queue *q, uint32_t count, double due_tsc
  * Open loop: send PINGs at a fixed rate. Latency counts from when a PING was due, so there is no
  * coordinated omission.
  */
-static void send_at_rate(struct bench_queue *q)
+static void send_open_loop(struct bench_queue *queue)
 {
-    const struct bench_generator *g = q->generator;
-    const double interval = (double)rte_get_tsc_hz() * g->port.queues / g->pace.pps;
-    const double start = (double)g->start_tsc + interval * q->number / g->port.queues;
+    const struct bench_generator *gen = queue->generator;
+    const double interval = (double)rte_get_tsc_hz() * gen->port.queues / gen->pace.pps;
+    const double start = (double)gen->start_tsc + interval * queue->number / gen->port.queues;
     const double late_tsc = (double)ms_to_tsc(LATE_MS);
     uint64_t done = 0, now_tsc;
-    while ((now_tsc = rte_rdtsc()) < part_end_tsc(g)) {
+    while ((now_tsc = rte_rdtsc()) < trial_part_end_tsc(gen)) {
         const uint64_t due =
             (double)now_tsc < start ? 0 : 1 + (uint64_t)(((double)now_tsc - start) / interval);
         const uint32_t count = (uint32_t)RTE_MIN(due - done, (uint64_t)BENCH_BURST);
         const double due_tsc = start + (double)done * interval;
-        const uint32_t sent = count > 0 ? send_pings(q, count, due_tsc, interval) : 0;
+        const uint32_t sent = count > 0 ? send_pings(queue, count, due_tsc, interval) : 0;
         for (uint32_t i = 0; i < sent && due_tsc + i * interval + late_tsc < (double)now_tsc; i++)
-            q->late++;
+            queue->late++;
         /* End this part of the trial early if the prepared PINGs have run out. */
-        if (sent == 0 && q->prepared - q->used < count)
+        if (sent == 0 && queue->prepared - queue->used < count)
             break;
-        q->offered += sent;
-        q->unsent += count - sent;
+        queue->offered += sent;
+        queue->unsent += count - sent;
         done += count;
-        receive_replies(q);
+        receive_replies(queue);
     }
-    const double behind = ((double)part_end_tsc(g) - late_tsc - start) / interval - (double)done;
-    q->unsent += behind > 0 ? (uint64_t)behind : 0;
+    const double behind =
+        ((double)trial_part_end_tsc(gen) - late_tsc - start) / interval - (double)done;
+    queue->unsent += behind > 0 ? (uint64_t)behind : 0;
 }
 
-/* Closed loop: keep the window full. Outstanding PINGs are written off after LINGER_MS. */
-static void send_in_window(struct bench_queue *q)
+/* Closed loop: keep the window full. Outstanding PINGs leave it after LINGER_MS without a reply. */
+static void send_closed_loop(struct bench_queue *queue)
 {
-    const struct bench_generator *g = q->generator;
-    uint64_t replied = reply_count(q), lost = q->offered - replied, since_tsc = g->start_tsc;
-    for (uint64_t now_tsc; (now_tsc = rte_rdtsc()) < part_end_tsc(g);) {
-        if (q->offered + BENCH_BURST <= replied + lost + g->pace.window)
-            q->offered += send_pings(q, BENCH_BURST, (double)now_tsc, 0);
-        receive_replies(q);
-        if (replied == reply_count(q) && now_tsc - since_tsc <= ms_to_tsc(LINGER_MS))
+    const struct bench_generator *gen = queue->generator;
+    uint64_t replied = reply_count(queue), lost = queue->offered - replied,
+             since_tsc = gen->start_tsc;
+    for (uint64_t now_tsc; (now_tsc = rte_rdtsc()) < trial_part_end_tsc(gen);) {
+        if (queue->offered + BENCH_BURST <= replied + lost + gen->pace.window)
+            queue->offered += send_pings(queue, BENCH_BURST, (double)now_tsc, 0);
+        receive_replies(queue);
+        if (replied == reply_count(queue) && now_tsc - since_tsc <= ms_to_tsc(LINGER_MS))
             continue;
-        if (replied == reply_count(q))
-            lost = q->offered - replied;
-        if (replied < g->pace.window)
-            q->ramp_tsc = now_tsc;
-        replied = reply_count(q);
+        if (replied == reply_count(queue))
+            lost = queue->offered - replied;
+        if (replied < gen->pace.window)
+            queue->ramp_tsc = now_tsc;
+        replied = reply_count(queue);
         since_tsc = now_tsc;
     }
 }
@@ -759,149 +781,157 @@ static void send_in_window(struct bench_queue *q)
 static int run_trial_part(void *queue)
 {
     struct bench_queue *q = queue;
-    const struct bench_generator *g = q->generator;
-    while (rte_rdtsc() < g->start_tsc)
+    const struct bench_generator *gen = q->generator;
+    while (rte_rdtsc() < gen->start_tsc)
         receive_replies(q);
-    (g->pace.pps > 0 ? send_at_rate : send_in_window)(q);
+    (gen->pace.pps > 0 ? send_open_loop : send_closed_loop)(q);
     return 0;
 }
 
 /* ---- trials ---- */
 
-static void run_on_queues(struct bench_generator *g, lcore_function_t *run)
+static void run_on_queues(struct bench_generator *gen, lcore_function_t *run)
 {
-    for (unsigned i = 1; i < g->port.queues; i++)
-        rte_eal_remote_launch(run, &g->queues[i], i);
-    run(g->queues);
+    for (unsigned i = 1; i < gen->port.queues; i++)
+        rte_eal_remote_launch(run, &gen->queues[i], i);
+    run(gen->queues);
     rte_eal_mp_wait_lcore();
-    exit_if_interrupted(g);
+    exit_if_interrupted(gen);
 }
 
-/* Receives the last replies of a part, and adds the part's counts to `flow`. */
-static void finish_trial_part(struct bench_generator *g, struct bench_flow *flow)
+/* Wait for the outstanding replies of this part of the trial, and add its counts to `flow`. */
+static void finish_trial_part(struct bench_generator *gen, struct bench_flow *flow)
 {
     const uint64_t limit_tsc =
-        g->end_tsc + ms_to_tsc(g->pace.has_long_drain ? LONG_DRAIN_MS : LINGER_MS);
-    uint64_t last_tsc = g->end_tsc, awaited;
-    const uint64_t window = g->pace.window;
+        gen->end_tsc + ms_to_tsc(gen->pace.has_long_drain ? LONG_DRAIN_MS : LINGER_MS);
+    uint64_t last_tsc = gen->end_tsc, awaited;
+    const uint64_t window = gen->pace.window;
     double seconds = 0;
-    bool goes_on;
+    bool keep_waiting;
     do {
-        goes_on = rte_rdtsc() < limit_tsc;
+        keep_waiting = rte_rdtsc() < limit_tsc;
         awaited = 0;
-        for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
-            goes_on |= receive_replies(q);
-            awaited += q->offered - q->replied;
+        for (struct bench_queue *queue = gen->queues; queue < gen->queues + gen->port.queues;
+             queue++) {
+            keep_waiting |= receive_replies(queue);
+            awaited += queue->offered - queue->replied;
         }
-    } while (goes_on && awaited > 0);
-    for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
-        last_tsc = RTE_MAX(last_tsc, q->reply_tsc);
+    } while (keep_waiting && awaited > 0);
+    for (struct bench_queue *queue = gen->queues; queue < gen->queues + gen->port.queues; queue++) {
+        last_tsc = RTE_MAX(last_tsc, queue->reply_tsc);
         /*
          * A traffic shaper's burst credit speeds up the first window of PINGs, so extrapolate the
          * duration from the later ones.
          */
-        if (g->pace.pps == 0 && q->replied > 2 * window && q->ramp_tsc > g->start_tsc)
-            seconds = RTE_MAX(seconds, tsc_to_seconds(last_tsc - q->ramp_tsc) * (double)q->replied /
-                                           (double)(q->replied - window));
-        flow->offered += q->offered;
-        flow->replied += q->replied;
-        flow->unsent += q->unsent;
-        flow->late += q->late;
-        q->offered = q->replied = q->unsent = q->late = 0;
+        if (gen->pace.pps == 0 && queue->replied > 2 * window && queue->ramp_tsc > gen->start_tsc)
+            seconds =
+                RTE_MAX(seconds, tsc_to_seconds(last_tsc - queue->ramp_tsc) *
+                                     (double)queue->replied / (double)(queue->replied - window));
+        flow->offered += queue->offered;
+        flow->replied += queue->replied;
+        flow->unsent += queue->unsent;
+        flow->late += queue->late;
+        queue->offered = queue->replied = queue->unsent = queue->late = 0;
     }
-    flow->seconds += RTE_MAX(seconds, tsc_to_seconds(last_tsc - g->start_tsc));
+    flow->seconds += RTE_MAX(seconds, tsc_to_seconds(last_tsc - gen->start_tsc));
 }
 
-static void alloc_histograms(struct bench_generator *g, uint32_t seconds)
+static void alloc_histograms(struct bench_generator *gen, uint32_t seconds)
 {
-    for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
-        q->latency_ns = calloc(seconds, sizeof(*q->latency_ns));
-        SL_ASSERT(q->latency_ns != NULL);
+    for (struct bench_queue *queue = gen->queues; queue < gen->queues + gen->port.queues; queue++) {
+        queue->latency_ns = calloc(seconds, sizeof(*queue->latency_ns));
+        SL_ASSERT(queue->latency_ns != NULL);
         for (uint32_t i = 0; i < seconds; i++)
-            q->latency_ns[i] = bench_histogram_create();
+            queue->latency_ns[i] = bench_histogram_create();
     }
 }
 
-/* Moves the queues' latencies of one second of the trial to `l`, which may be NULL. */
-static void merge_interval_histograms(struct bench_generator *g, uint32_t second, uint64_t from_tsc,
-                                      uint64_t to_tsc, struct bench_latency *l)
+/*
+ * Merge all queues' histograms for one second of the trial into `latency`, or discard them if it is
+ * NULL.
+ */
+static void merge_interval_histograms(struct bench_generator *gen, uint32_t second,
+                                      uint64_t from_tsc, uint64_t to_tsc,
+                                      struct bench_latency *latency)
 {
-    struct sl_histogram *sum = g->queues[0].latency_ns[second];
-    for (uint16_t i = 1; i < g->port.queues; i++) {
-        sl_histogram_merge(sum, g->queues[i].latency_ns[second]);
-        free(g->queues[i].latency_ns[second]);
+    struct sl_histogram *sum = gen->queues[0].latency_ns[second];
+    for (uint16_t i = 1; i < gen->port.queues; i++) {
+        sl_histogram_merge(sum, gen->queues[i].latency_ns[second]);
+        free(gen->queues[i].latency_ns[second]);
     }
-    if (l != NULL)
-        sl_histogram_merge(l->all_ns, sum);
-    if (l == NULL || !l->wants_intervals) {
+    if (latency != NULL)
+        sl_histogram_merge(latency->all_ns, sum);
+    if (latency == NULL || !latency->wants_intervals) {
         free(sum);
         return;
     }
-    l->intervals = reallocarray(l->intervals, l->count + 1, sizeof(*l->intervals));
-    SL_ASSERT(l->intervals != NULL);
-    l->intervals[l->count++] =
-        (struct sl_hdr_entry){"starling", sum, tsc_to_seconds(from_tsc - l->start_tsc),
+    latency->intervals =
+        reallocarray(latency->intervals, latency->count + 1, sizeof(*latency->intervals));
+    SL_ASSERT(latency->intervals != NULL);
+    latency->intervals[latency->count++] =
+        (struct sl_hdr_entry){"starling", sum, tsc_to_seconds(from_tsc - latency->start_tsc),
                               tsc_to_seconds(to_tsc - from_tsc)};
 }
 
-struct bench_flow bench_generator_run(struct bench_generator *g, const struct bench_pace *pace,
+struct bench_flow bench_generator_run(struct bench_generator *gen, const struct bench_pace *pace,
                                       uint32_t ms, struct bench_latency *latency)
 {
-    const uint64_t missed = sl_port_counts(&g->port).missed, trial_tsc = ms_to_tsc(ms);
+    const uint64_t missed = sl_port_counts(&gen->port).missed, trial_tsc = ms_to_tsc(ms);
     struct bench_flow flow = {0};
     uint64_t from_tsc = 0;
     uint32_t second = 0;
-    g->pace = *pace;
-    alloc_histograms(g, (ms + 999) / 1000);
-    for (g->done_tsc = 0; g->done_tsc < trial_tsc; g->done_tsc += g->end_tsc - g->start_tsc) {
-        g->end_tsc = g->start_tsc + trial_tsc - g->done_tsc;
-        run_on_queues(g, refill_ring);
+    gen->pace = *pace;
+    alloc_histograms(gen, (ms + 999) / 1000);
+    for (gen->done_tsc = 0; gen->done_tsc < trial_tsc;
+         gen->done_tsc += gen->end_tsc - gen->start_tsc) {
+        gen->end_tsc = gen->start_tsc + trial_tsc - gen->done_tsc;
+        run_on_queues(gen, refill_ring);
         /*
          * Wake the node first, because after an idle period it treats the first PINGs as stale
          * backlog and drops most of them.
          */
-        wake_node(g);
-        g->start_tsc = rte_rdtsc() + ms_to_tsc(2 * SL_BACKLOG_NS / 1000000);
-        g->end_tsc = g->start_tsc + trial_tsc - g->done_tsc;
-        run_on_queues(g, run_trial_part);
-        finish_trial_part(g, &flow);
-        if (g->done_tsc == 0)
-            from_tsc = g->start_tsc;
+        wake_node(gen);
+        gen->start_tsc = rte_rdtsc() + ms_to_tsc(2 * SL_BACKLOG_NS / 1000000);
+        gen->end_tsc = gen->start_tsc + trial_tsc - gen->done_tsc;
+        run_on_queues(gen, run_trial_part);
+        finish_trial_part(gen, &flow);
+        if (gen->done_tsc == 0)
+            from_tsc = gen->start_tsc;
         for (; second * 1000 < ms; second++) {
             const uint64_t to_tsc =
-                g->start_tsc + ms_to_tsc(RTE_MIN(ms, (second + 1) * 1000)) - g->done_tsc;
-            if (to_tsc > g->end_tsc)
+                gen->start_tsc + ms_to_tsc(RTE_MIN(ms, (second + 1) * 1000)) - gen->done_tsc;
+            if (to_tsc > gen->end_tsc)
                 break;
-            merge_interval_histograms(g, second, from_tsc, to_tsc, latency);
+            merge_interval_histograms(gen, second, from_tsc, to_tsc, latency);
             from_tsc = to_tsc;
         }
     }
-    for (uint16_t i = 0; i < g->port.queues; i++)
-        free(g->queues[i].latency_ns);
-    flow.missed = RTE_MIN(sl_port_counts(&g->port).missed - missed, flow.offered - flow.replied);
+    for (uint16_t i = 0; i < gen->port.queues; i++)
+        free(gen->queues[i].latency_ns);
+    flow.missed = RTE_MIN(sl_port_counts(&gen->port).missed - missed, flow.offered - flow.replied);
     flow.lost = flow.offered - flow.replied - flow.missed;
-    g->was_slow |= flow.unsent + flow.missed > flow.lost;
+    gen->was_slow |= flow.unsent + flow.missed > flow.lost;
     return flow;
 }
 
-/* ---- captures ---- */
+/* ---- pcap output ---- */
 
-int bench_generator_write_pcap(struct bench_generator *g, const char *path)
+int bench_generator_write_pcap(struct bench_generator *gen, const char *path)
 {
     const struct {
         uint32_t magic;
         uint16_t major, minor;
         uint32_t reserved[2], longest_bytes, link_type;
     } head = {0xa1b2c3d4, 2, 4, {0}, BENCH_FRAME_MAX, 1}; /* host byte order; link type Ethernet */
-    struct rte_mbuf *m = rte_pktmbuf_alloc(g->queues[0].pool);
+    struct rte_mbuf *m = rte_pktmbuf_alloc(gen->queues[0].pool);
     FILE *out = fopen(path, "we");
     bool is_written = out != NULL && fwrite(&head, sizeof(head), 1, out) == 1;
-    for (uint32_t i = 0; is_written && !is_interrupted && i < g->config.ahead; i++) {
+    for (uint32_t i = 0; is_written && !is_interrupted && i < gen->config.ahead; i++) {
         /* Timestamps are 1 us apart. */
-        const uint32_t packet[] = {i / 1000000, i % 1000000, g->frame_bytes, g->frame_bytes};
-        write_ping(&g->queues[i % g->port.queues], m, i);
+        const uint32_t packet[] = {i / 1000000, i % 1000000, gen->frame_bytes, gen->frame_bytes};
+        write_ping(&gen->queues[i % gen->port.queues], m, i);
         is_written = fwrite(packet, sizeof(packet), 1, out) == 1 &&
-                     fwrite(rte_pktmbuf_mtod(m, void *), g->frame_bytes, 1, out) == 1;
+                     fwrite(rte_pktmbuf_mtod(m, void *), gen->frame_bytes, 1, out) == 1;
     }
     rte_pktmbuf_free(m);
     if (out != NULL && fclose(out) == 0 && is_written)

@@ -29,8 +29,8 @@ struct bench_generator_config {
     struct rte_ether_addr mac; /* the node's MAC, or zero to resolve it */
     uint16_t vlan_id;
     const char *cluster;
-    const struct sl_group_key *key; /* NULL if encryption is off */
-    struct bench_load load;         /* `workers` is the number of queues */
+    const struct sl_cluster_key *key; /* NULL if encryption is off */
+    struct bench_load load;           /* `workers` is the number of queues */
     uint32_t ahead; /* maximum number of PINGs that each queue prepares in advance */
 };
 
@@ -55,7 +55,7 @@ struct bench_queue {
     uint64_t *due_tsc;       /* due time of each PING in flight; any queue clears it on a reply */
     uint64_t prepared, used; /* producer and consumer counters of the ring */
 
-    /* Counts of the running trial. */
+    /* Packet counters for the current part of the trial. */
     uint64_t offered, unsent, late; /* see struct bench_flow */
     /* In a closed loop, the time at which the first full window of PINGs had been replied to. */
     uint64_t ramp_tsc;
@@ -98,16 +98,16 @@ struct bench_generator {
 /* ---- setup: these return 0, or -1 after printing an error ---- */
 
 /* Open the port and identify the node. Requires EAL. Close the generator even if this fails. */
-int bench_generator_open(struct bench_generator *g, const struct bench_generator_config *config);
-void bench_generator_close(struct bench_generator *g);
+int bench_generator_open(struct bench_generator *gen, const struct bench_generator_config *config);
+void bench_generator_close(struct bench_generator *gen);
 
 /* Make the emulated members known to the node. Fails unless the node is standalone. */
-int bench_generator_join_members(struct bench_generator *g);
+int bench_generator_join_members(struct bench_generator *gen);
 
 /* Verify that the node still replies and has not restarted, which would invalidate the results. */
-int bench_generator_check_no_restart(struct bench_generator *g);
+int bench_generator_check_no_restart(struct bench_generator *gen);
 
-/* ---- the load ---- */
+/* ---- sending load ---- */
 
 /* PING counts. Each offered PING is either replied to, lost or missed. */
 struct bench_flow {
@@ -129,14 +129,14 @@ struct bench_latency {
 };
 
 /* Determine the frame size and allocate the queues' rings. */
-int bench_generator_prepare_pings(struct bench_generator *g);
+int bench_generator_prepare_pings(struct bench_generator *gen);
 
 /*
  * Send PINGs for `ms` milliseconds, not counting the pauses needed to prepare more. Add the samples
  * to `latency` unless it is NULL.
  */
-struct bench_flow bench_generator_run(struct bench_generator *g, const struct bench_pace *pace,
+struct bench_flow bench_generator_run(struct bench_generator *gen, const struct bench_pace *pace,
                                       uint32_t ms, struct bench_latency *latency);
 
 /* Writes config.ahead PINGs into a capture file (pcap), for another generator. */
-int bench_generator_write_pcap(struct bench_generator *g, const char *path);
+int bench_generator_write_pcap(struct bench_generator *gen, const char *path);

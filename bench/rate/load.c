@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-const char *const bench_case_names[] = {"ping-ack",    "stale-updates", "novel-updates", "sync",
-                                        "state-stale", "state-novel",   "mixed",         NULL};
+const char *const bench_case_names[] = {"ping-ack",    "stale-updates", "new-updates", "sync",
+                                        "state-stale", "state-new",     "mixed",       NULL};
 
 const char *const bench_suite_names[] = {"none", "AES-128-GCM", "AES-256-GCM", "ChaCha20-Poly1305",
                                          NULL};

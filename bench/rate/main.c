@@ -9,7 +9,7 @@
 #include "lib/base/version.h"
 #include "ports/os/process.h"
 
-static const struct bench_command *const commands[] = {&bench_packet,       &bench_sealed,
+static const struct bench_command *const commands[] = {&bench_packet,       &bench_encrypted,
                                                        &bench_generate,     &bench_compare,
                                                        &bench_flow_command, &bench_crowd};
 

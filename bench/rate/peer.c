@@ -172,23 +172,23 @@ struct bench_kernel_peer {
 /* Reply with a canned datagram, which is the minimum work for a socket-based server. */
 static void *serve_canned_reply(void *argument)
 {
-    struct bench_kernel_peer *p = argument;
+    struct bench_kernel_peer *peer = argument;
     struct sockaddr_in from[BATCH];
     struct mmsghdr messages[BATCH];
-    struct iovec in[BATCH], out = {p->reply, p->reply_bytes};
-    while (!__atomic_load_n(&p->stop, __ATOMIC_RELAXED)) {
+    struct iovec in[BATCH], out = {peer->reply, peer->reply_bytes};
+    while (!__atomic_load_n(&peer->stop, __ATOMIC_RELAXED)) {
         for (int i = 0; i < BATCH; i++) {
-            in[i] = (struct iovec){p->pings[i], DATAGRAM_BYTES};
+            in[i] = (struct iovec){peer->pings[i], DATAGRAM_BYTES};
             messages[i].msg_hdr = (struct msghdr){.msg_name = &from[i],
                                                   .msg_namelen = sizeof(from[i]),
                                                   .msg_iov = &in[i],
                                                   .msg_iovlen = 1};
         }
-        int n = recvmmsg(p->fd, messages, BATCH, MSG_WAITFORONE, NULL);
+        int n = recvmmsg(peer->fd, messages, BATCH, MSG_WAITFORONE, NULL);
         for (int i = 0; i < n; i++)
             messages[i].msg_hdr.msg_iov = &out;
         for (int sent = 0, once; sent < n; sent += once) {
-            once = sendmmsg(p->fd, messages + sent, (unsigned)(n - sent), 0);
+            once = sendmmsg(peer->fd, messages + sent, (unsigned)(n - sent), 0);
             if (once <= 0)
                 break;
         }
@@ -196,15 +196,15 @@ static void *serve_canned_reply(void *argument)
     return NULL;
 }
 
-static int open_server(struct bench_kernel_peer *p, uint16_t *port)
+static int open_server(struct bench_kernel_peer *peer, uint16_t *port)
 {
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     struct timeval timeout = {0, IDLE_POLL_US};
     socklen_t bytes = sizeof(at);
-    p->fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (p->fd < 0 || bind(p->fd, (struct sockaddr *)&at, sizeof(at)) != 0 ||
-        setsockopt(p->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) != 0 ||
-        getsockname(p->fd, (struct sockaddr *)&at, &bytes) != 0)
+    peer->fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (peer->fd < 0 || bind(peer->fd, (struct sockaddr *)&at, sizeof(at)) != 0 ||
+        setsockopt(peer->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) != 0 ||
+        getsockname(peer->fd, (struct sockaddr *)&at, &bytes) != 0)
         return -errno;
     *port = ntohs(at.sin_port);
     return 0;
@@ -213,44 +213,45 @@ static int open_server(struct bench_kernel_peer *p, uint16_t *port)
 struct bench_kernel_peer *bench_kernel_peer_start(int cpu, const uint8_t *ping, uint32_t ping_bytes,
                                                   uint32_t reply_bytes)
 {
-    struct bench_kernel_peer *p = calloc(1, sizeof(*p));
+    struct bench_kernel_peer *peer = calloc(1, sizeof(*peer));
     uint16_t port = 0;
-    if (p == NULL)
+    if (peer == NULL)
         return NULL;
-    p->reply_bytes = reply_bytes;
-    memcpy(p->reply, ping, ping_bytes < reply_bytes ? ping_bytes : reply_bytes);
-    int error = open_server(p, &port);
+    peer->reply_bytes = reply_bytes;
+    memcpy(peer->reply, ping, ping_bytes < reply_bytes ? ping_bytes : reply_bytes);
+    int error = open_server(peer, &port);
     if (error == 0)
-        error = start_thread(serve_canned_reply, p, cpu, &p->thread, &p->clock);
-    if (error == 0 && client_open(&p->client, port, ping, ping_bytes) == 0)
-        return p;
+        error = start_thread(serve_canned_reply, peer, cpu, &peer->thread, &peer->clock);
+    if (error == 0 && client_open(&peer->client, port, ping, ping_bytes) == 0)
+        return peer;
     fprintf(stderr, "starling-bench: cannot start a UDP server on 127.0.0.1: %s\n",
             strerror(-error));
-    free(p);
+    free(peer);
     return NULL;
 }
 
-int bench_kernel_peer_run(struct bench_kernel_peer *p, uint32_t ms, struct bench_peer_result *out)
+int bench_kernel_peer_run(struct bench_kernel_peer *peer, uint32_t ms,
+                          struct bench_peer_result *out)
 {
     uint64_t elapsed_ns;
-    uint64_t before_ns = sl_time_ns(p->clock);
-    uint64_t replies = client_run(&p->client, ms, &elapsed_ns);
+    uint64_t before_ns = sl_time_ns(peer->clock);
+    uint64_t replies = client_run(&peer->client, ms, &elapsed_ns);
     if (replies == 0)
         return -1;
     out->acks_per_s = (double)replies * 1e9 / (double)elapsed_ns;
-    out->cpu_ns_per_ack = (double)(sl_time_ns(p->clock) - before_ns) / (double)replies;
+    out->cpu_ns_per_ack = (double)(sl_time_ns(peer->clock) - before_ns) / (double)replies;
     return 0;
 }
 
-void bench_kernel_peer_stop(struct bench_kernel_peer *p)
+void bench_kernel_peer_stop(struct bench_kernel_peer *peer)
 {
-    if (p == NULL)
+    if (peer == NULL)
         return;
-    __atomic_store_n(&p->stop, true, __ATOMIC_RELAXED);
-    pthread_join(p->thread, NULL);
-    client_close(&p->client);
-    close(p->fd);
-    free(p);
+    __atomic_store_n(&peer->stop, true, __ATOMIC_RELAXED);
+    pthread_join(peer->thread, NULL);
+    client_close(&peer->client);
+    close(peer->fd);
+    free(peer);
 }
 
 /* ---- memberlist ---- */
@@ -263,7 +264,7 @@ void bench_kernel_peer_stop(struct bench_kernel_peer *p)
 
 struct bench_memberlist_peer {
     struct bench_client client;
-    uint8_t sealed[64]; /* the sealed ping, if sealing is on */
+    uint8_t sealed[64]; /* the encrypted PING, if encryption is on */
     pid_t pid;
     FILE *to, *from;
 };
@@ -328,7 +329,7 @@ static void run_program(const char *path, int cpu, bool is_sealed, const int to[
     _exit(127);
 }
 
-static int start_program(struct bench_memberlist_peer *p, int cpu, bool is_sealed)
+static int start_program(struct bench_memberlist_peer *peer, int cpu, bool is_sealed)
 {
     char path[640], line[64];
     int to[2], from[2];
@@ -342,48 +343,49 @@ static int start_program(struct bench_memberlist_peer *p, int cpu, bool is_seale
     }
     if (pipe2(to, O_CLOEXEC) != 0 || pipe2(from, O_CLOEXEC) != 0)
         return -1;
-    p->pid = fork();
-    if (p->pid == 0)
+    peer->pid = fork();
+    if (peer->pid == 0)
         run_program(path, cpu, is_sealed, to, from);
     close(to[0]);
     close(from[1]);
-    p->to = fdopen(to[1], "w");
-    p->from = fdopen(from[0], "r");
-    if (p->pid > 0 && p->to != NULL && p->from != NULL &&
-        fgets(line, sizeof(line), p->from) != NULL)
-        return client_open(&p->client, (uint16_t)atoi(line), is_sealed ? p->sealed : minimal_ping,
-                           is_sealed ? seal_ping(p->sealed) : (uint32_t)sizeof(minimal_ping));
+    peer->to = fdopen(to[1], "w");
+    peer->from = fdopen(from[0], "r");
+    if (peer->pid > 0 && peer->to != NULL && peer->from != NULL &&
+        fgets(line, sizeof(line), peer->from) != NULL)
+        return client_open(&peer->client, (uint16_t)atoi(line),
+                           is_sealed ? peer->sealed : minimal_ping,
+                           is_sealed ? seal_ping(peer->sealed) : (uint32_t)sizeof(minimal_ping));
     fprintf(stderr, "starling-bench: memberlist skipped: %s failed to start\n", path);
     return -1;
 }
 
 struct bench_memberlist_peer *bench_memberlist_peer_start(int cpu, bool is_sealed)
 {
-    struct bench_memberlist_peer *p = calloc(1, sizeof(*p));
-    if (p == NULL)
+    struct bench_memberlist_peer *peer = calloc(1, sizeof(*peer));
+    if (peer == NULL)
         return NULL;
-    p->client.fd = -1;
-    if (start_program(p, cpu, is_sealed) == 0)
-        return p;
-    bench_memberlist_peer_stop(p);
+    peer->client.fd = -1;
+    if (start_program(peer, cpu, is_sealed) == 0)
+        return peer;
+    bench_memberlist_peer_stop(peer);
     return NULL;
 }
 
-static double cpu_ns(struct bench_memberlist_peer *p)
+static double query_memberlist_cpu_ns(struct bench_memberlist_peer *peer)
 {
     char line[64];
-    fputs("\n", p->to);
-    fflush(p->to);
-    return fgets(line, sizeof(line), p->from) != NULL ? strtod(line, NULL) : 0;
+    fputs("\n", peer->to);
+    fflush(peer->to);
+    return fgets(line, sizeof(line), peer->from) != NULL ? strtod(line, NULL) : 0;
 }
 
-int bench_memberlist_peer_run(struct bench_memberlist_peer *p, uint32_t ms,
+int bench_memberlist_peer_run(struct bench_memberlist_peer *peer, uint32_t ms,
                               struct bench_peer_result *out)
 {
     uint64_t elapsed_ns;
-    double before = cpu_ns(p);
-    uint64_t replies = client_run(&p->client, ms, &elapsed_ns);
-    double used = cpu_ns(p) - before;
+    double before = query_memberlist_cpu_ns(peer);
+    uint64_t replies = client_run(&peer->client, ms, &elapsed_ns);
+    double used = query_memberlist_cpu_ns(peer) - before;
     if (replies == 0 || used <= 0)
         return -1;
     out->acks_per_s = (double)replies * 1e9 / (double)elapsed_ns;
@@ -391,18 +393,18 @@ int bench_memberlist_peer_run(struct bench_memberlist_peer *p, uint32_t ms,
     return 0;
 }
 
-void bench_memberlist_peer_stop(struct bench_memberlist_peer *p)
+void bench_memberlist_peer_stop(struct bench_memberlist_peer *peer)
 {
-    if (p == NULL)
+    if (peer == NULL)
         return;
-    if (p->to != NULL)
-        fclose(p->to); /* the memberlist process exits when its stdin is closed */
-    if (p->from != NULL)
-        fclose(p->from);
-    if (p->pid > 0)
-        waitpid(p->pid, NULL, 0);
-    client_close(&p->client);
-    free(p);
+    if (peer->to != NULL)
+        fclose(peer->to); /* the memberlist process exits when its stdin is closed */
+    if (peer->from != NULL)
+        fclose(peer->from);
+    if (peer->pid > 0)
+        waitpid(peer->pid, NULL, 0);
+    client_close(&peer->client);
+    free(peer);
 }
 
 /* ---- the node under test behind the kernel's UDP sockets, as with port.device = udp ---- */
@@ -427,17 +429,17 @@ static struct rte_ipv4_hdr *ipv4_header(struct rte_mbuf *m)
     return rte_pktmbuf_mtod_offset(m, struct rte_ipv4_hdr *, sizeof(struct rte_ether_hdr));
 }
 
-/* Rewrites the headers, so that the frame seems to come from the member over a link. */
-static void rewrite_as_member(struct bench_node_peer *p, struct rte_mbuf *m)
+/* Rewrite the IP and UDP headers so that the loopback packet appears to come from the member. */
+static void rewrite_as_member(struct bench_node_peer *peer, struct rte_mbuf *m)
 {
     struct rte_ipv4_hdr *ip = ipv4_header(m);
     struct rte_udp_hdr *udp = (struct rte_udp_hdr *)(ip + 1);
-    p->client_ip = ip->src_addr;
-    p->client_port = udp->src_port;
-    memcpy(&ip->src_addr, p->member.ip + sizeof(SL_V4_PREFIX), sizeof(ip->src_addr));
-    memcpy(&ip->dst_addr, p->node->net.v4.address, sizeof(ip->dst_addr));
-    udp->src_port = rte_cpu_to_be_16(p->member.port);
-    udp->dst_port = rte_cpu_to_be_16(p->node->net.udp_port);
+    peer->client_ip = ip->src_addr;
+    peer->client_port = udp->src_port;
+    memcpy(&ip->src_addr, peer->member.ip + sizeof(SL_V4_PREFIX), sizeof(ip->src_addr));
+    memcpy(&ip->dst_addr, peer->node->net.v4.address, sizeof(ip->dst_addr));
+    udp->src_port = rte_cpu_to_be_16(peer->member.port);
+    udp->dst_port = rte_cpu_to_be_16(peer->node->net.udp_port);
     udp->dgram_cksum = 0; /* no UDP checksum */
     ip->hdr_checksum = 0;
     ip->hdr_checksum = rte_ipv4_cksum(ip); /* the node's ring port has no checksum offload */
@@ -446,35 +448,35 @@ static void rewrite_as_member(struct bench_node_peer *p, struct rte_mbuf *m)
 static uint16_t transmit_to_client(void *context, uint16_t queue, struct rte_mbuf **packets,
                                    uint16_t count)
 {
-    struct bench_node_peer *p = context;
+    struct bench_node_peer *peer = context;
     (void)queue;
     for (uint16_t i = 0; i < count; i++) {
         struct rte_ipv4_hdr *ip = ipv4_header(packets[i]);
-        ip->dst_addr = p->client_ip;
-        ((struct rte_udp_hdr *)(ip + 1))->dst_port = p->client_port;
+        ip->dst_addr = peer->client_ip;
+        ((struct rte_udp_hdr *)(ip + 1))->dst_port = peer->client_port;
     }
-    uint16_t sent = sl_udp_socket_send(p->socket, packets, count);
+    uint16_t sent = sl_udp_socket_send(peer->socket, packets, count);
     rte_pktmbuf_free_bulk(packets, sent);
     return sent;
 }
 
 static void *serve_as_node(void *argument)
 {
-    struct bench_node_peer *p = argument;
-    struct sl_worker *w = p->node->workers[0].core;
-    struct pollfd bell = {.fd = sl_udp_socket_poll_fd(p->socket), .events = POLLIN};
+    struct bench_node_peer *peer = argument;
+    struct sl_worker *core = peer->node->workers[0].core;
+    struct pollfd readable = {.fd = sl_udp_socket_poll_fd(peer->socket), .events = POLLIN};
     rte_thread_register(); /* enables the per-lcore mempool cache */
     urcu_qsbr_register_thread();
-    while (!__atomic_load_n(&p->stop, __ATOMIC_RELAXED)) {
+    while (!__atomic_load_n(&peer->stop, __ATOMIC_RELAXED)) {
         struct rte_mbuf *packets[SL_BURST];
-        uint16_t count = sl_udp_socket_receive(p->socket, packets, SL_BURST);
+        uint16_t count = sl_udp_socket_receive(peer->socket, packets, SL_BURST);
         for (uint16_t i = 0; i < count; i++)
-            rewrite_as_member(p, packets[i]);
-        sl_receiver_process(&w->receiver, packets, count, sl_clock_now(w->clock));
-        sl_transmitter_flush(&w->transmitter);
+            rewrite_as_member(peer, packets[i]);
+        sl_receiver_process(&core->receiver, packets, count, sl_clock_now(core->clock));
+        sl_transmitter_flush(&core->transmitter);
         urcu_qsbr_thread_offline();
         if (count == 0)
-            poll(&bell, 1, IDLE_POLL_MS);
+            poll(&readable, 1, IDLE_POLL_MS);
         urcu_qsbr_thread_online();
     }
     urcu_qsbr_unregister_thread();
@@ -482,43 +484,43 @@ static void *serve_as_node(void *argument)
     return NULL;
 }
 
-static int open_socket(struct bench_node_peer *p, uint16_t port)
+static int open_socket(struct bench_node_peer *peer, uint16_t port)
 {
     struct sl_udp_config udp = {.port = port,
-                                .mac = p->node->net.mac,
-                                .pool = p->node->packets,
+                                .mac = peer->node->net.mac,
+                                .pool = peer->node->packets,
                                 .v4 = {.ip = {127, 0, 0, 1}, .set = true}};
-    return sl_udp_socket_open(&p->socket, &udp);
+    return sl_udp_socket_open(&peer->socket, &udp);
 }
 
 int bench_node_peer_run(struct bench_node *node, const struct bench_node_ping *ping, int cpu,
                         uint32_t ms, struct bench_peer_result *out)
 {
-    static struct bench_node_peer p; /* static, so only one measurement can run at a time */
+    static struct bench_node_peer peer; /* static, so only one measurement can run at a time */
     struct sl_transmitter *t = &node->workers[0].core->transmitter;
     uint64_t elapsed_ns = 0, replies = 0;
-    p = (struct bench_node_peer){.node = node, .member = ping->from};
-    int error = open_socket(&p, BENCH_NODE_PEER_PORT);
+    peer = (struct bench_node_peer){.node = node, .member = ping->from};
+    int error = open_socket(&peer, BENCH_NODE_PEER_PORT);
     if (error == 0)
-        error = client_open(&p.client, BENCH_NODE_PEER_PORT, ping->frame, ping->bytes);
-    p.client.senders = node->workers[0].frames.senders;
-    p.client.member = bench_member_from_ip(ping->from.ip + sizeof(SL_V4_PREFIX));
+        error = client_open(&peer.client, BENCH_NODE_PEER_PORT, ping->frame, ping->bytes);
+    peer.client.senders = node->workers[0].frames.senders;
+    peer.client.member = bench_member_from_ip(ping->from.ip + sizeof(SL_V4_PREFIX));
     t->transmit = transmit_to_client;
-    t->context = &p;
+    t->context = &peer;
     if (error == 0)
-        error = start_thread(serve_as_node, &p, cpu, &p.thread, &p.clock);
+        error = start_thread(serve_as_node, &peer, cpu, &peer.thread, &peer.clock);
     if (error != 0) {
         fprintf(stderr, "starling-bench: cannot start a node on 127.0.0.1: %s\n", strerror(-error));
         return -1;
     }
-    uint64_t before_ns = sl_time_ns(p.clock);
-    replies = client_run(&p.client, ms, &elapsed_ns);
-    uint64_t cpu_ns = sl_time_ns(p.clock) - before_ns;
-    __atomic_store_n(&p.stop, true, __ATOMIC_RELAXED);
-    pthread_join(p.thread, NULL);
+    uint64_t before_ns = sl_time_ns(peer.clock);
+    replies = client_run(&peer.client, ms, &elapsed_ns);
+    uint64_t cpu_ns = sl_time_ns(peer.clock) - before_ns;
+    __atomic_store_n(&peer.stop, true, __ATOMIC_RELAXED);
+    pthread_join(peer.thread, NULL);
     t->transmit = NULL;
-    client_close(&p.client);
-    sl_udp_socket_close(p.socket);
+    client_close(&peer.client);
+    sl_udp_socket_close(peer.socket);
     if (replies == 0)
         return -1;
     out->acks_per_s = (double)replies * 1e9 / (double)elapsed_ns;

@@ -50,7 +50,7 @@ void bench_progress_end(void)
         fputs(WIPE, stderr);
 }
 
-/* ---- the search ---- */
+/* ---- NDR/PDR search ---- */
 
 #define PDR_LOSS       0.001
 #define LOAD_STEPS     12 /* initial trials, at 10% to 120% of the closed-loop rate */
@@ -69,29 +69,29 @@ struct curve {
     } points[LOAD_STEPS + GROW_STEPS_MAX + 2 * BISECTIONS_MAX];
 };
 
-static void add_point(struct curve *c, double pps)
+static void add_point(struct curve *curve, double pps)
 {
-    bench_progress("search, trial %zu: %.0f packets per second", c->count + 1, pps);
-    size_t i = c->count++;
-    for (; i > 0 && c->points[i - 1].offered_pps > pps; i--)
-        c->points[i] = c->points[i - 1];
-    c->points[i] = (struct point){pps, c->trial(c->context, pps)};
+    bench_progress("search, trial %zu: %.0f packets per second", curve->count + 1, pps);
+    size_t i = curve->count++;
+    for (; i > 0 && curve->points[i - 1].offered_pps > pps; i--)
+        curve->points[i] = curve->points[i - 1];
+    curve->points[i] = (struct point){pps, curve->trial(curve->context, pps)};
 }
 
 /*
  * Narrow down the highest rate with at most `max_loss`, by bisecting between the highest rate that
  * passed and the next higher rate that was tried (RFC 2544, 26.1).
  */
-static void bisect_rate(struct curve *c, double max_loss)
+static void bisect_rate(struct curve *curve, double max_loss)
 {
     for (int step = 0; step < BISECTIONS_MAX; step++) {
-        size_t next = c->count;
-        while (next > 0 && c->points[next - 1].result.loss > max_loss)
+        size_t next = curve->count;
+        while (next > 0 && curve->points[next - 1].result.loss > max_loss)
             next--;
-        const double low = next > 0 ? c->points[next - 1].offered_pps : 0;
-        if (next == c->count || c->points[next].offered_pps <= low * (1 + RESOLUTION))
+        const double low = next > 0 ? curve->points[next - 1].offered_pps : 0;
+        if (next == curve->count || curve->points[next].offered_pps <= low * (1 + RESOLUTION))
             return;
-        add_point(c, (low + c->points[next].offered_pps) / 2);
+        add_point(curve, (low + curve->points[next].offered_pps) / 2);
     }
 }
 
@@ -99,10 +99,10 @@ static void bisect_rate(struct curve *c, double max_loss)
  * Return the highest rate with at most `max_loss`. Cap each offered rate at the reply rate, because
  * buffering lets a short trial pass above the link's capacity.
  */
-static double highest_rate(const struct curve *c, double max_loss)
+static double highest_rate(const struct curve *curve, double max_loss)
 {
     double best = 0;
-    for (const struct point *p = c->points; p < c->points + c->count; p++) {
+    for (const struct point *p = curve->points; p < curve->points + curve->count; p++) {
         if (p->result.loss <= max_loss)
             best = fmax(best, fmin(p->offered_pps, p->result.replied_pps));
     }
@@ -111,18 +111,19 @@ static double highest_rate(const struct curve *c, double max_loss)
 
 json_t *bench_search_ndr_pdr(bench_trial_fn trial, void *context, double pps, uint32_t trial_ms)
 {
-    struct curve c = {.trial = trial, .context = context};
+    struct curve curve = {.trial = trial, .context = context};
     for (int step = 1; step <= LOAD_STEPS; step++)
-        add_point(&c, pps * step / 10);
-    for (int i = 0; i < GROW_STEPS_MAX && c.points[c.count - 1].result.loss <= PDR_LOSS; i++)
-        add_point(&c, c.points[c.count - 1].offered_pps * 2);
-    bisect_rate(&c, PDR_LOSS);
-    bisect_rate(&c, 0);
+        add_point(&curve, pps * step / 10);
+    for (int i = 0; i < GROW_STEPS_MAX && curve.points[curve.count - 1].result.loss <= PDR_LOSS;
+         i++)
+        add_point(&curve, curve.points[curve.count - 1].offered_pps * 2);
+    bisect_rate(&curve, PDR_LOSS);
+    bisect_rate(&curve, 0);
     json_t *load = json_array();
-    for (const struct point *p = c.points; p < c.points + c.count; p++)
+    for (const struct point *p = curve.points; p < curve.points + curve.count; p++)
         json_array_append_new(load, json_pack("[f, f]", p->offered_pps, p->result.replied_pps));
-    return json_pack("{s:f, s:f, s:o, s:i}", "ndr_pps", highest_rate(&c, 0), "pdr_pps",
-                     highest_rate(&c, PDR_LOSS), "load", load, "trial_ms", (int)trial_ms);
+    return json_pack("{s:f, s:f, s:o, s:i}", "ndr_pps", highest_rate(&curve, 0), "pdr_pps",
+                     highest_rate(&curve, PDR_LOSS), "load", load, "trial_ms", (int)trial_ms);
 }
 
 #define NINES          4 /* latency percentiles go up to four nines (99.99%) */
@@ -199,11 +200,11 @@ static void put_gnuplot_data(FILE *out, const json_t *search, const char *key, i
     fputs("END\n", out);
 }
 
-static void put_gnuplot_script(FILE *out, const struct bench_report *r, int picture_fd)
+static void put_gnuplot_script(FILE *out, const struct bench_report *report, int picture_fd)
 {
     static const char *const names[] = {"Starling", "baseline"};
-    const json_t *const searches[] = {r->search, r->baseline_search};
-    const int sides = r->baseline_search != NULL ? 2 : 1;
+    const json_t *const searches[] = {report->search, report->baseline_search};
+    const int sides = report->baseline_search != NULL ? 2 : 1;
     fprintf(out,
             "set terminal svg size 1100,480 noenhanced font 'sans-serif,12' background 'white'\n"
             "set output '/dev/fd/%d'\nset linetype 1 lc '#0b62a4' lw 2 pt 7 ps 0.5\n"
@@ -213,9 +214,10 @@ static void put_gnuplot_script(FILE *out, const struct bench_report *r, int pict
         put_gnuplot_data(out, searches[i], "load", i);
         put_gnuplot_data(out, searches[i], "latency", i);
     }
-    put_label(out, r->title, 0.96, "14");
+    put_label(out, report->title, 0.96, "14");
     put_label(out, bench_host_description(), 0.03, "11");
-    fprintf(out, "set title 'Throughput: open loop, trials of %d ms'\n", get_trial_ms(r->search));
+    fprintf(out, "set title 'Throughput: open loop, trials of %d ms'\n",
+            get_trial_ms(report->search));
     fputs("set multiplot layout 1,2 margins 0.09, 0.97, 0.17, 0.83 spacing 0.09\n"
           "set grid lc '#d0d0d0'\nset key top left reverse Left\n"
           "set xlabel 'offered, Mpps'\nset ylabel 'answered, Mpps'\nset xrange [0:*]\n"
@@ -288,14 +290,14 @@ static int write_svg(const char *path, const struct bench_report *report)
     return is_drawn ? 0 : option_error("svg", path, "gnuplot failed; see its output above");
 }
 
-int bench_report_files_write(const struct bench_files *files, const struct bench_report *r)
+int bench_report_files_write(const struct bench_files *files, const struct bench_report *report)
 {
-    const int error = files->hdr == NULL
-                          ? 0
-                          : sl_hdr_save(files->hdr, r->latencies, r->latency_count, r->latency_s);
+    const int error = files->hdr == NULL ? 0
+                                         : sl_hdr_save(files->hdr, report->latencies,
+                                                       report->latency_count, report->latency_s);
     if (error != 0)
         return option_error("hdr", files->hdr, strerror(-error));
-    return files->svg != NULL ? write_svg(files->svg, r) : 0;
+    return files->svg != NULL ? write_svg(files->svg, report) : 0;
 }
 
 /* ---- statistics ---- */
@@ -312,15 +314,15 @@ double bench_median(double *values, size_t count)
     return count == 0 ? 0 : values[count / 2];
 }
 
-struct bench_spread bench_summarize(const double *values, uint32_t count)
+struct bench_summary bench_summarize_trials(const double *values, uint32_t count)
 {
     double sorted[BENCH_TRIALS_MAX];
     if (count == 0)
-        return (struct bench_spread){0, 0, 0};
+        return (struct bench_summary){0, 0, 0};
     memcpy(sorted, values, count * sizeof(*sorted));
     qsort(sorted, count, sizeof(*sorted), compare_doubles);
     double median = (sorted[(count - 1) / 2] + sorted[count / 2]) / 2;
-    return (struct bench_spread){median, sorted[0], sorted[count - 1]};
+    return (struct bench_summary){median, sorted[0], sorted[count - 1]};
 }
 
 uint64_t bench_rdtsc_overhead(void)

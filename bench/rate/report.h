@@ -27,7 +27,9 @@ typedef struct bench_trial_result (*bench_trial_fn)(void *context, double pps);
  */
 json_t *bench_search_ndr_pdr(bench_trial_fn trial, void *context, double pps, uint32_t trial_ms);
 
-/* Adds "latency_at_pps", and "latency": pairs of a percentile and nanoseconds. */
+/*
+ * Add the keys "latency_at_pps" and "latency" to `search`. The latter lists [percentile, ns] pairs.
+ */
 void bench_search_add_latency(json_t *search, const struct sl_histogram *latency_ns, double pps);
 
 /* Prints NDR and PDR in one line. */
@@ -62,7 +64,7 @@ struct bench_report {
     const json_t *search, *baseline_search; /* baseline_search may be NULL */
     const struct sl_hdr_entry *latencies;
     uint32_t latency_count;
-    double latency_s; /* time in which latency was measured */
+    double latency_s; /* duration of the latency measurement */
 };
 
 /* Return 0, or -1 after printing an error. */
@@ -74,11 +76,11 @@ int bench_report_files_write(const struct bench_files *files, const struct bench
 void bench_progress(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void bench_progress_end(void); /* erases the line */
 
-/* ---- medians with their spread ---- */
+/* ---- statistics ---- */
 
 #define BENCH_TRIALS_MAX 100
 
-struct bench_spread {
+struct bench_summary {
     double median, min, max;
 };
 
@@ -88,7 +90,7 @@ double bench_median(double *values, size_t count);
 /* Return the TSC cycles between two back-to-back reads. */
 uint64_t bench_rdtsc_overhead(void);
 
-struct bench_spread bench_summarize(const double *values, uint32_t count);
+struct bench_summary bench_summarize_trials(const double *values, uint32_t count);
 
 /* Allocate an empty latency histogram, to be released with free(). Abort if out of memory. */
 struct sl_histogram *bench_histogram_create(void);

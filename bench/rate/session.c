@@ -115,7 +115,7 @@ int bench_eal_start(const struct bench_eal *eal, char **argv, bool *hugepages)
     return -1;
 }
 
-/* ---- start and end ---- */
+/* ---- EAL and RCU setup and cleanup ---- */
 
 int bench_session_start(char **argv, const struct bench_load *load, bool *hugepages)
 {

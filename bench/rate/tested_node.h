@@ -18,7 +18,7 @@
 
 __BEGIN_DECLS
 
-/* ---- the wire ---- */
+/* ---- virtual link over the ring PMD ---- */
 
 /* A virtual link between two ring PMD ports, one for the node and one for the generator. */
 struct bench_wire_config {
@@ -35,7 +35,7 @@ struct bench_wire {
     struct rte_ring *from_node[SL_WORKERS_MAX];
 };
 
-/* ---- the node ---- */
+/* ---- node under test ---- */
 
 struct bench_node;
 
@@ -92,7 +92,7 @@ uint32_t bench_worker_fill_rx_queue(struct bench_worker *worker, uint32_t count,
 void bench_worker_drain_tx_queue(struct bench_worker *worker);
 
 /* Return the sum of all workers' drop counters. */
-uint64_t bench_node_drops(const struct bench_node *node);
+uint64_t bench_node_count_drops(const struct bench_node *node);
 
 /* A responder handles one burst, and returns its number of packets. */
 typedef unsigned (*bench_responder_fn)(struct bench_worker *worker);

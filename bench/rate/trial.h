@@ -35,7 +35,7 @@ enum bench_side {
  * `ratio` is the node's rate divided by that responder's. The other fields cover all trials.
  */
 struct bench_closed_loop_result {
-    double pps[BENCH_SIDES][BENCH_TRIALS_MAX]; /* 0 if the side was not measured */
+    double pps[BENCH_SIDES][BENCH_TRIALS_MAX]; /* 0 if the responder was not measured */
     double ratio[BENCH_SIDES][BENCH_TRIALS_MAX];
     uint32_t trials;
     double records_per_frame, bytes_per_frame;

@@ -4,7 +4,7 @@
  * engine and fast path. The cluster is preloaded, with the lan profile, one zone, no kv state and
  * no encryption. The network has a 1 ms RTT and 1% loss. There are two modes:
  *
- * Whole: each member has an engine, and all share one memory region (pieces.h). Memory use grows
+ * Unfolded: each member has an engine, and all share one region (overlay.h). Memory use grows
  * with every view change, so this mode suits a few crashes.
  *
  * Folded: member m is copy m / engines of engine m % engines. The copies are symmetric, so one
@@ -21,7 +21,7 @@
 #include "bench/command_line.h"
 #include "bench/output.h"
 #include "bench/rate/emulated_members.h"
-#include "bench/scale/pieces.h"
+#include "bench/scale/overlay.h"
 #include "lib/api/fast.h"
 #include "lib/api/profile.h"
 #include "lib/fastpath/lane.h"
@@ -64,7 +64,7 @@ static struct sl_cold *member_cold_record(uint32_t member)
     return (void *)(colds + COLD_BYTES * member);
 }
 
-static uint32_t *find_id_cell(uint64_t id)
+static uint32_t *find_id_bucket(uint64_t id)
 {
     uint32_t cell = (uint32_t)id % (2 * member_count);
     while (by_id[cell] != 0 && members.ids[by_id[cell] - 1] != id)
@@ -75,62 +75,65 @@ static uint32_t *find_id_cell(uint64_t id)
 static const struct sl_cold *find_cold_record(void *host, uint64_t id)
 {
     (void)host;
-    return member_cold_record(*find_id_cell(id) - 1);
+    return member_cold_record(*find_id_bucket(id) - 1);
 }
 
 static void make_members(void)
 {
     if (bench_members_create(&members, "bench", member_count, false) != 0)
         exit(1);
-    by_id = pieces_map(2 * member_count * sizeof(*by_id));
-    colds = pieces_map(COLD_BYTES * member_count);
+    by_id = overlay_map_zeroed(2 * member_count * sizeof(*by_id));
+    colds = overlay_map_zeroed(COLD_BYTES * member_count);
     for (uint32_t m = 0; m < member_count; m++) {
         char name[BENCH_NAME_BYTES];
         const struct sl_identity identity = bench_member_identity(&members, m, name);
         SL_ASSERT(sl_cold_bytes(&identity) <= COLD_BYTES);
         sl_cold_write(member_cold_record(m), members.ids[m], &identity);
-        *find_id_cell(members.ids[m]) = m + 1;
+        *find_id_bucket(members.ids[m]) = m + 1;
     }
 }
 
-/* ---- folding ---- */
+/* ---- folded mode: one engine stands in for several members ---- */
 
-static uint32_t shift_member(uint32_t member, uint32_t copy)
+static uint32_t translate_member_index(uint32_t member, uint32_t copy)
 {
     return (member + member_count - copy * engine_count) % member_count;
 }
 
-static const struct sl_cold *shift_id(uint8_t *at, uint32_t copy)
+static const struct sl_cold *translate_member_id(uint8_t *at, uint32_t copy)
 {
     const struct sl_cold *cold =
-        member_cold_record(shift_member(*find_id_cell(sl_be64_load(at)) - 1, copy));
+        member_cold_record(translate_member_index(*find_id_bucket(sl_be64_load(at)) - 1, copy));
     sl_be64_store(at, cold->id);
     return cold;
 }
 
-/* Translate the IDs in a frame. Sync records are left alone, because digests depend on the IDs. */
-static void shift_frame(uint8_t *frame, uint32_t bytes, uint32_t copy)
+/*
+ * Rewrite the member IDs in a frame for copy `copy` of an engine, so that copy 0 can process it.
+ * Sync records are left alone, because digests depend on the IDs.
+ */
+static void translate_frame_ids(uint8_t *frame, uint32_t bytes, uint32_t copy)
 {
     enum { LENGTH_AT = 2, ID_AT = 4, WORD_AT = 12, ACCUSER_AT = 20 };
     const uint8_t type = frame[SL_HEADER_TYPE_AT];
-    shift_id(frame + SL_HEADER_SENDER_AT, copy);
+    translate_member_id(frame + SL_HEADER_SENDER_AT, copy);
     if (type == SL_FRAME_SYNC || type == SL_FRAME_SYNC_REQUEST)
         return;
     if (type <= SL_FRAME_PING_REQ) { /* a probe's body begins with its target and its prober */
-        shift_id(frame + SL_HEADER_BYTES, copy);
-        shift_id(frame + SL_HEADER_BYTES + sizeof(uint64_t), copy);
+        translate_member_id(frame + SL_HEADER_BYTES, copy);
+        translate_member_id(frame + SL_HEADER_BYTES + sizeof(uint64_t), copy);
     }
     for (uint8_t *r = frame + sl_frame_records_offset(type); r < frame + bytes;
          r += sl_be16_load(r + LENGTH_AT)) {
         if (r[0] >= SL_RECORD_SKIPPABLE)
             continue;
-        const struct sl_cold *cold = shift_id(r + ID_AT, copy);
+        const struct sl_cold *cold = translate_member_id(r + ID_AT, copy);
         const struct sl_identity identity = sl_cold_identity(cold);
         if (r[0] == SL_RECORD_ALIVE)
             sl_record_write_alive(r, sl_be16_load(r + LENGTH_AT), cold->id,
                                   sl_be64_load(r + WORD_AT), &identity);
         else
-            shift_id(r + ACCUSER_AT, copy);
+            translate_member_id(r + ACCUSER_AT, copy);
     }
 }
 
@@ -139,7 +142,7 @@ static void shift_frame(uint8_t *frame, uint32_t bytes, uint32_t copy)
 struct node {
     struct sl_lane *lane; /* also the start of the node's memory */
     struct sl_engine *engine;
-    struct pieces pieces;
+    struct overlay overlay;
     uint32_t wake_tick;
     uint32_t second, bytes; /* the current second, and the bytes sent and received in it */
 };
@@ -154,11 +157,11 @@ struct event {
 static struct node *nodes, *node; /* all nodes, and the one that is running */
 static struct event **calendar;   /* list of pending events for each tick */
 static uint32_t tick, survivors;  /* engines with an index of `survivors` or more crash */
-static uint32_t *knowers;         /* for each member, the survivors that know of its death */
+static uint32_t *informed_counts; /* for each member, how many survivors know of its death */
 static struct sl_prng prng;
 
 static struct {
-    uint64_t known;        /* pairs of a survivor and a death that it knows of */
+    uint64_t known;        /* deaths known, summed over all survivors */
     uint32_t widely_known; /* deaths that 99 % of the survivors know of */
     uint64_t false_deaths, bytes, peak_bytes, longest_step_ns, trace;
 } seen;
@@ -173,7 +176,7 @@ static double since_crash_s(void)
     return (double)(tick - CRASH_TICK) / TICKS_PER_S;
 }
 
-static bool is_down(uint32_t member)
+static bool is_member_down(uint32_t member)
 {
     return tick >= CRASH_TICK && member % engine_count >= survivors;
 }
@@ -195,7 +198,7 @@ static void count_bytes(uint32_t bytes)
     seen.bytes += bytes;
 }
 
-static void transmit(const uint8_t *frame, uint32_t bytes, const struct sl_endpoint *to)
+static void transmit_frame(const uint8_t *frame, uint32_t bytes, const struct sl_endpoint *to)
 {
     const uint32_t member = bench_member_from_ip(to->ip + 12), copy = member / engine_count;
     count_bytes(bytes);
@@ -203,13 +206,13 @@ static void transmit(const uint8_t *frame, uint32_t bytes, const struct sl_endpo
         return;
     struct event *e =
         schedule_event(tick + DELAY_TICKS + sl_prng_below(&prng, 3), member % engine_count, bytes);
-    e->from = shift_member((uint32_t)(node - nodes), copy);
+    e->from = translate_member_index((uint32_t)(node - nodes), copy);
     memcpy(e->frame, frame, bytes);
     if (copy != 0)
-        shift_frame(e->frame, bytes, copy);
+        translate_frame_ids(e->frame, bytes, copy);
 }
 
-/* ---- the engines' host ---- */
+/* ---- host callbacks for the engines ---- */
 
 static bool alloc_frame(void *context, struct sl_buffer *buffer)
 {
@@ -225,7 +228,7 @@ static void send_frame(void *context, struct sl_buffer *buffer, uint32_t bytes,
     (void)context, (void)traffic, (void)to_id;
     sl_header_set_counter(buffer->bytes, 0, 1);
     for (uint32_t i = 0; i < count; i++)
-        transmit(buffer->bytes, bytes, &to[i]);
+        transmit_frame(buffer->bytes, bytes, &to[i]);
 }
 
 static void handle_event(void *context, const struct sl_event *e)
@@ -233,11 +236,11 @@ static void handle_event(void *context, const struct sl_event *e)
     (void)context;
     if (e->type != SL_EVENT_MEMBER_DEAD || !sl_word_is_live(e->previous_word))
         return;
-    const uint32_t member = *find_id_cell(e->id) - 1;
-    seen.false_deaths += !is_down(member);
-    seen.known += is_down(member);
+    const uint32_t member = *find_id_bucket(e->id) - 1;
+    seen.false_deaths += !is_member_down(member);
+    seen.known += is_member_down(member);
     /* Report the median, because detection time varies with the random time of the first probe. */
-    if (is_down(member) && ++knowers[member] == (survivors * 99 + 99) / 100 &&
+    if (is_member_down(member) && ++informed_counts[member] == (survivors * 99 + 99) / 100 &&
         ++seen.widely_known == (crash_count + 1) / 2)
         printf("median crash known to 99 %%: %.2f s\n", since_crash_s());
 }
@@ -273,7 +276,7 @@ static void receive_frame(const struct event *e)
     struct sl_frame_io io = {.bytes = memcpy(frame, e->frame, e->bytes),
                              .length_bytes = e->bytes,
                              .capacity_bytes = sizeof(frame),
-                             .from = bench_member_v4(e->from)};
+                             .from = bench_member_ipv4_endpoint(e->from)};
     count_bytes(e->bytes);
     seen.trace = sl_hash_mix(seen.trace + tick,
                              sl_be64_load(frame + SL_HEADER_VIEW_HASH_AT) + e->bytes + e->to);
@@ -282,31 +285,35 @@ static void receive_frame(const struct event *e)
     sl_engine_charge_traffic(node->engine, now_ns(), c->charged_bytes - charged,
                              c->served_bytes - served);
     if (verdict == SL_VERDICT_REPLY || verdict == SL_VERDICT_RELAY)
-        transmit(frame, io.length_bytes, verdict == SL_VERDICT_REPLY ? &io.from : &io.to);
+        transmit_frame(frame, io.length_bytes, verdict == SL_VERDICT_REPLY ? &io.from : &io.to);
     if (io.to_engine)
         step_engine((void *)input);
 }
 
-/* ---- a formed cluster ---- */
+/* ---- building the initial cluster ---- */
 
 static struct sl_config config;
-static size_t own_bytes, array_bytes; /* a node's memory has its lane and engine, then the arrays */
-static uint8_t *region;               /* region that all nodes time-share; NULL with --fold */
+/*
+ * Sizes of the two parts of a node's memory: its fast-path state and engine, and the engine's
+ * arrays.
+ */
+static size_t own_bytes, array_bytes;
+static uint8_t *region; /* region that all nodes time-share; NULL with --fold */
 
 static void switch_to_node(uint32_t number)
 {
     node = &nodes[number];
     if (region != NULL)
-        pieces_load(&node->pieces);
+        overlay_load_node(&node->overlay);
 }
 
 static void save_node(size_t kept_bytes)
 {
     if (region != NULL)
-        pieces_save(kept_bytes);
+        overlay_save_node(kept_bytes);
 }
 
-static void init_config(bool is_whole)
+static void init_config(bool is_unfolded)
 {
     struct sl_arena own = sl_arena_for_sizing(), arrays = sl_arena_for_sizing();
     sl_profile_load(&config, "lan");
@@ -319,7 +326,7 @@ static void init_config(bool is_whole)
      * Without --fold, shrink the rumor and suspicion tables, because larger ones would stay empty
      * and take minutes to set up.
      */
-    if (is_whole)
+    if (is_unfolded)
         config.max_rumors = config.max_suspicions = 64 + crash_count;
     sl_arena_alloc(&own, 1, sizeof(struct sl_lane));
     sl_arena_alloc(&own, 1, sizeof(struct sl_counters));
@@ -350,17 +357,17 @@ static struct sl_engine *create_engine(uint32_t member, uint8_t *memory)
                             BENCH_GENERATION, now_ns());
 }
 
-static void create_engines(bool is_whole)
+static void create_engines(bool is_unfolded)
 {
-    if (is_whole) { /* new engines are nearly identical, so use one as the base image */
-        region = pieces_create(own_bytes + array_bytes);
+    if (is_unfolded) { /* new engines are nearly identical, so use one as the base image */
+        region = overlay_create_region(own_bytes + array_bytes);
         create_engine(0, region);
         memset(region + own_bytes, 0, array_bytes);
-        pieces_set_base();
+        overlay_set_base_image();
     }
     for (uint32_t i = 0; i < engine_count; i++) {
         switch_to_node(i);
-        node->lane = is_whole ? (void *)region : pieces_map(own_bytes + array_bytes);
+        node->lane = is_unfolded ? (void *)region : overlay_map_zeroed(own_bytes + array_bytes);
         node->engine = create_engine(i, (uint8_t *)node->lane);
         save_node(own_bytes);
     }
@@ -369,7 +376,7 @@ static void create_engines(bool is_whole)
 /* Preload all members into a template engine, and copy its arrays to the others. */
 static void form_cluster(void)
 {
-    uint8_t *memory = pieces_map(own_bytes + array_bytes);
+    uint8_t *memory = overlay_map_zeroed(own_bytes + array_bytes);
     struct sl_engine *model = create_engine(member_count - 1, memory);
     for (uint32_t m = 0; m < member_count; m++)
         SL_ASSERT(sl_engine_preload(
@@ -378,7 +385,7 @@ static void form_cluster(void)
     for (uint32_t i = 0; i < (region != NULL ? 1 : engine_count); i++)
         memcpy((uint8_t *)nodes[i].lane + own_bytes, memory + own_bytes, array_bytes);
     if (region != NULL)
-        pieces_set_base();
+        overlay_set_base_image();
     for (uint32_t i = 0; i < engine_count; i++) {
         switch_to_node(i);
         sl_engine_preload_clone(node->engine, model);
@@ -389,13 +396,13 @@ static void form_cluster(void)
     }
 }
 
-/* ---- the run ---- */
+/* ---- main loop ---- */
 
 static void run_tick(void)
 {
     for (struct event *e; (e = calendar[tick]) != NULL; free(e)) {
         calendar[tick] = e->next;
-        if (is_down(e->to) || (e->bytes == 0 && nodes[e->to].wake_tick != tick))
+        if (is_member_down(e->to) || (e->bytes == 0 && nodes[e->to].wake_tick != tick))
             continue;
         switch_to_node(e->to);
         if (e->bytes > 0)
@@ -406,7 +413,7 @@ static void run_tick(void)
     }
 }
 
-/* Returns whether 99 % of the deaths became known. */
+/* Run the simulation and print its results. Return true if survivors learned 99% of the deaths. */
 static bool run_simulation(void)
 {
     static const uint32_t percents[] = {50, 90, 99};
@@ -434,8 +441,8 @@ int main(int argc, char **argv)
                        "usage: starling-scale [OPTION...]\n"
                        "simulates crashes in a large cluster, until 99 % of the deaths are known\n",
                        0);
-    const bool is_whole = engine_count == 0;
-    engine_count = is_whole ? member_count : engine_count;
+    const bool is_unfolded = engine_count == 0;
+    engine_count = is_unfolded ? member_count : engine_count;
     if (member_count % engine_count != 0)
         errx(2, "--members must be a multiple of --fold");
     const uint32_t copies = member_count / engine_count;
@@ -443,12 +450,12 @@ int main(int argc, char **argv)
         errx(2, "--crash must be a multiple of %u, and less than --members", copies);
     survivors = engine_count - crash_count / copies;
     prng.state = seed;
-    nodes = pieces_map(engine_count * sizeof(*nodes));
-    knowers = pieces_map(member_count * sizeof(*knowers));
-    calendar = pieces_map((duration_ms / 1000 + 2) * TICKS_PER_S * sizeof(*calendar));
+    nodes = overlay_map_zeroed(engine_count * sizeof(*nodes));
+    informed_counts = overlay_map_zeroed(member_count * sizeof(*informed_counts));
+    calendar = overlay_map_zeroed((duration_ms / 1000 + 2) * TICKS_PER_S * sizeof(*calendar));
     make_members();
-    init_config(is_whole);
-    create_engines(is_whole);
+    init_config(is_unfolded);
+    create_engines(is_unfolded);
     form_cluster();
     if (!run_simulation())
         errx(1, "fewer than 99 %% of the deaths are known after %u ms; raise --duration",

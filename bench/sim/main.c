@@ -46,9 +46,10 @@ static uint64_t resident_mb(void)
 #define QUIET_MS 2000
 #define LINES_MS 10000
 
-static void show_progress(const struct sim_world *w, uint64_t began_ms)
+static void show_progress(const struct sim_world *world, uint64_t began_ms)
 {
-    uint64_t now_ms = sim_world_elapsed_ns(w) / 1000000, all_ms = w->scenario->run_ns / 1000000;
+    uint64_t now_ms = sim_world_elapsed_ns(world) / 1000000,
+             all_ms = world->scenario->run_ns / 1000000;
     uint64_t wall_ms = sim_wall_ms() - began_ms + 1;
     fprintf(stderr,
             "%" PRIu64 " of %" PRIu64 " s, %" PRIu64 ".%" PRIu64 " times real time, %" PRIu64
@@ -57,71 +58,72 @@ static void show_progress(const struct sim_world *w, uint64_t began_ms)
             now_ms == 0 ? 0 : (all_ms - now_ms) * wall_ms / now_ms / 1000);
 }
 
-static void run_with_progress(struct sim_world *w)
+static void run_with_progress(struct sim_world *world)
 {
     bool terminal = isatty(STDERR_FILENO) != 0;
     uint64_t began_ms = sim_wall_ms(), due_ms = began_ms + (terminal ? SHOWN_EVERY_MS : QUIET_MS);
-    for (uint64_t at_ns = 0; at_ns < w->scenario->run_ns; at_ns += STEP_NS) {
-        sim_world_run(w, at_ns + STEP_NS);
+    for (uint64_t at_ns = 0; at_ns < world->scenario->run_ns; at_ns += STEP_NS) {
+        sim_world_run(world, at_ns + STEP_NS);
         if (sim_wall_ms() < due_ms)
             continue;
         due_ms = sim_wall_ms() + (terminal ? SHOWN_EVERY_MS : LINES_MS);
-        show_progress(w, began_ms);
+        show_progress(world, began_ms);
         fputs(terminal ? "\r" : "\n", stderr);
     }
     if (terminal)
         fputs("\033[K", stderr);
 }
 
-static bool run_and_report(const struct sim_scenario *s, const struct request *r)
+static bool run_and_report(const struct sim_scenario *scenario, const struct request *request)
 {
-    static struct sim_world w;
+    static struct sim_world world;
     struct sim_capture capture;
     struct sim_cost cost;
     uint64_t began_ms = sim_wall_ms();
-    sim_require_enough_memory(s);
-    if (sim_world_create(&w, s, r->seed.is_set ? r->seed.value : s->seed) != 0)
-        errx(2, "%s: not enough memory for %u nodes", s->path, s->node_count);
+    sim_require_enough_memory(scenario);
+    if (sim_world_create(&world, scenario,
+                         request->seed.is_set ? request->seed.value : scenario->seed) != 0)
+        errx(2, "%s: not enough memory for %u nodes", scenario->path, scenario->node_count);
     cost.build_ms = sim_wall_ms() - began_ms;
-    if (r->capture != NULL)
-        sim_capture_open(&capture, r->capture, &w, s->node_count - 1);
-    run_with_progress(&w);
-    if (r->capture != NULL)
-        sim_capture_close(&capture, r->capture);
-    sim_world_finish(&w);
+    if (request->capture != NULL)
+        sim_capture_open(&capture, request->capture, &world, scenario->node_count - 1);
+    run_with_progress(&world);
+    if (request->capture != NULL)
+        sim_capture_close(&capture, request->capture);
+    sim_world_finish(&world);
     cost.wall_ms = sim_wall_ms() - began_ms;
     cost.resident_mb = resident_mb();
-    bool good = (r->json ? sim_report_json : sim_report_text)(&w, &cost, stdout);
-    sim_world_destroy(&w);
-    return good;
+    bool ok = (request->json ? sim_report_json : sim_report_text)(&world, &cost, stdout);
+    sim_world_destroy(&world);
+    return ok;
 }
 
-static void parse_options(int argc, char **argv, struct request *r)
+static void parse_options(int argc, char **argv, struct request *request)
 {
     const struct bench_option options[] = {
-        {"seed", BENCH_OPTION_U64, &r->seed, .help = "override the scenario's seed"},
-        {"json", BENCH_OPTION_FLAG, &r->json, .help = "print the result as JSON"},
-        {"capture", BENCH_OPTION_TEXT, &r->capture,
+        {"seed", BENCH_OPTION_U64, &request->seed, .help = "override the scenario's seed"},
+        {"json", BENCH_OPTION_FLAG, &request->json, .help = "print the result as JSON"},
+        {"capture", BENCH_OPTION_TEXT, &request->capture,
          .help = "pcap file for the packets that the last node receives"},
         {.name = NULL},
     };
-    *r = (struct request){.path = NULL};
-    r->path = argv[bench_options_read(argc, argv, options, usage, 1)];
-    if (r->path == NULL)
+    *request = (struct request){.path = NULL};
+    request->path = argv[bench_options_read(argc, argv, options, usage, 1)];
+    if (request->path == NULL)
         errx(2, "no scenario file; see --help");
 }
 
 static int run_command(int argc, char **argv)
 {
     static struct sim_scenario scenario;
-    struct request r;
+    struct request request;
     char errbuf[SIM_ERRBUF_SIZE];
-    parse_options(argc, argv, &r);
-    if (sim_scenario_read(&scenario, r.path, errbuf, sizeof(errbuf)) != 0) {
+    parse_options(argc, argv, &request);
+    if (sim_scenario_read(&scenario, request.path, errbuf, sizeof(errbuf)) != 0) {
         fprintf(stderr, "%s\n", errbuf);
         return 2;
     }
-    return run_and_report(&scenario, &r) ? 0 : 1;
+    return run_and_report(&scenario, &request) ? 0 : 1;
 }
 
 int main(int argc, char **argv)

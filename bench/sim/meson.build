@@ -3,7 +3,7 @@ sim_sources = files(
   'base/invariants.c',
   'base/history.c',
   'base/metrics.c',
-  'base/watch.c',
+  'base/measurements.c',
   'base/wheel.c',
   'faults/adversary.c',
   'faults/adversary_records.c',

@@ -20,7 +20,7 @@ struct reader {
     void *argument;
 };
 
-static char *trim(char *text)
+static char *trim_whitespace(char *text)
 {
     while (isspace((unsigned char)*text))
         text++;
@@ -62,7 +62,7 @@ static int read_section(struct reader *r, char *text)
         return -EINVAL;
     }
     text[length - 1] = '\0';
-    const char *name = trim(text + 1);
+    const char *name = trim_whitespace(text + 1);
     if (*name == '\0' || strlen(name) >= sizeof(r->section)) {
         snprintf(r->errbuf, r->errbuf_size,
                  "%s:%u: invalid section header: expected a name of 1 to %zu bytes, as in [port]",
@@ -77,7 +77,7 @@ static int read_section(struct reader *r, char *text)
 static int read_line(struct reader *r, char *text)
 {
     strip_comment(text);
-    text = trim(text);
+    text = trim_whitespace(text);
     if (*text == '\0')
         return 0;
     if (*text == '[')
@@ -91,8 +91,8 @@ static int read_line(struct reader *r, char *text)
     }
     *equals = '\0';
     struct sl_config_entry entry = {.section = r->section,
-                                    .key = trim(text),
-                                    .value = unquote(trim(equals + 1)),
+                                    .key = trim_whitespace(text),
+                                    .value = unquote(trim_whitespace(equals + 1)),
                                     .line = r->line};
     if (entry.value == NULL) {
         snprintf(r->errbuf, r->errbuf_size,

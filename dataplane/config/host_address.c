@@ -11,23 +11,23 @@
 
 #include "ports/os/own_address.h"
 
-#define OWN_ADDRESSES_MAX 8 /* maximum number of local addresses that a seed node tries */
-#define SILENT_PROBES     3 /* unanswered probes after which IPv4 is considered broken */
+#define OWN_ADDRESSES_MAX     8 /* maximum number of local addresses that a seed node tries */
+#define UNANSWERED_PROBES_MAX 3 /* unanswered probes after which IPv4 is considered broken */
 
-void sl_host_address_record_seeds(struct sl_address_search *s, const struct sl_options *o,
+void sl_host_address_record_seeds(struct sl_address_search *search, const struct sl_options *o,
                                   const struct sl_seed_state *states, uint32_t count)
 {
     for (uint32_t i = 0; i < count && i < o->seed_count; i++) {
         if (states[i].count == 0 || strcmp(states[i].text, o->seeds[i]) != 0)
             continue;
-        s->seed_addresses[i][0] = sl_seed_pick_resolved_address(&states[i], false);
-        s->seed_addresses[i][1] = sl_seed_pick_resolved_address(&states[i], true);
-        s->is_seed |= sl_seed_is_loopback(&states[i].found[0]);
+        search->seed_addresses[i][0] = sl_seed_pick_resolved_address(&states[i], false);
+        search->seed_addresses[i][1] = sl_seed_pick_resolved_address(&states[i], true);
+        search->is_seed |= sl_seed_is_loopback(&states[i].found[0]);
     }
 }
 
-static struct sl_address_query build_query(const struct sl_options *o,
-                                           const struct sl_address_search *s)
+static struct sl_address_query build_address_query(const struct sl_options *o,
+                                                   const struct sl_address_search *search)
 {
     return (struct sl_address_query){
         .interface = o->port.device,
@@ -35,30 +35,30 @@ static struct sl_address_query build_query(const struct sl_options *o,
         .seeds = o->seeds,
         .seed_count = o->seed_count,
         .udp_port = (uint16_t)o->udp_port,
-        .seed_addresses = s != NULL ? s->seed_addresses : NULL,
-        .attempt = s != NULL ? s->attempt : 0,
-        .is_named = s != NULL && s->is_seed,
+        .seed_addresses = search != NULL ? search->seed_addresses : NULL,
+        .attempt = search != NULL ? search->attempt : 0,
+        .is_named = search != NULL && search->is_seed,
     };
 }
 
 /*
- * Return true if a dual-plane node found a source address that is not on this port's interface. The
- * kernel borrows another interface's address if this one has none, and that address belongs to the
- * other plane.
+ * Return true if a node with two networks (planes) found a source address that is not on this
+ * port's interface. If an interface has no address, the kernel picks another interface's, which may
+ * belong to the other plane.
  */
 static bool is_from_other_interface(const struct sl_options *o, bool is_v6,
                                     const struct sl_own_address *found)
 {
     char name[IFNAMSIZ];
     return sl_options_has_plane_b(o) && found->set &&
-           !sl_own_address_interface(o->port.device, is_v6, found->ip, name);
+           !sl_own_address_find_interface(o->port.device, is_v6, found->ip, name);
 }
 
 static struct sl_address_choice select_address(const struct sl_options *o,
-                                               const struct sl_address_search *s, bool is_v6,
+                                               const struct sl_address_search *search, bool is_v6,
                                                bool *has_seed)
 {
-    const struct sl_address_query query = build_query(o, s);
+    const struct sl_address_query query = build_address_query(o, search);
     struct sl_address_choice c = sl_address_select(&query, is_v6, has_seed);
     if (is_from_other_interface(o, is_v6, &c.own))
         c.own = (struct sl_own_address){.set = false};
@@ -67,8 +67,8 @@ static struct sl_address_choice select_address(const struct sl_options *o,
 
 static enum sl_own_state get_address_state(const struct sl_options *o, bool is_v6)
 {
-    const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
-    return sl_own_address_state(o->port.device, is_v6, f->address);
+    const struct sl_options_family *family = is_v6 ? &o->v6 : &o->v4;
+    return sl_own_address_state(o->port.device, is_v6, family->address);
 }
 
 /*
@@ -91,16 +91,17 @@ static void filter_guessed_address(const struct sl_options *o, bool is_v6,
         found->set = false;
 }
 
-static bool is_same_address(const struct sl_options_family *f, const struct sl_own_address *found)
+static bool is_same_address(const struct sl_options_family *family,
+                            const struct sl_own_address *found)
 {
-    return f->set == found->set &&
-           (!f->set || memcmp(f->address, found->ip, sizeof(found->ip)) == 0);
+    return family->set == found->set &&
+           (!family->set || memcmp(family->address, found->ip, sizeof(found->ip)) == 0);
 }
 
-static void set_address(struct sl_options_family *f, const struct sl_own_address *found)
+static void set_address(struct sl_options_family *family, const struct sl_own_address *found)
 {
-    f->set = found->set;
-    memcpy(f->address, found->ip, sizeof(f->address));
+    family->set = found->set;
+    memcpy(family->address, found->ip, sizeof(family->address));
 }
 
 /* Set the advertised and bound endpoints, which differ if the node is behind NAT. */
@@ -124,8 +125,8 @@ static bool is_configured_address_missing(const struct sl_options *o)
 }
 
 /*
- * Packets for a configured address can arrive on any interface, unless the port is bound to one or
- * the node has two planes.
+ * Skip the link check for an explicitly configured address, because its packets can arrive on any
+ * interface. That does not hold if the port is bound to one interface or the node has two planes.
  */
 bool sl_host_address_has_link(const struct sl_options *o)
 {
@@ -140,7 +141,7 @@ bool sl_host_address_has_link(const struct sl_options *o)
 static bool read_mtu(bool is_v6, const uint8_t *ip, struct ifreq *interface)
 {
     memset(interface, 0, sizeof(*interface));
-    if (!sl_own_address_interface("", is_v6, ip, interface->ifr_name))
+    if (!sl_own_address_find_interface("", is_v6, ip, interface->ifr_name))
         return false;
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     bool is_read = fd >= 0 && ioctl(fd, SIOCGIFMTU, interface) == 0;
@@ -155,10 +156,10 @@ static bool read_mtu(bool is_v6, const uint8_t *ip, struct ifreq *interface)
 bool sl_host_address_check_mtu(const struct sl_options *o, char *errbuf, size_t bytes)
 {
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
-        const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
+        const struct sl_options_family *family = is_v6 ? &o->v6 : &o->v4;
         uint32_t needed = o->config.frame_bytes + (is_v6 ? HEADERS_V6_BYTES : HEADERS_V4_BYTES);
         struct ifreq interface;
-        if (!f->set || !read_mtu(is_v6, f->address, &interface) ||
+        if (!family->set || !read_mtu(is_v6, family->address, &interface) ||
             (uint32_t)interface.ifr_mtu >= needed)
             continue;
         snprintf(errbuf, bytes,
@@ -211,56 +212,59 @@ static struct sl_prefix find_subnet(bool is_v6, const uint8_t *ip)
 }
 
 /* Return true if a seed is in the same subnet as the local address `ip`. */
-static bool is_in_seed_subnet(const struct sl_options *o, const struct sl_address_search *s,
+static bool is_in_seed_subnet(const struct sl_options *o, const struct sl_address_search *search,
                               bool is_v6, const uint8_t *ip)
 {
     const struct sl_prefix network = find_subnet(is_v6, ip);
-    const struct sl_address_query query = build_query(o, s);
+    const struct sl_address_query query = build_address_query(o, search);
     bool in_subnet = false, has_seed = false;
     for (uint32_t i = 0; i < o->seed_count && !in_subnet; i++) {
         const struct sl_seed_family_address seed =
-            sl_address_of_seed_in_family(&query, i, is_v6, &has_seed);
+            sl_seed_get_address_for_family(&query, i, is_v6, &has_seed);
         in_subnet = seed.exists && seed.at.port != 0 && sl_prefix_contains(&network, seed.at.ip);
     }
     return in_subnet;
 }
 
 /*
- * A fallback address, such as that of a management NIC, may work well enough to be confirmed.
- * Abandon it if the previously lost address returns, or if an address in a seed's subnet appears.
+ * Return true if `found` should replace the current address, even though members reply to that one.
+ * The current address may be only a fallback, such as that of a management NIC, so prefer a lost
+ * address that has returned, or an address in a seed's subnet.
  */
-static bool is_better_address(const struct sl_options *o, const struct sl_address_search *s,
+static bool is_better_address(const struct sl_options *o, const struct sl_address_search *search,
                               bool is_v6, const struct sl_own_address *found)
 {
     const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
     if (!found->set || is_same_address(current, found) ||
         sl_own_address_state(o->port.device, is_v6, found->ip) != SL_OWN_USABLE)
         return false;
-    return is_same_address(&s->lost[is_v6], found) ||
-           (!is_in_seed_subnet(o, s, is_v6, current->address) &&
-            is_in_seed_subnet(o, s, is_v6, found->ip));
+    return is_same_address(&search->lost[is_v6], found) ||
+           (!is_in_seed_subnet(o, search, is_v6, current->address) &&
+            is_in_seed_subnet(o, search, is_v6, found->ip));
 }
 
 /* Keep an address to which members have replied, unless it is gone or a better one exists. */
-static void prefer_confirmed_address(const struct sl_options *o, const struct sl_address_search *s,
-                                     bool is_v6, struct sl_address_choice *c)
+static void prefer_confirmed_address(const struct sl_options *o,
+                                     const struct sl_address_search *search, bool is_v6,
+                                     struct sl_address_choice *c)
 {
     const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
-    if (!s->is_confirmed[is_v6] || !current->set || get_address_state(o, is_v6) == SL_OWN_MISSING ||
+    if (!search->is_confirmed[is_v6] || !current->set ||
+        get_address_state(o, is_v6) == SL_OWN_MISSING ||
         (is_v6 && c->own.set && sl_own_address_is_deprecated(current->address)) ||
-        is_better_address(o, s, is_v6, &c->own))
+        is_better_address(o, search, is_v6, &c->own))
         return;
     *c = (struct sl_address_choice){{.set = true}, "members have replied to that address", ""};
     memcpy(c->own.ip, current->address, sizeof(c->own.ip));
 }
 
 /* Select an address in each family. Return true if at least one was found. */
-static bool select_both_families(struct sl_options *o, const struct sl_address_search *s,
+static bool select_both_families(struct sl_options *o, const struct sl_address_search *search,
                                  struct sl_address_choice *v4, struct sl_address_choice *v6)
 {
     bool has_seed = false;
-    *v4 = select_address(o, s, false, &has_seed);
-    *v6 = select_address(o, s, true, &has_seed);
+    *v4 = select_address(o, search, false, &has_seed);
+    *v6 = select_address(o, search, true, &has_seed);
     const struct sl_own_address found4 = v4->own;
     o->had_route |= (found4.set && !found4.is_guess) || (v6->own.set && !v6->own.is_guess);
     filter_guessed_address(o, false, &v4->own, &v6->own, has_seed);
@@ -283,25 +287,25 @@ static void select_address_without_seeds(const struct sl_options *o, struct sl_o
     }
 }
 
-static void choose_addresses(struct sl_options *o, const struct sl_address_search *s,
+static void choose_addresses(struct sl_options *o, const struct sl_address_search *search,
                              struct sl_address_choice *v4, struct sl_address_choice *v6)
 {
     /* Retry without DNS results, so that a DNS change cannot leave the node with no address. */
-    if (!select_both_families(o, s, v4, v6))
+    if (!select_both_families(o, search, v4, v6))
         select_both_families(o, NULL, v4, v6);
     if (!v4->own.set && !v6->own.set && sl_options_has_plane_b(o))
         select_address_without_seeds(o, &v4->own, &v6->own);
-    if (s == NULL)
+    if (search == NULL)
         return;
-    prefer_confirmed_address(o, s, false, v4);
-    prefer_confirmed_address(o, s, true, v6);
-    if (s->avoid_v4 && v6->own.set) {
+    prefer_confirmed_address(o, search, false, v4);
+    prefer_confirmed_address(o, search, true, v6);
+    if (search->avoid_v4 && v6->own.set) {
         v4->own.set = false;
         *v6 = (struct sl_address_choice){v6->own, "members do not reply over IPv4", ""};
     }
 }
 
-bool sl_host_address_update(struct sl_options *o, struct sl_address_search *s)
+bool sl_host_address_update(struct sl_options *o, struct sl_address_search *search)
 {
     if (!o->auto_address) {
         o->lacks_address = is_configured_address_missing(o);
@@ -309,17 +313,18 @@ bool sl_host_address_update(struct sl_options *o, struct sl_address_search *s)
     }
     struct sl_address_choice v4, v6;
     struct sl_endpoint own4 = {.port = 0}, own6 = own4;
-    choose_addresses(o, s, &v4, &v6);
+    choose_addresses(o, search, &v4, &v6);
     const struct sl_address_choice *first = v4.own.set ? &v4 : &v6;
     snprintf(o->address_reason, sizeof(o->address_reason), "%s%.100s", first->reason, first->seed);
     o->lacks_address = !first->own.set;
     if (o->lacks_address || (is_same_address(&o->v4, &v4.own) && is_same_address(&o->v6, &v6.own)))
         return false;
-    for (int is_v6 = 0; is_v6 < 2 && s != NULL; is_v6++) {
+    for (int is_v6 = 0; is_v6 < 2 && search != NULL; is_v6++) {
         const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
-        if (s->is_confirmed[is_v6] && current->set && get_address_state(o, is_v6) == SL_OWN_MISSING)
-            s->lost[is_v6] = *current;
-        s->is_confirmed[is_v6] &= is_same_address(current, is_v6 ? &v6.own : &v4.own);
+        if (search->is_confirmed[is_v6] && current->set &&
+            get_address_state(o, is_v6) == SL_OWN_MISSING)
+            search->lost[is_v6] = *current;
+        search->is_confirmed[is_v6] &= is_same_address(current, is_v6 ? &v6.own : &v4.own);
     }
     set_address(&o->v4, &v4.own);
     set_address(&o->v6, &v6.own);
@@ -337,20 +342,20 @@ bool sl_host_address_update(struct sl_options *o, struct sl_address_search *s)
  * abandons IPv4 only after those probes fail. Skip the search with two planes, where a reply may
  * have used the other plane.
  */
-bool sl_host_address_try_next(struct sl_options *o, struct sl_address_search *s)
+bool sl_host_address_try_next_candidate(struct sl_options *o, struct sl_address_search *search)
 {
     if (!o->auto_address || sl_options_has_plane_b(o))
         return false;
-    if (o->v4.set && o->v6.set && s->seen.acked_v4 == 0 &&
-        s->seen.started_v4 - s->at_move.started_v4 >= SILENT_PROBES) {
-        s->avoid_v4 = true;
-        return sl_host_address_update(o, s);
+    if (o->v4.set && o->v6.set && search->seen.acked_v4 == 0 &&
+        search->seen.started_v4 - search->counts_at_change.started_v4 >= UNANSWERED_PROBES_MAX) {
+        search->avoid_v4 = true;
+        return sl_host_address_update(o, search);
     }
-    const uint32_t max_attempts = o->seed_count + (s->is_seed ? OWN_ADDRESSES_MAX : 0);
-    for (uint32_t i = 0; i < max_attempts && s->seen.acked == 0; i++) {
-        s->avoid_v4 = false;
-        s->attempt = (s->attempt + 1) % max_attempts;
-        if (sl_host_address_update(o, s))
+    const uint32_t max_attempts = o->seed_count + (search->is_seed ? OWN_ADDRESSES_MAX : 0);
+    for (uint32_t i = 0; i < max_attempts && search->seen.acked == 0; i++) {
+        search->avoid_v4 = false;
+        search->attempt = (search->attempt + 1) % max_attempts;
+        if (sl_host_address_update(o, search))
             return true;
     }
     return false;

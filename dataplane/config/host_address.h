@@ -23,7 +23,8 @@ struct sl_address_search {
     bool avoid_v4;        /* probes over IPv4 went unanswered */
     bool is_confirmed[2]; /* members have replied to the current address: IPv4, then IPv6 */
     struct sl_options_family lost[2]; /* last confirmed address that was removed from the host */
-    struct sl_probe_counts seen, at_move; /* probe counts: latest, and at the last address change */
+    struct sl_probe_counts seen,
+        counts_at_change; /* probe counts: latest, and at the last address change */
 };
 
 /*
@@ -46,7 +47,8 @@ bool sl_host_address_update(struct sl_options *options, struct sl_address_search
  * Switch to the next candidate address if the probe counts in search->seen show that the current
  * one does not work. Return true if the address changed.
  */
-bool sl_host_address_try_next(struct sl_options *options, struct sl_address_search *search);
+bool sl_host_address_try_next_candidate(struct sl_options *options,
+                                        struct sl_address_search *search);
 
 /*
  * Return true if the interface with the node's address has carrier, or if packets for that address

@@ -16,7 +16,7 @@
 #define PROTOCOL_OPTION(type, name, field, choices, help) \
     SL_OPTION("protocol", #name, type, config.field, 0, UINT64_MAX, choices, NULL, NULL, help),
 
-static const struct sl_option core[] = {
+static const struct sl_option core_options[] = {
     SL_OPTION(
         "cluster", "name", STRING, config.cluster_name, 1, SL_NAME_BYTES_MAX, NULL, NULL, "example",
         "Cluster name. Must be the same on all nodes; packets from other clusters are dropped."),
@@ -195,7 +195,7 @@ static const struct sl_option core[] = {
 
     SL_PROTOCOL_OPTIONS(PROTOCOL_OPTION)};
 
-#define CORE_COUNT ((uint32_t)(SL_COUNT_OF(core)))
+#define CORE_COUNT ((uint32_t)(SL_COUNT_OF(core_options)))
 
 #define MODULE(name) &sl_##name##_config_module,
 const struct sl_config_module *const sl_config_modules[] = {SL_CONFIG_MODULES(MODULE) NULL};
@@ -209,10 +209,10 @@ uint32_t sl_option_count(void)
     return count;
 }
 
-const struct sl_option *sl_option_at(uint32_t row)
+const struct sl_option *sl_option_by_index(uint32_t row)
 {
     if (row < CORE_COUNT)
-        return &core[row];
+        return &core_options[row];
     row -= CORE_COUNT;
     const struct sl_config_module *const *m = sl_config_modules;
     for (; *m != NULL && row >= (*m)->option_count; m++)
@@ -224,8 +224,8 @@ const struct sl_option *sl_option_at(uint32_t row)
 int sl_option_find(const char *section, const char *key)
 {
     for (uint32_t i = 0; i < sl_option_count(); i++) {
-        if (strcmp(sl_option_at(i)->section, section) == 0 &&
-            strcmp(sl_option_at(i)->key, key) == 0)
+        if (strcmp(sl_option_by_index(i)->section, section) == 0 &&
+            strcmp(sl_option_by_index(i)->key, key) == 0)
             return (int)i;
     }
     return -1;
@@ -233,11 +233,11 @@ int sl_option_find(const char *section, const char *key)
 
 /* ---- suggestions for a mistyped section or key ---- */
 
-static bool is_section(const char *section)
+static bool is_known_section(const char *section)
 {
     bool known = false;
     for (uint32_t i = 0; i < sl_option_count(); i++)
-        known |= strcmp(sl_option_at(i)->section, section) == 0;
+        known |= strcmp(sl_option_by_index(i)->section, section) == 0;
     return known;
 }
 
@@ -258,10 +258,10 @@ static const char *find_similar_section(const char *section)
     uint32_t best = sl_typo_tolerance(section) + 1;
     const char *found = NULL;
     for (uint32_t i = 0; i < sl_option_count(); i++) {
-        uint32_t d = sl_typo_distance(section, sl_option_at(i)->section);
+        uint32_t d = sl_typo_distance(section, sl_option_by_index(i)->section);
         if (d < best) {
             best = d;
-            found = sl_option_at(i)->section;
+            found = sl_option_by_index(i)->section;
         }
     }
     return found;
@@ -274,9 +274,10 @@ static const char *find_similar_section(const char *section)
 static const struct sl_option *find_option_by_substring(const char *section, const char *key)
 {
     for (uint32_t i = 0; i < sl_option_count() && strlen(key) >= 4; i++) {
-        const struct sl_option *o = sl_option_at(i);
-        if ((section == NULL || strcmp(o->section, section) == 0) && strstr(o->key, key) != NULL)
-            return o;
+        const struct sl_option *option = sl_option_by_index(i);
+        if ((section == NULL || strcmp(option->section, section) == 0) &&
+            strstr(option->key, key) != NULL)
+            return option;
     }
     return NULL;
 }
@@ -290,13 +291,13 @@ static const struct sl_option *find_similar_option(const char *section, const ch
     uint32_t best = 2 * sl_typo_tolerance(key) + 2;
     const struct sl_option *found = NULL;
     for (uint32_t i = 0; i < sl_option_count(); i++) {
-        const struct sl_option *o = sl_option_at(i);
-        uint32_t d = sl_typo_distance(key, o->key);
-        bool in_section = section == NULL || strcmp(o->section, section) == 0;
+        const struct sl_option *option = sl_option_by_index(i);
+        uint32_t d = sl_typo_distance(key, option->key);
+        bool in_section = section == NULL || strcmp(option->section, section) == 0;
         uint32_t cost = 2 * d + !in_section;
         if (cost < best && (in_section || d == 0)) {
             best = cost;
-            found = o;
+            found = option;
         }
     }
     return found != NULL ? found : find_option_by_substring(section, key);
@@ -304,10 +305,10 @@ static const struct sl_option *find_similar_option(const char *section, const ch
 
 static void suggest_section(const char *section, const char *key, char *out, size_t out_bytes)
 {
-    const char *near = find_similar_section(section);
+    const char *similar_section = find_similar_section(section);
     const struct sl_option *option = find_similar_option(NULL, key);
-    if (near != NULL)
-        snprintf(out, out_bytes, "; did you mean [%s]?", near);
+    if (similar_section != NULL)
+        snprintf(out, out_bytes, "; did you mean [%s]?", similar_section);
     else if (option != NULL)
         snprintf(out, out_bytes, ": no such section; did you mean '%s' in [%s]?", option->key,
                  option->section);
@@ -323,7 +324,7 @@ void sl_option_suggest(const char *section, const char *key, char *out, size_t o
         snprintf(out, out_bytes, "; the section was renamed to [%s]", sl_renamed_section(section));
     else if (renamed != NULL)
         snprintf(out, out_bytes, "; it was renamed to '%s'", renamed->new_name);
-    else if (!is_section(section))
+    else if (!is_known_section(section))
         suggest_section(section, key, out, out_bytes);
     else if (option == NULL)
         snprintf(out, out_bytes, SL_OPTIONS_FIND_KEY);
@@ -335,11 +336,11 @@ void sl_option_suggest(const char *section, const char *key, char *out, size_t o
 
 void sl_option_suggest_flag(const char *section, const char *key, char *out, size_t out_bytes)
 {
-    if (section != NULL && !is_section(section))
+    if (section != NULL && !is_known_section(section))
         section = find_similar_section(section);
     const struct sl_option *option = find_similar_option(section, key);
     const struct sl_rename *renamed = sl_renamed_option(section, key);
-    if (renamed != NULL && is_section(renamed->scope))
+    if (renamed != NULL && is_known_section(renamed->scope))
         snprintf(out, out_bytes, "; it was renamed to --%s.%s", renamed->scope, renamed->new_name);
     else if (option != NULL)
         snprintf(out, out_bytes, "; did you mean --%s.%s?", option->section, option->key);

@@ -71,7 +71,7 @@ struct sl_option {
 
 /* Enumerate the core options, followed by those of the modules. */
 uint32_t sl_option_count(void);
-const struct sl_option *sl_option_at(uint32_t row);
+const struct sl_option *sl_option_by_index(uint32_t row);
 
 /* Return the index of an option, or -1 if it is unknown. */
 int sl_option_find(const char *section, const char *key);

@@ -64,8 +64,8 @@ static int parse_prefix(int family, const char *text, struct sl_options_family *
         return 0;
     }
     if (slash == NULL || (size_t)(slash - text) >= sizeof(address))
-        return sl_option_error(errbuf, errbuf_size,
-                               "expected an address and prefix length, such as %s", example);
+        return sl_option_format_error(errbuf, errbuf_size,
+                                      "expected an address and prefix length, such as %s", example);
     memcpy(address, text, (size_t)(slash - text));
     address[slash - text] = '\0';
     slash++;
@@ -73,12 +73,13 @@ static int parse_prefix(int family, const char *text, struct sl_options_family *
         *slash != '\0' || bits < 1 || bits > max ||
         !(is_unicast(family, field->address) ||
           (family == AF_INET && field->address[0] == IN_LOOPBACKNET)))
-        return sl_option_error(errbuf, errbuf_size,
-                               "expected a unicast address and prefix length, such as %s", example);
+        return sl_option_format_error(errbuf, errbuf_size,
+                                      "expected a unicast address and prefix length, such as %s",
+                                      example);
     const char *reason = family == AF_INET ? invalid_v4_reason(field->address, bits)
                                            : invalid_v6_reason(field->address);
     if (reason != NULL)
-        return sl_option_error(errbuf, errbuf_size, "this is %s", reason);
+        return sl_option_format_error(errbuf, errbuf_size, "this is %s", reason);
     field->prefix_bits = (uint8_t)bits;
     field->set = true;
     return 0;
@@ -91,12 +92,15 @@ static int parse_gateway(int family, const char *text, struct sl_options_family 
     if (!field->has_gateway)
         return 0;
     if (inet_pton(family, text, field->gateway) != 1 || !is_unicast(family, field->gateway))
-        return sl_option_error(errbuf, errbuf_size, "expected a unicast address, such as %s",
-                               family == AF_INET ? "192.0.2.254" : "2001:db8::ff");
+        return sl_option_format_error(errbuf, errbuf_size, "expected a unicast address, such as %s",
+                                      family == AF_INET ? "192.0.2.254" : "2001:db8::ff");
     return 0;
 }
 
-/* If the text has no UDP port, store 0, which later defaults to the local UDP port. */
+/*
+ * Parse the ADDRESS[:PORT] to advertise. An omitted port is stored as 0 and later replaced by the
+ * local UDP port.
+ */
 static int parse_advertise(int family, const char *text, struct sl_endpoint *field, char *errbuf,
                            size_t errbuf_size)
 {
@@ -110,9 +114,10 @@ static int parse_advertise(int family, const char *text, struct sl_endpoint *fie
                  is_unicast(family, seed.endpoint.ip + (family == AF_INET ? 12 : 0)) &&
                  (family == AF_INET || invalid_v6_reason(seed.endpoint.ip) == NULL);
     if (!valid)
-        return sl_option_error(errbuf, errbuf_size,
-                               "expected a routable address with an optional UDP port, such as %s",
-                               family == AF_INET ? "203.0.113.7:7947" : "[2001:db8::7]:7947");
+        return sl_option_format_error(
+            errbuf, errbuf_size,
+            "expected a routable address with an optional UDP port, such as %s",
+            family == AF_INET ? "203.0.113.7:7947" : "[2001:db8::7]:7947");
     *field = seed.endpoint;
     return 0;
 }
@@ -158,8 +163,8 @@ int sl_option_parse_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, siz
                          char *errbuf, size_t errbuf_size)
 {
     if (!sl_name_is_valid(word, length))
-        return sl_option_error(errbuf, errbuf_size, "'%.*s' is not a valid member name",
-                               length < 64 ? (int)length : 64, word);
+        return sl_option_format_error(errbuf, errbuf_size, "'%.*s' is not a valid member name",
+                                      length < 64 ? (int)length : 64, word);
     memcpy(name, word, length);
     return 0;
 }
@@ -173,7 +178,8 @@ int sl_option_parse_names(const char *text, char (*names)[SL_NAME_BYTES_MAX + 1]
     *count = 0;
     while (error == 0 && (word = sl_option_next_word(&text, &length)) != NULL) {
         if (*count == max)
-            return sl_option_error(errbuf, errbuf_size, "cannot list more than %u members", max);
+            return sl_option_format_error(errbuf, errbuf_size, "cannot list more than %u members",
+                                          max);
         error = sl_option_parse_name(names[(*count)++], word, length, errbuf, errbuf_size);
     }
     return error;
@@ -209,7 +215,7 @@ static int parse_cpus(const char *text, struct sl_options *options, char *errbuf
         }
         if (!valid || word != text || last < first || last > 1023 ||
             add_cpus(options, first, last) != 0)
-            return sl_option_error(
+            return sl_option_format_error(
                 errbuf, errbuf_size,
                 "expected up to %d distinct CPU numbers below 1024, such as 2,4-7",
                 SL_WORKERS_MAX + 1);
@@ -219,7 +225,7 @@ static int parse_cpus(const char *text, struct sl_options *options, char *errbuf
 
 /* ---- all types ---- */
 
-int sl_option_error(char *errbuf, size_t errbuf_size, const char *format, ...)
+int sl_option_format_error(char *errbuf, size_t errbuf_size, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
@@ -228,52 +234,55 @@ int sl_option_error(char *errbuf, size_t errbuf_size, const char *format, ...)
     return -EINVAL;
 }
 
-static int parse_mode(const char *text, uint32_t *field, char *errbuf, size_t errbuf_size)
+static int parse_file_mode(const char *text, uint32_t *field, char *errbuf, size_t errbuf_size)
 {
     char *end;
     unsigned long mode = strtoul(text, &end, 8);
     if (!isdigit((unsigned char)*text) || *end != '\0' || mode > 0777 || (mode & 0600) != 0600)
-        return sl_option_error(errbuf, errbuf_size,
-                               "expected an octal mode with read and write permission for the "
-                               "owner, such as 0660 or 0600");
+        return sl_option_format_error(
+            errbuf, errbuf_size,
+            "expected an octal mode with read and write permission for the "
+            "owner, such as 0660 or 0600");
     *field = (uint32_t)mode;
     return 0;
 }
 
-static int parse_memory(const struct sl_option *o, const char *text, uint32_t *field, char *errbuf,
-                        size_t errbuf_size)
+static int parse_memory(const struct sl_option *option, const char *text, uint32_t *field,
+                        char *errbuf, size_t errbuf_size)
 {
     uint64_t bytes;
-    if (!sl_quantity_parse(text, sl_size_units, &bytes) || bytes < o->min << 20 ||
-        bytes > o->max << 20)
-        return sl_option_error(errbuf, errbuf_size,
-                               "expected a size between %" PRIu64 "MiB and %" PRIu64
-                               "GiB, including the unit",
-                               o->min, o->max >> 10);
+    if (!sl_quantity_parse(text, sl_size_units, &bytes) || bytes < option->min << 20 ||
+        bytes > option->max << 20)
+        return sl_option_format_error(errbuf, errbuf_size,
+                                      "expected a size between %" PRIu64 "MiB and %" PRIu64
+                                      "GiB, including the unit",
+                                      option->min, option->max >> 10);
     *field = (uint32_t)(bytes >> 20);
     return 0;
 }
 
 /* Copy a string, rejecting control characters so that it is safe to print. */
-static int parse_string(const struct sl_option *o, const char *text, char *field, char *errbuf,
+static int parse_string(const struct sl_option *option, const char *text, char *field, char *errbuf,
                         size_t errbuf_size)
 {
     size_t length = strlen(text);
-    if (length < o->min || length > o->max)
-        return sl_option_error(errbuf, errbuf_size,
-                               "length must be %" PRIu64 " to %" PRIu64 " bytes", o->min, o->max);
+    if (length < option->min || length > option->max)
+        return sl_option_format_error(errbuf, errbuf_size,
+                                      "length must be %" PRIu64 " to %" PRIu64 " bytes",
+                                      option->min, option->max);
     for (size_t i = 0; i < length; i++) {
         if (iscntrl((unsigned char)text[i]))
-            return sl_option_error(errbuf, errbuf_size, "must not contain control characters");
+            return sl_option_format_error(errbuf, errbuf_size,
+                                          "must not contain control characters");
     }
     memcpy(field, text, length + 1);
     return 0;
 }
 
-static int parse_word(const struct sl_option *o, const char *text, char *field, char *errbuf,
-                      size_t errbuf_size)
+static int parse_choice_as_string(const struct sl_option *option, const char *text, char *field,
+                                  char *errbuf, size_t errbuf_size)
 {
-    const struct sl_value_syntax syntax = {.type = SL_SYNTAX_CHOICE, .choices = o->choices};
+    const struct sl_value_syntax syntax = {.type = SL_SYNTAX_CHOICE, .choices = option->choices};
     uint32_t index;
     const int rc = sl_value_parse(syntax, text, &index, errbuf, errbuf_size);
     if (rc == 0)
@@ -281,22 +290,23 @@ static int parse_word(const struct sl_option *o, const char *text, char *field, 
     return rc;
 }
 
-int sl_option_parse(const struct sl_option *o, const char *text, struct sl_options *options,
+int sl_option_parse(const struct sl_option *option, const char *text, struct sl_options *options,
                     char *errbuf, size_t errbuf_size)
 {
-    void *field = (char *)options + o->offset;
-    const char *renamed = sl_renamed_value(o->key, text);
+    void *field = (char *)options + option->offset;
+    const char *renamed = sl_renamed_value(option->key, text);
     if (renamed != NULL)
-        return sl_option_error(errbuf, errbuf_size, "this value was renamed to '%s'", renamed);
-    switch (o->type) {
+        return sl_option_format_error(errbuf, errbuf_size, "this value was renamed to '%s'",
+                                      renamed);
+    switch (option->type) {
     case SL_OPTION_STRING:
-        return parse_string(o, text, field, errbuf, errbuf_size);
+        return parse_string(option, text, field, errbuf, errbuf_size);
     case SL_OPTION_TAGS:
         return parse_tags(text, field, errbuf, errbuf_size);
     case SL_OPTION_WORD:
-        return parse_word(o, text, field, errbuf, errbuf_size);
+        return parse_choice_as_string(option, text, field, errbuf, errbuf_size);
     case SL_OPTION_PORT:
-        return text[0] == '\0' && o->fallback[0] == '\0'
+        return text[0] == '\0' && option->fallback[0] == '\0'
                    ? 0
                    : sl_port_spec_parse(text, field, errbuf, errbuf_size);
     case SL_OPTION_PREFIX4:
@@ -317,51 +327,52 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
     case SL_OPTION_RATE_LIMIT:
     case SL_OPTION_CHOICE:
     case SL_OPTION_DURATION:
-        return sl_value_parse(
-            (struct sl_value_syntax){(enum sl_syntax_type)o->type, o->min, o->max, o->choices},
-            text, field, errbuf, errbuf_size);
+        return sl_value_parse((struct sl_value_syntax){(enum sl_syntax_type)option->type,
+                                                       option->min, option->max, option->choices},
+                              text, field, errbuf, errbuf_size);
     case SL_OPTION_SEEDS:
         return parse_seeds(text, options, errbuf, errbuf_size);
     case SL_OPTION_CPUS:
         return parse_cpus(text, options, errbuf, errbuf_size);
     case SL_OPTION_MEMORY:
-        return parse_memory(o, text, field, errbuf, errbuf_size);
+        return parse_memory(option, text, field, errbuf, errbuf_size);
     case SL_OPTION_MODE:
-        return parse_mode(text, field, errbuf, errbuf_size);
+        return parse_file_mode(text, field, errbuf, errbuf_size);
     case SL_OPTION_LIST:
-        return o->list->parse(text, field, errbuf, errbuf_size);
+        return option->list->parse(text, field, errbuf, errbuf_size);
     }
     return -EINVAL;
 }
 
-static void format_choice(const struct sl_option *o, uint32_t index, char *out, size_t out_bytes)
+static void format_choice(const struct sl_option *option, uint32_t index, char *out,
+                          size_t out_bytes)
 {
-    const char *at = o->choices;
+    const char *at = option->choices;
     while (index-- > 0)
         at += strcspn(at, "|") + 1;
     snprintf(out, out_bytes, "%.*s", (int)strcspn(at, "|"), at);
 }
 
-void sl_option_format(const struct sl_option *o, const struct sl_options *options, char *out,
+void sl_option_format(const struct sl_option *option, const struct sl_options *options, char *out,
                       size_t out_bytes)
 {
-    const void *field = (const char *)options + o->offset;
-    bool duration = o->type == SL_OPTION_DURATION;
+    const void *field = (const char *)options + option->offset;
+    bool duration = option->type == SL_OPTION_DURATION;
     uint64_t value = duration ? *(const uint64_t *)field : *(const uint32_t *)field;
-    if (o->type == SL_OPTION_CHOICE)
-        format_choice(o, (uint32_t)value, out, out_bytes);
-    else if (o->type == SL_OPTION_NUMBER)
+    if (option->type == SL_OPTION_CHOICE)
+        format_choice(option, (uint32_t)value, out, out_bytes);
+    else if (option->type == SL_OPTION_NUMBER)
         snprintf(out, out_bytes, "%" PRIu64, value);
-    else if (o->type == SL_OPTION_RATE_LIMIT && value == SL_BANDWIDTH_UNLIMITED)
+    else if (option->type == SL_OPTION_RATE_LIMIT && value == SL_BANDWIDTH_UNLIMITED)
         snprintf(out, out_bytes, "none");
-    else if (o->type == SL_OPTION_RATE || o->type == SL_OPTION_RATE_LIMIT)
+    else if (option->type == SL_OPTION_RATE || option->type == SL_OPTION_RATE_LIMIT)
         sl_quantity_format(out, out_bytes, value, sl_rate_units);
     else
         sl_quantity_format(out, out_bytes, value, duration ? sl_time_units : sl_size_units);
 }
 
-static bool families_are_equal(const struct sl_options_family *a, const struct sl_options_family *b,
-                               bool gateway)
+static bool address_settings_are_equal(const struct sl_options_family *a,
+                                       const struct sl_options_family *b, bool gateway)
 {
     if (gateway)
         return a->has_gateway == b->has_gateway &&
@@ -372,28 +383,28 @@ static bool families_are_equal(const struct sl_options_family *a, const struct s
 }
 
 /* Compare the driver options as well as `text`, because secrets are redacted in `text`. */
-static bool specs_are_equal(const struct sl_port_spec *a, const struct sl_port_spec *b)
+static bool port_specs_are_equal(const struct sl_port_spec *a, const struct sl_port_spec *b)
 {
     return strcmp(a->text, b->text) == 0 && strcmp(a->options, b->options) == 0;
 }
 
-bool sl_option_is_equal(const struct sl_option *o, const struct sl_options *a,
+bool sl_option_is_equal(const struct sl_option *option, const struct sl_options *a,
                         const struct sl_options *b)
 {
-    const void *one = (const char *)a + o->offset, *other = (const char *)b + o->offset;
-    switch (o->type) {
+    const void *one = (const char *)a + option->offset, *other = (const char *)b + option->offset;
+    switch (option->type) {
     case SL_OPTION_STRING:
     case SL_OPTION_TAGS:
     case SL_OPTION_WORD:
         return strcmp(one, other) == 0;
     case SL_OPTION_PORT:
-        return specs_are_equal(one, other);
+        return port_specs_are_equal(one, other);
     case SL_OPTION_PREFIX4:
     case SL_OPTION_PREFIX6:
-        return families_are_equal(one, other, false);
+        return address_settings_are_equal(one, other, false);
     case SL_OPTION_GATEWAY4:
     case SL_OPTION_GATEWAY6:
-        return families_are_equal(one, other, true);
+        return address_settings_are_equal(one, other, true);
     case SL_OPTION_ADVERTISE4:
     case SL_OPTION_ADVERTISE6:
         return sl_endpoint_equal(one, other);
@@ -402,7 +413,7 @@ bool sl_option_is_equal(const struct sl_option *o, const struct sl_options *a,
     case SL_OPTION_CPUS:
         return a->cpu_count == b->cpu_count && memcmp(a->cpus, b->cpus, sizeof(a->cpus)) == 0;
     case SL_OPTION_LIST:
-        return o->list->is_equal(one, other);
+        return option->list->is_equal(one, other);
     case SL_OPTION_DURATION:
         return *(const uint64_t *)one == *(const uint64_t *)other;
     case SL_OPTION_CHOICE:

@@ -15,7 +15,7 @@ int sl_option_parse(const struct sl_option *option, const char *text, struct sl_
                     char *errbuf, size_t errbuf_size);
 
 /* Format a message into `errbuf` and return -EINVAL. */
-int sl_option_error(char *errbuf, size_t errbuf_size, const char *format, ...)
+int sl_option_format_error(char *errbuf, size_t errbuf_size, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* Return the next word of a comma- or space-separated list, or NULL at the end. */

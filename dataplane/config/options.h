@@ -74,8 +74,8 @@ struct sl_options_family {
 };
 
 /* Options of [port.b]. sl_options_for_plane_b() copies them over those of [port]. */
-struct sl_options_second {
-    struct sl_port_spec port; /* its text is empty if there is no plane b */
+struct sl_options_plane_b {
+    struct sl_port_spec port; /* port.text is empty if there is no plane b */
     struct sl_options_family v4, v6;
     struct sl_endpoint advertise_v4, advertise_v6;
     uint32_t mtu, vlan;
@@ -139,7 +139,7 @@ struct sl_options {
     uint32_t udp_port; /* first UDP port of the node's range; see struct sl_net */
     uint32_t ecmp_ports;
     uint32_t rx_descriptors, tx_descriptors;
-    struct sl_options_second second;
+    struct sl_options_plane_b second;
     uint32_t plane; /* plane to which the [port] fields above apply */
     uint32_t seed_count;
     char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1]; /* each has passed sl_seed_parse() */

@@ -54,35 +54,36 @@ int sl_option_report_invalid(const struct sl_option_check *c, const char *sectio
 
 /* ---- ports ---- */
 
-static bool is_gateway_on_link(const struct sl_options_family *f)
+static bool is_gateway_on_link(const struct sl_options_family *family)
 {
-    uint32_t bytes = f->prefix_bits / 8u, bits = f->prefix_bits % 8u;
-    if (memcmp(f->address, f->gateway, bytes) != 0)
+    uint32_t bytes = family->prefix_bits / 8u, bits = family->prefix_bits % 8u;
+    if (memcmp(family->address, family->gateway, bytes) != 0)
         return false;
-    return bits == 0 || ((f->address[bytes] ^ f->gateway[bytes]) >> (8 - bits)) == 0;
+    return bits == 0 || ((family->address[bytes] ^ family->gateway[bytes]) >> (8 - bits)) == 0;
 }
 
-static int check_family(const struct sl_option_check *c, const struct sl_options_family *f,
-                        const char *address, const char *gateway)
+static int check_address_and_gateway(const struct sl_option_check *c,
+                                     const struct sl_options_family *family, const char *address,
+                                     const char *gateway)
 {
-    bool is_host_prefix = f->prefix_bits == (f == &c->options->v4 ? 32 : 128);
-    if (f == &c->options->v4 && f->set && f->address[0] == IN_LOOPBACKNET)
+    bool is_host_prefix = family->prefix_bits == (family == &c->options->v4 ? 32 : 128);
+    if (family == &c->options->v4 && family->set && family->address[0] == IN_LOOPBACKNET)
         return sl_option_report_invalid(c, "port", address,
                                         "a loopback address requires device = udp");
-    if (f->set && is_host_prefix && !f->has_gateway)
+    if (family->set && is_host_prefix && !family->has_gateway)
         return sl_option_report_invalid(c, "port", address,
                                         "a /32 or /128 prefix has no on-link neighbors; use the "
                                         "subnet's prefix length, or set %s",
                                         gateway);
-    if (!f->has_gateway)
+    if (!family->has_gateway)
         return 0;
-    if (!f->set)
+    if (!family->set)
         return sl_option_report_invalid(c, "port", gateway,
                                         "a gateway requires %s in the same section", address);
-    if (memcmp(f->address, f->gateway, sizeof(f->address)) == 0)
+    if (memcmp(family->address, family->gateway, sizeof(family->address)) == 0)
         return sl_option_report_invalid(
             c, "port", gateway, "this is the node's own %s; use the router's address", address);
-    if (!is_host_prefix && !is_gateway_on_link(f))
+    if (!is_host_prefix && !is_gateway_on_link(family))
         return sl_option_report_invalid(
             c, "port", gateway, "not in the same subnet as '%s'; correct one of them", address);
     return 0;
@@ -137,9 +138,9 @@ static int check_addresses(const struct sl_option_check *c)
             "a poll-mode device requires an address; set address or address6, "
             "such as 192.0.2.1/24");
     if (o->port.kind != SL_PORT_UDP)
-        error = check_family(c, &o->v4, "address", "gateway");
+        error = check_address_and_gateway(c, &o->v4, "address", "gateway");
     if (error == 0 && o->port.kind != SL_PORT_UDP)
-        error = check_family(c, &o->v6, "address6", "gateway6");
+        error = check_address_and_gateway(c, &o->v6, "address6", "gateway6");
     if (o->v4.set)
         o->config.v4 = sl_endpoint_v4(o->v4.address, (uint16_t)o->udp_port);
     if (o->v6.set)
@@ -185,7 +186,7 @@ static int check_port(const struct sl_option_check *c)
     return 0;
 }
 
-static struct sl_endpoint placeholder_endpoint(const struct sl_options *o)
+static struct sl_endpoint make_placeholder_endpoint(const struct sl_options *o)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(o->config.cluster_name);
     const uint64_t id = sl_member_id(&cluster, o->config.name, strlen(o->config.name));
@@ -202,7 +203,7 @@ static int check_plane(const struct sl_option_check *c)
             "with two planes, 'udp' is ambiguous; use udp:INTERFACE or set an address");
     const int error = check_addresses(c);
     if (o->lacks_address && o->auto_address)
-        o->config.v4 = placeholder_endpoint(o);
+        o->config.v4 = make_placeholder_endpoint(o);
     return error ? error : check_port(c);
 }
 
@@ -210,7 +211,7 @@ static int check_plane(const struct sl_option_check *c)
 
 static void copy_plane_b_options(const struct sl_options *o, struct sl_options *out)
 {
-    const struct sl_options_second *b = &o->second;
+    const struct sl_options_plane_b *b = &o->second;
     const struct sl_endpoint none = {.port = 0};
     *out = *o;
     out->plane = 1;
@@ -306,10 +307,10 @@ static bool is_on_link(const struct sl_options_family *v4, const struct sl_optio
 {
     const struct sl_endpoint at = sl_endpoint_v6(ip, 0);
     bool is_v4 = sl_endpoint_is_v4(&at);
-    struct sl_options_family f = is_v4 ? *v4 : *v6;
-    memcpy(f.gateway, is_v4 ? at.ip + sizeof(SL_V4_PREFIX) : at.ip, is_v4 ? 4 : 16);
-    return f.set && (sl_ip_is_link_local(at.ip) || is_gateway_on_link(&f)) &&
-           memcmp(f.address, f.gateway, sizeof(f.address)) != 0;
+    struct sl_options_family family = is_v4 ? *v4 : *v6;
+    memcpy(family.gateway, is_v4 ? at.ip + sizeof(SL_V4_PREFIX) : at.ip, is_v4 ? 4 : 16);
+    return family.set && (sl_ip_is_link_local(at.ip) || is_gateway_on_link(&family)) &&
+           memcmp(family.address, family.gateway, sizeof(family.address)) != 0;
 }
 
 static bool is_on_plane_a(const struct sl_options *o, const uint8_t ip[16])
@@ -323,7 +324,7 @@ bool sl_options_is_on_plane_b(const struct sl_options *o, const uint8_t ip[16])
            !is_on_plane_a(o, ip) && is_on_link(&o->second.v4, &o->second.v6, ip);
 }
 
-bool sl_options_is_on_polled_link(const struct sl_options *o, const uint8_t ip[16])
+bool sl_options_is_poll_mode_neighbor(const struct sl_options *o, const uint8_t ip[16])
 {
     return is_on_plane_a(o, ip) || sl_options_is_on_plane_b(o, ip);
 }
@@ -402,11 +403,11 @@ static int check_protocol(const struct sl_option_check *c)
     if (sl_config_check(&c->options->config, message, sizeof(message)) == 0)
         return 0;
     for (uint32_t i = 0; i < sl_option_count(); i++) {
-        const struct sl_option *o = sl_option_at(i);
-        size_t length = strlen(o->key);
-        if (strncmp(message, o->key, length) == 0 &&
+        const struct sl_option *option = sl_option_by_index(i);
+        size_t length = strlen(option->key);
+        if (strncmp(message, option->key, length) == 0 &&
             (message[length] == ' ' || strncmp(message + length, "_ns ", 4) == 0))
-            return sl_option_report_invalid(c, o->section, o->key, "%s", message);
+            return sl_option_report_invalid(c, option->section, option->key, "%s", message);
     }
     return sl_option_report_invalid(c, "protocol", "max_members", "%s", message);
 }
@@ -435,8 +436,8 @@ static int check_tags(const struct sl_option_check *c)
 }
 
 /*
- * Tolerate EACCES: on reload, the daemon runs as a different user than the hook and may not have
- * access to the path.
+ * Treat an inaccessible path (EACCES) as executable: during a reload, the daemon has already
+ * dropped the privileges that the hook program runs with.
  */
 static bool is_executable(const char *path)
 {

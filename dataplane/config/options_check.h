@@ -49,6 +49,6 @@ int sl_option_report_invalid(const struct sl_option_check *check, const char *se
     __attribute__((format(printf, 4, 5)));
 
 /* Return true if `ip` is an on-link neighbor of a poll-mode port. */
-bool sl_options_is_on_polled_link(const struct sl_options *options, const uint8_t ip[16]);
+bool sl_options_is_poll_mode_neighbor(const struct sl_options *options, const uint8_t ip[16]);
 
 __END_DECLS

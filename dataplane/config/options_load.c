@@ -22,25 +22,26 @@
 
 /* ---- the example and the help ---- */
 
-static bool has_profile_default(const struct sl_option *o)
+static bool has_profile_default(const struct sl_option *option)
 {
-    return o->fallback == NULL && o->example == NULL;
+    return option->fallback == NULL && option->example == NULL;
 }
 
-static void format_default(const struct sl_option *o, const char *profile, char *out,
+static void format_default(const struct sl_option *option, const char *profile, char *out,
                            size_t out_bytes)
 {
-    if (!has_profile_default(o)) {
-        snprintf(out, out_bytes, "%s", o->example != NULL ? o->example : o->fallback);
+    if (!has_profile_default(option)) {
+        snprintf(out, out_bytes, "%s",
+                 option->example != NULL ? option->example : option->fallback);
         return;
     }
     struct sl_options options;
     sl_profile_load(&options.config, profile);
     sl_config_scale(&options.config);
-    sl_option_format(o, &options, out, out_bytes);
+    sl_option_format(option, &options, out, out_bytes);
 }
 
-static const char *const forms[] = {
+static const char *const syntax_hints[] = {
     [SL_OPTION_SIZE] = "A size.",
     [SL_OPTION_MEMORY] = "A size.",
     [SL_OPTION_RATE] = "A rate.",
@@ -73,56 +74,56 @@ static void print_comment(const char *text, FILE *out)
     }
 }
 
-void sl_option_print_help(const struct sl_option *o, FILE *out)
+void sl_option_print_help(const struct sl_option *option, FILE *out)
 {
     fputc('\n', out);
-    print_comment(o->help, out);
+    print_comment(option->help, out);
     fputs("# ", out);
-    switch (o->type) {
+    switch (option->type) {
     case SL_OPTION_CHOICE:
     case SL_OPTION_WORD:
-        fprintf(out, "One of %s.", o->choices);
+        fprintf(out, "One of %s.", option->choices);
         break;
     case SL_OPTION_STRING:
     case SL_OPTION_TAGS:
-        fprintf(out, "Up to %" PRIu64 " bytes.", o->max);
+        fprintf(out, "Up to %" PRIu64 " bytes.", option->max);
         break;
     case SL_OPTION_NUMBER:
-        if (has_profile_default(o))
+        if (has_profile_default(option))
             fprintf(out, "A number.");
         else
-            fprintf(out, "A number from %" PRIu64 " to %" PRIu64 ".", o->min, o->max);
+            fprintf(out, "A number from %" PRIu64 " to %" PRIu64 ".", option->min, option->max);
         break;
     default:
-        fputs(forms[o->type], out);
+        fputs(syntax_hints[option->type], out);
     }
 }
 
 /* Print the option's default in each profile where it differs from the `lan` profile's. */
-static void print_profiles(const struct sl_option *o, FILE *out)
+static void print_profile_defaults(const struct sl_option *option, FILE *out)
 {
     char lan[64], wan[64], fast[64], metered[64];
-    if (!has_profile_default(o))
+    if (!has_profile_default(option))
         return;
-    format_default(o, "lan", lan, sizeof(lan));
-    format_default(o, "wan", wan, sizeof(wan));
-    format_default(o, "fast", fast, sizeof(fast));
-    format_default(o, "metered", metered, sizeof(metered));
+    format_default(option, "lan", lan, sizeof(lan));
+    format_default(option, "wan", wan, sizeof(wan));
+    format_default(option, "fast", fast, sizeof(fast));
+    format_default(option, "metered", metered, sizeof(metered));
     if (strcmp(lan, wan) != 0 || strcmp(lan, fast) != 0)
         fprintf(out, " Default for wan: %s; for fast: %s.", wan, fast);
     if (strcmp(wan, metered) != 0)
         fprintf(out, " Default for metered: %s.", metered);
 }
 
-static void print_option(const struct sl_option *o, FILE *out)
+static void print_option(const struct sl_option *option, FILE *out)
 {
     char value[256];
-    format_default(o, "lan", value, sizeof(value));
-    sl_option_print_help(o, out);
-    print_profiles(o, out);
-    if (o->example != NULL && o->fallback == NULL)
+    format_default(option, "lan", value, sizeof(value));
+    sl_option_print_help(option, out);
+    print_profile_defaults(option, out);
+    if (option->example != NULL && option->fallback == NULL)
         fprintf(out, " Required.");
-    fprintf(out, "\n%s%s =%s%s\n", o->example != NULL ? "" : "# ", o->key,
+    fprintf(out, "\n%s%s =%s%s\n", option->example != NULL ? "" : "# ", option->key,
             value[0] != '\0' ? " " : "", value);
 }
 
@@ -139,11 +140,11 @@ void sl_options_print_example(FILE *out)
           "# Flags, such as --protocol.max_pause=1s, override this file.\n",
           out);
     for (uint32_t i = 0; i < sl_option_count(); i++) {
-        const struct sl_option *o = sl_option_at(i);
-        if (strcmp(section, o->section) != 0)
-            fprintf(out, "\n[%s]\n", o->section);
-        section = o->section;
-        print_option(o, out);
+        const struct sl_option *option = sl_option_by_index(i);
+        if (strcmp(section, option->section) != 0)
+            fprintf(out, "\n[%s]\n", option->section);
+        section = option->section;
+        print_option(option, out);
     }
     SL_MODULES_WITH (sl_config_modules, print_section, m)
         m->print_section(out);
@@ -153,11 +154,11 @@ static void print_option_list(FILE *out)
 {
     fprintf(out, "%-38s %s\n", "OPTION", "DEFAULT (lan profile)");
     for (uint32_t i = 0; i < sl_option_count(); i++) {
-        const struct sl_option *o = sl_option_at(i);
+        const struct sl_option *option = sl_option_by_index(i);
         char value[256] = "(required)", flag[128];
-        if (o->example == NULL)
-            format_default(o, "lan", value, sizeof(value));
-        snprintf(flag, sizeof(flag), "--%s.%s", o->section, o->key);
+        if (option->example == NULL)
+            format_default(option, "lan", value, sizeof(value));
+        snprintf(flag, sizeof(flag), "--%s.%s", option->section, option->key);
         fprintf(out, "%-38s %s\n", flag, value[0] != '\0' ? value : "-");
     }
     fputs(
@@ -206,45 +207,47 @@ struct loader {
 };
 
 static int __attribute__((format(printf, 2, 3)))
-load_error(struct loader *l, const char *format, ...)
+set_load_error(struct loader *loader, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(l->errbuf, l->errbuf_size, format, arguments);
+    vsnprintf(loader->errbuf, loader->errbuf_size, format, arguments);
     va_end(arguments);
     return -EINVAL;
 }
 
-static int reject_argument(struct loader *l, const char *argument)
+static int reject_argument(struct loader *loader, const char *argument)
 {
     char shown[64];
     snprintf(shown, sizeof(shown), "%s", argument);
     sl_port_spec_redact(shown);
-    return load_error(l, "starlingd: unexpected argument '%.60s'; see `starlingd --help`", shown);
+    return set_load_error(loader, "starlingd: unexpected argument '%.60s'; see `starlingd --help`",
+                          shown);
 }
 
-static int store_value(struct loader *l, int row, const char *value, uint32_t origin)
+static int store_value(struct loader *loader, int row, const char *value, uint32_t origin)
 {
-    l->text[row] = strdup(value);
-    if (l->text[row] == NULL) {
-        load_error(l, "starlingd: out of memory while loading the configuration");
+    loader->text[row] = strdup(value);
+    if (loader->text[row] == NULL) {
+        set_load_error(loader, "starlingd: out of memory while loading the configuration");
         return -ENOMEM;
     }
-    l->options->origin[row] = origin;
+    loader->options->origin[row] = origin;
     return 0;
 }
 
 static int handle_entry(void *argument, const struct sl_config_entry *entry, char *errbuf,
                         size_t errbuf_size)
 {
-    struct loader *l = argument;
+    struct loader *loader = argument;
     SL_MODULES_WITH (sl_config_modules, has_section, m) {
         char reason[256];
         if (!m->has_section(entry->section))
             continue;
-        if (m->parse_entry(l->options, entry, reason, sizeof(reason)) == 0)
+        if (m->parse_entry(loader->options, entry, reason, sizeof(reason)) == 0)
             return 0;
-        return load_error(l, "%s:%u: [%s] %s", l->config, entry->line, entry->section, reason);
+        return set_load_error(loader, "%s:%u: [%s] %s", loader->config, entry->line, entry->section,
+                              reason);
     }
     if (entry->key == NULL)
         return 0;
@@ -252,24 +255,24 @@ static int handle_entry(void *argument, const struct sl_config_entry *entry, cha
     if (row < 0) {
         char hint[192];
         sl_option_suggest(entry->section, entry->key, hint, sizeof(hint));
-        snprintf(errbuf, errbuf_size, "%s:%u: unknown option '%.60s' in [%s]%s", l->config,
+        snprintf(errbuf, errbuf_size, "%s:%u: unknown option '%.60s' in [%s]%s", loader->config,
                  entry->line, entry->key, entry->section, hint);
         return -EINVAL;
     }
-    if (l->line[row] != 0) {
+    if (loader->line[row] != 0) {
         snprintf(errbuf, errbuf_size,
                  "%s:%u: duplicate option '%s' in [%s]: line %u already sets it; remove one",
-                 l->config, entry->line, entry->key, entry->section, l->line[row]);
+                 loader->config, entry->line, entry->key, entry->section, loader->line[row]);
         return -EINVAL;
     }
-    l->line[row] = entry->line;
-    if (l->options->origin[row] == SL_ORIGIN_FLAG)
+    loader->line[row] = entry->line;
+    if (loader->options->origin[row] == SL_ORIGIN_FLAG)
         return 0;
-    return store_value(l, row, entry->value, entry->line);
+    return store_value(loader, row, entry->value, entry->line);
 }
 
 /* Look up "section.key", or a bare key that is unique outside [port.b]. */
-static int find_flag(struct loader *l, const char *name)
+static int find_flag(struct loader *loader, const char *name)
 {
     char section[64], hint[128];
     const char *dot = strrchr(name, '.');
@@ -279,24 +282,27 @@ static int find_flag(struct loader *l, const char *name)
         snprintf(section, sizeof(section), "%.*s", (int)(dot - name), name);
         found = sl_option_find(section, dot + 1);
         sl_option_suggest_flag(section, dot + 1, hint, sizeof(hint));
-        return found >= 0 ? found : load_error(l, "starlingd: unknown flag --%.60s%s", name, hint);
+        return found >= 0 ? found
+                          : set_load_error(loader, "starlingd: unknown flag --%.60s%s", name, hint);
     }
     for (uint32_t i = 0; i < sl_option_count(); i++) {
-        if (strcmp(sl_option_at(i)->key, name) != 0 ||
-            strcmp(sl_option_at(i)->section, "port.b") == 0)
+        if (strcmp(sl_option_by_index(i)->key, name) != 0 ||
+            strcmp(sl_option_by_index(i)->section, "port.b") == 0)
             continue;
         if (found >= 0)
-            return load_error(l, "starlingd: flag --%s is ambiguous; use --%s.%s or --%s.%s", name,
-                              sl_option_at((uint32_t)found)->section, name,
-                              sl_option_at(i)->section, name);
+            return set_load_error(loader,
+                                  "starlingd: flag --%s is ambiguous; use --%s.%s or --%s.%s", name,
+                                  sl_option_by_index((uint32_t)found)->section, name,
+                                  sl_option_by_index(i)->section, name);
         found = (int)i;
     }
     sl_option_suggest_flag(NULL, name, hint, sizeof(hint));
-    return found >= 0 ? found : load_error(l, "starlingd: unknown flag --%.60s%s", name, hint);
+    return found >= 0 ? found
+                      : set_load_error(loader, "starlingd: unknown flag --%.60s%s", name, hint);
 }
 
 /* Parse --name=value or --name value. Return the number of arguments consumed, or -errno. */
-static int parse_flag(struct loader *l, char *const argv[])
+static int parse_flag(struct loader *loader, char *const argv[])
 {
     char name[128];
     size_t length = strcspn(argv[0] + 2, "=");
@@ -304,18 +310,18 @@ static int parse_flag(struct loader *l, char *const argv[])
     int used = argv[0][2 + length] == '=' ? 1 : 2;
 
     snprintf(name, sizeof(name), "%.*s", (int)length, argv[0] + 2);
-    int row = strcmp(name, "config") == 0 ? 0 : find_flag(l, name);
+    int row = strcmp(name, "config") == 0 ? 0 : find_flag(loader, name);
     if (row < 0)
         return row;
     if (value == NULL)
-        return load_error(l, "starlingd: --%s requires a value", name);
+        return set_load_error(loader, "starlingd: --%s requires a value", name);
     if (strcmp(name, "config") == 0) {
-        l->config = value;
+        loader->config = value;
         return used;
     }
-    if (l->options->origin[row] == SL_ORIGIN_FLAG)
-        return load_error(l, "starlingd: --%s is specified twice; remove one", name);
-    int error = store_value(l, row, value, SL_ORIGIN_FLAG);
+    if (loader->options->origin[row] == SL_ORIGIN_FLAG)
+        return set_load_error(loader, "starlingd: --%s is specified twice; remove one", name);
+    int error = store_value(loader, row, value, SL_ORIGIN_FLAG);
     return error ? error : used;
 }
 
@@ -325,7 +331,7 @@ static void print_version(FILE *out)
 }
 
 /* Output such as --help is printed only if all flags are valid. */
-static int parse_flags(struct loader *l, int argc, char *const argv[], FILE *out)
+static int parse_flags(struct loader *loader, int argc, char *const argv[], FILE *out)
 {
     void (*print)(FILE *) = NULL;
     for (int i = 1, used; i < argc; i += used) {
@@ -340,14 +346,14 @@ static int parse_flags(struct loader *l, int argc, char *const argv[], FILE *out
         else if (strcmp(flag, "--version") == 0 || strcmp(flag, "-V") == 0)
             print = print_version;
         else if (strcmp(flag, "--check") == 0)
-            l->check_only = true;
+            loader->check_only = true;
         else if (strcmp(flag, "-c") == 0 && i + 1 == argc)
-            return load_error(l, "starlingd: -c requires a value");
+            return set_load_error(loader, "starlingd: -c requires a value");
         else if (strncmp(flag, "-c", 2) == 0)
-            l->config = flag[2] != '\0' ? flag + 2 : argv[i + used++];
+            loader->config = flag[2] != '\0' ? flag + 2 : argv[i + used++];
         else if (strncmp(flag, "--", 2) != 0 || flag[2] == '\0')
-            return reject_argument(l, flag);
-        else if ((used = parse_flag(l, argv + i)) < 0)
+            return reject_argument(loader, flag);
+        else if ((used = parse_flag(loader, argv + i)) < 0)
             return used;
     }
     if (print == NULL)
@@ -356,110 +362,113 @@ static int parse_flags(struct loader *l, int argc, char *const argv[], FILE *out
     return SL_OPTIONS_EXIT;
 }
 
-static int read_file(struct loader *l)
+static int read_config_file(struct loader *loader)
 {
-    if (l->config == NULL && access(SL_OPTIONS_FILE, F_OK) != 0 &&
+    if (loader->config == NULL && access(SL_OPTIONS_FILE, F_OK) != 0 &&
         !sl_broker_has_job(sl_broker_open_file_job, SL_OPTIONS_FILE))
         return 0;
-    if (l->config == NULL)
-        l->config = SL_OPTIONS_FILE;
-    if (strlen(l->config) >= sizeof(l->options->file))
-        return load_error(l, "starlingd: the configuration file path is too long");
-    memcpy(l->options->file, l->config, strlen(l->config) + 1);
-    return sl_config_file_read(l->config, handle_entry, l, l->errbuf, l->errbuf_size);
+    if (loader->config == NULL)
+        loader->config = SL_OPTIONS_FILE;
+    if (strlen(loader->config) >= sizeof(loader->options->file))
+        return set_load_error(loader, "starlingd: the configuration file path is too long");
+    memcpy(loader->options->file, loader->config, strlen(loader->config) + 1);
+    return sl_config_file_read(loader->config, handle_entry, loader, loader->errbuf,
+                               loader->errbuf_size);
 }
 
-static int reject_value(struct loader *l, const struct sl_option *o, const char *text,
+static int reject_value(struct loader *loader, const struct sl_option *option, const char *text,
                         const char *reason)
 {
     char where[PATH_MAX + 16], shown[64];
-    sl_options_format_source(l->options, o->section, o->key, where, sizeof(where));
+    sl_options_format_source(loader->options, option->section, option->key, where, sizeof(where));
     snprintf(shown, sizeof(shown), "%s", text);
     sl_port_spec_redact(shown);
-    return load_error(l, "%s: [%s] %s = %.60s: %s", where, o->section, o->key, shown, reason);
+    return set_load_error(loader, "%s: [%s] %s = %.60s: %s", where, option->section, option->key,
+                          shown, reason);
 }
 
-static const char *default_text(const struct sl_option *o)
+static const char *default_value_text(const struct sl_option *option)
 {
-    const bool is_socket = o->offset == offsetof(struct sl_options, control_socket);
-    return is_socket ? sl_control_default_socket() : o->fallback;
+    const bool is_socket = option->offset == offsetof(struct sl_options, control_socket);
+    return is_socket ? sl_control_default_socket() : option->fallback;
 }
 
-static int parse_option(struct loader *l, uint32_t row)
+static int parse_option(struct loader *loader, uint32_t row)
 {
-    const struct sl_option *o = sl_option_at(row);
-    const char *text = l->text[row] != NULL ? l->text[row] : default_text(o);
+    const struct sl_option *option = sl_option_by_index(row);
+    const char *text = loader->text[row] != NULL ? loader->text[row] : default_value_text(option);
     char reason[256];
 
-    if (text == NULL && o->example != NULL && l->config == NULL)
-        return load_error(
-            l,
+    if (text == NULL && option->example != NULL && loader->config == NULL)
+        return set_load_error(
+            loader,
             "starlingd: missing --%s.%s=%s; add the flag, create " SL_OPTIONS_FILE
             ", or specify a file with --config (`starlingd --print-config` prints a template)",
-            o->section, o->key, o->example);
-    if (text == NULL && o->example != NULL)
-        return load_error(l, "%s: missing option '%s' in [%s]; add '%s = %s' or pass --%s.%s=%s",
-                          l->config, o->key, o->section, o->key, o->example, o->section, o->key,
-                          o->example);
-    if (text == NULL || sl_option_parse(o, text, l->options, reason, sizeof(reason)) == 0)
+            option->section, option->key, option->example);
+    if (text == NULL && option->example != NULL)
+        return set_load_error(loader,
+                              "%s: missing option '%s' in [%s]; add '%s = %s' or pass --%s.%s=%s",
+                              loader->config, option->key, option->section, option->key,
+                              option->example, option->section, option->key, option->example);
+    if (text == NULL || sl_option_parse(option, text, loader->options, reason, sizeof(reason)) == 0)
         return 0;
-    return reject_value(l, o, text, reason);
+    return reject_value(loader, option, text, reason);
 }
 
-static int apply_protocol_options(struct loader *l)
+static int apply_protocol_options(struct loader *loader)
 {
     const char *values[SL_PROTOCOL_OPTION_COUNT];
     enum sl_protocol_option failed;
     char reason[256];
     for (enum sl_protocol_option i = 0; i < SL_PROTOCOL_OPTION_COUNT; i++)
-        values[i] = l->text[sl_option_find("protocol", sl_protocol_option_name(i))];
-    if (sl_protocol_options_apply(&l->options->config, values, &failed, reason, sizeof(reason)) ==
-        0)
+        values[i] = loader->text[sl_option_find("protocol", sl_protocol_option_name(i))];
+    if (sl_protocol_options_apply(&loader->options->config, values, &failed, reason,
+                                  sizeof(reason)) == 0)
         return 0;
     const int row = sl_option_find("protocol", sl_protocol_option_name(failed));
-    return reject_value(l, sl_option_at((uint32_t)row), values[failed], reason);
+    return reject_value(loader, sl_option_by_index((uint32_t)row), values[failed], reason);
 }
 
 /* Number of members, with signing enabled, whose tables and state fit in 1 MiB. */
 #define MEMBERS_PER_MB 700
 
-static int parse_all_options(struct loader *l)
+static int parse_all_options(struct loader *loader)
 {
-    struct sl_config *config = &l->options->config;
-    int error = parse_option(l, (uint32_t)sl_option_find("cluster", "profile"));
+    struct sl_config *config = &loader->options->config;
+    int error = parse_option(loader, (uint32_t)sl_option_find("cluster", "profile"));
     if (error == 0)
-        error = sl_profile_load(config, l->options->profile);
+        error = sl_profile_load(config, loader->options->profile);
     if (error == 0)
-        error = apply_protocol_options(l);
+        error = apply_protocol_options(loader);
     for (uint32_t row = 0; error == 0 && row < sl_option_count(); row++) {
-        if (strcmp(sl_option_at(row)->section, "protocol") != 0)
-            error = parse_option(l, row);
+        if (strcmp(sl_option_by_index(row)->section, "protocol") != 0)
+            error = parse_option(loader, row);
     }
-    if (l->text[sl_option_find("eal", "memory")] == NULL &&
+    if (loader->text[sl_option_find("eal", "memory")] == NULL &&
         config->max_members > SL_MEMBERS_DEFAULT)
-        l->options->memory_mb += config->max_members / MEMBERS_PER_MB;
+        loader->options->memory_mb += config->max_members / MEMBERS_PER_MB;
     return error;
 }
 
 int sl_options_load(struct sl_options *options, int argc, char *const argv[], FILE *out,
                     char *errbuf, size_t errbuf_size)
 {
-    struct loader l = {.options = options, .errbuf = errbuf, .errbuf_size = errbuf_size};
+    struct loader loader = {.options = options, .errbuf = errbuf, .errbuf_size = errbuf_size};
     memset(options, 0, sizeof(*options));
-    int result = parse_flags(&l, argc, argv, out);
+    int result = parse_flags(&loader, argc, argv, out);
     if (result == SL_OPTIONS_RUN)
-        result = read_file(&l);
+        result = read_config_file(&loader);
     if (result == SL_OPTIONS_RUN)
-        result = parse_all_options(&l);
+        result = parse_all_options(&loader);
     if (result == SL_OPTIONS_RUN)
         result = sl_options_check(options, errbuf, errbuf_size);
     for (uint32_t row = 0; row < sl_option_count(); row++)
-        free(l.text[row]);
+        free(loader.text[row]);
     if (result < 0) { /* quoted input must not break the message across lines */
         for (char *at = errbuf; *at != '\0'; at++) {
             if (iscntrl((unsigned char)*at))
                 *at = '?';
         }
     }
-    return result == SL_OPTIONS_RUN && l.check_only ? SL_OPTIONS_CHECK : result;
+    return result == SL_OPTIONS_RUN && loader.check_only ? SL_OPTIONS_CHECK : result;
 }

@@ -19,11 +19,12 @@ int sl_broker_jobs_start(struct sl_daemon *d)
     sl_broker_add_job(sl_broker_open_file_job, o->certificate, NULL);
     SL_MODULES_WITH (sl_daemon_modules, add_jobs, m)
         m->add_jobs(d);
-    sl_control_listen_add_jobs(&d->control);
+    sl_control_register_broker_jobs(&d->control);
     for (uint32_t i = 0; i < d->plane_count; i++) {
         const struct sl_port_spec *port = &d->planes[i]->port;
         if (port->kind == SL_PORT_MEMIF)
-            sl_broker_add_job(sl_memif_is_server(port) ? sl_socket_file_remove : sl_memif_dial,
+            sl_broker_add_job(sl_memif_is_server(port) ? sl_socket_file_remove
+                                                       : sl_memif_connect_job,
                               port->device, NULL);
     }
     const int rc = sl_broker_start(d->sandbox.user);

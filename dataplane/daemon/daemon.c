@@ -68,7 +68,7 @@ static int open_runtime(struct sl_daemon *d)
         .first_lcore = 1,
         .busy = d->options->idle == SL_IDLE_BUSY,
         .wall_s = sl_daemon_realtime_ns() / SL_SECOND_NS,
-        .sealing = sl_key_mgr_get_seal_state(&d->keys),
+        .sealing = sl_key_mgr_get_encryption_state(&d->keys),
         .node_key = &d->credentials->node_key,
         .wake = &d->loop.wake,
         .resolve = first.resolve,
@@ -142,11 +142,14 @@ static int start_services(struct sl_daemon *d)
     /* Enter the sandbox before starting the workers, so that no packet is parsed as root. */
     if (rc == 0)
         rc = sl_sandbox_enter(&d->sandbox, d->options, &d->runtime.reclaim);
-    /* Set the tags first: after a restart, members request this node's ALIVE record immediately. */
+    /*
+     * Set this node's tags before the workers start, because after a restart, other members request
+     * its ALIVE record immediately.
+     */
     if (rc == 0)
         rc = submit_initial_tags(d);
     if (rc == 0)
-        rc = sl_runtime_launch(&d->runtime);
+        rc = sl_runtime_launch_workers(&d->runtime);
     for (uint32_t i = 0; rc == 0 && i < d->plane_count; i++)
         sl_port_mgr_wait_for_dad(&d->port_mgrs[i]);
     if (rc == 0)
@@ -155,8 +158,9 @@ static int start_services(struct sl_daemon *d)
 }
 
 /*
- * After `starling leave`, erase the saved members so that a restart does not rejoin through them. A
- * leave that the daemon started itself sets leave_until_ns and keeps them.
+ * After `starling leave`, erase the saved member addresses so that a restart does not rejoin
+ * through them. Keep the addresses if the daemon is leaving because of a signal or an error, in
+ * which case leave_until_ns is set.
  */
 static void handle_explicit_leave(struct sl_daemon *d)
 {
@@ -171,7 +175,7 @@ void sl_daemon_leave(struct sl_daemon *d)
     if (d->leave_until_ns != 0)
         return;
     handle_explicit_leave(d);
-    if (d->signals_seen > 0)
+    if (d->stop_signal_count > 0)
         sl_log_event_line(SL_LOG_NOTICE, &ending,
                           "shutdown signal received: leaving the cluster; send the signal again to "
                           "exit immediately");
@@ -199,13 +203,13 @@ void sl_daemon_handle_child_exit(struct sl_daemon *d, const char *name)
 
 void sl_daemon_check_shutdown(struct sl_daemon *d)
 {
-    if (sl_broker_has_ended())
+    if (sl_broker_has_exited())
         sl_daemon_handle_child_exit(d, "broker");
     bool timed_out = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     const bool has_left = sl_node_phase(&d->runtime) == SL_PHASE_LEFT;
     handle_explicit_leave(d);
     d->should_exit |=
-        d->signals_seen > 1 ||
+        d->stop_signal_count > 1 ||
         ((has_left || timed_out) && !sl_hook_delays_shutdown(&d->hook, &d->node, sl_loop_now_ns()));
     if (d->should_exit && timed_out && !has_left)
         SL_LOG(SL_LOG_WARNING,

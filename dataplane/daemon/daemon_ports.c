@@ -74,15 +74,15 @@ static bool resolve_dummy_mac(void *context, const uint8_t next_hop[16], uint8_t
 
 struct sl_runtime_port sl_daemon_get_port(struct sl_daemon *d, uint32_t plane)
 {
-    const struct sl_platform *s = &d->platforms[plane];
+    const struct sl_platform *platform = &d->platforms[plane];
     if (plane >= d->plane_count)
         return (struct sl_runtime_port){.net = NULL};
     return (struct sl_runtime_port){
-        .net = &s->net,
-        .port = &s->port,
-        .packets = s->packets[0],
-        .resolve = s->options->port.kind == SL_PORT_UDP ? resolve_dummy_mac : NULL,
-        .ping = s->options->port.kind == SL_PORT_UDP ? &d->pings[plane] : NULL,
+        .net = &platform->net,
+        .port = &platform->port,
+        .packets = platform->packets[0],
+        .resolve = platform->options->port.kind == SL_PORT_UDP ? resolve_dummy_mac : NULL,
+        .ping = platform->options->port.kind == SL_PORT_UDP ? &d->pings[plane] : NULL,
     };
 }
 

@@ -26,11 +26,11 @@ struct sl_daemon {
     struct sl_loop loop;
     enum sl_exit status;
     bool should_exit;
-    bool has_seeds; /* joining has started: the seeds were passed to the joiner */
+    bool has_seeds; /* the seeds have been passed to the joiner */
     int signals;
-    unsigned signals_seen;   /* number of SIGTERM and SIGINT signals received */
-    uint64_t wall_zero_us;   /* wall-clock offset last sent to the engine */
-    uint64_t leave_until_ns; /* leave deadline, or 0 until sl_daemon_leave() is called */
+    unsigned stop_signal_count;   /* number of SIGTERM and SIGINT signals received */
+    uint64_t sent_wall_offset_us; /* wall-clock offset last sent to the engine */
+    uint64_t leave_until_ns;      /* leave deadline, or 0 until sl_daemon_leave() is called */
     struct sl_reload reload;
     struct sl_key_mgr keys;
     struct sl_key_epoch_mgr key_epoch;

@@ -17,16 +17,16 @@
 #include <time.h>
 #include <unistd.h>
 
-#define WAIT_S_MAX          60
+#define RESTART_DELAY_S_MAX   60
 /* Consecutive hook failures that raise an alarm. This many retries take about a second. */
-#define FAILURES_REPORTED   4
+#define FAILURES_BEFORE_ALARM 4
 /* Shutdown timeout: long enough for the current hook run and one more. */
-#define SHUTDOWN_TIMEOUT_NS 20000000000ull
+#define SHUTDOWN_TIMEOUT_NS   20000000000ull
 
 static const char COMMAND[] = "starling";
 
 /* Use the `starling` binary in this executable's directory, or fall back to PATH. */
-static void find_command(char path[PATH_MAX])
+static void find_cli_binary(char path[PATH_MAX])
 {
     char own[PATH_MAX] = "";
     if (readlink("/proc/self/exe", own, sizeof(own) - 1) < 0 ||
@@ -56,7 +56,7 @@ static void block_only_signal(int signal_number)
  * the sandboxed daemon lacks permission to signal this process. SIGHUP stays blocked, because a
  * reload may send it to all of the service's processes.
  */
-static bool exit_with_daemon(int pipe_end)
+static bool request_sigterm_on_daemon_exit(int pipe_end)
 {
     struct pollfd closed = {.fd = pipe_end};
     block_only_signal(SIGHUP);
@@ -64,12 +64,13 @@ static bool exit_with_daemon(int pipe_end)
            fcntl(pipe_end, F_SETFL, O_ASYNC) == 0 && poll(&closed, 1, 0) == 0;
 }
 
-static void exec_event_follower(const struct sl_hook *hook, const char *control_socket, pid_t mgr)
+static void exec_event_follower(const struct sl_hook *hook, const char *control_socket,
+                                pid_t supervisor)
 {
     char path[PATH_MAX];
-    find_command(path);
+    find_cli_binary(path);
     block_only_signal(0);
-    if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == mgr)
+    if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == supervisor)
         execlp(path, COMMAND, "--socket", control_socket, "events", "--follow", "--exec",
                hook->program, event_filter_flag(hook->events), (char *)NULL);
     _exit(127);
@@ -91,34 +92,36 @@ static void kill_hook_program(struct sl_follower *follower)
 static void supervise_event_follower(const struct sl_hook *hook, const char *control_socket,
                                      int shared, int node)
 {
-    pid_t mgr = getpid(), follower;
+    pid_t supervisor = getpid(), follower;
     char text[12];
     struct sl_follower *state =
         mmap(NULL, sizeof(*state), PROT_READ | PROT_WRITE, MAP_SHARED, shared, 0);
     snprintf(text, sizeof(text), "%d", shared);
     if (state == MAP_FAILED || setenv(SL_FOLLOWER_VARIABLE, text, 1) != 0 ||
-        !exit_with_daemon(node))
+        !request_sigterm_on_daemon_exit(node))
         _exit(127);
     prctl(PR_SET_NAME, "starling-hook");
-    for (unsigned wait_s = 1;; wait_s = 2 * wait_s < WAIT_S_MAX ? 2 * wait_s : WAIT_S_MAX) {
+    for (unsigned wait_s = 1;;
+         wait_s = 2 * wait_s < RESTART_DELAY_S_MAX ? 2 * wait_s : RESTART_DELAY_S_MAX) {
         time_t began_s = time(NULL);
         follower = fork();
         if (follower == 0) {
             __atomic_store_n(&state->pid, getpid(), __ATOMIC_RELAXED);
-            exec_event_follower(hook, control_socket, mgr);
+            exec_event_follower(hook, control_socket, supervisor);
         }
         while (follower > 0 && waitpid(follower, NULL, 0) < 0 && errno == EINTR)
             continue;
         kill_hook_program(state);
-        if (time(NULL) - began_s > WAIT_S_MAX)
+        if (time(NULL) - began_s > RESTART_DELAY_S_MAX)
             wait_s = 1;
         sleep(wait_s);
     }
 }
 
 /*
- * Map the follower's state through a read-only descriptor, so that the daemon can never make it
- * writable. The privileged manager kills the process group recorded there.
+ * Map the state that `starling events --follow` shares with the daemon. Use a read-only descriptor,
+ * because the privileged supervisor kills the process group recorded in that state, so a
+ * compromised daemon must be unable to write to it.
  */
 static bool map_follower_state(struct sl_hook *hook, int shared)
 {
@@ -140,12 +143,12 @@ void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_event
     if (program[0] == '\0' || pipe2(exit_pipe, O_CLOEXEC) != 0)
         return;
     const int shared = memfd_create("follower", 0);
-    const pid_t mgr = map_follower_state(hook, shared) ? fork() : -1;
-    if (mgr == 0) {
+    const pid_t supervisor = map_follower_state(hook, shared) ? fork() : -1;
+    if (supervisor == 0) {
         close(exit_pipe[1]);
         supervise_event_follower(hook, control_socket, shared, exit_pipe[0]);
     }
-    hook->mgr = mgr < 0 ? -1 : pidfd_open(mgr, 0);
+    hook->mgr = supervisor < 0 ? -1 : pidfd_open(supervisor, 0);
     close(exit_pipe[0]);
     close(shared);
 }
@@ -183,9 +186,9 @@ void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms)
 {
     if (hook->program[0] == '\0')
         return;
-    bool mgr_exited = !is_hook_supervisor_running(hook);
-    int error = mgr_exited ? 0 : __atomic_load_n(&hook->follower->error, __ATOMIC_RELAXED);
-    if (mgr_exited)
+    bool supervisor_exited = !is_hook_supervisor_running(hook);
+    int error = supervisor_exited ? 0 : __atomic_load_n(&hook->follower->error, __ATOMIC_RELAXED);
+    if (supervisor_exited)
         sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0, "restart the node",
                         "events are no longer delivered to %s (hook.program)", hook->program);
     else if (error != 0)
@@ -198,7 +201,7 @@ void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms)
                         "the hook runner, `starling events --follow`, exited and is being "
                         "restarted; if this persists, check that `starling` is installed",
                         "events are not being delivered to %s (hook.program)", hook->program);
-    else if (__atomic_load_n(&hook->follower->failures, __ATOMIC_RELAXED) >= FAILURES_REPORTED)
+    else if (__atomic_load_n(&hook->follower->failures, __ATOMIC_RELAXED) >= FAILURES_BEFORE_ALARM)
         sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0,
                         "check the program's output in this node's log; the node reruns the "
                         "program until it succeeds",

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Event hook (hook.program). The sandboxed daemon cannot execute programs, so it forks a manager
- * process at startup. The manager runs the follower, `starling events --follow --exec`, and
+ * Event hook (hook.program). The sandboxed daemon cannot execute programs, so it forks a supervisor
+ * process at startup. The supervisor runs the follower, `starling events --follow --exec`, and
  * restarts it if it exits. Both exit with the daemon. Called on the control thread.
  */
 #include "dataplane/config/options.h"
@@ -14,7 +14,7 @@ __BEGIN_DECLS
 struct sl_hook {
     const char *program; /* empty if no hook is configured */
     enum sl_hook_events events;
-    int mgr; /* pidfd of the manager process, or -1 if it was not started */
+    int mgr; /* pidfd of the supervisor process, or -1 if it was not started */
     const struct sl_follower *follower;
     struct sl_event_cursor cursor;
     uint64_t last_released; /* sequence number of the last vip-released event before `cursor` */
@@ -22,7 +22,7 @@ struct sl_hook {
 };
 
 /*
- * Fork the manager process, unless `program` is empty. Call before the daemon has threads or
+ * Fork the supervisor process, unless `program` is empty. Call before the daemon has threads or
  * secrets. All arguments must outlive the hook.
  */
 void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_events events,

@@ -22,11 +22,12 @@
  * Log the missing hostname or address once, then sleep briefly. Return false if a shutdown signal
  * arrives.
  */
-static bool wait_for_host(const struct sl_options *options, bool lacks_address, int signals)
+static bool wait_for_hostname_or_address(const struct sl_options *options, bool lacks_address,
+                                         int signals)
 {
     static bool name_logged, address_logged;
     char missing[128];
-    struct pollfd wanted = {.fd = signals, .events = POLLIN};
+    struct pollfd signal_poll = {.fd = signals, .events = POLLIN};
     if (options->lacks_name && !name_logged)
         SL_LOG(SL_LOG_ERROR,
                "waiting for a hostname to be assigned: the hostname is still '%s'; set one with "
@@ -42,11 +43,11 @@ static bool wait_for_host(const struct sl_options *options, bool lacks_address, 
                                             : "STATUS=waiting for a hostname\n" EXTEND_TIMEOUT);
     name_logged |= options->lacks_name;
     address_logged |= lacks_address;
-    return poll(&wanted, 1, POLL_INTERVAL_MS) == 0 || sl_signals_read(signals).stops == 0;
+    return poll(&signal_poll, 1, POLL_INTERVAL_MS) == 0 || sl_signals_read(signals).stops == 0;
 }
 
 /* Return true if no plane has an address. A dual-plane node can start with only one. */
-static bool lacks_addresses(const struct sl_options *first)
+static bool all_planes_lack_address(const struct sl_options *first)
 {
     static struct sl_options second;
     if (!first->lacks_address || !sl_options_has_plane_b(first))
@@ -68,10 +69,10 @@ static int load_options(struct sl_options *options, int signals, int argc, char 
             return result;
         sl_log_set_level((enum sl_log_level)options->log_level);
         sl_log_set_output_format((enum sl_log_form)options->log_form);
-        const bool lacks_address = lacks_addresses(options);
+        const bool lacks_address = all_planes_lack_address(options);
         if (!options->lacks_name && !lacks_address)
             return result;
-        if (!wait_for_host(options, lacks_address, signals))
+        if (!wait_for_hostname_or_address(options, lacks_address, signals))
             return SL_OPTIONS_EXIT;
     }
 }
@@ -86,7 +87,7 @@ static enum sl_exit check_config(struct sl_options *options)
     printf("%s: the configuration is valid%s\n",
            options->file[0] != '\0' ? options->file : "starlingd",
            status == SL_EXIT_DONE ? "" : ", but the node would not start on this host");
-    if (lacks_addresses(options)) {
+    if (all_planes_lack_address(options)) {
         sl_host_address_describe_missing(options, missing, sizeof(missing));
         printf("The node would wait until this host has %s.\n", missing);
     }

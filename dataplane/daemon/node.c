@@ -20,52 +20,52 @@ enum sl_phase sl_node_phase(const struct sl_runtime *runtime)
     return (enum sl_phase)__atomic_load_n(&stats->phase, __ATOMIC_RELAXED);
 }
 
-static const char *link_name(const struct sl_port *port)
+static const char *link_state_name(const struct sl_port *port)
 {
     static const char *const names[] = {
         [SL_LINK_UP] = "up", [SL_LINK_DOWN] = "down", [SL_LINK_GONE] = "gone"};
     return names[sl_port_effective_link_state(port)];
 }
 
-static int node_info(void *context, struct sl_node_info *info)
+static int get_node_info(void *context, struct sl_node_info *info)
 {
-    struct sl_node_context *n = context;
-    const struct sl_options *o = n->options;
-    sl_inspection_fill_node_info(&n->inspection, info);
+    struct sl_node_context *node = context;
+    const struct sl_options *o = node->options;
+    sl_inspection_fill_node_info(&node->inspection, info);
     SL_MODULES_WITH (sl_daemon_modules, describe, m)
-        m->describe(n, info);
+        m->describe(node, info);
     copy_text(info->profile, sizeof(info->profile), o->profile);
     copy_text(info->port, sizeof(info->port), o->port.text);
     info->workers = o->workers;
-    snprintf(info->link, sizeof(info->link), "%s", link_name(&n->runtime->port));
+    snprintf(info->link, sizeof(info->link), "%s", link_state_name(&node->runtime->port));
     if (sl_options_has_plane_b(o)) {
         copy_text(info->second_port, sizeof(info->second_port), o->second.port.text);
         snprintf(info->second_link, sizeof(info->second_link), "%s",
-                 link_name(&n->runtime->second_port));
+                 link_state_name(&node->runtime->second_port));
     }
-    sl_key_mgr_describe(n->keys, info->security, sizeof(info->security));
+    sl_key_mgr_describe(node->keys, info->security, sizeof(info->security));
     if (o->config.credentials != NULL)
         strncat(info->security, "; members sign",
                 sizeof(info->security) - strlen(info->security) - 1);
     return 0;
 }
 
-static int node_stats(void *context, struct sl_node_stats *stats)
+static int get_node_stats(void *context, struct sl_node_stats *stats)
 {
-    struct sl_node_context *n = context;
-    sl_inspection_fill_stats(&n->inspection, stats);
-    stats->daemon = n->stats;
-    stats->keys = sl_key_mgr_stats(n->keys);
-    for (uint32_t i = 0; i < n->runtime->host.port_count; i++)
+    struct sl_node_context *node = context;
+    sl_inspection_fill_stats(&node->inspection, stats);
+    stats->daemon = node->stats;
+    stats->keys = sl_key_mgr_stats(node->keys);
+    for (uint32_t i = 0; i < node->runtime->host.port_count; i++)
         stats->counters.drops[SL_DROP_RX_MISSED] +=
-            sl_port_counts(n->runtime->host.ports[i].port).missed;
+            sl_port_counts(node->runtime->host.ports[i].port).missed;
     return 0;
 }
 
-static int node_join(void *context, const char *const *seeds, uint32_t count)
+static int join_seeds(void *context, const char *const *seeds, uint32_t count)
 {
-    struct sl_node_context *n = context;
-    return sl_joiner_update_seeds(n->joiner, seeds, count);
+    struct sl_node_context *node = context;
+    return sl_joiner_update_seeds(node->joiner, seeds, count);
 }
 
 static void fill_seed_info(struct sl_node_seed *seed, const struct sl_seed_state *from,
@@ -80,56 +80,56 @@ static void fill_seed_info(struct sl_node_seed *seed, const struct sl_seed_state
         snprintf(seed->reason, sizeof(seed->reason), "%s; %s", v.problem, v.advice);
 }
 
-static int node_seeds(void *context, struct sl_node_seed *out)
+static int list_seeds(void *context, struct sl_node_seed *out)
 {
-    struct sl_node_context *n = context;
+    struct sl_node_context *node = context;
     struct sl_seed_state states[SL_SEEDS_MAX];
-    uint32_t count = sl_resolver_get_seed_states(n->joiner->resolver, states);
+    uint32_t count = sl_resolver_get_seed_states(node->joiner->resolver, states);
     for (uint32_t i = 0; i < count; i++)
-        fill_seed_info(&out[i], &states[i], n->options);
+        fill_seed_info(&out[i], &states[i], node->options);
     return (int)count;
 }
 
 /* Return true if any seed is not this node. */
-static bool has_other_seed(const struct sl_node_context *n)
+static bool has_other_seed(const struct sl_node_context *node)
 {
     struct sl_seed_state states[SL_SEEDS_MAX];
-    const uint32_t count = sl_resolver_get_seed_states(n->joiner->resolver, states);
+    const uint32_t count = sl_resolver_get_seed_states(node->joiner->resolver, states);
     for (uint32_t i = 0; i < count; i++) {
-        if (!sl_seed_verdict(sl_seed_network_from_options(n->options), &states[i]).is_self)
+        if (!sl_seed_verdict(sl_seed_network_from_options(node->options), &states[i]).is_self)
             return true;
     }
     return false;
 }
 
-static int node_keys(void *context, struct sl_node_keys *out)
+static int get_key_status(void *context, struct sl_node_keys *out)
 {
-    const struct sl_node_context *n = context;
-    sl_inspection_survey_keys(&n->inspection, sl_key_mgr_get_seal_state(n->keys), out);
-    if (out->member_count == 1 && has_other_seed(n))
+    const struct sl_node_context *node = context;
+    sl_inspection_survey_keys(&node->inspection, sl_key_mgr_get_encryption_state(node->keys), out);
+    if (out->member_count == 1 && has_other_seed(node))
         out->blocker = SL_KEYS_NOT_JOINED;
-    if (out->count > 0 && !sl_key_mgr_matches_file(n->keys))
+    if (out->count > 0 && !sl_key_mgr_matches_file(node->keys))
         out->blocker = SL_KEYS_FILE_DIFFERS;
     return 0;
 }
 
 static int node_submit_command(void *context, const struct sl_command *command)
 {
-    struct sl_node_context *n = context;
-    return sl_command_submit(&n->runtime->commands, command);
+    struct sl_node_context *node = context;
+    return sl_command_submit(&node->runtime->commands, command);
 }
 
 static int node_announce_service(void *context, const struct sl_service_command *service,
                                  sl_command_done_fn done, void *done_context)
 {
-    struct sl_node_context *n = context;
-    return sl_self_saver_announce_service(n->saver, service, done, done_context);
+    struct sl_node_context *node = context;
+    return sl_self_saver_announce_service_state(node->saver, service, done, done_context);
 }
 
-static int node_reload(void *context, sl_node_reloaded_fn done, void *done_context)
+static int reload_config(void *context, sl_node_reloaded_fn done, void *done_context)
 {
-    const struct sl_node_context *n = context;
-    return sl_reload_with_callback(n->reload, done, done_context);
+    const struct sl_node_context *node = context;
+    return sl_reload_with_callback(node->reload, done, done_context);
 }
 
 struct sl_node_access sl_node_context_init(struct sl_node_context *context)
@@ -139,14 +139,14 @@ struct sl_node_access sl_node_context_init(struct sl_node_context *context)
                                                  .alarms = context->alarms,
                                                  .started_ns = context->started_ns};
     struct sl_node_access access = sl_inspection_accessors(&context->inspection);
-    access.info = node_info;
-    access.stats = node_stats;
-    access.join = node_join;
-    access.seeds = node_seeds;
+    access.info = get_node_info;
+    access.stats = get_node_stats;
+    access.join = join_seeds;
+    access.seeds = list_seeds;
     access.submit = node_submit_command;
     access.announce = node_announce_service;
-    access.keys = node_keys;
-    access.reload = node_reload;
+    access.keys = get_key_status;
+    access.reload = reload_config;
     SL_MODULES_WITH (sl_daemon_modules, expose, m)
         m->expose(&access);
     return access;

@@ -14,15 +14,15 @@
 #include "ports/os/credential_file.h"
 #include "ports/os/log_event.h"
 
-static bool is_reloadable(const struct sl_reload *r, const struct sl_option *o)
+static bool is_reloadable(const struct sl_reload *reload, const struct sl_option *option)
 {
     SL_MODULES_WITH (sl_daemon_modules, can_reload, m) {
-        if (m->can_reload(r, o))
+        if (m->can_reload(reload, option))
             return true;
     }
-    return (strcmp(o->section, "log") == 0 && strcmp(o->key, "level") == 0) ||
-           (strcmp(o->section, "join") == 0 && strcmp(o->key, "seeds") == 0) ||
-           (strcmp(o->section, "node") == 0 && strcmp(o->key, "tags") == 0);
+    return (strcmp(option->section, "log") == 0 && strcmp(option->key, "level") == 0) ||
+           (strcmp(option->section, "join") == 0 && strcmp(option->key, "seeds") == 0) ||
+           (strcmp(option->section, "node") == 0 && strcmp(option->key, "tags") == 0);
 }
 
 void sl_reload_append_option(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section,
@@ -37,122 +37,127 @@ void sl_reload_append_option(char names[SL_NODE_KEYS_TEXT_BYTES], const char *se
  * Return true if the option is an automatically selected address. Such an address follows the
  * host's, so a change needs no restart.
  */
-static bool is_auto_address(const struct sl_reload *r, const struct sl_option *o)
+static bool is_auto_address(const struct sl_reload *reload, const struct sl_option *option)
 {
-    return (o->type == SL_OPTION_PREFIX4 || o->type == SL_OPTION_PREFIX6) &&
-           strcmp(o->section, "port") == 0 && r->options->auto_address && r->fresh->auto_address;
+    return (option->type == SL_OPTION_PREFIX4 || option->type == SL_OPTION_PREFIX6) &&
+           strcmp(option->section, "port") == 0 && reload->options->auto_address &&
+           reload->fresh->auto_address;
 }
 
 /* Return true if the option is unset and its default may depend on another, such as max_members. */
-static bool is_derived_default(const struct sl_reload *r, uint32_t row)
+static bool is_derived_default(const struct sl_reload *reload, uint32_t row)
 {
-    const char *section = sl_option_at(row)->section;
-    return r->options->origin[row] == 0 && r->fresh->origin[row] == 0 &&
+    const char *section = sl_option_by_index(row)->section;
+    return reload->options->origin[row] == 0 && reload->fresh->origin[row] == 0 &&
            (strcmp(section, "protocol") == 0 || strcmp(section, "eal") == 0);
 }
 
 /* List the changed options that take effect only after a restart. */
-static void list_restart_options(const struct sl_reload *r, char waiting[SL_NODE_KEYS_TEXT_BYTES])
+static void list_restart_options(const struct sl_reload *reload,
+                                 char waiting[SL_NODE_KEYS_TEXT_BYTES])
 {
     for (uint32_t i = 0; i < sl_option_count(); i++) {
-        const struct sl_option *o = sl_option_at(i);
-        if (!is_reloadable(r, o) && !is_auto_address(r, o) && !is_derived_default(r, i) &&
-            !sl_option_is_equal(o, r->options, r->fresh))
-            sl_reload_append_option(waiting, o->section, o->key);
+        const struct sl_option *option = sl_option_by_index(i);
+        if (!is_reloadable(reload, option) && !is_auto_address(reload, option) &&
+            !is_derived_default(reload, i) &&
+            !sl_option_is_equal(option, reload->options, reload->fresh))
+            sl_reload_append_option(waiting, option->section, option->key);
     }
 }
 
-static void apply_log_level(struct sl_reload *r, const struct sl_options *fresh)
+static void apply_log_level(struct sl_reload *reload, const struct sl_options *fresh)
 {
-    if (r->options->log_level == fresh->log_level)
+    if (reload->options->log_level == fresh->log_level)
         return;
-    r->options->log_level = fresh->log_level;
+    reload->options->log_level = fresh->log_level;
     sl_log_set_level((enum sl_log_level)fresh->log_level);
-    sl_reload_append_option(r->result.applied, "log", "level");
+    sl_reload_append_option(reload->result.applied, "log", "level");
 }
 
-static void apply_seeds(struct sl_reload *r, const struct sl_options *fresh)
+static void apply_seeds(struct sl_reload *reload, const struct sl_options *fresh)
 {
-    struct sl_options *o = r->options;
+    struct sl_options *o = reload->options;
     if (o->seed_count == fresh->seed_count && memcmp(o->seeds, fresh->seeds, sizeof(o->seeds)) == 0)
         return;
     o->seed_count = fresh->seed_count;
     memcpy(o->seeds, fresh->seeds, sizeof(o->seeds));
-    const int error = sl_joiner_update_seeds(r->joiner, NULL, 0);
-    sl_reload_append_option(error == 0 ? r->result.applied : r->result.waiting, "join", "seeds");
+    const int error = sl_joiner_update_seeds(reload->joiner, NULL, 0);
+    sl_reload_append_option(error == 0 ? reload->result.applied : reload->result.waiting, "join",
+                            "seeds");
 }
 
-static void end_reload(struct sl_reload *r)
+static void end_reload(struct sl_reload *reload)
 {
-    sl_node_reloaded_fn done = r->done;
-    free(r->fresh);
-    r->fresh = NULL;
-    r->done = NULL;
-    sl_service_report_reload(r->service, false);
+    sl_node_reloaded_fn done = reload->done;
+    free(reload->fresh);
+    reload->fresh = NULL;
+    reload->done = NULL;
+    sl_service_report_reload(reload->service, false);
     if (done != NULL)
-        done(r->done_context, &r->result);
-    if (r->again)
-        sl_reload(r);
+        done(reload->done_context, &reload->result);
+    if (reload->again)
+        sl_reload(reload);
 }
 
-static void apply_remaining_options(struct sl_reload *r)
+static void apply_remaining_options(struct sl_reload *reload)
 {
-    const struct sl_node_reloaded *result = &r->result;
+    const struct sl_node_reloaded *result = &reload->result;
     static const struct sl_log_event event = {.id = SL_LOG_ID_RELOAD};
-    apply_seeds(r, r->fresh);
-    apply_log_level(r, r->fresh);
+    apply_seeds(reload, reload->fresh);
+    apply_log_level(reload, reload->fresh);
     sl_log_event_line(SL_LOG_NOTICE, &event, "reload: reread %s; applied: %s%s%s",
-                      r->options->file[0] != '\0' ? r->options->file : r->options->certificate,
+                      reload->options->file[0] != '\0' ? reload->options->file
+                                                       : reload->options->certificate,
                       result->applied[0] != '\0' ? result->applied : "nothing",
                       result->waiting[0] != '\0' ? "; needs a restart: " : "", result->waiting);
-    end_reload(r);
+    end_reload(reload);
 }
 
-void sl_reload_continue(struct sl_reload *r)
+void sl_reload_continue(struct sl_reload *reload)
 {
     const struct sl_daemon_module *m;
-    while ((m = sl_daemon_modules[r->next_module]) != NULL && m->reload == NULL)
-        r->next_module++;
+    while ((m = sl_daemon_modules[reload->next_module]) != NULL && m->reload == NULL)
+        reload->next_module++;
     if (m == NULL) {
-        apply_remaining_options(r);
+        apply_remaining_options(reload);
         return;
     }
-    r->next_module++;
-    m->reload(r);
+    reload->next_module++;
+    m->reload(reload);
 }
 
 static void on_tags_applied(void *context, uint64_t token, int result)
 {
-    struct sl_reload *r = context;
+    struct sl_reload *reload = context;
     (void)token;
     if (result == 0) {
-        memcpy(r->options->tags, r->fresh->tags, sizeof(r->fresh->tags));
-        sl_reload_append_option(r->result.applied, "node", "tags");
+        memcpy(reload->options->tags, reload->fresh->tags, sizeof(reload->fresh->tags));
+        sl_reload_append_option(reload->result.applied, "node", "tags");
     } else {
-        snprintf(r->result.error, sizeof(r->result.error),
+        snprintf(reload->result.error, sizeof(reload->result.error),
                  "cannot apply the tags: %s; reload again", strerror(-result));
-        SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
+        SL_LOG(SL_LOG_WARNING, "reload: %s", reload->result.error);
     }
-    sl_reload_continue(r);
+    sl_reload_continue(reload);
 }
 
-static void apply_tags(struct sl_reload *r)
+static void apply_tags(struct sl_reload *reload)
 {
     struct sl_tags_change change;
-    if (strcmp(r->options->tags, r->fresh->tags) == 0) {
-        sl_reload_continue(r);
+    if (strcmp(reload->options->tags, reload->fresh->tags) == 0) {
+        sl_reload_continue(reload);
         return;
     }
-    memcpy(change.before, r->options->tags, sizeof(change.before));
-    memcpy(change.after, r->fresh->tags, sizeof(change.after));
+    memcpy(change.before, reload->options->tags, sizeof(change.before));
+    memcpy(change.after, reload->fresh->tags, sizeof(change.after));
     struct sl_command command = {.run = sl_tags_reconfigure,
                                  .arguments = &change,
                                  .bytes = sizeof(change),
                                  .done = on_tags_applied,
-                                 .context = r};
-    int rc = r->node->submit(r->node->context, &command);
+                                 .context = reload};
+    int rc = reload->node->submit(reload->node->context, &command);
     if (rc != 0)
-        on_tags_applied(r, 0, rc);
+        on_tags_applied(reload, 0, rc);
 }
 
 static bool has_certificate(const struct sl_options *o)
@@ -162,94 +167,99 @@ static bool has_certificate(const struct sl_options *o)
 
 static void on_certificate_applied(void *context, uint64_t token, int result)
 {
-    struct sl_reload *r = context;
+    struct sl_reload *reload = context;
     (void)token;
     if (result == 0) {
-        sl_reload_append_option(r->result.applied, "security", "cert_file");
+        sl_reload_append_option(reload->result.applied, "security", "cert_file");
     } else if (result != -EALREADY) {
-        if (r->result.error[0] == '\0')
-            snprintf(r->result.error, sizeof(r->result.error), "%.160s: %s",
-                     r->options->certificate, sl_certificate_strerror(result));
-        SL_LOG(SL_LOG_WARNING, "reload: keeping the current certificate: %s", r->result.error);
+        if (reload->result.error[0] == '\0')
+            snprintf(reload->result.error, sizeof(reload->result.error), "%.160s: %s",
+                     reload->options->certificate, sl_certificate_strerror(result));
+        SL_LOG(SL_LOG_WARNING, "reload: keeping the current certificate: %s", reload->result.error);
     }
-    apply_tags(r);
+    apply_tags(reload);
 }
 
 /*
  * Reread the certificate and pass it to the engine. A new path has no effect, because the
  * privileged broker opens only the paths registered at startup.
  */
-static void reload_certificate(struct sl_reload *r)
+static void reload_certificate(struct sl_reload *reload)
 {
     struct sl_certificate certificate;
-    if (!has_certificate(r->options)) {
-        apply_tags(r);
+    if (!has_certificate(reload->options)) {
+        apply_tags(reload);
         return;
     }
     const struct sl_command command = {.run = sl_engine_set_certificate,
                                        .arguments = &certificate,
                                        .bytes = sizeof(certificate),
                                        .done = on_certificate_applied,
-                                       .context = r};
-    int rc = sl_certificate_reload(r->options->certificate, &r->options->config, &certificate,
-                                   r->result.error, sizeof(r->result.error));
+                                       .context = reload};
+    int rc =
+        sl_certificate_reload(reload->options->certificate, &reload->options->config, &certificate,
+                              reload->result.error, sizeof(reload->result.error));
     if (rc == 0)
-        rc = r->node->submit(r->node->context, &command);
+        rc = reload->node->submit(reload->node->context, &command);
     if (rc != 0)
-        on_certificate_applied(r, 0, rc);
+        on_certificate_applied(reload, 0, rc);
 }
 
 /* Returns an sl_options_result or -errno, with the reason in `errbuf`. */
-static int load_new_options(struct sl_reload *r, char errbuf[SL_OPTIONS_ERRBUF_SIZE])
+static int load_new_options(struct sl_reload *reload, char errbuf[SL_OPTIONS_ERRBUF_SIZE])
 {
-    if (r->options->file[0] == '\0' && !has_certificate(r->options)) {
+    if (reload->options->file[0] == '\0' && !has_certificate(reload->options)) {
         snprintf(errbuf, SL_OPTIONS_ERRBUF_SIZE,
                  "there is no configuration file to read; start the node with --config FILE");
         return -ENOENT;
     }
-    r->fresh = calloc(1, sizeof(*r->fresh));
-    if (r->fresh == NULL) {
+    reload->fresh = calloc(1, sizeof(*reload->fresh));
+    if (reload->fresh == NULL) {
         snprintf(errbuf, SL_OPTIONS_ERRBUF_SIZE, "out of memory");
         return -ENOMEM;
     }
-    return sl_options_load(r->fresh, r->argc, r->argv, stderr, errbuf, SL_OPTIONS_ERRBUF_SIZE);
+    return sl_options_load(reload->fresh, reload->argc, reload->argv, stderr, errbuf,
+                           SL_OPTIONS_ERRBUF_SIZE);
 }
 
-static bool modules_accept_reload(struct sl_reload *r)
+static bool modules_accept_reload(struct sl_reload *reload)
 {
     SL_MODULES_WITH (sl_daemon_modules, accepts_reload, m) {
-        if (!m->accepts_reload(r))
+        if (!m->accepts_reload(reload))
             return false;
     }
     return true;
 }
 
-void sl_reload(struct sl_reload *r)
+void sl_reload(struct sl_reload *reload)
 {
     static const struct sl_log_event failed = {.id = SL_LOG_ID_RELOAD_FAILED};
-    r->again = r->fresh != NULL;
-    if (r->again)
+    reload->again = reload->fresh != NULL;
+    if (reload->again)
         return;
-    r->result = (struct sl_node_reloaded){.applied = ""};
-    sl_service_report_reload(r->service, true);
-    _Static_assert(sizeof(r->result.error) >= SL_OPTIONS_ERRBUF_SIZE, "error buffer is too small");
-    if (load_new_options(r, r->result.error) == SL_OPTIONS_RUN && modules_accept_reload(r)) {
-        r->result.error[0] = '\0';
-        r->next_module = 0;
-        list_restart_options(r, r->result.waiting);
-        reload_certificate(r);
+    reload->result = (struct sl_node_reloaded){.applied = ""};
+    sl_service_report_reload(reload->service, true);
+    _Static_assert(sizeof(reload->result.error) >= SL_OPTIONS_ERRBUF_SIZE,
+                   "error buffer is too small");
+    if (load_new_options(reload, reload->result.error) == SL_OPTIONS_RUN &&
+        modules_accept_reload(reload)) {
+        reload->result.error[0] = '\0';
+        reload->next_module = 0;
+        list_restart_options(reload, reload->result.waiting);
+        reload_certificate(reload);
         return;
     }
-    sl_log_event_line(SL_LOG_ERROR, &failed, "reload: no changes applied: %s", r->result.error);
-    end_reload(r);
+    sl_log_event_line(SL_LOG_ERROR, &failed, "reload: no changes applied: %s",
+                      reload->result.error);
+    end_reload(reload);
 }
 
-int sl_reload_with_callback(struct sl_reload *r, sl_node_reloaded_fn done, void *done_context)
+int sl_reload_with_callback(struct sl_reload *reload, sl_node_reloaded_fn done, void *done_context)
 {
-    if (r->fresh != NULL)
+    if (reload->fresh != NULL)
         return -EINPROGRESS;
-    r->done = done;
-    r->done_context = done_context;
-    sl_reload(r);
+    reload->done = done;
+    reload->done_context = done_context;
+    sl_reload(reload);
     return 0;
 }

@@ -26,7 +26,7 @@
 #define ALL_LEFT   "members none"
 #define SELF_LEFT  "left"
 
-static void read_service(struct sl_self_state *stored, const char *line)
+static void parse_service_line(struct sl_self_state *stored, const char *line)
 {
     char name[16];
     uint64_t for_s = 0, until_s = 0;
@@ -41,7 +41,7 @@ static void read_service(struct sl_self_state *stored, const char *line)
     }
 }
 
-static void read_member(struct sl_self_state *stored, const char *line)
+static void parse_member_line(struct sl_self_state *stored, const char *line)
 {
     char text[LINE_BYTES], errbuf[256];
     struct sl_seed seed;
@@ -58,19 +58,21 @@ static void read_member(struct sl_self_state *stored, const char *line)
 
 /*
  * Parse the file, skipping unknown lines. A crash may leave parts of older contents, so the last
- * service line wins and an unterminated line is ignored. `first` is the default service state.
+ * service line wins and an unterminated line is ignored. `default_service` is the default service
+ * state.
  */
-static struct sl_self_state parse_state(const char *text, size_t bytes, enum sl_service first)
+static struct sl_self_state parse_state(const char *text, size_t bytes,
+                                        enum sl_service default_service)
 {
-    struct sl_self_state stored = {.service = first};
+    struct sl_self_state stored = {.service = default_service};
     const char *end;
     for (const char *at = text; (end = memchr(at, '\n', bytes - (size_t)(at - text))) != NULL;
          at = end + 1) {
         char line[LINE_BYTES];
         if (snprintf(line, sizeof(line), "%.*s", (int)(end - at), at) >= (int)sizeof(line))
             continue;
-        read_service(&stored, line);
-        read_member(&stored, line);
+        parse_service_line(&stored, line);
+        parse_member_line(&stored, line);
         stored.had_peers |= stored.member_count > 0 || strcmp(line, ALL_LEFT) == 0;
         stored.has_left |= strcmp(line, SELF_LEFT) == 0;
     }
@@ -100,8 +102,8 @@ static size_t format_state(const struct sl_self_state *stored, char out[SL_SELF_
  * Return the service state in effect at `now_s`. Cap the remaining time at the announced duration,
  * in case the clock was set back.
  */
-static struct sl_service_command effective_service(const struct sl_self_state *stored,
-                                                   uint64_t now_s)
+static struct sl_service_command effective_service_state(const struct sl_self_state *stored,
+                                                         uint64_t now_s)
 {
     uint64_t left_s = stored->until_s > now_s ? stored->until_s - now_s : 0;
     if (left_s > stored->for_s)
@@ -128,24 +130,25 @@ static void append_name(char *path, size_t path_bytes, const char *name)
  * Build the state file's path. It includes the cluster and node names, because several nodes may
  * share the directory.
  */
-static void build_path(struct sl_self_saver *s, const struct sl_options *o)
+static void build_state_file_path(struct sl_self_saver *saver, const struct sl_options *o)
 {
     char keys[sizeof(o->key_file)];
     const char *state = getenv("STATE_DIRECTORY");
     bool is_credential = strchr(o->key_file, '/') == NULL;
     snprintf(keys, sizeof(keys), "%s", is_credential ? SL_KEY_FILE : o->key_file);
     if (state != NULL && state[0] == '/')
-        snprintf(s->path, sizeof(s->path), "%.*s/", (int)strcspn(state, ":"), state);
+        snprintf(saver->path, sizeof(saver->path), "%.*s/", (int)strcspn(state, ":"), state);
     else
-        snprintf(s->path, sizeof(s->path), "%s/", dirname(keys));
-    append_name(s->path, sizeof(s->path), o->config.cluster_name);
-    append_name(s->path, sizeof(s->path), o->config.name);
-    strncat(s->path, "saved", sizeof(s->path) - strlen(s->path) - 1);
+        snprintf(saver->path, sizeof(saver->path), "%s/", dirname(keys));
+    append_name(saver->path, sizeof(saver->path), o->config.cluster_name);
+    append_name(saver->path, sizeof(saver->path), o->config.name);
+    strncat(saver->path, "saved", sizeof(saver->path) - strlen(saver->path) - 1);
 }
 
 /* ---- saving and reading ---- */
 
-#define WRITE_BACKOFF_NS (10 * SL_SECOND_NS) /* pause after a write error or a full member list */
+/* Delay before the next periodic save, after a failed write or once the member list is full. */
+#define WRITE_BACKOFF_NS (10 * SL_SECOND_NS)
 
 static uint64_t now_s(void)
 {
@@ -153,53 +156,54 @@ static uint64_t now_s(void)
 }
 
 /* Raise an alarm if a restart would lose the current service state. */
-static void update_save_alarm(const struct sl_self_saver *s)
+static void update_save_alarm(const struct sl_self_saver *saver)
 {
-    const struct sl_service_command now = effective_service(&s->current, now_s());
-    const struct sl_service_command next = effective_service(&s->saved, now_s());
+    const struct sl_service_command now = effective_service_state(&saver->current, now_s());
+    const struct sl_service_command next = effective_service_state(&saver->saved, now_s());
     if (now.service == next.service && now.for_ns == next.for_ns)
-        sl_alarms_clear(s->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "");
+        sl_alarms_clear(saver->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "");
     else
-        sl_alarms_raise(s->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "", 0,
+        sl_alarms_raise(saver->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "", 0,
                         "give the node a writable directory (see STATE_DIRECTORY in starlingd(8)), "
                         "or set the node's state manually after each restart",
                         "this node will revert to %s after a restart because it cannot save its "
                         "current state, %s: %s: %s",
                         sl_service_name((enum sl_service)next.service),
-                        sl_service_name((enum sl_service)now.service), s->path,
-                        sl_saved_file_strerror(s->error));
+                        sl_service_name((enum sl_service)now.service), saver->path,
+                        sl_saved_file_strerror(saver->error));
 }
 
-/* Write the snapshot in s->writing to the state file. Runs on the disk thread. */
-static int write_file(void *saver)
+/* Write the snapshot in saver->writing to the state file. Runs on the disk thread. */
+static int write_state_file(void *context)
 {
-    const struct sl_self_saver *s = saver;
+    const struct sl_self_saver *saver = context;
     char text[SL_SELF_TEXT_BYTES];
-    size_t bytes = format_state(&s->writing, text);
-    return s->fd < 0 ? s->fd : sl_saved_file_write(s->fd, text, bytes);
+    size_t bytes = format_state(&saver->writing, text);
+    return saver->fd < 0 ? saver->fd : sl_saved_file_write(saver->fd, text, bytes);
 }
 
-static void start_save(struct sl_self_saver *s)
+static void start_save(struct sl_self_saver *saver)
 {
-    s->is_dirty = s->disk.began_ns != 0;
-    if (s->is_dirty)
+    saver->is_dirty = saver->disk.began_ns != 0;
+    if (saver->is_dirty)
         return;
-    s->writing = s->current;
-    sl_disk_thread_submit(&s->disk);
+    saver->writing = saver->current;
+    sl_disk_thread_submit(&saver->disk);
 }
 
-static void read_file(struct sl_self_saver *s, enum sl_service first)
+static void read_state_file(struct sl_self_saver *saver, enum sl_service default_service)
 {
     /*
      * Allow for twice the maximum size, because a crash during a write may leave the old contents
      * followed by the new.
      */
     char text[2 * SL_SELF_TEXT_BYTES + 2];
-    ssize_t bytes = s->fd < 0 ? -1 : pread(s->fd, text, sizeof(text), 0);
-    if (s->fd < 0 && access(s->path, F_OK) == 0)
-        SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling drain`", s->path,
-               sl_saved_file_strerror(s->fd));
-    s->current = s->saved = parse_state(text, bytes > 0 ? (size_t)bytes : 0, first);
+    ssize_t bytes = saver->fd < 0 ? -1 : pread(saver->fd, text, sizeof(text), 0);
+    if (saver->fd < 0 && access(saver->path, F_OK) == 0)
+        SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling drain`",
+               saver->path, sl_saved_file_strerror(saver->fd));
+    saver->current = saver->saved =
+        parse_state(text, bytes > 0 ? (size_t)bytes : 0, default_service);
 }
 
 /* ---- Service state changes (drain, maintenance, resume) ---- */
@@ -224,65 +228,65 @@ static void complete_announcements(struct sl_announcement *list, int result)
     }
 }
 
-static void on_announced(void *context, uint64_t token, int result)
+static void on_service_state_applied(void *context, uint64_t token, int result)
 {
     struct sl_announcement *a = context;
-    struct sl_self_saver *s = a->saver;
+    struct sl_self_saver *saver = a->saver;
     const uint64_t for_s = (a->service.for_ns + 999999999u) / SL_SECOND_NS;
     (void)token;
     if (result != 0) {
         complete_announcements(a, result);
         return;
     }
-    s->current.service = a->service.service;
-    s->current.for_s = for_s;
-    s->current.until_s = for_s != 0 ? now_s() + for_s : 0;
-    a->next = s->waiting;
-    s->waiting = a;
-    start_save(s);
+    saver->current.service = a->service.service;
+    saver->current.for_s = for_s;
+    saver->current.until_s = for_s != 0 ? now_s() + for_s : 0;
+    a->next = saver->waiting;
+    saver->waiting = a;
+    start_save(saver);
 }
 
-void sl_self_saver_collect_write_result(struct sl_self_saver *s)
+void sl_self_saver_collect_write_result(struct sl_self_saver *saver)
 {
-    if (!sl_disk_thread_poll_result(&s->disk, &s->error))
+    if (!sl_disk_thread_poll_result(&saver->disk, &saver->error))
         return;
-    const bool has_ended = s->disk.began_ns == 0;
-    if (s->error == 0)
-        s->saved = s->writing;
-    if (s->error != 0 || s->current.member_count == SL_FORMER_PEERS_MAX)
-        s->due_ns = sl_loop_now_ns() + WRITE_BACKOFF_NS;
-    if (has_ended && s->is_dirty) {
-        start_save(s);
+    const bool has_ended = saver->disk.began_ns == 0;
+    if (saver->error == 0)
+        saver->saved = saver->writing;
+    if (saver->error != 0 || saver->current.member_count == SL_FORMER_PEERS_MAX)
+        saver->due_ns = sl_loop_now_ns() + WRITE_BACKOFF_NS;
+    if (has_ended && saver->is_dirty) {
+        start_save(saver);
         return;
     }
-    update_save_alarm(s);
-    struct sl_announcement *waiting = s->waiting;
-    s->waiting = NULL;
+    update_save_alarm(saver);
+    struct sl_announcement *waiting = saver->waiting;
+    saver->waiting = NULL;
     complete_announcements(waiting, 0);
 }
 
-int sl_self_saver_announce_service(struct sl_self_saver *s,
-                                   const struct sl_service_command *service,
-                                   sl_command_done_fn done, void *context)
+int sl_self_saver_announce_service_state(struct sl_self_saver *saver,
+                                         const struct sl_service_command *service,
+                                         sl_command_done_fn done, void *context)
 {
     struct sl_announcement *a = malloc(sizeof(*a));
     if (a == NULL)
         return -ENOMEM;
-    *a = (struct sl_announcement){s, *service, done, context, NULL};
+    *a = (struct sl_announcement){saver, *service, done, context, NULL};
     const struct sl_command command = {.run = sl_service_announce,
                                        .arguments = service,
                                        .bytes = sizeof(*service),
-                                       .done = on_announced,
+                                       .done = on_service_state_applied,
                                        .context = a};
-    int error = s->node->submit(s->node->context, &command);
+    int error = saver->node->submit(saver->node->context, &command);
     if (error != 0)
         free(a);
     return error;
 }
 
-static int restore_service(const struct sl_self_saver *s)
+static int restore_service_state(const struct sl_self_saver *saver)
 {
-    const struct sl_service_command service = effective_service(&s->current, now_s());
+    const struct sl_service_command service = effective_service_state(&saver->current, now_s());
     const struct sl_command command = {
         .run = sl_service_announce, .arguments = &service, .bytes = sizeof(service)};
     if (service.service == SL_SERVICE_SERVING)
@@ -290,8 +294,8 @@ static int restore_service(const struct sl_self_saver *s)
     SL_LOG(SL_LOG_NOTICE,
            "this node starts in the %s state, as set by %s or node.start_drained; run `starling "
            "resume` to return the node to service",
-           sl_service_name((enum sl_service)service.service), s->path);
-    return s->node->submit(s->node->context, &command);
+           sl_service_name((enum sl_service)service.service), saver->path);
+    return saver->node->submit(saver->node->context, &command);
 }
 
 /* ---- Saved member addresses ---- */
@@ -302,61 +306,61 @@ static bool is_live_peer(const struct sl_member_info *m)
 }
 
 /* Return the member's endpoint on `plane`, or an unset endpoint if this node cannot use any. */
-static struct sl_endpoint member_endpoint(const struct sl_self_saver *s,
+static struct sl_endpoint member_endpoint(const struct sl_self_saver *saver,
                                           const struct sl_member_info *m, uint32_t plane)
 {
     struct sl_endpoint endpoint = {.port = 0};
     if (plane != 0)
         return m->paths[plane] != SL_PATH_NONE ? m->second : endpoint;
-    if (s->has_v4 && sl_endpoint_is_set(&m->v4))
+    if (saver->has_v4 && sl_endpoint_is_set(&m->v4))
         endpoint = m->v4;
-    else if (s->has_v6)
+    else if (saver->has_v6)
         endpoint = m->v6;
     return endpoint;
 }
 
 /* Return the saved member at this index, or NULL if it is not in the view. */
-static const struct sl_member_info *find_saved_member(const struct sl_self_saver *s, uint32_t i)
+static const struct sl_member_info *find_saved_member(const struct sl_self_saver *saver, uint32_t i)
 {
     static struct sl_member_info m; /* too large for the stack */
-    if (s->member_ids[i] == 0 ||
-        s->node->members(s->node->context, s->member_ids[i] - 1, &m, 1) != 1)
+    if (saver->member_ids[i] == 0 ||
+        saver->node->members(saver->node->context, saver->member_ids[i] - 1, &m, 1) != 1)
         return NULL;
-    return m.id == s->member_ids[i] ? &m : NULL;
+    return m.id == saver->member_ids[i] ? &m : NULL;
 }
 
-static bool is_saved_member_live(const struct sl_self_saver *s, uint32_t i)
+static bool is_saved_member_live(const struct sl_self_saver *saver, uint32_t i)
 {
-    const struct sl_member_info *m = find_saved_member(s, i);
+    const struct sl_member_info *m = find_saved_member(saver, i);
     if (m == NULL || !is_live_peer(m))
         return false;
-    const struct sl_endpoint endpoint = member_endpoint(s, m, s->current.members[i].plane);
-    return sl_endpoint_equal(&endpoint, &s->current.members[i]);
+    const struct sl_endpoint endpoint = member_endpoint(saver, m, saver->current.members[i].plane);
+    return sl_endpoint_equal(&endpoint, &saver->current.members[i]);
 }
 
 /*
  * Remove saved members that have left, and return true if there were any. They may be running
  * standalone by now, and a restart of this node must not pull them back into the cluster.
  */
-static bool remove_departed(struct sl_self_saver *s)
+static bool remove_departed_members(struct sl_self_saver *saver)
 {
-    const uint32_t count = s->current.member_count;
-    s->current.member_count = 0;
+    const uint32_t count = saver->current.member_count;
+    saver->current.member_count = 0;
     for (uint32_t i = 0; i < count; i++) {
-        const struct sl_member_info *m = find_saved_member(s, i);
+        const struct sl_member_info *m = find_saved_member(saver, i);
         if (m != NULL && sl_word_status(m->word) == SL_LEFT)
             continue;
-        s->member_ids[s->current.member_count] = s->member_ids[i];
-        s->current.members[s->current.member_count++] = s->current.members[i];
+        saver->member_ids[saver->current.member_count] = saver->member_ids[i];
+        saver->current.members[saver->current.member_count++] = saver->current.members[i];
     }
-    return s->current.member_count != count;
+    return saver->current.member_count != count;
 }
 
-static bool is_member_saved(const struct sl_self_saver *s, uint64_t id, uint32_t plane)
+static bool is_member_saved(const struct sl_self_saver *saver, uint64_t id, uint32_t plane)
 {
     bool found = false;
-    for (uint32_t i = 0; i < s->current.member_count; i++)
-        found |= s->member_ids[i] == id && s->current.members[i].plane == plane;
+    for (uint32_t i = 0; i < saver->current.member_count; i++)
+        found |= saver->member_ids[i] == id && saver->current.members[i].plane == plane;
     return found;
 }
 
@@ -364,104 +368,109 @@ static bool is_member_saved(const struct sl_self_saver *s, uint64_t id, uint32_t
  * Return the slot that holds the address, a free slot, or the slot of a member that is not live.
  * Return SL_FORMER_PEERS_MAX if there is none.
  */
-static uint32_t find_slot(const struct sl_self_saver *s, const struct sl_endpoint *endpoint)
+static uint32_t find_saved_member_slot(const struct sl_self_saver *saver,
+                                       const struct sl_endpoint *endpoint)
 {
-    uint32_t slot = s->current.member_count;
-    for (uint32_t i = 0; i < s->current.member_count; i++) {
-        if (sl_ip_and_port_equal(&s->current.members[i], endpoint))
+    uint32_t slot = saver->current.member_count;
+    for (uint32_t i = 0; i < saver->current.member_count; i++) {
+        if (sl_ip_and_port_equal(&saver->current.members[i], endpoint))
             return i;
-        if (slot == SL_FORMER_PEERS_MAX && !is_saved_member_live(s, i))
+        if (slot == SL_FORMER_PEERS_MAX && !is_saved_member_live(saver, i))
             slot = i;
     }
     return slot;
 }
 
 /*
- * Keep saved addresses until live members can replace them, because an isolated node sees no live
- * members. Start at this node's ID, so that different nodes save different members.
+ * Update the member addresses that are saved for rejoining, and return true if they changed. A dead
+ * member's address stays until a live member replaces it, because an isolated node sees no live
+ * members. The scan starts at this node's ID, so that different nodes save different members.
  */
-static bool refresh_members(struct sl_self_saver *s)
+static bool refresh_saved_members(struct sl_self_saver *saver)
 {
     static struct sl_member_info page[2 * SL_FORMER_PEERS_MAX]; /* too large for the stack */
     static struct sl_node_info info;
-    bool has_changed = remove_departed(s);
-    s->node->info(s->node->context, &info);
-    s->has_v4 = sl_endpoint_is_set(&info.self.v4);
-    s->has_v6 = sl_endpoint_is_set(&info.self.v6);
-    int count = s->node->members(s->node->context, info.self.id, page, SL_FORMER_PEERS_MAX);
-    count += s->node->members(s->node->context, 0, page + count, SL_FORMER_PEERS_MAX);
+    bool has_changed = remove_departed_members(saver);
+    saver->node->info(saver->node->context, &info);
+    saver->has_v4 = sl_endpoint_is_set(&info.self.v4);
+    saver->has_v6 = sl_endpoint_is_set(&info.self.v6);
+    int count = saver->node->members(saver->node->context, info.self.id, page, SL_FORMER_PEERS_MAX);
+    count += saver->node->members(saver->node->context, 0, page + count, SL_FORMER_PEERS_MAX);
     for (int i = 0; i < count * SL_PLANES; i++) {
         const struct sl_member_info *m = &page[i / SL_PLANES];
-        const struct sl_endpoint endpoint = member_endpoint(s, m, (uint32_t)i % SL_PLANES);
+        const struct sl_endpoint endpoint = member_endpoint(saver, m, (uint32_t)i % SL_PLANES);
         if (!is_live_peer(m) || !sl_endpoint_is_set(&endpoint) ||
-            is_member_saved(s, m->id, endpoint.plane))
+            is_member_saved(saver, m->id, endpoint.plane))
             continue;
-        uint32_t slot = find_slot(s, &endpoint);
+        uint32_t slot = find_saved_member_slot(saver, &endpoint);
         if (slot == SL_FORMER_PEERS_MAX)
             break;
-        has_changed |= slot == s->current.member_count ||
-                       !sl_ip_and_port_equal(&s->current.members[slot], &endpoint);
-        s->current.member_count += slot == s->current.member_count;
-        s->current.members[slot] = endpoint;
-        s->current.had_peers = true;
-        s->member_ids[slot] = m->id;
+        has_changed |= slot == saver->current.member_count ||
+                       !sl_ip_and_port_equal(&saver->current.members[slot], &endpoint);
+        saver->current.member_count += slot == saver->current.member_count;
+        saver->current.members[slot] = endpoint;
+        saver->current.had_peers = true;
+        saver->member_ids[slot] = m->id;
     }
     return has_changed;
 }
 
-void sl_self_saver_poll(struct sl_self_saver *s)
+void sl_self_saver_poll(struct sl_self_saver *saver)
 {
-    if (!s->has_forgotten && sl_loop_now_ns() >= s->due_ns && (refresh_members(s) || s->error != 0))
-        start_save(s);
+    if (!saver->members_erased && sl_loop_now_ns() >= saver->due_ns &&
+        (refresh_saved_members(saver) || saver->error != 0))
+        start_save(saver);
 }
 
-void sl_self_saver_forget_members(struct sl_self_saver *s)
+void sl_self_saver_forget_members(struct sl_self_saver *saver)
 {
-    if (s->has_forgotten)
+    if (saver->members_erased)
         return;
-    s->has_forgotten = true;
-    s->current.had_peers = false;
-    s->current.has_left = true;
-    s->current.member_count = 0;
-    start_save(s);
+    saver->members_erased = true;
+    saver->current.had_peers = false;
+    saver->current.has_left = true;
+    saver->current.member_count = 0;
+    start_save(saver);
 }
 
 /* ---- Lifecycle ---- */
 
-static int restore_members(const struct sl_self_saver *s)
+static int restore_members(const struct sl_self_saver *saver)
 {
     const struct sl_command command = {.run = sl_engine_add_former_peers,
-                                       .arguments = s->current.members,
-                                       .bytes = s->current.member_count *
-                                                (uint32_t)sizeof(s->current.members[0])};
-    const struct sl_command stay_out = {.run = sl_engine_disable_rejoin};
-    if (s->current.had_peers)
-        return s->node->submit(s->node->context, &command);
-    return s->current.has_left ? s->node->submit(s->node->context, &stay_out) : 0;
+                                       .arguments = saver->current.members,
+                                       .bytes = saver->current.member_count *
+                                                (uint32_t)sizeof(saver->current.members[0])};
+    const struct sl_command disable_rejoin = {.run = sl_engine_disable_rejoin};
+    if (saver->current.had_peers)
+        return saver->node->submit(saver->node->context, &command);
+    return saver->current.has_left ? saver->node->submit(saver->node->context, &disable_rejoin) : 0;
 }
 
-int sl_self_saver_open(struct sl_self_saver *s, const struct sl_options *options,
+int sl_self_saver_open(struct sl_self_saver *saver, const struct sl_options *options,
                        const struct sl_node_access *node, struct sl_alarms *alarms,
                        struct sl_wake *wake)
 {
-    *s = (struct sl_self_saver){
-        .node = node, .alarms = alarms, .disk = {.job = write_file, .context = s, .wake = wake}};
-    build_path(s, options);
-    s->fd = sl_saved_file_open(s->path);
-    read_file(s, options->start_drained ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING);
-    int error = restore_members(s);
+    *saver =
+        (struct sl_self_saver){.node = node,
+                               .alarms = alarms,
+                               .disk = {.job = write_state_file, .context = saver, .wake = wake}};
+    build_state_file_path(saver, options);
+    saver->fd = sl_saved_file_open(saver->path);
+    read_state_file(saver, options->start_drained ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING);
+    int error = restore_members(saver);
     if (error == 0)
-        error = restore_service(s);
-    return error != 0 ? error : sl_disk_thread_open(&s->disk);
+        error = restore_service_state(saver);
+    return error != 0 ? error : sl_disk_thread_open(&saver->disk);
 }
 
-void sl_self_saver_close(struct sl_self_saver *s)
+void sl_self_saver_close(struct sl_self_saver *saver)
 {
-    sl_disk_thread_close(&s->disk);
-    s->writing = s->current;
-    if (s->is_dirty)
-        (void)write_file(s);
-    complete_announcements(s->waiting, 0);
-    if (s->fd >= 0)
-        close(s->fd);
+    sl_disk_thread_close(&saver->disk);
+    saver->writing = saver->current;
+    if (saver->is_dirty)
+        (void)write_state_file(saver);
+    complete_announcements(saver->waiting, 0);
+    if (saver->fd >= 0)
+        close(saver->fd);
 }

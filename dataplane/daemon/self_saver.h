@@ -47,7 +47,7 @@ struct sl_self_saver {
     int fd;                              /* the open state file, or -errno if opening it failed */
     int error;                           /* error of the last write */
     struct sl_self_state current, saved; /* in-memory state; state on disk */
-    bool has_forgotten;                  /* sl_self_saver_forget_members() was called */
+    bool members_erased;                 /* sl_self_saver_forget_members() was called */
     bool has_v4, has_v6;                 /* address families that this node has */
     /*
      * Member ID for each entry of current.members, or 0 if the address was restored from the file.
@@ -73,9 +73,9 @@ int sl_self_saver_open(struct sl_self_saver *saver, const struct sl_options *opt
  * A failed or slow write raises an alarm. Return 0, -EAGAIN if the command ring is full, or
  * -ENOMEM.
  */
-int sl_self_saver_announce_service(struct sl_self_saver *saver,
-                                   const struct sl_service_command *command,
-                                   sl_command_done_fn done, void *context);
+int sl_self_saver_announce_service_state(struct sl_self_saver *saver,
+                                         const struct sl_service_command *command,
+                                         sl_command_done_fn done, void *context);
 
 /* Refresh the saved member addresses and retry failed writes. Call once per second. */
 void sl_self_saver_poll(struct sl_self_saver *saver);

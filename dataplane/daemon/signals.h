@@ -13,5 +13,5 @@ struct sl_signals {
     unsigned reloads; /* number of SIGHUP signals */
 };
 
-/* Returns how many signals came since the last call, usually none. Never blocks. */
+/* Return the number of signals received since the last call. Never blocks. */
 struct sl_signals sl_signals_read(int fd);

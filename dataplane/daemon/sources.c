@@ -5,14 +5,14 @@
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/daemon/signals.h"
 #include "dataplane/monitor/seed_routes.h"
-#include "dataplane/monitor/traffic_event.h"
+#include "dataplane/monitor/up_set_event.h"
 #include "dataplane/platform/host_info.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "ports/os/log.h"
 #include "ports/telemetry/telemetry.h"
 
-static void deliver_results(struct sl_daemon *d)
+static void deliver_command_results(struct sl_daemon *d)
 {
     sl_command_deliver_results(&d->runtime.commands);
 }
@@ -41,13 +41,13 @@ static void close_key_epoch_mgr(struct sl_daemon *d)
 
 static void sync_wall_clock(struct sl_daemon *d)
 {
-    struct sl_seal_node *sealing = sl_key_mgr_get_seal_state(&d->keys);
+    struct sl_seal_node *sealing = sl_key_mgr_get_encryption_state(&d->keys);
     uint64_t zero_us = sl_daemon_realtime_ns() / 1000 - sl_clock_now(&d->runtime.clock) / 1000;
     const struct sl_command command = {
         .run = sl_engine_set_wall_clock, .arguments = &zero_us, .bytes = sizeof(zero_us)};
-    if (zero_us - d->wall_zero_us + WALL_STEP_MIN_US > 2 * WALL_STEP_MIN_US &&
+    if (zero_us - d->sent_wall_offset_us + WALL_STEP_MIN_US > 2 * WALL_STEP_MIN_US &&
         sl_command_submit(&d->runtime.commands, &command) == 0)
-        d->wall_zero_us = zero_us;
+        d->sent_wall_offset_us = zero_us;
     if (sealing != NULL)
         sl_key_epoch_mgr_poll(&d->key_epoch, sealing, zero_us);
 }
@@ -65,14 +65,14 @@ static void poll_up_set_event(struct sl_daemon *d)
 static void handle_signals(struct sl_daemon *d)
 {
     struct sl_signals received = sl_signals_read(d->signals);
-    d->signals_seen += received.stops;
+    d->stop_signal_count += received.stops;
     if (received.reloads > 0)
         sl_reload(&d->reload);
     if (received.stops > 0)
         sl_daemon_leave(d);
 }
 
-static int open_ports(struct sl_daemon *d)
+static int open_port_mgrs(struct sl_daemon *d)
 {
     int rc = 0;
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++)
@@ -113,29 +113,29 @@ static void poll_ports(struct sl_daemon *d)
     }
 }
 
-static void close_ports(struct sl_daemon *d)
+static void close_port_mgrs(struct sl_daemon *d)
 {
     for (uint32_t i = 0; i < d->plane_count; i++)
         sl_port_mgr_close(&d->port_mgrs[i]);
 }
 
-static void poll_addresses(struct sl_daemon *d)
+static void poll_address_locks(struct sl_daemon *d)
 {
     for (uint32_t i = 0; i < d->plane_count; i++)
         sl_address_mgr_poll(&d->addresses[i], &d->reporter.alarms, &d->node, &d->runtime.host);
 }
 
-static int open_keys(struct sl_daemon *d)
+static int start_key_file_watch(struct sl_daemon *d)
 {
     return sl_key_mgr_start_watching(&d->keys);
 }
 
-static void close_keys(struct sl_daemon *d)
+static void stop_key_file_watch(struct sl_daemon *d)
 {
     sl_disk_thread_close(&d->keys.disk);
 }
 
-static void poll_keys(struct sl_daemon *d)
+static void poll_key_file(struct sl_daemon *d)
 {
     sl_key_mgr_poll(&d->keys, &d->runtime, &d->reporter.alarms);
 }
@@ -195,7 +195,7 @@ static int open_joiner(struct sl_daemon *d)
     return sl_joiner_open(&d->joiner, &d->loop, &d->node, seeds);
 }
 
-static int open_control(struct sl_daemon *d)
+static int open_control_socket(struct sl_daemon *d)
 {
     const int rc = sl_control_server_create(&d->server, &d->loop, &d->control,
                                             SL_CONTROL_DEFAULT_TIMEOUTS, &d->node);
@@ -214,21 +214,24 @@ static int open_telemetry(struct sl_daemon *d)
  * their alarms are logged in the same iteration.
  */
 static const struct sl_task first_tasks[] = {
-    {.run_on_wake = true, .run = deliver_results},
+    {.run_on_wake = true, .run = deliver_command_results},
     {.every_ms = SL_DAEMON_TICK_MS, .run = adjust_clock},
     {.open = open_key_epoch_mgr,
      .every_ms = 1000,
      .run = sync_wall_clock,
      .close = close_key_epoch_mgr},
-    {.open = open_ports,
+    {.open = open_port_mgrs,
      .fd = port_fd,
      .every_ms = SL_DAEMON_TICK_MS,
      .run = poll_ports,
-     .close = close_ports},
+     .close = close_port_mgrs},
     {.fd = second_port_fd, .run = poll_ports},
     {.fd = signals_fd, .run = handle_signals},
-    {.every_ms = 1000, .run = poll_addresses},
-    {.open = open_keys, .every_ms = SL_KEY_FILE_POLL_MS, .run = poll_keys, .close = close_keys},
+    {.every_ms = 1000, .run = poll_address_locks},
+    {.open = start_key_file_watch,
+     .every_ms = SL_KEY_FILE_POLL_MS,
+     .run = poll_key_file,
+     .close = stop_key_file_watch},
 };
 
 static const struct sl_task last_tasks[] = {
@@ -237,7 +240,7 @@ static const struct sl_task last_tasks[] = {
     {.open = open_monitor, .every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = poll_monitor},
     {.every_ms = SL_DAEMON_TICK_MS, .run = notify_service_manager},
     {.open = open_joiner},
-    {.open = open_control},
+    {.open = open_control_socket},
     {.open = open_telemetry},
     /* Open the state file last, so that a node that fails to start does not create it. */
     {.open = open_self_saver, .every_ms = 1000, .run = poll_self_saver, .close = close_self_saver},

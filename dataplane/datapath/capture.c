@@ -10,7 +10,7 @@
 #include <urcu/urcu-qsbr.h>
 
 /* Size of an Ethernet header with a VLAN tag. */
-#define LINK_BYTES 18u
+#define L2_HEADER_BYTES 18u
 
 /* Ring of the packets that one worker has captured. */
 struct lane {
@@ -18,8 +18,8 @@ struct lane {
     uint8_t *packets; /* ring slots of packet_bytes each, holding struct sl_node_packet */
     uint32_t lost;    /* drops since the last captured packet; private to the worker */
     uint8_t worker;
-    const struct rte_eth_rxtx_callback *receiving[SL_PLANES],
-        *sending[SL_PLANES];           /* NULL if detached */
+    const struct rte_eth_rxtx_callback *rx_callbacks[SL_PLANES],
+        *tx_callbacks[SL_PLANES];      /* NULL if detached */
     uint64_t head __rte_cache_aligned; /* packets enqueued; written by the worker */
     uint64_t tail __rte_cache_aligned; /* packets dequeued; written by the control thread */
 } __rte_cache_aligned;
@@ -28,14 +28,14 @@ struct sl_capture {
     const struct sl_clock *clock;
     struct sl_wake *wake;
     uint64_t zero_ns;
-    uint64_t offered;      /* mbuf dynflag that prevents capturing a TX retry twice */
-    uint32_t packet_bytes; /* size of a ring slot */
+    uint64_t captured_flag; /* mbuf dynflag that prevents capturing a TX retry twice */
+    uint32_t packet_bytes;  /* size of a ring slot */
     uint16_t ethdev_ids[SL_PLANES], lane_count;
     struct lane *reading; /* lane of the packet that the reader holds, or NULL */
     struct lane lanes[];
 };
 
-static struct sl_node_packet *packet_at(const struct lane *lane, uint64_t number)
+static struct sl_node_packet *ring_packet_slot(const struct lane *lane, uint64_t number)
 {
     uint64_t slot = number % SL_CAPTURE_PACKETS;
     return (struct sl_node_packet *)(void *)(lane->packets + slot * lane->capture->packet_bytes);
@@ -51,7 +51,7 @@ static void capture_packet(struct lane *lane, const struct rte_mbuf *m, uint64_t
         lane->lost++;
         return;
     }
-    struct sl_node_packet *packet = packet_at(lane, lane->head);
+    struct sl_node_packet *packet = ring_packet_slot(lane, lane->head);
     *packet = (struct sl_node_packet){.time_ns = time_ns,
                                       .lost = lane->lost,
                                       .whole_bytes = (uint16_t)m->pkt_len,
@@ -79,7 +79,7 @@ static uint16_t rx_callback(uint16_t port, uint16_t queue, struct rte_mbuf **pac
     (void)port, (void)queue, (void)max;
     for (uint16_t i = 0; i < count; i++) {
         /* Clear the already-captured flag, because a ring port delivers the sender's own mbuf. */
-        packets[i]->ol_flags &= ~capture->offered;
+        packets[i]->ol_flags &= ~capture->captured_flag;
         capture_packet(lane, packets[i], time_ns, false);
     }
     if (count > 0)
@@ -96,9 +96,9 @@ static uint16_t tx_callback(uint16_t port, uint16_t queue, struct rte_mbuf **pac
     uint64_t time_ns = capture_timestamp_ns(capture);
     (void)port, (void)queue;
     for (uint16_t i = 0; i < count; i++) {
-        if ((packets[i]->ol_flags & capture->offered) == 0)
+        if ((packets[i]->ol_flags & capture->captured_flag) == 0)
             capture_packet(lane, packets[i], time_ns, true);
-        packets[i]->ol_flags |= capture->offered;
+        packets[i]->ol_flags |= capture->captured_flag;
     }
     sl_wake_signal(capture->wake);
     return count;
@@ -115,7 +115,7 @@ void sl_capture_copy_burst(struct sl_capture *capture, uint16_t worker, struct r
 
 /* ---- the reader ---- */
 
-const struct sl_node_packet *sl_capture_next(struct sl_capture *capture)
+const struct sl_node_packet *sl_capture_next_packet(struct sl_capture *capture)
 {
     const struct sl_node_packet *oldest = NULL;
     if (capture->reading != NULL)
@@ -125,7 +125,7 @@ const struct sl_node_packet *sl_capture_next(struct sl_capture *capture)
         struct lane *lane = &capture->lanes[i];
         if (lane->tail == __atomic_load_n(&lane->head, __ATOMIC_ACQUIRE))
             continue;
-        const struct sl_node_packet *packet = packet_at(lane, lane->tail);
+        const struct sl_node_packet *packet = ring_packet_slot(lane, lane->tail);
         if (oldest == NULL || packet->time_ns < oldest->time_ns) {
             oldest = packet;
             capture->reading = lane;
@@ -139,9 +139,9 @@ int sl_capture_attach(struct sl_capture *capture, uint32_t plane, const struct s
     capture->ethdev_ids[plane] = port->ethdev_id;
     for (uint16_t i = 0; i < capture->lane_count; i++) {
         struct lane *lane = &capture->lanes[i];
-        lane->receiving[plane] = rte_eth_add_rx_callback(port->ethdev_id, i, rx_callback, lane);
-        lane->sending[plane] = rte_eth_add_tx_callback(port->ethdev_id, i, tx_callback, lane);
-        if (lane->receiving[plane] == NULL || lane->sending[plane] == NULL) {
+        lane->rx_callbacks[plane] = rte_eth_add_rx_callback(port->ethdev_id, i, rx_callback, lane);
+        lane->tx_callbacks[plane] = rte_eth_add_tx_callback(port->ethdev_id, i, tx_callback, lane);
+        if (lane->rx_callbacks[plane] == NULL || lane->tx_callbacks[plane] == NULL) {
             sl_capture_detach(capture, plane);
             return -ENOMEM;
         }
@@ -153,17 +153,17 @@ void sl_capture_detach(struct sl_capture *capture, uint32_t plane)
 {
     for (uint16_t i = 0; i < capture->lane_count; i++) {
         const struct lane *lane = &capture->lanes[i];
-        if (lane->receiving[plane] != NULL)
-            rte_eth_remove_rx_callback(capture->ethdev_ids[plane], i, lane->receiving[plane]);
-        if (lane->sending[plane] != NULL)
-            rte_eth_remove_tx_callback(capture->ethdev_ids[plane], i, lane->sending[plane]);
+        if (lane->rx_callbacks[plane] != NULL)
+            rte_eth_remove_rx_callback(capture->ethdev_ids[plane], i, lane->rx_callbacks[plane]);
+        if (lane->tx_callbacks[plane] != NULL)
+            rte_eth_remove_tx_callback(capture->ethdev_ids[plane], i, lane->tx_callbacks[plane]);
     }
     urcu_qsbr_synchronize_rcu(); /* wait for workers that are still in the callbacks */
     for (uint16_t i = 0; i < capture->lane_count; i++) {
         struct lane *lane = &capture->lanes[i];
-        rte_free((void *)(uintptr_t)lane->receiving[plane]);
-        rte_free((void *)(uintptr_t)lane->sending[plane]);
-        lane->receiving[plane] = lane->sending[plane] = NULL;
+        rte_free((void *)(uintptr_t)lane->rx_callbacks[plane]);
+        rte_free((void *)(uintptr_t)lane->tx_callbacks[plane]);
+        lane->rx_callbacks[plane] = lane->tx_callbacks[plane] = NULL;
     }
 }
 
@@ -183,10 +183,10 @@ static bool alloc_rings(struct sl_capture *capture)
 int sl_capture_create(struct sl_capture **out, uint16_t workers, uint16_t mtu,
                       const struct sl_clock *clock, uint64_t zero_ns, struct sl_wake *wake)
 {
-    static const struct rte_mbuf_dynflag offered = {.name = "starling_captured"};
+    static const struct rte_mbuf_dynflag captured_flag = {.name = "starling_captured"};
     const size_t bytes = sizeof(struct sl_capture) + workers * sizeof(struct lane);
-    const uint32_t data_bytes = RTE_MIN((uint32_t)mtu + LINK_BYTES, SL_PACKET_BYTES_MAX);
-    int bit = rte_mbuf_dynflag_register(&offered);
+    const uint32_t data_bytes = RTE_MIN((uint32_t)mtu + L2_HEADER_BYTES, SL_PACKET_BYTES_MAX);
+    int bit = rte_mbuf_dynflag_register(&captured_flag);
     struct sl_capture *capture = bit >= 0 ? aligned_alloc(RTE_CACHE_LINE_SIZE, bytes) : NULL;
     if (capture == NULL)
         return -ENOMEM;
@@ -194,7 +194,7 @@ int sl_capture_create(struct sl_capture **out, uint16_t workers, uint16_t mtu,
     capture->clock = clock;
     capture->zero_ns = zero_ns;
     capture->wake = wake;
-    capture->offered = 1ull << bit;
+    capture->captured_flag = 1ull << bit;
     capture->packet_bytes =
         (uint32_t)RTE_ALIGN_CEIL(sizeof(struct sl_node_packet) + data_bytes, RTE_CACHE_LINE_SIZE);
     capture->lane_count = workers;

@@ -36,7 +36,7 @@ void sl_capture_copy_burst(struct sl_capture *capture, uint16_t worker, struct r
  * Return the next packet, valid until the next call, or NULL if none is queued. Order is exact
  * within a worker and approximate across workers.
  */
-const struct sl_node_packet *sl_capture_next(struct sl_capture *capture);
+const struct sl_node_packet *sl_capture_next_packet(struct sl_capture *capture);
 
 /*
  * Start capturing on a port, which must have one queue pair per worker. Return 0 or -errno. Detach

@@ -6,9 +6,9 @@
 
 #include "ports/os/clocks.h"
 
-static bool must_stop(const struct sl_checker *c)
+static bool must_stop(const struct sl_checker *checker)
 {
-    return __atomic_load_n(&c->stop, __ATOMIC_ACQUIRE);
+    return __atomic_load_n(&checker->stop, __ATOMIC_ACQUIRE);
 }
 
 /* Go RCU-offline while sleeping, so that this thread does not delay grace periods. */
@@ -24,11 +24,11 @@ static void sleep_rcu_offline(void)
  * Block while the ring to the engine is full. The backpressure fills this thread's input queue,
  * where the engine core counts the drops.
  */
-static void return_to_engine(struct sl_checker *c, struct sl_input *input)
+static void return_input_to_engine(struct sl_checker *checker, struct sl_input *input)
 {
-    while (!sl_handoff_enqueue_checked(c->handoff, input)) {
-        if (must_stop(c)) {
-            sl_handoff_free_input(c->handoff, input);
+    while (!sl_handoff_enqueue_checked_input(checker->handoff, input)) {
+        if (must_stop(checker)) {
+            sl_handoff_free_input(checker->handoff, input);
             return;
         }
         sleep_rcu_offline();
@@ -37,44 +37,45 @@ static void return_to_engine(struct sl_checker *c, struct sl_input *input)
 
 static int checker_loop(void *argument)
 {
-    struct sl_checker *c = argument;
-    while (!must_stop(c)) {
-        struct sl_input *input = sl_handoff_dequeue_unchecked(c->handoff);
-        bool has_worked = sl_pairing_derive_next(&c->pairing, input == NULL);
+    struct sl_checker *checker = argument;
+    while (!must_stop(checker)) {
+        struct sl_input *input = sl_handoff_dequeue_for_verification(checker->handoff);
+        bool has_worked = sl_pairing_derive_next(&checker->pairing, input == NULL);
         if (input == NULL && !has_worked)
             sleep_rcu_offline();
         urcu_qsbr_quiescent_state();
         if (input == NULL)
             continue;
-        sl_sign_check_input(&c->check, sl_time_ns(CLOCK_REALTIME) / 1000, input);
+        sl_sign_check_input(&checker->check, sl_time_ns(CLOCK_REALTIME) / 1000, input);
         urcu_qsbr_quiescent_state();
-        return_to_engine(c, input);
+        return_input_to_engine(checker, input);
     }
     return 0;
 }
 
 static void *checker_thread_main(void *argument)
 {
-    struct sl_checker *c = argument;
+    struct sl_checker *checker = argument;
     urcu_qsbr_register_thread();
-    (void)(c->guard != NULL ? sl_guard_run(c->guard, checker_loop, c) : checker_loop(c));
+    (void)(checker->guard != NULL ? sl_guard_run(checker->guard, checker_loop, checker)
+                                  : checker_loop(checker));
     urcu_qsbr_unregister_thread();
     return NULL;
 }
 
-int sl_checker_start(struct sl_checker *c)
+int sl_checker_start(struct sl_checker *checker)
 {
-    c->stop = false;
-    int error = pthread_create(&c->thread, NULL, checker_thread_main, c);
-    c->is_running = error == 0;
+    checker->stop = false;
+    int error = pthread_create(&checker->thread, NULL, checker_thread_main, checker);
+    checker->is_running = error == 0;
     return -error;
 }
 
-void sl_checker_stop(struct sl_checker *c)
+void sl_checker_stop(struct sl_checker *checker)
 {
-    if (!c->is_running)
+    if (!checker->is_running)
         return;
-    __atomic_store_n(&c->stop, true, __ATOMIC_RELEASE);
-    pthread_join(c->thread, NULL);
-    c->is_running = false;
+    __atomic_store_n(&checker->stop, true, __ATOMIC_RELEASE);
+    pthread_join(checker->thread, NULL);
+    checker->is_running = false;
 }

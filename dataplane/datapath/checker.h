@@ -2,9 +2,9 @@
 #pragma once
 /*
  * Background thread for public-key operations that are too slow for a packet core: verifying the
- * signatures of membership records (lib/crypto/sign/check.h) and deriving the secrets for pair keys
- * (lib/crypto/sign/pairing.h). Inputs come from the engine core and return to it through the
- * handoff rings. If the queue is full, inputs are dropped and counted; anti-entropy recovers them
+ * signatures of membership records (lib/crypto/sign/check.h), and key agreement with each member
+ * (lib/crypto/sign/pairing.h). Records come from the engine core and return to it through the
+ * handoff rings. If the queue is full, they are dropped and counted; anti-entropy recovers them
  * later.
  */
 #include <pthread.h>

@@ -18,7 +18,7 @@ __BEGIN_DECLS
 
 struct sl_clock {
     uint64_t sequence; /* the lowest bit selects the current entry of `lines` */
-    struct sl_clock_line lines[2];
+    struct sl_clock_mapping lines[2];
     struct sl_clock_rate discipline; /* private to the control thread */
 };
 
@@ -30,23 +30,23 @@ struct sl_clock sl_clock_start(void);
 void sl_clock_adjust(struct sl_clock *c);
 
 /* Freeze the clock at its start time. Call before other threads read it. */
-void sl_clock_stop(struct sl_clock *c);
+void sl_clock_freeze(struct sl_clock *c);
 
 static inline uint64_t sl_clock_tsc_to_ns(const struct sl_clock *c, uint64_t tsc)
 {
-    struct sl_clock_line line;
+    struct sl_clock_mapping line;
     uint64_t sequence, after;
     do { /* acquire loads, so that `sequence` is reread after all of them */
         sequence = __atomic_load_n(&c->sequence, __ATOMIC_ACQUIRE);
-        const struct sl_clock_line *from = &c->lines[sequence & 1];
-        line.bend_tsc = __atomic_load_n(&from->bend_tsc, __ATOMIC_ACQUIRE);
-        line.bend_ns = __atomic_load_n(&from->bend_ns, __ATOMIC_ACQUIRE);
-        line.bend_fraction = __atomic_load_n(&from->bend_fraction, __ATOMIC_ACQUIRE);
+        const struct sl_clock_mapping *from = &c->lines[sequence & 1];
+        line.anchor_tsc = __atomic_load_n(&from->anchor_tsc, __ATOMIC_ACQUIRE);
+        line.anchor_ns = __atomic_load_n(&from->anchor_ns, __ATOMIC_ACQUIRE);
+        line.anchor_fraction = __atomic_load_n(&from->anchor_fraction, __ATOMIC_ACQUIRE);
         line.rate_before = __atomic_load_n(&from->rate_before, __ATOMIC_ACQUIRE);
         line.rate_after = __atomic_load_n(&from->rate_after, __ATOMIC_ACQUIRE);
         after = __atomic_load_n(&c->sequence, __ATOMIC_RELAXED);
     } while (sequence != after);
-    return sl_clock_line_tsc_to_ns(&line, tsc);
+    return sl_clock_mapping_tsc_to_ns(&line, tsc);
 }
 
 static inline uint64_t sl_clock_now(const struct sl_clock *c)

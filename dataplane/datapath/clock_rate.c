@@ -11,18 +11,19 @@
 #define CATCH_UP_NS  8000000000ll
 #define CATCH_UP_MAX (CATCH_UP_NS / 2000) /* limits the slew rate to 500 ppm */
 
-struct sl_clock_line sl_clock_line_change_rate(const struct sl_clock_line *line, uint64_t bend_tsc,
-                                               uint64_t rate)
+struct sl_clock_mapping sl_clock_mapping_change_rate(const struct sl_clock_mapping *line,
+                                                     uint64_t anchor_tsc, uint64_t rate)
 {
-    sl_clock_wide fine = sl_clock_line_tsc_to_ns_q32(line, bend_tsc);
-    return (struct sl_clock_line){.bend_tsc = bend_tsc,
-                                  .bend_ns = (uint64_t)(fine >> 32),
-                                  .bend_fraction = (uint32_t)fine,
-                                  .rate_before = line->rate_after,
-                                  .rate_after = rate};
+    sl_clock_wide fine = sl_clock_mapping_tsc_to_ns_q32(line, anchor_tsc);
+    return (struct sl_clock_mapping){.anchor_tsc = anchor_tsc,
+                                     .anchor_ns = (uint64_t)(fine >> 32),
+                                     .anchor_fraction = (uint32_t)fine,
+                                     .rate_before = line->rate_after,
+                                     .rate_after = rate};
 }
 
-uint64_t sl_clock_rate_between(const struct sl_clock_pair *from, const struct sl_clock_pair *to)
+uint64_t sl_clock_rate_from_samples(const struct sl_clock_sample *from,
+                                    const struct sl_clock_sample *to)
 {
     if (to->tsc <= from->tsc || to->ns <= from->ns)
         return 0;
@@ -30,43 +31,46 @@ uint64_t sl_clock_rate_between(const struct sl_clock_pair *from, const struct sl
                       (sl_clock_wide)(to->tsc - from->tsc));
 }
 
-void sl_clock_rate_start(struct sl_clock_rate *r, const struct sl_clock_pair *pair, uint64_t rate)
+void sl_clock_rate_start(struct sl_clock_rate *discipline, const struct sl_clock_sample *pair,
+                         uint64_t rate)
 {
-    r->last = *pair;
-    r->rate = rate;
-    r->offset_ns = 0;
+    discipline->last = *pair;
+    discipline->rate = rate;
+    discipline->offset_ns = 0;
 }
 
-bool sl_clock_rate_detect_reset(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
-                                uint64_t *clock_ns)
+bool sl_clock_rate_detect_reset(struct sl_clock_rate *discipline,
+                                const struct sl_clock_sample *pair, uint64_t *clock_ns)
 {
-    if (pair->tsc >= r->last.tsc)
+    if (pair->tsc >= discipline->last.tsc)
         return false;
-    r->last = *pair;
-    *clock_ns = pair->ns - (uint64_t)r->offset_ns;
+    discipline->last = *pair;
+    *clock_ns = pair->ns - (uint64_t)discipline->offset_ns;
     return true;
 }
 
-uint64_t sl_clock_rate_update(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
+uint64_t sl_clock_rate_update(struct sl_clock_rate *discipline, const struct sl_clock_sample *pair,
                               uint64_t clock_ns)
 {
-    uint64_t measured = sl_clock_rate_between(&r->last, pair);
-    uint64_t deviation = measured > r->rate ? measured - r->rate : r->rate - measured;
+    uint64_t measured = sl_clock_rate_from_samples(&discipline->last, pair);
+    uint64_t deviation =
+        measured > discipline->rate ? measured - discipline->rate : discipline->rate - measured;
     int64_t error_ns = (int64_t)(pair->ns - clock_ns);
-    r->last = *pair;
-    if (deviation > r->rate / JUMP_DIVISOR) {
+    discipline->last = *pair;
+    if (deviation > discipline->rate / JUMP_DIVISOR) {
         /* Keep the clock jump as a permanent offset, because only time intervals matter. */
-        r->offset_ns = error_ns;
-        return r->rate;
+        discipline->offset_ns = error_ns;
+        return discipline->rate;
     }
-    if (measured > r->rate)
-        r->rate += deviation / SMOOTHING;
+    if (measured > discipline->rate)
+        discipline->rate += deviation / SMOOTHING;
     else
-        r->rate -= deviation / SMOOTHING;
-    error_ns -= r->offset_ns;
+        discipline->rate -= deviation / SMOOTHING;
+    error_ns -= discipline->offset_ns;
     if (error_ns > CATCH_UP_MAX)
         error_ns = CATCH_UP_MAX;
     if (error_ns < -CATCH_UP_MAX)
         error_ns = -CATCH_UP_MAX;
-    return (uint64_t)((sl_clock_wide)r->rate + (sl_clock_wide)r->rate * error_ns / CATCH_UP_NS);
+    return (uint64_t)((sl_clock_wide)discipline->rate +
+                      (sl_clock_wide)discipline->rate * error_ns / CATCH_UP_NS);
 }

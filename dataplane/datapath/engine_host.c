@@ -22,21 +22,22 @@ static struct rte_mbuf *port_alloc_mbuf(void *context)
     return m;
 }
 
-static void drop_plane_down(struct sl_engine_host *h, struct rte_mbuf *m)
+static void drop_packet_for_down_plane(struct sl_engine_host *host, struct rte_mbuf *m)
 {
-    sl_counter_add(&h->counters->drops[SL_DROP_PLANE_DOWN], 1);
+    sl_counter_add(&host->counters->drops[SL_DROP_PLANE_DOWN], 1);
     rte_pktmbuf_free(m);
 }
 
 /*
- * With two planes, count a blocked queue as a plane failure. A TX_FULL drop would be treated as a
- * stall of the whole node.
+ * Queue a packet for transmission. If the node has two ports and this one's TX buffer is full,
+ * count the drop as PLANE_DOWN, because a TX_FULL drop would be treated as a stall of the whole
+ * node.
  */
 static void port_transmit(void *context, struct rte_mbuf *m)
 {
     struct sl_engine_port *p = context;
     if (p->host->port_count > 1 && p->transmitter->count >= SL_BURST) {
-        drop_plane_down(p->host, m);
+        drop_packet_for_down_plane(p->host, m);
         return;
     }
     p->host->sent++;
@@ -54,19 +55,23 @@ struct rte_mbuf *sl_engine_port_adopt_mbuf(struct sl_engine_port *p, struct rte_
     return copy;
 }
 
-/* The frame's plane is not known yet, so allocate from any port that can transmit. */
+/*
+ * Allocate an mbuf for an outgoing frame. The egress port is not known yet, so use the pool of any
+ * port that can transmit.
+ */
 static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
 {
-    struct sl_engine_host *h = context;
-    struct sl_engine_port *p = h->ports;
-    while (p < h->ports + h->port_count && (p->transmitter->backed_up || sl_port_is_lost(p->port)))
+    struct sl_engine_host *host = context;
+    struct sl_engine_port *p = host->ports;
+    while (p < host->ports + host->port_count &&
+           (p->transmitter->backed_up || sl_port_is_lost(p->port)))
         p++;
-    if (p == h->ports + h->port_count) {
+    if (p == host->ports + host->port_count) {
         /*
          * Fail before the frame is built, so that it uses no bandwidth budget or rumor
          * retransmissions.
          */
-        sl_counter_add(&h->counters->drops[SL_DROP_TX_FULL], 1);
+        sl_counter_add(&host->counters->drops[SL_DROP_TX_FULL], 1);
         return false;
     }
     struct rte_mbuf *m = port_alloc_mbuf(p);
@@ -75,7 +80,7 @@ static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
     buffer->bytes = rte_pktmbuf_mtod(m, uint8_t *);
     buffer->capacity_bytes = rte_pktmbuf_tailroom(m);
     buffer->host = m;
-    SL_ASSERT(buffer->capacity_bytes >= h->frame_bytes);
+    SL_ASSERT(buffer->capacity_bytes >= host->frame_bytes);
     return true;
 }
 
@@ -87,41 +92,42 @@ static uint8_t source_port_index(const struct sl_engine_port *p, uint32_t flow)
     return flow == 0 ? lane->id : (uint8_t)(lane->lane_count + (flow - 1) % p->net->ecmp_ports);
 }
 
-void sl_engine_host_send(struct sl_engine_host *h, struct rte_mbuf *m, const struct sl_endpoint *to,
-                         uint32_t flow)
+void sl_engine_host_send(struct sl_engine_host *host, struct rte_mbuf *m,
+                         const struct sl_endpoint *to, uint32_t flow)
 {
-    if (to->plane >= h->port_count || h->ports[to->plane].is_down) {
-        drop_plane_down(h, m);
+    if (to->plane >= host->port_count || host->ports[to->plane].is_down) {
+        drop_packet_for_down_plane(host, m);
         return;
     }
-    struct sl_engine_port *p = &h->ports[to->plane];
+    struct sl_engine_port *p = &host->ports[to->plane];
     m = sl_engine_port_adopt_mbuf(p, m);
-    if (m != NULL && !sl_neighbor_send(p->neighbors, m, to, source_port_index(p, flow), h->now_ns))
-        sl_counter_add(&h->counters->drops[SL_DROP_NEIGHBOR_UNRESOLVED], 1);
+    if (m != NULL &&
+        !sl_neighbor_send(p->neighbors, m, to, source_port_index(p, flow), host->now_ns))
+        sl_counter_add(&host->counters->drops[SL_DROP_NEIGHBOR_UNRESOLVED], 1);
 }
 
-static void host_send_copies(struct sl_engine_host *h, struct rte_mbuf *m,
+static void host_send_copies(struct sl_engine_host *host, struct rte_mbuf *m,
                              const struct sl_endpoint *to, uint32_t to_count)
 {
     for (uint32_t i = 1; i < to_count; i++) {
-        struct rte_mbuf *copy = port_alloc_mbuf(&h->ports[to[i].plane % h->port_count]);
+        struct rte_mbuf *copy = port_alloc_mbuf(&host->ports[to[i].plane % host->port_count]);
         if (copy == NULL)
             continue;
         memcpy(rte_pktmbuf_append(copy, m->data_len), rte_pktmbuf_mtod(m, void *), m->data_len);
-        sl_engine_host_send(h, copy, &to[i], 0);
+        sl_engine_host_send(host, copy, &to[i], 0);
     }
-    sl_engine_host_send(h, m, &to[0], 0);
+    sl_engine_host_send(host, m, &to[0], 0);
 }
 
 /* Return a copy of the frame if it should also be sent from an ECMP port, or NULL otherwise. */
-static struct rte_mbuf *copy_for_ecmp(struct sl_engine_host *h, const struct sl_buffer *buffer,
-                                      uint32_t length_bytes, const struct sl_endpoint *to,
-                                      uint64_t to_id)
+static struct rte_mbuf *copy_frame_for_ecmp(struct sl_engine_host *host,
+                                            const struct sl_buffer *buffer, uint32_t length_bytes,
+                                            const struct sl_endpoint *to, uint64_t to_id)
 {
-    if (to->plane >= h->port_count || h->ports[to->plane].net->ecmp_ports == 0 ||
-        !sl_ecmp_should_copy(h->view, buffer, length_bytes, to, to_id))
+    if (to->plane >= host->port_count || host->ports[to->plane].net->ecmp_ports == 0 ||
+        !sl_ecmp_should_copy(host->view, buffer, length_bytes, to, to_id))
         return NULL;
-    struct rte_mbuf *copy = port_alloc_mbuf(&h->ports[to->plane]);
+    struct rte_mbuf *copy = port_alloc_mbuf(&host->ports[to->plane]);
     if (copy != NULL)
         memcpy(rte_pktmbuf_append(copy, (uint16_t)length_bytes), buffer->bytes, length_bytes);
     return copy;
@@ -131,90 +137,92 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
                       enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,
                       uint64_t to_id)
 {
-    struct sl_engine_host *h = context;
+    struct sl_engine_host *host = context;
     struct rte_mbuf *m = buffer->host;
     /* Ignore the traffic class, because all frames share one FIFO TX queue per port. */
     (void)traffic;
     SL_ASSERT(to_count > 0 && length_bytes <= buffer->capacity_bytes);
     /*
-     * Do not send to a placeholder address. The frame would go to the default gateway, or the
-     * kernel would reject it, which looks like a local fault.
+     * Do not send to the placeholder that a member advertises while it lacks a real address. The
+     * frame would go to the default gateway, or the kernel would reject it, which looks like a
+     * local fault.
      */
     if (to_count == 1 && sl_is_placeholder_address(to, to_id)) {
-        drop_plane_down(h, m);
+        drop_packet_for_down_plane(host, m);
         return;
     }
-    struct rte_mbuf *copy = copy_for_ecmp(h, buffer, length_bytes, to, to_id);
-    sl_lane_seal_frame(h->lane, buffer->bytes, length_bytes, to_id);
+    struct rte_mbuf *copy = copy_frame_for_ecmp(host, buffer, length_bytes, to, to_id);
+    sl_lane_seal_frame(host->lane, buffer->bytes, length_bytes, to_id);
     m->data_len = (uint16_t)length_bytes;
     m->pkt_len = length_bytes;
-    host_send_copies(h, m, to, to_count);
+    host_send_copies(host, m, to, to_count);
     if (copy == NULL)
         return;
-    sl_lane_seal_frame(h->lane, rte_pktmbuf_mtod(copy, uint8_t *), length_bytes, to_id);
-    sl_counter_add(&h->counters->charged_bytes, length_bytes);
-    sl_engine_host_send(h, copy, to, buffer->flow);
+    sl_lane_seal_frame(host->lane, rte_pktmbuf_mtod(copy, uint8_t *), length_bytes, to_id);
+    sl_counter_add(&host->counters->charged_bytes, length_bytes);
+    sl_engine_host_send(host, copy, to, buffer->flow);
 }
 
 /* Cache the wall-clock time, because a single frame can generate a hundred events. */
-static uint64_t cached_realtime_ns(struct sl_engine_host *h)
+static uint64_t cached_realtime_ns(struct sl_engine_host *host)
 {
-    if (h->date_ns == 0)
-        h->date_ns = sl_time_ns(CLOCK_REALTIME);
-    return h->date_ns;
+    if (host->date_ns == 0)
+        host->date_ns = sl_time_ns(CLOCK_REALTIME);
+    return host->date_ns;
 }
 
-void sl_engine_host_notify(struct sl_engine_host *h, const struct sl_event *event)
+void sl_engine_host_emit_event(struct sl_engine_host *host, const struct sl_event *event)
 {
-    sl_feed_add(h->feed, event, cached_realtime_ns(h));
+    sl_feed_add(host->feed, event, cached_realtime_ns(host));
 }
 
-static void host_event(void *context, const struct sl_event *event)
+static void host_emit_event(void *context, const struct sl_event *event)
 {
-    sl_engine_host_notify(context, event);
+    sl_engine_host_emit_event(context, event);
 }
 
-void sl_engine_host_notify_conflict(struct sl_engine_host *h, const struct sl_endpoint *address,
-                                    const char *contender)
+void sl_engine_host_emit_address_conflict(struct sl_engine_host *host,
+                                          const struct sl_endpoint *address, const char *contender)
 {
     struct sl_event event = {.type = SL_EVENT_ADDRESS_CONFLICT,
-                             .id = h->self_id,
+                             .id = host->self_id,
                              .endpoint = *address,
                              .text = contender};
-    sl_engine_host_notify(h, &event);
+    sl_engine_host_emit_event(host, &event);
 }
 
 /* Identify the conflicting host by its MAC address, which is all that is known about it. */
 static void on_address_conflict(void *context, const struct sl_address_conflict *conflict)
 {
     const struct sl_engine_port *p = context;
-    struct sl_engine_host *h = p->host;
+    struct sl_engine_host *host = p->host;
     char mac[SL_MAC_TEXT_BYTES];
-    struct sl_event event = {
-        .type = SL_EVENT_ADDRESS_CONFLICT, .id = conflict->is_local ? h->self_id : 0, .text = mac};
+    struct sl_event event = {.type = SL_EVENT_ADDRESS_CONFLICT,
+                             .id = conflict->is_local ? host->self_id : 0,
+                             .text = mac};
     memcpy(event.endpoint.ip, conflict->ip, sizeof(event.endpoint.ip));
     event.endpoint.port = p->net->udp_port;
-    sl_mac_text(mac, &conflict->mac);
-    sl_engine_host_notify(h, &event);
+    sl_mac_format(mac, &conflict->mac);
+    sl_engine_host_emit_event(host, &event);
 }
 
-static void host_retire(void *context, struct sl_retire_ticket *ticket)
+static void host_retire_memory(void *context, struct sl_retire_ticket *ticket)
 {
-    const struct sl_engine_host *h = context;
-    sl_reclaim_retire(h->reclaim, ticket);
+    const struct sl_engine_host *host = context;
+    sl_reclaim_retire(host->reclaim, ticket);
 }
 
 static void host_queue_verification(void *context, const struct sl_input *input)
 {
-    struct sl_engine_host *h = context;
-    sl_handoff_enqueue_unchecked(h->handoff, input, h->counters);
+    struct sl_engine_host *host = context;
+    sl_handoff_enqueue_for_verification(host->handoff, input, host->counters);
 }
 
-static void host_sign(void *context, const uint8_t *message, size_t bytes,
-                      uint8_t signature[SL_SIGNATURE_BYTES])
+static void host_sign_message(void *context, const uint8_t *message, size_t bytes,
+                              uint8_t signature[SL_SIGNATURE_BYTES])
 {
-    const struct sl_engine_host *h = context;
-    sl_ed25519_sign(h->node_key, message, bytes, signature);
+    const struct sl_engine_host *host = context;
+    sl_ed25519_sign(host->node_key, message, bytes, signature);
 }
 
 struct sl_host sl_engine_host(struct sl_engine_host *host)
@@ -223,10 +231,10 @@ struct sl_host sl_engine_host(struct sl_engine_host *host)
         .context = host,
         .alloc_buffer = host_alloc_frame,
         .send = host_send,
-        .event = host_event,
-        .retire = host_retire,
+        .event = host_emit_event,
+        .retire = host_retire_memory,
         .check = host_queue_verification,
-        .sign = host_sign,
+        .sign = host_sign_message,
     };
 }
 

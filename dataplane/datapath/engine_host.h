@@ -23,8 +23,8 @@
 __BEGIN_DECLS
 
 /*
- * The engine core's TX state for one plane. The plane's mbuf pool must not be used while its port
- * is lost.
+ * The engine core's TX state for one port. The mbuf pool must not be used while the port is closed
+ * or missing (sl_port_is_lost()).
  */
 struct sl_engine_port {
     struct sl_engine_host *host;
@@ -59,14 +59,14 @@ struct sl_engine_host {
 struct sl_host sl_engine_host(struct sl_engine_host *host);
 
 /* Timestamp an event and add it to the event feed, in the same way as the engine's own events. */
-void sl_engine_host_notify(struct sl_engine_host *host, const struct sl_event *event);
+void sl_engine_host_emit_event(struct sl_engine_host *host, const struct sl_event *event);
 
 /*
  * Report that another local process tried to use this node's address. `contender` describes that
  * process.
  */
-void sl_engine_host_notify_conflict(struct sl_engine_host *host, const struct sl_endpoint *address,
-                                    const char *contender);
+void sl_engine_host_emit_address_conflict(struct sl_engine_host *host,
+                                          const struct sl_endpoint *address, const char *contender);
 
 /*
  * Return the callbacks with which the neighbor table sends on this port's mbuf pool and TX queue.

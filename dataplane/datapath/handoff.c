@@ -8,11 +8,11 @@
 
 #define INPUT_CACHE 32
 
-static struct rte_ring *create_elem_ring(const char *prefix, const char *what, unsigned bytes,
+static struct rte_ring *create_elem_ring(const char *prefix, const char *suffix, unsigned bytes,
                                          unsigned size)
 {
     char name[RTE_RING_NAMESIZE];
-    snprintf(name, sizeof(name), "%s-%s", prefix, what);
+    snprintf(name, sizeof(name), "%s-%s", prefix, suffix);
     /*
      * Use relaxed tail sync (RTS), because producers may share a CPU and a preempted one must not
      * make the others spin.
@@ -21,9 +21,9 @@ static struct rte_ring *create_elem_ring(const char *prefix, const char *what, u
                                 RING_F_MP_RTS_ENQ | RING_F_SC_DEQ | RING_F_EXACT_SZ);
 }
 
-static struct rte_ring *create_pointer_ring(const char *prefix, const char *what, unsigned size)
+static struct rte_ring *create_pointer_ring(const char *prefix, const char *suffix, unsigned size)
 {
-    return create_elem_ring(prefix, what, sizeof(void *), size);
+    return create_elem_ring(prefix, suffix, sizeof(void *), size);
 }
 
 static struct rte_mempool *create_input_pool(const struct sl_handoff_config *config)
@@ -82,7 +82,7 @@ void sl_handoff_destroy(struct sl_handoff *h)
     struct sl_input *input;
     while (h->urgent != NULL && h->ordinary != NULL && sl_handoff_dequeue_inputs(h, &input, 1) == 1)
         sl_handoff_free_input(h, input);
-    while (h->unchecked != NULL && (input = sl_handoff_dequeue_unchecked(h)) != NULL)
+    while (h->unchecked != NULL && (input = sl_handoff_dequeue_for_verification(h)) != NULL)
         sl_handoff_free_input(h, input);
     if (h->packets != NULL)
         sl_handoff_drop_packets(h);
@@ -164,7 +164,7 @@ unsigned sl_handoff_dequeue_inputs(struct sl_handoff *h, struct sl_input **input
     return n;
 }
 
-static uint32_t *sender_bucket(struct sl_handoff *h, const struct sl_input *input)
+static uint32_t *sender_bucket_counter(struct sl_handoff *h, const struct sl_input *input)
 {
     return &h->unchecked_counts[input->header.sender_id % SL_UNCHECKED_BUCKETS];
 }
@@ -172,7 +172,7 @@ static uint32_t *sender_bucket(struct sl_handoff *h, const struct sl_input *inpu
 void sl_handoff_release_inputs(struct sl_handoff *h, struct sl_input **inputs, unsigned count)
 {
     for (unsigned i = 0; h->unchecked != NULL && i < count; i++)
-        *sender_bucket(h, inputs[i]) -= inputs[i]->is_checked;
+        *sender_bucket_counter(h, inputs[i]) -= inputs[i]->is_checked;
     rte_mempool_put_bulk(h->inputs, (void *const *)inputs, count);
 }
 
@@ -186,10 +186,10 @@ unsigned sl_handoff_dequeue_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *pack
     return rte_ring_dequeue_burst_elem(h->bfd, packets, sizeof(*packets), count, NULL);
 }
 
-void sl_handoff_enqueue_unchecked(struct sl_handoff *h, const struct sl_input *input,
-                                  struct sl_counters *counters)
+void sl_handoff_enqueue_for_verification(struct sl_handoff *h, const struct sl_input *input,
+                                         struct sl_counters *counters)
 {
-    uint32_t *bucket = sender_bucket(h, input);
+    uint32_t *bucket = sender_bucket_counter(h, input);
     struct sl_input *copy = *bucket < h->unchecked_limit ? sl_handoff_alloc_input(h) : NULL;
     if (copy == NULL) {
         sl_counter_add(&counters->drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
@@ -204,13 +204,13 @@ void sl_handoff_enqueue_unchecked(struct sl_handoff *h, const struct sl_input *i
     sl_handoff_free_input(h, copy);
 }
 
-struct sl_input *sl_handoff_dequeue_unchecked(struct sl_handoff *h)
+struct sl_input *sl_handoff_dequeue_for_verification(struct sl_handoff *h)
 {
     void *input;
     return rte_ring_dequeue(h->unchecked, &input) == 0 ? (struct sl_input *)input : NULL;
 }
 
-bool sl_handoff_enqueue_checked(struct sl_handoff *h, struct sl_input *input)
+bool sl_handoff_enqueue_checked_input(struct sl_handoff *h, struct sl_input *input)
 {
     return rte_ring_enqueue(input->urgent ? h->urgent : h->ordinary, input) == 0;
 }

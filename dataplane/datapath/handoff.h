@@ -41,8 +41,8 @@ struct sl_handoff {
      */
     uint64_t bfd_lost __attribute__((aligned(SL_CACHE_LINE)));
     /*
-     * Number of inputs at the checker per sender bucket, and the limit per bucket, which keeps one
-     * sender from crowding out the rest. Private to the engine core.
+     * Number of inputs awaiting signature verification in each sender bucket, and the limit per
+     * bucket, which keeps one sender from filling the queue. Private to the engine core.
      */
     uint32_t unchecked_counts[SL_UNCHECKED_BUCKETS], unchecked_limit;
 };
@@ -106,14 +106,14 @@ unsigned sl_handoff_dequeue_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *pack
  * Queue a copy of an input for the signature checker. Count a drop if the ring is full, the pool is
  * empty, or the sender's bucket is at its limit. Engine core only.
  */
-void sl_handoff_enqueue_unchecked(struct sl_handoff *h, const struct sl_input *input,
-                                  struct sl_counters *counters);
+void sl_handoff_enqueue_for_verification(struct sl_handoff *h, const struct sl_input *input,
+                                         struct sl_counters *counters);
 /* Dequeue the next input on the checker thread. Return NULL if there is none. */
-struct sl_input *sl_handoff_dequeue_unchecked(struct sl_handoff *h);
+struct sl_input *sl_handoff_dequeue_for_verification(struct sl_handoff *h);
 /*
  * Pass a checked input back to the engine core. If the ring is full, return false and leave the
  * input with the caller.
  */
-bool sl_handoff_enqueue_checked(struct sl_handoff *h, struct sl_input *input);
+bool sl_handoff_enqueue_checked_input(struct sl_handoff *h, struct sl_input *input);
 
 __END_DECLS

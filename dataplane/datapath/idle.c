@@ -12,22 +12,24 @@
 
 #include "lib/api/macros.h"
 
-/* The kernel may delay a wake-up by this time to combine several. Its default of 50 us would double
- * the shortest sleep. */
+/*
+ * Timer slack: how long the kernel may delay a wakeup in order to coalesce timers. The default of
+ * 50 us would double the shortest sleep.
+ */
 #define TIMER_SLACK_NS 5000ul
 
 static void signal_eventfd(void *bell)
 {
-    eventfd_write(((struct sl_idle_bell *)bell)->fd, 1);
+    eventfd_write(((struct sl_idle_wakeup *)bell)->fd, 1);
 }
 
-int sl_idle_bell_open(struct sl_idle_bell *bell)
+int sl_idle_wakeup_open(struct sl_idle_wakeup *bell)
 {
     const int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (fd < 0)
         return -errno;
-    *bell = (struct sl_idle_bell){.wake = {.armed = 1, .wake = signal_eventfd, .context = bell},
-                                  .fd = fd};
+    *bell = (struct sl_idle_wakeup){.wake = {.armed = 1, .wake = signal_eventfd, .context = bell},
+                                    .fd = fd};
     return 0;
 }
 
@@ -45,10 +47,10 @@ void sl_idler_init(struct sl_idler *idler, bool busy, const int doorbell_fds[SL_
     prctl(PR_SET_TIMERSLACK, TIMER_SLACK_NS, 0, 0, 0);
 }
 
-uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns,
-                             uint64_t deadline_ns)
+uint64_t sl_idler_next_sleep_ns(struct sl_idler *idler, bool did_work, uint64_t now_ns,
+                                uint64_t deadline_ns)
 {
-    if (found) {
+    if (did_work) {
         idler->pause_polls += idler->pause_polls < SL_IDLE_PAUSE_POLLS;
         idler->empty_polls = 0;
         idler->sleep_ns = first_sleep_ns(idler);
@@ -58,9 +60,9 @@ uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns
         rte_pause();
         return 0;
     }
-    const bool is_woken =
+    const bool all_sources_wake =
         idler->bell != NULL && !idler->bell->must_poll && idler->doorbell_fds[0] != 0;
-    uint64_t sleep_ns = is_woken ? SL_IDLE_WAIT_LONG_NS : idler->sleep_ns;
+    uint64_t sleep_ns = all_sources_wake ? SL_IDLE_WAIT_LONG_NS : idler->sleep_ns;
     uint64_t longest_ns = idler->doorbell_fds[0] != 0 ? SL_IDLE_WAIT_MAX_NS : SL_IDLE_SLEEP_MAX_NS;
     idler->sleep_ns = 2 * sleep_ns < longest_ns ? 2 * sleep_ns : longest_ns;
     if (deadline_ns <= now_ns)
@@ -72,29 +74,29 @@ uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns
  * Block until a packet arrives, the eventfd is signaled, or `sleep_ns` elapses. Clear the socket
  * error left by an interface that went down, or ppoll() would keep returning at once.
  */
-static void idler_wait(const struct sl_idler *idler, uint64_t sleep_ns)
+static void wait_for_packet_or_wakeup(const struct sl_idler *idler, uint64_t sleep_ns)
 {
     struct timespec t = {(time_t)(sleep_ns / SL_SECOND_NS), (long)(sleep_ns % SL_SECOND_NS)};
     struct timespec pause = {0, SL_IDLE_SLEEP_MAX_NS};
     const int fds[] = {idler->doorbell_fds[0], idler->doorbell_fds[1],
                        idler->bell != NULL ? idler->bell->fd : 0};
-    struct pollfd bells[SL_COUNT_OF(fds)];
-    eventfd_t rings;
+    struct pollfd poll_fds[SL_COUNT_OF(fds)];
+    eventfd_t wakeup_count;
     bool has_frames = false;
     for (size_t i = 0; i < SL_COUNT_OF(fds); i++)
-        bells[i] = (struct pollfd){.fd = fds[i] != 0 ? fds[i] : -1, .events = POLLIN};
-    if (ppoll(bells, SL_COUNT_OF(bells), &t, NULL) <= 0)
+        poll_fds[i] = (struct pollfd){.fd = fds[i] != 0 ? fds[i] : -1, .events = POLLIN};
+    if (ppoll(poll_fds, SL_COUNT_OF(poll_fds), &t, NULL) <= 0)
         return;
-    if (bells[SL_PLANES].revents != 0 && eventfd_read(fds[SL_PLANES], &rings) == 0) {
+    if (poll_fds[SL_PLANES].revents != 0 && eventfd_read(fds[SL_PLANES], &wakeup_count) == 0) {
         sl_wake_arm(&idler->bell->wake);
         return;
     }
     for (size_t i = 0; i < SL_PLANES; i++) {
         int error;
         socklen_t error_bytes = sizeof(error);
-        has_frames |= bells[i].revents == POLLIN;
-        if ((bells[i].revents & ~POLLIN) != 0)
-            getsockopt(bells[i].fd, SOL_SOCKET, SO_ERROR, &error, &error_bytes);
+        has_frames |= poll_fds[i].revents == POLLIN;
+        if ((poll_fds[i].revents & ~POLLIN) != 0)
+            getsockopt(poll_fds[i].fd, SOL_SOCKET, SO_ERROR, &error, &error_bytes);
     }
     if (!has_frames)
         nanosleep(&pause, NULL); /* avoid spinning if the socket error persists */
@@ -106,7 +108,7 @@ void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64
     uint64_t from_ns = sl_clock_now(clock);
     urcu_qsbr_thread_offline();
     if (idler->doorbell_fds[0] != 0)
-        idler_wait(idler, sleep_ns);
+        wait_for_packet_or_wakeup(idler, sleep_ns);
     else
         nanosleep(&t, NULL);
     urcu_qsbr_thread_online();
@@ -119,13 +121,13 @@ void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64
         idler->pause_polls = 0;
 }
 
-void sl_idler_record_load(struct sl_idler *idler, bool found, uint64_t loop_ns)
+void sl_idler_record_load(struct sl_idler *idler, bool did_work, uint64_t loop_ns)
 {
     struct sl_worker_load *load = idler->load;
     uint64_t slept_ns = idler->slept_ns < loop_ns ? idler->slept_ns : loop_ns;
     sl_counter_add(&load->polls, 1);
     sl_counter_add(&load->asleep_ns, slept_ns);
-    if (found)
+    if (did_work)
         sl_counter_add(&load->busy_ns, loop_ns - slept_ns);
     else
         sl_counter_add(&load->empty_polls, 1);

@@ -21,9 +21,9 @@ __BEGIN_DECLS
 #define SL_IDLE_SLEEP_MAX_NS 1000000 /* bounds the latency added to the first packet */
 
 /*
- * Timeout range for blocking on the port's socket (doorbell_fds). A timeout is needed
- * because the signature checker, BFD, and leases do not wake the worker. It doubles while idle,
- * because each wakeup costs about 50 us in a VM.
+ * Timeout range for blocking on the port's socket (doorbell_fds). A timeout is needed because the
+ * signature checker, BFD, and leases do not wake the worker. The timeout doubles while the worker
+ * is idle, because each wakeup costs about 50 us in a VM.
  */
 #define SL_IDLE_WAIT_MIN_NS 5000000
 #define SL_IDLE_WAIT_MAX_NS 20000000
@@ -34,20 +34,20 @@ __BEGIN_DECLS
 #define SL_IDLE_WAIT_LONG_NS 50000000
 
 /* An eventfd with which the control thread wakes a worker that is blocked waiting for packets. */
-struct sl_idle_bell {
+struct sl_idle_wakeup {
     struct sl_wake wake;
     int fd;         /* 0 if not open */
     bool must_poll; /* some work arrives without a wake-up, so sleeps must stay short */
 };
 
 /* Create the eventfd, which the caller must close. `bell` must not move. Return 0 or -errno. */
-int sl_idle_bell_open(struct sl_idle_bell *bell);
+int sl_idle_wakeup_open(struct sl_idle_wakeup *bell);
 
 /* Per-thread idle state. Other threads may read `load` with relaxed atomics. */
 struct sl_idler {
     bool busy;                   /* never sleep */
     int doorbell_fds[SL_PLANES]; /* readable when a packet arrives; 0 ends the list */
-    struct sl_idle_bell *bell;   /* eventfd that ends a sleep, or NULL; set by the worker */
+    struct sl_idle_wakeup *bell; /* eventfd that ends a sleep, or NULL; set by the worker */
     uint32_t pause_polls;        /* empty polls before the next sleep */
     uint32_t empty_polls;        /* consecutive empty polls */
     uint64_t sleep_ns;           /* length of the next sleep */
@@ -63,8 +63,8 @@ void sl_idler_init(struct sl_idler *idler, bool busy, const int doorbell_fds[SL_
                    struct sl_worker_load *load);
 
 /* Return how long to sleep after a poll, bounded by `deadline_ns`, or 0 to poll again at once. */
-uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns,
-                             uint64_t deadline_ns);
+uint64_t sl_idler_next_sleep_ns(struct sl_idler *idler, bool did_work, uint64_t now_ns,
+                                uint64_t deadline_ns);
 
 /*
  * Sleep for `sleep_ns`. If doorbell_fds is set, an arriving packet or `bell` ends the sleep early.
@@ -73,6 +73,6 @@ uint64_t sl_idler_after_poll(struct sl_idler *idler, bool found, uint64_t now_ns
 void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64_t sleep_ns);
 
 /* Add one loop iteration to the load statistics. */
-void sl_idler_record_load(struct sl_idler *idler, bool found, uint64_t loop_ns);
+void sl_idler_record_load(struct sl_idler *idler, bool did_work, uint64_t loop_ns);
 
 __END_DECLS

@@ -23,8 +23,9 @@ struct sl_isolation_check;
 /* Method for probing on-link hosts. */
 struct sl_isolation_ops {
     /*
-     * Find hosts that are probably not members, and return their number. If `are_members_known`,
-     * the check has considered all members, so any other host qualifies.
+     * Find on-link hosts that are probably not cluster members, such as gateways, and return their
+     * number. If `are_members_known` is set, the caller can filter out every member, so the result
+     * may include any host seen on the link.
      */
     uint32_t (*find_hosts)(struct sl_isolation_check *check, bool are_members_known,
                            struct sl_endpoint out[SL_ISOLATION_HOSTS_MAX]);
@@ -46,7 +47,7 @@ struct sl_isolation_check {
     struct sl_neighbors *neighbors; /* used by sl_isolation_neighbor_ops */
     const struct sl_net *net;       /* used by sl_isolation_neighbor_ops */
     struct sl_ping *ping;           /* used by sl_isolation_ping_ops */
-    const struct sl_port *port;     /* no probes are sent while this port is lost */
+    const struct sl_port *port;     /* no probes are sent while this port is closed */
     uint64_t wait_ns;               /* reply timeout */
     /* The remaining fields are private to isolation_check.c. */
     uint64_t probed_ns; /* start of the current round, or 0 if idle */
@@ -61,7 +62,10 @@ extern const struct sl_isolation_ops sl_isolation_neighbor_ops;
 /* Probe with ICMP echo, for a node that uses the host's address. */
 extern const struct sl_isolation_ops sl_isolation_ping_ops;
 
-/* Call every few milliseconds. Return true if the engine was notified and must be stepped. */
+/*
+ * Call every few milliseconds. Return true if the engine was told that all other members are down,
+ * in which case the caller must run sl_engine_step().
+ */
 bool sl_isolation_check_poll(struct sl_isolation_check *check, uint64_t now_ns);
 
 __END_DECLS

@@ -14,7 +14,7 @@
 int sl_receiver_start(struct sl_receiver *r)
 {
     r->freed_count = 0;
-    r->predicted = (struct sl_predicted){.is_made = false};
+    r->predicted = (struct sl_predicted){.has_templates = false};
     r->spare = sl_handoff_alloc_input(r->handoff);
     return r->spare != NULL ? 0 : -ENOBUFS;
 }
@@ -26,7 +26,7 @@ void sl_receiver_stop(struct sl_receiver *r)
     r->spare = NULL;
 }
 
-static void defer_free(struct sl_receiver *r, struct rte_mbuf *m)
+static void defer_mbuf_free(struct sl_receiver *r, struct rte_mbuf *m)
 {
     r->freed[r->freed_count++] = m;
 }
@@ -48,7 +48,7 @@ static void relay_frame(struct sl_receiver *r, struct rte_mbuf *m, const struct 
     const bool same_plane = io->to.plane == r->net->plane;
     if (same_plane && !sl_net_next_hop(r->net, &io->to, next_hop)) {
         sl_counter_add(&r->counters->drops[SL_DROP_RELAY_UNREACHABLE], 1);
-        defer_free(r, m);
+        defer_mbuf_free(r, m);
         return;
     }
     sl_net_decapsulate(m, rx, (uint16_t)io->length_bytes);
@@ -77,13 +77,13 @@ static void handle_non_gossip(struct sl_receiver *r, struct rte_mbuf *m, enum sl
         sl_net_bfd_parse_headers(m, &rx->l3, &bfd);
         bfd.path.interface = sl_net_bfd_plane_to_interface(r->net->plane);
         sl_handoff_enqueue_bfd(r->handoff, &bfd, r->counters);
-        defer_free(r, m);
+        defer_mbuf_free(r, m);
     } else if (kind == SL_NET_ECHO) {
         sl_net_echo_reply(r->net, m, rx);
         sl_transmitter_add(r->transmitter, m);
     } else {
         sl_counter_add(&r->counters->drops[rx->drop], 1);
-        defer_free(r, m);
+        defer_mbuf_free(r, m);
     }
 }
 
@@ -98,34 +98,34 @@ static bool reply_for_vip(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net
     return true;
 }
 
-static void parse_burst(struct sl_receiver *r, struct frame_batch *g, struct rte_mbuf **packets,
+static void parse_burst(struct sl_receiver *r, struct frame_batch *batch, struct rte_mbuf **packets,
                         unsigned n)
 {
     uint32_t count = 0;
-    for (unsigned i = 0; i < n && i < SL_RECEIVER_AHEAD; i++)
+    for (unsigned i = 0; i < n && i < SL_RECEIVER_PREFETCH_AHEAD; i++)
         sl_receiver_prefetch(packets[i]);
     for (unsigned i = 0; i < n; i++) {
         struct rte_mbuf *m = packets[i];
-        struct sl_net_rx *rx = &g->rx[count];
-        if (i + SL_RECEIVER_AHEAD < n)
-            sl_receiver_prefetch(packets[i + SL_RECEIVER_AHEAD]);
+        struct sl_net_rx *rx = &batch->rx[count];
+        if (i + SL_RECEIVER_PREFETCH_AHEAD < n)
+            sl_receiver_prefetch(packets[i + SL_RECEIVER_PREFETCH_AHEAD]);
         enum sl_net_kind kind = sl_net_classify(r->net, m, rx);
         if (unlikely(kind != SL_NET_GOSSIP)) {
             if (!reply_for_vip(r, m, kind, rx))
                 handle_non_gossip(r, m, kind, rx);
             continue;
         }
-        sl_receiver_init_frame_io(&g->io[count], m, rx);
-        g->io[count].from.plane = r->net->plane;
-        g->frames[count].io = &g->io[count];
-        g->packets[count++] = m;
+        sl_receiver_init_frame_io(&batch->io[count], m, rx);
+        batch->io[count].from.plane = r->net->plane;
+        batch->frames[count].io = &batch->io[count];
+        batch->packets[count++] = m;
     }
-    g->count = count;
+    batch->count = count;
 }
 
-static void process_frames(struct sl_receiver *r, struct frame_batch *g, uint64_t now_ns)
+static void process_frames(struct sl_receiver *r, struct frame_batch *batch, uint64_t now_ns)
 {
-    const uint32_t count = g->count;
+    const uint32_t count = batch->count;
     const bool is_sealed = r->lane->seal != NULL;
     /*
      * Prefetch the senders' state if the member table exceeds the cache, or if encryption is on,
@@ -134,32 +134,35 @@ static void process_frames(struct sl_receiver *r, struct frame_batch *g, uint64_
      */
     const uint32_t prefetch_count = sl_view_exceeds_cache(r->fast->view) || is_sealed ? count : 0;
     for (uint32_t i = 0, next = 0; i < count; i++) {
-        for (; next < prefetch_count && next <= i + SL_RECEIVER_AHEAD; next++)
-            sl_fast_prefetch(r->fast, g->io[next].bytes, g->io[next].length_bytes);
-        if (g->frames[i].verdict == SL_VERDICT_DONE &&
-            sl_predicted_try_reply(&r->predicted, &g->frames[i]))
+        for (; next < prefetch_count && next <= i + SL_RECEIVER_PREFETCH_AHEAD; next++)
+            sl_fast_prefetch(r->fast, batch->io[next].bytes, batch->io[next].length_bytes);
+        if (batch->frames[i].verdict == SL_VERDICT_DONE &&
+            sl_predicted_try_reply(&r->predicted, &batch->frames[i]))
             continue;
-        sl_fast_act_on_frame(r->fast, r->lane, now_ns, &g->frames[i], r->spare);
-        if (g->io[i].to_engine)
+        sl_fast_act_on_frame(r->fast, r->lane, now_ns, &batch->frames[i], r->spare);
+        if (batch->io[i].to_engine)
             r->spare = sl_handoff_enqueue_input(r->handoff, r->spare, r->counters);
     }
 }
 
-static void apply_verdicts(struct sl_receiver *r, struct frame_batch *g)
+static void apply_verdicts(struct sl_receiver *r, struct frame_batch *batch)
 {
-    const uint32_t count = g->count;
+    const uint32_t count = batch->count;
     for (uint32_t i = 0; i < count; i++) {
-        struct rte_mbuf *m = g->packets[i];
-        enum sl_verdict verdict = g->frames[i].verdict;
+        struct rte_mbuf *m = batch->packets[i];
+        enum sl_verdict verdict = batch->frames[i].verdict;
         if (verdict == SL_VERDICT_REPLY) {
-            sl_net_rewrite_as_reply(r->net, m, &g->rx[i], (uint16_t)g->io[i].length_bytes);
-            /* OLD_COUNTER is a rejection, so leave it out of the latency histogram. */
-            r->replied += g->io[i].bytes[SL_HEADER_TYPE_AT] != SL_FRAME_OLD_COUNTER;
+            sl_net_rewrite_as_reply(r->net, m, &batch->rx[i], (uint16_t)batch->io[i].length_bytes);
+            /*
+             * Count the reply for the latency histogram, unless it only tells the sender that its
+             * packet counter is stale (OLD_COUNTER).
+             */
+            r->replied += batch->io[i].bytes[SL_HEADER_TYPE_AT] != SL_FRAME_OLD_COUNTER;
             sl_transmitter_add(r->transmitter, m);
         } else if (verdict == SL_VERDICT_RELAY) {
-            relay_frame(r, m, &g->rx[i], &g->io[i]);
+            relay_frame(r, m, &batch->rx[i], &batch->io[i]);
         } else {
-            defer_free(r, m);
+            defer_mbuf_free(r, m);
         }
     }
 }
@@ -167,20 +170,21 @@ static void apply_verdicts(struct sl_receiver *r, struct frame_batch *g)
 static void process_burst(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
                           uint64_t now_ns)
 {
-    struct frame_batch g;
-    parse_burst(r, &g, packets, n);
-    sl_fast_admit(r->fast, r->lane, g.frames, g.count);
-    sl_fast_decrypt_burst(r->fast, r->lane, now_ns, g.frames, g.count);
-    process_frames(r, &g, now_ns);
-    sl_fast_encrypt_burst(r->lane, g.frames, g.count);
-    apply_verdicts(r, &g);
+    struct frame_batch batch;
+    parse_burst(r, &batch, packets, n);
+    sl_fast_admit_burst(r->fast, r->lane, batch.frames, batch.count);
+    sl_fast_decrypt_burst(r->fast, r->lane, now_ns, batch.frames, batch.count);
+    process_frames(r, &batch, now_ns);
+    sl_fast_encrypt_burst(r->lane, batch.frames, batch.count);
+    apply_verdicts(r, &batch);
 }
 
 /*
  * While another host has this node's address, drop everything except ARP and ND, which reveal when
  * the conflict ends.
  */
-static void process_during_conflict(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n)
+static void process_burst_during_address_conflict(struct sl_receiver *r, struct rte_mbuf **packets,
+                                                  unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
         struct sl_net_rx rx;
@@ -197,7 +201,7 @@ void sl_receiver_process(struct sl_receiver *r, struct rte_mbuf **packets, unsig
                          uint64_t now_ns)
 {
     if (unlikely(sl_neighbors_address_state(r->neighbors) == SL_ADDRESS_DUPLICATE)) {
-        process_during_conflict(r, packets, n);
+        process_burst_during_address_conflict(r, packets, n);
     } else if (n > 0) {
         sl_predicted_begin_burst(&r->predicted, r->fast, r->lane, now_ns);
         process_burst(r, packets, n, now_ns);

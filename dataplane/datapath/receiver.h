@@ -49,21 +49,24 @@ static inline void sl_receiver_init_frame_io(struct sl_frame_io *io, const struc
     io->from = rx->from;
 }
 
-/* Cache lines that are always prefetched. The checksum reads the whole frame, most frames have at
- * least three lines, and one prefetch too many is cheaper than a mispredicted jump. */
-#define SL_RECEIVER_LINES 3
+/*
+ * Number of cache lines prefetched for every packet, regardless of its length. The checksum reads
+ * the whole packet, most packets span at least three lines, and an unneeded prefetch is cheaper
+ * than a mispredicted branch.
+ */
+#define SL_RECEIVER_PREFETCH_LINES 3
 
 static inline void sl_receiver_prefetch(const struct rte_mbuf *m)
 {
     const uint8_t *at = rte_pktmbuf_mtod(m, const uint8_t *), *end = at + m->data_len;
-    for (uint32_t i = 0; i < SL_RECEIVER_LINES; i++, at += RTE_CACHE_LINE_SIZE)
+    for (uint32_t i = 0; i < SL_RECEIVER_PREFETCH_LINES; i++, at += RTE_CACHE_LINE_SIZE)
         rte_prefetch0(at);
     for (; __builtin_expect(at < end, 0); at += RTE_CACHE_LINE_SIZE)
         rte_prefetch0(at);
 }
 
 /* Number of frames that are prefetched ahead of the frame being parsed. */
-#define SL_RECEIVER_AHEAD 4
+#define SL_RECEIVER_PREFETCH_AHEAD 4
 
 /* Allocate the spare input. Return 0, or -ENOBUFS if the pool is too small. */
 int sl_receiver_start(struct sl_receiver *r);

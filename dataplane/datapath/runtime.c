@@ -17,7 +17,7 @@
 
 /* ---- Ports ---- */
 
-static struct sl_net *plane_net(struct sl_runtime *r, uint32_t plane)
+static struct sl_net *get_plane_net_config(struct sl_runtime *r, uint32_t plane)
 {
     return plane == 0 ? &r->net : &r->second_net;
 }
@@ -27,7 +27,7 @@ static int add_port(struct sl_runtime *r, const struct sl_runtime_config *c,
 {
     const uint32_t plane = r->host.port_count++;
     struct sl_engine_port *p = &r->host.ports[plane];
-    struct sl_net *net = plane_net(r, plane);
+    struct sl_net *net = get_plane_net_config(r, plane);
     *net = *given->net;
     net->plane = (uint16_t)plane;
     net->is_sealed = c->sealing != NULL;
@@ -48,7 +48,7 @@ static int add_port(struct sl_runtime *r, const struct sl_runtime_config *c,
 }
 
 /* Add the configured ports and create their neighbor tables. Return 0 or -ENOMEM. */
-static int ports_open(struct sl_runtime *r, const struct sl_runtime_config *c)
+static int add_ports(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     const struct sl_runtime_port first = {
         c->net, c->port, c->packets, c->resolve, c->resolve_context, c->ping};
@@ -63,7 +63,7 @@ static int ports_open(struct sl_runtime *r, const struct sl_runtime_config *c)
  * if there is a single worker and every open port has one, because a handoff from another worker
  * would not end the wait.
  */
-static void assign_doorbells(struct sl_runtime *r, struct sl_worker *w)
+static void assign_rx_wakeup_fds(struct sl_runtime *r, struct sl_worker *w)
 {
     uint32_t count = 0;
     bool usable = r->worker_count == 1;
@@ -87,7 +87,7 @@ static void bind_worker_to_port(struct sl_runtime *r, unsigned index, uint32_t p
     sl_transmitter_init(sl_worker_transmitter(w, plane), port->ethdev_id, (uint16_t)index,
                         port->tx_checksum_ipv4 || port->tx_checksum_udp, &w->counters);
     sl_worker_receiver(w, plane)->ethdev_id = port->ethdev_id;
-    assign_doorbells(r, w);
+    assign_rx_wakeup_fds(r, w);
 }
 
 /* Sets up the receivers and transmitters of a worker. */
@@ -98,7 +98,7 @@ static void init_worker_queues(struct sl_runtime *r, unsigned index)
     for (uint32_t plane = 0; plane < r->host.port_count; plane++) {
         *sl_worker_receiver(w, plane) = (struct sl_receiver){
             .fast = sl_engine_fast_path_state(r->loop.engine),
-            .net = plane_net(r, plane),
+            .net = get_plane_net_config(r, plane),
             .neighbors = r->host.ports[plane].neighbors,
             .handoff = &r->handoff,
             .transmitter = sl_worker_transmitter(w, plane),
@@ -114,7 +114,7 @@ void sl_runtime_drop_packets(struct sl_runtime *r)
 {
     SL_ASSERT(r->launched == 0);
     for (uint32_t plane = 0; plane < r->host.port_count; plane++)
-        sl_neighbors_drop_held(r->host.ports[plane].neighbors);
+        sl_neighbors_drop_queued_packets(r->host.ports[plane].neighbors);
     sl_handoff_drop_packets(&r->handoff);
 }
 
@@ -122,16 +122,16 @@ void sl_runtime_detach_port(struct sl_runtime *r, uint32_t plane)
 {
     struct sl_port *port = r->host.ports[plane].port;
     SL_ASSERT(r->launched == 0);
-    port->missed_earlier = sl_port_counts(port).missed;
+    port->missed_before_reopen = sl_port_counts(port).missed;
     port->is_lost = true;
     for (unsigned i = 0; i < r->worker_count; i++)
-        assign_doorbells(r, r->workers[i]);
+        assign_rx_wakeup_fds(r, r->workers[i]);
 }
 
 void sl_runtime_attach_port(struct sl_runtime *r, uint32_t plane, const struct sl_port *port,
                             const struct sl_net *net)
 {
-    struct sl_net *own = plane_net(r, plane);
+    struct sl_net *own = get_plane_net_config(r, plane);
     const struct sl_net before = *own;
     SL_ASSERT(r->launched == 0 && port->queues == r->worker_count);
     *r->host.ports[plane].port = *port;
@@ -144,7 +144,7 @@ void sl_runtime_attach_port(struct sl_runtime *r, uint32_t plane, const struct s
         bind_worker_to_port(r, i, plane);
 }
 
-static void ports_close(struct sl_runtime *r)
+static void destroy_neighbor_tables(struct sl_runtime *r)
 {
     for (uint32_t plane = 0; plane < r->host.port_count; plane++) {
         if (r->host.ports[plane].neighbors != NULL)
@@ -152,21 +152,22 @@ static void ports_close(struct sl_runtime *r)
     }
 }
 
-/* ---- Secrets for pair keys ---- */
+/* ---- Per-member shared secrets ---- */
 
 /*
- * Allocate the table of per-member secrets for pair keys, if both signing and encryption are on.
- * Call after creating the engine and before the lanes' cipher state. Return 0 or -ENOMEM.
+ * Allocate the table of secrets that this node shares with each individual member, if both signing
+ * and encryption are on. Call after creating the engine and before create_lane_cipher(). Return 0
+ * or -ENOMEM.
  */
-static int create_pairwise_secrets(struct sl_runtime *r, const struct sl_runtime_config *c)
+static int create_member_secret_table(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
-    struct sl_pairs *pairs, dry;
+    struct sl_pairs *pairs, sizing_only;
     struct sl_arena arena = sl_arena_for_sizing();
     const uint64_t self_id = sl_engine_self_id(r->loop.engine);
     if (c->sealing == NULL || c->config->credentials == NULL)
         return 0;
     sl_arena_alloc(&arena, 1, sizeof(*pairs));
-    (void)sl_pairs_create(&dry, &arena, self_id, c->config->max_members);
+    (void)sl_pairs_create(&sizing_only, &arena, self_id, c->config->max_members);
     int rc = sl_secret_memory_alloc(&r->pairs, arena.used_bytes);
     if (rc != 0)
         return rc;
@@ -227,14 +228,14 @@ int sl_lcore_socket(unsigned lcore)
 /* The reply latency histogram covers 1 ns to 1 s with 1% precision, in 24 KB per worker. */
 static const struct sl_histogram_config latency = {1, SL_SECOND_NS, 2};
 
-static bool needs_checker(const struct sl_config *config)
+static bool needs_signature_checker(const struct sl_config *config)
 {
     return config->credentials != NULL || config->authority != NULL;
 }
 
-static unsigned unchecked_inputs(const struct sl_config *config)
+static unsigned verification_ring_size(const struct sl_config *config)
 {
-    return needs_checker(config) ? UNCHECKED_INPUTS : 0;
+    return needs_signature_checker(config) ? UNCHECKED_INPUTS : 0;
 }
 
 uint32_t sl_runtime_memory_mb(const struct sl_config *config, unsigned workers, unsigned packets,
@@ -243,7 +244,7 @@ uint32_t sl_runtime_memory_mb(const struct sl_config *config, unsigned workers, 
     size_t bytes =
         sl_engine_arena_bytes(config, NULL) +
         (size_t)packets * sl_packet_pool_object_bytes(payload_bytes) +
-        (URGENT_INPUTS + ORDINARY_INPUTS + unchecked_inputs(config) + 64 * (size_t)workers) *
+        (URGENT_INPUTS + ORDINARY_INPUTS + verification_ring_size(config) + 64 * (size_t)workers) *
             (sl_input_bytes(config->frame_bytes) + 64) +
         workers * (sizeof(struct sl_worker) + sl_histogram_bytes(&latency));
     return OTHER_MB + (uint32_t)(bytes >> 20);
@@ -324,22 +325,22 @@ static void init_isolation_check(struct sl_runtime *r, uint32_t plane, struct sl
         .wait_ns = 2 * r->loop.watch.every_ns};
 }
 
-static void init_self_watch(struct sl_runtime *r, const struct sl_runtime_config *c)
+static void init_local_fault_detection(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
-    struct sl_self_watch *w = &r->loop.watch;
-    w->engine = r->loop.engine;
-    w->host = &r->host;
-    w->worker_count = r->worker_count;
-    w->every_ns = sl_self_watch_interval_ns(c->config);
+    struct sl_self_watch *watch = &r->loop.watch;
+    watch->engine = r->loop.engine;
+    watch->host = &r->host;
+    watch->worker_count = r->worker_count;
+    watch->every_ns = sl_self_watch_interval_ns(c->config);
     for (unsigned i = 0; i < r->worker_count; i++) {
-        w->counters[i] = &r->workers[i]->counters;
-        w->loads[i] = &r->workers[i]->load;
+        watch->counters[i] = &r->workers[i]->counters;
+        watch->loads[i] = &r->workers[i]->load;
     }
     for (uint32_t plane = 0; plane < r->host.port_count; plane++)
         init_isolation_check(r, plane, plane == 0 ? c->ping : c->second.ping);
 }
 
-static void init_checker(struct sl_runtime *r, const struct sl_runtime_config *c)
+static void init_signature_checker(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     struct sl_sign_check *check = &r->checker.check;
     check->cluster = sl_cluster_from_name(c->config->cluster_name);
@@ -389,10 +390,10 @@ static void init_engine_loop(struct sl_runtime *r)
 static int create_lane_cipher(struct sl_runtime *r, unsigned index,
                               const struct sl_runtime_config *c)
 {
-    struct sl_seal dry;
+    struct sl_seal sizing_only;
     struct sl_arena arena = sl_arena_for_sizing();
     sl_arena_alloc(&arena, 1, sizeof(struct sl_seal));
-    (void)sl_seal_create(&dry, &arena, c->sealing, c->config->max_members, 0);
+    (void)sl_seal_create(&sizing_only, &arena, c->sealing, c->config->max_members, 0);
     int rc = sl_secret_memory_alloc(&r->secrets[index], arena.used_bytes);
     if (rc != 0)
         return rc;
@@ -422,21 +423,21 @@ static int init_engine_wakeup(struct sl_runtime *r, const struct sl_runtime_conf
         return 0;
     r->workers[0]->bell = &r->bell;
     r->commands.wake_engine = &r->bell.wake;
-    const int rc = sl_idle_bell_open(&r->bell);
-    r->bell.must_poll = c->workers > 1 || needs_checker(c->config) || c->bfd != NULL ||
+    const int rc = sl_idle_wakeup_open(&r->bell);
+    r->bell.must_poll = c->workers > 1 || needs_signature_checker(c->config) || c->bfd != NULL ||
                         c->config->ownership != NULL || c->second.net != NULL ||
                         r->loop.watch.every_ns < SL_IDLE_WAIT_LONG_NS;
     return rc;
 }
 
-static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c)
+static int create_runtime_components(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     /*
      * A single worker on a single port drains its inputs in every iteration, so small rings
      * suffice.
      */
     const bool has_backlog = c->first_lcore == LCORE_ID_ANY || c->workers > 1 ||
-                             c->second.net != NULL || needs_checker(c->config);
+                             c->second.net != NULL || needs_signature_checker(c->config);
     _Static_assert(SL_POLL_INPUTS_MAX >= SL_BURST, "one iteration must drain a burst");
     struct sl_handoff_config handoff = {
         .name = c->name,
@@ -445,7 +446,7 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
         .urgent_inputs = has_backlog ? URGENT_INPUTS : 2 * SL_BURST,
         .ordinary_inputs = has_backlog ? ORDINARY_INPUTS : 2 * SL_BURST,
         .packets = PACKETS,
-        .unchecked_inputs = unchecked_inputs(c->config),
+        .unchecked_inputs = verification_ring_size(c->config),
         .bfd_packets = c->bfd != NULL ? BFD_PACKETS : 0,
     };
     void *feed = alloc_for_worker(c, 0, sl_feed_bytes(SL_FEED_BITS, SL_FEED_MESSAGE_BITS));
@@ -468,17 +469,17 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
     if (rc == 0)
         rc = create_engine(r, c);
     if (rc == 0)
-        rc = ports_open(r, c);
+        rc = add_ports(r, c);
     if (rc == 0)
-        init_checker(r, c);
+        init_signature_checker(r, c);
     if (rc == 0)
-        rc = create_pairwise_secrets(r, c);
+        rc = create_member_secret_table(r, c);
     if (rc == 0)
         rc = create_bfd_speaker(r, c);
     if (rc != 0)
         return rc;
     init_engine_loop(r);
-    init_self_watch(r, c);
+    init_local_fault_detection(r, c);
     rc = init_engine_wakeup(r, c);
     for (unsigned i = 0; i < c->workers && rc == 0; i++) {
         init_worker(r, i, c);
@@ -495,22 +496,22 @@ int sl_runtime_open(struct sl_runtime *r, const struct sl_runtime_config *c)
     r->clock = sl_clock_start();
     r->first_lcore = c->first_lcore;
     r->worker_count = c->workers;
-    int rc = runtime_build(r, c);
+    int rc = create_runtime_components(r, c);
     if (rc != 0)
         sl_runtime_close(r);
     return rc;
 }
 
-int sl_runtime_start_checker(struct sl_runtime *r)
+int sl_runtime_start_signature_checker(struct sl_runtime *r)
 {
     const struct sl_sign_check *check = &r->checker.check;
     bool has_work = check->credentials != NULL || check->authority != NULL;
     return has_work ? sl_checker_start(&r->checker) : 0;
 }
 
-int sl_runtime_launch(struct sl_runtime *r)
+int sl_runtime_launch_workers(struct sl_runtime *r)
 {
-    int error = sl_runtime_start_checker(r);
+    int error = sl_runtime_start_signature_checker(r);
     if (error != 0) {
         SL_LOG(SL_LOG_ERROR, "cannot start the signature verification thread: %s",
                strerror(-error));
@@ -544,7 +545,7 @@ void sl_runtime_close(struct sl_runtime *r)
 {
     SL_ASSERT(r->launched == 0);
     sl_reclaim_stop(&r->reclaim);
-    ports_close(r);
+    destroy_neighbor_tables(r);
     sl_handoff_destroy(&r->handoff);
     sl_bfd_speaker_destroy(&r->bfd);
     for (unsigned i = 0; i < r->worker_count; i++) {

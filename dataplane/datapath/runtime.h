@@ -23,7 +23,7 @@ __BEGIN_DECLS
 /* One plane's port. See struct sl_runtime_config for the fields. */
 struct sl_runtime_port {
     const struct sl_net *net;   /* NULL if the plane does not exist */
-    const struct sl_port *port; /* with two planes, one port may start out lost */
+    const struct sl_port *port; /* with two planes, one port may not be open yet */
     struct rte_mempool *packets;
     bool (*resolve)(void *context, const uint8_t next_hop[16], uint8_t mac[6]);
     void *resolve_context;
@@ -71,7 +71,7 @@ struct sl_runtime {
     struct sl_slices slices;
     void *arena;
     size_t mapped_bytes;            /* size of `arena` if it was mapped with mmap(), or 0 */
-    struct sl_idle_bell bell;       /* wakes worker 0; unused in an embedded node */
+    struct sl_idle_wakeup bell;     /* wakes worker 0; unused in an embedded node */
     struct sl_neighbors *neighbors; /* plane a's neighbor table */
     struct sl_engine_host host;
     struct sl_engine_loop loop;
@@ -83,7 +83,7 @@ struct sl_runtime {
     unsigned launched;
     struct sl_worker *workers[SL_WORKERS_MAX];
     struct sl_secret_memory secrets[SL_WORKERS_MAX]; /* each worker's struct sl_seal */
-    struct sl_secret_memory pairs; /* holds struct sl_pairs, if pair keys are in use */
+    struct sl_secret_memory pairs; /* secrets shared with individual members, if any */
 };
 
 /*
@@ -96,13 +96,13 @@ int sl_runtime_open(struct sl_runtime *r, const struct sl_runtime_config *config
  * Start or restart the workers. Return 0, or log the error and return -errno; the caller must then
  * stop and close the runtime.
  */
-int sl_runtime_launch(struct sl_runtime *r);
+int sl_runtime_launch_workers(struct sl_runtime *r);
 
 /*
  * Start only the signature checker, if needed, for an application that runs the workers itself.
  * Return 0 or -errno.
  */
-int sl_runtime_start_checker(struct sl_runtime *r);
+int sl_runtime_start_signature_checker(struct sl_runtime *r);
 
 /* Stop the workers and wait for them to finish their current iteration. Commands stay queued. */
 void sl_runtime_stop(struct sl_runtime *r);

@@ -28,20 +28,20 @@ uint64_t sl_self_watch_interval_ns(const struct sl_config *config)
                                                                  : CHECK_INTERVAL_MIN_NS;
 }
 
-int sl_self_watch_start_sampler(const struct sl_self_watch *w, uint32_t plane,
-                                struct sl_port_sampler *sampler)
+int sl_self_watch_start_port_sampler(const struct sl_self_watch *watch, uint32_t plane,
+                                     struct sl_port_sampler *sampler)
 {
-    const uint64_t interval_ns = RTE_MIN(w->every_ns, SAMPLE_NS_MAX);
-    return sl_port_sampler_start(sampler, w->host->ports[plane].port,
-                                 w->host->port_count > 1 ? CHECK_INTERVAL_MIN_NS : interval_ns,
+    const uint64_t interval_ns = RTE_MIN(watch->every_ns, SAMPLE_NS_MAX);
+    return sl_port_sampler_start(sampler, watch->host->ports[plane].port,
+                                 watch->host->port_count > 1 ? CHECK_INTERVAL_MIN_NS : interval_ns,
                                  interval_ns);
 }
 
-static bool check_rx_overflow(struct sl_self_watch *w, uint32_t plane)
+static bool check_rx_overflow(struct sl_self_watch *watch, uint32_t plane)
 {
-    struct sl_port_counts then = w->port_counts[plane],
-                          now = sl_port_counts(w->host->ports[plane].port);
-    w->port_counts[plane] = now;
+    struct sl_port_counts then = watch->port_counts[plane],
+                          now = sl_port_counts(watch->host->ports[plane].port);
+    watch->port_counts[plane] = now;
     /* The counters restart at 0 when a port is reopened. */
     uint64_t received = now.received > then.received ? now.received - then.received : 0;
     uint64_t missed = now.missed > then.missed ? now.missed - then.missed : 0;
@@ -49,16 +49,16 @@ static bool check_rx_overflow(struct sl_self_watch *w, uint32_t plane)
 }
 
 /* Return true if a full ring, full TX queue, or empty pool dropped frames since the last check. */
-static bool check_internal_drops(struct sl_self_watch *w)
+static bool check_internal_drops(struct sl_self_watch *watch)
 {
     static const enum sl_drop reasons[] = {SL_DROP_ENGINE_RING_FULL, SL_DROP_NO_HANDOFF_BUFFER,
                                            SL_DROP_NO_MBUF, SL_DROP_TX_FULL};
     uint64_t lost = 0;
-    for (unsigned i = 0; i < w->worker_count; i++)
+    for (unsigned i = 0; i < watch->worker_count; i++)
         for (unsigned r = 0; r < SL_COUNT_OF(reasons); r++)
-            lost += __atomic_load_n(&w->counters[i]->drops[reasons[r]], __ATOMIC_RELAXED);
-    bool grew = lost > w->lost;
-    w->lost = lost;
+            lost += __atomic_load_n(&watch->counters[i]->drops[reasons[r]], __ATOMIC_RELAXED);
+    bool grew = lost > watch->lost;
+    watch->lost = lost;
     return grew;
 }
 
@@ -66,95 +66,97 @@ static bool check_internal_drops(struct sl_self_watch *w)
  * Idle sleeps are shorter than the check interval, so a worker that has not polled since the last
  * check is stalled. Worker 0 runs this code and is skipped.
  */
-static bool check_worker_stalls(struct sl_self_watch *w)
+static bool check_worker_stalls(struct sl_self_watch *watch)
 {
     bool stalled = false;
-    for (unsigned i = 1; i < w->worker_count; i++) {
-        uint64_t polls = __atomic_load_n(&w->loads[i]->polls, __ATOMIC_RELAXED);
+    for (unsigned i = 1; i < watch->worker_count; i++) {
+        uint64_t polls = __atomic_load_n(&watch->loads[i]->polls, __ATOMIC_RELAXED);
         /* A poll count of 0 is not a stall: the worker has not started or is paused. */
-        stalled |= polls == w->polls[i] && polls != 0;
-        w->polls[i] = polls;
+        stalled |= polls == watch->polls[i] && polls != 0;
+        watch->polls[i] = polls;
     }
     return stalled;
 }
 
-static void notify_link_change(struct sl_self_watch *w, bool up)
+static void notify_link_change(struct sl_self_watch *watch, bool up)
 {
     struct sl_event event = {.type = up ? SL_EVENT_LINK_UP : SL_EVENT_LINK_DOWN,
-                             .id = sl_engine_self_id(w->engine)};
-    if (up == w->notified_down) {
-        __atomic_store_n(&w->notified_down, !up, __ATOMIC_RELAXED);
-        __atomic_store_n(&w->link_ups, w->link_ups + up, __ATOMIC_RELAXED);
-        sl_engine_host_notify(w->host, &event);
+                             .id = sl_engine_self_id(watch->engine)};
+    if (up == watch->notified_down) {
+        __atomic_store_n(&watch->notified_down, !up, __ATOMIC_RELAXED);
+        __atomic_store_n(&watch->link_ups, watch->link_ups + up, __ATOMIC_RELAXED);
+        sl_engine_host_emit_event(watch->host, &event);
     }
 }
 
 /* Trust a driver's link-down status only if it has reported the link as up before. */
-static bool has_lost_link(struct sl_self_watch *w, uint32_t plane, bool is_up)
+static bool has_lost_link(struct sl_self_watch *watch, uint32_t plane, bool is_up)
 {
-    const struct sl_port *port = w->host->ports[plane].port;
-    w->link_was_up[plane] |= is_up || port->trusts_kernel || sl_port_is_lost(port);
-    return w->link_was_up[plane] && !is_up;
+    const struct sl_port *port = watch->host->ports[plane].port;
+    watch->link_was_up[plane] |= is_up || port->uses_kernel_link_state || sl_port_is_lost(port);
+    return watch->link_was_up[plane] && !is_up;
 }
 
 /* Returns whether all links are down. */
-static bool check_links(struct sl_self_watch *w)
+static bool check_all_links_down(struct sl_self_watch *watch)
 {
     bool is_any_up = false, are_all_lost = true;
-    for (uint32_t plane = 0; plane < w->host->port_count; plane++) {
-        const bool is_up = sl_port_effective_link_state(w->host->ports[plane].port) == SL_LINK_UP;
+    for (uint32_t plane = 0; plane < watch->host->port_count; plane++) {
+        const bool is_up =
+            sl_port_effective_link_state(watch->host->ports[plane].port) == SL_LINK_UP;
         is_any_up |= is_up;
-        are_all_lost &= has_lost_link(w, plane, is_up);
+        are_all_lost &= has_lost_link(watch, plane, is_up);
     }
-    notify_link_change(w, is_any_up);
+    notify_link_change(watch, is_any_up);
     return are_all_lost;
 }
 
 /*
- * Report each plane's state to the engine, and return true if one changed. This runs more often
- * than the other checks, because traffic can fail over at once. An address conflict counts as down.
- * Kernel send errors do not, because only a successful send clears them.
+ * Tell the engine whether each of the two ports is usable, and return true if that changed. This
+ * runs more often than the other checks, because traffic can fail over at once. A port with an
+ * address conflict is unusable. Kernel send errors are ignored, because only a successful send
+ * clears them, so the port would never recover.
  */
-static bool update_plane_states(struct sl_self_watch *w, uint64_t now_ns)
+static bool update_plane_states(struct sl_self_watch *watch, uint64_t now_ns)
 {
     bool has_changed = false;
-    w->links_ns = now_ns;
+    watch->links_ns = now_ns;
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
-        struct sl_engine_port *p = &w->host->ports[plane];
-        const bool is_down = has_lost_link(w, plane, sl_port_carrier(p->port) == SL_LINK_UP) ||
+        struct sl_engine_port *p = &watch->host->ports[plane];
+        const bool is_down = has_lost_link(watch, plane, sl_port_carrier(p->port) == SL_LINK_UP) ||
                              sl_neighbors_address_state(p->neighbors) == SL_ADDRESS_DUPLICATE;
         if (is_down == p->is_down)
             continue;
         __atomic_store_n(&p->is_down, is_down, __ATOMIC_RELAXED);
         has_changed = true;
-        sl_engine_set_link(w->engine, now_ns, plane, !is_down);
+        sl_engine_set_link(watch->engine, now_ns, plane, !is_down);
     }
     return has_changed;
 }
 
-static bool check_local_faults(struct sl_self_watch *w, uint64_t now_ns)
+static bool check_local_faults(struct sl_self_watch *watch, uint64_t now_ns)
 {
-    bool first = w->checked_ns == 0;
-    uint64_t lasted_ns = now_ns - w->checked_ns;
-    bool overflowed = false, lost = check_internal_drops(w), stalled = check_worker_stalls(w),
-         down = check_links(w);
-    for (uint32_t plane = 0; plane < w->host->port_count; plane++)
-        overflowed |= check_rx_overflow(w, plane);
-    w->checked_ns = now_ns;
+    bool first = watch->checked_ns == 0;
+    uint64_t lasted_ns = now_ns - watch->checked_ns;
+    bool overflowed = false, lost = check_internal_drops(watch),
+         stalled = check_worker_stalls(watch), down = check_all_links_down(watch);
+    for (uint32_t plane = 0; plane < watch->host->port_count; plane++)
+        overflowed |= check_rx_overflow(watch, plane);
+    watch->checked_ns = now_ns;
     if (first || !(overflowed || lost || stalled || down))
         return false;
     enum sl_stall evidence = down                 ? SL_STALL_LINK_DOWN
                              : overflowed || lost ? SL_STALL_RX_OVERFLOW
                                                   : SL_STALL_MISSED_POLLS;
-    sl_engine_report_stall(w->engine, now_ns, evidence, lasted_ns);
+    sl_engine_report_stall(watch->engine, now_ns, evidence, lasted_ns);
     return true;
 }
 
-bool sl_self_watch_poll(struct sl_self_watch *w, uint64_t now_ns)
+bool sl_self_watch_poll(struct sl_self_watch *watch, uint64_t now_ns)
 {
-    const bool planes_changed = w->host->port_count > 1 &&
-                                now_ns - w->links_ns >= CHECK_INTERVAL_MIN_NS &&
-                                update_plane_states(w, now_ns);
-    return (now_ns - w->checked_ns >= w->every_ns && check_local_faults(w, now_ns)) ||
+    const bool planes_changed = watch->host->port_count > 1 &&
+                                now_ns - watch->links_ns >= CHECK_INTERVAL_MIN_NS &&
+                                update_plane_states(watch, now_ns);
+    return (now_ns - watch->checked_ns >= watch->every_ns && check_local_faults(watch, now_ns)) ||
            planes_changed;
 }

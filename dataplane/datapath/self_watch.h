@@ -45,10 +45,13 @@ uint64_t sl_self_watch_interval_ns(const struct sl_config *config);
  * @return
  *   The result of sl_port_sampler_start().
  */
-int sl_self_watch_start_sampler(const struct sl_self_watch *watch, uint32_t plane,
-                                struct sl_port_sampler *sampler);
+int sl_self_watch_start_port_sampler(const struct sl_self_watch *watch, uint32_t plane,
+                                     struct sl_port_sampler *sampler);
 
-/* Run the checks if they are due. Return true if the engine was notified and must be stepped. */
+/*
+ * Run the checks if they are due. Return true if a fault or link change was reported to the engine,
+ * in which case the caller must run sl_engine_step().
+ */
 bool sl_self_watch_poll(struct sl_self_watch *watch, uint64_t now_ns);
 
 __END_DECLS

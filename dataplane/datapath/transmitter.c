@@ -17,7 +17,7 @@ void sl_transmitter_init(struct sl_transmitter *t, uint16_t ethdev_id, uint16_t 
     t->backed_up = false;
 }
 
-static void transmitter_drop(struct sl_transmitter *t, uint16_t from)
+static void drop_buffered_packets(struct sl_transmitter *t, uint16_t from)
 {
     if (from == t->count)
         return;
@@ -27,14 +27,13 @@ static void transmitter_drop(struct sl_transmitter *t, uint16_t from)
 }
 
 /* If the driver rejects a packet, drop it and all that follow it. */
-static void transmitter_prepare(struct sl_transmitter *t)
+static void prepare_tx_offloads(struct sl_transmitter *t)
 {
     if (t->prepare)
-        transmitter_drop(t, rte_eth_tx_prepare(t->ethdev_id, t->queue, t->packets, t->count));
+        drop_buffered_packets(t, rte_eth_tx_prepare(t->ethdev_id, t->queue, t->packets, t->count));
 }
 
-static uint16_t transmitter_burst(struct sl_transmitter *t, struct rte_mbuf **packets,
-                                  uint16_t count)
+static uint16_t transmit_burst(struct sl_transmitter *t, struct rte_mbuf **packets, uint16_t count)
 {
     if (unlikely(t->transmit != NULL))
         return t->transmit(t->context, t->queue, packets, count);
@@ -46,12 +45,11 @@ void sl_transmitter_flush(struct sl_transmitter *t)
     uint16_t sent = 0;
     if (t->count == 0)
         return;
-    transmitter_prepare(t);
+    prepare_tx_offloads(t);
     for (unsigned tries = 0; tries < SL_TX_TRIES && sent < t->count; tries++) {
         if (tries > 0)
             rte_pause();
-        sent =
-            (uint16_t)(sent + transmitter_burst(t, t->packets + sent, (uint16_t)(t->count - sent)));
+        sent = (uint16_t)(sent + transmit_burst(t, t->packets + sent, (uint16_t)(t->count - sent)));
     }
     t->count = (uint16_t)(t->count - sent);
     t->backed_up = t->count > 0;
@@ -68,6 +66,6 @@ void sl_transmitter_drop_packet(struct sl_transmitter *t, struct rte_mbuf *m)
 void sl_transmitter_stop(struct sl_transmitter *t)
 {
     sl_transmitter_flush(t);
-    transmitter_drop(t, 0);
+    drop_buffered_packets(t, 0);
     t->backed_up = false;
 }

@@ -50,7 +50,7 @@ static void worker_run(struct sl_worker *w)
         bool did_work = sl_worker_run_once(w, sl_worker_poll(w, now_ns), now_ns);
         urcu_qsbr_quiescent_state();
         uint64_t sleep_ns =
-            sl_idler_after_poll(&idler, did_work, now_ns, sl_worker_deadline(w, now_ns));
+            sl_idler_next_sleep_ns(&idler, did_work, now_ns, sl_worker_deadline(w, now_ns));
         if (sleep_ns > 0)
             sl_idler_sleep(&idler, w->clock, sleep_ns);
         uint64_t next_ns = sl_clock_now(w->clock);

@@ -30,7 +30,7 @@ struct sl_worker {
     unsigned received;           /* packets received since the last TX flush */
     uint64_t received_ns;        /* arrival time of the first packet since the last flush */
     bool is_inside;              /* an embedded worker is in a library call; detects reentry */
-    struct sl_idle_bell *bell;   /* lets the control thread wake this worker, or NULL */
+    struct sl_idle_wakeup *bell; /* lets the control thread wake this worker, or NULL */
     int doorbell_fds[SL_PLANES]; /* descriptors to wait on when idle (struct sl_idler) */
     bool has_planes;             /* the node has a second port */
     bool is_lost[SL_PLANES];     /* the port is closed and must not be polled */

@@ -21,32 +21,32 @@
 /* Report packet loss above 1/LOSS_DIVISOR. */
 #define LOSS_DIVISOR 10000
 
-void sl_check_port(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_port(const struct sl_doctor *d, struct sl_findings *findings)
 {
     char errbuf[SL_OPTIONS_ERRBUF_SIZE];
     if (sl_port_spec_check(&d->options.port, errbuf, sizeof(errbuf)) != 0)
-        sl_finding_add(f, SL_LOG_ERROR, "%s", errbuf);
+        sl_finding_add(findings, SL_LOG_ERROR, "%s", errbuf);
     if (d->options.port.kind == SL_PORT_AF_XDP &&
-        sl_interface_has_unread_queues(d->options.port.device, d->options.workers + 1))
-        sl_finding_add(f, SL_LOG_ERROR,
+        sl_interface_has_unpolled_queues(d->options.port.device, d->options.workers + 1))
+        sl_finding_add(findings, SL_LOG_ERROR,
                        "port %s: the node would read only %u of the receive queues; %s",
-                       d->options.port.text, d->options.workers + 1, SL_UNREAD_QUEUES_ADVICE);
+                       d->options.port.text, d->options.workers + 1, SL_UNPOLLED_QUEUES_ADVICE);
     if (d->options.port.kind == SL_PORT_AF_XDP && d->options.vlan != 0 &&
         sl_interface_feature_bit_if_enabled(d->options.port.device, "rx-vlan-hw-parse") != 0)
-        sl_finding_add(f, SL_LOG_ERROR,
+        sl_finding_add(findings, SL_LOG_ERROR,
                        "port %s: the NIC strips VLAN tags before AF_XDP sees them, so the node "
                        "would drop the packets of VLAN %u; run `ethtool -K %s rxvlan off`",
                        d->options.port.text, d->options.vlan, d->options.port.device);
     if (!d->options.lacks_address)
         return;
     sl_host_address_describe_missing(&d->options, errbuf, sizeof(errbuf));
-    sl_finding_add(f, SL_LOG_ERROR, "port %s: this host does not have %s; the %s would wait for it",
-                   d->options.port.text, errbuf,
-                   sl_options_has_plane_b(&d->options) ? "plane" : "node");
+    sl_finding_add(
+        findings, SL_LOG_ERROR, "port %s: this host does not have %s; the %s would wait for it",
+        d->options.port.text, errbuf, sl_options_has_plane_b(&d->options) ? "plane" : "node");
 }
 
 /* vfio-pci needs an IOMMU, or its unsafe no-IOMMU mode; uio_pci_generic never uses an IOMMU. */
-void sl_check_iommu(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_iommu(const struct sl_doctor *d, struct sl_findings *findings)
 {
     char path[PATH_MAX], driver[PATH_MAX], unsafe[8] = "";
     const char *device = d->options.port.device;
@@ -63,12 +63,12 @@ void sl_check_iommu(const struct sl_doctor *d, struct sl_findings *f)
                         sizeof(unsafe));
     if (is_uio || unsafe[0] == 'Y')
         sl_finding_add(
-            f, SL_LOG_NOTICE,
+            findings, SL_LOG_NOTICE,
             "port %s: no IOMMU restricts the device's access to memory; if the host has one, "
             "enable it in the firmware, and boot with intel_iommu=on or amd_iommu=on",
             d->options.port.text);
     else
-        sl_finding_add(f, SL_LOG_ERROR,
+        sl_finding_add(findings, SL_LOG_ERROR,
                        "port %s: vfio-pci does not work without an IOMMU; run `systemctl restart "
                        "starling-bind@%s`, which falls back to uio_pci_generic",
                        d->options.port.text, device);
@@ -83,10 +83,11 @@ static bool read_interface_attr(const struct sl_doctor *d, const char *file, cha
 {
     char path[160];
     snprintf(path, sizeof(path), "/sys/class/net/%s/%s", d->options.port.device, file);
-    return sl_doctor_shares_interface(d) && sl_kernel_file_read(d->root, path, out, out_bytes);
+    return sl_doctor_port_uses_kernel_interface(d) &&
+           sl_kernel_file_read(d->root, path, out, out_bytes);
 }
 
-void sl_check_link(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_link(const struct sl_doctor *d, struct sl_findings *findings)
 {
     const char *device = d->options.port.device;
     char state[32], flags[32];
@@ -94,12 +95,12 @@ void sl_check_link(const struct sl_doctor *d, struct sl_findings *f)
         !read_interface_attr(d, "operstate", state, sizeof(state)))
         return;
     if ((strtoul(flags, NULL, 16) & 1) == 0) /* IFF_UP is clear */
-        sl_finding_add(f, SL_LOG_ERROR,
+        sl_finding_add(findings, SL_LOG_ERROR,
                        "interface %s is administratively down; run `ip link set %s up`", device,
                        device);
     else if (strcmp(state, "down") == 0 || strcmp(state, "lowerlayerdown") == 0)
         sl_finding_add(
-            f, SL_LOG_ERROR,
+            findings, SL_LOG_ERROR,
             "interface %s has no link; check the cable, the switch port, or the veth peer", device);
 }
 
@@ -107,43 +108,43 @@ void sl_check_link(const struct sl_doctor *d, struct sl_findings *f)
  * Check that full-size frames fit the interface's MTU. A poll-mode port with port.mtu set is
  * exempt, because the node raises the MTU itself.
  */
-void sl_check_mtu(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_mtu(const struct sl_doctor *d, struct sl_findings *findings)
 {
     const struct sl_options *o = &d->options;
     char text[32], errbuf[SL_OPTIONS_ERRBUF_SIZE];
     if (o->port.kind == SL_PORT_UDP && !sl_host_address_check_mtu(o, errbuf, sizeof(errbuf)))
-        sl_finding_add(f, SL_LOG_WARNING, "%s", errbuf);
+        sl_finding_add(findings, SL_LOG_WARNING, "%s", errbuf);
     if (o->mtu != 0 || !read_interface_attr(d, "mtu", text, sizeof(text)))
         return;
     unsigned long mtu = strtoul(text, NULL, 10);
     if (mtu < o->port.packet_bytes)
-        sl_finding_add(f, SL_LOG_ERROR,
+        sl_finding_add(findings, SL_LOG_ERROR,
                        "interface %s has MTU %lu, but max_udp_payload = %u requires %u; lower "
                        "protocol.max_udp_payload on all nodes, or raise the MTU if the whole "
                        "network supports it",
                        o->port.device, mtu, o->config.frame_bytes, o->port.packet_bytes);
 }
 
-void sl_check_address(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_address(const struct sl_doctor *d, struct sl_findings *findings)
 {
     const struct sl_options *o = &d->options;
     char address[SL_HOST_USE_SIZE], errbuf[SL_OPTIONS_ERRBUF_SIZE];
-    if (sl_doctor_shares_interface(d) &&
+    if (sl_doctor_port_uses_kernel_interface(d) &&
         sl_kernel_has_address(o->port.device, o->v4.set ? o->v4.address : NULL,
                               o->v6.set ? o->v6.address : NULL, address))
-        sl_finding_add(f, SL_LOG_ERROR,
+        sl_finding_add(findings, SL_LOG_ERROR,
                        "the kernel has the node's address %s and would reply in place of the "
                        "node; " SL_KERNEL_ADDRESS_ADVICE,
                        address);
-    else if (sl_host_guard_check(&o->port, errbuf, sizeof(errbuf)) != 0)
-        sl_finding_add(f, SL_LOG_ERROR, "%s", errbuf);
+    else if (sl_host_guard_check_interface_unused(&o->port, errbuf, sizeof(errbuf)) != 0)
+        sl_finding_add(findings, SL_LOG_ERROR, "%s", errbuf);
 }
 
 /*
  * Count neighbor table overflows. The file has a heading and one line per CPU, with the hexadecimal
  * count in column 13.
  */
-static uint64_t count_overflows(const struct sl_doctor *d, const char *path)
+static uint64_t count_neighbor_table_overflows(const struct sl_doctor *d, const char *path)
 {
     static char text[65536];
     uint64_t overflows = 0;
@@ -161,13 +162,13 @@ static uint64_t count_overflows(const struct sl_doctor *d, const char *path)
  * Warn if the kernel's neighbor table has overflowed. It needs an entry for each on-link member,
  * and holds 1,024 by default.
  */
-void sl_check_arp_table(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_arp_table(const struct sl_doctor *d, struct sl_findings *findings)
 {
     const struct sl_options *o = &d->options;
-    bool is_v4 = o->v4.set && count_overflows(d, "/proc/net/stat/arp_cache") > 0;
-    bool is_v6 = o->v6.set && count_overflows(d, "/proc/net/stat/ndisc_cache") > 0;
+    bool is_v4 = o->v4.set && count_neighbor_table_overflows(d, "/proc/net/stat/arp_cache") > 0;
+    bool is_v6 = o->v6.set && count_neighbor_table_overflows(d, "/proc/net/stat/ndisc_cache") > 0;
     if (o->port.kind == SL_PORT_UDP && (is_v4 || is_v6))
-        sl_finding_add(f, SL_LOG_WARNING,
+        sl_finding_add(findings, SL_LOG_WARNING,
                        "the kernel's neighbor table has overflowed, so packets to other members "
                        "are dropped; raise net.%s.neigh.default.gc_thresh2 and gc_thresh3 (sysctl) "
                        "above the number of on-link hosts",
@@ -176,11 +177,11 @@ void sl_check_arp_table(const struct sl_doctor *d, struct sl_findings *f)
 
 /* softnet_stat has a line for each CPU. The first two columns count the packets processed and
  * dropped since boot, in hexadecimal. */
-void sl_check_kernel_drops(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_kernel_drops(const struct sl_doctor *d, struct sl_findings *findings)
 {
     static char text[65536];
     uint64_t processed = 0, dropped = 0;
-    if (!sl_doctor_shares_interface(d) ||
+    if (!sl_doctor_port_uses_kernel_interface(d) ||
         !sl_kernel_file_read(d->root, "/proc/net/softnet_stat", text, sizeof(text)))
         return;
     for (const char *line = text; line != NULL && *line != '\0';) {
@@ -193,7 +194,7 @@ void sl_check_kernel_drops(const struct sl_doctor *d, struct sl_findings *f)
         line = line != NULL ? line + 1 : NULL;
     }
     if (dropped > processed / LOSS_DIVISOR)
-        sl_finding_add(f, SL_LOG_WARNING,
+        sl_finding_add(findings, SL_LOG_WARNING,
                        "the kernel has dropped %" PRIu64 " of %" PRIu64
                        " packets from its backlog queue; raise net.core.netdev_max_backlog "
                        "(sysctl), or give the node a dedicated NIC (port.device = pci:ADDRESS)",
@@ -235,7 +236,7 @@ static uint32_t egress_ifindex(const struct sl_options *port, const struct sl_en
  * Detect members that both planes reach through one interface. Such paths look healthy but fail
  * together.
  */
-void sl_check_routes(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_routes(const struct sl_doctor *d, struct sl_findings *findings)
 {
     static struct sl_options second; /* too large for the stack */
     const struct sl_options *first = &d->options;
@@ -250,7 +251,7 @@ void sl_check_routes(const struct sl_doctor *d, struct sl_findings *f)
         char name[IF_NAMESIZE];
         if (index != egress_ifindex(&second, &m->second) || if_indextoname(index, name) == NULL)
             continue;
-        sl_finding_add(f, SL_LOG_WARNING,
+        sl_finding_add(findings, SL_LOG_WARNING,
                        "packets to member '%s' leave through %s on both planes, which is a single "
                        "point of failure; route each plane through its own interface (`ip route`)",
                        m->name, name);
@@ -260,11 +261,11 @@ void sl_check_routes(const struct sl_doctor *d, struct sl_findings *f)
 
 /* ---- subnets and ARP ---- */
 
-void sl_check_shared_subnet(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_shared_subnet(const struct sl_doctor *d, struct sl_findings *findings)
 {
     char errbuf[SL_OPTIONS_ERRBUF_SIZE];
     if (sl_has_shared_subnet_problem(d->root, &d->options.config, errbuf, sizeof(errbuf)))
-        sl_finding_add(f, SL_LOG_WARNING, "%s", errbuf);
+        sl_finding_add(findings, SL_LOG_WARNING, "%s", errbuf);
 }
 
 struct neighbor {
@@ -272,7 +273,7 @@ struct neighbor {
 };
 
 /* Parse the next line of /proc/net/arp. An incomplete entry gets an empty interface name. */
-static bool next_neighbor(const char **at, struct neighbor *n)
+static bool parse_next_arp_entry(const char **at, struct neighbor *n)
 {
     unsigned flags;
     *at = strchr(*at, '\n');
@@ -284,7 +285,7 @@ static bool next_neighbor(const char **at, struct neighbor *n)
     return true;
 }
 
-static bool ignores_arp(const struct sl_doctor *d, const char *interface)
+static bool has_arp_ignore_set(const struct sl_doctor *d, const char *interface)
 {
     char path[80], text[16];
     snprintf(path, sizeof(path), "/proc/sys/net/ipv4/conf/%s/arp_ignore", interface);
@@ -295,10 +296,10 @@ static bool ignores_arp(const struct sl_doctor *d, const char *interface)
 static bool find_duplicate_neighbor(const struct sl_doctor *d, const char *table,
                                     const struct neighbor *n, struct neighbor *duplicate)
 {
-    while (next_neighbor(&table, duplicate)) {
+    while (parse_next_arp_entry(&table, duplicate)) {
         if (strcmp(duplicate->ip, n->ip) == 0 && strcmp(duplicate->mac, n->mac) == 0 &&
             duplicate->interface[0] != '\0' && strcmp(duplicate->interface, n->interface) != 0 &&
-            !ignores_arp(d, duplicate->interface))
+            !has_arp_ignore_set(d, duplicate->interface))
             return true;
     }
     return false;
@@ -308,21 +309,21 @@ static bool find_duplicate_neighbor(const struct sl_doctor *d, const char *table
  * Detect ARP flux. The kernel records a neighbor on every interface from which it replied to that
  * neighbor. A port bound to one interface misses packets that arrive on another.
  */
-void sl_check_arp_flux(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_arp_flux(const struct sl_doctor *d, struct sl_findings *findings)
 {
     static char table[65536];
     const struct sl_options *o = &d->options;
     struct neighbor n, duplicate;
     if (!sl_options_has_plane_b(o) || o->port.kind != SL_PORT_UDP || o->port.device[0] == '\0' ||
-        !o->v4.set || ignores_arp(d, "all") ||
+        !o->v4.set || has_arp_ignore_set(d, "all") ||
         !sl_kernel_file_read(d->root, "/proc/net/arp", table, sizeof(table)))
         return;
-    for (const char *at = table; next_neighbor(&at, &n);) {
+    for (const char *at = table; parse_next_arp_entry(&at, &n);) {
         if (strcmp(n.interface, o->port.device) != 0 ||
             !find_duplicate_neighbor(d, table, &n, &duplicate))
             continue;
         sl_finding_add(
-            f, SL_LOG_WARNING,
+            findings, SL_LOG_WARNING,
             "%s is on the same switch as %s and answers ARP for its address, which causes "
             "intermittent packet loss; run `sysctl net/ipv4/conf/%s/arp_ignore=1`",
             duplicate.interface, n.interface, duplicate.interface);

@@ -8,7 +8,7 @@ void sl_finding_add(struct sl_findings *findings, enum sl_log_level level, const
     __attribute__((format(printf, 3, 4)));
 
 /* Return true if the port runs on top of a kernel interface (AF_PACKET or AF_XDP). */
-bool sl_doctor_shares_interface(const struct sl_doctor *doctor);
+bool sl_doctor_port_uses_kernel_interface(const struct sl_doctor *doctor);
 
 typedef void sl_doctor_check_fn(const struct sl_doctor *doctor, struct sl_findings *findings);
 

@@ -31,17 +31,17 @@ struct arguments {
  * Read the running node's command line, so that its flags apply. Change to its working directory,
  * because paths may be relative.
  */
-static void read_node_cmdline(const struct sl_doctor *d, struct arguments *a)
+static void read_node_cmdline(const struct sl_doctor *d, struct arguments *args)
 {
     char path[64];
     snprintf(path, sizeof(path), "/proc/%u/cmdline", d->pid);
     int count = 0;
-    if (!sl_kernel_file_read(d->root, path, a->text, sizeof(a->text) - 1) ||
-        strstr(a->text, "starlingd") == NULL)
+    if (!sl_kernel_file_read(d->root, path, args->text, sizeof(args->text) - 1) ||
+        strstr(args->text, "starlingd") == NULL)
         return;
-    for (char *at = a->text; *at != '\0' && count < ARGUMENTS_MAX; at += strlen(at) + 1)
-        a->value[count++] = at;
-    a->count = count;
+    for (char *at = args->text; *at != '\0' && count < ARGUMENTS_MAX; at += strlen(at) + 1)
+        args->value[count++] = at;
+    args->count = count;
     snprintf(path, sizeof(path), "/proc/%u/cwd", d->pid);
     (void)!chdir(path);
 }
@@ -49,13 +49,13 @@ static void read_node_cmdline(const struct sl_doctor *d, struct arguments *a)
 /* If `file` is NULL, load the running node's configuration, or else the default file. */
 static void load_options(struct sl_doctor *d, const char *file)
 {
-    static struct arguments a;
-    a = (struct arguments){.count = 1, .value = {(char *)"starlingd"}};
+    static struct arguments args;
+    args = (struct arguments){.count = 1, .value = {(char *)"starlingd"}};
     if (file != NULL)
-        a = (struct arguments){3, {(char *)"starlingd", (char *)"--config", (char *)file}, ""};
+        args = (struct arguments){3, {(char *)"starlingd", (char *)"--config", (char *)file}, ""};
     else if ((d->has & SL_HAS_NODE) != 0)
-        read_node_cmdline(d, &a);
-    if (sl_options_load(&d->options, a.count, a.value, stderr, d->load_error,
+        read_node_cmdline(d, &args);
+    if (sl_options_load(&d->options, args.count, args.value, stderr, d->load_error,
                         sizeof(d->load_error)) == SL_OPTIONS_RUN)
         d->has |= SL_HAS_OPTIONS;
 }
@@ -70,7 +70,7 @@ static uint64_t sum_rx_packets(const struct sl_stats_snapshot *stats)
     return sum;
 }
 
-/* Lists the members that are reached only indirectly, until the buffer is full. */
+/* List the members that reply only to indirect probes, as many as fit in the buffer. */
 static int fetch_indirect_members(struct sl_doctor *d, struct sl_cli *cli)
 {
     struct sl_member_list members = {.count = 0};
@@ -79,7 +79,7 @@ static int fetch_indirect_members(struct sl_doctor *d, struct sl_cli *cli)
     for (size_t i = 0; i < members.count; i++) {
         const struct sl_member_info *m = &members.all[i];
         char address[SL_ENDPOINT_TEXT_BYTES], one[SL_NAME_BYTES_MAX + 1 + SL_ENDPOINT_TEXT_BYTES];
-        sl_text_address(address, sl_member_endpoint(m));
+        sl_text_format_address(address, sl_member_endpoint(m));
         int bytes = snprintf(one, sizeof(one), "%s%s (%s)", at > 0 ? ", " : "", m->name, address);
         if (!m->indirect || at + (size_t)bytes >= sizeof(d->indirect_names))
             continue;
@@ -115,8 +115,8 @@ static int fetch_stats(struct sl_doctor *d, struct sl_cli *cli)
 {
     static struct sl_stats_snapshot stats;
     int code = sl_stats_fetch(cli, &stats);
-    d->indirect = sl_stats_value(&stats, "path.indirect_members", "");
-    d->missed = sl_stats_value(&stats, "drops.count", "RX_MISSED");
+    d->indirect = sl_stats_get_value(&stats, "path.indirect_members", "");
+    d->missed = sl_stats_get_value(&stats, "drops.count", "RX_MISSED");
     d->received = sum_rx_packets(&stats);
     return code;
 }
@@ -137,9 +137,9 @@ static int fetch_neighbors(struct sl_doctor *d, struct sl_cli *cli)
             .state = sl_json_field_equals(json, "state", "down")       ? SL_FASTPROBE_DOWN
                      : sl_json_field_equals(json, "state", "degraded") ? SL_FASTPROBE_DEGRADED
                                                                        : SL_FASTPROBE_UP,
-            .round_trip_ns = sl_json_number(json, "rtt_ns"),
-            .usual_ns = sl_json_number(json, "baseline_rtt_ns"),
-            .lost_ppm = sl_json_number(json, "loss_ppm"),
+            .round_trip_ns = sl_json_get_u64(json, "rtt_ns"),
+            .usual_ns = sl_json_get_u64(json, "baseline_rtt_ns"),
+            .lost_ppm = sl_json_get_u64(json, "loss_ppm"),
         };
     }
     return code;
@@ -194,10 +194,10 @@ static bool is_node_user(const struct sl_doctor *d, const char *socket)
 static bool is_in_node_netns(const struct sl_doctor *d)
 {
     char path[64];
-    struct stat own, its;
+    struct stat own, node_netns;
     snprintf(path, sizeof(path), "/proc/%u/net/dev", d->pid);
-    return stat(path, &its) != 0 || stat("/proc/self/net/dev", &own) != 0 ||
-           own.st_ino == its.st_ino;
+    return stat(path, &node_netns) != 0 || stat("/proc/self/net/dev", &own) != 0 ||
+           own.st_ino == node_netns.st_ino;
 }
 
 static int collect_inputs(struct sl_doctor *d, struct sl_cli *cli, const char *file)
@@ -214,7 +214,7 @@ static int collect_inputs(struct sl_doctor *d, struct sl_cli *cli, const char *f
     if (is_in_node_netns(d))
         d->has |= SL_HAS_NODE_NETNS;
     d->find_usable_cpus = sl_cpus_get_usable;
-    d->gets_huge_pages = sl_huge_pages_are_free;
+    d->can_allocate_hugepages = sl_huge_pages_are_free;
     d->clock_is_unsynced = adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) != 0;
     return code;
 }
@@ -223,7 +223,7 @@ static int collect_inputs(struct sl_doctor *d, struct sl_cli *cli, const char *f
  * Return true if a relevant check was skipped. Checks for a stopped node are irrelevant while one
  * is running, and vice versa.
  */
-static bool is_skipped(const struct sl_doctor *d, const struct sl_doctor_check *check)
+static bool is_check_skipped(const struct sl_doctor *d, const struct sl_doctor_check *check)
 {
     uint32_t lacking = check->needs & ~d->has;
     return (lacking & (SL_HAS_OPTIONS | SL_HAS_NODE_USER | SL_HAS_NODE_NETNS)) != 0 ||
@@ -241,7 +241,7 @@ static int print_json(const struct sl_cli *cli, const struct sl_doctor *d,
                                         "check", one->check, "text", sl_json_from_text(one->text)));
     }
     for (uint32_t i = 0; i < sl_doctor_check_count; i++) {
-        if (is_skipped(d, &sl_doctor_checks[i]))
+        if (is_check_skipped(d, &sl_doctor_checks[i]))
             json_array_append_new(skipped, json_string(sl_doctor_checks[i].name));
     }
     return sl_cli_print_json(cli,
@@ -250,7 +250,7 @@ static int print_json(const struct sl_cli *cli, const struct sl_doctor *d,
                              JSON_INDENT(2));
 }
 
-static void print_skipped(const struct sl_doctor *d)
+static void print_skipped_checks(const struct sl_doctor *d)
 {
     uint32_t count = 0;
     if ((d->has & SL_HAS_OPTIONS) == 0) {
@@ -260,7 +260,7 @@ static void print_skipped(const struct sl_doctor *d)
         return;
     }
     for (uint32_t i = 0; i < sl_doctor_check_count; i++) {
-        if (is_skipped(d, &sl_doctor_checks[i]))
+        if (is_check_skipped(d, &sl_doctor_checks[i]))
             printf("%s%s", count++ == 0 ? "Skipped: " : ", ", sl_doctor_checks[i].name);
     }
     if (count > 0 && (d->has & SL_HAS_NODE_NETNS) == 0)
@@ -273,20 +273,21 @@ static void print_skipped(const struct sl_doctor *d)
 }
 
 static void print_text(const struct sl_cli *cli, const struct sl_doctor *d,
-                       const struct sl_findings *f)
+                       const struct sl_findings *findings)
 {
-    for (uint32_t i = 0; i < f->count; i++) {
+    for (uint32_t i = 0; i < findings->count; i++) {
         char clean[SL_TEXT_CLEAN_BYTES];
-        sl_text_sanitize(clean, sizeof(clean), f->list[i].text);
-        printf("%s: %s: %s\n", sl_log_level_name(f->list[i].level), f->list[i].check, clean);
+        sl_text_sanitize(clean, sizeof(clean), findings->list[i].text);
+        printf("%s: %s: %s\n", sl_log_level_name(findings->list[i].level), findings->list[i].check,
+               clean);
     }
-    if (f->omitted > 0)
-        printf("%u more findings are not shown.\n", f->omitted);
+    if (findings->omitted > 0)
+        printf("%u more findings are not shown.\n", findings->omitted);
     if ((d->has & SL_HAS_NO_NODE) != 0)
         printf("No node is running at %s; only the host and configuration were checked.\n",
                cli->socket);
-    print_skipped(d);
-    if (f->count == 0)
+    print_skipped_checks(d);
+    if (findings->count == 0)
         puts("No findings.");
     else
         puts("See `man starling-alarms` for details.");

@@ -51,13 +51,13 @@ const struct sl_doctor_check sl_doctor_checks[] = {
 };
 const uint32_t sl_doctor_check_count = SL_COUNT_OF(sl_doctor_checks);
 
-void sl_finding_add(struct sl_findings *f, enum sl_log_level level, const char *format, ...)
+void sl_finding_add(struct sl_findings *findings, enum sl_log_level level, const char *format, ...)
 {
-    if (f->count == SL_FINDINGS_MAX) {
-        f->omitted++;
+    if (findings->count == SL_FINDINGS_MAX) {
+        findings->omitted++;
         return;
     }
-    struct sl_finding *finding = &f->list[f->count++];
+    struct sl_finding *finding = &findings->list[findings->count++];
     va_list arguments;
     finding->level = level;
     va_start(arguments, format);
@@ -65,20 +65,20 @@ void sl_finding_add(struct sl_findings *f, enum sl_log_level level, const char *
     va_end(arguments);
 }
 
-bool sl_doctor_shares_interface(const struct sl_doctor *d)
+bool sl_doctor_port_uses_kernel_interface(const struct sl_doctor *d)
 {
     return d->options.port.kind == SL_PORT_AF_PACKET || d->options.port.kind == SL_PORT_AF_XDP;
 }
 
 /* The sort is stable, so findings of equal severity stay in table order. */
-static void sort_by_severity(struct sl_findings *f)
+static void sort_by_severity(struct sl_findings *findings)
 {
-    for (uint32_t i = 1; i < f->count; i++) {
-        struct sl_finding one = f->list[i];
+    for (uint32_t i = 1; i < findings->count; i++) {
+        struct sl_finding one = findings->list[i];
         uint32_t at = i;
-        for (; at > 0 && f->list[at - 1].level > one.level; at--)
-            f->list[at] = f->list[at - 1];
-        f->list[at] = one;
+        for (; at > 0 && findings->list[at - 1].level > one.level; at--)
+            findings->list[at] = findings->list[at - 1];
+        findings->list[at] = one;
     }
 }
 
@@ -86,37 +86,39 @@ static void sort_by_severity(struct sl_findings *f)
  * Run a port check on plane b. Its messages refer to [port] options, so prefix them with the actual
  * section name.
  */
-static void run_for_plane_b(const struct sl_doctor_check *check, const struct sl_doctor *d,
-                            struct sl_findings *f)
+static void run_check_on_plane_b(const struct sl_doctor_check *check, const struct sl_doctor *d,
+                                 struct sl_findings *findings)
 {
     static struct sl_doctor second; /* too large for the stack */
-    const uint32_t before = f->count;
+    const uint32_t before = findings->count;
     second = *d;
     sl_options_for_plane_b(&d->options, &second.options);
-    check->run(&second, f);
-    for (struct sl_finding *one = f->list + before; one < f->list + f->count; one++) {
+    check->run(&second, findings);
+    for (struct sl_finding *one = findings->list + before; one < findings->list + findings->count;
+         one++) {
         const struct sl_finding found = *one;
         snprintf(one->text, sizeof(one->text), "[port.b]: %.580s", found.text);
     }
 }
 
-void sl_doctor_run_checks(const struct sl_doctor *d, struct sl_findings *f)
+void sl_doctor_run_checks(const struct sl_doctor *d, struct sl_findings *findings)
 {
     for (uint32_t i = 0; i < sl_doctor_check_count; i++) {
         const struct sl_doctor_check *check = &sl_doctor_checks[i];
-        uint32_t before = f->count;
+        uint32_t before = findings->count;
         if ((check->needs & ~(d->has | SL_HAS_PORT)) != 0)
             continue;
-        check->run(d, f);
+        check->run(d, findings);
         if ((check->needs & SL_HAS_PORT) != 0 && sl_options_has_plane_b(&d->options))
-            run_for_plane_b(check, d, f);
-        for (uint32_t n = before; n < f->count; n++)
-            snprintf(f->list[n].check, sizeof(f->list[n].check), "%s", check->name);
+            run_check_on_plane_b(check, d, findings);
+        for (uint32_t n = before; n < findings->count; n++)
+            snprintf(findings->list[n].check, sizeof(findings->list[n].check), "%s", check->name);
     }
-    sort_by_severity(f);
+    sort_by_severity(findings);
 }
 
-bool sl_findings_need_action(const struct sl_findings *f)
+bool sl_findings_need_action(const struct sl_findings *findings)
 {
-    return f->omitted > 0 || (f->count > 0 && f->list[0].level <= SL_LOG_WARNING);
+    return findings->omitted > 0 ||
+           (findings->count > 0 && findings->list[0].level <= SL_LOG_WARNING);
 }

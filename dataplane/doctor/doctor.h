@@ -58,7 +58,7 @@ struct sl_doctor {
      * Optional callbacks that test this process's resource limits, as the daemon does at startup.
      */
     void (*find_usable_cpus)(cpu_set_t *usable);
-    bool (*gets_huge_pages)(uint32_t memory_mb);
+    bool (*can_allocate_hugepages)(uint32_t memory_mb);
 };
 
 struct sl_finding {

@@ -25,9 +25,11 @@
 
 /* ---- Port discovery ---- */
 
-/* An offload that the driver does not report counts as absent: the node then computes checksums
- * itself. */
-static void read_offloads(struct sl_port *port, bool sends, uint16_t tx_queue)
+/*
+ * Read which checksum offloads are enabled on the port's queues. If the driver does not report
+ * them, the node computes checksums in software.
+ */
+static void read_offloads(struct sl_port *port, bool transmits_directly, uint16_t tx_queue)
 {
     const uint64_t checksums = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM;
     struct rte_eth_rxq_info rx;
@@ -35,7 +37,7 @@ static void read_offloads(struct sl_port *port, bool sends, uint16_t tx_queue)
     if (rte_eth_rx_queue_info_get(port->ethdev_id, 0, &rx) == 0)
         port->rx_checksum = (rx.conf.offloads & checksums) == checksums;
     /* Packets passed to the application's transmit callback have software checksums. */
-    if (!sends || rte_eth_tx_queue_info_get(port->ethdev_id, tx_queue, &tx) != 0)
+    if (!transmits_directly || rte_eth_tx_queue_info_get(port->ethdev_id, tx_queue, &tx) != 0)
         return;
     port->tx_checksum_ipv4 = (tx.conf.offloads & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) != 0;
     port->tx_checksum_udp = (tx.conf.offloads & RTE_ETH_TX_OFFLOAD_UDP_CKSUM) != 0;
@@ -60,14 +62,14 @@ static int check_port(const struct sl_dpdk_options *o, uint16_t tx_queues, char 
     if (o->transmit != NULL)
         return 0;
     if (o->first_queue + o->workers > tx_queues)
-        return sl_node_fail_invalid(errbuf,
-                                    "options.workers: the port needs one TX queue per worker, "
-                                    "starting at options.first_queue");
+        return sl_node_fail_einval(errbuf,
+                                   "options.workers: the port needs one TX queue per worker, "
+                                   "starting at options.first_queue");
     for (uint16_t worker = 0; worker < o->workers; worker++) {
         if (has_fast_free_conflict(o, worker))
-            return sl_node_fail_invalid(errbuf,
-                                        "options.packets is not the RX queues' pool, but the port "
-                                        "has RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE");
+            return sl_node_fail_einval(errbuf,
+                                       "options.packets is not the RX queues' pool, but the port "
+                                       "has RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE");
     }
     return 0;
 }
@@ -84,14 +86,14 @@ static int query_ethdev(struct sl_port *port, const struct sl_dpdk_options *o, u
     if (!rte_eth_dev_is_valid_port(o->port_id) || rte_eth_dev_info_get(o->port_id, &info) != 0 ||
         rte_eth_macaddr_get(o->port_id, &port->mac) != 0 ||
         rte_eth_dev_get_mtu(o->port_id, &port->mtu) != 0)
-        return sl_node_fail_invalid(errbuf, "options.port_id: there is no such port");
+        return sl_node_fail_einval(errbuf, "options.port_id: there is no such port");
     const int rc = check_port(o, info.nb_tx_queues, errbuf);
     if (rc != 0)
         return rc;
     snprintf(port->driver, sizeof(port->driver), "%s", info.driver_name);
     read_offloads(port, o->transmit == NULL, o->first_queue);
     if (o->workers > 1)
-        sl_rss_read(&port->rss, o->port_id, o->workers, udp_port);
+        sl_rss_read_device_config(&port->rss, o->port_id, o->workers, udp_port);
     return 0;
 }
 
@@ -150,14 +152,15 @@ static int init_net(struct sl_net *net, const struct sl_port *port, const struct
      */
     memcpy(net->link_local, net->v6.address, sizeof(net->link_local));
     if (config->frame_bytes + headers > port->mtu)
-        return sl_node_fail_invalid(
-            errbuf, "options.node->max_udp_payload is too large for the port's MTU");
+        return sl_node_fail_einval(errbuf,
+                                   "options.node->max_udp_payload is too large for the port's MTU");
     return 0;
 }
 
 /* No prefix length is needed if the application resolves next hops. */
-static bool has_prefix(const struct sl_dpdk_options *o, const struct sl_endpoint *address,
-                       const struct sl_dpdk_route *route, unsigned bits_max)
+static bool has_valid_prefix_length(const struct sl_dpdk_options *o,
+                                    const struct sl_endpoint *address,
+                                    const struct sl_dpdk_route *route, unsigned bits_max)
 {
     return !sl_endpoint_is_set(address) || o->resolve != NULL ||
            (route->prefix_bits >= 1 && route->prefix_bits <= bits_max);
@@ -167,17 +170,17 @@ static int check_plane_options(const struct sl_dpdk_options *o, const struct sl_
                                char *errbuf)
 {
     if (rte_pktmbuf_data_room_size(o->packets) < RTE_PKTMBUF_HEADROOM + config->frame_bytes)
-        return sl_node_fail_invalid(
+        return sl_node_fail_einval(
             errbuf, "options.packets: the mbuf data room is too small for max_udp_payload");
-    if (!has_prefix(o, &config->v4, &o->v4, 32))
-        return sl_node_fail_invalid(errbuf, "options.v4.prefix_bits must be between 1 and 32");
-    if (!has_prefix(o, &config->v6, &o->v6, 128))
-        return sl_node_fail_invalid(errbuf, "options.v6.prefix_bits must be between 1 and 128");
+    if (!has_valid_prefix_length(o, &config->v4, &o->v4, 32))
+        return sl_node_fail_einval(errbuf, "options.v4.prefix_bits must be between 1 and 32");
+    if (!has_valid_prefix_length(o, &config->v6, &o->v6, 128))
+        return sl_node_fail_einval(errbuf, "options.v6.prefix_bits must be between 1 and 128");
     if (o->vlan_id > VLAN_ID_MAX)
-        return sl_node_fail_invalid(errbuf, "options.vlan_id must not exceed 4094");
+        return sl_node_fail_einval(errbuf, "options.vlan_id must not exceed 4094");
     if (sl_endpoint_is_set(&config->v4) && sl_endpoint_is_set(&config->v6) &&
         config->v4.port != config->v6.port)
-        return sl_node_fail_invalid(errbuf, "options.node->v4 and v6 have different ports");
+        return sl_node_fail_einval(errbuf, "options.node->v4 and v6 have different ports");
     return 0;
 }
 
@@ -185,15 +188,15 @@ static int check_plane_options(const struct sl_dpdk_options *o, const struct sl_
 static int check_dpdk_options(const struct sl_dpdk_options *o, char *errbuf)
 {
     if (rte_eth_dev_count_total() == 0)
-        return sl_node_fail_invalid(
+        return sl_node_fail_einval(
             errbuf, "options.port_id: there is no port; start EAL and the port first");
     if (o->node == NULL)
-        return sl_node_fail_invalid(errbuf,
-                                    "options.node is NULL: the node needs a name and an address");
+        return sl_node_fail_einval(errbuf,
+                                   "options.node is NULL: the node needs a name and an address");
     if (o->workers == 0 || o->workers > SL_DPDK_WORKERS_MAX)
-        return sl_node_fail_invalid(errbuf, "options.workers must be between 1 and 32");
+        return sl_node_fail_einval(errbuf, "options.workers must be between 1 and 32");
     if (o->packets == NULL)
-        return sl_node_fail_invalid(errbuf, "options.packets is NULL: the node needs an mbuf pool");
+        return sl_node_fail_einval(errbuf, "options.packets is NULL: the node needs an mbuf pool");
     return 0;
 }
 
@@ -233,8 +236,8 @@ static int setup_planes(struct plane_setup planes[SL_PLANES], const struct sl_dp
     char reason[SL_ERRBUF_SIZE];
     planes[0].options = *o;
     if (sl_endpoint_is_set(&config->second) != (o->second != NULL))
-        return sl_node_fail_invalid(errbuf,
-                                    "options.second and options.node->second must be set together");
+        return sl_node_fail_einval(errbuf,
+                                   "options.second and options.node->second must be set together");
     int rc = setup_plane(&planes[0], config, errbuf);
     if (rc != 0 || o->second == NULL)
         return rc;
@@ -261,8 +264,8 @@ static uint16_t transmit_burst(void *context, uint16_t queue, struct rte_mbuf **
         return count;
     }
     /*
-     * Skip the capture on a thread that runs commands in worker 0's absence, because it is not an
-     * RCU reader.
+     * Capture only if a thread is attached as this worker. Otherwise, the caller is an application
+     * thread that runs an engine command itself, and may not be registered with RCU.
      */
     if (capture != NULL && __atomic_load_n(&d->slots[worker].thread, __ATOMIC_RELAXED) != 0)
         sl_capture_copy_burst(capture, worker, packets, count, true);
@@ -339,17 +342,17 @@ static void detach_tx_queues(struct sl_dpdk *d, uint32_t plane)
 {
     const struct sl_dpdk_tx_port *out = &d->tx_ports[plane];
     for (uint16_t i = 0; i < SL_DPDK_WORKERS_MAX; i++) {
-        const struct rte_eth_rxtx_callback **watching = &d->slots[i].queue_watches[plane];
-        if (*watching != NULL)
+        const struct rte_eth_rxtx_callback **callback = &d->slots[i].queue_watches[plane];
+        if (*callback != NULL)
             (void)rte_eth_remove_tx_callback(out->port->ethdev_id, (uint16_t)(out->first_queue + i),
-                                             *watching);
-        *watching = NULL;
+                                             *callback);
+        *callback = NULL;
     }
 }
 
 /* ---- detach ---- */
 
-__thread const struct sl_dpdk *sl_dpdk_in_hook;
+__thread const struct sl_dpdk *sl_dpdk_in_callback;
 
 bool sl_dpdk_is_memory_unmapped(const struct sl_dpdk *d)
 {
@@ -372,7 +375,7 @@ void sl_dpdk_rcu_restore(bool was_online)
         urcu_qsbr_thread_online();
 }
 
-static bool has_worker_except(const struct sl_dpdk *d, uintptr_t thread)
+static bool has_worker_on_other_thread(const struct sl_dpdk *d, uintptr_t thread)
 {
     for (unsigned i = 0; i < SL_DPDK_WORKERS_MAX; i++) {
         const uintptr_t other = __atomic_load_n(&d->slots[i].thread, __ATOMIC_ACQUIRE);
@@ -394,14 +397,14 @@ static void stop_node(struct sl_dpdk *d)
         sl_port_sampler_stop(&d->samplers[plane]);
     sl_checker_stop(&d->runtime.checker);
     /* Wait for pending RCU callbacks, unless another worker thread could block the barrier. */
-    if (!has_worker_except(d, sl_dpdk_current_thread_id()))
+    if (!has_worker_on_other_thread(d, sl_dpdk_current_thread_id()))
         urcu_qsbr_barrier();
     sl_dpdk_rcu_restore(was_online);
 }
 
 /*
- * Mark a closing port as lost, and return true if it was the node's last. Its queues are gone, so
- * the TX callbacks cannot be removed.
+ * Mark a port that the application is closing as unusable, and return true if the node has no port
+ * left. The port's queues are gone, so forget the TX callbacks instead of removing them.
  */
 static bool mark_port_lost(struct sl_dpdk *d, uint16_t ethdev_id)
 {
@@ -427,7 +430,7 @@ static int on_port_destroyed(uint16_t port, enum rte_eth_event_type type, void *
     (void)result;
     if (sl_node_engine(&d->node) == NULL || !mark_port_lost(d, port))
         return 0;
-    if (has_worker_except(d, 0))
+    if (has_worker_on_other_thread(d, 0))
         sl_guard_trip(&d->node.guard, "the node's port was closed while in use; call "
                                       "sl_dpdk_detach() before closing the port");
     stop_node(d);
@@ -469,13 +472,13 @@ int sl_dpdk_detach(struct sl_dpdk *d)
     const struct sl_node_options none = {.size_bytes = sizeof(none)};
     if (d == NULL || !d->exists)
         return d == NULL ? 0 : -EBADF;
-    if (sl_dpdk_in_hook == d)
+    if (sl_dpdk_in_callback == d)
         return -EDEADLK;
-    if (has_worker_except(d, sl_dpdk_current_thread_id()))
+    if (has_worker_on_other_thread(d, sl_dpdk_current_thread_id()))
         return -EBUSY;
     for (uint16_t i = 0; i < SL_DPDK_WORKERS_MAX; i++)
         sl_dpdk_end(d, i);
-    if (has_worker_except(d, 0))
+    if (has_worker_on_other_thread(d, 0))
         return -EDEADLK;
     stop_node(d);
     struct sl_guard guard = {false, d->node.guard.failed, d};
@@ -494,7 +497,7 @@ int sl_dpdk_detach(struct sl_dpdk *d)
 
 /* ---- building the node ---- */
 
-/* Frees the old tables of member pools after a grace period. */
+/* Release a member pool's replaced lookup table after an RCU grace period. */
 static void retire_memory(void *context, struct sl_retire_ticket *ticket)
 {
     struct sl_dpdk *d = context;
@@ -505,7 +508,7 @@ static int run_command(struct sl_node *node, sl_command_run_fn command, const vo
                        uint32_t bytes)
 {
     struct sl_dpdk *d = (struct sl_dpdk *)(void *)node;
-    return sl_changes_run_command(&d->changes, command, arguments, bytes);
+    return sl_command_channel_run_sync(&d->command_channel, command, arguments, bytes);
 }
 
 static uint64_t read_clock(const struct sl_node *node)
@@ -531,12 +534,12 @@ static bool is_peer_up(const struct sl_node *node, uint64_t id)
 static void on_node_failure(void *context, const char *errbuf)
 {
     struct sl_dpdk *d = context;
-    const struct sl_dpdk *outer = sl_dpdk_in_hook;
+    const struct sl_dpdk *outer = sl_dpdk_in_callback;
     snprintf(d->failure_reason, sizeof(d->failure_reason), "%s", errbuf);
     __atomic_store_n(&d->has_failed, true, __ATOMIC_RELEASE);
-    sl_dpdk_in_hook = d;
+    sl_dpdk_in_callback = d;
     sl_guard_trip(&d->program_guard, errbuf);
-    sl_dpdk_in_hook = outer;
+    sl_dpdk_in_callback = outer;
 }
 
 static void init_node_handle(struct sl_dpdk *d, const struct sl_node_options *o)
@@ -558,13 +561,13 @@ static void init_node_handle(struct sl_dpdk *d, const struct sl_node_options *o)
     (void)sl_engine_set_wall_clock(node->engine, d->runtime.host.now_ns, &zero_us, sizeof(zero_us));
     if (node->sealing != NULL)
         sl_key_epoch_check_clock_jump(&node->sealing->node, zero_us);
-    sl_changes_init(&d->changes, d->runtime.workers[0], &node->guard);
+    sl_command_channel_init(&d->command_channel, d->runtime.workers[0], &node->guard);
     d->runtime.checker.guard = &node->guard;
 }
 
 static int set_error(int error, char *errbuf, const char *message)
 {
-    (void)sl_node_fail_invalid(errbuf, message);
+    (void)sl_node_fail_einval(errbuf, message);
     return error;
 }
 
@@ -660,16 +663,16 @@ static int build_node(void *argument)
     for (uint32_t plane = 0; plane < d->runtime.host.port_count && rc == 0; plane++) {
         /* Keep the port sampler paused until worker 0 calls sl_dpdk_begin(). */
         sl_port_sampler_pause(&d->samplers[plane]);
-        rc = sl_self_watch_start_sampler(&d->runtime.loop.watch, plane, &d->samplers[plane]);
+        rc = sl_self_watch_start_port_sampler(&d->runtime.loop.watch, plane, &d->samplers[plane]);
     }
     if (rc == 0)
-        rc = sl_runtime_start_checker(&d->runtime);
+        rc = sl_runtime_start_signature_checker(&d->runtime);
     if (rc != 0)
         return set_error(rc, a->errbuf, "cannot allocate memory or start a thread for the node");
     return sl_dpdk_control_start(d, &a->options, a->node.profile, a->errbuf);
 }
 
-static int build_without_signals(struct attachment *a)
+static int build_node_with_signals_blocked(struct attachment *a)
 {
     const sigset_t before = sl_block_signals();
     const int rc = sl_guard_run(&a->dpdk->node.guard, build_node, a);
@@ -693,11 +696,11 @@ static int configure_node(struct sl_dpdk *d, struct attachment *a)
 static int copy_options(struct attachment *a, const struct sl_dpdk_options *options)
 {
     if (!SL_SIZED_LOAD(&a->options, options, 0, second))
-        return sl_node_fail_invalid(a->errbuf, SL_SIZE_ERROR("options.", "sl_dpdk_options"));
+        return sl_node_fail_einval(a->errbuf, SL_SIZE_ERROR("options.", "sl_dpdk_options"));
     if (options->second != NULL) {
         if (!SL_SIZED_LOAD(&a->second, options->second, 0, first_queue))
-            return sl_node_fail_invalid(a->errbuf,
-                                        SL_SIZE_ERROR("options.second->", "sl_dpdk_second_port"));
+            return sl_node_fail_einval(a->errbuf,
+                                       SL_SIZE_ERROR("options.second->", "sl_dpdk_second_port"));
         a->options.second = &a->second;
     }
     return check_dpdk_options(&a->options, a->errbuf);
@@ -710,7 +713,7 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
     if (out != NULL)
         *out = NULL;
     if (options == NULL || out == NULL)
-        return sl_node_fail_invalid(errbuf, "the options and the output pointer must not be NULL");
+        return sl_node_fail_einval(errbuf, "the options and the output pointer must not be NULL");
     int rc = copy_options(&a, options);
     if (rc != 0)
         return rc;
@@ -720,11 +723,11 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
     a.dpdk->exists = true;
     rc = configure_node(a.dpdk, &a);
     if (rc == 0)
-        rc = build_without_signals(&a);
+        rc = build_node_with_signals_blocked(&a);
     if (rc == 0 && a.dpdk->node.settings.start_drained)
         rc = run_command(&a.dpdk->node, sl_node_start_drained, NULL, 0);
     if (rc == -ENOTRECOVERABLE)
-        (void)sl_node_fail_invalid(errbuf, a.dpdk->failure_reason);
+        (void)sl_node_fail_einval(errbuf, a.dpdk->failure_reason);
     if (rc != 0)
         (void)sl_dpdk_detach(a.dpdk);
     else

@@ -10,10 +10,11 @@
 __BEGIN_DECLS
 
 /*
- * The node whose `failed` or `log` callback this thread is running, or NULL. It cannot be detached
- * from the callback, because the caller still uses it and may hold its locks.
+ * The node whose `failed` or `log` callback this thread is running, or NULL. sl_dpdk_detach()
+ * rejects that node, because the code that invoked the callback still uses it and may hold its
+ * locks.
  */
-extern __thread const struct sl_dpdk *sl_dpdk_in_hook;
+extern __thread const struct sl_dpdk *sl_dpdk_in_callback;
 
 /* Return true if rte_eal_cleanup() has already unmapped the node's memory. */
 bool sl_dpdk_is_memory_unmapped(const struct sl_dpdk *dpdk);

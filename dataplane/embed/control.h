@@ -48,8 +48,8 @@ struct sl_dpdk_control {
     pthread_t thread;
     bool has_thread, is_running;
     bool follows_wall_clock;
-    uint64_t wall_zero_us; /* wall-clock offset last sent to the engine */
-    bool must_stop;        /* set atomically by any thread */
+    uint64_t sent_wall_offset_us; /* wall-clock offset last sent to the engine */
+    bool must_stop;               /* set atomically by any thread */
     unsigned wait_ms;
     char path[256], group[64], profile[8], port[64], second_port[64];
 };

@@ -10,7 +10,7 @@
 #include "dataplane/embed/state.h"
 #include "dataplane/modules/bfd/inspection_bfd.h"
 
-static struct sl_key_stats key_stats(const struct sl_dpdk *d)
+static struct sl_key_stats get_key_stats(const struct sl_dpdk *d)
 {
     struct sl_key_stats keys = {0};
     urcu_qsbr_thread_online();
@@ -21,7 +21,7 @@ static struct sl_key_stats key_stats(const struct sl_dpdk *d)
 }
 
 /* Use the link state cached by the engine core, because the application may be closing the port. */
-static const char *link_name(const struct sl_runtime *r, uint32_t plane)
+static const char *link_state_name(const struct sl_runtime *r, uint32_t plane)
 {
     const bool *is_down =
         r->host.port_count > 1 ? &r->host.ports[plane].is_down : &r->loop.watch.notified_down;
@@ -30,39 +30,40 @@ static const char *link_name(const struct sl_runtime *r, uint32_t plane)
 
 static int get_info(void *context, struct sl_node_info *out)
 {
-    struct sl_dpdk_control *c = context;
-    const struct sl_dpdk *d = c->dpdk;
-    sl_inspection_fill_node_info(&c->inspection, out);
-    snprintf(out->profile, sizeof(out->profile), "%s", c->profile);
-    snprintf(out->port, sizeof(out->port), "%s", c->port);
-    snprintf(out->link, sizeof(out->link), "%s", link_name(&d->runtime, 0));
+    struct sl_dpdk_control *control = context;
+    const struct sl_dpdk *d = control->dpdk;
+    sl_inspection_fill_node_info(&control->inspection, out);
+    snprintf(out->profile, sizeof(out->profile), "%s", control->profile);
+    snprintf(out->port, sizeof(out->port), "%s", control->port);
+    snprintf(out->link, sizeof(out->link), "%s", link_state_name(&d->runtime, 0));
     if (d->runtime.host.port_count > 1) {
-        snprintf(out->second_port, sizeof(out->second_port), "%s", c->second_port);
-        snprintf(out->second_link, sizeof(out->second_link), "%s", link_name(&d->runtime, 1));
+        snprintf(out->second_port, sizeof(out->second_port), "%s", control->second_port);
+        snprintf(out->second_link, sizeof(out->second_link), "%s", link_state_name(&d->runtime, 1));
     }
     out->workers = d->runtime.worker_count;
     if (d->sealing == NULL)
         snprintf(out->security, sizeof(out->security), "off");
     else
         snprintf(out->security, sizeof(out->security), "encrypted, key %04x%s",
-                 (unsigned)key_stats(d).used,
+                 (unsigned)get_key_stats(d).used,
                  d->config.credentials != NULL ? "; members sign" : "");
     return 0;
 }
 
 static int get_stats(void *context, struct sl_node_stats *out)
 {
-    const struct sl_dpdk_control *c = context;
-    sl_inspection_fill_stats(&c->inspection, out);
-    out->keys = key_stats(c->dpdk);
+    const struct sl_dpdk_control *control = context;
+    sl_inspection_fill_stats(&control->inspection, out);
+    out->keys = get_key_stats(control->dpdk);
     return 0;
 }
 
 static int get_keys(void *context, struct sl_node_keys *out)
 {
-    const struct sl_dpdk_control *c = context;
-    sl_inspection_survey_keys(&c->inspection,
-                              c->dpdk->sealing != NULL ? &c->dpdk->sealing->node : NULL, out);
+    const struct sl_dpdk_control *control = context;
+    sl_inspection_survey_keys(&control->inspection,
+                              control->dpdk->sealing != NULL ? &control->dpdk->sealing->node : NULL,
+                              out);
     return 0;
 }
 
@@ -72,9 +73,9 @@ static int get_keys(void *context, struct sl_node_keys *out)
  */
 static int submit_command(void *context, const struct sl_command *command)
 {
-    const struct sl_dpdk_control *c = context;
-    const int rc =
-        sl_changes_run_command(&c->dpdk->changes, command->run, command->arguments, command->bytes);
+    const struct sl_dpdk_control *control = context;
+    const int rc = sl_command_channel_run_sync(&control->dpdk->command_channel, command->run,
+                                               command->arguments, command->bytes);
     if (command->done != NULL)
         command->done(command->context, command->token, rc);
     return 0;
@@ -108,9 +109,9 @@ static int list_bfd_sessions(void *context, uint64_t *after, struct sl_node_bfd 
     return (int)found;
 }
 
-struct sl_node_access sl_dpdk_control_accessors(struct sl_dpdk_control *c)
+struct sl_node_access sl_dpdk_control_accessors(struct sl_dpdk_control *control)
 {
-    struct sl_node_access access = sl_inspection_accessors(&c->inspection);
+    struct sl_node_access access = sl_inspection_accessors(&control->inspection);
     access.info = get_info;
     access.stats = get_stats;
     access.submit = submit_command;

@@ -52,7 +52,7 @@ int sl_dpdk_control(struct sl_dpdk *d, unsigned wait_ms)
 
 /* ---- Worker lifecycle ---- */
 
-static bool is_worker(const struct sl_dpdk *d, uint16_t worker)
+static bool is_worker_thread(const struct sl_dpdk *d, uint16_t worker)
 {
     return d != NULL && worker < SL_DPDK_WORKERS_MAX &&
            __atomic_load_n(&d->slots[worker].thread, __ATOMIC_RELAXED) ==
@@ -65,7 +65,7 @@ static bool is_worker(const struct sl_dpdk *d, uint16_t worker)
  */
 static struct sl_worker *get_calling_worker(const struct sl_dpdk *d, uint16_t worker)
 {
-    if (!is_worker(d, worker) || sl_guard_is_tripped(&d->node.guard))
+    if (!is_worker_thread(d, worker) || sl_guard_is_tripped(&d->node.guard))
         return NULL;
     struct sl_worker *w = d->runtime.workers[worker];
     return w->is_inside ? NULL : w;
@@ -79,7 +79,7 @@ static int init_worker(void *worker)
 static void release_worker_slot(struct sl_dpdk *d, uint16_t worker)
 {
     if (worker == 0)
-        sl_changes_unregister_worker(&d->changes);
+        sl_command_channel_unregister_worker(&d->command_channel);
     unregister_rcu_reader(d);
     /*
      * Pause port sampling when worker 0 ends, because the application may stop its ports next and
@@ -102,7 +102,7 @@ int sl_dpdk_begin(struct sl_dpdk *d, uint16_t worker)
         return other == sl_dpdk_current_thread_id() ? -EALREADY : -EBUSY;
     register_rcu_reader(d);
     if (worker == 0)
-        sl_changes_register_worker(&d->changes);
+        sl_command_channel_register_worker(&d->command_channel);
     for (uint32_t plane = 0; plane < SL_PLANES && worker == 0; plane++)
         sl_port_sampler_resume(&d->samplers[plane]);
     const int rc = sl_guard_run(&d->node.guard, init_worker, d->runtime.workers[worker]);
@@ -122,7 +122,7 @@ void sl_dpdk_pause(struct sl_dpdk *d, uint16_t worker)
     struct sl_worker *w = get_calling_worker(d, worker);
     if (w != NULL)
         reset_poll_count(w);
-    if (is_worker(d, worker) && !d->has_rcu)
+    if (is_worker_thread(d, worker) && !d->has_rcu)
         urcu_qsbr_thread_offline();
 }
 
@@ -145,7 +145,7 @@ static int fini_worker(void *worker)
  */
 void sl_dpdk_end(struct sl_dpdk *d, uint16_t worker)
 {
-    if (!is_worker(d, worker))
+    if (!is_worker_thread(d, worker))
         return;
     if (!sl_dpdk_is_memory_unmapped(d)) {
         struct sl_worker *w = d->runtime.workers[worker];
@@ -190,20 +190,21 @@ static int receive_burst(void *argument)
 }
 
 static __attribute__((noinline)) void consume_packets(struct sl_dpdk *d, const struct sl_net *net,
-                                                      uint16_t worker, struct rte_mbuf **mine,
+                                                      uint16_t worker,
+                                                      struct rte_mbuf **node_packets,
                                                       unsigned count)
 {
     struct sl_worker *w = get_calling_worker(d, worker);
     if (w == NULL) {
-        rte_pktmbuf_free_bulk(mine, count);
+        rte_pktmbuf_free_bulk(node_packets, count);
         return;
     }
-    struct burst burst = {w, sl_worker_receiver(w, net->plane), mine, count};
+    struct burst burst = {w, sl_worker_receiver(w, net->plane), node_packets, count};
     struct sl_capture *capture = __atomic_load_n(&d->runtime.capture, __ATOMIC_ACQUIRE);
     if (net->vlan_id != 0)
-        reinsert_vlan_tags(mine, count);
+        reinsert_vlan_tags(node_packets, count);
     if (capture != NULL)
-        sl_capture_copy_burst(capture, worker, mine, (uint16_t)count, false);
+        sl_capture_copy_burst(capture, worker, node_packets, (uint16_t)count, false);
     w->is_inside = true;
     (void)sl_guard_run(&d->node.guard, receive_burst, &burst);
     w->is_inside = false;
@@ -217,7 +218,7 @@ static __attribute__((noinline)) uint16_t
 extract_node_packets(struct sl_dpdk *d, const struct sl_net *net, uint16_t worker,
                      struct rte_mbuf **packets, uint16_t first, uint16_t count)
 {
-    struct rte_mbuf *mine[SL_BURST];
+    struct rte_mbuf *node_packets[SL_BURST];
     unsigned found = 0;
     uint16_t left = first;
     for (uint16_t i = first; i < count; i++) {
@@ -226,14 +227,14 @@ extract_node_packets(struct sl_dpdk *d, const struct sl_net *net, uint16_t worke
             packets[left++] = m;
             continue;
         }
-        mine[found++] = m;
+        node_packets[found++] = m;
         if (found == SL_BURST) {
-            consume_packets(d, net, worker, mine, found);
+            consume_packets(d, net, worker, node_packets, found);
             found = 0;
         }
     }
     if (found > 0)
-        consume_packets(d, net, worker, mine, found);
+        consume_packets(d, net, worker, node_packets, found);
     return left;
 }
 
@@ -269,29 +270,30 @@ uint16_t sl_dpdk_rx_second(struct sl_dpdk *d, uint16_t worker, struct rte_mbuf *
  * Ask worker 0 to resolve a next hop. Drop the request if another is pending, because the caller
  * will retry.
  */
-static void request_mac(struct sl_mac_request *wanted, uint32_t plane, const uint8_t next_hop[16])
+static void request_mac_resolution(struct sl_mac_request *request, uint32_t plane,
+                                   const uint8_t next_hop[16])
 {
     uint32_t state = SL_MAC_REQUEST_NONE;
-    if (__atomic_load_n(&wanted->state, __ATOMIC_RELAXED) != state ||
-        !__atomic_compare_exchange_n(&wanted->state, &state, SL_MAC_REQUEST_WRITING, false,
+    if (__atomic_load_n(&request->state, __ATOMIC_RELAXED) != state ||
+        !__atomic_compare_exchange_n(&request->state, &state, SL_MAC_REQUEST_WRITING, false,
                                      __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
         return;
-    memcpy(wanted->ip, next_hop, sizeof(wanted->ip));
-    wanted->plane = plane;
-    __atomic_store_n(&wanted->state, SL_MAC_REQUEST_READY, __ATOMIC_RELEASE);
+    memcpy(request->ip, next_hop, sizeof(request->ip));
+    request->plane = plane;
+    __atomic_store_n(&request->state, SL_MAC_REQUEST_READY, __ATOMIC_RELEASE);
 }
 
 static void resolve_requested_mac(struct sl_dpdk *d, uint64_t now_ns)
 {
-    struct sl_mac_request *wanted = &d->mac_request;
-    if (__atomic_load_n(&wanted->state, __ATOMIC_ACQUIRE) != SL_MAC_REQUEST_READY ||
-        now_ns < wanted->due_ns)
+    struct sl_mac_request *request = &d->mac_request;
+    if (__atomic_load_n(&request->state, __ATOMIC_ACQUIRE) != SL_MAC_REQUEST_READY ||
+        now_ns < request->due_ns)
         return;
-    wanted->due_ns = now_ns + RESOLVE_EVERY_NS;
-    sl_neighbor_resolve(d->runtime.host.ports[wanted->plane].neighbors, wanted->ip,
+    request->due_ns = now_ns + RESOLVE_EVERY_NS;
+    sl_neighbor_resolve(d->runtime.host.ports[request->plane].neighbors, request->ip,
                         d->runtime.host.now_ns);
     d->runtime.loop.neighbor_due_ns = 0;
-    __atomic_store_n(&wanted->state, SL_MAC_REQUEST_NONE, __ATOMIC_RELEASE);
+    __atomic_store_n(&request->state, SL_MAC_REQUEST_NONE, __ATOMIC_RELEASE);
 }
 
 bool sl_dpdk_mac(const struct sl_dpdk *d, const struct sl_endpoint *to, uint8_t mac[6])
@@ -309,7 +311,8 @@ bool sl_dpdk_mac(const struct sl_dpdk *d, const struct sl_endpoint *to, uint8_t 
         return true;
     }
     if (!p->net->shares_address)
-        request_mac((struct sl_mac_request *)(uintptr_t)&d->mac_request, to->plane, next_hop);
+        request_mac_resolution((struct sl_mac_request *)(uintptr_t)&d->mac_request, to->plane,
+                               next_hop);
     return false;
 }
 
@@ -341,7 +344,7 @@ bool sl_dpdk_poll(struct sl_dpdk *d, uint16_t worker)
         w->is_inside = true;
         found = sl_guard_run(&d->node.guard, poll_worker, &d->slots[worker]) > 0;
         w->is_inside = false;
-    } else if (!is_worker(d, worker) || !sl_guard_is_tripped(&d->node.guard)) {
+    } else if (!is_worker_thread(d, worker) || !sl_guard_is_tripped(&d->node.guard)) {
         return false;
     }
     if (!d->has_rcu)
@@ -360,7 +363,8 @@ uint64_t sl_dpdk_deadline(const struct sl_dpdk *d, uint16_t worker)
         (w->second_transmitter.count > 0 && !w->second_transmitter.backed_up))
         return now_ns;
     const uint64_t deadline_ns = sl_worker_deadline(w, now_ns);
-    const bool gets_frames = d->runtime.worker_count > 1 || d->trust != NULL;
-    const uint64_t poll_ns = now_ns + (gets_frames ? SL_IDLE_SLEEP_MAX_NS : SL_IDLE_WAIT_MAX_NS);
+    const bool receives_handoffs = d->runtime.worker_count > 1 || d->trust != NULL;
+    const uint64_t poll_ns =
+        now_ns + (receives_handoffs ? SL_IDLE_SLEEP_MAX_NS : SL_IDLE_WAIT_MAX_NS);
     return worker == 0 ? RTE_MIN(deadline_ns, poll_ns) : deadline_ns;
 }

@@ -5,7 +5,7 @@
  * as all zeros after detach.
  */
 #include "dataplane/datapath/runtime.h"
-#include "dataplane/embed/changes.h"
+#include "dataplane/embed/command_channel.h"
 #include "dataplane/embed/control.h"
 #include "dataplane/modules/bfd/bfd_peers.h"
 #include "lib/embed/embedded.h"
@@ -45,7 +45,7 @@ struct sl_dpdk {
     struct sl_config config;
     struct sl_key_store *sealing; /* NULL if encryption is off */
     struct sl_node_trust *trust;  /* NULL without signing or an authority */
-    struct sl_changes changes;
+    struct sl_command_channel command_channel;
     struct sl_dpdk_control *control;
     struct sl_bfd_peers peers;
     struct sl_mac_request mac_request;

@@ -7,29 +7,30 @@
 #include "lib/crypto/seal/key_epoch.h"
 #include "ports/os/log.h"
 
-void sl_key_epoch_mgr_open(struct sl_key_epoch_mgr *k, const char *vm_clock)
+void sl_key_epoch_mgr_open(struct sl_key_epoch_mgr *mgr, const char *vm_clock)
 {
-    *k = (struct sl_key_epoch_mgr){.vm_clock = sl_vm_clock_open(vm_clock)};
-    k->generation = sl_vm_clock_generation(k->vm_clock);
+    *mgr = (struct sl_key_epoch_mgr){.vm_clock = sl_vm_clock_open(vm_clock)};
+    mgr->generation = sl_vm_clock_generation(mgr->vm_clock);
 }
 
-void sl_key_epoch_mgr_poll(struct sl_key_epoch_mgr *k, struct sl_seal_node *node, uint64_t zero_us)
+void sl_key_epoch_mgr_poll(struct sl_key_epoch_mgr *mgr, struct sl_seal_node *node,
+                           uint64_t zero_us)
 {
-    const uint64_t generation = sl_vm_clock_generation(k->vm_clock);
-    if (generation != k->generation)
+    const uint64_t generation = sl_vm_clock_generation(mgr->vm_clock);
+    if (generation != mgr->generation)
         sl_key_epoch_renew(node, 0, generation);
-    k->generation = generation;
+    mgr->generation = generation;
     sl_key_epoch_check_clock_jump(node, zero_us);
     /* Detect a new key epoch by its salt, because workers can also start one. */
     const uint32_t salt = sl_key_epoch_load(node).salt;
-    if (salt != k->salt)
+    if (salt != mgr->salt)
         SL_LOG(SL_LOG_NOTICE, "this host's clock or packet counters jumped, possibly because a VM "
                               "snapshot was restored; the node now encrypts with new keys");
-    k->salt = salt;
+    mgr->salt = salt;
 }
 
-void sl_key_epoch_mgr_close(struct sl_key_epoch_mgr *k)
+void sl_key_epoch_mgr_close(struct sl_key_epoch_mgr *mgr)
 {
-    if (k->vm_clock >= 0)
-        close(k->vm_clock);
+    if (mgr->vm_clock >= 0)
+        close(mgr->vm_clock);
 }

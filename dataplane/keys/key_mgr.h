@@ -20,12 +20,12 @@ __BEGIN_DECLS
 
 struct sl_key_mgr {
     char path[PATH_MAX]; /* empty if encryption is off */
-    struct sl_key_follower file;
+    struct sl_key_file_watcher file;
     bool is_advertised;         /* the current fingerprints have been submitted to the engine */
     struct sl_key_store *store; /* NULL without encryption */
     struct sl_disk_thread disk; /* reads the key file and reports errors in `errbuf` */
     char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
-    bool hangs; /* the disk thread's read of the key file is overdue */
+    bool is_read_overdue; /* the disk thread's read of the key file is overdue */
 };
 
 /*
@@ -45,8 +45,8 @@ void sl_key_mgr_close(struct sl_key_mgr *mgr);
 /* Log the active key and cipher, or warn that encryption is off. */
 void sl_key_mgr_log_status(const struct sl_key_mgr *mgr);
 
-/* Return the encryption state shared by the lanes, or NULL if encryption is off. */
-struct sl_seal_node *sl_key_mgr_get_seal_state(struct sl_key_mgr *mgr);
+/* Return the encryption state shared by the workers, or NULL if encryption is off. */
+struct sl_seal_node *sl_key_mgr_get_encryption_state(struct sl_key_mgr *mgr);
 
 /* Format a one-line summary of the active key and cipher for `starling info`. */
 void sl_key_mgr_describe(const struct sl_key_mgr *mgr, char *out, size_t out_bytes);

@@ -33,27 +33,28 @@ static bool is_dual_stack(const struct sl_identity *identity)
 }
 
 /* Cache the result for a second, because the search may scan the whole member table. */
-static bool has_dual_stack_member(struct sl_inspection *n)
+static bool has_dual_stack_member(struct sl_inspection *inspection)
 {
     struct sl_view_range range;
     struct sl_view_item item;
-    uint64_t now_ns = sl_clock_now(&n->runtime->clock);
-    if (now_ns < n->dual_stack_due_ns)
-        return n->has_dual_stack;
-    n->dual_stack_due_ns = now_ns + DUAL_STACK_CACHE_NS;
-    n->has_dual_stack = false;
-    sl_view_range_begin(&range, sl_engine_view(n->runtime->loop.engine), 0, UINT64_MAX);
-    while (!n->has_dual_stack && sl_view_range_next(&range, &item)) {
+    uint64_t now_ns = sl_clock_now(&inspection->runtime->clock);
+    if (now_ns < inspection->dual_stack_due_ns)
+        return inspection->has_dual_stack;
+    inspection->dual_stack_due_ns = now_ns + DUAL_STACK_CACHE_NS;
+    inspection->has_dual_stack = false;
+    sl_view_range_begin(&range, sl_engine_view(inspection->runtime->loop.engine), 0, UINT64_MAX);
+    while (!inspection->has_dual_stack && sl_view_range_next(&range, &item)) {
         struct sl_identity identity = sl_cold_identity(item.cold);
-        n->has_dual_stack = sl_word_is_live(item.word) && is_dual_stack(&identity);
+        inspection->has_dual_stack = sl_word_is_live(item.word) && is_dual_stack(&identity);
     }
-    return n->has_dual_stack;
+    return inspection->has_dual_stack;
 }
 
 /* Return true for a live member that has no address family in common with this node. */
-static bool lacks_common_family(const struct sl_inspection *n, const struct sl_member_info *m)
+static bool lacks_common_family(const struct sl_inspection *inspection,
+                                const struct sl_member_info *m)
 {
-    const struct sl_config *c = n->config;
+    const struct sl_config *c = inspection->config;
     bool shares = (sl_endpoint_is_set(&c->v4) && sl_endpoint_is_set(&m->v4)) ||
                   (sl_endpoint_is_set(&c->v6) && sl_endpoint_is_set(&m->v6)) ||
                   m->paths[1] != SL_PATH_NONE;
@@ -72,97 +73,103 @@ static void fill_version(struct sl_member_info *m, const struct sl_identity *ide
  * Index new events by member, so that listing members reads each event only once. Return false if
  * out of memory.
  */
-static bool index_accusations(struct sl_inspection *n)
+static bool index_accusations(struct sl_inspection *inspection)
 {
-    const struct sl_view *view = sl_engine_view(n->runtime->loop.engine);
+    const struct sl_view *view = sl_engine_view(inspection->runtime->loop.engine);
     struct sl_feed_event event;
-    if (n->accusations == NULL)
-        n->accusations = calloc(n->config->max_members, sizeof(*n->accusations));
-    if (n->accusations == NULL)
+    if (inspection->accusations == NULL)
+        inspection->accusations =
+            calloc(inspection->config->max_members, sizeof(*inspection->accusations));
+    if (inspection->accusations == NULL)
         return false;
-    for (uint64_t at = n->indexed.position;
-         sl_feed_read_ring(n->runtime->feed->events, &n->indexed, &event);
-         at = n->indexed.position) {
+    for (uint64_t at = inspection->indexed.position;
+         sl_feed_read_ring(inspection->runtime->feed->events, &inspection->indexed, &event);
+         at = inspection->indexed.position) {
         const uint32_t slot =
             event.accuser_id != 0 ? sl_view_find(view, event.id, NULL) : SL_SLOT_NONE;
         if (slot != SL_SLOT_NONE)
-            n->accusations[slot] = at;
+            inspection->accusations[slot] = at;
     }
     return true;
 }
 
-/* Get the accuser from the event that set the member's state word, if it is still in the feed. */
-static void fill_accuser(struct sl_inspection *n, struct sl_member_info *m, uint32_t slot)
+/*
+ * Fill in which node declared the member suspect or dead, if that event is still in the event feed.
+ */
+static void fill_accuser(struct sl_inspection *inspection, struct sl_member_info *m, uint32_t slot)
 {
     const bool is_accused = sl_word_status(m->word) == SL_SUSPECT || m->status == SL_STATUS_DEAD ||
                             m->status == SL_STATUS_REMOVED;
-    if (!is_accused || !index_accusations(n))
+    if (!is_accused || !index_accusations(inspection))
         return;
-    struct sl_event_cursor cursor = {.position = n->accusations[slot]};
+    struct sl_event_cursor cursor = {.position = inspection->accusations[slot]};
     struct sl_feed_event event;
-    if (sl_feed_read_ring(n->runtime->feed->events, &cursor, &event) && event.id == m->id &&
-        event.word == m->word) {
+    if (sl_feed_read_ring(inspection->runtime->feed->events, &cursor, &event) &&
+        event.id == m->id && event.word == m->word) {
         m->accuser_id = event.accuser_id;
         strcpy(m->accuser, event.accuser);
     }
 }
 
 /* Describe a member for the control socket. The thread must be RCU-online. */
-static void fill_member_info(struct sl_inspection *n, struct sl_member_info *m,
+static void fill_member_info(struct sl_inspection *inspection, struct sl_member_info *m,
                              const struct sl_view_item *item)
 {
-    const struct sl_engine *engine = n->runtime->loop.engine;
+    const struct sl_engine *engine = inspection->runtime->loop.engine;
     struct sl_identity identity = sl_cold_identity(item->cold);
     sl_census_describe_member(engine, item, m);
     fill_version(m, &identity);
-    m->tags_truncated = !sl_tags_read(sl_engine_soft_store(engine), m->id,
-                                      sl_clock_now(&n->runtime->clock), m->tags);
+    m->tags_truncated = !sl_tags_read(sl_engine_kv_store(engine), m->id,
+                                      sl_clock_now(&inspection->runtime->clock), m->tags);
     if (identity.zone_bytes > 0)
         copy_text(m->zone, sizeof(m->zone), identity.zone, identity.zone_bytes);
     else
         copy_text(m->zone, sizeof(m->zone), "default", 7);
     /* A member with no address family in common can be probed only through a dual-stack member. */
-    m->indirect = (lacks_common_family(n, m) && has_dual_stack_member(n)) ||
+    m->indirect = (lacks_common_family(inspection, m) && has_dual_stack_member(inspection)) ||
                   (sl_word_is_live(m->word) && sl_indirect_is_only_path(engine, m->id));
     m->service = (uint8_t)sl_service_get_state(engine, m->id);
-    sl_service_get_failed_checks(engine, m->id, sl_clock_now(&n->runtime->clock), m->failed_checks);
+    sl_service_get_failed_checks(engine, m->id, sl_clock_now(&inspection->runtime->clock),
+                                 m->failed_checks);
     m->refused = sl_engine_rejected_item_count(engine, m->id);
-    fill_accuser(n, m, item->slot);
+    fill_accuser(inspection, m, item->slot);
 }
 
-static bool can_skip_slice(const struct sl_inspection *n, const struct sl_member_query *q,
+static bool can_skip_slice(const struct sl_inspection *inspection, const struct sl_member_query *q,
                            uint32_t slice)
 {
     if (q->slices != NULL && !q->slices[slice])
         return true;
-    return q->only_unwell && !n->census.slices[slice].has_problem &&
-           !sl_slice_has_changed(&n->runtime->slices, slice, n->census.generation);
+    return q->only_with_problems && !inspection->census.slices[slice].has_problem &&
+           !sl_slice_has_changed(&inspection->runtime->slices, slice,
+                                 inspection->census.generation);
 }
 
 static int search_members(void *context, const struct sl_member_query *q,
                           struct sl_member_info *out, uint32_t count)
 {
-    struct sl_inspection *n = context;
-    const struct sl_engine *engine = n->runtime->loop.engine;
+    struct sl_inspection *inspection = context;
+    const struct sl_engine *engine = inspection->runtime->loop.engine;
     struct sl_view_range range;
     struct sl_view_item item;
     uint64_t after_id = q->after_id, last_id = UINT64_MAX;
     uint32_t found = 0;
     if (q->name != NULL) {
-        const struct sl_cluster cluster = sl_cluster_from_name(n->config->cluster_name);
+        const struct sl_cluster cluster = sl_cluster_from_name(inspection->config->cluster_name);
         last_id = sl_member_id(&cluster, q->name, strlen(q->name));
         after_id = RTE_MAX(after_id, last_id - 1);
     }
     urcu_qsbr_thread_online();
     for (uint64_t end_id; after_id < last_id && found < count; after_id = end_id) {
         end_id = RTE_MIN(last_id, (after_id + 1) | (SL_SLICE_IDS - 1));
-        if (can_skip_slice(n, q, (uint32_t)(end_id / SL_SLICE_IDS)))
+        if (can_skip_slice(inspection, q, (uint32_t)(end_id / SL_SLICE_IDS)))
             continue;
         sl_view_range_begin(&range, sl_engine_view(engine), after_id + 1, end_id);
         while (found < count && sl_view_range_next(&range, &item)) {
-            if (!q->only_unwell || sl_census_member_has_problem(
-                                       engine, item.id, sl_census_member_status(engine, &item)))
-                fill_member_info(n, &out[found++], &item);
+            if (!q->only_with_problems ||
+                sl_census_member_has_problem(engine, item.id,
+                                             sl_census_member_status(engine, &item)))
+                fill_member_info(inspection, &out[found++], &item);
         }
     }
     urcu_qsbr_thread_offline();
@@ -184,79 +191,81 @@ static uint64_t get_changed_slices(void *context, uint64_t since, bool slices[SL
     return generation;
 }
 
-static void fill_self_info(struct sl_inspection *n, struct sl_member_info *self)
+static void fill_self_info(struct sl_inspection *inspection, struct sl_member_info *self)
 {
-    const struct sl_engine *engine = n->runtime->loop.engine;
+    const struct sl_engine *engine = inspection->runtime->loop.engine;
     struct sl_view_item item = {.id = sl_engine_self_id(engine)};
     urcu_qsbr_thread_online();
     item.slot = sl_view_find(sl_engine_view(engine), item.id, &item.word);
     if (item.slot != SL_SLOT_NONE)
         item.cold = sl_view_cold_record(sl_engine_view(engine), item.slot);
     if (item.cold != NULL)
-        fill_member_info(n, self, &item);
+        fill_member_info(inspection, self, &item);
     urcu_qsbr_thread_offline();
 }
 
-static void describe_join(const struct sl_engine *engine, struct sl_node_info *info)
+static void describe_join_progress(const struct sl_engine *engine, struct sl_node_info *info)
 {
     const uint32_t all =
         (uint32_t)__atomic_load_n(&sl_engine_stats(engine)->join_members, __ATOMIC_RELAXED);
-    const uint32_t held = sl_node_live_count(info),
+    const uint32_t fetched = sl_node_live_count(info),
                    pending = info->members_by_status[SL_STATUS_PENDING];
     if (all != 0)
         snprintf(info->waits_for, sizeof(info->waits_for), "it has fetched %u of %u members",
-                 held < all ? held : all, all);
+                 fetched < all ? fetched : all, all);
     else if (pending != 0)
         snprintf(info->waits_for, sizeof(info->waits_for),
-                 "it has fetched the tags of %u of %u members", held - pending, held);
+                 "it has fetched the tags of %u of %u members", fetched - pending, fetched);
 }
 
-struct sl_engine_reader sl_inspection_engine_reader(const struct sl_inspection *n)
+struct sl_engine_reader sl_inspection_engine_reader(const struct sl_inspection *inspection)
 {
-    return (struct sl_engine_reader){n->runtime->loop.engine, n->config, &n->runtime->slices,
-                                     urcu_qsbr_thread_online, urcu_qsbr_thread_offline};
+    return (struct sl_engine_reader){inspection->runtime->loop.engine, inspection->config,
+                                     &inspection->runtime->slices, urcu_qsbr_thread_online,
+                                     urcu_qsbr_thread_offline};
 }
 
-void sl_inspection_fill_node_info(struct sl_inspection *n, struct sl_node_info *info)
+void sl_inspection_fill_node_info(struct sl_inspection *inspection, struct sl_node_info *info)
 {
-    const struct sl_engine *engine = n->runtime->loop.engine;
+    const struct sl_engine *engine = inspection->runtime->loop.engine;
     const struct sl_view_summary *summary = sl_view_summary(sl_engine_view(engine));
-    const struct sl_engine_reader reader = sl_inspection_engine_reader(n);
+    const struct sl_engine_reader reader = sl_inspection_engine_reader(inspection);
     memset(info, 0, sizeof(*info));
-    fill_self_info(n, &info->self);
-    sl_census_update(&n->census, &reader);
-    memcpy(info->members_by_status, n->census.by_status, sizeof(info->members_by_status));
-    copy_text(info->cluster, sizeof(info->cluster), n->config->cluster_name,
-              strlen(n->config->cluster_name));
+    fill_self_info(inspection, &info->self);
+    sl_census_update(&inspection->census, &reader);
+    memcpy(info->members_by_status, inspection->census.by_status, sizeof(info->members_by_status));
+    copy_text(info->cluster, sizeof(info->cluster), inspection->config->cluster_name,
+              strlen(inspection->config->cluster_name));
     copy_text(info->version, sizeof(info->version), sl_build_version, strlen(sl_build_version));
-    info->uptime_ns = sl_time_ns(CLOCK_MONOTONIC) - n->started_ns;
-    info->phase = (uint32_t)n->census.phase;
+    info->uptime_ns = sl_time_ns(CLOCK_MONOTONIC) - inspection->started_ns;
+    info->phase = (uint32_t)inspection->census.phase;
     if (info->phase == SL_PHASE_JOINING)
-        describe_join(engine, info);
-    info->max_members = n->config->max_members;
-    info->alarm_count = sl_alarms_copy(n->alarms, info->alarms);
-    info->last_event = sl_feed_sequence(n->runtime->feed);
+        describe_join_progress(engine, info);
+    info->max_members = inspection->config->max_members;
+    info->alarm_count = sl_alarms_copy(inspection->alarms, info->alarms);
+    info->last_event = sl_feed_sequence(inspection->runtime->feed);
     info->view_hash = __atomic_load_n(&summary->view_hash, __ATOMIC_RELAXED);
 }
 
 static void add_histogram(const struct sl_runtime *r, enum sl_node_histogram which,
                           struct sl_histogram *into)
 {
-    const struct sl_histogram *engines = sl_metrics_histogram(r->loop.engine, which);
-    if (engines != NULL)
-        sl_histogram_merge(into, engines);
+    const struct sl_histogram *engine_histogram = sl_metrics_histogram(r->loop.engine, which);
+    if (engine_histogram != NULL)
+        sl_histogram_merge(into, engine_histogram);
     for (unsigned i = 0; which == SL_HISTOGRAM_PACKET_LATENCY && i < r->worker_count; i++)
         sl_histogram_merge(into, r->workers[i]->latency_ns);
 }
 
-static void node_histogram(void *context, enum sl_node_histogram which, struct sl_histogram *into)
+static void get_node_histogram(void *context, enum sl_node_histogram which,
+                               struct sl_histogram *into)
 {
     add_histogram(((const struct sl_inspection *)context)->runtime, which, into);
 }
 
-void sl_inspection_fill_stats(const struct sl_inspection *n, struct sl_node_stats *stats)
+void sl_inspection_fill_stats(const struct sl_inspection *inspection, struct sl_node_stats *stats)
 {
-    const struct sl_runtime *r = n->runtime;
+    const struct sl_runtime *r = inspection->runtime;
     sl_metrics_read(r->loop.engine, stats);
     stats->time_ns = sl_clock_now(&r->clock);
     for (unsigned i = 0; i < r->worker_count; i++) {
@@ -278,21 +287,21 @@ void sl_inspection_fill_stats(const struct sl_inspection *n, struct sl_node_stat
 static int get_drop_source(void *context, enum sl_drop reason, struct sl_endpoint *from,
                            uint16_t *key_id)
 {
-    const struct sl_inspection *n = context;
+    const struct sl_inspection *inspection = context;
     int found = 0;
-    for (unsigned i = 0; i < n->runtime->worker_count; i++)
-        found |=
-            sl_drop_sample_consume(&n->runtime->workers[i]->lane.refused[reason], from, key_id);
+    for (unsigned i = 0; i < inspection->runtime->worker_count; i++)
+        found |= sl_drop_sample_consume(&inspection->runtime->workers[i]->lane.refused[reason],
+                                        from, key_id);
     return found;
 }
 
 static int next_event(void *context, struct sl_event_cursor *cursor, struct sl_feed_event *out)
 {
-    struct sl_inspection *n = context;
-    const char *self_name = n->config->name;
-    if (!sl_feed_next(n->runtime->feed, cursor, out))
+    struct sl_inspection *inspection = context;
+    const char *self_name = inspection->config->name;
+    if (!sl_feed_next(inspection->runtime->feed, cursor, out))
         return 0;
-    if (out->id == sl_engine_self_id(n->runtime->loop.engine) && out->name[0] == '\0')
+    if (out->id == sl_engine_self_id(inspection->runtime->loop.engine) && out->name[0] == '\0')
         copy_text(out->name, sizeof(out->name), self_name, strlen(self_name));
     return 1;
 }
@@ -301,14 +310,14 @@ struct sl_node_access sl_inspection_accessors(struct sl_inspection *inspection)
 {
     struct sl_node_access access = {
         .context = inspection,
-        .histogram = node_histogram,
+        .histogram = get_node_histogram,
         .refused = get_drop_source,
         .members = list_members,
         .search = search_members,
         .changes = get_changed_slices,
         .event = next_event,
     };
-    sl_inspection_add_state_ops(&access);
+    sl_inspection_add_kv_state_ops(&access);
     sl_inspection_add_capture_ops(&access);
     sl_inspection_add_aggregate_ops(&access);
     sl_inspection_add_neighbor_ops(&access);

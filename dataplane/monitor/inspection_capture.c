@@ -8,8 +8,8 @@
 
 static int start_capture(void *context, struct sl_capture **out)
 {
-    const struct sl_inspection *n = context;
-    struct sl_runtime *r = n->runtime;
+    const struct sl_inspection *inspection = context;
+    struct sl_runtime *r = inspection->runtime;
     if (r->capture != NULL)
         return -EBUSY;
     const uint64_t zero_ns = sl_time_ns(CLOCK_REALTIME) - sl_clock_now(&r->clock);
@@ -18,7 +18,7 @@ static int start_capture(void *context, struct sl_capture **out)
         sl_capture_create(out, (uint16_t)r->worker_count, mtu, &r->clock, zero_ns, r->feed->wake);
     for (uint32_t plane = 0; plane < r->host.port_count && error == 0; plane++) {
         const struct sl_port *port = r->host.ports[plane].port;
-        if (!n->shares_port && !sl_port_is_lost(port))
+        if (!inspection->shares_port && !sl_port_is_lost(port))
             error = sl_capture_attach(*out, plane, port);
         if (error != 0)
             sl_capture_close(*out);
@@ -31,13 +31,13 @@ static int start_capture(void *context, struct sl_capture **out)
 static const struct sl_node_packet *next_captured_packet(void *context, struct sl_capture *capture)
 {
     (void)context;
-    return sl_capture_next(capture);
+    return sl_capture_next_packet(capture);
 }
 
 static void stop_capture(void *context, struct sl_capture *capture)
 {
-    const struct sl_inspection *n = context;
-    __atomic_store_n(&n->runtime->capture, NULL, __ATOMIC_RELEASE);
+    const struct sl_inspection *inspection = context;
+    __atomic_store_n(&inspection->runtime->capture, NULL, __ATOMIC_RELEASE);
     sl_capture_close(capture);
 }
 

@@ -13,10 +13,10 @@ _Static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "the report must hold a ful
 #define MEMBER_BATCH 512
 
 /*
- * How long to report that a key file change skipped a stage of key rotation. If other members can
- * no longer decrypt this node's packets, it will be suspecting them by then.
+ * How long to report that a key file change skipped a stage of key rotation. After this time, any
+ * member that can no longer decrypt this node's packets shows up as suspect instead.
  */
-#define ISOLATED_NS (10 * SL_SECOND_NS)
+#define SKIPPED_STAGE_REPORT_NS (10 * SL_SECOND_NS)
 
 struct survey {
     const struct sl_engine *engine;
@@ -28,12 +28,13 @@ struct survey {
  * A member that advertises no fingerprints has a single key. If it is alive, that must be this
  * node's primary key.
  */
-static struct sl_key_info member_key_info(const struct survey *s, const struct sl_view_item *member)
+static struct sl_key_info member_key_info(const struct survey *survey,
+                                          const struct sl_view_item *member)
 {
     const struct sl_identity identity = sl_cold_identity(member->cold);
     struct sl_key_info info = sl_identity_key_info(&identity);
     if (info.count == 0 && sl_word_status(member->word) == SL_ALIVE)
-        info = (struct sl_key_info){.count = 1, .fingerprints = {s->own.fingerprints[0]}};
+        info = (struct sl_key_info){.count = 1, .fingerprints = {survey->own.fingerprints[0]}};
     return info;
 }
 
@@ -50,18 +51,18 @@ static bool has_key(const struct sl_key_info *info, uint32_t fingerprint)
  * Add a member to the count of each key that it has. Return true if it has the same keys and the
  * same primary key as this node.
  */
-static bool count_keys(const struct survey *s, const struct sl_key_info *info)
+static bool count_keys(const struct survey *survey, const struct sl_key_info *info)
 {
     uint32_t shared = 0;
-    for (uint32_t i = 0; i < s->own.count; i++) {
-        if (!has_key(info, s->own.fingerprints[i]))
+    for (uint32_t i = 0; i < survey->own.count; i++) {
+        if (!has_key(info, survey->own.fingerprints[i]))
             continue;
         shared++;
-        s->out->keys[i].accepting_count++;
-        s->out->keys[i].sealing_count += info->fingerprints[0] == s->own.fingerprints[i];
+        survey->out->keys[i].accepting_count++;
+        survey->out->keys[i].sealing_count += info->fingerprints[0] == survey->own.fingerprints[i];
     }
-    return shared == s->own.count && shared == info->count &&
-           info->fingerprints[0] == s->own.fingerprints[0];
+    return shared == survey->own.count && shared == info->count &&
+           info->fingerprints[0] == survey->own.fingerprints[0];
 }
 
 static void add_out_of_sync_member(struct sl_node_keys *out, const struct sl_view_item *member,
@@ -82,33 +83,33 @@ static void add_out_of_sync_member(struct sl_node_keys *out, const struct sl_vie
  * Treat an unresponsive member as out of sync regardless of its fingerprints, because it may have
  * restarted with a different key file.
  */
-static void tally_member_keys(const struct survey *s, const struct sl_view_item *member)
+static void tally_member_keys(const struct survey *survey, const struct sl_view_item *member)
 {
-    const enum sl_member_status status = sl_census_member_status(s->engine, member);
+    const enum sl_member_status status = sl_census_member_status(survey->engine, member);
     if (status == SL_STATUS_REVOKED || status == SL_STATUS_REMOVED)
         return;
     if (status == SL_STATUS_LEFT) {
-        s->out->left_count++;
+        survey->out->left_count++;
         return;
     }
-    const struct sl_key_info info = member_key_info(s, member);
-    s->out->member_count++;
-    if (!count_keys(s, &info) || sl_word_status(member->word) != SL_ALIVE ||
+    const struct sl_key_info info = member_key_info(survey, member);
+    survey->out->member_count++;
+    if (!count_keys(survey, &info) || sl_word_status(member->word) != SL_ALIVE ||
         status == SL_STATUS_MAINTENANCE)
-        add_out_of_sync_member(s->out, member, status, &info);
+        add_out_of_sync_member(survey->out, member, status, &info);
 }
 
 /* Survey a batch of members with IDs above *after_id. Return true if there may be more. */
-static bool survey_member_batch(const struct survey *s, uint64_t *after_id)
+static bool survey_member_batch(const struct survey *survey, uint64_t *after_id)
 {
     struct sl_view_range range;
     struct sl_view_item member;
     uint32_t count = 0;
     urcu_qsbr_thread_online();
-    sl_view_range_begin(&range, sl_engine_view(s->engine), *after_id + 1, UINT64_MAX);
+    sl_view_range_begin(&range, sl_engine_view(survey->engine), *after_id + 1, UINT64_MAX);
     for (; count < MEMBER_BATCH && sl_view_range_next(&range, &member); count++) {
         *after_id = member.id;
-        tally_member_keys(s, &member);
+        tally_member_keys(survey, &member);
     }
     urcu_qsbr_thread_offline();
     return count == MEMBER_BATCH && *after_id != UINT64_MAX;
@@ -127,21 +128,21 @@ static struct sl_key_info describe_local_key_ring(const struct sl_seal_node *sea
         snprintf(out->keys[i].suite, sizeof(out->keys[i].suite), "%s",
                  sl_suite_name((enum sl_suite)ring->keys[i].suite));
     }
-    if (ring->skipped_ns != 0 && now_ns < ring->skipped_ns + ISOLATED_NS)
+    if (ring->skipped_ns != 0 && now_ns < ring->skipped_ns + SKIPPED_STAGE_REPORT_NS)
         out->blocker = SL_KEYS_STEP_SKIPPED;
     urcu_qsbr_thread_offline();
     return info;
 }
 
-void sl_inspection_survey_keys(const struct sl_inspection *n, const struct sl_seal_node *sealing,
-                               struct sl_node_keys *out)
+void sl_inspection_survey_keys(const struct sl_inspection *inspection,
+                               const struct sl_seal_node *sealing, struct sl_node_keys *out)
 {
-    struct survey survey = {.engine = n->runtime->loop.engine, .out = out};
+    struct survey survey = {.engine = inspection->runtime->loop.engine, .out = out};
     uint64_t after_id = 0;
     memset(out, 0, sizeof(*out));
     if (sealing == NULL)
         return;
-    survey.own = describe_local_key_ring(sealing, sl_clock_now(&n->runtime->clock), out);
+    survey.own = describe_local_key_ring(sealing, sl_clock_now(&inspection->runtime->clock), out);
     if (__atomic_load_n(&sl_engine_stats(survey.engine)->phase, __ATOMIC_RELAXED) !=
         SL_PHASE_MEMBER)
         out->blocker = SL_KEYS_NOT_JOINED;

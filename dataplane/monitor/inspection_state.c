@@ -9,9 +9,9 @@
 #include "lib/gossip/feed/watch.h"
 
 /* Look up the name of the member that wrote the item. The thread must be RCU-online. */
-static void fill_originator_name(const struct sl_inspection *n, struct sl_soft_item *item)
+static void fill_originator_name(const struct sl_inspection *inspection, struct sl_kv_item *item)
 {
-    const struct sl_view *view = sl_engine_view(n->runtime->loop.engine);
+    const struct sl_view *view = sl_engine_view(inspection->runtime->loop.engine);
     struct sl_view_range range;
     struct sl_view_item originator;
     memset(item->originator_name, 0, sizeof(item->originator_name));
@@ -22,36 +22,37 @@ static void fill_originator_name(const struct sl_inspection *n, struct sl_soft_i
     }
 }
 
-static int get_item(void *context, uint64_t originator_id, const char *key,
-                    struct sl_soft_item *out)
+static int get_kv_item(void *context, uint64_t originator_id, const char *key,
+                       struct sl_kv_item *out)
 {
-    struct sl_inspection *n = context;
-    const struct sl_engine *engine = n->runtime->loop.engine;
-    const struct sl_soft *soft = sl_engine_soft_store(engine);
-    if (soft == NULL)
+    struct sl_inspection *inspection = context;
+    const struct sl_engine *engine = inspection->runtime->loop.engine;
+    const struct sl_kv *kv_store = sl_engine_kv_store(engine);
+    if (kv_store == NULL)
         return -EOPNOTSUPP;
     if (originator_id == 0)
         originator_id = sl_engine_self_id(engine);
     urcu_qsbr_thread_online();
-    bool is_found =
-        sl_soft_get(soft, originator_id, key, strlen(key), sl_clock_now(&n->runtime->clock), out);
+    bool is_found = sl_kv_get(kv_store, originator_id, key, strlen(key),
+                              sl_clock_now(&inspection->runtime->clock), out);
     if (is_found)
-        fill_originator_name(n, out);
+        fill_originator_name(inspection, out);
     urcu_qsbr_thread_offline();
     return is_found ? 0 : -ENOENT;
 }
 
-static int list_items(void *context, const struct sl_soft_query *query, struct sl_soft_item *out,
-                      uint32_t count)
+static int list_kv_items(void *context, const struct sl_kv_query *query, struct sl_kv_item *out,
+                         uint32_t count)
 {
-    struct sl_inspection *n = context;
-    const struct sl_soft *soft = sl_engine_soft_store(n->runtime->loop.engine);
-    if (soft == NULL)
+    struct sl_inspection *inspection = context;
+    const struct sl_kv *kv_store = sl_engine_kv_store(inspection->runtime->loop.engine);
+    if (kv_store == NULL)
         return -EOPNOTSUPP;
     urcu_qsbr_thread_online();
-    uint32_t found = sl_soft_list(soft, query, sl_clock_now(&n->runtime->clock), out, count);
+    uint32_t found =
+        sl_kv_list(kv_store, query, sl_clock_now(&inspection->runtime->clock), out, count);
     for (uint32_t i = 0; i < found; i++)
-        fill_originator_name(n, &out[i]);
+        fill_originator_name(inspection, &out[i]);
     urcu_qsbr_thread_offline();
     return (int)found;
 }
@@ -61,17 +62,17 @@ struct sl_node_watch {
     uint64_t ring[]; /* ring of key-value changes, sized by sl_broadcast_bytes() */
 };
 
-static int open_watch(void *context, const struct sl_soft_query *query, struct sl_node_watch **out)
+static int open_watch(void *context, const struct sl_kv_query *query, struct sl_node_watch **out)
 {
-    struct sl_inspection *n = context;
-    struct sl_engine *engine = n->runtime->loop.engine;
-    if (sl_engine_soft_store(engine) == NULL)
+    struct sl_inspection *inspection = context;
+    struct sl_engine *engine = inspection->runtime->loop.engine;
+    if (sl_engine_kv_store(engine) == NULL)
         return -EOPNOTSUPP;
     struct sl_node_watch *w = calloc(1, sizeof(*w) + sl_broadcast_bytes(SL_WATCH_BITS));
     if (w == NULL)
         return -ENOMEM;
     w->watch.query = *query;
-    w->watch.ring = sl_broadcast_init(w->ring, SL_WATCH_BITS, n->runtime->feed->wake);
+    w->watch.ring = sl_broadcast_init(w->ring, SL_WATCH_BITS, inspection->runtime->feed->wake);
     if (!sl_watch_open(sl_engine_watches(engine), &w->watch)) {
         free(w);
         return -EMFILE;
@@ -80,7 +81,7 @@ static int open_watch(void *context, const struct sl_soft_query *query, struct s
     return 0;
 }
 
-static int next_change(void *context, struct sl_node_watch *watch, struct sl_node_change *out)
+static int next_kv_change(void *context, struct sl_node_watch *watch, struct sl_node_change *out)
 {
     if (!sl_watch_next(&watch->watch, out))
         return 0;
@@ -92,17 +93,17 @@ static int next_change(void *context, struct sl_node_watch *watch, struct sl_nod
 
 static void close_watch(void *context, struct sl_node_watch *watch)
 {
-    struct sl_inspection *n = context;
-    sl_watch_close(sl_engine_watches(n->runtime->loop.engine), &watch->watch);
+    struct sl_inspection *inspection = context;
+    sl_watch_close(sl_engine_watches(inspection->runtime->loop.engine), &watch->watch);
     urcu_qsbr_synchronize_rcu(); /* wait until the engine has stopped writing to the ring */
     free(watch);
 }
 
-void sl_inspection_add_state_ops(struct sl_node_access *access)
+void sl_inspection_add_kv_state_ops(struct sl_node_access *access)
 {
-    access->get = get_item;
-    access->state = list_items;
+    access->get = get_kv_item;
+    access->state = list_kv_items;
     access->watch = open_watch;
-    access->watched = next_change;
+    access->watched = next_kv_change;
     access->unwatch = close_watch;
 }

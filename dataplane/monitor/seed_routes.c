@@ -8,13 +8,13 @@
 static bool has_plane_a_route(const struct sl_options *o, const struct sl_endpoint *to)
 {
     bool is_v4 = sl_endpoint_is_v4(to);
-    const struct sl_options_family *f = is_v4 ? &o->v4 : &o->v6;
+    const struct sl_options_family *family = is_v4 ? &o->v4 : &o->v6;
     const struct sl_endpoint own =
-        is_v4 ? sl_endpoint_v4(f->address, 0) : sl_endpoint_v6(f->address, 0);
-    struct sl_prefix link = {.bits = (uint8_t)(f->prefix_bits + (is_v4 ? 96 : 0))};
+        is_v4 ? sl_endpoint_v4(family->address, 0) : sl_endpoint_v6(family->address, 0);
+    struct sl_prefix link = {.bits = (uint8_t)(family->prefix_bits + (is_v4 ? 96 : 0))};
     bool is_link_local = to->ip[0] == 0xfe && (to->ip[1] & 0xc0) == 0x80;
     memcpy(link.ip, own.ip, sizeof(link.ip));
-    return o->port.kind == SL_PORT_UDP || f->has_gateway || is_link_local ||
+    return o->port.kind == SL_PORT_UDP || family->has_gateway || is_link_local ||
            sl_prefix_contains(&link, to->ip);
 }
 

@@ -17,18 +17,18 @@
  */
 #define KEEPALIVES_PER_INTERVAL 4
 
-void sl_service_report_open(struct sl_service_report *r, const struct sl_node_access *node,
+void sl_service_report_open(struct sl_service_report *report, const struct sl_node_access *node,
                             uint64_t now_ns)
 {
-    *r = (struct sl_service_report){.node = node,
-                                    .began_ns = now_ns,
-                                    .is_managed = sl_service_manager_is_present(),
-                                    .keepalive_interval_ns =
-                                        sl_service_manager_watchdog_ns() / KEEPALIVES_PER_INTERVAL};
-    r->keepalive_due_ns = now_ns + r->keepalive_interval_ns;
+    *report = (struct sl_service_report){.node = node,
+                                         .began_ns = now_ns,
+                                         .is_managed = sl_service_manager_is_present(),
+                                         .keepalive_interval_ns = sl_service_manager_watchdog_ns() /
+                                                                  KEEPALIVES_PER_INTERVAL};
+    report->keepalive_due_ns = now_ns + report->keepalive_interval_ns;
 }
 
-static void write_status(char *out, size_t out_bytes, const struct sl_node_info *info)
+static void format_status(char *out, size_t out_bytes, const struct sl_node_info *info)
 {
     static const char *const phases[] = {
         [SL_PHASE_STANDALONE] = "joining", [SL_PHASE_JOINING] = "joining",
@@ -47,79 +47,80 @@ static void write_status(char *out, size_t out_bytes, const struct sl_node_info 
 }
 
 /* Send READY and STATUS in one message, so that the manager shows a consistent state. */
-static void report_status(struct sl_service_report *r, uint64_t now_ns)
+static void report_status(struct sl_service_report *report, uint64_t now_ns)
 {
     static struct sl_node_info info; /* too large for the stack */
-    char status[sizeof(r->status)], message[sizeof(status) + 32];
+    char status[sizeof(report->status)], message[sizeof(status) + 32];
     memset(&info, 0, sizeof(info));
-    if (r->node->info(r->node->context, &info) != 0)
+    if (report->node->info(report->node->context, &info) != 0)
         return;
-    bool joins = info.phase == SL_PHASE_JOINING || info.phase == SL_PHASE_STANDALONE;
-    bool is_ready = r->is_ready || (info.phase == SL_PHASE_MEMBER && info.waits_for[0] == '\0') ||
-                    (joins && now_ns - r->began_ns >= SL_SERVICE_READY_TIMEOUT_NS);
-    write_status(message, sizeof(status), &info);
+    bool is_joining = info.phase == SL_PHASE_JOINING || info.phase == SL_PHASE_STANDALONE;
+    bool is_ready = report->is_ready ||
+                    (info.phase == SL_PHASE_MEMBER && info.waits_for[0] == '\0') ||
+                    (is_joining && now_ns - report->began_ns >= SL_SERVICE_READY_TIMEOUT_NS);
+    format_status(message, sizeof(status), &info);
     sl_utf8_sanitize(status, sizeof(status), message);
-    if (is_ready == r->is_ready && strcmp(status, r->status) == 0)
+    if (is_ready == report->is_ready && strcmp(status, report->status) == 0)
         return;
     snprintf(message, sizeof(message), "%sSTATUS=%s",
-             is_ready != r->is_ready ? SL_SERVICE_READY "\n" : "", status);
+             is_ready != report->is_ready ? SL_SERVICE_READY "\n" : "", status);
     if (!sl_service_manager_notify(message))
         return;
-    memcpy(r->status, status, sizeof(status));
-    r->is_ready = is_ready;
+    memcpy(report->status, status, sizeof(status));
+    report->is_ready = is_ready;
 }
 
-static void report_reload(struct sl_service_report *r)
+static void report_reload(struct sl_service_report *report)
 {
-    if (r->owes_reloading)
-        r->owes_reloading = !sl_service_manager_notify_reloading();
-    if (r->owes_ready && !r->owes_reloading)
-        r->owes_ready = !sl_service_manager_notify(SL_SERVICE_READY);
+    if (report->must_send_reloading)
+        report->must_send_reloading = !sl_service_manager_notify_reloading();
+    if (report->must_send_ready && !report->must_send_reloading)
+        report->must_send_ready = !sl_service_manager_notify(SL_SERVICE_READY);
 }
 
 /* Even an idle worker polls periodically, so an unchanged poll count indicates a stall. */
-static bool are_workers_running(struct sl_service_report *r)
+static bool are_workers_running(struct sl_service_report *report)
 {
     static const struct sl_log_event event = {.id = SL_LOG_ID_CORE_STALLED};
     static struct sl_node_stats stats; /* too large for the stack */
     memset(&stats, 0, sizeof(stats));
-    bool run = r->node->stats(r->node->context, &stats) == 0;
-    for (uint32_t i = 0; run && i < stats.worker_count; i++) {
-        bool stalled = stats.workers[i].polls == r->polls[i];
-        if (stalled && !r->has_stalled)
+    bool all_running = report->node->stats(report->node->context, &stats) == 0;
+    for (uint32_t i = 0; all_running && i < stats.worker_count; i++) {
+        bool stalled = stats.workers[i].polls == report->polls[i];
+        if (stalled && !report->has_stalled)
             sl_log_event_line(
                 SL_LOG_ERROR, &event,
                 "worker %u has not run for %u ms: if this persists, the service manager will "
                 "restart the node; check the load on its CPU (workers.cpus)",
-                i, (unsigned)(r->keepalive_interval_ns / 1000000u));
-        run = !stalled;
+                i, (unsigned)(report->keepalive_interval_ns / 1000000u));
+        all_running = !stalled;
     }
     for (uint32_t i = 0; i < stats.worker_count; i++)
-        r->polls[i] = stats.workers[i].polls;
-    return run;
+        report->polls[i] = stats.workers[i].polls;
+    return all_running;
 }
 
-void sl_service_report_poll(struct sl_service_report *r, uint64_t now_ns)
+void sl_service_report_poll(struct sl_service_report *report, uint64_t now_ns)
 {
-    if (!r->is_managed)
+    if (!report->is_managed)
         return;
-    report_reload(r);
-    if (!r->is_ready || now_ns >= r->status_due_ns) {
-        r->status_due_ns = now_ns + STATUS_EVERY_NS;
-        report_status(r, now_ns);
+    report_reload(report);
+    if (!report->is_ready || now_ns >= report->status_due_ns) {
+        report->status_due_ns = now_ns + STATUS_EVERY_NS;
+        report_status(report, now_ns);
     }
-    if (r->keepalive_interval_ns == 0 || now_ns < r->keepalive_due_ns)
+    if (report->keepalive_interval_ns == 0 || now_ns < report->keepalive_due_ns)
         return;
-    r->keepalive_due_ns = now_ns + r->keepalive_interval_ns;
-    r->has_stalled = !are_workers_running(r);
-    if (!r->has_stalled)
+    report->keepalive_due_ns = now_ns + report->keepalive_interval_ns;
+    report->has_stalled = !are_workers_running(report);
+    if (!report->has_stalled)
         sl_service_manager_notify(SL_SERVICE_ALIVE);
 }
 
-void sl_service_report_reload(struct sl_service_report *r, bool begins)
+void sl_service_report_reload(struct sl_service_report *report, bool begins)
 {
-    r->owes_reloading |= begins && r->is_ready;
-    r->owes_ready = !begins && r->is_reloading;
-    r->is_reloading = begins && r->is_ready;
-    report_reload(r);
+    report->must_send_reloading |= begins && report->is_ready;
+    report->must_send_ready = !begins && report->is_reloading;
+    report->is_reloading = begins && report->is_ready;
+    report_reload(report);
 }

@@ -25,8 +25,8 @@ struct sl_service_report {
     bool is_managed;
     bool is_ready; /* readiness was reported to the service manager */
     bool is_reloading;
-    bool owes_reloading, owes_ready; /* RELOADING, then READY, must still be sent */
-    uint64_t keepalive_interval_ns;  /* 0 if the watchdog is disabled */
+    bool must_send_reloading, must_send_ready; /* RELOADING, then READY, must still be sent */
+    uint64_t keepalive_interval_ns;            /* 0 if the watchdog is disabled */
     uint64_t keepalive_due_ns;
     uint64_t polls[SL_WORKERS_MAX]; /* each worker's poll count at the last check */
     bool has_stalled;               /* a worker was stalled at the last check */

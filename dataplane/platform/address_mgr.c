@@ -7,21 +7,21 @@
 
 #define ALARM_TTL_NS 60000000000ull /* lifetime of the conflict alarm */
 
-int sl_address_mgr_open(struct sl_address_mgr *k, const struct sl_options *o)
+int sl_address_mgr_open(struct sl_address_mgr *mgr, const struct sl_options *o)
 {
     uint16_t port = (uint16_t)o->udp_port;
-    *k = (struct sl_address_mgr){.locks = {{-1}, {-1}}, .whole = {-1}};
+    *mgr = (struct sl_address_mgr){.locks = {{-1}, {-1}}, .device_lock = {-1}};
     if (o->v4.set)
-        k->addresses[0] = sl_endpoint_v4(o->v4.address, port);
+        mgr->addresses[0] = sl_endpoint_v4(o->v4.address, port);
     if (o->v6.set)
-        k->addresses[1] = sl_endpoint_v6(o->v6.address, port);
-    int rc = sl_address_lock_acquire_device(&k->whole, &o->port);
+        mgr->addresses[1] = sl_endpoint_v6(o->v6.address, port);
+    int rc = sl_address_lock_acquire_device(&mgr->device_lock, &o->port);
     for (int i = 0; i < 2 && rc == 0; i++) {
-        if (sl_endpoint_is_set(&k->addresses[i]))
-            rc = sl_address_lock_acquire(&k->locks[i], &o->port, o->vlan, &k->addresses[i]);
+        if (sl_endpoint_is_set(&mgr->addresses[i]))
+            rc = sl_address_lock_acquire(&mgr->locks[i], &o->port, o->vlan, &mgr->addresses[i]);
     }
     if (rc != 0)
-        sl_address_mgr_close(k);
+        sl_address_mgr_close(mgr);
     return rc;
 }
 
@@ -38,16 +38,16 @@ static int emit_conflict_event(struct sl_engine *engine, uint64_t now_ns, const 
     (void)engine;
     (void)now_ns;
     (void)bytes;
-    sl_engine_host_notify_conflict(r->host, &r->address, r->contender);
+    sl_engine_host_emit_address_conflict(r->host, &r->address, r->contender);
     return 0;
 }
 
-void sl_address_mgr_poll(struct sl_address_mgr *k, struct sl_alarms *alarms,
+void sl_address_mgr_poll(struct sl_address_mgr *mgr, struct sl_alarms *alarms,
                          const struct sl_node_access *node, struct sl_engine_host *host)
 {
-    (void)sl_address_lock_poll_contender(&k->whole); /* drain the lock socket's queue */
+    (void)sl_address_lock_poll_contender(&mgr->device_lock); /* drain the lock socket's queue */
     for (int i = 0; i < 2; i++) {
-        pid_t refused = sl_address_lock_poll_contender(&k->locks[i]);
+        pid_t refused = sl_address_lock_poll_contender(&mgr->locks[i]);
         if (refused == 0)
             continue;
         /*
@@ -55,25 +55,25 @@ void sl_address_mgr_poll(struct sl_address_mgr *k, struct sl_alarms *alarms,
          * alarm.
          */
         bool is_known = sl_alarms_is_active(alarms, SL_ALARM_ADDRESS_CONFLICT);
-        if (!is_known || k->refused == 0)
-            k->refused = refused;
-        struct refusal refusal = {.host = host, .address = k->addresses[i]};
+        if (!is_known || mgr->refused == 0)
+            mgr->refused = refused;
+        struct refusal refusal = {.host = host, .address = mgr->addresses[i]};
         struct sl_command command = {
             .run = emit_conflict_event, .arguments = &refusal, .bytes = sizeof(refusal)};
-        snprintf(refusal.contender, sizeof(refusal.contender), "process %d", (int)k->refused);
+        snprintf(refusal.contender, sizeof(refusal.contender), "process %d", (int)mgr->refused);
         if (!is_known)
             node->submit(node->context, &command);
         sl_alarms_raise(alarms, SL_ALARM_ADDRESS_CONFLICT, "local", ALARM_TTL_NS,
                         "no action is needed if the other process was started by mistake",
                         "%s on this host tried to use this node's address %s or its whole "
                         "interface, and was refused",
-                        refusal.contender, sl_endpoint_text(&k->addresses[i]).text);
+                        refusal.contender, sl_endpoint_text(&mgr->addresses[i]).text);
     }
 }
 
-void sl_address_mgr_close(struct sl_address_mgr *k)
+void sl_address_mgr_close(struct sl_address_mgr *mgr)
 {
     for (int i = 0; i < 2; i++)
-        sl_address_lock_release(&k->locks[i]);
-    sl_address_lock_release(&k->whole);
+        sl_address_lock_release(&mgr->locks[i]);
+    sl_address_lock_release(&mgr->device_lock);
 }

@@ -11,7 +11,7 @@
 
 struct sl_address_mgr {
     struct sl_endpoint addresses[2]; /* IPv4 and IPv6; the port is 0 if unset */
-    struct sl_address_lock locks[2], whole;
+    struct sl_address_lock locks[2], device_lock;
     pid_t refused; /* the process that tried to take an address, as named in the alarm */
 };
 

@@ -30,15 +30,15 @@ struct arguments {
     char text[ARGUMENTS_MAX][ARGUMENT_BYTES];
 };
 
-__attribute__((format(printf, 2, 3))) static void add_argument(struct arguments *a,
+__attribute__((format(printf, 2, 3))) static void add_argument(struct arguments *args,
                                                                const char *format, ...)
 {
     va_list list;
     va_start(list, format);
-    vsnprintf(a->text[a->count], ARGUMENT_BYTES, format, list);
+    vsnprintf(args->text[args->count], ARGUMENT_BYTES, format, list);
     va_end(list);
-    a->value[a->count] = a->text[a->count];
-    a->count++;
+    args->value[args->count] = args->text[args->count];
+    args->count++;
 }
 
 /* Format the CPUs that are in `set` but not in `except`, as in "0,1,4". */
@@ -67,9 +67,10 @@ static int format_lcores(const struct sl_eal_config *config, char *out, size_t o
     size_t at = (size_t)snprintf(out, out_bytes, "0@(%s)", spare[0] != '\0' ? spare : all);
     for (unsigned w = 0; w < config->workers && at < out_bytes; w++) {
         if (config->cpu_count == 0)
-            at += (size_t)snprintf(out + at, out_bytes - at, ",%u@(%s)", sl_eal_lcore(w), all);
+            at +=
+                (size_t)snprintf(out + at, out_bytes - at, ",%u@(%s)", sl_eal_worker_lcore(w), all);
         else
-            at += (size_t)snprintf(out + at, out_bytes - at, ",%u@%u", sl_eal_lcore(w),
+            at += (size_t)snprintf(out + at, out_bytes - at, ",%u@%u", sl_eal_worker_lcore(w),
                                    config->cpus[w % config->cpu_count]);
     }
     return at < out_bytes ? 0 : -ENAMETOOLONG;
@@ -136,7 +137,7 @@ static int choose_page_type(const struct sl_eal_config *config)
     return -ENOMEM;
 }
 
-static int add_port_arguments(struct arguments *a, const struct sl_eal_config *config)
+static int add_port_arguments(struct arguments *args, const struct sl_eal_config *config)
 {
     char value[ARGUMENT_BYTES - 16];
     bool has_pci = false;
@@ -148,51 +149,51 @@ static int add_port_arguments(struct arguments *a, const struct sl_eal_config *c
         if (rc != 0)
             return rc;
         if (value[0] != '\0')
-            add_argument(a, "%s", value);
+            add_argument(args, "%s", value);
     }
     if (!has_pci)
-        add_argument(a, "--no-pci");
+        add_argument(args, "--no-pci");
     return 0;
 }
 
-static int build_arguments(struct arguments *a, const struct sl_eal_config *config, bool huge)
+static int build_arguments(struct arguments *args, const struct sl_eal_config *config, bool huge)
 {
     char value[ARGUMENT_BYTES - 16];
-    a->count = 0;
-    add_argument(a, "starlingd");
+    args->count = 0;
+    add_argument(args, "starlingd");
     int rc = format_lcores(config, value, sizeof(value));
     if (rc != 0)
         return rc;
-    add_argument(a, "--lcores=%s", value);
-    add_argument(a, "--main-lcore=0");
-    add_argument(a, "-m");
-    add_argument(a, "%u", config->memory_mb - (huge ? 0 : config->unused_mb));
+    add_argument(args, "--lcores=%s", value);
+    add_argument(args, "--main-lcore=0");
+    add_argument(args, "-m");
+    add_argument(args, "%u", config->memory_mb - (huge ? 0 : config->unused_mb));
     if (config->telemetry) { /* a fixed prefix lets DPDK replace a stale socket */
-        add_argument(a, "--file-prefix=starling");
+        add_argument(args, "--file-prefix=starling");
     } else {
-        add_argument(a, "--file-prefix=starling-%d", (int)getpid());
-        add_argument(a, "--no-telemetry");
+        add_argument(args, "--file-prefix=starling-%d", (int)getpid());
+        add_argument(args, "--no-telemetry");
     }
-    add_argument(a, "--log-level=error");
+    add_argument(args, "--log-level=error");
     if (huge) {
-        add_argument(a, "--in-memory");
+        add_argument(args, "--in-memory");
     } else {
-        add_argument(a, "--no-huge");
-        add_argument(a, "--no-shconf");
+        add_argument(args, "--no-huge");
+        add_argument(args, "--no-shconf");
     }
-    rc = add_port_arguments(a, config);
-    a->value[a->count] = NULL;
+    rc = add_port_arguments(args, config);
+    args->value[args->count] = NULL;
     return rc;
 }
 
-static int prepare_arguments(struct arguments *a, const struct sl_eal_config *config, bool *huge)
+static int prepare_arguments(struct arguments *args, const struct sl_eal_config *config, bool *huge)
 {
     int rc = sl_eal_check_cpus(config->cpus, config->cpu_count);
     if (rc != 0)
         return rc;
     rc = choose_page_type(config);
     *huge = rc == 1;
-    return rc < 0 ? rc : build_arguments(a, config, *huge);
+    return rc < 0 ? rc : build_arguments(args, config, *huge);
 }
 
 /*
@@ -214,8 +215,8 @@ static void log_eal_output(int rc, char *lines)
 }
 
 /*
- * The EAL creates this directory even if it stays empty. Remove it now, so that a SIGKILL leaves
- * nothing behind.
+ * The EAL creates its runtime directory even if it stays empty. Remove it now, so that a SIGKILL
+ * leaves nothing behind.
  */
 static void remove_runtime_directory(void)
 {
@@ -228,41 +229,41 @@ static void remove_runtime_directory(void)
  * Redirect stderr to /dev/null during initialization, because the EAL duplicates fatal errors
  * there.
  */
-static int run_eal_init(struct arguments *a, FILE *log)
+static int run_eal_init(struct arguments *args, FILE *log)
 {
-    int quiet = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    int null_fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
     int standard_error = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
     rte_log_set_global_level(RTE_LOG_ERR);
     rte_openlog_stream(log);
-    dup2(quiet, STDERR_FILENO);
+    dup2(null_fd, STDERR_FILENO);
     /*
      * Make the telemetry and memif sockets that the EAL creates private to this user, because any
      * client could monopolize them.
      */
     const mode_t mask = umask(077);
-    int rc = rte_eal_init(a->count, a->value) < 0 ? -(rte_errno != 0 ? rte_errno : EIO) : 0;
+    int rc = rte_eal_init(args->count, args->value) < 0 ? -(rte_errno != 0 ? rte_errno : EIO) : 0;
     umask(mask);
     dup2(standard_error, STDERR_FILENO);
     rte_openlog_stream(NULL);
     close(standard_error);
-    close(quiet);
+    close(null_fd);
     return rc;
 }
 
 int sl_eal_start(const struct sl_eal_config *config)
 {
-    struct arguments *a = calloc(1, sizeof(*a));
+    struct arguments *args = calloc(1, sizeof(*args));
     char *lines = NULL;
     size_t lines_bytes = 0;
     FILE *capture = open_memstream(&lines, &lines_bytes);
-    SL_ASSERT(a != NULL && capture != NULL);
+    SL_ASSERT(args != NULL && capture != NULL);
     /* libxdp would pin its dispatcher in /sys/fs/bpf, where a sandboxed node cannot remove it. */
     setenv("LIBXDP_SKIP_DISPATCHER", "1", 0);
     bool huge = false;
-    int rc = prepare_arguments(a, config, &huge);
+    int rc = prepare_arguments(args, config, &huge);
     if (rc == 0) {
         sl_driver_filter_limit_to_ports(config->specs);
-        rc = run_eal_init(a, capture);
+        rc = run_eal_init(args, capture);
         sl_driver_filter_limit_to_ports(NULL);
         fflush(capture);
         remove_runtime_directory();
@@ -275,7 +276,7 @@ int sl_eal_start(const struct sl_eal_config *config)
     }
     fclose(capture);
     free(lines);
-    free(a);
+    free(args);
     return rc;
 }
 

@@ -38,7 +38,7 @@ void sl_eal_stop(void);
 /* Return 0 if this process may use all of the CPUs, or log the error and return -EINVAL. */
 int sl_eal_check_cpus(const uint16_t *cpus, uint32_t cpu_count);
 
-static inline unsigned sl_eal_lcore(unsigned worker)
+static inline unsigned sl_eal_worker_lcore(unsigned worker)
 {
     return worker + 1;
 }

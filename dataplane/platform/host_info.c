@@ -171,16 +171,16 @@ bool sl_has_shared_subnet_problem(const char *root, const struct sl_config *c, c
     if (a.interface[0] == '\0' || b.interface[0] == '\0' || strcmp(a.interface, b.interface) == 0 ||
         ((a.address ^ b.address) & a.mask & b.mask) != 0)
         return false;
-    const bool filters = read_ipv4_sysctl(root, &a, "rp_filter") == 1 ||
-                         read_ipv4_sysctl(root, &b, "rp_filter") == 1;
+    const bool strict_rp_filter = read_ipv4_sysctl(root, &a, "rp_filter") == 1 ||
+                                  read_ipv4_sysctl(root, &b, "rp_filter") == 1;
     const bool arp_flux = read_ipv4_sysctl(root, &a, "arp_ignore") == 0 ||
                           read_ipv4_sysctl(root, &b, "arp_ignore") == 0;
     snprintf(errbuf, errbuf_size,
              "%s and %s are in the same subnet, so the kernel may drop the packets of one plane; "
              "use a separate subnet for each plane, or run `sysctl%s%s`",
-             a.interface, b.interface, filters ? " net.ipv4.conf.all.rp_filter=2" : "",
+             a.interface, b.interface, strict_rp_filter ? " net.ipv4.conf.all.rp_filter=2" : "",
              arp_flux ? " net.ipv4.conf.all.arp_ignore=1" : "");
-    return filters || arp_flux;
+    return strict_rp_filter || arp_flux;
 }
 
 /* ---- VM clock ---- */

@@ -26,10 +26,10 @@
 
 /* ---- Checks before EAL initialization, whose own errors are unhelpful ---- */
 
-static int platform_check_host(const struct sl_options *o)
+static int check_device_unused_by_host(const struct sl_options *o)
 {
     char errbuf[SL_OPTIONS_ERRBUF_SIZE], where[SL_OPTIONS_ERRBUF_SIZE];
-    const int rc = sl_host_guard_check(&o->port, errbuf, sizeof(errbuf));
+    const int rc = sl_host_guard_check_interface_unused(&o->port, errbuf, sizeof(errbuf));
     if (rc == 0)
         return 0;
     sl_options_format_source(o, "port", "device", where, sizeof(where));
@@ -47,7 +47,7 @@ static int platform_check_address(const struct sl_options *o)
     char where[SL_OPTIONS_ERRBUF_SIZE], address[SL_HOST_USE_SIZE];
     if (!polls_interface || !sl_kernel_has_address(o->port.device, o->v4.set ? o->v4.address : NULL,
                                                    o->v6.set ? o->v6.address : NULL, address))
-        return platform_check_host(o);
+        return check_device_unused_by_host(o);
     sl_options_format_source(o, "port", strchr(address, ':') != NULL ? "address6" : "address",
                              where, sizeof(where));
     SL_LOG(SL_LOG_ERROR, "%s: port %s: the kernel has %s, which is also this node's address; %s",
@@ -125,10 +125,10 @@ static int check_and_prepare_port(const struct sl_options *o)
  * Return true for the default setup, one worker on one kernel UDP port, for which memory use is
  * minimized.
  */
-static bool is_single_udp_worker(const struct sl_platform *s)
+static bool is_single_udp_worker(const struct sl_platform *platform)
 {
-    return s->options->port.kind == SL_PORT_UDP && s->workers == 1 && s->options->plane == 0 &&
-           !sl_options_has_plane_b(s->options);
+    return platform->options->port.kind == SL_PORT_UDP && platform->workers == 1 &&
+           platform->options->plane == 0 && !sl_options_has_plane_b(platform->options);
 }
 
 /*
@@ -144,33 +144,37 @@ static unsigned packets_per_queue(const struct sl_options *o)
     return rte_align32pow2(o->rx_descriptors) + rte_align32pow2(o->tx_descriptors) + 2047;
 }
 
-static int platform_check_memory(struct sl_platform *all, uint32_t count)
+static int platform_check_memory(struct sl_platform *platforms, uint32_t count)
 {
-    const struct sl_options *o = all->options;
+    const struct sl_options *o = platforms->options;
     unsigned packets = 0, buffer_bytes = 0;
-    for (const struct sl_platform *s = all; s < all + count; s++) {
-        packets += s->workers * packets_per_queue(s->options);
-        buffer_bytes = RTE_MAX(buffer_bytes, sl_port_spec_mbuf_data_size(&s->options->port));
+    for (const struct sl_platform *platform = platforms; platform < platforms + count; platform++) {
+        packets += platform->workers * packets_per_queue(platform->options);
+        buffer_bytes = RTE_MAX(buffer_bytes, sl_port_spec_mbuf_data_size(&platform->options->port));
     }
-    all->needed_mb = sl_runtime_memory_mb(&o->config, all->workers, packets, buffer_bytes);
-    if (all->needed_mb <= o->memory_mb)
+    platforms->needed_mb =
+        sl_runtime_memory_mb(&o->config, platforms->workers, packets, buffer_bytes);
+    if (platforms->needed_mb <= o->memory_mb)
         return 0;
     char where[SL_OPTIONS_ERRBUF_SIZE];
     sl_options_format_source(o, "eal", "memory", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR,
            "%s: %u MB is not enough for %u members and %u queues with %u-byte packets; set memory "
            "= %uMiB or more",
-           where, o->memory_mb, o->config.max_members, count * all->workers, o->port.packet_bytes,
-           all->needed_mb);
+           where, o->memory_mb, o->config.max_members, count * platforms->workers,
+           o->port.packet_bytes, platforms->needed_mb);
     return -ENOMEM;
 }
 
-/* With two planes, a missing port starts out as lost instead of failing startup. */
-static int start_eal(struct sl_platform *all, uint32_t count)
+/*
+ * Check the ports and initialize the EAL. With two planes, one missing device does not fail
+ * startup; its port is marked `is_lost` instead.
+ */
+static int start_eal(struct sl_platform *platforms, uint32_t count)
 {
-    const struct sl_options *o = all->options;
+    const struct sl_options *o = platforms->options;
     struct sl_eal_config eal = {
-        .workers = all->workers,
+        .workers = platforms->workers,
         .huge = (enum sl_huge)o->huge,
         .memory_mb = o->memory_mb,
         .cpus = o->cpus,
@@ -181,78 +185,78 @@ static int start_eal(struct sl_platform *all, uint32_t count)
      * DPDK keeps metadata for every page, even unused ones, so request only what is needed. The
      * estimate is accurate enough only with sl_packet_pool_create_dense().
      */
-    if (is_single_udp_worker(all))
-        eal.unused_mb = o->memory_mb - all->needed_mb +
+    if (is_single_udp_worker(platforms))
+        eal.unused_mb = o->memory_mb - platforms->needed_mb +
                         (uint32_t)(sl_engine_arena_bytes(&o->config, NULL) >> 20);
     for (uint32_t i = 0; i < count; i++) {
-        const int rc = check_and_prepare_port(all[i].options);
+        const int rc = check_and_prepare_port(platforms[i].options);
         if (rc != 0 && rc != -EAGAIN)
             return rc;
-        eal.specs[i] = &all[i].options->port;
-        eal.is_missing[i] = all[i].port.is_lost = rc != 0;
+        eal.specs[i] = &platforms[i].options->port;
+        eal.is_missing[i] = platforms[i].port.is_lost = rc != 0;
     }
     return eal.is_missing[0] && eal.is_missing[1] ? -ENODEV : sl_eal_start(&eal);
 }
 
-static bool is_first_user_of_pool(const struct sl_platform *s, unsigned worker)
+static bool is_first_user_of_pool(const struct sl_platform *platform, unsigned worker)
 {
     for (unsigned i = 0; i < worker; i++)
-        if (s->packets[i] == s->packets[worker])
+        if (platform->packets[i] == platform->packets[worker])
             return false;
     return true;
 }
 
-static void platform_free_pools(struct sl_platform *s)
+static void platform_free_pools(struct sl_platform *platform)
 {
-    for (unsigned i = s->workers; i-- > 0;)
-        if (is_first_user_of_pool(s, i))
-            rte_mempool_free(s->packets[i]);
+    for (unsigned i = platform->workers; i-- > 0;)
+        if (is_first_user_of_pool(platform, i))
+            rte_mempool_free(platform->packets[i]);
 }
 
 /* Creates one pool for all workers on a NUMA node, because one worker may free what another
  * received. */
-static int create_numa_pool(struct sl_platform *s, const struct sl_options *o, const int *sockets,
-                            unsigned worker)
+static int create_numa_pool(struct sl_platform *platform, const struct sl_options *o,
+                            const int *sockets, unsigned worker)
 {
     char name[RTE_MEMPOOL_NAMESIZE];
     unsigned sharing = 0;
-    for (unsigned i = s->workers; i-- > worker;)
+    for (unsigned i = platform->workers; i-- > worker;)
         sharing += sockets[i] == sockets[worker];
     snprintf(name, sizeof(name), "packets%u", o->plane * SL_WORKERS_MAX + worker);
     const unsigned packets = sharing * packets_per_queue(o),
                    buffer_bytes = sl_port_spec_mbuf_data_size(&o->port);
     struct rte_mempool *pool =
-        is_single_udp_worker(s)
+        is_single_udp_worker(platform)
             ? sl_packet_pool_create_dense(name, packets, buffer_bytes)
             : sl_packet_pool_create(name, packets, buffer_bytes, sockets[worker]);
-    for (unsigned i = worker; i < s->workers; i++)
+    for (unsigned i = worker; i < platform->workers; i++)
         if (sockets[i] == sockets[worker])
-            s->packets[i] = pool;
+            platform->packets[i] = pool;
     return pool != NULL ? 0 : -ENOMEM;
 }
 
-static int create_pools(struct sl_platform *s, const struct sl_options *o)
+static int create_pools(struct sl_platform *platform, const struct sl_options *o)
 {
     int sockets[SL_WORKERS_MAX], rc = 0;
-    for (unsigned i = 0; i < s->workers; i++)
-        sockets[i] = sl_lcore_socket(sl_eal_lcore(i));
-    for (unsigned i = 0; i < s->workers && rc == 0; i++)
-        if (s->packets[i] == NULL)
-            rc = create_numa_pool(s, o, sockets, i);
+    for (unsigned i = 0; i < platform->workers; i++)
+        sockets[i] = sl_lcore_socket(sl_eal_worker_lcore(i));
+    for (unsigned i = 0; i < platform->workers && rc == 0; i++)
+        if (platform->packets[i] == NULL)
+            rc = create_numa_pool(platform, o, sockets, i);
     if (rc != 0) {
         SL_LOG(SL_LOG_ERROR, "cannot create the packet pool: %s; raise eal.memory",
                rte_strerror(rte_errno));
-        platform_free_pools(s);
+        platform_free_pools(platform);
     }
     return rc;
 }
 
-static struct sl_port_config platform_port_config(const struct sl_platform *s,
-                                                  const struct sl_options *o)
+static struct sl_port_config make_port_config(const struct sl_platform *platform,
+                                              const struct sl_options *o)
 {
     struct sl_port_config config = {
         .spec = o->port,
-        .queues = (uint16_t)s->workers,
+        .queues = (uint16_t)platform->workers,
         .mtu = (uint16_t)o->mtu,
         .udp_port = (uint16_t)o->udp_port,
         .ecmp_ports = (uint16_t)o->ecmp_ports,
@@ -261,7 +265,7 @@ static struct sl_port_config platform_port_config(const struct sl_platform *s,
         config.rx_descriptors = (uint16_t)o->rx_descriptors;
         config.tx_descriptors = (uint16_t)o->tx_descriptors;
     }
-    memcpy(config.pool, s->packets, sizeof(config.pool));
+    memcpy(config.pool, platform->packets, sizeof(config.pool));
     memcpy(config.v4.ip, o->v4.address, sizeof(config.v4.ip));
     memcpy(config.v6.ip, o->v6.address, sizeof(config.v6.ip));
     config.v4.set = o->v4.set;
@@ -284,152 +288,157 @@ static struct sl_net_family make_net_family(const struct sl_options_family *from
     return to;
 }
 
-static void init_net(struct sl_platform *s, const struct sl_options *o)
+static void init_net(struct sl_platform *platform, const struct sl_options *o)
 {
-    s->net = (struct sl_net){
-        .mac = s->port.mac,
+    platform->net = (struct sl_net){
+        .mac = platform->port.mac,
         .v4 = make_net_family(&o->v4),
         .v6 = make_net_family(&o->v6),
         .vlan_id = (uint16_t)o->vlan,
         .dscp = (uint8_t)o->dscp,
         .hop_limit = 64,
         .udp_port = (uint16_t)o->udp_port,
-        .udp_ports = (uint16_t)RTE_MAX(s->port.rss.known ? s->port.rss.ports : 0u,
-                                       s->workers + o->ecmp_ports),
+        .udp_ports = (uint16_t)RTE_MAX(platform->port.rss.known ? platform->port.rss.ports : 0u,
+                                       platform->workers + o->ecmp_ports),
         .ecmp_ports = (uint8_t)o->ecmp_ports,
-        .rss = s->port.rss.known ? &s->port.rss : NULL,
-        .mtu = s->port.mtu,
-        .rx_checksum = s->port.rx_checksum,
-        .tx_checksum_ipv4 = s->port.tx_checksum_ipv4,
-        .tx_checksum_udp = s->port.tx_checksum_udp,
+        .rss = platform->port.rss.known ? &platform->port.rss : NULL,
+        .mtu = platform->port.mtu,
+        .rx_checksum = platform->port.rx_checksum,
+        .tx_checksum_ipv4 = platform->port.tx_checksum_ipv4,
+        .tx_checksum_udp = platform->port.tx_checksum_udp,
     };
     if (o->port.is_shared) /* leave the MAC-derived link-local address to the kernel */
-        memcpy(s->net.link_local, s->net.v6.address, sizeof(s->net.link_local));
+        memcpy(platform->net.link_local, platform->net.v6.address,
+               sizeof(platform->net.link_local));
     else
-        sl_nd_link_local(s->net.link_local, &s->port.mac);
+        sl_nd_derive_link_local(platform->net.link_local, &platform->port.mac);
     if (o->port.kind == SL_PORT_UDP) { /* the kernel routes packets and computes checksums */
-        s->net.shares_address = true;
-        s->net.v4.prefix_bits = s->net.v6.prefix_bits = 0;
-        s->net.rx_checksum = s->net.tx_checksum_ipv4 = s->net.tx_checksum_udp = true;
+        platform->net.shares_address = true;
+        platform->net.v4.prefix_bits = platform->net.v6.prefix_bits = 0;
+        platform->net.rx_checksum = platform->net.tx_checksum_ipv4 = platform->net.tx_checksum_udp =
+            true;
     }
 }
 
 /* Check the MTU of the open port. If port.mtu is unset, it is not known any earlier. */
-static int platform_check_mtu(const struct sl_platform *s, const struct sl_options *o)
+static int platform_check_mtu(const struct sl_platform *platform, const struct sl_options *o)
 {
     uint32_t headers = o->v6.set ? 48 : 28;
-    if (o->config.frame_bytes + headers <= s->port.mtu)
+    if (o->config.frame_bytes + headers <= platform->port.mtu)
         return 0;
     SL_LOG(SL_LOG_ERROR,
            "port %s: MTU %u is too small for a UDP payload of %u bytes; set max_udp_payload = %u",
-           o->port.text, s->port.mtu, o->config.frame_bytes, s->port.mtu - headers);
+           o->port.text, platform->port.mtu, o->config.frame_bytes, platform->port.mtu - headers);
     return -EMSGSIZE;
 }
 
 /* Closing returns all mbufs to their pools, unless the port has `keeps_mbufs` set. */
-static void platform_close_port(struct sl_platform *s)
+static void platform_close_port(struct sl_platform *platform)
 {
     /*
      * Have the broker remove the memif socket file. The sandboxed driver cannot remove it, and
      * crashes if a client connects after the port is closed.
      */
-    if (s->port.is_open && sl_memif_is_server(&s->options->port))
-        (void)sl_broker_run_job(sl_socket_file_remove, s->options->port.device, NULL);
-    sl_port_close(&s->port);
-    for (unsigned i = 0; i < s->workers && !s->port.keeps_mbufs; i++)
-        SL_ASSERT(rte_mempool_in_use_count(s->packets[i]) == 0);
+    if (platform->port.is_open && sl_memif_is_server(&platform->options->port))
+        (void)sl_broker_run_job(sl_socket_file_remove, platform->options->port.device, NULL);
+    sl_port_close(&platform->port);
+    for (unsigned i = 0; i < platform->workers && !platform->port.keeps_mbufs; i++)
+        SL_ASSERT(rte_mempool_in_use_count(platform->packets[i]) == 0);
 }
 
-static void platform_release(struct sl_platform *s)
+static void release_port_and_pools(struct sl_platform *platform)
 {
-    platform_close_port(s);
+    platform_close_port(platform);
     if (!sl_port_any_left_open())
-        platform_free_pools(s);
+        platform_free_pools(platform);
 }
 
-int sl_platform_reopen(struct sl_platform *s, uint64_t missed)
+int sl_platform_reopen(struct sl_platform *platform, uint64_t missed)
 {
-    const struct sl_options *o = s->options;
-    struct sl_port_config config = platform_port_config(s, o);
-    platform_close_port(s);
+    const struct sl_options *o = platform->options;
+    struct sl_port_config config = make_port_config(platform, o);
+    platform_close_port(platform);
     int rc = o->port.kind == SL_PORT_UDP ? 0 : sl_port_replug(&config);
     if (rc == 0)
-        rc = sl_port_open(&s->port, &config);
+        rc = sl_port_open(&platform->port, &config);
     if (rc == 0)
-        rc = platform_check_mtu(s, o);
+        rc = platform_check_mtu(platform, o);
     if (rc != 0)
         return rc;
-    s->port.missed_earlier = missed;
-    init_net(s, o);
+    platform->port.missed_before_reopen = missed;
+    init_net(platform, o);
     return 0;
 }
 
 /* Create the pools and open the port. On failure, release both. */
-static int open_port(struct sl_platform *s)
+static int open_port(struct sl_platform *platform)
 {
-    const struct sl_options *o = s->options;
-    int rc = create_pools(s, o);
+    const struct sl_options *o = platform->options;
+    int rc = create_pools(platform, o);
     if (rc != 0)
         return rc;
-    const struct sl_port_config config = platform_port_config(s, o);
-    if (!s->port.is_lost)
-        rc = sl_port_open(&s->port, &config);
+    const struct sl_port_config config = make_port_config(platform, o);
+    if (!platform->port.is_lost)
+        rc = sl_port_open(&platform->port, &config);
     if (rc != 0) {
-        platform_free_pools(s);
+        platform_free_pools(platform);
         return rc;
     }
-    rc = s->port.is_open ? platform_check_mtu(s, o) : 0;
+    rc = platform->port.is_open ? platform_check_mtu(platform, o) : 0;
     if (rc != 0)
-        platform_release(s);
+        release_port_and_pools(platform);
     else
-        init_net(s, o);
+        init_net(platform, o);
     return rc;
 }
 
-int sl_platform_plan_memory(struct sl_platform *all, struct sl_options *const *options,
+int sl_platform_plan_memory(struct sl_platform *platforms, struct sl_options *const *options,
                             uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
-        all[i] = (struct sl_platform){.options = options[i], .workers = options[i]->workers + 1};
-    return platform_check_memory(all, count);
+        platforms[i] =
+            (struct sl_platform){.options = options[i], .workers = options[i]->workers + 1};
+    return platform_check_memory(platforms, count);
 }
 
-int sl_platform_check_devices(const struct sl_platform *all, uint32_t count)
+int sl_platform_check_devices(const struct sl_platform *platforms, uint32_t count)
 {
     uint32_t missing = 0;
-    for (const struct sl_platform *s = all; s < all + count; s++) {
-        if (all[0].options->lacks_address && all[count - 1].options->lacks_address)
+    for (const struct sl_platform *platform = platforms; platform < platforms + count; platform++) {
+        if (platforms[0].options->lacks_address && platforms[count - 1].options->lacks_address)
             break; /* not an error, because the node would wait for an address */
-        int rc = platform_check_device(s->options);
+        int rc = platform_check_device(platform->options);
         if (rc == 0)
-            rc = platform_check_address(s->options);
+            rc = platform_check_address(platform->options);
         if (rc != 0 && rc != -EAGAIN)
             return rc;
         missing += rc != 0;
     }
-    return missing == count ? -ENODEV
-                            : sl_eal_check_cpus(all->options->cpus, all->options->cpu_count);
+    return missing == count
+               ? -ENODEV
+               : sl_eal_check_cpus(platforms->options->cpus, platforms->options->cpu_count);
 }
 
-int sl_platform_open(struct sl_platform *all, struct sl_options *const *options, uint32_t count)
+int sl_platform_open(struct sl_platform *platforms, struct sl_options *const *options,
+                     uint32_t count)
 {
-    int rc = sl_platform_plan_memory(all, options, count);
+    int rc = sl_platform_plan_memory(platforms, options, count);
     if (rc == 0)
-        rc = start_eal(all, count);
+        rc = start_eal(platforms, count);
     for (uint32_t i = 0; i < count && rc == 0; i++) {
-        rc = open_port(&all[i]);
+        rc = open_port(&platforms[i]);
         if (rc != 0)
-            sl_platform_close(all, i);
+            sl_platform_close(platforms, i);
     }
     return rc;
 }
 
-void sl_platform_close(struct sl_platform *all, uint32_t count)
+void sl_platform_close(struct sl_platform *platforms, uint32_t count)
 {
     bool had_memif = false;
     for (uint32_t i = 0; i < count; i++) {
-        had_memif |= all[i].options->port.kind == SL_PORT_MEMIF;
-        platform_release(&all[i]);
+        had_memif |= platforms[i].options->port.kind == SL_PORT_MEMIF;
+        release_port_and_pools(&platforms[i]);
     }
     /*
      * Skip rte_eal_cleanup() if a port is still open or memif was used. With memif, it would unmap

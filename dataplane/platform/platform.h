@@ -24,27 +24,28 @@ struct sl_platform {
  * missing. On failure, log the error, release everything, and return -errno. An unlogged -EAGAIN
  * from sl_eal_start() means that the caller must re-execute the program.
  */
-int sl_platform_open(struct sl_platform *all, struct sl_options *const *options, uint32_t count);
+int sl_platform_open(struct sl_platform *platforms, struct sl_options *const *options,
+                     uint32_t count);
 
 /*
- * The side-effect-free checks of sl_platform_open(). The first fills in `all` and checks
+ * The side-effect-free checks of sl_platform_open(). The first fills in `platforms` and checks
  * eal.memory; the second then checks devices and CPUs. Return 0, or log the error and return
  * -errno.
  */
-int sl_platform_plan_memory(struct sl_platform *all, struct sl_options *const *options,
+int sl_platform_plan_memory(struct sl_platform *platforms, struct sl_options *const *options,
                             uint32_t count);
-int sl_platform_check_devices(const struct sl_platform *all, uint32_t count);
+int sl_platform_check_devices(const struct sl_platform *platforms, uint32_t count);
 
 /*
  * Close the port and reopen it by name. Workers must not be using it or holding its mbufs. `missed`
  * carries over the old port's RX miss count. Return 0, or log the error and return -errno.
  */
-int sl_platform_reopen(struct sl_platform *s, uint64_t missed);
+int sl_platform_reopen(struct sl_platform *platform, uint64_t missed);
 
 /*
  * Close the ports and free the pools. Close the runtime first. An assertion fails if an mbuf has
  * leaked, unless the port has `keeps_mbufs` set.
  */
-void sl_platform_close(struct sl_platform *all, uint32_t count);
+void sl_platform_close(struct sl_platform *platforms, uint32_t count);
 
 __END_DECLS

@@ -35,13 +35,13 @@ struct cause {
 static struct cause find_udp_down_cause(const struct sl_options *o, const struct sl_port *port)
 {
     struct cause cause = {"the link is down", "check `ip link`, the cable, and the switch"};
-    int refusal = sl_port_persistent_send_error(port);
+    int send_error = sl_port_persistent_send_error(port);
     if (o->lacks_address) {
         snprintf(cause.what, sizeof(cause.what), "this host no longer has an IP address");
         cause.advice = "check `ip address`; the node resumes as soon as an IP address is available";
-    } else if (refusal != 0) {
+    } else if (send_error != 0) {
         snprintf(cause.what, sizeof(cause.what), "this host cannot send the node's packets: %s",
-                 strerror(refusal));
+                 strerror(send_error));
         cause.advice = "check the outbound firewall rules (`nft list ruleset`) and the route to a "
                        "member (`ip route get ADDRESS`)";
     }
@@ -113,8 +113,8 @@ static void update_link_alarm(struct sl_alarms *alarms, const struct sl_options 
 /* Time allowed for the memif handshake. */
 #define HANDSHAKE_NS SL_SECOND_NS
 /*
- * Interval between attempts to connect to a memif server. A hung server blocks this thread for half
- * of it.
+ * Interval between attempts to connect to a memif server. If the server hangs, each attempt blocks
+ * the control thread for half of this interval.
  */
 #define REDIAL_NS    200000000ull
 
@@ -132,102 +132,103 @@ static void update_link_alarm(struct sl_alarms *alarms, const struct sl_options 
 #define TRIES_SHOWN 8
 
 /*
- * A memif client connects only when its port is opened, so reopen it once the server is back. A
- * server accepts new clients without that.
+ * Return true if this port is a disconnected memif client whose server is listening again. A client
+ * connects only when its port is opened, so the port must then be reopened.
  */
-static bool should_reconnect_memif(struct sl_port_mgr *k)
+static bool should_reconnect_memif(struct sl_port_mgr *mgr)
 {
-    const struct sl_port_spec *spec = &k->options->port;
+    const struct sl_port_spec *spec = &mgr->options->port;
     uint64_t now_ns = sl_loop_now_ns();
     if (spec->kind != SL_PORT_MEMIF || sl_memif_is_server(spec))
         return false;
-    if (k->reported_link == SL_LINK_UP || now_ns < k->redial_ns)
+    if (mgr->reported_link == SL_LINK_UP || now_ns < mgr->redial_ns)
         return false;
     bool is_served = sl_memif_server_is_up(spec);
-    k->redial_ns = now_ns + (is_served ? HANDSHAKE_NS : REDIAL_NS);
+    mgr->redial_ns = now_ns + (is_served ? HANDSHAKE_NS : REDIAL_NS);
     return is_served;
 }
 
-static void update_seed_addresses(struct sl_port_mgr *k, const struct sl_joiner *joiner)
+static void update_seed_addresses(struct sl_port_mgr *mgr, const struct sl_joiner *joiner)
 {
     static struct sl_seed_state states[SL_SEEDS_MAX]; /* too large for the stack */
-    if (!k->options->auto_address || k->seed_results == joiner->results)
+    if (!mgr->options->auto_address || mgr->seed_results == joiner->results)
         return;
-    k->seed_results = joiner->results;
+    mgr->seed_results = joiner->results;
     const uint32_t configured =
         sl_resolver_get_seed_states(joiner->resolver, states) - joiner->added_count;
-    sl_host_address_record_seeds(&k->search, k->options, states + joiner->added_count, configured);
-    k->address_ns = 0;
+    sl_host_address_record_seeds(&mgr->search, mgr->options, states + joiner->added_count,
+                                 configured);
+    mgr->address_ns = 0;
 }
 
 /*
  * Warn once if the interface's MTU is too small. The engine can detect the loss of large frames,
  * but not that the local MTU is the cause.
  */
-static void report_small_mtu(struct sl_port_mgr *k)
+static void report_small_mtu(struct sl_port_mgr *mgr)
 {
     char errbuf[SL_OPTIONS_ERRBUF_SIZE];
-    bool is_short = !sl_host_address_check_mtu(k->options, errbuf, sizeof(errbuf));
-    if (is_short && !k->reported_small_mtu)
-        SL_LOG(SL_LOG_WARNING, "port %s: %s", k->options->port.text, errbuf);
-    k->reported_small_mtu = is_short;
+    bool is_short = !sl_host_address_check_mtu(mgr->options, errbuf, sizeof(errbuf));
+    if (is_short && !mgr->reported_small_mtu)
+        SL_LOG(SL_LOG_WARNING, "port %s: %s", mgr->options->port.text, errbuf);
+    mgr->reported_small_mtu = is_short;
 }
 
 /*
  * Give each address enough time for a reconnect attempt. Add jitter, because nodes that cycle
  * through addresses in lockstep might never meet.
  */
-static void start_address_attempt(struct sl_port_mgr *k)
+static void start_address_attempt(struct sl_port_mgr *mgr)
 {
-    const uint64_t min_ns = k->config->reconnect_interval_ns;
-    k->attempt_end_ns = sl_loop_now_ns() + min_ns + rte_rand_max(min_ns);
+    const uint64_t min_ns = mgr->config->reconnect_interval_ns;
+    mgr->attempt_end_ns = sl_loop_now_ns() + min_ns + rte_rand_max(min_ns);
 }
 
-static void log_address(const struct sl_port_mgr *k, const char *more)
+static void log_address(const struct sl_port_mgr *mgr, const char *suffix)
 {
-    const struct sl_options *o = k->options;
+    const struct sl_options *o = mgr->options;
     const struct sl_config *c = &o->config;
     const bool has_v4 = sl_endpoint_is_set(&c->v4), has_v6 = sl_endpoint_is_set(&c->v6);
-    SL_LOG(k->tries <= TRIES_SHOWN ? SL_LOG_NOTICE : SL_LOG_INFO,
+    SL_LOG(mgr->tries <= TRIES_SHOWN ? SL_LOG_NOTICE : SL_LOG_INFO,
            "port %s: %susing this host's address %s%s%s, because %s%s", o->port.text,
-           k->tries > 0 ? "no member replied to the previous address; " : "",
+           mgr->tries > 0 ? "no member replied to the previous address; " : "",
            has_v4 ? sl_endpoint_text(&c->v4).text : "", has_v4 && has_v6 ? " and " : "",
            has_v6 ? sl_endpoint_text(&c->v6).text : "",
-           o->auto_address ? o->address_reason : "it is configured", more);
+           o->auto_address ? o->address_reason : "it is configured", suffix);
 }
 
-static void init_reopen_state(struct sl_port_mgr *k)
+static void init_reopen_state(struct sl_port_mgr *mgr)
 {
-    k->redial_ns = sl_loop_now_ns() + HANDSHAKE_NS;
-    k->address_wait_ns = ADDRESS_NS_MIN;
-    k->interface = if_nametoindex(k->options->port.device);
-    start_address_attempt(k);
-    if (k->options->auto_address && !k->options->lacks_address)
-        log_address(k, "");
+    mgr->redial_ns = sl_loop_now_ns() + HANDSHAKE_NS;
+    mgr->address_wait_ns = ADDRESS_NS_MIN;
+    mgr->interface = if_nametoindex(mgr->options->port.device);
+    start_address_attempt(mgr);
+    if (mgr->options->auto_address && !mgr->options->lacks_address)
+        log_address(mgr, "");
 }
 
 /*
  * Keep an address once members reply to it, and try others until then. Return true if the address
  * changed.
  */
-static bool select_address(struct sl_port_mgr *k)
+static bool select_address(struct sl_port_mgr *mgr)
 {
-    struct sl_address_search *s = &k->search;
-    const struct sl_probe_counts counts = sl_engine_probe_counts(k->runtime->loop.engine);
-    if (counts.acked > s->at_move.acked && !k->plane->port->is_lost)
-        s->is_confirmed[0] = s->is_confirmed[1] = true;
-    s->seen = counts;
-    if (sl_host_address_update(k->options, s))
+    struct sl_address_search *search = &mgr->search;
+    const struct sl_probe_counts counts = sl_engine_probe_counts(mgr->runtime->loop.engine);
+    if (counts.acked > search->counts_at_change.acked && !mgr->plane->port->is_lost)
+        search->is_confirmed[0] = search->is_confirmed[1] = true;
+    search->seen = counts;
+    if (sl_host_address_update(mgr->options, search))
         return true;
-    if (k->tries > 0 && counts.acked > 0) {
-        k->tries = 0;
-        log_address(k, "");
+    if (mgr->tries > 0 && counts.acked > 0) {
+        mgr->tries = 0;
+        log_address(mgr, "");
     }
-    if (sl_loop_now_ns() < k->attempt_end_ns)
+    if (sl_loop_now_ns() < mgr->attempt_end_ns)
         return false;
-    start_address_attempt(k);
-    const bool has_moved = sl_host_address_try_next(k->options, s);
-    k->tries += has_moved;
+    start_address_attempt(mgr);
+    const bool has_moved = sl_host_address_try_next_candidate(mgr->options, search);
+    mgr->tries += has_moved;
     return has_moved;
 }
 
@@ -235,210 +236,213 @@ static bool select_address(struct sl_port_mgr *k)
  * Track changes to the host's address, such as from DHCP or a VM migration. Return true if the UDP
  * sockets must be reopened.
  */
-static bool poll_host_address(struct sl_port_mgr *k)
+static bool poll_host_address(struct sl_port_mgr *mgr)
 {
-    struct sl_options *o = k->options;
+    struct sl_options *o = mgr->options;
     uint64_t now_ns = sl_loop_now_ns();
-    bool is_lost = k->plane->port->is_lost; /* the port could not be opened last time */
-    if (o->port.kind != SL_PORT_UDP || now_ns < k->holdoff_ns ||
-        (!is_lost && !k->watch.addresses_changed &&
-         now_ns < RTE_MIN(k->address_ns, k->attempt_end_ns)))
+    bool is_lost = mgr->plane->port->is_lost; /* the port could not be opened last time */
+    if (o->port.kind != SL_PORT_UDP || now_ns < mgr->holdoff_ns ||
+        (!is_lost && !mgr->watch.addresses_changed &&
+         now_ns < RTE_MIN(mgr->address_ns, mgr->attempt_end_ns)))
         return false;
     const uint64_t cpu_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID);
-    bool has_moved = select_address(k) || if_nametoindex(o->port.device) != k->interface;
-    k->address_wait_ns = k->watch.addresses_changed
-                             ? ADDRESS_NS_MIN
-                             : RTE_MIN(2 * k->address_wait_ns,
-                                       o->lacks_address ? ADDRESS_NS_LACKING : ADDRESS_NS_MAX);
-    k->address_ns = now_ns + k->address_wait_ns;
-    report_small_mtu(k);
-    k->watch.addresses_changed = false;
-    __atomic_store_n(&k->plane->port->kernel_link,
+    bool has_moved = select_address(mgr) || if_nametoindex(o->port.device) != mgr->interface;
+    mgr->address_wait_ns = mgr->watch.addresses_changed
+                               ? ADDRESS_NS_MIN
+                               : RTE_MIN(2 * mgr->address_wait_ns,
+                                         o->lacks_address ? ADDRESS_NS_LACKING : ADDRESS_NS_MAX);
+    mgr->address_ns = now_ns + mgr->address_wait_ns;
+    report_small_mtu(mgr);
+    mgr->watch.addresses_changed = false;
+    __atomic_store_n(&mgr->plane->port->kernel_link,
                      sl_host_address_has_link(o) ? SL_LINK_UP : SL_LINK_DOWN, __ATOMIC_RELAXED);
     /*
      * Rate-limit by CPU time: a check lists the host's addresses several times, and there may be
      * thousands.
      */
     const uint64_t elapsed_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID) - cpu_ns;
-    k->holdoff_ns = now_ns + RTE_MIN(HOLDOFF_FACTOR * elapsed_ns, ADDRESS_NS_MAX);
+    mgr->holdoff_ns = now_ns + RTE_MIN(HOLDOFF_FACTOR * elapsed_ns, ADDRESS_NS_MAX);
     return (has_moved || is_lost) && !o->lacks_address;
 }
 
-static bool is_xdp_program_missing(const struct sl_port_mgr *k)
+static bool is_xdp_program_missing(const struct sl_port_mgr *mgr)
 {
-    return k->options->port.kind == SL_PORT_AF_XDP && k->watch.own_program != 0 &&
-           k->watch.program == 0;
+    return mgr->options->port.kind == SL_PORT_AF_XDP && mgr->watch.own_program != 0 &&
+           mgr->watch.program == 0;
 }
 
 /* Return true if the port needs to be reopened and its device is ready. */
-static bool should_reopen(struct sl_port_mgr *k)
+static bool should_reopen_port(struct sl_port_mgr *mgr)
 {
     char errbuf[SL_OPTIONS_ERRBUF_SIZE];
-    if (sl_loop_now_ns() < k->reopen_ns)
+    if (sl_loop_now_ns() < mgr->reopen_ns)
         return false;
-    if (should_reconnect_memif(k) || poll_host_address(k))
+    if (should_reconnect_memif(mgr) || poll_host_address(mgr))
         return true;
-    const enum sl_port_kind kind = k->options->port.kind;
+    const enum sl_port_kind kind = mgr->options->port.kind;
     if (kind == SL_PORT_AF_XDP)
-        return k->watch.replaced || is_xdp_program_missing(k);
-    const bool is_awaited = k->plane->port->is_lost && kind != SL_PORT_UDP && kind != SL_PORT_MEMIF;
-    if (!is_awaited && !k->watch.replaced)
+        return mgr->watch.replaced || is_xdp_program_missing(mgr);
+    const bool is_awaited =
+        mgr->plane->port->is_lost && kind != SL_PORT_UDP && kind != SL_PORT_MEMIF;
+    if (!is_awaited && !mgr->watch.replaced)
         return false;
-    return sl_port_spec_check(&k->options->port, errbuf, sizeof(errbuf)) == 0;
+    return sl_port_spec_check(&mgr->options->port, errbuf, sizeof(errbuf)) == 0;
 }
 
 /* Retry with exponential backoff. The interface may have been deleted again or may not be ready. */
-static void schedule_reopen(struct sl_port_mgr *k, int error)
+static void schedule_reopen(struct sl_port_mgr *mgr, int error)
 {
-    k->reported_link = SL_LINK_GONE;
-    k->reopen_wait_ns =
-        k->reopen_wait_ns == 0 ? REOPEN_NS_MIN : RTE_MIN(2 * k->reopen_wait_ns, REOPEN_NS_MAX);
-    k->reopen_ns = sl_loop_now_ns() + k->reopen_wait_ns;
-    sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(k->options), 0,
+    mgr->reported_link = SL_LINK_GONE;
+    mgr->reopen_wait_ns =
+        mgr->reopen_wait_ns == 0 ? REOPEN_NS_MIN : RTE_MIN(2 * mgr->reopen_wait_ns, REOPEN_NS_MAX);
+    mgr->reopen_ns = sl_loop_now_ns() + mgr->reopen_wait_ns;
+    sl_alarms_raise(mgr->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(mgr->options), 0,
                     "see the previous log message for how to fix this; the node keeps retrying",
-                    "port %s: cannot be reopened: %s; %s", k->options->port.text, strerror(-error),
-                    link_failure_impact_text(k->options));
+                    "port %s: cannot be reopened: %s; %s", mgr->options->port.text,
+                    strerror(-error), link_failure_impact_text(mgr->options));
 }
 
 /* Engine command that applies one plane's new addresses. */
-static int apply_addresses(struct sl_engine *engine, uint64_t now_ns, const void *mgr,
+static int apply_addresses(struct sl_engine *engine, uint64_t now_ns, const void *context,
                            uint32_t bytes)
 {
-    const struct sl_port_mgr *k = mgr;
-    struct sl_config *c = k->config;
+    const struct sl_port_mgr *mgr = context;
+    struct sl_config *c = mgr->config;
     (void)bytes;
-    sl_options_copy_plane_b_endpoints(k->options, c);
+    sl_options_copy_plane_b_endpoints(mgr->options, c);
     const struct sl_engine_addresses addresses = {c->v4,       c->v6,     c->bound_v4,
                                                   c->bound_v6, c->second, c->bound_second};
     return sl_engine_set_addresses(engine, now_ns, &addresses, sizeof(addresses));
 }
 
 /* Advertise the host's new address. The workers must be stopped. */
-static void advertise_new_address(struct sl_port_mgr *k, struct sl_joiner *joiner)
+static void advertise_new_address(struct sl_port_mgr *mgr, struct sl_joiner *joiner)
 {
-    int error = sl_engine_loop_run_command(&k->runtime->loop, apply_addresses, k, sizeof(*k));
-    log_address(k, error == 0 ? "" : ", but cannot announce it yet");
-    k->search.at_move = sl_engine_probe_counts(k->runtime->loop.engine);
-    start_address_attempt(k);
+    int error = sl_engine_loop_run_command(&mgr->runtime->loop, apply_addresses, mgr, sizeof(*mgr));
+    log_address(mgr, error == 0 ? "" : ", but cannot announce it yet");
+    mgr->search.counts_at_change = sl_engine_probe_counts(mgr->runtime->loop.engine);
+    start_address_attempt(mgr);
     sl_joiner_handle_address_change(joiner);
 }
 
-static int start_watching(struct sl_port_mgr *k)
+static int start_link_monitoring(struct sl_port_mgr *mgr)
 {
-    sl_link_watch_start(&k->watch, k->plane->port);
-    const int rc =
-        sl_self_watch_start_sampler(&k->runtime->loop.watch, k->options->plane, &k->sampler);
+    sl_link_watch_start(&mgr->watch, mgr->plane->port);
+    const int rc = sl_self_watch_start_port_sampler(&mgr->runtime->loop.watch, mgr->options->plane,
+                                                    &mgr->sampler);
     if (rc != 0)
         SL_LOG(SL_LOG_ERROR,
                "port %s: cannot start its statistics thread: %s; raise the thread limit (ulimit "
                "-u, or TasksMax= in systemd)",
-               k->options->port.text, strerror(-rc));
+               mgr->options->port.text, strerror(-rc));
     return rc;
 }
 
 /*
- * Detach the port from the workers. Reopening can take longer than members tolerate a pause, so
- * restart the workers if there is another plane.
+ * Stop the workers and detach the port from them. If the node has a second port, restart the
+ * workers on it, because reopening can take long enough for other members to declare this node
+ * dead.
  */
-static int detach_port(struct sl_port_mgr *k)
+static int detach_port(struct sl_port_mgr *mgr)
 {
-    if (k->plane->port->is_lost)
+    if (mgr->plane->port->is_lost)
         return 0;
     /* Stop the sampler first, so that the workers keep running if this call blocks. */
-    sl_port_sampler_stop(&k->sampler);
-    sl_runtime_stop(k->runtime);
-    sl_runtime_drop_packets(k->runtime);
-    if (k->runtime->capture != NULL)
-        sl_capture_detach(k->runtime->capture, k->options->plane);
-    sl_runtime_detach_port(k->runtime, k->options->plane);
-    return sl_options_has_plane_b(k->options) ? sl_runtime_launch(k->runtime) : 0;
+    sl_port_sampler_stop(&mgr->sampler);
+    sl_runtime_stop(mgr->runtime);
+    sl_runtime_drop_packets(mgr->runtime);
+    if (mgr->runtime->capture != NULL)
+        sl_capture_detach(mgr->runtime->capture, mgr->options->plane);
+    sl_runtime_detach_port(mgr->runtime, mgr->options->plane);
+    return sl_options_has_plane_b(mgr->options) ? sl_runtime_launch_workers(mgr->runtime) : 0;
 }
 
-static int reattach_port(struct sl_port_mgr *k, struct sl_joiner *joiner)
+static int reattach_port(struct sl_port_mgr *mgr, struct sl_joiner *joiner)
 {
-    const struct sl_port_spec *spec = &k->options->port;
-    k->reopen_wait_ns = 0;
-    k->was_up = false;
-    k->interface = if_nametoindex(spec->device);
-    sl_runtime_stop(k->runtime);
-    sl_runtime_attach_port(k->runtime, k->options->plane, &k->platform->port, &k->platform->net);
-    if (k->runtime->capture != NULL &&
-        sl_capture_attach(k->runtime->capture, k->options->plane, k->plane->port) != 0)
+    const struct sl_port_spec *spec = &mgr->options->port;
+    mgr->reopen_wait_ns = 0;
+    mgr->was_up = false;
+    mgr->interface = if_nametoindex(spec->device);
+    sl_runtime_stop(mgr->runtime);
+    sl_runtime_attach_port(mgr->runtime, mgr->options->plane, &mgr->platform->port,
+                           &mgr->platform->net);
+    if (mgr->runtime->capture != NULL &&
+        sl_capture_attach(mgr->runtime->capture, mgr->options->plane, mgr->plane->port) != 0)
         SL_LOG(SL_LOG_WARNING,
                "port %s: out of memory while resuming the packet capture; restart the capture",
                spec->text);
-    const int rc = start_watching(k);
+    const int rc = start_link_monitoring(mgr);
     if (rc != 0)
         return rc;
     if (spec->kind == SL_PORT_UDP)
-        advertise_new_address(k, joiner);
+        advertise_new_address(mgr, joiner);
     else if (spec->kind == SL_PORT_MEMIF)
         SL_LOG(SL_LOG_NOTICE, "port %s: reopened, because its memif server is available",
                spec->text);
     else
         SL_LOG(SL_LOG_NOTICE, "port %s: reopened on interface %s with index %u", spec->text,
-               spec->device, k->watch.index);
-    return sl_runtime_launch(k->runtime);
+               spec->device, mgr->watch.index);
+    return sl_runtime_launch_workers(mgr->runtime);
 }
 
 /*
  * Return true if opening the port needs privileges that the sandbox drops: CAP_SYS_ADMIN or access
  * to root's files.
  */
-static bool needs_restart(const struct sl_port_spec *spec)
+static bool reopen_needs_restart(const struct sl_port_spec *spec)
 {
     return spec->kind == SL_PORT_AF_XDP || spec->kind == SL_PORT_PCI ||
            (spec->kind == SL_PORT_MEMIF && !sl_memif_has_socket_permission(spec));
 }
 
-static int reopen_if_needed(struct sl_port_mgr *k, struct sl_joiner *joiner)
+static int reopen_port_if_needed(struct sl_port_mgr *mgr, struct sl_joiner *joiner)
 {
-    update_seed_addresses(k, joiner);
-    if (!should_reopen(k))
+    update_seed_addresses(mgr, joiner);
+    if (!should_reopen_port(mgr))
         return 0;
-    const char *reason = is_xdp_program_missing(k) ? "its XDP program was removed"
-                                                   : "its device or server was recreated";
-    if (k->options->port.kind == SL_PORT_MEMIF && !k->was_up && !k->plane->port->is_lost) {
+    const char *reason = is_xdp_program_missing(mgr) ? "its XDP program was removed"
+                                                     : "its device or server was recreated";
+    if (mgr->options->port.kind == SL_PORT_MEMIF && !mgr->was_up && !mgr->plane->port->is_lost) {
         reason = "its server refused the connection";
-        sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(k->options), 0,
-                        SL_MEMIF_REFUSED_ADVICE, "port %s: %s", k->options->port.text, reason);
+        sl_alarms_raise(mgr->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(mgr->options), 0,
+                        SL_MEMIF_REFUSED_ADVICE, "port %s: %s", mgr->options->port.text, reason);
     }
-    if (needs_restart(&k->options->port)) {
+    if (reopen_needs_restart(&mgr->options->port)) {
         SL_LOG(SL_LOG_ERROR,
                "port %s: %s, and reopening it requires a restart; exiting so that the service "
                "manager can restart the node",
-               k->options->port.text, reason);
+               mgr->options->port.text, reason);
         return -ENODEV;
     }
-    int rc = detach_port(k);
+    int rc = detach_port(mgr);
     if (rc != 0)
         return rc;
-    rc = sl_platform_reopen(k->platform, k->plane->port->missed_earlier);
+    rc = sl_platform_reopen(mgr->platform, mgr->plane->port->missed_before_reopen);
     if (rc == 0)
-        return reattach_port(k, joiner);
-    schedule_reopen(k, rc);
+        return reattach_port(mgr, joiner);
+    schedule_reopen(mgr, rc);
     return 0;
 }
 
 /* ---- device reset and removal ---- */
 
-static enum sl_port_fault detect_fault(struct sl_port_mgr *k)
+static enum sl_port_fault detect_device_fault(struct sl_port_mgr *mgr)
 {
-    const struct sl_port_spec *spec = &k->options->port;
+    const struct sl_port_spec *spec = &mgr->options->port;
     char path[128];
     /* UIO has no removal event, so check sysfs. */
-    if (spec->kind == SL_PORT_PCI && !k->plane->port->is_lost) {
+    if (spec->kind == SL_PORT_PCI && !mgr->plane->port->is_lost) {
         snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s/driver", spec->device);
         if (access(path, F_OK) != 0 && errno == ENOENT)
             return SL_PORT_FAULT_REMOVED;
     }
-    return sl_port_fault_poll(k->plane->port);
+    return sl_port_fault_poll(mgr->plane->port);
 }
 
-static bool other_plane_is_up(const struct sl_port_mgr *k)
+static bool other_plane_is_up(const struct sl_port_mgr *mgr)
 {
-    return sl_options_has_plane_b(k->options) &&
-           sl_port_effective_link_state(k->runtime->host.ports[1 - k->options->plane].port) ==
+    return sl_options_has_plane_b(mgr->options) &&
+           sl_port_effective_link_state(mgr->runtime->host.ports[1 - mgr->options->plane].port) ==
                SL_LINK_UP;
 }
 
@@ -447,30 +451,30 @@ static bool other_plane_is_up(const struct sl_port_mgr *k)
  * has dropped the necessary privileges. A restart would move the VIPs, so keep running with an
  * alarm while the other plane is up.
  */
-static int handle_fault(struct sl_port_mgr *k)
+static int handle_device_fault(struct sl_port_mgr *mgr)
 {
-    const struct sl_port_spec *spec = &k->options->port;
+    const struct sl_port_spec *spec = &mgr->options->port;
     /* Skip the mbuf leak check at close, because the driver may fail to stop its queues. */
-    k->platform->port.keeps_mbufs = true;
-    if (k->is_exiting)
+    mgr->platform->port.keeps_mbufs = true;
+    if (mgr->is_exiting)
         return 0;
-    if (!other_plane_is_up(k)) {
-        k->is_exiting = true;
+    if (!other_plane_is_up(mgr)) {
+        mgr->is_exiting = true;
         SL_LOG(SL_LOG_ERROR,
                "port %s: %s, and no other plane is up; releasing VIPs and exiting, because only a "
                "restart can initialize the device",
-               spec->text, sl_port_fault_text(k->fault));
+               spec->text, sl_port_fault_text(mgr->fault));
         return -ENETRESET;
     }
-    if (k->plane->port->is_lost)
+    if (mgr->plane->port->is_lost)
         return 0;
-    sl_alarms_clear(k->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(k->options));
-    sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(k->options), 0,
+    sl_alarms_clear(mgr->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(mgr->options));
+    sl_alarms_raise(mgr->alarms, SL_ALARM_LINK_DOWN, link_alarm_subject(mgr->options), 0,
                     "check `dmesg`, and restart starlingd when the device is available",
-                    "port %s: %s; %s", spec->text, sl_port_fault_text(k->fault),
-                    link_failure_impact_text(k->options));
-    const int rc = detach_port(k);
-    sl_port_close_and_unplug(&k->platform->port, spec);
+                    "port %s: %s; %s", spec->text, sl_port_fault_text(mgr->fault),
+                    link_failure_impact_text(mgr->options));
+    const int rc = detach_port(mgr);
+    sl_port_close_and_unplug(&mgr->platform->port, spec);
     return rc;
 }
 
@@ -481,180 +485,181 @@ static int handle_fault(struct sl_port_mgr *k)
 /* Polling interval for an AF_XDP port, needed because rtnetlink does not report queue changes. */
 #define XDP_POLL_NS   2000000000ull
 
-int sl_port_mgr_open(struct sl_port_mgr *k, struct sl_options *options, struct sl_config *config,
+int sl_port_mgr_open(struct sl_port_mgr *mgr, struct sl_options *options, struct sl_config *config,
                      struct sl_platform *platform, struct sl_runtime *runtime,
                      struct sl_alarms *alarms)
 {
-    *k = (struct sl_port_mgr){.options = options,
-                              .config = config,
-                              .platform = platform,
-                              .runtime = runtime,
-                              .plane = &runtime->host.ports[options->plane],
-                              .alarms = alarms,
-                              .reported_link = SL_LINK_UP};
-    init_reopen_state(k);
-    if (k->plane->port->is_lost) {
-        k->reported_link = SL_LINK_GONE;
-        update_link_alarm(alarms, options, k->plane->port, SL_LINK_GONE);
+    *mgr = (struct sl_port_mgr){.options = options,
+                                .config = config,
+                                .platform = platform,
+                                .runtime = runtime,
+                                .plane = &runtime->host.ports[options->plane],
+                                .alarms = alarms,
+                                .reported_link = SL_LINK_UP};
+    init_reopen_state(mgr);
+    if (mgr->plane->port->is_lost) {
+        mgr->reported_link = SL_LINK_GONE;
+        update_link_alarm(alarms, options, mgr->plane->port, SL_LINK_GONE);
     }
-    int rc = sl_link_watch_open(&k->watch, &options->port);
-    return rc != 0 ? rc : start_watching(k);
+    int rc = sl_link_watch_open(&mgr->watch, &options->port);
+    return rc != 0 ? rc : start_link_monitoring(mgr);
 }
 
-void sl_port_mgr_wait_for_dad(const struct sl_port_mgr *k)
+void sl_port_mgr_wait_for_dad(const struct sl_port_mgr *mgr)
 {
     const struct timespec pause = {0, DAD_POLL_NS};
     for (unsigned i = 0; i < DAD_POLLS_MAX; i++) {
         nanosleep(&pause, NULL);
-        if (sl_neighbors_address_state(k->plane->neighbors) != SL_ADDRESS_PROBING)
+        if (sl_neighbors_address_state(mgr->plane->neighbors) != SL_ADDRESS_PROBING)
             return;
     }
 }
 
-bool sl_port_mgr_has_address(const struct sl_port_mgr *k)
+bool sl_port_mgr_has_address(const struct sl_port_mgr *mgr)
 {
-    return sl_neighbors_address_state(k->plane->neighbors) == SL_ADDRESS_HELD;
+    return sl_neighbors_address_state(mgr->plane->neighbors) == SL_ADDRESS_HELD;
 }
 
-static void report_address_conflict(struct sl_port_mgr *k)
+static void report_address_conflict(struct sl_port_mgr *mgr)
 {
     struct rte_ether_addr mac;
     uint64_t conflict = 0;
     char text[SL_MAC_TEXT_BYTES];
-    if (sl_neighbors_get_conflict(k->plane->neighbors, &mac))
+    if (sl_neighbors_get_conflict(mgr->plane->neighbors, &mac))
         conflict = sl_mac_pack(&mac);
     /* During a conflict, the node waits and periodically probes its address again. */
-    bool waits = !sl_port_mgr_has_address(k);
-    if (conflict == k->reported_conflict && waits == k->reported_waiting)
+    bool waits = !sl_port_mgr_has_address(mgr);
+    if (conflict == mgr->reported_conflict && waits == mgr->reported_waiting)
         return;
-    k->reported_conflict = conflict;
-    k->reported_waiting = waits;
-    sl_mac_text(text, &mac);
-    bool is_clone = rte_is_same_ether_addr(&mac, &k->platform->net.mac);
+    mgr->reported_conflict = conflict;
+    mgr->reported_waiting = waits;
+    sl_mac_format(text, &mac);
+    bool is_clone = rte_is_same_ether_addr(&mac, &mgr->platform->net.mac);
     const char *advice = is_clone ? "if one host is a clone of the other, give it a unique IP "
                                     "address, MAC address, and node.name"
                                   : "assign a different address to one of the hosts (port.address)";
     if (conflict == 0)
-        sl_alarms_clear(k->alarms, SL_ALARM_ADDRESS_CONFLICT, link_alarm_subject(k->options));
+        sl_alarms_clear(mgr->alarms, SL_ALARM_ADDRESS_CONFLICT, link_alarm_subject(mgr->options));
     else
-        sl_alarms_raise(k->alarms, SL_ALARM_ADDRESS_CONFLICT, link_alarm_subject(k->options), 0,
+        sl_alarms_raise(mgr->alarms, SL_ALARM_ADDRESS_CONFLICT, link_alarm_subject(mgr->options), 0,
                         advice, "port %s: address conflict: the host with MAC address %s %s",
-                        k->options->port.text, text,
+                        mgr->options->port.text, text,
                         waits ? "is already using this node's address; waiting until it is free"
                               : "is also claiming or probing for this node's address");
 }
 
-int sl_port_mgr_fd(const struct sl_port_mgr *k)
+int sl_port_mgr_fd(const struct sl_port_mgr *mgr)
 {
-    return k->watch.fd;
+    return mgr->watch.fd;
 }
 
-static bool has_kernel_addresses(const struct sl_port_mgr *k)
+static bool uses_kernel_interface(const struct sl_port_mgr *mgr)
 {
-    enum sl_port_kind kind = k->options->port.kind;
+    enum sl_port_kind kind = mgr->options->port.kind;
     return kind == SL_PORT_AF_PACKET || kind == SL_PORT_AF_XDP;
 }
 
-static void report_kernel_address_conflict(struct sl_port_mgr *k)
+static void report_kernel_address_conflict(struct sl_port_mgr *mgr)
 {
-    const struct sl_options *o = k->options;
+    const struct sl_options *o = mgr->options;
     char address[SL_HOST_USE_SIZE];
-    if (!k->watch.addresses_changed || !has_kernel_addresses(k))
+    if (!mgr->watch.addresses_changed || !uses_kernel_interface(mgr))
         return;
-    k->watch.addresses_changed = false;
-    if (sl_kernel_has_address(k->watch.name, o->v4.set ? o->v4.address : NULL,
+    mgr->watch.addresses_changed = false;
+    if (sl_kernel_has_address(mgr->watch.name, o->v4.set ? o->v4.address : NULL,
                               o->v6.set ? o->v6.address : NULL, address))
         sl_alarms_raise(
-            k->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT, link_alarm_subject(k->options), 0,
+            mgr->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT, link_alarm_subject(mgr->options), 0,
             SL_KERNEL_ADDRESS_ADVICE,
             "port %s: the kernel also has this node's address %s and responds to its packets",
             o->port.text, address);
     else
-        sl_alarms_clear(k->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT,
-                        link_alarm_subject(k->options));
+        sl_alarms_clear(mgr->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT,
+                        link_alarm_subject(mgr->options));
 }
 
 /*
  * Disable UDP GRO, because coalesced packets cannot be split again. Only AF_PACKET is affected; the
  * other PMDs receive packets before GRO.
  */
-static void disable_gro(struct sl_port_mgr *k)
+static void disable_gro(struct sl_port_mgr *mgr)
 {
-    const struct sl_port_spec *spec = &k->options->port;
+    const struct sl_port_spec *spec = &mgr->options->port;
     char advice[sizeof(((struct sl_alarm *)0)->advice)];
-    if (!k->watch.features_changed || spec->kind != SL_PORT_AF_PACKET)
+    if (!mgr->watch.features_changed || spec->kind != SL_PORT_AF_PACKET)
         return;
-    k->watch.features_changed = false;
-    int result = sl_interface_changes_disable_gro(&k->platform->port.changes);
+    mgr->watch.features_changed = false;
+    int result = sl_interface_changes_disable_gro(&mgr->platform->port.changes);
     snprintf(advice, sizeof(advice),
              "run `ethtool -K %s rx-udp-gro-forwarding off rx-gro-list off` as root",
-             k->watch.name);
+             mgr->watch.name);
     if (result == 1)
         SL_LOG(SL_LOG_NOTICE,
                "port %s: disabled UDP GRO on %s (rx-udp-gro-forwarding, rx-gro-list), because the "
                "node cannot process coalesced packets",
-               spec->text, k->watch.name);
+               spec->text, mgr->watch.name);
     else if (result == -EPERM)
         sl_alarms_raise(
-            k->alarms, SL_ALARM_GRO_ENABLED, link_alarm_subject(k->options), 0, advice,
+            mgr->alarms, SL_ALARM_GRO_ENABLED, link_alarm_subject(mgr->options), 0, advice,
             "port %s: GRO is coalescing UDP packets on %s, and the node drops coalesced packets",
-            spec->text, k->watch.name);
+            spec->text, mgr->watch.name);
     else
-        sl_alarms_clear(k->alarms, SL_ALARM_GRO_ENABLED, link_alarm_subject(k->options));
+        sl_alarms_clear(mgr->alarms, SL_ALARM_GRO_ENABLED, link_alarm_subject(mgr->options));
 }
 
 /*
  * Raise an alarm if packets can bypass the AF_XDP port. Do not exit if another XDP program replaced
  * ours, because the restart would fail.
  */
-static void report_xdp_bypass(struct sl_port_mgr *k)
+static void report_xdp_bypass(struct sl_port_mgr *mgr)
 {
-    const struct sl_options *o = k->options;
-    if (o->port.kind != SL_PORT_AF_XDP || k->plane->port->is_lost || sl_loop_now_ns() < k->xdp_ns)
+    const struct sl_options *o = mgr->options;
+    if (o->port.kind != SL_PORT_AF_XDP || mgr->plane->port->is_lost ||
+        sl_loop_now_ns() < mgr->xdp_ns)
         return;
-    k->xdp_ns = sl_loop_now_ns() + XDP_POLL_NS;
-    if (k->watch.program != 0 && k->watch.program != k->watch.own_program)
-        sl_alarms_raise(k->alarms, SL_ALARM_XDP_BYPASSED, link_alarm_subject(o), 0,
+    mgr->xdp_ns = sl_loop_now_ns() + XDP_POLL_NS;
+    if (mgr->watch.program != 0 && mgr->watch.program != mgr->watch.own_program)
+        sl_alarms_raise(mgr->alarms, SL_ALARM_XDP_BYPASSED, link_alarm_subject(o), 0,
                         "configure the software that attached the other XDP program (see `ip "
                         "link`) to skip this interface, or set port.device to an af_packet device",
                         "port %s: another XDP program has replaced the node's own program",
                         o->port.text);
-    else if (sl_interface_has_unread_queues(k->watch.name, o->workers + 1))
+    else if (sl_interface_has_unpolled_queues(mgr->watch.name, o->workers + 1))
         sl_alarms_raise(
-            k->alarms, SL_ALARM_XDP_BYPASSED, link_alarm_subject(o), 0, SL_UNREAD_QUEUES_ADVICE,
+            mgr->alarms, SL_ALARM_XDP_BYPASSED, link_alarm_subject(o), 0, SL_UNPOLLED_QUEUES_ADVICE,
             "port %s: the node reads only %u of the receive queues, so packets are lost",
             o->port.text, o->workers + 1);
     else
-        sl_alarms_clear(k->alarms, SL_ALARM_XDP_BYPASSED, link_alarm_subject(o));
+        sl_alarms_clear(mgr->alarms, SL_ALARM_XDP_BYPASSED, link_alarm_subject(o));
 }
 
-static void report_link_state(struct sl_port_mgr *k)
+static void report_link_state(struct sl_port_mgr *mgr)
 {
-    enum sl_link link = sl_port_effective_link_state(k->plane->port);
-    k->was_up |= link == SL_LINK_UP;
-    if (link == k->reported_link || k->plane->port->is_lost)
+    enum sl_link link = sl_port_effective_link_state(mgr->plane->port);
+    mgr->was_up |= link == SL_LINK_UP;
+    if (link == mgr->reported_link || mgr->plane->port->is_lost)
         return;
-    k->reported_link = link;
-    update_link_alarm(k->alarms, k->options, k->plane->port, link);
+    mgr->reported_link = link;
+    update_link_alarm(mgr->alarms, mgr->options, mgr->plane->port, link);
 }
 
-int sl_port_mgr_poll(struct sl_port_mgr *k, struct sl_joiner *joiner)
+int sl_port_mgr_poll(struct sl_port_mgr *mgr, struct sl_joiner *joiner)
 {
-    sl_link_watch_run(&k->watch, k->plane->port);
-    if (k->fault == SL_PORT_FAULT_NONE)
-        k->fault = detect_fault(k);
-    if (k->fault != SL_PORT_FAULT_NONE)
-        return handle_fault(k);
-    report_link_state(k);
-    report_address_conflict(k);
-    report_kernel_address_conflict(k);
-    disable_gro(k);
-    report_xdp_bypass(k);
-    return reopen_if_needed(k, joiner);
+    sl_link_watch_run(&mgr->watch, mgr->plane->port);
+    if (mgr->fault == SL_PORT_FAULT_NONE)
+        mgr->fault = detect_device_fault(mgr);
+    if (mgr->fault != SL_PORT_FAULT_NONE)
+        return handle_device_fault(mgr);
+    report_link_state(mgr);
+    report_address_conflict(mgr);
+    report_kernel_address_conflict(mgr);
+    disable_gro(mgr);
+    report_xdp_bypass(mgr);
+    return reopen_port_if_needed(mgr, joiner);
 }
 
-void sl_port_mgr_close(struct sl_port_mgr *k)
+void sl_port_mgr_close(struct sl_port_mgr *mgr)
 {
-    sl_port_sampler_stop(&k->sampler);
-    sl_link_watch_close(&k->watch);
+    sl_port_sampler_stop(&mgr->sampler);
+    sl_link_watch_close(&mgr->watch);
 }

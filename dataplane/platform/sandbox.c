@@ -41,18 +41,18 @@
 #define POLLS_MAX 2000
 
 /* Inputs of the signal handler, set by the control thread before it signals the other threads. */
-static uint64_t kept;
-static int domain; /* Landlock ruleset, never closed, or -1 if unsupported */
+static uint64_t kept_capabilities;
+static int landlock_ruleset; /* Landlock ruleset, never closed, or -1 if unsupported */
 static int signal_number;
 /* Number of threads that have run the handler, and the last error. */
-static uint32_t done;
+static uint32_t restricted_threads;
 static int failure;
 
 static int restrict_this_thread(void)
 {
-    const int rc = sl_privilege_drop_except(kept);
-    if (domain >= 0)
-        syscall(SYS_landlock_restrict_self, domain, 0);
+    const int rc = sl_privilege_drop_except(kept_capabilities);
+    if (landlock_ruleset >= 0)
+        syscall(SYS_landlock_restrict_self, landlock_ruleset, 0);
     return rc;
 }
 
@@ -72,11 +72,14 @@ static void handle_restrict_signal(int number)
     (void)number;
     if (rc != 0)
         __atomic_store_n(&failure, rc, __ATOMIC_RELAXED);
-    __atomic_fetch_add(&done, 1, __ATOMIC_RELEASE);
+    __atomic_fetch_add(&restricted_threads, 1, __ATOMIC_RELEASE);
     errno = before;
 }
 
-/* Finds an unused real-time signal. It searches downwards, because drivers search upwards. */
+/*
+ * Find an unused real-time signal. Search downward from SIGRTMAX, because drivers allocate signals
+ * upward from SIGRTMIN.
+ */
 static int find_free_signal(void)
 {
     struct sigaction used;
@@ -93,11 +96,11 @@ static int find_free_signal(void)
  */
 static void unblock_signal(struct rcu_head *head)
 {
-    sigset_t ours;
+    sigset_t signals;
     (void)head;
-    sigemptyset(&ours);
-    sigaddset(&ours, signal_number);
-    pthread_sigmask(SIG_UNBLOCK, &ours, NULL);
+    sigemptyset(&signals);
+    sigaddset(&signals, signal_number);
+    pthread_sigmask(SIG_UNBLOCK, &signals, NULL);
 }
 
 /* Sends the signal to all other threads. Returns how many there are, or -errno. */
@@ -124,12 +127,12 @@ static int signal_other_threads(void)
  */
 int sl_sandbox_limit_capabilities(uint64_t keep, struct sl_reclaim *reclaim)
 {
-    static struct rcu_head admission;
+    static struct rcu_head unblock_request;
     const struct timespec pause = {0, POLL_NS};
     struct sigaction action = {.sa_handler = handle_restrict_signal, .sa_flags = SA_RESTART};
-    kept = keep;
-    domain = create_landlock_ruleset();
-    done = 0;
+    kept_capabilities = keep;
+    landlock_ruleset = create_landlock_ruleset();
+    restricted_threads = 0;
     failure = 0;
     int rc = restrict_this_thread();
     signal_number = rc == 0 ? find_free_signal() : rc;
@@ -139,12 +142,13 @@ int sl_sandbox_limit_capabilities(uint64_t keep, struct sl_reclaim *reclaim)
     if (sigaction(signal_number, &action, NULL) != 0)
         return -errno;
     urcu_qsbr_thread_online();
-    sl_reclaim_call_rcu(reclaim, &admission, unblock_signal);
+    sl_reclaim_call_rcu(reclaim, &unblock_request, unblock_signal);
     urcu_qsbr_thread_offline();
     int others = signal_other_threads();
-    for (int i = 0; i < POLLS_MAX && (int)__atomic_load_n(&done, __ATOMIC_ACQUIRE) < others; i++)
+    for (int i = 0;
+         i < POLLS_MAX && (int)__atomic_load_n(&restricted_threads, __ATOMIC_ACQUIRE) < others; i++)
         nanosleep(&pause, NULL);
-    if (others < 0 || (int)__atomic_load_n(&done, __ATOMIC_ACQUIRE) < others)
+    if (others < 0 || (int)__atomic_load_n(&restricted_threads, __ATOMIC_ACQUIRE) < others)
         return others < 0 ? others : -ETIMEDOUT;
     return __atomic_load_n(&failure, __ATOMIC_RELAXED);
 }
@@ -339,29 +343,29 @@ int sl_sandbox_limit_syscalls(unsigned ports)
 #define PACKAGE_USER "starling"
 
 /* A numeric UID with no passwd entry is also used as the GID. */
-static bool find_user(struct sl_sandbox *s, const char *name)
+static bool find_user(struct sl_sandbox *sandbox, const char *name)
 {
     char *end;
     const unsigned long number = strtoul(name, &end, 10);
     const bool is_number = *end == '\0' && number < SL_ANY_USER;
     const struct passwd *entry = is_number ? getpwuid((uid_t)number) : getpwnam(name);
     if (entry != NULL)
-        *s = (struct sl_sandbox){entry->pw_uid, entry->pw_gid};
+        *sandbox = (struct sl_sandbox){entry->pw_uid, entry->pw_gid};
     else if (is_number)
-        *s = (struct sl_sandbox){(uid_t)number, (gid_t)number};
+        *sandbox = (struct sl_sandbox){(uid_t)number, (gid_t)number};
     return entry != NULL || is_number;
 }
 
-int sl_sandbox_prepare(struct sl_sandbox *s, const struct sl_options *o)
+int sl_sandbox_prepare(struct sl_sandbox *sandbox, const struct sl_options *o)
 {
     char where[SL_OPTIONS_ERRBUF_SIZE];
-    *s = (struct sl_sandbox){geteuid(), getegid()};
+    *sandbox = (struct sl_sandbox){geteuid(), getegid()};
     if (!o->sandbox || SL_SANITIZED)
         return 0;
     prctl(PR_SET_KEEPCAPS, 1); /* keep capabilities across setresuid(); threads inherit this */
-    if (o->user[0] == '\0' && s->user == 0 && !find_user(s, PACKAGE_USER))
-        *s = (struct sl_sandbox){SL_NOBODY, SL_NOBODY};
-    if (o->user[0] == '\0' || find_user(s, o->user))
+    if (o->user[0] == '\0' && sandbox->user == 0 && !find_user(sandbox, PACKAGE_USER))
+        *sandbox = (struct sl_sandbox){SL_NOBODY, SL_NOBODY};
+    if (o->user[0] == '\0' || find_user(sandbox, o->user))
         return 0;
     sl_options_format_source(o, "security", "user", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR,
@@ -374,15 +378,15 @@ int sl_sandbox_prepare(struct sl_sandbox *s, const struct sl_options *o)
  * Switch all threads to the sandbox's user. The kernel clears PR_SET_PDEATHSIG on a UID change, so
  * restore it.
  */
-static int become_user(const struct sl_sandbox *s)
+static int become_user(const struct sl_sandbox *sandbox)
 {
     int death_signal = 0;
-    if (s->user == geteuid())
+    if (sandbox->user == geteuid())
         return 0;
     prctl(PR_GET_PDEATHSIG, &death_signal);
     const bool has_changed = setgroups(0, NULL) == 0 &&
-                             setresgid(s->group, s->group, s->group) == 0 &&
-                             setresuid(s->user, s->user, s->user) == 0;
+                             setresgid(sandbox->group, sandbox->group, sandbox->group) == 0 &&
+                             setresuid(sandbox->user, sandbox->user, sandbox->user) == 0;
     const int rc = has_changed ? 0 : -errno;
     prctl(PR_SET_PDEATHSIG, death_signal);
     return rc;
@@ -393,13 +397,13 @@ static uint64_t port_capabilities(const struct sl_port_spec *spec, uint32_t mtu,
     char interface[IF_NAMESIZE];
     switch (spec->kind) {
     case SL_PORT_PCI: /* the MTU of a bifurcated driver's interface is restored at exit */
-        return mtu != 0 && sl_interface_find_by_pci(spec, 0, interface) ? SL_CAN(NET_ADMIN) : 0;
+        return mtu != 0 && sl_interface_find_by_pci(spec, 0, interface) ? SL_CAP_BIT(NET_ADMIN) : 0;
     case SL_PORT_UDP: /* sockets are rebound when the host's address changes */
-        return udp_port < IPPORT_RESERVED ? SL_CAN(NET_BIND_SERVICE) : 0;
+        return udp_port < IPPORT_RESERVED ? SL_CAP_BIT(NET_BIND_SERVICE) : 0;
     case SL_PORT_AF_PACKET: /* the port is reopened if its interface is recreated */
-        return SL_CAN(NET_RAW) | SL_CAN(NET_ADMIN) | SL_CAN(IPC_LOCK);
+        return SL_CAP_BIT(NET_RAW) | SL_CAP_BIT(NET_ADMIN) | SL_CAP_BIT(IPC_LOCK);
     case SL_PORT_AF_XDP: /* the XDP program is detached at exit */
-        return SL_CAN(NET_ADMIN);
+        return SL_CAP_BIT(NET_ADMIN);
     default:
         return 0;
     }
@@ -429,7 +433,7 @@ static int disable_dumps(void)
     return setrlimit(RLIMIT_CORE, &none) == 0 && prctl(PR_SET_DUMPABLE, 0) == 0 ? 0 : -errno;
 }
 
-int sl_sandbox_enter(const struct sl_sandbox *s, const struct sl_options *o,
+int sl_sandbox_enter(const struct sl_sandbox *sandbox, const struct sl_options *o,
                      struct sl_reclaim *reclaim)
 {
     const unsigned ports =
@@ -444,13 +448,13 @@ int sl_sandbox_enter(const struct sl_sandbox *s, const struct sl_options *o,
                               "this build's sanitizer");
         return 0;
     }
-    const int rc = become_user(s);
+    const int rc = become_user(sandbox);
     const bool is_fatal = rc != 0 && o->user[0] != '\0';
     if (rc != 0)
         SL_LOG(is_fatal ? SL_LOG_ERROR : SL_LOG_WARNING,
                "sandbox: cannot switch to user ID %u: %s; the node %s; start it as that user, or "
                "with CAP_SETUID and CAP_SETGID",
-               s->user, strerror(-rc), is_fatal ? "exits" : "stays root");
+               sandbox->user, strerror(-rc), is_fatal ? "exits" : "stays root");
     if (is_fatal)
         return rc;
     warn_on_failure("capabilities",

@@ -9,7 +9,7 @@
 
 static int set_banner(struct sl_call *call)
 {
-    const char *text = sl_json_text(call->arguments, "text");
+    const char *text = sl_json_get_text(call->arguments, "text");
     if (strlen(text) > SL_BANNER_BYTES_MAX)
         return sl_call_fail(call, EINVAL, "banner exceeds %d bytes", SL_BANNER_BYTES_MAX);
     return sl_call_submit(call, sl_banner_set, text, strlen(text));
@@ -20,7 +20,7 @@ static void reply_with_text(void *context, uint64_t token, int status)
     struct sl_call *call = context;
     if (status == 0)
         status = sl_call_set_result(call, json_pack("{s:s}", "text", (const char *)call->memory));
-    sl_call_done(call, token, status);
+    sl_call_complete(call, token, status);
 }
 
 /* sl_call_submit() returns only a status, so a custom completion callback sends the text. */

@@ -51,8 +51,8 @@ static inline struct sl_arena sl_arena_for_sizing(void)
 }
 
 /*
- * Allocate zeroed, cache-aligned memory. Return NULL if the arena is dry or too small; used_bytes
- * grows regardless.
+ * Allocate zeroed, cache-aligned memory. Return NULL if the arena is too small or is only being
+ * sized; used_bytes grows regardless.
  */
 static inline void *sl_arena_alloc(struct sl_arena *a, size_t count, size_t each_bytes)
 {

@@ -20,7 +20,7 @@ struct sl_certificate_status {
     bool is_mass_expiry; /**< Most members' certificates appear expired. */
 };
 
-/** Return the current status. Any thread. */
+/** Return the expiry status of this node's and the members' certificates. Thread-safe. */
 struct sl_certificate_status sl_engine_certificate_status(const struct sl_engine *engine);
 
 /**
@@ -29,7 +29,10 @@ struct sl_certificate_status sl_engine_certificate_status(const struct sl_engine
  */
 bool sl_engine_is_cert_expired(const struct sl_engine *engine, uint32_t slot);
 
-/** Return true if this node lacks a signature or certificate that a peer has. Thread-safe. */
+/**
+ * Return true if this node has received a signed record although it does not sign, or a certificate
+ * although it has no authority key. Thread-safe.
+ */
 bool sl_engine_is_unsigned_among_signers(const struct sl_engine *engine);
 
 /**

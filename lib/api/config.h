@@ -2,7 +2,7 @@
 #pragma once
 /*
  * Protocol configuration. Load a profile (profile.h), then override individual fields. The engine
- * keeps its own copy. Only engine commands, such as sl_engine_set_addresses(), change that copy.
+ * keeps its own copy. Only engine functions, such as sl_engine_set_addresses(), change that copy.
  */
 #include <stdint.h>
 
@@ -75,7 +75,7 @@ struct sl_config {
     uint32_t max_suspicions; /* maximum members under suspicion at once */
     uint32_t frame_bytes;    /* UDP payload limit of frames sent */
 
-    /* Key-value state (soft_state.h). All members should use the same limits. */
+    /* Key-value state (kv_state.h). All members should use the same limits. */
     /* Maximum number of keys across all members. A value of 0 disables key-value state. */
     uint32_t kv_max_keys;
     /* Maximum number of keys that one member may set. */
@@ -99,7 +99,7 @@ struct sl_config {
 
     /* Failure detection. */
     uint64_t probe_period_ns; /* one member is probed per period */
-    uint32_t probe_tries;     /* PINGs sent per probe, probe_try_interval_ns apart */
+    uint32_t probe_tries;     /* direct PINGs per probe; more if there is loss */
     /*
      * Time between the PINGs of one probe. It may be shorter than a round trip, because a late ACK
      * to an earlier PING still counts.
@@ -135,19 +135,26 @@ struct sl_config {
     /* Dissemination. */
     uint32_t gossip_mode;        /* enum sl_gossip_mode */
     uint64_t gossip_interval_ns; /* time between gossip rounds while updates are pending */
-    /* Time between gossip rounds while no updates are pending. Unused in the pull modes. */
+    /*
+     * Time between gossip rounds while no updates are pending. With SL_GOSSIP_PULL, membership
+     * gossip keeps using gossip_interval_ns.
+     */
     uint64_t gossip_idle_interval_ns;
     uint32_t gossip_fanout; /* peers contacted in each gossip round */
     /* Percentage of peers chosen from this node's zone, if it is in a named zone. */
     uint32_t gossip_near_percent;
-    /* Among n members, each node sends an update transmit_multiplier * ceil(log10(n + 1)) times. */
+    /*
+     * Among n members, each node sends an update transmit_multiplier * ceil(log10(n + 1)) times,
+     * but at least 2 * gossip_fanout times. This applies to membership updates other than
+     * suspicions.
+     */
     uint32_t transmit_multiplier;
     /*
      * Limit on the bytes sent plus received in any second, or SL_BANDWIDTH_UNLIMITED.
      * gossip/node/budget.c defines the traffic priorities.
      */
     uint32_t bandwidth_limit;
-    uint32_t join_bandwidth_limit; /* applies while joining, and for join_grace_ns afterward */
+    uint32_t join_bandwidth_limit; /* applies while joining, and for join_grace_ns after startup */
     uint64_t join_grace_ns;
     uint32_t seed_bandwidth_limit; /* applies to seeds, which must serve joining nodes */
     /* Limit on the direct messages that this node sends, in bytes/s, or SL_BANDWIDTH_UNLIMITED. */

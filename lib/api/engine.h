@@ -87,7 +87,7 @@ struct sl_step sl_engine_step(struct sl_engine *engine, uint64_t now_ns,
  * the cache. The first function prefetches the engine itself. The second, called a little later,
  * prefetches the memory that it points to. */
 void sl_engine_prefetch(const struct sl_engine *engine);
-void sl_engine_prefetch_deep(const struct sl_engine *engine);
+void sl_engine_prefetch_referenced_data(const struct sl_engine *engine);
 
 /*
  * Engine command: add peers from the previous run as join targets, so that the node can rejoin
@@ -152,8 +152,9 @@ int sl_engine_remove_member(struct sl_engine *engine, uint64_t now_ns, const cha
                             uint32_t name_bytes);
 
 /*
- * Engine command: set the wall clock used for item versions, which initially has a resolution of
- * one second. The argument is a uint64_t: the Unix time in microseconds at engine time 0.
+ * Engine command: set the wall clock used for item versions and certificate expiry, which initially
+ * has a resolution of one second. The argument is a uint64_t: the Unix time in microseconds at
+ * engine time 0.
  */
 int sl_engine_set_wall_clock(struct sl_engine *engine, uint64_t now_ns, const void *zero_us,
                              uint32_t bytes);
@@ -175,17 +176,20 @@ void sl_engine_report_stall(struct sl_engine *engine, uint64_t now_ns, enum sl_s
                             uint64_t lasted_ns);
 
 /*
- * Return true if no peer has responded for unusually long. The host can then test whether this node
- * is isolated or all peers are down.
+ * Return true if this node is a member and has peers, but has received no frame for over two probe
+ * periods. The host can then test whether this node is isolated or all peers are down.
  */
 bool sl_engine_all_peers_silent(const struct sl_engine *engine);
-/* Store the addresses on `plane` of up to `count` random live members. Return how many. */
+/*
+ * Store the addresses on `plane` of up to `count` random live members. Return how many. A member
+ * without a usable address on that plane yields an unset endpoint.
+ */
 uint32_t sl_engine_pick_members(struct sl_engine *engine, uint32_t plane, struct sl_endpoint *out,
                                 uint32_t count);
 /*
  * Report that a non-member host responds while the members' hosts do not, so this node is not
- * isolated. The engine then treats failed probes as real member failures, until a member replies or
- * suspicion_max_ns elapses.
+ * isolated. The engine then treats failed probes as real member failures, until a frame arrives
+ * from a member or suspicion_max_ns elapses.
  */
 void sl_engine_report_peers_down(struct sl_engine *engine, uint64_t now_ns);
 
@@ -196,9 +200,11 @@ void sl_engine_report_peers_down(struct sl_engine *engine, uint64_t now_ns);
 void sl_engine_charge_traffic(struct sl_engine *engine, uint64_t now_ns, uint64_t charged_bytes,
                               uint64_t served_bytes);
 
-/* Register a lane's counters, which must start at zero and outlive the engine. The engine polls
- * them to learn about packets that the fast path handles alone. Call it once for each lane, before
- * the first step. */
+/*
+ * Register the counters of one worker's fast path (lane), which must start at zero and outlive the
+ * engine. The engine polls them to learn about packets that the fast path handles alone. Call it
+ * once for each lane, before the first step.
+ */
 void sl_engine_add_lane(struct sl_engine *engine, const struct sl_counters *counters);
 
 const struct sl_fast *sl_engine_fast_path_state(const struct sl_engine *engine);
@@ -216,8 +222,8 @@ bool sl_engine_tags_pending(const struct sl_engine *engine, uint32_t slot);
  */
 bool sl_engine_tags_overdue(const struct sl_engine *engine, uint32_t slot);
 /*
- * Return how often live members have changed their tags, not counting members whose initial tags
- * were still pending. Thread-safe.
+ * Return how many times live members have changed their tags, not counting members whose initial
+ * tags were still pending. Thread-safe.
  */
 uint64_t sl_engine_tag_changes(const struct sl_engine *engine);
 /*
@@ -258,9 +264,9 @@ uint64_t sl_engine_self_id(const struct sl_engine *engine);
  * the same view hash. Readable from any thread.
  */
 const struct sl_histogram *sl_engine_probe_rtt(const struct sl_engine *engine);
-const struct sl_histogram *sl_engine_convergence(const struct sl_engine *engine);
+const struct sl_histogram *sl_engine_convergence_histogram(const struct sl_engine *engine);
 
-/* Numbers of probes started, and of those that were acknowledged directly. */
+/* Probes started over IPv4, and probes acknowledged directly over IPv4 and in total. */
 struct sl_probe_counts {
     uint64_t started_v4, acked_v4, acked;
 };

@@ -120,8 +120,8 @@ uint64_t sl_histogram_percentile(const struct sl_histogram *h, double percentile
  * Store in up_to[i] the number of values <= bounds[i]. The bounds must be ascending. A slot that
  * straddles a bound counts as above it.
  */
-void sl_histogram_count_up_to(const struct sl_histogram *h, const uint64_t *bounds, uint32_t count,
-                              uint64_t *up_to);
+void sl_histogram_cumulative_counts(const struct sl_histogram *h, const uint64_t *bounds,
+                                    uint32_t count, uint64_t *up_to);
 
 /* ---- slots, for encoders ---- */
 

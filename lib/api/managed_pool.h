@@ -7,10 +7,10 @@
 #include "lib/starling/pool.h"
 
 /**
- * Do a bounded amount of work on refreshing the pool. The return values are those that
- * sl_pool_refresh() has for a pool without an agent.
+ * Do a bounded amount of work on refreshing the pool. Return the same values as sl_pool_refresh()
+ * does for a pool that the application refreshes itself.
  */
-int sl_pool_step(struct sl_pool *pool);
+int sl_pool_refresh_step(struct sl_pool *pool);
 
 /** Add a pool to its node's list. sl_pool_destroy() removes it. */
 void sl_pool_link_to_node(struct sl_pool *pool);

@@ -16,13 +16,13 @@
 #include "lib/api/engine_event.h"
 #include "lib/api/histogram.h"
 #include "lib/api/ip_address.h"
+#include "lib/api/kv_state.h"
 #include "lib/api/limits.h"
 #include "lib/api/metrics.h"
 #include "lib/api/node_keys.h"
 #include "lib/api/planes.h"
 #include "lib/api/service.h"
 #include "lib/api/slices.h"
-#include "lib/api/soft_state.h"
 #include "lib/api/word.h"
 
 /*
@@ -110,7 +110,8 @@ struct sl_member_query {
     uint64_t after_id;  /* pagination cursor: the last ID of the previous page */
     const char *name;   /* only the member of this name */
     const bool *slices; /* optional SL_SLICES flags that select ID ranges (slices.h) */
-    bool only_unwell;   /* only members whose status is not "alive", or that have a path down */
+    bool
+        only_with_problems; /* only members whose status is not "alive", or that have a path down */
 };
 
 #define SL_NODE_ALARMS_MAX   24
@@ -121,7 +122,8 @@ struct sl_alarm {
     uint64_t since_ns; /* CLOCK_REALTIME */
     char kind[24];
     /*
-     * What the alarm is about, such as a seed. It tells alarms of one kind apart and may be empty.
+     * What the alarm is about, such as a seed. It distinguishes alarms of the same kind, and may be
+     * empty.
      */
     char subject[64];
     char text[240];   /* what is wrong, and where */
@@ -239,7 +241,7 @@ enum sl_node_change_type {
     SL_NODE_CHANGE_SET,     /* `item` is the new value */
     SL_NODE_CHANGE_DELETED, /* deleted by its originator; `item` has no value */
     SL_NODE_CHANGE_EXPIRED,
-    SL_NODE_CHANGE_FORGOTTEN, /* the member that wrote the key was reaped or restarted */
+    SL_NODE_CHANGE_REAPED, /* evicted, or its originator was reaped or no longer lists it */
 };
 
 /* A change to key-value state. */
@@ -247,7 +249,7 @@ struct sl_node_change {
     uint64_t lost;    /* preceding changes dropped because the ring was full */
     uint64_t time_ns; /* CLOCK_REALTIME; for PRESENT, when the value was set */
     uint32_t type;    /* enum sl_node_change_type */
-    struct sl_soft_item item;
+    struct sl_kv_item item;
 };
 
 struct sl_node_watch; /* opaque: one subscriber's ring of changes */
@@ -326,17 +328,17 @@ struct sl_node_access {
     int (*announce)(void *context, const struct sl_service_command *service,
                     sl_command_done_fn done, void *done_context);
     /*
-     * Like sl_soft_get() and sl_soft_list(). In `get`, an originator_id of 0 selects this node.
+     * Like sl_kv_get() and sl_kv_list(). In `get`, an originator_id of 0 selects this node.
      * Return -ENOENT if there is no value, or -EOPNOTSUPP if key-value state is disabled.
      */
-    int (*get)(void *context, uint64_t originator_id, const char *key, struct sl_soft_item *out);
-    int (*state)(void *context, const struct sl_soft_query *query, struct sl_soft_item *out,
+    int (*get)(void *context, uint64_t originator_id, const char *key, struct sl_kv_item *out);
+    int (*state)(void *context, const struct sl_kv_query *query, struct sl_kv_item *out,
                  uint32_t count);
     /*
      * Start queuing changes that match the query, ignoring its after_id. The queue is bounded.
      * Return -EMFILE if there are too many watches.
      */
-    int (*watch)(void *context, const struct sl_soft_query *query, struct sl_node_watch **out);
+    int (*watch)(void *context, const struct sl_kv_query *query, struct sl_node_watch **out);
     /*
      * Dequeue a key-value change. Return 1, or 0 if there is none. If out->lost is nonzero, reread
      * the current values with the `state` accessor.

@@ -8,8 +8,8 @@
 __BEGIN_DECLS
 
 /*
- * Load the defaults of "lan", "wan", "fast", or "metered" and clear the identity fields. Return 0,
- * or -EINVAL for an unknown profile.
+ * Load the defaults of "lan", "wan", "fast", or "metered" and zero all other fields. Return 0, or
+ * -EINVAL for an unknown profile.
  */
 int sl_profile_load(struct sl_config *config, const char *profile);
 
@@ -19,7 +19,7 @@ int sl_profile_load(struct sl_config *config, const char *profile);
  */
 void sl_config_scale(struct sl_config *config);
 
-/* Recompute the suspicion timeouts after changing max_pause_ns or dissemination_ns. */
+/* Recompute the suspicion and zone timeouts after changing max_pause_ns or dissemination_ns. */
 void sl_config_derive(struct sl_config *config);
 
 /* Fills in config->setup. Call it when all other settings are final. */

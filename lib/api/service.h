@@ -2,7 +2,7 @@
 #pragma once
 /*
  * Service state: whether a member is ready for work, as opposed to merely reachable. It is stored
- * under a reserved key of the key-value state (soft_state.h). A member in maintenance is exempt
+ * under a reserved key of the key-value state (kv_state.h). A member in maintenance is exempt
  * from failure detection, so maintenance must have a deadline.
  */
 #include <stdint.h>
@@ -48,7 +48,7 @@ struct sl_service_command {
 
 /*
  * Engine command: announce this node's service state. The argument is a struct sl_service_command.
- * Return 0, -EINVAL for an invalid state or duration, or an error of sl_soft_set(). With
+ * Return 0, -EINVAL for an invalid state or duration, or an error of sl_kv_set(). With
  * is_guarded, it may also return -EINPROGRESS or -EBUSY, as described for sl_node_drain().
  */
 int sl_service_announce(struct sl_engine *engine, uint64_t now_ns, const void *command,
@@ -66,7 +66,7 @@ int sl_service_announce(struct sl_engine *engine, uint64_t now_ns, const void *c
  * @param names
  *   Comma-separated names, without a terminator. Empty if all checks pass.
  * @return
- *   0 on success, -EINVAL if the list is too long, or -EOPNOTSUPP if the node keeps no soft state.
+ *   0 on success, -EINVAL if the list is too long, or -EOPNOTSUPP if key-value state is disabled.
  */
 int sl_service_set_failed_checks(struct sl_engine *engine, uint64_t now_ns, const void *names,
                                  uint32_t bytes);

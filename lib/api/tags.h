@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Tags are member labels stored as key-value state (soft_state.h): role=cache is the key "tag/role"
+ * Tags are member labels stored as key-value state (kv_state.h): role=cache is the key "tag/role"
  * with the value "cache". The text form has one key=value line per tag.
  */
 #include <stdbool.h>
@@ -12,7 +12,7 @@
 __BEGIN_DECLS
 
 struct sl_engine;
-struct sl_soft;
+struct sl_kv;
 
 #define SL_TAG_PREFIX        "tag/"
 #define SL_TAG_PREFIX_BYTES  4
@@ -24,8 +24,9 @@ struct sl_soft;
 
 /*
  * Engine command: replace all of this node's tags with those in `text`. The cost is linear in this
- * node's keys. Return 0, -EINVAL for a malformed line, or an error of sl_soft_set(). Errors change
- * nothing, except that -EAGAIN may leave a partial update; retry to complete it.
+ * node's keys. Return 0, -EINVAL for a malformed line, or an error of sl_kv_set(). The syntax and
+ * this node's quota are checked before any change. A later error, such as -EAGAIN, may leave a
+ * partial update; retry to complete it.
  */
 int sl_tags_replace(struct sl_engine *engine, uint64_t now_ns, const void *text, uint32_t bytes);
 
@@ -42,10 +43,10 @@ int sl_tags_reconfigure(struct sl_engine *engine, uint64_t now_ns, const void *c
                         uint32_t bytes);
 
 /*
- * Format a member's tags, sorted by key. Newlines and NULs in values become '?'. `soft` may be
+ * Format a member's tags, sorted by key. Newlines and NULs in values become '?'. `kv` may be
  * NULL. Return false if some tags did not fit. Requires an RCU read-side critical section.
  */
-bool sl_tags_read(const struct sl_soft *soft, uint64_t originator_id, uint64_t now_ns,
+bool sl_tags_read(const struct sl_kv *kv, uint64_t originator_id, uint64_t now_ns,
                   char out[SL_TAGS_BYTES_MAX + 1]);
 
 __END_DECLS

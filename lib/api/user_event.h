@@ -5,8 +5,8 @@
  * with a Lamport timestamp (Lamport 1978).
  *
  * Events are retained for SL_USER_EVENT_RETENTION_NS, so they survive shorter partitions. A new
- * member does not deliver events from before it joined. Senders use only half of the receivers'
- * capacity, but concurrent bursts can still cause SL_DROP_STATE_FULL.
+ * member does not deliver events that were sent before it started. Senders use only half of the
+ * receivers' capacity, but concurrent bursts can still cause SL_DROP_STATE_FULL.
  */
 #include <stdint.h>
 
@@ -30,7 +30,7 @@ struct sl_user_event {
  * - -EDQUOT: The per-member limit on recent events is reached.
  * - -ENOSPC: The cluster-wide limit is reached.
  * - -EMSGSIZE: The event does not fit in a frame.
- * - -EAGAIN: No space is available until a grace period ends.
+ * - -EAGAIN: No space is available until an RCU grace period ends.
  * - -EOPNOTSUPP: User events are disabled.
  * - -ESHUTDOWN: The node is leaving or has left.
  */

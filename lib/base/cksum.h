@@ -42,12 +42,12 @@ static inline sl_cksum_vec sl_cksum_load_vec(const void *at)
 }
 
 /*
- * Bytes per loop iteration. The remainder is handled with a mask, because packet lengths vary and
- * branches on them would often be mispredicted.
+ * Bytes checksummed per loop iteration. The remainder is handled with a mask, because packet
+ * lengths vary and branches on them would often be mispredicted.
  */
 #define SL_CKSUM_CHUNK_BYTES 64
 
-/* The mask that starts at offset n selects the last n bytes of a chunk. */
+/* 64 zero bytes and then 64 bytes of 0xff. Loading at offset n masks all but a chunk's last n. */
 extern const uint8_t SL_CKSUM_MASKS[2 * SL_CKSUM_CHUNK_BYTES];
 
 /*
@@ -121,8 +121,8 @@ static inline uint64_t sl_cksum_add(uint64_t sum, uint64_t word)
 }
 
 /*
- * Like sl_cksum_raw(), for data that was just written with 8-byte stores. Two accumulators shorten
- * the dependency chain.
+ * Like sl_cksum_raw(), but avoids store forwarding stalls on data that was just written with 8-byte
+ * stores. Two accumulators shorten the dependency chain.
  */
 static inline uint64_t sl_cksum_raw_after_write(const void *from, uint32_t bytes)
 {

@@ -9,8 +9,8 @@
 
 #define SENDER_BURST_NS (BURST_NS * SL_CPU_SENDER_PARTS / 2)
 
-/* Return the sender's entry or, if it has none, the entry with the least debt. */
-static uint32_t find_entry(const struct sl_cpu_budget *budget, uint64_t sender)
+/* Return the sender's entry or, if it has none, the entry with the least recent CPU usage. */
+static uint32_t find_sender_entry(const struct sl_cpu_budget *budget, uint64_t sender)
 {
     uint32_t min = 0;
     for (uint32_t i = 0; i < SL_CPU_BUDGET_SENDERS; i++) {
@@ -42,7 +42,7 @@ bool sl_cpu_has_reserve(struct sl_cpu_account account, uint64_t now_ns, uint64_t
     const struct sl_cpu_budget *budget = account.budget;
     if (budget->repaid_ns + reserve_ns >= now_ns + BURST_NS)
         return false;
-    const uint32_t i = find_entry(budget, account.sender);
+    const uint32_t i = find_sender_entry(budget, account.sender);
     return budget->senders[i] != account.sender ||
            budget->sender_repaid_ns[i] + reserve_ns < now_ns + SENDER_BURST_NS;
 }
@@ -51,7 +51,7 @@ void sl_cpu_charge(struct sl_cpu_account account, uint64_t now_ns, uint64_t cost
 {
     struct sl_cpu_budget *budget = account.budget;
     const uint64_t debt_ns = cost_ns * 100 / account.percent;
-    const uint32_t i = find_entry(budget, account.sender);
+    const uint32_t i = find_sender_entry(budget, account.sender);
     if (budget->senders[i] != account.sender) {
         budget->senders[i] = account.sender;
         budget->sender_repaid_ns[i] = 0;
@@ -64,7 +64,7 @@ void sl_cpu_refund(struct sl_cpu_account account, uint64_t cost_ns)
 {
     struct sl_cpu_budget *budget = account.budget;
     const uint64_t debt_ns = cost_ns * 100 / account.percent;
-    const uint32_t i = find_entry(budget, account.sender);
+    const uint32_t i = find_sender_entry(budget, account.sender);
     remove_debt(&budget->repaid_ns, debt_ns);
     if (budget->senders[i] == account.sender)
         remove_debt(&budget->sender_repaid_ns[i], debt_ns * SL_CPU_SENDER_PARTS);

@@ -58,7 +58,7 @@ static inline uint64_t sl_cpu_sender_from_address(const struct sl_endpoint *from
  */
 bool sl_cpu_has_credit(struct sl_cpu_account account, uint64_t now_ns);
 
-/** Like sl_cpu_has_credit(), but require unused credit that takes @p reserve_ns to accrue. */
+/** Like sl_cpu_has_credit(), but set aside the credit that accrues in @p reserve_ns first. */
 bool sl_cpu_has_reserve(struct sl_cpu_account account, uint64_t now_ns, uint64_t reserve_ns);
 
 /** Charge @p cost_ns of CPU time to the sender and to the whole budget. */

@@ -4,7 +4,7 @@
 #include "lib/api/macros.h"
 #include "lib/starling/owner.h"
 
-static const char *find_name(const char *const *names, size_t count, uint64_t value)
+static const char *find_enum_name(const char *const *names, size_t count, uint64_t value)
 {
     return value < count && names[value] != NULL ? names[value] : "unknown";
 }
@@ -16,7 +16,7 @@ const char *sl_event_name(uint32_t type)
         SL_EVENTS(EVENT_NAME)
 #undef EVENT_NAME
     };
-    return find_name(names, SL_COUNT_OF(names), type);
+    return find_enum_name(names, SL_COUNT_OF(names), type);
 }
 
 const char *sl_liveness_name(uint32_t status)
@@ -27,7 +27,7 @@ const char *sl_liveness_name(uint32_t status)
         [SL_MEMBER_DEAD] = "dead",
         [SL_MEMBER_LEFT] = "left",
     };
-    return find_name(names, SL_COUNT_OF(names), status);
+    return find_enum_name(names, SL_COUNT_OF(names), status);
 }
 
 const char *sl_owner_reason_name(uint64_t reason)
@@ -56,5 +56,5 @@ const char *sl_owner_reason_name(uint64_t reason)
         [SL_OWNER_NOT_ASSIGNED] = "not-assigned",
         [SL_OWNER_NO_FENCE] = "no-fence",
     };
-    return find_name(names, SL_COUNT_OF(names), reason);
+    return find_enum_name(names, SL_COUNT_OF(names), reason);
 }

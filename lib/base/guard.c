@@ -38,7 +38,7 @@ void sl_guard_trip(struct sl_guard *guard, const char *reason)
         fprintf(stderr, "starling: node disabled after a fatal error: %s\n", reason);
 }
 
-/* Report before unwinding, so that a callback that aborts gets a complete backtrace. */
+/* Run the failure callback before siglongjmp(), so that an abort() in it has a full backtrace. */
 void sl_guard_unwind(const char *reason)
 {
     struct guard_frame *frame = innermost;

@@ -98,7 +98,10 @@ struct sl_cluster sl_cluster_from_name(const char *name)
     return cluster;
 }
 
-/* The domain is part of the key rather than a message prefix, which would cost an extra block. */
+/*
+ * Derive a separate SipHash key for each use (domain) of the hash. Prefixing the message with the
+ * domain instead would cost an extra SipHash block.
+ */
 static inline struct sl_hash_key domain_key(const struct sl_cluster *cluster,
                                             enum sl_hash_domain domain)
 {

@@ -141,8 +141,8 @@ uint64_t sl_histogram_sum(const struct sl_histogram *h)
     return sum;
 }
 
-void sl_histogram_count_up_to(const struct sl_histogram *h, const uint64_t *bounds, uint32_t count,
-                              uint64_t *up_to)
+void sl_histogram_cumulative_counts(const struct sl_histogram *h, const uint64_t *bounds,
+                                    uint32_t count, uint64_t *up_to)
 {
     uint64_t total = 0;
     uint32_t slot = 0;

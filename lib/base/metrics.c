@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/soft_state.h"
+#include "lib/api/kv_state.h"
 
 /* A metric's metadata and the offset of its value in the statistics struct. */
 struct metric_def {
@@ -109,7 +109,10 @@ void sl_metrics_foreach(const struct sl_node_stats *stats, sl_metric_fn visit, v
     v.label = "class";
     for (uint32_t i = 0; i < SL_CLASS_COUNT; i++) {
         v.item = sl_class_name((enum sl_class)i);
-        /* Per-class counters are arrays, so offsetting the base selects class i in each. */
+        /*
+         * Each per-class counter is a uint64_t array, so advancing the struct's base address by i
+         * elements makes every field offset point to class i.
+         */
         VISIT(&v, class_defs, (const uint64_t *)&stats->counters + i);
     }
     v.label = "worker";
@@ -143,7 +146,7 @@ struct sl_times sl_metrics_summarize_histogram(const struct sl_histogram *h)
         .max_ns = sl_histogram_max(h),
         .sum_ns = sl_histogram_sum(h),
     };
-    sl_histogram_count_up_to(h, bounds, SL_BUCKETS, times.up_to);
+    sl_histogram_cumulative_counts(h, bounds, SL_BUCKETS, times.up_to);
     return times;
 }
 
@@ -152,8 +155,8 @@ const struct sl_histogram *sl_metrics_histogram(const struct sl_engine *engine,
 {
     const struct sl_histogram *const all[SL_HISTOGRAM_COUNT] = {
         [SL_HISTOGRAM_PROBE_RTT] = sl_engine_probe_rtt(engine),
-        [SL_HISTOGRAM_CONVERGENCE] = sl_engine_convergence(engine),
-        [SL_HISTOGRAM_STATE_AGE] = sl_engine_state_age(engine)};
+        [SL_HISTOGRAM_CONVERGENCE] = sl_engine_convergence_histogram(engine),
+        [SL_HISTOGRAM_STATE_AGE] = sl_engine_kv_age_histogram(engine)};
     return all[which];
 }
 

@@ -65,7 +65,10 @@ static void clear_vector_registers(void)
 #endif
 }
 
-/* Not inlined, and it calls libc, so no caller keeps a value in the cleared registers. */
+/*
+ * This must not be inlined. Because it also calls libc, the compiler assumes that it clobbers all
+ * caller-saved registers, so clearing them is safe.
+ */
 __attribute__((noinline)) void sl_secret_scrub(void)
 {
     char stack[SCRUB_STACK_BYTES];

@@ -23,7 +23,7 @@ void sl_slot_map_create(struct sl_slot_map *map, struct sl_arena *arena, uint32_
         map->nexts[i] = i + 1 < capacity ? i + 1 : SL_ENTRY_NONE;
 }
 
-/* Slots are dense indexes, so their low bits need no hashing. */
+/* Return a slot's hash chain. Slot numbers are consecutive, so their low bits serve as the hash. */
 static uint32_t *chain_head(const struct sl_slot_map *map, uint32_t slot)
 {
     return &map->heads[slot & map->head_mask];

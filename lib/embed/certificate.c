@@ -14,12 +14,12 @@ int sl_node_set_certificate(struct sl_node *node, const char *text, char errbuf[
     if (engine == NULL)
         return -EBADF;
     if (text == NULL)
-        return sl_node_fail_invalid(errbuf, "argument 'certificate' must not be NULL");
+        return sl_node_fail_einval(errbuf, "argument 'certificate' must not be NULL");
     if (sl_node_trust_parse_renewal(&engine->config, text, &certificate, reason) != 0)
-        return sl_node_fail_invalid(errbuf, reason);
+        return sl_node_fail_einval(errbuf, reason);
     const int rc =
         sl_node_run_command(node, 0, sl_engine_set_certificate, &certificate, sizeof(certificate));
     if (rc == -EKEYEXPIRED)
-        return sl_node_fail_invalid(errbuf, sl_certificate_strerror(rc));
+        return sl_node_fail_einval(errbuf, sl_certificate_strerror(rc));
     return rc == -EALREADY ? 0 : rc;
 }

@@ -33,31 +33,32 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
                       uint64_t to_id)
 {
     struct sl_node *node = context;
-    const struct sl_node_options *o = &node->options;
+    const struct sl_node_options *options = &node->options;
     uint8_t copy[SL_ECMP_COPY_BYTES_MAX] __attribute__((aligned(8)));
     const bool has_copy =
-        o->send_ecmp != NULL &&
+        options->send_ecmp != NULL &&
         sl_ecmp_should_copy(sl_engine_view(node->engine), buffer, length_bytes, to, to_id);
     (void)traffic;
     if (has_copy)
         memcpy(copy, buffer->bytes, length_bytes);
     sl_lane_seal_frame(&node->own->lane, buffer->bytes, length_bytes, to_id);
     for (uint32_t i = 0; i < to_count; i++)
-        o->send(o->context, buffer->bytes, length_bytes, &to[i]);
-    if (o->free_frame != NULL)
-        o->free_frame(o->context, buffer->bytes);
+        options->send(options->context, buffer->bytes, length_bytes, &to[i]);
+    if (options->free_frame != NULL)
+        options->free_frame(options->context, buffer->bytes);
     if (!has_copy)
         return;
     sl_lane_seal_frame(&node->own->lane, copy, length_bytes, to_id);
     node->own->spare_bytes += length_bytes;
-    o->send_ecmp(o->context, copy, length_bytes, to, (buffer->flow - 1) % SL_ECMP_PORTS);
+    options->send_ecmp(options->context, copy, length_bytes, to,
+                       (buffer->flow - 1) % SL_ECMP_PORTS);
 }
 
-static void host_event(void *context, const struct sl_event *event)
+static void host_queue_event(void *context, const struct sl_event *event)
 {
     struct sl_node *node = context;
-    struct sl_node_local *own = node->own;
-    sl_feed_add(node->feed, event, own->zero_ns + own->now_ns);
+    struct sl_node_local *local = node->own;
+    sl_feed_add(node->feed, event, local->zero_ns + local->now_ns);
 }
 
 void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket)
@@ -68,7 +69,7 @@ void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket)
         sl_retire_done(ticket);
 }
 
-static void host_retire(void *context, struct sl_retire_ticket *ticket)
+static void host_start_grace_period(void *context, struct sl_retire_ticket *ticket)
 {
     const struct sl_node *node = context;
     const struct sl_retire_ticket **tickets = node->own->tickets;
@@ -100,8 +101,8 @@ static struct sl_host make_host_callbacks(struct sl_node *node)
         .context = node,
         .alloc_buffer = host_alloc_buffer,
         .send = host_send,
-        .event = host_event,
-        .retire = host_retire,
+        .event = host_queue_event,
+        .retire = host_start_grace_period,
         .check = host_queue_verification,
         .sign = host_sign,
     };
@@ -110,13 +111,13 @@ static struct sl_host make_host_callbacks(struct sl_node *node)
 /* Deliver queued events to the application's callback. Stop if the callback destroys the node. */
 static void deliver_events(struct sl_node *node)
 {
-    const struct sl_node_options *o = &node->options;
-    if (o->event == NULL)
+    const struct sl_node_options *options = &node->options;
+    if (options->event == NULL)
         return;
     node->event.size_bytes = sizeof(node->event);
     node->own->is_reporting = true;
     while (!node->own->must_end && sl_node_next_event(node, &node->event) == 0)
-        o->event(o->context, &node->event);
+        options->event(options->context, &node->event);
     node->own->is_reporting = false;
 }
 
@@ -190,73 +191,76 @@ void sl_handle_destroy(void *handle, size_t bytes)
 
 /* ---- Creation and destruction ---- */
 
-static int check_callbacks(const struct sl_node_options *o, char *errbuf)
+static int check_callbacks(const struct sl_node_options *options, char *errbuf)
 {
-    if (o->send == NULL)
-        return sl_node_fail_invalid(errbuf, "options.send is NULL: a send callback is required");
-    if ((o->alloc_frame == NULL) != (o->free_frame == NULL))
-        return sl_node_fail_invalid(
+    if (options->send == NULL)
+        return sl_node_fail_einval(errbuf, "options.send is NULL: a send callback is required");
+    if ((options->alloc_frame == NULL) != (options->free_frame == NULL))
+        return sl_node_fail_einval(
             errbuf, "options.alloc_frame and options.free_frame must both be set or both be NULL");
-    if ((o->allocate == NULL) != (o->release == NULL))
-        return sl_node_fail_invalid(
+    if ((options->allocate == NULL) != (options->release == NULL))
+        return sl_node_fail_einval(
             errbuf, "options.allocate and options.release must both be set or both be NULL");
     return 0;
 }
 
 /* Allocate the node's buffers. With an arena from sl_arena_for_sizing(), only count their size. */
-static void alloc_buffers(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c)
+static void alloc_buffers(struct sl_node *node, struct sl_arena *arena,
+                          const struct sl_config *config)
 {
     const bool has_frame_allocator = node->options.alloc_frame != NULL;
-    struct sl_node_local *own = sl_arena_alloc(arena, 1, sizeof(*own));
-    struct sl_input *input = sl_arena_alloc(arena, 1, sl_input_bytes(c->frame_bytes));
-    uint8_t *frame = sl_arena_alloc(arena, has_frame_allocator ? 0 : 1, c->frame_bytes);
+    struct sl_node_local *local = sl_arena_alloc(arena, 1, sizeof(*local));
+    struct sl_input *input = sl_arena_alloc(arena, 1, sl_input_bytes(config->frame_bytes));
+    uint8_t *frame = sl_arena_alloc(arena, has_frame_allocator ? 0 : 1, config->frame_bytes);
     void *feed = sl_arena_alloc(arena, 1, sl_feed_bytes(SL_EMBED_FEED_BITS, SL_EMBED_FEED_BITS));
-    if (own == NULL)
+    if (local == NULL)
         return;
-    *own = (struct sl_node_local){
-        .frame_bytes = c->frame_bytes, .input = input, .frame = has_frame_allocator ? NULL : frame};
-    node->own = own;
+    *local = (struct sl_node_local){.frame_bytes = config->frame_bytes,
+                                    .input = input,
+                                    .frame = has_frame_allocator ? NULL : frame};
+    node->own = local;
     node->feed = sl_feed_init(feed, SL_EMBED_FEED_BITS, SL_EMBED_FEED_BITS, NULL);
 }
 
 /* Create the engine in the rest of the arena. Return 0 or -errno. */
-static int start_engine(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c,
-                        uint64_t now_ns)
+static int start_engine(struct sl_node *node, struct sl_arena *arena,
+                        const struct sl_config *config, uint64_t now_ns)
 {
     const struct sl_host host = make_host_callbacks(node);
     const uint64_t unix_ns = node->options.unix_time_ns,
                    zero_us = sl_node_wall_offset_us(now_ns, unix_ns);
-    struct sl_node_local *own = node->own;
-    node->cluster = sl_cluster_from_name(c->cluster_name);
-    own->now_ns = own->step.next_deadline_ns = now_ns;
-    own->zero_ns = unix_ns - now_ns;
-    sl_lane_init(&own->lane, 0, 1, &own->counters);
+    struct sl_node_local *local = node->own;
+    node->cluster = sl_cluster_from_name(config->cluster_name);
+    local->now_ns = local->step.next_deadline_ns = now_ns;
+    local->zero_ns = unix_ns - now_ns;
+    sl_lane_init(&local->lane, 0, 1, &local->counters);
     if (node->sealing != NULL) {
-        own->lane.seal = &node->sealing->seal;
+        local->lane.seal = &node->sealing->seal;
         sl_key_epoch_check_clock_jump(&node->sealing->node, zero_us);
     }
-    node->engine = sl_engine_create(arena, c, NULL, &host, sl_node_generate_secret(&node->options),
-                                    unix_ns / SL_SECOND_NS, now_ns);
+    node->engine =
+        sl_engine_create(arena, config, NULL, &host, sl_node_generate_secret(&node->options),
+                         unix_ns / SL_SECOND_NS, now_ns);
     SL_ASSERT(node->engine != NULL);
-    sl_engine_add_lane(node->engine, &own->counters);
-    if (own->trust != NULL)
-        sl_node_trust_attach(own->trust, sl_engine_view(node->engine),
+    sl_engine_add_lane(node->engine, &local->counters);
+    if (local->trust != NULL)
+        sl_node_trust_attach(local->trust, sl_engine_view(node->engine),
                              node->sealing != NULL ? node->sealing->node.pairs : NULL);
     return sl_engine_set_wall_clock(node->engine, now_ns, &zero_us, sizeof(zero_us));
 }
 
 /* Allocate the arena and the node's buffers. Return 0 or -ENOMEM. */
-static int alloc_arena(struct sl_node *node, const struct sl_config *c, struct sl_arena *arena)
+static int alloc_arena(struct sl_node *node, const struct sl_config *config, struct sl_arena *arena)
 {
     *arena = sl_arena_for_sizing();
-    alloc_buffers(node, arena, c);
-    const size_t bytes = arena->used_bytes + sl_engine_arena_bytes(c, NULL);
+    alloc_buffers(node, arena, config);
+    const size_t bytes = arena->used_bytes + sl_engine_arena_bytes(config, NULL);
     void *memory = sl_node_alloc_memory(&node->options, bytes + SL_CACHE_LINE);
     if (memory == NULL)
         return -ENOMEM;
     uintptr_t at = ((uintptr_t)memory + SL_CACHE_LINE - 1) & ~(uintptr_t)(SL_CACHE_LINE - 1);
     *arena = (struct sl_arena){(uint8_t *)at, bytes, 0};
-    alloc_buffers(node, arena, c);
+    alloc_buffers(node, arena, config);
     node->own->memory = memory;
     return 0;
 }
@@ -273,15 +277,15 @@ static int init_node(void *argument)
 {
     struct creation *c = argument;
     struct sl_node *node = c->node;
-    const struct sl_node_options *o = &node->options;
+    const struct sl_node_options *options = &node->options;
     struct sl_arena arena;
-    int rc = sl_node_sealing_create(o, &c->config, &node->sealing, c->errbuf);
+    int rc = sl_node_sealing_create(options, &c->config, &node->sealing, c->errbuf);
     if (rc == 0)
-        rc = sl_node_trust_create(o, &c->config, &c->trust, c->errbuf);
+        rc = sl_node_trust_create(options, &c->config, &c->trust, c->errbuf);
     if (rc == 0 && node->sealing != NULL)
         rc = sl_key_store_open_lane(node->sealing, &c->config);
     if (rc == 0 && c->trust != NULL)
-        rc = sl_node_trust_init_verifier(o, c->trust, &c->config);
+        rc = sl_node_trust_init_verifier(options, c->trust, &c->config);
     if (rc == 0)
         rc = alloc_arena(node, &c->config, &arena);
     if (rc != 0)
@@ -309,7 +313,7 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
                    char errbuf[SL_ERRBUF_SIZE])
 {
     if (out == NULL)
-        return sl_node_fail_invalid(errbuf, "argument 'node' must not be NULL");
+        return sl_node_fail_einval(errbuf, "argument 'node' must not be NULL");
     *out = NULL;
     struct sl_node *node = sl_handle_create(sizeof(*node));
     struct creation c = {.node = node, .now_ns = now_ns, .errbuf = errbuf};
@@ -328,8 +332,8 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
     }
     free_node(node, c.trust);
     if (rc == -ENOTRECOVERABLE)
-        (void)sl_node_fail_invalid(errbuf, "an internal assertion failed; please report this bug "
-                                           "and include the options that you used");
+        (void)sl_node_fail_einval(errbuf, "an internal assertion failed; please report this bug "
+                                          "and include the options that you used");
     return rc == -ENOMEM ? sl_node_fail_nomem(errbuf) : rc;
 }
 
@@ -341,16 +345,16 @@ static void free_running_node(struct sl_node *node)
 /* ---- Calls into a running node ---- */
 
 /*
- * Mark the node busy and advance its clock. Return false on reentry from a callback such as `send`,
- * which would modify the tables in the middle of an operation.
+ * Start a public API call: mark the node busy and advance its clock. Return false on reentry from a
+ * callback such as `send`, which would modify the tables in the middle of an operation.
  */
-static bool enter_node(struct sl_node_local *own, uint64_t now_ns)
+static bool begin_node_call(struct sl_node_local *local, uint64_t now_ns)
 {
-    if (own->is_working)
+    if (local->is_working)
         return false;
-    own->is_working = true;
-    if (now_ns > own->now_ns)
-        __atomic_store_n(&own->now_ns, now_ns, __ATOMIC_RELAXED);
+    local->is_working = true;
+    if (now_ns > local->now_ns)
+        __atomic_store_n(&local->now_ns, now_ns, __ATOMIC_RELAXED);
     return true;
 }
 
@@ -362,20 +366,20 @@ static struct sl_node_local *get_local_state(const struct sl_node *node)
 
 uint64_t sl_node_deadline(const struct sl_node *node)
 {
-    const struct sl_node_local *own = get_local_state(node);
-    return own != NULL && !sl_guard_is_tripped(&node->guard) ? own->step.next_deadline_ns
-                                                             : UINT64_MAX;
+    const struct sl_node_local *local = get_local_state(node);
+    return local != NULL && !sl_guard_is_tripped(&node->guard) ? local->step.next_deadline_ns
+                                                               : UINT64_MAX;
 }
 
 /* Clear the busy flag and deliver events. The event callback may destroy the node. */
-static void exit_node(struct sl_node *node)
+static void end_node_call(struct sl_node *node)
 {
-    struct sl_node_local *own = node->own;
-    own->is_working = false;
-    if (own->is_reporting) /* reentered from the event callback */
+    struct sl_node_local *local = node->own;
+    local->is_working = false;
+    if (local->is_reporting) /* reentered from the event callback */
         return;
     deliver_events(node);
-    if (own->must_end)
+    if (local->must_end)
         free_running_node(node);
 }
 
@@ -387,18 +391,19 @@ uint64_t sl_node_now_ns(const struct sl_node *node)
 
 static void step_engine(struct sl_node *node, const struct sl_input *input)
 {
-    struct sl_node_local *own = node->own;
-    own->step = sl_engine_step(node->engine, own->now_ns, input);
-    if (own->trust != NULL && (own->trust->count == 0 || own->defers_verification))
-        (void)sl_pairing_derive_next(&own->trust->pairing, own->trust->count == 0);
-    while (own->trust != NULL && !own->defers_verification &&
-           (input = sl_node_trust_verify_next(own->trust, own->zero_ns + own->now_ns)) != NULL)
-        own->step = sl_engine_step(node->engine, own->now_ns, input);
-    while (own->step.more)
-        own->step = sl_engine_step(node->engine, own->now_ns, NULL);
-    if (own->spare_bytes != 0)
-        sl_engine_charge_traffic(node->engine, own->now_ns, own->spare_bytes, 0);
-    own->spare_bytes = 0;
+    struct sl_node_local *local = node->own;
+    local->step = sl_engine_step(node->engine, local->now_ns, input);
+    if (local->trust != NULL && (local->trust->count == 0 || local->defers_verification))
+        (void)sl_pairing_derive_next(&local->trust->pairing, local->trust->count == 0);
+    while (local->trust != NULL && !local->defers_verification &&
+           (input = sl_node_trust_verify_next(local->trust, local->zero_ns + local->now_ns)) !=
+               NULL)
+        local->step = sl_engine_step(node->engine, local->now_ns, input);
+    while (local->step.more)
+        local->step = sl_engine_step(node->engine, local->now_ns, NULL);
+    if (local->spare_bytes != 0)
+        sl_engine_charge_traffic(node->engine, local->now_ns, local->spare_bytes, 0);
+    local->spare_bytes = 0;
 }
 
 /*
@@ -415,10 +420,10 @@ int sl_node_defer_verification(struct sl_node *node)
     node->own->defers_verification = true;
     trust->check.lock = node->lock;
     trust->check.lock_context = node->options.context;
-    return sl_node_trust_resize(&node->options, trust, VERIFY_QUEUE_INPUTS);
+    return sl_node_trust_resize_queue(&node->options, trust, VERIFY_QUEUE_INPUTS);
 }
 
-bool sl_node_has_unverified(const struct sl_node *node)
+bool sl_node_has_unverified_input(const struct sl_node *node)
 {
     return node->own->trust != NULL && node->own->trust->count > 0 &&
            !sl_guard_is_tripped(&node->guard);
@@ -426,25 +431,25 @@ bool sl_node_has_unverified(const struct sl_node *node)
 
 /*
  * Verify the oldest queued input and pass it to the engine. Other threads may use the node during
- * the verification, so call enter_node() only afterward.
+ * the verification, so call begin_node_call() only afterward.
  */
 static int verify_and_merge(void *argument)
 {
     struct sl_node *node = argument;
-    struct sl_node_local *own = node->own;
+    struct sl_node_local *local = node->own;
     const struct sl_input *input =
-        sl_node_trust_verify_next(own->trust, own->zero_ns + own->now_ns);
-    if (!sl_guard_is_tripped(&node->guard) && enter_node(own, sl_node_now_ns(node)))
+        sl_node_trust_verify_next(local->trust, local->zero_ns + local->now_ns);
+    if (!sl_guard_is_tripped(&node->guard) && begin_node_call(local, sl_node_now_ns(node)))
         step_engine(node, input);
     return 0;
 }
 
 void sl_node_verify_next(struct sl_node *node)
 {
-    if (!sl_node_has_unverified(node))
+    if (!sl_node_has_unverified_input(node))
         return;
     (void)sl_guard_run(&node->guard, verify_and_merge, node);
-    exit_node(node);
+    end_node_call(node);
 }
 
 struct command {
@@ -478,10 +483,10 @@ int sl_node_run_inline(struct sl_node *node, uint64_t now_ns, sl_command_run_fn 
                        const void *arguments, uint32_t bytes)
 {
     struct command command = {node, run, arguments, bytes};
-    if (!enter_node(node->own, now_ns))
+    if (!begin_node_call(node->own, now_ns))
         return -EDEADLK;
     const int rc = sl_guard_run(&node->guard, run_command, &command);
-    exit_node(node);
+    end_node_call(node);
     return rc;
 }
 
@@ -541,10 +546,10 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRB
         return -EDEADLK;
     struct sl_key_store *sealing = node->sealing;
     if (keys == NULL)
-        return sl_node_fail_invalid(errbuf, "argument 'keys' must not be NULL");
+        return sl_node_fail_einval(errbuf, "argument 'keys' must not be NULL");
     if (sealing == NULL)
-        return sl_node_fail_invalid(errbuf,
-                                    "cannot set keys on a node that was created without keys");
+        return sl_node_fail_einval(errbuf,
+                                   "cannot set keys on a node that was created without keys");
     if (sl_retire_is_pending(&sealing->ticket))
         return -EAGAIN;
     int rc = sl_node_sealing_set_keys(sealing, keys, sl_node_now_ns(node), errbuf);
@@ -578,29 +583,30 @@ static int process_frame(void *argument)
 {
     struct arrival *a = argument;
     struct sl_node *node = a->node;
-    const struct sl_node_options *o = &node->options;
-    struct sl_node_local *own = node->own;
-    const uint64_t charged_bytes = own->counters.charged_bytes;
-    const uint64_t served_bytes = own->counters.served_bytes;
-    enum sl_verdict verdict = sl_fast_process_frame(sl_engine_fast_path_state(node->engine),
-                                                    &own->lane, own->now_ns, &a->io, own->input);
-    sl_engine_charge_traffic(node->engine, own->now_ns, own->counters.charged_bytes - charged_bytes,
-                             own->counters.served_bytes - served_bytes);
+    const struct sl_node_options *options = &node->options;
+    struct sl_node_local *local = node->own;
+    const uint64_t charged_bytes = local->counters.charged_bytes;
+    const uint64_t served_bytes = local->counters.served_bytes;
+    enum sl_verdict verdict = sl_fast_process_frame(
+        sl_engine_fast_path_state(node->engine), &local->lane, local->now_ns, &a->io, local->input);
+    sl_engine_charge_traffic(node->engine, local->now_ns,
+                             local->counters.charged_bytes - charged_bytes,
+                             local->counters.served_bytes - served_bytes);
     if (verdict == SL_VERDICT_REPLY)
-        o->send(o->context, a->io.bytes, a->io.length_bytes, &a->io.from);
+        options->send(options->context, a->io.bytes, a->io.length_bytes, &a->io.from);
     else if (verdict == SL_VERDICT_RELAY)
-        o->send(o->context, a->io.bytes, a->io.length_bytes, &a->io.to);
+        options->send(options->context, a->io.bytes, a->io.length_bytes, &a->io.to);
     if (a->io.to_engine)
-        step_engine(node, own->input);
+        step_engine(node, local->input);
     return 0;
 }
 
 void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t frame_bytes,
                      size_t capacity_bytes, const struct sl_endpoint *from)
 {
-    struct sl_node_local *own = get_local_state(node);
-    if (own == NULL || frame == NULL || from == NULL || frame_bytes > capacity_bytes ||
-        !enter_node(own, now_ns))
+    struct sl_node_local *local = get_local_state(node);
+    if (local == NULL || frame == NULL || from == NULL || frame_bytes > capacity_bytes ||
+        !begin_node_call(local, now_ns))
         return;
     struct arrival a = {node,
                         {.bytes = frame,
@@ -609,9 +615,9 @@ void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t 
                          .from = *from}};
     a.io.from.plane = from->plane != 0 && sl_endpoint_is_set(&node->options.second);
     (void)sl_guard_run(&node->guard, process_frame, &a);
-    own->is_working = false;
+    local->is_working = false;
     if (a.io.to_engine)
-        exit_node(node);
+        end_node_call(node);
 }
 
 uint64_t sl_node_poll(struct sl_node *node, uint64_t now_ns)
@@ -635,16 +641,16 @@ int sl_node_destroy(struct sl_node *node)
 {
     if (sl_node_engine(node) == NULL)
         return node == NULL ? 0 : -EBADF;
-    struct sl_node_local *own = node->own;
-    if (own == NULL || node->lock != NULL)
+    struct sl_node_local *local = node->own;
+    if (local == NULL || node->lock != NULL)
         return -EPERM;
-    if (own->is_working)
+    if (local->is_working)
         return -EDEADLK;
     if (has_pending_grace_period(node))
         return -EBUSY;
-    own->must_end = true;
-    /* If called from the event callback, leave it to exit_node() to free the node. */
-    if (!own->is_reporting)
+    local->must_end = true;
+    /* If called from the event callback, leave it to end_node_call() to free the node. */
+    if (!local->is_reporting)
         free_running_node(node);
     return 0;
 }

@@ -32,7 +32,7 @@ int sl_node_run_inline(struct sl_node *node, uint64_t now_ns, sl_command_run_fn 
 int sl_node_defer_verification(struct sl_node *node);
 
 /** Return whether sl_node_verify_next() has work to do. */
-bool sl_node_has_unverified(const struct sl_node *node);
+bool sl_node_has_unverified_input(const struct sl_node *node);
 
 /**
  * Verify and merge the oldest queued input, if any. Only the receiving thread may call this. It

@@ -3,7 +3,10 @@
 
 #include "lib/base/mix.h"
 
-/* Cost of assigning a slot, in slot probes. It is high because of the branch misprediction. */
+/*
+ * Work budget charged for assigning a slot, where skipping an occupied slot costs 1. Assigning
+ * costs more because it causes a branch misprediction.
+ */
 #define ASSIGN_COST 6
 
 bool sl_maglev_is_valid_size(uint32_t size)

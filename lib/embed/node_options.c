@@ -22,7 +22,7 @@
 #define NEIGHBOR_INTERVAL_NS 10000000
 #define NEIGHBOR_MULTIPLIER  3
 
-int sl_node_fail_invalid(char *errbuf, const char *message)
+int sl_node_fail_einval(char *errbuf, const char *message)
 {
     if (errbuf != NULL)
         snprintf(errbuf, SL_ERRBUF_SIZE, "%s", message);
@@ -31,7 +31,7 @@ int sl_node_fail_invalid(char *errbuf, const char *message)
 
 int sl_node_fail_nomem(char *errbuf)
 {
-    (void)sl_node_fail_invalid(errbuf, "out of memory; reduce options.max_members");
+    (void)sl_node_fail_einval(errbuf, "out of memory; reduce options.max_members");
     return -ENOMEM;
 }
 
@@ -42,23 +42,23 @@ static bool copy_string(char *out, size_t out_bytes, const char *text)
 }
 
 /* Validate the name, zone, and addresses now, because peers would reject them silently. */
-static int check_identity(const struct sl_config *c, char *errbuf)
+static int check_identity(const struct sl_config *config, char *errbuf)
 {
-    const struct sl_identity identity = {.v4 = c->v4,
-                                         .v6 = c->v6,
-                                         .name = c->name,
-                                         .zone = c->zone,
-                                         .name_bytes = (uint8_t)strlen(c->name),
-                                         .zone_bytes = (uint8_t)strlen(c->zone)};
+    const struct sl_identity identity = {.v4 = config->v4,
+                                         .v6 = config->v6,
+                                         .name = config->name,
+                                         .zone = config->zone,
+                                         .name_bytes = (uint8_t)strlen(config->name),
+                                         .zone_bytes = (uint8_t)strlen(config->zone)};
     if (sl_identity_is_valid(&identity))
         return 0;
     if (!sl_name_is_valid(identity.name, identity.name_bytes))
-        return sl_node_fail_invalid(
+        return sl_node_fail_einval(
             errbuf, "options.name is not valid UTF-8 or contains control characters");
     if (identity.zone_bytes > 0 && !sl_name_is_valid(identity.zone, identity.zone_bytes))
-        return sl_node_fail_invalid(
+        return sl_node_fail_einval(
             errbuf, "options.zone is not valid UTF-8 or contains control characters");
-    return sl_node_fail_invalid(
+    return sl_node_fail_einval(
         errbuf, "options.v4 or v6 is not a unicast address (use v4 for IPv4 and v6 for IPv6)");
 }
 
@@ -69,21 +69,22 @@ static bool parse_fastprobe_tag(struct sl_fastprobe_config *fastprobe, const cha
            copy_string(fastprobe->tag, sizeof(fastprobe->tag), tag);
 }
 
-static int configure_fastprobe(const struct sl_node_options *o,
+static int configure_fastprobe(const struct sl_node_options *options,
                                struct sl_fastprobe_config *fastprobe, char *errbuf)
 {
-    const uint64_t multiplier = o->fast_probe_multiplier;
-    for (const char *const *name = o->fast_probe_members; name != NULL && *name != NULL; name++) {
+    const uint64_t multiplier = options->fast_probe_multiplier;
+    for (const char *const *name = options->fast_probe_members; name != NULL && *name != NULL;
+         name++) {
         if (fastprobe->name_count == SL_FASTPROBE_MAX ||
             !copy_string(fastprobe->names[fastprobe->name_count++], sizeof(fastprobe->names[0]),
                          *name))
-            return sl_node_fail_invalid(errbuf, "options.fast_probe_members has more than 256 "
-                                                "names, or a name that is longer than 63 bytes");
+            return sl_node_fail_einval(errbuf, "options.fast_probe_members has more than 256 "
+                                               "names, or a name that is longer than 63 bytes");
     }
-    if (o->fast_probe_tag != NULL && !parse_fastprobe_tag(fastprobe, o->fast_probe_tag))
-        return sl_node_fail_invalid(errbuf, "invalid options.fast_probe_tag: expected key=value");
-    fastprobe->interval_ns =
-        o->fast_probe_interval_ns != 0 ? o->fast_probe_interval_ns : NEIGHBOR_INTERVAL_NS;
+    if (options->fast_probe_tag != NULL && !parse_fastprobe_tag(fastprobe, options->fast_probe_tag))
+        return sl_node_fail_einval(errbuf, "invalid options.fast_probe_tag: expected key=value");
+    fastprobe->interval_ns = options->fast_probe_interval_ns != 0 ? options->fast_probe_interval_ns
+                                                                  : NEIGHBOR_INTERVAL_NS;
     fastprobe->multiplier = multiplier < UINT32_MAX ? (uint32_t)multiplier : UINT32_MAX;
     if (multiplier == 0)
         fastprobe->multiplier = NEIGHBOR_MULTIPLIER;
@@ -91,11 +92,12 @@ static int configure_fastprobe(const struct sl_node_options *o,
 }
 
 /* Round-trip the address through the wire encoding, so that it matches what peers will see. */
-static bool set_second_address(struct sl_config *c, const struct sl_endpoint *second)
+static bool set_second_address(struct sl_config *config, const struct sl_endpoint *second)
 {
     char fields[SL_FIELDS_BYTES_MAX];
-    c->second = sl_fields_second_endpoint(fields, sl_fields_write_second_endpoint(fields, second));
-    return sl_endpoint_is_set(&c->second);
+    config->second =
+        sl_fields_second_endpoint(fields, sl_fields_write_second_endpoint(fields, second));
+    return sl_endpoint_is_set(&config->second);
 }
 
 static int report_invalid_profile(const char *profile, char *errbuf)
@@ -109,46 +111,46 @@ static int report_invalid_profile(const char *profile, char *errbuf)
                      profile);
 }
 
-static int build_config(const struct sl_node_options *o, struct sl_config *c,
+static int build_config(const struct sl_node_options *options, struct sl_config *config,
                         const struct sl_fastprobe_config *fastprobe, struct sl_host_settings *host,
                         char *errbuf)
 {
-    const char *profile = o->profile != NULL ? o->profile : "lan";
-    if (sl_profile_load(c, profile) != 0)
+    const char *profile = options->profile != NULL ? options->profile : "lan";
+    if (sl_profile_load(config, profile) != 0)
         return report_invalid_profile(profile, errbuf);
-    if (!copy_string(c->cluster_name, sizeof(c->cluster_name), o->cluster))
-        return sl_node_fail_invalid(errbuf,
-                                    "options.cluster is missing or is longer than 63 bytes");
-    if (!copy_string(c->name, sizeof(c->name), o->name))
-        return sl_node_fail_invalid(errbuf, "options.name is missing or is longer than 63 bytes");
-    if (o->zone != NULL && !copy_string(c->zone, sizeof(c->zone), o->zone))
-        return sl_node_fail_invalid(errbuf, "options.zone is longer than 63 bytes");
-    c->fastprobe = fastprobe->name_count > 0 || fastprobe->tag[0] != '\0' ? fastprobe : NULL;
-    c->v4 = o->v4;
-    c->v6 = o->v6;
-    c->v4.plane = c->v6.plane = 0;
-    if (sl_endpoint_is_set(&o->second) && !set_second_address(c, &o->second))
-        return sl_node_fail_invalid(errbuf, "options.second is not a unicast address");
-    const bool is_v4 = sl_endpoint_is_v4(&o->bound);
-    if (sl_endpoint_is_set(&o->bound) && !sl_endpoint_is_set(is_v4 ? &c->v4 : &c->v6))
-        return sl_node_fail_invalid(
+    if (!copy_string(config->cluster_name, sizeof(config->cluster_name), options->cluster))
+        return sl_node_fail_einval(errbuf, "options.cluster is missing or is longer than 63 bytes");
+    if (!copy_string(config->name, sizeof(config->name), options->name))
+        return sl_node_fail_einval(errbuf, "options.name is missing or is longer than 63 bytes");
+    if (options->zone != NULL && !copy_string(config->zone, sizeof(config->zone), options->zone))
+        return sl_node_fail_einval(errbuf, "options.zone is longer than 63 bytes");
+    config->fastprobe = fastprobe->name_count > 0 || fastprobe->tag[0] != '\0' ? fastprobe : NULL;
+    config->v4 = options->v4;
+    config->v6 = options->v6;
+    config->v4.plane = config->v6.plane = 0;
+    if (sl_endpoint_is_set(&options->second) && !set_second_address(config, &options->second))
+        return sl_node_fail_einval(errbuf, "options.second is not a unicast address");
+    const bool is_v4 = sl_endpoint_is_v4(&options->bound);
+    if (sl_endpoint_is_set(&options->bound) &&
+        !sl_endpoint_is_set(is_v4 ? &config->v4 : &config->v6))
+        return sl_node_fail_einval(
             errbuf, "the local and advertised addresses must have the same address family");
-    *(is_v4 ? &c->bound_v4 : &c->bound_v6) = o->bound;
-    c->has_watch = o->watch != NULL;
-    if (c->has_watch && !copy_string(c->watch, sizeof(c->watch), o->watch))
-        return sl_node_fail_invalid(errbuf, "options.watch is longer than 63 bytes");
-    c->unsigned_for_ns = o->unsigned_for_ns;
-    c->ownership = o->ownership;
-    if (o->ownership != NULL && o->ownership->read_clock == NULL)
-        return sl_node_fail_invalid(errbuf,
-                                    "options.ownership->read_clock is NULL; set it to a function "
-                                    "that reads CLOCK_BOOTTIME");
+    *(is_v4 ? &config->bound_v4 : &config->bound_v6) = options->bound;
+    config->has_watch = options->watch != NULL;
+    if (config->has_watch && !copy_string(config->watch, sizeof(config->watch), options->watch))
+        return sl_node_fail_einval(errbuf, "options.watch is longer than 63 bytes");
+    config->unsigned_for_ns = options->unsigned_for_ns;
+    config->ownership = options->ownership;
+    if (options->ownership != NULL && options->ownership->read_clock == NULL)
+        return sl_node_fail_einval(errbuf,
+                                   "options.ownership->read_clock is NULL; set it to a function "
+                                   "that reads CLOCK_BOOTTIME");
     char scratch[SL_ERRBUF_SIZE];
     char *message = errbuf != NULL ? errbuf : scratch;
-    int rc = sl_node_apply_settings(o, c, host, message);
+    int rc = sl_node_apply_settings(options, config, host, message);
     if (rc == 0)
-        rc = sl_config_check(c, message, SL_ERRBUF_SIZE);
-    return rc != 0 ? rc : check_identity(c, errbuf);
+        rc = sl_config_check(config, message, SL_ERRBUF_SIZE);
+    return rc != 0 ? rc : check_identity(config, errbuf);
 }
 
 static uint64_t read_unix_time_ns(void)
@@ -158,11 +160,11 @@ static uint64_t read_unix_time_ns(void)
     return (uint64_t)t.tv_sec * SL_SECOND_NS + (uint64_t)t.tv_nsec;
 }
 
-struct sl_hash_key sl_node_generate_secret(const struct sl_node_options *o)
+struct sl_hash_key sl_node_generate_secret(const struct sl_node_options *options)
 {
     struct sl_hash_key secret;
-    if (o->random != NULL)
-        o->random(o->context, &secret, sizeof(secret));
+    if (options->random != NULL)
+        options->random(options->context, &secret, sizeof(secret));
     else /* sl_node_configure() checked that getrandom() works; small reads are never interrupted */
         SL_ASSERT(getrandom(&secret, sizeof(secret), 0) == sizeof(secret));
     return secret;
@@ -173,24 +175,25 @@ int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_o
 {
     memset(copy, 0, sizeof(*copy));
     if (options == NULL)
-        return sl_node_fail_invalid(errbuf, "argument 'options' must not be NULL");
+        return sl_node_fail_einval(errbuf, "argument 'options' must not be NULL");
     if (!SL_SIZED_LOAD(copy, options, 0, is_insecure))
-        return sl_node_fail_invalid(errbuf, SL_SIZE_ERROR("options.", "sl_node_options"));
+        return sl_node_fail_einval(errbuf, SL_SIZE_ERROR("options.", "sl_node_options"));
     return 0;
 }
 
-static int copy_ownership(struct sl_node_options *o, struct sl_ownership_copy *copy, char *errbuf)
+static int copy_ownership(struct sl_node_options *options, struct sl_ownership_copy *copy,
+                          char *errbuf)
 {
     struct sl_ownership_config *config = &copy->config;
-    if (!SL_SIZED_LOAD(config, o->ownership, 0, set_deadline))
-        return sl_node_fail_invalid(errbuf,
-                                    SL_SIZE_ERROR("options.ownership->", "sl_ownership_config"));
-    o->ownership = config;
+    if (!SL_SIZED_LOAD(config, options->ownership, 0, set_deadline))
+        return sl_node_fail_einval(errbuf,
+                                   SL_SIZE_ERROR("options.ownership->", "sl_ownership_config"));
+    options->ownership = config;
     if (config->groups == NULL || config->group_count > SL_OWNER_GROUPS_MAX)
         return 0; /* skip the copy; sl_ownership_check() validates the groups later */
     for (uint32_t i = 0; i < config->group_count; i++) {
         if (!SL_SIZED_LOAD(&copy->groups[i], config->groups, i, address6))
-            return sl_node_fail_invalid(
+            return sl_node_fail_einval(
                 errbuf, SL_SIZE_ERROR("options.ownership->groups[0].", "sl_owner_group"));
     }
     config->groups = copy->groups;
@@ -210,25 +213,26 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
         copy->unix_time_ns = read_unix_time_ns();
     uint8_t sample;
     if (copy->random == NULL && getrandom(&sample, sizeof(sample), 0) != sizeof(sample))
-        return sl_node_fail_invalid(
+        return sl_node_fail_einval(
             errbuf, "getrandom() failed; allow the system call, or set options.random");
     const int rc = configure_fastprobe(copy, fastprobe, errbuf);
     return rc != 0 ? rc : build_config(copy, config, fastprobe, host, errbuf);
 }
 
-void *sl_node_alloc_memory(const struct sl_node_options *o, size_t bytes)
+void *sl_node_alloc_memory(const struct sl_node_options *options, size_t bytes)
 {
-    return o->allocate != NULL ? o->allocate(o->context, bytes) : calloc(1, bytes);
+    return options->allocate != NULL ? options->allocate(options->context, bytes)
+                                     : calloc(1, bytes);
 }
 
-void sl_node_free_memory(const struct sl_node_options *o, void *memory)
+void sl_node_free_memory(const struct sl_node_options *options, void *memory)
 {
 #ifdef SL_ARENA_HAS_RED_ZONES
     /* Unpoison the arena's red zones, because the application may read or reuse the memory. */
     ASAN_UNPOISON_MEMORY_REGION(memory, memory != NULL ? sl_arena_heap_bytes(memory) : 0);
 #endif
-    if (o->release != NULL)
-        o->release(o->context, memory);
+    if (options->release != NULL)
+        options->release(options->context, memory);
     else
         free(memory);
 }

@@ -15,8 +15,9 @@ struct sl_ownership_copy {
 };
 
 /*
- * Copy the options and build `config`, which may point to `fastprobe` and `ownership`.
- * fastprobe->lanes must be set. Return 0, or -EINVAL with a message in `errbuf`, which may be NULL.
+ * Copy the application's options and build the engine's `config`, which may point to `fastprobe`
+ * and `ownership`. fastprobe->lanes must be set. Return 0, or -EINVAL with a message in `errbuf`,
+ * which may be NULL.
  */
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
                       struct sl_config *config, struct sl_fastprobe_config *fastprobe,
@@ -28,9 +29,9 @@ int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_o
 /* Allocate zeroed memory with the application's allocator, or with calloc() by default. */
 void *sl_node_alloc_memory(const struct sl_node_options *options, size_t bytes);
 void sl_node_free_memory(const struct sl_node_options *options, void *memory);
-/* Generate a random secret. `o` must have passed sl_node_configure(). */
-struct sl_hash_key sl_node_generate_secret(const struct sl_node_options *o);
+/* Generate a random secret. `options` must have passed sl_node_configure(). */
+struct sl_hash_key sl_node_generate_secret(const struct sl_node_options *options);
 /* Copy `message` to `errbuf`, which may be NULL, and return -EINVAL. */
-int sl_node_fail_invalid(char *errbuf, const char *message);
+int sl_node_fail_einval(char *errbuf, const char *message);
 /* Write an out-of-memory message to `errbuf`, which may be NULL, and return -ENOMEM. */
 int sl_node_fail_nomem(char *errbuf);

@@ -25,9 +25,9 @@ __BEGIN_DECLS
 #define SL_EMBED_FEED_BITS 15
 
 /* Maximum RCU grace periods that an engine tracks: one per store and one per rumor block. */
-#define SL_EMBED_TICKETS (SL_STORE_KINDS + SL_BLOCKS)
+#define SL_EMBED_TICKETS (SL_STORE_KINDS + SL_RUMOR_BLOCKS)
 
-/* The parts that a node has only if its engine runs in the caller's thread. */
+/* State that a node has only if its engine runs in the caller's thread. */
 struct sl_node_local {
     void *memory;        /* allocation containing this struct and the engine */
     struct sl_step step; /* result of the last sl_engine_step() */
@@ -45,7 +45,8 @@ struct sl_node_local {
     struct sl_node_trust *trust; /* NULL without credentials */
     struct sl_counters counters;
     struct sl_lane lane;
-    const struct sl_retire_ticket *tickets[SL_EMBED_TICKETS]; /* every ticket issued so far */
+    /* RCU tickets that the engine has used. None may be pending when the node is destroyed. */
+    const struct sl_retire_ticket *tickets[SL_EMBED_TICKETS];
 };
 
 struct sl_node_monitor;
@@ -75,7 +76,7 @@ struct sl_node {
     /* Copies the active alarms. Returns their number, or -errno. */
     int (*copy_alarms)(struct sl_node *node, struct sl_alarm *out);
     void (*settle)(void); /* waits for all pending grace periods */
-    /* Optional. Reports the state of a non-member next hop. Thread-safe. */
+    /* Optional. Returns whether a BFD peer that is not a cluster member is up. Thread-safe. */
     bool (*is_peer_up)(const struct sl_node *node, uint64_t id);
     /* Counts changes in the results of is_peer_up. Written by the engine thread; any may read. */
     uint64_t peer_changes;

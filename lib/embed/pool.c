@@ -44,23 +44,24 @@ struct sl_pool_view {
 
 struct sl_pool_tables {
     struct sl_pool_view views[2];
-    struct sl_pool_list lists[3]; /* storage for the published, settled, and next member lists */
+    /* Three member lists: the one readers see, the last confirmed one, and the one being built. */
+    struct sl_pool_list lists[3];
     struct sl_maglev_permutation *orders;
 };
 
 /* How to treat members that have stopped responding. */
 enum sl_pool_verdict {
-    SL_POOL_SETTLE,    /* remove unresponsive members from the pool */
-    SL_POOL_LEAVE_OUT, /* omit unresponsive members, but restore them if this node is isolated */
-    SL_POOL_HOLD,      /* keep unresponsive members, because the fault may be local */
+    SL_POOL_REMOVE, /* remove unresponsive members from the pool */
+    SL_POOL_OMIT,   /* omit unresponsive members, but restore them if this node is isolated */
+    SL_POOL_HOLD,   /* keep unresponsive members, because the fault may be local */
 };
 
 struct sl_pool_silence {
-    uint32_t count;    /* members of sl_pool.settled that have stopped responding */
-    uint32_t up;       /* members that are up and match the pool's filter */
-    bool has_self;     /* `up` includes this node */
-    uint64_t grown_ns; /* when `count` last increased */
-    bool had_reason;   /* should_hold_pool() was true from first_ns to last_ns */
+    uint32_t count;       /* members of sl_pool.settled that have stopped responding */
+    uint32_t up;          /* members that are up and match the pool's filter */
+    bool has_self;        /* `up` includes this node */
+    uint64_t grown_ns;    /* when `count` last increased */
+    bool was_hold_needed; /* should_hold_pool() was true from first_ns to last_ns */
     uint64_t first_ns, last_ns;
     enum sl_pool_verdict verdict;
 };
@@ -91,8 +92,8 @@ struct sl_pool_work {
 
 struct sl_pool {
     /*
-     * The published view, for lock-free readers. It is NULL if the pool is destroyed or if readers
-     * need an agent's lock, so one check covers both cases.
+     * The pool's current snapshot, for lock-free readers. It is NULL if the pool is destroyed or if
+     * readers must take an agent's lock, so the fast path needs only one check.
      */
     const struct sl_pool_view *lock_free;
     const struct sl_pool_view *now; /* published view, or NULL once destroyed */
@@ -156,7 +157,7 @@ static uint32_t count_buckets(uint32_t members)
     return count;
 }
 
-static void set_outgrown(struct sl_pool *pool, bool is_outgrown)
+static void set_table_outgrown(struct sl_pool *pool, bool is_outgrown)
 {
     if (pool->is_outgrown == is_outgrown || sl_node_engine(pool->node) == NULL)
         return;
@@ -169,13 +170,13 @@ static void publish_view(struct sl_pool *pool, const struct sl_pool_view *view)
     __atomic_store_n(&pool->now, view, __ATOMIC_RELEASE);
     if (!pool->is_managed)
         __atomic_store_n(&pool->lock_free, view, __ATOMIC_RELEASE);
-    set_outgrown(pool, view->list->count > pool->table_size / MIN_SLOTS_PER_MEMBER);
+    set_table_outgrown(pool, view->list->count > pool->table_size / MIN_SLOTS_PER_MEMBER);
 }
 
 /*
  * Allocate the tables and prefault the views, so that a refresh does not stall on page faults. The
- * capacity can exceed the node's max_members, because a pool can retain members that the node no
- * longer knows.
+ * capacity can exceed the node's max_members, because a pool can retain members that were deleted
+ * from the member table.
  */
 static int alloc_tables(struct sl_pool *pool)
 {
@@ -245,7 +246,7 @@ int sl_pool_create(struct sl_node *node, const struct sl_pool_options *options,
 }
 
 /* Return the published view, or NULL if the pool is NULL or destroyed. */
-static const struct sl_pool_view *current_view(const struct sl_pool *pool)
+static const struct sl_pool_view *get_published_view(const struct sl_pool *pool)
 {
     return pool != NULL ? __atomic_load_n(&pool->now, __ATOMIC_ACQUIRE) : NULL;
 }
@@ -272,7 +273,7 @@ static void unlink_pool(struct sl_pool *pool)
 
 int sl_pool_destroy(struct sl_pool *pool)
 {
-    if (current_view(pool) == NULL)
+    if (get_published_view(pool) == NULL)
         return pool == NULL ? 0 : -EBADF;
     /*
      * Unlinking first is safe: an agent ends RCU grace periods immediately, so the -EBUSY return
@@ -284,7 +285,7 @@ int sl_pool_destroy(struct sl_pool *pool)
         pool->node->settle();
     if (sl_retire_is_pending(&pool->ticket))
         return -EBUSY;
-    set_outgrown(pool, false);
+    set_table_outgrown(pool, false);
     sl_node_free_memory(&pool->options, pool->tables);
     sl_handle_destroy(pool, sizeof(*pool));
     return 0;
@@ -321,13 +322,13 @@ static int add_join_targets(struct sl_node *node, const struct sl_pool_member *m
 
 int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, unsigned count)
 {
-    if (current_view(pool) == NULL || sl_node_engine(pool->node) == NULL)
+    if (get_published_view(pool) == NULL || sl_node_engine(pool->node) == NULL)
         return -EBADF;
     if (count > pool->max_members || (count > 0 && SL_SIZE_OF(members, is_self) == 0))
         return -EINVAL;
     if (pool->is_managed || pool->was_refreshed)
         return -EALREADY;
-    /* Use a spare list, so that a failure preserves the result of an earlier call. */
+    /* Copy into an unused list, so that a failure leaves previously restored members intact. */
     struct sl_pool_list *list = &pool->tables->lists[1];
     if (list == pool->settled)
         list++;
@@ -348,7 +349,7 @@ int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, 
 
 bool sl_pool_is_held(const struct sl_pool *pool)
 {
-    return current_view(pool) != NULL &&
+    return get_published_view(pool) != NULL &&
            (__atomic_load_n(&pool->is_held, __ATOMIC_RELAXED) ||
             sl_guard_is_tripped(&pool->node->guard) || sl_node_engine(pool->node) == NULL);
 }
@@ -358,12 +359,12 @@ bool sl_pool_is_outgrown(const struct sl_pool *pool)
     return pool != NULL && __atomic_load_n(&pool->is_outgrown, __ATOMIC_RELAXED);
 }
 
-static const struct sl_node *pool_node(const struct sl_pool *pool)
+static const struct sl_node *get_pool_node(const struct sl_pool *pool)
 {
     return pool != NULL ? pool->node : NULL;
 }
 
-static const struct sl_pool_view *lock_free_view(const struct sl_pool *pool)
+static const struct sl_pool_view *get_lock_free_view(const struct sl_pool *pool)
 {
     return pool != NULL ? __atomic_load_n(&pool->lock_free, __ATOMIC_ACQUIRE) : NULL;
 }
@@ -372,9 +373,9 @@ static const struct sl_pool_view *lock_free_view(const struct sl_pool *pool)
  * Return the published view, or NULL if the pool is destroyed or its agent has stopped. The caller
  * holds the node's lock, if it has one.
  */
-static const struct sl_pool_view *locked_view(const struct sl_pool *pool)
+static const struct sl_pool_view *get_view_under_lock(const struct sl_pool *pool)
 {
-    const struct sl_pool_view *view = current_view(pool);
+    const struct sl_pool_view *view = get_published_view(pool);
     return view != NULL && !pool->node->are_pools_closed ? view : NULL;
 }
 
@@ -388,8 +389,9 @@ static const struct sl_pool_member *copy_member_to_thread_local(const struct sl_
     return member != NULL ? memcpy(&copy, member, sizeof(copy)) : NULL;
 }
 
-/* The bucket at which the search for an address begins. */
-static uint32_t pool_bucket(const struct sl_pool_view *view, const struct sl_endpoint *address)
+/* Return the hash bucket at which linear probing for an IP address starts. */
+static uint32_t address_to_bucket(const struct sl_pool_view *view,
+                                  const struct sl_endpoint *address)
 {
     uint64_t words[2];
     memcpy(words, address->ip, sizeof(words));
@@ -406,7 +408,7 @@ static inline const struct sl_pool_member *find_by_address(const struct sl_pool_
 {
     if (view == NULL || address == NULL)
         return NULL;
-    for (uint32_t at = pool_bucket(view, address); view->buckets[at] != 0;
+    for (uint32_t at = address_to_bucket(view, address); view->buckets[at] != 0;
          at = (at + 1) & view->bucket_mask) {
         const struct sl_pool_member *member = &view->list->members[view->buckets[at] - 1];
         if (matches_ip(&member->v4, address) || matches_ip(&member->v6, address))
@@ -418,11 +420,11 @@ static inline const struct sl_pool_member *find_by_address(const struct sl_pool_
 const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
                                           const struct sl_endpoint *address)
 {
-    const struct sl_pool_view *view = lock_free_view(pool);
+    const struct sl_pool_view *view = get_lock_free_view(pool);
     if (view != NULL)
         return find_by_address(view, address);
-    SL_NODE_LOCK(pool_node(pool));
-    return copy_member_to_thread_local(find_by_address(locked_view(pool), address));
+    SL_NODE_LOCK(get_pool_node(pool));
+    return copy_member_to_thread_local(find_by_address(get_view_under_lock(pool), address));
 }
 
 static inline const struct sl_pool_member *pick_by_hash(const struct sl_pool_view *view,
@@ -436,33 +438,39 @@ static inline const struct sl_pool_member *pick_by_hash(const struct sl_pool_vie
 
 /* Not inlined, so that the lock-free path needs no stack frame. */
 static __attribute__((noinline)) const struct sl_pool_member *
-pick_locked(const struct sl_pool *pool, uint64_t hash)
+pick_member_under_lock(const struct sl_pool *pool, uint64_t hash)
 {
-    SL_NODE_LOCK(pool_node(pool));
-    return copy_member_to_thread_local(pick_by_hash(locked_view(pool), hash));
+    SL_NODE_LOCK(get_pool_node(pool));
+    return copy_member_to_thread_local(pick_by_hash(get_view_under_lock(pool), hash));
 }
 
 const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t hash)
 {
-    const struct sl_pool_view *view = lock_free_view(pool);
-    return view != NULL ? pick_by_hash(view, hash) : pick_locked(pool, hash);
+    const struct sl_pool_view *view = get_lock_free_view(pool);
+    return view != NULL ? pick_by_hash(view, hash) : pick_member_under_lock(pool, hash);
 }
 
 uint64_t sl_pool_pick_id(const struct sl_pool *pool, uint64_t hash)
 {
-    SL_NODE_LOCK(pool_node(pool));
-    const struct sl_pool_member *member = pick_by_hash(locked_view(pool), hash);
+    SL_NODE_LOCK(get_pool_node(pool));
+    const struct sl_pool_member *member = pick_by_hash(get_view_under_lock(pool), hash);
     return member != NULL ? member->id : 0;
 }
 
-/* An entry in the ranking of sl_pool_pick_many(), which borrows the caller's array to hold it. */
+/*
+ * A member's rendezvous hashing score. sl_pool_pick_many() stores these temporarily in the caller's
+ * output array.
+ */
 struct __attribute__((may_alias)) rank {
     uint64_t score;
     const struct sl_pool_member *member;
 };
 
-/* Fill the ranks after the first with the highest-scoring members. A score does not depend on the
- * other members (Thaler, Ravishankar, "Using Name-Based Mappings to Increase Hit Rates", 1998). */
+/*
+ * Choose the second and later results of sl_pool_pick_many() by rendezvous hashing, which takes the
+ * highest-scoring members. A score does not depend on the other members (Thaler, Ravishankar,
+ * "Using Name-Based Mappings to Increase Hit Rates", 1998).
+ */
 static unsigned rank_members(const struct sl_pool_list *list, uint64_t hash, struct rank *ranks,
                              unsigned count)
 {
@@ -486,8 +494,8 @@ static unsigned rank_members(const struct sl_pool_list *list, uint64_t hash, str
 unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_pool_member *out,
                            unsigned count)
 {
-    SL_NODE_LOCK(pool_node(pool));
-    const struct sl_pool_view *view = locked_view(pool);
+    SL_NODE_LOCK(get_pool_node(pool));
+    const struct sl_pool_view *view = get_view_under_lock(pool);
     const struct sl_pool_member *first = pick_by_hash(view, hash);
     const size_t size = count > 0 ? SL_SIZE_OF(out, is_self) : 0;
     if (first == NULL || size == 0)
@@ -506,8 +514,8 @@ unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_
 
 unsigned sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out, unsigned capacity)
 {
-    SL_NODE_LOCK(pool_node(pool));
-    const struct sl_pool_view *view = locked_view(pool);
+    SL_NODE_LOCK(get_pool_node(pool));
+    const struct sl_pool_view *view = get_view_under_lock(pool);
     if (view == NULL)
         return 0;
     if (out == NULL || capacity == 0)
@@ -522,7 +530,7 @@ unsigned sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out,
 
 /* ---- Handling of unresponsive members ---- */
 
-/* Members scanned per call of sl_pool_step(). Each may cost several cache misses. */
+/* Members scanned per call of sl_pool_refresh_step(). Each may cost several cache misses. */
 #define STEP_MEMBERS 16
 
 /*
@@ -533,46 +541,47 @@ unsigned sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out,
  * An isolated node that is in its own pool drops them and serves the traffic itself, because it may
  * be the last survivor.
  */
-static bool should_hold_pool(const struct sl_pool_silence *s, const struct sl_contact *contact,
-                             uint64_t now_ns)
+static bool should_hold_pool(const struct sl_pool_silence *silence,
+                             const struct sl_contact *contact, uint64_t now_ns)
 {
     const bool is_reply_overdue = now_ns >= contact->last_reply_ns + contact->reply_timeout_ns;
     const bool may_be_isolated = contact->is_isolated || is_reply_overdue ||
-                                 (s->up == 0 && contact->last_reply_ns <= s->grown_ns);
-    return contact->is_joining || (may_be_isolated && !s->has_self);
+                                 (silence->up == 0 && contact->last_reply_ns <= silence->grown_ns);
+    return contact->is_joining || (may_be_isolated && !silence->has_self);
 }
 
 /*
  * Return true if unresponsive members should stay in the pool because a partition has just healed.
  * Members return gradually, so wait as long as the partition lasted, up to recovery_ns.
  */
-static bool is_recovering(const struct sl_pool_silence *s, const struct sl_contact *contact,
-                          uint64_t now_ns)
+static bool is_recovering_from_partition(const struct sl_pool_silence *silence,
+                                         const struct sl_contact *contact, uint64_t now_ns)
 {
-    const uint64_t lasted_ns = s->last_ns - s->first_ns;
-    return s->had_reason &&
-           now_ns <
-               s->last_ns + (lasted_ns < contact->recovery_ns ? lasted_ns : contact->recovery_ns);
+    const uint64_t lasted_ns = silence->last_ns - silence->first_ns;
+    return silence->was_hold_needed &&
+           now_ns < silence->last_ns +
+                        (lasted_ns < contact->recovery_ns ? lasted_ns : contact->recovery_ns);
 }
 
 /* Decide whether unresponsive members stay in the pool. There must be at least one of them. */
-static enum sl_pool_verdict evaluate_silent_members(struct sl_pool_silence *s,
-                                                    const struct sl_engine *engine, uint64_t now_ns)
+static enum sl_pool_verdict evaluate_unresponsive_members(struct sl_pool_silence *silence,
+                                                          const struct sl_engine *engine,
+                                                          uint64_t now_ns)
 {
     const struct sl_contact contact = sl_engine_peer_contact_times(engine);
     if (contact.are_others_down)
-        return SL_POOL_SETTLE;
-    if (should_hold_pool(s, &contact, now_ns)) {
-        if (!s->had_reason)
-            s->first_ns = contact.last_reply_ns < now_ns ? contact.last_reply_ns : now_ns;
-        s->had_reason = true;
-        s->last_ns = now_ns;
+        return SL_POOL_REMOVE;
+    if (should_hold_pool(silence, &contact, now_ns)) {
+        if (!silence->was_hold_needed)
+            silence->first_ns = contact.last_reply_ns < now_ns ? contact.last_reply_ns : now_ns;
+        silence->was_hold_needed = true;
+        silence->last_ns = now_ns;
         return SL_POOL_HOLD;
     }
-    if (is_recovering(s, &contact, now_ns))
+    if (is_recovering_from_partition(silence, &contact, now_ns))
         return SL_POOL_HOLD;
-    s->had_reason = false;
-    return contact.last_reply_ns > s->grown_ns ? SL_POOL_SETTLE : SL_POOL_LEAVE_OUT;
+    silence->was_hold_needed = false;
+    return contact.last_reply_ns > silence->grown_ns ? SL_POOL_REMOVE : SL_POOL_OMIT;
 }
 
 /* ---- collecting one member ---- */
@@ -605,8 +614,8 @@ static bool should_include_member(const struct sl_pool *pool, const struct sl_me
 }
 
 /* Return true if the member is down only because it does not respond. */
-static bool is_silent(const struct sl_pool *pool, const struct sl_engine *engine,
-                      const struct sl_member *member)
+static bool is_member_unresponsive(const struct sl_pool *pool, const struct sl_engine *engine,
+                                   const struct sl_member *member)
 {
     const enum sl_service service = sl_service_get_state(engine, member->id);
     const bool is_lost_fallback = pool->work.is_fallback && service == SL_SERVICE_UNHEALTHY &&
@@ -620,21 +629,21 @@ static bool is_silent(const struct sl_pool *pool, const struct sl_engine *engine
 
 static void append_member(struct sl_pool *pool, struct sl_pool_member member)
 {
-    struct sl_pool_work *w = &pool->work;
+    struct sl_pool_work *work = &pool->work;
     const struct sl_pool_list *now = pool->now->list;
-    if (w->list->count == pool->max_members) {
-        w->is_too_small = true;
+    if (work->list->count == pool->max_members) {
+        work->is_too_small = true;
         return;
     }
     /* Clear the size, because an application built with older headers copies a shorter struct. */
     member.size_bytes = 0;
-    member.index = w->list->count++;
-    w->list->members[member.index] = member;
-    w->differs |= member.index >= now->count ||
-                  memcmp(&now->members[member.index], &member, sizeof(member)) != 0;
+    member.index = work->list->count++;
+    work->list->members[member.index] = member;
+    work->differs |= member.index >= now->count ||
+                     memcmp(&now->members[member.index], &member, sizeof(member)) != 0;
 }
 
-static void record_silent_member(struct sl_pool *pool, const struct sl_pool_member *member)
+static void record_unresponsive_member(struct sl_pool *pool, const struct sl_pool_member *member)
 {
     pool->work.silent++;
     if (pool->silence.verdict == SL_POOL_HOLD)
@@ -644,18 +653,18 @@ static void record_silent_member(struct sl_pool *pool, const struct sl_pool_memb
 static void scan_member(struct sl_pool *pool, const struct sl_engine *engine,
                         const struct sl_member *m)
 {
-    struct sl_pool_work *w = &pool->work;
+    struct sl_pool_work *work = &pool->work;
     const struct sl_pool_member *settled = NULL;
-    if (w->at < pool->settled->count && pool->settled->members[w->at].id == m->id)
-        settled = &pool->settled->members[w->at++];
-    w->after_id = m->id;
+    if (work->at < pool->settled->count && pool->settled->members[work->at].id == m->id)
+        settled = &pool->settled->members[work->at++];
+    work->after_id = m->id;
     if (should_include_member(pool, m)) {
         append_member(pool, (struct sl_pool_member){
                                 .id = m->id, .v4 = m->v4, .v6 = m->v6, .is_self = m->is_self});
-        w->up++;
-        w->has_self |= m->is_self;
-    } else if (settled != NULL && is_silent(pool, engine, m)) {
-        record_silent_member(pool, settled);
+        work->up++;
+        work->has_self |= m->is_self;
+    } else if (settled != NULL && is_member_unresponsive(pool, engine, m)) {
+        record_unresponsive_member(pool, settled);
     }
 }
 
@@ -672,7 +681,7 @@ static bool scan_missing_members(struct sl_pool *pool, uint64_t id, uint32_t *bu
         if (*budget == 0)
             return false;
         (*budget)--;
-        record_silent_member(pool, &settled->members[(*at)++]);
+        record_unresponsive_member(pool, &settled->members[(*at)++]);
     }
     return true;
 }
@@ -694,7 +703,7 @@ static bool scan_batch(struct sl_pool *pool, const struct sl_engine *engine)
 
 /* ---- Incremental rebuild, in steps short enough for a packet loop ---- */
 
-/* Work limits that keep each call of sl_pool_step() to about 10 us. */
+/* Work limits that keep each call of sl_pool_refresh_step() to about 10 us. */
 /* Maglev slots, and address buckets, cleared per call. */
 #define STEP_CLEARED     16384u
 /* Members added to the address table per call. */
@@ -702,7 +711,7 @@ static bool scan_batch(struct sl_pool *pool, const struct sl_engine *engine)
 /* Maglev slots examined per call while filling the table. */
 #define STEP_SLOT_PROBES 6000
 
-static struct sl_pool_view *next_view(const struct sl_pool *pool)
+static struct sl_pool_view *get_unpublished_view(const struct sl_pool *pool)
 {
     return &pool->tables->views[pool->now == &pool->tables->views[0]];
 }
@@ -728,50 +737,52 @@ static int start_refresh(struct sl_pool *pool)
  */
 static int finish_refresh(struct sl_pool *pool)
 {
-    const struct sl_pool_work *w = &pool->work;
-    if (pool->silence.verdict != SL_POOL_LEAVE_OUT)
+    const struct sl_pool_work *work = &pool->work;
+    if (pool->silence.verdict != SL_POOL_OMIT)
         pool->settled = pool->now->list;
-    if (pool->silence.verdict == SL_POOL_SETTLE)
-        pool->silence = (struct sl_pool_silence){.verdict = SL_POOL_SETTLE};
+    if (pool->silence.verdict == SL_POOL_REMOVE)
+        pool->silence = (struct sl_pool_silence){.verdict = SL_POOL_REMOVE};
     __atomic_store_n(&pool->is_held, pool->silence.verdict == SL_POOL_HOLD, __ATOMIC_RELAXED);
     pool->work.stage = SL_POOL_IDLE;
-    return w->is_too_small ? -E2BIG : w->differs;
+    return work->is_too_small ? -E2BIG : work->differs;
 }
 
 /*
- * Continue scanning members. The scan keeps or omits unresponsive members according to the previous
- * verdict, so restart it if the verdict changes to or from SL_POOL_HOLD.
+ * Continue building the pool's new member list. The scan keeps or omits unresponsive members as
+ * last decided, so restart it if that decision changes to or from SL_POOL_HOLD.
  */
 static int collect_members(struct sl_pool *pool, const struct sl_engine *engine)
 {
-    struct sl_pool_work *w = &pool->work;
-    struct sl_pool_silence *s = &pool->silence;
-    const bool was_held = s->verdict == SL_POOL_HOLD;
+    struct sl_pool_work *work = &pool->work;
+    struct sl_pool_silence *silence = &pool->silence;
+    const bool was_held = silence->verdict == SL_POOL_HOLD;
     if (!scan_batch(pool, engine))
         return -EINPROGRESS;
-    if (w->up == 0 && pool->has_fallback && !w->is_fallback) {
-        w->list->count = 0;
-        *w = (struct sl_pool_work){.stage = SL_POOL_COLLECT, .list = w->list, .is_fallback = true};
+    if (work->up == 0 && pool->has_fallback && !work->is_fallback) {
+        work->list->count = 0;
+        *work = (struct sl_pool_work){
+            .stage = SL_POOL_COLLECT, .list = work->list, .is_fallback = true};
         return -EINPROGRESS;
     }
-    const uint64_t now_ns = w->silent > 0 ? sl_node_now_ns(pool->node) : 0;
-    if (w->silent > s->count)
-        s->grown_ns = now_ns;
-    s->count = w->silent;
-    s->up = w->up;
-    s->has_self = w->has_self;
-    s->verdict = s->count > 0 ? evaluate_silent_members(s, engine, now_ns) : SL_POOL_SETTLE;
-    if (s->count > 0 && was_held != (s->verdict == SL_POOL_HOLD))
+    const uint64_t now_ns = work->silent > 0 ? sl_node_now_ns(pool->node) : 0;
+    if (work->silent > silence->count)
+        silence->grown_ns = now_ns;
+    silence->count = work->silent;
+    silence->up = work->up;
+    silence->has_self = work->has_self;
+    silence->verdict = silence->count > 0 ? evaluate_unresponsive_members(silence, engine, now_ns)
+                                          : SL_POOL_REMOVE;
+    if (silence->count > 0 && was_held != (silence->verdict == SL_POOL_HOLD))
         return start_refresh(pool);
-    w->differs |= w->list->count != pool->now->list->count;
-    if (!w->differs)
+    work->differs |= work->list->count != pool->now->list->count;
+    if (!work->differs)
         return finish_refresh(pool);
-    struct sl_pool_view *view = next_view(pool);
-    view->list = w->list;
+    struct sl_pool_view *view = get_unpublished_view(pool);
+    view->list = work->list;
     view->slot_count = pool->table_size;
-    view->bucket_mask = count_buckets(w->list->count) - 1;
-    w->stage = SL_POOL_CLEAR;
-    w->at = 0;
+    view->bucket_mask = count_buckets(work->list->count) - 1;
+    work->stage = SL_POOL_CLEAR;
+    work->at = 0;
     return -EINPROGRESS;
 }
 
@@ -782,15 +793,15 @@ static void clear_table_chunk(uint32_t *table, uint32_t count, uint32_t from, in
                (count - from < STEP_CLEARED ? count - from : STEP_CLEARED) * sizeof(*table));
 }
 
-static void clear_tables(struct sl_pool_work *w, struct sl_pool_view *view)
+static void clear_tables(struct sl_pool_work *work, struct sl_pool_view *view)
 {
-    clear_table_chunk(view->slots, view->slot_count, w->at, SL_MAGLEV_FREE & 0xff);
-    clear_table_chunk(view->buckets, view->bucket_mask + 1, w->at, 0);
-    w->at += STEP_CLEARED;
-    if (w->at < view->slot_count || w->at <= view->bucket_mask)
+    clear_table_chunk(view->slots, view->slot_count, work->at, SL_MAGLEV_FREE & 0xff);
+    clear_table_chunk(view->buckets, view->bucket_mask + 1, work->at, 0);
+    work->at += STEP_CLEARED;
+    if (work->at < view->slot_count || work->at <= view->bucket_mask)
         return;
-    w->stage = SL_POOL_INDEX;
-    w->at = 0;
+    work->stage = SL_POOL_INDEX;
+    work->at = 0;
 }
 
 static void add_address(struct sl_pool_view *view, const struct sl_endpoint *address,
@@ -798,7 +809,7 @@ static void add_address(struct sl_pool_view *view, const struct sl_endpoint *add
 {
     if (!sl_endpoint_is_set(address))
         return;
-    uint32_t at = pool_bucket(view, address);
+    uint32_t at = address_to_bucket(view, address);
     while (view->buckets[at] != 0)
         at = (at + 1) & view->bucket_mask;
     view->buckets[at] = number + 1;
@@ -806,23 +817,23 @@ static void add_address(struct sl_pool_view *view, const struct sl_endpoint *add
 
 static void index_members(struct sl_pool *pool, struct sl_pool_view *view)
 {
-    struct sl_pool_work *w = &pool->work;
-    for (uint32_t i = 0; i < STEP_INDEXED && w->at < w->list->count; i++, w->at++) {
-        const struct sl_pool_member *member = &w->list->members[w->at];
-        add_address(view, &member->v4, w->at);
-        add_address(view, &member->v6, w->at);
-        pool->tables->orders[w->at] = sl_maglev_make_permutation(member->id, view->slot_count);
+    struct sl_pool_work *work = &pool->work;
+    for (uint32_t i = 0; i < STEP_INDEXED && work->at < work->list->count; i++, work->at++) {
+        const struct sl_pool_member *member = &work->list->members[work->at];
+        add_address(view, &member->v4, work->at);
+        add_address(view, &member->v6, work->at);
+        pool->tables->orders[work->at] = sl_maglev_make_permutation(member->id, view->slot_count);
     }
-    if (w->at == w->list->count)
-        w->stage = SL_POOL_FILL;
+    if (work->at == work->list->count)
+        work->stage = SL_POOL_FILL;
 }
 
-static int fill_and_publish(struct sl_pool *pool, struct sl_pool_view *view)
+static int fill_and_publish_table(struct sl_pool *pool, struct sl_pool_view *view)
 {
-    struct sl_pool_work *w = &pool->work;
-    if (w->list->count > 0 &&
-        !sl_maglev_fill(&w->maglev, view->slots, view->slot_count, pool->tables->orders,
-                        w->list->count, STEP_SLOT_PROBES))
+    struct sl_pool_work *work = &pool->work;
+    if (work->list->count > 0 &&
+        !sl_maglev_fill(&work->maglev, view->slots, view->slot_count, pool->tables->orders,
+                        work->list->count, STEP_SLOT_PROBES))
         return -EINPROGRESS;
     publish_view(pool, view);
     pool->ticket.pending = 1;
@@ -831,20 +842,21 @@ static int fill_and_publish(struct sl_pool *pool, struct sl_pool_view *view)
 }
 
 /*
- * Return true if the pool may be out of date. The verdict on unresponsive members depends on time
+ * Return true if the pool may be out of date. Whether to keep unresponsive members depends on time
  * and replies, so it can change even if the membership does not.
  */
 static bool needs_refresh(struct sl_pool *pool, const struct sl_engine *engine)
 {
-    struct sl_pool_silence *s = &pool->silence;
+    struct sl_pool_silence *silence = &pool->silence;
     return !pool->was_refreshed || pool->generation != sl_node_view_version(pool->node) ||
-           (s->count > 0 &&
-            evaluate_silent_members(s, engine, sl_node_now_ns(pool->node)) != s->verdict);
+           (silence->count > 0 &&
+            evaluate_unresponsive_members(silence, engine, sl_node_now_ns(pool->node)) !=
+                silence->verdict);
 }
 
-int sl_pool_step(struct sl_pool *pool)
+int sl_pool_refresh_step(struct sl_pool *pool)
 {
-    const struct sl_engine *engine = sl_node_engine(pool_node(pool));
+    const struct sl_engine *engine = sl_node_engine(get_pool_node(pool));
     if (engine == NULL)
         return -EBADF;
     if (sl_guard_is_tripped(&pool->node->guard))
@@ -857,17 +869,17 @@ int sl_pool_step(struct sl_pool *pool)
     case SL_POOL_COLLECT:
         return collect_members(pool, engine);
     case SL_POOL_CLEAR:
-        clear_tables(&pool->work, next_view(pool));
+        clear_tables(&pool->work, get_unpublished_view(pool));
         return -EINPROGRESS;
     case SL_POOL_INDEX:
-        index_members(pool, next_view(pool));
+        index_members(pool, get_unpublished_view(pool));
         return -EINPROGRESS;
     default:
-        return fill_and_publish(pool, next_view(pool));
+        return fill_and_publish_table(pool, get_unpublished_view(pool));
     }
 }
 
 int sl_pool_refresh(struct sl_pool *pool)
 {
-    return pool != NULL && pool->is_managed ? 0 : sl_pool_step(pool);
+    return pool != NULL && pool->is_managed ? 0 : sl_pool_refresh_step(pool);
 }

@@ -108,19 +108,19 @@ static void default_setting_from_field(const char **value, uint64_t field, const
         *value = text;
 }
 
-int sl_node_apply_settings(const struct sl_node_options *o, struct sl_config *config,
+int sl_node_apply_settings(const struct sl_node_options *options, struct sl_config *config,
                            struct sl_host_settings *host, char errbuf[SL_ERRBUF_SIZE])
 {
     char members[NUMBER_BYTES], frame[NUMBER_BYTES], pause[NUMBER_BYTES], reason[REASON_BYTES];
     struct values values = {0};
     enum sl_protocol_option failed;
-    if (collect_values(o->settings, &values, errbuf) != 0)
+    if (collect_values(options->settings, &values, errbuf) != 0)
         return -EINVAL;
-    default_setting_from_field(&values.protocol[SL_PROTOCOL_max_members], o->max_members, "",
+    default_setting_from_field(&values.protocol[SL_PROTOCOL_max_members], options->max_members, "",
                                members);
-    default_setting_from_field(&values.protocol[SL_PROTOCOL_max_udp_payload], o->max_udp_payload,
-                               "", frame);
-    default_setting_from_field(&values.protocol[SL_PROTOCOL_max_pause], o->max_pause_ns, "ns",
+    default_setting_from_field(&values.protocol[SL_PROTOCOL_max_udp_payload],
+                               options->max_udp_payload, "", frame);
+    default_setting_from_field(&values.protocol[SL_PROTOCOL_max_pause], options->max_pause_ns, "ns",
                                pause);
     if (sl_protocol_options_apply(config, values.protocol, &failed, reason, sizeof(reason)) != 0)
         return report_invalid_value(sl_protocol_option_name(failed), values.protocol[failed],
@@ -128,7 +128,7 @@ int sl_node_apply_settings(const struct sl_node_options *o, struct sl_config *co
     return apply_host_values(&values, config, host, errbuf);
 }
 
-/* Drain unconditionally (is_guarded is 0), because a new node owns no VIP group to hand over. */
+/* Drain without waiting for a VIP handover, because a new node owns no VIP group. */
 int sl_node_start_drained(struct sl_engine *engine, uint64_t now_ns, const void *none,
                           uint32_t bytes)
 {

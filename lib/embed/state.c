@@ -4,12 +4,12 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/api/kv_state.h"
 #include "lib/api/macros.h"
 #include "lib/api/message.h"
-#include "lib/api/soft_state.h"
 #include "lib/api/user_event.h"
 #include "lib/embed/embedded.h"
-#include "lib/gossip/kv/soft.h"
+#include "lib/gossip/kv/kv.h"
 
 /* Like memcpy(), but allows NULL with a length of 0, which applications may pass. */
 static void copy_bytes(void *to, const void *from, size_t bytes)
@@ -18,7 +18,7 @@ static void copy_bytes(void *to, const void *from, size_t bytes)
         memcpy(to, from, bytes);
 }
 
-static int set_key(struct sl_soft_write *write, const char *key)
+static int set_key(struct sl_kv_write *write, const char *key)
 {
     const size_t key_bytes = key != NULL ? strnlen(key, SL_KEY_BYTES_MAX + 1) : 0;
     if (key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
@@ -30,56 +30,56 @@ static int set_key(struct sl_soft_write *write, const char *key)
 
 /* Validate first, so that the caller sees the error even if the command runs asynchronously. */
 static int submit_write(struct sl_node *node, uint64_t now_ns, sl_command_run_fn command,
-                        const struct sl_soft_write *write)
+                        const struct sl_kv_write *write)
 {
-    int rc = sl_soft_validate_write(write, sizeof(*write));
+    int rc = sl_kv_validate_write(write, sizeof(*write));
     return rc != 0 ? rc : sl_node_run_command(node, now_ns, command, write, sizeof(*write));
 }
 
 int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const void *value,
                 size_t value_bytes, uint64_t ttl_ns)
 {
-    struct sl_soft_write write = {.ttl_ns = ttl_ns, .type = SL_VALUE_BYTES};
+    struct sl_kv_write write = {.ttl_ns = ttl_ns, .type = SL_VALUE_BYTES};
     int rc = set_key(&write, key);
     if (rc != 0 || value_bytes > SL_VALUE_BYTES_MAX || (value == NULL && value_bytes > 0))
         return -EINVAL;
     write.value_bytes = (uint16_t)value_bytes;
     copy_bytes(write.bytes + write.key_bytes, value, value_bytes);
-    return submit_write(node, now_ns, sl_soft_set, &write);
+    return submit_write(node, now_ns, sl_kv_set, &write);
 }
 
 int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, int64_t value,
                        uint64_t ttl_ns)
 {
-    struct sl_soft_write write = {.ttl_ns = ttl_ns, .number = value, .type = SL_VALUE_NUMBER};
+    struct sl_kv_write write = {.ttl_ns = ttl_ns, .number = value, .type = SL_VALUE_NUMBER};
     int rc = set_key(&write, key);
-    return rc != 0 ? rc : submit_write(node, now_ns, sl_soft_set, &write);
+    return rc != 0 ? rc : submit_write(node, now_ns, sl_kv_set, &write);
 }
 
 int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key)
 {
-    struct sl_soft_write write = {.type = SL_VALUE_BYTES};
+    struct sl_kv_write write = {.type = SL_VALUE_BYTES};
     int rc = set_key(&write, key);
-    return rc != 0 ? rc : submit_write(node, now_ns, sl_soft_delete, &write);
+    return rc != 0 ? rc : submit_write(node, now_ns, sl_kv_delete, &write);
 }
 
 static int read_item(const struct sl_node *node, uint64_t member_id, const char *key, uint8_t type,
-                     struct sl_soft_item *item)
+                     struct sl_kv_item *item)
 {
     SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL || key == NULL)
         return engine == NULL ? -EBADF : -EINVAL;
-    const struct sl_soft *soft = sl_engine_soft_store(engine);
+    const struct sl_kv *kv = sl_engine_kv_store(engine);
     const bool is_found =
-        soft != NULL && sl_soft_get(soft, member_id, key, strlen(key), sl_node_now_ns(node), item);
+        kv != NULL && sl_kv_get(kv, member_id, key, strlen(key), sl_node_now_ns(node), item);
     return is_found && item->type == type ? 0 : -ENOENT;
 }
 
 int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key, void *value,
                 size_t capacity_bytes)
 {
-    struct sl_soft_item item;
+    struct sl_kv_item item;
     if (value == NULL && capacity_bytes > 0)
         return -EINVAL;
     const int rc = read_item(node, member_id, key, SL_VALUE_BYTES, &item);
@@ -93,7 +93,7 @@ int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key,
 int sl_node_get_number(const struct sl_node *node, uint64_t member_id, const char *key,
                        int64_t *value)
 {
-    struct sl_soft_item item;
+    struct sl_kv_item item;
     if (value == NULL)
         return -EINVAL;
     const int rc = read_item(node, member_id, key, SL_VALUE_NUMBER, &item);
@@ -107,7 +107,7 @@ struct name_list {
     unsigned capacity, total;
 };
 
-static void add_name(void *context, const struct sl_soft_item *item)
+static void add_name(void *context, const struct sl_kv_item *item)
 {
     struct name_list *list = context;
     if (sl_key_has_prefix(item->key, item->key_bytes, SL_RESERVED_PREFIX))
@@ -124,8 +124,8 @@ unsigned sl_node_list_values(const struct sl_node *node, uint64_t member_id,
     const struct sl_engine *engine = sl_node_engine(node);
     struct name_list list = {.names = keys, .capacity = keys != NULL ? count : 0};
     if (engine != NULL && member_id != 0)
-        sl_soft_for_each(sl_engine_soft_store(engine), member_id, SL_SOFT_ALL_KEYS,
-                         sl_node_now_ns(node), add_name, &list);
+        sl_kv_for_each(sl_engine_kv_store(engine), member_id, SL_KV_ALL_KEYS, sl_node_now_ns(node),
+                       add_name, &list);
     return list.total;
 }
 

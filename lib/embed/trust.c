@@ -25,130 +25,131 @@ static int parse_credential(const char *text, const char *option, enum sl_creden
     return -EINVAL;
 }
 
-static int parse_credentials(const struct sl_node_options *o, struct sl_credential_set *set,
+static int parse_credentials(const struct sl_node_options *options, struct sl_credential_set *set,
                              char *errbuf)
 {
     int rc = 0;
     set->names = (struct sl_credential_names){"options.node_key", "options.authority_key",
                                               "options.certificate"};
-    set->has_authority = o->certificate != NULL;
-    if (o->certificate != NULL && (o->authority_key == NULL || o->node_key == NULL))
-        return sl_node_fail_invalid(errbuf, "options.certificate also needs options.node_key and "
-                                            "options.authority_key");
-    if (o->node_key != NULL)
-        rc = parse_credential(o->node_key, set->names.node_key, SL_CREDENTIAL_NODE_KEY,
+    set->has_authority = options->certificate != NULL;
+    if (options->certificate != NULL &&
+        (options->authority_key == NULL || options->node_key == NULL))
+        return sl_node_fail_einval(errbuf, "options.certificate also needs options.node_key and "
+                                           "options.authority_key");
+    if (options->node_key != NULL)
+        rc = parse_credential(options->node_key, set->names.node_key, SL_CREDENTIAL_NODE_KEY,
                               &set->node_key, errbuf);
-    if (rc == 0 && o->authority_key != NULL)
-        rc = parse_credential(o->authority_key, set->names.authority, SL_CREDENTIAL_AUTHORITY,
+    if (rc == 0 && options->authority_key != NULL)
+        rc = parse_credential(options->authority_key, set->names.authority, SL_CREDENTIAL_AUTHORITY,
                               &set->authority, errbuf);
-    if (rc == 0 && o->certificate != NULL)
-        rc = parse_credential(o->certificate, set->names.certificate, SL_CREDENTIAL_CERTIFICATE,
-                              &set->certificate, errbuf);
+    if (rc == 0 && options->certificate != NULL)
+        rc = parse_credential(options->certificate, set->names.certificate,
+                              SL_CREDENTIAL_CERTIFICATE, &set->certificate, errbuf);
     return rc;
 }
 
-static int load_credentials(struct sl_node_trust *t, const struct sl_node_options *o,
+static int load_credentials(struct sl_node_trust *trust, const struct sl_node_options *options,
                             struct sl_config *config, char *errbuf)
 {
     struct sl_credential_set set = {.has_authority = false};
     char reason[2 * SL_ERRBUF_SIZE];
-    int rc = parse_credentials(o, &set, errbuf);
-    if (rc == 0 && o->node_key != NULL) {
-        rc = sl_node_credentials_init(&set, config, o->unix_time_ns / SL_SECOND_NS, &t->credentials,
-                                      reason, sizeof(reason));
+    int rc = parse_credentials(options, &set, errbuf);
+    if (rc == 0 && options->node_key != NULL) {
+        rc = sl_node_credentials_init(&set, config, options->unix_time_ns / SL_SECOND_NS,
+                                      &trust->credentials, reason, sizeof(reason));
         if (rc != 0 && errbuf != NULL)
             snprintf(errbuf, SL_ERRBUF_SIZE, "%.*s", SL_ERRBUF_SIZE - 1, reason);
-        config->credentials = &t->credentials.pub;
+        config->credentials = &trust->credentials.pub;
     }
-    if (rc == 0 && o->authority_key != NULL) {
-        t->authority = sl_credential_authority(&set.authority);
-        config->authority = &t->authority;
+    if (rc == 0 && options->authority_key != NULL) {
+        trust->authority = sl_credential_authority(&set.authority);
+        config->authority = &trust->authority;
     }
     explicit_bzero(&set, sizeof(set));
     sl_secret_scrub();
     return rc != 0 ? -EINVAL : 0;
 }
 
-int sl_node_trust_create(const struct sl_node_options *o, struct sl_config *config,
+int sl_node_trust_create(const struct sl_node_options *options, struct sl_config *config,
                          struct sl_node_trust **out, char *errbuf)
 {
-    if (o->node_key == NULL && o->authority_key == NULL && o->certificate == NULL)
+    if (options->node_key == NULL && options->authority_key == NULL && options->certificate == NULL)
         return 0;
     if (!sl_ed25519_init())
-        return sl_node_fail_invalid(
+        return sl_node_fail_einval(
             errbuf, "cannot initialize libsodium; check that getrandom() is allowed");
     struct sl_secret_memory memory;
     if (sl_secret_memory_alloc(&memory, sizeof(**out)) != 0)
         return -ENOMEM;
     *out = memory.addr;
     (*out)->memory = memory;
-    return load_credentials(*out, o, config, errbuf);
+    return load_credentials(*out, options, config, errbuf);
 }
 
-void sl_node_trust_destroy(const struct sl_node_options *o, struct sl_node_trust *t)
+void sl_node_trust_destroy(const struct sl_node_options *options, struct sl_node_trust *trust)
 {
-    if (t->queue != NULL)
-        sl_node_free_memory(o, t->queue);
-    sl_secret_memory_free(&t->memory);
+    if (trust->queue != NULL)
+        sl_node_free_memory(options, trust->queue);
+    sl_secret_memory_free(&trust->memory);
 }
 
-int sl_node_trust_init_verifier(const struct sl_node_options *o, struct sl_node_trust *t,
+int sl_node_trust_init_verifier(const struct sl_node_options *options, struct sl_node_trust *trust,
                                 const struct sl_config *config)
 {
-    struct sl_sign_check *check = &t->check;
+    struct sl_sign_check *check = &trust->check;
     check->cluster = sl_cluster_from_name(config->cluster_name);
     check->credentials = config->credentials;
     check->is_permissive = config->unsigned_for_ns != 0;
     check->authority = config->authority;
     check->verify = sl_ed25519_verify;
-    check->secret = sl_node_generate_secret(o);
-    t->slot_bytes = (sl_input_bytes(config->frame_bytes) | (SL_CACHE_LINE - 1)) + 1;
-    return sl_node_trust_resize(o, t, 1);
+    check->secret = sl_node_generate_secret(options);
+    trust->slot_bytes = (sl_input_bytes(config->frame_bytes) | (SL_CACHE_LINE - 1)) + 1;
+    return sl_node_trust_resize_queue(options, trust, 1);
 }
 
-int sl_node_trust_resize(const struct sl_node_options *o, struct sl_node_trust *t,
-                         uint32_t capacity)
+int sl_node_trust_resize_queue(const struct sl_node_options *options, struct sl_node_trust *trust,
+                               uint32_t capacity)
 {
-    if (t->queue != NULL)
-        sl_node_free_memory(o, t->queue);
-    t->queue = sl_node_alloc_memory(o, capacity * t->slot_bytes);
-    t->capacity = t->queue != NULL ? capacity : 0;
-    return t->queue != NULL ? 0 : -ENOMEM;
+    if (trust->queue != NULL)
+        sl_node_free_memory(options, trust->queue);
+    trust->queue = sl_node_alloc_memory(options, capacity * trust->slot_bytes);
+    trust->capacity = trust->queue != NULL ? capacity : 0;
+    return trust->queue != NULL ? 0 : -ENOMEM;
 }
 
-static void *queue_slot(const struct sl_node_trust *t, uint32_t index)
+static void *get_queue_entry(const struct sl_node_trust *trust, uint32_t index)
 {
-    return t->queue + (t->head + index) % t->capacity * t->slot_bytes;
+    return trust->queue + (trust->head + index) % trust->capacity * trust->slot_bytes;
 }
 
-bool sl_node_trust_enqueue(struct sl_node_trust *t, const struct sl_input *input)
+bool sl_node_trust_enqueue(struct sl_node_trust *trust, const struct sl_input *input)
 {
-    if (t->count == t->capacity)
+    if (trust->count == trust->capacity)
         return false;
-    memcpy(queue_slot(t, t->count), input, sizeof(*input) + input->records_bytes);
-    t->count++;
+    memcpy(get_queue_entry(trust, trust->count), input, sizeof(*input) + input->records_bytes);
+    trust->count++;
     return true;
 }
 
-void sl_node_trust_attach(struct sl_node_trust *t, const struct sl_view *view,
+void sl_node_trust_attach(struct sl_node_trust *trust, const struct sl_view *view,
                           struct sl_pairs *pairs)
 {
-    t->check.view = view;
-    t->pairing = (struct sl_pairing){.pairs = pairs,
-                                     .view = view,
-                                     .agree = sl_ed25519_key_exchange,
-                                     .own = &t->credentials.node_key,
-                                     .public_key = t->credentials.pub.key};
+    trust->check.view = view;
+    trust->pairing = (struct sl_pairing){.pairs = pairs,
+                                         .view = view,
+                                         .agree = sl_ed25519_key_exchange,
+                                         .own = &trust->credentials.node_key,
+                                         .public_key = trust->credentials.pub.key};
 }
 
-const struct sl_input *sl_node_trust_verify_next(struct sl_node_trust *t, uint64_t unix_ns)
+const struct sl_input *sl_node_trust_verify_next(struct sl_node_trust *trust, uint64_t unix_ns)
 {
-    if (t->count == 0)
+    if (trust->count == 0)
         return NULL;
-    struct sl_input *input = queue_slot(t, 0);
-    sl_sign_check_input(&t->check, unix_ns / 1000, input);
-    t->head = (t->head + 1) % t->capacity;
-    t->count--;
+    struct sl_input *input = get_queue_entry(trust, 0);
+    sl_sign_check_input(&trust->check, unix_ns / 1000, input);
+    trust->head = (trust->head + 1) % trust->capacity;
+    trust->count--;
     return input;
 }
 

@@ -43,8 +43,8 @@ void sl_node_trust_attach(struct sl_node_trust *trust, const struct sl_view *vie
                           struct sl_pairs *pairs);
 
 /** Replace the empty queue with one for @p capacity inputs. Return 0 or -ENOMEM. */
-int sl_node_trust_resize(const struct sl_node_options *options, struct sl_node_trust *trust,
-                         uint32_t capacity);
+int sl_node_trust_resize_queue(const struct sl_node_options *options, struct sl_node_trust *trust,
+                               uint32_t capacity);
 
 /** Copy an input to the verification queue. Return false if the queue is full. */
 bool sl_node_trust_enqueue(struct sl_node_trust *trust, const struct sl_input *input);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The act stage: validates a decrypted frame, dispatches on its type, and accounts for it. */
+/*
+ * The act stage of the fast path: validates a decrypted frame, dispatches on its type, and charges
+ * it to the bandwidth limit.
+ */
 #include "lib/fastpath/backlog.h"
 #include "lib/fastpath/frame_ctx_private.h"
 #include "lib/fastpath/sealed_private.h"
@@ -37,7 +40,7 @@ static enum sl_verdict mark_for_engine(struct sl_frame_ctx *ctx, bool urgent)
     return SL_VERDICT_DONE;
 }
 
-static inline bool may_ack(struct sl_frame_ctx *ctx)
+static inline bool may_send_ack(struct sl_frame_ctx *ctx)
 {
     if (sl_backlog_is_draining(ctx->lane, ctx->now_ns) && !sl_backlog_may_ack(ctx))
         return false;
@@ -47,8 +50,11 @@ static inline bool may_ack(struct sl_frame_ctx *ctx)
 static inline enum sl_verdict reply_to_ping(struct sl_frame_ctx *ctx)
 {
     const struct sl_probe_body *body = &ctx->body.probe;
-    /* Even if no ACK is sent, pass a PING that accuses this node to the engine to be refuted. */
-    if (!may_ack(ctx)) {
+    /*
+     * Even without an ACK, a PING that reports this node as suspect or dead must reach the engine,
+     * which refutes it.
+     */
+    if (!may_send_ack(ctx)) {
         ctx->to_engine = ctx->urgent = body->target_word > ctx->self_word;
         return SL_VERDICT_DONE;
     }
@@ -56,9 +62,10 @@ static inline enum sl_verdict reply_to_ping(struct sl_frame_ctx *ctx)
     if (is_accused)
         ctx->to_engine = ctx->urgent = true;
     /*
-     * Piggyback rumors only if the probe is direct and does not accuse this node. Otherwise, an
-     * earlier probe has failed, possibly because the path loses large packets. An accused node may
-     * also have wrongly declared others dead, and should not gossip that.
+     * Piggyback gossip only if the probe is direct and does not report this node as suspect or
+     * dead. Otherwise an earlier probe has failed, possibly because the path drops large packets. A
+     * node that was unreachable may also have wrongly declared others dead, and should not spread
+     * that.
      */
     bool may_piggyback = !is_accused && ctx->frame->header.sender_id == body->prober_id;
     /*
@@ -154,7 +161,7 @@ static enum sl_verdict dispatch_frame(struct sl_frame_ctx *ctx)
  * Compare view hashes if neither node has recent changes. A mismatch then means that records were
  * lost, so report it to the engine, at a limited rate.
  */
-static void compare_views(struct sl_frame_ctx *ctx)
+static void compare_view_hashes(struct sl_frame_ctx *ctx)
 {
     const struct sl_view_summary *own = ctx->own;
     struct sl_lane *lane = ctx->lane;
@@ -189,7 +196,7 @@ static void fill_engine_input(struct sl_frame_ctx *ctx)
     input->from = ctx->io->from;
     input->urgent = ctx->urgent;
     input->has_transitives = ctx->has_transitives;
-    input->is_checked = input->used_group_key = false;
+    input->is_checked = input->used_cluster_key = false;
     if (ctx->lane->seal != NULL)
         sl_sealed_mark_key_type(ctx->lane->seal, input);
     input->uncharged_bytes = counts_against_bandwidth_limit(ctx) ? 0 : ctx->received_bytes;
@@ -227,8 +234,8 @@ static inline bool read_body(struct sl_frame_ctx *ctx, uint8_t type)
     return sl_sync_body_is_valid(sync, type);
 }
 
-/* Return true for a PING or ACK that tests for a duplicate of this node. */
-static bool is_conflict_probe(const struct sl_frame_ctx *ctx, uint8_t type)
+/* Return true for a PING or ACK that checks whether another node uses this node's name. */
+static bool is_name_conflict_probe(const struct sl_frame_ctx *ctx, uint8_t type)
 {
     const struct sl_probe_body *body = &ctx->body.probe;
     return (type == SL_FRAME_PING || type == SL_FRAME_ACK) &&
@@ -250,12 +257,12 @@ static inline enum sl_drop validate_frame(struct sl_frame_ctx *ctx)
     sl_header_parse_summary(ctx->io->bytes, &ctx->frame->header);
     if (!read_body(ctx, type))
         return SL_DROP_WIRE_FIELD;
-    if (__builtin_expect(__atomic_load_n(&ctx->fast->stays_out, __ATOMIC_RELAXED), 0)) {
+    if (__builtin_expect(__atomic_load_n(&ctx->fast->is_rejoin_disabled, __ATOMIC_RELAXED), 0)) {
         if (!sl_frame_is_seed_query(type, &ctx->body.sync))
             return SL_DROP_LEFT_CLUSTER;
         /*
-         * Hand the frame to the engine, so that sl_join_admit_frame() sees that this node is being
-         * used as a seed.
+         * Hand the frame to the engine, so that sl_join_admit_frame() sees that another node is
+         * trying to join through this one.
          */
         ctx->to_engine = true;
     }
@@ -270,7 +277,7 @@ static inline enum sl_drop validate_frame(struct sl_frame_ctx *ctx)
          */
         if (header->boot_salt == sl_lane_boot_salt(ctx->lane, ctx->fast))
             return SL_DROP_FROM_SELF;
-        if (is_own_address(ctx->fast, &ctx->io->from) && !is_conflict_probe(ctx, type))
+        if (is_own_address(ctx->fast, &ctx->io->from) && !is_name_conflict_probe(ctx, type))
             return SL_DROP_DUPLICATE_NODE;
     }
     return ctx->received_bytes == ctx->records_at || is_lease_frame(ctx) ||
@@ -324,8 +331,8 @@ static __attribute__((noinline)) bool exceeds_sender_quota(struct sl_frame_ctx *
     const struct sl_header *header = &ctx->frame->header;
     uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
     return header->type > SL_FRAME_PING_REQ && sl_frame_ctx_sender_is_validated(ctx) &&
-           sl_share_charge(&ctx->lane->shares, header->sender_id, ctx->now_ns, ctx->received_bytes,
-                           cap);
+           sl_sender_quota_charge(&ctx->lane->shares, header->sender_id, ctx->now_ns,
+                                  ctx->received_bytes, cap);
 }
 
 static __attribute__((noinline)) enum sl_verdict handle_lease_frame(struct sl_frame_ctx *ctx)
@@ -350,7 +357,7 @@ static __attribute__((noinline)) enum sl_verdict handle_message(struct sl_frame_
 {
     const struct sl_cpu_account account = {&ctx->lane->messages,
                                            MESSAGE_SENDER_PERCENT * SL_CPU_SENDER_PARTS,
-                                           sl_share_sender_key(&ctx->frame->header)};
+                                           sl_sender_quota_key(&ctx->frame->header)};
     if (sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN || ctx->new_bytes != 0 ||
         !sl_frame_ctx_copy_record(ctx, ctx->io->bytes + SL_HEADER_BYTES,
                                   sl_be16_load(ctx->io->bytes + SL_HEADER_BYTES + 2)))
@@ -387,7 +394,7 @@ static inline enum sl_verdict process_frame(struct sl_frame_ctx *ctx)
     if (verdict == SL_VERDICT_DROP)
         return verdict;
     charge_bandwidth(ctx);
-    compare_views(ctx);
+    compare_view_hashes(ctx);
     if (ctx->received_bytes != ctx->records_at)
         count_records(ctx);
     if (ctx->to_engine || ctx->new_count != 0)

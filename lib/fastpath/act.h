@@ -24,11 +24,11 @@ struct sl_sender {
 
 /* A frame in the pipeline. */
 struct sl_frame {
-    struct sl_frame_io *io;  /* set by the caller before sl_fast_admit() */
+    struct sl_frame_io *io;  /* set by the caller before sl_fast_admit_burst() */
     struct sl_header header; /* copy of the received header, which a reply overwrites */
     struct sl_sender sender;
-    uint64_t relay_id;       /* RELAY only: the member that the frame goes to */
-    enum sl_verdict verdict; /* stays SL_VERDICT_DONE until a stage drops or answers the frame */
+    uint64_t relay_id;       /* destination member ID, if the verdict is SL_VERDICT_RELAY */
+    enum sl_verdict verdict; /* SL_VERDICT_DONE until the frame is dropped, answered, or relayed */
 };
 
 /*

@@ -40,7 +40,7 @@ static void filter_samples(struct sl_frame_ctx *ctx, struct sl_record_cursor cur
     const uint8_t *at =
         cursor.at + sl_record_skippable_bytes(cursor.at, (size_t)(cursor.end - cursor.at));
     uint32_t length = sl_samples_bytes(at, cursor.end);
-    if (length == 0 || ctx->fast->stores[SL_STORE_SOFT] == NULL ||
+    if (length == 0 || ctx->fast->stores[SL_STORE_KV] == NULL ||
         ctx->now_ns - lane->samples_reported_ns < SAMPLES_INTERVAL_NS ||
         sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN)
         return;
@@ -48,7 +48,7 @@ static void filter_samples(struct sl_frame_ctx *ctx, struct sl_record_cursor cur
     ctx->to_engine |= sl_frame_ctx_copy_record(ctx, at, length);
 }
 
-static void filter_haves(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
+static void filter_have_records(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
 {
     struct sl_haves haves;
     while (sl_haves_next(&cursor, &haves)) {
@@ -70,7 +70,7 @@ static void filter_state_preamble(struct sl_frame_ctx *ctx, struct sl_record_cur
 {
     filter_summary(ctx, cursor);
     filter_samples(ctx, cursor);
-    filter_haves(ctx, cursor);
+    filter_have_records(ctx, cursor);
 }
 
 /*
@@ -107,14 +107,14 @@ static bool is_anti_entropy(const struct sl_frame_ctx *ctx)
 static __attribute__((noinline)) bool is_conflicting_item(const struct sl_store *store,
                                                           const uint8_t *at, uint32_t length)
 {
-    struct sl_state_record r;
-    if (!sl_state_record_read(at, length, &r) || r.word & SL_ITEM_DELETED)
+    struct sl_state_record record;
+    if (!sl_state_record_read(at, length, &record) || record.word & SL_ITEM_DELETED)
         return false;
     uint64_t stored;
-    const uint32_t slot = sl_store_find(store, r.id, &stored);
-    return r.word == (stored & ~(uint64_t)SL_ITEM_HIDDEN) &&
+    const uint32_t slot = sl_store_find(store, record.id, &stored);
+    return record.word == (stored & ~(uint64_t)SL_ITEM_HIDDEN) &&
            sl_store_compare_content(store, slot,
-                                    sl_state_content_hash(&store->config.cluster, &r)) != 0;
+                                    sl_state_content_hash(&store->config.cluster, &record)) != 0;
 }
 
 /* Filter consecutive items of one record type. Return the first unprocessed byte. */
@@ -167,7 +167,8 @@ static const uint8_t *filter_items(struct sl_frame_ctx *ctx, const uint8_t *at, 
  * Return true if an ALIVE record with this node's ID has a different address, which suggests a name
  * conflict.
  */
-static bool is_foreign_claim(const struct sl_fast *fast, const struct sl_record_prefix *record)
+static bool is_own_id_at_other_address(const struct sl_fast *fast,
+                                       const struct sl_record_prefix *record)
 {
     struct sl_record_cursor cursor = {record->at, record->at + record->length_bytes};
     struct sl_record claim;
@@ -207,13 +208,16 @@ static bool is_update_about_self(struct sl_frame_ctx *ctx, const struct sl_recor
     bool is_gone = record->type == SL_RECORD_DEAD || record->type == SL_RECORD_REMOVED;
     bool is_predecessor =
         (is_gone || record->word == ctx->self_word) && ctx->frame->header.type == SL_FRAME_SYNC;
-    bool is_above = record->word > ctx->self_word || is_foreign_claim(ctx->fast, record);
+    bool is_above = record->word > ctx->self_word || is_own_id_at_other_address(ctx->fast, record);
     ctx->urgent |= is_above;
     return is_above || is_predecessor ||
            (record->word == ctx->self_word && is_conflicting_claim(ctx, record));
 }
 
-/* Return true if `key` is not in the lane's duplicate cache, and stage it for insertion. */
+/*
+ * Return true if `key` is not in the lane's duplicate cache. The key is added to the cache later,
+ * when the frame is handed to the engine.
+ */
 static bool is_first_occurrence(struct sl_frame_ctx *ctx, uint64_t key)
 {
     if (ctx->lane->confirmed[key >> 56] == key)
@@ -224,8 +228,8 @@ static bool is_first_occurrence(struct sl_frame_ctx *ctx, uint64_t key)
 }
 
 /*
- * Return true if a known accusation comes from an accuser that is not in this lane's duplicate
- * cache. Each distinct accuser is a confirmation.
+ * Return true if this lane has not recently seen this SUSPECT or DEAD record from the same accuser.
+ * The engine counts each distinct accuser as a confirmation (Lifeguard).
  */
 static bool is_new_confirmation(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record)
 {
@@ -273,7 +277,8 @@ static bool is_new_record(struct sl_frame_ctx *ctx, const struct sl_record_prefi
 }
 
 /* Prefetch the hash table entries of the members that these records describe. */
-static void prefetch_cells(const struct sl_view *view, const uint8_t *at, const uint8_t *end)
+static void prefetch_member_entries(const struct sl_view *view, const uint8_t *at,
+                                    const uint8_t *end)
 {
     while (end - at >= SL_RECORD_PREFIX_BYTES) {
         uint32_t length = sl_be16_load(at + 2);
@@ -291,7 +296,7 @@ void sl_fast_prefetch(const struct sl_fast *fast, const uint8_t *frame, uint32_t
     uint32_t at = sl_frame_records_offset(frame[SL_HEADER_TYPE_AT]);
     if (at > length_bytes)
         return;
-    prefetch_cells(fast->view, frame + at, frame + length_bytes);
+    prefetch_member_entries(fast->view, frame + at, frame + length_bytes);
     if (frame[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC_REQUEST)
         sl_sync_prefetch(fast, frame);
 }
@@ -302,11 +307,11 @@ filter_record(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record, u
 {
     if (!sl_record_body_is_valid(record))
         return false;
-    bool fits = ctx->new_count < SL_STEP_RECORDS_MAX &&
-                ctx->new_bytes + record->length_bytes <= ctx->fast->frame_bytes;
+    bool has_space = ctx->new_count < SL_STEP_RECORDS_MAX &&
+                     ctx->new_bytes + record->length_bytes <= ctx->fast->frame_bytes;
     if (record->word > __atomic_load_n(&ctx->fast->word_max, __ATOMIC_RELAXED)) {
         ctx->ahead_count++;
-    } else if (!fits) {
+    } else if (!has_space) {
         ctx->over_count++;
     } else if (is_new_record(ctx, record, stored)) {
         (void)sl_frame_ctx_copy_record(ctx, record->at, record->length_bytes);
@@ -345,8 +350,11 @@ static __attribute__((noinline)) void filter_zone_reports(struct sl_frame_ctx *c
     }
 }
 
-/* Accept transitive records only from validated members, to prevent amplification. */
-static void filter_transitive(struct sl_frame_ctx *ctx, const uint8_t *at, uint32_t length)
+/*
+ * Transitive records are gossiped onward even if their type is unknown. To prevent amplification,
+ * accept them only from members with a validated address.
+ */
+static void filter_transitive_record(struct sl_frame_ctx *ctx, const uint8_t *at, uint32_t length)
 {
     if (length > SL_TRANSITIVE_BYTES_MAX || ctx->new_bytes + length > ctx->fast->frame_bytes ||
         !sl_frame_ctx_sender_is_validated(ctx)) {
@@ -359,11 +367,11 @@ static void filter_transitive(struct sl_frame_ctx *ctx, const uint8_t *at, uint3
 }
 
 /* Skip a non-membership record, forwarding it if transitive. Return its length, or 0 if invalid. */
-static uint32_t filter_skippable(struct sl_frame_ctx *ctx, const uint8_t *at, size_t left)
+static uint32_t filter_skippable_record(struct sl_frame_ctx *ctx, const uint8_t *at, size_t left)
 {
     uint32_t length = sl_record_skippable_bytes(at, left);
     if (length >= SL_RECORD_PREFIX_BYTES && *at >= SL_RECORD_TRANSITIVE && !sl_record_is_state(*at))
-        filter_transitive(ctx, at, length);
+        filter_transitive_record(ctx, at, length);
     return length;
 }
 
@@ -377,7 +385,8 @@ static uint32_t filter_skippable(struct sl_frame_ctx *ctx, const uint8_t *at, si
  * A record is stale if its state word is below the stored one, or equal and its type is not in
  * `new_if_equal`. This is branchless, because a branch on the type would be mispredicted.
  */
-static inline bool is_stale(uint32_t new_if_equal, uint8_t type, uint64_t word, uint64_t stored)
+static inline bool is_stale_record(uint32_t new_if_equal, uint8_t type, uint64_t word,
+                                   uint64_t stored)
 {
     return word < stored + (~(new_if_equal >> type) & 1);
 }
@@ -391,14 +400,17 @@ static inline uint32_t record_types_new_at_equal_word(const struct sl_frame_ctx 
     return SL_RECORDS_UPDATE_IF_EQUAL | (is_anti_entropy(ctx) ? 1u << SL_RECORD_ALIVE : 0);
 }
 
-/* Finish the lookups that were deferred while their cache lines were prefetched. */
+/*
+ * Filter the records whose member lookup was postponed for a prefetch. Return false if one is
+ * malformed.
+ */
 static bool filter_deferred_records(struct sl_frame_ctx *ctx,
                                     const struct sl_record_prefix *deferred, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         uint64_t stored = sl_view_word(ctx->fast->view, deferred[i].id);
-        if (is_stale(record_types_new_at_equal_word(ctx), deferred[i].type, deferred[i].word,
-                     stored) &&
+        if (is_stale_record(record_types_new_at_equal_word(ctx), deferred[i].type, deferred[i].word,
+                            stored) &&
             deferred[i].id != ctx->fast->self_id)
             ctx->stale_count++;
         else if (!filter_record(ctx, &deferred[i], stored))
@@ -408,11 +420,11 @@ static bool filter_deferred_records(struct sl_frame_ctx *ctx,
 }
 
 /*
- * Filter a run of membership records. `is_far` is a compile-time constant that is true if the
- * member table exceeds the CPU caches. Only then does it help to prefetch and defer lookups.
+ * Filter a run of membership records. `exceeds_cache` is a compile-time constant that is true if
+ * the member table exceeds the CPU caches. Only then does it help to prefetch and defer lookups.
  */
 static inline __attribute__((always_inline)) bool
-filter_member_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor, bool is_far)
+filter_member_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor, bool exceeds_cache)
 {
     const struct sl_view *view = ctx->fast->view;
     const uint32_t new_if_equal = record_types_new_at_equal_word(ctx);
@@ -427,13 +439,14 @@ filter_member_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor,
          at = next) {
         next = at + length;
         uint64_t stored;
-        if (!is_far || deferred_count == DEFERRED_MAX) {
+        if (!exceeds_cache || deferred_count == DEFERRED_MAX) {
             stored = sl_view_word(view, id);
         } else if (!sl_view_word_or_prefetch(view, id, &stored)) {
             deferred[deferred_count++] = (struct sl_record_prefix){at, id, word, length, type};
             continue;
         }
-        if (__builtin_expect(is_stale(new_if_equal, type, word, stored) && id != self_id, 1)) {
+        if (__builtin_expect(is_stale_record(new_if_equal, type, word, stored) && id != self_id,
+                             1)) {
             stale_count++;
             continue;
         }
@@ -441,9 +454,9 @@ filter_member_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor,
          * Prefetch for the remaining records, even if the table is small. Updates tend to come in
          * batches, and merging them evicts the table from the cache.
          */
-        if (!is_far && !ctx->has_prefetched) {
-            ctx->has_prefetched = true; /* prefetch_cells() covers the whole rest of the frame */
-            prefetch_cells(view, next, end);
+        if (!exceeds_cache && !ctx->has_prefetched) {
+            ctx->has_prefetched = true; /* the prefetch covers the rest of the frame */
+            prefetch_member_entries(view, next, end);
         }
         struct sl_record_prefix record = {at, id, word, length, type};
         if (!filter_record(ctx, &record, stored))
@@ -451,13 +464,13 @@ filter_member_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor,
     }
     cursor->at = at;
     ctx->stale_count += stale_count;
-    return !is_far || filter_deferred_records(ctx, deferred, deferred_count);
+    return !exceeds_cache || filter_deferred_records(ctx, deferred, deferred_count);
 }
 
 /*
  * Filter a run of signed records and advance the cursor. Only new records go on to signature
- * verification. An already refuted DEAD is forwarded once; see lib/gossip/detect/accusation.c.
- * Return false if a record is malformed.
+ * verification. A DEAD record that the member has already refuted is still passed to the engine
+ * once; see lib/gossip/detect/accusation.c. Return false if a record is malformed.
  */
 static __attribute__((noinline)) bool filter_signed(struct sl_frame_ctx *ctx,
                                                     struct sl_record_cursor *cursor)
@@ -470,7 +483,7 @@ static __attribute__((noinline)) bool filter_signed(struct sl_frame_ctx *ctx,
         uint64_t stored = sl_view_word(ctx->fast->view, r.id);
         r.at = cursor->at;
         cursor->at += r.length_bytes;
-        if (is_stale(new_if_equal, r.type, r.word, stored) && r.id != ctx->fast->self_id &&
+        if (is_stale_record(new_if_equal, r.type, r.word, stored) && r.id != ctx->fast->self_id &&
             !sl_word_is_refuted_death(r.word, stored))
             ctx->stale_count++;
         else if (!filter_record(ctx, &r, stored))
@@ -487,9 +500,9 @@ bool sl_frame_ctx_filter_records(struct sl_frame_ctx *ctx)
         filter_zone_reports(ctx, cursor);
     else if (*cursor.at >= SL_RECORD_SUMMARY && *cursor.at <= SL_RECORD_WANT_ITEMS)
         filter_state_preamble(ctx, cursor);
-    bool is_far = sl_view_exceeds_cache(ctx->fast->view);
-    while (is_far ? filter_member_records(ctx, &cursor, true)
-                  : filter_member_records(ctx, &cursor, false)) {
+    bool exceeds_cache = sl_view_exceeds_cache(ctx->fast->view);
+    while (exceeds_cache ? filter_member_records(ctx, &cursor, true)
+                         : filter_member_records(ctx, &cursor, false)) {
         if (__builtin_expect(cursor.at == cursor.end, 1))
             return true;
         const uint8_t *before = cursor.at;
@@ -502,7 +515,7 @@ bool sl_frame_ctx_filter_records(struct sl_frame_ctx *ctx)
             cursor.at = next;
             continue;
         }
-        uint32_t length = filter_skippable(ctx, cursor.at, (size_t)(cursor.end - cursor.at));
+        uint32_t length = filter_skippable_record(ctx, cursor.at, (size_t)(cursor.end - cursor.at));
         if (length == 0)
             return false;
         cursor.at += length;

@@ -31,7 +31,11 @@ struct sl_frame_ctx {
     } body;
     uint32_t received_bytes;
     uint32_t records_at; /* offset of the first record */
-    bool is_load_low;    /* if set, bandwidth is charged without looking up the sender */
+    /*
+     * Traffic is below SL_LOW_LOAD_SIXTEENTHS of the bandwidth limit, so the frame counts against
+     * the limit whoever sent it.
+     */
+    bool is_load_low;
     /* The fields from here to confirmed_count are adjacent so that a few stores can zero them. */
     bool to_engine;
     bool urgent;
@@ -91,7 +95,10 @@ enum sl_verdict sl_frame_ctx_reply_pull(struct sl_frame_ctx *ctx);
 /* Append rumors to a reply of `length_bytes` and return the new length. */
 uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_block *block,
                                 uint32_t length_bytes);
-/* Apply the ACK rate limits that are in effect under load. Return true if the ACK may be sent. */
+/*
+ * Apply the ACK rate limits that take effect above a quarter of the bandwidth limit. Return true if
+ * the ACK may be sent.
+ */
 bool sl_frame_ctx_may_ack_under_load(struct sl_frame_ctx *ctx);
 /*
  * Return the maximum reply size. To prevent amplification, a reply to an unvalidated address is no
@@ -99,8 +106,8 @@ bool sl_frame_ctx_may_ack_under_load(struct sl_frame_ctx *ctx);
  */
 uint32_t sl_frame_ctx_max_reply_bytes(struct sl_frame_ctx *ctx);
 /*
- * Charge a reply to the budget for unvalidated senders, and return false if it does not fit. SYNCs
- * are always charged. ACKs have a separate budget that applies only under load.
+ * Charge a reply to the budget for unvalidated senders, and return false if it does not fit. SYNC
+ * replies are always charged. ACKs have a separate budget that applies only under load.
  */
 bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes,
                                      enum sl_class traffic);

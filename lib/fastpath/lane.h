@@ -30,11 +30,11 @@
 #define SL_LOW_LOAD_SIXTEENTHS 4
 
 /* Replies stop piggybacking updates above this load, in sixteenths of the bandwidth limit. */
-#define SL_BLOCKS_SIXTEENTHS 8
+#define SL_PIGGYBACK_LOAD_SIXTEENTHS 8
 
 /*
- * Trust level of a PING. An ACK is charged to its own rank and all lower ones, so a flood at a low
- * rank cannot starve the higher ranks.
+ * Priority of a PING when ACKs are rate-limited, from lowest to highest. An ACK counts against the
+ * budgets of its own rank and all lower ones, so a low-rank flood cannot starve higher ranks.
  */
 enum sl_ping_rank {
     SL_PING_ANY,
@@ -46,9 +46,10 @@ enum sl_ping_rank {
 /* Used by a single worker thread. */
 struct sl_lane {
     struct sl_counters *counters;
-    struct sl_seal *seal;                /* NULL if encryption is off */
-    uint64_t counter;                    /* TX counter for unencrypted frames */
-    uint64_t backlog_end_ns;             /* until this time, frames may be a backlog from a stall */
+    struct sl_seal *seal; /* NULL if encryption is off */
+    uint64_t counter;     /* TX counter for unencrypted frames */
+    /* Until this time, received frames may have been queued while this node was stalled. */
+    uint64_t backlog_end_ns;
     struct sl_meter meter;               /* RX and reply bytes charged to the bandwidth limit */
     struct sl_meter acks[SL_PING_RANKS]; /* bytes of ACKs sent to validated members under load */
     struct sl_meter
@@ -67,9 +68,9 @@ struct sl_lane {
     uint64_t blocks_sent[SL_LANE_BLOCKS];
     /* Duplicate cache: hashes of the accusations and transitive records handed to the engine. */
     uint64_t confirmed[SL_LANE_CONFIRMED];
-    uint64_t acked[SL_LANE_ACKED]; /* hash of the probe, with an ACK count in the low byte */
-    struct sl_shares shares;       /* per-sender bytes, tracked only under load */
-    struct sl_shares ping_shares;  /* per-sender bytes of PINGs that use a pair key */
+    uint64_t acked[SL_LANE_ACKED];       /* hash of the probe, with an ACK count in the low byte */
+    struct sl_sender_quotas shares;      /* per-sender bytes, tracked only under load */
+    struct sl_sender_quotas ping_shares; /* per-sender bytes of PINGs that use a pair key */
     /* One sampled source per drop reason. Only sl_frame_drop() records samples. */
     struct sl_drop_sample refused[SL_DROP_COUNT];
     struct sl_cpu_budget comparisons, unvalidated_comparisons;

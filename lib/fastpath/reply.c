@@ -26,10 +26,10 @@ uint32_t sl_frame_ctx_max_reply_bytes(struct sl_frame_ctx *ctx)
 }
 
 /*
- * Per-second reply budgets for unvalidated senders, in sixteenths of the bandwidth limit. They are
- * separate so that a PING flood cannot starve joining nodes. They are small because requests are as
- * large as replies, and rejected requests use bandwidth too. The SYNC budget always applies; the
- * ACK budget applies above a quarter of the limit.
+ * Limits on ACK and SYNC replies to senders whose address is not validated, in sixteenths of the
+ * bandwidth limit. They are separate so that a PING flood cannot starve joining nodes, and small
+ * because the requests use as much bandwidth again. The ACK limit applies only while traffic
+ * exceeds a quarter of the bandwidth limit.
  */
 #define UNVALIDATED_ACKS_SIXTEENTHS  2
 #define UNVALIDATED_SYNCS_SIXTEENTHS 3
@@ -50,14 +50,14 @@ bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes,
         return false;
     }
     sl_meter_add(meter, ctx->now_ns, bytes);
-    /* Count the request too, which is as large as the reply. The reply is counted when sent. */
+    /* Count the request, assuming that it is as large as the reply. The reply is counted later. */
     if (!ctx->is_load_low)
         sl_counter_add(&lane->counters->served_bytes, bytes);
     return true;
 }
 
 /* Return the length of the longest prefix of whole records that fits in `capacity`. */
-static uint32_t block_bytes_that_fit(const struct sl_rumor_block *block, uint32_t capacity)
+static uint32_t rumor_bytes_within_capacity(const struct sl_rumor_block *block, uint32_t capacity)
 {
     if (block->bytes <= capacity)
         return block->bytes;
@@ -70,14 +70,14 @@ static uint32_t block_bytes_that_fit(const struct sl_rumor_block *block, uint32_
 }
 
 /*
- * Return how many rumor bytes this reply may piggyback. A lane sends each block to a peer only
- * once, so frequent PINGs from one sender cannot exhaust the quota.
+ * Return how many rumor bytes this reply may piggyback. A lane skips peers to which it recently
+ * sent this block of rumors, so frequent PINGs from one sender cannot exhaust the quota.
  */
 static uint32_t piggyback_limit(struct sl_frame_ctx *ctx, uint64_t key)
 {
     struct sl_lane *lane = ctx->lane;
     if (lane->blocks_sent[key >> 54] == key ||
-        !sl_frame_ctx_has_bandwidth(ctx, SL_RUMOR_BLOCK_BYTES, SL_BLOCKS_SIXTEENTHS))
+        !sl_frame_ctx_has_bandwidth(ctx, SL_RUMOR_BLOCK_BYTES, SL_PIGGYBACK_LOAD_SIXTEENTHS))
         return 0;
     uint64_t quota = ctx->fast->piggyback_bytes_per_second / lane->lane_count;
     uint64_t sent = sl_meter_sum(&lane->piggybacked, ctx->now_ns);
@@ -96,7 +96,7 @@ uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_
     if (limit <= length_bytes)
         return length_bytes;
     uint32_t free_bytes = limit - length_bytes;
-    uint32_t bytes = block_bytes_that_fit(block, free_bytes < quota ? free_bytes : quota);
+    uint32_t bytes = rumor_bytes_within_capacity(block, free_bytes < quota ? free_bytes : quota);
     if (bytes == 0)
         return length_bytes;
     memcpy(ctx->io->bytes + length_bytes, block->records, bytes);
@@ -111,24 +111,24 @@ uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_
  * zone. Zones and planes are counted separately, because a one-way partition may block the return
  * path through one of them.
  */
-#define ACKS_DIRECT      1
-#define ACKS_RELAYED     2
+#define ACKS_DIRECT          1
+#define ACKS_RELAYED         2
 /*
  * While ACKs use at most 1/N of the bandwidth limit, acknowledge an indirect probe through every
  * helper instead of only ACKS_RELAYED of them. Two helpers are too few under packet loss, and
  * key-value traffic could otherwise keep that restriction in effect indefinitely.
  */
-#define FEW_ACKS_DIVISOR 32
+#define LOW_ACK_RATE_DIVISOR 32
 /*
  * Sixteenths of the bandwidth limit reserved for ACKs to members, so that a loaded node is not
  * declared dead. Once this is exhausted, ACK each prober once per second. Skip probers that already
  * consider this node dead, because the refutation will reach them.
  */
-#define ACK_SIXTEENTHS   3
+#define ACK_SIXTEENTHS       3
 
 /*
- * A sender's PINGs rank as SL_PING_LOW_RATE while they use at most 1/N of the bandwidth limit. At
- * 32, three adversaries can use only half of that rank's ACK budget.
+ * A sender's PINGs rank as SL_PING_LOW_RATE while they use at most 1/N of the bandwidth limit. With
+ * N = 32, three compromised members can use only half of the ACK budget for such PINGs.
  */
 #define LOW_RATE_DIVISOR 32
 
@@ -137,9 +137,9 @@ static enum sl_ping_rank classify_ping(struct sl_frame_ctx *ctx, uint32_t bytes,
     const struct sl_header *header = &ctx->frame->header;
     if ((header->lane & SL_LANE_PAIR) == 0)
         return SL_PING_ANY;
-    const bool is_over = sl_share_charge(&ctx->lane->ping_shares, header->sender_id, ctx->now_ns,
-                                         bytes * ctx->lane->lane_count,
-                                         cap * 16 / (SL_SHARE_SIXTEENTHS * LOW_RATE_DIVISOR));
+    const bool is_over = sl_sender_quota_charge(
+        &ctx->lane->ping_shares, header->sender_id, ctx->now_ns, bytes * ctx->lane->lane_count,
+        cap * 16 / (SL_SENDER_QUOTA_SIXTEENTHS * LOW_RATE_DIVISOR));
     return is_over ? SL_PING_PAIRED : SL_PING_LOW_RATE;
 }
 
@@ -168,7 +168,7 @@ static __attribute__((noinline)) enum sl_drop charge_ack(struct sl_frame_ctx *ct
     uint64_t key = sl_hash_mix(sl_hash_mix(body->prober_id, dedup_id), path) & ~255ull;
     uint64_t *entry = &lane->acked[key >> 56];
     uint64_t acks = (*entry & ~255ull) == key ? *entry & 255 : 0;
-    const bool is_ack_rate_low = acks_bytes * lane->lane_count * FEW_ACKS_DIVISOR <= cap;
+    const bool is_ack_rate_low = acks_bytes * lane->lane_count * LOW_ACK_RATE_DIVISOR <= cap;
     if (acks >= (direct || over_budget ? ACKS_DIRECT
                  : is_ack_rate_low     ? SL_HELPERS_MAX
                                        : ACKS_RELAYED))
@@ -207,7 +207,10 @@ enum sl_verdict sl_frame_ctx_reply_pull(struct sl_frame_ctx *ctx)
 
 /* ---- relaying the probes of other nodes ---- */
 
-/* Prefer to relay a PING on the plane of its request, because that plane is known to work. */
+/*
+ * Prefer to relay a PING on the network plane on which the PING_REQ arrived, because that plane is
+ * known to work.
+ */
 static struct sl_endpoint select_relay_address(const struct sl_frame_ctx *ctx, uint8_t type,
                                                uint32_t slot, const struct sl_cold *cold)
 {
@@ -248,7 +251,8 @@ enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint6
 
 /*
  * Minimum cost of an indirect probe to the helper: PING, NACK, and the ACK in and out. Relaying is
- * limited because a member that bridges a partition receives everyone's requests.
+ * limited to RELAY_SIXTEENTHS/16 of the bandwidth limit, because a member that can reach both sides
+ * of a partition receives everyone's requests.
  */
 #define RELAY_BYTES      (4 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 #define RELAY_SIXTEENTHS 10

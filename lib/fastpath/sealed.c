@@ -105,8 +105,8 @@ static inline bool exceeds_sender_quota(const struct sl_fast *fast, struct sl_la
                                         uint64_t now_ns, const struct sl_header *header)
 {
     return header->type > SL_FRAME_PING_REQ && header->type != SL_FRAME_OLD_COUNTER &&
-           sl_share_is_exceeded(&lane->shares, sl_share_sender_key(header), now_ns,
-                                __atomic_load_n(&fast->bandwidth_limit, __ATOMIC_RELAXED));
+           sl_sender_quota_is_exceeded(&lane->shares, sl_sender_quota_key(header), now_ns,
+                                       __atomic_load_n(&fast->bandwidth_limit, __ATOMIC_RELAXED));
 }
 
 __attribute__((noinline)) void sl_sealed_count_unknown_key(const struct sl_fast *fast,
@@ -167,7 +167,7 @@ void sl_sealed_decrypt_burst(const struct sl_fast *fast, struct sl_lane *lane, u
 void sl_sealed_mark_key_type(const struct sl_seal *seal, struct sl_input *input)
 {
     if (seal->node->pairs != NULL)
-        input->used_group_key = (input->header.lane & SL_LANE_PAIR) == 0;
+        input->used_cluster_key = (input->header.lane & SL_LANE_PAIR) == 0;
 }
 
 /* ---- Seal (encryption) stage ---- */
@@ -206,7 +206,10 @@ static inline uint64_t select_pair_key_peer(const struct sl_lane *lane,
         return 0;
     if (frame->verdict != SL_VERDICT_RELAY)
         return frame->header.sender_id;
-    /* A relayed PING uses the key that its prober asked for; see lib/gossip/detect/reply_auth.h. */
+    /*
+     * The PING_REQ used the cluster key, so the relayed PING does too. The flag lets the target
+     * reply with the pair key; see lib/gossip/detect/reply_auth.h.
+     */
     if (!is_paired && bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING)
         sl_probe_set_pair_key_flag(bytes, true);
     return frame->relay_id;

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/fastpath/share.h"
 
-bool sl_share_charge(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uint32_t bytes,
-                     uint64_t bandwidth_limit)
+bool sl_sender_quota_charge(struct sl_sender_quotas *shares, uint64_t id, uint64_t now_ns,
+                            uint32_t bytes, uint64_t bandwidth_limit)
 {
-    const uint32_t second = sl_share_window_number(now_ns);
-    struct sl_share *share = sl_share_bucket(shares, id);
+    const uint32_t second = sl_sender_quota_window(now_ns);
+    struct sl_sender_quota *share = sl_sender_quota_bucket(shares, id);
     if (share->second == second && share->id != id && share->bytes > bytes) {
         share->bytes -= bytes;
         return false;
     }
     if (share->second != second || share->id != id)
-        *share = (struct sl_share){.id = id, .second = second};
+        *share = (struct sl_sender_quota){.id = id, .second = second};
     share->bytes += bytes;
-    if (share->bytes * 16ull <= bandwidth_limit * SL_SHARE_SIXTEENTHS)
+    if (share->bytes * 16ull <= bandwidth_limit * SL_SENDER_QUOTA_SIXTEENTHS)
         return false;
     shares->over_second = second;
     return true;

@@ -14,21 +14,21 @@
 
 __BEGIN_DECLS
 
-#define SL_SHARE_BUCKETS    512
-#define SL_SHARE_SIXTEENTHS 12 /* per-sender quota, in sixteenths of the bandwidth limit */
+#define SL_SENDER_QUOTA_BUCKETS    512
+#define SL_SENDER_QUOTA_SIXTEENTHS 12 /* per-sender quota, in sixteenths of the bandwidth limit */
 
-struct sl_share {
+struct sl_sender_quota {
     uint64_t id;
     uint32_t second; /* time window that `bytes` covers, in units of 2^30 ns */
     uint32_t bytes;
 };
 
-struct sl_shares {
-    struct sl_share buckets[SL_SHARE_BUCKETS];
+struct sl_sender_quotas {
+    struct sl_sender_quota buckets[SL_SENDER_QUOTA_BUCKETS];
     uint32_t over_second; /* the last second in which any sender exceeded its quota */
 };
 
-static inline uint32_t sl_share_window_number(uint64_t now_ns)
+static inline uint32_t sl_sender_quota_window(uint64_t now_ns)
 {
     return (uint32_t)(now_ns >> 30);
 }
@@ -38,32 +38,33 @@ static inline uint32_t sl_share_window_number(uint64_t now_ns)
  * as lease traffic, have their own quota, so that other holders of the cluster key cannot exhaust
  * it by impersonation.
  */
-static inline uint64_t sl_share_sender_key(const struct sl_header *header)
+static inline uint64_t sl_sender_quota_key(const struct sl_header *header)
 {
     return header->sender_id +
            (header->type == SL_FRAME_GOSSIP && (header->lane & SL_LANE_PAIR) != 0);
 }
 
 /* Return the sender's bucket. Member IDs are already hashes, so they need no mixing. */
-static inline struct sl_share *sl_share_bucket(struct sl_shares *shares, uint64_t id)
+static inline struct sl_sender_quota *sl_sender_quota_bucket(struct sl_sender_quotas *shares,
+                                                             uint64_t id)
 {
-    return &shares->buckets[id % SL_SHARE_BUCKETS];
+    return &shares->buckets[id % SL_SENDER_QUOTA_BUCKETS];
 }
 
 /* Charge an authenticated frame to its sender. Return true if the quota is exceeded. */
-bool sl_share_charge(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uint32_t bytes,
-                     uint64_t bandwidth_limit);
+bool sl_sender_quota_charge(struct sl_sender_quotas *shares, uint64_t id, uint64_t now_ns,
+                            uint32_t bytes, uint64_t bandwidth_limit);
 
 /* Return true if the sender has exceeded its quota. Skips the lookup if no sender has. */
-static inline bool sl_share_is_exceeded(struct sl_shares *shares, uint64_t id, uint64_t now_ns,
-                                        uint64_t bandwidth_limit)
+static inline bool sl_sender_quota_is_exceeded(struct sl_sender_quotas *shares, uint64_t id,
+                                               uint64_t now_ns, uint64_t bandwidth_limit)
 {
-    const uint32_t second = sl_share_window_number(now_ns);
+    const uint32_t second = sl_sender_quota_window(now_ns);
     if (__builtin_expect(shares->over_second != second, 1))
         return false;
-    const struct sl_share *share = sl_share_bucket(shares, id);
+    const struct sl_sender_quota *share = sl_sender_quota_bucket(shares, id);
     return share->id == id && share->second == second &&
-           share->bytes * 16ull > bandwidth_limit * SL_SHARE_SIXTEENTHS;
+           share->bytes * 16ull > bandwidth_limit * SL_SENDER_QUOTA_SIXTEENTHS;
 }
 
 __END_DECLS

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Each stage is an inline function for one frame and a loop over the burst. */
+/* The fast path's header validation, decryption, and encryption stages; see stages.h. */
 #include "lib/fastpath/stages.h"
 
 #include <string.h>
@@ -8,7 +8,7 @@
 #include "lib/store/view/published.h"
 #include "lib/wire/frame_parse.h"
 
-static const uint8_t drop_of_error[] = {
+static const uint8_t error_to_drop_reason[] = {
     [SL_WIRE_SHORT] = SL_DROP_WIRE_TRUNCATED,   [SL_WIRE_VERSION_UNKNOWN] = SL_DROP_WIRE_VERSION,
     [SL_WIRE_TYPE_UNKNOWN] = SL_DROP_WIRE_TYPE, [SL_WIRE_FLAGS_UNKNOWN] = SL_DROP_WIRE_FLAGS,
     [SL_WIRE_FIELD_BAD] = SL_DROP_WIRE_FIELD,
@@ -23,10 +23,10 @@ void sl_lane_init(struct sl_lane *lane, uint8_t id, uint8_t lane_count,
     lane->counters = counters;
 }
 
-static inline bool is_denied(const struct sl_fast *fast, uint64_t sender_id)
+static inline bool is_sender_denied(const struct sl_fast *fast, uint64_t sender_id)
 {
     const struct sl_denied *denied = __atomic_load_n(&fast->denied, __ATOMIC_ACQUIRE);
-    return __builtin_expect(denied != NULL, 0) && sl_denied_has(denied, sender_id);
+    return __builtin_expect(denied != NULL, 0) && sl_denied_contains_id(denied, sender_id);
 }
 
 static inline void admit_frame(const struct sl_fast *fast, struct sl_lane *lane,
@@ -37,15 +37,15 @@ static inline void admit_frame(const struct sl_fast *fast, struct sl_lane *lane,
     frame->sender.trust = SL_SENDER_UNRESOLVED;
     frame->verdict = SL_VERDICT_DONE;
     if (__builtin_expect(error != SL_WIRE_OK, 0))
-        sl_frame_drop(lane, frame, (enum sl_drop)drop_of_error[error]);
+        sl_frame_drop(lane, frame, (enum sl_drop)error_to_drop_reason[error]);
     else if (__builtin_expect(frame->header.cluster_id != fast->cluster_id, 0))
         sl_frame_drop(lane, frame, SL_DROP_CLUSTER_MISMATCH);
-    else if (__builtin_expect(is_denied(fast, frame->header.sender_id), 0))
+    else if (__builtin_expect(is_sender_denied(fast, frame->header.sender_id), 0))
         sl_frame_drop(lane, frame, SL_DROP_DENIED);
 }
 
-void sl_fast_admit(const struct sl_fast *fast, struct sl_lane *lane, struct sl_frame *frames,
-                   uint32_t count)
+void sl_fast_admit_burst(const struct sl_fast *fast, struct sl_lane *lane, struct sl_frame *frames,
+                         uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
         admit_frame(fast, lane, &frames[i]);

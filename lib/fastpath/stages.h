@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Burst interface to the fast path: admit -> open -> act -> seal. Each stage skips frames that an
- * earlier one dropped. sl_fast_process_frame() runs all four on a single frame. See api/fast.h for
- * threading.
+ * Burst interface to the fast path: validate headers (admit), decrypt (open), process (act), and
+ * encrypt (seal). Each stage skips frames that an earlier one dropped. sl_fast_process_frame() runs
+ * all four on a single frame. See api/fast.h for threading.
  */
 #include <stdint.h>
 
@@ -12,8 +12,8 @@
 __BEGIN_DECLS
 
 /* Parse and validate the cleartext headers. */
-void sl_fast_admit(const struct sl_fast *fast, struct sl_lane *lane, struct sl_frame *frames,
-                   uint32_t count);
+void sl_fast_admit_burst(const struct sl_fast *fast, struct sl_lane *lane, struct sl_frame *frames,
+                         uint32_t count);
 
 /*
  * Authenticate and decrypt a burst in place. A lane with keys drops unencrypted frames, and a lane

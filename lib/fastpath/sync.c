@@ -8,9 +8,10 @@
 #include "lib/wire/buckets.h"
 
 /*
- * Reply only while the load is below this fraction of the bandwidth limit. Under heavier load,
- * gossip may still deliver the changes, and the requester can try another peer. The remainder is
- * headroom for the unavoidable traffic that a node receives after a partition heals.
+ * Reply to a SYNC_REQUEST only while traffic is below this many sixteenths of the bandwidth limit.
+ * Under heavier load, gossip may still deliver the changes, and the requester can try another peer.
+ * The remainder is headroom for the unavoidable traffic that a node receives after a partition
+ * heals.
  */
 #define SL_SYNC_SIXTEENTHS             6
 /*
@@ -49,7 +50,7 @@ static uint32_t reply_size_limit(struct sl_frame_ctx *ctx)
 }
 
 /* Advance past the next comparison record. Return its length, or 0 if there is none. */
-static uint32_t next_comparison(struct sl_record_cursor *cursor, bool is_state)
+static uint32_t next_comparison_record(struct sl_record_cursor *cursor, bool is_state)
 {
     struct sl_digest digest;
     struct sl_buckets buckets;
@@ -68,7 +69,7 @@ uint32_t sl_frame_ctx_copy_digests(struct sl_frame_ctx *ctx)
     };
     bool is_state = sl_frame_is_state(ctx->frame->header.type);
     uint32_t bytes;
-    while ((bytes = next_comparison(&cursor, is_state)) != 0 && bytes <= capacity - copied) {
+    while ((bytes = next_comparison_record(&cursor, is_state)) != 0 && bytes <= capacity - copied) {
         memcpy(out + copied, cursor.at - bytes, bytes);
         copied += bytes;
     }
@@ -82,7 +83,10 @@ static uint32_t comparison_budget(const struct sl_sync_body *body, bool validate
     return validated ? SL_COMPARE_WORK : SL_COMPARE_WORK_UNVALIDATED;
 }
 
-/* Modeled CPU times for one unit of sl_compare.work and of sl_compare.searched. */
+/*
+ * Modeled CPU times for hashing one item (sl_compare.work) and for checking one requested hash
+ * (sl_compare.searched).
+ */
 #define COST_COMPARE_ITEM_NS 25ull
 #define COST_SEARCH_NS       1ull
 
@@ -123,8 +127,9 @@ static uint32_t write_comparison(struct sl_frame_ctx *ctx, const struct sl_store
                       compare.searched * COST_SEARCH_NS);
     body->last_id = compare.covered_id;
     /*
-     * The records that this reply requests cannot be rate-limited on arrival, so charge an
-     * unvalidated sender now. They average twice the size of the lists that request them.
+     * This reply asks the peer to send records, which cannot be rate-limited once they arrive. If
+     * the peer's address is not validated, charge their estimated size now: twice that of the
+     * request.
      */
     if (!validated)
         sl_meter_add(&ctx->lane->unvalidated_syncs, ctx->now_ns, 2ull * compare.request_bytes);
@@ -132,8 +137,8 @@ static uint32_t write_comparison(struct sl_frame_ctx *ctx, const struct sl_store
 }
 
 /*
- * Estimate the traffic with unvalidated senders that the lane's meter omits. The result is capped
- * so that a flood cannot block anti-entropy between members.
+ * Estimate the last second's traffic with senders whose address is not validated, as twice the
+ * reply bytes. The result is capped so that a flood cannot block anti-entropy between members.
  */
 static uint32_t unvalidated_load_bytes(struct sl_frame_ctx *ctx)
 {
@@ -152,8 +157,8 @@ static uint32_t unvalidated_load_bytes(struct sl_frame_ctx *ctx)
  * know that member. If the member is dead, also append its name and addresses. The frequent
  * requests about known dead members have probe number 0, so their replies stay short.
  */
-static uint32_t write_range(const struct sl_frame_ctx *ctx, uint8_t *out, uint32_t capacity,
-                            struct sl_sync_body *body)
+static uint32_t write_records_in_range(const struct sl_frame_ctx *ctx, uint8_t *out,
+                                       uint32_t capacity, struct sl_sync_body *body)
 {
     const struct sl_view *view = ctx->fast->view;
     const struct sl_header *header = &ctx->frame->header;
@@ -180,7 +185,7 @@ static enum sl_verdict build_sync_reply(struct sl_frame_ctx *ctx, const struct s
     if (body.salt != 0)
         bytes = write_comparison(ctx, store, capacity, validated, &body);
     else
-        bytes = write_range(ctx, ctx->io->bytes + records_at, capacity, &body);
+        bytes = write_records_in_range(ctx, ctx->io->bytes + records_at, capacity, &body);
     bool is_membership = body.kind == SL_STORE_MEMBERS;
     /*
      * Drop a range reply in which not even one record fits. A digest comparison (nonzero salt) may
@@ -205,7 +210,7 @@ enum sl_verdict sl_frame_ctx_reply_sync(struct sl_frame_ctx *ctx)
     uint32_t limit = reply_size_limit(ctx);
     uint32_t sixteenths = validated ? SL_SYNC_SIXTEENTHS : SL_SYNC_SIXTEENTHS_UNVALIDATED;
     uint32_t served = validated ? unvalidated_load_bytes(ctx) : 0;
-    sixteenths += __atomic_load_n(&ctx->fast->soft_sixteenths, __ATOMIC_RELAXED);
+    sixteenths += __atomic_load_n(&ctx->fast->kv_sixteenths, __ATOMIC_RELAXED);
     if (!sl_frame_ctx_has_bandwidth(ctx, limit + served, sixteenths))
         return sl_frame_ctx_drop(ctx, SL_DROP_BANDWIDTH_LIMIT);
     if (!validated && !sl_frame_ctx_charge_unvalidated(ctx, limit, SL_CLASS_BULK))

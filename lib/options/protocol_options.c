@@ -20,35 +20,35 @@ const char *sl_protocol_option_name(enum sl_protocol_option option)
     return options[option].name;
 }
 
-int sl_protocol_options_apply(struct sl_config *c,
+int sl_protocol_options_apply(struct sl_config *config,
                               const char *const values[SL_PROTOCOL_OPTION_COUNT],
                               enum sl_protocol_option *failed, char *errbuf, size_t errbuf_size)
 {
     for (enum sl_protocol_option i = 0; i < SL_PROTOCOL_OPTION_COUNT; i++) {
-        void *field = (char *)c + options[i].offset;
+        void *field = (char *)config + options[i].offset;
         *failed = i;
         if (values[i] != NULL &&
             sl_value_parse(options[i].syntax, values[i], field, errbuf, errbuf_size) != 0)
             return -EINVAL;
         if (i == SL_PROTOCOL_max_members)
-            sl_config_scale(c);
+            sl_config_scale(config);
         if (i == SL_PROTOCOL_max_pause)
-            sl_config_derive(c);
+            sl_config_derive(config);
     }
     /*
      * Check only an explicit kv_max_member_keys. Its default may exceed kv_max_keys, in which case
      * the lower limit applies.
      */
-    if (values[SL_PROTOCOL_kv_max_member_keys] != NULL && c->kv_max_keys != 0 &&
-        c->kv_max_member_keys > c->kv_max_keys) {
+    if (values[SL_PROTOCOL_kv_max_member_keys] != NULL && config->kv_max_keys != 0 &&
+        config->kv_max_member_keys > config->kv_max_keys) {
         *failed = SL_PROTOCOL_kv_max_member_keys;
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "exceeds kv_max_keys (%u), the cluster-wide limit; lower this value or "
                          "raise that limit",
-                         c->kv_max_keys);
+                         config->kv_max_keys);
     }
     /* Remember departed members as long as dead ones: a healed partition could revive either. */
-    c->left_retention_ns = c->dead_retention_ns;
-    sl_config_fill_setup_info(c);
+    config->left_retention_ns = config->dead_retention_ns;
+    sl_config_fill_setup_info(config);
     return 0;
 }

@@ -78,7 +78,10 @@ static inline struct sl_endpoint sl_endpoint_v4(const uint8_t address[4], uint16
     struct sl_endpoint e;
     uint32_t v4;
     memcpy(&v4, address, sizeof(v4));
-    /* Use two 64-bit stores, to match the 64-bit loads of the comparisons that follow. */
+    /*
+     * Use two 64-bit stores, so that later 64-bit loads of the address benefit from store
+     * forwarding.
+     */
 #if __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
     uint64_t high = 0, low = (uint64_t)v4 << 32 | 0xffff0000u;
 #else

@@ -37,16 +37,16 @@ enum sl_event_type {
     /** This node was reported as suspect or dead. It refutes the report immediately. */
     SL_EVENT_SELF_SUSPECTED,
     /**
-     * This node has a complete view. The event follows the initial #SL_EVENT_MEMBER_UP events.
-     * `endpoint` is the seed that replied; `detail` is "bootstrapped" if the node started a new
-     * cluster.
+     * This node has joined and knows the cluster's members. The event follows the initial
+     * #SL_EVENT_MEMBER_UP events. `endpoint` is the seed that replied; `detail` is "bootstrapped"
+     * if the node started a new cluster.
      */
     SL_EVENT_SELF_JOINED,
     /** This node has finished leaving. */
     SL_EVENT_SELF_LEFT,
     /** Another node, at `endpoint`, uses this node's name. */
     SL_EVENT_NAME_CONFLICT,
-    /** This node is waiting because the node at `endpoint` had the name first. */
+    /** This node cannot join yet, because the node at `endpoint` already uses its name. */
     SL_EVENT_NAME_IN_USE,
     /** The member table is full, so a member was rejected. Reported at most once per second. */
     SL_EVENT_MEMBER_LIMIT,

@@ -43,7 +43,7 @@ struct sl_member {
     bool is_revoked;
     /** True for the local node. */
     bool is_self;
-    /** Result of sl_node_is_up_in() for each plane. */
+    /** Result of sl_node_is_up_in_plane() for each plane. */
     bool is_up_in[SL_PLANES];
     /** Padding. */
     uint8_t reserved[3];
@@ -100,7 +100,7 @@ bool sl_node_is_up(const struct sl_node *node, uint64_t id);
  *   True if the member is up, both nodes are in the plane, and neither the plane nor the path is
  *   down.
  */
-bool sl_node_is_up_in(const struct sl_node *node, uint64_t id, unsigned plane);
+bool sl_node_is_up_in_plane(const struct sl_node *node, uint64_t id, unsigned plane);
 
 /**
  * Check whether the cluster's authority has revoked a member.

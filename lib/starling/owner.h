@@ -59,7 +59,7 @@ enum sl_owner_reason {
     SL_OWNER_STANDBY = 2,
     /** No owner is known, and this node is requesting votes. */
     SL_OWNER_REQUESTING = 3,
-    /** The voters have just started, or have no capacity for the group. */
+    /** Most votes are unavailable, for example because the voters have just started. */
     SL_OWNER_WAITING = 4,
     /** Too few voters respond. */
     SL_OWNER_NO_QUORUM = 5,
@@ -119,7 +119,10 @@ enum sl_owner_quorum {
 struct sl_owner_candidate {
     /** Member name. */
     char name[SL_NAME_BYTES_MAX + 1];
-    /** The highest priority requests the group first. Ties go to the lowest name by strcmp(). */
+    /**
+     * The candidate with the highest priority requests the group first. Ties go to the lowest name
+     * by strcmp().
+     */
     uint32_t priority;
 };
 
@@ -173,8 +176,9 @@ struct sl_ownership_config {
     /** Set to `sizeof(struct sl_ownership_config)`; see version.h. */
     size_t size_bytes;
     /**
-     * Lease duration, in nanoseconds. Must be a multiple of 1 ms. If 0, defaults to 300 ms with the
-     * "fast" profile, 1 s with "lan", and 4 s with "wan".
+     * Lease duration, in nanoseconds. Must be a multiple of 1 ms. If 0, defaults to twice
+     * `max_pause`, limited to between 300 ms and 4 s. That is 300 ms with the "fast" profile, 1 s
+     * with "lan", and 4 s with "wan".
      */
     uint64_t lease_duration_ns;
     /** Initial voter list. */

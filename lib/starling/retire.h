@@ -16,7 +16,7 @@ extern "C" {
 
 /** A request to wait for one grace period. The library allocates and owns it. */
 struct sl_retire_ticket {
-    /** Yours to use until sl_retire_done(). Large enough for a `struct rcu_head`. */
+    /** Scratch space for the application until sl_retire_done(). It fits a `struct rcu_head`. */
     uint64_t host_private[4];
     /** Private to the library. */
     uint32_t pending;

@@ -12,7 +12,7 @@ enum {
 };
 
 /*
- * One byte of a bucket header holds the count in its low bits and enum sl_bucket_form above them.
+ * The last byte of a bucket header has the count in its low 6 bits and sl_bucket_form in the rest.
  */
 #define COUNT_BITS 6
 

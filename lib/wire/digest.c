@@ -14,15 +14,16 @@ enum {
     AT_BUCKET = 8,
 };
 
-static bool is_valid_digest(const struct sl_digest *d, uint32_t length_bytes)
+static bool is_valid_digest(const struct sl_digest *digest, uint32_t length_bytes)
 {
-    bool has_parts = d->type == SL_RECORD_DIGESTS || d->type == SL_RECORD_DIFFERS;
-    bool is_byte_aligned = d->type != SL_RECORD_DIFFERS || d->bits >= 3;
-    return is_byte_aligned && length_bytes == sl_digest_bytes(d) &&
-           d->count <= SL_DIGEST_HASHES_MAX && (d->bits != 0) == has_parts &&
-           d->bits <= SL_DIGEST_BITS_MAX && d->depth + d->bits <= SL_DIGEST_DEPTH_MAX &&
-           (uint64_t)d->bucket < (uint64_t)1 << d->depth &&
-           d->live_count <= (d->type == SL_RECORD_ITEMS ? d->count : 0);
+    bool has_parts = digest->type == SL_RECORD_DIGESTS || digest->type == SL_RECORD_DIFFERS;
+    bool is_byte_aligned = digest->type != SL_RECORD_DIFFERS || digest->bits >= 3;
+    return is_byte_aligned && length_bytes == sl_digest_bytes(digest) &&
+           digest->count <= SL_DIGEST_HASHES_MAX && (digest->bits != 0) == has_parts &&
+           digest->bits <= SL_DIGEST_BITS_MAX &&
+           digest->depth + digest->bits <= SL_DIGEST_DEPTH_MAX &&
+           (uint64_t)digest->bucket < (uint64_t)1 << digest->depth &&
+           digest->live_count <= (digest->type == SL_RECORD_ITEMS ? digest->count : 0);
 }
 
 static bool parse_digest(const uint8_t *record, uint32_t length_bytes, struct sl_digest *out)

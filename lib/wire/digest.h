@@ -37,7 +37,7 @@ static inline uint32_t sl_digest_hash(uint64_t hash, uint64_t salt)
     return (uint32_t)(hash * (salt | 1) >> 32);
 }
 
-static inline uint32_t sl_digest_at(const struct sl_digest *digest, uint32_t index)
+static inline uint32_t sl_digest_get_hash(const struct sl_digest *digest, uint32_t index)
 {
     return sl_be32_load(digest->bytes + 4 * (uint64_t)index);
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Codec for lazy push (WIRE.md, "State"). A HAVE record advertises items with 6 bytes each, and a
- * WANT_ITEMS record requests them. All functions are pure.
+ * Codec for announcing updates without sending their contents (lazy push; see WIRE.md, "State"). A
+ * HAVE record advertises items with 6 bytes each, and a WANT_ITEMS record requests them. All
+ * functions are pure.
  */
 #include <stdbool.h>
 #include <stdint.h>

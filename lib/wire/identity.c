@@ -250,15 +250,16 @@ bool sl_identity_is_valid(const struct sl_identity *identity)
            fields_are_well_formed(identity->fields, identity->fields_bytes);
 }
 
-bool sl_packed_identity_is_valid(const struct sl_packed_identity *p)
+bool sl_packed_identity_is_valid(const struct sl_packed_identity *packed)
 {
-    return (p->v4_port | p->v6_port) != 0 &&
-           lengths_are_valid(p->name_bytes, p->zone_bytes, p->fields_bytes) &&
-           (p->v4_port == 0 || v4_is_unicast(p->v4_ip)) &&
-           (p->v6_port == 0 || v6_is_unicast(p->v6_ip)) &&
-           text_is_printable(p->text, p->name_bytes) &&
-           text_is_printable(p->text + p->name_bytes, p->zone_bytes) &&
-           fields_are_well_formed(p->text + p->name_bytes + p->zone_bytes, p->fields_bytes);
+    return (packed->v4_port | packed->v6_port) != 0 &&
+           lengths_are_valid(packed->name_bytes, packed->zone_bytes, packed->fields_bytes) &&
+           (packed->v4_port == 0 || v4_is_unicast(packed->v4_ip)) &&
+           (packed->v6_port == 0 || v6_is_unicast(packed->v6_ip)) &&
+           text_is_printable(packed->text, packed->name_bytes) &&
+           text_is_printable(packed->text + packed->name_bytes, packed->zone_bytes) &&
+           fields_are_well_formed(packed->text + packed->name_bytes + packed->zone_bytes,
+                                  packed->fields_bytes);
 }
 
 bool sl_name_is_valid(const char *name, size_t name_bytes)

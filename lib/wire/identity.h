@@ -56,7 +56,7 @@ struct sl_signed {
 #define SL_FIELD_SETUP       6
 /* An empty field: other members' probes do not reach the member. */
 #define SL_FIELD_UNREACHABLE 7
-/* An empty field: a health check fails. SL_FIELD_NOT_SERVING takes its place during a drain. */
+/* Empty field: the member's health check fails. SL_FIELD_NOT_SERVING replaces it during a drain. */
 #define SL_FIELD_UNHEALTHY   8
 
 /* The tags that a receiver must have before it reports the member as up. */
@@ -91,11 +91,14 @@ struct sl_packed_identity {
 bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type);
 
 /*
- * Return the plane b endpoint from validated extension fields. The port is 0 if it is absent or
- * invalid.
+ * Return the member's address on the second network (plane b) from validated extension fields. The
+ * port is 0 if it is absent or invalid.
  */
 struct sl_endpoint sl_fields_second_endpoint(const char *fields, uint32_t fields_bytes);
-/* Encode the plane b endpoint, unless its port is 0. Returns the number of bytes written. */
+/*
+ * Encode the member's address on the second network (plane b), unless its port is 0. Returns the
+ * number of bytes written.
+ */
 uint8_t sl_fields_write_second_endpoint(char out[SL_FIELDS_BYTES_MAX],
                                         const struct sl_endpoint *second);
 

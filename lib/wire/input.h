@@ -2,8 +2,9 @@
 #pragma once
 /*
  * The message that a worker sends to the engine for a received frame: the parsed header and the
- * records that passed the stale filter. They are copied because the reply reuses the packet buffer.
- * The engine validates each record again, unless it is identical to the stored one.
+ * records that the worker did not discard as already known. They are copied because the reply
+ * reuses the packet buffer. The engine validates each record again, unless it is identical to the
+ * stored one.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -32,13 +33,13 @@ struct sl_input {
      * separate ring, which a flood of records cannot fill.
      */
     bool urgent;
-    bool has_transitives; /* has records that are forwarded even if their type is unknown */
+    bool has_transitives; /* has item records or other transitive records (record_types.h) */
     bool is_checked;      /* signatures have been verified (lib/crypto/sign/check.h) */
     /*
      * Sealed with the cluster key although pair keys are in use, so any holder of the cluster key
      * could have forged the sender ID.
      */
-    bool used_group_key;
+    bool used_cluster_key;
     uint16_t refused_count; /* records removed by signature verification */
     uint16_t skipped_count; /* signature verifications avoided, for example by cache hits */
     uint16_t record_count;  /* at most SL_STEP_RECORDS_MAX */

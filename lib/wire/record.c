@@ -59,7 +59,7 @@ uint32_t sl_record_alive_bytes(const struct sl_identity *identity)
            identity->zone_bytes + identity->fields_bytes;
 }
 
-static uint8_t *append(uint8_t *at, const void *bytes, size_t length_bytes)
+static uint8_t *append_bytes(uint8_t *at, const void *bytes, size_t length_bytes)
 {
     if (length_bytes != 0)
         memcpy(at, bytes, length_bytes); /* an absent string is NULL, which memcpy does not allow */
@@ -79,12 +79,12 @@ uint32_t sl_record_write_alive(uint8_t *out, uint32_t capacity, uint64_t id, uin
             (uint32_t)identity->fields_bytes << 8);
     uint8_t *at = out + SL_RECORD_AT_VARIABLE;
     if (sl_endpoint_is_set(&identity->v4))
-        at = append(at, identity->v4.ip + sizeof(SL_V4_PREFIX), 4);
+        at = append_bytes(at, identity->v4.ip + sizeof(SL_V4_PREFIX), 4);
     if (sl_endpoint_is_set(&identity->v6))
-        at = append(at, identity->v6.ip, 16);
-    at = append(at, identity->name, identity->name_bytes);
-    at = append(at, identity->zone, identity->zone_bytes);
-    append(at, identity->fields, identity->fields_bytes);
+        at = append_bytes(at, identity->v6.ip, 16);
+    at = append_bytes(at, identity->name, identity->name_bytes);
+    at = append_bytes(at, identity->zone, identity->zone_bytes);
+    append_bytes(at, identity->fields, identity->fields_bytes);
     return length;
 }
 
@@ -97,14 +97,15 @@ uint32_t sl_record_write_left(uint8_t *out, uint32_t capacity, uint64_t id, uint
 }
 
 static uint32_t write_signed_left(uint8_t *out, uint32_t capacity, uint64_t id,
-                                  const struct sl_signed *s)
+                                  const struct sl_signed *signed_data)
 {
     uint32_t length = SL_RECORD_LEFT_BYTES + SL_SIGNATURE_BYTES;
     if (length > capacity)
         return 0;
-    sl_record_prefix_write(out, SL_RECORD_LEFT, length, id, s->word);
-    append(out + SL_RECORD_LEFT_BYTES, s->tail + s->tail_bytes - SL_SIGNATURE_BYTES,
-           SL_SIGNATURE_BYTES);
+    sl_record_prefix_write(out, SL_RECORD_LEFT, length, id, signed_data->word);
+    append_bytes(out + SL_RECORD_LEFT_BYTES,
+                 signed_data->tail + signed_data->tail_bytes - SL_SIGNATURE_BYTES,
+                 SL_SIGNATURE_BYTES);
     out[1] = SL_RECORD_SIGNED;
     return length;
 }
@@ -112,15 +113,15 @@ static uint32_t write_signed_left(uint8_t *out, uint32_t capacity, uint64_t id,
 uint32_t sl_record_write_signed(uint8_t *out, uint32_t capacity, uint64_t id,
                                 const struct sl_identity *identity)
 {
-    const struct sl_signed *s = &identity->signed_last;
-    SL_ASSERT(s->tail_bytes >= SL_TAIL_BYTES);
-    if (sl_word_status(s->word) == SL_LEFT)
-        return write_signed_left(out, capacity, id, s);
-    uint32_t length = sl_record_alive_bytes(identity) + s->tail_bytes;
+    const struct sl_signed *signed_data = &identity->signed_last;
+    SL_ASSERT(signed_data->tail_bytes >= SL_TAIL_BYTES);
+    if (sl_word_status(signed_data->word) == SL_LEFT)
+        return write_signed_left(out, capacity, id, signed_data);
+    uint32_t length = sl_record_alive_bytes(identity) + signed_data->tail_bytes;
     if (length > capacity)
         return 0;
-    uint32_t body_bytes = sl_record_write_alive(out, capacity, id, s->word, identity);
-    append(out + body_bytes, s->tail, s->tail_bytes);
+    uint32_t body_bytes = sl_record_write_alive(out, capacity, id, signed_data->word, identity);
+    append_bytes(out + body_bytes, signed_data->tail, signed_data->tail_bytes);
     sl_be16_store(out + 2, (uint16_t)length);
     out[1] = SL_RECORD_SIGNED;
     return length;
@@ -162,7 +163,7 @@ uint32_t sl_record_write_signed_accusation(uint8_t *out, uint32_t capacity, uint
     if (capacity < SL_RECORD_SIGNED_ACCUSATION_BYTES)
         return 0;
     uint32_t body_bytes = sl_record_write_accusation(out, capacity, id, word, accuser_id);
-    append(out + body_bytes, signature, SL_SIGNATURE_BYTES);
+    append_bytes(out + body_bytes, signature, SL_SIGNATURE_BYTES);
     sl_be16_store(out + 2, SL_RECORD_SIGNED_ACCUSATION_BYTES);
     out[1] = SL_RECORD_SIGNED;
     return SL_RECORD_SIGNED_ACCUSATION_BYTES;

@@ -63,8 +63,8 @@ bool sl_record_next(struct sl_record_cursor *cursor, struct sl_record *out,
                     enum sl_wire_error *error);
 
 /*
- * Like sl_record_next(), but parse and validate only the type, length, ID, and state word, which is
- * all that the stale filter needs.
+ * Like sl_record_next(), but parse and validate only the type, length, ID, and state word, which
+ * suffice to recognize an already known record.
  */
 bool sl_record_next_prefix(struct sl_record_cursor *cursor, uint8_t *type, uint64_t *id,
                            uint64_t *word, enum sl_wire_error *error);
@@ -108,16 +108,16 @@ static inline enum sl_class sl_record_class(uint8_t type)
         SL_MEMBER_RECORDS(SL_RECORD_CASE)
 #undef SL_RECORD_CASE
     default:
-        return type < SL_RECORD_TRANSITIVE_SOFT ? SL_CLASS_POLICY : SL_CLASS_STATE;
+        return type < SL_RECORD_TRANSITIVE_KV ? SL_CLASS_POLICY : SL_CLASS_STATE;
     }
 }
 
 /*
- * Read the next zone report. Zone reports precede all other records. Returns false if there is none
- * or it is malformed.
+ * Read the next report of an unreachable zone. Such reports precede all other records. Returns
+ * false if there is none or it is malformed.
  */
 bool sl_record_next_zone_report(struct sl_record_cursor *cursor, uint64_t *zone_id);
-/* Encode a zone report for an ID from SL_HASH_ZONE_ID. Returns SL_RECORD_ZONE_REPORT_BYTES. */
+/* Encode a record that reports a zone as unreachable. Returns SL_RECORD_ZONE_REPORT_BYTES. */
 uint32_t sl_record_write_zone_report(uint8_t *out, uint64_t zone_id);
 
 /* Bytes that sl_record_write_alive() would write. */

@@ -30,10 +30,10 @@ static bool is_valid_tail_length(const struct sl_record_prefix *claim, uint32_t 
 bool sl_record_body_is_valid(const struct sl_record_prefix *record)
 {
     if (record->type == SL_RECORD_ALIVE) {
-        struct sl_packed_identity p = parse_packed_identity(record);
-        return is_valid_tail_length(record, record->length_bytes - sl_record_body_bytes(&p)) &&
+        struct sl_packed_identity packed = parse_packed_identity(record);
+        return is_valid_tail_length(record, record->length_bytes - sl_record_body_bytes(&packed)) &&
                record->at[SL_RECORD_AT_HAS_LEFT] <= SL_RECORD_MARK_DEAD &&
-               sl_packed_identity_is_valid(&p);
+               sl_packed_identity_is_valid(&packed);
     }
     if (!sl_record_is_accusation(record->type))
         return true;
@@ -42,42 +42,42 @@ bool sl_record_body_is_valid(const struct sl_record_prefix *record)
 }
 
 bool sl_record_body_matches_identity(const struct sl_record_prefix *claim,
-                                     const struct sl_packed_identity *p)
+                                     const struct sl_packed_identity *packed)
 {
     const uint8_t *at = claim->at + SL_RECORD_AT_VARIABLE;
-    if (claim->length_bytes != sl_record_body_bytes(p) ||
-        sl_be32_load(claim->at + SL_RECORD_AT_PORTS) != sl_record_body_ports(p) ||
-        sl_be32_load(claim->at + SL_RECORD_AT_LENGTHS) != sl_record_body_lengths(p))
+    if (claim->length_bytes != sl_record_body_bytes(packed) ||
+        sl_be32_load(claim->at + SL_RECORD_AT_PORTS) != sl_record_body_ports(packed) ||
+        sl_be32_load(claim->at + SL_RECORD_AT_LENGTHS) != sl_record_body_lengths(packed))
         return false;
-    if (p->v4_port != 0) {
-        if (memcmp(at, p->v4_ip, 4) != 0)
+    if (packed->v4_port != 0) {
+        if (memcmp(at, packed->v4_ip, 4) != 0)
             return false;
         at += 4;
     }
-    if (p->v6_port != 0) {
-        if (memcmp(at, p->v6_ip, 16) != 0)
+    if (packed->v6_port != 0) {
+        if (memcmp(at, packed->v6_ip, 16) != 0)
             return false;
         at += 16;
     }
-    return memcmp(at, p->text, claim->length_bytes - (size_t)(at - claim->at)) == 0;
+    return memcmp(at, packed->text, claim->length_bytes - (size_t)(at - claim->at)) == 0;
 }
 
 struct sl_identity sl_record_body_identity(const struct sl_record_prefix *claim)
 {
-    struct sl_packed_identity p = parse_packed_identity(claim);
+    struct sl_packed_identity packed = parse_packed_identity(claim);
     struct sl_identity out = {
-        .name = p.text,
-        .zone = p.text + p.name_bytes,
-        .fields = p.text + p.name_bytes + p.zone_bytes,
-        .name_bytes = p.name_bytes,
-        .zone_bytes = p.zone_bytes,
-        .fields_bytes = p.fields_bytes,
+        .name = packed.text,
+        .zone = packed.text + packed.name_bytes,
+        .fields = packed.text + packed.name_bytes + packed.zone_bytes,
+        .name_bytes = packed.name_bytes,
+        .zone_bytes = packed.zone_bytes,
+        .fields_bytes = packed.fields_bytes,
     };
-    if (p.v4_port != 0)
-        out.v4 = sl_endpoint_v4(p.v4_ip, p.v4_port);
-    if (p.v6_port != 0)
-        out.v6 = sl_endpoint_v6(p.v6_ip, p.v6_port);
-    uint32_t body_bytes = sl_record_body_bytes(&p);
+    if (packed.v4_port != 0)
+        out.v4 = sl_endpoint_v4(packed.v4_ip, packed.v4_port);
+    if (packed.v6_port != 0)
+        out.v6 = sl_endpoint_v6(packed.v6_ip, packed.v6_port);
+    uint32_t body_bytes = sl_record_body_bytes(&packed);
     if (claim->length_bytes > body_bytes)
         out.signed_last = (struct sl_signed){
             .word = claim->word,

@@ -10,7 +10,10 @@
 
 __BEGIN_DECLS
 
-/* Validate the identity of an ALIVE or the accuser of an accusation. */
+/*
+ * Validate an ALIVE record's name, zone, addresses, and fields, or the accuser ID of a SUSPECT,
+ * DEAD, or REMOVED record.
+ */
 bool sl_record_body_is_valid(const struct sl_record_prefix *record);
 
 /*
@@ -27,19 +30,20 @@ struct sl_identity sl_record_body_identity(const struct sl_record_prefix *claim)
  * The next three functions compute an unsigned ALIVE record's length and its 32-bit fields at
  * SL_RECORD_AT_PORTS and SL_RECORD_AT_LENGTHS.
  */
-static inline uint32_t sl_record_body_bytes(const struct sl_packed_identity *p)
+static inline uint32_t sl_record_body_bytes(const struct sl_packed_identity *packed)
 {
-    return SL_RECORD_AT_VARIABLE + (p->v4_port != 0 ? 4u : 0u) + (p->v6_port != 0 ? 16u : 0u) +
-           p->name_bytes + p->zone_bytes + p->fields_bytes;
+    return SL_RECORD_AT_VARIABLE + (packed->v4_port != 0 ? 4u : 0u) +
+           (packed->v6_port != 0 ? 16u : 0u) + packed->name_bytes + packed->zone_bytes +
+           packed->fields_bytes;
 }
-static inline uint32_t sl_record_body_ports(const struct sl_packed_identity *p)
+static inline uint32_t sl_record_body_ports(const struct sl_packed_identity *packed)
 {
-    return (uint32_t)p->v4_port << 16 | p->v6_port;
+    return (uint32_t)packed->v4_port << 16 | packed->v6_port;
 }
-static inline uint32_t sl_record_body_lengths(const struct sl_packed_identity *p)
+static inline uint32_t sl_record_body_lengths(const struct sl_packed_identity *packed)
 {
-    return (uint32_t)p->name_bytes << 24 | (uint32_t)p->zone_bytes << 16 |
-           (uint32_t)p->fields_bytes << 8;
+    return (uint32_t)packed->name_bytes << 24 | (uint32_t)packed->zone_bytes << 16 |
+           (uint32_t)packed->fields_bytes << 8;
 }
 
 __END_DECLS

@@ -26,22 +26,23 @@ static inline void sl_record_alive_head_write(uint8_t *out, uint32_t length_byte
 
 /* Like sl_record_write_alive(), for a packed identity. */
 static inline uint32_t sl_record_write_packed(uint8_t *out, uint32_t capacity, uint64_t id,
-                                              uint64_t word, const struct sl_packed_identity *p)
+                                              uint64_t word,
+                                              const struct sl_packed_identity *packed)
 {
-    uint32_t length = sl_record_body_bytes(p);
+    uint32_t length = sl_record_body_bytes(packed);
     if (length > capacity)
         return 0;
-    sl_record_alive_head_write(out, length, id, word, sl_record_body_ports(p),
-                               sl_record_body_lengths(p));
+    sl_record_alive_head_write(out, length, id, word, sl_record_body_ports(packed),
+                               sl_record_body_lengths(packed));
     uint8_t *at = out + SL_RECORD_AT_VARIABLE;
-    if (p->v4_port != 0) {
-        memcpy(at, p->v4_ip, 4);
+    if (packed->v4_port != 0) {
+        memcpy(at, packed->v4_ip, 4);
         at += 4;
     }
-    if (p->v6_port != 0) {
-        memcpy(at, p->v6_ip, 16);
+    if (packed->v6_port != 0) {
+        memcpy(at, packed->v6_ip, 16);
         at += 16;
     }
-    sl_copy_short(at, p->text, length - (uint32_t)(at - out));
+    sl_copy_short(at, packed->text, length - (uint32_t)(at - out));
     return length;
 }

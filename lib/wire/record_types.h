@@ -48,9 +48,9 @@
  * Transitive records (lib/gossip/rumor/transitives.h), which are forwarded even if their type is
  * unknown. Columns: number, name, engine handler.
  */
-#define SL_RECORD_TRANSITIVE      192 /* first type gossiped in SL_CLASS_POLICY */
-#define SL_RECORD_TRANSITIVE_SOFT 224 /* first type gossiped in SL_CLASS_STATE */
-#define SL_TRANSITIVE_TYPES(X)    SL_LATER_TRANSITIVE_TYPES(X)
+#define SL_RECORD_TRANSITIVE    192 /* first type gossiped in SL_CLASS_POLICY */
+#define SL_RECORD_TRANSITIVE_KV 224 /* first type gossiped in SL_CLASS_STATE */
+#define SL_TRANSITIVE_TYPES(X)  SL_LATER_TRANSITIVE_TYPES(X)
 
 /*
  * Items that a member or the authority originates (state_record.h). They are in the transitive
@@ -58,7 +58,7 @@
  */
 #define SL_STATE_RECORDS(X)           \
     X(192, POLICY, SL_STORE_POLICIES) \
-    X(224, STATE, SL_STORE_SOFT)      \
+    X(224, STATE, SL_STORE_KV)        \
     X(225, EVENT, SL_STORE_EVENTS)
 
 /* Hooks with which tests/later builds a simulated future version for compatibility tests. */

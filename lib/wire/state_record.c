@@ -47,7 +47,7 @@ uint16_t sl_manifest_write_entry(uint8_t *out, uint64_t id)
     return SL_MANIFEST_MARK_BYTES;
 }
 
-bool sl_manifest_part_omits(const struct sl_state_record *part, uint64_t id)
+bool sl_manifest_part_omits_item(const struct sl_state_record *part, uint64_t id)
 {
     for (uint32_t at = SL_MANIFEST_HEAD_BYTES; at < part->value_bytes;
          at += SL_MANIFEST_MARK_BYTES) {
@@ -58,12 +58,13 @@ bool sl_manifest_part_omits(const struct sl_state_record *part, uint64_t id)
            sl_manifest_part_index(part);
 }
 
-static bool is_manifest_part(const struct sl_state_record *r)
+static bool is_manifest_part(const struct sl_state_record *record)
 {
-    return r->value_bytes % SL_MANIFEST_MARK_BYTES == SL_MANIFEST_HEAD_BYTES &&
-           r->value_bytes / SL_MANIFEST_MARK_BYTES <= SL_MANIFEST_MARKS_MAX && !r->has_ttl &&
-           !r->is_number && sl_manifest_part_bits(r) <= SL_MANIFEST_BITS_MAX &&
-           sl_manifest_part_index(r) >> sl_manifest_part_bits(r) == 0;
+    return record->value_bytes % SL_MANIFEST_MARK_BYTES == SL_MANIFEST_HEAD_BYTES &&
+           record->value_bytes / SL_MANIFEST_MARK_BYTES <= SL_MANIFEST_MARKS_MAX &&
+           !record->has_ttl && !record->is_number &&
+           sl_manifest_part_bits(record) <= SL_MANIFEST_BITS_MAX &&
+           sl_manifest_part_index(record) >> sl_manifest_part_bits(record) == 0;
 }
 
 /* ---- records ---- */
@@ -72,16 +73,18 @@ static bool is_manifest_part(const struct sl_state_record *r)
  * Validate a parsed item. A tombstone must have no value or TTL, and may lack its key. Only a
  * manifest may have an item ID equal to its originator's ID.
  */
-static bool is_valid_record(const struct sl_state_record *r)
+static bool is_valid_record(const struct sl_state_record *record)
 {
-    const uint32_t status = r->word & SL_ITEM_STATUS;
-    const bool is_empty = r->value_bytes == 0 && !r->has_ttl;
-    const bool has_valid_content = sl_state_record_is_manifest(r)
-                                       ? is_manifest_part(r)
-                                       : r->id != r->originator_id && (status == 0 || is_empty);
-    return r->id != 0 && r->originator_id != 0 && (status == 0 || status == SL_ITEM_DELETED) &&
-           sl_item_version(r->word) != 0 && sl_item_version(r->word) <= SL_ITEM_VERSION_MAX &&
-           has_valid_content && (!r->is_number || r->value_bytes <= 8);
+    const uint32_t status = record->word & SL_ITEM_STATUS;
+    const bool is_empty = record->value_bytes == 0 && !record->has_ttl;
+    const bool has_valid_content =
+        sl_state_record_is_manifest(record)
+            ? is_manifest_part(record)
+            : record->id != record->originator_id && (status == 0 || is_empty);
+    return record->id != 0 && record->originator_id != 0 &&
+           (status == 0 || status == SL_ITEM_DELETED) && sl_item_version(record->word) != 0 &&
+           sl_item_version(record->word) <= SL_ITEM_VERSION_MAX && has_valid_content &&
+           (!record->is_number || record->value_bytes <= 8);
 }
 
 bool sl_state_record_read(const uint8_t *record, uint32_t length, struct sl_state_record *out)
@@ -112,41 +115,43 @@ bool sl_state_record_read(const uint8_t *record, uint32_t length, struct sl_stat
     return is_valid_record(out);
 }
 
-static uint8_t encode_key_len_and_flags(const struct sl_state_record *r)
+static uint8_t encode_key_len_and_flags(const struct sl_state_record *record)
 {
-    return (uint8_t)(r->key_bytes | (r->has_ttl ? HAS_TTL : 0) | (r->is_number ? IS_NUMBER : 0));
+    return (uint8_t)(record->key_bytes | (record->has_ttl ? HAS_TTL : 0) |
+                     (record->is_number ? IS_NUMBER : 0));
 }
 
-uint64_t sl_state_content_hash(const struct sl_cluster *cluster, const struct sl_state_record *r)
+uint64_t sl_state_content_hash(const struct sl_cluster *cluster,
+                               const struct sl_state_record *record)
 {
     uint8_t bytes[8 + 1 + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
-    const size_t text_bytes = (size_t)r->key_bytes + r->value_bytes;
-    sl_be64_store(bytes, r->originator_id);
-    bytes[8] = encode_key_len_and_flags(r);
-    sl_copy_short(bytes + 9, r->text, text_bytes);
+    const size_t text_bytes = (size_t)record->key_bytes + record->value_bytes;
+    sl_be64_store(bytes, record->originator_id);
+    bytes[8] = encode_key_len_and_flags(record);
+    sl_copy_short(bytes + 9, record->text, text_bytes);
     return sl_cluster_hash(cluster, SL_HASH_ITEM_CONTENT, bytes, 9 + text_bytes);
 }
 
 uint32_t sl_state_record_write(uint8_t *out, uint32_t capacity, uint8_t type,
-                               const struct sl_state_record *r)
+                               const struct sl_state_record *record)
 {
-    uint32_t text_at = r->has_ttl ? AT_TTL + 4 : AT_TTL;
-    uint32_t length = text_at + r->key_bytes + r->value_bytes;
-    uint32_t tail_bytes = r->tail != NULL ? SL_STATE_TAIL_BYTES : 0;
+    uint32_t text_at = record->has_ttl ? AT_TTL + 4 : AT_TTL;
+    uint32_t length = text_at + record->key_bytes + record->value_bytes;
+    uint32_t tail_bytes = record->tail != NULL ? SL_STATE_TAIL_BYTES : 0;
     if (length + tail_bytes > capacity)
         return 0;
     sl_be32_store(out, (uint32_t)type << 24 | (length + tail_bytes));
-    sl_be64_store(out + SL_RECORD_AT_ID, r->id);
-    sl_be64_store(out + SL_RECORD_AT_WORD, r->word);
-    sl_be64_store(out + AT_ORIGINATOR, r->originator_id);
-    out[SL_STATE_AT_HOPS] = r->hops;
-    out[AT_HEAD] = encode_key_len_and_flags(r);
-    if (r->has_ttl)
-        sl_be32_store(out + AT_TTL, r->left_ms);
-    sl_copy_short(out + text_at, r->text, length - text_at);
-    if (r->tail == NULL)
+    sl_be64_store(out + SL_RECORD_AT_ID, record->id);
+    sl_be64_store(out + SL_RECORD_AT_WORD, record->word);
+    sl_be64_store(out + AT_ORIGINATOR, record->originator_id);
+    out[SL_STATE_AT_HOPS] = record->hops;
+    out[AT_HEAD] = encode_key_len_and_flags(record);
+    if (record->has_ttl)
+        sl_be32_store(out + AT_TTL, record->left_ms);
+    sl_copy_short(out + text_at, record->text, length - text_at);
+    if (record->tail == NULL)
         return length;
-    memcpy(out + length, r->tail, SL_STATE_TAIL_BYTES);
+    memcpy(out + length, record->tail, SL_STATE_TAIL_BYTES);
     out[1] = SL_RECORD_SIGNED;
     return length + SL_STATE_TAIL_BYTES;
 }
@@ -175,8 +180,8 @@ bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *pa
 }
 
 /*
- * Largest change count that fits in a SUMMARY record, which has a header (4 bytes), the store kind
- * (1), that count (3), and a hash (8).
+ * Largest count of recent changes that fits in a SUMMARY record, which has a header (4 bytes), the
+ * store kind (1), that count (3), and a hash (8).
  */
 #define UNSETTLED_MAX 0xffffffu
 

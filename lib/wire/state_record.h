@@ -109,9 +109,9 @@ bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *pa
 #define SL_MANIFEST_MARKS_MAX  88
 #define SL_MANIFEST_BITS_MAX   16
 
-static inline bool sl_state_record_is_manifest(const struct sl_state_record *r)
+static inline bool sl_state_record_is_manifest(const struct sl_state_record *record)
 {
-    return r->key_bytes == 0 && !(r->word & SL_ITEM_DELETED);
+    return record->key_bytes == 0 && !(record->word & SL_ITEM_DELETED);
 }
 static inline uint32_t sl_manifest_part_bits(const struct sl_state_record *part)
 {
@@ -131,7 +131,7 @@ uint64_t sl_manifest_part_id(const struct sl_cluster *cluster, uint64_t originat
 /*
  * Return whether the item's ID maps to this manifest part, but the part does not list it as live.
  */
-bool sl_manifest_part_omits(const struct sl_state_record *part, uint64_t id);
+bool sl_manifest_part_omits_item(const struct sl_state_record *part, uint64_t id);
 /* Encode a manifest part's header or one entry. Both return the number of bytes written. */
 uint16_t sl_manifest_write_header(uint8_t *value, uint32_t bits, uint32_t index);
 uint16_t sl_manifest_write_entry(uint8_t *out, uint64_t id);

@@ -31,7 +31,7 @@ static int parse_host_port(const char *text, bool needs_port, struct host_port *
     return 0;
 }
 
-static bool is_wildcard_for(const char *host, bool is_v6)
+static bool is_wildcard_host(const char *host, bool is_v6)
 {
     return host[0] == '\0' || strcmp(host, is_v6 ? "::" : "0.0.0.0") == 0;
 }
@@ -39,7 +39,7 @@ static bool is_wildcard_for(const char *host, bool is_v6)
 /* Resolve `host` to one address. For an empty or wildcard host, leave `out` unchanged. */
 static int resolve_host(const char *host, struct sl_endpoint *out, char *errbuf)
 {
-    if (is_wildcard_for(host, false) || is_wildcard_for(host, true) ||
+    if (is_wildcard_host(host, false) || is_wildcard_host(host, true) ||
         sl_dns_lookup_host(host, SL_UDP_PORT, out, 1) == 1)
         return 0;
     return sl_errorf(EADDRNOTAVAIL, errbuf, SL_ERRBUF_SIZE,
@@ -49,8 +49,8 @@ static int resolve_host(const char *host, struct sl_endpoint *out, char *errbuf)
 /*
  * Wait for the next DNS result. Return false if all lookups have ended or the deadline has passed.
  */
-static bool await_lookups(struct sl_resolver *resolver, struct sl_seed_state *states,
-                          uint64_t deadline_ns)
+static bool await_dns_result(struct sl_resolver *resolver, struct sl_seed_state *states,
+                             uint64_t deadline_ns)
 {
     struct pollfd fd = {.fd = sl_resolver_fd(resolver), .events = POLLIN};
     struct sl_endpoint unused[SL_SEEDS_MAX];
@@ -65,22 +65,22 @@ static bool await_lookups(struct sl_resolver *resolver, struct sl_seed_state *st
 }
 
 /* Resolve the seeds for address selection. If that fails, the default route is used instead. */
-static void resolve_seeds(const struct sl_agent *a,
+static void resolve_seeds(const struct sl_agent *agent,
                           struct sl_seed_family_address (*seed_addresses)[2])
 {
     const uint64_t deadline_ns = sl_loop_now_ns() + DNS_TIMEOUT_NS;
     struct sl_seed_state states[SL_SEEDS_MAX] = {0};
     const char *texts[SL_SEEDS_MAX] = {NULL};
     struct sl_resolver *resolver;
-    if (sl_resolver_create(&resolver, a->seed_port, NULL) != 0)
+    if (sl_resolver_create(&resolver, agent->seed_port, NULL) != 0)
         return;
-    for (uint32_t i = 0; i < a->seed_count; i++)
-        texts[i] = a->seeds[i];
-    (void)sl_resolver_set_seeds(resolver, texts, a->seed_count, NULL, 0);
-    while (await_lookups(resolver, states, deadline_ns))
+    for (uint32_t i = 0; i < agent->seed_count; i++)
+        texts[i] = agent->seeds[i];
+    (void)sl_resolver_set_seeds(resolver, texts, agent->seed_count, NULL, 0);
+    while (await_dns_result(resolver, states, deadline_ns))
         continue;
     sl_resolver_destroy(resolver);
-    for (uint32_t i = 0; i < a->seed_count; i++) {
+    for (uint32_t i = 0; i < agent->seed_count; i++) {
         seed_addresses[i][0] = sl_seed_pick_resolved_address(&states[i], false);
         seed_addresses[i][1] = sl_seed_pick_resolved_address(&states[i], true);
     }
@@ -90,14 +90,14 @@ static void resolve_seeds(const struct sl_agent *a,
  * Select a local address of one family. Use loopback if the first seed is on loopback and no
  * address is advertised, because test clusters of agents often run there.
  */
-static struct sl_own_address select_in_family(const struct sl_address_query *query, bool is_v6,
-                                              bool *has_numeric_seed)
+static struct sl_own_address select_address_for_family(const struct sl_address_query *query,
+                                                       bool is_v6, bool *has_numeric_seed)
 {
     static const struct sl_own_address loopback[] = {{.ip = {127, 0, 0, 1}, .set = true},
                                                      {.ip = {[15] = 1}, .set = true}};
     if (query->seed_count > 0 && !sl_endpoint_is_set(&query->advertised[is_v6])) {
         const struct sl_seed_family_address first =
-            sl_address_of_seed_in_family(query, 0, is_v6, has_numeric_seed);
+            sl_seed_get_address_for_family(query, 0, is_v6, has_numeric_seed);
         if (first.exists && sl_seed_is_loopback(&first.at))
             return loopback[is_v6];
     }
@@ -108,23 +108,23 @@ static struct sl_own_address select_in_family(const struct sl_address_query *que
  * Select one local address, because an agent has only one socket. Prefer an address that has a
  * route, and then IPv4.
  */
-static int select_address(const struct sl_agent *a, const char *wildcard,
+static int select_address(const struct sl_agent *agent, const char *wildcard,
                           const struct sl_endpoint *advertised, struct sl_endpoint *out,
                           char *errbuf)
 {
     struct sl_seed_family_address seed_addresses[SL_SEEDS_MAX][2] = {0};
     struct sl_address_query query = {.interface = "",
-                                     .seeds = a->seeds,
-                                     .seed_count = a->seed_count,
-                                     .udp_port = a->seed_port,
+                                     .seeds = agent->seeds,
+                                     .seed_count = agent->seed_count,
+                                     .udp_port = agent->seed_port,
                                      .seed_addresses = seed_addresses};
     struct sl_own_address found[2] = {0};
     bool has_numeric_seed = false;
     query.advertised[!sl_endpoint_is_v4(advertised)] = *advertised;
-    resolve_seeds(a, seed_addresses);
+    resolve_seeds(agent, seed_addresses);
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
-        if (is_wildcard_for(wildcard, is_v6) && !sl_endpoint_is_set(&query.advertised[!is_v6]))
-            found[is_v6] = select_in_family(&query, is_v6, &has_numeric_seed);
+        if (is_wildcard_host(wildcard, is_v6) && !sl_endpoint_is_set(&query.advertised[!is_v6]))
+            found[is_v6] = select_address_for_family(&query, is_v6, &has_numeric_seed);
     }
     const bool use_v6 = !found[0].set || (found[0].is_guess && found[1].set && !found[1].is_guess);
     if (!found[use_v6].set || (found[use_v6].is_guess && has_numeric_seed))
@@ -135,24 +135,25 @@ static int select_address(const struct sl_agent *a, const char *wildcard,
     return 0;
 }
 
-int sl_agent_parse_addresses(struct sl_agent *a, const struct sl_agent_options *o,
+int sl_agent_parse_addresses(struct sl_agent *agent, const struct sl_agent_options *options,
                              struct sl_endpoint *local, struct sl_endpoint *advertised,
                              char *errbuf)
 {
     struct host_port listen = {"", SL_UDP_PORT}, advertise = {"", 0};
     *local = *advertised = (struct sl_endpoint){.port = 0};
-    int rc = o->listen != NULL ? parse_host_port(o->listen, true, &listen, errbuf) : 0;
-    if (rc == 0 && o->advertise != NULL)
-        rc = parse_host_port(o->advertise, false, &advertise, errbuf);
-    a->seed_port = listen.port != 0 ? listen.port : SL_UDP_PORT;
-    for (const char *const *seed = o->seeds; rc == 0 && seed != NULL && *seed != NULL; seed++)
-        rc = sl_seed_append(a->seeds, &a->seed_count, *seed, a->seed_port, errbuf, SL_ERRBUF_SIZE);
+    int rc = options->listen != NULL ? parse_host_port(options->listen, true, &listen, errbuf) : 0;
+    if (rc == 0 && options->advertise != NULL)
+        rc = parse_host_port(options->advertise, false, &advertise, errbuf);
+    agent->seed_port = listen.port != 0 ? listen.port : SL_UDP_PORT;
+    for (const char *const *seed = options->seeds; rc == 0 && seed != NULL && *seed != NULL; seed++)
+        rc = sl_seed_append(agent->seeds, &agent->seed_count, *seed, agent->seed_port, errbuf,
+                            SL_ERRBUF_SIZE);
     if (rc == 0)
         rc = resolve_host(advertise.host, advertised, errbuf);
     if (rc == 0)
         rc = resolve_host(listen.host, local, errbuf);
     if (rc == 0 && !sl_endpoint_is_set(local))
-        rc = select_address(a, listen.host, advertised, local, errbuf);
+        rc = select_address(agent, listen.host, advertised, local, errbuf);
     if (!sl_endpoint_is_set(advertised))
         *advertised = *local;
     local->port = listen.port;

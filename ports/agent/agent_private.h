@@ -45,7 +45,7 @@ struct sl_agent {
     struct sl_node_access access;
     struct sl_joiner joiner;
     struct sl_disk_thread disk;
-    struct sl_key_follower key_file;
+    struct sl_key_file_watcher key_file;
     struct sl_key_ring file_keys;
     char key_file_errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     bool must_retry_keys; /* the last attempt to apply file_keys failed */
@@ -69,34 +69,34 @@ struct sl_agent {
     char join_errbuf[SL_ERRBUF_SIZE];
 };
 
-/* ---- addresses.c ---- */
+/* ---- Addresses.c ---- */
 
 /**
  * Store the seeds and select the local and advertised addresses, whose ports may be 0. Returns 0,
  * or a negative errno value with a message in @p errbuf.
  */
-int sl_agent_parse_addresses(struct sl_agent *a, const struct sl_agent_options *options,
+int sl_agent_parse_addresses(struct sl_agent *agent, const struct sl_agent_options *options,
                              struct sl_endpoint *local, struct sl_endpoint *advertised,
                              char *errbuf);
 
-/* ---- udp.c ---- */
+/* ---- Udp.c ---- */
 
-/* Open a->socket.fd and set the addresses in `node`. Returns 0, or -errno with a message. */
-int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *options,
+/* Open agent->socket.fd and set the addresses in `node`. Returns 0, or -errno with a message. */
+int sl_agent_udp_open(struct sl_agent *agent, const struct sl_agent_options *options,
                       struct sl_node_options *node, char *errbuf);
 void sl_agent_udp_send(void *agent, const void *frame, size_t bytes, const struct sl_endpoint *to);
-/* Passes a burst of waiting frames to the node. */
-void sl_agent_udp_receive(struct sl_agent *a);
+/* Read a burst of datagrams from the socket and pass them to the node. */
+void sl_agent_udp_receive(struct sl_agent *agent);
 
-/* ---- watch.c ---- */
+/* ---- Watch.c ---- */
 
 /*
  * Read the key file into `keys` and start the thread that reloads it. Returns 0, or a negative
  * errno value with a message in `errbuf`.
  */
-int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_FILE_BYTES],
+int sl_agent_watch_keys(struct sl_agent *agent, const char *path, char keys[SL_KEY_FILE_BYTES],
                         char *errbuf);
 /* Log an event and update the join status. The caller must hold the mutex. */
-void sl_agent_handle_event(struct sl_agent *a, const struct sl_node_event *event);
+void sl_agent_handle_event(struct sl_agent *agent, const struct sl_node_event *event);
 /* Update alarms, keys, and join status. Call every SL_KEY_FILE_POLL_MS with the mutex held. */
-void sl_agent_run_periodic_checks(struct sl_agent *a);
+void sl_agent_run_periodic_checks(struct sl_agent *agent);

@@ -48,7 +48,9 @@ static int read_drop_source(void *context, enum sl_drop reason, struct sl_endpoi
     return sl_drop_sample_consume(&node->own->lane.refused[reason], from, key_id);
 }
 
-/* Unicast messages are never logged by the library, so read only the event ring. */
+/*
+ * Read the next event for the log. Skip the ring of unicast messages, which the library never logs.
+ */
 static int read_event(void *context, struct sl_event_cursor *cursor, struct sl_feed_event *out)
 {
     const struct sl_node *node = context;
@@ -107,8 +109,8 @@ void sl_node_monitor_poll(struct sl_node *node)
     if (node->read_clock == NULL)
         m->census.due_ns = 0;
     sl_monitor_poll(&m->monitor, now_ns, node->own->zero_ns + now_ns);
-    sl_monitor_report_pools(&m->reporter.alarms,
-                            __atomic_load_n(&node->outgrown_pools, __ATOMIC_RELAXED));
+    sl_monitor_report_undersized_pools(&m->reporter.alarms,
+                                       __atomic_load_n(&node->outgrown_pools, __ATOMIC_RELAXED));
 }
 
 void sl_node_monitor_log(void *context, enum sl_log_level level, const char *text)

@@ -11,7 +11,7 @@ struct address_set {
     uint32_t count;
 };
 
-static bool set_contains(const struct address_set *set, const struct sl_endpoint *address)
+static bool address_set_contains(const struct address_set *set, const struct sl_endpoint *address)
 {
     for (uint32_t i = 0; i < set->count; i++) {
         if (sl_ip_and_port_equal(&set->addresses[i], address))
@@ -21,17 +21,18 @@ static bool set_contains(const struct address_set *set, const struct sl_endpoint
 }
 
 /* Add a seed's addresses, except this node's own. Return false if none is of this node's family. */
-static bool add_seed(const struct sl_agent *a, const char *seed, struct address_set *set)
+static bool add_seed_addresses(const struct sl_agent *agent, const char *seed,
+                               struct address_set *set)
 {
     struct sl_endpoint found[SL_SEEDS_MAX];
-    const uint32_t count = sl_resolver_get_seed_endpoints(a->joiner.resolver, seed, found);
+    const uint32_t count = sl_resolver_get_seed_endpoints(agent->joiner.resolver, seed, found);
     bool is_resolved = false;
     for (uint32_t i = 0; i < count; i++) {
-        if (sl_endpoint_is_v4(&found[i]) != sl_endpoint_is_v4(&a->node->options.bound))
+        if (sl_endpoint_is_v4(&found[i]) != sl_endpoint_is_v4(&agent->node->options.bound))
             continue;
         is_resolved = true;
-        if (set->count < SL_SEEDS_MAX && !set_contains(set, &found[i]) &&
-            !sl_self_has_endpoint(a->node->engine, &found[i]))
+        if (set->count < SL_SEEDS_MAX && !address_set_contains(set, &found[i]) &&
+            !sl_self_has_endpoint(agent->node->engine, &found[i]))
             set->addresses[set->count++] = found[i];
     }
     return is_resolved;
@@ -45,7 +46,7 @@ static bool has_member_replied(const struct sl_engine *e, const struct address_s
 {
     const struct sl_join *join = &e->sync->join;
     for (uint32_t i = 0; i < join->seed_count; i++) {
-        if (sl_join_seed_is_live(e, i) && set_contains(set, &join->seeds[i]))
+        if (sl_join_seed_is_live(e, i) && address_set_contains(set, &join->seeds[i]))
             return true;
     }
     return false;
@@ -63,26 +64,26 @@ static bool has_live_member_at_addresses(const struct sl_engine *e, const struct
     while (sl_view_range_next(&range, &item)) {
         const struct sl_identity member = sl_cold_identity(item.cold);
         if (sl_word_is_live(item.word) &&
-            (set_contains(set, &member.v4) || set_contains(set, &member.v6)))
+            (address_set_contains(set, &member.v4) || address_set_contains(set, &member.v6)))
             return true;
     }
     return false;
 }
 
-int sl_agent_check_seeds(struct sl_agent *a, const char *const *seeds)
+int sl_agent_check_seeds(struct sl_agent *agent, const char *const *seeds)
 {
     struct address_set others = {.count = 0};
     bool are_resolved = true;
-    if (sl_agent_node(a) == NULL)
+    if (sl_agent_node(agent) == NULL)
         return -EBADF;
     if (seeds == NULL || *seeds == NULL)
         return -EINVAL;
-    SL_NODE_LOCK(a->node);
+    SL_NODE_LOCK(agent->node);
     for (; *seeds != NULL; seeds++)
-        are_resolved &= add_seed(a, *seeds, &others);
+        are_resolved &= add_seed_addresses(agent, *seeds, &others);
     if (others.count == 0)
         return are_resolved ? 0 : -EINPROGRESS;
-    const struct sl_engine *e = a->node->engine;
+    const struct sl_engine *e = agent->node->engine;
     return has_member_replied(e, &others) || has_live_member_at_addresses(e, &others)
                ? 0
                : -EINPROGRESS;

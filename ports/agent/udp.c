@@ -9,7 +9,7 @@
 #include "lib/starling/socket.h"
 #include "ports/agent/agent_private.h"
 
-/* A burst holds the mutex and delays timers and API calls, so limit both its size and duration. */
+/* Limits on one receive burst, which holds the mutex and so delays timers and API calls. */
 #define BURST_FRAMES 64
 #define BURST_NS     500000
 
@@ -60,19 +60,19 @@ static int open_socket(struct sl_endpoint *at)
     return fd;
 }
 
-int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *o,
+int sl_agent_udp_open(struct sl_agent *agent, const struct sl_agent_options *options,
                       struct sl_node_options *node, char *errbuf)
 {
     struct sl_endpoint advertised;
-    int rc = sl_agent_parse_addresses(a, o, &node->bound, &advertised, errbuf);
+    int rc = sl_agent_parse_addresses(agent, options, &node->bound, &advertised, errbuf);
     if (rc != 0)
         return rc;
     rc = open_socket(&node->bound);
     if (rc < 0)
         return sl_errorf(-rc, errbuf, SL_ERRBUF_SIZE,
                          "cannot listen on '%.80s': %s; choose another address or port",
-                         o->listen != NULL ? o->listen : ":7947", strerror(-rc));
-    a->socket.fd = rc;
+                         options->listen != NULL ? options->listen : ":7947", strerror(-rc));
+    agent->socket.fd = rc;
     const int buffer_bytes = RECEIVE_BUFFER_BYTES;
     (void)setsockopt(rc, SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof(buffer_bytes));
     if (advertised.port == 0)
@@ -81,19 +81,19 @@ int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *o,
     return 0;
 }
 
-void sl_agent_udp_send(void *agent, const void *frame, size_t bytes, const struct sl_endpoint *to)
+void sl_agent_udp_send(void *context, const void *frame, size_t bytes, const struct sl_endpoint *to)
 {
-    struct sl_agent *a = agent;
+    struct sl_agent *agent = context;
     const union address address = endpoint_to_sockaddr(to);
-    if (sendto(a->socket.fd, frame, bytes, 0, &address.any, sizeof(address)) >= 0)
+    if (sendto(agent->socket.fd, frame, bytes, 0, &address.any, sizeof(address)) >= 0)
         return;
     if (errno == EAGAIN || errno == ENOBUFS)
-        sl_counter_add(&a->node->own->counters.drops[SL_DROP_TX_FULL], 1);
+        sl_counter_add(&agent->node->own->counters.drops[SL_DROP_TX_FULL], 1);
     else
-        a->send_error = errno;
+        agent->send_error = errno;
 }
 
-void sl_agent_udp_receive(struct sl_agent *a)
+void sl_agent_udp_receive(struct sl_agent *agent)
 {
     uint64_t frame[SL_FRAME_BYTES_MAX / 8];
     const uint64_t end_ns = sl_loop_now_ns() + BURST_NS;
@@ -101,11 +101,11 @@ void sl_agent_udp_receive(struct sl_agent *a)
         union address address;
         socklen_t address_bytes = sizeof(address);
         const ssize_t bytes =
-            recvfrom(a->socket.fd, frame, sizeof(frame), 0, &address.any, &address_bytes);
+            recvfrom(agent->socket.fd, frame, sizeof(frame), 0, &address.any, &address_bytes);
         if (bytes < 0)
             return;
         const struct sl_endpoint from = sockaddr_to_endpoint(&address);
-        sl_node_receive(a->node, sl_loop_now_ns(), frame, (size_t)bytes, sizeof(frame), &from);
+        sl_node_receive(agent->node, sl_loop_now_ns(), frame, (size_t)bytes, sizeof(frame), &from);
         if (sl_loop_now_ns() >= end_ns)
             return;
     }

@@ -47,39 +47,39 @@ struct block {
     uint8_t data[SL_PACKET_BYTES_MAX + 1024];
 };
 
-static void append_padded(struct block *b, const void *data, size_t bytes)
+static void append_padded(struct block *block, const void *data, size_t bytes)
 {
-    memcpy(b->data + b->bytes, data, bytes);
-    b->bytes += (uint32_t)bytes;
-    while (b->bytes % 4 != 0)
-        b->data[b->bytes++] = 0;
+    memcpy(block->data + block->bytes, data, bytes);
+    block->bytes += (uint32_t)bytes;
+    while (block->bytes % 4 != 0)
+        block->data[block->bytes++] = 0;
 }
 
-static void append_u32(struct block *b, uint32_t number)
+static void append_u32(struct block *block, uint32_t number)
 {
-    append_padded(b, &number, sizeof(number));
+    append_padded(block, &number, sizeof(number));
 }
 
-static void append_option(struct block *b, uint16_t type, const void *value, size_t bytes)
+static void append_option(struct block *block, uint16_t type, const void *value, size_t bytes)
 {
     const uint16_t head[] = {type, (uint16_t)bytes};
-    append_padded(b, head, sizeof(head));
-    append_padded(b, value, bytes);
+    append_padded(block, head, sizeof(head));
+    append_padded(block, value, bytes);
 }
 
-static void init_block(struct block *b, uint32_t type)
+static void init_block(struct block *block, uint32_t type)
 {
-    b->bytes = 0;
-    append_u32(b, type);
-    append_u32(b, 0); /* block length, filled in by write_block() */
+    block->bytes = 0;
+    append_u32(block, type);
+    append_u32(block, 0); /* block length, filled in by write_block() */
 }
 
-static bool write_block(struct block *b, FILE *out)
+static bool write_block(struct block *block, FILE *out)
 {
-    append_u32(b, 0); /* opt_endofopt */
-    append_u32(b, b->bytes + 4);
-    memcpy(b->data + 4, &b->bytes, sizeof(b->bytes));
-    return fwrite(b->data, b->bytes, 1, out) == 1;
+    append_u32(block, 0); /* opt_endofopt */
+    append_u32(block, block->bytes + 4);
+    memcpy(block->data + 4, &block->bytes, sizeof(block->bytes));
+    return fwrite(block->data, block->bytes, 1, out) == 1;
 }
 
 /* Write the section header and one interface block. Returns false and sets errno on failure. */
@@ -89,41 +89,41 @@ static bool pcapng_write_header(FILE *out, const char *port, const char *node)
     snprintf(program, sizeof(program), "starling %s", sl_build_version);
     static const uint8_t nanoseconds = 9;
     static const uint16_t version[] = {1, 0}, ethernet[] = {1, 0};
-    struct block b;
-    init_block(&b, SECTION_HEADER);
-    append_u32(&b, 0x1a2b3c4d); /* byte-order magic */
-    append_padded(&b, version, sizeof(version));
-    append_u32(&b, UINT32_MAX); /* section length: unspecified */
-    append_u32(&b, UINT32_MAX);
-    append_option(&b, SECTION_PROGRAM, program, strlen(program));
-    if (!write_block(&b, out))
+    struct block block;
+    init_block(&block, SECTION_HEADER);
+    append_u32(&block, 0x1a2b3c4d); /* byte-order magic */
+    append_padded(&block, version, sizeof(version));
+    append_u32(&block, UINT32_MAX); /* section length: unspecified */
+    append_u32(&block, UINT32_MAX);
+    append_option(&block, SECTION_PROGRAM, program, strlen(program));
+    if (!write_block(&block, out))
         return false;
-    init_block(&b, INTERFACE);
-    append_padded(&b, ethernet, sizeof(ethernet));
-    append_u32(&b, 0); /* snap length: unlimited */
-    append_option(&b, INTERFACE_NAME, port, strlen(port));
-    append_option(&b, INTERFACE_DESCRIPTION, node, strlen(node));
-    append_option(&b, INTERFACE_TIME_UNIT, &nanoseconds, sizeof(nanoseconds));
-    return write_block(&b, out);
+    init_block(&block, INTERFACE);
+    append_padded(&block, ethernet, sizeof(ethernet));
+    append_u32(&block, 0); /* snap length: unlimited */
+    append_option(&block, INTERFACE_NAME, port, strlen(port));
+    append_option(&block, INTERFACE_DESCRIPTION, node, strlen(node));
+    append_option(&block, INTERFACE_TIME_UNIT, &nanoseconds, sizeof(nanoseconds));
+    return write_block(&block, out);
 }
 
 static bool pcapng_write_packet(FILE *out, const struct sl_node_packet *packet)
 {
     const uint32_t direction = packet->is_sent ? 2 : 1, queue = packet->worker;
     const uint64_t lost = packet->lost;
-    struct block b;
-    init_block(&b, PACKET);
-    append_u32(&b, 0); /* interface ID */
-    append_u32(&b, (uint32_t)(packet->time_ns >> 32));
-    append_u32(&b, (uint32_t)packet->time_ns);
-    append_u32(&b, packet->bytes);
-    append_u32(&b, packet->whole_bytes);
-    append_padded(&b, packet->data, packet->bytes);
-    append_option(&b, PACKET_FLAGS, &direction, sizeof(direction));
+    struct block block;
+    init_block(&block, PACKET);
+    append_u32(&block, 0); /* interface ID */
+    append_u32(&block, (uint32_t)(packet->time_ns >> 32));
+    append_u32(&block, (uint32_t)packet->time_ns);
+    append_u32(&block, packet->bytes);
+    append_u32(&block, packet->whole_bytes);
+    append_padded(&block, packet->data, packet->bytes);
+    append_option(&block, PACKET_FLAGS, &direction, sizeof(direction));
     if (lost > 0)
-        append_option(&b, PACKET_LOST, &lost, sizeof(lost));
-    append_option(&b, PACKET_QUEUE, &queue, sizeof(queue));
-    return write_block(&b, out);
+        append_option(&block, PACKET_LOST, &lost, sizeof(lost));
+    append_option(&block, PACKET_QUEUE, &queue, sizeof(queue));
+    return write_block(&block, out);
 }
 
 /* ---- Command ---- */
@@ -146,145 +146,152 @@ union packet {
     uint8_t bytes[sizeof(struct sl_node_packet) + SL_PACKET_BYTES_MAX];
 };
 
-static bool output_is_stdout(const struct capture *c)
+static bool output_is_stdout(const struct capture *capture)
 {
-    return strcmp(c->path, "-") == 0;
+    return strcmp(capture->path, "-") == 0;
 }
 
 /*
  * Wait for a packet. Returns false if the capture should stop because of the time limit, a signal,
  * or an output error.
  */
-static bool await_packet(struct capture *c)
+static bool await_packet(struct capture *capture)
 {
-    struct pollfd fds[] = {{.fd = c->cli->client.fd, .events = POLLIN},
-                           {.fd = c->signal_fd, .events = POLLIN},
-                           {.fd = fileno(c->out)}};
+    struct pollfd fds[] = {{.fd = capture->cli->client.fd, .events = POLLIN},
+                           {.fd = capture->signal_fd, .events = POLLIN},
+                           {.fd = fileno(capture->out)}};
     int ready = poll(fds, 3, 0);
     if (ready == 0) {
         /* Flush before blocking, so that a program reading the output sees packets immediately. */
-        if (fflush(c->out) != 0)
+        if (fflush(capture->out) != 0)
             return false;
         uint64_t now_ns = sl_time_ns(CLOCK_MONOTONIC);
-        uint64_t left_ms = c->end_ns > now_ns ? (c->end_ns - now_ns) / 1000000 + 1 : 0;
+        uint64_t left_ms = capture->end_ns > now_ns ? (capture->end_ns - now_ns) / 1000000 + 1 : 0;
         ready = poll(fds, 3, left_ms > INT32_MAX ? -1 : (int)left_ms);
     }
     bool should_stop = fds[1].revents != 0 || (fds[2].revents & POLLERR) != 0;
-    return ready > 0 && !should_stop && sl_time_ns(CLOCK_MONOTONIC) < c->end_ns;
+    return ready > 0 && !should_stop && sl_time_ns(CLOCK_MONOTONIC) < capture->end_ns;
 }
 
-static int fail_write(const struct capture *c)
+static int fail_write(const struct capture *capture)
 {
-    return sl_cli_fail(c->cli, SL_CLI_REFUSED,
-                       "cannot write to %s: %s; choose another file with --output",
-                       output_is_stdout(c) ? "standard output" : c->path, strerror(errno));
+    return sl_cli_fail(
+        capture->cli, SL_CLI_REFUSED, "cannot write to %s: %s; choose another file with --output",
+        output_is_stdout(capture) ? "standard output" : capture->path, strerror(errno));
 }
 
 /* Read exactly `bytes` bytes from the daemon. Returns 0 or a negative errno value. */
-static int recv_exact(const struct capture *c, void *out, size_t bytes)
+static int recv_exact(const struct capture *capture, void *out, size_t bytes)
 {
-    const ssize_t got = bytes > 0 ? recv(c->cli->client.fd, out, bytes, MSG_WAITALL) : 0;
+    const ssize_t got = bytes > 0 ? recv(capture->cli->client.fd, out, bytes, MSG_WAITALL) : 0;
     return got == (ssize_t)bytes ? 0 : got < 0 && errno == EAGAIN ? -ETIMEDOUT : -ECONNRESET;
 }
 
-static int receive_packet(const struct capture *c, struct sl_node_packet *packet)
+static int receive_packet(const struct capture *capture, struct sl_node_packet *packet)
 {
-    int error = recv_exact(c, packet, offsetof(struct sl_node_packet, data));
+    int error = recv_exact(capture, packet, offsetof(struct sl_node_packet, data));
     if (error == 0)
-        error = packet->bytes <= SL_PACKET_BYTES_MAX ? recv_exact(c, packet->data, packet->bytes)
-                                                     : -EPROTO;
-    return error != 0 ? sl_cli_fail_connection(c->cli, error) : SL_CLI_OK;
+        error = packet->bytes <= SL_PACKET_BYTES_MAX
+                    ? recv_exact(capture, packet->data, packet->bytes)
+                    : -EPROTO;
+    return error != 0 ? sl_cli_fail_connection(capture->cli, error) : SL_CLI_OK;
 }
 
-static int capture_loop(struct capture *c)
+static int capture_loop(struct capture *capture)
 {
     int code = SL_CLI_OK;
-    while (code == SL_CLI_OK && await_packet(c)) {
+    while (code == SL_CLI_OK && await_packet(capture)) {
         union packet packet;
-        code = receive_packet(c, &packet.head);
+        code = receive_packet(capture, &packet.head);
         if (code != SL_CLI_OK)
             continue;
-        c->packets++;
-        c->lost += packet.head.lost;
-        if (c->decryptor != NULL && !sl_packet_decrypt(c->decryptor, packet.head.data,
-                                                       packet.head.bytes, packet.head.time_ns))
-            c->undecrypted++;
-        if (!pcapng_write_packet(c->out, &packet.head))
-            code = fail_write(c);
+        capture->packets++;
+        capture->lost += packet.head.lost;
+        if (capture->decryptor != NULL &&
+            !sl_packet_decrypt(capture->decryptor, packet.head.data, packet.head.bytes,
+                               packet.head.time_ns))
+            capture->undecrypted++;
+        if (!pcapng_write_packet(capture->out, &packet.head))
+            code = fail_write(capture);
     }
-    return code == SL_CLI_OK && (fflush(c->out) != 0 || ferror(c->out)) ? fail_write(c) : code;
+    return code == SL_CLI_OK && (fflush(capture->out) != 0 || ferror(capture->out))
+               ? fail_write(capture)
+               : code;
 }
 
 /*
- * Open the output file. This happens after the daemon accepts the request, so that a rejected
- * request does not truncate an existing file. The mode is 0600 because packets may contain secrets.
+ * Open the output file with mode 0600, because packets may contain secrets. Call this only after
+ * the daemon accepts the capture, so that a rejected request does not truncate an existing file.
  */
-static int open_file(struct capture *c)
+static int open_file(struct capture *capture)
 {
-    int fd = output_is_stdout(c) ? dup(STDOUT_FILENO)
-                                 : open(c->path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    c->out = fd >= 0 ? fdopen(fd, "w") : NULL;
-    return c->out != NULL ? SL_CLI_OK : fail_write(c);
+    int fd = output_is_stdout(capture)
+                 ? dup(STDOUT_FILENO)
+                 : open(capture->path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    capture->out = fd >= 0 ? fdopen(fd, "w") : NULL;
+    return capture->out != NULL ? SL_CLI_OK : fail_write(capture);
 }
 
-static int print_summary(const struct capture *c)
+static int print_summary(const struct capture *capture)
 {
-    if (c->cli->json)
-        return sl_cli_print_json(c->cli,
-                                 json_pack("{s:o, s:I, s:I, s:I}", "file",
-                                           sl_json_from_text(c->path), "packets",
-                                           (json_int_t)c->packets, "lost", (json_int_t)c->lost,
-                                           "undecrypted", (json_int_t)c->undecrypted),
-                                 0);
-    fprintf(stderr, "starling capture: %" PRIu64 " packets", c->packets);
-    if (c->lost > 0)
-        fprintf(stderr, "; %" PRIu64 " dropped by the capture", c->lost);
-    if (c->undecrypted > 0)
+    if (capture->cli->json)
+        return sl_cli_print_json(
+            capture->cli,
+            json_pack("{s:o, s:I, s:I, s:I}", "file", sl_json_from_text(capture->path), "packets",
+                      (json_int_t)capture->packets, "lost", (json_int_t)capture->lost,
+                      "undecrypted", (json_int_t)capture->undecrypted),
+            0);
+    fprintf(stderr, "starling capture: %" PRIu64 " packets", capture->packets);
+    if (capture->lost > 0)
+        fprintf(stderr, "; %" PRIu64 " dropped by the capture", capture->lost);
+    if (capture->undecrypted > 0)
         fprintf(stderr,
                 "; %" PRIu64 " not decrypted, because their key is not in %s or is a pairwise key "
                 "between two members",
-                c->undecrypted, c->key_file);
+                capture->undecrypted, capture->key_file);
     fputc('\n', stderr);
     return SL_CLI_OK;
 }
 
 /* Fetch the port name and start the capture. The client's socket then carries packets. */
-static int start_capture(struct capture *c, struct sl_node_info *info)
+static int start_capture(struct capture *capture, struct sl_node_info *info)
 {
-    int code = sl_cli_fetch_info(c->cli, info);
+    int code = sl_cli_fetch_info(capture->cli, info);
     if (code == SL_CLI_OK)
-        code = sl_cli_request(c->cli, "capture", NULL, NULL);
-    return code != SL_CLI_OK ? code : open_file(c);
+        code = sl_cli_request(capture->cli, "capture", NULL, NULL);
+    return code != SL_CLI_OK ? code : open_file(capture);
 }
 
-static int capture_packets(struct capture *c)
+static int capture_packets(struct capture *capture)
 {
     struct sl_node_info info;
-    int code = start_capture(c, &info);
-    if (code == SL_CLI_OK && !pcapng_write_header(c->out, info.port, info.self.name))
-        code = fail_write(c);
+    int code = start_capture(capture, &info);
+    if (code == SL_CLI_OK && !pcapng_write_header(capture->out, info.port, info.self.name))
+        code = fail_write(capture);
     if (code == SL_CLI_OK) {
-        if (!c->cli->json)
+        if (!capture->cli->json)
             fputs("starling capture: capturing; press Ctrl-C to stop\n", stderr);
-        c->end_ns = c->duration_ns != 0 ? sl_time_ns(CLOCK_MONOTONIC) + c->duration_ns : UINT64_MAX;
-        code = capture_loop(c);
+        capture->end_ns = capture->duration_ns != 0
+                              ? sl_time_ns(CLOCK_MONOTONIC) + capture->duration_ns
+                              : UINT64_MAX;
+        code = capture_loop(capture);
     }
-    sl_control_client_close(&c->cli->client);
-    if (c->out != NULL && fclose(c->out) != 0 && code == SL_CLI_OK)
-        code = fail_write(c);
-    return code != SL_CLI_OK ? code : print_summary(c);
+    sl_control_client_close(&capture->cli->client);
+    if (capture->out != NULL && fclose(capture->out) != 0 && code == SL_CLI_OK)
+        code = fail_write(capture);
+    return code != SL_CLI_OK ? code : print_summary(capture);
 }
 
-static int load_keys_and_capture(struct capture *c)
+static int load_keys_and_capture(struct capture *capture)
 {
     struct sl_packet_decryptor decryptor;
     char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
-    if (c->key_file == NULL)
-        return capture_packets(c);
-    if (sl_packet_decryptor_init(&decryptor, c->key_file, errbuf) != 0)
-        return sl_cli_fail(c->cli, SL_CLI_REFUSED, "%s", errbuf);
-    c->decryptor = &decryptor;
-    int code = capture_packets(c);
+    if (capture->key_file == NULL)
+        return capture_packets(capture);
+    if (sl_packet_decryptor_init(&decryptor, capture->key_file, errbuf) != 0)
+        return sl_cli_fail(capture->cli, SL_CLI_REFUSED, "%s", errbuf);
+    capture->decryptor = &decryptor;
+    int code = capture_packets(capture);
     sl_packet_decryptor_destroy(&decryptor);
     return code;
 }
@@ -296,28 +303,28 @@ static const struct option options[] = {{"output", required_argument, NULL, 'w'}
 
 static int run_capture(struct sl_cli *cli, int argc, char **argv)
 {
-    struct capture c = {.cli = cli, .path = "-"};
+    struct capture capture = {.cli = cli, .path = "-"};
     sigset_t mask;
     int opt;
     while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
         if (opt == 'w')
-            c.path = optarg;
+            capture.path = optarg;
         else if (opt == 'f')
-            c.duration_ns = sl_cli_parse_duration(cli, "--for", optarg, 365 * SL_CLI_DAY_NS);
+            capture.duration_ns = sl_cli_parse_duration(cli, "--for", optarg, 365 * SL_CLI_DAY_NS);
         else
-            c.key_file = optarg != NULL ? optarg : SL_KEY_FILE;
+            capture.key_file = optarg != NULL ? optarg : SL_KEY_FILE;
     }
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind]);
-    if (output_is_stdout(&c) && (cli->json || isatty(STDOUT_FILENO)))
+    if (output_is_stdout(&capture) && (cli->json || isatty(STDOUT_FILENO)))
         sl_cli_usage(cli, "cannot write packets to a terminal, or to standard output with --json; "
                           "use --output FILE, or omit --json and pipe the output to `tshark -r -`");
     sigemptyset(&mask);
     sigaddset(&mask, SIGINT);
     sigaddset(&mask, SIGTERM);
     sigprocmask(SIG_BLOCK, &mask, NULL);
-    c.signal_fd = signalfd(-1, &mask, SFD_CLOEXEC);
-    return load_keys_and_capture(&c);
+    capture.signal_fd = signalfd(-1, &mask, SFD_CLOEXEC);
+    return load_keys_and_capture(&capture);
 }
 
 static const char *explain_refusal(int error)

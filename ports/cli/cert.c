@@ -72,26 +72,27 @@ static int generate_key(const struct sl_cli *cli, const char *path, enum sl_cred
     if (getrandom(c.seed, sizeof(c.seed), 0) != (ssize_t)sizeof(c.seed))
         return sl_cli_fail(cli, SL_CLI_REFUSED, "getrandom: %s", strerror(errno));
     sl_ed25519_key_from_seed(&key, c.seed);
-    memcpy(public_key, sl_ed25519_public(&key), SL_PUBLIC_KEY_BYTES);
+    memcpy(public_key, sl_ed25519_public_key(&key), SL_PUBLIC_KEY_BYTES);
     int code = save_credential(cli, path, &c);
     explicit_bzero(&key, sizeof(key));
     explicit_bzero(&c, sizeof(c));
     return code;
 }
 
-static int run_keygen(const struct sl_cli *cli, const char *path, const struct request *r)
+static int run_keygen(const struct sl_cli *cli, const char *path, const struct request *request)
 {
     uint8_t key[SL_PUBLIC_KEY_BYTES];
-    (void)r;
+    (void)request;
     int code = generate_key(cli, path, SL_CREDENTIAL_NODE_KEY, key);
     return code != SL_CLI_OK ? code : print_public_key(cli, path, SL_CREDENTIAL_NODE_KEY, key);
 }
 
-static int run_init_authority(const struct sl_cli *cli, const char *path, const struct request *r)
+static int run_init_authority(const struct sl_cli *cli, const char *path,
+                              const struct request *request)
 {
     struct sl_credential public = {.kind = SL_CREDENTIAL_AUTHORITY};
     char public_path[4096];
-    (void)r;
+    (void)request;
     if ((size_t)snprintf(public_path, sizeof(public_path), "%s.pub", path) >= sizeof(public_path))
         return sl_cli_fail(cli, SL_CLI_REFUSED, "the file name is too long");
     int code = generate_key(cli, path, SL_CREDENTIAL_AUTHORITY_KEY, public.key);
@@ -128,24 +129,24 @@ static void parse_public_key(const struct sl_cli *cli, uint8_t out[SL_PUBLIC_KEY
                      text);
 }
 
-static int run_sign(const struct sl_cli *cli, const char *path, const struct request *r)
+static int run_sign(const struct sl_cli *cli, const char *path, const struct request *request)
 {
     struct sl_credential authority, c = {.kind = SL_CREDENTIAL_CERTIFICATE};
     struct sl_private_key key;
-    require_option(cli, r->authority, "--authority FILE");
-    require_option(cli, r->cluster, "--cluster NAME");
-    require_option(cli, r->name, "--name NAME");
-    require_option(cli, r->key, "--key HEX");
-    parse_name(cli, c.cluster, r->cluster, "--cluster");
-    parse_name(cli, c.name, r->name, "--name");
-    parse_name(cli, c.zone, r->zone, "--zone");
-    parse_public_key(cli, c.key, r->key);
-    int code = load_credential(cli, r->authority, SL_CREDENTIAL_AUTHORITY_KEY, &authority);
+    require_option(cli, request->authority, "--authority FILE");
+    require_option(cli, request->cluster, "--cluster NAME");
+    require_option(cli, request->name, "--name NAME");
+    require_option(cli, request->key, "--key HEX");
+    parse_name(cli, c.cluster, request->cluster, "--cluster");
+    parse_name(cli, c.name, request->name, "--name");
+    parse_name(cli, c.zone, request->zone, "--zone");
+    parse_public_key(cli, c.key, request->key);
+    int code = load_credential(cli, request->authority, SL_CREDENTIAL_AUTHORITY_KEY, &authority);
     if (code != SL_CLI_OK)
         return code;
     uint32_t now_s = (uint32_t)time(NULL);
     c.certificate.from_s = now_s - DAY_S; /* backdate to allow for clock skew */
-    c.certificate.until_s = now_s + r->days * DAY_S;
+    c.certificate.until_s = now_s + request->days * DAY_S;
     sl_ed25519_key_from_seed(&key, authority.seed);
     sl_credential_sign(&c, &key);
     explicit_bzero(&key, sizeof(key));
@@ -171,7 +172,7 @@ static int show_certificate(const struct sl_cli *cli, const struct sl_credential
                       (json_int_t)c->certificate.from_s, "until",
                       (json_int_t)c->certificate.until_s, "signed", sl_credential_is_signed(c)),
             0);
-    sl_text_time(until, (uint64_t)c->certificate.until_s * SL_SECOND_NS);
+    sl_text_format_time(until, (uint64_t)c->certificate.until_s * SL_SECOND_NS);
     sl_text_sanitize(cluster, sizeof(cluster), c->cluster);
     sl_text_sanitize(name, sizeof(name), c->name);
     sl_text_sanitize(zone, sizeof(zone), c->zone);
@@ -181,12 +182,12 @@ static int show_certificate(const struct sl_cli *cli, const struct sl_credential
     return SL_CLI_OK;
 }
 
-static int run_show(const struct sl_cli *cli, const char *path, const struct request *r)
+static int run_show(const struct sl_cli *cli, const char *path, const struct request *request)
 {
     struct sl_credential c;
     struct sl_private_key key;
     char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
-    (void)r;
+    (void)request;
     for (int kind = 0; kind < SL_CREDENTIAL_KINDS; kind++) {
         if (sl_credential_load(path, (enum sl_credential_kind)kind, &c, errbuf, sizeof(errbuf)) !=
             0)
@@ -195,7 +196,7 @@ static int run_show(const struct sl_cli *cli, const char *path, const struct req
             return show_certificate(cli, &c);
         if (sl_credential_is_private(c.kind)) {
             sl_ed25519_key_from_seed(&key, c.seed);
-            memcpy(c.key, sl_ed25519_public(&key), sizeof(c.key));
+            memcpy(c.key, sl_ed25519_public_key(&key), sizeof(c.key));
             explicit_bzero(&key, sizeof(key));
             explicit_bzero(c.seed, sizeof(c.seed));
         }
@@ -234,17 +235,17 @@ static const struct option options[] = {{"authority", required_argument, NULL, '
                                         {"days", required_argument, NULL, 'd'},
                                         SL_CLI_OPTIONS};
 
-static void parse_options(struct sl_cli *cli, int argc, char **argv, struct request *r)
+static void parse_options(struct sl_cli *cli, int argc, char **argv, struct request *request)
 {
     int opt;
     while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
-        const char **text = opt == 'a'   ? &r->authority
-                            : opt == 'N' ? &r->cluster
-                            : opt == 'n' ? &r->name
-                            : opt == 'z' ? &r->zone
-                                         : &r->key;
+        const char **text = opt == 'a'   ? &request->authority
+                            : opt == 'N' ? &request->cluster
+                            : opt == 'n' ? &request->name
+                            : opt == 'z' ? &request->zone
+                                         : &request->key;
         if (opt == 'd')
-            r->days = parse_days(cli, optarg);
+            request->days = parse_days(cli, optarg);
         else
             *text = optarg;
     }
@@ -267,7 +268,7 @@ static int run_cert(struct sl_cli *cli, int argc, char **argv)
                  argv[optind]);
 }
 
-static const char *action_name_at(size_t i)
+static const char *action_name_by_index(size_t i)
 {
     return i < SL_COUNT_OF(actions) ? actions[i].word : NULL;
 }
@@ -296,6 +297,6 @@ const struct sl_cli_command sl_cli_cert = {
                 "  starling cert sign node1.cert --authority ca.key --cluster example --name node1 "
                 "--key HEX\n",
     .options = options,
-    .complete = action_name_at,
+    .complete = action_name_by_index,
     .run = run_cert,
 };

@@ -119,14 +119,14 @@ void sl_cli_expect_no_arguments(struct sl_cli *cli, int argc, char **argv)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
 }
 
-int sl_cli_open(struct sl_cli *cli)
+int sl_cli_connect(struct sl_cli *cli)
 {
     int error = sl_control_client_open(&cli->client, cli->socket, cli->timeout_ms);
     return error ? sl_cli_fail_connection(cli, error) : SL_CLI_OK;
 }
 
 /* If `error` is a negative errno value, close the connection and report it. */
-static int check_connection(struct sl_cli *cli, int error)
+static int fail_on_connection_error(struct sl_cli *cli, int error)
 {
     if (error == 0)
         return SL_CLI_OK;
@@ -142,9 +142,9 @@ static int fail_if_refused(const struct sl_cli *cli, int code)
 static int connect_and_request(struct sl_cli *cli, const char *request, json_t *arguments,
                                json_t *items, json_t **result)
 {
-    const int code = cli->client.fd < 0 ? sl_cli_open(cli) : SL_CLI_OK;
+    const int code = cli->client.fd < 0 ? sl_cli_connect(cli) : SL_CLI_OK;
     if (code == SL_CLI_OK)
-        return check_connection(
+        return fail_on_connection_error(
             cli, sl_control_transact(&cli->client, request, arguments, items, result));
     json_decref(arguments);
     return code;
@@ -177,9 +177,9 @@ int sl_cli_fetch_info(struct sl_cli *cli, struct sl_node_info *info)
 
 int sl_cli_send(struct sl_cli *cli, const char *request, json_t *arguments)
 {
-    const int code = cli->client.fd < 0 ? sl_cli_open(cli) : SL_CLI_OK;
+    const int code = cli->client.fd < 0 ? sl_cli_connect(cli) : SL_CLI_OK;
     if (code == SL_CLI_OK)
-        return check_connection(cli, sl_control_send(&cli->client, request, arguments));
+        return fail_on_connection_error(cli, sl_control_send(&cli->client, request, arguments));
     json_decref(arguments);
     return code;
 }
@@ -189,7 +189,7 @@ int sl_cli_receive(struct sl_cli *cli, json_t **line, bool *more)
     json_decref(*line);
     const int status = sl_control_receive(&cli->client, line);
     *more = status == 1;
-    return *more ? SL_CLI_OK : fail_if_refused(cli, check_connection(cli, status));
+    return *more ? SL_CLI_OK : fail_if_refused(cli, fail_on_connection_error(cli, status));
 }
 
 bool sl_cli_wait_for_reply(const struct sl_cli *cli, int timeout_ms)
@@ -204,21 +204,21 @@ bool sl_cli_wait_for_reply(const struct sl_cli *cli, int timeout_ms)
 }
 
 /* Recursively round floating-point values to three decimal places. */
-static void round_numbers(json_t *value)
+static void round_json_reals(json_t *value)
 {
     const char *key;
     json_t *inner;
     size_t index;
     if (json_is_real(value))
         json_real_set(value, round(json_real_value(value) * 1000) / 1000);
-    json_object_foreach(value, key, inner) round_numbers(inner);
-    json_array_foreach(value, index, inner) round_numbers(inner);
+    json_object_foreach(value, key, inner) round_json_reals(inner);
+    json_array_foreach(value, index, inner) round_json_reals(inner);
 }
 
 int sl_cli_print_json(const struct sl_cli *cli, json_t *value, size_t flags)
 {
     json_t *root = json_pack("{s:i}", "schema", SL_CLI_SCHEMA);
-    round_numbers(value);
+    round_json_reals(value);
     if (json_object_update(root, value) != 0) {
         json_decref(root);
         root = NULL;
@@ -252,6 +252,6 @@ int sl_cli_flush(const struct sl_cli *cli)
 int sl_cli_close(struct sl_cli *cli, int code)
 {
     sl_control_client_close(&cli->client);
-    /* If the command failed, it has already printed an error. */
+    /* Check for output errors only on success, because a failed command has already printed one. */
     return code == SL_CLI_OK ? sl_cli_flush(cli) : code;
 }

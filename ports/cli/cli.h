@@ -144,7 +144,7 @@ int sl_cli_close(struct sl_cli *cli, int code);
  * Those that send a request connect first if necessary, and free `arguments`, which may be NULL.
  * The caller must free any returned JSON, even on failure.
  */
-int sl_cli_open(struct sl_cli *cli);
+int sl_cli_connect(struct sl_cli *cli);
 
 /* Send a request and store the final line of the reply in *result, unless `result` is NULL. */
 int sl_cli_request(struct sl_cli *cli, const char *request, json_t *arguments, json_t **result);

@@ -19,7 +19,7 @@ static const struct sl_cli_command *const core[] = {
 SL_PORT_MODULES(DECLARE)
 static const struct sl_cli_command *const *const tables[] = {core, SL_PORT_MODULES(TABLE) NULL};
 
-const struct sl_cli_command *sl_cli_command_at(size_t index)
+const struct sl_cli_command *sl_cli_command_by_index(size_t index)
 {
     for (size_t i = 0; tables[i] != NULL; i++) {
         for (size_t k = 0; tables[i][k] != NULL; k++) {

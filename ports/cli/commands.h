@@ -4,4 +4,4 @@
 #include "ports/cli/cli.h"
 
 /* Return a command by index, or NULL past the end. Module commands follow the core commands. */
-const struct sl_cli_command *sl_cli_command_at(size_t index);
+const struct sl_cli_command *sl_cli_command_by_index(size_t index);

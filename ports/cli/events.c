@@ -34,7 +34,7 @@
  * Sorts user events by Lamport time. Gossip delivers them in any order, so each one is buffered for
  * the --reorder delay. An event that arrives later than that is printed out of order.
  */
-struct event_order {
+struct reorder_buffer {
     struct held_event **held; /* sorted by Lamport time */
     size_t count, capacity;
     uint64_t due_ns; /* the earliest deadline of a held event */
@@ -47,85 +47,86 @@ struct held_event {
 };
 
 /* Compare by Lamport time, breaking ties by sender ID. */
-static bool event_order_precedes(const struct held_event *a, const struct held_event *b)
+static bool is_before_in_lamport_order(const struct held_event *a, const struct held_event *b)
 {
     return a->lamport_time != b->lamport_time ? a->lamport_time < b->lamport_time
                                               : a->sender_id < b->sender_id;
 }
 
-static bool event_order_reserve(struct event_order *o)
+static bool reorder_buffer_reserve(struct reorder_buffer *buffer)
 {
-    if (o->count < o->capacity)
+    if (buffer->count < buffer->capacity)
         return true;
-    size_t capacity = o->capacity != 0 ? 2 * o->capacity : 64;
-    struct held_event **grown = realloc(o->held, capacity * sizeof(struct held_event *));
+    size_t capacity = buffer->capacity != 0 ? 2 * buffer->capacity : 64;
+    struct held_event **grown = realloc(buffer->held, capacity * sizeof(struct held_event *));
     if (grown == NULL)
         return false;
-    o->held = grown;
-    o->capacity = capacity;
+    buffer->held = grown;
+    buffer->capacity = capacity;
     return true;
 }
 
 /* Insert an event in sorted order. Returns false if out of memory. */
-static bool event_order_add(struct event_order *o, json_t *event, uint64_t due_ns)
+static bool reorder_buffer_insert(struct reorder_buffer *buffer, json_t *event, uint64_t due_ns)
 {
-    struct held_event *held = event_order_reserve(o) ? malloc(sizeof(*held)) : NULL;
+    struct held_event *held = reorder_buffer_reserve(buffer) ? malloc(sizeof(*held)) : NULL;
     if (held == NULL)
         return false;
-    *held = (struct held_event){due_ns, sl_json_number(event, "lamport_time"),
-                                sl_json_id(event, "id"), json_incref(event)};
-    size_t at = o->count++;
-    for (; at > 0 && event_order_precedes(held, o->held[at - 1]); at--)
-        o->held[at] = o->held[at - 1];
-    o->held[at] = held;
-    if (o->count == 1 || due_ns < o->due_ns)
-        o->due_ns = due_ns;
+    *held = (struct held_event){due_ns, sl_json_get_u64(event, "lamport_time"),
+                                sl_json_get_id(event, "id"), json_incref(event)};
+    size_t at = buffer->count++;
+    for (; at > 0 && is_before_in_lamport_order(held, buffer->held[at - 1]); at--)
+        buffer->held[at] = buffer->held[at - 1];
+    buffer->held[at] = held;
+    if (buffer->count == 1 || due_ns < buffer->due_ns)
+        buffer->due_ns = due_ns;
     return true;
 }
 
-/* Shift the array over its first `removed` entries and recompute the earliest deadline. */
-static void event_order_compact(struct event_order *o, size_t removed)
+/* Remove the first `removed` entries from the array, and recompute the earliest deadline. */
+static void reorder_buffer_compact(struct reorder_buffer *buffer, size_t removed)
 {
-    o->due_ns = UINT64_MAX;
-    for (size_t i = 0; i < o->count; i++) {
-        o->held[i] = o->held[removed + i];
-        if (o->held[i]->due_ns < o->due_ns)
-            o->due_ns = o->held[i]->due_ns;
+    buffer->due_ns = UINT64_MAX;
+    for (size_t i = 0; i < buffer->count; i++) {
+        buffer->held[i] = buffer->held[removed + i];
+        if (buffer->held[i]->due_ns < buffer->due_ns)
+            buffer->due_ns = buffer->held[i]->due_ns;
     }
 }
 
 /* Return the earliest deadline, or UINT64_MAX if the buffer is empty. */
-static uint64_t event_order_due_ns(const struct event_order *o)
+static uint64_t reorder_buffer_deadline_ns(const struct reorder_buffer *buffer)
 {
-    return o->count > 0 ? o->due_ns : UINT64_MAX;
+    return buffer->count > 0 ? buffer->due_ns : UINT64_MAX;
 }
 
 /* Print and remove every expired event and all that sort before it. Returns an exit code. */
-static int event_order_show(struct event_order *o, const struct sl_cli *cli, uint64_t now_ns)
+static int reorder_buffer_print_expired(struct reorder_buffer *buffer, const struct sl_cli *cli,
+                                        uint64_t now_ns)
 {
     int code = SL_CLI_OK;
-    size_t due = event_order_due_ns(o) <= now_ns ? o->count : 0;
-    while (due > 0 && o->held[due - 1]->due_ns > now_ns)
+    size_t due = reorder_buffer_deadline_ns(buffer) <= now_ns ? buffer->count : 0;
+    while (due > 0 && buffer->held[due - 1]->due_ns > now_ns)
         due--;
     for (size_t i = 0; i < due; i++) {
         if (code == SL_CLI_OK)
-            code = sl_event_show(cli, o->held[i]->event);
-        json_decref(o->held[i]->event);
-        free(o->held[i]);
+            code = sl_event_show(cli, buffer->held[i]->event);
+        json_decref(buffer->held[i]->event);
+        free(buffer->held[i]);
     }
-    o->count -= due;
+    buffer->count -= due;
     if (due > 0)
-        event_order_compact(o, due);
+        reorder_buffer_compact(buffer, due);
     return code;
 }
 
-static void event_order_free(struct event_order *o)
+static void reorder_buffer_free(struct reorder_buffer *buffer)
 {
-    for (size_t i = 0; i < o->count; i++) {
-        json_decref(o->held[i]->event);
-        free(o->held[i]);
+    for (size_t i = 0; i < buffer->count; i++) {
+        json_decref(buffer->held[i]->event);
+        free(buffer->held[i]);
     }
-    free(o->held);
+    free(buffer->held);
 }
 
 /* ---- Handler execution (--exec) ---- */
@@ -205,32 +206,33 @@ static const char *query_member_up(const struct sl_cli *cli, const json_t *event
         return "no";
     if (!sl_json_has_field(event, "status") ||
         request_on_new_connection(cli, "members",
-                                  json_pack("{s:s}", "id", sl_json_text(event, "id")),
+                                  json_pack("{s:s}", "id", sl_json_get_text(event, "id")),
                                   &member) != SL_CLI_OK)
         return "";
-    if (sl_json_flag(member, "up"))
+    if (sl_json_get_bool(member, "up"))
         return "yes";
     /*
-     * A member is alive or suspect but not up only while this node is joining. Reporting "no" would
-     * make handlers drop healthy members.
+     * An alive or suspect member is not marked up while this node is still joining. Return ""
+     * (unknown) in that case, because "no" would make handlers drop healthy members.
      */
-    return sl_member_status_from_name(sl_json_text(member, "status")) <= SL_STATUS_SUSPECT ? ""
-                                                                                           : "no";
+    return sl_member_status_from_name(sl_json_get_text(member, "status")) <= SL_STATUS_SUSPECT
+               ? ""
+               : "no";
 }
 
-static void set_environment(const struct sl_cli *cli, const json_t *event, uint64_t missed)
+static void set_handler_environment(const struct sl_cli *cli, const json_t *event, uint64_t missed)
 {
     char address[SL_ENDPOINT_TEXT_BYTES], count[24];
-    const struct sl_endpoint endpoint = sl_json_endpoint(event, "endpoint");
-    sl_text_address(address, &endpoint);
+    const struct sl_endpoint endpoint = sl_json_get_endpoint(event, "endpoint");
+    sl_text_format_address(address, &endpoint);
     snprintf(count, sizeof(count), "%" PRIu64, missed);
-    setenv("STARLING_EVENT", sl_json_text(event, "type"), 1);
-    setenv("STARLING_NAME", sl_json_text(event, "name"), 1);
-    setenv("STARLING_STATUS", sl_json_text(event, "status"), 1);
+    setenv("STARLING_EVENT", sl_json_get_text(event, "type"), 1);
+    setenv("STARLING_NAME", sl_json_get_text(event, "name"), 1);
+    setenv("STARLING_STATUS", sl_json_get_text(event, "status"), 1);
     setenv("STARLING_UP", query_member_up(cli, event), 1);
     setenv("STARLING_ADDRESS", address, 1);
-    setenv("STARLING_GROUP", sl_json_text(event, "group"), 1);
-    setenv("STARLING_PLANE", sl_json_text(event, "plane"), 1);
+    setenv("STARLING_GROUP", sl_json_get_text(event, "group"), 1);
+    setenv("STARLING_PLANE", sl_json_get_text(event, "plane"), 1);
     setenv("STARLING_MISSED", count, 1);
 }
 
@@ -254,9 +256,10 @@ static void block_exit_signals(sigset_t *before)
 
 /*
  * Prepare to run handlers, and make termination signals also kill the handler's process group.
- * Returns the follower state, which includes the position of the previous hook process, if any.
+ * Returns the progress record, which holds the last event handled by a previous hook process, if
+ * any.
  */
-static struct sl_follower *event_exec_prepare(const struct sl_cli *cli)
+static struct sl_follower *prepare_handler_execution(const struct sl_cli *cli)
 {
     map_hook_state();
     export_cli_environment(cli);
@@ -332,20 +335,20 @@ static void report_handler_failure(const char *program, const json_t *event, boo
 
 /*
  * Run the handler for one event and wait for it to exit. It receives the event as a line of JSON on
- * standard input, and the main fields in the environment (see set_environment()). `missed` is the
- * number of events lost before this one.
+ * standard input, and the main fields in the environment (see set_handler_environment()). `missed`
+ * is the number of events lost before this one.
  *
  * Returns SL_CLI_OK and sets *has_failed if the handler ran. If it could not be started, prints an
  * error and returns an exit code.
  */
-static int event_exec(const struct sl_cli *cli, const char *program, const json_t *event,
-                      uint64_t missed, bool *has_failed)
+static int exec_event_handler(const struct sl_cli *cli, const char *program, const json_t *event,
+                              uint64_t missed, bool *has_failed)
 {
     pid_t pid;
     int status, input = create_event_memfd(event);
     if (input < 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
-    set_environment(cli, event, missed);
+    set_handler_environment(cli, event, missed);
     int error = spawn_handler(program, input, &pid);
     close(input);
     if (error != 0)
@@ -360,17 +363,17 @@ static int event_exec(const struct sl_cli *cli, const char *program, const json_
 
 /* Runs the program for the synthetic event "resync", which means that the program's list of
  * members may differ from the node's. Does nothing until the node has joined. Uses its own
- * connection, and returns like event_exec(). */
-static int event_exec_resync(const struct sl_cli *cli, const char *program, bool *has_failed)
+ * connection, and returns like exec_event_handler(). */
+static int exec_resync_handler(const struct sl_cli *cli, const char *program, bool *has_failed)
 {
     json_auto_t *info = NULL;
     const int code = request_on_new_connection(cli, "info", NULL, &info);
     if (code != SL_CLI_OK || !sl_json_field_equals(info, "phase", "member"))
         return code;
     const struct sl_feed_event blank = {.time_ns = sl_time_ns(CLOCK_REALTIME)};
-    json_auto_t *event = sl_event_json(&blank, cli->client.instance_id);
+    json_auto_t *event = sl_event_to_json(&blank, cli->client.instance_id);
     json_object_set_new(event, "type", json_string("resync"));
-    return event_exec(cli, program, event, 0, has_failed);
+    return exec_event_handler(cli, program, event, 0, has_failed);
 }
 
 /* ---- Command ---- */
@@ -403,28 +406,29 @@ struct events {
     const char *program;          /* handler to run for each event, or NULL to print events */
     struct sl_follower *follower; /* handler progress; set only with --exec */
     bool following, only_users, no_users, only_up_set;
-    bool skip_history; /* --new: discard events until the history has been read */
-    bool needs_resync; /* the handler's member list may be outdated */
-    uint64_t wait_ns;  /* --reorder delay, or 0 to print immediately */
-    uint64_t last;     /* sequence number of the last event received */
-    uint64_t skips_to; /* sequence number of the last event of a backlog that is skipped */
-    uint64_t missed;   /* events lost or skipped since the last delivered one */
-    uint64_t done_ns;  /* latest deadline in the reorder buffer */
-    uint64_t rerun_ns; /* when to retry a failed handler, or 0 if no retry is pending */
-    struct event_order order;
+    bool skip_history;   /* --new: discard events until the history has been read */
+    bool needs_resync;   /* the handler's member list may be outdated */
+    uint64_t wait_ns;    /* --reorder delay, or 0 to print immediately */
+    uint64_t last;       /* sequence number of the last event received */
+    uint64_t skip_until; /* sequence number of the last event of a backlog that is skipped */
+    uint64_t missed;     /* events lost or skipped since the last delivered one */
+    uint64_t done_ns;    /* latest deadline in the reorder buffer */
+    uint64_t rerun_ns;   /* when to retry a failed handler, or 0 if no retry is pending */
+    struct reorder_buffer order;
     json_t *up_set_event; /* undelivered "up-set-changed" event, or NULL */
     json_t *messages;     /* array of deferred messages; NULL if messages are not deferred */
 };
 
 /* Buffer an event until wait_ns after the daemon received it. Returns false if out of memory. */
-static bool buffer_event(struct events *e, json_t *event)
+static bool buffer_event(struct events *ctx, json_t *event)
 {
     uint64_t wall_ns = sl_time_ns(CLOCK_REALTIME);
-    uint64_t time_ns = sl_json_number(event, "time_ns");
+    uint64_t time_ns = sl_json_get_u64(event, "time_ns");
     uint64_t age_ns = wall_ns > time_ns ? wall_ns - time_ns : 0;
-    uint64_t due_ns = sl_time_ns(CLOCK_MONOTONIC) + (age_ns < e->wait_ns ? e->wait_ns - age_ns : 0);
-    e->done_ns = due_ns > e->done_ns ? due_ns : e->done_ns;
-    return event_order_add(&e->order, event, due_ns);
+    uint64_t due_ns =
+        sl_time_ns(CLOCK_MONOTONIC) + (age_ns < ctx->wait_ns ? ctx->wait_ns - age_ns : 0);
+    ctx->done_ns = due_ns > ctx->done_ns ? due_ns : ctx->done_ns;
+    return reorder_buffer_insert(&ctx->order, event, due_ns);
 }
 
 /*
@@ -432,69 +436,69 @@ static bool buffer_event(struct events *e, json_t *event)
  * keep receiving traffic until the next event. Other handlers are not retried, because they may
  * exit nonzero for events that they ignore.
  */
-static void update_retry_backoff(struct events *e, bool has_failed)
+static void update_retry_backoff(struct events *ctx, bool has_failed)
 {
-    if (!e->only_up_set || !e->following)
+    if (!ctx->only_up_set || !ctx->following)
         return;
-    const uint32_t before = __atomic_load_n(&e->follower->failures, __ATOMIC_RELAXED);
+    const uint32_t before = __atomic_load_n(&ctx->follower->failures, __ATOMIC_RELAXED);
     const uint32_t doublings = before < RERUN_DOUBLINGS_MAX ? before : RERUN_DOUBLINGS_MAX;
-    e->rerun_ns = has_failed ? sl_time_ns(CLOCK_MONOTONIC) + (RERUN_FIRST_NS << doublings) : 0;
-    __atomic_store_n(&e->follower->failures, has_failed ? before + 1 : 0, __ATOMIC_RELAXED);
+    ctx->rerun_ns = has_failed ? sl_time_ns(CLOCK_MONOTONIC) + (RERUN_FIRST_NS << doublings) : 0;
+    __atomic_store_n(&ctx->follower->failures, has_failed ? before + 1 : 0, __ATOMIC_RELAXED);
 }
 
 /* Run the handler and record progress. When following, a failure to start it is not fatal. */
-static int run_handler(struct events *e, json_t *event)
+static int run_handler(struct events *ctx, json_t *event)
 {
     bool has_failed = true;
-    int code = event_exec(e->cli, e->program, event, e->missed, &has_failed);
-    update_retry_backoff(e, has_failed);
+    int code = exec_event_handler(ctx->cli, ctx->program, event, ctx->missed, &has_failed);
+    update_retry_backoff(ctx, has_failed);
     /*
-     * Record the resume position. For a deferred message, that is the last event received, because
-     * messages run only after all other events have been handled.
+     * Record the sequence number at which a restarted hook resumes. For a deferred unicast message,
+     * use the last event received, because such messages are handled after all other events.
      */
     const uint64_t finished = sl_json_field_equals(event, "type", "message")
-                                  ? e->last
-                                  : sl_json_number(event, "sequence");
-    __atomic_store_n(&e->follower->last, finished, __ATOMIC_RELAXED);
-    e->missed = code == SL_CLI_OK ? 0 : e->missed + 1;
-    e->needs_resync |= code != SL_CLI_OK;
-    return e->following ? SL_CLI_OK : code;
+                                  ? ctx->last
+                                  : sl_json_get_u64(event, "sequence");
+    __atomic_store_n(&ctx->follower->last, finished, __ATOMIC_RELAXED);
+    ctx->missed = code == SL_CLI_OK ? 0 : ctx->missed + 1;
+    ctx->needs_resync |= code != SL_CLI_OK;
+    return ctx->following ? SL_CLI_OK : code;
 }
 
 /*
  * Deliver a "resync" event if the handler may have missed events or a retry is due. Before the node
  * has joined, its member list is incomplete, so the "joined" event triggers the resync instead.
  */
-static void resync_if_needed(struct events *e)
+static void resync_if_needed(struct events *ctx)
 {
-    const bool is_rerun = e->rerun_ns != 0 && sl_time_ns(CLOCK_MONOTONIC) >= e->rerun_ns;
+    const bool is_rerun = ctx->rerun_ns != 0 && sl_time_ns(CLOCK_MONOTONIC) >= ctx->rerun_ns;
     bool has_failed = false;
-    if (e->program == NULL || !(e->needs_resync || is_rerun) || e->only_users)
+    if (ctx->program == NULL || !(ctx->needs_resync || is_rerun) || ctx->only_users)
         return;
-    e->needs_resync = event_exec_resync(e->cli, e->program, &has_failed) != SL_CLI_OK;
-    update_retry_backoff(e, has_failed || e->needs_resync);
+    ctx->needs_resync = exec_resync_handler(ctx->cli, ctx->program, &has_failed) != SL_CLI_OK;
+    update_retry_backoff(ctx, has_failed || ctx->needs_resync);
 }
 
 /*
- * Deliver the pending "up-set-changed" event. Consecutive ones are coalesced, because they only
- * signal that something changed.
+ * Run the handler for the pending "up-set-changed" event, if any. Consecutive events of this type
+ * are coalesced, because they only signal that the set of up members changed.
  */
-static int flush_up_set_event(struct events *e)
+static int flush_up_set_event(struct events *ctx)
 {
-    json_auto_t *event = e->up_set_event;
-    e->up_set_event = NULL;
-    return event != NULL ? run_handler(e, event) : SL_CLI_OK;
+    json_auto_t *event = ctx->up_set_event;
+    ctx->up_set_event = NULL;
+    return event != NULL ? run_handler(ctx, event) : SL_CLI_OK;
 }
 
-static bool matches_filter(const struct events *e, json_t *event)
+static bool matches_filter(const struct events *ctx, json_t *event)
 {
-    if (e->skip_history)
+    if (ctx->skip_history)
         return false;
-    if (e->only_up_set)
+    if (ctx->only_up_set)
         return sl_json_field_equals(event, "type", "up-set-changed");
     const bool is_user_event = sl_json_field_equals(event, "type", "user") ||
                                sl_json_field_equals(event, "type", "message");
-    return is_user_event ? !e->no_users : !e->only_users;
+    return is_user_event ? !ctx->no_users : !ctx->only_users;
 }
 
 /* Return the sequence number of the newest event, or 0 if there is none or the request fails. */
@@ -502,7 +506,7 @@ static uint64_t fetch_newest_sequence(const struct sl_cli *cli)
 {
     json_auto_t *info = NULL;
     return request_on_new_connection(cli, "info", NULL, &info) == SL_CLI_OK
-               ? sl_json_number(info, "sequence")
+               ? sl_json_get_u64(info, "sequence")
                : 0;
 }
 
@@ -523,116 +527,117 @@ static bool is_covered_by_resync(const json_t *event)
  * Return true if the event is part of a backlog that a resync will replace. A mass join would
  * otherwise keep the handler busy for minutes.
  */
-static bool skip_backlog(struct events *e, const json_t *event)
+static bool skip_event_if_backlogged(struct events *ctx, const json_t *event)
 {
-    if (e->program == NULL || !e->following || !e->no_users)
+    if (ctx->program == NULL || !ctx->following || !ctx->no_users)
         return false;
-    if (e->last > e->skips_to && e->last % BACKLOG_EVERY == 0) {
-        const uint64_t newest = fetch_newest_sequence(e->cli);
-        e->skips_to = newest > e->last + BACKLOG_MAX ? newest : 0;
+    if (ctx->last > ctx->skip_until && ctx->last % BACKLOG_EVERY == 0) {
+        const uint64_t newest = fetch_newest_sequence(ctx->cli);
+        ctx->skip_until = newest > ctx->last + BACKLOG_MAX ? newest : 0;
     }
-    const bool skips = e->last <= e->skips_to && is_covered_by_resync(event);
-    e->missed += skips;
-    e->needs_resync |= e->last == e->skips_to;
+    const bool skips = ctx->last <= ctx->skip_until && is_covered_by_resync(event);
+    ctx->missed += skips;
+    ctx->needs_resync |= ctx->last == ctx->skip_until;
     return skips;
 }
 
-static void defer_message(struct events *e, json_t *message)
+static void defer_message(struct events *ctx, json_t *message)
 {
-    if (json_array_size(e->messages) == MESSAGES_MAX) {
-        json_array_remove(e->messages, 0);
-        e->missed++;
+    if (json_array_size(ctx->messages) == MESSAGES_MAX) {
+        json_array_remove(ctx->messages, 0);
+        ctx->missed++;
     }
-    e->missed += json_array_append(e->messages, message) != 0;
+    ctx->missed += json_array_append(ctx->messages, message) != 0;
 }
 
 /*
  * Run the handler for deferred messages while no other event is pending. Check the node's newest
  * sequence number too, because the socket can be empty while the node is still sending a backlog.
  */
-static void deliver_deferred_messages(struct events *e)
+static void deliver_deferred_messages(struct events *ctx)
 {
-    while (json_array_size(e->messages) > 0 && !sl_cli_wait_for_reply(e->cli, 0) &&
-           fetch_newest_sequence(e->cli) <= e->last) {
-        run_handler(e, json_array_get(e->messages, 0));
-        json_array_remove(e->messages, 0);
+    while (json_array_size(ctx->messages) > 0 && !sl_cli_wait_for_reply(ctx->cli, 0) &&
+           fetch_newest_sequence(ctx->cli) <= ctx->last) {
+        run_handler(ctx, json_array_get(ctx->messages, 0));
+        json_array_remove(ctx->messages, 0);
     }
 }
 
 /* Filter a received event, then print it, buffer it, or pass it to the handler. */
-static int handle_event(struct events *e, json_t *event)
+static int handle_event(struct events *ctx, json_t *event)
 {
-    const uint64_t sequence = sl_json_number(event, "sequence");
-    uint64_t missed = e->last != 0 ? sequence - e->last - 1 : 0;
+    const uint64_t sequence = sl_json_get_u64(event, "sequence");
+    uint64_t missed = ctx->last != 0 ? sequence - ctx->last - 1 : 0;
     if (missed != 0)
         fprintf(stderr, "starling events: missed %" PRIu64 " events\n", missed);
-    e->missed += missed;
-    e->needs_resync |= missed != 0 || sl_json_field_equals(event, "type", "joined");
-    e->last = sequence;
-    if ((!e->skip_history && skip_backlog(e, event)) || !matches_filter(e, event))
+    ctx->missed += missed;
+    ctx->needs_resync |= missed != 0 || sl_json_field_equals(event, "type", "joined");
+    ctx->last = sequence;
+    if ((!ctx->skip_history && skip_event_if_backlogged(ctx, event)) || !matches_filter(ctx, event))
         return SL_CLI_OK;
-    if (e->messages != NULL && sl_json_field_equals(event, "type", "message")) {
-        defer_message(e, event);
-        return SL_CLI_OK;
-    }
-    if (e->program != NULL && sl_json_field_equals(event, "type", "up-set-changed")) {
-        json_decref(e->up_set_event);
-        e->up_set_event = json_incref(event);
+    if (ctx->messages != NULL && sl_json_field_equals(event, "type", "message")) {
+        defer_message(ctx, event);
         return SL_CLI_OK;
     }
-    if (e->program != NULL) {
-        int code = flush_up_set_event(e);
-        return code == SL_CLI_OK ? run_handler(e, event) : code;
+    if (ctx->program != NULL && sl_json_field_equals(event, "type", "up-set-changed")) {
+        json_decref(ctx->up_set_event);
+        ctx->up_set_event = json_incref(event);
+        return SL_CLI_OK;
     }
-    e->missed = 0;
-    if (e->wait_ns == 0)
-        return sl_event_show(e->cli, event);
-    return buffer_event(e, event)
+    if (ctx->program != NULL) {
+        int code = flush_up_set_event(ctx);
+        return code == SL_CLI_OK ? run_handler(ctx, event) : code;
+    }
+    ctx->missed = 0;
+    if (ctx->wait_ns == 0)
+        return sl_event_show(ctx->cli, event);
+    return buffer_event(ctx, event)
                ? SL_CLI_OK
-               : sl_cli_fail(e->cli, SL_CLI_REFUSED, "out of memory while storing %zu events",
-                             e->order.count);
+               : sl_cli_fail(ctx->cli, SL_CLI_REFUSED, "out of memory while storing %zu events",
+                             ctx->order.count);
 }
 
 /* Wait for the next event. Returns false if a reorder or retry deadline expires first. */
-static bool wait_for_event(const struct events *e)
+static bool wait_for_event(const struct events *ctx)
 {
-    uint64_t due_ns = event_order_due_ns(&e->order), now_ns = sl_time_ns(CLOCK_MONOTONIC);
+    uint64_t due_ns = reorder_buffer_deadline_ns(&ctx->order), now_ns = sl_time_ns(CLOCK_MONOTONIC);
     int timeout_ms = -1;
-    if (e->rerun_ns != 0 && e->rerun_ns < due_ns)
-        due_ns = e->rerun_ns;
+    if (ctx->rerun_ns != 0 && ctx->rerun_ns < due_ns)
+        due_ns = ctx->rerun_ns;
     if (due_ns != UINT64_MAX)
         timeout_ms = due_ns > now_ns ? (int)((due_ns - now_ns) / 1000000) + 1 : 0;
-    return sl_cli_wait_for_reply(e->cli, timeout_ms);
+    return sl_cli_wait_for_reply(ctx->cli, timeout_ms);
 }
 
 /*
  * Receive the event history and, with `follow`, new events. The reorder buffer is not drained while
  * reading only the history, because its deadlines may all have passed already.
  */
-static int receive_events(struct events *e, bool follow)
+static int receive_events(struct events *ctx, bool follow)
 {
     json_auto_t *event = NULL;
     bool more = true;
-    int code = sl_cli_send(e->cli, "events",
-                           json_pack("{s:I, s:b}", "after", (json_int_t)e->last, "follow", follow));
+    int code =
+        sl_cli_send(ctx->cli, "events",
+                    json_pack("{s:I, s:b}", "after", (json_int_t)ctx->last, "follow", follow));
     while (code == SL_CLI_OK && more) {
         if (follow)
-            code = event_order_show(&e->order, e->cli, sl_time_ns(CLOCK_MONOTONIC));
+            code = reorder_buffer_print_expired(&ctx->order, ctx->cli, sl_time_ns(CLOCK_MONOTONIC));
         if (code != SL_CLI_OK)
             break;
         if (follow)
-            deliver_deferred_messages(e);
-        if (follow && !wait_for_event(e)) {
-            resync_if_needed(e);
+            deliver_deferred_messages(ctx);
+        if (follow && !wait_for_event(ctx)) {
+            resync_if_needed(ctx);
             continue;
         }
-        code = sl_cli_receive(e->cli, &event, &more);
+        code = sl_cli_receive(ctx->cli, &event, &more);
         if (code == SL_CLI_OK && more)
-            code = handle_event(e, event);
-        if (code == SL_CLI_OK && (!more || (follow && !sl_cli_wait_for_reply(e->cli, 0))))
-            code = flush_up_set_event(e);
+            code = handle_event(ctx, event);
+        if (code == SL_CLI_OK && (!more || (follow && !sl_cli_wait_for_reply(ctx->cli, 0))))
+            code = flush_up_set_event(ctx);
         if (code == SL_CLI_OK && follow)
-            resync_if_needed(e);
+            resync_if_needed(ctx);
     }
     return code;
 }
@@ -644,44 +649,44 @@ static void sleep_until(uint64_t until_ns)
     clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL);
 }
 
-static int receive_history_and_follow(struct events *e)
+static int receive_history_and_follow(struct events *ctx)
 {
-    int code = receive_events(e, false);
-    if (code == SL_CLI_OK && e->following) {
-        e->skip_history = false;
-        e->needs_resync = true;
-        resync_if_needed(e);
-        code = receive_events(e, true);
-    } else if (code == SL_CLI_OK && e->done_ns > sl_time_ns(CLOCK_MONOTONIC)) {
-        sleep_until(e->done_ns);
-        code = receive_events(e, false);
+    int code = receive_events(ctx, false);
+    if (code == SL_CLI_OK && ctx->following) {
+        ctx->skip_history = false;
+        ctx->needs_resync = true;
+        resync_if_needed(ctx);
+        code = receive_events(ctx, true);
+    } else if (code == SL_CLI_OK && ctx->done_ns > sl_time_ns(CLOCK_MONOTONIC)) {
+        sleep_until(ctx->done_ns);
+        code = receive_events(ctx, false);
     }
-    int shown = event_order_show(&e->order, e->cli, UINT64_MAX);
+    int shown = reorder_buffer_print_expired(&ctx->order, ctx->cli, UINT64_MAX);
     return code != SL_CLI_OK ? code : shown;
 }
 
 /* Follow events across daemon restarts. A new daemon instance restarts the sequence numbers. */
-static int follow_with_reconnect(struct events *e)
+static int follow_with_reconnect(struct events *ctx)
 {
-    struct sl_control_client *client = &e->cli->client;
-    struct sl_follower *shared = e->follower;
+    struct sl_control_client *client = &ctx->cli->client;
+    struct sl_follower *shared = ctx->follower;
     uint32_t failures = 0;
-    e->last = shared->last;
+    ctx->last = shared->last;
     for (;; sleep(RETRY_S)) {
-        int error = sl_control_client_open(client, e->cli->socket, e->cli->timeout_ms);
+        int error = sl_control_client_open(client, ctx->cli->socket, ctx->cli->timeout_ms);
         if (error == -ENOENT || error == -ECONNREFUSED)
             /* The daemon is not running yet, so all of its future events count as new. */
-            e->skip_history = false;
+            ctx->skip_history = false;
         if (error != 0 && ++failures == SILENT_RETRIES)
-            sl_cli_fail_connection(e->cli, error);
+            sl_cli_fail_connection(ctx->cli, error);
         if (error != 0)
             continue;
         failures = 0;
         if (client->instance_id != shared->instance_id)
-            e->last = e->skips_to = shared->last = 0;
+            ctx->last = ctx->skip_until = shared->last = 0;
         shared->instance_id = client->instance_id;
         __atomic_store_n(&shared->is_gone, 0, __ATOMIC_RELAXED);
-        int code = receive_history_and_follow(e);
+        int code = receive_history_and_follow(ctx);
         sl_control_client_close(client);
         if (code != SL_CLI_UNREACHABLE)
             return code;
@@ -726,7 +731,7 @@ static int run_events(struct sl_cli *cli, int argc, char **argv)
     events.last = newest > BACKLOG_MAX ? newest - BACKLOG_MAX : 0;
     setvbuf(stdout, NULL, _IOLBF, 0); /* line-buffer output to pipes too */
     if (events.program != NULL)
-        events.follower = event_exec_prepare(cli);
+        events.follower = prepare_handler_execution(cli);
     if (events.program != NULL && events.following && !events.only_users)
         events.messages = json_array();
     const int code = events.program != NULL && events.following
@@ -734,7 +739,7 @@ static int run_events(struct sl_cli *cli, int argc, char **argv)
                          : receive_history_and_follow(&events);
     json_decref(events.up_set_event);
     json_decref(events.messages);
-    event_order_free(&events.order);
+    reorder_buffer_free(&events.order);
     return code;
 }
 

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "lib/api/soft_state.h"
+#include "lib/api/kv_state.h"
 #include "lib/wire/identity.h"
 #include "ports/cli/fail.h"
 #include "ports/os/plain_text.h"
@@ -46,19 +46,19 @@ const char *sl_item_explain_refusal(int error)
 void sl_item_format_member(char out[SL_ITEM_MEMBER_BYTES], const json_t *item)
 {
     snprintf(out, SL_ITEM_MEMBER_BYTES, "%.*s%s", SL_NAME_BYTES_MAX,
-             sl_json_text(item, sl_json_has_field(item, "member") ? "member" : "member_id"),
-             sl_json_flag(item, "orphan") ? ", gone" : "");
+             sl_json_get_text(item, sl_json_has_field(item, "member") ? "member" : "member_id"),
+             sl_json_get_bool(item, "orphan") ? ", gone" : "");
 }
 
 void sl_item_format_value(char out[SL_ITEM_VALUE_BYTES], const json_t *item)
 {
     if (sl_json_field_equals(item, "type", "number"))
-        snprintf(out, SL_ITEM_VALUE_BYTES, "%" PRId64, (int64_t)sl_json_number(item, "value"));
+        snprintf(out, SL_ITEM_VALUE_BYTES, "%" PRId64, (int64_t)sl_json_get_u64(item, "value"));
     else if (sl_json_has_field(item, "value"))
         sl_json_copy_text_field(out, SL_ITEM_VALUE_BYTES, item, "value");
     else
         snprintf(out, SL_ITEM_VALUE_BYTES, "(binary, %zd bytes)",
-                 sl_json_bytes(item, "value", out, SL_VALUE_BYTES_MAX));
+                 sl_json_get_bytes(item, "value", out, SL_VALUE_BYTES_MAX));
 }
 
 void sl_item_format_duration(char out[SL_ITEM_TIME_BYTES], uint64_t ns)

@@ -50,7 +50,7 @@ static const struct option keygen_options[] = {{"cipher", required_argument, NUL
 static int run_keygen(struct sl_cli *cli, int argc, char **argv)
 {
     enum sl_suite suite = SL_SUITE_AES_128_GCM;
-    struct sl_group_key key;
+    struct sl_cluster_key key;
     char clean[SL_TEXT_CLEAN_BYTES], id[8];
     while (sl_cli_next_option(cli, argc, argv) != -1)
         suite = parse_suite(cli, optarg);
@@ -102,9 +102,9 @@ static void print_keys(const json_t *keys, uint64_t members)
         const json_t *key = json_array_get(keys, i);
         sl_cli_table_add_field(table, key, "id");
         sl_cli_table_add_field(table, key, "cipher");
-        sl_cli_table_add(table, NULL, "%" PRIu64 " of %" PRIu64, sl_json_number(key, "accepted_by"),
-                         members);
-        sl_cli_table_add(table, NULL, "%" PRIu64 " of %" PRIu64, sl_json_number(key, "used_by"),
+        sl_cli_table_add(table, NULL, "%" PRIu64 " of %" PRIu64,
+                         sl_json_get_u64(key, "accepted_by"), members);
+        sl_cli_table_add(table, NULL, "%" PRIu64 " of %" PRIu64, sl_json_get_u64(key, "used_by"),
                          members);
     }
     sl_cli_table_print(table);
@@ -119,7 +119,7 @@ static void print_out_of_sync_members(const json_t *first, uint64_t count)
         return;
     for (size_t i = 0; i < json_array_size(first); i++) {
         const json_t *member = json_array_get(first, i);
-        const char *key_ids = sl_json_text(member, "keys");
+        const char *key_ids = sl_json_get_text(member, "keys");
         sl_cli_table_add_field(table, member, "name");
         sl_cli_table_add_field(table, member, "status");
         sl_cli_table_add(table, NULL, "%s", key_ids[0] != '\0' ? key_ids : "unknown");
@@ -135,15 +135,15 @@ static void print_keyring(const json_t *ring)
 {
     const json_t *keys = json_object_get(ring, "keys");
     if (json_array_size(keys) > 0)
-        print_keys(keys, sl_json_number(ring, "members"));
-    if (sl_json_number(ring, "out_of_sync") > 0)
+        print_keys(keys, sl_json_get_u64(ring, "members"));
+    if (sl_json_get_u64(ring, "out_of_sync") > 0)
         print_out_of_sync_members(json_object_get(ring, "out_of_sync_members"),
-                                  sl_json_number(ring, "out_of_sync"));
-    if (sl_json_number(ring, "left") > 0)
+                                  sl_json_get_u64(ring, "out_of_sync"));
+    if (sl_json_get_u64(ring, "left") > 0)
         printf("Members that have left are not counted (%" PRIu64
                "). Update their key files before they rejoin.\n",
-               sl_json_number(ring, "left"));
-    if (!sl_json_flag(ring, "safe"))
+               sl_json_get_u64(ring, "left"));
+    if (!sl_json_get_bool(ring, "safe"))
         printf("The next step is not safe: %s.\n",
                sl_text_sanitized_json_field(ring, "reason").text);
     else
@@ -163,7 +163,7 @@ static int show_keyring(struct sl_cli *cli, const char *expected)
         code = sl_cli_print_json(cli, json_incref(ring), 0);
     else
         print_keyring(ring);
-    return sl_json_flag(ring, "safe") ? code : SL_CLI_REFUSED;
+    return sl_json_get_bool(ring, "safe") ? code : SL_CLI_REFUSED;
 }
 
 /* ---- keyring: key file editing ---- */
@@ -299,7 +299,7 @@ static int run_keyring(struct sl_cli *cli, int argc, char **argv)
     return edit_key_file(cli, path != NULL ? path : SL_KEY_FILE, &actions[i], argv[optind + 1]);
 }
 
-static const char *action_name_at(size_t i)
+static const char *action_name_by_index(size_t i)
 {
     return i < ACTIONS ? actions[i].name : NULL;
 }
@@ -323,6 +323,6 @@ const struct sl_cli_command sl_cli_keyring = {
     .examples = "  starling keyring install new.keys\n"
                 "  starling keyring --expect 52e2,00a1\n",
     .options = keyring_options,
-    .complete = action_name_at,
+    .complete = action_name_by_index,
     .run = run_keyring,
 };

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/api/soft_state.h"
+#include "lib/api/kv_state.h"
 #include "lib/wire/identity.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
@@ -31,7 +31,7 @@ struct value {
 static struct value decode_value(const json_t *item)
 {
     struct value v = {0};
-    const ssize_t count = sl_json_bytes(item, "value", v.bytes, SL_VALUE_BYTES_MAX);
+    const ssize_t count = sl_json_get_bytes(item, "value", v.bytes, SL_VALUE_BYTES_MAX);
     if (count < 0)
         sl_item_format_value(v.bytes, item);
     v.count = count < 0 ? strlen(v.bytes) : (size_t)count;
@@ -97,7 +97,7 @@ static int run_get(struct sl_cli *cli, int argc, char **argv)
         return code;
     const struct value value = decode_value(item);
     /* Warn on stderr if the value's originator is gone, so that stdout contains only the value. */
-    if (sl_json_flag(item, "orphan") && !cli->json)
+    if (sl_json_get_bool(item, "orphan") && !cli->json)
         fprintf(stderr, "starling kv get: %s is dead or has left; this is its last known value\n",
                 sl_text_sanitized_json_field(item, "member").text);
     if (path != NULL)
@@ -166,7 +166,7 @@ static void parse_set_options(struct sl_cli *cli, int argc, char **argv, struct 
     int opt;
     while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
         if (opt == 'l')
-            set_args->ttl_ns = sl_cli_parse_duration(cli, "--ttl", optarg, SL_SOFT_TTL_NS_MAX);
+            set_args->ttl_ns = sl_cli_parse_duration(cli, "--ttl", optarg, SL_KV_TTL_NS_MAX);
         else if (opt == 'f')
             set_args->path = optarg;
         else if (opt == 'i')
@@ -230,7 +230,7 @@ static json_t *parse_line(const struct set_args *set_args, char *line, size_t by
     return build_set_request(set_args, line, line + key_bytes + 1, bytes - key_bytes - 1);
 }
 
-/* Read replies until the first `count` lines are confirmed. */
+/* Read the daemon's replies until the first `count` write requests have been acknowledged. */
 static int await_set_replies(struct sl_cli *cli, size_t *confirmed, size_t count)
 {
     char reason[SL_CLI_FAILURE_BYTES];
@@ -395,9 +395,9 @@ static void add_row(struct sl_cli_table *table, const json_t *item, bool show_tt
     sl_item_format_value(value, item);
     sl_cli_table_add(table, NULL, "%s", member);
     sl_cli_table_add_field(table, item, "key");
-    sl_item_format_duration(time, sl_json_number(item, "age_ns"));
+    sl_item_format_duration(time, sl_json_get_u64(item, "age_ns"));
     sl_cli_table_add(table, NULL, "%s", time);
-    sl_item_format_duration(time, sl_json_number(item, "ttl_ns"));
+    sl_item_format_duration(time, sl_json_get_u64(item, "ttl_ns"));
     if (show_ttl)
         sl_cli_table_add(table, NULL, "%s", sl_json_has_field(item, "ttl_ns") ? time : "");
     sl_cli_table_add(table, NULL, "%s", value);
@@ -405,7 +405,7 @@ static void add_row(struct sl_cli_table *table, const json_t *item, bool show_tt
 
 static int print_table(const struct sl_cli *cli, const json_t *items)
 {
-    /* Values come last, because a long one would widen all lines. */
+    /* Put the VALUE column last, so that one long value does not add padding to every row. */
     const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"MEMBER", "KEY", "AGE", "VALUE"};
     bool show_ttl = false;
     for (size_t i = 0; i < json_array_size(items); i++)
@@ -456,7 +456,7 @@ static int run_list(struct sl_cli *cli, int argc, char **argv)
     if (code != SL_CLI_OK)
         return code;
     for (size_t i = 0; i < json_array_size(items); i++) {
-        if (all || !sl_item_is_internal(sl_json_text(json_array_get(items, i), "key")))
+        if (all || !sl_item_is_internal(sl_json_get_text(json_array_get(items, i), "key")))
             json_array_append(shown, json_array_get(items, i));
     }
     sl_json_sort(shown, (const char *const[]){"member", "member_id", "key", NULL});
@@ -487,7 +487,7 @@ static int print_change_text(const struct sl_cli *cli, const json_t *change)
                            sl_json_field_equals(change, "change", "set");
     char when[SL_TIME_TEXT_BYTES], left[SL_ITEM_TIME_BYTES];
     char member[SL_ITEM_MEMBER_BYTES], value[SL_ITEM_VALUE_BYTES], clean[10 * SL_ITEM_VALUE_BYTES];
-    sl_text_time(when, sl_json_number(change, "time_ns"));
+    sl_text_format_time(when, sl_json_get_u64(change, "time_ns"));
     sl_item_format_member(member, change);
     sl_item_format_value(value, change);
     sl_text_sanitize(clean, sizeof(clean), value);
@@ -495,7 +495,7 @@ static int print_change_text(const struct sl_cli *cli, const json_t *change)
            sl_text_sanitized(member).text, sl_text_sanitized_json_field(change, "key").text);
     if (has_value)
         printf("  %s", clean);
-    sl_item_format_duration(left, sl_json_number(change, "ttl_ns"));
+    sl_item_format_duration(left, sl_json_get_u64(change, "ttl_ns"));
     if (has_value && sl_json_has_field(change, "ttl_ns"))
         printf("  for %s", left);
     putchar('\n');
@@ -522,7 +522,7 @@ static int stream_changes(struct sl_cli *cli, bool all)
     while (code == SL_CLI_OK && more) {
         sl_cli_wait_for_reply(cli, -1);
         code = sl_cli_receive(cli, &change, &more);
-        if (more && (all || !sl_item_is_internal(sl_json_text(change, "key"))))
+        if (more && (all || !sl_item_is_internal(sl_json_get_text(change, "key"))))
             code = print_change(cli, change);
     }
     return code;

@@ -31,7 +31,7 @@ static void print_help(FILE *out)
           out);
     for (enum sl_cli_group group = 0; group < SL_CLI_GROUP_COUNT; group++) {
         fprintf(out, "\n%s:\n", titles[group]);
-        for (size_t i = 0; (command = sl_cli_command_at(i)) != NULL; i++) {
+        for (size_t i = 0; (command = sl_cli_command_by_index(i)) != NULL; i++) {
             if (command->group == group)
                 fprintf(out, "  %-13s  %s\n", command->name, command->summary);
         }
@@ -45,7 +45,7 @@ static void print_help(FILE *out)
 }
 
 /* Returns the second word of a two-word command, or else its name. */
-static const char *last_word(const struct sl_cli_command *command)
+static const char *command_last_word(const struct sl_cli_command *command)
 {
     const char *space = strchr(command->name, ' ');
     return space != NULL ? space + 1 : command->name;
@@ -55,22 +55,23 @@ static const char *last_word(const struct sl_cli_command *command)
 static bool has_subcommands(const char *word)
 {
     const size_t length = strlen(word);
-    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++) {
-        const char *name = sl_cli_command_at(i)->name;
+    for (size_t i = 0; sl_cli_command_by_index(i) != NULL; i++) {
+        const char *name = sl_cli_command_by_index(i)->name;
         if (strncmp(name, word, length) == 0 && name[length] == ' ')
             return true;
     }
     return false;
 }
 
-static _Noreturn void reject_command(const struct sl_cli *cli, const char *name)
+static _Noreturn void fail_unknown_command(const struct sl_cli *cli, const char *name)
 {
     const struct sl_cli_command *command;
     const char *best = NULL;
     uint32_t min_distance = UINT32_MAX;
-    for (size_t i = 0; (command = sl_cli_command_at(i)) != NULL; i++) {
-        const uint32_t distance =
-            strcmp(name, last_word(command)) == 0 ? 0 : sl_typo_distance(name, command->name);
+    for (size_t i = 0; (command = sl_cli_command_by_index(i)) != NULL; i++) {
+        const uint32_t distance = strcmp(name, command_last_word(command)) == 0
+                                      ? 0
+                                      : sl_typo_distance(name, command->name);
         if (distance < min_distance) {
             min_distance = distance;
             best = command->name;
@@ -96,11 +97,11 @@ static const struct sl_cli_command *find_command(const struct sl_cli *cli, int a
         snprintf(both, sizeof(both), "%s %s", name, argv[++optind]);
         name = both;
     }
-    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++) {
-        if (strcmp(name, sl_cli_command_at(i)->name) == 0)
-            return sl_cli_command_at(i);
+    for (size_t i = 0; sl_cli_command_by_index(i) != NULL; i++) {
+        if (strcmp(name, sl_cli_command_by_index(i)->name) == 0)
+            return sl_cli_command_by_index(i);
     }
-    reject_command(cli, name);
+    fail_unknown_command(cli, name);
 }
 
 /* Parse the options before the command name. Returns -1 to continue, or an exit code. */

@@ -29,7 +29,8 @@ enum sl_text_color sl_member_color(const struct sl_member_info *m)
     return colors[m->status];
 }
 
-void sl_member_counts_text(char out[SL_MEMBER_COUNTS_BYTES], const struct sl_node_info *info)
+void sl_member_format_status_counts(char out[SL_MEMBER_COUNTS_BYTES],
+                                    const struct sl_node_info *info)
 {
     int at =
         snprintf(out, SL_MEMBER_COUNTS_BYTES, "%u alive", info->members_by_status[SL_STATUS_ALIVE]);
@@ -40,7 +41,7 @@ void sl_member_counts_text(char out[SL_MEMBER_COUNTS_BYTES], const struct sl_nod
     }
 }
 
-const char *sl_member_status_name_at(size_t index)
+const char *sl_member_status_name_by_index(size_t index)
 {
     return index < SL_STATUS_COUNT ? sl_member_status_name((uint32_t)index) : NULL;
 }
@@ -91,25 +92,25 @@ static int compare_by_incarnation(const void *a, const void *b)
 static const struct {
     const char *word;
     sl_member_order order;
-} orders[] = {
+} sort_fields[] = {
     {"name", compare_by_name},
     {"status", compare_by_status},
     {"zone", compare_by_zone},
     {"address", compare_by_address},
     {"incarnation", compare_by_incarnation},
 };
-#define ORDERS SL_COUNT_OF(orders)
+#define SORT_FIELD_COUNT SL_COUNT_OF(sort_fields)
 
-const char *sl_member_sort_field_at(size_t index)
+const char *sl_member_sort_field_by_index(size_t index)
 {
-    return index < ORDERS ? orders[index].word : NULL;
+    return index < SORT_FIELD_COUNT ? sort_fields[index].word : NULL;
 }
 
 sl_member_order sl_member_find_comparator(const char *word)
 {
-    for (size_t i = 0; i < ORDERS; i++) {
-        if (strcmp(word, orders[i].word) == 0)
-            return orders[i].order;
+    for (size_t i = 0; i < SORT_FIELD_COUNT; i++) {
+        if (strcmp(word, sort_fields[i].word) == 0)
+            return sort_fields[i].order;
     }
     return NULL;
 }
@@ -141,8 +142,8 @@ int sl_member_list_fetch(struct sl_cli *cli, json_t *filter, struct sl_member_li
             code = sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory while listing %zu members",
                                members->count);
     }
-    members->sequence = sl_json_number(line, "sequence");
-    members->revision = sl_json_number(line, "revision");
+    members->sequence = sl_json_get_u64(line, "sequence");
+    members->revision = sl_json_get_u64(line, "revision");
     const json_t *slices = json_object_get(line, "slices");
     memset(members->slices, slices == NULL, sizeof(members->slices));
     for (size_t i = 0; i < json_array_size(slices); i++)
@@ -151,14 +152,14 @@ int sl_member_list_fetch(struct sl_cli *cli, json_t *filter, struct sl_member_li
 }
 
 static void find_closest_name(const char *name, const struct sl_member_list *members,
-                              struct sl_member_match *out)
+                              struct sl_member_name_lookup *out)
 {
     uint32_t min_distance = sl_typo_tolerance(name) + 1;
     for (size_t i = 0; i < members->count; i++) {
         const struct sl_member_info *member = &members->all[i];
         uint32_t distance = sl_typo_distance(name, member->name);
         if (strcmp(name, member->name) == 0) {
-            *out = (struct sl_member_match){.is_known = true, .is_self = member->self};
+            *out = (struct sl_member_name_lookup){.is_known = true, .is_self = member->self};
             return;
         }
         if (distance < min_distance) {
@@ -168,14 +169,14 @@ static void find_closest_name(const char *name, const struct sl_member_list *mem
     }
 }
 
-int sl_member_match(struct sl_cli *cli, const char *name, struct sl_member_match *out)
+int sl_member_name_lookup(struct sl_cli *cli, const char *name, struct sl_member_name_lookup *out)
 {
     struct sl_member_list members = {0};
     int code =
         sl_member_list_fetch(cli, json_pack("{s:o}", "name", sl_json_from_text(name)), &members);
     if (code == SL_CLI_OK && (members.count != 1 || strcmp(members.all[0].name, name) != 0))
         code = sl_member_list_fetch(cli, json_pack("{s:s}", "form", "name"), &members);
-    *out = (struct sl_member_match){0};
+    *out = (struct sl_member_name_lookup){0};
     if (code == SL_CLI_OK)
         find_closest_name(name, &members, out);
     free(members.all);

@@ -19,11 +19,12 @@ enum sl_text_color sl_member_color(const struct sl_member_info *member);
  * omitted, except for "alive".
  */
 #define SL_MEMBER_COUNTS_BYTES 256
-void sl_member_counts_text(char out[SL_MEMBER_COUNTS_BYTES], const struct sl_node_info *info);
+void sl_member_format_status_counts(char out[SL_MEMBER_COUNTS_BYTES],
+                                    const struct sl_node_info *info);
 
 /* Enumerate the status names and sort field names. Both return NULL past the end. */
-const char *sl_member_status_name_at(size_t index);
-const char *sl_member_sort_field_at(size_t index);
+const char *sl_member_status_name_by_index(size_t index);
+const char *sl_member_sort_field_by_index(size_t index);
 
 /*
  * A qsort() comparator for members, with ties broken by name. sl_member_find_comparator() returns
@@ -52,11 +53,11 @@ struct sl_member_list {
 int sl_member_list_fetch(struct sl_cli *cli, json_t *filter, struct sl_member_list *members);
 
 /* Result of looking up a member name typed by the user. */
-struct sl_member_match {
+struct sl_member_name_lookup {
     bool is_known, is_self;
     /* Suggested correction if the name looks like a typo; otherwise empty. */
     char closest[SL_NAME_BYTES_MAX + 1];
 };
 
 /* Look up a member by name. Returns SL_CLI_OK, or an exit code after printing an error. */
-int sl_member_match(struct sl_cli *cli, const char *name, struct sl_member_match *out);
+int sl_member_name_lookup(struct sl_cli *cli, const char *name, struct sl_member_name_lookup *out);

@@ -82,7 +82,7 @@ static void add_path_cell(struct sl_cli_table *table, const struct sl_endpoint *
 {
     char endpoint[SL_ENDPOINT_TEXT_BYTES];
     const char *color = state == SL_PATH_DOWN ? sl_text_ansi_color(SL_TEXT_RED) : NULL;
-    sl_text_endpoint(endpoint, at);
+    sl_text_format_endpoint(endpoint, at);
     if (state == SL_PATH_NONE)
         sl_cli_table_add(table, NULL, "%s", endpoint[0] != '\0' ? endpoint : "-");
     else
@@ -94,8 +94,8 @@ static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
 {
     char endpoint[SL_ENDPOINT_TEXT_BYTES], incarnation[SL_INCARNATION_TEXT_BYTES];
     char joined[JOINED_BYTES];
-    sl_text_endpoint(endpoint, sl_member_endpoint(m));
-    sl_text_incarnation(incarnation, m->word);
+    sl_text_format_endpoint(endpoint, sl_member_endpoint(m));
+    sl_text_format_incarnation(incarnation, m->word);
     sl_cli_table_add(table, NULL, "%s%s", m->name, m->self ? " *" : "");
     sl_cli_table_add(table, sl_text_ansi_color(sl_member_color(m)), "%s", sl_member_status(m));
     sl_cli_table_add(table, NULL, "%s", incarnation);
@@ -232,7 +232,7 @@ static struct list_options parse_options(struct sl_cli *cli, int argc, char **ar
         parse_option(cli, opt, &list_options);
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
-    if (list_options.fallback && !sl_json_flag(list_options.filter, "up"))
+    if (list_options.fallback && !sl_json_get_bool(list_options.filter, "up"))
         sl_cli_usage(cli, "--fallback requires --up");
     return list_options;
 }

@@ -50,7 +50,7 @@ static int submit_seeds(struct sl_cli *cli, int count, char **words, json_t **se
     for (uint32_t waited_ms = 0; code == SL_CLI_OK; waited_ms += POLL_INTERVAL_MS) {
         json_decref(*seeds);
         code = sl_cli_request_list(cli, "seeds", NULL, seeds);
-        while (json_array_size(*seeds) > (size_t)count) /* drop the daemon's other seeds */
+        while (json_array_size(*seeds) > (size_t)count) /* keep only the new seeds */
             json_array_remove(*seeds, (size_t)count);
         if (!has_seed_in_state(*seeds, "resolving") || waited_ms >= cli->timeout_ms)
             break;
@@ -61,7 +61,7 @@ static int submit_seeds(struct sl_cli *cli, int count, char **words, json_t **se
 
 static void print_seed(const json_t *seed)
 {
-    const uint64_t addresses = sl_json_number(seed, "addresses");
+    const uint64_t addresses = sl_json_get_u64(seed, "addresses");
     fputs(sl_text_sanitized_json_field(seed, "seed").text, stdout);
     if (sl_json_field_equals(seed, "state", "resolved"))
         printf(": contacting %" PRIu64 " address%s\n", addresses, addresses == 1 ? "" : "es");

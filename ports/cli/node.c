@@ -26,14 +26,15 @@ static void print_line(const char *label, const char *text)
     printf("%-12s %s\n", label, sl_text_sanitized(text).text);
 }
 
-static void print_alarm(const struct sl_alarm *t)
+static void print_alarm(const struct sl_alarm *alarm)
 {
-    char line[sizeof(*t)], since[16];
-    time_t seconds = (time_t)(t->since_ns / SL_SECOND_NS);
+    char line[sizeof(*alarm)], since[16];
+    time_t seconds = (time_t)(alarm->since_ns / SL_SECOND_NS);
     struct tm local;
     localtime_r(&seconds, &local);
     strftime(since, sizeof(since), "%T", &local);
-    snprintf(line, sizeof(line), "%s since %s: %s; %s", t->kind, since, t->text, t->advice);
+    snprintf(line, sizeof(line), "%s since %s: %s; %s", alarm->kind, since, alarm->text,
+             alarm->advice);
     print_line("alarm", line);
 }
 
@@ -42,7 +43,7 @@ static void print_revocation(const struct sl_node_info *info)
     char text[SL_REVOCATION_TEXT_BYTES];
     if (!info->self.revoked)
         return;
-    sl_revocation_text(text, info);
+    sl_revocation_format_status(text, info);
     print_line("revoked", text);
 }
 
@@ -52,14 +53,14 @@ int sl_cli_check_revocation(struct sl_cli *cli, struct sl_node_info *info)
     int code = sl_cli_fetch_info(cli, info);
     if (code != SL_CLI_OK || !info->self.revoked)
         return code;
-    sl_revocation_text(text, info);
+    sl_revocation_format_status(text, info);
     return sl_cli_fail(cli, SL_CLI_REFUSED, "this node is revoked %s", text);
 }
 
 static void print_members(const struct sl_node_info *info)
 {
     char counts[SL_MEMBER_COUNTS_BYTES];
-    sl_member_counts_text(counts, info);
+    sl_member_format_status_counts(counts, info);
     printf("%-12s %s; limit %u\n", "members", counts, info->max_members);
 }
 
@@ -79,8 +80,8 @@ static int print_info(const struct sl_cli *cli, const struct sl_node_info *info,
 {
     const struct sl_member_info *self = &info->self;
     char endpoint[SL_ENDPOINT_TEXT_BYTES], incarnation[SL_INCARNATION_TEXT_BYTES], uptime[32];
-    sl_text_incarnation(incarnation, self->word);
-    sl_text_duration(uptime, sizeof(uptime), info->uptime_ns);
+    sl_text_format_incarnation(incarnation, self->word);
+    sl_text_format_duration(uptime, sizeof(uptime), info->uptime_ns);
     print_revocation(info);
     print_line("name", self->name);
     printf("%-12s %016" PRIx64 "\n", "id", self->id);
@@ -92,10 +93,10 @@ static int print_info(const struct sl_cli *cli, const struct sl_node_info *info,
     print_line("service", self->revoked ? "none (this node is revoked)"
                                         : sl_service_name((enum sl_service)self->service));
     print_line("incarnation", incarnation);
-    sl_text_endpoint(endpoint, sl_member_family_endpoint(self, false));
+    sl_text_format_endpoint(endpoint, sl_member_family_endpoint(self, false));
     if (endpoint[0] != '\0')
         print_line("address", endpoint);
-    sl_text_endpoint(endpoint, sl_member_family_endpoint(self, true));
+    sl_text_format_endpoint(endpoint, sl_member_family_endpoint(self, true));
     if (endpoint[0] != '\0')
         print_line("address6", endpoint);
     print_line("profile", info->profile);
@@ -152,7 +153,7 @@ static int print_tags(const struct sl_cli *cli, char *tags)
     char clean[SL_TEXT_CLEAN_BYTES];
     if (cli->json)
         return sl_cli_print_json(cli,
-                                 json_pack("{s:o, s:o}", "tags", sl_member_tags_json(tags),
+                                 json_pack("{s:o, s:o}", "tags", sl_member_tags_to_json(tags),
                                            "tags_text", sl_json_from_text(tags)),
                                  0);
     if (*tags == '\0')

@@ -37,7 +37,7 @@ static int print_service(const struct sl_cli *cli, const char *name, uint64_t du
     return SL_CLI_OK;
 }
 
-/* Warn if the state could not be saved to disk. It still applies until the node restarts. */
+/* Warn if the drain or maintenance state could not be saved to disk, so a restart would lose it. */
 static void warn_if_unsaved(struct sl_cli *cli, const struct sl_node_info *info)
 {
     for (uint32_t i = 0; i < info->alarm_count; i++) {

@@ -17,8 +17,8 @@
 #include "ports/cli/text.h"
 #include "ports/control/times.h"
 
-uint64_t sl_stats_value(const struct sl_stats_snapshot *snapshot, const char *name,
-                        const char *item)
+uint64_t sl_stats_get_value(const struct sl_stats_snapshot *snapshot, const char *name,
+                            const char *item)
 {
     for (uint32_t i = 0; snapshot != NULL && i < snapshot->count; i++) {
         const struct sl_control_metric *metric = &snapshot->metrics[i];
@@ -32,7 +32,8 @@ static uint64_t counter_delta(const struct sl_stats_snapshot *from,
                               const struct sl_stats_snapshot *to, const char *name,
                               const char *item)
 {
-    uint64_t before = sl_stats_value(from, name, item), after = sl_stats_value(to, name, item);
+    uint64_t before = sl_stats_get_value(from, name, item),
+             after = sl_stats_get_value(to, name, item);
     return after > before ? after - before : 0;
 }
 
@@ -76,7 +77,7 @@ int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_snapshot *snapshot)
             return sl_cli_fail_connection(cli, -EPROTO);
         snapshot->count++;
     }
-    snapshot->time_ns = sl_json_number(line, "time_ns");
+    snapshot->time_ns = sl_json_get_u64(line, "time_ns");
     return code;
 }
 
@@ -105,8 +106,8 @@ static int fetch_histogram(struct sl_cli *cli, const char *name, struct sl_histo
         sl_cli_request_list(cli, "histogram", json_pack("{s:s}", "name", name), &slots);
     for (size_t i = 0; i < json_array_size(slots); i++) {
         const json_t *slot = json_array_get(slots, i);
-        sl_histogram_record_n(into, sl_json_number(slot, "up_to_ns"),
-                              sl_json_number(slot, "count"));
+        sl_histogram_record_n(into, sl_json_get_u64(slot, "up_to_ns"),
+                              sl_json_get_u64(slot, "count"));
     }
     return code;
 }
@@ -140,8 +141,11 @@ static json_t *ratio_json(double ratio)
     return ratio < 0 ? json_null() : json_real(ratio);
 }
 
-/* Finds or adds a value of this name and type. A value of another type is replaced. */
-static json_t *get_or_add_child(json_t *object, const char *name, json_type type)
+/*
+ * Return the object or array in the field `name`. Create it if the field is missing or has another
+ * type.
+ */
+static json_t *get_or_add_json_child(json_t *object, const char *name, json_type type)
 {
     json_t *child = json_object_get(object, name);
     if (child != NULL && json_typeof(child) == type)
@@ -151,7 +155,7 @@ static json_t *get_or_add_child(json_t *object, const char *name, json_type type
 }
 
 /* Convert a label value to JSON: an integer if it is numeric (a worker index), else a string. */
-static json_t *item_json(const char *item)
+static json_t *label_value_to_json(const char *item)
 {
     char *end;
     json_int_t number = (json_int_t)strtoul(item, &end, 10);
@@ -162,9 +166,9 @@ static json_t *item_json(const char *item)
  * Return the array's last object if it has this metric's label value. Otherwise append a new object
  * for that value.
  */
-static json_t *get_or_append_item(json_t *array, const struct sl_control_metric *metric)
+static json_t *get_or_append_labeled_object(json_t *array, const struct sl_control_metric *metric)
 {
-    json_t *item = item_json(metric->item);
+    json_t *item = label_value_to_json(metric->item);
     json_t *last = json_array_get(array, json_array_size(array) - 1);
     if (!json_equal(json_object_get(last, metric->label), item)) {
         json_array_append_new(array, json_object());
@@ -208,10 +212,10 @@ static void add_metric(json_t *object, const struct sl_stats_interval *view,
     json_t *child = object;
     if (dot != NULL) {
         snprintf(group, sizeof(group), "%.*s", (int)(dot - metric->name), metric->name);
-        child = get_or_add_child(object, group, is_item ? JSON_ARRAY : JSON_OBJECT);
+        child = get_or_add_json_child(object, group, is_item ? JSON_ARRAY : JSON_OBJECT);
     }
     if (is_item)
-        child = get_or_append_item(child, metric);
+        child = get_or_append_labeled_object(child, metric);
     json_object_set_new(child, key, json_integer((json_int_t)metric->value));
     if (is_item && !metric->is_gauge)
         add_rate(child, view, metric, key);
@@ -219,16 +223,16 @@ static void add_metric(json_t *object, const struct sl_stats_interval *view,
         json_object_set_new(child, "load", ratio_json(worker_load(view, metric->item)));
 }
 
-static json_t *stats_json(const struct sl_stats_interval *v)
+static json_t *stats_json(const struct sl_stats_interval *interval)
 {
-    json_t *object = json_pack("{s:f}", "interval_s", v->seconds);
-    for (uint32_t i = 0; i < v->after->count; i++)
-        add_metric(object, v, &v->after->metrics[i]);
-    json_t *view = get_or_add_child(object, "view", JSON_OBJECT);
+    json_t *object = json_pack("{s:f}", "interval_s", interval->seconds);
+    for (uint32_t i = 0; i < interval->after->count; i++)
+        add_metric(object, interval, &interval->after->metrics[i]);
+    json_t *view = get_or_add_json_child(object, "view", JSON_OBJECT);
     json_object_set_new(view, "mismatch_ratio",
-                        ratio_json(view_mismatch_ratio(v->before, v->after)));
+                        ratio_json(view_mismatch_ratio(interval->before, interval->after)));
     json_object_set_new(view, "mismatch_ratio_since_start",
-                        ratio_json(view_mismatch_ratio(NULL, v->after)));
+                        ratio_json(view_mismatch_ratio(NULL, interval->after)));
     return object;
 }
 
@@ -236,29 +240,29 @@ static json_t *stats_json(const struct sl_stats_interval *v)
 
 static uint64_t rejected_value_count(const struct sl_stats_snapshot *snapshot)
 {
-    return sl_stats_value(snapshot, "drops.count", "STATE_FULL");
+    return sl_stats_get_value(snapshot, "drops.count", "STATE_FULL");
 }
 
 json_t *sl_stats_kv_json(const struct sl_stats_snapshot *snapshot)
 {
     return json_pack(
         "{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "keys",
-        (json_int_t)sl_stats_value(snapshot, "state.keys", ""), "bytes",
-        (json_int_t)sl_stats_value(snapshot, "state.bytes", ""), "refused",
+        (json_int_t)sl_stats_get_value(snapshot, "state.keys", ""), "bytes",
+        (json_int_t)sl_stats_get_value(snapshot, "state.bytes", ""), "refused",
         (json_int_t)rejected_value_count(snapshot), "age_samples",
-        (json_int_t)sl_stats_value(snapshot, "state_age_ns.count", ""), "age_p50_ns",
-        (json_int_t)sl_stats_value(snapshot, "state_age_ns.p50", ""), "age_p99_ns",
-        (json_int_t)sl_stats_value(snapshot, "state_age_ns.p99", ""), "future_timestamps",
-        (json_int_t)sl_stats_value(snapshot, "state.future_timestamps", ""), "propagation_ns",
-        (json_int_t)sl_stats_value(snapshot, "state.propagation_ns", ""), "throttle_delay_ns",
-        (json_int_t)sl_stats_value(snapshot, "state.throttle_delay_ns", ""));
+        (json_int_t)sl_stats_get_value(snapshot, "state_age_ns.count", ""), "age_p50_ns",
+        (json_int_t)sl_stats_get_value(snapshot, "state_age_ns.p50", ""), "age_p99_ns",
+        (json_int_t)sl_stats_get_value(snapshot, "state_age_ns.p99", ""), "future_timestamps",
+        (json_int_t)sl_stats_get_value(snapshot, "state.future_timestamps", ""), "propagation_ns",
+        (json_int_t)sl_stats_get_value(snapshot, "state.propagation_ns", ""), "throttle_delay_ns",
+        (json_int_t)sl_stats_get_value(snapshot, "state.throttle_delay_ns", ""));
 }
 
 void sl_stats_format_kv_size(char out[SL_STATS_LINE_BYTES],
                              const struct sl_stats_snapshot *snapshot)
 {
-    const uint64_t keys = sl_stats_value(snapshot, "state.keys", "");
-    const uint64_t bytes = sl_stats_value(snapshot, "state.bytes", "");
+    const uint64_t keys = sl_stats_get_value(snapshot, "state.keys", "");
+    const uint64_t bytes = sl_stats_get_value(snapshot, "state.bytes", "");
     const uint64_t rejected = rejected_value_count(snapshot);
     snprintf(out, SL_STATS_LINE_BYTES,
              "%" PRIu64 " key%s, %" PRIu64 " byte%s; %" PRIu64 " remote value%s rejected", keys,
@@ -270,10 +274,10 @@ bool sl_stats_format_kv_ages(char out[SL_STATS_LINE_BYTES],
                              const struct sl_stats_snapshot *snapshot)
 {
     char p50[24], p99[24];
-    uint64_t count = sl_stats_value(snapshot, "state_age_ns.count", "");
-    uint64_t ahead = sl_stats_value(snapshot, "state.future_timestamps", "");
-    sl_text_duration(p50, sizeof(p50), sl_stats_value(snapshot, "state_age_ns.p50", ""));
-    sl_text_duration(p99, sizeof(p99), sl_stats_value(snapshot, "state_age_ns.p99", ""));
+    uint64_t count = sl_stats_get_value(snapshot, "state_age_ns.count", "");
+    uint64_t ahead = sl_stats_get_value(snapshot, "state.future_timestamps", "");
+    sl_text_format_duration(p50, sizeof(p50), sl_stats_get_value(snapshot, "state_age_ns.p50", ""));
+    sl_text_format_duration(p99, sizeof(p99), sl_stats_get_value(snapshot, "state_age_ns.p99", ""));
     snprintf(out, SL_STATS_LINE_BYTES,
              "p50 %s, p99 %s by wall clock; %" PRIu64 " of %" PRIu64 " had a future timestamp", p50,
              p99, ahead, count + ahead);
@@ -284,10 +288,10 @@ bool sl_stats_format_propagation(char out[SL_STATS_LINE_BYTES],
                                  const struct sl_stats_snapshot *snapshot)
 {
     char propagation[24], gap[24];
-    const uint64_t propagation_ns = sl_stats_value(snapshot, "state.propagation_ns", "");
-    const uint64_t gap_ns = sl_stats_value(snapshot, "state.throttle_delay_ns", "");
-    sl_text_duration(propagation, sizeof(propagation), propagation_ns);
-    sl_text_duration(gap, sizeof(gap), gap_ns);
+    const uint64_t propagation_ns = sl_stats_get_value(snapshot, "state.propagation_ns", "");
+    const uint64_t gap_ns = sl_stats_get_value(snapshot, "state.throttle_delay_ns", "");
+    sl_text_format_duration(propagation, sizeof(propagation), propagation_ns);
+    sl_text_format_duration(gap, sizeof(gap), gap_ns);
     snprintf(out, SL_STATS_LINE_BYTES, "updates reach 99%% of members in about %s%s%s", propagation,
              gap_ns == 0 ? "" : "; the bandwidth limit delays updates by up to ",
              gap_ns == 0 ? "" : gap);
@@ -301,7 +305,7 @@ bool sl_stats_format_propagation(char out[SL_STATS_LINE_BYTES],
  * first CLASS_COLUMNS entries are the columns of the traffic class table.
  */
 #define CLASS_COLUMNS 4
-static const char *const in_tables[] = {
+static const char *const dedicated_table_metrics[] = {
     "classes.rx_packets", "classes.rx_bytes",    "classes.tx_packets", "classes.tx_bytes",
     "drops.count",        "workers.cpu",         "workers.lcore",      "workers.polls",
     "workers.busy_ns",    "workers.empty_polls", "workers.asleep_ns"};
@@ -314,8 +318,8 @@ static bool is_histogram_bucket(const struct sl_control_metric *m)
 
 static bool has_dedicated_table(const char *name)
 {
-    for (size_t i = 0; i < SL_COUNT_OF(in_tables); i++) {
-        if (strcmp(in_tables[i], name) == 0)
+    for (size_t i = 0; i < SL_COUNT_OF(dedicated_table_metrics); i++) {
+        if (strcmp(dedicated_table_metrics[i], name) == 0)
             return true;
     }
     return false;
@@ -334,34 +338,36 @@ static const struct sl_control_metric *next_metric(const struct sl_stats_snapsho
 }
 
 /* Print rates per traffic class. If out of memory, skip the table and continue. */
-static void print_classes(const struct sl_stats_interval *v)
+static void print_traffic_classes(const struct sl_stats_interval *interval)
 {
     static const char *const headings[] = {"CLASS",        "RX PACKETS/S", "RX BYTES/S",
                                            "TX PACKETS/S", "TX BYTES/S",   NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x1e);
     const struct sl_control_metric *class;
     uint32_t at = 0;
-    while (table != NULL && (class = next_metric(v->after, in_tables[0], &at)) != NULL) {
+    while (table != NULL &&
+           (class = next_metric(interval->after, dedicated_table_metrics[0], &at)) != NULL) {
         sl_cli_table_add(table, NULL, "%s", class->item);
         for (size_t i = 0; i < CLASS_COLUMNS; i++)
-            sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, in_tables[i], class->item));
+            sl_cli_table_add(table, NULL, "%.1f",
+                             sl_stats_rate(interval, dedicated_table_metrics[i], class->item));
     }
     if (table != NULL)
         sl_cli_table_print(table);
 }
 
-static void print_drops(const struct sl_stats_interval *v)
+static void print_drops(const struct sl_stats_interval *interval)
 {
     static const char *const headings[] = {"DROPPED", "PER SECOND", "REASON", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x3);
     const struct sl_control_metric *drop;
     uint32_t at = 0, shown = 0;
-    while (table != NULL && (drop = next_metric(v->after, "drops.count", &at)) != NULL) {
+    while (table != NULL && (drop = next_metric(interval->after, "drops.count", &at)) != NULL) {
         if (drop->value == 0)
             continue;
         shown++;
         sl_cli_table_add(table, NULL, "%" PRIu64, drop->value);
-        sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, drop->name, drop->item));
+        sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(interval, drop->name, drop->item));
         sl_cli_table_add(table, NULL, "%s", drop->help);
     }
     for (int i = 0; table != NULL && shown == 0 && i < 3; i++)
@@ -370,30 +376,32 @@ static void print_drops(const struct sl_stats_interval *v)
         sl_cli_table_print(table);
 }
 
-static void print_workers(const struct sl_stats_interval *v)
+static void print_workers(const struct sl_stats_interval *interval)
 {
     static const char *const headings[] = {"WORKER", "CPU", "LCORE", "LOAD %", "ASLEEP %", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x1f);
     const struct sl_control_metric *polls;
     uint32_t at = 0;
-    while (table != NULL && (polls = next_metric(v->after, "workers.polls", &at)) != NULL) {
+    while (table != NULL && (polls = next_metric(interval->after, "workers.polls", &at)) != NULL) {
         const char *worker = polls->item;
         sl_cli_table_add(table, NULL, "%s", worker);
-        sl_cli_table_add(table, NULL, "%" PRIu64, sl_stats_value(v->after, "workers.cpu", worker));
         sl_cli_table_add(table, NULL, "%" PRIu64,
-                         sl_stats_value(v->after, "workers.lcore", worker));
-        sl_cli_table_add(table, NULL, "%.1f", 100 * worker_load(v, worker));
-        sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, "workers.asleep_ns", worker) / 1e7);
+                         sl_stats_get_value(interval->after, "workers.cpu", worker));
+        sl_cli_table_add(table, NULL, "%" PRIu64,
+                         sl_stats_get_value(interval->after, "workers.lcore", worker));
+        sl_cli_table_add(table, NULL, "%.1f", 100 * worker_load(interval, worker));
+        sl_cli_table_add(table, NULL, "%.1f",
+                         sl_stats_rate(interval, "workers.asleep_ns", worker) / 1e7);
     }
     if (table != NULL)
         sl_cli_table_print(table);
 }
 
-static void add_value(struct sl_cli_table *table, const struct sl_control_metric *metric)
+static void add_value_cell(struct sl_cli_table *table, const struct sl_control_metric *metric)
 {
     char text[32];
     if (strcmp(metric->unit, "ns") == 0) {
-        sl_text_duration(text, sizeof(text), metric->value);
+        sl_text_format_duration(text, sizeof(text), metric->value);
         sl_cli_table_add(table, NULL, "%s", text);
     } else if (strcmp(metric->unit, "permille") == 0) {
         sl_cli_table_add(table, NULL, "%.1f %%", (double)metric->value / 10);
@@ -404,19 +412,19 @@ static void add_value(struct sl_cli_table *table, const struct sl_control_metric
     }
 }
 
-static void print_other_metrics(const struct sl_stats_interval *v)
+static void print_other_metrics(const struct sl_stats_interval *interval)
 {
     static const char *const headings[] = {"VALUE", "PER SECOND", "METRIC", "DESCRIPTION", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x3);
-    for (uint32_t i = 0; table != NULL && i < v->after->count; i++) {
-        const struct sl_control_metric *m = &v->after->metrics[i];
+    for (uint32_t i = 0; table != NULL && i < interval->after->count; i++) {
+        const struct sl_control_metric *m = &interval->after->metrics[i];
         if (m->value == 0 || has_dedicated_table(m->name) || is_histogram_bucket(m))
             continue;
-        add_value(table, m);
+        add_value_cell(table, m);
         if (m->is_gauge)
             sl_cli_table_add(table, NULL, "%s", "");
         else
-            sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(v, m->name, m->item));
+            sl_cli_table_add(table, NULL, "%.1f", sl_stats_rate(interval, m->name, m->item));
         sl_cli_table_add(table, NULL, "%s%s%s", m->name, m->item[0] != '\0' ? " " : "", m->item);
         sl_cli_table_add(table, NULL, "%s", m->help);
     }
@@ -432,27 +440,27 @@ static void print_percentage(double ratio)
         printf("%.3f %%", 100 * ratio);
 }
 
-static void stats_print(const struct sl_stats_interval *v)
+static void print_stats(const struct sl_stats_interval *interval)
 {
     char ages[SL_STATS_LINE_BYTES];
     printf("Rates over %.1f s and totals since startup are shown. Use --json to include zero "
            "values.\n\n",
-           v->seconds);
-    print_classes(v);
+           interval->seconds);
+    print_traffic_classes(interval);
     putchar('\n');
-    print_drops(v);
+    print_drops(interval);
     putchar('\n');
-    print_workers(v);
+    print_workers(interval);
     putchar('\n');
-    print_other_metrics(v);
-    if (sl_stats_format_kv_ages(ages, v->after))
+    print_other_metrics(interval);
+    if (sl_stats_format_kv_ages(ages, interval->after))
         printf("\nValue age on arrival: %s.", ages);
-    if (sl_stats_format_propagation(ages, v->after))
+    if (sl_stats_format_propagation(ages, interval->after))
         printf("\nPropagation: %s.", ages);
     printf("\nView mismatches: ");
-    print_percentage(view_mismatch_ratio(v->before, v->after));
+    print_percentage(view_mismatch_ratio(interval->before, interval->after));
     printf(" of comparisons; since startup ");
-    print_percentage(view_mismatch_ratio(NULL, v->after));
+    print_percentage(view_mismatch_ratio(NULL, interval->after));
     putchar('\n');
 }
 
@@ -488,7 +496,7 @@ static int run_stats(struct sl_cli *cli, int argc, char **argv)
                                      .seconds = (double)(after.time_ns - before.time_ns) / 1e9};
     if (cli->json)
         return sl_cli_print_json(cli, stats_json(&view), JSON_INDENT(2));
-    stats_print(&view);
+    print_stats(&view);
     return SL_CLI_OK;
 }
 

@@ -28,8 +28,8 @@ int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_snapshot *snapshot);
  * Return a metric's value, or 0 if it is missing or the snapshot is NULL. `item` is the label
  * value, or "" for a metric without a label.
  */
-uint64_t sl_stats_value(const struct sl_stats_snapshot *snapshot, const char *name,
-                        const char *item);
+uint64_t sl_stats_get_value(const struct sl_stats_snapshot *snapshot, const char *name,
+                            const char *item);
 
 /* Return the per-second rate of a counter. */
 double sl_stats_rate(const struct sl_stats_interval *view, const char *name, const char *item);

@@ -72,9 +72,9 @@ void sl_cli_table_add(struct sl_cli_table *table, const char *color, const char 
 void sl_cli_table_add_field(struct sl_cli_table *table, const json_t *object, const char *name)
 {
     if (json_is_integer(json_object_get(object, name)))
-        sl_cli_table_add(table, NULL, "%" PRIu64, sl_json_number(object, name));
+        sl_cli_table_add(table, NULL, "%" PRIu64, sl_json_get_u64(object, name));
     else
-        sl_cli_table_add(table, NULL, "%s", sl_json_text(object, name));
+        sl_cli_table_add(table, NULL, "%s", sl_json_get_text(object, name));
 }
 
 static void shrink_columns(struct sl_cli_table *table, uint32_t max_width)

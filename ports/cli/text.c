@@ -59,7 +59,7 @@ struct sl_text sl_text_sanitized(const char *text)
 
 struct sl_text sl_text_sanitized_json_field(const json_t *object, const char *name)
 {
-    return sl_text_sanitized(sl_json_text(object, name));
+    return sl_text_sanitized(sl_json_get_text(object, name));
 }
 
 static void write_message_parts(FILE *out, const char *before, const json_t *parts)
@@ -68,9 +68,10 @@ static void write_message_parts(FILE *out, const char *before, const json_t *par
         const json_t *part = json_array_get(parts, i);
         fputs(i == 0 ? before : "", out);
         if (sl_json_has_field(part, "code"))
-            fprintf(out, "`%s`", sl_json_text(part, "code"));
+            fprintf(out, "`%s`", sl_json_get_text(part, "code"));
         else
-            fputs(json_is_string(part) ? json_string_value(part) : sl_json_text(part, "name"), out);
+            fputs(json_is_string(part) ? json_string_value(part) : sl_json_get_text(part, "name"),
+                  out);
     }
 }
 
@@ -79,7 +80,7 @@ void sl_text_format_problem(char *line, size_t line_bytes, const json_t *problem
     FILE *out = fmemopen(memset(line, 0, line_bytes), line_bytes - 1, "w");
     if (out == NULL)
         return;
-    fputs(sl_json_text(problem, "kind"), out);
+    fputs(sl_json_get_text(problem, "kind"), out);
     write_message_parts(out, sl_json_has_field(problem, "kind") ? ": " : "",
                         json_object_get(problem, "text"));
     write_message_parts(out, "; ", json_object_get(problem, "advice"));
@@ -145,7 +146,7 @@ void sl_text_json_write_serialized(const char *json, FILE *out)
     write_json(json, strlen(json), out);
 }
 
-void sl_text_address(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *e)
+void sl_text_format_address(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *e)
 {
     out[0] = '\0';
     if (e->port != 0)
@@ -153,12 +154,12 @@ void sl_text_address(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint 
                   sl_endpoint_is_v4(e) ? e->ip + 12 : e->ip, out, SL_ENDPOINT_TEXT_BYTES);
 }
 
-void sl_text_endpoint(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *e)
+void sl_text_format_endpoint(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *e)
 {
     strcpy(out, sl_endpoint_text(e).text);
 }
 
-void sl_text_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns)
+void sl_text_format_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns)
 {
     time_t seconds = (time_t)(time_ns / SL_SECOND_NS);
     struct tm local;
@@ -168,7 +169,7 @@ void sl_text_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns)
              (unsigned)(time_ns / 1000000u % 1000u));
 }
 
-void sl_text_duration(char *out, size_t out_bytes, uint64_t ns)
+void sl_text_format_duration(char *out, size_t out_bytes, uint64_t ns)
 {
     double value = (double)ns;
     if (ns < 1000)

@@ -51,13 +51,13 @@ int sl_text_json_write(const json_t *value, size_t flags, FILE *out);
 /* Like sl_text_json_write(), for JSON that is already serialized. */
 void sl_text_json_write_serialized(const char *json, FILE *out);
 
-/* Both write an empty string if the endpoint is not set. */
-void sl_text_address(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *endpoint);
-void sl_text_endpoint(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *endpoint);
+/* Format an endpoint without and with its port, respectively. An unset endpoint yields "". */
+void sl_text_format_address(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *endpoint);
+void sl_text_format_endpoint(char out[SL_ENDPOINT_TEXT_BYTES], const struct sl_endpoint *endpoint);
 /* Format a Unix timestamp as local time, with millisecond precision. */
-void sl_text_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns);
+void sl_text_format_time(char out[SL_TIME_TEXT_BYTES], uint64_t time_ns);
 /* Format a duration with a suitable unit, such as "1.25 ms". */
-void sl_text_duration(char *out, size_t out_bytes, uint64_t ns);
+void sl_text_format_duration(char *out, size_t out_bytes, uint64_t ns);
 
 enum sl_text_color { SL_TEXT_GREEN, SL_TEXT_YELLOW, SL_TEXT_RED, SL_TEXT_FAINT };
 

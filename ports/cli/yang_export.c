@@ -27,7 +27,7 @@ static json_t *u64_to_json(uint64_t number)
 static void add_address(json_t *addresses, const struct sl_endpoint *endpoint)
 {
     char text[SL_ENDPOINT_TEXT_BYTES];
-    sl_text_address(text, endpoint);
+    sl_text_format_address(text, endpoint);
     if (text[0] != '\0')
         json_array_append_new(addresses, json_string(text));
 }
@@ -81,18 +81,19 @@ static json_t *sessions_json(const json_t *sessions)
 {
     json_t *list = json_array();
     for (size_t i = 0; i < json_array_size(sessions); i++) {
-        const json_t *b = json_array_get(sessions, i);
-        const struct sl_endpoint remote = sl_json_endpoint(b, "peer");
+        const json_t *session = json_array_get(sessions, i);
+        const struct sl_endpoint remote = sl_json_get_endpoint(session, "peer");
         char address[SL_ENDPOINT_TEXT_BYTES];
-        sl_text_address(address, &remote);
+        sl_text_format_address(address, &remote);
         json_array_append_new(
             list,
-            json_pack("{s:I, s:s, s:i, s:s, s:s, s:o, s:o}", "discriminator",
-                      (json_int_t)sl_json_number(json_object_get(b, "local"), "discriminator"),
-                      "peer", address, "port", remote.port, "state", sl_json_text(b, "state"),
-                      "provider", sl_json_text(b, "provider"), "up-count",
-                      u64_to_json(sl_json_number(b, "ups")), "down-count",
-                      u64_to_json(sl_json_number(b, "downs"))));
+            json_pack(
+                "{s:I, s:s, s:i, s:s, s:s, s:o, s:o}", "discriminator",
+                (json_int_t)sl_json_get_u64(json_object_get(session, "local"), "discriminator"),
+                "peer", address, "port", remote.port, "state", sl_json_get_text(session, "state"),
+                "provider", sl_json_get_text(session, "provider"), "up-count",
+                u64_to_json(sl_json_get_u64(session, "ups")), "down-count",
+                u64_to_json(sl_json_get_u64(session, "downs"))));
     }
     return list;
 }
@@ -116,11 +117,12 @@ static json_t *alarms_json(const struct sl_node_info *info)
 {
     json_t *list = json_array();
     for (uint32_t i = 0; i < info->alarm_count; i++) {
-        const struct sl_alarm *t = &info->alarms[i];
-        json_array_append_new(
-            list, json_pack("{s:o, s:o, s:o, s:o}", "kind", sl_json_from_text(t->kind), "subject",
-                            sl_json_from_text(t->subject), "text", sl_json_from_text(t->text),
-                            "advice", sl_json_from_text(t->advice)));
+        const struct sl_alarm *alarm = &info->alarms[i];
+        json_array_append_new(list, json_pack("{s:o, s:o, s:o, s:o}", "kind",
+                                              sl_json_from_text(alarm->kind), "subject",
+                                              sl_json_from_text(alarm->subject), "text",
+                                              sl_json_from_text(alarm->text), "advice",
+                                              sl_json_from_text(alarm->advice)));
     }
     return list;
 }
@@ -132,29 +134,30 @@ struct snapshot {
     json_t *sessions;
 };
 
-static int print_snapshot(const struct sl_cli *cli, const struct snapshot *s)
+static int print_snapshot(const struct sl_cli *cli, const struct snapshot *snapshot)
 {
     json_t *node = json_pack(
-        "{s:o, s:o, s:o, s:o, s:o}", "name", sl_json_from_text(s->info.self.name), "cluster",
-        sl_json_from_text(s->info.cluster), "phase", json_string(sl_phase_name(s->info.phase)),
-        "version", sl_json_from_text(s->info.version), "uptime", u64_to_json(s->info.uptime_ns));
-    json_object_set_new(node, "member", members_json(&s->members));
-    json_object_set_new(node, "zone", zones_json(&s->members));
-    json_object_set_new(node, "bfd-session", sessions_json(s->sessions));
-    json_object_set_new(node, "counter", counters_json(&s->stats));
-    json_object_set_new(node, "alarm", alarms_json(&s->info));
+        "{s:o, s:o, s:o, s:o, s:o}", "name", sl_json_from_text(snapshot->info.self.name), "cluster",
+        sl_json_from_text(snapshot->info.cluster), "phase",
+        json_string(sl_phase_name(snapshot->info.phase)), "version",
+        sl_json_from_text(snapshot->info.version), "uptime", u64_to_json(snapshot->info.uptime_ns));
+    json_object_set_new(node, "member", members_json(&snapshot->members));
+    json_object_set_new(node, "zone", zones_json(&snapshot->members));
+    json_object_set_new(node, "bfd-session", sessions_json(snapshot->sessions));
+    json_object_set_new(node, "counter", counters_json(&snapshot->stats));
+    json_object_set_new(node, "alarm", alarms_json(&snapshot->info));
     return sl_cli_print_bare_json(cli, json_pack("{s:o}", "starling:node", node), JSON_INDENT(1));
 }
 
-static int fetch_snapshot(struct sl_cli *cli, struct snapshot *s)
+static int fetch_snapshot(struct sl_cli *cli, struct snapshot *snapshot)
 {
-    int code = sl_cli_fetch_info(cli, &s->info);
+    int code = sl_cli_fetch_info(cli, &snapshot->info);
     if (code == SL_CLI_OK)
-        code = sl_stats_fetch(cli, &s->stats);
+        code = sl_stats_fetch(cli, &snapshot->stats);
     if (code == SL_CLI_OK)
-        code = sl_member_list_fetch(cli, NULL, &s->members);
+        code = sl_member_list_fetch(cli, NULL, &snapshot->members);
     /* If the daemon rejects the BFD request, export an empty session list. */
-    return code == SL_CLI_OK ? sl_cli_try_request(cli, "bfd", NULL, &s->sessions) : code;
+    return code == SL_CLI_OK ? sl_cli_try_request(cli, "bfd", NULL, &snapshot->sessions) : code;
 }
 
 static const struct option options[] = {{"yang", no_argument, NULL, 'y'}, SL_CLI_OPTIONS};

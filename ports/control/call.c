@@ -27,47 +27,48 @@ SL_PORT_MODULES(DECLARE)
 static const struct sl_request *const tables[] = {sl_node_requests, sl_state_requests,
                                                   SL_PORT_MODULES(TABLE) NULL};
 
-/* ---- output ---- */
+/* ---- Output ---- */
 
-static int append_output(const char *bytes, size_t count, void *session)
+static int append_output(const char *bytes, size_t count, void *context)
 {
-    struct sl_control_session *s = session;
-    if (s->out_capacity - s->out_end < count) {
-        const size_t capacity = (s->out_end + count) * 3 / 2 + 4096;
-        char *grown = realloc(s->out, capacity);
+    struct sl_control_session *session = context;
+    if (session->out_capacity - session->out_end < count) {
+        const size_t capacity = (session->out_end + count) * 3 / 2 + 4096;
+        char *grown = realloc(session->out, capacity);
         if (grown == NULL)
             return -1;
-        s->out = grown;
-        s->out_capacity = capacity;
+        session->out = grown;
+        session->out_capacity = capacity;
     }
-    memcpy(s->out + s->out_end, bytes, count);
-    s->out_end += count;
+    memcpy(session->out + session->out_end, bytes, count);
+    session->out_end += count;
     return 0;
 }
 
-static void queue_line(struct sl_control_session *s, json_t *line)
+static void queue_line(struct sl_control_session *session, json_t *line)
 {
-    if (json_dump_callback(line, append_output, s, 0) != 0 || append_output("\n", 1, s) != 0)
-        s->end = SL_CONTROL_END_MEMORY;
+    if (json_dump_callback(line, append_output, session, 0) != 0 ||
+        append_output("\n", 1, session) != 0)
+        session->end = SL_CONTROL_END_MEMORY;
     json_decref(line);
 }
 
 /* Return 0 once all output is sent, -EAGAIN if the socket is full, or another -errno. */
-static int flush_output(struct sl_control_session *s)
+static int flush_output(struct sl_control_session *session)
 {
-    while (s->out_at < s->out_end) {
-        const ssize_t sent = send(s->source.fd, s->out + s->out_at, s->out_end - s->out_at,
-                                  MSG_NOSIGNAL | MSG_DONTWAIT);
+    while (session->out_at < session->out_end) {
+        const ssize_t sent = send(session->source.fd, session->out + session->out_at,
+                                  session->out_end - session->out_at, MSG_NOSIGNAL | MSG_DONTWAIT);
         if (sent < 0)
             return -errno;
-        s->out_at += (size_t)sent;
-        s->deadline_ns = UINT64_MAX;
+        session->out_at += (size_t)sent;
+        session->deadline_ns = UINT64_MAX;
     }
-    s->out_at = s->out_end = 0;
-    if (s->out_capacity > IDLE_BUFFER_BYTES_MAX) {
-        free(s->out);
-        s->out = NULL;
-        s->out_capacity = 0;
+    session->out_at = session->out_end = 0;
+    if (session->out_capacity > IDLE_BUFFER_BYTES_MAX) {
+        free(session->out);
+        session->out = NULL;
+        session->out_capacity = 0;
     }
     return 0;
 }
@@ -114,12 +115,12 @@ static const char *default_error_text(int error)
     return strerror(error);
 }
 
-static void queue_status_line(struct sl_control_session *s, int status, const char *message,
+static void queue_status_line(struct sl_control_session *session, int status, const char *message,
                               json_t *result)
 {
     if (status == 0 && result == NULL) { /* fast path: skip the JSON encoder */
-        if (append_output(OK_LINE, strlen(OK_LINE), s) != 0)
-            s->end = SL_CONTROL_END_MEMORY;
+        if (append_output(OK_LINE, strlen(OK_LINE), session) != 0)
+            session->end = SL_CONTROL_END_MEMORY;
         return;
     }
     json_t *line = json_pack("{s:b}", "ok", status == 0);
@@ -128,14 +129,14 @@ static void queue_status_line(struct sl_control_session *s, int status, const ch
                                                "text", sl_json_from_text(message)));
     else
         json_object_update(line, result);
-    queue_line(s, line);
+    queue_line(session, line);
 }
 
 static void log_call(const struct sl_call *call, int status, const char *outcome)
 {
     if (call->request == NULL || !call->request->needs_admin)
         return;
-    const enum sl_log_level level = call->request->is_routine ? SL_LOG_DEBUG : SL_LOG_NOTICE;
+    const enum sl_log_level level = call->request->can_pipeline ? SL_LOG_DEBUG : SL_LOG_NOTICE;
     if (!sl_log_is_enabled(level))
         return;
     struct sl_log_event event = {.id = SL_LOG_ID_COMMAND};
@@ -150,7 +151,7 @@ static void log_call(const struct sl_call *call, int status, const char *outcome
                                  CALL_LINE, call->text, call->uid, call->pid, outcome);
 }
 
-static void end_watch(struct sl_call *call)
+static void stop_kv_watch(struct sl_call *call)
 {
     if (call->watch == NULL)
         return;
@@ -161,7 +162,7 @@ static void end_watch(struct sl_call *call)
 
 static void free_call(struct sl_call *call)
 {
-    end_watch(call);
+    stop_kv_watch(call);
     if (call->capture != NULL)
         call->node->capture_end(call->node->context, call->capture);
     json_decref(call->arguments);
@@ -170,19 +171,19 @@ static void free_call(struct sl_call *call)
     free(call);
 }
 
-static void detach_call(struct sl_call *call)
+static void detach_call_from_session(struct sl_call *call)
 {
-    struct sl_control_session *s = call->session;
+    struct sl_control_session *session = call->session;
     call->session = NULL;
-    if (call == s->call) {
-        s->call = NULL;
+    if (call == session->call) {
+        session->call = NULL;
         return;
     }
     LIST_REMOVE(call, link);
-    --*s->pipelined_count;
+    --*session->pipelined_count;
 }
 
-void sl_call_done(void *context, uint64_t token, int status)
+void sl_call_complete(void *context, uint64_t token, int status)
 {
     struct sl_call *call = context;
     const char *message = status == 0       ? "done"
@@ -193,8 +194,8 @@ void sl_call_done(void *context, uint64_t token, int status)
     if (call->session != NULL) {
         queue_status_line(call->session, status, message, call->result);
         call->session->source.due_ns = 0;
-        end_watch(call);
-        detach_call(call);
+        stop_kv_watch(call);
+        detach_call_from_session(call);
     }
     free_call(call);
 }
@@ -202,7 +203,7 @@ void sl_call_done(void *context, uint64_t token, int status)
 void sl_call_schedule_retry(struct sl_call *call, uint64_t delay_ns)
 {
     if (call->session == NULL) {
-        sl_call_done(call, 0, -ECANCELED);
+        sl_call_complete(call, 0, -ECANCELED);
         return;
     }
     call->is_pending = false;
@@ -212,8 +213,10 @@ void sl_call_schedule_retry(struct sl_call *call, uint64_t delay_ns)
 
 /* ---- Handler API ---- */
 
-/* A random number identifies this process, because neither its pid nor the time can: a container
- * starts with the same pid, and a clock may be set back. */
+/*
+ * Identify this process by a random number. The PID and start time are not unique, because
+ * containers reuse PIDs and the clock can be set back.
+ */
 uint32_t sl_control_instance_id(void)
 {
     static uint32_t instance_id;
@@ -255,7 +258,7 @@ int sl_call_set_result(struct sl_call *call, json_t *result)
 int sl_call_start_kv_watch(struct sl_call *call)
 {
     struct sl_node_watch *watch = NULL;
-    end_watch(call);
+    stop_kv_watch(call);
     if (!call->is_admin && call->session->readers->watches == SL_WATCHES_MAX / 2)
         return sl_call_fail(
             call, EMFILE, "read-only clients have too many watches open; close one and try again");
@@ -303,7 +306,7 @@ void sl_call_write_stream(struct sl_call *call, const void *bytes, size_t count)
 
 int sl_call_submit(struct sl_call *call, sl_command_run_fn run, const void *arguments, size_t bytes)
 {
-    const struct sl_command command = {run, arguments, (uint32_t)bytes, sl_call_done, call, 0};
+    const struct sl_command command = {run, arguments, (uint32_t)bytes, sl_call_complete, call, 0};
     const int error = call->node->submit(call->node->context, &command);
     return error != 0 ? error : SL_CALL_PENDING;
 }
@@ -350,86 +353,91 @@ static int parse_request(struct sl_call *call, const char *line, size_t bytes)
     return call->request->needs_admin && !call->is_admin ? -EACCES : 0;
 }
 
-/* Move the current call to the pipeline, if possible, so that the next request can start. */
-static bool try_move_call_to_pipeline(struct sl_control_session *s)
+/*
+ * Move the current call to the list of in-flight writes, so that the next request can start. Return
+ * false if this type of request cannot be pipelined or the list is full.
+ */
+static bool try_move_call_to_pipeline(struct sl_control_session *session)
 {
-    if (!s->call->request->is_routine || *s->pipelined_count == SL_CALL_PIPELINE_MAX)
+    if (!session->call->request->can_pipeline || *session->pipelined_count == SL_CALL_PIPELINE_MAX)
         return false;
-    LIST_INSERT_HEAD(&s->pipeline, s->call, link);
-    ++*s->pipelined_count;
-    s->call = NULL;
+    LIST_INSERT_HEAD(&session->pipeline, session->call, link);
+    ++*session->pipelined_count;
+    session->call = NULL;
     return true;
 }
 
 /*
- * Run the current request. While earlier writes are pipelined, only another routine write may
- * start, so that reads see the effects of those writes. If such a write fails immediately, rerun it
- * later to keep the replies in order.
+ * Run the handler of the current request. While earlier writes are in flight, only another
+ * pipelined write may start, so that reads see the effects of those writes. If the new write fails
+ * immediately, rerun it later to keep the replies in order.
  */
-static enum step run_handler(struct sl_control_session *s)
+static enum step run_handler(struct sl_control_session *session)
 {
-    const bool is_behind = !LIST_EMPTY(&s->pipeline);
-    const int error = s->call->parse_error;
-    if (is_behind && (error != 0 || !s->call->request->is_routine))
+    const bool has_writes_in_flight = !LIST_EMPTY(&session->pipeline);
+    const int error = session->call->parse_error;
+    if (has_writes_in_flight && (error != 0 || !session->call->request->can_pipeline))
         return STEP_WAIT;
-    if (s->call->retry_ns != 0 && sl_loop_now_ns() < s->call->retry_ns)
+    if (session->call->retry_ns != 0 && sl_loop_now_ns() < session->call->retry_ns)
         return STEP_WAIT;
-    s->call->retry_ns = 0;
-    const int status = error != 0 ? error : s->call->request->run(s->call);
-    if (s->call == NULL) /* the call completed synchronously */
+    session->call->retry_ns = 0;
+    const int status = error != 0 ? error : session->call->request->run(session->call);
+    if (session->call == NULL) /* the call completed synchronously */
         return STEP_AGAIN;
-    if (is_behind && status < 0)
+    if (has_writes_in_flight && status < 0)
         return STEP_WAIT;
-    s->call->is_first = false;
-    s->call->is_pending = status == SL_CALL_PENDING && s->call->retry_ns == 0;
-    if (s->call->is_pending && try_move_call_to_pipeline(s))
+    session->call->is_first = false;
+    session->call->is_pending = status == SL_CALL_PENDING && session->call->retry_ns == 0;
+    if (session->call->is_pending && try_move_call_to_pipeline(session))
         return STEP_NEXT;
     if (status <= 0)
-        sl_call_done(s->call, 0, status);
+        sl_call_complete(session->call, 0, status);
     return status > SL_CALL_MORE ? STEP_WAIT : STEP_AGAIN;
 }
 
 /* Start a call for the request line in the first `bytes` of the input buffer. */
-static enum step start_call(struct sl_control_session *s, size_t bytes)
+static enum step start_call(struct sl_control_session *session, size_t bytes)
 {
-    s->call = malloc(sizeof(*s->call));
-    if (s->call == NULL)
+    session->call = malloc(sizeof(*session->call));
+    if (session->call == NULL)
         return STEP_CLOSE;
-    *s->call = (struct sl_call){.node = s->node,
-                                .is_admin = s->is_admin,
-                                .is_first = true,
-                                .session = s,
-                                .uid = s->uid,
-                                .pid = s->pid};
-    s->call->parse_error = parse_request(s->call, s->in, bytes);
-    s->in_bytes -= bytes;
-    memmove(s->in, s->in + bytes, s->in_bytes);
-    s->has_request = true;
-    return run_handler(s);
+    *session->call = (struct sl_call){.node = session->node,
+                                      .is_admin = session->is_admin,
+                                      .is_first = true,
+                                      .session = session,
+                                      .uid = session->uid,
+                                      .pid = session->pid};
+    session->call->parse_error = parse_request(session->call, session->in, bytes);
+    session->in_bytes -= bytes;
+    memmove(session->in, session->in + bytes, session->in_bytes);
+    session->has_request = true;
+    return run_handler(session);
 }
 
-static enum step read_request(struct sl_control_session *s)
+static enum step read_request(struct sl_control_session *session)
 {
     const char *end;
-    while ((end = memchr(s->in, '\n', s->in_bytes)) == NULL && s->in_bytes < sizeof(s->in)) {
+    while ((end = memchr(session->in, '\n', session->in_bytes)) == NULL &&
+           session->in_bytes < sizeof(session->in)) {
         const ssize_t got =
-            sl_local_peer_receive(s->source.fd, s->in + s->in_bytes, sizeof(s->in) - s->in_bytes);
+            sl_local_peer_receive(session->source.fd, session->in + session->in_bytes,
+                                  sizeof(session->in) - session->in_bytes);
         /*
          * At end of input, wait for the pipelined writes, because the client may still read
          * replies.
          */
-        if (got == 0 && !LIST_EMPTY(&s->pipeline))
+        if (got == 0 && !LIST_EMPTY(&session->pipeline))
             return STEP_WAIT;
         if (got <= 0)
             return got == -EAGAIN ? STEP_READ : STEP_CLOSE;
-        s->in_bytes += (size_t)got;
+        session->in_bytes += (size_t)got;
     }
     if (end != NULL)
-        return start_call(s, (size_t)(end + 1 - s->in));
-    if (!LIST_EMPTY(&s->pipeline))
+        return start_call(session, (size_t)(end + 1 - session->in));
+    if (!LIST_EMPTY(&session->pipeline))
         return STEP_WAIT;
-    s->end = SL_CONTROL_END_PROTOCOL;
-    queue_status_line(s, -EMSGSIZE, "the request line is too long", NULL);
+    session->end = SL_CONTROL_END_PROTOCOL;
+    queue_status_line(session, -EMSGSIZE, "the request line is too long", NULL);
     return STEP_AGAIN;
 }
 
@@ -447,53 +455,56 @@ static bool has_missed_events(const struct sl_call *call)
 }
 
 /* Flush before running a handler, so that a stalled client buffers at most one batch of output. */
-static enum step process_session(struct sl_control_session *s)
+static enum step process_session(struct sl_control_session *session)
 {
     enum step step = STEP_WAIT;
-    if (s->call != NULL && has_missed_events(s->call))
-        s->end = SL_CONTROL_END_SLOW;
-    int error = s->end > SL_CONTROL_END_PROTOCOL ? -ECANCELED : flush_output(s);
-    if (error == 0 && s->end != SL_CONTROL_OPEN)
+    if (session->call != NULL && has_missed_events(session->call))
+        session->end = SL_CONTROL_END_SLOW;
+    int error = session->end > SL_CONTROL_END_PROTOCOL ? -ECANCELED : flush_output(session);
+    if (error == 0 && session->end != SL_CONTROL_OPEN)
         return STEP_CLOSE;
-    if (error == 0 && (s->call == NULL || !s->call->is_pending || try_move_call_to_pipeline(s))) {
-        step = s->call != NULL ? run_handler(s) : read_request(s);
+    if (error == 0 && (session->call == NULL || !session->call->is_pending ||
+                       try_move_call_to_pipeline(session))) {
+        step = session->call != NULL ? run_handler(session) : read_request(session);
         while (step == STEP_NEXT)
-            step = read_request(s);
-        error = s->end == SL_CONTROL_END_MEMORY ? -ENOMEM : flush_output(s);
+            step = read_request(session);
+        error = session->end == SL_CONTROL_END_MEMORY ? -ENOMEM : flush_output(session);
     }
     return error == 0 ? step : error == -EAGAIN ? STEP_WRITE : STEP_CLOSE;
 }
 
-bool sl_control_session_serve(struct sl_control_session *s, short ready, uint32_t unread_ms)
+bool sl_control_session_serve(struct sl_control_session *session, short ready, uint32_t unread_ms)
 {
-    const enum step step = process_session(s);
-    if (step == STEP_CLOSE || (sl_control_session_is_busy(s) && (ready & (POLLHUP | POLLERR)) != 0))
+    const enum step step = process_session(session);
+    if (step == STEP_CLOSE ||
+        (sl_control_session_is_busy(session) && (ready & (POLLHUP | POLLERR)) != 0))
         return false;
-    if (step == STEP_WRITE && s->call != NULL)
-        s->call->is_lagging = true;
-    const bool is_unread = step == STEP_WRITE && (s->call == NULL || !s->call->is_stream);
-    if (s->has_request && !is_unread)
-        s->deadline_ns = UINT64_MAX;
-    else if (s->deadline_ns == UINT64_MAX)
-        s->deadline_ns = sl_loop_now_ns() + unread_ms * 1000000ull;
-    s->source.due_ns = step == STEP_AGAIN ? 0 : s->deadline_ns;
-    if (step == STEP_WAIT && s->call != NULL && s->call->retry_ns != 0)
-        s->source.due_ns = s->call->retry_ns;
-    s->source.events = step == STEP_READ ? POLLIN : step == STEP_WRITE ? POLLOUT : 0;
-    s->source.run_on_wakeup = s->call != NULL;
+    if (step == STEP_WRITE && session->call != NULL)
+        session->call->is_lagging = true;
+    const bool is_unread =
+        step == STEP_WRITE && (session->call == NULL || !session->call->is_stream);
+    if (session->has_request && !is_unread)
+        session->deadline_ns = UINT64_MAX;
+    else if (session->deadline_ns == UINT64_MAX)
+        session->deadline_ns = sl_loop_now_ns() + unread_ms * 1000000ull;
+    session->source.due_ns = step == STEP_AGAIN ? 0 : session->deadline_ns;
+    if (step == STEP_WAIT && session->call != NULL && session->call->retry_ns != 0)
+        session->source.due_ns = session->call->retry_ns;
+    session->source.events = step == STEP_READ ? POLLIN : step == STEP_WRITE ? POLLOUT : 0;
+    session->source.run_on_wakeup = session->call != NULL;
     return true;
 }
 
-void sl_control_session_close(struct sl_control_session *s)
+void sl_control_session_close(struct sl_control_session *session)
 {
-    if (s->end == SL_CONTROL_OPEN)
-        flush_output(s);
-    while (!LIST_EMPTY(&s->pipeline))
-        detach_call(LIST_FIRST(&s->pipeline));
-    if (s->call != NULL && s->call->is_pending)
-        detach_call(s->call);
-    else if (s->call != NULL)
-        free_call(s->call);
-    sl_local_peer_close(s->source.fd);
-    free(s->out);
+    if (session->end == SL_CONTROL_OPEN)
+        flush_output(session);
+    while (!LIST_EMPTY(&session->pipeline))
+        detach_call_from_session(LIST_FIRST(&session->pipeline));
+    if (session->call != NULL && session->call->is_pending)
+        detach_call_from_session(session->call);
+    else if (session->call != NULL)
+        free_call(session->call);
+    sl_local_peer_close(session->source.fd);
+    free(session->out);
 }

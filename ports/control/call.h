@@ -27,7 +27,7 @@ __BEGIN_DECLS
 enum {
     SL_CALL_MORE = 1, /* call again once the queued output has been sent */
     SL_CALL_WAIT,     /* call again when the node signals an update */
-    SL_CALL_PENDING,  /* sl_call_done() ends the call, maybe before the handler returns */
+    SL_CALL_PENDING,  /* sl_call_complete() ends the call, maybe before the handler returns */
 };
 
 /* A request in progress. */
@@ -51,7 +51,7 @@ struct sl_call {
     bool is_lagging; /* set when the client's socket is full; cleared by the handler */
     struct sl_event_cursor lookahead;
     uint64_t skip_messages_before; /* message events with a lower sequence number are dropped */
-    struct sl_soft_query query;
+    struct sl_kv_query query;
     struct sl_node_watch *watch; /* released with the call */
     struct sl_capture *capture;  /* released with the call */
 
@@ -70,9 +70,11 @@ struct sl_request {
     const char *name; /* NULL ends a table */
     bool needs_admin; /* rejected for read-only clients; calls are logged */
     int (*run)(struct sl_call *call);
-    /* A frequent write, which is pipelined and logged only at level debug. Its function must either
-     * return the result of sl_call_submit() or fail without side effects. */
-    bool is_routine;
+    /*
+     * Set for frequent writes, which are pipelined and logged only at debug level. The handler must
+     * either return the result of sl_call_submit() or fail without side effects.
+     */
+    bool can_pipeline;
 };
 
 extern const struct sl_request sl_node_requests[], sl_state_requests[];
@@ -90,7 +92,10 @@ void sl_call_send_item(struct sl_call *call, json_t *item);
 /* Set the call's result. Return 0, or -ENOMEM if `result` is NULL. */
 int sl_call_set_result(struct sl_call *call, json_t *result);
 
-/* Return the handler status for a query for SL_CALL_ITEMS items that returned `count`. */
+/*
+ * Convert the item count (or -errno) of one page to a handler status. A full page yields
+ * SL_CALL_MORE.
+ */
 static inline int sl_call_page_status(int count)
 {
     return count < 0 ? count : count == SL_CALL_ITEMS ? SL_CALL_MORE : 0;
@@ -111,10 +116,10 @@ int sl_call_submit(struct sl_call *call, sl_command_run_fn run, const void *argu
                    size_t bytes);
 
 /* Complete and free a call. Can be used as an sl_command_done_fn. */
-void sl_call_done(void *call, uint64_t token, int status);
+void sl_call_complete(void *call, uint64_t token, int status);
 
 /**
- * Run a pending call's request again later, instead of ending it with sl_call_done().
+ * Run a pending call's request again later, instead of ending it with sl_call_complete().
  *
  * @param call
  *   The call. It is freed if its client has disconnected.

@@ -114,7 +114,7 @@ int sl_control_receive(struct sl_control_client *client, json_t **line)
     if (json_object_get(object, "ok") == NULL)
         return 1;
     client->refusal =
-        sl_json_flag(object, "ok") ? 0 : parse_errno_name(sl_json_text(object, "error"));
+        sl_json_get_bool(object, "ok") ? 0 : parse_errno_name(sl_json_get_text(object, "error"));
     SL_JSON_COPY(client->errbuf, object, "text");
     json_object_del(object, "ok");
     return 0;
@@ -166,8 +166,8 @@ int sl_control_client_open(struct sl_control_client *client, const char *path, u
         error = sl_control_transact(client, "hello", NULL, NULL, &hello);
     if (error == 0)
         error = -client->refusal;
-    client->pid = (uint32_t)sl_json_number(hello, "pid");
-    client->instance_id = (uint32_t)sl_json_number(hello, "instance_id");
+    client->pid = (uint32_t)sl_json_get_u64(hello, "pid");
+    client->instance_id = (uint32_t)sl_json_get_u64(hello, "instance_id");
     if (error != 0)
         sl_control_client_close(client);
     return error;

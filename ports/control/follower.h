@@ -13,7 +13,7 @@
 struct sl_follower {
     /* Resume position, preserved across follower restarts: */
     uint64_t last;        /* sequence number of the last handled event; also read by the node */
-    uint32_t instance_id; /* node instance that `last` refers to, or 0 */
+    uint32_t instance_id; /* daemon instance that assigned the sequence number, or 0 */
     /* Written by the follower, and read by the hook and the node: */
     int32_t pid;
     int32_t group;     /* process group of the running handler, or 0; also cleared by the hook */

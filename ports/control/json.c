@@ -13,7 +13,7 @@
 #include "lib/api/limits.h"
 #include "ports/os/plain_text.h"
 
-/* ---- writing ---- */
+/* ---- Writing ---- */
 
 json_t *sl_json_from_text(const char *text)
 {
@@ -88,7 +88,7 @@ void sl_json_set_bytes(json_t *object, const char *name, const void *bytes, size
                         is_text ? json_null() : sl_json_encode_base64(bytes, count));
 }
 
-/* ---- reading ---- */
+/* ---- Reading ---- */
 
 ssize_t sl_json_decode_base64(const json_t *string, void *out, size_t size)
 {
@@ -106,7 +106,7 @@ ssize_t sl_json_decode_base64(const json_t *string, void *out, size_t size)
     return (ssize_t)count;
 }
 
-ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t size)
+ssize_t sl_json_get_bytes(const json_t *object, const char *name, void *out, size_t size)
 {
     const bool has_text = sl_json_has_field(object, name),
                is_encoded = sl_json_has_field(object, "base64");
@@ -122,7 +122,7 @@ ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t 
     return (ssize_t)length;
 }
 
-const char *sl_json_text(const json_t *object, const char *name)
+const char *sl_json_get_text(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
     return text != NULL ? text : "";
@@ -130,7 +130,7 @@ const char *sl_json_text(const json_t *object, const char *name)
 
 bool sl_json_field_equals(const json_t *object, const char *name, const char *text)
 {
-    return strcmp(sl_json_text(object, name), text) == 0;
+    return strcmp(sl_json_get_text(object, name), text) == 0;
 }
 
 bool sl_json_has_field(const json_t *object, const char *name)
@@ -139,25 +139,25 @@ bool sl_json_has_field(const json_t *object, const char *name)
     return value != NULL && !json_is_null(value);
 }
 
-bool sl_json_flag(const json_t *object, const char *name)
+bool sl_json_get_bool(const json_t *object, const char *name)
 {
     return json_is_true(json_object_get(object, name));
 }
 
-uint64_t sl_json_number(const json_t *object, const char *name)
+uint64_t sl_json_get_u64(const json_t *object, const char *name)
 {
     return (uint64_t)json_integer_value(json_object_get(object, name));
 }
 
-uint64_t sl_json_id(const json_t *object, const char *name)
+uint64_t sl_json_get_id(const json_t *object, const char *name)
 {
-    return strtoull(sl_json_text(object, name), NULL, 16);
+    return strtoull(sl_json_get_text(object, name), NULL, 16);
 }
 
-struct sl_endpoint sl_json_endpoint(const json_t *object, const char *name)
+struct sl_endpoint sl_json_get_endpoint(const json_t *object, const char *name)
 {
     char address[INET6_ADDRSTRLEN] = "";
-    const char *text = sl_json_text(object, name), *colon = strrchr(text, ':');
+    const char *text = sl_json_get_text(object, name), *colon = strrchr(text, ':');
     struct sl_endpoint e = {.port = colon != NULL ? (uint16_t)strtoul(colon + 1, NULL, 10) : 0};
     uint8_t v4[4];
     if (sscanf(text, "[%45[^]]", address) == 1 && inet_pton(AF_INET6, address, e.ip) == 1)
@@ -169,7 +169,7 @@ struct sl_endpoint sl_json_endpoint(const json_t *object, const char *name)
 
 void sl_json_copy_text_field(char *out, size_t out_bytes, const json_t *object, const char *name)
 {
-    const char *text = sl_json_text(object, name);
+    const char *text = sl_json_get_text(object, name);
     const size_t bytes = strnlen(text, out_bytes - 1);
     memcpy(out, text, bytes);
     out[bytes] = '\0';
@@ -179,8 +179,8 @@ static int compare_by_fields(const void *a, const void *b, void *names)
 {
     int order = 0;
     for (const char **name = names; order == 0 && *name != NULL; name++)
-        order = strcmp(sl_json_text(*(json_t *const *)a, *name),
-                       sl_json_text(*(json_t *const *)b, *name));
+        order = strcmp(sl_json_get_text(*(json_t *const *)a, *name),
+                       sl_json_get_text(*(json_t *const *)b, *name));
     return order;
 }
 

@@ -52,17 +52,17 @@ void sl_json_set_bytes(json_t *object, const char *name, const void *bytes, size
  * Decode the output of sl_json_set_bytes(). Return the length, which is 0 if neither field is set.
  * Return -EINVAL if a field is malformed, both are set, or the data exceeds `size`.
  */
-ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t size);
+ssize_t sl_json_get_bytes(const json_t *object, const char *name, void *out, size_t size);
 
 /* Return a string field. The pointer is valid for as long as `object` is. */
-const char *sl_json_text(const json_t *object, const char *name);
+const char *sl_json_get_text(const json_t *object, const char *name);
 bool sl_json_field_equals(const json_t *object, const char *name, const char *text);
 /* Return true if the field exists and is not JSON null. */
 bool sl_json_has_field(const json_t *object, const char *name);
-bool sl_json_flag(const json_t *object, const char *name);
-uint64_t sl_json_number(const json_t *object, const char *name);
-uint64_t sl_json_id(const json_t *object, const char *name);
-struct sl_endpoint sl_json_endpoint(const json_t *object, const char *name);
+bool sl_json_get_bool(const json_t *object, const char *name);
+uint64_t sl_json_get_u64(const json_t *object, const char *name);
+uint64_t sl_json_get_id(const json_t *object, const char *name);
+struct sl_endpoint sl_json_get_endpoint(const json_t *object, const char *name);
 
 /* Copy a string field into a buffer, truncating it if necessary. */
 void sl_json_copy_text_field(char *out, size_t out_bytes, const json_t *object, const char *name);

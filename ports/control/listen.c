@@ -22,7 +22,7 @@
 #include "ports/os/log.h"
 #include "ports/os/socket_file.h"
 
-/* ---- rights ---- */
+/* ---- Rights ---- */
 
 bool sl_control_user_is_admin(const struct sl_control_rights *rights, uid_t user,
                               const gid_t *groups, size_t count)
@@ -45,9 +45,10 @@ static bool has_supplementary_admin_group(const struct sl_control_rights *rights
      */
     getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &bytes);
     gid_t *groups = malloc(bytes + sizeof(*groups));
-    bool has = groups != NULL && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &bytes) == 0;
+    bool has_groups =
+        groups != NULL && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &bytes) == 0;
     bool allowed =
-        sl_control_user_is_admin(rights, user, groups, has ? bytes / sizeof(*groups) : 0);
+        sl_control_user_is_admin(rights, user, groups, has_groups ? bytes / sizeof(*groups) : 0);
     free(groups);
     return allowed;
 }
@@ -59,7 +60,7 @@ bool sl_control_peer_is_admin(const struct sl_control_rights *rights, int fd)
            has_supplementary_admin_group(rights, peer.uid, fd);
 }
 
-/* ---- the socket and its file ---- */
+/* ---- Socket and its file ---- */
 
 #define BACKLOG         256
 #define READ_GROUP      "starling-read" /* also used in the starling-web systemd unit */
@@ -160,13 +161,13 @@ static int set_file_permissions(const struct sl_control_socket_config *config, g
 {
     char name[32];
     snprintf(name, sizeof(name), "/proc/self/fd/%d", fd);
-    const int served = sl_socket_file_connect(name, SOCK_STREAM);
-    if (served >= 0)
-        sl_local_peer_close(served);
-    if (served == -ENOENT)
+    const int probe_fd = sl_socket_file_connect(name, SOCK_STREAM);
+    if (probe_fd >= 0)
+        sl_local_peer_close(probe_fd);
+    if (probe_fd == -ENOENT)
         return log_failure(config->path, "set its permissions because /proc is unavailable",
                            ENOENT);
-    if ((served != -ECONNREFUSED && served != -EACCES) || fstat(fd, file) != 0 ||
+    if ((probe_fd != -ECONNREFUSED && probe_fd != -EACCES) || fstat(fd, file) != 0 ||
         file->st_uid != geteuid() || file->st_nlink != 1)
         return log_failure(config->path, "use a file that another process has replaced", EEXIST);
     if (group != (gid_t)-1 && chown(name, (uid_t)-1, group) != 0)
@@ -177,34 +178,37 @@ static int set_file_permissions(const struct sl_control_socket_config *config, g
     return 0;
 }
 
-/* bind() gives the file the socket's mode. listen() comes last, so that no client connects before
- * the file has its group. */
-static int bind_and_listen(struct sl_control_listener *l,
+/*
+ * Bind, set the file's permissions, and listen. Call fchmod() first, because bind() creates the
+ * file with the socket's mode. Call listen() last, so that no client connects before the group is
+ * set.
+ */
+static int bind_and_listen(struct sl_control_listener *listener,
                            const struct sl_control_socket_config *config)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    strcpy(address.sun_path, l->path);
+    strcpy(address.sun_path, listener->path);
     struct stat file = {.st_ino = 0};
     gid_t group, admins;
     int error = find_groups(config, &group, &admins);
     if (error)
         return error;
-    if (fchmod(l->fd, config->mode) != 0 ||
-        bind(l->fd, (struct sockaddr *)&address, sizeof(address)) != 0)
-        return log_failure(l->path, "bind", errno);
-    const int found = sl_socket_file_open_path_job(l->path, NULL);
+    if (fchmod(listener->fd, config->mode) != 0 ||
+        bind(listener->fd, (struct sockaddr *)&address, sizeof(address)) != 0)
+        return log_failure(listener->path, "bind", errno);
+    const int found = sl_socket_file_open_path_job(listener->path, NULL);
     if (found < 0)
-        return log_failure(l->path, "reopen its file", -found);
+        return log_failure(listener->path, "reopen its file", -found);
     error = set_file_permissions(config, group, found, &file);
     close(found);
-    if (error == 0 && sl_local_peer_listen(l->fd, BACKLOG) != 0)
-        error = log_failure(l->path, "listen", errno);
+    if (error == 0 && sl_local_peer_listen(listener->fd, BACKLOG) != 0)
+        error = log_failure(listener->path, "listen", errno);
     if (error != 0 && error != -EEXIST)
-        unlink(l->path);
-    l->device = file.st_dev;
-    l->inode = file.st_ino;
-    l->rights = (struct sl_control_rights){.owner = geteuid(),
-                                           .admins = admins != (gid_t)-1 ? admins : file.st_gid};
+        unlink(listener->path);
+    listener->device = file.st_dev;
+    listener->inode = file.st_ino;
+    listener->rights = (struct sl_control_rights){
+        .owner = geteuid(), .admins = admins != (gid_t)-1 ? admins : file.st_gid};
     return error;
 }
 
@@ -213,17 +217,17 @@ static int bind_and_listen(struct sl_control_listener *l,
  * other threads. The directory is never removed, since a container that mounted it would keep the
  * deleted one. Return 0 or -errno.
  */
-static int make_directory(const struct sl_control_listener *l)
+static int make_directory(const struct sl_control_listener *listener)
 {
     char path[PATH_BYTES];
-    const char *directory = dirname(strcpy(path, l->path));
+    const char *directory = dirname(strcpy(path, listener->path));
     if (access(directory, F_OK) == 0)
         return 0;
     mode_t mask = umask(0022);
     const int failure = mkdir(directory, 0755) == 0 ? 0 : errno;
     umask(mask);
     if (failure != 0 && failure != EEXIST)
-        return log_failure(l->path, "create its directory", failure);
+        return log_failure(listener->path, "create its directory", failure);
     return 0;
 }
 
@@ -232,32 +236,33 @@ static int make_directory(const struct sl_control_listener *l)
  * socket between bind() and listen(). Return the lock's descriptor, or -errno. -EPERM means that
  * another user owns the lock file; the caller then continues without a lock.
  */
-static int lock_socket(const struct sl_control_listener *l, char name[LOCK_BYTES])
+static int lock_socket(const struct sl_control_listener *listener, char name[LOCK_BYTES])
 {
-    snprintf(name, LOCK_BYTES, "%s.lock", l->path);
+    snprintf(name, LOCK_BYTES, "%s.lock", listener->path);
     struct sl_process_name holder;
     int fd = sl_lock_file_acquire(name, LOCK_TIMEOUT_MS, &holder);
     if (fd == -EBUSY)
         SL_LOG(SL_LOG_ERROR,
                "control socket %s: %s has held %s for %d s; stop that process, or choose another "
                "path with [control] socket",
-               l->path, holder.text, name, LOCK_TIMEOUT_MS / 1000);
+               listener->path, holder.text, name, LOCK_TIMEOUT_MS / 1000);
     else if (fd < 0 && fd != -EPERM)
-        return log_failure(l->path, "lock it", -fd);
+        return log_failure(listener->path, "lock it", -fd);
     return fd;
 }
 
-int sl_control_listen(struct sl_control_listener *l, const struct sl_control_socket_config *config)
+int sl_control_listen(struct sl_control_listener *listener,
+                      const struct sl_control_socket_config *config)
 {
     const char *path = config->path;
-    memset(l, 0, sizeof(*l));
-    l->fd = -1;
-    if (*path == '\0' || strlen(path) >= sizeof(l->path))
+    memset(listener, 0, sizeof(*listener));
+    listener->fd = -1;
+    if (*path == '\0' || strlen(path) >= sizeof(listener->path))
         return log_failure(path, "bind to the path", ENAMETOOLONG);
-    memcpy(l->path, path, strlen(path) + 1);
+    memcpy(listener->path, path, strlen(path) + 1);
     char name[LOCK_BYTES];
-    int error = make_directory(l);
-    int lock = error == 0 ? lock_socket(l, name) : error;
+    int error = make_directory(listener);
+    int lock = error == 0 ? lock_socket(listener, name) : error;
     if (lock < 0 && lock != -EPERM)
         return lock;
     char errbuf[SL_SOCKET_FILE_ERRBUF_SIZE];
@@ -267,16 +272,16 @@ int sl_control_listen(struct sl_control_listener *l, const struct sl_control_soc
                "control socket %s: %s; clear the path, or choose another with [control] socket",
                path, errbuf);
     } else {
-        l->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-        error =
-            l->fd < 0 ? log_failure(path, "create a socket", errno) : bind_and_listen(l, config);
+        listener->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+        error = listener->fd < 0 ? log_failure(path, "create a socket", errno)
+                                 : bind_and_listen(listener, config);
     }
     if (lock >= 0)
         sl_lock_file_release(name, lock);
     if (error) {
-        if (l->fd >= 0)
-            close(l->fd);
-        l->fd = -1;
+        if (listener->fd >= 0)
+            close(listener->fd);
+        listener->fd = -1;
     }
     return error;
 }
@@ -291,7 +296,7 @@ static int create_socket_job(const char *path, const void *config)
     return error != 0 ? error : fresh.fd;
 }
 
-void sl_control_listen_add_jobs(const struct sl_control_socket_config *config)
+void sl_control_register_broker_jobs(const struct sl_control_socket_config *config)
 {
     sl_broker_add_job(sl_socket_file_open_path_job, config->path, NULL);
     sl_broker_add_job(create_socket_job, config->path, config);
@@ -310,36 +315,36 @@ static int stat_socket_file(const char *path, struct stat *file)
     return close(fd);
 }
 
-bool sl_control_listener_is_reachable(const struct sl_control_listener *l)
+bool sl_control_listener_is_reachable(const struct sl_control_listener *listener)
 {
     struct stat file;
-    return stat_socket_file(l->path, &file) == 0 && file.st_dev == l->device &&
-           file.st_ino == l->inode;
+    return stat_socket_file(listener->path, &file) == 0 && file.st_dev == listener->device &&
+           file.st_ino == listener->inode;
 }
 
-int sl_control_listener_reopen(struct sl_control_listener *l,
+int sl_control_listener_reopen(struct sl_control_listener *listener,
                                const struct sl_control_socket_config *config)
 {
     struct stat file = {.st_ino = 0};
-    const int fd = sl_broker_run_job(create_socket_job, l->path, config);
+    const int fd = sl_broker_run_job(create_socket_job, listener->path, config);
     if (fd < 0)
         return fd;
     /* Call listen() again, so that SO_PEERCRED shows clients this process instead of the broker. */
     (void)listen(fd, BACKLOG);
-    (void)stat_socket_file(l->path, &file);
-    close(l->fd);
-    l->fd = fd;
-    l->device = file.st_dev;
-    l->inode = file.st_ino;
+    (void)stat_socket_file(listener->path, &file);
+    close(listener->fd);
+    listener->fd = fd;
+    listener->device = file.st_dev;
+    listener->inode = file.st_ino;
     return 0;
 }
 
-void sl_control_listener_close(struct sl_control_listener *l)
+void sl_control_listener_close(struct sl_control_listener *listener)
 {
-    if (l->fd < 0)
+    if (listener->fd < 0)
         return;
-    if (sl_control_listener_is_reachable(l))
-        (void)sl_broker_run_job(sl_socket_file_remove, l->path, NULL);
-    close(l->fd);
-    l->fd = -1;
+    if (sl_control_listener_is_reachable(listener))
+        (void)sl_broker_run_job(sl_socket_file_remove, listener->path, NULL);
+    close(listener->fd);
+    listener->fd = -1;
 }

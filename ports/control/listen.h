@@ -63,7 +63,7 @@ int sl_control_listener_reopen(struct sl_control_listener *listener,
                                const struct sl_control_socket_config *config);
 
 /* Register the broker jobs (ports/os/broker.h) that find, create, and remove the socket file. */
-void sl_control_listen_add_jobs(const struct sl_control_socket_config *config);
+void sl_control_register_broker_jobs(const struct sl_control_socket_config *config);
 
 /* Close the socket and remove its file, unless the file has been replaced. */
 void sl_control_listener_close(struct sl_control_listener *listener);

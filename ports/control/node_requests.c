@@ -22,7 +22,7 @@
 
 #define DRAIN_POLL_NS 20000000ull /* poll interval while a drain waits for a VIP handover */
 
-/* ---- the node ---- */
+/* ---- Node ---- */
 
 static int handle_hello(struct sl_call *call)
 {
@@ -35,12 +35,12 @@ static int handle_info(struct sl_call *call)
 {
     struct sl_node_info node = {0};
     const int error = call->node->info(call->node->context, &node);
-    return error != 0 ? error : sl_call_set_result(call, sl_info_json(&node));
+    return error != 0 ? error : sl_call_set_result(call, sl_info_to_json(&node));
 }
 
 static void send_metric(void *call, const struct sl_metric *metric)
 {
-    sl_call_send_item(call, sl_metric_json(metric));
+    sl_call_send_item(call, sl_metric_to_json(metric));
 }
 
 static int handle_stats(struct sl_call *call)
@@ -92,7 +92,7 @@ static void complete_set_service(void *context, uint64_t token, int status)
                      "add --force",
                      node.needed_for[0] != '\0' ? node.needed_for : "one of this node's groups");
     }
-    sl_call_done(call, token, status);
+    sl_call_complete(call, token, status);
 }
 
 static int handle_set_service(struct sl_call *call)
@@ -126,11 +126,12 @@ static json_t *split_to_json_array(const char *keys)
 
 static void complete_reload(void *call, const struct sl_node_reloaded *r)
 {
-    sl_call_done(call, 0,
-                 r->error[0] != '\0'
-                     ? sl_call_fail(call, EINVAL, "%s", r->error)
-                     : sl_call_set_result(
-                           call, json_pack("{s:o, s:o}", "applied", split_to_json_array(r->applied),
+    sl_call_complete(
+        call, 0,
+        r->error[0] != '\0'
+            ? sl_call_fail(call, EINVAL, "%s", r->error)
+            : sl_call_set_result(call,
+                                 json_pack("{s:o, s:o}", "applied", split_to_json_array(r->applied),
                                            "needs_restart", split_to_json_array(r->waiting))));
 }
 
@@ -142,7 +143,7 @@ static int handle_reload(struct sl_call *call)
     return error != 0 ? error : SL_CALL_PENDING;
 }
 
-/* ---- joining and leaving ---- */
+/* ---- Joining and leaving ---- */
 
 static int handle_join(struct sl_call *call)
 {
@@ -185,22 +186,23 @@ static int handle_leave(struct sl_call *call)
                                           : sl_call_submit(call, sl_command_leave, NULL, 0);
 }
 
-static int run_removal(struct sl_engine *engine, uint64_t now_ns, const void *name, uint32_t bytes)
+static int run_remove_member(struct sl_engine *engine, uint64_t now_ns, const void *name,
+                             uint32_t bytes)
 {
     return sl_engine_remove_member(engine, now_ns, name, bytes);
 }
 
 static int handle_remove(struct sl_call *call)
 {
-    const char *name = sl_json_text(call->arguments, "name");
+    const char *name = sl_json_get_text(call->arguments, "name");
     /* Reject an invalid name early, so that it never reaches the log. */
     if (!sl_name_is_valid(name, strlen(name)))
         return -EILSEQ;
     snprintf(call->text, sizeof(call->text), "remove '%s'", name);
-    return sl_call_submit(call, run_removal, name, strlen(name));
+    return sl_call_submit(call, run_remove_member, name, strlen(name));
 }
 
-/* ---- members ---- */
+/* ---- Members ---- */
 
 struct filter {
     const char *id, *name, *status, *zone; /* NULL matches any value */
@@ -215,21 +217,22 @@ static int parse_filter(struct sl_call *call, struct filter *f)
                                  &f->name, "status", &f->status, "zone", &f->zone, "tags", &f->tags,
                                  "up", &f->is_up, "unresponsive", &f->is_silent) != 0)
         return -EBADMSG;
-    f->or_unhealthy = sl_json_flag(call->arguments, "or_unhealthy");
+    f->or_unhealthy = sl_json_get_bool(call->arguments, "or_unhealthy");
     if (f->status != NULL && sl_member_status_from_name(f->status) == SL_STATUS_COUNT)
         return sl_call_fail(call, EINVAL, "invalid member status '%.40s'", f->status);
-    bool fits = (f->name == NULL || strlen(f->name) <= PATTERN_BYTES_MAX) &&
-                (f->tags == NULL || json_is_array(f->tags)) &&
-                json_array_size(f->tags) <= SL_CONTROL_TAGS_MAX;
+    bool is_valid = (f->name == NULL || strlen(f->name) <= PATTERN_BYTES_MAX) &&
+                    (f->tags == NULL || json_is_array(f->tags)) &&
+                    json_array_size(f->tags) <= SL_CONTROL_TAGS_MAX;
     for (size_t i = 0; i < json_array_size(f->tags); i++) {
         const json_t *tag = json_array_get(f->tags, i);
-        fits &= json_is_string(tag) && json_string_length(tag) <= PATTERN_BYTES_MAX;
+        is_valid &= json_is_string(tag) && json_string_length(tag) <= PATTERN_BYTES_MAX;
     }
-    return fits ? 0
-                : sl_call_fail(call, EINVAL,
-                               "invalid filter: expected a name and at most %d tags, each up to "
-                               "%d bytes long",
-                               SL_CONTROL_TAGS_MAX, PATTERN_BYTES_MAX);
+    return is_valid
+               ? 0
+               : sl_call_fail(call, EINVAL,
+                              "invalid filter: expected a name and at most %d tags, each up to "
+                              "%d bytes long",
+                              SL_CONTROL_TAGS_MAX, PATTERN_BYTES_MAX);
 }
 
 /*
@@ -248,7 +251,7 @@ static bool has_tag(const struct sl_node_access *node, const struct sl_member_in
     }
     if (!m->tags_truncated || key_bytes > SL_TAG_KEY_BYTES_MAX)
         return false;
-    struct sl_soft_item item = {0};
+    struct sl_kv_item item = {0};
     snprintf(key, sizeof(key), SL_TAG_PREFIX "%.*s", (int)key_bytes, wanted);
     if (node->get(node->context, m->id, key, &item) != 0)
         return false;
@@ -295,7 +298,7 @@ static int start_member_listing(struct sl_call *call, const struct filter *filte
     if (slices == NULL)
         return -ENOMEM;
     const uint64_t revision =
-        call->node->changes(call->node->context, sl_json_number(call->arguments, "since"), slices);
+        call->node->changes(call->node->context, sl_json_get_u64(call->arguments, "since"), slices);
     json_t *listed = sl_json_has_field(call->arguments, "since") ? json_array() : NULL;
     for (uint32_t i = 0; listed != NULL && i < SL_SLICES; i++) {
         if (slices[i])
@@ -308,15 +311,17 @@ static int start_member_listing(struct sl_call *call, const struct filter *filte
 }
 
 /* Return true if every field that the compact "row" form omits has its default value. */
-static bool fits_compact_row(const struct sl_member_info *m)
+static bool can_use_compact_member_format(const struct sl_member_info *m)
 {
     return m->status == SL_STATUS_ALIVE && m->up && !m->self && !m->indirect &&
            !m->tags_truncated && m->refused == 0 && m->second.port == 0 &&
            m->paths[0] == SL_PATH_NONE && (m->v4.port == 0 || m->v6.port == 0);
 }
 
-/* Sends an item with one field. Plain ASCII is written directly, because jansson would take twice
- * as long as it takes to find the member. */
+/*
+ * Send a JSON object with one string field. Format plain ASCII by hand, because jansson would
+ * dominate the time needed to list members.
+ */
 static void send_single_field(struct sl_call *call, const char *field, const char *text)
 {
     char line[2 * ROW_BYTES], *at = stpcpy(stpcpy(stpcpy(line, "{\""), field), "\": \"");
@@ -334,8 +339,8 @@ static void send_member(struct sl_call *call, const struct sl_member_info *m, co
     char row[ROW_BYTES];
     if (strcmp(form, "name") == 0 && !m->self)
         return send_single_field(call, "name", m->name);
-    if (strcmp(form, "row") != 0 || !fits_compact_row(m))
-        return sl_call_send_item(call, sl_member_json(m));
+    if (strcmp(form, "row") != 0 || !can_use_compact_member_format(m))
+        return sl_call_send_item(call, sl_member_to_json(m));
     snprintf(row, sizeof(row), "%016" PRIx64 "\n%s\n%s\n%s\n%" PRIu64 "\n%" PRIu32 "\n%s\n%s",
              m->id, m->name, m->zone, sl_endpoint_text(sl_member_endpoint(m)).text,
              sl_word_generation(m->word), sl_word_refutations(m->word), m->version, m->tags);
@@ -346,8 +351,8 @@ static int handle_members(struct sl_call *call)
 {
     struct sl_member_info page[SL_CALL_ITEMS] = {0};
     struct filter filter = {0};
-    const uint64_t id = sl_json_id(call->arguments, "id");
-    const char *form = sl_json_text(call->arguments, "form");
+    const uint64_t id = sl_json_get_id(call->arguments, "id");
+    const char *form = sl_json_get_text(call->arguments, "form");
     int error = parse_filter(call, &filter);
     if (error == 0 && call->is_first && filter.id == NULL)
         error = start_member_listing(call, &filter);
@@ -357,7 +362,7 @@ static int handle_members(struct sl_call *call)
         .after_id = filter.id != NULL ? id - 1 : call->after,
         .name = filter.name != NULL && strpbrk(filter.name, "*?[\\") == NULL ? filter.name : NULL,
         .slices = call->memory,
-        .only_unwell =
+        .only_with_problems =
             filter.is_silent || (filter.status != NULL && strcmp(filter.status, "alive") != 0)};
     const int count = call->node->search(call->node->context, &query, page,
                                          filter.id != NULL ? 1 : SL_CALL_ITEMS);
@@ -395,10 +400,10 @@ static struct sl_key_ids missing_key_ids(const struct sl_node_keys *keys,
 {
     struct sl_key_ids ids = {""};
     for (uint32_t i = 0; i < keys->count && member->count > 0; i++) {
-        bool has = false;
+        bool has_key = false;
         for (uint32_t k = 0; k < member->count; k++)
-            has |= member->ids[k] == keys->keys[i].id;
-        if (!has)
+            has_key |= member->ids[k] == keys->keys[i].id;
+        if (!has_key)
             sl_key_ids_add(&ids, keys->keys[i].id);
     }
     return ids;
@@ -447,12 +452,12 @@ static json_t *keys_json(const struct sl_node_keys *keys, const char *unsafe)
     }
     for (uint32_t i = 0; i < out_of_sync_list_length(keys); i++) {
         const struct sl_node_key_behind *member = &keys->behind[i];
-        const struct sl_key_ids had = member_key_ids(member),
-                                lacked = missing_key_ids(keys, member);
+        const struct sl_key_ids key_ids = member_key_ids(member),
+                                missing_ids = missing_key_ids(keys, member);
         json_array_append_new(behind, json_pack("{s:o, s:s, s:s, s:s}", "name",
                                                 sl_json_from_text(member->name), "status",
                                                 sl_member_status_name(member->status), "keys",
-                                                had.text, "missing_keys", lacked.text));
+                                                key_ids.text, "missing_keys", missing_ids.text));
     }
     return json_pack("{s:b, s:s?, s:o, s:I, s:I, s:I, s:o}", "safe", unsafe == NULL, "reason",
                      unsafe, "keys", list, "members", (json_int_t)keys->member_count, "left",
@@ -472,7 +477,7 @@ static int handle_keyring(struct sl_call *call)
                : sl_call_set_result(call, keys_json(&keys, check_rotation_safety(&keys, expected)));
 }
 
-/* ---- streams ---- */
+/* ---- Streams ---- */
 
 /*
  * Maximum events that skip_message_backlog() scans per call, which bounds the delay for other
@@ -524,7 +529,7 @@ static int handle_events(struct sl_call *call)
         call->has_event = true;
         if (event.type == SL_EVENT_MESSAGE && event.sequence < call->skip_messages_before)
             continue;
-        json_t *line = sl_event_json(&event, sl_control_instance_id());
+        json_t *line = sl_event_to_json(&event, sl_control_instance_id());
         if (!call->is_admin)
             sl_event_json_redact(line);
         sl_call_send_item(call, line);

@@ -32,13 +32,13 @@ struct group {
 };
 
 /* Results of the member scan so far. */
-struct survey {
+struct member_scan {
     struct sl_node_info info;
-    struct group of_status[SL_STATUS_COUNT];
+    struct group by_status[SL_STATUS_COUNT];
     struct group idle;                /* live members that are not serving, such as draining ones */
-    struct group lost;                /* unreachable members whose zone is reachable */
+    struct group unreachable;         /* unreachable members whose zone is reachable */
     struct group dead[ZONES_MAX + 1]; /* dead members, grouped by zone */
-    struct group silent[SL_PLANES];   /* alive members whose path is down, by plane */
+    struct group path_down[SL_PLANES]; /* alive members whose path is down, by plane */
 };
 
 /* ---- Member scan ---- */
@@ -47,8 +47,9 @@ struct survey {
 static bool has_alarm(const struct sl_node_info *info, const char *kind, const char *subject)
 {
     for (uint32_t i = 0; i < info->alarm_count; i++) {
-        const struct sl_alarm *t = &info->alarms[i];
-        if (strcmp(t->kind, kind) == 0 && (subject == NULL || strcmp(t->subject, subject) == 0))
+        const struct sl_alarm *alarm = &info->alarms[i];
+        if (strcmp(alarm->kind, kind) == 0 &&
+            (subject == NULL || strcmp(alarm->subject, subject) == 0))
             return true;
     }
     return false;
@@ -64,7 +65,7 @@ static bool is_isolated(const struct sl_node_info *info)
            sl_node_live_count(info) - info->members_by_status[SL_STATUS_MAINTENANCE] > 2;
 }
 
-static void add_to_group(struct group *g, const struct sl_member_info *m)
+static void add_member_to_group(struct group *g, const struct sl_member_info *m)
 {
     uint32_t at = g->count++;
     if (at >= NAMED_MAX)
@@ -74,24 +75,24 @@ static void add_to_group(struct group *g, const struct sl_member_info *m)
     g->first[at] = *m;
 }
 
-static void classify_member(struct survey *s, const struct sl_member_info *m)
+static void classify_member(struct member_scan *scan, const struct sl_member_info *m)
 {
     uint32_t zone = 0;
-    add_to_group(&s->of_status[m->status], m);
+    add_member_to_group(&scan->by_status[m->status], m);
     if (m->status >= SL_STATUS_PENDING)
-        add_to_group(&s->idle, m);
-    if (m->status == SL_STATUS_UNREACHABLE && !has_alarm(&s->info, ALARM_ZONE, m->zone))
-        add_to_group(&s->lost, m);
+        add_member_to_group(&scan->idle, m);
+    if (m->status == SL_STATUS_UNREACHABLE && !has_alarm(&scan->info, ALARM_ZONE, m->zone))
+        add_member_to_group(&scan->unreachable, m);
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
         if (m->status == SL_STATUS_ALIVE && m->paths[plane] == SL_PATH_DOWN)
-            add_to_group(&s->silent[plane], m);
+            add_member_to_group(&scan->path_down[plane], m);
     }
     if (m->status != SL_STATUS_DEAD)
         return;
-    while (zone < ZONES_MAX && s->dead[zone].count > 0 &&
-           strcmp(s->dead[zone].first[0].zone, m->zone) != 0)
+    while (zone < ZONES_MAX && scan->dead[zone].count > 0 &&
+           strcmp(scan->dead[zone].first[0].zone, m->zone) != 0)
         zone++;
-    add_to_group(&s->dead[zone], m);
+    add_member_to_group(&scan->dead[zone], m);
 }
 
 /* ---- Message formatting ---- */
@@ -104,7 +105,7 @@ __attribute__((format(printf, 2, 3))) static void append_text(json_t *text, cons
     va_end(arguments);
 }
 
-/* Append a tagged span. `mark` is "name" or "code". */
+/* Append a member name or a command as {"name": ...} or {"code": ...}, as selected by `mark`. */
 static void append_marked_text(json_t *text, const char *mark, const char *words)
 {
     json_array_append_new(text, json_pack("{s:o}", mark, sl_json_from_text(words)));
@@ -125,8 +126,8 @@ struct words {
 
 static const struct words ARE_DEAD = {"is dead", "are dead"},
                           ARE_SILENT = {"is not responding", "are not responding"},
-                          ARE_LOST = {"is unreachable from this node",
-                                      "are unreachable from this node"},
+                          ARE_UNREACHABLE = {"is unreachable from this node",
+                                             "are unreachable from this node"},
                           ARE_IDLE = {"receives no traffic", "receive no traffic"};
 
 /* Writes "n4 and n5 are dead", or "412 members are dead". Returns `text`. */
@@ -172,7 +173,7 @@ static bool is_shell_safe(const char *name)
 static void append_dead_advice(json_t *advice, const struct group *g)
 {
     char command[32 + NAMED_MAX * sizeof(g->first[0].name)] = "starling remove";
-    bool are_plain = true;
+    bool all_shell_safe = true;
     if (g->count > NAMED_MAX) {
         append_text(advice,
                     "simultaneous failures usually have a common cause. Check shared power, "
@@ -180,12 +181,12 @@ static void append_dead_advice(json_t *advice, const struct group *g)
         return;
     }
     for (uint32_t i = 0; i < g->count; i++) {
-        are_plain &= is_shell_safe(g->first[i].name);
+        all_shell_safe &= is_shell_safe(g->first[i].name);
         strcat(strcat(command, " "), g->first[i].name);
     }
     append_text(advice, g->count == 1 ? "check the host. If it will not come back: "
                                       : "check the hosts. If they will not come back: ");
-    append_marked_text(advice, "code", are_plain ? command : "starling remove NAME");
+    append_marked_text(advice, "code", all_shell_safe ? command : "starling remove NAME");
 }
 
 static void add_dead_members(json_t *list, const struct group *g, bool has_one_zone)
@@ -202,16 +203,16 @@ static void add_dead_members(json_t *list, const struct group *g, bool has_one_z
     append_dead_advice(json_object_get(problem, "advice"), g);
 }
 
-static void add_path_problems(json_t *list, const struct survey *s)
+static void add_path_problems(json_t *list, const struct member_scan *scan)
 {
-    json_t *problem = add_problem(list, "unreachable", &s->lost, ARE_LOST);
+    json_t *problem = add_problem(list, "unreachable", &scan->unreachable, ARE_UNREACHABLE);
     append_text(json_object_get(problem, "advice"),
                 "check the routes and firewalls between those members and this host: ");
     append_marked_text(json_object_get(problem, "advice"), "code", "starling doctor");
     /* Report the members that do not respond on one plane, unless a plane-down alarm is active. */
-    for (uint32_t plane = 0; plane < SL_PLANES && !has_alarm(&s->info, ALARM_PLANE, NULL);
+    for (uint32_t plane = 0; plane < SL_PLANES && !has_alarm(&scan->info, ALARM_PLANE, NULL);
          plane++) {
-        problem = add_problem(list, "alarm", &s->silent[plane], ARE_SILENT);
+        problem = add_problem(list, "alarm", &scan->path_down[plane], ARE_SILENT);
         append_text(json_object_get(problem, "text"), " in plane %s", sl_plane_name(plane));
         append_text(json_object_get(problem, "advice"),
                     "check the cables, switch ports, and addresses in that plane: ");
@@ -220,11 +221,11 @@ static void add_path_problems(json_t *list, const struct survey *s)
 }
 
 /* Add problems for members that are suspect or not serving. These entries carry no advice. */
-static void add_suspect_and_idle_members(json_t *list, const struct survey *s)
+static void add_suspect_and_idle_members(json_t *list, const struct member_scan *scan)
 {
-    add_problem(list, "suspect", &s->of_status[SL_STATUS_SUSPECT], ARE_SILENT);
+    add_problem(list, "suspect", &scan->by_status[SL_STATUS_SUSPECT], ARE_SILENT);
     for (uint32_t status = SL_STATUS_PENDING; status < SL_STATUS_COUNT; status++) {
-        json_t *problem = add_problem(list, "idle", &s->of_status[status], ARE_IDLE);
+        json_t *problem = add_problem(list, "idle", &scan->by_status[status], ARE_IDLE);
         append_text(json_object_get(problem, "text"), ": %s", sl_member_status_name(status));
     }
 }
@@ -233,71 +234,72 @@ static void add_suspect_and_idle_members(json_t *list, const struct survey *s)
 static void add_alarms(json_t *list, const struct sl_node_info *info, const char *kind)
 {
     for (uint32_t i = info->alarm_count; i > 0; i--) {
-        const struct sl_alarm *t = &info->alarms[i - 1];
-        const bool is_of_zone = strcmp(t->kind, ALARM_ZONE) == 0;
-        const bool is_critical = is_of_zone || strcmp(t->kind, ALARM_ISOLATED) == 0 ||
-                                 strcmp(t->kind, ALARM_NO_OWNER) == 0;
-        if (kind != NULL ? strcmp(t->kind, kind) != 0 : is_critical)
+        const struct sl_alarm *alarm = &info->alarms[i - 1];
+        const bool is_zone_alarm = strcmp(alarm->kind, ALARM_ZONE) == 0;
+        const bool is_critical = is_zone_alarm || strcmp(alarm->kind, ALARM_ISOLATED) == 0 ||
+                                 strcmp(alarm->kind, ALARM_NO_OWNER) == 0;
+        if (kind != NULL ? strcmp(alarm->kind, kind) != 0 : is_critical)
             continue;
         json_array_append_new(list, json_pack("{s:s, s:o, s:[o], s:[o], s:I, s:n}", "status",
-                                              is_of_zone ? "unreachable" : "alarm", "kind",
-                                              sl_json_from_text(t->kind), "text",
-                                              sl_json_from_text(t->text), "advice",
-                                              sl_json_from_text(t->advice), "since_ns",
-                                              (json_int_t)t->since_ns, "member"));
+                                              is_zone_alarm ? "unreachable" : "alarm", "kind",
+                                              sl_json_from_text(alarm->kind), "text",
+                                              sl_json_from_text(alarm->text), "advice",
+                                              sl_json_from_text(alarm->advice), "since_ns",
+                                              (json_int_t)alarm->since_ns, "member"));
     }
 }
 
-/* ---- the title ---- */
+/* ---- Title ---- */
 
-static void begin_sentence(json_t *title)
+static void append_sentence_separator(json_t *title)
 {
     if (json_array_size(title) > 0)
         append_text(title, ". ");
 }
 
-/* Writes a sentence around the subject of each alarm of one kind. */
+/* Append the sentence "<before> <subject> <after>" for each active alarm of this kind. */
 static void append_alarm_subjects(json_t *title, const struct sl_node_info *info, const char *kind,
                                   const char *before, const char *after)
 {
     for (uint32_t i = 0; i < info->alarm_count; i++) {
         if (strcmp(info->alarms[i].kind, kind) != 0)
             continue;
-        begin_sentence(title);
+        append_sentence_separator(title);
         append_text(title, "%s ", before);
         append_marked_text(title, "name", info->alarms[i].subject);
         append_text(title, " %s", after);
     }
 }
 
-static void append_failures(json_t *title, const struct survey *s)
+static void append_failures(json_t *title, const struct member_scan *scan)
 {
-    append_alarm_subjects(title, &s->info, ALARM_NO_OWNER, "Group", "has no owner");
-    append_alarm_subjects(title, &s->info, ALARM_ZONE, "Zone", "is unreachable");
-    if (s->of_status[SL_STATUS_DEAD].count > 0) {
-        begin_sentence(title);
-        append_members(title, &s->of_status[SL_STATUS_DEAD], ARE_DEAD);
+    append_alarm_subjects(title, &scan->info, ALARM_NO_OWNER, "Group", "has no owner");
+    append_alarm_subjects(title, &scan->info, ALARM_ZONE, "Zone", "is unreachable");
+    if (scan->by_status[SL_STATUS_DEAD].count > 0) {
+        append_sentence_separator(title);
+        append_members(title, &scan->by_status[SL_STATUS_DEAD], ARE_DEAD);
     }
-    if (s->lost.count > 0) {
-        begin_sentence(title);
-        append_members(title, &s->lost, ARE_LOST);
+    if (scan->unreachable.count > 0) {
+        append_sentence_separator(title);
+        append_members(title, &scan->unreachable, ARE_UNREACHABLE);
     }
 }
 
-static void append_status_summary(json_t *title, const struct survey *s)
+static void append_status_summary(json_t *title, const struct member_scan *scan)
 {
-    const uint32_t alive = s->info.members_by_status[SL_STATUS_ALIVE], alarms = s->info.alarm_count;
-    if (s->of_status[SL_STATUS_SUSPECT].count > 0) {
-        append_members(title, &s->of_status[SL_STATUS_SUSPECT], ARE_SILENT);
+    const uint32_t alive = scan->info.members_by_status[SL_STATUS_ALIVE],
+                   alarms = scan->info.alarm_count;
+    if (scan->by_status[SL_STATUS_SUSPECT].count > 0) {
+        append_members(title, &scan->by_status[SL_STATUS_SUSPECT], ARE_SILENT);
     } else if (alarms > 0) {
-        append_marked_text(title, "name", s->info.self.name);
+        append_marked_text(title, "name", scan->info.self.name);
         append_text(title, " has %u alarm%s", alarms, alarms > 1 ? "s" : "");
-    } else if (s->idle.count > 0) {
+    } else if (scan->idle.count > 0) {
         append_count(title, alive);
         append_text(title, " of ");
-        append_count(title, alive + s->idle.count);
+        append_count(title, alive + scan->idle.count);
         append_text(title, " members are up: ");
-        append_members(title, &s->idle, ARE_IDLE);
+        append_members(title, &scan->idle, ARE_IDLE);
     } else if (alive == 1) {
         append_text(title, "The only member is alive");
     } else {
@@ -307,64 +309,64 @@ static void append_status_summary(json_t *title, const struct survey *s)
     }
 }
 
-static json_t *build_title(const struct survey *s)
+static json_t *build_title(const struct member_scan *scan)
 {
     json_t *title = json_array();
-    if (is_isolated(&s->info)) {
-        append_marked_text(title, "name", s->info.self.name);
+    if (is_isolated(&scan->info)) {
+        append_marked_text(title, "name", scan->info.self.name);
         append_text(title, " is isolated: no other member responds to it");
     } else {
-        append_failures(title, s);
+        append_failures(title, scan);
     }
     if (json_array_size(title) == 0)
-        append_status_summary(title, s);
+        append_status_summary(title, scan);
     append_text(title, ".");
     return title;
 }
 
-/* ---- the request ---- */
+/* ---- Request ---- */
 
 /*
  * List problems by severity. Isolation comes first, because it makes the rest of the view
  * unreliable.
  */
-static json_t *build_report(const struct survey *s)
+static json_t *build_report(const struct member_scan *scan)
 {
     json_t *list = json_array();
-    if (is_isolated(&s->info))
-        add_alarms(list, &s->info, ALARM_ISOLATED);
-    add_alarms(list, &s->info, ALARM_NO_OWNER);
-    add_alarms(list, &s->info, ALARM_ZONE);
+    if (is_isolated(&scan->info))
+        add_alarms(list, &scan->info, ALARM_ISOLATED);
+    add_alarms(list, &scan->info, ALARM_NO_OWNER);
+    add_alarms(list, &scan->info, ALARM_ZONE);
     for (uint32_t zone = 0; zone <= ZONES_MAX; zone++)
-        add_dead_members(list, &s->dead[zone], zone < ZONES_MAX);
-    if (!is_isolated(&s->info))
-        add_alarms(list, &s->info, ALARM_ISOLATED);
+        add_dead_members(list, &scan->dead[zone], zone < ZONES_MAX);
+    if (!is_isolated(&scan->info))
+        add_alarms(list, &scan->info, ALARM_ISOLATED);
     const bool is_bad = json_array_size(list) > 0;
-    add_path_problems(list, s);
-    add_alarms(list, &s->info, NULL);
-    const bool warns = json_array_size(list) > 0 || s->of_status[SL_STATUS_SUSPECT].count > 0;
-    add_suspect_and_idle_members(list, s);
+    add_path_problems(list, scan);
+    add_alarms(list, &scan->info, NULL);
+    const bool warns = json_array_size(list) > 0 || scan->by_status[SL_STATUS_SUSPECT].count > 0;
+    add_suspect_and_idle_members(list, scan);
     return json_pack("{s:s, s:o, s:o}", "level",
                      is_bad  ? "bad"
                      : warns ? "warn"
                              : "good",
-                     "title", build_title(s), "problems", list);
+                     "title", build_title(scan), "problems", list);
 }
 
 int sl_problems_handle_request(struct sl_call *call)
 {
     const struct sl_node_access *node = call->node;
     struct sl_member_info page[SL_CALL_ITEMS] = {0};
-    if (call->is_first && (call->memory = calloc(1, sizeof(struct survey))) == NULL)
+    if (call->is_first && (call->memory = calloc(1, sizeof(struct member_scan))) == NULL)
         return -ENOMEM;
-    struct survey *s = call->memory;
-    const struct sl_member_query query = {.after_id = call->after, .only_unwell = true};
-    const int error = call->is_first ? node->info(node->context, &s->info) : 0;
+    struct member_scan *scan = call->memory;
+    const struct sl_member_query query = {.after_id = call->after, .only_with_problems = true};
+    const int error = call->is_first ? node->info(node->context, &scan->info) : 0;
     const int count = error != 0 ? error : node->search(node->context, &query, page, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++) {
         call->after = page[i].id;
-        classify_member(s, &page[i]);
+        classify_member(scan, &page[i]);
     }
     return sl_call_page_status(count) != 0 ? sl_call_page_status(count)
-                                           : sl_call_set_result(call, build_report(s));
+                                           : sl_call_set_result(call, build_report(scan));
 }

@@ -11,9 +11,9 @@
 #include "lib/wire/placeholder.h"
 #include "ports/os/clocks.h"
 
-/* ---- a member ---- */
+/* ---- Member ---- */
 
-void sl_text_incarnation(char out[SL_INCARNATION_TEXT_BYTES], uint64_t word)
+void sl_text_format_incarnation(char out[SL_INCARNATION_TEXT_BYTES], uint64_t word)
 {
     snprintf(out, SL_INCARNATION_TEXT_BYTES, "%" PRIu64 ".%" PRIu32, sl_word_generation(word),
              sl_word_refutations(word));
@@ -61,7 +61,9 @@ uint32_t sl_service_from_name(const char *name)
     return parse_enum(name, service_name, SL_SERVICE_COUNT);
 }
 
-/* List the member's path in each plane that it shares with this dual-plane node. */
+/*
+ * List the state of the path to the member in each network plane that both nodes are attached to.
+ */
 static json_t *paths_json(const struct sl_member_info *m)
 {
     json_t *paths = json_array();
@@ -75,7 +77,7 @@ static json_t *paths_json(const struct sl_member_info *m)
     return paths;
 }
 
-json_t *sl_member_tags_json(const char *tags)
+json_t *sl_member_tags_to_json(const char *tags)
 {
     json_t *object = json_object();
     while (*tags != '\0') {
@@ -100,10 +102,10 @@ static json_t *failed_checks_json(const char *names)
     return list;
 }
 
-json_t *sl_member_json(const struct sl_member_info *m)
+json_t *sl_member_to_json(const struct sl_member_info *m)
 {
     char incarnation[SL_INCARNATION_TEXT_BYTES];
-    sl_text_incarnation(incarnation, m->word);
+    sl_text_format_incarnation(incarnation, m->word);
     json_t *member = json_pack(
         "{s:o, s:o, s:s, s:s, s:I, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:I}", "name",
         sl_json_from_text(m->name), "id", sl_json_from_id(m->id), "status",
@@ -113,7 +115,7 @@ json_t *sl_member_json(const struct sl_member_info *m)
         sl_json_from_endpoint(sl_member_endpoint(m)), "address4",
         sl_json_from_endpoint(sl_member_family_endpoint(m, false)), "address6",
         sl_json_from_endpoint(sl_member_family_endpoint(m, true)), "zone",
-        sl_json_from_text(m->zone), "tags", sl_member_tags_json(m->tags), "tags_text",
+        sl_json_from_text(m->zone), "tags", sl_member_tags_to_json(m->tags), "tags_text",
         sl_json_from_text(m->tags), "accuser",
         m->accuser_id != 0 ? sl_json_from_id(m->accuser_id) : json_null(), "accuser_name",
         sl_json_from_text_or_null(m->accuser), "service", service_name(m->service),
@@ -133,20 +135,21 @@ json_t *sl_member_json(const struct sl_member_info *m)
 static void read_paths(const json_t *json, struct sl_member_info *m)
 {
     const json_t *paths = json_object_get(json, "paths");
-    m->v4 = sl_json_endpoint(json, "address4");
-    m->v6 = sl_json_endpoint(json, "address6");
-    m->second = sl_json_endpoint(json, "address_b");
+    m->v4 = sl_json_get_endpoint(json, "address4");
+    m->v6 = sl_json_get_endpoint(json, "address6");
+    m->second = sl_json_get_endpoint(json, "address_b");
     if (m->second.port != 0 &&
-        sl_json_field_equals(json, "address", sl_json_text(json, "address_b"))) {
+        sl_json_field_equals(json, "address", sl_json_get_text(json, "address_b"))) {
         m->v4 = sl_placeholder_address(m->id, m->second.port);
         m->v6 = (struct sl_endpoint){.port = 0};
     }
     for (size_t i = 0; i < json_array_size(paths); i++) {
         const json_t *path = json_array_get(paths, i);
-        const uint32_t plane = parse_enum(sl_json_text(path, "plane"), sl_plane_name, SL_PLANES);
+        const uint32_t plane =
+            parse_enum(sl_json_get_text(path, "plane"), sl_plane_name, SL_PLANES);
         if (plane < SL_PLANES)
-            m->paths[plane] = (uint8_t)parse_enum(sl_json_text(path, "state"), sl_path_state_name,
-                                                  SL_PATH_DOWN + 1);
+            m->paths[plane] = (uint8_t)parse_enum(sl_json_get_text(path, "state"),
+                                                  sl_path_state_name, SL_PATH_DOWN + 1);
     }
 }
 
@@ -162,10 +165,10 @@ static void read_failed_checks(const json_t *json, struct sl_member_info *m)
 
 void sl_member_from_json(const json_t *json, struct sl_member_info *m)
 {
-    const uint32_t status = sl_member_status_from_name(sl_json_text(json, "status"));
-    const uint32_t service = sl_service_from_name(sl_json_text(json, "service"));
+    const uint32_t status = sl_member_status_from_name(sl_json_get_text(json, "status"));
+    const uint32_t service = sl_service_from_name(sl_json_get_text(json, "service"));
     memset(m, 0, sizeof(*m));
-#define READ_FLAG(name, help) m->name = sl_json_flag(json, #name);
+#define READ_FLAG(name, help) m->name = sl_json_get_bool(json, #name);
     SL_MEMBER_FLAGS(READ_FLAG)
 #undef READ_FLAG
     /* Map an unknown status from a newer release to alive or unreachable, depending on `up`. */
@@ -173,14 +176,14 @@ void sl_member_from_json(const json_t *json, struct sl_member_info *m)
                           : m->up                  ? SL_STATUS_ALIVE
                                                    : SL_STATUS_UNREACHABLE);
     m->service = (uint8_t)(service < SL_SERVICE_COUNT ? service : SL_SERVICE_SERVING);
-    m->id = sl_json_id(json, "id");
+    m->id = sl_json_get_id(json, "id");
     const uint32_t word_status = m->status <= SL_STATUS_LEFT      ? m->status
                                  : m->status <= SL_STATUS_REVOKED ? SL_LEFT
                                                                   : SL_ALIVE;
-    m->word = sl_word(sl_json_number(json, "generation"),
-                      (uint32_t)sl_json_number(json, "refutations"), (enum sl_status)word_status);
-    m->accuser_id = sl_json_id(json, "accuser");
-    m->refused = (uint32_t)sl_json_number(json, "refused_records");
+    m->word = sl_word(sl_json_get_u64(json, "generation"),
+                      (uint32_t)sl_json_get_u64(json, "refutations"), (enum sl_status)word_status);
+    m->accuser_id = sl_json_get_id(json, "accuser");
+    m->refused = (uint32_t)sl_json_get_u64(json, "refused_records");
     SL_JSON_COPY(m->name, json, "name");
     SL_JSON_COPY(m->zone, json, "zone");
     SL_JSON_COPY(m->version, json, "version");
@@ -190,23 +193,24 @@ void sl_member_from_json(const json_t *json, struct sl_member_info *m)
     read_paths(json, m);
 }
 
-/* ---- the node ---- */
+/* ---- Node ---- */
 
 static json_t *alarms_json(const struct sl_node_info *info)
 {
     json_t *list = json_array();
     for (uint32_t i = 0; i < info->alarm_count; i++) {
-        const struct sl_alarm *t = &info->alarms[i];
-        json_array_append_new(
-            list,
-            json_pack("{s:o, s:o, s:o, s:o, s:I}", "kind", sl_json_from_text(t->kind), "subject",
-                      sl_json_from_text(t->subject), "text", sl_json_from_text(t->text), "advice",
-                      sl_json_from_text(t->advice), "since_ns", (json_int_t)t->since_ns));
+        const struct sl_alarm *alarm = &info->alarms[i];
+        json_array_append_new(list, json_pack("{s:o, s:o, s:o, s:o, s:I}", "kind",
+                                              sl_json_from_text(alarm->kind), "subject",
+                                              sl_json_from_text(alarm->subject), "text",
+                                              sl_json_from_text(alarm->text), "advice",
+                                              sl_json_from_text(alarm->advice), "since_ns",
+                                              (json_int_t)alarm->since_ns));
     }
     return list;
 }
 
-/* Return JSON null unless the node is revoked. */
+/* Encode the revision and reason of this node's revocation, or JSON null if it is not revoked. */
 static json_t *revocation_json(const struct sl_node_info *info)
 {
     if (!info->self.revoked)
@@ -227,9 +231,9 @@ static json_t *members_json(const struct sl_node_info *info)
     return members;
 }
 
-json_t *sl_info_json(const struct sl_node_info *info)
+json_t *sl_info_to_json(const struct sl_node_info *info)
 {
-    json_t *object = sl_member_json(&info->self);
+    json_t *object = sl_member_to_json(&info->self);
     json_t *rest = json_pack(
         "{s:o, s:o, s:s, s:o, s:o, s:o, s:I, s:i, s:o, s:I, s:I, s:o, s:o, s:o, s:o}", "cluster",
         sl_json_from_text(info->cluster), "profile", sl_json_from_text(info->profile), "phase",
@@ -254,12 +258,12 @@ static void read_alarms(const json_t *list, struct sl_node_info *info)
 {
     for (size_t i = 0; i < json_array_size(list) && i < SL_NODE_ALARMS_MAX; i++) {
         const json_t *json = json_array_get(list, i);
-        struct sl_alarm *t = &info->alarms[info->alarm_count++];
-        t->since_ns = sl_json_number(json, "since_ns");
-        SL_JSON_COPY(t->kind, json, "kind");
-        SL_JSON_COPY(t->subject, json, "subject");
-        SL_JSON_COPY(t->text, json, "text");
-        SL_JSON_COPY(t->advice, json, "advice");
+        struct sl_alarm *alarm = &info->alarms[info->alarm_count++];
+        alarm->since_ns = sl_json_get_u64(json, "since_ns");
+        SL_JSON_COPY(alarm->kind, json, "kind");
+        SL_JSON_COPY(alarm->subject, json, "subject");
+        SL_JSON_COPY(alarm->text, json, "text");
+        SL_JSON_COPY(alarm->advice, json, "advice");
     }
 }
 
@@ -267,19 +271,19 @@ void sl_info_from_json(const json_t *json, struct sl_node_info *info)
 {
     const json_t *revocation = json_object_get(json, "revocation");
     *info = (struct sl_node_info){
-        .uptime_ns = sl_json_number(json, "uptime_ns"),
-        .view_hash = sl_json_id(json, "view_hash"),
-        .last_event = sl_json_number(json, "sequence"),
-        .revocation = sl_json_number(revocation, "revision"),
-        .phase = parse_enum(sl_json_text(json, "phase"), sl_phase_name, SL_PHASE_LEFT + 1),
-        .max_members = (uint32_t)sl_json_number(json, "max_members"),
-        .workers = (uint32_t)sl_json_number(json, "workers"),
+        .uptime_ns = sl_json_get_u64(json, "uptime_ns"),
+        .view_hash = sl_json_get_id(json, "view_hash"),
+        .last_event = sl_json_get_u64(json, "sequence"),
+        .revocation = sl_json_get_u64(revocation, "revision"),
+        .phase = parse_enum(sl_json_get_text(json, "phase"), sl_phase_name, SL_PHASE_LEFT + 1),
+        .max_members = (uint32_t)sl_json_get_u64(json, "max_members"),
+        .workers = (uint32_t)sl_json_get_u64(json, "workers"),
     };
     sl_member_from_json(json, &info->self);
     info->self.revoked = json_is_object(revocation);
     for (uint32_t i = 0; i < SL_STATUS_COUNT; i++)
         info->members_by_status[i] =
-            (uint32_t)sl_json_number(json_object_get(json, "members"), sl_member_status_name(i));
+            (uint32_t)sl_json_get_u64(json_object_get(json, "members"), sl_member_status_name(i));
     SL_JSON_COPY(info->cluster, json, "cluster");
     SL_JSON_COPY(info->profile, json, "profile");
     SL_JSON_COPY(info->port, json, "port");
@@ -301,7 +305,7 @@ void sl_key_ids_add(struct sl_key_ids *ids, uint16_t id)
 
 /* ---- Metrics ---- */
 
-json_t *sl_metric_json(const struct sl_metric *m)
+json_t *sl_metric_to_json(const struct sl_metric *m)
 {
     return json_pack("{s:s, s:I, s:b, s:s, s:s, s:s, s:s}", "name", m->name, "value",
                      (json_int_t)m->value, "is_gauge", m->kind == SL_METRIC_GAUGE, "unit", m->unit,
@@ -318,8 +322,8 @@ static bool is_printable_token(const char *word)
 
 int sl_metric_from_json(const json_t *json, struct sl_control_metric *m)
 {
-    m->value = sl_json_number(json, "value");
-    m->is_gauge = sl_json_flag(json, "is_gauge");
+    m->value = sl_json_get_u64(json, "value");
+    m->is_gauge = sl_json_get_bool(json, "is_gauge");
     SL_JSON_COPY(m->name, json, "name");
     SL_JSON_COPY(m->unit, json, "unit");
     SL_JSON_COPY(m->label, json, "label");
@@ -331,10 +335,10 @@ int sl_metric_from_json(const json_t *json, struct sl_control_metric *m)
     return is_printable_token(m->name) && (is_unlabeled || is_labeled) ? 0 : -EPROTO;
 }
 
-/* ---- an event ---- */
+/* ---- Event ---- */
 
-/* Returns the name of the field that has the event's `detail`. */
-static const char *detail_name(uint32_t type)
+/* Return the JSON field name for the `detail` text of this event type, or NULL for the default. */
+static const char *event_detail_field_name(uint32_t type)
 {
     switch (type) {
     case SL_EVENT_USER:
@@ -353,9 +357,9 @@ static const char *detail_name(uint32_t type)
     }
 }
 
-static void add_details(json_t *line, const struct sl_feed_event *e)
+static void add_event_details(json_t *line, const struct sl_feed_event *e)
 {
-    const char *name = detail_name(e->type);
+    const char *name = event_detail_field_name(e->type);
     if (name != NULL || e->detail[0] != '\0')
         json_object_set_new(line, name != NULL ? name : "detail", sl_json_from_text(e->detail));
     if (e->type == SL_EVENT_USER)
@@ -368,12 +372,12 @@ static void add_details(json_t *line, const struct sl_feed_event *e)
         json_object_set_new(line, "duration_ns", json_integer((json_int_t)e->lasted_ns));
 }
 
-json_t *sl_event_json(const struct sl_feed_event *e, uint32_t instance_id)
+json_t *sl_event_to_json(const struct sl_feed_event *e, uint32_t instance_id)
 {
     char incarnation[SL_INCARNATION_TEXT_BYTES];
     const char *status = sl_member_status_name(
         e->type == SL_EVENT_MEMBER_REMOVED ? SL_STATUS_REMOVED : (uint32_t)sl_word_status(e->word));
-    sl_text_incarnation(incarnation, e->word);
+    sl_text_format_incarnation(incarnation, e->word);
     json_t *line = json_pack(
         "{s:I, s:I, s:I, s:s, s:o, s:o, s:s, s:I, s:I, s:s?, s:s?, s:o, s:o, s:o}", "instance_id",
         (json_int_t)instance_id, "sequence", (json_int_t)e->sequence, "time_ns",
@@ -385,7 +389,7 @@ json_t *sl_event_json(const struct sl_feed_event *e, uint32_t instance_id)
         e->previous_word != 0 ? sl_status_name(sl_word_status(e->previous_word)) : NULL, "accuser",
         e->accuser_id != 0 ? sl_json_from_id(e->accuser_id) : json_null(), "accuser_name",
         sl_json_from_text_or_null(e->accuser), "endpoint", sl_json_from_endpoint(&e->endpoint));
-    add_details(line, e);
+    add_event_details(line, e);
     return line;
 }
 
@@ -400,11 +404,11 @@ bool sl_event_json_redact(json_t *event)
 
 /* ---- Key-value items ---- */
 
-json_t *sl_item_json(const struct sl_soft_item *item)
+json_t *sl_item_to_json(const struct sl_kv_item *item)
 {
     const bool is_number = item->type == SL_VALUE_NUMBER;
     const char *type = sl_json_is_text(item->value, item->value_bytes) ? "text" : "binary";
-    /* The age is affected by clock skew between the two hosts. */
+    /* The item's version is its write time on the originator, so clock skew affects the age. */
     const uint64_t now_us = sl_time_ns(CLOCK_REALTIME) / 1000;
     const uint64_t age_ns = now_us > item->version ? (now_us - item->version) * 1000 : 0;
     json_t *json =

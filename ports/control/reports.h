@@ -12,7 +12,7 @@
 __BEGIN_DECLS
 
 #define SL_INCARNATION_TEXT_BYTES 32
-void sl_text_incarnation(char out[SL_INCARNATION_TEXT_BYTES], uint64_t word);
+void sl_text_format_incarnation(char out[SL_INCARNATION_TEXT_BYTES], uint64_t word);
 
 /* Return the member's advertised endpoint in a plane, preferring IPv4. */
 const struct sl_endpoint *sl_member_plane_endpoint(const struct sl_member_info *member,
@@ -32,12 +32,12 @@ const struct sl_endpoint *sl_member_family_endpoint(const struct sl_member_info 
 uint32_t sl_member_status_from_name(const char *name);
 uint32_t sl_service_from_name(const char *name);
 
-json_t *sl_member_json(const struct sl_member_info *member);
+json_t *sl_member_to_json(const struct sl_member_info *member);
 /* Convert tags, given as key=value lines, to a JSON object. */
-json_t *sl_member_tags_json(const char *tags);
+json_t *sl_member_tags_to_json(const char *tags);
 void sl_member_from_json(const json_t *json, struct sl_member_info *out);
 
-json_t *sl_info_json(const struct sl_node_info *info);
+json_t *sl_info_to_json(const struct sl_node_info *info);
 void sl_info_from_json(const json_t *json, struct sl_node_info *out);
 
 /* A client's copy of a struct sl_metric. */
@@ -47,18 +47,18 @@ struct sl_control_metric {
     char unit[12], name[40], label[12], item[28], help[72];
 };
 
-json_t *sl_metric_json(const struct sl_metric *metric);
+json_t *sl_metric_to_json(const struct sl_metric *metric);
 
 /* Return 0, or -EPROTO if a required name is missing or is not printable ASCII. */
 int sl_metric_from_json(const json_t *json, struct sl_control_metric *out);
 
 /* Encode an event. `instance_id` identifies the process that assigned its sequence number. */
-json_t *sl_event_json(const struct sl_feed_event *event, uint32_t instance_id);
+json_t *sl_event_to_json(const struct sl_feed_event *event, uint32_t instance_id);
 /** Remove the payload if the event is a message, and return whether it is one. */
 bool sl_event_json_redact(json_t *event);
 
 /* Encode a key-value item, whose value must be NUL-terminated. */
-json_t *sl_item_json(const struct sl_soft_item *item);
+json_t *sl_item_to_json(const struct sl_kv_item *item);
 
 /* A list of key IDs in text form, such as "52e2,00a1". */
 struct sl_key_ids {

@@ -14,21 +14,21 @@
 #include "ports/os/local_peer.h"
 #include "ports/os/log.h"
 
-#define FILE_CHECK_NS    SL_SECOND_NS /* interval between checks that the socket file exists */
-#define WAITING_MAX      256         /* limit on threads that close descriptors passed by clients */
-#define BUSY_NS          10000000ull /* pause in accepting when WAITING_MAX is reached */
-#define SLOT_COUNT       (SL_CONTROL_ADMINS_MAX + SL_CONTROL_READERS_MAX)
+#define FILE_CHECK_NS      SL_SECOND_NS /* interval between checks that the socket file exists */
+#define PENDING_CLOSES_MAX 256          /* limit on background threads that close connections */
+#define ACCEPT_PAUSE_NS    10000000ull  /* accept() pause at PENDING_CLOSES_MAX */
+#define SLOT_COUNT         (SL_CONTROL_ADMINS_MAX + SL_CONTROL_READERS_MAX)
 /*
  * This many of the most recently accepted clients never count as idle for eviction, because they
  * may just be between two requests.
  */
-#define NEWCOMERS        16
-#define READER_BUDGET_NS 5000000ull /* time budget for read-only clients per loop iteration */
+#define RECENT_CLIENTS     16
+#define READER_BUDGET_NS   5000000ull /* time budget for read-only clients per loop iteration */
 /*
  * Maximum accepts per loop iteration. The listen backlog must drain quickly, or read-only clients
  * could fill it and lock out root.
  */
-#define ACCEPTS_MAX      128
+#define ACCEPTS_MAX        128
 
 _Static_assert(SLOT_COUNT + 2 * ACCEPTS_MAX <= SL_LOOP_SOURCES_MAX,
                "an evicted client keeps its source until the iteration ends");
@@ -132,17 +132,17 @@ static void refuse_client(struct sl_control_server *server, int fd)
     sl_local_peer_close(fd);
 }
 
-static bool is_idle(const struct sl_control_server *server, const struct client *client)
+static bool is_client_idle(const struct sl_control_server *server, const struct client *client)
 {
     return !sl_control_session_is_busy(&client->session) && client->session.out_end == 0 &&
-           client->number + NEWCOMERS < server->counts.accepted;
+           client->number + RECENT_CLIENTS < server->counts.accepted;
 }
 
-static bool should_evict_before(const struct sl_control_server *server, const struct client *a,
-                                const struct client *b)
+static bool is_better_eviction_victim(const struct sl_control_server *server,
+                                      const struct client *a, const struct client *b)
 {
-    if (is_idle(server, a) != is_idle(server, b))
-        return is_idle(server, a);
+    if (is_client_idle(server, a) != is_client_idle(server, b))
+        return is_client_idle(server, a);
     return a->rank != b->rank ? a->rank < b->rank : a->active_ns < b->active_ns;
 }
 
@@ -150,21 +150,23 @@ static bool should_evict_before(const struct sl_control_server *server, const st
  * Return a free slot, the slot of a client to evict, or SLOT_COUNT if there is neither. Only root,
  * the node's user, and the event hook can evict an active client.
  */
-static uint32_t find_slot(const struct sl_control_server *server, enum rank rank, uid_t user)
+static uint32_t find_client_slot(const struct sl_control_server *server, enum rank rank, uid_t user)
 {
     const uint32_t first = rank == RANK_READER ? SL_CONTROL_ADMINS_MAX : 0;
     const uint32_t end = rank == RANK_READER ? SLOT_COUNT : SL_CONTROL_ADMINS_MAX;
-    uint32_t own = 0, found = SLOT_COUNT;
+    uint32_t user_count = 0, found = SLOT_COUNT;
     for (uint32_t i = first; i < end && rank == RANK_READER; i++)
-        own += server->clients[i] != NULL && server->clients[i]->session.uid == user;
+        user_count += server->clients[i] != NULL && server->clients[i]->session.uid == user;
     for (uint32_t i = first; i < end; i++) {
-        const struct client *one = server->clients[i];
-        if (own == SL_CONTROL_READERS_PER_USER && (one == NULL || one->session.uid != user))
+        const struct client *client = server->clients[i];
+        if (user_count == SL_CONTROL_READERS_PER_USER &&
+            (client == NULL || client->session.uid != user))
             continue;
-        if (one == NULL)
+        if (client == NULL)
             return i;
-        if (one->rank != RANK_HOOK && (rank >= RANK_ROOT || is_idle(server, one)) &&
-            (found == SLOT_COUNT || should_evict_before(server, one, server->clients[found])))
+        if (client->rank != RANK_HOOK && (rank >= RANK_ROOT || is_client_idle(server, client)) &&
+            (found == SLOT_COUNT ||
+             is_better_eviction_victim(server, client, server->clients[found])))
             found = i;
     }
     return found;
@@ -183,7 +185,7 @@ static void accept_client(struct sl_control_server *server, int fd)
 {
     const struct ucred peer = sl_local_peer_credentials(fd);
     const enum rank rank = classify_peer(server, fd, &peer);
-    const uint32_t slot = find_slot(server, rank, peer.uid);
+    const uint32_t slot = find_client_slot(server, rank, peer.uid);
     struct client *client = slot < SLOT_COUNT ? calloc(1, sizeof(*client)) : NULL;
     if (client == NULL || sl_loop_add(server->loop, &client->session.source) != 0) {
         free(client);
@@ -241,7 +243,7 @@ static void serve_listener(struct sl_source *source, short ready)
     struct sl_control_server *server = source->context;
     int fd = -EAGAIN;
     for (uint32_t i = 0; ready != 0 && i < ACCEPTS_MAX; i++) {
-        if ((fd = sl_local_peer_accept(source->fd, WAITING_MAX)) < 0)
+        if ((fd = sl_local_peer_accept(source->fd, PENDING_CLOSES_MAX)) < 0)
             break;
         accept_client(server, fd);
     }
@@ -249,7 +251,7 @@ static void serve_listener(struct sl_source *source, short ready)
     source->events = fd >= 0 || fd == -EAGAIN ? POLLIN : 0;
     check_socket_file(server);
     if (fd == -EBUSY)
-        source->due_ns = sl_loop_now_ns() + BUSY_NS;
+        source->due_ns = sl_loop_now_ns() + ACCEPT_PAUSE_NS;
     sl_log_rate_flush(&server->readers.refusals, sl_loop_now_ns());
 }
 
@@ -303,7 +305,7 @@ void sl_control_server_destroy(struct sl_control_server *server)
         if (server->clients[i] != NULL)
             close_client(server, server->clients[i]);
     }
-    sl_log_rate_finish(&server->readers.refusals);
+    sl_log_rate_force_flush(&server->readers.refusals);
     sl_loop_remove(server->loop, &server->budget_reset);
     sl_loop_remove(server->loop, &server->source);
     sl_control_listener_close(&server->listener);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Reports to the service manager that started us (sd_notify(3)): a datagram to $NOTIFY_SOCKET.
- * Control thread. */
+/*
+ * Sends status notifications to systemd as datagrams on $NOTIFY_SOCKET (sd_notify(3)). Runs on the
+ * control thread.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 

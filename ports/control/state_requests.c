@@ -17,7 +17,7 @@ _Static_assert(SL_KEY_BYTES_MAX == SL_NAME_BYTES_MAX, "sl_name_is_valid() checks
 /* Validate and copy a key or name argument, without a NUL. Return its length or -EILSEQ. */
 static int parse_name(const struct sl_call *call, const char *field, char out[SL_KEY_BYTES_MAX])
 {
-    const char *name = sl_json_text(call->arguments, field);
+    const char *name = sl_json_get_text(call->arguments, field);
     const size_t bytes = strlen(name);
     if (!sl_name_is_valid(name, bytes))
         return -EILSEQ;
@@ -25,7 +25,7 @@ static int parse_name(const struct sl_call *call, const char *field, char out[SL
     return (int)bytes;
 }
 
-/* ---- reading ---- */
+/* ---- Reading ---- */
 
 static bool find_member(const struct sl_node_access *node, uint64_t id,
                         struct sl_member_info *member)
@@ -57,10 +57,10 @@ static int parse_query(struct sl_call *call)
     return find_member(call->node, call->query.originator_id, &member) ? 0 : -ENXIO;
 }
 
-static json_t *item_json(struct sl_soft_item *item)
+static json_t *item_json(struct sl_kv_item *item)
 {
     item->value[item->value_bytes] = '\0';
-    return sl_item_json(item);
+    return sl_item_to_json(item);
 }
 
 /* Send a change notification. `item` may be NULL. */
@@ -74,7 +74,7 @@ static void send_change(struct sl_call *call, const char *type, uint64_t time_ns
 static int handle_get(struct sl_call *call)
 {
     char key[SL_KEY_BYTES_MAX + 1] = "";
-    struct sl_soft_item item = {0};
+    struct sl_kv_item item = {0};
     int error = parse_name(call, "key", key) < 0 ? -EILSEQ : parse_query(call);
     if (error == 0)
         error = call->node->get(call->node->context, call->query.originator_id, key, &item);
@@ -99,7 +99,7 @@ static void free_listing(struct sl_call *call)
     call->memory = NULL;
 }
 
-static int record_listed_item_version(struct sl_call *call, const struct sl_soft_item *item)
+static int record_listed_item_version(struct sl_call *call, const struct sl_kv_item *item)
 {
     struct listing *listing = call->memory;
     const size_t count = listing != NULL ? listing->count : 0;
@@ -123,9 +123,9 @@ static int compare_listed_item_id(const void *key, const void *element)
     return (*id > item->id) - (*id < item->id);
 }
 
-/* Return true if the listing has already shown a later version than this change has. */
+/* Return true if the client already received a newer version of this key in the initial listing. */
 static bool skip_change_older_than_listing(struct listing *listing,
-                                           const struct sl_soft_item *changed)
+                                           const struct sl_kv_item *changed)
 {
     if (listing == NULL)
         return false;
@@ -141,9 +141,9 @@ static bool skip_change_older_than_listing(struct listing *listing,
 }
 
 /* Send the next page of items. A watch receives them as changes of type "present". */
-static int send_page(struct sl_call *call)
+static int send_item_page(struct sl_call *call)
 {
-    struct sl_soft_item items[SL_CALL_ITEMS] = {0};
+    struct sl_kv_item items[SL_CALL_ITEMS] = {0};
     const int count = call->node->state(call->node->context, &call->query, items, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++) {
         if (call->watch != NULL && record_listed_item_version(call, &items[i]) != 0)
@@ -161,7 +161,7 @@ static int send_page(struct sl_call *call)
 static int handle_list(struct sl_call *call)
 {
     const int error = call->is_first ? parse_query(call) : 0;
-    return error != 0 ? error : send_page(call);
+    return error != 0 ? error : send_item_page(call);
 }
 
 /*
@@ -206,50 +206,49 @@ static int handle_watch(struct sl_call *call)
     }
     if (call->after != 0)
         return send_changes(call);
-    const int status = send_page(call);
+    const int status = send_item_page(call);
     call->after = status == 0;
     return status < 0 ? status : SL_CALL_MORE;
 }
 
-/* ---- writing ---- */
+/* ---- Writing ---- */
 
 static int handle_set(struct sl_call *call)
 {
     const json_t *value = json_object_get(call->arguments, "value");
-    struct sl_soft_write write = {.number = json_integer_value(value),
-                                  .type =
-                                      json_is_integer(value) ? SL_VALUE_NUMBER : SL_VALUE_BYTES};
+    struct sl_kv_write write = {.number = json_integer_value(value),
+                                .type = json_is_integer(value) ? SL_VALUE_NUMBER : SL_VALUE_BYTES};
     json_int_t ttl_ns = 0;
     if (sl_call_unpack_arguments(call, "{s?I}", "ttl_ns", &ttl_ns) != 0)
         return -EBADMSG;
     const int key_bytes = parse_name(call, "key", write.bytes);
     if (key_bytes < 0)
         return key_bytes;
-    const ssize_t bytes =
-        json_is_integer(value)
-            ? 0
-            : sl_json_bytes(call->arguments, "value", write.bytes + key_bytes, SL_VALUE_BYTES_MAX);
-    if (bytes < 0 || (uint64_t)ttl_ns > SL_SOFT_TTL_NS_MAX)
+    const ssize_t bytes = json_is_integer(value)
+                              ? 0
+                              : sl_json_get_bytes(call->arguments, "value", write.bytes + key_bytes,
+                                                  SL_VALUE_BYTES_MAX);
+    if (bytes < 0 || (uint64_t)ttl_ns > SL_KV_TTL_NS_MAX)
         return sl_call_fail(
             call, EINVAL,
             "the value must be an integer or up to %d bytes, and ttl_ns must be 0 to %llu",
-            SL_VALUE_BYTES_MAX, SL_SOFT_TTL_NS_MAX);
+            SL_VALUE_BYTES_MAX, SL_KV_TTL_NS_MAX);
     write.ttl_ns = (uint64_t)ttl_ns;
     write.key_bytes = (uint8_t)key_bytes;
     write.value_bytes = (uint16_t)bytes;
-    return sl_call_submit(call, sl_soft_set, &write,
-                          offsetof(struct sl_soft_write, bytes) + (size_t)(key_bytes + bytes));
+    return sl_call_submit(call, sl_kv_set, &write,
+                          offsetof(struct sl_kv_write, bytes) + (size_t)(key_bytes + bytes));
 }
 
 static int handle_del(struct sl_call *call)
 {
-    struct sl_soft_write write = {0};
+    struct sl_kv_write write = {0};
     const int key_bytes = parse_name(call, "key", write.bytes);
     if (key_bytes < 0)
         return key_bytes;
     write.key_bytes = (uint8_t)key_bytes;
-    return sl_call_submit(call, sl_soft_delete, &write,
-                          offsetof(struct sl_soft_write, bytes) + write.key_bytes);
+    return sl_call_submit(call, sl_kv_delete, &write,
+                          offsetof(struct sl_kv_write, bytes) + write.key_bytes);
 }
 
 static int handle_replace_tags(struct sl_call *call)
@@ -269,8 +268,8 @@ static int handle_send_event(struct sl_call *call)
     const int name_bytes = parse_name(call, "name", sent.bytes);
     if (name_bytes < 0)
         return name_bytes;
-    const ssize_t bytes =
-        sl_json_bytes(call->arguments, "payload", sent.bytes + name_bytes, SL_USER_EVENT_BYTES_MAX);
+    const ssize_t bytes = sl_json_get_bytes(call->arguments, "payload", sent.bytes + name_bytes,
+                                            SL_USER_EVENT_BYTES_MAX);
     if (bytes < 0)
         return sl_call_fail(
             call, EINVAL,
@@ -289,17 +288,17 @@ static int handle_send_event(struct sl_call *call)
  */
 static int resolve_recipient(struct sl_call *call)
 {
-    struct sl_control_session *s = call->session;
-    const char *name = sl_json_text(call->arguments, "member");
+    struct sl_control_session *session = call->session;
+    const char *name = sl_json_get_text(call->arguments, "member");
     if (name[0] == '\0')
         return -ENXIO;
-    if (strcmp(name, s->recipient) == 0)
+    if (strcmp(name, session->recipient) == 0)
         return 0;
     const int error = parse_query(call);
     if (error != 0)
         return error;
-    s->recipient_id = call->query.originator_id;
-    SL_JSON_COPY(s->recipient, call->arguments, "member");
+    session->recipient_id = call->query.originator_id;
+    SL_JSON_COPY(session->recipient, call->arguments, "member");
     return 0;
 }
 
@@ -310,7 +309,7 @@ static int send_message(struct sl_call *call)
         return error;
     struct sl_user_message sent = {.to_id = call->session->recipient_id};
     const ssize_t bytes =
-        sl_json_bytes(call->arguments, "payload", sent.payload, SL_MESSAGE_BYTES_MAX);
+        sl_json_get_bytes(call->arguments, "payload", sent.payload, SL_MESSAGE_BYTES_MAX);
     if (bytes < 0)
         return sl_call_fail(
             call, EINVAL,
@@ -325,9 +324,9 @@ const struct sl_request sl_state_requests[] = {
     {"list", .run = handle_list},
     {"watch", .run = handle_watch},
     {"replace-tags", .needs_admin = true, .run = handle_replace_tags},
-    {"set", .needs_admin = true, .run = handle_set, .is_routine = true},
-    {"del", .needs_admin = true, .run = handle_del, .is_routine = true},
-    {"send-event", .needs_admin = true, .run = handle_send_event, .is_routine = true},
-    {"send", .needs_admin = true, .run = send_message, .is_routine = true},
+    {"set", .needs_admin = true, .run = handle_set, .can_pipeline = true},
+    {"del", .needs_admin = true, .run = handle_del, .can_pipeline = true},
+    {"send-event", .needs_admin = true, .run = handle_send_event, .can_pipeline = true},
+    {"send", .needs_admin = true, .run = send_message, .can_pipeline = true},
     {.name = NULL},
 };

@@ -18,8 +18,8 @@
 #include "ports/os/process.h"
 
 /*
- * listen() backlog. It lets other processes connect and identify the lock holder even if that is
- * hung.
+ * listen() backlog. It lets other processes connect and identify the lock holder even if the holder
+ * is hung.
  */
 #define BACKLOG 128
 #define TRIES   5
@@ -29,7 +29,7 @@
  * Stop accepting connections while this many are still being closed in the background. The limit is
  * low because any user can connect to a lock socket.
  */
-#define WAITING_MAX 16
+#define PENDING_CLOSES_MAX 16
 
 static bool is_trusted_peer(const struct ucred *peer)
 {
@@ -203,7 +203,7 @@ int sl_address_lock_acquire_fence(struct sl_address_lock *lock, const struct sl_
 int sl_address_lock_acquire_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
                                  const char *path)
 {
-    const size_t bytes = strlen(path), max_bytes = 90; /* a socket name fits only the path's tail */
+    const size_t bytes = strlen(path), max_bytes = 90; /* keep only the end of a long path */
     const struct name name =
         format_lock_name("starlingd/file %s", path + (bytes > max_bytes ? bytes - max_bytes : 0));
     struct sl_process_name holder;
@@ -225,7 +225,7 @@ pid_t sl_address_lock_poll_contender(const struct sl_address_lock *lock)
 {
     pid_t refused = 0;
     for (int i = 0; lock->fd >= 0 && i <= BACKLOG; i++) {
-        int fd = sl_local_peer_accept(lock->fd, WAITING_MAX);
+        int fd = sl_local_peer_accept(lock->fd, PENDING_CLOSES_MAX);
         if (fd < 0)
             break;
         struct ucred peer = sl_local_peer_credentials(fd);

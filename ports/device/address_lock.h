@@ -51,8 +51,8 @@ int sl_address_lock_acquire_file(struct sl_address_lock *lock, const struct sl_p
 bool sl_address_lock_is_fence_held(struct sl_process_name *holder);
 
 /*
- * Return the PID of a process that tried to acquire the lock since the last call, or 0. Anyone can
- * connect to the socket, so only root and this process's user count.
+ * Return the PID of a process that tried to acquire the lock since the last call, or 0. Any user
+ * can connect to the lock socket, so ignore processes that run as neither root nor this user.
  */
 pid_t sl_address_lock_poll_contender(const struct sl_address_lock *lock);
 

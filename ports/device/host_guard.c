@@ -111,7 +111,7 @@ static int load_links(struct scan *scan, const char *interface)
     return rc;
 }
 
-/* Returns NULL if the interface does not depend on the device. */
+/* Find an interface by ifindex among the device and those stacked on it. Returns NULL if absent. */
 static const struct link *find_link(const struct scan *scan, uint32_t index)
 {
     for (size_t i = 0; i < scan->link_count; i++) {
@@ -160,7 +160,10 @@ static void add_nexthop(void *context, const struct nlmsghdr *message)
     scan->nexthops[scan->nexthop_count++] = (struct nexthop){.id = id, .link = link};
 }
 
-/* Fills scan->nexthops, which the caller frees. */
+/*
+ * Collect the kernel's nexthop objects that use the scanned interfaces. The caller frees
+ * scan->nexthops.
+ */
 static int load_nexthops(struct scan *scan)
 {
     const struct nhmsg any = {.nh_family = AF_UNSPEC};
@@ -316,7 +319,8 @@ static int check_interface(const struct sl_port_spec *spec, const char *interfac
         scan.use, interface, advice);
 }
 
-int sl_host_guard_check(const struct sl_port_spec *spec, char *errbuf, size_t errbuf_size)
+int sl_host_guard_check_interface_unused(const struct sl_port_spec *spec, char *errbuf,
+                                         size_t errbuf_size)
 {
     char interface[IF_NAMESIZE];
     int rc = 0;

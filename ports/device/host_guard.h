@@ -33,7 +33,8 @@ __BEGIN_DECLS
  * @return
  *   0 if it is safe, -EADDRINUSE if not, or another negative errno value if the query failed.
  */
-int sl_host_guard_check(const struct sl_port_spec *spec, char *errbuf, size_t errbuf_size);
+int sl_host_guard_check_interface_unused(const struct sl_port_spec *spec, char *errbuf,
+                                         size_t errbuf_size);
 
 /**
  * Check whether the kernel has the address of a node that polls an interface. The two would

@@ -45,7 +45,7 @@ int sl_interface_set_mtu(const char *name, uint16_t mtu)
     return interface_ioctl(name, SIOCSIFMTU, &request) == 0 ? 0 : -errno;
 }
 
-bool sl_interface_has_ethernet(const char *name)
+bool sl_interface_is_ethernet(const char *name)
 {
     struct ifreq request;
     memset(&request, 0, sizeof(request));
@@ -67,7 +67,7 @@ uint32_t sl_interface_rx_queue_count(const char *name)
     return ethtool_ioctl(name, &channels) == 0 ? channels.rx_count + channels.combined_count : 0;
 }
 
-bool sl_interface_has_unread_queues(const char *name, uint32_t queues)
+bool sl_interface_has_unpolled_queues(const char *name, uint32_t queues)
 {
     struct ethtool_rxnfc rules = {.cmd = ETHTOOL_GRXCLSRLCNT};
     return sl_interface_rx_queue_count(name) > queues &&

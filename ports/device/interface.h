@@ -17,14 +17,14 @@ int sl_interface_set_mtu(const char *name, uint16_t mtu);
  * Return true for an Ethernet interface, as opposed to loopback, tun, or WireGuard. Also returns
  * true if the query fails.
  */
-bool sl_interface_has_ethernet(const char *name);
+bool sl_interface_is_ethernet(const char *name);
 uint32_t sl_interface_rx_queue_count(const char *name);
 /*
  * Return true if packets may arrive on RX queues other than the first `queues`, where an AF_XDP
  * port would miss them. If the NIC has ntuple rules, they are assumed to be correct.
  */
-bool sl_interface_has_unread_queues(const char *name, uint32_t queues);
-#define SL_UNREAD_QUEUES_ADVICE                                                                  \
+bool sl_interface_has_unpolled_queues(const char *name, uint32_t queues);
+#define SL_UNPOLLED_QUEUES_ADVICE                                                                \
     "raise workers.count, steer the node's packets to its queues (`ethtool -N`), or reduce the " \
     "NIC's queue count (`ethtool -L`, which may interrupt its link)"
 

@@ -13,7 +13,8 @@
 #include "ports/os/log.h"
 #include "ports/os/netlink.h"
 
-#define DUMPS_AT_ONCE 2 /* maximum link dumps per sl_link_watch_run() after netlink overflows */
+#define DUMPS_PER_POLL_MAX \
+    2 /* maximum link dumps per sl_link_watch_run() after netlink overflows */
 
 /* Interface state parsed from an RTM_NEWLINK or RTM_DELLINK message. */
 struct link_state {
@@ -39,43 +40,43 @@ static void request_link_dump(int fd)
     (void)send(fd, &request, request.header.nlmsg_len, 0);
 }
 
-int sl_link_watch_open(struct sl_link_watch *w, const struct sl_port_spec *spec)
+int sl_link_watch_open(struct sl_link_watch *watch, const struct sl_port_spec *spec)
 {
-    memset(w, 0, sizeof(*w));
-    w->fd = -1;
-    w->is_host_wide = spec->kind == SL_PORT_UDP;
-    if (!uses_kernel_interface(spec) && !w->is_host_wide)
+    memset(watch, 0, sizeof(*watch));
+    watch->fd = -1;
+    watch->is_host_wide = spec->kind == SL_PORT_UDP;
+    if (!uses_kernel_interface(spec) && !watch->is_host_wide)
         return 0;
-    w->packet_bytes = spec->packet_bytes;
-    memcpy(w->interface, spec->device, strnlen(spec->device, sizeof(w->interface) - 1));
-    w->fd = sl_netlink_open(RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
-    if (w->fd >= 0)
+    watch->packet_bytes = spec->packet_bytes;
+    memcpy(watch->interface, spec->device, strnlen(spec->device, sizeof(watch->interface) - 1));
+    watch->fd = sl_netlink_open(RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
+    if (watch->fd >= 0)
         return 0;
-    const int error = w->fd;
+    const int error = watch->fd;
     SL_LOG(SL_LOG_ERROR,
            "port %s: cannot monitor the link state: %s; allow this process to open netlink sockets",
            spec->text, strerror(-error));
-    sl_link_watch_close(w);
+    sl_link_watch_close(watch);
     return error;
 }
 
-void sl_link_watch_start(struct sl_link_watch *w, struct sl_port *port)
+void sl_link_watch_start(struct sl_link_watch *watch, struct sl_port *port)
 {
-    if (w->fd < 0 || w->is_host_wide)
+    if (watch->fd < 0 || watch->is_host_wide)
         return;
-    w->index = if_nametoindex(w->interface);
+    watch->index = if_nametoindex(watch->interface);
     /* Look up the primary name, because port.device may be an alternative name (altname). */
-    if (if_indextoname(w->index, w->name) == NULL)
-        memcpy(w->name, w->interface, sizeof(w->name));
-    w->mac = (struct rte_ether_addr){{0}};
-    w->gone = w->index == 0;
-    w->replaced = false;
-    w->addresses_changed = true;
-    port->trusts_kernel = true;
-    __atomic_store_n(&port->kernel_link, w->gone ? SL_LINK_GONE : SL_LINK_UP, __ATOMIC_RELAXED);
-    request_link_dump(w->fd);
+    if (if_indextoname(watch->index, watch->name) == NULL)
+        memcpy(watch->name, watch->interface, sizeof(watch->name));
+    watch->mac = (struct rte_ether_addr){{0}};
+    watch->gone = watch->index == 0;
+    watch->replaced = false;
+    watch->addresses_changed = true;
+    port->uses_kernel_link_state = true;
+    __atomic_store_n(&port->kernel_link, watch->gone ? SL_LINK_GONE : SL_LINK_UP, __ATOMIC_RELAXED);
+    request_link_dump(watch->fd);
     /* Process the dump immediately, because the kernel has already queued the reply. */
-    sl_link_watch_run(w, port);
+    sl_link_watch_run(watch, port);
 }
 
 /* Ignore AF_BRIDGE messages, which use the same types for bridge port changes. */
@@ -86,11 +87,11 @@ static bool is_link_message(const struct nlmsghdr *header)
            info->ifi_family == AF_UNSPEC;
 }
 
-static void handle_address_message(struct sl_link_watch *w, const struct nlmsghdr *header)
+static void handle_address_message(struct sl_link_watch *watch, const struct nlmsghdr *header)
 {
     const struct ifaddrmsg *info = mnl_nlmsg_get_payload(header);
     if (header->nlmsg_type == RTM_NEWADDR || header->nlmsg_type == RTM_DELADDR)
-        w->addresses_changed |= w->is_host_wide || info->ifa_index == w->index;
+        watch->addresses_changed |= watch->is_host_wide || info->ifa_index == watch->index;
 }
 
 static struct link_state parse_link_message(const struct nlmsghdr *header)
@@ -119,84 +120,87 @@ static struct link_state parse_link_message(const struct nlmsghdr *header)
  * Mark the interface as replaced if its MAC address changes, because the port receives nothing
  * until it is reopened.
  */
-static void update_mac(struct sl_link_watch *w, const struct rte_ether_addr *mac)
+static void update_mac(struct sl_link_watch *watch, const struct rte_ether_addr *mac)
 {
     if (mac == NULL)
         return;
-    if (rte_is_zero_ether_addr(&w->mac))
-        w->mac = *mac;
+    if (rte_is_zero_ether_addr(&watch->mac))
+        watch->mac = *mac;
     else
-        w->replaced |= !rte_is_same_ether_addr(&w->mac, mac);
+        watch->replaced |= !rte_is_same_ether_addr(&watch->mac, mac);
 }
 
 /* The port keeps working after a rename, but warn that the next start would fail. */
-static void update_name(struct sl_link_watch *w, const char *name)
+static void update_name(struct sl_link_watch *watch, const char *name)
 {
-    if (name[0] == '\0' || strcmp(name, w->name) == 0)
+    if (name[0] == '\0' || strcmp(name, watch->name) == 0)
         return;
-    snprintf(w->name, sizeof(w->name), "%s", name);
-    w->addresses_changed = true;
-    if (if_nametoindex(w->interface) != w->index)
+    snprintf(watch->name, sizeof(watch->name), "%s", name);
+    watch->addresses_changed = true;
+    if (if_nametoindex(watch->interface) != watch->index)
         SL_LOG(SL_LOG_WARNING,
                "interface %s was renamed to %s; the node keeps running, but will need %s when it "
                "restarts; restore the name, or update `device`",
-               w->interface, name, w->interface);
+               watch->interface, name, watch->interface);
     else
-        SL_LOG(SL_LOG_NOTICE, "interface %s has its original name again", w->interface);
+        SL_LOG(SL_LOG_NOTICE, "interface %s has its original name again", watch->interface);
 }
 
 /*
  * Warn if the MTU becomes too small. Only large packets are then lost while the small probes still
  * arrive, which would be hard to diagnose.
  */
-static void update_mtu(struct sl_link_watch *w, unsigned mtu)
+static void update_mtu(struct sl_link_watch *watch, unsigned mtu)
 {
-    bool too_small = mtu != 0 && mtu < w->packet_bytes;
-    if (too_small && !w->mtu_too_small)
+    bool too_small = mtu != 0 && mtu < watch->packet_bytes;
+    if (too_small && !watch->mtu_too_small)
         SL_LOG(SL_LOG_WARNING,
                "interface %s now has MTU %u, but this node's packets are up to %u bytes, so large "
                "ones are dropped; run `ip link set %s mtu %u`",
-               w->name, mtu, w->packet_bytes, w->name, w->packet_bytes);
-    else if (!too_small && w->mtu_too_small)
-        SL_LOG(SL_LOG_NOTICE, "the MTU of interface %s is large enough again", w->name);
-    w->mtu_too_small = too_small;
+               watch->name, mtu, watch->packet_bytes, watch->name, watch->packet_bytes);
+    else if (!too_small && watch->mtu_too_small)
+        SL_LOG(SL_LOG_NOTICE, "the MTU of interface %s is large enough again", watch->name);
+    watch->mtu_too_small = too_small;
 }
 
-static void apply_link_state(struct sl_link_watch *w, struct sl_port *port,
+static void apply_link_state(struct sl_link_watch *watch, struct sl_port *port,
                              const struct link_state *state)
 {
     enum sl_link link = state->up && state->lower_up ? SL_LINK_UP : SL_LINK_DOWN;
-    if (state->index != w->index) {
-        w->replaced |=
-            w->gone && !state->deleted && state->up && strcmp(state->name, w->interface) == 0;
+    if (state->index != watch->index) {
+        watch->replaced |= watch->gone && !state->deleted && state->up &&
+                           strcmp(state->name, watch->interface) == 0;
         return;
     }
-    w->features_changed = true;
+    watch->features_changed = true;
     if (state->deleted) {
-        w->gone = true;
+        watch->gone = true;
         link = SL_LINK_GONE;
     } else {
-        update_mac(w, state->mac);
-        update_name(w, state->name);
-        update_mtu(w, state->mtu);
-        w->program = state->program;
-        if (w->own_program == 0)
-            w->own_program = w->program;
+        update_mac(watch, state->mac);
+        update_name(watch, state->name);
+        update_mtu(watch, state->mtu);
+        watch->program = state->program;
+        if (watch->own_program == 0)
+            watch->own_program = watch->program;
     }
     __atomic_store_n(&port->kernel_link, link, __ATOMIC_RELAXED);
 }
 
-/* Recover from a netlink overflow. A dump does not report deletions, so check for that first. */
-static void resync_after_overflow(struct sl_link_watch *w, struct sl_port *port)
+/*
+ * Request the link state again after netlink notifications were lost. First check whether the
+ * interface still exists, because a dump does not report deletions.
+ */
+static void resync_after_overflow(struct sl_link_watch *watch, struct sl_port *port)
 {
     char name[IF_NAMESIZE];
-    struct link_state state = {.index = w->index, .deleted = true};
-    w->addresses_changed = true;
-    if (w->is_host_wide)
+    struct link_state state = {.index = watch->index, .deleted = true};
+    watch->addresses_changed = true;
+    if (watch->is_host_wide)
         return;
-    if (if_indextoname(w->index, name) == NULL)
-        apply_link_state(w, port, &state);
-    request_link_dump(w->fd);
+    if (if_indextoname(watch->index, name) == NULL)
+        apply_link_state(watch, port, &state);
+    request_link_dump(watch->fd);
 }
 
 struct listener {
@@ -206,30 +210,31 @@ struct listener {
 
 static void handle_netlink_message(void *context, const struct nlmsghdr *header)
 {
-    const struct listener *l = context;
-    handle_address_message(l->watch, header);
+    const struct listener *ctx = context;
+    handle_address_message(ctx->watch, header);
     if (!is_link_message(header))
         return;
-    if (l->watch->is_host_wide) {
-        l->watch->addresses_changed = true; /* link state affects which addresses are usable */
+    if (ctx->watch->is_host_wide) {
+        ctx->watch->addresses_changed = true; /* link state affects which addresses are usable */
         return;
     }
     const struct link_state state = parse_link_message(header);
-    apply_link_state(l->watch, l->port, &state);
+    apply_link_state(ctx->watch, ctx->port, &state);
 }
 
-void sl_link_watch_run(struct sl_link_watch *w, struct sl_port *port)
+void sl_link_watch_run(struct sl_link_watch *watch, struct sl_port *port)
 {
-    struct listener l = {w, port};
-    for (int i = 0; i < DUMPS_AT_ONCE && w->fd >= 0 &&
-                    sl_netlink_read_notifications(w->fd, handle_netlink_message, &l) == -ENOBUFS;
+    struct listener ctx = {watch, port};
+    for (int i = 0;
+         i < DUMPS_PER_POLL_MAX && watch->fd >= 0 &&
+         sl_netlink_read_notifications(watch->fd, handle_netlink_message, &ctx) == -ENOBUFS;
          i++)
-        resync_after_overflow(w, port);
+        resync_after_overflow(watch, port);
 }
 
-void sl_link_watch_close(struct sl_link_watch *w)
+void sl_link_watch_close(struct sl_link_watch *watch)
 {
-    if (w->fd >= 0)
-        close(w->fd);
-    w->fd = -1;
+    if (watch->fd >= 0)
+        close(watch->fd);
+    watch->fd = -1;
 }

@@ -11,7 +11,7 @@
 #include "ports/os/broker.h"
 #include "ports/os/socket_file.h"
 
-#define GREETING_MS 100
+#define HELLO_TIMEOUT_MS 100
 
 bool sl_memif_is_server(const struct sl_port_spec *spec)
 {
@@ -25,13 +25,16 @@ bool sl_memif_is_abstract(const struct sl_port_spec *spec)
            strstr(spec->options, "socket-abstract=no") == NULL;
 }
 
-int sl_memif_dial(const char *path, const void *unused)
+int sl_memif_connect_job(const char *path, const void *unused)
 {
     (void)unused;
     return sl_socket_file_connect(path, SOCK_SEQPACKET);
 }
 
-/* Also check the socket's directory: the driver requires it to be writable, even for a client. */
+/*
+ * Check access to the socket and to its directory, which the memif driver requires to be writable
+ * even for a client.
+ */
 bool sl_memif_has_socket_permission(const struct sl_port_spec *spec)
 {
     char path[sizeof(spec->device)];
@@ -39,14 +42,17 @@ bool sl_memif_has_socket_permission(const struct sl_port_spec *spec)
     return access(spec->device, W_OK) == 0 && access(dirname(path), R_OK | W_OK) == 0;
 }
 
-/* Wait for HELLO before closing: a DPDK server that fails to send it has a use-after-free. */
+/*
+ * Wait for the memif HELLO message before closing the connection. If a DPDK server fails to send
+ * HELLO, its driver has a use-after-free.
+ */
 bool sl_memif_server_is_up(const struct sl_port_spec *spec)
 {
-    struct pollfd greeting = {.fd = sl_broker_run_job(sl_memif_dial, spec->device, NULL),
-                              .events = POLLIN};
-    if (greeting.fd < 0)
+    struct pollfd server = {.fd = sl_broker_run_job(sl_memif_connect_job, spec->device, NULL),
+                            .events = POLLIN};
+    if (server.fd < 0)
         return false;
-    bool is_greeted = poll(&greeting, 1, GREETING_MS) == 1 && (greeting.revents & POLLHUP) == 0;
-    close(greeting.fd);
-    return is_greeted;
+    bool got_hello = poll(&server, 1, HELLO_TIMEOUT_MS) == 1 && (server.revents & POLLHUP) == 0;
+    close(server.fd);
+    return got_hello;
 }

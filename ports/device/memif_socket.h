@@ -26,7 +26,7 @@ bool sl_memif_server_is_up(const struct sl_port_spec *spec);
  * Connect to the memif socket. sl_memif_server_is_up() runs this in the broker, the process that
  * opens descriptors for the sandboxed daemon (ports/os/broker.h).
  */
-int sl_memif_dial(const char *path, const void *unused);
+int sl_memif_connect_job(const char *path, const void *unused);
 
 /* Return true if this process has the file permissions to connect as a client. */
 bool sl_memif_has_socket_permission(const struct sl_port_spec *spec);

@@ -30,15 +30,15 @@ static int open_socket(int family, int protocol, bool *is_raw)
     return fd >= 0 ? fd : socket(family, SOCK_RAW | flags, protocol);
 }
 
-void sl_ping_open(struct sl_ping *p)
+void sl_ping_open(struct sl_ping *ping)
 {
     bool is_raw;
-    *p = (struct sl_ping){.v4_fd = open_socket(AF_INET, IPPROTO_ICMP, &is_raw)};
-    p->v4_is_raw = is_raw;
-    p->v6_fd = open_socket(AF_INET6, IPPROTO_ICMPV6, &is_raw);
+    *ping = (struct sl_ping){.v4_fd = open_socket(AF_INET, IPPROTO_ICMP, &is_raw)};
+    ping->v4_is_raw = is_raw;
+    ping->v6_fd = open_socket(AF_INET6, IPPROTO_ICMPV6, &is_raw);
     /* Randomize the echo payload, so that replies to other processes are not mistaken for ours. */
-    if (getrandom(&p->token, sizeof(p->token), 0) != (ssize_t)sizeof(p->token))
-        p->token = (uint64_t)getpid() << 32;
+    if (getrandom(&ping->token, sizeof(ping->token), 0) != (ssize_t)sizeof(ping->token))
+        ping->token = (uint64_t)getpid() << 32;
 }
 
 static void close_socket(int *fd)
@@ -48,10 +48,10 @@ static void close_socket(int *fd)
     *fd = -1;
 }
 
-void sl_ping_close(struct sl_ping *p)
+void sl_ping_close(struct sl_ping *ping)
 {
-    close_socket(&p->v4_fd);
-    close_socket(&p->v6_fd);
+    close_socket(&ping->v4_fd);
+    close_socket(&ping->v6_fd);
 }
 
 /* ---- Requests ---- */
@@ -84,31 +84,31 @@ static struct echo build_echo_request(const struct sl_ping_host *host, uint8_t t
     return echo;
 }
 
-static void send_v4(const struct sl_ping *p, const struct sl_ping_host *host)
+static void send_echo_v4(const struct sl_ping *ping, const struct sl_ping_host *host)
 {
     const struct echo echo = build_echo_request(host, ICMP_ECHO);
     struct sockaddr_in to = {.sin_family = AF_INET};
     memcpy(&to.sin_addr, host->at.ip + sizeof(SL_V4_PREFIX), sizeof(to.sin_addr));
-    if (p->v4_fd >= 0)
-        (void)sendto(p->v4_fd, &echo, sizeof(echo), 0, (const struct sockaddr *)&to, sizeof(to));
+    if (ping->v4_fd >= 0)
+        (void)sendto(ping->v4_fd, &echo, sizeof(echo), 0, (const struct sockaddr *)&to, sizeof(to));
 }
 
-static void send_v6(const struct sl_ping *p, const struct sl_ping_host *host)
+static void send_echo_v6(const struct sl_ping *ping, const struct sl_ping_host *host)
 {
     const struct echo echo = build_echo_request(host, ICMP6_ECHO_REQUEST);
     struct sockaddr_in6 to = {.sin6_family = AF_INET6};
     memcpy(&to.sin6_addr, host->at.ip, sizeof(to.sin6_addr));
     if (sl_ip_is_link_local(host->at.ip))
-        to.sin6_scope_id = p->link;
-    if (p->v6_fd >= 0)
-        (void)sendto(p->v6_fd, &echo, sizeof(echo), 0, (const struct sockaddr *)&to, sizeof(to));
+        to.sin6_scope_id = ping->link;
+    if (ping->v6_fd >= 0)
+        (void)sendto(ping->v6_fd, &echo, sizeof(echo), 0, (const struct sockaddr *)&to, sizeof(to));
 }
 
-static struct sl_ping_host *find_host(struct sl_ping *p, const struct sl_endpoint *at)
+static struct sl_ping_host *find_host(struct sl_ping *ping, const struct sl_endpoint *at)
 {
     for (uint32_t i = 0; i < SL_PING_HOSTS_MAX; i++) {
-        if (p->hosts[i].sent_ns != 0 && sl_ip_equal(&p->hosts[i].at, at))
-            return &p->hosts[i];
+        if (ping->hosts[i].sent_ns != 0 && sl_ip_equal(&ping->hosts[i].at, at))
+            return &ping->hosts[i];
     }
     return NULL;
 }
@@ -116,75 +116,75 @@ static struct sl_ping_host *find_host(struct sl_ping *p, const struct sl_endpoin
 /* ---- Replies ---- */
 
 /* Record a reply, unless it is for an earlier request or another process. */
-static void record_reply(struct sl_ping *p, const struct sl_endpoint *from,
+static void record_reply(struct sl_ping *ping, const struct sl_endpoint *from,
                          const struct echo *reply, uint64_t now_ns)
 {
-    struct sl_ping_host *host = find_host(p, from);
+    struct sl_ping_host *host = find_host(ping, from);
     if (host != NULL && memcmp(reply->token, &host->token, sizeof(host->token)) == 0)
         host->replied_ns = now_ns;
 }
 
-static void receive_v4(struct sl_ping *p, uint64_t now_ns)
+static void receive_replies_v4(struct sl_ping *ping, uint64_t now_ns)
 {
     uint8_t packet[128];
     struct sockaddr_in from;
     struct echo reply;
     socklen_t bytes = sizeof(from);
     ssize_t got;
-    while (p->v4_fd >= 0 && (got = recvfrom(p->v4_fd, packet, sizeof(packet), 0,
-                                            (struct sockaddr *)&from, &bytes)) > 0) {
+    while (ping->v4_fd >= 0 && (got = recvfrom(ping->v4_fd, packet, sizeof(packet), 0,
+                                               (struct sockaddr *)&from, &bytes)) > 0) {
         /* A raw socket also gets the IP header, and all other ICMP messages. */
-        const size_t at = p->v4_is_raw ? (packet[0] & 15u) * 4u : 0;
+        const size_t at = ping->v4_is_raw ? (packet[0] & 15u) * 4u : 0;
         const struct sl_endpoint sender = sl_endpoint_v4((const uint8_t *)&from.sin_addr, 0);
         bytes = sizeof(from);
         if ((size_t)got < at + sizeof(reply))
             continue;
         memcpy(&reply, packet + at, sizeof(reply));
         if (reply.type == ICMP_ECHOREPLY)
-            record_reply(p, &sender, &reply, now_ns);
+            record_reply(ping, &sender, &reply, now_ns);
     }
 }
 
-static void receive_v6(struct sl_ping *p, uint64_t now_ns)
+static void receive_replies_v6(struct sl_ping *ping, uint64_t now_ns)
 {
     struct echo reply;
     struct sockaddr_in6 from;
     socklen_t bytes = sizeof(from);
     ssize_t got;
-    while (p->v6_fd >= 0 && (got = recvfrom(p->v6_fd, &reply, sizeof(reply), 0,
-                                            (struct sockaddr *)&from, &bytes)) > 0) {
+    while (ping->v6_fd >= 0 && (got = recvfrom(ping->v6_fd, &reply, sizeof(reply), 0,
+                                               (struct sockaddr *)&from, &bytes)) > 0) {
         const struct sl_endpoint sender = sl_endpoint_v6(from.sin6_addr.s6_addr, 0);
         if ((size_t)got == sizeof(reply) && reply.type == ICMP6_ECHO_REPLY)
-            record_reply(p, &sender, &reply, now_ns);
+            record_reply(ping, &sender, &reply, now_ns);
         bytes = sizeof(from);
     }
 }
 
-static void receive_replies(struct sl_ping *p, uint64_t now_ns)
+static void receive_replies(struct sl_ping *ping, uint64_t now_ns)
 {
-    receive_v4(p, now_ns);
-    receive_v6(p, now_ns);
+    receive_replies_v4(ping, now_ns);
+    receive_replies_v6(ping, now_ns);
 }
 
 /* ---- API ---- */
 
-void sl_ping_send(struct sl_ping *p, const struct sl_endpoint *at, uint64_t now_ns)
+void sl_ping_send(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t now_ns)
 {
-    receive_replies(p, now_ns); /* drain the socket buffers so that the reply fits */
-    struct sl_ping_host *host = find_host(p, at);
+    receive_replies(ping, now_ns); /* drain the socket buffers so that the reply fits */
+    struct sl_ping_host *host = find_host(ping, at);
     if (host == NULL)
-        host = &p->hosts[p->next++ % SL_PING_HOSTS_MAX];
-    *host = (struct sl_ping_host){.at = *at, .sent_ns = now_ns, .token = ++p->token};
+        host = &ping->hosts[ping->next++ % SL_PING_HOSTS_MAX];
+    *host = (struct sl_ping_host){.at = *at, .sent_ns = now_ns, .token = ++ping->token};
     if (sl_endpoint_is_v4(at))
-        send_v4(p, host);
+        send_echo_v4(ping, host);
     else
-        send_v6(p, host);
+        send_echo_v6(ping, host);
 }
 
-bool sl_ping_has_reply(struct sl_ping *p, const struct sl_endpoint *at, uint64_t now_ns)
+bool sl_ping_has_reply(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t now_ns)
 {
-    receive_replies(p, now_ns);
-    const struct sl_ping_host *host = find_host(p, at);
+    receive_replies(ping, now_ns);
+    const struct sl_ping_host *host = find_host(ping, at);
     return host != NULL && host->replied_ns != 0;
 }
 
@@ -205,7 +205,7 @@ static bool read_v4_route(const char *line, uint32_t link, struct sl_endpoint *o
     if (sscanf(line, "%15s %x %x %x", interface, &to, &gateway, &flags) != 4 || to != 0 ||
         !has_gateway(flags) || if_nametoindex(interface) != link)
         return false;
-    *out = sl_endpoint_v4((const uint8_t *)&gateway, 0); /* in network order already */
+    *out = sl_endpoint_v4((const uint8_t *)&gateway, 0); /* already in network byte order */
     return true;
 }
 
@@ -239,19 +239,19 @@ static bool find_default_gateway(const char *path, uint32_t link,
     return found;
 }
 
-uint32_t sl_ping_find_gateways(struct sl_ping *p, uint32_t link,
+uint32_t sl_ping_find_gateways(struct sl_ping *ping, uint32_t link,
                                struct sl_endpoint out[SL_PING_GATEWAYS_MAX])
 {
-    p->link = link;
+    ping->link = link;
     uint32_t count = find_default_gateway("/proc/net/route", link, read_v4_route, &out[0]);
     return count + find_default_gateway("/proc/net/ipv6_route", link, read_v6_route, &out[count]);
 }
 
-static bool is_in_network(const uint8_t *ip, const struct sl_listed_address *one)
+static bool is_in_subnet(const uint8_t *ip, const struct sl_listed_address *local)
 {
-    const unsigned bytes = one->about.ifa_prefixlen / 8u, bits = one->about.ifa_prefixlen % 8u;
-    return memcmp(ip, one->address.ip, bytes) == 0 &&
-           (bits == 0 || (ip[bytes] ^ one->address.ip[bytes]) >> (8 - bits) == 0);
+    const unsigned bytes = local->about.ifa_prefixlen / 8u, bits = local->about.ifa_prefixlen % 8u;
+    return memcmp(ip, local->address.ip, bytes) == 0 &&
+           (bits == 0 || (ip[bytes] ^ local->address.ip[bytes]) >> (8 - bits) == 0);
 }
 
 uint32_t sl_ping_find_ifindex(const struct sl_endpoint *at)
@@ -260,7 +260,7 @@ uint32_t sl_ping_find_ifindex(const struct sl_endpoint *at)
     struct sl_address_list list = sl_own_address_list(is_v6);
     uint32_t link = 0;
     for (uint32_t i = 0; i < list.count && link == 0; i++) {
-        if (is_in_network(at->ip + (is_v6 ? 0 : sizeof(SL_V4_PREFIX)), &list.all[i]))
+        if (is_in_subnet(at->ip + (is_v6 ? 0 : sizeof(SL_V4_PREFIX)), &list.all[i]))
             link = list.all[i].about.ifa_index;
     }
     free(list.all);

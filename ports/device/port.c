@@ -92,7 +92,10 @@ static int find_or_create_device(struct sl_port *port, const struct sl_port_conf
     return 0;
 }
 
-/* Use offloads only on real NICs. Virtual drivers compute checksums more slowly than we do. */
+/*
+ * Return true for a real NIC. Only those use offloads, because virtual drivers compute checksums
+ * more slowly than Starling does.
+ */
 static bool is_pci_port(const struct sl_port_config *config)
 {
     return config->spec.kind == SL_PORT_PCI;
@@ -118,7 +121,7 @@ static void choose_offloads(struct sl_port *port, const struct sl_port_config *c
  * Return advice for a failed RX queue setup. On AF_XDP, suggest a lower MTU: kernel drivers reject
  * an XDP program if a packet may exceed one page, and DPDK does not report that reason.
  */
-static const char *receive_queue_hint(const struct sl_port_config *config, int error)
+static const char *rx_queue_error_hint(const struct sl_port_config *config, int error)
 {
     if (error == -EBUSY)
         return "another process is using the device";
@@ -152,22 +155,22 @@ static int set_up_queues(const struct sl_port *port, const struct sl_port_config
         if (error)
             return log_memlock_or_port_error(config, pool_bytes(config->pool[q]), error,
                                              "cannot set up a receive queue",
-                                             receive_queue_hint(config, error));
+                                             rx_queue_error_hint(config, error));
         if (config->spec.kind == SL_PORT_MEMIF)
-            sl_memif_guard_add(port->ethdev_id, SL_MEMIF_RX, q);
+            sl_memif_guard_add_queue(port->ethdev_id, SL_MEMIF_RX, q);
         error = rte_eth_tx_queue_setup(port->ethdev_id, q, tx, socket, NULL);
         if (error)
             return log_port_error(config, error, "cannot set up a transmit queue",
                                   "try fewer workers");
         if (config->spec.kind == SL_PORT_MEMIF)
-            sl_memif_guard_add(port->ethdev_id, SL_MEMIF_TX, q);
+            sl_memif_guard_add_queue(port->ethdev_id, SL_MEMIF_TX, q);
     }
     return 0;
 }
 
 /*
- * Return whether `mtu` is below the kernel interface's MTU. Lowering that must be avoided, because
- * it permanently lowers the MTU of the VLANs and macvlans on the interface.
+ * Return whether `mtu` is below the kernel interface's MTU. Lowering an interface's MTU would
+ * permanently lower that of the VLANs and macvlans on top of it.
  */
 static bool would_lower_interface_mtu(const struct sl_port *port, uint16_t mtu)
 {
@@ -216,7 +219,7 @@ static int configure_device(struct sl_port *port, const struct sl_port_config *c
     conf.rxmode.mtu = uses_kernel_interface(config) ? 0 : config->mtu;
     conf.intr_conf.rmv = (*info.dev_flags & RTE_ETH_DEV_INTR_RMV) != 0;
     choose_offloads(port, config, &info, &conf);
-    sl_steer_configure(&conf, &info, port->queues);
+    sl_steer_configure_rss(&conf, &info, port->queues);
     error = rte_eth_dev_configure(port->ethdev_id, port->queues, port->queues, &conf);
     if (error)
         return log_port_error(config, error, "cannot configure the device",
@@ -227,7 +230,10 @@ static int configure_device(struct sl_port *port, const struct sl_port_config *c
     return set_up_queues(port, config, &info);
 }
 
-/* Returns 0 if the port has no kernel interface. A NIC with a bifurcated driver has one. */
+/*
+ * Return the ifindex of the port's kernel interface, or 0 if it has none. A PCI NIC has one if its
+ * driver is bifurcated.
+ */
 static unsigned interface_index(const struct sl_port_config *config)
 {
     char name[IF_NAMESIZE];
@@ -237,7 +243,7 @@ static unsigned interface_index(const struct sl_port_config *config)
 }
 
 /* AF_XDP binds to individual RX queues, so packets on the other queues never reach the node. */
-static void warn_if_unread_queues(const struct sl_port_config *config)
+static void warn_if_unpolled_queues(const struct sl_port_config *config)
 {
     uint32_t queues = sl_interface_rx_queue_count(config->spec.device);
     if (config->spec.kind == SL_PORT_AF_XDP && queues > config->queues)
@@ -298,17 +304,17 @@ static int start_device(struct sl_port *port, const struct sl_port_config *confi
         sl_memif_guard_start(port->ethdev_id);
     error = read_mac_and_mtu(port, config);
     if (error == 0 && config->spec.kind == SL_PORT_UDP)
-        error = sl_port_udp_attach(port);
+        error = sl_port_udp_install_callbacks(port);
     if (error)
         return error;
     sl_rx_filter_apply(port, config);
-    warn_if_unread_queues(config);
+    warn_if_unpolled_queues(config);
     sl_kernel_drop_counter_init(&port->kernel_missed, &config->spec);
     if (port->queues == 1)
         port->doorbell_fd = port->udp[0] != NULL
                                 ? sl_udp_socket_poll_fd(port->udp[0])
                                 : sl_doorbell_find_driver_fd(&config->spec, other_doorbell);
-    sl_rss_read(&port->rss, port->ethdev_id, port->queues, config->udp_port);
+    sl_rss_read_device_config(&port->rss, port->ethdev_id, port->queues, config->udp_port);
     /*
      * Use rte_flow only as a fallback on real NICs. Virtual devices evaluate rules in software, and
      * a rule has its own redirection table, which cannot be read back.

@@ -79,11 +79,11 @@ struct sl_port {
      * poll(). It is 0 if the port has none or has several queues.
      */
     int doorbell_fd;
-    bool is_lost;            /* closed after a fault, and not yet reopened */
-    uint64_t missed_earlier; /* missed packets from before the port was last reopened */
+    bool is_lost;                  /* closed after a fault, and not yet reopened */
+    uint64_t missed_before_reopen; /* missed packets from before the port was last reopened */
     struct sl_kernel_missed kernel_missed;
-    bool trusts_kernel;   /* `kernel_link` overrides the driver's link state */
-    uint32_t kernel_link; /* enum sl_link; written by the control thread, read by any */
+    bool uses_kernel_link_state; /* `kernel_link` overrides the driver's link state */
+    uint32_t kernel_link;        /* enum sl_link; written by the control thread, read by any */
     char driver[32];
     struct rte_ring *ring[SL_WORKERS_MAX]; /* ring and udp ports: TX loops back to RX */
     struct sl_udp_socket *udp[SL_WORKERS_MAX];

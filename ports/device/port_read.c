@@ -22,7 +22,7 @@ enum sl_link sl_port_carrier(const struct sl_port *port)
 {
     if (sl_port_is_lost(port))
         return SL_LINK_GONE;
-    if (port->trusts_kernel)
+    if (port->uses_kernel_link_state)
         return (enum sl_link)__atomic_load_n(&port->kernel_link, __ATOMIC_RELAXED);
     if (port->is_sampled)
         return (enum sl_link)__atomic_load_n(&port->sampled_link, __ATOMIC_RELAXED);
@@ -39,7 +39,7 @@ enum sl_link sl_port_query_link(const struct sl_port *port)
 
 static struct sl_port_counts udp_counts(const struct sl_port *port)
 {
-    struct sl_port_counts all = {.missed = port->missed_earlier};
+    struct sl_port_counts all = {.missed = port->missed_before_reopen};
     for (uint16_t q = 0; q < port->queues; q++) {
         struct sl_udp_counts one = sl_udp_socket_counts(port->udp[q]);
         all.received += one.received;
@@ -52,7 +52,7 @@ struct sl_port_counts sl_port_counts(struct sl_port *port)
 {
     struct sl_port_counts counts = {0};
     if (sl_port_is_lost(port))
-        return (struct sl_port_counts){.missed = port->missed_earlier};
+        return (struct sl_port_counts){.missed = port->missed_before_reopen};
     if (port->udp[0] != NULL)
         return udp_counts(port);
     if (port->is_sampled) {
@@ -61,7 +61,7 @@ struct sl_port_counts sl_port_counts(struct sl_port *port)
     } else {
         (void)sl_port_query_counts(port, &counts);
     }
-    counts.missed += port->missed_earlier;
+    counts.missed += port->missed_before_reopen;
     return counts;
 }
 

@@ -26,7 +26,7 @@ static void free_rings(struct sl_port *port)
 }
 
 /* Choose a device name that no other ring port in this process uses. */
-static void choose_name(char *name, size_t bytes)
+static void choose_device_name(char *name, size_t bytes)
 {
     uint16_t existing_id;
     for (unsigned i = 0; i < RTE_MAX_ETHPORTS; i++) {
@@ -41,7 +41,7 @@ static void choose_name(char *name, size_t bytes)
 int sl_port_ring_create(struct sl_port *port, const struct sl_port_config *config)
 {
     char name[RTE_ETH_NAME_MAX_LEN / 2], ring_name[RTE_RING_NAMESIZE];
-    choose_name(name, sizeof(name));
+    choose_device_name(name, sizeof(name));
     unsigned size = config->rx_descriptors ? config->rx_descriptors : DESCRIPTORS_DEFAULT;
     for (uint16_t q = 0; q < port->queues; q++) {
         snprintf(ring_name, sizeof(ring_name), "%.16s_%u", name, q);

@@ -15,7 +15,7 @@
  * application may be resetting, reconfiguring, or closing it. ethdev has no query for this state,
  * but it points the RX and TX callbacks of a stopped port to one shared dummy array.
  */
-static bool is_started(const struct sl_port *port)
+static bool is_port_started(const struct sl_port *port)
 {
     const struct rte_eth_fp_ops *ops = &rte_eth_fp_ops[port->ethdev_id];
     return __atomic_load_n(&ops->rxq.clbk, __ATOMIC_RELAXED) !=
@@ -24,20 +24,20 @@ static bool is_started(const struct sl_port *port)
 
 static void sample_link(struct sl_port *port)
 {
-    const enum sl_link link = is_started(port) ? sl_port_query_link(port) : SL_LINK_DOWN;
+    const enum sl_link link = is_port_started(port) ? sl_port_query_link(port) : SL_LINK_DOWN;
     __atomic_store_n(&port->sampled_link, link, __ATOMIC_RELAXED);
 }
 
 static void sample_counts(struct sl_port *port)
 {
     struct sl_port_counts counts;
-    if (!is_started(port) || !sl_port_query_counts(port, &counts))
+    if (!is_port_started(port) || !sl_port_query_counts(port, &counts))
         return;
     __atomic_store_n(&port->sampled_counts.received, counts.received, __ATOMIC_RELAXED);
     __atomic_store_n(&port->sampled_counts.missed, counts.missed, __ATOMIC_RELAXED);
 }
 
-/* Returns false when the sampler must stop. */
+/* Sleep for one sampling interval. Returns false if the sampler must stop. */
 static bool wait_interval(struct sl_port_sampler *sampler)
 {
     const uint64_t due_ns = sl_time_ns(CLOCK_MONOTONIC) + sampler->link_interval_ns;
@@ -70,7 +70,7 @@ int sl_port_sampler_start(struct sl_port_sampler *sampler, struct sl_port *port,
     sample_counts(port);
     port->is_sampled = true;
     sampler->port = port;
-    sampler->link_interval_ns = port->trusts_kernel ? stats_interval_ns : link_interval_ns;
+    sampler->link_interval_ns = port->uses_kernel_link_state ? stats_interval_ns : link_interval_ns;
     sampler->stats_interval_ns = stats_interval_ns;
     sem_init(&sampler->stop, 0, 0);
     if (sl_control_thread_create(&sampler->thread, "starling-nic", run_sampler, sampler) == 0)

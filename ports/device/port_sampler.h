@@ -6,7 +6,7 @@
  *
  * A driver may wait for its firmware or its PF in these calls; iavf does for up to 2 s. Neither a
  * polling core nor the control thread can afford that, so sl_port_effective_link_state() and
- * sl_port_counts() return the latest sample instead. If the port has trusts_kernel set,
+ * sl_port_counts() return the latest sample instead. If the port has uses_kernel_link_state set,
  * sl_port_effective_link_state() uses the kernel's link state and ignores the sample.
  */
 #include <pthread.h>
@@ -36,7 +36,7 @@ struct sl_port_sampler {
  *   The workers' copy of the port, before they use it.
  * @param link_interval_ns, stats_interval_ns
  *   Time between samples. The first must not exceed the second.
- *   If the port has trusts_kernel set, the link is sampled at the statistics interval.
+ *   If the port has uses_kernel_link_state set, the link is sampled at the statistics interval.
  * @return
  *   0 on success, or -EAGAIN if the thread cannot be created.
  */

@@ -71,7 +71,8 @@ int sl_port_udp_create(struct sl_port *port, const struct sl_port_config *config
     if (error)
         return error;
     sl_port_ring_assign_mac(port);
-    port->trusts_kernel = true; /* the control thread sets link state from the host's addresses */
+    port->uses_kernel_link_state =
+        true; /* the control thread sets link state from the host's addresses */
     error = open_sockets(port, config);
     if (error)
         sl_port_udp_destroy(port);
@@ -135,7 +136,7 @@ static uint16_t tx_callback(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf 
     return sl_udp_socket_send(port->udp[queue], packets, count);
 }
 
-int sl_port_udp_attach(struct sl_port *port)
+int sl_port_udp_install_callbacks(struct sl_port *port)
 {
     for (uint16_t q = 0; q < port->queues; q++) {
         port->udp_receive[q] = rte_eth_add_rx_callback(port->ethdev_id, q, rx_callback, port);

@@ -10,7 +10,7 @@
 int sl_port_udp_create(struct sl_port *port, const struct sl_port_config *config);
 
 /* Install the RX and TX callbacks on a started device. Returns 0 or a negative errno value. */
-int sl_port_udp_attach(struct sl_port *port);
+int sl_port_udp_install_callbacks(struct sl_port *port);
 
 /* Closes the sockets and frees the stopped device. */
 void sl_port_udp_destroy(struct sl_port *port);

@@ -19,21 +19,22 @@
 #define V4_WORDS      3 /* 32-bit words of RSS input: source IP, destination IP, and both ports */
 #define V6_WORDS      9
 
-static bool read_rss_key(struct sl_rss *s, uint16_t ethdev_id, const struct rte_eth_dev_info *info)
+static bool read_rss_key(struct sl_rss *rss, uint16_t ethdev_id,
+                         const struct rte_eth_dev_info *info)
 {
     uint8_t key[KEY_BYTES_MAX];
     struct rte_eth_rss_conf conf = {.rss_key = key, .rss_key_len = sizeof(key)};
     memset(key, 0, sizeof(key));
-    uint8_t bytes = info->hash_key_size != 0 ? info->hash_key_size : sizeof(s->key);
-    if (bytes < sizeof(s->key) || bytes > sizeof(key) ||
+    uint8_t bytes = info->hash_key_size != 0 ? info->hash_key_size : sizeof(rss->key);
+    if (bytes < sizeof(rss->key) || bytes > sizeof(key) ||
         rte_eth_dev_rss_hash_conf_get(ethdev_id, &conf) != 0 ||
         (conf.rss_hf & RSS_UDP_TYPES) != RSS_UDP_TYPES)
         return false;
-    rte_convert_rss_key((const uint32_t *)key, s->key, sizeof(s->key));
-    return s->key[0] != 0;
+    rte_convert_rss_key((const uint32_t *)key, rss->key, sizeof(rss->key));
+    return rss->key[0] != 0;
 }
 
-static bool read_reta(struct sl_rss *s, uint16_t ethdev_id, uint16_t size)
+static bool read_reta(struct sl_rss *rss, uint16_t ethdev_id, uint16_t size)
 {
     struct rte_eth_rss_reta_entry64 groups[SL_RSS_TABLE_MAX / RTE_ETH_RETA_GROUP_SIZE];
     if (size < RTE_ETH_RETA_GROUP_SIZE || size > SL_RSS_TABLE_MAX || !rte_is_power_of_2(size))
@@ -43,40 +44,42 @@ static bool read_reta(struct sl_rss *s, uint16_t ethdev_id, uint16_t size)
     if (rte_eth_dev_rss_reta_query(ethdev_id, groups, size) != 0)
         return false;
     for (unsigned i = 0; i < size; i++)
-        s->reta[i] = (uint8_t)groups[i / RTE_ETH_RETA_GROUP_SIZE].reta[i % RTE_ETH_RETA_GROUP_SIZE];
-    s->table_mask = (uint16_t)(size - 1);
+        rss->reta[i] =
+            (uint8_t)groups[i / RTE_ETH_RETA_GROUP_SIZE].reta[i % RTE_ETH_RETA_GROUP_SIZE];
+    rss->table_mask = (uint16_t)(size - 1);
     return true;
 }
 
-static void compute_hash_deltas(struct sl_rss *s)
+static void compute_hash_deltas(struct sl_rss *rss)
 {
-    for (uint16_t i = 0; i < s->ports; i++) {
+    for (uint16_t i = 0; i < rss->ports; i++) {
         uint32_t tuple[V6_WORDS] = {0};
-        uint32_t flipped_bits = (uint32_t)s->first_port ^ (uint32_t)(s->first_port + i);
+        uint32_t flipped_bits = (uint32_t)rss->first_port ^ (uint32_t)(rss->first_port + i);
         tuple[V4_WORDS - 1] = flipped_bits;
-        s->hash_delta_v4[i] = rte_softrss_be(tuple, V4_WORDS, (const uint8_t *)s->key);
+        rss->hash_delta_v4[i] = rte_softrss_be(tuple, V4_WORDS, (const uint8_t *)rss->key);
         tuple[V4_WORDS - 1] = 0;
         tuple[V6_WORDS - 1] = flipped_bits;
-        s->hash_delta_v6[i] = rte_softrss_be(tuple, V6_WORDS, (const uint8_t *)s->key);
+        rss->hash_delta_v6[i] = rte_softrss_be(tuple, V6_WORDS, (const uint8_t *)rss->key);
     }
 }
 
-void sl_rss_read(struct sl_rss *s, uint16_t ethdev_id, uint16_t queues, uint16_t first_port)
+void sl_rss_read_device_config(struct sl_rss *rss, uint16_t ethdev_id, uint16_t queues,
+                               uint16_t first_port)
 {
     struct rte_eth_dev_info info;
-    memset(s, 0, sizeof(*s));
+    memset(rss, 0, sizeof(*rss));
     if (queues < 2 || rte_eth_dev_info_get(ethdev_id, &info) != 0 ||
-        !read_rss_key(s, ethdev_id, &info) || !read_reta(s, ethdev_id, info.reta_size))
+        !read_rss_key(rss, ethdev_id, &info) || !read_reta(rss, ethdev_id, info.reta_size))
         return;
-    s->first_port = first_port;
-    s->ports =
+    rss->first_port = first_port;
+    rss->ports =
         (uint16_t)RTE_MIN(SL_RSS_PORTS_PER_QUEUE * (uint32_t)queues, UINT16_MAX + 1u - first_port);
-    compute_hash_deltas(s);
-    s->known = true;
+    compute_hash_deltas(rss);
+    rss->known = true;
 }
 
 /* Compute the RSS hash of a reply from `to`, addressed to `local` and first_port. */
-static uint32_t compute_reply_hash(const struct sl_rss *s, const uint8_t *local,
+static uint32_t compute_reply_hash(const struct sl_rss *rss, const uint8_t *local,
                                    const struct sl_endpoint *to, bool is_v4)
 {
     uint32_t tuple[V6_WORDS], words = 0;
@@ -86,28 +89,28 @@ static uint32_t compute_reply_hash(const struct sl_rss *s, const uint8_t *local,
         tuple[words++] = sl_be32_load(from + at);
     for (uint32_t at = 0; at < address_bytes; at += 4)
         tuple[words++] = sl_be32_load(local + at);
-    tuple[words++] = (uint32_t)to->port << 16 | s->first_port;
-    return rte_softrss_be(tuple, words, (const uint8_t *)s->key);
+    tuple[words++] = (uint32_t)to->port << 16 | rss->first_port;
+    return rte_softrss_be(tuple, words, (const uint8_t *)rss->key);
 }
 
-uint16_t sl_rss_select_source_port(const struct sl_rss *s, const uint8_t *local,
+uint16_t sl_rss_select_source_port(const struct sl_rss *rss, const uint8_t *local,
                                    const struct sl_endpoint *to, uint16_t queue)
 {
     bool is_v4 = sl_endpoint_is_v4(to);
-    const uint32_t *deltas = is_v4 ? s->hash_delta_v4 : s->hash_delta_v6;
-    uint32_t hash = compute_reply_hash(s, local, to, is_v4);
-    for (uint16_t i = 0; i < s->ports; i++)
-        if (s->reta[(hash ^ deltas[i]) & s->table_mask] == queue)
-            return (uint16_t)(s->first_port + i);
-    return (uint16_t)(s->first_port + queue);
+    const uint32_t *deltas = is_v4 ? rss->hash_delta_v4 : rss->hash_delta_v6;
+    uint32_t hash = compute_reply_hash(rss, local, to, is_v4);
+    for (uint16_t i = 0; i < rss->ports; i++)
+        if (rss->reta[(hash ^ deltas[i]) & rss->table_mask] == queue)
+            return (uint16_t)(rss->first_port + i);
+    return (uint16_t)(rss->first_port + queue);
 }
 
 /* ---- Flow steering ---- */
 
 #define RSS_WANTED (RTE_ETH_RSS_IP | RTE_ETH_RSS_UDP)
 
-void sl_steer_configure(struct rte_eth_conf *conf, const struct rte_eth_dev_info *info,
-                        uint16_t queues)
+void sl_steer_configure_rss(struct rte_eth_conf *conf, const struct rte_eth_dev_info *info,
+                            uint16_t queues)
 {
     uint64_t fields = info->flow_type_rss_offloads & RSS_WANTED;
     if (queues < 2 || fields == 0)

@@ -41,7 +41,8 @@ struct sl_rss {
  * Read the RSS key and redirection table of a started device. Leaves `known` false if there is only
  * one queue, the device does not hash UDP ports, or the driver cannot report its configuration.
  */
-void sl_rss_read(struct sl_rss *rss, uint16_t ethdev_id, uint16_t queues, uint16_t first_port);
+void sl_rss_read_device_config(struct sl_rss *rss, uint16_t ethdev_id, uint16_t queues,
+                               uint16_t first_port);
 
 /*
  * Return a source port for which replies from `to` arrive on `queue`, or first_port + queue if
@@ -53,13 +54,13 @@ uint16_t sl_rss_select_source_port(const struct sl_rss *rss, const uint8_t *loca
 /* ---- RSS and rte_flow setup (control thread) ---- */
 
 /* Enable RSS in `conf` if there are several queues. Call before rte_eth_dev_configure(). */
-void sl_steer_configure(struct rte_eth_conf *conf, const struct rte_eth_dev_info *info,
-                        uint16_t queues);
+void sl_steer_configure_rss(struct rte_eth_conf *conf, const struct rte_eth_dev_info *info,
+                            uint16_t queues);
 
 /*
  * Install rte_flow rules that distribute UDP ports first_port to first_port + queues - 1 over the
- * queues, for IPv4 and IPv6. Call this on a started device if sl_rss_read() failed. If the device
- * rejects a rule, all rules are removed and a message with `name` is logged.
+ * queues, for IPv4 and IPv6. Call this on a started device if sl_rss_read_device_config() failed.
+ * If the device rejects a rule, all rules are removed and a message with `name` is logged.
  */
 void sl_steer_install_flow_rules(uint16_t ethdev_id, const char *name, uint16_t first_port,
                                  uint16_t queues);

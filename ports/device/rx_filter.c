@@ -20,7 +20,10 @@ struct groups {
     struct rte_ether_addr macs[OWN_GROUPS + SL_PORT_VIPS_MAX];
 };
 
-/* `suffix` is the last three bytes of an address (RFC 4291, 2.7.1, and RFC 2464, 7). */
+/*
+ * Add the MAC address of a solicited-node multicast group, unless it is already listed. `suffix` is
+ * the last three bytes of the IPv6 address (RFC 4291, 2.7.1, and RFC 2464, 7).
+ */
 static void add_solicited_node_group(struct groups *groups, const uint8_t *suffix)
 {
     const struct rte_ether_addr mac = {{0x33, 0x33, 0xff, suffix[0], suffix[1], suffix[2]}};
@@ -36,7 +39,7 @@ static struct groups list_multicast_groups(const struct sl_port *port,
 {
     const struct rte_ether_addr all_nodes = {{0x33, 0x33, 0, 0, 0, 1}};
     struct groups groups = {.count = 1, .macs = {all_nodes}};
-    add_solicited_node_group(&groups, port->mac.addr_bytes + 3); /* link-local ends like the MAC */
+    add_solicited_node_group(&groups, port->mac.addr_bytes + 3); /* for the link-local address */
     if (config->v6.set)
         add_solicited_node_group(&groups, config->v6.ip + 13);
     for (uint32_t i = 0; i < config->vip6_count; i++)

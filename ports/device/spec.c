@@ -44,7 +44,7 @@ static bool parse_kind(const char *text, size_t bytes, enum sl_port_kind *kind)
     return false;
 }
 
-/* Follows the rules of the kernel's dev_valid_name(). */
+/* Validate an interface name like the kernel's dev_valid_name(). */
 static bool is_valid_interface_name(const char *name)
 {
     if (strlen(name) >= IFNAMSIZ || strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
@@ -127,7 +127,7 @@ static bool are_valid_options(const char *options)
     return true;
 }
 
-static int copy_part(char *out, size_t out_bytes, const char *from, size_t bytes)
+static int copy_substring(char *out, size_t out_bytes, const char *from, size_t bytes)
 {
     if (bytes >= out_bytes)
         return -EINVAL;
@@ -139,7 +139,7 @@ static int copy_part(char *out, size_t out_bytes, const char *from, size_t bytes
 /* Write a "did you mean" hint for an unknown port kind, or "" if there is no close match. */
 static void suggest_kind(const char *text, size_t kind_bytes, char *out, size_t out_bytes)
 {
-    struct sl_port_spec meant = {.kind = SL_PORT_PCI};
+    struct sl_port_spec suggestion = {.kind = SL_PORT_PCI};
     char word[32] = "";
     uint32_t best = UINT32_MAX;
     *out = '\0';
@@ -153,18 +153,18 @@ static void suggest_kind(const char *text, size_t kind_bytes, char *out, size_t 
         }
     }
     if (best == UINT32_MAX &&
-        copy_part(meant.device, sizeof(meant.device), text, strlen(text)) == 0 &&
-        normalize_pci_address(&meant))
-        snprintf(out, out_bytes, "did you mean pci:%s? ", meant.device);
+        copy_substring(suggestion.device, sizeof(suggestion.device), text, strlen(text)) == 0 &&
+        normalize_pci_address(&suggestion))
+        snprintf(out, out_bytes, "did you mean pci:%s? ", suggestion.device);
 }
 
 static int report_unknown_kind(const char *text, size_t kind_bytes, char *errbuf,
                                size_t errbuf_size)
 {
-    char meant[128];
-    suggest_kind(text, kind_bytes, meant, sizeof(meant));
+    char suggestion[128];
+    suggest_kind(text, kind_bytes, suggestion, sizeof(suggestion));
     return sl_errorf(EINVAL, errbuf, errbuf_size, "port \"%.64s\": unknown kind \"%.*s\"; %s" FORMS,
-                     text, (int)(kind_bytes < 32 ? kind_bytes : 32), text, meant);
+                     text, (int)(kind_bytes < 32 ? kind_bytes : 32), text, suggestion);
 }
 
 void sl_port_spec_redact(char *text)
@@ -212,17 +212,17 @@ int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *errbuf
     options = parse_shared_flag(spec, options);
     strcpy(spec->text, shown);
     if (length >= sizeof(spec->text) ||
-        copy_part(spec->device, sizeof(spec->device), device, device_bytes) ||
-        copy_part(spec->options, sizeof(spec->options), options, strlen(options)))
+        copy_substring(spec->device, sizeof(spec->device), device, device_bytes) ||
+        copy_substring(spec->options, sizeof(spec->options), options, strlen(options)))
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "port \"%.64s...\": too long; the limit is %zu characters for the device "
                          "and %zu for options",
                          shown, sizeof(spec->device) - 1, sizeof(spec->options) - 1);
-    const char *wrong = check_device(spec);
-    if (wrong) {
+    const char *problem = check_device(spec);
+    if (problem) {
         sl_port_spec_redact(spec->device);
         return sl_errorf(EINVAL, errbuf, errbuf_size, "port \"%.64s\": \"%s\" is %s; " FORMS, shown,
-                         spec->device, wrong);
+                         spec->device, problem);
     }
     if (!are_valid_options(spec->options)) {
         sl_port_spec_redact(spec->options);
@@ -259,19 +259,19 @@ struct argument {
     size_t bytes, used;
 };
 
-static __attribute__((format(printf, 2, 3))) void append_format(struct argument *a,
+static __attribute__((format(printf, 2, 3))) void append_format(struct argument *arg,
                                                                 const char *format, ...)
 {
-    if (a->used >= a->bytes)
+    if (arg->used >= arg->bytes)
         return;
     va_list arguments;
     va_start(arguments, format);
-    int length = vsnprintf(a->out + a->used, a->bytes - a->used, format, arguments);
+    int length = vsnprintf(arg->out + arg->used, arg->bytes - arg->used, format, arguments);
     va_end(arguments);
-    a->used += length < 0 ? a->bytes : (size_t)length;
+    arg->used += length < 0 ? arg->bytes : (size_t)length;
 }
 
-/* Returns NULL if the operator did not give the option. */
+/* Return the start of a devarg's value, or NULL if the user did not set it. */
 static const char *option_value(const struct sl_port_spec *spec, const char *key)
 {
     size_t bytes = strlen(key);
@@ -296,11 +296,11 @@ static unsigned option_number(const struct sl_port_spec *spec, const char *key)
 }
 
 /* Append a devarg unless the user set it. Drivers differ in how they handle duplicate keys. */
-static void append_default(struct argument *a, const struct sl_port_spec *spec, const char *key,
-                           unsigned value)
+static void append_default_devarg(struct argument *arg, const struct sl_port_spec *spec,
+                                  const char *key, unsigned value)
 {
     if (!has_option(spec, key))
-        append_format(a, ",%s=%u", key, value);
+        append_format(arg, ",%s=%u", key, value);
 }
 
 #define PACKET_BYTES_DEFAULT 1500
@@ -335,38 +335,40 @@ unsigned sl_port_spec_mbuf_data_size(const struct sl_port_spec *spec)
     return spec->kind == SL_PORT_AF_XDP ? size + XDP_HEADROOM : size;
 }
 
-static void append_ring_devargs(struct argument *a, const struct sl_port_spec *spec)
+static void append_ring_devargs(struct argument *arg, const struct sl_port_spec *spec)
 {
     unsigned frame = ring_frame_bytes(spec);
-    append_default(a, spec, "blocksz", frame < RING_BLOCK_BYTES ? RING_BLOCK_BYTES : frame);
-    append_default(a, spec, "framesz", frame);
-    append_default(a, spec, "framecnt", SL_PORT_RING_FRAMES);
+    append_default_devarg(arg, spec, "blocksz",
+                          frame < RING_BLOCK_BYTES ? RING_BLOCK_BYTES : frame);
+    append_default_devarg(arg, spec, "framesz", frame);
+    append_default_devarg(arg, spec, "framecnt", SL_PORT_RING_FRAMES);
 }
 
-static void append_device(struct argument *a, const struct sl_port_spec *spec, unsigned queues)
+static void append_device(struct argument *arg, const struct sl_port_spec *spec, unsigned queues)
 {
     char name[64];
     sl_port_spec_device_name(spec, name, sizeof(name));
     switch (spec->kind) {
     case SL_PORT_PCI:
-        append_format(a, "--allow=%s", name);
+        append_format(arg, "--allow=%s", name);
         break;
     case SL_PORT_AF_PACKET:
-        append_format(a, "--vdev=%s,iface=%s", name, spec->device);
-        append_default(a, spec, "qpairs", queues);
-        append_ring_devargs(a, spec);
+        append_format(arg, "--vdev=%s,iface=%s", name, spec->device);
+        append_default_devarg(arg, spec, "qpairs", queues);
+        append_ring_devargs(arg, spec);
         break;
     case SL_PORT_AF_XDP:
-        append_format(a, "--vdev=%s,iface=%s", name, spec->device);
-        append_default(a, spec, "start_queue", 0);
-        append_default(a, spec, "queue_count", queues);
+        append_format(arg, "--vdev=%s,iface=%s", name, spec->device);
+        append_default_devarg(arg, spec, "start_queue", 0);
+        append_default_devarg(arg, spec, "queue_count", queues);
         if (spec->is_shared)
-            append_format(a, ",xdp_prog=%s", spec->program);
+            append_format(arg, ",xdp_prog=%s", spec->program);
         break;
     case SL_PORT_MEMIF:
-        append_format(a, "--vdev=%s,socket=%s", name, spec->device);
+        append_format(arg, "--vdev=%s,socket=%s", name, spec->device);
         if (!has_option(spec, "socket-abstract"))
-            append_format(a, ",socket-abstract=no"); /* the driver defaults to an abstract socket */
+            append_format(arg,
+                          ",socket-abstract=no"); /* the driver defaults to an abstract socket */
         break;
     case SL_PORT_UDP:
     case SL_PORT_RING:
@@ -377,12 +379,12 @@ static void append_device(struct argument *a, const struct sl_port_spec *spec, u
 int sl_port_spec_eal_argument(const struct sl_port_spec *spec, unsigned queues, char *out,
                               size_t out_bytes)
 {
-    struct argument a = {out, out_bytes, 0};
-    append_format(&a, "%s", "");
-    append_device(&a, spec, queues);
+    struct argument arg = {out, out_bytes, 0};
+    append_format(&arg, "%s", "");
+    append_device(&arg, spec, queues);
     if (spec->options[0] && spec->kind != SL_PORT_RING && spec->kind != SL_PORT_UDP)
-        append_format(&a, ",%s", spec->options);
-    return a.used < out_bytes ? 0 : -ENAMETOOLONG;
+        append_format(&arg, ",%s", spec->options);
+    return arg.used < out_bytes ? 0 : -ENAMETOOLONG;
 }
 
 /* ---- Preflight checks ---- */
@@ -393,38 +395,38 @@ struct check_context {
     size_t bytes;
 };
 
-static __attribute__((format(printf, 3, 4))) int fail_check(const struct check_context *a,
+static __attribute__((format(printf, 3, 4))) int fail_check(const struct check_context *ctx,
                                                             int error, const char *format, ...)
 {
-    int used = snprintf(a->errbuf, a->bytes, "port %s: ", a->spec->text);
-    if (used >= 0 && (size_t)used < a->bytes) {
+    int used = snprintf(ctx->errbuf, ctx->bytes, "port %s: ", ctx->spec->text);
+    if (used >= 0 && (size_t)used < ctx->bytes) {
         va_list arguments;
         va_start(arguments, format);
-        vsnprintf(a->errbuf + used, a->bytes - (size_t)used, format, arguments);
+        vsnprintf(ctx->errbuf + used, ctx->bytes - (size_t)used, format, arguments);
         va_end(arguments);
     }
     return -error;
 }
 
-static int check_interface_exists(const struct check_context *a)
+static int check_interface_exists(const struct check_context *ctx)
 {
-    const char *name = a->spec->device;
+    const char *name = ctx->spec->device;
     return if_nametoindex(name) != 0 ? 0
-                                     : fail_check(a, ENODEV,
+                                     : fail_check(ctx, ENODEV,
                                                   "no interface %s in this network namespace; run "
                                                   "`ip link` to list the interfaces",
                                                   name);
 }
 
-static int check_interface(const struct check_context *a)
+static int check_interface(const struct check_context *ctx)
 {
-    const char *name = a->spec->device;
-    int error = check_interface_exists(a);
+    const char *name = ctx->spec->device;
+    int error = check_interface_exists(ctx);
     if (error)
         return error;
-    if (!sl_interface_has_ethernet(name))
+    if (!sl_interface_is_ethernet(name))
         return fail_check(
-            a, EINVAL, "interface %s is not an Ethernet interface; choose another from `ip link`",
+            ctx, EINVAL, "interface %s is not an Ethernet interface; choose another from `ip link`",
             name);
     return 0;
 }
@@ -433,20 +435,20 @@ static int check_interface(const struct check_context *a)
  * Reject an interface that has another application's XDP program. The driver would detach that
  * program when it closes the port, even after a failed open.
  */
-static int check_xdp(const struct check_context *a)
+static int check_no_foreign_xdp_program(const struct check_context *ctx)
 {
-    const char *name = a->spec->device,
-               *attached = sl_xdp_program_find_foreign(name, a->spec->is_shared);
+    const char *name = ctx->spec->device,
+               *attached = sl_xdp_program_find_foreign(name, ctx->spec->is_shared);
     if (attached == NULL)
         return 0;
     return fail_check(
-        a, EBUSY,
+        ctx, EBUSY,
         "interface %s already has an XDP program, such as a firewall; use af_packet:%s, which can "
         "coexist with it, or unload it with `ip link set dev %s %s off`",
         name, name, name, attached);
 }
 
-static int check_socket(const struct check_context *a, int family, const char *rights)
+static int check_raw_socket_access(const struct check_context *ctx, int family, const char *rights)
 {
     int fd = socket(family, SOCK_RAW | SOCK_CLOEXEC, 0);
     if (fd >= 0) {
@@ -455,22 +457,22 @@ static int check_socket(const struct check_context *a, int family, const char *r
     }
     int error = errno;
     if (error == EPERM)
-        return fail_check(a, error, "permission denied; run as root or with %s", rights);
+        return fail_check(ctx, error, "permission denied; run as root or with %s", rights);
     if (error == EAFNOSUPPORT)
-        return fail_check(a, error,
+        return fail_check(ctx, error,
                           "the kernel does not support this socket family; use another port type");
-    return fail_check(a, error, "cannot open a raw socket: %s", strerror(error));
+    return fail_check(ctx, error, "cannot open a raw socket: %s", strerror(error));
 }
 
-static int check_memif(const struct check_context *a)
+static int check_memif(const struct check_context *ctx)
 {
-    char path[sizeof(a->spec->device)];
-    memcpy(path, a->spec->device, sizeof(path));
+    char path[sizeof(ctx->spec->device)];
+    memcpy(path, ctx->spec->device, sizeof(path));
     const char *directory = dirname(path);
-    if (access(directory, sl_memif_is_server(a->spec) ? W_OK | X_OK : X_OK) == 0)
+    if (access(directory, sl_memif_is_server(ctx->spec) ? W_OK | X_OK : X_OK) == 0)
         return 0;
     return fail_check(
-        a, errno,
+        ctx, errno,
         "directory %s: %s; the socket's directory must exist and be accessible to this process",
         directory, strerror(errno));
 }
@@ -487,20 +489,20 @@ static int is_usable_driver(const char *driver)
     return 0;
 }
 
-static int check_pci(const struct check_context *a)
+static int check_pci(const struct check_context *ctx)
 {
-    const char *device = a->spec->device;
+    const char *device = ctx->spec->device;
     char path[128], target[256];
     snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s", device);
     if (access(path, F_OK) != 0)
-        return fail_check(a, ENODEV, "no PCI device %s; run `lspci -D` to list the devices",
+        return fail_check(ctx, ENODEV, "no PCI device %s; run `lspci -D` to list the devices",
                           device);
     snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s/driver", device);
     ssize_t length = readlink(path, target, sizeof(target) - 1);
     target[length < 0 ? 0 : length] = '\0';
     const char *driver = basename(target);
     if (length < 0 || !is_usable_driver(driver))
-        return fail_check(a, EBUSY,
+        return fail_check(ctx, EBUSY,
                           "%s is bound to %s; run `systemctl enable --now starling-bind@%s`, which "
                           "rebinds it for DPDK unless the host is using it",
                           device, length < 0 ? "no driver" : driver, device);
@@ -511,18 +513,18 @@ static int check_pci(const struct check_context *a)
 #define XDP_PACKET_BYTES_MAX 3300
 
 /* Check that the largest packet fits the port type and any user-supplied framesz. */
-static int check_packet_size(const struct check_context *a)
+static int check_packet_size(const struct check_context *ctx)
 {
-    const struct sl_port_spec *spec = a->spec;
+    const struct sl_port_spec *spec = ctx->spec;
     const char *given = strstr(spec->options, "framesz=");
     if (spec->kind == SL_PORT_AF_XDP && spec->packet_bytes > XDP_PACKET_BYTES_MAX)
-        return fail_check(a, EMSGSIZE,
+        return fail_check(ctx, EMSGSIZE,
                           "this port type supports packets of at most %u bytes, but %u are needed; "
                           "lower max_udp_payload and mtu, or use af_packet",
                           XDP_PACKET_BYTES_MAX, spec->packet_bytes);
     if (spec->kind == SL_PORT_AF_PACKET && given != NULL &&
         strtoul(given + strlen("framesz="), NULL, 10) < sl_port_spec_mbuf_data_size(spec))
-        return fail_check(a, EMSGSIZE,
+        return fail_check(ctx, EMSGSIZE,
                           "framesz is too small for packets of %u bytes; omit it or set it to %u",
                           spec->packet_bytes, sl_port_spec_mbuf_data_size(spec));
     return 0;
@@ -530,25 +532,25 @@ static int check_packet_size(const struct check_context *a)
 
 int sl_port_spec_check(const struct sl_port_spec *spec, char *errbuf, size_t errbuf_size)
 {
-    const struct check_context a = {spec, errbuf, errbuf_size};
-    int error = check_packet_size(&a);
+    const struct check_context ctx = {spec, errbuf, errbuf_size};
+    int error = check_packet_size(&ctx);
     if (error)
         return error;
     switch (spec->kind) {
     case SL_PORT_UDP:
-        return spec->device[0] == '\0' ? 0 : check_interface_exists(&a);
+        return spec->device[0] == '\0' ? 0 : check_interface_exists(&ctx);
     case SL_PORT_PCI:
-        return check_pci(&a);
+        return check_pci(&ctx);
     case SL_PORT_AF_PACKET:
-        error = check_interface(&a);
-        return error ? error : check_socket(&a, AF_PACKET, "CAP_NET_RAW");
+        error = check_interface(&ctx);
+        return error ? error : check_raw_socket_access(&ctx, AF_PACKET, "CAP_NET_RAW");
     case SL_PORT_AF_XDP:
-        error = check_interface(&a);
+        error = check_interface(&ctx);
         if (error == 0)
-            error = check_socket(&a, AF_XDP, "CAP_NET_ADMIN, CAP_NET_RAW and CAP_BPF");
-        return error ? error : check_xdp(&a);
+            error = check_raw_socket_access(&ctx, AF_XDP, "CAP_NET_ADMIN, CAP_NET_RAW and CAP_BPF");
+        return error ? error : check_no_foreign_xdp_program(&ctx);
     case SL_PORT_MEMIF:
-        return check_memif(&a);
+        return check_memif(&ctx);
     case SL_PORT_RING:
         return 0;
     }

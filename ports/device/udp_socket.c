@@ -64,19 +64,19 @@ static int enable_icmp_errors(int fd, bool is_v6)
     return rc == 0 ? 0 : -errno;
 }
 
-static void record_port_unreachable(struct udp_errors *r, const struct sockaddr_in6 *to)
+static void record_port_unreachable(struct udp_errors *errors, const struct sockaddr_in6 *to)
 {
     const struct sockaddr_in *v4 = (const struct sockaddr_in *)(const void *)to;
     struct sl_endpoint at = to->sin6_family == AF_INET
                                 ? sl_endpoint_v4((const uint8_t *)&v4->sin_addr, 0)
                                 : sl_endpoint_v6(to->sin6_addr.s6_addr, 0);
     uint32_t i = 0;
-    while (i < UNREACHABLE_MAX && memcmp(r->all[i].ip, at.ip, sizeof(at.ip)) != 0)
+    while (i < UNREACHABLE_MAX && memcmp(errors->all[i].ip, at.ip, sizeof(at.ip)) != 0)
         i++;
     if (i == UNREACHABLE_MAX)
-        i = r->next++ % UNREACHABLE_MAX;
-    memcpy(r->all[i].ip, at.ip, sizeof(at.ip));
-    r->all[i].at_ns = now_ns();
+        i = errors->next++ % UNREACHABLE_MAX;
+    memcpy(errors->all[i].ip, at.ip, sizeof(at.ip));
+    errors->all[i].at_ns = now_ns();
 }
 
 static bool is_port_unreachable(struct msghdr *message)
@@ -94,7 +94,7 @@ static bool is_port_unreachable(struct msghdr *message)
 }
 
 /* Drain the socket's error queue. The socket keeps signaling epoll until it is empty. */
-static void drain_error_queue(struct udp_errors *r, int fd)
+static void drain_error_queue(struct udp_errors *errors, int fd)
 {
     for (;;) {
         _Alignas(struct cmsghdr) uint8_t control[256];
@@ -106,7 +106,7 @@ static void drain_error_queue(struct udp_errors *r, int fd)
         if (recvmsg(fd, &message, MSG_ERRQUEUE | MSG_DONTWAIT) < 0)
             return;
         if (is_port_unreachable(&message))
-            record_port_unreachable(r, &to);
+            record_port_unreachable(errors, &to);
     }
 }
 
@@ -114,29 +114,30 @@ static void drain_error_queue(struct udp_errors *r, int fd)
  * Return true if `ip` recently sent ICMP port unreachable. The window is long because kernels
  * rate-limit ICMP errors.
  */
-static bool was_recently_unreachable(const struct udp_errors *r, const uint8_t ip[16])
+static bool was_recently_unreachable(const struct udp_errors *errors, const uint8_t ip[16])
 {
     for (uint32_t i = 0; i < UNREACHABLE_MAX; i++) {
-        if (memcmp(r->all[i].ip, ip, sizeof(r->all[i].ip)) == 0)
-            return r->all[i].at_ns != 0 && now_ns() - r->all[i].at_ns < UNREACHABLE_MAX_AGE_NS;
+        if (memcmp(errors->all[i].ip, ip, sizeof(errors->all[i].ip)) == 0)
+            return errors->all[i].at_ns != 0 &&
+                   now_ns() - errors->all[i].at_ns < UNREACHABLE_MAX_AGE_NS;
     }
     return false;
 }
 
 /* Record the result of a send: an errno value, or 0 on success. */
-static void record_send_result(struct udp_errors *r, int error)
+static void record_send_result(struct udp_errors *errors, int error)
 {
-    if (error != 0 && r->send_error == 0)
-        __atomic_store_n(&r->failing_since_ns, now_ns(), __ATOMIC_RELAXED);
-    if (error != r->send_error)
-        __atomic_store_n(&r->send_error, error, __ATOMIC_RELEASE);
+    if (error != 0 && errors->send_error == 0)
+        __atomic_store_n(&errors->failing_since_ns, now_ns(), __ATOMIC_RELAXED);
+    if (error != errors->send_error)
+        __atomic_store_n(&errors->send_error, error, __ATOMIC_RELEASE);
 }
 
-static int get_persistent_send_error(const struct udp_errors *r)
+static int get_persistent_send_error(const struct udp_errors *errors)
 {
-    int error = __atomic_load_n(&r->send_error, __ATOMIC_ACQUIRE);
+    int error = __atomic_load_n(&errors->send_error, __ATOMIC_ACQUIRE);
     if (error == 0 ||
-        now_ns() - __atomic_load_n(&r->failing_since_ns, __ATOMIC_RELAXED) < SEND_ERROR_MIN_NS)
+        now_ns() - __atomic_load_n(&errors->failing_since_ns, __ATOMIC_RELAXED) < SEND_ERROR_MIN_NS)
         return 0;
     return error;
 }
@@ -167,109 +168,111 @@ struct sl_udp_socket {
  */
 #define BUFFER_BYTES (4 << 20)
 
-static int set_options(int fd, const struct sl_udp_config *c, bool is_v6)
+static int set_socket_options(int fd, const struct sl_udp_config *config, bool is_v6)
 {
     const int bytes = BUFFER_BYTES, one = 1;
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof(bytes));
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
-    if (sl_udp_set_ip_options(fd, is_v6, c->dscp) != 0 ||
+    if (sl_udp_set_ip_options(fd, is_v6, config->dscp) != 0 ||
         (is_v6 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof(one)) != 0) ||
-        (c->interface[0] != '\0' && setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, c->interface,
-                                               (socklen_t)strlen(c->interface) + 1) != 0))
+        (config->interface[0] != '\0' &&
+         setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, config->interface,
+                    (socklen_t)strlen(config->interface) + 1) != 0))
         return -errno;
     return enable_icmp_errors(fd, is_v6);
 }
 
-static int bind_socket(int fd, const struct sl_udp_config *c, bool is_v6)
+static int bind_socket(int fd, const struct sl_udp_config *config, bool is_v6)
 {
-    const in_port_t port = c->is_ecmp ? 0 : htons(c->port);
+    const in_port_t port = config->is_ecmp ? 0 : htons(config->port);
     struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = port};
     struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = port};
-    memcpy(&v4.sin_addr, c->v4.ip, sizeof(v4.sin_addr));
-    memcpy(&v6.sin6_addr, c->v6.ip, sizeof(v6.sin6_addr));
+    memcpy(&v4.sin_addr, config->v4.ip, sizeof(v4.sin_addr));
+    memcpy(&v6.sin6_addr, config->v6.ip, sizeof(v6.sin6_addr));
     int rc = is_v6 ? bind(fd, (const struct sockaddr *)&v6, sizeof(v6))
                    : bind(fd, (const struct sockaddr *)&v4, sizeof(v4));
     return rc == 0 ? 0 : -errno;
 }
 
 /* Returns the descriptor, or -errno. */
-static int open_socket(const struct sl_udp_config *c, bool is_v6)
+static int open_socket(const struct sl_udp_config *config, bool is_v6)
 {
     int fd = socket(is_v6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0)
         return -errno;
-    int error = set_options(fd, c, is_v6);
+    int error = set_socket_options(fd, config, is_v6);
     if (error == 0)
-        error = bind_socket(fd, c, is_v6);
+        error = bind_socket(fd, config, is_v6);
     if (error == 0)
         return fd;
     close(fd);
     return error;
 }
 
-static int add_to_epoll(struct sl_udp_socket *s, int fd)
+static int add_to_epoll(struct sl_udp_socket *sock, int fd)
 {
     struct epoll_event readable = {.events = EPOLLIN};
-    return fd < 0 || epoll_ctl(s->epoll_fd, EPOLL_CTL_ADD, fd, &readable) == 0 ? 0 : -errno;
+    return fd < 0 || epoll_ctl(sock->epoll_fd, EPOLL_CTL_ADD, fd, &readable) == 0 ? 0 : -errno;
 }
 
-static int open_sockets(struct sl_udp_socket *s)
+static int open_sockets(struct sl_udp_socket *sock)
 {
-    const struct sl_udp_config *c = &s->config;
-    if (c->v4.set && (s->v4 = open_socket(c, false)) < 0)
-        return s->v4;
-    if (c->v6.set && (s->v6 = open_socket(c, true)) < 0)
-        return s->v6;
-    s->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-    if (s->epoll_fd < 0)
+    const struct sl_udp_config *config = &sock->config;
+    if (config->v4.set && (sock->v4 = open_socket(config, false)) < 0)
+        return sock->v4;
+    if (config->v6.set && (sock->v6 = open_socket(config, true)) < 0)
+        return sock->v6;
+    sock->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+    if (sock->epoll_fd < 0)
         return -errno;
-    int error = add_to_epoll(s, s->v4);
-    return error ? error : add_to_epoll(s, s->v6);
+    int error = add_to_epoll(sock, sock->v4);
+    return error ? error : add_to_epoll(sock, sock->v6);
 }
 
 int sl_udp_socket_open(struct sl_udp_socket **out, const struct sl_udp_config *config)
 {
-    struct sl_udp_socket *s = rte_zmalloc("udp socket", sizeof(*s), 0);
-    if (s == NULL)
+    struct sl_udp_socket *sock = rte_zmalloc("udp socket", sizeof(*sock), 0);
+    if (sock == NULL)
         return -ENOMEM;
-    s->config = *config;
-    s->v4 = s->v6 = s->epoll_fd = -1;
+    sock->config = *config;
+    sock->v4 = sock->v6 = sock->epoll_fd = -1;
     for (uint32_t i = 0; i < SL_UDP_BURST; i++)
-        s->rx_batch.messages[i].msg_hdr = (struct msghdr){
-            .msg_name = &s->rx_batch.from[i], .msg_iov = &s->rx_batch.parts[i], .msg_iovlen = 1};
-    int error = open_sockets(s);
+        sock->rx_batch.messages[i].msg_hdr = (struct msghdr){.msg_name = &sock->rx_batch.from[i],
+                                                             .msg_iov = &sock->rx_batch.parts[i],
+                                                             .msg_iovlen = 1};
+    int error = open_sockets(sock);
     if (error != 0)
-        sl_udp_socket_close(s);
+        sl_udp_socket_close(sock);
     else
-        *out = s;
+        *out = sock;
     return error;
 }
 
-void sl_udp_socket_close(struct sl_udp_socket *s)
+void sl_udp_socket_close(struct sl_udp_socket *sock)
 {
-    const int descriptors[] = {s->v4, s->v6, s->epoll_fd};
+    const int descriptors[] = {sock->v4, sock->v6, sock->epoll_fd};
     for (uint32_t i = 0; i < 3; i++) {
         if (descriptors[i] >= 0)
             close(descriptors[i]);
     }
     for (uint32_t i = 0; i < SL_UDP_BURST; i++)
-        rte_pktmbuf_free(s->rx_batch.packets[i]);
-    rte_free(s);
+        rte_pktmbuf_free(sock->rx_batch.packets[i]);
+    rte_free(sock);
 }
 
-int sl_udp_socket_add_to_poll_set(struct sl_udp_socket *s, const struct sl_udp_socket *other)
+int sl_udp_socket_add_to_poll_set(struct sl_udp_socket *sock, const struct sl_udp_socket *other)
 {
-    return add_to_epoll(s, other->epoll_fd);
+    return add_to_epoll(sock, other->epoll_fd);
 }
 
-int sl_udp_socket_poll_fd(const struct sl_udp_socket *s)
+int sl_udp_socket_poll_fd(const struct sl_udp_socket *sock)
 {
-    return s->epoll_fd;
+    return sock->epoll_fd;
 }
 
-int sl_udp_socket_persistent_send_error(const struct sl_udp_socket *s)
+int sl_udp_socket_persistent_send_error(const struct sl_udp_socket *sock)
 {
-    return get_persistent_send_error(&s->errors);
+    return get_persistent_send_error(&sock->errors);
 }
 
 static uint64_t read_drop_count(int fd)
@@ -281,11 +284,11 @@ static uint64_t read_drop_count(int fd)
     return memory[SK_MEMINFO_DROPS];
 }
 
-struct sl_udp_counts sl_udp_socket_counts(const struct sl_udp_socket *s)
+struct sl_udp_counts sl_udp_socket_counts(const struct sl_udp_socket *sock)
 {
-    return (struct sl_udp_counts){.received = __atomic_load_n(&s->received, __ATOMIC_RELAXED),
-                                  .missed = read_drop_count(s->v4) + read_drop_count(s->v6),
-                                  .refused = __atomic_load_n(&s->refused, __ATOMIC_RELAXED)};
+    return (struct sl_udp_counts){.received = __atomic_load_n(&sock->received, __ATOMIC_RELAXED),
+                                  .missed = read_drop_count(sock->v4) + read_drop_count(sock->v6),
+                                  .refused = __atomic_load_n(&sock->refused, __ATOMIC_RELAXED)};
 }
 
 /* ---- Receive ---- */
@@ -313,44 +316,45 @@ static unsigned refill_rx_batch(struct rx_batch *in, struct rte_mempool *pool, u
     return wanted;
 }
 
-static void prepend_ether_header(const struct sl_udp_socket *s, struct rte_mbuf *m, uint16_t type)
+static void prepend_ether_header(const struct sl_udp_socket *sock, struct rte_mbuf *m,
+                                 uint16_t type)
 {
     static const struct rte_ether_addr kernel = {{0x02, 'k', 'e', 'r', 'n', 0}};
     struct rte_ether_hdr *ether = (struct rte_ether_hdr *)rte_pktmbuf_prepend(m, sizeof(*ether));
-    ether->dst_addr = s->config.mac;
+    ether->dst_addr = sock->config.mac;
     ether->src_addr = kernel;
     ether->ether_type = rte_cpu_to_be_16(type);
     m->ol_flags = RTE_MBUF_F_RX_IP_CKSUM_GOOD | RTE_MBUF_F_RX_L4_CKSUM_GOOD;
 }
 
-static void prepend_udp_header(const struct sl_udp_socket *s, struct rte_mbuf *m, in_port_t from)
+static void prepend_udp_header(const struct sl_udp_socket *sock, struct rte_mbuf *m, in_port_t from)
 {
     struct rte_udp_hdr *udp = (struct rte_udp_hdr *)rte_pktmbuf_prepend(m, sizeof(*udp));
     udp->src_port = from;
-    udp->dst_port = rte_cpu_to_be_16(s->config.port);
+    udp->dst_port = rte_cpu_to_be_16(sock->config.port);
     udp->dgram_len = rte_cpu_to_be_16(m->data_len);
     /* Use a dummy checksum, because the kernel verified the real one and IPv6 forbids 0. */
     udp->dgram_cksum = UINT16_MAX;
 }
 
-static void prepend_v4_headers(const struct sl_udp_socket *s, struct rte_mbuf *m,
+static void prepend_v4_headers(const struct sl_udp_socket *sock, struct rte_mbuf *m,
                                const struct sockaddr_in *from)
 {
-    prepend_udp_header(s, m, from->sin_port);
+    prepend_udp_header(sock, m, from->sin_port);
     struct rte_ipv4_hdr *ip = (struct rte_ipv4_hdr *)rte_pktmbuf_prepend(m, sizeof(*ip));
     *ip = (struct rte_ipv4_hdr){.version_ihl = RTE_IPV4_VHL_DEF,
                                 .total_length = rte_cpu_to_be_16(m->data_len),
                                 .time_to_live = UINT8_MAX,
                                 .next_proto_id = IPPROTO_UDP,
                                 .src_addr = from->sin_addr.s_addr};
-    memcpy(&ip->dst_addr, s->config.v4.ip, sizeof(ip->dst_addr));
-    prepend_ether_header(s, m, RTE_ETHER_TYPE_IPV4);
+    memcpy(&ip->dst_addr, sock->config.v4.ip, sizeof(ip->dst_addr));
+    prepend_ether_header(sock, m, RTE_ETHER_TYPE_IPV4);
 }
 
-static void prepend_v6_headers(const struct sl_udp_socket *s, struct rte_mbuf *m,
+static void prepend_v6_headers(const struct sl_udp_socket *sock, struct rte_mbuf *m,
                                const struct sockaddr_in6 *from)
 {
-    prepend_udp_header(s, m, from->sin6_port);
+    prepend_udp_header(sock, m, from->sin6_port);
     uint16_t bytes = m->data_len;
     struct rte_ipv6_hdr *ip = (struct rte_ipv6_hdr *)rte_pktmbuf_prepend(m, sizeof(*ip));
     SL_ASSERT(ip != NULL);
@@ -359,65 +363,65 @@ static void prepend_v6_headers(const struct sl_udp_socket *s, struct rte_mbuf *m
                                 .proto = IPPROTO_UDP,
                                 .hop_limits = UINT8_MAX};
     memcpy(&ip->src_addr, &from->sin6_addr, sizeof(ip->src_addr));
-    memcpy(&ip->dst_addr, s->config.v6.ip, sizeof(ip->dst_addr));
-    prepend_ether_header(s, m, RTE_ETHER_TYPE_IPV6);
+    memcpy(&ip->dst_addr, sock->config.v6.ip, sizeof(ip->dst_addr));
+    prepend_ether_header(sock, m, RTE_ETHER_TYPE_IPV6);
 }
 
-static uint16_t receive_batch(struct sl_udp_socket *s, int fd, struct rte_mbuf **packets,
+static uint16_t receive_batch(struct sl_udp_socket *sock, int fd, struct rte_mbuf **packets,
                               unsigned max_count)
 {
-    struct rx_batch *in = &s->rx_batch;
+    struct rx_batch *in = &sock->rx_batch;
     uint16_t received = 0;
     unsigned wanted =
-        refill_rx_batch(in, s->config.pool, RTE_MIN(max_count, (unsigned)SL_UDP_BURST));
+        refill_rx_batch(in, sock->config.pool, RTE_MIN(max_count, (unsigned)SL_UDP_BURST));
     int count = wanted > 0 ? recvmmsg(fd, in->messages, wanted, MSG_DONTWAIT, NULL) : 0;
-    s->has_queued_errors |= count < 0 && errno != EAGAIN && errno != EWOULDBLOCK;
+    sock->has_queued_errors |= count < 0 && errno != EAGAIN && errno != EWOULDBLOCK;
     for (int i = 0; i < count; i++) {
         struct rte_mbuf *m = in->packets[i];
         if (in->messages[i].msg_hdr.msg_flags & MSG_TRUNC)
             continue; /* too long to be a valid frame */
         m->data_len = (uint16_t)in->messages[i].msg_len;
         m->pkt_len = m->data_len;
-        if (fd == s->v6)
-            prepend_v6_headers(s, m, &in->from[i]);
+        if (fd == sock->v6)
+            prepend_v6_headers(sock, m, &in->from[i]);
         else
-            prepend_v4_headers(s, m, (const struct sockaddr_in *)(const void *)&in->from[i]);
+            prepend_v4_headers(sock, m, (const struct sockaddr_in *)(const void *)&in->from[i]);
         in->packets[i] = NULL;
         packets[received++] = m;
     }
     return received;
 }
 
-static void drain_error_queues(struct sl_udp_socket *s)
+static void drain_error_queues(struct sl_udp_socket *sock)
 {
-    s->has_queued_errors = false;
-    if (s->v4 >= 0)
-        drain_error_queue(&s->errors, s->v4);
-    if (s->v6 >= 0)
-        drain_error_queue(&s->errors, s->v6);
+    sock->has_queued_errors = false;
+    if (sock->v4 >= 0)
+        drain_error_queue(&sock->errors, sock->v4);
+    if (sock->v6 >= 0)
+        drain_error_queue(&sock->errors, sock->v6);
 }
 
-bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *s, const uint8_t ip[16])
+bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *sock, const uint8_t ip[16])
 {
-    return was_recently_unreachable(&s->errors, ip);
+    return was_recently_unreachable(&sock->errors, ip);
 }
 
-uint16_t sl_udp_socket_receive(struct sl_udp_socket *s, struct rte_mbuf **packets,
+uint16_t sl_udp_socket_receive(struct sl_udp_socket *sock, struct rte_mbuf **packets,
                                uint16_t max_count)
 {
-    if (s->config.is_ecmp) {
-        if (++s->polls > ECMP_POLLS && s->polls % ECMP_POLL_INTERVAL != 0)
+    if (sock->config.is_ecmp) {
+        if (++sock->polls > ECMP_POLLS && sock->polls % ECMP_POLL_INTERVAL != 0)
             return 0;
         max_count = max_count < ECMP_BURST ? max_count : ECMP_BURST;
     }
-    uint16_t count = s->v4 >= 0 ? receive_batch(s, s->v4, packets, max_count) : 0;
-    if (s->v6 >= 0 && count < max_count)
-        count = (uint16_t)(count +
-                           receive_batch(s, s->v6, packets + count, (unsigned)max_count - count));
-    if (s->has_queued_errors)
-        drain_error_queues(s);
+    uint16_t count = sock->v4 >= 0 ? receive_batch(sock, sock->v4, packets, max_count) : 0;
+    if (sock->v6 >= 0 && count < max_count)
+        count = (uint16_t)(count + receive_batch(sock, sock->v6, packets + count,
+                                                 (unsigned)max_count - count));
+    if (sock->has_queued_errors)
+        drain_error_queues(sock);
     if (count > 0)
-        __atomic_store_n(&s->received, s->received + count, __ATOMIC_RELAXED);
+        __atomic_store_n(&sock->received, sock->received + count, __ATOMIC_RELAXED);
     return count;
 }
 
@@ -429,8 +433,8 @@ static bool is_ipv6_frame(const struct rte_ether_hdr *ether)
 }
 
 /*
- * Return the UDP header, or NULL for other packets. Those, such as ARP, need not be sent, because
- * the kernel sends its own.
+ * Return the packet's UDP header, or NULL if it has none. Non-UDP packets such as ARP are not sent,
+ * because the kernel generates its own.
  */
 static const struct rte_udp_hdr *find_udp_header(const struct rte_ether_hdr *ether)
 {
@@ -451,7 +455,7 @@ uint16_t sl_udp_socket_source_port(const struct rte_mbuf *m)
 }
 
 /* Fill in a msghdr from a packet. Returns the socket to send it on, or -1 if it is not UDP. */
-static int packet_to_msghdr(const struct sl_udp_socket *s, const struct rte_mbuf *m,
+static int packet_to_msghdr(const struct sl_udp_socket *sock, const struct rte_mbuf *m,
                             struct sockaddr_in6 *to, struct msghdr *message, struct iovec *payload)
 {
     const struct rte_ether_hdr *ether = rte_pktmbuf_mtod(m, const struct rte_ether_hdr *);
@@ -476,7 +480,7 @@ static int packet_to_msghdr(const struct sl_udp_socket *s, const struct rte_mbuf
                                .msg_namelen = is_v6 ? sizeof(*to) : sizeof(*v4),
                                .msg_iov = payload,
                                .msg_iovlen = 1};
-    return is_v6 ? s->v6 : s->v4;
+    return is_v6 ? sock->v6 : sock->v4;
 }
 
 static bool errno_is_buffer_full(void)
@@ -494,17 +498,17 @@ static bool errno_is_drop(void)
 }
 
 /* Sends the leading packets that have the same address family. Returns how many were consumed. */
-static uint16_t send_batch(struct sl_udp_socket *s, struct rte_mbuf **packets, uint16_t count)
+static uint16_t send_batch(struct sl_udp_socket *sock, struct rte_mbuf **packets, uint16_t count)
 {
     struct mmsghdr messages[SL_UDP_BURST];
     struct iovec payloads[SL_UDP_BURST];
     struct sockaddr_in6 to[SL_UDP_BURST];
-    int fd = packet_to_msghdr(s, packets[0], &to[0], &messages[0].msg_hdr, &payloads[0]);
+    int fd = packet_to_msghdr(sock, packets[0], &to[0], &messages[0].msg_hdr, &payloads[0]);
     if (fd < 0)
         return 1;
     unsigned run = 1;
     while (run < count && run < SL_UDP_BURST &&
-           packet_to_msghdr(s, packets[run], &to[run], &messages[run].msg_hdr, &payloads[run]) ==
+           packet_to_msghdr(sock, packets[run], &to[run], &messages[run].msg_hdr, &payloads[run]) ==
                fd)
         run++;
     int sent = sendmmsg(fd, messages, run, MSG_DONTWAIT);
@@ -512,24 +516,24 @@ static uint16_t send_batch(struct sl_udp_socket *s, struct rte_mbuf **packets, u
      * After a short or failed send, make the next receive drain the error queue. The cause may be a
      * queued ICMP error for an earlier datagram, which keeps epoll_fd readable until it is read.
      */
-    s->has_queued_errors |= sent < (int)run;
+    sock->has_queued_errors |= sent < (int)run;
     if (sent < 0 && !errno_is_buffer_full() && !errno_is_drop())
         sent = sendmmsg(fd, messages, run, MSG_DONTWAIT);
     if (sent < 0 && errno_is_buffer_full())
         return 0;
-    record_send_result(&s->errors, sent > 0 ? 0 : errno);
+    record_send_result(&sock->errors, sent > 0 ? 0 : errno);
     if (sent > 0)
         return (uint16_t)sent;
-    __atomic_store_n(&s->refused, s->refused + 1, __ATOMIC_RELAXED);
+    __atomic_store_n(&sock->refused, sock->refused + 1, __ATOMIC_RELAXED);
     return 1;
 }
 
-uint16_t sl_udp_socket_send(struct sl_udp_socket *s, struct rte_mbuf **packets, uint16_t count)
+uint16_t sl_udp_socket_send(struct sl_udp_socket *sock, struct rte_mbuf **packets, uint16_t count)
 {
     uint16_t done = 0, run = 1;
-    s->polls = 0;
+    sock->polls = 0;
     while (done < count && run > 0) {
-        run = send_batch(s, packets + done, (uint16_t)(count - done));
+        run = send_batch(sock, packets + done, (uint16_t)(count - done));
         done = (uint16_t)(done + run);
     }
     return done;

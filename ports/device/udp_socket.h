@@ -36,27 +36,27 @@ struct sl_udp_config {
 struct sl_udp_socket; /* opaque */
 
 /* Open and bind the sockets. Returns 0 or a negative errno value, such as -EADDRINUSE. */
-int sl_udp_socket_open(struct sl_udp_socket **s, const struct sl_udp_config *config);
-void sl_udp_socket_close(struct sl_udp_socket *s);
+int sl_udp_socket_open(struct sl_udp_socket **sock, const struct sl_udp_config *config);
+void sl_udp_socket_close(struct sl_udp_socket *sock);
 
 /* Receive up to max_count packets, like rte_eth_rx_burst(). */
-uint16_t sl_udp_socket_receive(struct sl_udp_socket *s, struct rte_mbuf **packets,
+uint16_t sl_udp_socket_receive(struct sl_udp_socket *sock, struct rte_mbuf **packets,
                                uint16_t max_count);
 
 /*
  * Send packets without freeing them. Returns the number consumed, which is less than `count` if the
  * socket buffer is full. Packets that fail with other errors are consumed and counted.
  */
-uint16_t sl_udp_socket_send(struct sl_udp_socket *s, struct rte_mbuf **packets, uint16_t count);
+uint16_t sl_udp_socket_send(struct sl_udp_socket *sock, struct rte_mbuf **packets, uint16_t count);
 
 /* Return true if `ip` (IPv4-mapped or IPv6) sent ICMP port unreachable in the last 5 s. */
-bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *s, const uint8_t ip[16]);
+bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *sock, const uint8_t ip[16]);
 
 /* Return the errno value if all sends have failed for at least 1 s, or else 0. Thread-safe. */
-int sl_udp_socket_persistent_send_error(const struct sl_udp_socket *s);
+int sl_udp_socket_persistent_send_error(const struct sl_udp_socket *sock);
 
 /* Return a descriptor that is readable when a datagram has arrived. */
-int sl_udp_socket_poll_fd(const struct sl_udp_socket *s);
+int sl_udp_socket_poll_fd(const struct sl_udp_socket *sock);
 
 struct sl_udp_counts {
     uint64_t received;
@@ -65,7 +65,7 @@ struct sl_udp_counts {
 };
 
 /* Return the socket's packet counters. Thread-safe. */
-struct sl_udp_counts sl_udp_socket_counts(const struct sl_udp_socket *s);
+struct sl_udp_counts sl_udp_socket_counts(const struct sl_udp_socket *sock);
 
 /* Make the poll descriptor of `socket` also signal datagrams on `other`. Returns 0 or -errno. */
 int sl_udp_socket_add_to_poll_set(struct sl_udp_socket *socket, const struct sl_udp_socket *other);

@@ -17,7 +17,7 @@
 
 /* The `ip link` keyword and netlink flag of each XDP attach mode, indexed by XDP_ATTACHED_*. */
 static const struct mode {
-    const char *word;
+    const char *keyword;
     uint32_t flag;
 } modes[] = {[XDP_ATTACHED_DRV] = {"xdp", XDP_FLAGS_DRV_MODE},
              [XDP_ATTACHED_SKB] = {"xdpgeneric", XDP_FLAGS_SKB_MODE},
@@ -31,21 +31,22 @@ struct attached {
 
 static void read_program_name(uint32_t id, char name[BPF_OBJ_NAME_LEN])
 {
-    struct bpf_prog_info about = {0};
+    struct bpf_prog_info prog_info = {0};
     union bpf_attr by_id = {.prog_id = id};
     int fd = (int)syscall(SYS_bpf, BPF_PROG_GET_FD_BY_ID, &by_id, sizeof(by_id));
-    union bpf_attr query = {
-        .info = {.bpf_fd = (uint32_t)fd, .info_len = sizeof(about), .info = (uintptr_t)&about}};
+    union bpf_attr query = {.info = {.bpf_fd = (uint32_t)fd,
+                                     .info_len = sizeof(prog_info),
+                                     .info = (uintptr_t)&prog_info}};
     if (fd < 0)
         return;
     if (syscall(SYS_bpf, BPF_OBJ_GET_INFO_BY_FD, &query, sizeof(query)) == 0)
-        memcpy(name, about.name, sizeof(about.name));
+        memcpy(name, prog_info.name, sizeof(prog_info.name));
     close(fd);
 }
 
 static void parse_xdp_attributes(void *context, const struct nlmsghdr *message)
 {
-    struct attached *a = context;
+    struct attached *program = context;
     const struct nlattr *xdp = sl_netlink_find_attr(message, sizeof(struct ifinfomsg), IFLA_XDP);
     uint8_t mode = 0;
     uint32_t id = 0;
@@ -53,19 +54,19 @@ static void parse_xdp_attributes(void *context, const struct nlmsghdr *message)
     sl_netlink_copy_attr(sl_netlink_find_nested(xdp, IFLA_XDP_PROG_ID), &id, sizeof(id));
     if (id == 0 || mode >= SL_COUNT_OF(modes))
         return;
-    a->mode = &modes[mode];
-    a->id = id;
+    program->mode = &modes[mode];
+    program->id = id;
 }
 
 static struct attached query_attached_program(unsigned index)
 {
     const struct ifinfomsg link = {.ifi_index = (int)index};
     struct sl_netlink_request request;
-    struct attached a = {"", NULL, 0};
+    struct attached program = {"", NULL, 0};
     sl_netlink_init_request(&request, RTM_GETLINK, 0, &link, sizeof(link));
     if (link.ifi_index != 0)
-        sl_netlink_transact_once(&request, parse_xdp_attributes, &a);
-    return a;
+        sl_netlink_transact_once(&request, parse_xdp_attributes, &program);
+    return program;
 }
 
 uint32_t sl_xdp_program_id(unsigned index)
@@ -75,42 +76,47 @@ uint32_t sl_xdp_program_id(unsigned index)
 
 static struct attached find_attached_program(const char *interface)
 {
-    struct attached a = query_attached_program(if_nametoindex(interface));
-    if (a.id != 0)
-        read_program_name(a.id, a.name);
-    return a;
+    struct attached program = query_attached_program(if_nametoindex(interface));
+    if (program.id != 0)
+        read_program_name(program.id, program.name);
+    return program;
 }
 
-static bool is_starling_program(const struct attached *a)
+static bool is_starling_program(const struct attached *program)
 {
-    return strcmp(a->name, "starling_share") == 0; /* the function in share.bpf.c */
+    return strcmp(program->name, "starling_share") == 0; /* the function in share.bpf.c */
 }
 
-/* libxdp shares these two programs among processes, and one may be left from a killed process. */
-static bool is_libxdp_program(const struct attached *a)
+/*
+ * Return true for libxdp's default program or dispatcher. Processes share these, and a killed one
+ * may leave them attached.
+ */
+static bool is_libxdp_program(const struct attached *program)
 {
-    return strcmp(a->name, "xsk_def_prog") == 0 || strcmp(a->name, "xdp_dispatcher") == 0;
+    return strcmp(program->name, "xsk_def_prog") == 0 ||
+           strcmp(program->name, "xdp_dispatcher") == 0;
 }
 
 const char *sl_xdp_program_find_foreign(const char *interface, bool is_shared)
 {
-    struct attached a = find_attached_program(interface);
-    if (a.name[0] == '\0' || is_starling_program(&a) || (!is_shared && is_libxdp_program(&a)))
+    struct attached program = find_attached_program(interface);
+    if (program.name[0] == '\0' || is_starling_program(&program) ||
+        (!is_shared && is_libxdp_program(&program)))
         return NULL;
-    return a.mode->word;
+    return program.mode->keyword;
 }
 
 int sl_xdp_program_remove_stale(const char *interface)
 {
-    struct attached a = find_attached_program(interface);
-    if (!is_starling_program(&a))
+    struct attached program = find_attached_program(interface);
+    if (!is_starling_program(&program))
         return 0;
     const struct ifinfomsg link = {.ifi_index = (int)if_nametoindex(interface)};
     struct sl_netlink_request request;
     struct nlmsghdr *m = sl_netlink_init_request(&request, RTM_SETLINK, 0, &link, sizeof(link));
     struct nlattr *xdp = mnl_attr_nest_start(m, IFLA_XDP);
     mnl_attr_put_u32(m, IFLA_XDP_FD, (uint32_t)-1); /* descriptor -1 detaches the program */
-    mnl_attr_put_u32(m, IFLA_XDP_FLAGS, a.mode->flag);
+    mnl_attr_put_u32(m, IFLA_XDP_FLAGS, program.mode->flag);
     mnl_attr_nest_end(m, xdp);
     return sl_netlink_transact_once(&request, NULL, NULL);
 }

@@ -26,7 +26,7 @@ struct sl_address_query {
      * upward select a local address by index instead.
      */
     uint32_t attempt;
-    bool is_named; /**< A seed's name resolves to loopback, and so denotes this host. */
+    bool is_named; /**< A seed resolves to loopback, so it is this host. */
 };
 
 struct sl_address_choice {
@@ -39,9 +39,9 @@ struct sl_seed_family_address sl_seed_pick_resolved_address(const struct sl_seed
                                                             bool is_v6);
 
 /** Return a seed's address in one family. Set @p has_numeric_seed if the seed is not a name. */
-struct sl_seed_family_address sl_address_of_seed_in_family(const struct sl_address_query *query,
-                                                           uint32_t index, bool is_v6,
-                                                           bool *has_numeric_seed);
+struct sl_seed_family_address sl_seed_get_address_for_family(const struct sl_address_query *query,
+                                                             uint32_t index, bool is_v6,
+                                                             bool *has_numeric_seed);
 
 /**
  * Select a local address of one family.

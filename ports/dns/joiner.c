@@ -18,27 +18,27 @@ static int run_join_command(struct sl_engine *engine, uint64_t now_ns, const voi
 
 static void handle_join_result(void *context, uint64_t seeds, int result)
 {
-    struct sl_joiner *j = context;
+    struct sl_joiner *joiner = context;
     if (result == 0)
         return;
-    j->submitted_count = 0;
+    joiner->submitted_count = 0;
     if (result != -ESHUTDOWN)
         SL_LOG(SL_LOG_WARNING, "join: cannot use %u seed addresses: %s", (unsigned)seeds,
                strerror(-result));
 }
 
-static int submit_seeds(struct sl_joiner *j, const struct sl_endpoint *seeds, uint32_t count)
+static int submit_seeds(struct sl_joiner *joiner, const struct sl_endpoint *seeds, uint32_t count)
 {
     struct sl_command command = {.run = run_join_command,
                                  .arguments = seeds,
                                  .bytes = count * (uint32_t)sizeof(*seeds),
                                  .done = handle_join_result,
-                                 .context = j,
+                                 .context = joiner,
                                  .token = count};
-    int rc = j->node->submit(j->node->context, &command);
-    j->submitted_count = rc == 0 ? count : 0;
-    if (j->submitted_count > 0)
-        memcpy(j->submitted, seeds, count * sizeof(*seeds));
+    int rc = joiner->node->submit(joiner->node->context, &command);
+    joiner->submitted_count = rc == 0 ? count : 0;
+    if (joiner->submitted_count > 0)
+        memcpy(joiner->submitted, seeds, count * sizeof(*seeds));
     return rc;
 }
 
@@ -46,39 +46,40 @@ static int submit_seeds(struct sl_joiner *j, const struct sl_endpoint *seeds, ui
  * Return true if the engine already has this set of endpoints, which must not contain duplicates.
  * Ignore the order, because DNS servers rotate their records.
  */
-static bool are_seeds_submitted(const struct sl_joiner *j, const struct sl_endpoint *seeds,
+static bool are_seeds_submitted(const struct sl_joiner *joiner, const struct sl_endpoint *seeds,
                                 uint32_t count)
 {
     uint32_t same = 0;
     for (uint32_t i = 0; i < count; i++) {
-        for (uint32_t k = 0; k < j->submitted_count; k++)
-            same += sl_endpoint_equal(&seeds[i], &j->submitted[k]);
+        for (uint32_t k = 0; k < joiner->submitted_count; k++)
+            same += sl_endpoint_equal(&seeds[i], &joiner->submitted[k]);
     }
-    return same == count && same == j->submitted_count;
+    return same == count && same == joiner->submitted_count;
 }
 
 /* Re-resolve the names if one is unresolved, the node is isolated, or a refresh is due. */
-static void refresh_names(struct sl_joiner *j, uint64_t now_ns)
+static void refresh_seed_dns(struct sl_joiner *joiner, uint64_t now_ns)
 {
-    bool wanted = j->is_isolated || sl_resolver_has_unresolved(j->resolver);
-    if (wanted || now_ns - j->refreshed_ns >= SL_JOINER_REFRESH_NS) {
-        sl_resolver_refresh(j->resolver);
-        j->refreshed_ns = now_ns;
+    bool wanted = joiner->is_isolated || sl_resolver_has_unresolved(joiner->resolver);
+    if (wanted || now_ns - joiner->refreshed_ns >= SL_JOINER_REFRESH_NS) {
+        sl_resolver_refresh(joiner->resolver);
+        joiner->refreshed_ns = now_ns;
     }
-    j->source.due_ns = now_ns + j->retry_ns;
-    j->retry_ns *= 2;
-    if (j->retry_ns > j->options.config->join_retry_max_ns)
-        j->retry_ns = j->options.config->join_retry_max_ns;
+    joiner->source.due_ns = now_ns + joiner->retry_ns;
+    joiner->retry_ns *= 2;
+    if (joiner->retry_ns > joiner->options.config->join_retry_max_ns)
+        joiner->retry_ns = joiner->options.config->join_retry_max_ns;
 }
 
 /*
- * A node whose only seed is itself bootstraps a cluster immediately, and its own name usually
- * resolves first. If all endpoints so far are its own, wait briefly for the other names.
+ * Return true to wait briefly for more DNS results if all seed addresses so far are this node's
+ * own. Its own name usually resolves first, and a node whose only seed is itself would bootstrap a
+ * new cluster.
  */
-static bool should_wait_for_other_seeds(struct sl_joiner *j, const struct sl_endpoint *seeds,
+static bool should_wait_for_other_seeds(struct sl_joiner *joiner, const struct sl_endpoint *seeds,
                                         uint32_t count)
 {
-    const struct sl_config *c = j->options.config;
+    const struct sl_config *c = joiner->options.config;
     const struct sl_endpoint own[] = {c->v4,       c->v6,       c->second,
                                       c->bound_v4, c->bound_v6, c->bound_second};
     for (uint32_t i = 0; i < count; i++) {
@@ -88,65 +89,65 @@ static bool should_wait_for_other_seeds(struct sl_joiner *j, const struct sl_end
         if (!is_own)
             return false;
     }
-    return sl_loop_now_ns() < j->names_until_ns;
+    return sl_loop_now_ns() < joiner->dns_deadline_ns;
 }
 
 static void poll_joiner(struct sl_source *source, short ready)
 {
-    struct sl_joiner *j = source->context;
+    struct sl_joiner *joiner = source->context;
     struct sl_endpoint seeds[SL_SEEDS_MAX];
     uint64_t now_ns = sl_loop_now_ns();
     if (now_ns >= source->due_ns)
-        refresh_names(j, now_ns);
-    if (ready == 0 && !j->needs_submit)
+        refresh_seed_dns(joiner, now_ns);
+    if (ready == 0 && !joiner->needs_submit)
         return;
-    j->results++;
-    if (!sl_resolver_has_unresolved(j->resolver))
-        j->names_until_ns = 0;
-    uint32_t count = sl_resolver_collect_endpoints(j->resolver, seeds);
+    joiner->results++;
+    if (!sl_resolver_has_unresolved(joiner->resolver))
+        joiner->dns_deadline_ns = 0;
+    uint32_t count = sl_resolver_collect_endpoints(joiner->resolver, seeds);
     /* Never submit an empty list here: a DNS failure must not bootstrap a new cluster. */
-    j->needs_submit =
-        count > 0 && !are_seeds_submitted(j, seeds, count) &&
-        (should_wait_for_other_seeds(j, seeds, count) || submit_seeds(j, seeds, count) != 0);
+    joiner->needs_submit = count > 0 && !are_seeds_submitted(joiner, seeds, count) &&
+                           (should_wait_for_other_seeds(joiner, seeds, count) ||
+                            submit_seeds(joiner, seeds, count) != 0);
 }
 
 static void close_joiner(struct sl_source *source)
 {
-    struct sl_joiner *j = source->context;
-    sl_resolver_destroy(j->resolver);
-    j->resolver = NULL;
+    struct sl_joiner *joiner = source->context;
+    sl_resolver_destroy(joiner->resolver);
+    joiner->resolver = NULL;
 }
 
-int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_node_access *node,
-                   struct sl_joiner_options options)
+int sl_joiner_open(struct sl_joiner *joiner, struct sl_loop *loop,
+                   const struct sl_node_access *node, struct sl_joiner_options options)
 {
-    *j = (struct sl_joiner){.node = node, .options = options};
-    int rc = sl_resolver_create(&j->resolver, (uint16_t)options.udp_port, NULL);
+    *joiner = (struct sl_joiner){.node = node, .options = options};
+    int rc = sl_resolver_create(&joiner->resolver, (uint16_t)options.udp_port, NULL);
     if (rc != 0)
         return rc;
-    j->source = (struct sl_source){.fd = sl_resolver_fd(j->resolver),
-                                   .events = POLLIN,
-                                   .due_ns = UINT64_MAX,
-                                   .run = poll_joiner,
-                                   .close = close_joiner,
-                                   .context = j};
-    return sl_loop_add(loop, &j->source);
+    joiner->source = (struct sl_source){.fd = sl_resolver_fd(joiner->resolver),
+                                        .events = POLLIN,
+                                        .due_ns = UINT64_MAX,
+                                        .run = poll_joiner,
+                                        .close = close_joiner,
+                                        .context = joiner};
+    return sl_loop_add(loop, &joiner->source);
 }
 
-static int start_resolving(struct sl_joiner *j, const char *const *seeds, uint32_t count)
+static int start_resolving(struct sl_joiner *joiner, const char *const *seeds, uint32_t count)
 {
     char errbuf[ERRBUF_SIZE];
-    int rc = sl_resolver_set_seeds(j->resolver, seeds, count, errbuf, sizeof(errbuf));
+    int rc = sl_resolver_set_seeds(joiner->resolver, seeds, count, errbuf, sizeof(errbuf));
     if (rc != 0) {
         SL_LOG(SL_LOG_ERROR, "join: %s", errbuf);
         return rc;
     }
-    j->submitted_count = 0;
-    j->retry_ns = j->options.config->join_retry_min_ns;
-    j->refreshed_ns = sl_loop_now_ns();
-    j->names_until_ns = j->refreshed_ns + SL_SECOND_NS;
-    j->source.due_ns = count > 0 ? j->refreshed_ns + j->retry_ns : UINT64_MAX;
-    return count > 0 ? 0 : submit_seeds(j, NULL, 0);
+    joiner->submitted_count = 0;
+    joiner->retry_ns = joiner->options.config->join_retry_min_ns;
+    joiner->refreshed_ns = sl_loop_now_ns();
+    joiner->dns_deadline_ns = joiner->refreshed_ns + SL_SECOND_NS;
+    joiner->source.due_ns = count > 0 ? joiner->refreshed_ns + joiner->retry_ns : UINT64_MAX;
+    return count > 0 ? 0 : submit_seeds(joiner, NULL, 0);
 }
 
 static bool list_contains_seed(const char *seed, const char *const *seeds, uint32_t count)
@@ -161,16 +162,16 @@ static bool list_contains_seed(const char *seed, const char *const *seeds, uint3
  * Put the newest seeds first, because one configured name may fill all of the engine's seed slots.
  * Drop added names that failed to resolve, or a typo would raise a permanent alarm.
  */
-int sl_joiner_update_seeds(struct sl_joiner *j, const char *const *added, uint32_t added_count)
+int sl_joiner_update_seeds(struct sl_joiner *joiner, const char *const *added, uint32_t added_count)
 {
-    const uint32_t configured_count = *j->options.seed_count;
+    const uint32_t configured_count = *joiner->options.seed_count;
     struct sl_seed_state old[SL_SEEDS_MAX];
     const char *all[2 * SL_SEEDS_MAX];
     uint32_t count = 0;
-    sl_resolver_get_seed_states(j->resolver, old);
+    sl_resolver_get_seed_states(joiner->resolver, old);
     for (; count < added_count; count++)
         all[count] = added[count];
-    for (uint32_t i = 0; i < j->added_count; i++) {
+    for (uint32_t i = 0; i < joiner->added_count; i++) {
         const bool is_full = count + configured_count >= SL_SEEDS_MAX;
         if (list_contains_seed(old[i].text, added, added_count))
             continue;
@@ -181,27 +182,27 @@ int sl_joiner_update_seeds(struct sl_joiner *j, const char *const *added, uint32
             all[count++] = old[i].text;
     }
     for (uint32_t i = 0; i < configured_count; i++)
-        all[count + i] = j->options.seeds[i];
-    const int error = start_resolving(j, all, count + configured_count);
+        all[count + i] = joiner->options.seeds[i];
+    const int error = start_resolving(joiner, all, count + configured_count);
     if (error != -EINVAL)
-        j->added_count = count;
+        joiner->added_count = count;
     return error;
 }
 
-void sl_joiner_handle_address_change(struct sl_joiner *j)
+void sl_joiner_handle_address_change(struct sl_joiner *joiner)
 {
-    if (j->source.due_ns == UINT64_MAX)
+    if (joiner->source.due_ns == UINT64_MAX)
         return;
-    j->submitted_count = 0;
-    j->needs_submit = true;
-    j->source.due_ns = sl_loop_now_ns();
+    joiner->submitted_count = 0;
+    joiner->needs_submit = true;
+    joiner->source.due_ns = sl_loop_now_ns();
 }
 
-void sl_joiner_set_isolated(struct sl_joiner *j, bool is_isolated)
+void sl_joiner_set_isolated(struct sl_joiner *joiner, bool is_isolated)
 {
-    if (is_isolated && !j->is_isolated && j->source.due_ns != UINT64_MAX) {
-        j->retry_ns = j->options.config->join_retry_min_ns;
-        j->source.due_ns = sl_loop_now_ns() + j->retry_ns;
+    if (is_isolated && !joiner->is_isolated && joiner->source.due_ns != UINT64_MAX) {
+        joiner->retry_ns = joiner->options.config->join_retry_min_ns;
+        joiner->source.due_ns = sl_loop_now_ns() + joiner->retry_ns;
     }
-    j->is_isolated = is_isolated;
+    joiner->is_isolated = is_isolated;
 }

@@ -41,15 +41,15 @@ struct sl_joiner {
     /*
      * Deadline for other seed names to resolve while all known seed addresses are this node's own.
      */
-    uint64_t names_until_ns;
+    uint64_t dns_deadline_ns;
     /* Endpoints last submitted. Submitting them again would needlessly restart the join. */
     uint32_t submitted_count;
     struct sl_endpoint submitted[SL_SEEDS_MAX];
 };
 
 /* Initialize the joiner and add it to the loop. Returns 0 or a negative errno value. */
-int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_node_access *node,
-                   struct sl_joiner_options options);
+int sl_joiner_open(struct sl_joiner *joiner, struct sl_loop *loop,
+                   const struct sl_node_access *node, struct sl_joiner_options options);
 
 /*
  * Start resolving the configured seeds, the `added` seeds, and those added earlier. Earlier
@@ -57,15 +57,16 @@ int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_no
  * are no seeds, bootstrap a new cluster. Returns 0, -EINVAL after logging an invalid seed list, or
  * the error from submitting the command.
  */
-int sl_joiner_update_seeds(struct sl_joiner *j, const char *const *added, uint32_t added_count);
+int sl_joiner_update_seeds(struct sl_joiner *joiner, const char *const *added,
+                           uint32_t added_count);
 
 /*
  * Resubmit the seeds after the node's address has changed. The node may now be a seed itself, or be
  * able to reach seeds that did not respond before.
  */
-void sl_joiner_handle_address_change(struct sl_joiner *j);
+void sl_joiner_handle_address_change(struct sl_joiner *joiner);
 
 /* Report whether this node knows no other live member. Becoming isolated resets the backoff. */
-void sl_joiner_set_isolated(struct sl_joiner *j, bool is_isolated);
+void sl_joiner_set_isolated(struct sl_joiner *joiner, bool is_isolated);
 
 __END_DECLS

@@ -81,34 +81,34 @@ struct lookup {
 };
 
 /* Drops one reference. The caller holds the mutex; this unlocks it. */
-static void unref_and_unlock(struct sl_resolver *r)
+static void unref_and_unlock(struct sl_resolver *resolver)
 {
-    bool last = --r->refcount == 0;
-    pthread_mutex_unlock(&r->mutex);
+    bool last = --resolver->refcount == 0;
+    pthread_mutex_unlock(&resolver->mutex);
     if (!last)
         return;
-    close(r->event_fd);
-    pthread_mutex_destroy(&r->mutex);
-    free(r);
+    close(resolver->event_fd);
+    pthread_mutex_destroy(&resolver->mutex);
+    free(resolver);
 }
 
-static void signal_result(struct sl_resolver *r)
+static void signal_result(struct sl_resolver *resolver)
 {
     uint64_t one = 1;
     /* This fails only if the eventfd counter is full, in which case it is already readable. */
-    if (write(r->event_fd, &one, sizeof(one)) < 0)
+    if (write(resolver->event_fd, &one, sizeof(one)) < 0)
         return;
 }
 
 static void *lookup_main(void *argument)
 {
-    struct lookup *l = argument;
-    struct sl_resolver *r = l->resolver;
+    struct lookup *lookup = argument;
+    struct sl_resolver *resolver = lookup->resolver;
     struct sl_endpoint found[SL_SEEDS_MAX];
-    int count = r->lookup(l->seed.host, l->seed.port, found, SL_SEEDS_MAX);
-    pthread_mutex_lock(&r->mutex);
-    if (r->version == l->version) {
-        struct target *target = &r->targets[l->index];
+    int count = resolver->lookup(lookup->seed.host, lookup->seed.port, found, SL_SEEDS_MAX);
+    pthread_mutex_lock(&resolver->mutex);
+    if (resolver->version == lookup->version) {
+        struct target *target = &resolver->targets[lookup->index];
         target->busy = false;
         target->has_result = true;
         target->error = count > 0 ? 0 : count == 0 ? EAI_NONAME : count;
@@ -116,15 +116,15 @@ static void *lookup_main(void *argument)
             target->count = (uint32_t)count;
             memcpy(target->found, found, (size_t)count * sizeof(found[0]));
         }
-        signal_result(r);
+        signal_result(resolver);
     }
-    free(l);
-    unref_and_unlock(r);
+    free(lookup);
+    unref_and_unlock(resolver);
     return NULL;
 }
 
 /* The thread starts with all signals blocked, because the control thread handles them. */
-static int start_thread(struct lookup *l)
+static int start_thread(struct lookup *lookup)
 {
     pthread_t thread;
     pthread_attr_t attributes;
@@ -133,7 +133,7 @@ static int start_thread(struct lookup *l)
     pthread_attr_init(&attributes);
     pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    int error = pthread_create(&thread, &attributes, lookup_main, l);
+    int error = pthread_create(&thread, &attributes, lookup_main, lookup);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     pthread_attr_destroy(&attributes);
     return -error;
@@ -143,68 +143,68 @@ static int start_thread(struct lookup *l)
  * Start a lookup thread. Lookups for replaced seeds may hang, so the number of threads is limited;
  * at the limit, the name waits for the next refresh.
  */
-static void start_lookup(struct sl_resolver *r, uint32_t index)
+static void start_lookup(struct sl_resolver *resolver, uint32_t index)
 {
-    struct target *target = &r->targets[index];
-    if (target->seed.numeric || target->busy || r->refcount > SL_SEEDS_MAX)
+    struct target *target = &resolver->targets[index];
+    if (target->seed.numeric || target->busy || resolver->refcount > SL_SEEDS_MAX)
         return;
-    struct lookup *l = malloc(sizeof(*l));
-    if (l != NULL)
-        *l = (struct lookup){r, index, r->version, target->seed};
-    if (l == NULL || start_thread(l) != 0) {
-        free(l);
+    struct lookup *lookup = malloc(sizeof(*lookup));
+    if (lookup != NULL)
+        *lookup = (struct lookup){resolver, index, resolver->version, target->seed};
+    if (lookup == NULL || start_thread(lookup) != 0) {
+        free(lookup);
         target->has_result = true;
         target->error = EAI_MEMORY;
         return;
     }
     target->busy = true;
-    r->refcount++;
+    resolver->refcount++;
 }
 
-static void start_all_lookups(struct sl_resolver *r)
+static void start_all_lookups(struct sl_resolver *resolver)
 {
-    for (uint32_t i = 0; i < r->count; i++)
-        start_lookup(r, i);
+    for (uint32_t i = 0; i < resolver->count; i++)
+        start_lookup(resolver, i);
 }
 
 int sl_resolver_create(struct sl_resolver **out, uint16_t default_port, sl_lookup_fn lookup)
 {
-    struct sl_resolver *r = calloc(1, sizeof(*r));
+    struct sl_resolver *resolver = calloc(1, sizeof(*resolver));
     int error = -ENOMEM;
-    if (r != NULL) {
-        r->lookup = lookup != NULL ? lookup : sl_dns_lookup_host;
-        r->default_port = default_port;
-        r->refcount = 1;
-        r->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-        error = r->event_fd < 0 ? -errno : 0;
+    if (resolver != NULL) {
+        resolver->lookup = lookup != NULL ? lookup : sl_dns_lookup_host;
+        resolver->default_port = default_port;
+        resolver->refcount = 1;
+        resolver->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+        error = resolver->event_fd < 0 ? -errno : 0;
     }
     if (error == 0) {
-        pthread_mutex_init(&r->mutex, NULL);
-        *out = r;
+        pthread_mutex_init(&resolver->mutex, NULL);
+        *out = resolver;
         return 0;
     }
     SL_LOG(SL_LOG_ERROR,
            "seeds: cannot create the resolver: %s; free memory or raise the open file limit",
            strerror(-error));
-    free(r);
+    free(resolver);
     return error;
 }
 
-void sl_resolver_destroy(struct sl_resolver *r)
+void sl_resolver_destroy(struct sl_resolver *resolver)
 {
-    if (r == NULL)
+    if (resolver == NULL)
         return;
-    pthread_mutex_lock(&r->mutex);
-    r->version++;
-    unref_and_unlock(r);
+    pthread_mutex_lock(&resolver->mutex);
+    resolver->version++;
+    unref_and_unlock(resolver);
 }
 
-int sl_resolver_fd(const struct sl_resolver *r)
+int sl_resolver_fd(const struct sl_resolver *resolver)
 {
-    return r->event_fd;
+    return resolver->event_fd;
 }
 
-int sl_resolver_set_seeds(struct sl_resolver *r, const char *const *seeds, uint32_t count,
+int sl_resolver_set_seeds(struct sl_resolver *resolver, const char *const *seeds, uint32_t count,
                           char *errbuf, size_t errbuf_size)
 {
     struct sl_seed parsed[SL_SEEDS_MAX];
@@ -213,41 +213,43 @@ int sl_resolver_set_seeds(struct sl_resolver *r, const char *const *seeds, uint3
         return -EINVAL;
     }
     for (uint32_t i = 0; i < count; i++) {
-        int error = sl_seed_parse(seeds[i], r->default_port, &parsed[i], errbuf, errbuf_size);
+        int error =
+            sl_seed_parse(seeds[i], resolver->default_port, &parsed[i], errbuf, errbuf_size);
         if (error)
             return error;
     }
-    pthread_mutex_lock(&r->mutex);
-    r->version++;
-    r->count = count;
-    memset(r->targets, 0, sizeof(r->targets));
+    pthread_mutex_lock(&resolver->mutex);
+    resolver->version++;
+    resolver->count = count;
+    memset(resolver->targets, 0, sizeof(resolver->targets));
     for (uint32_t i = 0; i < count; i++) {
-        r->targets[i].seed = parsed[i];
-        r->targets[i].found[0] = parsed[i].endpoint;
-        r->targets[i].count = parsed[i].numeric ? 1 : 0;
+        resolver->targets[i].seed = parsed[i];
+        resolver->targets[i].found[0] = parsed[i].endpoint;
+        resolver->targets[i].count = parsed[i].numeric ? 1 : 0;
     }
-    start_all_lookups(r);
-    signal_result(r); /* numeric seeds are available immediately */
-    pthread_mutex_unlock(&r->mutex);
+    start_all_lookups(resolver);
+    signal_result(resolver); /* numeric seeds are available immediately */
+    pthread_mutex_unlock(&resolver->mutex);
     return 0;
 }
 
-void sl_resolver_refresh(struct sl_resolver *r)
+void sl_resolver_refresh(struct sl_resolver *resolver)
 {
-    pthread_mutex_lock(&r->mutex);
-    start_all_lookups(r);
-    pthread_mutex_unlock(&r->mutex);
+    pthread_mutex_lock(&resolver->mutex);
+    start_all_lookups(resolver);
+    pthread_mutex_unlock(&resolver->mutex);
 }
 
-uint32_t sl_resolver_collect_endpoints(struct sl_resolver *r, struct sl_endpoint out[SL_SEEDS_MAX])
+uint32_t sl_resolver_collect_endpoints(struct sl_resolver *resolver,
+                                       struct sl_endpoint out[SL_SEEDS_MAX])
 {
     uint64_t results;
     uint32_t total = 0;
-    pthread_mutex_lock(&r->mutex);
-    if (read(r->event_fd, &results, sizeof(results)) < 0)
+    pthread_mutex_lock(&resolver->mutex);
+    if (read(resolver->event_fd, &results, sizeof(results)) < 0)
         results = 0; /* the eventfd was not signaled, which is not an error */
-    for (uint32_t i = 0; i < r->count; i++) {
-        const struct target *target = &r->targets[i];
+    for (uint32_t i = 0; i < resolver->count; i++) {
+        const struct target *target = &resolver->targets[i];
         for (uint32_t j = 0; j < target->count && total < SL_SEEDS_MAX; j++) {
             bool known = false;
             for (uint32_t k = 0; k < total; k++)
@@ -256,32 +258,33 @@ uint32_t sl_resolver_collect_endpoints(struct sl_resolver *r, struct sl_endpoint
                 out[total++] = target->found[j];
         }
     }
-    pthread_mutex_unlock(&r->mutex);
+    pthread_mutex_unlock(&resolver->mutex);
     return total;
 }
 
-uint32_t sl_resolver_get_seed_endpoints(struct sl_resolver *r, const char *seed,
+uint32_t sl_resolver_get_seed_endpoints(struct sl_resolver *resolver, const char *seed,
                                         struct sl_endpoint out[SL_SEEDS_MAX])
 {
     uint32_t count = 0;
-    pthread_mutex_lock(&r->mutex);
-    for (uint32_t i = 0; i < r->count && count == 0; i++) {
-        const struct target *target = &r->targets[i];
+    pthread_mutex_lock(&resolver->mutex);
+    for (uint32_t i = 0; i < resolver->count && count == 0; i++) {
+        const struct target *target = &resolver->targets[i];
         if (strcmp(target->seed.text, seed) != 0)
             continue;
         count = target->count;
         memcpy(out, target->found, count * sizeof(*out));
     }
-    pthread_mutex_unlock(&r->mutex);
+    pthread_mutex_unlock(&resolver->mutex);
     return count;
 }
 
-uint32_t sl_resolver_get_seed_states(struct sl_resolver *r, struct sl_seed_state out[SL_SEEDS_MAX])
+uint32_t sl_resolver_get_seed_states(struct sl_resolver *resolver,
+                                     struct sl_seed_state out[SL_SEEDS_MAX])
 {
-    pthread_mutex_lock(&r->mutex);
-    uint32_t count = r->count;
+    pthread_mutex_lock(&resolver->mutex);
+    uint32_t count = resolver->count;
     for (uint32_t i = 0; i < count; i++) {
-        const struct target *target = &r->targets[i];
+        const struct target *target = &resolver->targets[i];
         out[i] = (struct sl_seed_state){.looking_up = !target->seed.numeric && !target->has_result,
                                         .error = target->error};
         memcpy(out[i].text, target->seed.text, sizeof(out[i].text));
@@ -293,16 +296,16 @@ uint32_t sl_resolver_get_seed_states(struct sl_resolver *r, struct sl_seed_state
         out[i].count = target->count < SL_SEED_ADDRESSES ? target->count : SL_SEED_ADDRESSES;
         memcpy(out[i].found, target->found, sizeof(out[i].found));
     }
-    pthread_mutex_unlock(&r->mutex);
+    pthread_mutex_unlock(&resolver->mutex);
     return count;
 }
 
-bool sl_resolver_has_unresolved(struct sl_resolver *r)
+bool sl_resolver_has_unresolved(struct sl_resolver *resolver)
 {
-    bool lacks = false;
-    pthread_mutex_lock(&r->mutex);
-    for (uint32_t i = 0; i < r->count; i++)
-        lacks |= r->targets[i].count == 0;
-    pthread_mutex_unlock(&r->mutex);
-    return lacks;
+    bool has_unresolved = false;
+    pthread_mutex_lock(&resolver->mutex);
+    for (uint32_t i = 0; i < resolver->count; i++)
+        has_unresolved |= resolver->targets[i].count == 0;
+    pthread_mutex_unlock(&resolver->mutex);
+    return has_unresolved;
 }

@@ -83,10 +83,10 @@ var fieldNames = strings.NewReplacer(
 	", or set options.random", "",
 )
 
-// tagSeparators would split one tag into several in the library's list syntax.
+// tagSeparators are forbidden in tags, because the library splits its tag list at them.
 const tagSeparators = ", \t"
 
-// validate rejects what the conversion to C would distort. The library checks the rest.
+// validate rejects values that would change meaning when converted to C. The library checks the rest.
 func (c *Config) validate() error {
 	if c.MaxPause < 0 {
 		return newError("start", ErrInvalid, "Config.MaxPause is %v; it must not be negative", c.MaxPause)
@@ -100,8 +100,8 @@ func (c *Config) validate() error {
 	return nil
 }
 
-// pairs returns NAME=VALUE strings, sorted so that errors are reproducible.
-func pairs(values map[string]string) []string {
+// formatPairs returns NAME=VALUE strings, sorted so that errors are reproducible.
+func formatPairs(values map[string]string) []string {
 	var list []string
 	for name, value := range values {
 		list = append(list, name+"="+value)
@@ -111,7 +111,7 @@ func pairs(values map[string]string) []string {
 }
 
 func (c *Config) options(a *arena) *C.struct_sl_agent_options {
-	settings := pairs(c.Settings)
+	settings := formatPairs(c.Settings)
 	if c.StartDrained {
 		settings = append(settings, "start_drained=yes")
 	}
@@ -138,7 +138,7 @@ func (c *Config) options(a *arena) *C.struct_sl_agent_options {
 		listen:      a.optional([]byte(c.Listen)),
 		advertise:   a.optional([]byte(c.Advertise)),
 		key_file:    a.optional([]byte(c.KeyFile)),
-		tags:        a.optional([]byte(strings.Join(pairs(c.Tags), ","))),
+		tags:        a.optional([]byte(strings.Join(formatPairs(c.Tags), ","))),
 		is_insecure: C.bool(c.Insecure),
 	}
 }

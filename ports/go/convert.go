@@ -12,9 +12,9 @@ import (
 	"unsafe"
 )
 
-// terminate copies text into a longer, zeroed buffer. An embedded NUL would silently truncate the C
+// copyToCString copies text into a longer, zeroed buffer. An embedded NUL would silently truncate the C
 // string, so it becomes another control character, which the library rejects.
-func terminate(buffer, text []byte) *C.char {
+func copyToCString(buffer, text []byte) *C.char {
 	for i, b := range text {
 		if b == 0 {
 			b = 1
@@ -25,7 +25,7 @@ func terminate(buffer, text []byte) *C.char {
 }
 
 // cString returns a C string in Go memory, for use as an argument.
-func cString(s string) *C.char { return terminate(make([]byte, len(s)+1), []byte(s)) }
+func cString(s string) *C.char { return copyToCString(make([]byte, len(s)+1), []byte(s)) }
 
 // cBytes returns a copy, because cgo rejects a slice of a struct that also contains pointers.
 func cBytes(b []byte) unsafe.Pointer { return unsafe.Pointer(&append(b[:len(b):len(b)], 0)[0]) }
@@ -66,7 +66,7 @@ func (a *arena) alloc(size int) unsafe.Pointer {
 
 func (a *arena) text(text []byte) *C.char {
 	size := len(text) + 1
-	return terminate(unsafe.Slice((*byte)(a.alloc(size)), size), text)
+	return copyToCString(unsafe.Slice((*byte)(a.alloc(size)), size), text)
 }
 
 // optional is like text, but returns NULL for an empty text.

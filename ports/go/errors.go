@@ -33,8 +33,8 @@ var (
 	ErrQuota    = errors.New("quota exceeded")
 )
 
-// causes translates the library's error codes. The message applies if the library provides none, and
-// defaults to that of the kind.
+// causes maps the library's error codes to Go errors. An entry's message is used if the library
+// provides none. If the entry has no message either, the text of its Go error is used.
 var causes = map[syscall.Errno]struct {
 	kind    error
 	message string

@@ -20,7 +20,7 @@
  * Track a member that has left only while the host table is smaller than this, which reserves slots
  * for failed members.
  */
-#define LEFT_CASES_MAX  (SL_KUBE_HOSTS_MAX / 2)
+#define LEFT_HOSTS_MAX  (SL_KUBE_HOSTS_MAX / 2)
 
 #define LOCAL_SERVICE      "starling-local"
 /* Interval between lookups of LOCAL_SERVICE while starling-web or the API server is unreachable. */
@@ -39,46 +39,46 @@ static const json_t *find_status_entry(const json_t *object, const char *list, c
     return NULL;
 }
 
-static bool acquire_request_slot(struct sl_kube_controller *k)
+static bool acquire_request_slot(struct sl_kube_controller *ctrl)
 {
-    return sl_kube_limit_try_acquire(&k->api.limit, sl_loop_now_ns());
+    return sl_kube_limit_try_acquire(&ctrl->api.limit, sl_loop_now_ns());
 }
 
-static void report_outcome(struct sl_kube_controller *k, const char *name,
+static void report_outcome(struct sl_kube_controller *ctrl, const char *name,
                            enum sl_kube_outcome outcome)
 {
 #define TEXT(name, label, text) text,
     static const char *const texts[] = {SL_KUBE_OUTCOMES(TEXT)};
     if (outcome == SL_KUBE_NO_OUTCOME)
         return;
-    __atomic_fetch_add(&k->outcomes[outcome], 1, __ATOMIC_RELAXED);
+    __atomic_fetch_add(&ctrl->outcomes[outcome], 1, __ATOMIC_RELAXED);
     SL_LOG(SL_LOG_NOTICE, "%s: %s%s", name,
            outcome != SL_KUBE_CONFIRMED ? "deferring to Kubernetes: " : "", texts[outcome]);
 }
 
 /* ---- Kubelet probes ---- */
 
-static void resolve_kubelet(struct sl_kube_controller *k, struct sl_kube_host *m)
+static void resolve_kubelet(struct sl_kube_controller *ctrl, struct sl_kube_host *host)
 {
     const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
     char service[16];
     int port = 0;
-    if (m->kubelet != NULL || !acquire_request_slot(k))
+    if (host->kubelet != NULL || !acquire_request_slot(ctrl))
         return;
-    json_auto_t *node = sl_kube_request(&k->api, "GET", NULL, "/api/v1/nodes/%s", m->name);
-    if (node == NULL && k->api.status != 404)
+    json_auto_t *node = sl_kube_request(&ctrl->api, "GET", NULL, "/api/v1/nodes/%s", host->name);
+    if (node == NULL && ctrl->api.status != 404)
         return;
     json_unpack(node, "{s:{s:{s:{s:i}}}}", "status", "daemonEndpoints", "kubeletEndpoint", "Port",
                 &port);
     snprintf(service, sizeof(service), "%d", port);
     const char *address =
-        sl_json_text(find_status_entry(node, "addresses", "InternalIP"), "address");
-    if (port != 0 && getaddrinfo(address, service, &hints, &m->kubelet) == 0)
+        sl_json_get_text(find_status_entry(node, "addresses", "InternalIP"), "address");
+    if (port != 0 && getaddrinfo(address, service, &hints, &host->kubelet) == 0)
         return;
-    m->kubelet = NULL;
-    sl_kube_case_close(&m->state);
-    if (m != &k->reference)
-        report_outcome(k, m->name, SL_KUBE_NODE_NOT_FOUND);
+    host->kubelet = NULL;
+    sl_kube_incident_close(&host->state);
+    if (host != &ctrl->reference)
+        report_outcome(ctrl, host->name, SL_KUBE_NODE_NOT_FOUND);
 }
 
 /*
@@ -87,9 +87,9 @@ static void resolve_kubelet(struct sl_kube_controller *k, struct sl_kube_host *m
  * connection (ICMP, or failed neighbor resolution). From the first connect(), it means that this
  * pod has no route, which says nothing about the host.
  */
-static enum sl_kube_probe try_connect_kubelet(const struct sl_kube_host *m, bool is_pending)
+static enum sl_kube_probe try_connect_kubelet(const struct sl_kube_host *host, bool is_pending)
 {
-    if (connect(m->probe_fd, m->kubelet->ai_addr, m->kubelet->ai_addrlen) == 0 ||
+    if (connect(host->probe_fd, host->kubelet->ai_addr, host->kubelet->ai_addrlen) == 0 ||
         errno == ECONNREFUSED || errno == ECONNRESET)
         return SL_KUBE_RESPONDED;
     const bool is_silent = is_pending
@@ -98,88 +98,90 @@ static enum sl_kube_probe try_connect_kubelet(const struct sl_kube_host *m, bool
     return is_silent ? SL_KUBE_NO_RESPONSE : SL_KUBE_NOT_PROBED;
 }
 
-static void start_probe(struct sl_kube_host *m)
+static void start_probe(struct sl_kube_host *host)
 {
-    const int fd =
-        m->kubelet != NULL ? socket(m->kubelet->ai_family, SOCK_STREAM | SOCK_NONBLOCK, 0) : -1;
+    const int fd = host->kubelet != NULL
+                       ? socket(host->kubelet->ai_family, SOCK_STREAM | SOCK_NONBLOCK, 0)
+                       : -1;
     if (fd < 0)
         return;
-    m->probe_fd = fd;
-    m->evidence.probe = try_connect_kubelet(m, false);
+    host->probe_fd = fd;
+    host->evidence.probe = try_connect_kubelet(host, false);
 }
 
 /*
  * Replace the previous round's evidence about the host with the result of the TCP probe of its
  * kubelet, if any. If the nonblocking connect() was pending, call it again to get that result.
  */
-static void finish_probe(struct sl_kube_host *m)
+static void finish_probe(struct sl_kube_host *host)
 {
-    const enum sl_kube_probe first = m->evidence.probe;
-    m->evidence = (struct sl_kube_evidence){.probe = SL_KUBE_NOT_PROBED};
-    if (m->probe_fd == 0)
+    const enum sl_kube_probe first = host->evidence.probe;
+    host->evidence = (struct sl_kube_evidence){.probe = SL_KUBE_NOT_PROBED};
+    if (host->probe_fd == 0)
         return;
-    m->evidence.probe = first == SL_KUBE_NO_RESPONSE ? try_connect_kubelet(m, true) : first;
-    close(m->probe_fd);
-    m->probe_fd = 0;
+    host->evidence.probe = first == SL_KUBE_NO_RESPONSE ? try_connect_kubelet(host, true) : first;
+    close(host->probe_fd);
+    host->probe_fd = 0;
 }
 
 /* Drop the cached kubelet address and pod list, which may be stale by the next failure. */
-static void clear_cached_lookups(struct sl_kube_host *m)
+static void clear_cached_lookups(struct sl_kube_host *host)
 {
-    if (m->kubelet != NULL)
-        freeaddrinfo(m->kubelet);
-    json_decref(m->pods);
-    m->kubelet = NULL;
-    m->pods = NULL;
+    if (host->kubelet != NULL)
+        freeaddrinfo(host->kubelet);
+    json_decref(host->pods);
+    host->kubelet = NULL;
+    host->pods = NULL;
 }
 
 /* ---- Members ---- */
 
-/* Returns NULL if the name is new and the table already has max_count entries. */
-static struct sl_kube_host *find_or_add_host(struct sl_kube_controller *k, const char *name,
+/* Find a host by name, or add it. Returns NULL if it is new and the table has max_count entries. */
+static struct sl_kube_host *find_or_add_host(struct sl_kube_controller *ctrl, const char *name,
                                              size_t max_count)
 {
-    for (size_t i = 0; i < k->count; i++) {
-        if (strcmp(k->hosts[i].name, name) == 0)
-            return &k->hosts[i];
+    for (size_t i = 0; i < ctrl->count; i++) {
+        if (strcmp(ctrl->hosts[i].name, name) == 0)
+            return &ctrl->hosts[i];
     }
-    if (k->count >= max_count)
+    if (ctrl->count >= max_count)
         return NULL;
-    struct sl_kube_host *m = memset(&k->hosts[k->count++], 0, sizeof(*m));
-    snprintf(m->name, sizeof(m->name), "%s", name);
-    return m;
+    struct sl_kube_host *host = memset(&ctrl->hosts[ctrl->count++], 0, sizeof(*host));
+    snprintf(host->name, sizeof(host->name), "%s", name);
+    return host;
 }
 
 /*
  * Periodically look up the local Service's address, which changes if the Service is recreated. The
  * lookup also reveals a loss of API access before a failover depends on it.
  */
-static void refresh_service_address(struct sl_kube_controller *k, uint64_t now_ns)
+static void refresh_service_address(struct sl_kube_controller *ctrl, uint64_t now_ns)
 {
     const uint64_t interval_ns =
-        k->reaches_starling && k->reaches_api ? SERVICE_REFRESH_NS : SERVICE_RETRY_NS;
+        ctrl->reaches_starling && ctrl->reaches_api ? SERVICE_REFRESH_NS : SERVICE_RETRY_NS;
     const char *address = NULL;
     int port = 0;
-    if (now_ns - k->service_lookup_ns < interval_ns || !acquire_request_slot(k))
+    if (now_ns - ctrl->service_lookup_ns < interval_ns || !acquire_request_slot(ctrl))
         return;
-    json_auto_t *service = sl_kube_request(
-        &k->api, "GET", NULL, "/api/v1/namespaces/%s/services/" LOCAL_SERVICE, k->own_namespace);
-    k->service_lookup_ns = sl_loop_now_ns();
-    __atomic_store_n(&k->reaches_api, service != NULL, __ATOMIC_RELAXED);
+    json_auto_t *service =
+        sl_kube_request(&ctrl->api, "GET", NULL, "/api/v1/namespaces/%s/services/" LOCAL_SERVICE,
+                        ctrl->own_namespace);
+    ctrl->service_lookup_ns = sl_loop_now_ns();
+    __atomic_store_n(&ctrl->reaches_api, service != NULL, __ATOMIC_RELAXED);
     if (json_unpack(service, "{s:{s:s, s:[{s:i}]}}", "spec", "clusterIP", &address, "ports", "port",
                     &port) == 0)
-        sl_kube_client_set_server(&k->starling, address, port);
+        sl_kube_client_set_server(&ctrl->starling, address, port);
 }
 
 /* Return an array of the members that are unresponsive or have left, or NULL on failure. */
-static json_t *fetch_down_members(struct sl_kube_controller *k)
+static json_t *fetch_down_members(struct sl_kube_controller *ctrl)
 {
-    if (k->starling.origin[0] == '\0')
+    if (ctrl->starling.origin[0] == '\0')
         return NULL;
-    json_auto_t *silent = sl_kube_request(&k->starling, "GET", NULL, "/v1/members/unresponsive");
+    json_auto_t *silent = sl_kube_request(&ctrl->starling, "GET", NULL, "/v1/members/unresponsive");
     if (silent == NULL)
         return NULL;
-    json_auto_t *left = sl_kube_request(&k->starling, "GET", NULL, "/v1/members/left");
+    json_auto_t *left = sl_kube_request(&ctrl->starling, "GET", NULL, "/v1/members/left");
     json_t *members = json_object_get(silent, "members");
     if (json_array_extend(members, json_object_get(left, "members")) != 0)
         return NULL;
@@ -187,27 +189,27 @@ static json_t *fetch_down_members(struct sl_kube_controller *k)
 }
 
 /* Record the members' status. Returns how many of them became unresponsive recently. */
-static size_t record_down_members(struct sl_kube_controller *k, const json_t *members,
+static size_t record_down_members(struct sl_kube_controller *ctrl, const json_t *members,
                                   uint64_t now_ns)
 {
     size_t recent = 0;
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
-        const char *name = sl_json_text(member, "name");
+        const char *name = sl_json_get_text(member, "name");
         const bool has_left = sl_json_field_equals(member, "status", "left");
         if (!sl_kube_is_node_name(name))
             continue;
-        json_object_del(k->live, name);
-        struct sl_kube_host *m =
-            find_or_add_host(k, name, has_left ? LEFT_CASES_MAX : SL_KUBE_HOSTS_MAX);
-        if (m == NULL) {
+        json_object_del(ctrl->live, name);
+        struct sl_kube_host *host =
+            find_or_add_host(ctrl, name, has_left ? LEFT_HOSTS_MAX : SL_KUBE_HOSTS_MAX);
+        if (host == NULL) {
             recent += !has_left;
             continue;
         }
-        m->evidence.has_left = has_left;
-        m->evidence.is_unresponsive = !has_left;
-        m->evidence.is_dead = sl_json_field_equals(member, "status", "dead");
-        recent += sl_kube_case_is_recent(&m->state, &m->evidence, now_ns);
+        host->evidence.has_left = has_left;
+        host->evidence.is_unresponsive = !has_left;
+        host->evidence.is_dead = sl_json_field_equals(member, "status", "dead");
+        recent += sl_kube_incident_is_recent(&host->state, &host->evidence, now_ns);
     }
     return recent;
 }
@@ -216,19 +218,19 @@ static size_t record_down_members(struct sl_kube_controller *k, const json_t *me
  * Pick a random alive member as the reference host, which is probed to verify this pod's own
  * connectivity. This fetches the full member list, which is costly.
  */
-static void choose_reference_host(struct sl_kube_controller *k)
+static void choose_reference_host(struct sl_kube_controller *ctrl)
 {
-    json_auto_t *reply = sl_kube_request(&k->starling, "GET", NULL, "/v1/members");
+    json_auto_t *reply = sl_kube_request(&ctrl->starling, "GET", NULL, "/v1/members");
     const json_t *members = json_object_get(reply, "members");
     uint32_t candidates = 0;
     for (size_t i = 0; i < json_array_size(members); i++) {
-        const char *name = sl_json_text(json_array_get(members, i), "name");
+        const char *name = sl_json_get_text(json_array_get(members, i), "name");
         if (!sl_json_field_equals(json_array_get(members, i), "status", "alive") ||
             !sl_kube_is_node_name(name))
             continue;
-        json_object_set_new(k->live, name, json_true());
-        if (strcmp(name, k->own_name) != 0 && arc4random_uniform(++candidates) == 0)
-            snprintf(k->reference.name, sizeof(k->reference.name), "%s", name);
+        json_object_set_new(ctrl->live, name, json_true());
+        if (strcmp(name, ctrl->own_name) != 0 && arc4random_uniform(++candidates) == 0)
+            snprintf(ctrl->reference.name, sizeof(ctrl->reference.name), "%s", name);
     }
 }
 
@@ -236,24 +238,24 @@ static void choose_reference_host(struct sl_kube_controller *k)
  * Keep the reference host while it is needed, alive, and responding; otherwise pick another. Limit
  * the attempts, or a replica in a partitioned rack would eventually find a host in the same rack.
  */
-static void update_reference_host(struct sl_kube_controller *k, bool is_needed)
+static void update_reference_host(struct sl_kube_controller *ctrl, bool is_needed)
 {
-    struct sl_kube_host *m = &k->reference;
-    const bool has_failed = m->kubelet != NULL && m->evidence.probe != SL_KUBE_RESPONDED;
-    k->reference_failures = is_needed ? k->reference_failures + has_failed : 0;
-    if (k->reference_failures >= REFERENCE_TRIES)
+    struct sl_kube_host *host = &ctrl->reference;
+    const bool has_failed = host->kubelet != NULL && host->evidence.probe != SL_KUBE_RESPONDED;
+    ctrl->reference_failures = is_needed ? ctrl->reference_failures + has_failed : 0;
+    if (ctrl->reference_failures >= REFERENCE_TRIES)
         return;
-    if (!is_needed || has_failed || m->state.stage == SL_KUBE_CLOSED ||
-        json_object_get(k->live, m->name) == NULL) {
-        clear_cached_lookups(m);
-        memset(m, 0, sizeof(*m));
-        json_decref(k->live);
-        k->live = is_needed ? json_object() : NULL;
+    if (!is_needed || has_failed || host->state.stage == SL_KUBE_CLOSED ||
+        json_object_get(ctrl->live, host->name) == NULL) {
+        clear_cached_lookups(host);
+        memset(host, 0, sizeof(*host));
+        json_decref(ctrl->live);
+        ctrl->live = is_needed ? json_object() : NULL;
         if (is_needed)
-            choose_reference_host(k);
+            choose_reference_host(ctrl);
     }
-    if (m->name[0] != '\0')
-        resolve_kubelet(k, m);
+    if (host->name[0] != '\0')
+        resolve_kubelet(ctrl, host);
 }
 
 /* ---- API writes ---- */
@@ -269,149 +271,150 @@ static json_t *timestamp_json(void)
  * List the host's ready pods from the API server's cache. A stale list is safe, because each write
  * is conditional on the pod's resourceVersion.
  */
-static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_host *m)
+static void list_ready_pods(struct sl_kube_controller *ctrl, struct sl_kube_host *host)
 {
-    json_auto_t *list =
-        sl_kube_request(&k->api, "GET", NULL,
-                        "/api/v1/pods?resourceVersion=0&fieldSelector=spec.nodeName=%s", m->name);
+    json_auto_t *list = sl_kube_request(
+        &ctrl->api, "GET", NULL, "/api/v1/pods?resourceVersion=0&fieldSelector=spec.nodeName=%s",
+        host->name);
     const json_t *items = json_object_get(list, "items");
     if (list == NULL)
         return;
-    m->pods = json_array();
+    host->pods = json_array();
     for (size_t i = 0; i < json_array_size(items); i++) {
         const json_t *pod = json_array_get(items, i);
         json_t *metadata = json_object_get(pod, "metadata");
         json_object_del(metadata, "managedFields"); /* drop this large, unused field */
         if (sl_json_field_equals(find_status_entry(pod, "conditions", "Ready"), "status", "True"))
-            json_array_append(m->pods, metadata);
+            json_array_append(host->pods, metadata);
     }
-    SL_LOG(SL_LOG_NOTICE, "%s: %s %zu pods as not ready", m->name,
-           k->marks_pods ? "marking" : "without --dry-run, this would mark",
-           json_array_size(m->pods));
-    m->event =
-        !k->marks_pods && json_array_size(m->pods) > 0 ? SL_KUBE_EVENT_DUE : SL_KUBE_EVENT_NONE;
+    SL_LOG(SL_LOG_NOTICE, "%s: %s %zu pods as not ready", host->name,
+           ctrl->marks_pods ? "marking" : "without --dry-run, this would mark",
+           json_array_size(host->pods));
+    host->event = !ctrl->marks_pods && json_array_size(host->pods) > 0 ? SL_KUBE_EVENT_DUE
+                                                                       : SL_KUBE_EVENT_NONE;
 }
 
 /*
  * Mark one pod as not ready (rule R5 in starling-kube(8)). Pick it at random so that the
  * controller's replicas share the work.
  */
-static void mark_pod_not_ready(struct sl_kube_controller *k, struct sl_kube_host *m)
+static void mark_pod_not_ready(struct sl_kube_controller *ctrl, struct sl_kube_host *host)
 {
-    const size_t index = arc4random_uniform((uint32_t)json_array_size(m->pods));
-    const json_t *pod = json_array_get(m->pods, index);
+    const size_t index = arc4random_uniform((uint32_t)json_array_size(host->pods));
+    const json_t *pod = json_array_get(host->pods, index);
     json_t *patch =
         json_pack("{s:{s:O}, s:{s:[{s:s, s:s, s:s, s:o}]}}", "metadata", "resourceVersion",
                   json_object_get(pod, "resourceVersion"), "status", "conditions", "type", "Ready",
                   "status", "False", "reason", REASON, "lastTransitionTime", timestamp_json());
     json_auto_t *marked =
-        sl_kube_request(&k->api, "PATCH", patch, "/api/v1/namespaces/%s/pods/%s/status",
-                        sl_json_text(pod, "namespace"), sl_json_text(pod, "name"));
-    if (k->api.status != 0 && k->api.status != 429)
-        json_array_remove(m->pods, index);
-    __atomic_fetch_add(&k->pods_marked, marked != NULL, __ATOMIC_RELAXED);
-    if (marked != NULL && m->event == SL_KUBE_EVENT_NONE)
-        m->event = SL_KUBE_EVENT_DUE;
+        sl_kube_request(&ctrl->api, "PATCH", patch, "/api/v1/namespaces/%s/pods/%s/status",
+                        sl_json_get_text(pod, "namespace"), sl_json_get_text(pod, "name"));
+    if (ctrl->api.status != 0 && ctrl->api.status != 429)
+        json_array_remove(host->pods, index);
+    __atomic_fetch_add(&ctrl->pods_marked, marked != NULL, __ATOMIC_RELAXED);
+    if (marked != NULL && host->event == SL_KUBE_EVENT_NONE)
+        host->event = SL_KUBE_EVENT_DUE;
 }
 
 /*
  * Post a Kubernetes Event for the Node. Like the kubelet, use the Node's name as the uid, so that
  * `kubectl describe node` finds the Event.
  */
-static void send_event(struct sl_kube_controller *k, struct sl_kube_host *m)
+static void send_event(struct sl_kube_controller *ctrl, struct sl_kube_host *host)
 {
     json_t *event = json_pack(
         "{s:{s:s+}, s:{s:s, s:s, s:s}, s:{s:s, s:s}, s:s, s:s, s:s+, s:o, s:o}", "metadata",
-        "generateName", m->name, "-", "involvedObject", "kind", "Node", "name", m->name, "uid",
-        m->name, "source", "component", "starling-kube", "host", k->own_name, "type", "Warning",
-        "reason", REASON, "message", "The host is not responding; its pods ",
-        k->marks_pods ? "are marked as not ready" : "would be marked as not ready",
+        "generateName", host->name, "-", "involvedObject", "kind", "Node", "name", host->name,
+        "uid", host->name, "source", "component", "starling-kube", "host", ctrl->own_name, "type",
+        "Warning", "reason", REASON, "message", "The host is not responding; its pods ",
+        ctrl->marks_pods ? "are marked as not ready" : "would be marked as not ready",
         "firstTimestamp", timestamp_json(), "lastTimestamp", timestamp_json());
-    json_decref(sl_kube_request(&k->api, "POST", event, "/api/v1/namespaces/default/events"));
-    if (k->api.status != 429)
-        m->event = SL_KUBE_EVENT_SENT;
+    json_decref(sl_kube_request(&ctrl->api, "POST", event, "/api/v1/namespaces/default/events"));
+    if (ctrl->api.status != 429)
+        host->event = SL_KUBE_EVENT_SENT;
 }
 
-static void apply_decision(struct sl_kube_controller *k, struct sl_kube_host *m)
+static void apply_decision(struct sl_kube_controller *ctrl, struct sl_kube_host *host)
 {
-    if (m->state.may_write && m->pods == NULL && acquire_request_slot(k))
-        list_ready_pods(k, m);
-    while (m->state.may_write && k->marks_pods && json_array_size(m->pods) > 0 &&
-           acquire_request_slot(k))
-        mark_pod_not_ready(k, m);
-    if (m->pods != NULL && (!k->marks_pods || json_array_size(m->pods) == 0))
-        sl_kube_case_close(&m->state);
-    if (m->event == SL_KUBE_EVENT_DUE && acquire_request_slot(k))
-        send_event(k, m);
+    if (host->state.may_write && host->pods == NULL && acquire_request_slot(ctrl))
+        list_ready_pods(ctrl, host);
+    while (host->state.may_write && ctrl->marks_pods && json_array_size(host->pods) > 0 &&
+           acquire_request_slot(ctrl))
+        mark_pod_not_ready(ctrl, host);
+    if (host->pods != NULL && (!ctrl->marks_pods || json_array_size(host->pods) == 0))
+        sl_kube_incident_close(&host->state);
+    if (host->event == SL_KUBE_EVENT_DUE && acquire_request_slot(ctrl))
+        send_event(ctrl, host);
 }
 
 /* ---- Round ---- */
 
 /* Advance every host's state machine. Returns true if any host failure is being investigated. */
-static bool step_cases(struct sl_kube_controller *k, const json_t *down, uint64_t now_ns)
+static bool advance_incidents(struct sl_kube_controller *ctrl, const json_t *down, uint64_t now_ns)
 {
-    const size_t recent = record_down_members(k, down, now_ns);
+    const size_t recent = record_down_members(ctrl, down, now_ns);
     bool has_open = false;
-    for (size_t i = k->count; i-- > 0;) {
-        struct sl_kube_host *m = &k->hosts[i];
-        m->evidence.reference_responded = k->reference.evidence.probe == SL_KUBE_RESPONDED;
-        m->evidence.live = json_object_size(k->live);
-        m->evidence.recent = recent;
-        report_outcome(k, m->name, sl_kube_case_step(&m->state, &m->evidence, now_ns));
-        has_open |= m->state.stage == SL_KUBE_OPEN;
+    for (size_t i = ctrl->count; i-- > 0;) {
+        struct sl_kube_host *host = &ctrl->hosts[i];
+        host->evidence.reference_responded = ctrl->reference.evidence.probe == SL_KUBE_RESPONDED;
+        host->evidence.live = json_object_size(ctrl->live);
+        host->evidence.recent = recent;
+        report_outcome(ctrl, host->name,
+                       sl_kube_incident_advance(&host->state, &host->evidence, now_ns));
+        has_open |= host->state.stage == SL_KUBE_OPEN;
         /*
          * Drop the cached kubelet address and pod list when an investigation starts or ends,
          * because the host's address may change between failures.
          */
-        if (m->state.stage == SL_KUBE_IDLE || m->state.stage == SL_KUBE_CLOSED ||
-            m->state.opened_ns == now_ns || (m->pods != NULL && !m->state.was_confirmed))
-            clear_cached_lookups(m);
-        if (m->state.stage == SL_KUBE_IDLE && now_ns >= m->state.cooldown_until_ns)
-            *m = k->hosts[--k->count];
+        if (host->state.stage == SL_KUBE_IDLE || host->state.stage == SL_KUBE_CLOSED ||
+            host->state.opened_ns == now_ns || (host->pods != NULL && !host->state.was_confirmed))
+            clear_cached_lookups(host);
+        if (host->state.stage == SL_KUBE_IDLE && now_ns >= host->state.cooldown_until_ns)
+            *host = ctrl->hosts[--ctrl->count];
     }
     return has_open;
 }
 
-static void start_probes(struct sl_kube_controller *k, enum sl_kube_stage stage, uint64_t now_ns)
+static void start_probes(struct sl_kube_controller *ctrl, enum sl_kube_stage stage, uint64_t now_ns)
 {
-    for (size_t i = 0; i < k->count; i++) {
-        struct sl_kube_host *m = &k->hosts[i];
-        if (m->state.stage != stage || !sl_kube_case_wants_probe(&m->state, now_ns))
+    for (size_t i = 0; i < ctrl->count; i++) {
+        struct sl_kube_host *host = &ctrl->hosts[i];
+        if (host->state.stage != stage || !sl_kube_incident_needs_probe(&host->state, now_ns))
             continue;
-        resolve_kubelet(k, m);
-        start_probe(m);
+        resolve_kubelet(ctrl, host);
+        start_probe(host);
     }
 }
 
-uint64_t sl_kube_controller_run_round(struct sl_kube_controller *k)
+uint64_t sl_kube_controller_run_round(struct sl_kube_controller *ctrl)
 {
-    json_auto_t *down = fetch_down_members(k);
+    json_auto_t *down = fetch_down_members(ctrl);
     const uint64_t now_ns = sl_loop_now_ns();
-    finish_probe(&k->reference);
-    for (size_t i = 0; i < k->count; i++)
-        finish_probe(&k->hosts[i]);
-    __atomic_store_n(&k->reaches_starling, down != NULL, __ATOMIC_RELAXED);
-    __atomic_store_n(&k->last_round_ns, now_ns, __ATOMIC_RELAXED);
-    sl_kube_limit_begin_round(&k->api.limit, now_ns);
+    finish_probe(&ctrl->reference);
+    for (size_t i = 0; i < ctrl->count; i++)
+        finish_probe(&ctrl->hosts[i]);
+    __atomic_store_n(&ctrl->reaches_starling, down != NULL, __ATOMIC_RELAXED);
+    __atomic_store_n(&ctrl->last_round_ns, now_ns, __ATOMIC_RELAXED);
+    sl_kube_limit_begin_round(&ctrl->api.limit, now_ns);
     if (down == NULL) {
-        refresh_service_address(k, now_ns);
+        refresh_service_address(ctrl, now_ns);
         return now_ns + SL_KUBE_ROUND_NS;
     }
 
-    const bool has_open = step_cases(k, down, now_ns);
-    update_reference_host(k, has_open);
-    start_probes(k, SL_KUBE_OPEN, now_ns);
-    start_probes(k, SL_KUBE_WATCHING, now_ns);
-    start_probe(&k->reference);
+    const bool has_open = advance_incidents(ctrl, down, now_ns);
+    update_reference_host(ctrl, has_open);
+    start_probes(ctrl, SL_KUBE_OPEN, now_ns);
+    start_probes(ctrl, SL_KUBE_WATCHING, now_ns);
+    start_probe(&ctrl->reference);
     const uint64_t next_ns = sl_loop_now_ns() + SL_KUBE_ROUND_NS;
-    for (size_t i = 0; i < k->count; i++)
-        apply_decision(k, &k->hosts[i]);
+    for (size_t i = 0; i < ctrl->count; i++)
+        apply_decision(ctrl, &ctrl->hosts[i]);
     /*
      * Probe the hosts of members that have left last, so that their Node lookups after a scale-down
      * cannot use up the API requests needed for failed hosts.
      */
-    start_probes(k, SL_KUBE_LEFT, now_ns);
+    start_probes(ctrl, SL_KUBE_LEFT, now_ns);
     if (!has_open)
-        refresh_service_address(k, now_ns);
+        refresh_service_address(ctrl, now_ns);
     return next_ns;
 }

@@ -21,7 +21,7 @@ struct sl_kube_host {
     struct addrinfo *kubelet; /* kubelet address; NULL until the Node has been fetched */
     int probe_fd;             /* socket of the probe in progress, or 0 */
     struct sl_kube_evidence evidence;
-    struct sl_kube_case state;
+    struct sl_kube_incident state;
     json_t *pods; /* pods still to be marked as not ready, or NULL if not listed yet */
     enum { SL_KUBE_EVENT_NONE, SL_KUBE_EVENT_DUE, SL_KUBE_EVENT_SENT } event;
 };

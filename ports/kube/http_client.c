@@ -21,14 +21,14 @@ static size_t append_response_data(char *bytes, size_t size, size_t count, void 
     return ftell(stream) < RESPONSE_BYTES_MAX ? fwrite(bytes, size, count, stream) : 0;
 }
 
-void sl_kube_client_set_server(struct sl_kube_client *c, const char *host, int port)
+void sl_kube_client_set_server(struct sl_kube_client *client, const char *host, int port)
 {
-    snprintf(c->origin, sizeof(c->origin),
+    snprintf(client->origin, sizeof(client->origin),
              strchr(host, ':') != NULL ? "%s://[%s]:%d" : "%s://%s:%d",
-             c->token_path[0] != '\0' ? "https" : "http", host, port);
+             client->token_path[0] != '\0' ? "https" : "http", host, port);
 }
 
-static int configure_api_access(struct sl_kube_client *c, const char *account)
+static int configure_api_access(struct sl_kube_client *client, const char *account)
 {
     const char *host = getenv("KUBERNETES_SERVICE_HOST"), *port = getenv("KUBERNETES_SERVICE_PORT");
     char ca[PATH_MAX];
@@ -38,41 +38,41 @@ static int configure_api_access(struct sl_kube_client *c, const char *account)
         return -EINVAL;
     }
     snprintf(ca, sizeof(ca), "%s/ca.crt", account);
-    snprintf(c->token_path, sizeof(c->token_path), "%s/token", account);
-    curl_easy_setopt(c->curl, CURLOPT_CAINFO, ca);
-    curl_easy_setopt(c->curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
-    sl_kube_client_set_server(c, host, atoi(port));
+    snprintf(client->token_path, sizeof(client->token_path), "%s/token", account);
+    curl_easy_setopt(client->curl, CURLOPT_CAINFO, ca);
+    curl_easy_setopt(client->curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+    sl_kube_client_set_server(client, host, atoi(port));
     return 0;
 }
 
-int sl_kube_client_open(struct sl_kube_client *c, const char *account)
+int sl_kube_client_open(struct sl_kube_client *client, const char *account)
 {
-    *c = (struct sl_kube_client){.curl = curl_easy_init(), .status = 200};
-    if (c->curl == NULL) {
+    *client = (struct sl_kube_client){.curl = curl_easy_init(), .status = 200};
+    if (client->curl == NULL) {
         SL_LOG(SL_LOG_ERROR, "cannot initialize libcurl; raise the container's memory limit");
         return -ENOMEM;
     }
-    curl_easy_setopt(c->curl, CURLOPT_PROXY, "");
-    curl_easy_setopt(c->curl, CURLOPT_USERAGENT, "starling-kube");
+    curl_easy_setopt(client->curl, CURLOPT_PROXY, "");
+    curl_easy_setopt(client->curl, CURLOPT_USERAGENT, "starling-kube");
     /*
      * Use HTTP/1.1, because with HTTP/2 libcurl would reuse a connection after a request timed out.
      */
-    curl_easy_setopt(c->curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
-    curl_easy_setopt(c->curl, CURLOPT_TIMEOUT_MS, TIMEOUT_MS);
-    curl_easy_setopt(c->curl, CURLOPT_MAXAGE_CONN, IDLE_S);
-    curl_easy_setopt(c->curl, CURLOPT_WRITEFUNCTION, append_response_data);
-    return account != NULL ? configure_api_access(c, account) : 0;
+    curl_easy_setopt(client->curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl_easy_setopt(client->curl, CURLOPT_TIMEOUT_MS, TIMEOUT_MS);
+    curl_easy_setopt(client->curl, CURLOPT_MAXAGE_CONN, IDLE_S);
+    curl_easy_setopt(client->curl, CURLOPT_WRITEFUNCTION, append_response_data);
+    return account != NULL ? configure_api_access(client, account) : 0;
 }
 
 /* Reads the token for each request, because the kubelet renews it. */
-static void load_bearer_token(const struct sl_kube_client *c)
+static void load_bearer_token(const struct sl_kube_client *client)
 {
     char token[8192];
-    FILE *file = fopen(c->token_path, "re");
+    FILE *file = fopen(client->token_path, "re");
     if (file == NULL)
         return;
     if (fscanf(file, "%8191s", token) == 1)
-        curl_easy_setopt(c->curl, CURLOPT_XOAUTH2_BEARER, token);
+        curl_easy_setopt(client->curl, CURLOPT_XOAUTH2_BEARER, token);
     fclose(file);
 }
 
@@ -101,40 +101,41 @@ static CURLcode perform_request(CURL *curl, const char *method, const json_t *bo
     return result;
 }
 
-json_t *sl_kube_request(struct sl_kube_client *c, const char *method, json_t *body,
+json_t *sl_kube_request(struct sl_kube_client *client, const char *method, json_t *body,
                         const char *path_format, ...)
 {
-    char url[1024], *path = stpcpy(url, c->origin);
-    const long status_before = c->status;
+    char url[1024], *path = stpcpy(url, client->origin);
+    const long status_before = client->status;
     json_auto_t *response = NULL;
     curl_off_t retry_after_s = 0;
     va_list arguments;
     va_start(arguments, path_format);
-    vsnprintf(path, sizeof(url) - sizeof(c->origin), path_format, arguments);
+    vsnprintf(path, sizeof(url) - sizeof(client->origin), path_format, arguments);
     va_end(arguments);
-    curl_easy_setopt(c->curl, CURLOPT_URL, url);
-    load_bearer_token(c);
-    const CURLcode result = perform_request(c->curl, method, body, &response);
+    curl_easy_setopt(client->curl, CURLOPT_URL, url);
+    load_bearer_token(client);
+    const CURLcode result = perform_request(client->curl, method, body, &response);
     json_decref(body);
-    c->status = 0;
+    client->status = 0;
     if (result == CURLE_OK)
-        curl_easy_getinfo(c->curl, CURLINFO_RESPONSE_CODE, &c->status);
-    if (c->status / 100 == 2)
+        curl_easy_getinfo(client->curl, CURLINFO_RESPONSE_CODE, &client->status);
+    if (client->status / 100 == 2)
         return json_incref(response);
-    if (c->status == 409) /* conflict: another replica wrote first, which is normal */
+    if (client->status == 409) /* conflict: another replica wrote first, which is normal */
         return NULL;
     /* Do not report a missing Node as an error, because autoscalers routinely delete Nodes. */
-    if (c->status == 404 && strstr(path, "/v1/nodes/") != NULL)
+    if (client->status == 404 && strstr(path, "/v1/nodes/") != NULL)
         return NULL;
-    curl_easy_getinfo(c->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
-    if (c->status == 429 || c->status >= 500)
-        sl_kube_limit_pause(&c->limit, (uint64_t)retry_after_s, sl_loop_now_ns());
-    __atomic_fetch_add(&c->failures, 1, __ATOMIC_RELAXED);
-    if (c->status != status_before)
+    curl_easy_getinfo(client->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
+    if (client->status == 429 || client->status >= 500)
+        sl_kube_limit_pause(&client->limit, (uint64_t)retry_after_s, sl_loop_now_ns());
+    __atomic_fetch_add(&client->failures, 1, __ATOMIC_RELAXED);
+    if (client->status != status_before)
         SL_LOG(SL_LOG_WARNING,
                "%s %s: status %ld (%s); if this persists, see FAILED REQUESTS in starling-kube(8)",
-               method, url, c->status,
-               result != CURLE_OK ? curl_easy_strerror(result) : sl_json_text(response, "message"));
+               method, url, client->status,
+               result != CURLE_OK ? curl_easy_strerror(result)
+                                  : sl_json_get_text(response, "message"));
     return NULL;
 }
 

@@ -20,12 +20,15 @@
 #define SCANS_PER_INTERVAL 3
 #define CONTROL_TIMEOUT_MS 5000
 
-/* Removals are gossiped, so a few pods, chosen at random in each interval, can do all the work. */
-static bool should_scan(const json_t *info)
+/*
+ * Decide at random whether this pod scans for dead members in this interval. A few pods suffice,
+ * because removals are gossiped.
+ */
+static bool should_scan_dead_members(const json_t *info)
 {
     const json_t *counts = json_object_get(info, "members");
-    return sl_json_number(counts, "dead") > 0 &&
-           arc4random_uniform((uint32_t)sl_json_number(counts, "alive")) < SCANS_PER_INTERVAL;
+    return sl_json_get_u64(counts, "dead") > 0 &&
+           arc4random_uniform((uint32_t)sl_json_get_u64(counts, "alive")) < SCANS_PER_INTERVAL;
 }
 
 /*
@@ -63,7 +66,7 @@ static int scan_dead_members(struct sl_kube_client *api, struct sl_control_clien
     json_auto_t *info = NULL;
     json_auto_t *dead = json_array();
     int error = sl_control_transact(control, "info", NULL, NULL, &info);
-    if (error != 0 || !should_scan(info))
+    if (error != 0 || !should_scan_dead_members(info))
         return error;
     error = sl_control_transact(
         control, "members", json_pack("{s:s, s:s}", "status", "dead", "form", "name"), dead, NULL);
@@ -71,7 +74,7 @@ static int scan_dead_members(struct sl_kube_client *api, struct sl_control_clien
     while (error == 0 && json_array_size(dead) > 0 &&
            sl_kube_limit_try_acquire(&api->limit, sl_loop_now_ns())) {
         const size_t index = arc4random_uniform((uint32_t)json_array_size(dead));
-        error = prune_member(api, control, sl_json_text(json_array_get(dead, index), "name"));
+        error = prune_member(api, control, sl_json_get_text(json_array_get(dead, index), "name"));
         json_array_remove(dead, index);
     }
     return error;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Decides when the pods of an unresponsive host may be marked as not ready. A case is the
+ * Decides when the pods of an unresponsive host may be marked as not ready. An incident is the
  * investigation of one host. These are pure state machines, without I/O or a clock.
  * starling-kube(8) explains the safety rules R1 to R7.
  */
@@ -54,7 +54,7 @@ enum sl_kube_stage {
 };
 
 /* Per-host state. Zero-initialize it. */
-struct sl_kube_case {
+struct sl_kube_incident {
     enum sl_kube_stage stage;
     bool may_write; /* the host's pods may be marked as not ready in this round */
     bool was_opened, was_confirmed;
@@ -69,20 +69,21 @@ struct sl_kube_case {
  * SL_KUBE_NO_OUTCOME. One host failure can yield several outcomes, and can repeat one if the
  * investigation is reopened.
  */
-enum sl_kube_outcome sl_kube_case_step(struct sl_kube_case *c, const struct sl_kube_evidence *e,
-                                       uint64_t now_ns);
+enum sl_kube_outcome sl_kube_incident_advance(struct sl_kube_incident *incident,
+                                              const struct sl_kube_evidence *evidence,
+                                              uint64_t now_ns);
 
 /* Stop investigating a host until its member's status changes. */
-void sl_kube_case_close(struct sl_kube_case *c);
+void sl_kube_incident_close(struct sl_kube_incident *incident);
 
-bool sl_kube_case_wants_probe(const struct sl_kube_case *c, uint64_t now_ns);
+bool sl_kube_incident_needs_probe(const struct sl_kube_incident *incident, uint64_t now_ns);
 
 /*
  * Return true if the host failed recently enough to count toward the mass failure limit (rule R4).
- * Call this before sl_kube_case_step().
+ * Call this before sl_kube_incident_advance().
  */
-bool sl_kube_case_is_recent(const struct sl_kube_case *c, const struct sl_kube_evidence *e,
-                            uint64_t now_ns);
+bool sl_kube_incident_is_recent(const struct sl_kube_incident *incident,
+                                const struct sl_kube_evidence *evidence, uint64_t now_ns);
 
 /* Rate limiter for API server requests. Zero-initialize it. */
 struct sl_kube_limit {

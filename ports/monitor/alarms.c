@@ -44,47 +44,50 @@ static struct sl_log_event make_log_event(enum sl_alarm_kind kind, const char *s
     return event;
 }
 
-static bool alarm_matches(const struct sl_active_alarm *t, enum sl_alarm_kind kind,
+static bool alarm_matches(const struct sl_active_alarm *alarm, enum sl_alarm_kind kind,
                           const char *subject)
 {
-    return t->kind == kind && (subject == NULL || strncmp(t->shown.subject, subject,
-                                                          sizeof(t->shown.subject) - 1) == 0);
+    return alarm->kind == kind &&
+           (subject == NULL ||
+            strncmp(alarm->shown.subject, subject, sizeof(alarm->shown.subject) - 1) == 0);
 }
 
-static uint32_t find_alarm(const struct sl_alarms *t, enum sl_alarm_kind kind, const char *subject)
+static uint32_t find_alarm(const struct sl_alarms *alarms, enum sl_alarm_kind kind,
+                           const char *subject)
 {
     uint32_t i = 0;
-    while (i < t->count && !alarm_matches(&t->list[i], kind, subject))
+    while (i < alarms->count && !alarm_matches(&alarms->list[i], kind, subject))
         i++;
     return i;
 }
 
-static void clear_entry(struct sl_alarms *t, uint32_t i)
+static void clear_entry(struct sl_alarms *alarms, uint32_t i)
 {
-    struct sl_active_alarm cleared = t->list[i];
-    memmove(&t->list[i], &t->list[i + 1], (t->count - i - 1) * sizeof(t->list[0]));
-    t->count--;
+    struct sl_active_alarm cleared = alarms->list[i];
+    memmove(&alarms->list[i], &alarms->list[i + 1],
+            (alarms->count - i - 1) * sizeof(alarms->list[0]));
+    alarms->count--;
     const struct sl_log_event event = make_log_event(cleared.kind, cleared.shown.subject, true);
-    sl_log_rate_limited_line(&t->lines[cleared.kind], t->now_ns, SL_LOG_NOTICE, &event,
+    sl_log_rate_limited_line(&alarms->lines[cleared.kind], alarms->now_ns, SL_LOG_NOTICE, &event,
                              "cleared (%s): %s", cleared.shown.kind, cleared.shown.text);
 }
 
-void sl_alarms_tick(struct sl_alarms *t, uint64_t now_ns, uint64_t time_ns)
+void sl_alarms_tick(struct sl_alarms *alarms, uint64_t now_ns, uint64_t time_ns)
 {
-    t->now_ns = now_ns;
-    t->time_ns = time_ns;
-    for (uint32_t i = t->count; i-- > 0;) {
-        if (t->list[i].until_ns != 0 && t->list[i].until_ns <= now_ns)
-            clear_entry(t, i);
+    alarms->now_ns = now_ns;
+    alarms->time_ns = time_ns;
+    for (uint32_t i = alarms->count; i-- > 0;) {
+        if (alarms->list[i].until_ns != 0 && alarms->list[i].until_ns <= now_ns)
+            clear_entry(alarms, i);
     }
     for (uint32_t kind = 0; kind < SL_ALARM_KINDS; kind++)
-        sl_log_rate_flush(&t->lines[kind], now_ns);
+        sl_log_rate_flush(&alarms->lines[kind], now_ns);
 }
 
-void sl_alarms_raise(struct sl_alarms *t, enum sl_alarm_kind kind, const char *subject,
+void sl_alarms_raise(struct sl_alarms *alarms, enum sl_alarm_kind kind, const char *subject,
                      uint64_t ttl_ns, const char *advice, const char *text, ...)
 {
-    struct sl_alarm alarm = {.since_ns = t->time_ns};
+    struct sl_alarm alarm = {.since_ns = alarms->time_ns};
     va_list arguments;
     va_start(arguments, text);
     vsnprintf(alarm.text, sizeof(alarm.text), text, arguments);
@@ -92,56 +95,57 @@ void sl_alarms_raise(struct sl_alarms *t, enum sl_alarm_kind kind, const char *s
     snprintf(alarm.kind, sizeof(alarm.kind), "%s", sl_alarm_name(kind));
     snprintf(alarm.subject, sizeof(alarm.subject), "%s", subject);
     snprintf(alarm.advice, sizeof(alarm.advice), "%s", advice);
-    uint32_t i = find_alarm(t, kind, alarm.subject);
-    bool known = i < t->count;
+    uint32_t i = find_alarm(alarms, kind, alarm.subject);
+    bool known = i < alarms->count;
     const struct sl_log_event event = make_log_event(kind, alarm.subject, false);
     if (known)
-        alarm.since_ns = t->list[i].shown.since_ns;
-    if (!known || strcmp(t->list[i].shown.text, alarm.text) != 0)
-        sl_log_rate_limited_line(&t->lines[kind], t->now_ns, sl_alarm_level(alarm.kind), &event,
-                                 "%s: %s; %s", alarm.kind, alarm.text, alarm.advice);
+        alarm.since_ns = alarms->list[i].shown.since_ns;
+    if (!known || strcmp(alarms->list[i].shown.text, alarm.text) != 0)
+        sl_log_rate_limited_line(&alarms->lines[kind], alarms->now_ns, sl_alarm_level(alarm.kind),
+                                 &event, "%s: %s; %s", alarm.kind, alarm.text, alarm.advice);
     if (i == SL_NODE_ALARMS_MAX)
         return;
-    t->list[i] = (struct sl_active_alarm){
-        .kind = kind, .until_ns = ttl_ns != 0 ? t->now_ns + ttl_ns : 0, .shown = alarm};
-    t->count += !known;
+    alarms->list[i] = (struct sl_active_alarm){
+        .kind = kind, .until_ns = ttl_ns != 0 ? alarms->now_ns + ttl_ns : 0, .shown = alarm};
+    alarms->count += !known;
 }
 
-void sl_alarms_clear(struct sl_alarms *t, enum sl_alarm_kind kind, const char *subject)
+void sl_alarms_clear(struct sl_alarms *alarms, enum sl_alarm_kind kind, const char *subject)
 {
-    for (uint32_t i = t->count; i-- > 0;) {
-        if (alarm_matches(&t->list[i], kind, subject))
-            clear_entry(t, i);
+    for (uint32_t i = alarms->count; i-- > 0;) {
+        if (alarm_matches(&alarms->list[i], kind, subject))
+            clear_entry(alarms, i);
     }
 }
 
-void sl_alarms_flush_final_logs(struct sl_alarms *t)
+void sl_alarms_flush_final_logs(struct sl_alarms *alarms)
 {
     for (uint32_t kind = 0; kind < SL_ALARM_KINDS; kind++)
-        sl_log_rate_finish(&t->lines[kind]);
+        sl_log_rate_force_flush(&alarms->lines[kind]);
 }
 
-uint32_t sl_alarms_copy(const struct sl_alarms *t, struct sl_alarm out[SL_NODE_ALARMS_MAX])
+uint32_t sl_alarms_copy(const struct sl_alarms *alarms, struct sl_alarm out[SL_NODE_ALARMS_MAX])
 {
-    for (uint32_t i = 0; i < t->count; i++)
-        out[i] = t->list[i].shown;
-    return t->count;
+    for (uint32_t i = 0; i < alarms->count; i++)
+        out[i] = alarms->list[i].shown;
+    return alarms->count;
 }
 
-const struct sl_alarm *sl_alarms_first_of_kind(const struct sl_alarms *t, enum sl_alarm_kind kind)
+const struct sl_alarm *sl_alarms_first_of_kind(const struct sl_alarms *alarms,
+                                               enum sl_alarm_kind kind)
 {
-    const uint32_t i = find_alarm(t, kind, NULL);
-    return i < t->count ? &t->list[i].shown : NULL;
+    const uint32_t i = find_alarm(alarms, kind, NULL);
+    return i < alarms->count ? &alarms->list[i].shown : NULL;
 }
 
-bool sl_alarms_is_active(const struct sl_alarms *t, enum sl_alarm_kind kind)
+bool sl_alarms_is_active(const struct sl_alarms *alarms, enum sl_alarm_kind kind)
 {
-    return find_alarm(t, kind, NULL) < t->count;
+    return find_alarm(alarms, kind, NULL) < alarms->count;
 }
 
-bool sl_alarms_has_no_link(const struct sl_alarms *t)
+bool sl_alarms_all_links_down(const struct sl_alarms *alarms)
 {
-    return find_alarm(t, SL_ALARM_LINK_DOWN, "") < t->count ||
-           (find_alarm(t, SL_ALARM_LINK_DOWN, "a") < t->count &&
-            find_alarm(t, SL_ALARM_LINK_DOWN, "b") < t->count);
+    return find_alarm(alarms, SL_ALARM_LINK_DOWN, "") < alarms->count ||
+           (find_alarm(alarms, SL_ALARM_LINK_DOWN, "a") < alarms->count &&
+            find_alarm(alarms, SL_ALARM_LINK_DOWN, "b") < alarms->count);
 }

@@ -136,7 +136,7 @@ struct sl_alarms {
 
 const char *sl_alarm_name(enum sl_alarm_kind kind);
 
-/* Returns the level of the kind with this name; WARNING if this version does not know it. */
+/* Return the log level of the alarm with this name, or SL_LOG_WARNING if the name is unknown. */
 enum sl_log_level sl_alarm_level(const char *kind);
 
 /*
@@ -171,6 +171,6 @@ const struct sl_alarm *sl_alarms_first_of_kind(const struct sl_alarms *alarms,
 
 bool sl_alarms_is_active(const struct sl_alarms *alarms, enum sl_alarm_kind kind);
 /* Return true if the node's only link is down, or if the links of both planes are. */
-bool sl_alarms_has_no_link(const struct sl_alarms *alarms);
+bool sl_alarms_all_links_down(const struct sl_alarms *alarms);
 
 __END_DECLS

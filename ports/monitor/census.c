@@ -14,7 +14,7 @@
 
 _Static_assert(SL_STATUS_COUNT == SL_NODE_STATUSES, "a count for each status");
 
-/* ---- one member ---- */
+/* ---- Member ---- */
 
 static bool is_joining(const struct sl_engine *engine)
 {
@@ -60,17 +60,17 @@ bool sl_census_member_has_problem(const struct sl_engine *engine, uint64_t id,
 }
 
 /*
- * Fill in the state of the path on each plane. The engine evaluates a path only while the member
- * responds on the other plane, so explicitly show both as down for a member that answers only
- * indirect probes.
+ * Fill in the state of the path to the member on each network plane. If the member is down and
+ * answers only indirect probes, show both paths as down: the engine itself marks a path down only
+ * while the other one works.
  */
 static void fill_path_states(const struct sl_engine *engine, struct sl_member_info *m)
 {
-    const bool is_out_of_reach = !m->up && sl_indirect_is_only_path(engine, m->id);
+    const bool is_indirect_only = !m->up && sl_indirect_is_only_path(engine, m->id);
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
         const enum sl_path_state state = sl_engine_member_path_state(engine, m->id, plane);
         m->paths[plane] =
-            (uint8_t)(is_out_of_reach && state != SL_PATH_NONE ? SL_PATH_DOWN : state);
+            (uint8_t)(is_indirect_only && state != SL_PATH_NONE ? SL_PATH_DOWN : state);
     }
 }
 
@@ -92,28 +92,28 @@ void sl_census_describe_member(const struct sl_engine *engine, const struct sl_v
     fill_path_states(engine, m);
 }
 
-static uint64_t mix_endpoint(uint64_t seed, const struct sl_endpoint *endpoint)
+static uint64_t hash_endpoint(uint64_t seed, const struct sl_endpoint *endpoint)
 {
     uint64_t ip[2];
     memcpy(ip, endpoint->ip, sizeof(ip));
     return sl_hash_mix(seed ^ endpoint->port, sl_hash_mix(ip[0], ip[1]));
 }
 
-/* ---- all members ---- */
+/* ---- All members ---- */
 
-static void append_overdue_name(struct sl_census *c, const struct sl_cold *cold)
+static void record_member_with_overdue_tags(struct sl_census *census, const struct sl_cold *cold)
 {
-    const size_t at = strlen(c->overdue);
-    if (at + sizeof(", ") + cold->name_bytes <= sizeof(c->overdue))
-        snprintf(c->overdue + at, sizeof(c->overdue) - at, "%s%.*s", at > 0 ? ", " : "",
+    const size_t at = strlen(census->overdue);
+    if (at + sizeof(", ") + cold->name_bytes <= sizeof(census->overdue))
+        snprintf(census->overdue + at, sizeof(census->overdue) - at, "%s%.*s", at > 0 ? ", " : "",
                  cold->name_bytes, cold->text);
 }
 
-static void count_members_in_slice(struct sl_census *c, const struct sl_engine_reader *reader,
+static void count_members_in_slice(struct sl_census *census, const struct sl_engine_reader *reader,
                                    uint32_t slice)
 {
     const struct sl_engine *engine = reader->engine;
-    struct sl_census_slice *s = &c->slices[slice];
+    struct sl_census_slice *s = &census->slices[slice];
     struct sl_view_range range;
     struct sl_view_item item;
     memset(s, 0, sizeof(*s));
@@ -125,12 +125,12 @@ static void count_members_in_slice(struct sl_census *c, const struct sl_engine_r
         s->by_status[status]++;
         s->has_problem |= sl_census_member_has_problem(engine, item.id, status);
         if (status == SL_STATUS_PENDING && sl_engine_tags_overdue(engine, item.slot)) {
-            append_overdue_name(c, item.cold);
+            record_member_with_overdue_tags(census, item.cold);
             s->has_alarm = true;
         }
         if (sl_word_is_live(item.word))
             s->has_alarm |=
-                sl_setup_watch_compare_member(&c->setup, &reader->config->setup, &identity);
+                sl_setup_watch_compare_member(&census->setup, &reader->config->setup, &identity);
         /*
          * Hash the up and unhealthy members to detect changes for the up-set-changed event.
          * Unhealthy members are included because hooks may fall back to them. They get a different
@@ -141,28 +141,29 @@ static void count_members_in_slice(struct sl_census *c, const struct sl_engine_r
         const uint64_t seed = status == SL_STATUS_UNHEALTHY ? ~item.id : item.id;
         const struct sl_endpoint second = sl_cold_second_endpoint(item.cold);
         s->up +=
-            mix_endpoint(mix_endpoint(mix_endpoint(seed, &identity.v4), &identity.v6), &second);
+            hash_endpoint(hash_endpoint(hash_endpoint(seed, &identity.v4), &identity.v6), &second);
     }
 }
 
-static void count_members(struct sl_census *c, const struct sl_engine_reader *reader)
+static void count_members(struct sl_census *census, const struct sl_engine_reader *reader)
 {
     uint64_t up = sl_engine_tag_changes(reader->engine);
-    c->overdue[0] = '\0';
-    memset(c->by_status, 0, sizeof(c->by_status));
-    memset(&c->setup, 0, sizeof(c->setup));
+    census->overdue[0] = '\0';
+    memset(census->by_status, 0, sizeof(census->by_status));
+    memset(&census->setup, 0, sizeof(census->setup));
     for (uint32_t i = 0; i < SL_SLICES; i++) {
-        if (c->slices[i].has_alarm || sl_slice_has_changed(reader->slices, i, c->generation))
-            count_members_in_slice(c, reader, i);
+        if (census->slices[i].has_alarm ||
+            sl_slice_has_changed(reader->slices, i, census->generation))
+            count_members_in_slice(census, reader, i);
         for (uint32_t status = 0; status < SL_STATUS_COUNT; status++)
-            c->by_status[status] += c->slices[i].by_status[status];
-        up += c->slices[i].up;
+            census->by_status[status] += census->slices[i].by_status[status];
+        up += census->slices[i].up;
     }
-    c->has_changed |= up != c->up;
-    c->up = up;
+    census->has_changed |= up != census->up;
+    census->up = up;
 }
 
-void sl_census_update(struct sl_census *c, const struct sl_engine_reader *reader)
+void sl_census_update(struct sl_census *census, const struct sl_engine_reader *reader)
 {
     const struct sl_engine *engine = reader->engine;
     const uint64_t phase = __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_ACQUIRE);
@@ -171,14 +172,14 @@ void sl_census_update(struct sl_census *c, const struct sl_engine_reader *reader
     /*
      * Recount on a phase change, so that a node never reports a finished join with partial counts.
      */
-    if (phase != c->phase)
-        c->due_ns = 0;
-    if (now_ns < c->due_ns || (c->due_ns != 0 && generation == c->generation))
+    if (phase != census->phase)
+        census->due_ns = 0;
+    if (now_ns < census->due_ns || (census->due_ns != 0 && generation == census->generation))
         return;
     reader->rcu_online();
-    count_members(c, reader);
+    count_members(census, reader);
     reader->rcu_offline();
-    c->phase = phase;
-    c->generation = generation;
-    c->due_ns = now_ns + 1 + sl_duty_cycle_pause_ns(sl_time_ns(CLOCK_MONOTONIC) - now_ns);
+    census->phase = phase;
+    census->generation = generation;
+    census->due_ns = now_ns + 1 + sl_duty_cycle_pause_ns(sl_time_ns(CLOCK_MONOTONIC) - now_ns);
 }

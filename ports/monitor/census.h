@@ -16,7 +16,10 @@ struct sl_census_slice {
     uint32_t by_status[SL_NODE_STATUSES];
     uint64_t up;
     bool has_problem; /* a member is not "alive" or has a path that is down */
-    /* A member has overdue tags or mismatched settings, so every count rescans this slice. */
+    /*
+     * A member in this ID range has overdue tags or mismatched settings, so rescan it on every
+     * count.
+     */
     bool has_alarm;
 };
 

@@ -12,16 +12,15 @@
 #define LOSS_ALARM_TTL_NS (10 * SL_SECOND_NS)
 
 /*
- * Lifetime of other alarms, in multiples of join_retry_max. A rejected node retries at least once
- * per interval, which keeps the alarm active.
+ * Lifetime of the remaining drop alarms, in multiples of join_retry_max. A rejected node retries
+ * its join at least that often, which keeps the alarm active.
  */
 #define ALARM_TTL_RETRIES 6
 
 /* Polls are one second apart, so a gap this long means that the process stalled. */
 #define STALL_NS       2000000000ull
 /*
- * Bandwidth limit drops raise no alarm for this long after a stall, because its backlog causes
- * them.
+ * After the process stalls, its backlog hits the bandwidth limit, so suppress that alarm this long.
  */
 #define STALL_GRACE_NS 3000000000ull
 
@@ -29,13 +28,13 @@
  * Raise the bandwidth-limited alarm only if packets were delayed in at least this many of the last
  * eight polls. The limit exists to smooth bursts, and one burst can span two polls.
  */
-#define CAP_POLLS_MIN 3
+#define LIMITED_POLLS_MIN 3
 
 #define SENDER_BYTES (SL_ENDPOINT_BYTES + 18)
 
 /*
- * Routine drops are logged as a NOTICE from this count on. A healthy network causes fewer per
- * minute.
+ * Number of routine drops at which the log level rises to NOTICE. A healthy network causes fewer
+ * per minute.
  */
 #define NOTICE_THRESHOLD 100
 
@@ -121,7 +120,10 @@ static const struct rule rules[SL_DROP_COUNT] = {
                                 "if one host is a clone of the other, give it a unique IP address, "
                                 "MAC address, and node.name"},
     [SL_DROP_MEMBER_LIMIT] = {SL_ALARM_MEMBER_LIMIT, false, "", TABLE_FULL_TEXT, TABLE_FULL_ADVICE},
-    /* Require persistent drops, because member records may run out only briefly. */
+    /*
+     * Raise the alarm only if drops persist, because the pool of member records may run out
+     * briefly.
+     */
     [SL_DROP_MEMBER_RECORDS_FULL] = {SL_ALARM_MEMBER_LIMIT, true, "", TABLE_FULL_TEXT,
                                      TABLE_FULL_ADVICE},
     [SL_DROP_STATE_FULL] =
@@ -152,16 +154,16 @@ static bool is_overload_drop(enum sl_drop reason)
            reason == SL_DROP_BFD_RING_FULL;
 }
 
-/* Whether another alarm explains the drops. */
-static bool is_explained_by_other_alarm(const struct sl_alarms *t, enum sl_drop reason)
+/* Return true if an active alarm already explains these drops. */
+static bool is_explained_by_other_alarm(const struct sl_alarms *alarms, enum sl_drop reason)
 {
     switch (reason) {
     case SL_DROP_AUTH_FAILED: /* packets coalesced by GRO fail authentication */
-        return sl_alarms_is_active(t, SL_ALARM_GRO_ENABLED);
+        return sl_alarms_is_active(alarms, SL_ALARM_GRO_ENABLED);
     case SL_DROP_TX_FULL: /* a node whose link is down cannot send */
-        return sl_alarms_is_active(t, SL_ALARM_LINK_DOWN);
+        return sl_alarms_is_active(alarms, SL_ALARM_LINK_DOWN);
     case SL_DROP_BANDWIDTH_LIMIT: /* an isolated node keeps probing every member */
-        return sl_alarms_is_active(t, SL_ALARM_ISOLATED);
+        return sl_alarms_is_active(alarms, SL_ALARM_ISOLATED);
     default:
         return false;
     }
@@ -171,19 +173,20 @@ static bool is_explained_by_other_alarm(const struct sl_alarms *t, enum sl_drop 
  * Record the source of rejected frames. Keep the current sender until it has been silent for
  * alarm_ttl_ns, so that the alarm text stays stable.
  */
-static void record_sender(struct sl_drop_watch *w, enum sl_drop reason, uint64_t now_ns)
+static void record_sender(struct sl_drop_watch *watch, enum sl_drop reason, uint64_t now_ns)
 {
-    struct sl_drop_sender *sender = &w->senders[reason];
+    struct sl_drop_sender *sender = &watch->senders[reason];
     struct sl_endpoint from;
     uint16_t key_id;
-    if (w->node == NULL || w->node->refused(w->node->context, reason, &from, &key_id) == 0)
+    if (watch->node == NULL ||
+        watch->node->refused(watch->node->context, reason, &from, &key_id) == 0)
         return;
     if (now_ns < sender->until_ns &&
         (!sl_endpoint_equal(&from, &sender->from) || key_id != sender->key_id))
         return;
     sender->from = from;
     sender->key_id = key_id;
-    sender->until_ns = now_ns + w->alarm_ttl_ns;
+    sender->until_ns = now_ns + watch->alarm_ttl_ns;
 }
 
 /*
@@ -203,45 +206,46 @@ static void format_sender(char out[SENDER_BYTES], const struct sl_drop_sender *s
  * Raise the alarm for a drop reason, if it has one and its conditions are met. `persists` is true
  * if the counter also increased at the previous poll.
  */
-static void raise_alarm(struct sl_drop_watch *w, struct sl_alarms *t, enum sl_drop reason,
+static void raise_alarm(struct sl_drop_watch *watch, struct sl_alarms *alarms, enum sl_drop reason,
                         bool persists)
 {
-    const bool is_in_clear = reason == SL_DROP_KEY_UNKNOWN && w->is_unencrypted;
-    const struct rule *rule = is_in_clear ? &unencrypted_rule : &rules[reason];
+    const bool is_encryption_off = reason == SL_DROP_KEY_UNKNOWN && watch->is_unencrypted;
+    const struct rule *rule = is_encryption_off ? &unencrypted_rule : &rules[reason];
     char sender[SENDER_BYTES];
-    format_sender(sender, &w->senders[reason]);
+    format_sender(sender, &watch->senders[reason]);
     /* A few unsigned ALIVE records are normal, so report them only if this node has no peers. */
-    if (is_explained_by_other_alarm(t, reason) ||
-        (reason == SL_DROP_CLAIM_UNSIGNED && !w->has_no_peers))
+    if (is_explained_by_other_alarm(alarms, reason) ||
+        (reason == SL_DROP_CLAIM_UNSIGNED && !watch->has_no_peers))
         return;
     if (reason == SL_DROP_BANDWIDTH_LIMIT) {
-        w->cap_history |= w->last_poll_ns >= w->grace_until_ns;
-        if (__builtin_popcount(w->cap_history) < CAP_POLLS_MIN)
+        watch->rate_limit_history |= watch->last_poll_ns >= watch->grace_until_ns;
+        if (__builtin_popcount(watch->rate_limit_history) < LIMITED_POLLS_MIN)
             return;
     }
     if (is_overload_drop(reason))
-        sl_alarms_raise(t, SL_ALARM_OVERLOAD, sl_drop_name(reason), LOSS_ALARM_TTL_NS,
+        sl_alarms_raise(alarms, SL_ALARM_OVERLOAD, sl_drop_name(reason), LOSS_ALARM_TTL_NS,
                         "run `starling doctor`; give the node dedicated CPUs (workers.cpus) or "
                         "more workers (workers.count)",
                         "this node cannot keep up and is dropping packets: %s",
                         sl_drop_text(reason));
     else if (rule->text != NULL && (persists || !rule->must_persist))
-        sl_alarms_raise(t, rule->kind, rule->subject,
-                        reason == SL_DROP_BANDWIDTH_LIMIT ? LOSS_ALARM_TTL_NS : w->alarm_ttl_ns,
+        sl_alarms_raise(alarms, rule->kind, rule->subject,
+                        reason == SL_DROP_BANDWIDTH_LIMIT ? LOSS_ALARM_TTL_NS : watch->alarm_ttl_ns,
                         rule->advice, "%s%s", rule->text, sender);
 }
 
-static void log_drops(struct sl_drop_watch *w, enum sl_drop reason, uint64_t count, uint64_t now_ns)
+static void log_drops(struct sl_drop_watch *watch, enum sl_drop reason, uint64_t count,
+                      uint64_t now_ns)
 {
-    uint64_t more = count - w->logged[reason];
+    uint64_t more = count - watch->logged[reason];
     enum sl_log_level level = drop_log_level(reason, more);
     struct sl_log_event event = {.id = SL_LOG_ID_DROPS};
     char sender[SENDER_BYTES];
     sl_log_add_field(&event, "reason", "%s", sl_drop_name(reason));
     sl_log_add_number_field(&event, "count", more);
     sl_log_add_number_field(&event, "all", count);
-    format_sender(sender, &w->senders[reason]);
-    if (w->logged[reason] == 0)
+    format_sender(sender, &watch->senders[reason]);
+    if (watch->logged[reason] == 0)
         sl_log_event_line(level, &event,
                           "packets dropped: %s (%s), %" PRIu64
                           " so far%s; further drops are summarized",
@@ -250,34 +254,34 @@ static void log_drops(struct sl_drop_watch *w, enum sl_drop reason, uint64_t cou
         sl_log_event_line(level, &event,
                           "packets dropped: %s, %" PRIu64 " more, %" PRIu64 " in total",
                           sl_drop_name(reason), more, count);
-    w->logged[reason] = count;
-    w->due_ns[reason] = now_ns + SL_DROP_WATCH_SUMMARY_NS;
+    watch->logged[reason] = count;
+    watch->due_ns[reason] = now_ns + SL_DROP_WATCH_SUMMARY_NS;
 }
 
-void sl_drop_watch_open(struct sl_drop_watch *w, const struct sl_node_access *node,
+void sl_drop_watch_open(struct sl_drop_watch *watch, const struct sl_node_access *node,
                         uint64_t join_retry_max_ns)
 {
-    *w =
+    *watch =
         (struct sl_drop_watch){.node = node, .alarm_ttl_ns = ALARM_TTL_RETRIES * join_retry_max_ns};
 }
 
-void sl_drop_watch_poll(struct sl_drop_watch *w, struct sl_alarms *alarms,
+void sl_drop_watch_poll(struct sl_drop_watch *watch, struct sl_alarms *alarms,
                         const uint64_t drops[SL_DROP_COUNT], uint64_t now_ns)
 {
-    if (w->last_poll_ns != 0 && now_ns - w->last_poll_ns >= STALL_NS)
-        w->grace_until_ns = now_ns + STALL_GRACE_NS;
-    w->last_poll_ns = now_ns;
-    w->cap_history = (uint8_t)(w->cap_history << 1);
+    if (watch->last_poll_ns != 0 && now_ns - watch->last_poll_ns >= STALL_NS)
+        watch->grace_until_ns = now_ns + STALL_GRACE_NS;
+    watch->last_poll_ns = now_ns;
+    watch->rate_limit_history = (uint8_t)(watch->rate_limit_history << 1);
     for (uint32_t i = 0; i < SL_DROP_COUNT; i++) {
         enum sl_drop reason = (enum sl_drop)i;
-        bool grew = drops[i] != w->seen[i];
+        bool grew = drops[i] != watch->seen[i];
         if (grew) {
-            record_sender(w, reason, now_ns);
-            raise_alarm(w, alarms, reason, w->grew[i]);
+            record_sender(watch, reason, now_ns);
+            raise_alarm(watch, alarms, reason, watch->grew[i]);
         }
-        w->grew[i] = grew;
-        w->seen[i] = drops[i];
-        if (drops[i] != w->logged[i] && now_ns >= w->due_ns[i])
-            log_drops(w, reason, drops[i], now_ns);
+        watch->grew[i] = grew;
+        watch->seen[i] = drops[i];
+        if (drops[i] != watch->logged[i] && now_ns >= watch->due_ns[i])
+            log_drops(watch, reason, drops[i], now_ns);
     }
 }

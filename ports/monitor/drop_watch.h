@@ -26,8 +26,9 @@ struct sl_drop_watch {
     bool is_unencrypted;   /* set by the caller if encryption is off */
     bool has_no_peers;     /* set by the caller if no other member is live */
     uint64_t last_poll_ns;
-    uint64_t grace_until_ns; /* ignore bandwidth limit drops until then, after a stall or join */
-    uint8_t cap_history; /* one bit per recent poll that found unexplained bandwidth limit drops */
+    uint64_t grace_until_ns;    /* ignore bandwidth limit drops until then, after a stall or join */
+    uint8_t rate_limit_history; /* one bit per recent poll that found unexplained bandwidth limit
+                                   drops */
     uint64_t logged[SL_DROP_COUNT]; /* each drop counter when it was last logged */
     uint64_t seen[SL_DROP_COUNT];   /* each drop counter at the last poll */
     bool grew[SL_DROP_COUNT];       /* the count increased at the last poll */

@@ -24,8 +24,8 @@ static const enum sl_log_id ids[SL_EVENT_COUNT] = {
 struct sl_log_event sl_event_log_fields(const struct sl_feed_event *e)
 {
     struct sl_log_event event = {.id = ids[e->type]};
-    bool is_of_zone = sl_event_has_zone_subject((enum sl_event_type)e->type);
-    sl_log_add_field(&event, is_of_zone ? "zone" : "member", "%s", e->name);
+    bool is_zone_event = sl_event_has_zone_subject((enum sl_event_type)e->type);
+    sl_log_add_field(&event, is_zone_event ? "zone" : "member", "%s", e->name);
     sl_log_add_field(&event, "accuser", "%s", e->accuser);
     sl_log_add_field(&event, "address", "%s", sl_endpoint_text(&e->endpoint).text);
     sl_log_add_field(&event, "detail", "%s", e->detail);
@@ -42,7 +42,7 @@ set_message(struct sl_event_line *line, enum sl_log_level level, const char *for
     va_end(arguments);
 }
 
-static void format_alive(struct sl_event_line *line, const struct sl_feed_event *e)
+static void format_alive_event(struct sl_event_line *line, const struct sl_feed_event *e)
 {
     if (e->previous_word == 0) {
         set_message(line, SL_LOG_NOTICE, "member '%s' is alive", e->name);
@@ -162,7 +162,7 @@ static void format_path_event(struct sl_event_line *line, const struct sl_feed_e
             e->name, e->detail, at.text);
 }
 
-/* These events are logged as alarms, or by the part of the daemon that handles them. */
+/* Return true for events that are logged as alarms or by the code that handles them. */
 static bool is_reported_elsewhere(enum sl_event_type type)
 {
     switch (type) {
@@ -204,7 +204,7 @@ static bool format_member_event(struct sl_event_line *line, const struct sl_feed
 {
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_MEMBER_ALIVE:
-        format_alive(line, e);
+        format_alive_event(line, e);
         return true;
     case SL_EVENT_MEMBER_SUSPECT:
         format_accusation(line, SL_LOG_INFO, e, "suspected");
@@ -337,45 +337,46 @@ static const char *zone_name(const struct sl_feed_event *e)
     return e->name[0] != '\0' ? e->name : "default";
 }
 
-void sl_event_update_alarms(struct sl_alarms *t, const struct sl_feed_event *e)
+void sl_event_update_alarms(struct sl_alarms *alarms, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_NAME_CONFLICT:
     case SL_EVENT_NAME_IN_USE:
-        sl_alarms_raise(
-            t, SL_ALARM_NAME_CONFLICT, "", CONFLICT_NS, "give one of the nodes a unique node.name",
-            "another node is using this node's name at %s", sl_endpoint_text(&e->endpoint).text);
+        sl_alarms_raise(alarms, SL_ALARM_NAME_CONFLICT, "", CONFLICT_NS,
+                        "give one of the nodes a unique node.name",
+                        "another node is using this node's name at %s",
+                        sl_endpoint_text(&e->endpoint).text);
         break;
     case SL_EVENT_SELF_JOINED:
-        sl_alarms_clear(t, SL_ALARM_NAME_CONFLICT, "");
+        sl_alarms_clear(alarms, SL_ALARM_NAME_CONFLICT, "");
         break;
     case SL_EVENT_ZONE_UNREACHABLE:
-        sl_alarms_raise(t, SL_ALARM_ZONE_UNREACHABLE, e->name, 0,
+        sl_alarms_raise(alarms, SL_ALARM_ZONE_UNREACHABLE, e->name, 0,
                         "check that the zone has power and a route to this node",
                         "no member of zone '%s' is responding", e->name);
         break;
     case SL_EVENT_ZONE_REACHABLE:
-        sl_alarms_clear(t, SL_ALARM_ZONE_UNREACHABLE, e->name);
+        sl_alarms_clear(alarms, SL_ALARM_ZONE_UNREACHABLE, e->name);
         break;
     case SL_EVENT_PLANE_DOWN:
-        sl_alarms_raise(t, SL_ALARM_PLANE_DOWN, e->detail, 0,
+        sl_alarms_raise(alarms, SL_ALARM_PLANE_DOWN, e->detail, 0,
                         "check this node's cable and the switches in that plane; `starling members "
                         "--paths` shows each path",
                         "plane %s is down, so this node depends on its other plane", e->detail);
         break;
     case SL_EVENT_PLANE_UP:
-        sl_alarms_clear(t, SL_ALARM_PLANE_DOWN, e->detail);
+        sl_alarms_clear(alarms, SL_ALARM_PLANE_DOWN, e->detail);
         break;
     case SL_EVENT_PMTU_REDUCED:
         sl_alarms_raise(
-            t, SL_ALARM_PMTU_REDUCED, zone_name(e), 0,
+            alarms, SL_ALARM_PMTU_REDUCED, zone_name(e), 0,
             "fix the path MTU, or lower protocol.max_udp_payload (to the pmtu_bytes value in "
             "`starling stats`) on every node with a rolling restart",
             "large packets to zone '%s' are being lost, so this node is sending smaller ones",
             zone_name(e));
         break;
     case SL_EVENT_PMTU_RESTORED:
-        sl_alarms_clear(t, SL_ALARM_PMTU_REDUCED, zone_name(e));
+        sl_alarms_clear(alarms, SL_ALARM_PMTU_REDUCED, zone_name(e));
         break;
     default:
         break;

@@ -4,12 +4,15 @@
 #include "lib/wire/frame.h"
 #include "ports/monitor/certificate_watch.h"
 
-/* Leases last as little as 300 ms, so their alarms need more than one sample per second. */
+/*
+ * Poll interval for module alarms. It is under a second because a VIP lease can be as short as 300
+ * ms.
+ */
 #define MODULE_INTERVAL_NS (SL_SECOND_NS / 5)
 
 static void check_seeds(struct sl_monitor *m, uint64_t now_ns)
 {
-    struct sl_reporter *r = m->reporter;
+    struct sl_reporter *reporter = m->reporter;
     struct sl_seed_state states[SL_SEEDS_MAX];
     const struct sl_view_summary *view = sl_view_summary(sl_engine_view(m->reader.engine));
     const struct sl_engine_stats *stats = sl_engine_stats(m->reader.engine);
@@ -17,16 +20,17 @@ static void check_seeds(struct sl_monitor *m, uint64_t now_ns)
     const uint32_t count =
         m->joiner != NULL ? sl_resolver_get_seed_states(m->joiner->resolver, states) : 0;
     m->seeds.is_manual = m->joiner == NULL;
-    m->seeds.key_id = r->key_id;
+    m->seeds.key_id = reporter->key_id;
     m->seeds.has_key_mismatch = __atomic_load_n(&stats->key_mismatch, __ATOMIC_RELAXED) != 0;
     m->seeds.has_reply =
         __atomic_load_n(&stats->join_members, __ATOMIC_RELAXED) != 0 ||
         !(__atomic_load_n(&view->unsettled, __ATOMIC_RELAXED) & SL_UNSETTLED_JOINING);
-    m->seeds.has_no_known_peers = r->has_no_peers && !r->all_peers_dead;
-    m->seeds.gets_own_frames = r->drops.seen[SL_DROP_FROM_SELF] > 0;
-    sl_seed_watch_poll(&m->seeds, &r->alarms, phase, count > 0 ? states : NULL, count, now_ns);
+    m->seeds.has_no_known_peers = reporter->has_no_peers && !reporter->all_peers_dead;
+    m->seeds.receives_own_frames = reporter->drops.seen[SL_DROP_FROM_SELF] > 0;
+    sl_seed_watch_poll(&m->seeds, &reporter->alarms, phase, count > 0 ? states : NULL, count,
+                       now_ns);
     if (m->joiner != NULL)
-        sl_joiner_set_isolated(m->joiner, r->has_no_peers);
+        sl_joiner_set_isolated(m->joiner, reporter->has_no_peers);
 }
 
 /*
@@ -94,7 +98,7 @@ void sl_monitor_report_key_file(struct sl_alarms *alarms, const char *error)
                         "%s", error);
 }
 
-void sl_monitor_report_pools(struct sl_alarms *alarms, uint32_t outgrown_count)
+void sl_monitor_report_undersized_pools(struct sl_alarms *alarms, uint32_t outgrown_count)
 {
     if (outgrown_count == 0)
         sl_alarms_clear(alarms, SL_ALARM_POOL_UNDERSIZED, NULL);

@@ -49,7 +49,7 @@ void sl_monitor_poll(struct sl_monitor *monitor, uint64_t now_ns, uint64_t unix_
 void sl_monitor_report_key_file(struct sl_alarms *alarms, const char *error);
 
 /** Raise the `pool-undersized` alarm of an embedded node, or clear it if @p outgrown_count is 0. */
-void sl_monitor_report_pools(struct sl_alarms *alarms, uint32_t outgrown_count);
+void sl_monitor_report_undersized_pools(struct sl_alarms *alarms, uint32_t outgrown_count);
 
 /** Raise the `node-failed` alarm of an embedded node. */
 void sl_monitor_report_failure(struct sl_alarms *alarms, const char *reason);

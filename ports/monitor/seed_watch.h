@@ -29,14 +29,14 @@ struct sl_seed_watch {
     /* When the node began waiting for a seed, or 0 if it is not waiting. */
     uint64_t joining_since_ns;
     /*
-     * The caller updates the remaining fields before each poll. This one is true if no other
-     * member, live or dead, is known, as when a seed has bootstrapped without finding the others.
+     * True if no other member, live or dead, is known, as when a seed has bootstrapped a cluster
+     * alone. The caller updates this field and the following ones before each poll.
      */
     bool has_no_known_peers;
-    bool has_reply;        /* a seed has responded */
-    bool has_key_mismatch; /* the engine's key_mismatch gauge */
-    bool gets_own_frames;  /* some seed address loops this node's frames back to it */
-    uint16_t key_id;       /* ID of the cluster key used for sending, or 0 */
+    bool has_reply;           /* a seed has responded */
+    bool has_key_mismatch;    /* a seed uses an encryption key that this node lacks */
+    bool receives_own_frames; /* some seed address loops this node's frames back to it */
+    uint16_t key_id;          /* ID of the cluster key used for sending, or 0 */
 };
 
 /* Update the join alarms from the current state of each seed. Call this once per second. */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 static const struct {
-    const char *key, *harm;
+    const char *key, *impact;
 } settings[SL_SETUP_KEYS] = {
     [SL_SETUP_PROFILE] = {"cluster.profile", "healthy members may be declared dead"},
     [SL_SETUP_MAX_PAUSE] = {"protocol.max_pause",
@@ -13,7 +13,7 @@ static const struct {
     [SL_SETUP_FRAME_BYTES] = {"protocol.max_udp_payload", "large values may not reach all members"},
 };
 
-bool sl_setup_watch_compare_member(struct sl_setup_watch *w, const struct sl_setup_info *own,
+bool sl_setup_watch_compare_member(struct sl_setup_watch *watch, const struct sl_setup_info *own,
                                    const struct sl_identity *member)
 {
     const struct sl_setup_info info = sl_identity_setup_info(member);
@@ -22,8 +22,8 @@ bool sl_setup_watch_compare_member(struct sl_setup_watch *w, const struct sl_set
         if (info.digests[key] == 0 || info.digests[key] == own->digests[key])
             continue;
         differs = true;
-        if (w->names[key][0] == '\0')
-            memcpy(w->names[key], member->name, member->name_bytes);
+        if (watch->names[key][0] == '\0')
+            memcpy(watch->names[key], member->name, member->name_bytes);
         /* Stop at a profile mismatch, because it explains any mismatch of the other options. */
         if (key == SL_SETUP_PROFILE)
             break;
@@ -31,16 +31,16 @@ bool sl_setup_watch_compare_member(struct sl_setup_watch *w, const struct sl_set
     return differs;
 }
 
-void sl_setup_watch_report(const struct sl_setup_watch *w, struct sl_alarms *alarms)
+void sl_setup_watch_report(const struct sl_setup_watch *watch, struct sl_alarms *alarms)
 {
     for (uint32_t key = 0; key < SL_SETUP_KEYS; key++) {
-        if (w->names[key][0] == '\0')
+        if (watch->names[key][0] == '\0')
             sl_alarms_clear(alarms, SL_ALARM_CONFIG_MISMATCH, settings[key].key);
         else
             sl_alarms_raise(alarms, SL_ALARM_CONFIG_MISMATCH, settings[key].key, 0,
                             "set this option to the same value on every node, and restart the "
                             "changed nodes one at a time",
-                            "member '%s' and this node differ in %s, so %s", w->names[key],
-                            settings[key].key, settings[key].harm);
+                            "member '%s' and this node differ in %s, so %s", watch->names[key],
+                            settings[key].key, settings[key].impact);
     }
 }

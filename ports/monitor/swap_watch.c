@@ -5,7 +5,7 @@
 #include "lib/base/common_bits.h"
 #include "ports/os/plain_text.h"
 
-#define SAMPLE 8 /* number of members whose addresses are compared with this node's */
+#define SAMPLE_SIZE 8 /* number of members whose addresses are compared with this node's */
 
 /* Leading bits that two addresses have in common; 0 if they are of different families. */
 static uint32_t common_prefix_bits(const struct sl_endpoint *a, const struct sl_endpoint *b)
@@ -16,8 +16,8 @@ static uint32_t common_prefix_bits(const struct sl_endpoint *a, const struct sl_
 }
 
 /*
- * Return true if the plane b address of `m` shares a longer prefix with the plane a address of
- * `other` than with its plane b address.
+ * Return true if the address of `m` in network plane b looks like a plane a address: it shares a
+ * longer prefix with the plane a address of `other` than with its plane b address.
  */
 static bool plane_b_matches_plane_a(const struct sl_member_info *m,
                                     const struct sl_member_info *other)
@@ -26,29 +26,32 @@ static bool plane_b_matches_plane_a(const struct sl_member_info *m,
     return common_prefix_bits(first, &m->second) > common_prefix_bits(&other->second, &m->second);
 }
 
-/* Addresses in routed networks can appear swapped, so ignore members that have a working path. */
+/*
+ * Return true if the member and this node appear to have their two network planes reversed. Ignore
+ * members with a working path, because routed addresses can look reversed by chance.
+ */
 static bool are_planes_swapped(const struct sl_member_info *m, const struct sl_member_info *self)
 {
     return m->paths[0] != SL_PATH_UP && m->paths[1] != SL_PATH_UP &&
            plane_b_matches_plane_a(m, self) && plane_b_matches_plane_a(self, m);
 }
 
-void sl_swap_watch_poll(struct sl_alarms *alarms, const struct sl_node_access *node,
-                        const struct sl_member_info *self)
+void sl_plane_swap_watch_poll(struct sl_alarms *alarms, const struct sl_node_access *node,
+                              const struct sl_member_info *self)
 {
-    struct sl_member_info all[SAMPLE];
+    struct sl_member_info all[SAMPLE_SIZE];
     const struct sl_member_info *swapped = NULL;
-    int lead = 0; /* count of swapped members minus count of unswapped members */
+    int swapped_margin = 0; /* count of swapped members minus count of unswapped members */
     if (!sl_endpoint_is_set(&self->second))
         return;
-    const int count = node->members(node->context, 0, all, SAMPLE);
+    const int count = node->members(node->context, 0, all, SAMPLE_SIZE);
     for (const struct sl_member_info *m = all; m < all + count; m++) {
         if (m->self || !sl_endpoint_is_set(&m->second))
             continue;
         swapped = are_planes_swapped(m, self) ? m : swapped;
-        lead += swapped == m ? 1 : -1;
+        swapped_margin += swapped == m ? 1 : -1;
     }
-    if (lead <= 0)
+    if (swapped_margin <= 0)
         sl_alarms_clear(alarms, SL_ALARM_PLANES_SWAPPED, NULL);
     else
         sl_alarms_raise(alarms, SL_ALARM_PLANES_SWAPPED, "", 0,

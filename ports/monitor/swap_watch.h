@@ -8,5 +8,5 @@
 #include "ports/monitor/alarms.h"
 
 /* Raise or clear the planes-swapped alarm. Call this once per second. */
-void sl_swap_watch_poll(struct sl_alarms *alarms, const struct sl_node_access *node,
-                        const struct sl_member_info *self);
+void sl_plane_swap_watch_poll(struct sl_alarms *alarms, const struct sl_node_access *node,
+                              const struct sl_member_info *self);

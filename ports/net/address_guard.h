@@ -38,22 +38,22 @@ struct sl_address_guard {
     uint64_t defended_ns;
 };
 
-void sl_address_guard_start(struct sl_neighbors *n, uint64_t now_ns);
+void sl_address_guard_start(struct sl_neighbors *cache, uint64_t now_ns);
 
 /* Run the timers. Returns the next deadline, or UINT64_MAX if there is none. */
-uint64_t sl_address_guard_tick(struct sl_neighbors *n, uint64_t now_ns);
+uint64_t sl_address_guard_tick(struct sl_neighbors *cache, uint64_t now_ns);
 
 /* Check a received ARP or ND message for a conflict with this node's addresses. */
-void sl_address_guard_check_conflict(struct sl_neighbors *n, const struct sl_neighbor_msg *msg,
+void sl_address_guard_check_conflict(struct sl_neighbors *cache, const struct sl_neighbor_msg *msg,
                                      uint64_t now_ns);
 
-/* Safe to call from any thread. */
-enum sl_address_state sl_neighbors_address_state(const struct sl_neighbors *n);
+/* Return the state of duplicate address detection. Thread-safe. */
+enum sl_address_state sl_neighbors_address_state(const struct sl_neighbors *cache);
 
 /*
  * Return true, and set *mac, if another host has recently used or probed one of our addresses.
  * Thread-safe.
  */
-bool sl_neighbors_get_conflict(const struct sl_neighbors *n, struct rte_ether_addr *mac);
+bool sl_neighbors_get_conflict(const struct sl_neighbors *cache, struct rte_ether_addr *mac);
 
 __END_DECLS

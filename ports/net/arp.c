@@ -10,9 +10,9 @@
 
 static const struct rte_ether_addr broadcast_mac = {{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}};
 
-static struct rte_arp_hdr *build_request(const struct sl_net *net, struct rte_mbuf *m,
-                                         const uint8_t target[4],
-                                         const struct rte_ether_addr *to_mac)
+static struct rte_arp_hdr *build_arp_request(const struct sl_net *net, struct rte_mbuf *m,
+                                             const uint8_t target[4],
+                                             const struct rte_ether_addr *to_mac)
 {
     uint16_t at = sl_link_header_bytes(net);
     uint8_t *frame = (uint8_t *)rte_pktmbuf_append(m, (uint16_t)(at + sizeof(struct rte_arp_hdr)));
@@ -35,12 +35,12 @@ static struct rte_arp_hdr *build_request(const struct sl_net *net, struct rte_mb
 void sl_arp_build_request(const struct sl_net *net, struct rte_mbuf *m, const uint8_t target[4],
                           const struct rte_ether_addr *to_mac)
 {
-    build_request(net, m, target, to_mac);
+    build_arp_request(net, m, target, to_mac);
 }
 
 void sl_arp_build_probe(const struct sl_net *net, struct rte_mbuf *m)
 {
-    build_request(net, m, net->v4.address, NULL)->arp_data.arp_sip = 0;
+    build_arp_request(net, m, net->v4.address, NULL)->arp_data.arp_sip = 0;
 }
 
 /*

@@ -21,7 +21,7 @@ static inline void sl_mac_unpack(uint64_t packed, struct rte_ether_addr *mac)
 }
 
 /* Formats the address like `ip link`. */
-static inline void sl_mac_text(char text[SL_MAC_TEXT_BYTES], const struct rte_ether_addr *mac)
+static inline void sl_mac_format(char text[SL_MAC_TEXT_BYTES], const struct rte_ether_addr *mac)
 {
     const uint8_t *b = mac->addr_bytes;
     snprintf(text, SL_MAC_TEXT_BYTES, "%02x:%02x:%02x:%02x:%02x:%02x", b[0], b[1], b[2], b[3], b[4],

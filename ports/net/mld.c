@@ -42,7 +42,7 @@ void sl_mld_send_report(const struct sl_net *net, const struct sl_neighbor_host 
      * The source must be link-local. Derive it from the MAC address, because net->link_local is not
      * a link-local address on a shared port.
      */
-    sl_nd_link_local((uint8_t *)&ip.src_addr, &net->mac);
+    sl_nd_derive_link_local((uint8_t *)&ip.src_addr, &net->mac);
     memcpy(&ip.dst_addr, report.group, sizeof(report.group));
     /* The checksum's pseudo-header describes the packet without its extension header. */
     sl_link_write_ipv6_header(net, &ip, IPPROTO_ICMPV6, sizeof(report), MLD_HOP_LIMIT);

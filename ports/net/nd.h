@@ -25,7 +25,7 @@ struct sl_nd_message {
 } __attribute__((packed));
 
 /* Derive the link-local address from a MAC address (modified EUI-64; RFC 4291, appendix A). */
-static inline void sl_nd_link_local(uint8_t address[16], const struct rte_ether_addr *mac)
+static inline void sl_nd_derive_link_local(uint8_t address[16], const struct rte_ether_addr *mac)
 {
     memset(address, 0, 16);
     address[0] = 0xfe;

@@ -10,23 +10,23 @@
 #include "ports/net/mac.h"
 #include "ports/net/nd.h"
 
-#define VALID             (1ull << 63)
-#define MAC_BITS          48
-#define MAC_MASK          ((1ull << MAC_BITS) - 1)
-#define REPLACEMENT       (1ull << MAC_BITS)
-#define REPLACEMENTS_MASK (VALID - REPLACEMENT)
+#define VALID           (1ull << 63)
+#define MAC_BITS        48
+#define MAC_MASK        ((1ull << MAC_BITS) - 1)
+#define REUSE_INCREMENT (1ull << MAC_BITS)
+#define REUSE_MASK      (VALID - REUSE_INCREMENT)
 
-uint32_t sl_neighbor_table_bucket(const struct sl_neighbor_table *t, const uint8_t ip[16])
+uint32_t sl_neighbor_table_bucket(const struct sl_neighbor_table *table, const uint8_t ip[16])
 {
-    return rte_jhash(ip, 16, t->seed) & (SL_NEIGHBOR_SLOTS - SL_NEIGHBOR_WAYS);
+    return rte_jhash(ip, 16, table->seed) & (SL_NEIGHBOR_SLOTS - SL_NEIGHBOR_WAYS);
 }
 
-bool sl_neighbor_table_find_mac(const struct sl_neighbor_table *t, const uint8_t ip[16],
+bool sl_neighbor_table_find_mac(const struct sl_neighbor_table *table, const uint8_t ip[16],
                                 struct rte_ether_addr *mac)
 {
     uint64_t wanted[2];
     memcpy(wanted, ip, sizeof(wanted));
-    struct sl_neighbor_slot *s = &t->slot[sl_neighbor_table_bucket(t, ip)];
+    struct sl_neighbor_slot *s = &table->slot[sl_neighbor_table_bucket(table, ip)];
     for (unsigned i = 0; i < SL_NEIGHBOR_WAYS; i++, s++) {
         /*
          * Seqlock-style read: if `mac` is unchanged afterward, the IP address belongs to it. The
@@ -47,51 +47,52 @@ bool sl_neighbor_table_find_mac(const struct sl_neighbor_table *t, const uint8_t
     return false;
 }
 
-uint32_t sl_neighbor_table_find_slot(const struct sl_neighbor_table *t, const uint8_t ip[16])
+uint32_t sl_neighbor_table_find_slot(const struct sl_neighbor_table *table, const uint8_t ip[16])
 {
-    uint32_t first = sl_neighbor_table_bucket(t, ip);
+    uint32_t first = sl_neighbor_table_bucket(table, ip);
     for (uint32_t i = first; i < first + SL_NEIGHBOR_WAYS; i++) {
-        if (memcmp(t->slot[i].ip, ip, 16) == 0)
+        if (memcmp(table->slot[i].ip, ip, 16) == 0)
             return i;
     }
     return SL_NEIGHBOR_NONE;
 }
 
-void sl_neighbor_table_assign_slot(struct sl_neighbor_table *t, uint32_t slot, const uint8_t ip[16])
+void sl_neighbor_table_assign_slot(struct sl_neighbor_table *table, uint32_t slot,
+                                   const uint8_t ip[16])
 {
-    struct sl_neighbor_slot *s = &t->slot[slot];
+    struct sl_neighbor_slot *s = &table->slot[slot];
     uint64_t halves[2];
     memcpy(halves, ip, sizeof(halves));
-    uint64_t replacements = (s->mac + REPLACEMENT) & REPLACEMENTS_MASK;
-    __atomic_store_n(&s->mac, replacements, __ATOMIC_RELAXED);
+    uint64_t reuse_count = (s->mac + REUSE_INCREMENT) & REUSE_MASK;
+    __atomic_store_n(&s->mac, reuse_count, __ATOMIC_RELAXED);
     __atomic_store_n(&s->ip[0], halves[0], __ATOMIC_RELEASE);
     __atomic_store_n(&s->ip[1], halves[1], __ATOMIC_RELEASE);
     __atomic_store_n(&s->used, 0, __ATOMIC_RELAXED);
 }
 
-void sl_neighbor_table_set_mac(struct sl_neighbor_table *t, uint32_t slot,
+void sl_neighbor_table_set_mac(struct sl_neighbor_table *table, uint32_t slot,
                                const struct rte_ether_addr *mac)
 {
-    struct sl_neighbor_slot *s = &t->slot[slot];
-    uint64_t word = VALID | (s->mac & REPLACEMENTS_MASK) | sl_mac_pack(mac);
+    struct sl_neighbor_slot *s = &table->slot[slot];
+    uint64_t word = VALID | (s->mac & REUSE_MASK) | sl_mac_pack(mac);
     __atomic_store_n(&s->mac, word, __ATOMIC_RELEASE);
 }
 
-bool sl_neighbor_table_mac(const struct sl_neighbor_table *t, uint32_t slot,
-                           struct rte_ether_addr *mac)
+bool sl_neighbor_table_get_mac(const struct sl_neighbor_table *table, uint32_t slot,
+                               struct rte_ether_addr *mac)
 {
-    sl_mac_unpack(t->slot[slot].mac & MAC_MASK, mac);
-    return (t->slot[slot].mac & VALID) != 0;
+    sl_mac_unpack(table->slot[slot].mac & MAC_MASK, mac);
+    return (table->slot[slot].mac & VALID) != 0;
 }
 
-void sl_neighbor_table_ip(const struct sl_neighbor_table *t, uint32_t slot, uint8_t ip[16])
+void sl_neighbor_table_get_ip(const struct sl_neighbor_table *table, uint32_t slot, uint8_t ip[16])
 {
-    memcpy(ip, t->slot[slot].ip, 16);
+    memcpy(ip, table->slot[slot].ip, 16);
 }
 
-bool sl_neighbor_table_test_and_clear_used(struct sl_neighbor_table *t, uint32_t slot)
+bool sl_neighbor_table_test_and_clear_used(struct sl_neighbor_table *table, uint32_t slot)
 {
-    return __atomic_exchange_n(&t->slot[slot].used, 0, __ATOMIC_RELAXED) != 0;
+    return __atomic_exchange_n(&table->slot[slot].used, 0, __ATOMIC_RELAXED) != 0;
 }
 
 /* ---- Entries ---- */
@@ -102,10 +103,10 @@ bool sl_neighbor_table_test_and_clear_used(struct sl_neighbor_table *t, uint32_t
  */
 #define RETRY_NS 250000000ull
 
-static struct sl_neighbor_queue *select_retry_queue(struct sl_neighbors *n,
-                                                    const struct sl_neighbor_entry *e)
+static struct sl_neighbor_queue *select_retry_queue(struct sl_neighbors *cache,
+                                                    const struct sl_neighbor_entry *entry)
 {
-    return e->state == SL_NEIGHBOR_CONTESTED ? &n->contested : &n->soliciting;
+    return entry->state == SL_NEIGHBOR_CONTESTED ? &cache->contested : &cache->soliciting;
 }
 
 static bool is_v4(const uint8_t ip[16])
@@ -113,119 +114,123 @@ static bool is_v4(const uint8_t ip[16])
     return memcmp(ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX)) == 0;
 }
 
-void sl_neighbor_entry_solicit(struct sl_neighbors *n, struct sl_neighbor_entry *e, uint64_t now_ns)
+void sl_neighbor_entry_solicit(struct sl_neighbors *cache, struct sl_neighbor_entry *entry,
+                               uint64_t now_ns)
 {
     struct rte_ether_addr mac;
     const struct rte_ether_addr *to = NULL;
-    if (e->state != SL_NEIGHBOR_RESOLVING && e->tries < SL_NEIGHBOR_UNICAST &&
-        sl_neighbor_table_mac(&n->table, sl_neighbor_entry_slot(n, e), &mac))
+    if (entry->state != SL_NEIGHBOR_RESOLVING && entry->tries < SL_NEIGHBOR_UNICAST &&
+        sl_neighbor_table_get_mac(&cache->table, sl_neighbor_entry_slot(cache, entry), &mac))
         to = &mac;
 
-    struct rte_mbuf *m = n->host.allocate(n->host.context);
+    struct rte_mbuf *m = cache->host.allocate(cache->host.context);
     if (m) { /* if out of mbufs, rely on the next retry */
         uint8_t ip[16];
-        sl_neighbor_table_ip(&n->table, sl_neighbor_entry_slot(n, e), ip);
+        sl_neighbor_table_get_ip(&cache->table, sl_neighbor_entry_slot(cache, entry), ip);
         if (is_v4(ip))
-            sl_arp_build_request(n->net, m, ip + sizeof(SL_V4_PREFIX), to);
+            sl_arp_build_request(cache->net, m, ip + sizeof(SL_V4_PREFIX), to);
         else
-            sl_nd_build_solicitation(n->net, m, ip, to);
-        n->host.transmit(n->host.context, m);
+            sl_nd_build_solicitation(cache->net, m, ip, to);
+        cache->host.transmit(cache->host.context, m);
     }
-    e->tries++;
+    entry->tries++;
     /*
      * Retry sooner if the cached MAC is in doubt, because traffic may be going to the wrong host.
      */
-    e->retry_ns = now_ns + (e->state == SL_NEIGHBOR_CONTESTED ? SL_ADDRESS_PROBE_NS : RETRY_NS);
-    TAILQ_INSERT_TAIL(select_retry_queue(n, e), e, retry_link);
+    entry->retry_ns =
+        now_ns + (entry->state == SL_NEIGHBOR_CONTESTED ? SL_ADDRESS_PROBE_NS : RETRY_NS);
+    TAILQ_INSERT_TAIL(select_retry_queue(cache, entry), entry, retry_link);
 }
 
-void sl_neighbor_entry_cancel_retry(struct sl_neighbors *n, struct sl_neighbor_entry *e)
+void sl_neighbor_entry_cancel_retry(struct sl_neighbors *cache, struct sl_neighbor_entry *entry)
 {
-    if (sl_neighbor_entry_is_soliciting(e))
-        TAILQ_REMOVE(select_retry_queue(n, e), e, retry_link);
+    if (sl_neighbor_entry_is_soliciting(entry))
+        TAILQ_REMOVE(select_retry_queue(cache, entry), entry, retry_link);
 }
 
-void sl_neighbor_entry_start_soliciting(struct sl_neighbors *n, struct sl_neighbor_entry *e,
+void sl_neighbor_entry_start_soliciting(struct sl_neighbors *cache, struct sl_neighbor_entry *entry,
                                         enum sl_neighbor_state state, uint64_t now_ns)
 {
-    sl_neighbor_entry_cancel_retry(n, e);
-    e->state = state;
-    e->tries = 0;
-    sl_neighbor_entry_solicit(n, e, now_ns);
+    sl_neighbor_entry_cancel_retry(cache, entry);
+    entry->state = state;
+    entry->tries = 0;
+    sl_neighbor_entry_solicit(cache, entry, now_ns);
 }
 
-void sl_neighbor_entry_remove(struct sl_neighbors *n, struct sl_neighbor_entry *e)
+void sl_neighbor_entry_remove(struct sl_neighbors *cache, struct sl_neighbor_entry *entry)
 {
     static const uint8_t unspecified[16];
-    sl_neighbor_entry_cancel_retry(n, e);
-    __atomic_store_n(&n->unresolved_drops, n->unresolved_drops + e->held_count, __ATOMIC_RELAXED);
-    sl_neighbor_entry_drop_held(e);
-    sl_neighbor_table_assign_slot(&n->table, sl_neighbor_entry_slot(n, e), unspecified);
-    memset(e, 0, sizeof(*e));
-    n->known--;
+    sl_neighbor_entry_cancel_retry(cache, entry);
+    __atomic_store_n(&cache->unresolved_drops, cache->unresolved_drops + entry->held_count,
+                     __ATOMIC_RELAXED);
+    sl_neighbor_entry_drop_queued_packets(entry);
+    sl_neighbor_table_assign_slot(&cache->table, sl_neighbor_entry_slot(cache, entry), unspecified);
+    memset(entry, 0, sizeof(*entry));
+    cache->known--;
 }
 
 /* Return a free entry in the address's bucket, evicting the least recently used if necessary. */
-static struct sl_neighbor_entry *alloc_entry(struct sl_neighbors *n, const uint8_t ip[16])
+static struct sl_neighbor_entry *alloc_entry(struct sl_neighbors *cache, const uint8_t ip[16])
 {
-    struct sl_neighbor_entry *first = &n->entry[sl_neighbor_table_bucket(&n->table, ip)];
+    struct sl_neighbor_entry *first = &cache->entry[sl_neighbor_table_bucket(&cache->table, ip)];
     struct sl_neighbor_entry *oldest = first;
-    for (struct sl_neighbor_entry *e = first; e < first + SL_NEIGHBOR_WAYS; e++) {
-        if (e->state == SL_NEIGHBOR_FREE)
-            return e;
-        if (e->last_used_ns < oldest->last_used_ns)
-            oldest = e;
+    for (struct sl_neighbor_entry *entry = first; entry < first + SL_NEIGHBOR_WAYS; entry++) {
+        if (entry->state == SL_NEIGHBOR_FREE)
+            return entry;
+        if (entry->last_used_ns < oldest->last_used_ns)
+            oldest = entry;
     }
-    sl_neighbor_entry_remove(n, oldest);
+    sl_neighbor_entry_remove(cache, oldest);
     return oldest;
 }
 
-struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *n, const uint8_t ip[16],
+struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *cache, const uint8_t ip[16],
                                                 uint64_t now_ns)
 {
-    struct sl_neighbor_entry *e = alloc_entry(n, ip);
-    sl_neighbor_table_assign_slot(&n->table, sl_neighbor_entry_slot(n, e), ip);
-    n->known++;
-    sl_neighbor_entry_start_soliciting(n, e, SL_NEIGHBOR_RESOLVING, now_ns);
-    return e;
+    struct sl_neighbor_entry *entry = alloc_entry(cache, ip);
+    sl_neighbor_table_assign_slot(&cache->table, sl_neighbor_entry_slot(cache, entry), ip);
+    cache->known++;
+    sl_neighbor_entry_start_soliciting(cache, entry, SL_NEIGHBOR_RESOLVING, now_ns);
+    return entry;
 }
 
-struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *n, const uint8_t ip[16])
+struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *cache, const uint8_t ip[16])
 {
-    uint32_t slot = sl_neighbor_table_find_slot(&n->table, ip);
-    if (slot == SL_NEIGHBOR_NONE || n->entry[slot].state == SL_NEIGHBOR_FREE)
+    uint32_t slot = sl_neighbor_table_find_slot(&cache->table, ip);
+    if (slot == SL_NEIGHBOR_NONE || cache->entry[slot].state == SL_NEIGHBOR_FREE)
         return NULL;
-    return &n->entry[slot];
+    return &cache->entry[slot];
 }
 
-bool sl_neighbor_entry_hold_packet(struct sl_neighbor_entry *e, struct rte_mbuf *m,
-                                   const struct sl_endpoint *to, uint8_t lane)
+bool sl_neighbor_entry_queue_packet(struct sl_neighbor_entry *entry, struct rte_mbuf *m,
+                                    const struct sl_endpoint *to, uint8_t lane)
 {
-    if (e->held_count == SL_NEIGHBOR_HOLD) {
+    if (entry->held_count == SL_NEIGHBOR_HOLD) {
         rte_pktmbuf_free(m);
         return false;
     }
-    struct sl_neighbor_held *h = &e->held[e->held_count++];
+    struct sl_neighbor_held *h = &entry->held[entry->held_count++];
     h->m = m;
     h->to = *to;
     h->lane = lane;
     return true;
 }
 
-void sl_neighbor_entry_drop_held(struct sl_neighbor_entry *e)
+void sl_neighbor_entry_drop_queued_packets(struct sl_neighbor_entry *entry)
 {
-    for (unsigned i = 0; i < e->held_count; i++)
-        rte_pktmbuf_free(e->held[i].m);
-    e->held_count = 0;
+    for (unsigned i = 0; i < entry->held_count; i++)
+        rte_pktmbuf_free(entry->held[i].m);
+    entry->held_count = 0;
 }
 
-void sl_neighbor_entry_send_held(struct sl_neighbors *n, struct sl_neighbor_entry *e,
-                                 const struct rte_ether_addr *mac)
+void sl_neighbor_entry_send_queued_packets(struct sl_neighbors *cache,
+                                           struct sl_neighbor_entry *entry,
+                                           const struct rte_ether_addr *mac)
 {
-    for (unsigned i = 0; i < e->held_count; i++) {
-        struct sl_neighbor_held *h = &e->held[i];
-        sl_net_encapsulate(n->net, h->m, &h->to, mac, h->lane);
-        n->host.transmit(n->host.context, h->m);
+    for (unsigned i = 0; i < entry->held_count; i++) {
+        struct sl_neighbor_held *h = &entry->held[i];
+        sl_net_encapsulate(cache->net, h->m, &h->to, mac, h->lane);
+        cache->host.transmit(cache->host.context, h->m);
     }
-    e->held_count = 0;
+    entry->held_count = 0;
 }

@@ -35,28 +35,28 @@ struct sl_neighbor_table {
 };
 
 /* Look up a MAC address and mark the slot as used. Lock-free and safe on any thread. */
-bool sl_neighbor_table_find_mac(const struct sl_neighbor_table *t, const uint8_t ip[16],
+bool sl_neighbor_table_find_mac(const struct sl_neighbor_table *table, const uint8_t ip[16],
                                 struct rte_ether_addr *mac);
 
 /* Return the index of the first slot in the address's bucket. */
-uint32_t sl_neighbor_table_bucket(const struct sl_neighbor_table *t, const uint8_t ip[16]);
+uint32_t sl_neighbor_table_bucket(const struct sl_neighbor_table *table, const uint8_t ip[16]);
 
 /* Return the slot that holds `ip`, resolved or not, or SL_NEIGHBOR_NONE. */
-uint32_t sl_neighbor_table_find_slot(const struct sl_neighbor_table *t, const uint8_t ip[16]);
+uint32_t sl_neighbor_table_find_slot(const struct sl_neighbor_table *table, const uint8_t ip[16]);
 
 /* Assign a slot to an address and invalidate its MAC. An all-zero address frees the slot. */
-void sl_neighbor_table_assign_slot(struct sl_neighbor_table *t, uint32_t slot,
+void sl_neighbor_table_assign_slot(struct sl_neighbor_table *table, uint32_t slot,
                                    const uint8_t ip[16]);
 
 /* Set the slot's MAC address and make it visible to readers. */
-void sl_neighbor_table_set_mac(struct sl_neighbor_table *t, uint32_t slot,
+void sl_neighbor_table_set_mac(struct sl_neighbor_table *table, uint32_t slot,
                                const struct rte_ether_addr *mac);
-bool sl_neighbor_table_mac(const struct sl_neighbor_table *t, uint32_t slot,
-                           struct rte_ether_addr *mac);
-void sl_neighbor_table_ip(const struct sl_neighbor_table *t, uint32_t slot, uint8_t ip[16]);
+bool sl_neighbor_table_get_mac(const struct sl_neighbor_table *table, uint32_t slot,
+                               struct rte_ether_addr *mac);
+void sl_neighbor_table_get_ip(const struct sl_neighbor_table *table, uint32_t slot, uint8_t ip[16]);
 
 /* Return true if a reader has used the slot since the last call. */
-bool sl_neighbor_table_test_and_clear_used(struct sl_neighbor_table *t, uint32_t slot);
+bool sl_neighbor_table_test_and_clear_used(struct sl_neighbor_table *table, uint32_t slot);
 
 /* ---- Resolution state (engine thread only) ---- */
 
@@ -110,38 +110,39 @@ struct sl_neighbors {
     uint64_t unresolved_drops; /* packets dropped while awaiting a MAC; readable by any thread */
 };
 
-struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *n, const uint8_t ip[16]);
+struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *cache, const uint8_t ip[16]);
 
 /* Create an entry, evicting the bucket's LRU entry if necessary, and start resolving it. */
-struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *n, const uint8_t ip[16],
+struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *cache, const uint8_t ip[16],
                                                 uint64_t now_ns);
 
-void sl_neighbor_entry_remove(struct sl_neighbors *n, struct sl_neighbor_entry *e);
+void sl_neighbor_entry_remove(struct sl_neighbors *cache, struct sl_neighbor_entry *entry);
 
 /* Sends one request, and appends the entry to its retry queue. */
-void sl_neighbor_entry_solicit(struct sl_neighbors *n, struct sl_neighbor_entry *e,
+void sl_neighbor_entry_solicit(struct sl_neighbors *cache, struct sl_neighbor_entry *entry,
                                uint64_t now_ns);
 /* Removes the entry from its retry queue. Call it before changing the entry's state. */
-void sl_neighbor_entry_cancel_retry(struct sl_neighbors *n, struct sl_neighbor_entry *e);
-void sl_neighbor_entry_start_soliciting(struct sl_neighbors *n, struct sl_neighbor_entry *e,
+void sl_neighbor_entry_cancel_retry(struct sl_neighbors *cache, struct sl_neighbor_entry *entry);
+void sl_neighbor_entry_start_soliciting(struct sl_neighbors *cache, struct sl_neighbor_entry *entry,
                                         enum sl_neighbor_state state, uint64_t now_ns);
 
 /* Queue a packet until the MAC is resolved. If the queue is full, free it and return false. */
-bool sl_neighbor_entry_hold_packet(struct sl_neighbor_entry *e, struct rte_mbuf *m,
-                                   const struct sl_endpoint *to, uint8_t lane);
-void sl_neighbor_entry_send_held(struct sl_neighbors *n, struct sl_neighbor_entry *e,
-                                 const struct rte_ether_addr *mac);
-void sl_neighbor_entry_drop_held(struct sl_neighbor_entry *e);
+bool sl_neighbor_entry_queue_packet(struct sl_neighbor_entry *entry, struct rte_mbuf *m,
+                                    const struct sl_endpoint *to, uint8_t lane);
+void sl_neighbor_entry_send_queued_packets(struct sl_neighbors *cache,
+                                           struct sl_neighbor_entry *entry,
+                                           const struct rte_ether_addr *mac);
+void sl_neighbor_entry_drop_queued_packets(struct sl_neighbor_entry *entry);
 
-static inline uint32_t sl_neighbor_entry_slot(const struct sl_neighbors *n,
-                                              const struct sl_neighbor_entry *e)
+static inline uint32_t sl_neighbor_entry_slot(const struct sl_neighbors *cache,
+                                              const struct sl_neighbor_entry *entry)
 {
-    return (uint32_t)(e - n->entry);
+    return (uint32_t)(entry - cache->entry);
 }
 
-static inline bool sl_neighbor_entry_is_soliciting(const struct sl_neighbor_entry *e)
+static inline bool sl_neighbor_entry_is_soliciting(const struct sl_neighbor_entry *entry)
 {
-    return e->state >= SL_NEIGHBOR_RESOLVING && e->state != SL_NEIGHBOR_REACHABLE;
+    return entry->state >= SL_NEIGHBOR_RESOLVING && entry->state != SL_NEIGHBOR_REACHABLE;
 }
 
 __END_DECLS

@@ -22,9 +22,9 @@
 
 /* ---- Receive ---- */
 
-#define VLAN_ID_MASK    0x0fff
-#define V4_NO_OPTIONS   0x45
-#define V4_HEADER_WORDS 4 /* bytes per unit of the header length field */
+#define VLAN_ID_MASK      0x0fff
+#define V4_NO_OPTIONS     0x45
+#define V4_IHL_UNIT_BYTES 4 /* bytes per unit of the header length field */
 
 static inline enum sl_net_kind drop_packet(struct sl_net_rx *rx, enum sl_drop reason)
 {
@@ -79,8 +79,8 @@ static inline enum sl_net_kind classify_udp(const struct sl_net *net, struct sl_
     if (unlikely(bytes < sizeof(*udp) || rte_be_to_cpu_16(udp->dgram_len) != bytes ||
                  udp->src_port == 0))
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
-    uint16_t nth = (uint16_t)(rte_be_to_cpu_16(udp->dst_port) - net->udp_port);
-    if (unlikely(nth >= net->udp_ports))
+    uint16_t port_index = (uint16_t)(rte_be_to_cpu_16(udp->dst_port) - net->udp_port);
+    if (unlikely(port_index >= net->udp_ports))
         return classify_bfd(net, rx, udp, ttl);
     rx->payload = (uint8_t *)(udp + 1);
     rx->payload_bytes = (uint16_t)(bytes - sizeof(*udp));
@@ -137,7 +137,7 @@ static inline enum sl_net_kind classify_v4(const struct sl_net *net, const struc
     if (unlikely(available < sizeof(*ip)))
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
     uint32_t total = rte_be_to_cpu_16(ip->total_length);
-    uint32_t header = (ip->version_ihl & 15u) * V4_HEADER_WORDS;
+    uint32_t header = (ip->version_ihl & 15u) * V4_IHL_UNIT_BYTES;
     if (unlikely(ip->version_ihl >> 4 != 4 || header < sizeof(*ip) || total < header ||
                  total > available))
         return drop_truncated(net, rx, ip->next_proto_id, total);
@@ -164,7 +164,7 @@ static inline enum sl_net_kind classify_v4(const struct sl_net *net, const struc
     return classify_v4_l4(net, m, rx, ip);
 }
 
-static inline bool is_my_v6(const struct sl_net *net, const uint8_t address[16])
+static inline bool is_local_ipv6_address(const struct sl_net *net, const uint8_t address[16])
 {
     return memcmp(address, net->v6.address, 16) == 0 || memcmp(address, net->link_local, 16) == 0;
 }
@@ -176,7 +176,7 @@ static enum sl_net_kind classify_nd(const struct sl_net *net, struct sl_net_rx *
     const struct sl_nd_message *nd = (const struct sl_nd_message *)(ip + 1);
     if (bytes < sizeof(*nd) || nd->code != 0 || ip->hop_limits != SL_ND_HOP_LIMIT)
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
-    if (nd->type == SL_ND_SOLICITATION && !is_my_v6(net, nd->target))
+    if (nd->type == SL_ND_SOLICITATION && !is_local_ipv6_address(net, nd->target))
         return drop_packet(rx, SL_DROP_IP_NOT_LOCAL);
     return SL_NET_NEIGHBOR;
 }
@@ -239,7 +239,7 @@ static inline enum sl_net_kind classify_v6(const struct sl_net *net, const struc
         return drop_truncated(net, rx, ip->proto, bytes);
 
     const uint8_t *to = sl_ipv6_destination(ip);
-    bool to_me = to_my_mac && is_my_v6(net, to);
+    bool to_me = to_my_mac && is_local_ipv6_address(net, to);
     if (unlikely(!to_me) && may_be_bfd(net, to_my_mac, ip->proto, ip + 1, bytes))
         to_me = true;
     bool to_my_group = to[0] == 0xff && sl_nd_is_my_group(net, to);

@@ -41,9 +41,9 @@ struct sl_net {
     uint16_t vlan_id; /* the only VLAN accepted, or 0 for untagged */
     uint8_t dscp;     /* DSCP of outgoing packets, 0..63; 48 is CS6 */
     uint8_t hop_limit;
-    /* First of udp_ports gossip ports. Lane i sends from udp_port + i, unless `rss` is set. */
+    /* First gossip UDP port. Worker i sends from udp_port + i, unless `rss` selects the port. */
     uint16_t udp_port;
-    uint16_t udp_ports;       /* number of UDP ports: at least one per lane, plus ECMP ports */
+    uint16_t udp_ports;       /* number of UDP ports: at least one per worker, plus ECMP ports */
     const struct sl_rss *rss; /* for source port selection; NULL if RSS is unknown */
     const struct sl_vip_responder *served; /* VIPs served on this port, or NULL */
     uint16_t mtu;

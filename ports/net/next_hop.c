@@ -59,7 +59,7 @@ bool sl_net_next_hop(const struct sl_net *net, const struct sl_endpoint *to, uin
     return true;
 }
 
-uint8_t sl_net_gateways(const struct sl_net *net, uint8_t out[2][16])
+uint8_t sl_net_list_gateways(const struct sl_net *net, uint8_t out[2][16])
 {
     uint8_t count = 0;
     if (net->v4.set && net->v4.has_gateway)

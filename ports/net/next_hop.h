@@ -9,6 +9,6 @@ __BEGIN_DECLS
 bool sl_net_next_hop(const struct sl_net *net, const struct sl_endpoint *to, uint8_t next_hop[16]);
 
 /* Copy the configured IPv4 and IPv6 gateways, and return their number. */
-uint8_t sl_net_gateways(const struct sl_net *net, uint8_t out[2][16]);
+uint8_t sl_net_list_gateways(const struct sl_net *net, uint8_t out[2][16]);
 
 __END_DECLS

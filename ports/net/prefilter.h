@@ -27,8 +27,8 @@ static inline bool sl_net_address_equal(const uint8_t *at, const uint8_t *addres
 }
 
 /* Returns whether the UDP header at `l4` belongs to a gossip frame, or to the node's BFD. */
-static inline bool sl_net_is_gossip(const struct sl_net *net, uint8_t protocol, const void *l4,
-                                    uint32_t bytes)
+static inline bool sl_net_is_gossip_or_bfd(const struct sl_net *net, uint8_t protocol,
+                                           const void *l4, uint32_t bytes)
 {
     const struct rte_udp_hdr *udp = (const struct rte_udp_hdr *)l4;
     return protocol == IPPROTO_UDP && bytes >= sizeof(*udp) &&
@@ -47,7 +47,7 @@ static inline bool sl_net_is_my_ipv4(const struct sl_net *net, const uint8_t *l3
            (ip->version_ihl == RTE_IPV4_VHL_DEF &&
             (ip->fragment_offset & RTE_BE16(RTE_IPV4_HDR_MF_FLAG | RTE_IPV4_HDR_OFFSET_MASK)) ==
                 0 &&
-            sl_net_is_gossip(net, ip->next_proto_id, ip + 1, bytes - (uint32_t)sizeof(*ip)));
+            sl_net_is_gossip_or_bfd(net, ip->next_proto_id, ip + 1, bytes - (uint32_t)sizeof(*ip)));
 }
 
 static inline bool sl_net_is_my_ipv6(const struct sl_net *net, const uint8_t *l3, uint32_t bytes)
@@ -58,7 +58,7 @@ static inline bool sl_net_is_my_ipv6(const struct sl_net *net, const uint8_t *l3
         return false;
     if (sl_net_address_equal(sl_ipv6_destination(ip), net->v6.address, 16))
         return !net->shares_address ||
-               sl_net_is_gossip(net, ip->proto, ip + 1, bytes - (uint32_t)sizeof(*ip));
+               sl_net_is_gossip_or_bfd(net, ip->proto, ip + 1, bytes - (uint32_t)sizeof(*ip));
     return unlikely(sl_ipv6_destination(ip)[0] == 0xff) && !net->shares_address &&
            bytes >= SL_NET_PREFILTER_BYTES && ip->proto == IPPROTO_ICMPV6 &&
            nd->type == SL_ND_SOLICITATION && sl_net_address_equal(nd->target, net->v6.address, 16);

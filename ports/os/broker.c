@@ -26,14 +26,15 @@ static struct {
     } jobs[JOBS_MAX];
     uint8_t count;
     uid_t node;
-    int socket;      /* the daemon's end; -1 in the broker or if there is no broker */
-    bool is_late;    /* the last request timed out, and its reply is outstanding */
-    bool has_ended;  /* a request found that the broker has exited; read by any thread */
-    bool is_running; /* this process is the broker */
+    int socket;         /* the daemon's end; -1 in the broker or if there is no broker */
+    bool has_timed_out; /* the last request timed out, and its reply is outstanding */
+    bool has_exited;    /* a request found that the broker has exited; read by any thread */
+    bool is_running;    /* this process is the broker */
     int held;
 } broker = {.socket = -1, .held = -1};
 
-static pthread_mutex_t request_lock = PTHREAD_MUTEX_INITIALIZER; /* guards the socket and is_late */
+static pthread_mutex_t request_lock =
+    PTHREAD_MUTEX_INITIALIZER; /* guards the socket and has_timed_out */
 
 /* A job's result, with a control buffer for its descriptor. */
 struct reply {
@@ -43,28 +44,28 @@ struct reply {
     struct msghdr message;
 };
 
-static void init_reply(struct reply *a, int result)
+static void init_reply(struct reply *reply, int result)
 {
-    *a = (struct reply){.result = result, .data = {&a->result, sizeof(a->result)}};
-    a->message = (struct msghdr){.msg_iov = &a->data,
-                                 .msg_iovlen = 1,
-                                 .msg_control = a->control,
-                                 .msg_controllen = result > 0 ? sizeof(a->control) : 0};
+    *reply = (struct reply){.result = result, .data = {&reply->result, sizeof(reply->result)}};
+    reply->message = (struct msghdr){.msg_iov = &reply->data,
+                                     .msg_iovlen = 1,
+                                     .msg_control = reply->control,
+                                     .msg_controllen = result > 0 ? sizeof(reply->control) : 0};
 }
 
 /* ---- Broker side ---- */
 
 static void send_result(int node, int result)
 {
-    struct reply a;
-    init_reply(&a, result);
-    struct cmsghdr *header = CMSG_FIRSTHDR(&a.message);
+    struct reply reply;
+    init_reply(&reply, result);
+    struct cmsghdr *header = CMSG_FIRSTHDR(&reply.message);
     if (header != NULL) {
         *header = (struct cmsghdr){
             .cmsg_len = CMSG_LEN(sizeof(int)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
         memcpy(CMSG_DATA(header), &result, sizeof(int));
     }
-    (void)sendmsg(node, &a.message, MSG_NOSIGNAL);
+    (void)sendmsg(node, &reply.message, MSG_NOSIGNAL);
     if (result > 0)
         close(result);
 }
@@ -80,7 +81,7 @@ static _Noreturn void broker_main(int node)
     sl_process_close_other_fds(node, -1);
     prctl(PR_SET_NAME, "starling-broker");
     prctl(PR_SET_DUMPABLE, 0);
-    (void)sl_privilege_drop_except(SL_CAN(DAC_OVERRIDE) | SL_CAN(CHOWN));
+    (void)sl_privilege_drop_except(SL_CAP_BIT(DAC_OVERRIDE) | SL_CAP_BIT(CHOWN));
     while (recv(node, &i, 1, 0) == 1 && i < broker.count)
         send_result(node, broker.jobs[i].run(broker.jobs[i].path, broker.jobs[i].context));
     /* Close the standard descriptors now, so that programs reading the daemon's log see EOF. */
@@ -148,28 +149,28 @@ int sl_broker_start(uid_t node)
 static int receive_result(int timeout_ms)
 {
     struct pollfd ready = {.fd = broker.socket, .events = POLLIN};
-    struct reply a;
-    broker.is_late = TEMP_FAILURE_RETRY(poll(&ready, 1, timeout_ms)) <= 0;
-    if (broker.is_late)
+    struct reply reply;
+    broker.has_timed_out = TEMP_FAILURE_RETRY(poll(&ready, 1, timeout_ms)) <= 0;
+    if (broker.has_timed_out)
         return -ETIMEDOUT;
-    init_reply(&a, 1);
-    const bool has_ended = recvmsg(broker.socket, &a.message, MSG_CMSG_CLOEXEC) <= 0;
-    __atomic_store_n(&broker.has_ended, has_ended, __ATOMIC_RELAXED);
-    if (has_ended || a.result <= 0)
-        return has_ended ? -EPIPE : a.result;
-    const struct cmsghdr *header = CMSG_FIRSTHDR(&a.message);
+    init_reply(&reply, 1);
+    const bool has_exited = recvmsg(broker.socket, &reply.message, MSG_CMSG_CLOEXEC) <= 0;
+    __atomic_store_n(&broker.has_exited, has_exited, __ATOMIC_RELAXED);
+    if (has_exited || reply.result <= 0)
+        return has_exited ? -EPIPE : reply.result;
+    const struct cmsghdr *header = CMSG_FIRSTHDR(&reply.message);
     if (header == NULL)
         return -EMFILE;
-    memcpy(&a.result, CMSG_DATA(header), sizeof(a.result));
-    return a.result;
+    memcpy(&reply.result, CMSG_DATA(header), sizeof(reply.result));
+    return reply.result;
 }
 
 static int request_job(uint8_t number)
 {
-    const int unwanted = broker.is_late ? receive_result(0) : 0;
-    if (unwanted > 0)
-        close(unwanted);
-    if (broker.is_late)
+    const int stale_fd = broker.has_timed_out ? receive_result(0) : 0;
+    if (stale_fd > 0)
+        close(stale_fd);
+    if (broker.has_timed_out)
         return -ETIMEDOUT;
     (void)send(broker.socket, &number, 1, MSG_NOSIGNAL);
     return receive_result(SL_BROKER_TIMEOUT_MS);
@@ -193,9 +194,9 @@ int sl_broker_open_readonly(const char *path)
     return fd >= 0 ? fd : -errno;
 }
 
-bool sl_broker_has_ended(void)
+bool sl_broker_has_exited(void)
 {
-    return __atomic_load_n(&broker.has_ended, __ATOMIC_RELAXED);
+    return __atomic_load_n(&broker.has_exited, __ATOMIC_RELAXED);
 }
 
 void sl_broker_stop(void)

@@ -41,7 +41,7 @@ int sl_broker_start(uid_t node);
 int sl_broker_run_job(sl_broker_job job, const char *path, const void *context);
 
 /* Return true if a call has detected that the broker exited. */
-bool sl_broker_has_ended(void);
+bool sl_broker_has_exited(void);
 
 /* Close the connection, which makes the broker exit, and unregister all jobs. */
 void sl_broker_stop(void);

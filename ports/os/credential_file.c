@@ -103,7 +103,7 @@ int sl_credential_save(const char *path, const struct sl_credential *credential)
     return error;
 }
 
-/* ---- a node's credentials ---- */
+/* ---- Node's credentials ---- */
 
 int sl_node_credentials_load(const struct sl_credential_names *paths,
                              const struct sl_config *config, uint64_t wall_s,

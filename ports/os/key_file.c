@@ -17,7 +17,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* ---- reading ---- */
+/* ---- Reading ---- */
 
 struct sl_key_user sl_key_file_current_user(void)
 {
@@ -94,8 +94,8 @@ static int read_keys(const char *path, int fd, struct sl_key_ring *ring, char *e
  * Load keys from `fd`, which may be -errno, and close it. *file is updated after the read, so that
  * it reveals a concurrent write.
  */
-static int load_and_close(const char *path, int fd, const struct sl_key_user *user,
-                          struct stat *file, struct sl_key_ring *ring, char *errbuf)
+static int load_keys_and_close_fd(const char *path, int fd, const struct sl_key_user *user,
+                                  struct stat *file, struct sl_key_ring *ring, char *errbuf)
 {
     memset(file, 0, sizeof(*file));
     memset(ring, 0, sizeof(*ring));
@@ -115,47 +115,51 @@ int sl_key_file_load(const char *path, const struct sl_key_user *user, struct sl
 {
     struct stat file;
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    return load_and_close(path, fd < 0 ? -errno : fd, user, &file, ring, errbuf);
+    return load_keys_and_close_fd(path, fd < 0 ? -errno : fd, user, &file, ring, errbuf);
 }
 
 /* ---- Polling for changes ---- */
 
-int sl_key_follower_read(const struct sl_key_follower *f, struct sl_key_ring *ring,
-                         char errbuf[SL_KEY_FILE_ERRBUF_SIZE])
+int sl_key_file_watcher_read(const struct sl_key_file_watcher *watcher, struct sl_key_ring *ring,
+                             char errbuf[SL_KEY_FILE_ERRBUF_SIZE])
 {
     struct stat file;
-    return load_and_close(f->path, f->open(f->context), &f->user, &file, ring, errbuf);
+    return load_keys_and_close_fd(watcher->path, watcher->open(watcher->context), &watcher->user,
+                                  &file, ring, errbuf);
 }
 
-/* Use ctime, which covers changes of mode and owner as well as writes. */
-static bool is_unchanged(const struct stat *a, const struct stat *b)
+/*
+ * Return true if the file is unchanged. Compare ctime, which also reflects mode and owner changes.
+ */
+static bool is_file_unchanged(const struct stat *a, const struct stat *b)
 {
     return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size &&
            a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
 }
 
-int sl_key_follower_poll(struct sl_key_follower *f, uint64_t now_ns, struct sl_key_ring *ring,
-                         char errbuf[SL_KEY_FILE_ERRBUF_SIZE])
+int sl_key_file_watcher_poll(struct sl_key_file_watcher *watcher, uint64_t now_ns,
+                             struct sl_key_ring *ring, char errbuf[SL_KEY_FILE_ERRBUF_SIZE])
 {
     struct stat file;
-    const int error = load_and_close(f->path, f->open(f->context), &f->user, &file, ring, errbuf);
+    const int error = load_keys_and_close_fd(watcher->path, watcher->open(watcher->context),
+                                             &watcher->user, &file, ring, errbuf);
     /* Also compare key fingerprints, because some file systems have coarse timestamps. */
     const struct sl_key_info keys = sl_key_ring_fingerprints(ring);
-    if (error != f->error || !is_unchanged(&file, &f->file) ||
-        memcmp(&keys, &f->keys, sizeof(keys)) != 0)
-        f->since_ns = now_ns;
-    f->error = error;
-    f->file = file;
-    f->keys = keys;
-    if (now_ns - f->since_ns >= SL_KEY_FILE_SETTLE_NS)
+    if (error != watcher->error || !is_file_unchanged(&file, &watcher->file) ||
+        memcmp(&keys, &watcher->keys, sizeof(keys)) != 0)
+        watcher->since_ns = now_ns;
+    watcher->error = error;
+    watcher->file = file;
+    watcher->keys = keys;
+    if (now_ns - watcher->since_ns >= SL_KEY_FILE_SETTLE_NS)
         return error;
     explicit_bzero(ring, sizeof(*ring));
     return -EINPROGRESS;
 }
 
-/* ---- writing ---- */
+/* ---- Writing ---- */
 
-static size_t print_key(char *out, size_t size, const struct sl_group_key *key)
+static size_t print_key(char *out, size_t size, const struct sl_cluster_key *key)
 {
     char digits[2 * SL_SECRET_BYTES + 1];
     const int length = snprintf(out, size, "%s %s\n", sl_suite_name((enum sl_suite)key->suite),
@@ -185,13 +189,13 @@ static int write_keys(int fd, const struct sl_key_ring *ring)
     return error;
 }
 
-int sl_key_file_create(const char *path, enum sl_suite suite, struct sl_group_key *made)
+int sl_key_file_create(const char *path, enum sl_suite suite, struct sl_cluster_key *key_out)
 {
     uint8_t secret[SL_SECRET_BYTES];
     struct sl_key_ring ring = {.count = 1};
     if (getrandom(secret, sizeof(secret), 0) != (ssize_t)sizeof(secret))
         return -EIO;
-    ring.keys[0] = *made = sl_group_key_from_secret(suite, secret);
+    ring.keys[0] = *key_out = sl_cluster_key_from_secret(suite, secret);
     explicit_bzero(secret, sizeof(secret));
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     int error = fd < 0 ? -errno : write_keys(fd, &ring);

@@ -16,7 +16,7 @@ __BEGIN_DECLS
 #define SL_KEY_FILE_ERRBUF_SIZE 512                      /* bytes for the longest error message */
 #define SL_KEY_FILE_BYTES       4096                     /* maximum file size */
 
-#define SL_KEY_FILE_POLL_MS   250          /* interval for sl_key_follower_poll() */
+#define SL_KEY_FILE_POLL_MS   250          /* interval for sl_key_file_watcher_poll() */
 #define SL_KEY_FILE_SETTLE_NS 500000000ull /* time a file must be unchanged before it is used */
 
 #define SL_KEY_USER_GROUPS_MAX 64
@@ -49,7 +49,7 @@ int sl_key_file_load(const char *path, const struct sl_key_user *user, struct sl
  * Polls a key file for changes. All access goes through `open`, which can delegate to the broker.
  * The caller sets the first four fields and zeroes the rest.
  */
-struct sl_key_follower {
+struct sl_key_file_watcher {
     /*
      * Open the file with O_NONBLOCK, so that a FIFO cannot block. Return -errno, or a descriptor
      * that the follower closes.
@@ -67,21 +67,21 @@ struct sl_key_follower {
 };
 
 /* Load the file without waiting for it to settle. Returns the same values as sl_key_file_load(). */
-int sl_key_follower_read(const struct sl_key_follower *follower, struct sl_key_ring *ring,
-                         char errbuf[SL_KEY_FILE_ERRBUF_SIZE]);
+int sl_key_file_watcher_read(const struct sl_key_file_watcher *follower, struct sl_key_ring *ring,
+                             char errbuf[SL_KEY_FILE_ERRBUF_SIZE]);
 
 /*
- * Like sl_key_follower_read(), but return -EINPROGRESS until the file has been unchanged for
+ * Like sl_key_file_watcher_read(), but return -EINPROGRESS until the file has been unchanged for
  * SL_KEY_FILE_SETTLE_NS, because a partially written file can appear valid. `now_ns` is monotonic.
  */
-int sl_key_follower_poll(struct sl_key_follower *follower, uint64_t now_ns,
-                         struct sl_key_ring *ring, char errbuf[SL_KEY_FILE_ERRBUF_SIZE]);
+int sl_key_file_watcher_poll(struct sl_key_file_watcher *follower, uint64_t now_ns,
+                             struct sl_key_ring *ring, char errbuf[SL_KEY_FILE_ERRBUF_SIZE]);
 
 /* Format a key ring as the contents of a key file, and return the length. */
 size_t sl_key_file_print(const struct sl_key_ring *ring, char text[SL_KEY_FILE_BYTES]);
 
 /* Create a file with one random key. Return 0, -EEXIST if the file exists, or another -errno. */
-int sl_key_file_create(const char *path, enum sl_suite suite, struct sl_group_key *made);
+int sl_key_file_create(const char *path, enum sl_suite suite, struct sl_cluster_key *key_out);
 
 /*
  * Atomically replace a key file, preserving its owner, group, and mode (masked by 0740). Return 0,

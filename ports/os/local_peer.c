@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* UNIX socket I/O that is safe against lingering descriptors. */
+/* UNIX socket I/O that a peer cannot block by passing a descriptor with SO_LINGER set. */
 #include "ports/os/local_peer.h"
 
 #include <errno.h>
@@ -19,7 +19,7 @@
 
 #define INTERRUPT_INTERVAL_NS 1000000
 
-static unsigned waiting; /* number of threads in close_and_wait(); accessed atomically */
+static unsigned pending_closes; /* number of threads in close_thread_main(); accessed atomically */
 
 struct ucred sl_local_peer_credentials(int fd)
 {
@@ -38,7 +38,7 @@ int sl_local_peer_listen(int fd, int backlog)
 
 int sl_local_peer_accept(int listener, unsigned waiting_max)
 {
-    if (__atomic_load_n(&waiting, __ATOMIC_RELAXED) >= waiting_max)
+    if (__atomic_load_n(&pending_closes, __ATOMIC_RELAXED) >= waiting_max)
         return -EBUSY;
     const int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
     return fd >= 0 ? fd : -errno;
@@ -95,14 +95,14 @@ bool sl_local_peer_start_sigurg_timer(timer_t *timer)
  * Thread that closes a connection with queued descriptors. Periodic signals interrupt their
  * SO_LINGER waits, so that the peer cannot keep this thread blocked.
  */
-static void *close_and_wait(void *fd)
+static void *close_thread_main(void *fd)
 {
     timer_t timer;
     const bool has_timer = sl_local_peer_start_sigurg_timer(&timer);
     close((int)(intptr_t)fd);
     if (has_timer)
         timer_delete(timer);
-    __atomic_fetch_sub(&waiting, 1, __ATOMIC_RELAXED);
+    __atomic_fetch_sub(&pending_closes, 1, __ATOMIC_RELAXED);
     return NULL;
 }
 
@@ -123,7 +123,7 @@ void sl_local_peer_close(int fd)
      * Close on a new thread. If that cannot start, the socket stays open and keeps counting against
      * `waiting_max`.
      */
-    __atomic_fetch_add(&waiting, 1, __ATOMIC_RELAXED);
-    if (pthread_create(&thread, NULL, close_and_wait, (void *)(intptr_t)fd) == 0)
+    __atomic_fetch_add(&pending_closes, 1, __ATOMIC_RELAXED);
+    if (pthread_create(&thread, NULL, close_thread_main, (void *)(intptr_t)fd) == 0)
         pthread_detach(thread);
 }

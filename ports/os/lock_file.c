@@ -38,23 +38,23 @@ static int open_private_file(const char *path)
  */
 static bool is_still_linked(const char *path, int fd)
 {
-    struct stat ours, there;
-    return fstat(fd, &ours) == 0 && stat(path, &there) == 0 && ours.st_ino == there.st_ino &&
-           ours.st_dev == there.st_dev;
+    struct stat ours, on_disk;
+    return fstat(fd, &ours) == 0 && stat(path, &on_disk) == 0 && ours.st_ino == on_disk.st_ino &&
+           ours.st_dev == on_disk.st_dev;
 }
 
 /*
  * Record this process's name in the lock file, because the kernel does not identify a lock holder
  * in another container.
  */
-static void write_holder(int fd)
+static void write_lock_holder(int fd)
 {
     const struct sl_process_name self = sl_process_name(getpid());
     ssize_t written = pwrite(fd, &self, sizeof(self), 0);
     (void)written; /* best effort; the name is used only in messages */
 }
 
-static struct sl_process_name read_holder(int fd)
+static struct sl_process_name read_lock_holder(int fd)
 {
     struct sl_process_name holder;
     bool is_named = pread(fd, &holder, sizeof(holder), 0) == sizeof(holder);
@@ -70,10 +70,10 @@ int sl_lock_file_acquire(const char *path, int timeout_ms, struct sl_process_nam
         if (fd < 0)
             return fd;
         if (flock(fd, LOCK_EX | LOCK_NB) == 0 && is_still_linked(path, fd)) {
-            write_holder(fd);
+            write_lock_holder(fd);
             return fd;
         }
-        *holder = read_holder(fd);
+        *holder = read_lock_holder(fd);
         close(fd);
         if (timeout_ms <= 0)
             return -EBUSY;

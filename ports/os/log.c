@@ -27,7 +27,7 @@ static char host[65] = "-"; /* "-" is the NILVALUE of RFC 5424 */
 /* write_lock protects stderr and the variables below. */
 static pthread_mutex_t write_lock = PTHREAD_MUTEX_INITIALIZER;
 static uint64_t lost, lost_reported;
-static bool torn; /* the last line was only written in part */
+static bool has_partial_line; /* the last line was only written in part */
 
 static __thread const struct sl_log_sink *sink;
 
@@ -58,9 +58,10 @@ void sl_log_detect_journal(void)
     const char *stream = getenv("JOURNAL_STREAM");
     unsigned long long device, inode;
     struct stat file;
-    bool is_it = stream != NULL && sscanf(stream, "%llu:%llu", &device, &inode) == 2 &&
-                 fstat(STDERR_FILENO, &file) == 0 && file.st_dev == device && file.st_ino == inode;
-    __atomic_store_n(&is_journal, is_it, __ATOMIC_RELAXED);
+    bool matches = stream != NULL && sscanf(stream, "%llu:%llu", &device, &inode) == 2 &&
+                   fstat(STDERR_FILENO, &file) == 0 && file.st_dev == device &&
+                   file.st_ino == inode;
+    __atomic_store_n(&is_journal, matches, __ATOMIC_RELAXED);
 }
 
 void sl_log_set_output_format(enum sl_log_form chosen)
@@ -95,14 +96,14 @@ static bool write_line(const char *line, size_t bytes)
         return false;
     ssize_t written = write(STDERR_FILENO, line, bytes);
     if (written > 0)
-        torn = written < (ssize_t)bytes;
+        has_partial_line = written < (ssize_t)bytes;
     return written == (ssize_t)bytes;
 }
 
 /* Terminate a partially written line, so that the next message starts on a new one. */
-static bool end_torn_line(void)
+static bool terminate_partial_line(void)
 {
-    return !torn || write_line("\n", 1);
+    return !has_partial_line || write_line("\n", 1);
 }
 
 /* Once stderr is writable again, first report how many messages were dropped. */
@@ -128,7 +129,7 @@ uint64_t sl_log_dropped_count(void)
 bool sl_log_report_dropped(void)
 {
     pthread_mutex_lock(&write_lock);
-    bool is_writable = end_torn_line() && report_dropped_lines();
+    bool is_writable = terminate_partial_line() && report_dropped_lines();
     pthread_mutex_unlock(&write_lock);
     return is_writable;
 }
@@ -145,7 +146,7 @@ static void write_event(enum sl_log_level level, const struct sl_log_event *even
     }
     size_t bytes = format_line(line, level, event, text);
     pthread_mutex_lock(&write_lock);
-    if (!end_torn_line() || !report_dropped_lines() || !write_line(line, bytes))
+    if (!terminate_partial_line() || !report_dropped_lines() || !write_line(line, bytes))
         __atomic_store_n(&lost, lost + 1, __ATOMIC_RELAXED);
     pthread_mutex_unlock(&write_lock);
 }
@@ -168,7 +169,7 @@ void sl_log_event_line(enum sl_log_level level, const struct sl_log_event *event
     va_end(arguments);
 }
 
-/* ---- formats ---- */
+/* ---- Formats ---- */
 
 /*
  * Structured data IDs need a private enterprise number (RFC 5424, 7.2.2). Starling has none, so it

@@ -35,12 +35,12 @@ void sl_log_rate_limited_line(struct sl_log_rate *rate, uint64_t now_ns, enum sl
  * Save the subject of the deferred message before the next one replaces it. If the name list is
  * full, write the message now so that no name is lost.
  */
-void sl_log_rate_add_name(struct sl_log_rate *rate, const char *name);
+void sl_log_rate_add_suppressed_name(struct sl_log_rate *rate, const char *name);
 
 /* Write the deferred message if it is due. Call this periodically. */
 void sl_log_rate_flush(struct sl_log_rate *rate, uint64_t now_ns);
 
 /* Write the deferred message immediately. */
-void sl_log_rate_finish(struct sl_log_rate *rate);
+void sl_log_rate_force_flush(struct sl_log_rate *rate);
 
 __END_DECLS

@@ -53,7 +53,10 @@ void sl_loop_remove(struct sl_loop *loop, struct sl_source *source)
     }
 }
 
-/* Compact only between iterations, so that sources stay aligned with their poll results. */
+/*
+ * Remove NULL entries from the source list. Call this only between iterations, because a source's
+ * index must match that of its poll result.
+ */
 static void compact_sources(struct sl_loop *loop)
 {
     uint32_t kept = 0;
@@ -64,7 +67,7 @@ static void compact_sources(struct sl_loop *loop)
     loop->count = kept;
 }
 
-static uint64_t first_deadline(const struct sl_loop *loop, int timeout_ms)
+static uint64_t earliest_deadline_ns(const struct sl_loop *loop, int timeout_ms)
 {
     uint64_t first_ns = loop->rearm_ns;
     for (uint32_t i = 0; i < loop->count; i++) {
@@ -76,7 +79,7 @@ static uint64_t first_deadline(const struct sl_loop *loop, int timeout_ms)
     return first_ns < end_ns ? first_ns : end_ns;
 }
 
-static void wait_until(struct pollfd *fds, uint32_t count, uint64_t deadline_ns)
+static void poll_until_deadline(struct pollfd *fds, uint32_t count, uint64_t deadline_ns)
 {
     uint64_t now_ns = sl_loop_now_ns(), left_ns = deadline_ns > now_ns ? deadline_ns - now_ns : 0;
     struct timespec t = {(time_t)(left_ns / SL_SECOND_NS), (long)(left_ns % SL_SECOND_NS)};
@@ -91,10 +94,10 @@ static void wait_until(struct pollfd *fds, uint32_t count, uint64_t deadline_ns)
  * SL_LOOP_COALESCE_NS. It is then rearmed, and the sources run again to catch updates from that
  * interval.
  */
-static bool check_wakeup(struct sl_loop *loop, bool called, uint64_t now_ns)
+static bool check_wakeup(struct sl_loop *loop, bool is_signaled, uint64_t now_ns)
 {
-    uint64_t calls;
-    if (called && read(loop->wakeup_fd, &calls, sizeof(calls)) > 0) {
+    uint64_t signal_count;
+    if (is_signaled && read(loop->wakeup_fd, &signal_count, sizeof(signal_count)) > 0) {
         loop->wakeup_ns = now_ns;
         loop->rearm_ns = now_ns + SL_LOOP_COALESCE_NS;
         return true;
@@ -114,7 +117,7 @@ void sl_loop_run_once(struct sl_loop *loop, int timeout_ms)
     for (uint32_t i = 0; i < count; i++)
         fds[i] = (struct pollfd){.fd = loop->sources[i]->fd, .events = loop->sources[i]->events};
     fds[count] = (struct pollfd){.fd = loop->wakeup_fd, .events = POLLIN};
-    wait_until(fds, count + 1, first_deadline(loop, timeout_ms));
+    poll_until_deadline(fds, count + 1, earliest_deadline_ns(loop, timeout_ms));
     uint64_t now_ns = sl_loop_now_ns();
     bool woken = check_wakeup(loop, fds[count].revents != 0, now_ns);
     for (uint32_t i = 0; i < count; i++) {

@@ -54,7 +54,7 @@ int sl_loop_open(struct sl_loop *loop);
  */
 int sl_loop_add(struct sl_loop *loop, struct sl_source *source);
 
-/* Does nothing if the source is not in the loop. */
+/* Remove a source. Does nothing if it is not in the loop. */
 void sl_loop_remove(struct sl_loop *loop, struct sl_source *source);
 
 /*

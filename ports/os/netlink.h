@@ -57,7 +57,7 @@ int sl_netlink_list_addresses(int fd, uint8_t family, sl_netlink_each_fn each, v
  */
 int sl_netlink_read_notifications(int fd, sl_netlink_each_fn each, void *context);
 
-/* Both return the attribute of this type, or NULL. `nest` may be NULL. */
+/* Find an attribute by type in a message or in `nest`, which may be NULL. Return NULL if absent. */
 const struct nlattr *sl_netlink_find_attr(const struct nlmsghdr *message, size_t fixed_bytes,
                                           uint16_t type);
 const struct nlattr *sl_netlink_find_nested(const struct nlattr *nest, uint16_t type);

@@ -14,11 +14,13 @@
 
 #include "ports/os/netlink.h"
 
-/* Documentation addresses (RFC 5737, RFC 3849), to which only the default route leads. */
-static const uint8_t far_v4[4] = {192, 0, 2, 1};
-static const uint8_t far_v6[16] = {0x20, 0x01, 0x0d, 0xb8, [15] = 1};
+/*
+ * Documentation addresses (RFC 5737, RFC 3849), used as destinations to look up the default route.
+ */
+static const uint8_t remote_v4[4] = {192, 0, 2, 1};
+static const uint8_t remote_v6[16] = {0x20, 0x01, 0x0d, 0xb8, [15] = 1};
 
-static struct sl_own_address from_sockaddr(const struct sockaddr *address)
+static struct sl_own_address address_from_sockaddr(const struct sockaddr *address)
 {
     struct sl_own_address found = {.set = true};
     if (address->sa_family == AF_INET)
@@ -36,17 +38,17 @@ struct listing {
     struct sl_listed_address last;
 };
 
-static void add_to_list(void *context, const struct nlmsghdr *message)
+static void add_address_to_list(void *context, const struct nlmsghdr *message)
 {
-    struct listing *l = context;
-    struct sl_listed_address *one = &l->last, *grown;
+    struct listing *listing = context;
+    struct sl_listed_address *one = &listing->last, *grown;
     const struct ifaddrmsg *about = NLMSG_DATA(message);
     const struct nlattr *label = sl_netlink_find_attr(message, sizeof(*about), IFA_LABEL);
-    const size_t bytes = l->family == AF_INET ? 4 : 16;
+    const size_t bytes = listing->family == AF_INET ? 4 : 16;
     if (about->ifa_index != one->about.ifa_index) {
         one->interface = (struct ifreq){.ifr_ifindex = (int)about->ifa_index};
-        if (ioctl(l->netlink, SIOCGIFNAME, &one->interface) != 0 ||
-            ioctl(l->netlink, SIOCGIFFLAGS, &one->interface) != 0)
+        if (ioctl(listing->netlink, SIOCGIFNAME, &one->interface) != 0 ||
+            ioctl(listing->netlink, SIOCGIFFLAGS, &one->interface) != 0)
             one->interface.ifr_flags = 0;
     }
     one->about = *about;
@@ -56,28 +58,29 @@ static void add_to_list(void *context, const struct nlmsghdr *message)
                          bytes);
     if (label != NULL)
         snprintf(one->interface.ifr_name, IFNAMSIZ, "%s", (const char *)(label + 1));
-    if (l->list.count == l->capacity &&
-        (grown = reallocarray(l->list.all, 2 * l->capacity + 8, sizeof(*one)))) {
-        l->list.all = grown;
-        l->capacity = 2 * l->capacity + 8;
+    if (listing->list.count == listing->capacity &&
+        (grown = reallocarray(listing->list.all, 2 * listing->capacity + 8, sizeof(*one)))) {
+        listing->list.all = grown;
+        listing->capacity = 2 * listing->capacity + 8;
     }
     /*
      * Check the family, because a kernel without IPv6 answers an IPv6 dump with all other families.
      */
-    if (l->list.count < l->capacity && about->ifa_family == l->family)
-        l->list.all[l->list.count++] = *one;
+    if (listing->list.count < listing->capacity && about->ifa_family == listing->family)
+        listing->list.all[listing->list.count++] = *one;
 }
 
 struct sl_address_list sl_own_address_list(bool is_v6)
 {
-    struct listing l = {.netlink = sl_netlink_open(0),
-                        .family = is_v6 ? AF_INET6 : AF_INET,
-                        .last.address.set = true};
-    if (l.netlink >= 0) {
-        (void)sl_netlink_list_addresses(l.netlink, l.family, add_to_list, &l, &l.list.count);
-        close(l.netlink);
+    struct listing listing = {.netlink = sl_netlink_open(0),
+                              .family = is_v6 ? AF_INET6 : AF_INET,
+                              .last.address.set = true};
+    if (listing.netlink >= 0) {
+        (void)sl_netlink_list_addresses(listing.netlink, listing.family, add_address_to_list,
+                                        &listing, &listing.list.count);
+        close(listing.netlink);
     }
-    return l.list;
+    return listing.list;
 }
 
 /* Return false for an unspecified, loopback, or link-local address. */
@@ -127,10 +130,10 @@ static bool can_bind(const char *interface, bool is_v6, const uint8_t *ip)
     union any_address own;
     socklen_t bytes = fill_sockaddr(&own, is_v6, ip, 0);
     int fd = open_socket(interface, is_v6);
-    bool can = fd >= 0 && bind(fd, &own.any, bytes) == 0;
+    bool is_bound = fd >= 0 && bind(fd, &own.any, bytes) == 0;
     if (fd >= 0)
         close(fd);
-    return can;
+    return is_bound;
 }
 
 /*
@@ -153,7 +156,7 @@ static struct sl_own_address query_route_source(const char *interface, bool is_v
     else /* allow connect() to succeed even if `ip` is a broadcast address */
         (void)setsockopt(fd, SOL_SOCKET, SO_BROADCAST, &yes, sizeof(yes));
     if (connect(fd, &to.any, to_bytes) == 0 && getsockname(fd, &own.any, &bytes) == 0)
-        found = from_sockaddr(&own.any);
+        found = address_from_sockaddr(&own.any);
     close(fd);
     found.set = found.set && is_routable(&found, is_v6);
     return found;
@@ -187,8 +190,9 @@ bool sl_own_address_is_deprecated(const uint8_t ip[16])
 }
 
 /*
- * The kernel prefers new IPv6 addresses, which may be floating (added with NODAD) or temporary.
- * Replace such an address with the oldest one in its subnet, which the kernel lists last.
+ * Return a stable IPv6 address. The kernel prefers new addresses, which may be VIPs (added with
+ * IFA_F_NODAD) or temporary. Replace such an address with the oldest one in its subnet, which the
+ * kernel lists last.
  */
 static struct sl_own_address prefer_stable_address(const struct sl_own_address found)
 {
@@ -255,13 +259,14 @@ static struct sl_own_address find_nth_address(const char *interface, bool is_v6,
     return found;
 }
 
-struct sl_own_address sl_own_address_nth(const char *interface, bool is_v6, uint32_t number)
+struct sl_own_address sl_own_address_select_by_index(const char *interface, bool is_v6,
+                                                     uint32_t number)
 {
     const struct sl_own_address one = find_nth_address(interface, is_v6, IFF_RUNNING, number);
     return one.set ? select_source_address(interface, is_v6, one.ip) : one;
 }
 
-bool sl_own_address_interface(const char *wanted, bool is_v6, const uint8_t *ip, char *name)
+bool sl_own_address_find_interface(const char *wanted, bool is_v6, const uint8_t *ip, char *name)
 {
     const size_t bytes = strcspn(wanted, ":");
     struct sl_address_list list = sl_own_address_list(is_v6);
@@ -280,7 +285,7 @@ struct sl_own_address sl_own_address_on_same_interface(const struct sl_own_addre
                                                        bool is_v6)
 {
     char interface[IFNAMSIZ];
-    if (!sl_own_address_interface("", !is_v6, other->ip, interface))
+    if (!sl_own_address_find_interface("", !is_v6, other->ip, interface))
         return (struct sl_own_address){.set = false};
     return find_nth_address(interface, is_v6, IFF_UP, 0);
 }
@@ -305,6 +310,6 @@ struct sl_own_address sl_own_address_find(const char *interface, bool is_v6,
     if (towards->port != 0 && sl_endpoint_is_v4(towards) != is_v6)
         found = select_source_address(interface, is_v6, towards->ip + (is_v6 ? 0 : 12));
     if (!found.set)
-        found = select_source_address(interface, is_v6, is_v6 ? far_v6 : far_v4);
+        found = select_source_address(interface, is_v6, is_v6 ? remote_v6 : remote_v4);
     return found.set ? found : find_nth_address(interface, is_v6, IFF_UP, 0);
 }

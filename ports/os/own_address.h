@@ -33,7 +33,8 @@ struct sl_own_address sl_own_address_find(const char *interface, bool is_v6,
  * Return the preferred source address in the subnet of the host's Nth usable address, counting from
  * 0 over interfaces that have a carrier.
  */
-struct sl_own_address sl_own_address_nth(const char *interface, bool is_v6, uint32_t number);
+struct sl_own_address sl_own_address_select_by_index(const char *interface, bool is_v6,
+                                                     uint32_t number);
 
 /* Return true if the kernel has deprecated an IPv6 address, such as after renumbering. */
 bool sl_own_address_is_deprecated(const uint8_t ip[16]);
@@ -61,7 +62,7 @@ enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const 
  * Find an interface that has `ip`, and copy its name or label (such as eth0:1) to `name`, which
  * holds IFNAMSIZ bytes. A nonempty `wanted` limits the search. Return false if there is none.
  */
-bool sl_own_address_interface(const char *wanted, bool is_v6, const uint8_t *ip, char *name);
+bool sl_own_address_find_interface(const char *wanted, bool is_v6, const uint8_t *ip, char *name);
 
 struct sl_listed_address {
     struct sl_own_address address;

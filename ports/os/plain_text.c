@@ -16,7 +16,7 @@
 #include "lib/base/errorf.h"
 #include "lib/wire/identity.h"
 
-/* ---- characters ---- */
+/* ---- Characters ---- */
 
 struct range {
     uint32_t first, last;
@@ -104,7 +104,7 @@ uint32_t sl_character_columns(uint32_t code)
     return columns < 0 ? 1 : (uint32_t)columns;
 }
 
-/* ---- addresses ---- */
+/* ---- Addresses ---- */
 
 struct sl_endpoint_text sl_endpoint_text(const struct sl_endpoint *e)
 {
@@ -118,7 +118,7 @@ struct sl_endpoint_text sl_endpoint_text(const struct sl_endpoint *e)
     return out;
 }
 
-/* ---- tags ---- */
+/* ---- Tags ---- */
 
 #define SEPARATORS ", \t"
 
@@ -182,7 +182,7 @@ int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf
     return 0;
 }
 
-/* ---- mistyped words ---- */
+/* ---- Mistyped words ---- */
 
 uint32_t sl_typo_distance(const char *a, const char *b)
 {

@@ -31,7 +31,7 @@ bool sl_character_is_unsafe(uint32_t code);
 /* Return the display width of a safe character (0 to 2). Requires a UTF-8 locale. */
 uint32_t sl_character_columns(uint32_t code);
 
-/* ---- endpoints: 192.0.2.1:7947, [2001:db8::1]:7947 ---- */
+/* ---- Endpoints: 192.0.2.1:7947, [2001:db8::1]:7947 ---- */
 
 #define SL_ENDPOINT_BYTES 56
 
@@ -41,7 +41,7 @@ struct sl_endpoint_text {
 
 struct sl_endpoint_text sl_endpoint_text(const struct sl_endpoint *endpoint);
 
-/* ---- tags, in the configuration and on the command line ---- */
+/* ---- Tags, in the configuration and on the command line ---- */
 
 /*
  * Append the key=value pairs in `text`, separated by commas, spaces, or tabs, to `tags`, one per
@@ -50,7 +50,7 @@ struct sl_endpoint_text sl_endpoint_text(const struct sl_endpoint *endpoint);
 int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf,
                 size_t errbuf_size);
 
-/* ---- suggestions for mistyped words ---- */
+/* ---- Suggestions for mistyped words ---- */
 
 /* Return the Levenshtein distance, or UINT32_MAX if either word is 64 bytes or longer. */
 uint32_t sl_typo_distance(const char *a, const char *b);

@@ -98,11 +98,12 @@ int sl_privilege_drop_keep_permitted(uint64_t keep, uint64_t reserve)
     return syscall(SYS_capset, &header, sets) == 0 ? 0 : -errno;
 }
 
-static bool has_trusted_owner(int fd, uid_t suspect)
+static bool has_trusted_owner(int fd, uid_t untrusted_uid)
 {
     struct stat file;
-    return fstat(fd, &file) == 0 && (file.st_uid == 0 || file.st_uid == geteuid() ||
-                                     (suspect != SL_ANY_USER && file.st_uid != suspect));
+    return fstat(fd, &file) == 0 &&
+           (file.st_uid == 0 || file.st_uid == geteuid() ||
+            (untrusted_uid != SL_ANY_USER && file.st_uid != untrusted_uid));
 }
 
 static int open_entry(int dir_fd, const char *name, int flags)
@@ -115,7 +116,7 @@ static int open_entry(int dir_fd, const char *name, int flags)
  * Resolve the path one component at a time to check each symbolic link. openat2() could only reject
  * all links, including /var/run, and systemd's RestrictSUIDSGID blocks it.
  */
-static int open_path(int from, const char *path, int flags, uid_t suspect, int depth)
+static int open_path(int from, const char *path, int flags, uid_t untrusted_uid, int depth)
 {
     char head[PATH_MAX], tail[PATH_MAX], target[PATH_MAX] = "";
     if (strcmp(path, ".") == 0 || path[strspn(path, "/")] == '\0')
@@ -124,7 +125,8 @@ static int open_path(int from, const char *path, int flags, uid_t suspect, int d
         return -ELOOP;
     snprintf(head, sizeof(head), "%s", path);
     snprintf(tail, sizeof(tail), "%s", path);
-    const int dir_fd = open_path(from, dirname(head), O_PATH | O_DIRECTORY, suspect, depth + 1);
+    const int dir_fd =
+        open_path(from, dirname(head), O_PATH | O_DIRECTORY, untrusted_uid, depth + 1);
     if (dir_fd < 0)
         return dir_fd;
     const char *name = basename(tail);
@@ -132,29 +134,29 @@ static int open_path(int from, const char *path, int flags, uid_t suspect, int d
     int fd = -ELOOP;
     if (entry < 0 || readlinkat(entry, "", target, sizeof(target) - 1) < 0)
         fd = open_entry(dir_fd, name, flags);
-    else if (has_trusted_owner(entry, suspect) && has_trusted_owner(dir_fd, suspect))
-        fd = open_path(dir_fd, target, flags, suspect, depth + 1);
+    else if (has_trusted_owner(entry, untrusted_uid) && has_trusted_owner(dir_fd, untrusted_uid))
+        fd = open_path(dir_fd, target, flags, untrusted_uid, depth + 1);
     if (entry >= 0)
         close(entry);
     close(dir_fd);
     return fd;
 }
 
-int sl_privilege_open_trusted_path(const char *path, int flags, uid_t suspect)
+int sl_privilege_open_trusted_path(const char *path, int flags, uid_t untrusted_uid)
 {
     struct stat file = {.st_mode = 0};
-    const int fd = open_path(AT_FDCWD, path, flags | O_NONBLOCK | O_NOCTTY, suspect, 0);
+    const int fd = open_path(AT_FDCWD, path, flags | O_NONBLOCK | O_NOCTTY, untrusted_uid, 0);
     if (fd < 0 || (fstat(fd, &file) == 0 && S_ISREG(file.st_mode)))
         return fd;
     close(fd);
     return S_ISDIR(file.st_mode) ? -EISDIR : -EINVAL;
 }
 
-void sl_process_close_other_fds(int one, int other)
+void sl_process_close_other_fds(int keep_fd1, int keep_fd2)
 {
-    const int last = one > other ? one : other;
+    const int last = keep_fd1 > keep_fd2 ? keep_fd1 : keep_fd2;
     for (int fd = STDERR_FILENO + 1; fd < last; fd++) {
-        if (fd != one && fd != other)
+        if (fd != keep_fd1 && fd != keep_fd2)
             close(fd);
     }
     close_range((unsigned)last + 1, ~0u, 0);

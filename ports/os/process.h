@@ -31,9 +31,9 @@ void sl_process_exit_on_signals(void);
 
 /* ---- Privileges ---- */
 
-/* Bit mask for one capability, such as SL_CAN(CHOWN). Requires <linux/capability.h>. */
-#define SL_CAN(name) (1ull << CAP_##name)
-#define SL_ANY_USER  ((uid_t)-1)
+/* Bit mask for one capability, such as SL_CAP_BIT(CHOWN). Requires <linux/capability.h>. */
+#define SL_CAP_BIT(name) (1ull << CAP_##name)
+#define SL_ANY_USER      ((uid_t)-1)
 
 /*
  * Drop all of the calling thread's capabilities except `keep`, and set no_new_privs.
@@ -49,17 +49,17 @@ int sl_privilege_drop_keep_permitted(uint64_t keep, uint64_t reserve);
 
 /*
  * Open a regular file, creating it with mode 0644 if requested. Fail with -ELOOP if the user
- * `suspect` owns a symbolic link in the path or the directory that contains the link. SL_ANY_USER
- * matches every user, but root and the current user are always trusted. Return a descriptor or
- * -errno.
+ * `untrusted_uid` owns a symbolic link in the path or the directory that contains the link.
+ * SL_ANY_USER matches every user, but root and the current user are always trusted. Return a
+ * descriptor or -errno.
  */
-int sl_privilege_open_trusted_path(const char *path, int flags, uid_t suspect);
+int sl_privilege_open_trusted_path(const char *path, int flags, uid_t untrusted_uid);
 
 /*
  * Close all descriptors except the standard ones and these two. One may be -1 if the other is above
  * 2. Child processes call this so that they do not keep the daemon's descriptors open after it
  * exits.
  */
-void sl_process_close_other_fds(int one, int other);
+void sl_process_close_other_fds(int keep_fd1, int keep_fd2);
 
 __END_DECLS

@@ -29,7 +29,7 @@ int sl_saved_file_open(const char *path)
     return -error;
 }
 
-static int write_at(int fd, const char *text, size_t bytes, off_t at)
+static int pwrite_all_and_sync(int fd, const char *text, size_t bytes, off_t at)
 {
     while (bytes > 0) {
         ssize_t written = pwrite(fd, text, bytes, at);
@@ -54,15 +54,15 @@ int sl_saved_file_write(int fd, const char *text, size_t bytes)
         return -errno;
     if (old.st_nlink == 0)
         return -ENOENT;
-    off_t behind = old.st_size > (off_t)bytes ? old.st_size : (off_t)bytes;
-    int error = write_at(fd, "\n", 1, behind);
+    off_t append_offset = old.st_size > (off_t)bytes ? old.st_size : (off_t)bytes;
+    int error = pwrite_all_and_sync(fd, "\n", 1, append_offset);
     if (error == 0)
-        error = write_at(fd, text, bytes, behind + 1);
+        error = pwrite_all_and_sync(fd, text, bytes, append_offset + 1);
     if (error != 0) { /* remove the partial copy, such as on a full disk */
         (void)!ftruncate(fd, old.st_size);
         return error;
     }
-    error = write_at(fd, text, bytes, 0);
+    error = pwrite_all_and_sync(fd, text, bytes, 0);
     if (error == 0 && (ftruncate(fd, (off_t)bytes) != 0 || fsync(fd) != 0))
         error = -errno;
     return error;

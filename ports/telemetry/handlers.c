@@ -21,7 +21,8 @@ static void add_text(struct rte_tel_data *out, const char *name, const char *tex
     rte_tel_data_add_dict_string(out, name, clean);
 }
 
-int sl_telemetry_info(const struct sl_node_access *node, uint64_t page, struct rte_tel_data *out)
+int sl_telemetry_handle_info(const struct sl_node_access *node, uint64_t page,
+                             struct rte_tel_data *out)
 {
     static struct sl_node_info info; /* too large for the stack */
     struct rte_tel_data *alarms = rte_tel_data_alloc();
@@ -65,7 +66,8 @@ static void add_member(struct rte_tel_data *const columns[COLUMNS], const struct
     rte_tel_data_add_array_string(columns[ADDRESSES], sl_endpoint_text(at).text);
 }
 
-int sl_telemetry_members(const struct sl_node_access *node, uint64_t page, struct rte_tel_data *out)
+int sl_telemetry_handle_members(const struct sl_node_access *node, uint64_t page,
+                                struct rte_tel_data *out)
 {
     static const char *const titles[COLUMNS] = {"name", "status", "zone", "address"};
     struct sl_member_info members[SL_TELEMETRY_PAGE_MEMBERS];
@@ -98,20 +100,21 @@ struct metrics_page {
 
 static void add_metric(void *context, const struct sl_metric *metric)
 {
-    struct metrics_page *f = context;
+    struct metrics_page *page = context;
     char name[RTE_TEL_MAX_STRING_LEN];
-    uint64_t number = f->count++;
-    if (number < f->first || number - f->first >= SL_TELEMETRY_PAGE_METRICS)
+    uint64_t number = page->count++;
+    if (number < page->first || number - page->first >= SL_TELEMETRY_PAGE_METRICS)
         return;
     bool has_label = metric->item != NULL && metric->item[0] != '\0';
     snprintf(name, sizeof(name), "%s%s%s", metric->name, has_label ? "_" : "",
              has_label ? metric->item : "");
     for (char *at = name; *at != '\0'; at++)
         *at = isalnum((unsigned char)*at) ? *at : '_';
-    sl_telemetry_add_uint(f->out, name, metric->value);
+    sl_telemetry_add_uint(page->out, name, metric->value);
 }
 
-int sl_telemetry_stats(const struct sl_node_access *node, uint64_t page, struct rte_tel_data *out)
+int sl_telemetry_handle_stats(const struct sl_node_access *node, uint64_t page,
+                              struct rte_tel_data *out)
 {
     static struct sl_node_stats stats; /* too large for the stack */
     memset(&stats, 0, sizeof(stats));

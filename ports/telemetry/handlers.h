@@ -20,11 +20,13 @@
 typedef int (*sl_telemetry_handler_fn)(const struct sl_node_access *node, uint64_t page,
                                        struct rte_tel_data *out);
 
-int sl_telemetry_info(const struct sl_node_access *node, uint64_t page, struct rte_tel_data *out);
+int sl_telemetry_handle_info(const struct sl_node_access *node, uint64_t page,
+                             struct rte_tel_data *out);
 
 /* Report members as parallel arrays, sorted by ID. `next` is 0 on the last page. */
-int sl_telemetry_members(const struct sl_node_access *node, uint64_t page,
-                         struct rte_tel_data *out);
+int sl_telemetry_handle_members(const struct sl_node_access *node, uint64_t page,
+                                struct rte_tel_data *out);
 
 /* Report metrics under their `starling stats` names, with punctuation replaced by '_'. */
-int sl_telemetry_stats(const struct sl_node_access *node, uint64_t page, struct rte_tel_data *out);
+int sl_telemetry_handle_stats(const struct sl_node_access *node, uint64_t page,
+                              struct rte_tel_data *out);

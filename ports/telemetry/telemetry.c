@@ -34,7 +34,9 @@ static struct {
     bool has_commands; /* the commands are registered; DPDK cannot unregister them */
 } mailbox = {.lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
 
-/* Runs on the control thread. */
+/*
+ * Run the pending telemetry request on the control thread, and wake the thread that submitted it.
+ */
 static void serve_request(struct sl_source *source, short ready)
 {
     eventfd_t count;
@@ -42,9 +44,9 @@ static void serve_request(struct sl_source *source, short ready)
     pthread_mutex_lock(&mailbox.lock);
     eventfd_read(source->fd, &count);
     if (mailbox.request != NULL) {
-        struct request *q = mailbox.request;
-        q->result = q->handler(mailbox.node, q->page, q->out);
-        q->is_done = true;
+        struct request *request = mailbox.request;
+        request->result = request->handler(mailbox.node, request->page, request->out);
+        request->is_done = true;
         mailbox.request = NULL;
         pthread_cond_broadcast(&mailbox.changed);
     }
@@ -64,10 +66,10 @@ static void close_mailbox(struct sl_source *source)
 static int call_on_control_thread(sl_telemetry_handler_fn function, const char *page,
                                   struct rte_tel_data *out)
 {
-    struct request q = {.handler = function,
-                        .page = page != NULL ? strtoull(page, NULL, 10) : 0,
-                        .out = out,
-                        .result = -ETIMEDOUT};
+    struct request request = {.handler = function,
+                              .page = page != NULL ? strtoull(page, NULL, 10) : 0,
+                              .out = out,
+                              .result = -ETIMEDOUT};
     struct timespec until;
     int error = 0;
     clock_gettime(CLOCK_REALTIME, &until);
@@ -76,33 +78,33 @@ static int call_on_control_thread(sl_telemetry_handler_fn function, const char *
     while (mailbox.is_open && mailbox.request != NULL && error == 0)
         error = pthread_cond_timedwait(&mailbox.changed, &mailbox.lock, &until);
     if (mailbox.is_open && mailbox.request == NULL) {
-        mailbox.request = &q;
+        mailbox.request = &request;
         eventfd_write(mailbox.source.fd, 1);
     }
-    while (mailbox.is_open && mailbox.request == &q && error == 0)
+    while (mailbox.is_open && mailbox.request == &request && error == 0)
         error = pthread_cond_timedwait(&mailbox.changed, &mailbox.lock, &until);
-    if (mailbox.request == &q)
+    if (mailbox.request == &request)
         mailbox.request = NULL;
     pthread_mutex_unlock(&mailbox.lock);
-    return q.result;
+    return request.result;
 }
 
 static int handle_info_command(const char *command, const char *page, struct rte_tel_data *out)
 {
     (void)command;
-    return call_on_control_thread(sl_telemetry_info, page, out);
+    return call_on_control_thread(sl_telemetry_handle_info, page, out);
 }
 
 static int handle_members_command(const char *command, const char *page, struct rte_tel_data *out)
 {
     (void)command;
-    return call_on_control_thread(sl_telemetry_members, page, out);
+    return call_on_control_thread(sl_telemetry_handle_members, page, out);
 }
 
 static int handle_stats_command(const char *command, const char *page, struct rte_tel_data *out)
 {
     (void)command;
-    return call_on_control_thread(sl_telemetry_stats, page, out);
+    return call_on_control_thread(sl_telemetry_handle_stats, page, out);
 }
 
 static int register_commands(void)

@@ -39,18 +39,18 @@ static int usage_error(const char *what, const char *word)
     return SL_CLI_USAGE;
 }
 
-static bool add_allowed_host(struct web_options *w, const char *name)
+static bool add_allowed_host(struct web_options *opts, const char *name)
 {
     size_t i = 0;
-    while (w->names[i] != NULL)
+    while (opts->names[i] != NULL)
         i++;
     if (i < SL_HTTP_NAMES_MAX)
-        w->names[i] = name;
+        opts->names[i] = name;
     return i < SL_HTTP_NAMES_MAX;
 }
 
 /* Parse the command line. Returns -1 to continue, or an exit code. */
-static int parse_options(struct web_options *w, int argc, char **argv)
+static int parse_options(struct web_options *opts, int argc, char **argv)
 {
     static const struct option options[] = {
         {"listen", required_argument, NULL, 'l'}, {"allowed-host", required_argument, NULL, 'n'},
@@ -60,12 +60,12 @@ static int parse_options(struct web_options *w, int argc, char **argv)
     opterr = 0;
     while ((opt = getopt_long(argc, argv, ":hV", options, NULL)) != -1) {
         if (opt == 'l')
-            w->listen = optarg;
-        else if (opt == 'n' && !add_allowed_host(w, optarg))
+            opts->listen = optarg;
+        else if (opt == 'n' && !add_allowed_host(opts, optarg))
             return usage_error("at most 8 names can be given with --allowed-host; cannot add",
                                optarg);
         else if (opt == 's')
-            w->cli.socket = optarg;
+            opts->cli.socket = optarg;
         else if (opt == 'V')
             return printf("starling-web %s\n", sl_build_version) < 0;
         else if (opt == 'h')

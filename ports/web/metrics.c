@@ -66,7 +66,10 @@ static void print_value(uint64_t value, double factor)
         printf(" %" PRIu64 "\n", value);
 }
 
-/* Each series of a ".count" metric has its own help text, so the family gets a generic one. */
+/*
+ * Print a metric family's header. A labeled ".count" metric gets a generic help text, because each
+ * of its series has a different one.
+ */
 static void print_metric_header(struct output *out, const struct sl_control_metric *m,
                                 const struct sl_metric_name *name)
 {
@@ -126,12 +129,12 @@ static void print_histogram(struct output *out, const struct sl_stats_snapshot *
     }
     snprintf(total, sizeof(total), "%.*s" SUMMARY_INFIX "count", bytes, m->name);
     /* The buckets and the total are read at different moments, so the greater count is used. */
-    if (sl_stats_value(stats, total, "") > count)
-        count = sl_stats_value(stats, total, "");
+    if (sl_stats_get_value(stats, total, "") > count)
+        count = sl_stats_get_value(stats, total, "");
     snprintf(total, sizeof(total), "%.*s" SUMMARY_INFIX "sum", bytes, m->name);
     printf("%s_bucket{le=\"+Inf\"} %" PRIu64 "\n%s_count %" PRIu64 "\n%s_sum", family, count,
            family, count, family);
-    print_value(sl_stats_value(stats, total, ""), 1e-9);
+    print_value(sl_stats_get_value(stats, total, ""), 1e-9);
 }
 
 static bool is_first_in_family(const struct sl_stats_snapshot *stats, uint32_t at)
@@ -308,8 +311,8 @@ static void print_vip_ownership(struct output *out, const json_t *owners)
         print_family_header(
             out, "starling_vip_owned", "gauge", "",
             "1 if this node owns the VIP group; the sum over all nodes should be 1");
-        print_label("starling_vip_owned{", "group", sl_json_text(group, "group"));
-        printf("} %d\n", sl_json_flag(group, "active"));
+        print_label("starling_vip_owned{", "group", sl_json_get_text(group, "group"));
+        printf("} %d\n", sl_json_get_bool(group, "active"));
     }
 }
 
@@ -324,7 +327,7 @@ static int run_metrics(struct sl_cli *cli, int argc, char **argv)
     int code = sl_cli_fetch_info(cli, &info);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(cli, &stats);
-    if (code == SL_CLI_OK && sl_stats_value(&stats, "vip.groups", "") > 0)
+    if (code == SL_CLI_OK && sl_stats_get_value(&stats, "vip.groups", "") > 0)
         code = sl_cli_try_request(cli, "vip", NULL, &owners);
     if (code != SL_CLI_OK)
         return code;

@@ -24,7 +24,7 @@ static int run_command(struct sl_cli *cli, const struct sl_http_resource *resour
         argc++;
     }
     if (resource->is_stream) {
-        int code = sl_cli_open(cli);
+        int code = sl_cli_connect(cli);
         if (code != SL_CLI_OK)
             return code;
         sl_control_client_close(&cli->client);

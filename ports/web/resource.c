@@ -56,7 +56,7 @@ static int check_enough_peers(struct sl_cli *cli)
         sl_cli_try_request(cli, "seeds", NULL, &seeds) != SL_CLI_OK)
         return SL_CLI_UNREACHABLE;
     for (size_t i = 0; i < json_array_size(seeds); i++)
-        addresses += sl_json_number(json_array_get(seeds, i), "addresses");
+        addresses += sl_json_get_u64(json_array_get(seeds, i), "addresses");
     for (size_t i = 0; i < SL_STATUS_COUNT; i++)
         members += info.members_by_status[i];
     const uint64_t others = members > 0 ? members - 1 : 0;

@@ -116,7 +116,7 @@ int sl_http_listen(const char *spec, bool *is_local, char errbuf[SL_SOCKET_FILE_
 
 #define CLIENTS_MAX     96 /* with more clients than this, slow ones are disconnected */
 /* Maximum event stream clients. It is below CLIENTS_MAX to leave slots for other requests. */
-#define FOLLOWERS_MAX   64
+#define SUBSCRIBERS_MAX 64
 #define CONNECTIONS_MAX 128 /* further connections wait in the listen backlog */
 
 #define FIRST_REQUEST_NS (10 * SL_SECOND_NS) /* time to send the first request */
@@ -134,7 +134,7 @@ enum state {
     READING,
     WAITING, /* waiting for a reader process to finish or to connect */
     SENDING,
-    FOLLOWING,
+    STREAMING,
     DROPPED, /* the socket is shut down, but libmicrohttpd has not closed it yet */
 };
 
@@ -150,7 +150,7 @@ struct client {
     struct MHD_Response *reply; /* response not yet passed to libmicrohttpd */
     unsigned status;
     struct sl_http_response *response;
-    bool is_follower;
+    bool is_subscriber;
     struct sl_http_cursor cursor;
     size_t event_at;    /* bytes already sent of the event at the cursor */
     const char *notice; /* RETRY or HEARTBEAT to send before the next event, or NULL */
@@ -163,56 +163,56 @@ static struct {
     int family; /* address family of the listening socket */
     const char *const *names;
     struct sl_http_cache cache;
-    struct sl_http_stream follow;
+    struct sl_http_stream stream;
     LIST_HEAD(, client) clients;
     uint32_t count; /* clients that are not DROPPED */
 } server;
 
 /* ---- Clients ---- */
 
-static void set_client_state(struct client *c, enum state state, uint64_t timeout_ns)
+static void set_client_state(struct client *client, enum state state, uint64_t timeout_ns)
 {
-    c->state = state;
-    c->since_ns = sl_loop_now_ns();
-    c->source.events = state == FOLLOWING ? POLLRDHUP : 0;
-    c->source.due_ns = timeout_ns != UINT64_MAX ? c->since_ns + timeout_ns : UINT64_MAX;
+    client->state = state;
+    client->since_ns = sl_loop_now_ns();
+    client->source.events = state == STREAMING ? POLLRDHUP : 0;
+    client->source.due_ns = timeout_ns != UINT64_MAX ? client->since_ns + timeout_ns : UINT64_MAX;
 }
 
-static void suspend_client(struct client *c)
+static void suspend_client(struct client *client)
 {
-    c->is_suspended = true;
-    MHD_suspend_connection(c->connection);
+    client->is_suspended = true;
+    MHD_suspend_connection(client->connection);
 }
 
-static void resume_client(struct client *c)
+static void resume_client(struct client *client)
 {
-    if (!c->is_suspended)
+    if (!client->is_suspended)
         return;
-    c->is_suspended = false;
-    MHD_resume_connection(c->connection);
+    client->is_suspended = false;
+    MHD_resume_connection(client->connection);
     server.source.due_ns = 0;
 }
 
 /* Release the resources of the client's current request. */
-static void release_request(struct client *c)
+static void release_request(struct client *client)
 {
-    if (c->reply != NULL)
-        MHD_destroy_response(c->reply);
-    if (c->response != NULL)
-        sl_http_response_release(c->response);
-    if (c->is_follower)
-        sl_http_stream_unsubscribe(&server.follow);
-    c->reply = NULL;
-    c->response = NULL;
-    c->is_follower = c->has_body = false;
+    if (client->reply != NULL)
+        MHD_destroy_response(client->reply);
+    if (client->response != NULL)
+        sl_http_response_release(client->response);
+    if (client->is_subscriber)
+        sl_http_stream_unsubscribe(&server.stream);
+    client->reply = NULL;
+    client->response = NULL;
+    client->is_subscriber = client->has_body = false;
 }
 
-static void detach_client(struct client *c)
+static void detach_client(struct client *client)
 {
-    server.count -= c->state != DROPPED;
-    c->state = DROPPED;
-    sl_loop_remove(server.loop, &c->source);
-    release_request(c);
+    server.count -= client->state != DROPPED;
+    client->state = DROPPED;
+    sl_loop_remove(server.loop, &client->source);
+    release_request(client);
 }
 
 /*
@@ -220,55 +220,56 @@ static void detach_client(struct client *c)
  * library notice. Also set a timeout on the connection, because otherwise the library would not
  * free a failed event stream on its next run.
  */
-static void drop_client(struct client *c)
+static void drop_client(struct client *client)
 {
-    detach_client(c);
-    shutdown(c->source.fd, SHUT_RDWR);
-    MHD_set_connection_option(c->connection, MHD_CONNECTION_OPTION_TIMEOUT, 1u);
-    resume_client(c);
+    detach_client(client);
+    shutdown(client->source.fd, SHUT_RDWR);
+    MHD_set_connection_option(client->connection, MHD_CONNECTION_OPTION_TIMEOUT, 1u);
+    resume_client(client);
     server.source.due_ns = 0;
 }
 
-/* A well-behaved client needs only milliseconds to send a request or read a response. */
-static bool is_slow(const struct client *c)
+/* Return true if the client has spent more than SLOW_NS sending a request or reading a response. */
+static bool is_client_slow(const struct client *client)
 {
-    return (c->state == READING || c->state == SENDING) && sl_loop_now_ns() - c->since_ns > SLOW_NS;
+    return (client->state == READING || client->state == SENDING) &&
+           sl_loop_now_ns() - client->since_ns > SLOW_NS;
 }
 
 /* Count the peer's connections of the same kind (event stream or not), including this one. */
-static uint32_t count_peer_connections(const struct client *c)
+static uint32_t count_peer_connections(const struct client *client)
 {
     const struct client *other;
     uint32_t count = 0;
     LIST_FOREACH(other, &server.clients, link)
     {
-        count += other->state != DROPPED && other->is_follower == c->is_follower &&
-                 IN6_ARE_ADDR_EQUAL(&other->peer, &c->peer);
+        count += other->state != DROPPED && other->is_subscriber == client->is_subscriber &&
+                 IN6_ARE_ADDR_EQUAL(&other->peer, &client->peer);
     }
     return count;
 }
 
 /*
- * Find the peer with the most event streams (if of_followers) or the most other connections. Drop
+ * Find the peer with the most event streams (if subscribers) or the most other connections. Drop
  * its oldest stream or its oldest slow connection, respectively, so that a greedy peer displaces
  * only itself. Return false if nothing was dropped.
  */
-static bool drop_oldest_client(bool of_followers)
+static bool drop_oldest_client(bool subscribers)
 {
-    struct client *oldest = NULL, *c;
+    struct client *oldest = NULL, *client;
     uint32_t max_siblings = 0;
-    LIST_FOREACH(c, &server.clients, link)
+    LIST_FOREACH(client, &server.clients, link)
     {
-        if (c->state == DROPPED || c->is_follower != of_followers)
+        if (client->state == DROPPED || client->is_subscriber != subscribers)
             continue;
-        const uint32_t siblings = count_peer_connections(c);
+        const uint32_t siblings = count_peer_connections(client);
         if (siblings > max_siblings) {
             max_siblings = siblings;
             oldest = NULL;
         }
-        if (siblings == max_siblings && (of_followers || is_slow(c)) &&
-            (oldest == NULL || c->since_ns < oldest->since_ns))
-            oldest = c;
+        if (siblings == max_siblings && (subscribers || is_client_slow(client)) &&
+            (oldest == NULL || client->since_ns < oldest->since_ns))
+            oldest = client;
     }
     if (oldest != NULL)
         drop_client(oldest);
@@ -277,15 +278,15 @@ static bool drop_oldest_client(bool of_followers)
 
 static void handle_client_timer_or_hangup(struct sl_source *source, short ready)
 {
-    struct client *c = source->context;
-    if (ready != 0 || c->state != FOLLOWING) {
-        drop_client(c);
+    struct client *client = source->context;
+    if (ready != 0 || client->state != STREAMING) {
+        drop_client(client);
         return;
     }
     source->due_ns += HEARTBEAT_NS;
-    if (c->is_suspended)
-        c->notice = HEARTBEAT;
-    resume_client(c);
+    if (client->is_suspended)
+        client->notice = HEARTBEAT;
+    resume_client(client);
 }
 
 /* Returns the peer's IP address, or its user ID on a UNIX socket. */
@@ -306,78 +307,79 @@ static struct client *add_client(struct MHD_Connection *connection)
 {
     const int fd =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
-    struct client *c = calloc(1, sizeof(*c));
-    if (c == NULL || sl_loop_add(server.loop, &c->source) != 0) {
-        free(c);
+    struct client *client = calloc(1, sizeof(*client));
+    if (client == NULL || sl_loop_add(server.loop, &client->source) != 0) {
+        free(client);
         shutdown(fd, SHUT_RDWR);
         return NULL;
     }
-    c->source = (struct sl_source){.fd = fd, .run = handle_client_timer_or_hangup, .context = c};
-    c->connection = connection;
-    c->peer = identify_peer(fd);
-    set_client_state(c, READING, FIRST_REQUEST_NS);
-    LIST_INSERT_HEAD(&server.clients, c, link);
+    client->source =
+        (struct sl_source){.fd = fd, .run = handle_client_timer_or_hangup, .context = client};
+    client->connection = connection;
+    client->peer = identify_peer(fd);
+    set_client_state(client, READING, FIRST_REQUEST_NS);
+    LIST_INSERT_HEAD(&server.clients, client, link);
     server.count++;
-    return c;
+    return client;
 }
 
 static void handle_connection_change(void *context, struct MHD_Connection *connection,
                                      void **user_data, enum MHD_ConnectionNotificationCode code)
 {
-    struct client *c = *user_data;
+    struct client *client = *user_data;
     (void)context;
     if (code == MHD_CONNECTION_NOTIFY_STARTED) {
         *user_data = add_client(connection);
-    } else if (c != NULL) {
-        detach_client(c);
-        LIST_REMOVE(c, link);
-        free(c);
+    } else if (client != NULL) {
+        detach_client(client);
+        LIST_REMOVE(client, link);
+        free(client);
     }
 }
 
 /* ---- Responses ---- */
 
-static void add_header(struct client *c, const char *name, const char *value)
+static void add_header(struct client *client, const char *name, const char *value)
 {
-    if (c->reply != NULL)
-        MHD_add_response_header(c->reply, name, value);
+    if (client->reply != NULL)
+        MHD_add_response_header(client->reply, name, value);
 }
 
 /* Set the response. If `reply` is NULL (out of memory), the connection will be closed. */
-static void set_reply(struct client *c, int status, const char *type, const char *policy,
+static void set_reply(struct client *client, int status, const char *type, const char *policy,
                       struct MHD_Response *reply)
 {
-    c->reply = reply;
-    c->status = (unsigned)status;
-    add_header(c, "Content-Type", type);
-    add_header(c, "Cache-Control", "no-store");
-    add_header(c, "Content-Security-Policy", policy);
-    add_header(c, "Cross-Origin-Resource-Policy", "same-origin");
-    add_header(c, "Referrer-Policy", "no-referrer");
-    add_header(c, "X-Content-Type-Options", "nosniff");
+    client->reply = reply;
+    client->status = (unsigned)status;
+    add_header(client, "Content-Type", type);
+    add_header(client, "Cache-Control", "no-store");
+    add_header(client, "Content-Security-Policy", policy);
+    add_header(client, "Cross-Origin-Resource-Policy", "same-origin");
+    add_header(client, "Referrer-Policy", "no-referrer");
+    add_header(client, "X-Content-Type-Options", "nosniff");
     /*
-     * Disable keep-alive under load. Busy connections are never evicted as slow, and could hold
-     * every slot.
+     * Disable keep-alive under load. Only slow clients are evicted, so fast ones could otherwise
+     * occupy every connection slot.
      */
     if (server.count > CLIENTS_MAX)
-        add_header(c, "Connection", "close");
-    set_client_state(c, SENDING, SEND_TIMEOUT_NS);
-    resume_client(c);
+        add_header(client, "Connection", "close");
+    set_client_state(client, SENDING, SEND_TIMEOUT_NS);
+    resume_client(client);
 }
 
 /* Respond with an error in the CLI's JSON format. `advice` must not need JSON escaping. */
-static void send_error(struct client *c, int status, const char *advice)
+static void send_error(struct client *client, int status, const char *advice)
 {
     char body[256];
     snprintf(body, sizeof(body),
              "{\"schema\":%d,\"error\":{\"command\":\"\",\"code\":%d,\"text\":\"%s\"}}\n",
              SL_CLI_SCHEMA, status < 500 ? SL_CLI_USAGE : SL_CLI_REFUSED, advice);
-    set_reply(c, status, ERROR_TYPE, SL_HTTP_POLICY,
+    set_reply(client, status, ERROR_TYPE, SL_HTTP_POLICY,
               MHD_create_response_from_buffer(strlen(body), body, MHD_RESPMEM_MUST_COPY));
     if (status == MHD_HTTP_METHOD_NOT_ALLOWED)
-        add_header(c, "Allow", "GET, HEAD");
-    if (status == MHD_HTTP_METHOD_NOT_ALLOWED || status == MHD_HTTP_BAD_REQUEST || c->has_body)
-        add_header(c, "Connection", "close");
+        add_header(client, "Allow", "GET, HEAD");
+    if (status == MHD_HTTP_METHOD_NOT_ALLOWED || status == MHD_HTTP_BAD_REQUEST || client->has_body)
+        add_header(client, "Connection", "close");
 }
 
 /* Create a response from a file. Returns NULL if out of descriptors or memory. */
@@ -392,36 +394,36 @@ static struct MHD_Response *create_file_response(int fd, uint64_t bytes)
 }
 
 /* Respond with the error that a failed reader process wrote to `fd`. */
-static void send_reader_error(struct client *c, int status, int fd)
+static void send_reader_error(struct client *client, int status, int fd)
 {
     struct stat file;
     if (fstat(fd, &file) != 0 || file.st_size == 0)
-        send_error(c, 500, "the request handler crashed; try again");
+        send_error(client, 500, "the request handler crashed; try again");
     else
-        set_reply(c, status, ERROR_TYPE, SL_HTTP_POLICY,
+        set_reply(client, status, ERROR_TYPE, SL_HTTP_POLICY,
                   create_file_response(fd, (uint64_t)file.st_size));
 }
 
-static void send_cached_response(struct client *c)
+static void send_cached_response(struct client *client)
 {
-    const struct sl_http_response *a = c->response;
-    if (a->status == 200)
-        set_reply(c, 200, a->resource->type, a->resource->policy,
-                  create_file_response(a->fd, a->bytes));
+    const struct sl_http_response *response = client->response;
+    if (response->status == 200)
+        set_reply(client, 200, response->resource->type, response->resource->policy,
+                  create_file_response(response->fd, response->bytes));
     else
-        send_reader_error(c, a->status, a->fd);
+        send_reader_error(client, response->status, response->fd);
 }
 
 static void handle_cache_change(void *context, struct sl_http_response *response)
 {
-    struct client *c;
+    struct client *client;
     (void)context;
-    LIST_FOREACH(c, &server.clients, link)
+    LIST_FOREACH(client, &server.clients, link)
     {
-        if (c->response == response && response->status == 0)
-            drop_client(c);
-        else if (c->response == response)
-            send_cached_response(c);
+        if (client->response == response && response->status == 0)
+            drop_client(client);
+        else if (client->response == response)
+            send_cached_response(client);
     }
 }
 
@@ -430,60 +432,62 @@ static void handle_cache_change(void *context, struct sl_http_response *response
 /* MHD content reader callback: fill the buffer with the next part of the event stream. */
 static ssize_t read_events(void *context, uint64_t position, char *out, size_t out_bytes)
 {
-    struct client *c = context;
+    struct client *client = context;
     const struct sl_http_event *event;
-    bool is_lost = !c->is_follower;
+    bool is_lost = !client->is_subscriber;
     (void)position;
-    size_t bytes = c->notice != NULL ? (size_t)snprintf(out, out_bytes, "%s", c->notice) : 0;
-    c->notice = NULL;
+    size_t bytes =
+        client->notice != NULL ? (size_t)snprintf(out, out_bytes, "%s", client->notice) : 0;
+    client->notice = NULL;
     while (!is_lost && bytes < out_bytes &&
-           (event = sl_http_stream_peek(&server.follow, &c->cursor, &is_lost)) != NULL) {
-        const size_t left = event->bytes - c->event_at;
+           (event = sl_http_stream_peek(&server.stream, &client->cursor, &is_lost)) != NULL) {
+        const size_t left = event->bytes - client->event_at;
         const size_t part = left < out_bytes - bytes ? left : out_bytes - bytes;
-        memcpy(out + bytes, event->text + c->event_at, part);
+        memcpy(out + bytes, event->text + client->event_at, part);
         bytes += part;
-        c->event_at = part < left ? c->event_at + part : 0;
-        c->cursor.number += part == left;
+        client->event_at = part < left ? client->event_at + part : 0;
+        client->cursor.number += part == left;
     }
     if (is_lost) {
-        drop_client(c);
+        drop_client(client);
         return MHD_CONTENT_READER_END_WITH_ERROR;
     }
     if (bytes == 0)
-        suspend_client(c);
+        suspend_client(client);
     return (ssize_t)bytes;
 }
 
-static void start_event_stream(struct client *c)
+static void start_event_stream(struct client *client)
 {
-    set_reply(c, 200, "text/event-stream", SL_HTTP_POLICY,
+    set_reply(client, 200, "text/event-stream", SL_HTTP_POLICY,
               MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, SL_HTTP_EVENT_LINE_BYTES,
-                                                read_events, c, NULL));
-    add_header(c, "X-Accel-Buffering", "no"); /* nginx would otherwise buffer events */
-    if (c->reply != NULL) /* disable chunked encoding; closing the connection ends the stream */
-        MHD_set_response_options(c->reply, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT, MHD_RO_END);
-    c->notice = RETRY;
-    c->event_at = 0;
-    set_client_state(c, FOLLOWING, HEARTBEAT_NS);
+                                                read_events, client, NULL));
+    add_header(client, "X-Accel-Buffering", "no"); /* nginx would otherwise buffer events */
+    if (client->reply !=
+        NULL) /* disable chunked encoding; closing the connection ends the stream */
+        MHD_set_response_options(client->reply, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT, MHD_RO_END);
+    client->notice = RETRY;
+    client->event_at = 0;
+    set_client_state(client, STREAMING, HEARTBEAT_NS);
 }
 
 static void handle_stream_change(void *context, int status, int error_fd)
 {
-    struct client *c;
+    struct client *client;
     (void)context;
-    LIST_FOREACH(c, &server.clients, link)
+    LIST_FOREACH(client, &server.clients, link)
     {
-        if (!c->is_follower)
+        if (!client->is_subscriber)
             continue;
-        if (c->state == FOLLOWING && error_fd >= 0) {
-            drop_client(c);
-        } else if (c->state == FOLLOWING) {
-            resume_client(c);
+        if (client->state == STREAMING && error_fd >= 0) {
+            drop_client(client);
+        } else if (client->state == STREAMING) {
+            resume_client(client);
         } else if (error_fd >= 0) {
-            release_request(c);
-            send_reader_error(c, status, error_fd);
-        } else if (server.follow.is_connected) {
-            start_event_stream(c);
+            release_request(client);
+            send_reader_error(client, status, error_fd);
+        } else if (server.stream.is_connected) {
+            start_event_stream(client);
         }
     }
 }
@@ -491,40 +495,41 @@ static void handle_stream_change(void *context, int status, int error_fd)
 /* ---- Requests ---- */
 
 /* Return the value of a request header, or "" if it is absent. */
-static const char *get_header(const struct client *c, const char *name)
+static const char *get_header(const struct client *client, const char *name)
 {
-    const char *value = MHD_lookup_connection_value(c->connection, MHD_HEADER_KIND, name);
+    const char *value = MHD_lookup_connection_value(client->connection, MHD_HEADER_KIND, name);
     return value != NULL ? value : "";
 }
 
 /* Subscribe the client to events. Returns false if the reader process cannot be started. */
-static bool subscribe_client(struct client *c, const struct sl_http_resource *resource)
+static bool subscribe_client(struct client *client, const struct sl_http_resource *resource)
 {
-    if (sl_http_stream_subscribe(&server.follow, resource) != 0)
+    if (sl_http_stream_subscribe(&server.stream, resource) != 0)
         return false;
     /*
      * Dead subscribers take a while to detect, so evict an old one instead of rejecting the new
      * one. A live client can resume with Last-Event-ID.
      */
-    if (server.follow.clients > FOLLOWERS_MAX)
+    if (server.stream.clients > SUBSCRIBERS_MAX)
         drop_oldest_client(true);
-    c->is_follower = true;
-    c->cursor = sl_http_stream_seek(&server.follow, get_header(c, "Last-Event-ID"));
-    if (server.follow.is_connected)
-        start_event_stream(c);
+    client->is_subscriber = true;
+    client->cursor = sl_http_stream_seek(&server.stream, get_header(client, "Last-Event-ID"));
+    if (server.stream.is_connected)
+        start_event_stream(client);
     return true;
 }
 
 /* Attach a cached or pending response. Returns false if the reader process cannot be started. */
-static bool fetch_response(struct client *c, const struct sl_http_resource *resource)
+static bool fetch_response(struct client *client, const struct sl_http_resource *resource)
 {
-    const char *since = MHD_lookup_connection_value(c->connection, MHD_GET_ARGUMENT_KIND, "since");
-    c->response =
+    const char *since =
+        MHD_lookup_connection_value(client->connection, MHD_GET_ARGUMENT_KIND, "since");
+    client->response =
         sl_http_cache_get(&server.cache, resource,
                           resource->accepts_since && since != NULL ? strtoull(since, NULL, 10) : 0);
-    if (c->response != NULL && c->response->status != 0)
-        send_cached_response(c);
-    return c->response != NULL;
+    if (client->response != NULL && client->response->status != 0)
+        send_cached_response(client);
+    return client->response != NULL;
 }
 
 static enum MHD_Result count_host_headers(void *context, enum MHD_ValueKind kind, const char *name,
@@ -535,31 +540,32 @@ static enum MHD_Result count_host_headers(void *context, enum MHD_ValueKind kind
     return MHD_YES;
 }
 
-static void dispatch_request(struct client *c, const char *method, const char *target)
+static void dispatch_request(struct client *client, const char *method, const char *target)
 {
-    char named[SL_HTTP_HOST_BYTES];
+    char target_host[SL_HTTP_HOST_BYTES];
     /* Count the Host headers. libmicrohttpd already rejects a missing one, except in HTTP/1.0. */
     unsigned hosts = 0;
-    MHD_get_connection_values(c->connection, MHD_HEADER_KIND, count_host_headers, &hosts);
-    const char *path = sl_http_target_split(target, named);
-    const char *host = named[0] != '\0' ? named : get_header(c, "Host");
+    MHD_get_connection_values(client->connection, MHD_HEADER_KIND, count_host_headers, &hosts);
+    const char *path = sl_http_target_split(target, target_host);
+    const char *host = target_host[0] != '\0' ? target_host : get_header(client, "Host");
     const struct sl_http_resource *resource =
-        sl_http_resource_find(path, sl_http_wants_openmetrics(get_header(c, "Accept")));
-    set_client_state(c, WAITING, UINT64_MAX);
+        sl_http_resource_find(path, sl_http_wants_openmetrics(get_header(client, "Accept")));
+    set_client_state(client, WAITING, UINT64_MAX);
     if (strcmp(method, "GET") != 0 && strcmp(method, "HEAD") != 0)
-        send_error(c, 405, "this server is read-only; use GET");
-    else if (c->has_body)
-        send_error(c, 413, "requests must not have a body");
+        send_error(client, 405, "this server is read-only; use GET");
+    else if (client->has_body)
+        send_error(client, 413, "requests must not have a body");
     else if (hosts > 1 || path[0] != '/')
-        send_error(c, 400, "malformed HTTP/1.1 request");
+        send_error(client, 400, "malformed HTTP/1.1 request");
     else if (server.names != NULL && hosts > 0 && !sl_http_host_is_allowed(host, server.names))
-        send_error(c, 403,
+        send_error(client, 403,
                    "the name in the Host header is not allowed; use the server's IP address, or "
                    "add the name with --allowed-host");
     else if (resource == NULL)
-        send_error(c, 404, "no such path; /v1/openapi.json lists all paths");
-    else if (!(resource->is_stream ? subscribe_client(c, resource) : fetch_response(c, resource)))
-        send_error(c, 503, "the server is out of resources; try again");
+        send_error(client, 404, "no such path; /v1/openapi.json lists all paths");
+    else if (!(resource->is_stream ? subscribe_client(client, resource)
+                                   : fetch_response(client, resource)))
+        send_error(client, 503, "the server is out of resources; try again");
 }
 
 /*
@@ -571,40 +577,40 @@ static enum MHD_Result handle_request(void *context, struct MHD_Connection *conn
                                       const char *target, const char *method, const char *version,
                                       const char *body, size_t *body_bytes, void **user_data)
 {
-    struct client *c =
+    struct client *client =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
     (void)context, (void)version, (void)body;
-    if (c == NULL || c->state == DROPPED)
+    if (client == NULL || client->state == DROPPED)
         return MHD_NO;
     if (*user_data == NULL || *body_bytes > 0) {
-        *user_data = c;
-        c->has_body = *body_bytes > 0;
+        *user_data = client;
+        client->has_body = *body_bytes > 0;
         *body_bytes = 0;
         return MHD_YES;
     }
-    if (c->state == READING)
-        dispatch_request(c, method, target);
-    if (c->state == WAITING) {
-        suspend_client(c);
+    if (client->state == READING)
+        dispatch_request(client, method, target);
+    if (client->state == WAITING) {
+        suspend_client(client);
         return MHD_YES;
     }
-    if (c->reply == NULL)
+    if (client->reply == NULL)
         return MHD_NO;
-    const enum MHD_Result result = MHD_queue_response(connection, c->status, c->reply);
-    MHD_destroy_response(c->reply);
-    c->reply = NULL;
+    const enum MHD_Result result = MHD_queue_response(connection, client->status, client->reply);
+    MHD_destroy_response(client->reply);
+    client->reply = NULL;
     return result;
 }
 
 static void finish_request(void *context, struct MHD_Connection *connection, void **user_data,
                            enum MHD_RequestTerminationCode code)
 {
-    struct client *c = *user_data;
+    struct client *client = *user_data;
     (void)context, (void)connection, (void)code;
-    if (c == NULL || c->state == DROPPED)
+    if (client == NULL || client->state == DROPPED)
         return;
-    release_request(c);
-    set_client_state(c, READING, IDLE_NS);
+    release_request(client);
+    set_client_state(client, READING, IDLE_NS);
 }
 
 /* ---- Event loop integration ---- */
@@ -648,9 +654,9 @@ int sl_http_serve(struct sl_loop *loop, int listen_fd, const struct sl_cli *cli,
     server.loop = loop;
     server.names = names;
     server.cache = (struct sl_http_cache){.loop = loop, .cli = cli, .changed = handle_cache_change};
-    server.follow.loop = loop;
-    server.follow.cli = cli;
-    server.follow.changed = handle_stream_change;
+    server.stream.loop = loop;
+    server.stream.cli = cli;
+    server.stream.changed = handle_stream_change;
     errno = ENOMEM; /* preset errno, because libmicrohttpd does not always set it */
     server.mhd = MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
                                   handle_request, NULL, MHD_OPTION_ARRAY, options, MHD_OPTION_END);

@@ -74,7 +74,7 @@ class Cluster(contextlib.ExitStack):
     def shell(self, commands, **options):
         return lab("run", "bash", "-eo", "pipefail", "-c", f'PATH="$0:$PATH"; {commands}', self.build, cwd=self.directory, **options)
 
-    def follow_page(self, heading):
+    def run_doc_commands(self, heading):
         """Runs the first block of commands below a heading of docs/kubernetes.md."""
         page = (SCRIPTS.parent / "docs/kubernetes.md").read_text(encoding="utf-8")
         return self.shell(re.search(rf"## {heading}\n.*?```console\n(.*?)```", page, re.S)[1])
@@ -84,7 +84,7 @@ class Cluster(contextlib.ExitStack):
         command = f"kubectl -n starling get pods -l app.kubernetes.io/name=starling -o name | xargs -I{{}} {count}"
         wait_for("all three nodes see each other", lambda: self.shell(command, check=False, stderr=subprocess.DEVNULL) == "9\n")
 
-    def cut_power(self):
+    def power_off_node(self):
         """Powers off Node 3. Returns the time of the power loss and the seconds until its pods left the Service."""
         started = time.monotonic()
         lab("off", "3")
@@ -110,7 +110,7 @@ def connect():
 def measure(cluster, title):
     """Prints a row of the table. Returns the title, and the seconds after the power loss at which connections failed."""
     def fault():
-        result = cluster.cut_power()
+        result = cluster.power_off_node()
         time.sleep(5)  # keep connecting, to show that the failures have stopped
         return result
 
@@ -143,7 +143,7 @@ def main():
         print(f"{'':18}{'pods leave the Service':>24}{'failed connections':>21}{'the last one':>15}", flush=True)
         baseline = measure(cluster, "Kubernetes alone")
         cluster.restore_power()
-        cluster.follow_page("Install")
+        cluster.run_doc_commands("Install")
         cluster.await_members()
         plot([baseline, measure(cluster, "with Starling")], cluster.build / "kubernetes.svg")
 

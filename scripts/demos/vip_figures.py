@@ -15,7 +15,7 @@ def percentile(values, share):
     return sorted(values)[math.ceil(share * len(values)) - 1]
 
 
-def summary(faults):
+def summarize_faults(faults):
     gaps = [fault["gap_ms"] for fault in faults]
     return {"contender": faults[0]["contender"], "kind": faults[0]["kind"], "faults": len(faults),
             "moved": sum(fault["moved"] for fault in faults),
@@ -32,7 +32,7 @@ def print_table(rows):
               "{two_s:8.3f} {none_s:8.3f}".format(**row))
 
 
-def draw(rows, path):
+def draw_bar_chart(rows, path):
     """Plots one bar per fault and contender, labeled with its value so that zeros are visible."""
     contenders, kinds = (list(dict.fromkeys(row[key] for row in rows)) for key in ("contender", "kind"))
     width = 0.84 / len(contenders)
@@ -62,13 +62,13 @@ def main(wants_json, plot, *files):
     for line in (line for name in files for line in Path(name).read_text(encoding="utf-8").splitlines()):
         fault = json.loads(line)
         faults.setdefault((fault["contender"], fault["kind"]), []).append(fault)
-    rows = [summary(some) for some in faults.values()]
+    rows = [summarize_faults(some) for some in faults.values()]
     if wants_json == "yes":
         print(json.dumps(rows))
     else:
         print_table(rows)
     if plot and rows:
-        draw(rows, plot)
+        draw_bar_chart(rows, plot)
 
 
 if __name__ == "__main__":

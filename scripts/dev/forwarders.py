@@ -75,7 +75,7 @@ def write_if_changed(path, text):
         path.write_text(text, encoding="utf-8")
 
 
-def flags(*options):
+def pkg_config_flags(*options):
     """Returns pkg-config flags without -lsystemd, which libpcap pulls in through D-Bus but may not be installed."""
     words = subprocess.run(["pkg-config", *options, "starling-dpdk"], check=True, capture_output=True, text=True).stdout.split()
     return " ".join(word for word in words if word != "-lsystemd")
@@ -102,10 +102,10 @@ def add_program(name, sources, out):
 
 
 def main(sources, out):
-    lines = [f"cflags = -O3 -DALLOW_EXPERIMENTAL_API -I{ROOT}/scripts/examples/embed {flags('--cflags')}",
-             f"shared = {flags('--libs')}",
-             f"static = {flags('--static', '--libs')}",
-             f"archive = {flags('--variable=libdir')}/libstarling-dpdk.a",
+    lines = [f"cflags = -O3 -DALLOW_EXPERIMENTAL_API -I{ROOT}/scripts/examples/embed {pkg_config_flags('--cflags')}",
+             f"shared = {pkg_config_flags('--libs')}",
+             f"static = {pkg_config_flags('--static', '--libs')}",
+             f"archive = {pkg_config_flags('--variable=libdir')}/libstarling-dpdk.a",
              "wrap = -Wl,--wrap=rte_eth_dev_start,--wrap=sl_dpdk_attach",
              "rule compile\n  command = gcc $cflags $more -MD -MF $out.d -c $in -o $out\n  depfile = $out.d\n  description = $out",
              "rule link\n  command = gcc $in -o $out $libraries\n  description = $out",

@@ -52,7 +52,7 @@ def find_component(components, path):
     return next((str(directory) for directory in Path(path).parents if str(directory) in components), None)
 
 
-def includes(path):
+def list_includes(path):
     for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
         match = re.match(r'#include ["<]((\w+)/[^">]+)[">]', line)
         if match:
@@ -126,7 +126,7 @@ def call_order_violations(directory):
                 yield f"{directory}/{file}: calls {name}() of {other}, which is listed further down in README.md"
 
 
-def call_cycles():
+def find_call_cycles():
     """Yields a line for each directory in ACYCLIC whose files call each other in a cycle."""
     for directory in ACYCLIC:
         try:
@@ -140,7 +140,7 @@ def duplicate_header_names(directory):
     seen = {}
     for path in sorted((ROOT / directory).rglob("*.[ch]")):
         file = path.relative_to(ROOT)
-        headers = [included for _, included, top in includes(path) if top in LAYERS] + [str(file)] * (path.suffix == ".h")
+        headers = [included for _, included, top in list_includes(path) if top in LAYERS] + [str(file)] * (path.suffix == ".h")
         for header in headers:
             first = seen.setdefault((file.parent, Path(header).name), header)
             if first != header:
@@ -152,7 +152,7 @@ def wrong_module_includes():
     needed = set()
     for path in sorted(path for directory in ("lib", "ports", "dataplane") for path in (ROOT / directory).rglob("*.[ch]")):
         file = str(path.relative_to(ROOT))
-        for number, included, _ in includes(path):
+        for number, included, _ in list_includes(path):
             if "/modules/" in included and "/modules/" not in file:
                 needed.add(file)
                 if file not in MODULE_USERS:
@@ -170,7 +170,7 @@ def main():
         for header, function, source in misplaced_declarations(directory):
             print(f"{header}: declares {function}() of {source}: move it to that file's own header")
             bad += 1
-    for line in (*call_order_violations("bench/sim"), *call_cycles(), *wrong_module_includes()):
+    for line in (*call_order_violations("bench/sim"), *find_call_cycles(), *wrong_module_includes()):
         print(line)
         bad += 1
     for directory in LAYERS:
@@ -187,7 +187,7 @@ def main():
                 print(f"{path.relative_to(ROOT)}: its directory has no row in {directory}/README.md")
                 bad += 1
                 continue
-            for number, included, top in includes(path):
+            for number, included, top in list_includes(path):
                 reason = check_include(directory, component, components, included, top)
                 if reason:
                     print(f"{path.relative_to(ROOT)}:{number}: includes {included}: {reason}")

@@ -39,12 +39,12 @@ test_node_in_chroot() {
 
 on_server() { interruptibly server_run "$@" >"$FRESH.log" 2>&1 || die "server $1: $2: $(tail -n 5 "$FRESH.log")"; }
 
-# recipe PAGE HEADING: prints the first block of commands below that heading.
-recipe() { sed -n "/^## $2/,/^\`\`\`$/p" "$ROOT/$1" | sed '1,/^```console/d; $d'; }
+# extract_doc_commands PAGE HEADING: prints the first block of commands below that heading.
+extract_doc_commands() { sed -n "/^## $2/,/^\`\`\`$/p" "$ROOT/$1" | sed '1,/^```console/d; $d'; }
 
 # Runs the README's installation steps on the servers named in their comments, skipping the firewall rules. If an apt
 # repository exists, the steps in docs/installation.md replace the direct package installation.
-follow_readme() {
+run_readme_steps() {
     local line lines step number servers=()
     while IFS= read -r line; do
         lines=("$line")
@@ -52,12 +52,12 @@ follow_readme() {
         '#'*'both servers'*) servers=(1 2) ;;
         '#'*'first server'*) servers=(1) ;;
         ufw*) continue ;;
-        'apt install'*) [[ ! -d $FRESH/srv/starling-apt ]] || mapfile -t lines < <(recipe docs/installation.md 'From the repository') ;;
+        'apt install'*) [[ ! -d $FRESH/srv/starling-apt ]] || mapfile -t lines < <(extract_doc_commands docs/installation.md 'From the repository') ;;
         esac
         for number in "${servers[@]}"; do
             for step in "${lines[@]}"; do on_server "$number" "$step"; done
         done
-    done < <(recipe README.md 'On your servers')
+    done < <(extract_doc_commands README.md 'On your servers')
 }
 
 # prepare_servers PACKAGES: sets up the README's prerequisites in FRESH: SSH access and the package or repository.
@@ -87,7 +87,7 @@ test_demo() {
 # shellcheck disable=SC2016  # the server's shell expands it
 test_servers() {
     servers_make
-    follow_readme
+    run_readme_steps
     eventually server_run 1 'starling members --up | grep server2'
     on_server 1 'pgrep -u starling -x starlingd && ! command -v cc gcc clang'
     on_server 1 'cd /usr/share/doc/starling && grep -x "# Starling" README.md && zgrep -x "# Changelog" changelog.gz'
@@ -126,8 +126,8 @@ test_library() {
         gcc member.c $(pkg-config --static --libs starling)' || die "cannot build member.c with only libstarling-dev"
 }
 
-# older_package PACKAGE FILE: writes a copy of PACKAGE with a lower version to FILE.
-older_package() {
+# make_older_package PACKAGE FILE: writes a copy of PACKAGE with a lower version to FILE.
+make_older_package() {
     dpkg-deb -R "$1" "$FRESH.older"
     sed -i 's/^Version: .*/Version: 0.0.1/' "$FRESH.older/DEBIAN/control"
     dpkg-deb -Znone -b "$FRESH.older" "$2" >/dev/null
@@ -139,7 +139,7 @@ test_lifecycle() {
     chroot_apt update
     before=$(list_chroot_files)
     cp "$1"/*.deb "$FRESH/root/"
-    older_package "$1"/starling_*.deb "$FRESH/root/older.deb"
+    make_older_package "$1"/starling_*.deb "$FRESH/root/older.deb"
 
     check_dependency_count starling 35 /root/older.deb
     chroot_apt install /root/older.deb

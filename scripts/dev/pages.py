@@ -22,13 +22,13 @@ def classify_lines(page):
         in_block ^= is_fence
 
 
-def anchors(page):
+def heading_anchors(page):
     """Returns the link anchors of the page's headings."""
     headings = (line.lstrip("# ") for _, line, kind in classify_lines(page) if kind == "prose" and line.startswith("#"))
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
-def links(line):
+def extract_links(line):
     return [link for link in re.findall(r"\]\(([^)\s]+)\)", line) if "://" not in link]
 
 
@@ -37,14 +37,14 @@ def link_exists(page, link):
     target = page.parent / name if name else page
     if target.is_dir():  # the site has no directory listings
         target /= "README.md"
-    return target.is_file() and (not anchor or anchor in anchors(target))
+    return target.is_file() and (not anchor or anchor in heading_anchors(target))
 
 
 def check_page(page):
     for number, line, kind in classify_lines(page):
         if kind == "opening" and line[3:] not in LANGUAGES:
             yield number, f"mark the block as one of {', '.join(LANGUAGES)}; scripts/dev/test-docs runs those marked sh"
-        for link in links(line) if kind == "prose" else ():
+        for link in extract_links(line) if kind == "prose" else ():
             if not link_exists(page, link):
                 yield number, f"the link {link} leads to no file or heading"
 

@@ -63,7 +63,7 @@ def hash_program(program):
     return hashlib.sha256(Path(program).read_bytes()).hexdigest()[:12]
 
 
-def commit():
+def current_commit():
     git = lambda *words: subprocess.run(["git", "-C", ROOT, *words], capture_output=True, text=True).stdout.strip()
     changed = " with changes" if git("status", "--porcelain", "--untracked-files=no") else ""
     return (git("rev-parse", "--short=12", "HEAD") or "unknown") + changed
@@ -159,10 +159,10 @@ class Progress:
         for work in self.left:
             own = self.own.get(work.scenario.name)
             total += own[0] / own[1] if own else rate * work.scenario.size
-        return duration(total / self.jobs)
+        return format_duration(total / self.jobs)
 
 
-def duration(seconds):
+def format_duration(seconds):
     if seconds < 100:
         return f"{seconds:.0f} s"
     return f"{seconds / 60:.0f} min" if seconds < 6000 else f"{seconds / 3600:.1f} h"
@@ -222,7 +222,7 @@ def main():
         print("long: interrupted; the same command continues from here", flush=True)
         return 130
     bad = write_report(scenarios, results, options.out, os.path.relpath(options.program, ROOT),
-                       f"{commit()} (program {state})", ROOT)
+                       f"{current_commit()} (program {state})", ROOT)
     print(f"long: {options.out / 'report.md'}: {len(scenarios) - len(bad)} scenarios held, {len(bad)} did not"
           + "".join(f"\n  {name}" for name in bad), flush=True)
     return 1 if bad else 0

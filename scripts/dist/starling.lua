@@ -195,16 +195,16 @@ end
 local Reader = {}
 Reader.__index = Reader
 
-local function read(tree, range, frame)
+local function new_reader(tree, range, frame)
     return setmetatable({ tree = tree, range = range, at = 0, frame = frame }, Reader)
 end
 
-function Reader:left()
+function Reader:remaining_bytes()
     return self.range:len() - self.at
 end
 
 function Reader:consume(bytes)
-    if bytes < 0 or bytes > self:left() then
+    if bytes < 0 or bytes > self:remaining_bytes() then
         error("truncated contents")
     end
     local slice = self.range(self.at, bytes)
@@ -220,19 +220,19 @@ function Reader:add(name, bytes, ...)
     end
 end
 
-function Reader:uint(name, bytes)
+function Reader:add_uint(name, bytes)
     local _, slice = self:add(name, bytes)
     return slice:uint()
 end
 
-function Reader:each(name, bytes)
-    while self:left() > 0 do
+function Reader:add_repeated(name, bytes)
+    while self:remaining_bytes() > 0 do
         self:add(name, bytes)
     end
 end
 
 -- Adds a member ID, with the member's name if an earlier ALIVE record provided it.
-function Reader:id(name)
+function Reader:add_member_id(name)
     local item, slice = self:add(name, 8)
     local known = names[self.frame.cluster .. slice:bytes():tohex()]
     if known then
@@ -242,7 +242,7 @@ function Reader:id(name)
 end
 
 -- Adds a member's state word: generation, refutation count, and status.
-function Reader:word()
+function Reader:add_state_word()
     local word = self:consume(8)
     local low = word(5, 3):uint()
     if word:uint64() == UInt64(0) then
@@ -257,7 +257,7 @@ function Reader:word()
 end
 
 -- Decodes a two's complement integer of up to 8 bytes.
-local function number(bytes)
+local function decode_signed_integer(bytes)
     if bytes:len() == 0 then
         return Int64(0)
     end
@@ -265,29 +265,29 @@ local function number(bytes)
     return Int64.fromhex(sign:rep(16 - 2 * bytes:len()) .. bytes:bytes():tohex())
 end
 
-function Reader:number(name, bytes)
+function Reader:add_integer(name, bytes)
     if bytes == 0 then
         self.tree:add(f[name], Int64(0)):set_generated()
         return
     end
     local slice = self:consume(bytes)
-    self.tree:add(f[name], slice, number(slice))
+    self.tree:add(f[name], slice, decode_signed_integer(slice))
 end
 
 -- ---- records: each function returns the record's text for the Info column ----
 
-local function signature(r)
+local function dissect_signature(r)
     if r.is_signed then
         r:add("signature", SIGNATURE_BYTES)
     end
 end
 
-local function alive(r)
-    local id, id_bytes = r:id("member")
-    r:word()
-    local v4, v6 = r:uint("member.ipv4_port", 2), r:uint("member.ipv6_port", 2)
-    local name_bytes, zone_bytes = r:uint("member.name_bytes", 1), r:uint("member.zone_bytes", 1)
-    local fields_bytes = r:uint("member.fields_bytes", 1)
+local function dissect_alive(r)
+    local id, id_bytes = r:add_member_id("member")
+    r:add_state_word()
+    local v4, v6 = r:add_uint("member.ipv4_port", 2), r:add_uint("member.ipv6_port", 2)
+    local name_bytes, zone_bytes = r:add_uint("member.name_bytes", 1), r:add_uint("member.zone_bytes", 1)
+    local fields_bytes = r:add_uint("member.fields_bytes", 1)
     r:add("reserved", 1)
     r:add("member.ipv4", v4 ~= 0 and 4 or 0)
     r:add("member.ipv6", v6 ~= 0 and 16 or 0)
@@ -296,94 +296,94 @@ local function alive(r)
     r:add("member.fields", fields_bytes)
     if r.is_signed then
         r:add("member.key", 32)
-        r:add("member.certificate", r:left() - SIGNATURE_BYTES)
+        r:add("member.certificate", r:remaining_bytes() - SIGNATURE_BYTES)
     end
-    signature(r)
+    dissect_signature(r)
     names[r.frame.cluster .. id_bytes:bytes():tohex()] = name:string(ENC_UTF_8)
     return name and name:string(ENC_UTF_8) or id
 end
 
-local function left(r)
-    local id = r:id("member")
-    r:word()
-    signature(r)
+local function dissect_left(r)
+    local id = r:add_member_id("member")
+    r:add_state_word()
+    dissect_signature(r)
     return id
 end
 
-local function accusation(r)
-    local id = r:id("member")
-    r:word()
-    local accuser = r:id("accuser")
-    signature(r)
+local function dissect_accusation(r)
+    local id = r:add_member_id("member")
+    r:add_state_word()
+    local accuser = r:add_member_id("accuser")
+    dissect_signature(r)
     return id .. " by " .. accuser
 end
 
-local function pad(r)
-    r:add("record.contents", r:left())
+local function dissect_pad(r)
+    r:add("record.contents", r:remaining_bytes())
 end
 
-local function zone_report(r)
+local function dissect_zone_report(r)
     r:add("zone", 8)
 end
 
-local function bucket(r)
+local function dissect_bucket(r)
     r:add("bucket.depth", 1)
-    local bits = r:uint("bucket.bits", 1)
+    local bits = r:add_uint("bucket.bits", 1)
     r:add("bucket.live", 2)
     r:add("bucket", 4)
     return nil, bits
 end
 
-local function hashes(r)
-    bucket(r)
-    r:each("bucket.hash", 4)
+local function dissect_hashes(r)
+    dissect_bucket(r)
+    r:add_repeated("bucket.hash", 4)
 end
 
-local function differs(r)
-    local _, bits = bucket(r)
+local function dissect_differs(r)
+    local _, bits = dissect_bucket(r)
     r:add("bucket.differs", 2 ^ bits / 8)
 end
 
-local function summary(r)
-    local store = r:uint("store", 1)
+local function dissect_summary(r)
+    local store = r:add_uint("store", 1)
     r:add("summary.changes", 3)
     r:add("summary.hash", 8)
     return STORES[store]
 end
 
-local function haves(r)
-    local store = r:uint("store", 1)
+local function dissect_have_list(r)
+    local store = r:add_uint("store", 1)
     r:add("reserved", 3)
-    while r:left() > 0 do
+    while r:remaining_bytes() > 0 do
         r:add("have", 4)
         r:add("have.time", 2)
     end
     return STORES[store]
 end
 
-local function samples(r)
+local function dissect_samples(r)
     r:add("samples.key", 4)
     r:add("samples.extreme", 1)
     r:add("samples.requested", 1)
-    local name_bytes, sketch_bytes = r:uint("samples.name_bytes", 1), r:uint("samples.sketch_bytes", 1)
+    local name_bytes, sketch_bytes = r:add_uint("samples.name_bytes", 1), r:add_uint("samples.sketch_bytes", 1)
     local _, name = r:add("samples.name", name_bytes)
     r:add("samples.sketch", sketch_bytes)
-    while r:left() > 0 do
+    while r:remaining_bytes() > 0 do
         r:add("sample", 4)
         r:add("sample.age", 1)
-        local bytes = r:uint("sample.value_bytes", 1)
+        local bytes = r:add_uint("sample.value_bytes", 1)
         if bytes ~= 255 then
-            r:number("sample.value", bytes)
+            r:add_integer("sample.value", bytes)
         end
     end
     return name and name:string(ENC_UTF_8)
 end
 
-local function buckets(r)
+local function dissect_buckets(r)
     r:add("bucket.depth", 1)
     r:add("reserved", 3)
     r:add("bucket", 4)
-    while r:left() > 0 do
+    while r:remaining_bytes() > 0 do
         r:add("bucket.skipped", 2)
         local head = r:consume(1)
         local form, count = math.floor(head:uint() / 64), head:uint() % 64
@@ -397,169 +397,169 @@ local function buckets(r)
     end
 end
 
-local function lease_head(r)
+local function dissect_lease_header(r)
     r:add("lease.instance_id", 8)
     r:add("lease.number", 4)
     r:add("lease.version", 2)
 end
 
-local function group_ids(r)
-    while r:left() > 0 do
+local function dissect_group_ids(r)
+    while r:remaining_bytes() > 0 do
         r:add("lease.group", 4)
         r:add("lease.address", 4)
         r:add("lease.address6", 4)
     end
 end
 
-local function ask(r)
-    r:id("lease.receiver")
-    lease_head(r)
+local function dissect_ask(r)
+    r:add_member_id("lease.receiver")
+    dissect_lease_header(r)
     r:add("lease.duration", 2)
     r:add("lease.voters", 8)
     r:add("lease.groups", 12)
     r:consume(4)
-    group_ids(r)
+    dissect_group_ids(r)
 end
 
-local function grant(r)
-    lease_head(r)
+local function dissect_grant(r)
+    dissect_lease_header(r)
     r:add("lease.groups", 12)
-    while r:left() > 0 do
-        r:id("lease.holder")
+    while r:remaining_bytes() > 0 do
+        r:add_member_id("lease.holder")
         r:add("lease.remaining", 2)
         r:add("lease.groups", 12)
     end
 end
 
-local function handover(r)
-    r:id("lease.receiver")
+local function dissect_handover(r)
+    r:add_member_id("lease.receiver")
     r:add("lease.step", 4)
-    group_ids(r)
+    dissect_group_ids(r)
 end
 
-local function message(r)
-    r:id("message.receiver")
+local function dissect_message(r)
+    r:add_member_id("message.receiver")
     r:add("message.generation", 5)
     r:add("message.flags", 2)
-    r:add("message.topic", r:uint("message.topic_bytes", 1))
-    r:add("message.payload", r:left())
+    r:add("message.topic", r:add_uint("message.topic_bytes", 1))
+    r:add("message.payload", r:remaining_bytes())
 end
 
 -- Dissects the header common to key-value items, events, and policy records. Returns the originator, the key and value
 -- lengths, and whether the value is a number.
-local function item(r, version)
+local function dissect_item_header(r, version)
     r:add("item", 8)
     local word = r:consume(8)
     version(r, word)
     r.tree:add(f["item.deleted"], word(7, 1), word(7, 1):uint() % 4 ~= 0)
-    local member = r:id("item.member")
+    local member = r:add_member_id("item.member")
     r:add("item.hops", 1)
-    local form = r:uint("item.form", 1)
+    local form = r:add_uint("item.form", 1)
     r:add("item.remaining_ttl", form % 128 >= 64 and 4 or 0)
     local key_bytes = form % 64
     local tail_bytes = r.is_signed and 4 + SIGNATURE_BYTES or 0
-    return member, key_bytes, r:left() - key_bytes - tail_bytes, form >= 128
+    return member, key_bytes, r:remaining_bytes() - key_bytes - tail_bytes, form >= 128
 end
 
-local function item_end(r)
+local function dissect_item_trailer(r)
     r:add("item.ttl", r.is_signed and 4 or 0)
-    signature(r)
+    dissect_signature(r)
 end
 
-local function microseconds(r, word)
+local function dissect_version_time(r, word)
     local million, version = UInt64(1000000), word:uint64():rshift(2)
     local time = NSTime((version / million):tonumber(), (version % million):tonumber() * 1000)
     r.tree:add(f["item.version"], word, time)
 end
 
-local function revision(r, word)
+local function dissect_revision(r, word)
     r.tree:add(f["policy.revision"], word(0, 6), word:uint64():rshift(18))
 end
 
-local function state(r)
-    local member, key_bytes, value_bytes, is_number = item(r, microseconds)
+local function dissect_state(r)
+    local member, key_bytes, value_bytes, is_number = dissect_item_header(r, dissect_version_time)
     local _, key = r:add("item.key", key_bytes)
     if is_number then
-        r:number("item.number", value_bytes)
+        r:add_integer("item.number", value_bytes)
     else
         local _, value = r:add("item.value", value_bytes)
         if value then
             r.tree:add(f["item.text"], value):set_generated()
         end
     end
-    item_end(r)
+    dissect_item_trailer(r)
     return member .. (key and "/" .. key:string(ENC_UTF_8) or "")
 end
 
-local function event(r)
-    local member, key_bytes, value_bytes = item(r, microseconds)
+local function dissect_event(r)
+    local member, key_bytes, value_bytes = dissect_item_header(r, dissect_version_time)
     local name
     if key_bytes > 0 then
         r:add("event.time", 8)
         r:add("event.version", key_bytes - 8)
-        local name_bytes = r:uint("event.name_bytes", 1)
+        local name_bytes = r:add_uint("event.name_bytes", 1)
         _, name = r:add("event.name", name_bytes)
         r:add("event.payload", value_bytes - 1 - name_bytes)
     end
-    item_end(r)
+    dissect_item_trailer(r)
     return member .. (name and "/" .. name:string(ENC_UTF_8) or "")
 end
 
-local function policy(r)
-    local _, key_bytes, value_bytes = item(r, revision)
+local function dissect_policy(r)
+    local _, key_bytes, value_bytes = dissect_item_header(r, dissect_revision)
     local _, key = r:add("item.key", key_bytes)
     r:add("policy.signer", 2)
-    local operation = r:uint("policy.operation", 1)
+    local operation = r:add_uint("policy.operation", 1)
     r:add("reserved", 1)
     r:add("policy.from", 4)
     r:add("policy.until", 4)
     r:add("item.text", value_bytes - 12)
-    item_end(r)
+    dissect_item_trailer(r)
     return (OPERATIONS[operation] or "?") .. " " .. key:string(ENC_UTF_8)
 end
 
-local function transitive(r)
+local function dissect_transitive(r)
     r:add("transitive", 8)
     r:add("transitive.word", 8)
-    r:add("record.contents", r:left())
+    r:add("record.contents", r:remaining_bytes())
 end
 
 local RECORDS = {
-    [1] = { "ALIVE", alive },
-    [2] = { "LEFT", left },
-    [3] = { "SUSPECT", accusation },
-    [4] = { "DEAD", accusation },
-    [5] = { "REMOVED", accusation },
-    [128] = { "PAD", pad },
-    [129] = { "ZONE_REPORT", zone_report },
-    [130] = { "DIGESTS", hashes },
-    [131] = { "ITEMS", hashes },
-    [132] = { "WANT", hashes },
-    [133] = { "DIFFERS", differs },
-    [134] = { "SUMMARY", summary },
-    [135] = { "HAVE", haves },
-    [136] = { "WANT_ITEMS", haves },
-    [137] = { "SAMPLES", samples },
-    [138] = { "BUCKETS", buckets },
-    [139] = { "ASK", ask },
-    [140] = { "GRANT", grant },
-    [141] = { "HANDOVER", handover },
-    [142] = { "MESSAGE", message },
-    [192] = { "POLICY", policy },
-    [224] = { "STATE", state },
-    [225] = { "EVENT", event },
+    [1] = { "ALIVE", dissect_alive },
+    [2] = { "LEFT", dissect_left },
+    [3] = { "SUSPECT", dissect_accusation },
+    [4] = { "DEAD", dissect_accusation },
+    [5] = { "REMOVED", dissect_accusation },
+    [128] = { "PAD", dissect_pad },
+    [129] = { "ZONE_REPORT", dissect_zone_report },
+    [130] = { "DIGESTS", dissect_hashes },
+    [131] = { "ITEMS", dissect_hashes },
+    [132] = { "WANT", dissect_hashes },
+    [133] = { "DIFFERS", dissect_differs },
+    [134] = { "SUMMARY", dissect_summary },
+    [135] = { "HAVE", dissect_have_list },
+    [136] = { "WANT_ITEMS", dissect_have_list },
+    [137] = { "SAMPLES", dissect_samples },
+    [138] = { "BUCKETS", dissect_buckets },
+    [139] = { "ASK", dissect_ask },
+    [140] = { "GRANT", dissect_grant },
+    [141] = { "HANDOVER", dissect_handover },
+    [142] = { "MESSAGE", dissect_message },
+    [192] = { "POLICY", dissect_policy },
+    [224] = { "STATE", dissect_state },
+    [225] = { "EVENT", dissect_event },
 }
 
 -- Handles a record of an unknown type as a node would (WIRE.md, Records).
-local function unknown_record(type)
+local function describe_unknown_record(type)
     if type < 128 then
         error("invalid record type")
     end
-    return { "TYPE_" .. type, type < 192 and pad or transitive, true }
+    return { "TYPE_" .. type, type < 192 and dissect_pad or dissect_transitive, true }
 end
 
 -- Returns the record's length and summary, or nothing if its length is invalid.
-local function record(tree, range, frame)
+local function dissect_record(tree, range, frame)
     local item = tree:add(f["record"], range(0, 1))
     if range:len() < 4 or range(2, 2):uint() < 4 or range(2, 2):uint() > range:len() then
         item:add_proto_expert_info(malformed, "The record length is invalid")
@@ -567,7 +567,7 @@ local function record(tree, range, frame)
     end
     local type, length = range(0, 1):uint(), range(2, 2):uint()
     item:set_len(length)
-    local r = read(item, range(0, length), frame)
+    local r = new_reader(item, range(0, length), frame)
     r:consume(1)
     local flags = r:consume(1)
     item:add(f["record.flags"], flags):add(f["record.signed"], flags)
@@ -575,12 +575,12 @@ local function record(tree, range, frame)
     r.is_signed = flags:uint() == 1
     local name = RECORDS[type] and RECORDS[type][1] or "TYPE_" .. type
     local ok, about = pcall(function()
-        local kind = RECORDS[type] or unknown_record(type)
+        local kind = RECORDS[type] or describe_unknown_record(type)
         if kind[3] then
             item:add_proto_expert_info(unknown)
         end
         local info = kind[2](r)
-        if r:left() > 0 then
+        if r:remaining_bytes() > 0 then
             error("trailing bytes")
         end
         return info
@@ -619,15 +619,15 @@ local function match_response(tree, pinfo, type, probe)
     end
 end
 
--- Returns the frame's sender.
-local function header(r, type)
+-- Dissects the cleartext header and returns the sender's name or ID.
+local function dissect_header(r, type)
     r:add("version", 1)
     r:add("type", 1)
     r:add("flags", 1)
     local suite, suite_bytes = r:add("cipher", 1)
     suite:add(f["encrypted"], suite_bytes)
     r:add("cluster", 4)
-    local sender, id = r:id("sender")
+    local sender, id = r:add_member_id("sender")
     if names[r.frame.cluster .. id:bytes():tohex()] then
         r.tree:add(f["sender.name"], id, sender):set_generated()
     end
@@ -644,7 +644,7 @@ local function header(r, type)
 end
 
 -- Dissects the encrypted part of the header.
-local function view_summary(r)
+local function dissect_view_summary(r)
     r:add("authority_revision", 5)
     local unsettled, unsettled_bytes = r:add("unsettled", 3)
     unsettled:add(f["joining"], unsettled_bytes)
@@ -652,14 +652,14 @@ local function view_summary(r)
 end
 
 -- Dissects the type-specific body and returns its target member, if any.
-local function body(r, type)
+local function dissect_body(r, type)
     if type <= 4 then
-        local target = r:id("target")
-        r:id("prober")
-        r:word()
+        local target = r:add_member_id("target")
+        r:add_member_id("prober")
+        r:add_state_word()
         return target
     elseif type == 11 then
-        local target = r:id("target")
+        local target = r:add_member_id("target")
         r:add("old.lane", 1)
         r:add("old.counter", 7)
         return target
@@ -677,7 +677,7 @@ local function body(r, type)
 end
 
 -- Returns an error message if the header is invalid, or nil.
-local function header_error(buffer)
+local function find_header_error(buffer)
     if buffer:len() < HEADER_BYTES then
         return "Truncated header"
     elseif buffer(0, 1):uint() ~= 1 then
@@ -697,32 +697,32 @@ end
 function starling.dissector(buffer, pinfo, root)
     pinfo.cols.protocol = "Starling"
     local tree = root:add(starling, buffer())
-    local reason = header_error(buffer)
+    local reason = find_header_error(buffer)
     if reason then
         tree:add_proto_expert_info(malformed, reason)
         pinfo.cols.info = "Malformed: " .. reason
         return buffer:len()
     end
     local type = buffer(1, 1):uint()
-    local r = read(tree, buffer(), { cluster = buffer(4, 4):bytes():tohex() })
-    local sender = header(r, type)
+    local r = new_reader(tree, buffer(), { cluster = buffer(4, 4):bytes():tohex() })
+    local sender = dissect_header(r, type)
     local info = { FRAMES[type] .. " from " .. sender }
     match_response(tree, pinfo, type, buffer(36, 4):uint())
     if is_encrypted(buffer) then
-        r:add("ciphertext", r:left())
+        r:add("ciphertext", r:remaining_bytes())
         pinfo.cols.info = info[1] .. ", encrypted"
         return buffer:len()
     end
-    view_summary(r)
-    local ok, target = pcall(body, r, type)
+    dissect_view_summary(r)
+    local ok, target = pcall(dissect_body, r, type)
     if not ok then
         tree:add_proto_expert_info(malformed, "Truncated body")
     elseif target then
         info[1] = info[1] .. ", target " .. target
     end
-    while ok and r:left() > 0 do
-        local length, about = record(tree, r.range(r.at), r.frame)
-        r:consume(length or r:left())
+    while ok and r:remaining_bytes() > 0 do
+        local length, about = dissect_record(tree, r.range(r.at), r.frame)
+        r:consume(length or r:remaining_bytes())
         info[#info + 1] = about
     end
     pinfo.cols.info = table.concat(info, ", ")
@@ -730,7 +730,7 @@ function starling.dissector(buffer, pinfo, root)
 end
 
 local function is_starling(buffer, pinfo, root)
-    if header_error(buffer) or buffer(4, 4):uint() == 0 or buffer(24, 8):uint64() == UInt64(0) then
+    if find_header_error(buffer) or buffer(4, 4):uint() == 0 or buffer(24, 8):uint64() == UInt64(0) then
         return false
     end
     starling.dissector(buffer, pinfo, root)

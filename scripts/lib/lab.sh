@@ -64,7 +64,7 @@ lab_up() {
     done
 }
 
-# lab_second_plane: a second network for Starling. Each node gets eth1, whose other end, qN, is a port of bridge br2.
+# lab_second_plane: adds a second gossip network. Each node gets eth1, whose other end, qN, is a port of bridge br2.
 lab_second_plane() {
     local node
     ip -n "${LAB}sw" link add br2 type bridge stp_state 0 forward_delay 0 mcast_snooping 0
@@ -112,7 +112,7 @@ lab_ports() { ip -n "${LAB}sw" -o link show master br0 type veth | sed -E 's/^[0
 # Lists all network namespaces of the host. `ip netns list` would complain about one that is being removed.
 namespaces() { [[ ! -d /run/netns ]] || ls /run/netns; }
 
-# lab_adopt PREFIX: work on a lab that another process made.
+# lab_adopt PREFIX: attaches to a lab that another process created.
 lab_adopt() {
     LAB=$1
     [[ -e /run/netns/${LAB}sw ]] || die "there is no lab with prefix '$LAB'; make one with: scripts/lab up 5"

@@ -110,7 +110,7 @@ def bench():
     run = json.load(sys.stdin)
     latency = ", ".join(f"{name} {value:.0f}" for name, value in run["latency_ns"].items())
     print(f"    encrypted: {run['mpps']:.2f} Mpps, {run['cycles_per_packet']:.0f} cycles/packet; "
-          f"cipher only: {run['floor_mpps']:.2f}; unencrypted: {run['clear_mpps']:.2f}")
+          f"cipher only: {run['baseline_mpps']:.2f}; unencrypted: {run['clear_mpps']:.2f}")
     print(f"    latency at half that rate, in ns: {latency}")
 
 

@@ -26,11 +26,11 @@ server_run() {
 }
 
 # Prints a server's cgroup paths. Each systemd instance needs its own, and the host may have no systemd to create them.
-server_groups() { { findmnt -nlo TARGET -t cgroup2 || true; findmnt -nlo TARGET -O name=systemd || true; } | sed "s|$|/$SERVER$1|"; }
+server_cgroup_paths() { { findmnt -nlo TARGET -t cgroup2 || true; findmnt -nlo TARGET -O name=systemd || true; } | sed "s|$|/$SERVER$1|"; }
 
 server_boot() {
     (
-        for group in $(server_groups "$1"); do mkdir -p "$group" && echo "$BASHPID" >"$group/cgroup.procs"; done
+        for group in $(server_cgroup_paths "$1"); do mkdir -p "$group" && echo "$BASHPID" >"$group/cgroup.procs"; done
         # Allow the capabilities and system calls that the systemd units and the daemon's sandbox need.
         SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 exec systemd-nspawn --quiet --boot --directory="$FRESH.$1" --machine="$SERVER$1" \
             --register=no --keep-unit --console=passive --resolv-conf=off --link-journal=no \
@@ -64,7 +64,7 @@ servers_remove() {
     local number
     for number in "${!NSPAWN[@]}"; do
         server_halt "$number"
-        server_groups "$number" | xargs -I GROUP find GROUP -depth -type d -delete || true
+        server_cgroup_paths "$number" | xargs -I GROUP find GROUP -depth -type d -delete || true
     done
     NSPAWN=()
     for number in 1 2; do [[ ! -e /run/netns/$SERVER$number ]] || ip netns del "$SERVER$number"; done

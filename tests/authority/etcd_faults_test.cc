@@ -42,7 +42,7 @@ class EtcdFaults : public testing::Test
  * Relays must not list all records on every write. A list is only needed occasionally, when a
  * heartbeat overtakes the watch.
  */
-TEST_F(EtcdFaults, NewRecordsRarelyTriggerFullList)
+TEST_F(EtcdFaults, RevisionGapsRarelyTriggerRelistingOfAllRecords)
 {
     const int requests = proxy->count_requests("\"limit\"");
     uint64_t last = issuer.revision(1);
@@ -96,7 +96,7 @@ TEST_F(EtcdFaults, SilentWatchIsRecreatedAfterCompaction)
 {
     proxy->set([](const std::string &) { return std::vector<std::string>{}; });
     issuer.revoke("n2");
-    EXPECT_TRUE(reader->await_revision(issuer.revision(2))); /* by a list */
+    EXPECT_TRUE(reader->await_revision(issuer.revision(2))); /* found by relisting */
     issuer.revoke("n3");
     etcd.compact();
     EXPECT_TRUE(reader->until("watches from a revision that is gone",

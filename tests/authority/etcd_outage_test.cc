@@ -109,7 +109,7 @@ TEST_F(EtcdOutage, RestoredBackupDoesNotRollBackPolicy)
     EXPECT_TRUE(reader.await_alarm(SL_AUTHORITY_LOST, "ends at revision"));
     EXPECT_EQ(reader.policies.size(), 2u);
     while (time(nullptr) <= (time_t)issuer.revision(2))
-        usleep(10000); /* nobody restores a copy within a second of the last decision */
+        usleep(10000); /* a real restore never follows the last write immediately */
     EXPECT_GT(issuer.revoke("n3"), issuer.revision(2));
     EXPECT_TRUE(reader.await_revision(issuer.revision(3)));
     reader.set_known_revision(issuer.revision(3), 3); /* as the other members do */

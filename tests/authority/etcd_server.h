@@ -41,7 +41,7 @@ class EtcdServer
                std::string cluster, Process::Command flags = {}, std::string scheme = "http");
 
     void start();
-    /* Ends the server like a crash. */
+    /* Kill the server to simulate a crash. */
     void kill();
     void signal(int number)
     {
@@ -88,10 +88,10 @@ class Etcd
     void put(const std::string &key, const std::string &value);
     void remove(const std::string &key);
     long long revision();
-    /* Forgets all history. */
+    /* Compact etcd's revision history. */
     void compact();
 
-    struct sl_http_identity identity = {}; /* for calls */
+    struct sl_http_identity identity = {}; /* client identity used by call() */
 
   private:
     TempDirectory directory;

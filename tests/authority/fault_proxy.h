@@ -18,7 +18,7 @@ namespace authority
 class FaultProxy
 {
   public:
-    /* Returns the lines to pass on instead of `line`. */
+    /* Returns the lines to forward in place of `line`. */
     using Fault = std::function<std::vector<std::string>(const std::string &line)>;
 
     explicit FaultProxy(int server_port);
@@ -47,7 +47,7 @@ class FaultProxy
         int client = -1, server = -1;
         std::thread up, down;
         std::string request; /* the latest; one connection may have several */
-        std::string left;    /* the part of the answer that is not passed on yet */
+        std::string left;    /* response bytes not yet forwarded */
         bool has_body = false;
     };
 

@@ -71,7 +71,7 @@ TEST_F(PolicyFile, ReportsBadRecordAndAcceptsOthers)
 {
     Authority stranger("file:" + path, 2);
     stranger.revoke("n1");
-    issuer.writer.is_right_key = true;
+    issuer.writer.is_key_verified = true;
     issuer.revoke("n2");
     Follower reader(issuer.store);
     EXPECT_TRUE(reader.await_revision(issuer.revision(1)));

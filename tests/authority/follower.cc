@@ -11,7 +11,7 @@ Authority::Authority(const std::string &url, uint8_t number)
     uint8_t seed[SL_PRIVATE_KEY_BYTES] = {number};
     EXPECT_TRUE(sl_ed25519_init());
     sl_ed25519_key_from_seed(&key, seed);
-    memcpy(store.authority.first, sl_ed25519_public(&key), SL_PUBLIC_KEY_BYTES);
+    memcpy(store.authority.first, sl_ed25519_public_key(&key), SL_PUBLIC_KEY_BYTES);
     snprintf(store.url, sizeof(store.url), "%s", url.c_str());
     snprintf(store.prefix, sizeof(store.prefix), "%s", SL_ETCD_PREFIX);
     snprintf(store.cluster, sizeof(store.cluster), "murmuration");
@@ -90,7 +90,7 @@ testing::AssertionResult Follower::until(const std::string &what,
     auto end = std::chrono::steady_clock::now() + std::chrono::seconds(AWAIT_SECONDS);
     while (!condition()) {
         if (std::chrono::steady_clock::now() > end) {
-            auto failure = testing::AssertionFailure() << "still not so: " << what;
+            auto failure = testing::AssertionFailure() << "still waiting until: " << what;
             for (const auto &alarm : alarms)
                 failure << "; " << alarm.second;
             return failure;

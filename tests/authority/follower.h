@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* An authority with its key, and a program that follows its store. */
+/* Test helpers: an authority that signs policy records, and a reader that watches its store. */
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -66,7 +66,7 @@ class Follower
     testing::AssertionResult await_alarm(enum sl_authority_alarm alarm, const std::string &text);
     testing::AssertionResult await_alarm_cleared(enum sl_authority_alarm alarm);
 
-    std::vector<struct sl_policy> policies; /* in the order in which they came */
+    std::vector<struct sl_policy> policies; /* in order of arrival */
     std::vector<struct sl_authority_heartbeat> heartbeats;
     std::map<int, std::string> alarms;
 

@@ -15,15 +15,15 @@ namespace authority
 {
 namespace
 {
-/* Holds commands, as the engine's ring does, until the test lets them run. */
-class Mgr : public testing::Test
+/* Queues commands, like the engine's command ring, until the test runs them. */
+class AuthorityManager : public testing::Test
 {
   protected:
-    Mgr()
+    AuthorityManager()
     {
         node.context = this;
         node.submit = [](void *context, const struct sl_command *command) {
-            Mgr *t = static_cast<Mgr *>(context);
+            AuthorityManager *t = static_cast<AuthorityManager *>(context);
             if (t->commands.size() >= t->capacity)
                 return -EAGAIN;
             t->commands.push_back(*command);
@@ -32,13 +32,14 @@ class Mgr : public testing::Test
             return 0;
         };
         const auto read_status = [](void *context, struct sl_node_authority *out) {
-            out->status.is_relay = static_cast<Mgr *>(context)->is_relay;
-            out->status.digest = 1 + static_cast<Mgr *>(context)->held.size();
+            out->status.is_relay = static_cast<AuthorityManager *>(context)->is_relay;
+            out->status.digest = 1 + static_cast<AuthorityManager *>(context)->held.size();
             return 0;
         };
         const auto list_policies = [](void *context, uint64_t *after, struct sl_policy *out,
                                       uint32_t count) {
-            const std::vector<struct sl_policy> &held = static_cast<Mgr *>(context)->held;
+            const std::vector<struct sl_policy> &held =
+                static_cast<AuthorityManager *>(context)->held;
             uint32_t found = 0;
             while (found < count && *after < held.size())
                 out[found++] = held[(*after)++];
@@ -47,7 +48,7 @@ class Mgr : public testing::Test
         SL_NODE_EXPOSE(&node, authority, list_policies, read_status);
         EXPECT_EQ(sl_loop_open(&loop), 0);
     }
-    ~Mgr() override
+    ~AuthorityManager() override
     {
         sl_authority_mgr_close(&mgr);
         sl_loop_close(&loop);
@@ -86,13 +87,13 @@ class Mgr : public testing::Test
     struct sl_alarms alarms = {};
     struct sl_authority_mgr mgr = {};
     std::deque<struct sl_command> commands;
-    std::vector<struct sl_policy> held; /* by the engine */
+    std::vector<struct sl_policy> held; /* records stored by the fake engine */
     struct sl_authority_heartbeat heartbeat = {};
     size_t capacity = 64;
     bool is_relay = false;
 };
 
-TEST_F(Mgr, SubmitsAllRecordsBeforeHeartbeat)
+TEST_F(AuthorityManager, SubmitsAllRecordsBeforeHeartbeat)
 {
     const int count = 50; /* more than may be in flight */
     for (int i = 0; i < count; i++)
@@ -103,7 +104,7 @@ TEST_F(Mgr, SubmitsAllRecordsBeforeHeartbeat)
     EXPECT_TRUE(heartbeat.is_complete);
 }
 
-TEST_F(Mgr, RejectedRecordRaisesAlarmButHeartbeatReportsCompleteRead)
+TEST_F(AuthorityManager, RejectedRecordRaisesAlarmButHeartbeatReportsCompleteRead)
 {
     issuer.revoke("n1");
     for (int error : {ENOSPC, EMSGSIZE}) {
@@ -115,7 +116,7 @@ TEST_F(Mgr, RejectedRecordRaisesAlarmButHeartbeatReportsCompleteRead)
     }
 }
 
-TEST_F(Mgr, ManyRejectedRecordsDoNotBlockHeartbeat)
+TEST_F(AuthorityManager, ManyRejectedRecordsDoNotBlockHeartbeat)
 {
     for (int i = 0; i < 50; i++)
         issuer.write("set/" + std::to_string(i), SL_POLICY_SET);
@@ -131,7 +132,7 @@ TEST_F(Mgr, ManyRejectedRecordsDoNotBlockHeartbeat)
     EXPECT_EQ(heartbeat.revision, issuer.revision(50));
 }
 
-TEST_F(Mgr, RejectedRecordIsResubmittedAndAlarmClears)
+TEST_F(AuthorityManager, RejectedRecordIsResubmittedAndAlarmClears)
 {
     issuer.revoke("n1");
     open();
@@ -145,7 +146,7 @@ TEST_F(Mgr, RejectedRecordIsResubmittedAndAlarmClears)
     EXPECT_FALSE(sl_alarms_is_active(&alarms, SL_ALARM_POLICY_REJECTED));
 }
 
-TEST_F(Mgr, RetriesRecordAfterEagain)
+TEST_F(AuthorityManager, RetriesRecordAfterEagain)
 {
     issuer.revoke("n1");
     open();
@@ -162,7 +163,7 @@ TEST_F(Mgr, RetriesRecordAfterEagain)
 
 /* When a restarted node first reads the store, the policy records from its file are still in
  * flight. */
-TEST_F(Mgr, SavedRecordsAreRestoredOnRestart)
+TEST_F(AuthorityManager, SavedRecordsAreRestoredOnRestart)
 {
     const std::string path = directory.path + "/saved";
     const int count = 40; /* more than may be in flight, and than a page holds */
@@ -196,7 +197,7 @@ TEST_F(Mgr, SavedRecordsAreRestoredOnRestart)
     }
 }
 
-TEST_F(Mgr, UnwritableFileRaisesAlarm)
+TEST_F(AuthorityManager, UnwritableFileRaisesAlarm)
 {
     struct sl_policy_saver saver = {};
     open();
@@ -207,7 +208,7 @@ TEST_F(Mgr, UnwritableFileRaisesAlarm)
 }
 
 /* The store of policy records is full, and no grace period will change that. */
-TEST_F(Mgr, PersistentEagainDoesNotBlockHeartbeat)
+TEST_F(AuthorityManager, PersistentEagainDoesNotBlockHeartbeat)
 {
     issuer.revoke("n1");
     open();
@@ -225,7 +226,7 @@ TEST_F(Mgr, PersistentEagainDoesNotBlockHeartbeat)
     EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_POLICY_REJECTED));
 }
 
-TEST_F(Mgr, ReadsEtcdOnlyWhileNodeIsPolicyRelay)
+TEST_F(AuthorityManager, ReadsEtcdOnlyWhileNodeIsPolicyRelay)
 {
     issuer = Authority("http://127.0.0.1:1");
     open();

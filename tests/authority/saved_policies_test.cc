@@ -87,8 +87,7 @@ TEST_F(SavedPolicies, IgnoresForeignAndCorruptRecords)
     EXPECT_EQ(bad, 3);
 }
 
-// The host may stop after any byte. The file is then as long as it has become, with zeros where
-// nothing was written.
+// Simulates a power loss after each byte of a write. Unwritten parts of the file read as zeros.
 TEST_F(SavedPolicies, InterruptedWriteLosesNoRecord)
 {
     const std::string before = line("n1", 1) + line("n2", 2) + line("n3", 3);

@@ -31,7 +31,7 @@ void expect_refusal(Authority &wrong, const char *key)
         << wrong.writer.errbuf;
 }
 
-class Writer : public testing::TestWithParam<Kind>
+class PolicyWriter : public testing::TestWithParam<Kind>
 {
   protected:
     void SetUp() override
@@ -54,14 +54,14 @@ class Writer : public testing::TestWithParam<Kind>
         for (const char *key : {"revision", "facts/member/n1", "facts/member/n2"})
             etcd->remove("/starling/murmuration/" + std::string(key));
     }
-    /* Puts a policy record that another key signed into the store. */
+    /* Stores a policy record signed with the wrong key. */
     void forge(uint64_t revision)
     {
         Authority stranger(url, 2);
         struct sl_policy forged = stranger.sign("member/n1", SL_POLICY_ALLOW, revision);
         struct sl_writer writer = {};
         writer.store = &stranger.store;
-        writer.is_right_key = true;
+        writer.is_key_verified = true;
         EXPECT_EQ(sl_writer_put_policy(&writer, &forged), 0) << writer.errbuf;
     }
 
@@ -70,7 +70,7 @@ class Writer : public testing::TestWithParam<Kind>
     std::string url;
 };
 
-TEST_P(Writer, ConcurrentWritersGetUniqueRevisions)
+TEST_P(PolicyWriter, ConcurrentWritersGetUniqueRevisions)
 {
     const int writers = 4, policies = 10;
     const uint64_t begun_s = (uint64_t)time(nullptr);
@@ -92,7 +92,7 @@ TEST_P(Writer, ConcurrentWritersGetUniqueRevisions)
     EXPECT_GE(revisions.front(), begun_s);
 }
 
-TEST_P(Writer, ContinuesFromHighestKnownRevision)
+TEST_P(PolicyWriter, ContinuesFromHighestKnownRevision)
 {
     Authority issuer(url);
     const uint64_t ahead = issuer.revoke("n1") + 1000;
@@ -102,7 +102,7 @@ TEST_P(Writer, ContinuesFromHighestKnownRevision)
     EXPECT_EQ(issuer.revoke("n3"), ahead + 2);
 }
 
-TEST_P(Writer, UsesTimeAsRevisionAfterDataLoss)
+TEST_P(PolicyWriter, UsesTimeAsRevisionAfterDataLoss)
 {
     Authority issuer(url);
     issuer.revoke("n1");
@@ -114,7 +114,7 @@ TEST_P(Writer, UsesTimeAsRevisionAfterDataLoss)
     EXPECT_TRUE(issuer.writer.is_first);
 }
 
-TEST_P(Writer, ReportsOperationOfOverwrittenRecord)
+TEST_P(PolicyWriter, ReportsWhetherOverwrittenRecordWasRevocation)
 {
     Authority issuer(url);
     issuer.revoke("n1");
@@ -123,7 +123,7 @@ TEST_P(Writer, ReportsOperationOfOverwrittenRecord)
     EXPECT_EQ(issuer.writer.replaced, SL_POLICY_REVOKE);
 }
 
-TEST_P(Writer, RejectsStoreOfAnotherAuthority)
+TEST_P(PolicyWriter, RejectsStoreOfAnotherAuthority)
 {
     Authority issuer(url), stranger(url, 2);
     issuer.revoke("n1");
@@ -134,7 +134,7 @@ TEST_P(Writer, RejectsStoreOfAnotherAuthority)
     EXPECT_EQ(reader.policies.size(), 1u);
 }
 
-TEST_P(Writer, RestoresSignedRecordUnlessSuperseded)
+TEST_P(PolicyWriter, RestoresSignedRecordUnlessSuperseded)
 {
     Authority issuer(url);
     struct sl_policy old = issuer.sign("member/n1", SL_POLICY_ALLOW, 3);
@@ -149,7 +149,7 @@ TEST_P(Writer, RestoresSignedRecordUnlessSuperseded)
     EXPECT_EQ(reader.policies[0].operation, SL_POLICY_REVOKE);
 }
 
-TEST_P(Writer, OverwritesForgedRecordAndIgnoresItsRevision)
+TEST_P(PolicyWriter, OverwritesForgedRecordAndIgnoresItsRevision)
 {
     Authority issuer(url);
     issuer.revoke("n2");
@@ -162,7 +162,7 @@ TEST_P(Writer, OverwritesForgedRecordAndIgnoresItsRevision)
     EXPECT_TRUE(reader.await_revision(good.revision));
 }
 
-TEST_P(Writer, RejectsImplausibleRevisionJump)
+TEST_P(PolicyWriter, RejectsImplausibleRevisionJump)
 {
     Authority issuer(url);
     issuer.revoke("n2");
@@ -174,13 +174,13 @@ TEST_P(Writer, RejectsImplausibleRevisionJump)
         << issuer.writer.errbuf;
 }
 
-INSTANTIATE_TEST_SUITE_P(Stores, Writer, testing::Values(FILE_STORE, ETCD_STORE),
+INSTANTIATE_TEST_SUITE_P(Stores, PolicyWriter, testing::Values(FILE_STORE, ETCD_STORE),
                          [](const auto &kind) {
                              return kind.param == FILE_STORE ? "File" : "Etcd";
                          });
 
-/* In etcd each cluster has keys of its own. */
-TEST(WriterErrors, RejectsFileOfAnotherCluster)
+/* Applies only to file stores: in etcd, each cluster has its own key prefix. */
+TEST(PolicyWriterErrors, RejectsFileOfAnotherCluster)
 {
     TempDirectory directory;
     Authority issuer("file:" + directory.path + "/facts.json"), mistaken = issuer;
@@ -189,7 +189,7 @@ TEST(WriterErrors, RejectsFileOfAnotherCluster)
     expect_refusal(mistaken, "member/n1");
 }
 
-TEST(WriterErrors, RemovesStaleTemporaryFile)
+TEST(PolicyWriterErrors, RemovesStaleTemporaryFile)
 {
     TempDirectory directory;
     Authority issuer("file:" + directory.path + "/facts.json");
@@ -200,7 +200,7 @@ TEST(WriterErrors, RemovesStaleTemporaryFile)
 }
 
 /* An etcd call times out after 3 s unless the writer's timeout is longer. */
-TEST(WriterErrors, WaitsForHungServerUntilTimeout)
+TEST(PolicyWriterErrors, WaitsForHungServerUntilTimeout)
 {
     if (!has_etcd())
         GTEST_SKIP() << "etcd is not installed";
@@ -217,7 +217,7 @@ TEST(WriterErrors, WaitsForHungServerUntilTimeout)
     waker.join();
 }
 
-TEST(Revision, IsMaxOfTimeAndPreviousPlusOne)
+TEST(PolicyRevision, IsMaxOfTimeAndPreviousPlusOne)
 {
     const uint64_t now_s = 1800000000;
     EXPECT_EQ(sl_revision_next(0, now_s), now_s);
@@ -227,7 +227,7 @@ TEST(Revision, IsMaxOfTimeAndPreviousPlusOne)
     EXPECT_EQ(sl_revision_next(now_s + 9, now_s), now_s + 10);
 }
 
-TEST(Revision, RejectsImplausibleClock)
+TEST(PolicyRevision, RejectsImplausibleClock)
 {
     EXPECT_EQ(sl_revision_next(7, 1000), 0u);
     EXPECT_EQ(sl_revision_next(7, UINT32_MAX + 1ull), 0u);
@@ -235,7 +235,7 @@ TEST(Revision, RejectsImplausibleClock)
 }
 
 /* The writer retries, because the answer to a successful write may be lost. */
-TEST(WriterErrors, RejectedWriteIsRetriedOnce)
+TEST(PolicyWriterErrors, RejectedWriteIsRetriedOnce)
 {
     if (!has_etcd())
         GTEST_SKIP() << "etcd is not installed";
@@ -252,7 +252,7 @@ TEST(WriterErrors, RejectedWriteIsRetriedOnce)
     EXPECT_EQ(proxy.count_requests("POST /v3/kv/txn "), 4); /* each reads before it writes */
 }
 
-TEST(WriterErrors, MessageStatesCause)
+TEST(PolicyWriterErrors, MessageStatesCause)
 {
     TempDirectory directory;
     std::string path = directory.path + "/facts.json";

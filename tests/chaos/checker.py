@@ -74,19 +74,19 @@ class Checker:
                 self.reported.add((rule, text))
                 self.log(f"  violation of {rule}: {text}")
 
-    def is_excused(self, violation):
+    def is_exempt(self, violation):
         rule = RULES[violation.rule]
         return rule.timing and rule.kind != "snapshot" and any(
             -stall["seconds"] - STALL_RECORD_DELAY_S <= violation.time - stall["t"] <= STALL_EFFECT_S for stall in self.stalls)
 
     def failed_rules(self):
-        return {violation.rule for violation in self.violations if not self.is_excused(violation)}
+        return {violation.rule for violation in self.violations if not self.is_exempt(violation)}
 
     def report(self):
         """Print a summary, and return the exit status."""
         self.log(", ".join(f"{self.counts[kind]} {kind}s" for kind in ("round", "fault", "start", "operation", "stall")))
-        if excused := {violation.rule for violation in self.violations if self.is_excused(violation)}:
-            self.log(f"excused by stalls of the machine: {', '.join(sorted(excused))}")
+        if exempt := {violation.rule for violation in self.violations if self.is_exempt(violation)}:
+            self.log(f"excused by stalls of the machine: {', '.join(sorted(exempt))}")
         failed = self.failed_rules()
         self.log(f"FAILED: {', '.join(sorted(failed))}" if failed else "passed")
         return 1 if failed else 0

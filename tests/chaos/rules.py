@@ -24,7 +24,7 @@ HOST_FINDINGS = {"overload", "clock-sync", "clock-source", "kernel-drops", "arp-
 
 class Rule(NamedTuple):
     check: Callable
-    kind: str  # of the records that it checks
+    kind: str  # the record kind that the rule checks
     timing: bool  # whether a starved machine can violate it
 
 

@@ -99,8 +99,8 @@ class Kube(unittest.TestCase):
         self.third_machines, self.rounds = iter(third_machines), threading.Semaphore(0)
         Servers.test, self.n3, self.statuses, self.writes = self, n3, list(statuses), queue.Queue()
         (account / "token").write_text("first")
-        places = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "443", "POD_NAMESPACE": "own"}
-        process = self.enterContext(subprocess.Popen([KUBE, "--node=n1", f"--service-account-dir={account}", *options], env=places,
+        environment = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "443", "POD_NAMESPACE": "own"}
+        process = self.enterContext(subprocess.Popen([KUBE, "--node=n1", f"--service-account-dir={account}", *options], env=environment,
                                                      stderr=subprocess.PIPE, text=True))
         self.addCleanup(process.kill)
         return process
@@ -146,7 +146,7 @@ class Kube(unittest.TestCase):
             self.assertIn(name, get("/metrics")[1])
 
     def prune(self, name):
-        """Plays a daemon with one dead member for one scan. Returns the names that the sidecar removes."""
+        """Emulates a daemon with one dead member for one scan. Returns the names that the sidecar removes."""
         path = f"{self.enterContext(tempfile.TemporaryDirectory())}/socket"
         server = self.enterContext(socket.create_server(path, family=socket.AF_UNIX))
         server.settimeout(60)
@@ -218,7 +218,7 @@ class Kube(unittest.TestCase):
             time.sleep(0.05)
         self.assertIn("name = n1\nzone = default\n", text)
 
-    def test_the_web_server_ends_on_sigterm_as_process_1(self):
+    def test_the_web_server_exits_on_sigterm_as_pid_1(self):
         parent = subprocess.Popen(["unshare", "--pid", "--kill-child", WEB, f"--listen={account}/web"])
         self.addCleanup(parent.kill)
         while not (account / "web").exists():

@@ -167,7 +167,7 @@ class Page(unittest.TestCase):
         wait_for("the Node has an Event", lambda: "StarlingNodeDead" in kubectl("describe node n3"))
         self.assertEqual(ready_of(items("nodes")[2])["status"], "True")
         wait_for("the copy on n3 is not ready", lambda: ready_of(pod_on("n3", "starling-kube"))["status"] == "False")
-        self.assertIn("node/n3", cluster.follow_page("Monitor the controller"))
+        self.assertIn("node/n3", cluster.run_doc_commands("Monitor the controller"))
         kube.lab("on", "3")
         wait_for("its kubelet runs again", lambda: cluster.shell("curl -skm 5 https://192.0.2.13:10250/healthz", check=False))
 
@@ -197,41 +197,41 @@ class Faults(unittest.TestCase):
         time.sleep(10)
         os.kill(pid, signal.SIGCONT)
 
-    def test_a_crash_of_starling_removes_nothing(self):
+    def test_a_crash_of_starling_removes_no_endpoints(self):
         with self.second_opinion_objects():
             for _ in range(2):  # the kubelet delays only the second restart long enough for a death
                 cluster.await_members()
                 os.kill(pid_of("n2", "starlingd"), signal.SIGKILL)
 
-    def test_a_hang_of_starling_removes_nothing(self):
+    def test_a_hang_of_starling_removes_no_endpoints(self):
         with self.second_opinion_objects():
             self.pause(pid_of("n2", "starlingd"))
 
-    def test_a_loss_of_udp_removes_nothing(self):
+    def test_a_loss_of_udp_removes_no_endpoints(self):
         with self.second_opinion_objects():
             cluster.shell("nft 'table bridge cut { chain forward { type filter hook forward priority 0; "
                           "iifname n2 udp dport 7947 drop; oifname n2 udp dport 7947 drop; }; }'; "
                           "sleep 10; nft delete table bridge cut")
 
-    def test_a_stall_of_etcd_removes_nothing(self):
+    def test_a_stall_of_etcd_removes_no_endpoints(self):
         with self.no_endpoint_is_removed():
             self.pause(pid_of("cp", "etcd"))
 
-    def test_a_kubelet_restart_removes_nothing(self):
+    def test_a_kubelet_restart_removes_no_endpoints(self):
         """The member has left meanwhile, so the controller is probing the kubelet's port."""
         with self.no_endpoint_is_removed():
             kubelet = pid_of("n2", "kubelet")
             begin_shutdown("n2")
             os.kill(kubelet, signal.SIGKILL)
 
-    def test_a_change_of_the_key_removes_nothing(self):
+    def test_a_change_of_the_key_removes_no_endpoints(self):
         before = items("secrets --field-selector type=Opaque")[0]["data"]
         with self.no_endpoint_is_removed():
-            cluster.follow_page("Rotate the cluster key")
+            cluster.run_doc_commands("Rotate the cluster key")
         self.assertNotEqual(items("secrets --field-selector type=Opaque")[0]["data"], before)
         self.assertFalse((cluster.directory / "new.keys").exists())
 
-    def test_an_update_removes_nothing_and_includes_a_tainted_machine(self):
+    def test_an_update_removes_no_endpoints_and_includes_a_tainted_machine(self):
         kubectl("taint node n2 example:NoSchedule")
         with self.no_endpoint_is_removed():
             started = time.monotonic()
@@ -256,7 +256,7 @@ class Faults(unittest.TestCase):
         kubectl("create secret generic other --from-file keys=other")
         self.addCleanup(cluster.shell, "rm other; kubectl -n starling delete secret other")
         self.addCleanup(upgrade, "--set existingSecret=starling-keys --wait")
-        cluster.cut_power()
+        cluster.power_off_node()
         wait_for("its pod is marked", lambda: ready_of(pod_on("n3"))["status"] == "False")
         old_pod = name_of(pod_on("n3"))
         for _ in range(2):  # A retry must not raise the limit.
@@ -276,13 +276,13 @@ class Faults(unittest.TestCase):
         upgrade("--set image.tag= --wait")
 
     def test_an_update_proceeds_past_a_dead_node(self):
-        cluster.cut_power()
+        cluster.power_off_node()
         wait_for("its pod is marked", lambda: ready_of(pod_on("n3"))["status"] == "False")
         upgrade("--set podLabels.release=next,controller.podLabels.release=next")
         ready = """get pods -l release=next -o jsonpath='{..conditions[?(@.type=="Ready")].status}'"""
         wait_for("both live Nodes run both new pods", lambda: kubectl(ready).count("True") == 4)
         cluster.restore_power()
-        cluster.follow_page("Upgrade")
+        cluster.run_doc_commands("Upgrade")
 
     def test_chart_of_a_later_release_brings_its_image(self):
         cluster.shell("helm package scripts/chart --version 9.9.9 --app-version 9.9.9")
@@ -340,7 +340,7 @@ class Faults(unittest.TestCase):
         self.setUp()
         kubectl("delete pods -n default --all")  # Kubernetes may have moved the pods of the deleted Node.
 
-    def test_pods_come_back_after_a_wrong_verdict(self):
+    def test_pods_come_back_after_a_false_positive(self):
         cluster.shell("ip link set n2 down")
         cluster.await_endpoints(kube.PODS - 2)
         cluster.shell("ip link set n2 up")
@@ -348,17 +348,17 @@ class Faults(unittest.TestCase):
         cluster.await_endpoints()
         log(f"pods are back {time.monotonic() - started:.1f} s after the cable")
 
-    def test_power_is_lost_five_times(self):
+    def test_power_loss_is_detected_five_times_in_a_row(self):
         times = []
         for _ in range(5):
-            started, seconds = cluster.cut_power()
+            started, seconds = cluster.power_off_node()
             times.append(round(seconds, 2))
             cluster.restore_power()
             self.setUp()
             time.sleep(max(0, started + seconds + REST_S - time.monotonic()))
         log(f"power loss: {times} s, median {statistics.median(times)} s")
 
-    def test_power_is_lost_with_110_pods(self):
+    def test_power_loss_is_handled_on_node_with_110_pods(self):
         """106 of them have no containers. The kubelet is stopped, so that it does not correct their status."""
         pods = [{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": f"empty-{i}", "labels": {"app": "web", "empty": ""}},
                  "spec": {"nodeName": "n3", "containers": [{"name": "none", "image": "none"}]},
@@ -368,7 +368,7 @@ class Faults(unittest.TestCase):
         for verb in "create", "apply --server-side --force-conflicts --subresource status":
             kubectl(f"-n default {verb} -f -", input="".join(map(json.dumps, pods)))
         cluster.await_endpoints(kube.PODS + len(pods))
-        log(f"power loss with 110 pods: {cluster.cut_power()[1]:.2f} s")
+        log(f"power loss with 110 pods: {cluster.power_off_node()[1]:.2f} s")
         kubectl("delete --raw '/api/v1/namespaces/default/pods?labelSelector=empty&gracePeriodSeconds=0'")
         cluster.restore_power()
 
@@ -377,7 +377,7 @@ class Faults(unittest.TestCase):
         for _ in range(3):
             time.sleep(REST_S)
             begin_shutdown("n3")
-            times.append(round(cluster.cut_power()[1], 2))
+            times.append(round(cluster.power_off_node()[1], 2))
             cluster.restore_power()
             self.setUp()
         log(f"shutdown: {times} s, median {statistics.median(times)} s")
@@ -390,7 +390,7 @@ class Faults(unittest.TestCase):
             cluster.shell("ip link set n2 up; ip link set n3 up")
 
     # Tests run in alphabetical order, and this one must be last.
-    def test_uninstall_removes_nothing_and_the_chart_works_on_a_single_node(self):
+    def test_uninstall_removes_no_endpoints_and_the_chart_works_on_a_single_node(self):
         first = len(cluster.history) - 1
         kubectl("label node n1 only=this")
         cluster.shell("helm uninstall starling -n starling --wait --cascade foreground; "
@@ -412,7 +412,7 @@ with kube.Cluster(sys.argv.pop(1)) as cluster:
     has_passed = False
     try:
         cluster.start()
-        print(cluster.follow_page("Install"), flush=True)
+        print(cluster.run_doc_commands("Install"), flush=True)
         cluster.await_members()
         has_passed = unittest.main(exit=False, verbosity=2).result.wasSuccessful()
     finally:

@@ -37,7 +37,7 @@ echo up
 exec cat
 """
 
-# The other pages begin with the cluster that this one makes.
+# Every other page starts from the cluster that this page creates.
 FIRST_PAGE = ROOT / "docs/quickstart.md"
 
 

@@ -15,7 +15,7 @@ namespace bench_test
 {
 struct Outcome {
     int code;
-    std::string output; /* stderr too */
+    std::string output; /* stdout and stderr */
 };
 
 inline Outcome shell(const std::string &command)

@@ -28,8 +28,8 @@ TEST_P(BenchCase, RunsWithoutDrops)
 }
 
 INSTANTIATE_TEST_SUITE_P(All, BenchCase,
-                         testing::Values("ping-ack", "stale-updates", "novel-updates",
-                                         "state-stale", "state-novel", "sync", "mixed"),
+                         testing::Values("ping-ack", "stale-updates", "new-updates", "state-stale",
+                                         "state-new", "sync", "mixed"),
                          [](const auto &info) {
                              std::string name;
                              for (const char *c = info.param; *c != '\0'; c++)
@@ -93,7 +93,7 @@ TEST(Bench, EncryptsUnlessCipherSuiteIsNone)
     for (const char *more : {"", " --ipv6"}) {
         Outcome run = bench("packet --repetitions 1 --cipher none" + QUICK + more);
         EXPECT_TRUE(has(run, "\"suite\":\"none\"")) << run.output;
-        EXPECT_GT(number(run, "ratio_to_floor"), 0) << run.output;
+        EXPECT_GT(number(run, "ratio_to_baseline"), 0) << run.output;
         EXPECT_EQ(number(run, "drops"), 0) << run.output;
     }
 }

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-/* EAL's --lcores; a test that launches workers defines more before it includes this. */
+/* EAL's --lcores value. Tests that launch workers override it before including this header. */
 #ifndef SL_TEST_LCORES
 #define SL_TEST_LCORES "0@0"
 #endif

@@ -101,7 +101,7 @@ inline Bytes pseudo(const Ip &ip, size_t length)
            Bytes{0, (uint8_t)ip.proto};
 }
 
-/* UDP or ICMPv6 with its checksum at `at` filled in. */
+/* Returns a UDP or ICMPv6 message with its checksum stored at offset `at`. */
 inline Bytes summed(const Ip &ip, Bytes body, size_t at)
 {
     set16(body, at, 0);

@@ -22,7 +22,7 @@ class Telemetry : public testing::Test
   protected:
     using Json = std::unique_ptr<json_t, decltype(&json_decref)>;
 
-    // EAL starts once in a process, and so does its socket.
+    // EAL and its telemetry socket can be initialized only once per process.
     Telemetry()
     {
         char program[] = "test", no_huge[] = "--no-huge", no_conf[] = "--no-shconf",
@@ -70,7 +70,7 @@ class Telemetry : public testing::Test
     int client_;
 };
 
-TEST_F(Telemetry, PaginatesLongNamesAndReturnsNullAfterClose)
+TEST_F(Telemetry, MemberListWithLongNamesIsPaginatedAndQueriesReturnNullAfterClose)
 {
     constexpr size_t MEMBERS = 100;
     for (size_t i = 0; i < MEMBERS; i++) {

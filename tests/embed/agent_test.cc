@@ -311,7 +311,7 @@ TEST(Agent, JoinFailsWhileSigningNodeHasOnlyUnsignedPeers)
     EXPECT_NE(sl_pool_pick_id(pool, 1), 0u);
 }
 
-TEST(Agent, UnsignedNodeJoinsOnlyIfSignersAcceptIt)
+TEST(Agent, UnsignedNodeJoinsSigningClusterOnlyInPermissiveMode)
 {
     for (const bool is_permissive : {false, true}) {
         Agent a("a"), b("b");

@@ -22,7 +22,7 @@ TEST(EmbeddedCalls, EventCallbackCanDestroyNode)
         last = type;
         a.options.event = [](void *context, const struct sl_node_event *event) {
             Host *host = static_cast<Host *>(context);
-            ASSERT_NE(nullptr, host->node) << "an event after the end";
+            ASSERT_NE(nullptr, host->node) << "event delivered after destroy";
             if (event->type != last)
                 return;
             EXPECT_EQ(0, sl_node_send_event(host->node, 0, "one more event", "", 0));

@@ -14,7 +14,7 @@
 
 namespace owner_test
 {
-class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_owner_quorum>
+class CertificateExpiry : public VipLease, public testing::WithParamInterface<sl_owner_quorum>
 {
   protected:
     static constexpr uint32_t START_S = 1800000000, SHORT_S = 7, YEAR_S = 365 * 86400;

@@ -21,7 +21,7 @@ TEST(EmbeddedClock, EventsCarryUnixTime)
 }
 
 /* This happens if both come from CLOCK_REALTIME and the Unix time is read first. */
-TEST(EmbeddedClock, MonotonicTimeMayExceedUnixTime)
+TEST(EmbeddedClock, KeyTtlWorksIfMonotonicTimeExceedsUnixTime)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -49,7 +49,7 @@ TEST(EmbeddedClock, IgnoresBackwardStep)
     network.Run(1000);
     EXPECT_EQ(-ENOENT, sl_node_get_number(node, id, "load", &load));
     sl_node_poll(node, network.now_ns - 900 * MS);
-    EXPECT_EQ(-ENOENT, sl_node_get_number(node, id, "load", &load)) << "its time is still over";
+    EXPECT_EQ(-ENOENT, sl_node_get_number(node, id, "load", &load)) << "the key must stay expired";
 }
 
 TEST(EmbeddedClock, PauseBelowMaxPauseIsNotFatal)

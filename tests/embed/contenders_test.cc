@@ -9,7 +9,7 @@ using namespace owner_test;
 namespace
 {
 
-class Contenders : public Owner
+class VipContention : public VipLease
 {
   protected:
     void SetBlocker(Member &member, sl_owner_reason reason, bool is_present)
@@ -50,7 +50,7 @@ class Contenders : public Owner
     Member f{network, 'f'}, g{network, 'g'};
 };
 
-TEST_F(Contenders, CandidatesWithDisjointVoterListsStillElectOneOwner)
+TEST_F(VipContention, CandidatesWithDisjointVoterListsStillElectOneOwner)
 {
     StartWithDisjointVoters();
     EXPECT_EQ(Run(3000), 0u);
@@ -60,7 +60,7 @@ TEST_F(Contenders, CandidatesWithDisjointVoterListsStillElectOneOwner)
     Until([&] { return other.Serves(); });
 }
 
-TEST_F(Contenders, OneOfTwoOwnersYieldsAfterPartition)
+TEST_F(VipContention, OneOfTwoOwnersYieldsAfterPartition)
 {
     StartWithDisjointVoters();
     network.blocked_links = {{&d, &e}, {&e, &d}};
@@ -71,7 +71,7 @@ TEST_F(Contenders, OneOfTwoOwnersYieldsAfterPartition)
     EXPECT_EQ(Run(2000), 0u);
 }
 
-TEST_F(Contenders, FailoverWorksWithAllVotersDownIfQuorumIsOptional)
+TEST_F(VipContention, FailoverWorksWithAllVotersDownIfQuorumIsOptional)
 {
     MakeQuorumOptional();
     Form();
@@ -82,18 +82,18 @@ TEST_F(Contenders, FailoverWorksWithAllVotersDownIfQuorumIsOptional)
     EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 400));
 }
 
-TEST_F(Contenders, GrantFromUnconfiguredMemberIsIgnored)
+TEST_F(VipContention, GrantFromUnconfiguredMemberIsIgnored)
 {
     Form();
     const sl_lease *lease = d.node->engine->lease;
     const sl_grant grant = {
         lease->instance_id, lease->number, 1, 0, 0, {}, {}, 1, {UINT8_MAX}, {}, {}};
     uint8_t record[SL_GRANT_BYTES_MAX];
-    InjectRecord(d, f, record, sl_grant_write(record, &grant));
+    InjectRecord(d, f, record, sl_grant_record_write(record, &grant));
     EXPECT_EQ(Run(500), 0u);
 }
 
-TEST_F(Contenders, OwnerKeepsServingIfVotersReloadVoterListFirst)
+TEST_F(VipContention, OwnerKeepsServingIfVotersReloadVoterListFirst)
 {
     Form();
     for (Member *member : {&a, &b, &c, &e, &d}) {
@@ -102,7 +102,7 @@ TEST_F(Contenders, OwnerKeepsServingIfVotersReloadVoterListFirst)
     }
 }
 
-TEST_F(Contenders, VoterListChangeIsRefusedIfNewListHasNoLiveQuorum)
+TEST_F(VipContention, VoterListChangeIsRefusedIfNewListHasNoLiveQuorum)
 {
     Form();
     c.Kill();
@@ -112,7 +112,7 @@ TEST_F(Contenders, VoterListChangeIsRefusedIfNewListHasNoLiveQuorum)
     EXPECT_EQ(Run(1000), 0u);
 }
 
-TEST_F(Contenders, VoterChangeIgnoresRepliesToEarlierAttempt)
+TEST_F(VipContention, VoterListChangeDoesNotCountRepliesToEarlierAttempt)
 {
     Form();
     const sl_owner_voters next = List(2, "abcf");
@@ -126,7 +126,7 @@ TEST_F(Contenders, VoterChangeIgnoresRepliesToEarlierAttempt)
     EXPECT_EQ(Reload(e, next), -EHOSTUNREACH);
 }
 
-TEST_F(Contenders, DeadVoterCanBeReplacedOnlyOnceReplacementIsRunning)
+TEST_F(VipContention, DeadVoterCanBeReplacedOnlyOnceReplacementIsRunning)
 {
     Form();
     c.Kill();
@@ -143,12 +143,12 @@ TEST_F(Contenders, DeadVoterCanBeReplacedOnlyOnceReplacementIsRunning)
     EXPECT_EQ(Run(1000), 0u);
 }
 
-TEST_F(Contenders, LastOwnerResumesAfterNetworkOutage)
+TEST_F(VipContention, LastOwnerResumesAfterNetworkOutage)
 {
     ExpectOwnerSurvivesOutages();
 }
 
-TEST_F(Contenders, OwnerKeepsVipAfterNetworkOutageIfQuorumIsOptional)
+TEST_F(VipContention, OwnerKeepsVipAfterNetworkOutageIfQuorumIsOptional)
 {
     MakeQuorumOptional();
     for (Member *member : all)
@@ -156,7 +156,7 @@ TEST_F(Contenders, OwnerKeepsVipAfterNetworkOutageIfQuorumIsOptional)
     ExpectOwnerSurvivesOutages();
 }
 
-TEST_F(Contenders, ConflictingPrioritiesDoNotPreemptForever)
+TEST_F(VipContention, ConflictingPrioritiesDoNotPreemptForever)
 {
     d.group.preempt_delay_ns = e.group.preempt_delay_ns = 20 * MS;
     e.group.candidates[1].priority = 300;
@@ -168,7 +168,7 @@ TEST_F(Contenders, ConflictingPrioritiesDoNotPreemptForever)
     EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), acquisitions);
 }
 
-TEST_F(Contenders, GatewayFailureMovesVipOnlyToHealthyCandidate)
+TEST_F(VipContention, GatewayFailureMovesVipOnlyToHealthyCandidate)
 {
     Form();
     SetBlocker(e, SL_OWNER_NO_GATEWAY, true);
@@ -181,7 +181,7 @@ TEST_F(Contenders, GatewayFailureMovesVipOnlyToHealthyCandidate)
     Until([&] { return d.Serves(); });
 }
 
-TEST_F(Contenders, OperatorCanMoveVipBetweenImpairedCandidates)
+TEST_F(VipContention, OperatorCanMoveVipBetweenImpairedCandidates)
 {
     Form();
     SetBlocker(e, SL_OWNER_NO_PLANE, true);
@@ -194,7 +194,7 @@ TEST_F(Contenders, OperatorCanMoveVipBetweenImpairedCandidates)
     }
 }
 
-TEST_F(Contenders, OwnerReportsEligibleStandbys)
+TEST_F(VipContention, OwnerReportsEligibleStandbys)
 {
     Form();
     for (sl_owner_reason reason : {SL_OWNER_CHECK_FAILED, SL_OWNER_NO_PLANE}) {
@@ -213,12 +213,12 @@ TEST(GrantRecord, ExcessiveRoleCountIsMalformed)
     sl_grant grant = {};
     uint8_t record[SL_GRANT_BYTES_MAX] = {};
     grant.role_count = 1;
-    sl_grant_write(record, &grant);
+    sl_grant_record_write(record, &grant);
     for (uint32_t count : {SL_OWNER_GROUPS_MAX, SL_OWNER_GROUPS_MAX + 1, UINT8_MAX}) {
         record[SL_GRANT_BYTES] = (uint8_t)count;
-        EXPECT_EQ(sl_grant_read(record, SL_GRANT_BYTES + 1 + count, &grant),
+        EXPECT_EQ(sl_grant_record_read(record, SL_GRANT_BYTES + 1 + count, &grant),
                   count == SL_OWNER_GROUPS_MAX);
-        EXPECT_FALSE(sl_grant_read(record, SL_GRANT_BYTES + count, &grant));
+        EXPECT_FALSE(sl_grant_record_read(record, SL_GRANT_BYTES + count, &grant));
     }
 }
 

@@ -16,7 +16,7 @@ static uint64_t Counter(const Host &host, const std::string &name, const std::st
     return 0;
 }
 
-TEST(EmbeddedCounters, ReportDropsProbesAndKeys)
+TEST(EmbeddedCounters, IncludeDropsProbesAndInstalledKeys)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), clear(network, "c", 3);

@@ -16,7 +16,7 @@ namespace owner_test
 {
 using Bytes = std::vector<uint8_t>;
 
-class CpuBudget : public Owner
+class CpuBudget : public VipLease
 {
   protected:
     static constexpr uint64_t LATER_S = 1800000100;
@@ -56,7 +56,7 @@ class CpuBudget : public Owner
         header.unsettled = 1;
         sl_header_write(frame, &header);
         sl_header_set_counter(frame, 0, 1);
-        const uint8_t kind = type == SL_FRAME_STATE_REQUEST ? SL_STORE_SOFT : SL_STORE_MEMBERS;
+        const uint8_t kind = type == SL_FRAME_STATE_REQUEST ? SL_STORE_KV : SL_STORE_MEMBERS;
         const sl_sync_body body = {0, UINT64_MAX, 7, 1, 0, kind};
         sl_sync_body_write(frame, &body);
         const uint32_t at = sl_frame_records_offset(type);
@@ -121,14 +121,14 @@ class CpuBudget : public Owner
         return Forge(Record(SL_RECORD_LEFT, 20, {IdOf("b"), sl_word(LATER_S, 0, SL_LEFT)}));
     }
 
-    Bytes AskRecord(uint64_t instance, uint32_t groups, bool overlap = false) const
+    Bytes VoteRequestRecord(uint64_t instance, uint32_t groups, bool overlap = false) const
     {
         sl_ask ask = {IdOf("a"), instance,    1, 1, 4000, engine->lease->voters_hash,
                       {},        {groups, {}}};
         for (uint32_t i = 0; i < groups; i++)
             ask.groups.all[i] = {(uint32_t)instance * 100 + i, overlap ? 1000 : 1000 + i, 0};
         Bytes record(SL_FRAME_BYTES);
-        record.resize(sl_ask_write(record.data(), &ask));
+        record.resize(sl_ask_record_write(record.data(), &ask));
         return record;
     }
 
@@ -145,7 +145,10 @@ class CpuBudget : public Owner
             EXPECT_TRUE(a.Sees(*member) && member->Sees(a));
     }
 
-    /* The modeled share of a core that a flood of bad signatures takes, with its first burst. */
+    /*
+     * Returns the modeled CPU percentage spent on a flood of bad signatures, including the initial
+     * burst.
+     */
     uint64_t VerifyPercent(const std::function<void(uint32_t)> &send)
     {
         const uint64_t &count = a.node->own->trust->check.verified_count, before = count;
@@ -218,7 +221,7 @@ TEST_F(CpuBudget, FloodsOfSyncAndItemRequestsAreThrottled)
 {
     FormUnlimited(false);
     Bytes want = Record(SL_RECORD_WANT_ITEMS, SL_HAVES_HEAD + SL_HAVE_BYTES);
-    want[4] = SL_STORE_SOFT;
+    want[4] = SL_STORE_KV;
     for (uint32_t n = 0; n < 5000; n++)
         Inject(IdOf("c"), c.endpoint, want);
     EXPECT_GT(engine->counters.drops[SL_DROP_CPU_BUDGET], 0u);
@@ -237,7 +240,7 @@ TEST_F(CpuBudget, VoteRequestFloodDoesNotBlockLeaseRenewals)
         {&d, &c}); /* The owner now needs every vote from the flooded voter. */
     const unsigned before = a.grants;
     for (uint32_t n = 0; n < 10000; n++) {
-        Inject(IdOf("j"), joiner.endpoint, AskRecord(1 + n % 4, SL_OWNER_GROUPS_MAX));
+        Inject(IdOf("j"), joiner.endpoint, VoteRequestRecord(1 + n % 4, SL_OWNER_GROUPS_MAX));
         ASSERT_EQ(Run(n % 10 == 0), 0u);
     }
     EXPECT_LT(a.grants - before, 700u);
@@ -249,9 +252,9 @@ TEST_F(CpuBudget, VoteRequestWithOverlappingVipGroupsGetsNoReply)
 {
     FormUnlimited(false);
     const unsigned before = a.grants;
-    Inject(IdOf("c"), c.endpoint, AskRecord(1, 2, true));
+    Inject(IdOf("c"), c.endpoint, VoteRequestRecord(1, 2, true));
     EXPECT_EQ(a.grants, before);
-    Inject(IdOf("c"), c.endpoint, AskRecord(1, 2));
+    Inject(IdOf("c"), c.endpoint, VoteRequestRecord(1, 2));
     EXPECT_EQ(a.grants, before + 1);
 }
 
@@ -460,14 +463,14 @@ TEST_F(RecordCost, PrintsCpuTimePerFrameOfLeaseRecords)
     for (uint32_t instance = 1; instance <= 10;
          instance++) { /* Fill the table with overlapping votes. */
         const Member *from = all[2 + instance % 3];
-        Inject(IdOf(from->name), from->endpoint, AskRecord(instance, SL_OWNER_GROUPS_MAX));
+        Inject(IdOf(from->name), from->endpoint, VoteRequestRecord(instance, SL_OWNER_GROUPS_MAX));
     }
-    Measure("ASK, known", [&](uint32_t) { return AskRecord(2, SL_OWNER_GROUPS_MAX); });
+    Measure("ASK, known", [&](uint32_t) { return VoteRequestRecord(2, SL_OWNER_GROUPS_MAX); });
     Measure("ASK, new", [&](uint32_t n) {
         for (sl_requester &requester : engine->lease->vote_table.requesters)
             requester.until_ns =
                 requester.id == IdOf("e") && requester.instance_id >= 8 ? 0 : requester.until_ns;
-        return AskRecord(100 + n, SL_OWNER_GROUPS_MAX);
+        return VoteRequestRecord(100 + n, SL_OWNER_GROUPS_MAX);
     });
     Measure("GRANT", [&](uint32_t) { return Record(SL_RECORD_GRANT, SL_GRANT_BYTES); });
     Measure("HANDOVER", [&](uint32_t) {

@@ -21,12 +21,12 @@ struct Credentials {
         authority.kind = SL_CREDENTIAL_AUTHORITY;
         const uint8_t seed[SL_PRIVATE_KEY_BYTES] = {99};
         sl_ed25519_key_from_seed(&authority_key, seed);
-        memcpy(authority.key, sl_ed25519_public(&authority_key), sizeof(authority.key));
+        memcpy(authority.key, sl_ed25519_public_key(&authority_key), sizeof(authority.key));
         certificate.kind = SL_CREDENTIAL_CERTIFICATE;
         strcpy(certificate.cluster, "test");
         strcpy(certificate.name, name.c_str());
         strcpy(certificate.zone, "default");
-        memcpy(certificate.key, sl_ed25519_public(&key), sizeof(certificate.key));
+        memcpy(certificate.key, sl_ed25519_public_key(&key), sizeof(certificate.key));
         certificate.certificate.from_s = now_s - 10;
         certificate.certificate.until_s = now_s + valid_s;
         sl_credential_sign(&certificate, &authority_key);

@@ -9,7 +9,7 @@ using namespace owner_test;
 namespace
 {
 
-class Drain : public Owner
+class Drain : public VipLease
 {
   protected:
     int Request(Member &member)

@@ -13,7 +13,7 @@ TEST(EmbeddedEvent, UnknownTypeIsNamedUnknown)
     EXPECT_STREQ("unknown", sl_event_name(UINT32_MAX));
 }
 
-TEST(EmbeddedEvent, ReportsStatusGenerationAndSelf)
+TEST(EmbeddedEvent, DeathEventCarriesGenerationAndOldAndNewStatus)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);

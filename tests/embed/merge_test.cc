@@ -12,7 +12,7 @@
 namespace
 {
 
-class Merge : public LanCluster
+class ClusterMerge : public LanCluster
 {
   protected:
     void EnterMaintenance(int number)
@@ -45,9 +45,9 @@ class Merge : public LanCluster
     const std::string other_key = "AES-128-GCM " + std::string(64, '2') + "\n";
 };
 
-INSTANTIATE_TEST_SUITE_P(Signing, Merge, testing::Bool());
+INSTANTIATE_TEST_SUITE_P(Signing, ClusterMerge, testing::Bool());
 
-TEST_P(Merge, RestartedSeedsRejoinThroughMemberSavedBeforeRestart)
+TEST_P(ClusterMerge, RestartedSeedsRejoinThroughMemberSavedBeforeRestart)
 {
     Form(3, {1, 2});
     Start(1, {1, 2}, {2, 3});
@@ -56,7 +56,7 @@ TEST_P(Merge, RestartedSeedsRejoinThroughMemberSavedBeforeRestart)
     EXPECT_EQ(At(3).Count(SL_EVENT_MEMBER_DEAD, "n1"), 0u);
 }
 
-TEST_P(Merge, ClusterRediscoversSeedsThatRestartDuringMaintenance)
+TEST_P(ClusterMerge, ClusterRediscoversSeedsThatRestartDuringMaintenance)
 {
     Form(5, {1, 2});
     EnterMaintenance(1);
@@ -66,7 +66,7 @@ TEST_P(Merge, ClusterRediscoversSeedsThatRestartDuringMaintenance)
     EXPECT_TRUE(MergesWithin(5000));
 }
 
-TEST_P(Merge, ClusterRediscoversSeedlessMemberThatRestartsDuringMaintenance)
+TEST_P(ClusterMerge, ClusterRediscoversSeedlessMemberThatRestartsDuringMaintenance)
 {
     Form(4, {1});
     EnterMaintenance(4);
@@ -74,7 +74,7 @@ TEST_P(Merge, ClusterRediscoversSeedlessMemberThatRestartsDuringMaintenance)
     EXPECT_TRUE(MergesWithin(5000));
 }
 
-TEST_P(Merge, ClusterDiscoversNewNodeAtAddressOfSeedInMaintenance)
+TEST_P(ClusterMerge, ClusterDiscoversNewNodeAtAddressOfSeedInMaintenance)
 {
     Form(3, {1});
     EnterMaintenance(1);
@@ -85,7 +85,7 @@ TEST_P(Merge, ClusterDiscoversNewNodeAtAddressOfSeedInMaintenance)
     EXPECT_TRUE(MergesWithin(8000));
 }
 
-TEST_P(Merge, MemberThatLeftAndRestartsWithoutSeedsStaysOut)
+TEST_P(ClusterMerge, MemberThatLeftAndRestartsWithoutSeedsStaysOut)
 {
     Form(3, {1});
     Start(2, {1}, {1, 3});
@@ -98,7 +98,7 @@ TEST_P(Merge, MemberThatLeftAndRestartsWithoutSeedsStaysOut)
     EXPECT_EQ(PoolSize(3), 1u);
 }
 
-TEST_P(Merge, StaleSavedMemberListDoesNotBringBackMemberThatLeft)
+TEST_P(ClusterMerge, StaleSavedMemberListDoesNotBringBackMemberThatLeft)
 {
     Form(3, {1});
     At(2).Kill();
@@ -114,7 +114,7 @@ TEST_P(Merge, StaleSavedMemberListDoesNotBringBackMemberThatLeft)
     EXPECT_TRUE(MergesWithin(8000)) << "a seed is always pulled in";
 }
 
-TEST_P(Merge, MemberThatLeftStaysOutEvenIfPeersMissedItsLeave)
+TEST_P(ClusterMerge, MemberThatLeftStaysOutEvenIfPeersMissedItsLeave)
 {
     for (int downtime_ms : {0, 20000}) {
         SCOPED_TRACE(downtime_ms);
@@ -133,7 +133,7 @@ TEST_P(Merge, MemberThatLeftStaysOutEvenIfPeersMissedItsLeave)
     }
 }
 
-TEST_P(Merge, NodeThatLeftCanBeTheSeedOfAnotherNode)
+TEST_P(ClusterMerge, NodeThatLeftCanBeTheSeedOfAnotherNode)
 {
     At(1).has_left = true;
     Start(1, {});
@@ -146,7 +146,7 @@ TEST_P(Merge, NodeThatLeftCanBeTheSeedOfAnotherNode)
     EXPECT_TRUE(MergesWithin(8000));
 }
 
-TEST_P(Merge, LateStartingSeedIsFoundQuicklyEvenIfOnlyOneMemberListsIt)
+TEST_P(ClusterMerge, LateStartingSeedIsFoundQuicklyEvenIfOnlyOneMemberListsIt)
 {
     Form(8, {1});
     Start(9, {1, 10, 11, 12, 13});
@@ -168,7 +168,7 @@ TEST_P(Merge, LateStartingSeedIsFoundQuicklyEvenIfOnlyOneMemberListsIt)
     }
 }
 
-TEST_P(Merge, JoinerEndsBackoffWhenMemberContactsIt)
+TEST_P(ClusterMerge, JoinerEndsBackoffWhenMemberContactsIt)
 {
     for (int wait_ms = 30000; wait_ms < 40000; wait_ms += 3000) {
         SCOPED_TRACE(wait_ms);
@@ -183,7 +183,7 @@ TEST_P(Merge, JoinerEndsBackoffWhenMemberContactsIt)
     }
 }
 
-TEST_P(Merge, MembersOfAllRestoredPoolsAreUsedAsJoinContacts)
+TEST_P(ClusterMerge, MembersOfAllRestoredPoolsAreUsedAsJoinContacts)
 {
     Start(1, {});
     Node &host = At(2);
@@ -203,7 +203,7 @@ TEST_P(Merge, MembersOfAllRestoredPoolsAreUsedAsJoinContacts)
     EXPECT_TRUE(MergesWithin(5000));
 }
 
-TEST_P(Merge, NodeWithDeadSeedsJoinsThroughTheOnlySurvivor)
+TEST_P(ClusterMerge, NodeWithDeadSeedsJoinsThroughTheOnlySurvivor)
 {
     for (int survivor = 3; survivor <= 6; survivor++) {
         SCOPED_TRACE(survivor);
@@ -229,7 +229,7 @@ TEST_P(Merge, NodeWithDeadSeedsJoinsThroughTheOnlySurvivor)
     }
 }
 
-TEST_P(Merge, NodeRejoinsThroughSavedPeerWhenNeitherHasSeeds)
+TEST_P(ClusterMerge, NodeRejoinsThroughSavedPeerWhenNeitherHasSeeds)
 {
     Start(1, {});
     Start(2, {1});
@@ -240,7 +240,7 @@ TEST_P(Merge, NodeRejoinsThroughSavedPeerWhenNeitherHasSeeds)
     EXPECT_TRUE(MergesWithin(2000));
 }
 
-TEST_P(Merge, SeedTriesAllOtherSeedsBeforeStartingNewCluster)
+TEST_P(ClusterMerge, SeedTriesAllOtherSeedsBeforeStartingNewCluster)
 {
     for (int attempt = 0; attempt < 8; attempt++) {
         At(2).Kill();
@@ -252,7 +252,7 @@ TEST_P(Merge, SeedTriesAllOtherSeedsBeforeStartingNewCluster)
     }
 }
 
-TEST_P(Merge, BootstrappedNodeRetriesEverySeedInEachInterval)
+TEST_P(ClusterMerge, BootstrappedNodeRetriesEverySeedInEachInterval)
 {
     Start(1, FirstNodes(SL_SEEDS_MAX));
     EXPECT_EQ(JoinOutcome(1), "bootstrapped");
@@ -262,7 +262,7 @@ TEST_P(Merge, BootstrappedNodeRetriesEverySeedInEachInterval)
     EXPECT_TRUE(MergesWithin(9000));
 }
 
-TEST_P(Merge, BootstrappedNodeRetriesSavedMembersAtMostOncePerSecond)
+TEST_P(ClusterMerge, BootstrappedNodeRetriesSavedMembersAtMostOncePerSecond)
 {
     Start(1, {}, {2});
     EXPECT_EQ(JoinOutcome(1), "bootstrapped");
@@ -274,7 +274,7 @@ TEST_P(Merge, BootstrappedNodeRetriesSavedMembersAtMostOncePerSecond)
     EXPECT_TRUE(MergesWithin(7000));
 }
 
-TEST_P(Merge, SeedWithWrongClusterKeyHasEmptyPoolUntilKeyIsFixed)
+TEST_P(ClusterMerge, SeedWithWrongClusterKeyHasEmptyPoolUntilKeyIsFixed)
 {
     Form(2, {1, 2, 3});
     At(3).options.keys = other_key.c_str();
@@ -289,7 +289,7 @@ TEST_P(Merge, SeedWithWrongClusterKeyHasEmptyPoolUntilKeyIsFixed)
     EXPECT_TRUE(MergesWithin(2000));
 }
 
-TEST_P(Merge, NodeServesAgainAfterSeedWithDifferentClusterKeyStops)
+TEST_P(ClusterMerge, NodeServesAgainAfterSeedWithDifferentClusterKeyStops)
 {
     At(2).options.keys = other_key.c_str();
     Start(1, {1, 2});
@@ -301,7 +301,7 @@ TEST_P(Merge, NodeServesAgainAfterSeedWithDifferentClusterKeyStops)
     EXPECT_EQ(PoolSize(1), 1u);
 }
 
-TEST_P(Merge, KeyMismatchIsIgnoredIfSenderIsNotSeedOrNodeHasSavedPeers)
+TEST_P(ClusterMerge, KeyMismatchIsIgnoredIfSenderIsNotSeedOrNodeHasSavedPeers)
 {
     At(3).options.keys = other_key.c_str();
     Start(1, {1, 3}, {4});
@@ -315,7 +315,7 @@ TEST_P(Merge, KeyMismatchIsIgnoredIfSenderIsNotSeedOrNodeHasSavedPeers)
 class Readmission : public LanCluster
 {
   protected:
-    /* Delivers the authority's decision about n3 to n1. */
+    /* Delivers a signed policy record about n3 to n1. */
     void Decide(uint8_t operation, uint64_t revision)
     {
         const sl_cluster cluster = sl_cluster_from_name("test");

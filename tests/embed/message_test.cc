@@ -21,7 +21,7 @@ int Send(Host &from, uint64_t to_id, size_t bytes)
     return sl_node_send(from.node, 0, to_id, std::string(bytes, 'p').data(), bytes, 0);
 }
 
-/* Sends a record of this length past the sender's checks, under the group key. */
+/* Sends a record of this length with the group key, bypassing the sender's validation. */
 void Forge(Host &from, const Host &to, uint64_t named_id, uint32_t length, uint16_t flags = 0,
            uint8_t topic_bytes = 0, uint64_t generations_ago = 0)
 {
@@ -40,7 +40,7 @@ uint64_t Drops(const Host &host, sl_drop reason)
     return host.node->engine->counters.drops[reason] + host.node->own->counters.drops[reason];
 }
 
-TEST(Message, ReachesOnlyRecipient)
+TEST(DirectMessage, ReachesOnlyRecipient)
 {
     Network network;
     auto hosts = Cluster(network, 3);
@@ -59,7 +59,7 @@ TEST(Message, ReachesOnlyRecipient)
     EXPECT_EQ(Send(a, id, 1), -EHOSTUNREACH);
 }
 
-TEST(Message, ReceiverValidatesLengthSenderAndRecipient)
+TEST(DirectMessage, ReceiverValidatesLengthSenderAndRecipient)
 {
     Network network;
     auto hosts = Cluster(network, 2);
@@ -76,7 +76,7 @@ TEST(Message, ReceiverValidatesLengthSenderAndRecipient)
     EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REJECTED), 2u);
 }
 
-TEST(Message, IsRejectedIfAddressedToEarlierGenerationOfRecipient)
+TEST(DirectMessage, IsRejectedIfAddressedToEarlierGenerationOfRecipient)
 {
     Network network;
     auto hosts = Cluster(network, 2);
@@ -88,7 +88,7 @@ TEST(Message, IsRejectedIfAddressedToEarlierGenerationOfRecipient)
     EXPECT_EQ(Drops(b, SL_DROP_MESSAGE_REJECTED), 1u);
 }
 
-TEST(Message, CannotBeReplayedAfterRestartInSameSecond)
+TEST(DirectMessage, CannotBeReplayedAfterRestartInSameSecond)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -106,7 +106,7 @@ TEST(Message, CannotBeReplayedAfterRestartInSameSecond)
     EXPECT_EQ(b.Count(SL_EVENT_MESSAGE, "a"), 1u) << "a sender waits, and loses nothing";
 }
 
-TEST(Message, IsRejectedIfTopicOrCriticalFlagIsUnknown)
+TEST(DirectMessage, IsRejectedIfTopicOrCriticalFlagIsUnknown)
 {
     Network network;
     auto hosts = Cluster(network, 2);
@@ -123,21 +123,21 @@ TEST(Message, IsRejectedIfTopicOrCriticalFlagIsUnknown)
     EXPECT_EQ(Drops(b, SL_DROP_RECORD_MALFORMED), 2u);
 }
 
-TEST(Message, RequiresValidatedAddress)
+TEST(DirectMessage, SendReturnsEagainUntilRecipientAddressIsValidated)
 {
     Network network;
     auto hosts = Cluster(network, 2);
     Host &a = *hosts[0], c(network, "c", 3);
     network.blocked_links.insert({&c, &a});
     c.Start({hosts[1].get()});
-    EXPECT_EQ(Send(c, IdOf(a), 1), -EAGAIN) << "a joiner does not know who is no member";
+    EXPECT_EQ(Send(c, IdOf(a), 1), -EAGAIN) << "a joining node's member table is incomplete";
     network.Run(2000);
     EXPECT_EQ(Send(a, IdOf(c), 1), -EAGAIN);
     network.blocked_links.clear();
     EXPECT_TRUE(network.Until([&] { return Send(a, IdOf(c), 1) == 0; }));
 }
 
-TEST(Message, RequiresPairKeyWithSigning)
+TEST(DirectMessage, SigningNodeAcceptsMessagesOnlyWithPairKey)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -155,7 +155,7 @@ TEST(Message, RequiresPairKeyWithSigning)
     EXPECT_EQ(a.Count(SL_EVENT_MESSAGE, "b"), sent);
     EXPECT_EQ(Drops(a, SL_DROP_MESSAGE_REJECTED), 1u);
 
-    /* Secrets of other members can displace this one. A frame then goes under the group key. */
+    /* Simulate eviction of the pairwise secret, which forces a fallback to the group key. */
     sl_pairs_wipe(b.node->sealing->node.pairs);
     sl_pair_keys_invalidate(&b.node->sealing->seal.pair_keys);
     ASSERT_EQ(Send(b, IdOf(a), 8), 0);
@@ -168,7 +168,7 @@ TEST(Message, RequiresPairKeyWithSigning)
         EXPECT_EQ(seen.is_sender_verified, seen.type == SL_EVENT_MESSAGE);
 }
 
-TEST(Message, FloodIsRateLimitedAndDoesNotBlockJoin)
+TEST(DirectMessage, FloodIsRateLimitedAndDoesNotBlockJoin)
 {
     Network network;
     auto hosts = Cluster(network, 9);
@@ -195,7 +195,7 @@ TEST(Message, FloodIsRateLimitedAndDoesNotBlockJoin)
     EXPECT_GT(accepted_bytes, 4 * seconds * cap);
 }
 
-TEST(Message, SendingAtDefaultRateLimitLosesNoMessages)
+TEST(DirectMessage, SendingAtDefaultRateLimitLosesNoMessages)
 {
     Network network;
     auto hosts = Cluster(network, 2);
@@ -218,7 +218,7 @@ TEST(Message, SendingAtDefaultRateLimitLosesNoMessages)
     }
 }
 
-TEST(Message, ReceiverLimitsEachSenderSeparately)
+TEST(DirectMessage, ReceiverLimitsEachSenderSeparately)
 {
     Network network;
     auto hosts = Cluster(network, 3);

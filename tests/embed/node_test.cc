@@ -119,7 +119,8 @@ struct AllocatorHost : Host {
         options.release = [](void *context, void *memory) {
             auto &blocks = static_cast<AllocatorHost *>(static_cast<Host *>(context))->blocks;
             ASSERT_EQ(1u, blocks.count(memory));
-            EXPECT_EQ(nullptr, memmem(memory, blocks[memory], KEY, sizeof(KEY))) << "a secret";
+            EXPECT_EQ(nullptr, memmem(memory, blocks[memory], KEY, sizeof(KEY)))
+                << "the key was not wiped";
             blocks.erase(memory);
             free(memory);
         };

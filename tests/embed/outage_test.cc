@@ -66,7 +66,7 @@ TEST_P(Outage, IsolatedNodeFreezesMemberPoolUntilRecovery)
     StartCluster(6);
     EXPECT_FALSE(sl_pool_is_held(pool));
     BlockGossip();
-    EXPECT_GT(Run(500), 0u) << "fast neighbors go down before the node knows that it is cut off";
+    EXPECT_GT(Run(500), 0u) << "fast probes fail before isolation is detected";
     EXPECT_EQ(6u, Run(60000));
     EXPECT_FALSE(balancer.Sees(*backends[0]));
     EXPECT_TRUE(sl_pool_is_held(pool));
@@ -267,7 +267,7 @@ TEST_P(Outage, FatalErrorStopsNodeAndFreezesMemberPool)
     reasons.clear();
     balancer.options.failed = [](void *, const char *reason) { reasons.push_back(reason); };
     StartCluster(2);
-    /* The engine asserts that its time never goes back. */
+    /* Trigger the engine's assertion that time never goes backward. */
     sl_engine_report_stall(balancer.node->engine, UINT64_MAX / 2, SL_STALL_LATE_STEP, 0);
     EXPECT_EQ(UINT64_MAX, sl_node_poll(balancer.node, network.now_ns));
     EXPECT_EQ(-ENOTRECOVERABLE, sl_node_leave(balancer.node, network.now_ns));

@@ -83,10 +83,10 @@ struct Member : Host {
         const uint32_t length = (uint32_t)bytes - SL_HEADER_BYTES;
         sl_ask ask;
         if (options.keys == nullptr && sl_is_lease_record(record, length)) {
-            EXPECT_FALSE(sl_ask_read(record, length, &ask) && Serves() &&
-                         !sl_group_bits_has(&ask.wanted, 0))
+            EXPECT_FALSE(sl_ask_record_read(record, length, &ask) && Serves() &&
+                         !sl_group_bits_test(&ask.wanted, 0))
                 << "the fence must be closed before an ASK gives the group up";
-            grants += sl_grant_read(record, length, &grant);
+            grants += sl_grant_record_read(record, length, &grant);
             lease_frames.push_back({*to, {record - SL_HEADER_BYTES, record + length}});
         }
         Host::Send(frame, bytes, to);
@@ -97,16 +97,16 @@ struct Member : Host {
     sl_owner_group group;
     sl_ownership_config config;
     uint64_t fence_ns = 0;
-    sl_grant grant = {}; /* the last one that it sent */
+    sl_grant grant = {}; /* last GRANT sent */
     unsigned grants = 0;
     struct Sent {
         sl_endpoint to;
         std::vector<uint8_t> bytes;
     };
-    std::vector<Sent> lease_frames; /* all that it sent in the clear */
+    std::vector<Sent> lease_frames; /* unencrypted lease frames sent */
 };
 
-class Owner : public testing::Test
+class VipLease : public testing::Test
 {
   protected:
     void Start()
@@ -158,8 +158,8 @@ class Owner : public testing::Test
     }
 
     /* Inject an ASK from `from` into voter a. Returns whether a grants its vote. */
-    bool InjectAsk(const Member &from, uint64_t instance, uint32_t number, bool is_wanted,
-                   const sl_owner_group &group = Group("other"), bool is_by_group = false)
+    bool InjectVoteRequest(const Member &from, uint64_t instance, uint32_t number, bool is_wanted,
+                           const sl_owner_group &group = Group("other"), bool is_by_group = false)
     {
         sl_ask ask = {
             sl_node_member_id(a.node, "a"), instance, number, 1, 300, 0, {}, {1, {Id(group)}}};
@@ -169,8 +169,8 @@ class Owner : public testing::Test
         if (is_wanted)
             sl_group_bits_add(&ask.wanted, 0);
         a.grant = {};
-        InjectRecord(a, from, record, sl_ask_write(record, &ask), is_by_group);
-        return sl_group_bits_has(&a.grant.granted, 0);
+        InjectRecord(a, from, record, sl_ask_record_write(record, &ask), is_by_group);
+        return sl_group_bits_test(&a.grant.granted, 0);
     }
 
     sl_group_id Id(const sl_owner_group &group) const
@@ -187,7 +187,7 @@ class Owner : public testing::Test
         input->header.type = SL_FRAME_GOSSIP;
         input->header.sender_id = sl_node_member_id(to.node, from.name.c_str());
         input->from = from.endpoint;
-        input->used_group_key = is_by_group;
+        input->used_cluster_key = is_by_group;
         input->reply_credit_bytes = SL_HEADER_BYTES + bytes;
         input->records_bytes = (uint16_t)bytes;
         memcpy(input->records, record, bytes);

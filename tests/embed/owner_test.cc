@@ -4,7 +4,7 @@
 
 namespace owner_test
 {
-TEST_F(Owner, BestCandidateAcquiresAfterVoterStartupDelay)
+TEST_F(VipLease, BestCandidateAcquiresAfterVoterStartupDelay)
 {
     Start();
     Run(3900);
@@ -23,7 +23,7 @@ TEST_F(Owner, BestCandidateAcquiresAfterVoterStartupDelay)
 }
 
 /* With the shortest lease, an owner sends 2^31 ASKs in less than two years. */
-TEST_F(Owner, KeepsLeaseAcrossWraparoundOfRequestNumber)
+TEST_F(VipLease, KeepsLeaseAcrossWraparoundOfRequestNumber)
 {
     Form();
     for (int i = 0; i < 9; i++) {
@@ -33,7 +33,7 @@ TEST_F(Owner, KeepsLeaseAcrossWraparoundOfRequestNumber)
     }
 }
 
-TEST_F(Owner, IsolatedOwnerLosesVipAndReturnsAsStandby)
+TEST_F(VipLease, IsolatedOwnerLosesVipAndReturnsAsStandby)
 {
     Form();
     Isolate(d);
@@ -47,7 +47,7 @@ TEST_F(Owner, IsolatedOwnerLosesVipAndReturnsAsStandby)
     EXPECT_EQ(d.Reason(), "standby");
 }
 
-TEST_F(Owner, ToleratesOneVoterFailureButNotTwo)
+TEST_F(VipLease, ToleratesOneVoterFailureButNotTwo)
 {
     Form();
     b.Kill();
@@ -59,7 +59,7 @@ TEST_F(Owner, ToleratesOneVoterFailureButNotTwo)
     EXPECT_EQ(Run(1000), 1001u);
 }
 
-TEST_F(Owner, HigherPriorityPreemptsAfterDelay)
+TEST_F(VipLease, HigherPriorityPreemptsAfterDelay)
 {
     d.group.preempt_delay_ns = 1000 * MS;
     d.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
@@ -73,7 +73,7 @@ TEST_F(Owner, HigherPriorityPreemptsAfterDelay)
     EXPECT_LE(Until([&] { return d.Serves(); }), 3u);
 }
 
-TEST_F(Owner, LeaseExpiresDuringHostSuspend)
+TEST_F(VipLease, LeaseExpiresDuringHostSuspend)
 {
     Form();
     sl_node *asleep = std::exchange(d.node, nullptr);
@@ -86,7 +86,7 @@ TEST_F(Owner, LeaseExpiresDuringHostSuspend)
     EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip expired");
 }
 
-TEST_F(Owner, VipHandoverTakesOneAndAHalfRoundTrips)
+TEST_F(VipLease, VipHandoverTakesOneAndAHalfRoundTrips)
 {
     Form();
     ASSERT_EQ(sl_owner_hand_over(b.node, network.now_ns, 0, "e"), 0);
@@ -98,7 +98,7 @@ TEST_F(Owner, VipHandoverTakesOneAndAHalfRoundTrips)
     EXPECT_EQ(sl_owner_hand_over(e.node, network.now_ns, 1, "d"), -EINVAL);
 }
 
-TEST_F(Owner, MoveToIneligibleCandidateChangesNothing)
+TEST_F(VipLease, MoveToIneligibleCandidateChangesNothing)
 {
     Form();
     ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_CARRIER, true), 0);
@@ -111,7 +111,7 @@ TEST_F(Owner, MoveToIneligibleCandidateChangesNothing)
     EXPECT_EQ(Run(500), 0u) << "it has no majority";
 }
 
-TEST_F(Owner, HandsOverVipOnFenceFailureMaintenanceOrLeave)
+TEST_F(VipLease, HandsOverVipOnFenceFailureMaintenanceOrLeave)
 {
     Form();
     const uint32_t groups = SL_OWNER_ALL_GROUPS;
@@ -132,7 +132,7 @@ TEST_F(Owner, HandsOverVipOnFenceFailureMaintenanceOrLeave)
     EXPECT_TRUE(e.Serves());
 }
 
-TEST_F(Owner, UnreachableOwnerHandsOverToReachableCandidate)
+TEST_F(VipLease, UnreachableOwnerHandsOverToReachableCandidate)
 {
     Form();
     network.filter = [&](const sl_endpoint &to, const std::vector<uint8_t> &frame) {
@@ -142,7 +142,7 @@ TEST_F(Owner, UnreachableOwnerHandsOverToReachableCandidate)
     Until([&] { return d.Reason() == "unreachable"; });
 }
 
-TEST_F(Owner, CandidateWithWrongKeyCannotAcquireVipEvenIfQuorumIsOptional)
+TEST_F(VipLease, CandidateWithWrongKeyCannotAcquireVipEvenIfQuorumIsOptional)
 {
     const std::string other_key = "AES-128-GCM " + std::string(64, '2') + "\n";
     a.options.keys = KEYS;
@@ -154,7 +154,7 @@ TEST_F(Owner, CandidateWithWrongKeyCannotAcquireVipEvenIfQuorumIsOptional)
     EXPECT_EQ(d.Reason(), "key-mismatch");
 }
 
-TEST_F(Owner, LeavingOwnerRetransmitsLostHandover)
+TEST_F(VipLease, LeavingOwnerRetransmitsLostHandover)
 {
     Form();
     d.node->engine->config.gossip_interval_ns =
@@ -165,11 +165,11 @@ TEST_F(Owner, LeavingOwnerRetransmitsLostHandover)
         [&] { return d.node->engine->lease->repeats == 1 || !d.Last(SL_EVENT_SELF_LEFT).empty(); });
     network.blocked_links.clear();
     gap_ms += Until([&] { return e.Serves(); });
-    EXPECT_LT(gap_ms, 100u) << "the promises would end after 300 ms";
+    EXPECT_LT(gap_ms, 100u) << "the votes would expire after 300 ms";
     Until([&] { return !d.Last(SL_EVENT_SELF_LEFT).empty(); });
 }
 
-TEST_F(Owner, VotersChangeOneAtATimeWithoutOutage)
+TEST_F(VipLease, VotersChangeOneAtATimeWithoutOutage)
 {
     Form();
     EXPECT_EQ(Reload(d, List(1, "cba")), 0);
@@ -177,11 +177,11 @@ TEST_F(Owner, VotersChangeOneAtATimeWithoutOutage)
     EXPECT_EQ(Reload(d, List(3, "abce")), -EINVAL);
     EXPECT_EQ(Reload(d, List(2, "eabc")), 0);
     EXPECT_EQ(Run(5000), 0u);
-    EXPECT_EQ(Reload(d, List(3, "abe")), -EAGAIN) << "the witnesses still accept the first list";
+    EXPECT_EQ(Reload(d, List(3, "abe")), -EAGAIN) << "the voters still accept the first list";
     for (Member *member : {&a, &b, &c})
         EXPECT_EQ(Reload(*member, List(2, "abce")), 0);
     EXPECT_EQ(Run(3000), 0u);
-    EXPECT_EQ(e.Reason(), "standby") << "the witnesses wait for it";
+    EXPECT_EQ(e.Reason(), "standby") << "the voters wait for it";
     EXPECT_EQ(Reload(e, List(2, "abce")), 0);
     EXPECT_EQ(Reload(d, List(3, "abe")), -EAGAIN);
     EXPECT_EQ(Run(5000), 0u);
@@ -191,7 +191,7 @@ TEST_F(Owner, VotersChangeOneAtATimeWithoutOutage)
     EXPECT_EQ(Run(1000), 0u);
 }
 
-TEST_F(Owner, VotersRejectDifferentListWithSameVersion)
+TEST_F(VipLease, VotersRejectDifferentListWithSameVersion)
 {
     d.config.voters = List(1, "abe");
     Start();
@@ -202,7 +202,7 @@ TEST_F(Owner, VotersRejectDifferentListWithSameVersion)
     EXPECT_EQ(sl_owner_set_voters(d.node, network.now_ns, &next), -EAGAIN);
 }
 
-TEST_F(Owner, ReportsMismatchIfDifferingVoterListPreventsQuorum)
+TEST_F(VipLease, ReportsMismatchIfDifferingVoterListPreventsQuorum)
 {
     Form();
     b.Kill();
@@ -213,7 +213,7 @@ TEST_F(Owner, ReportsMismatchIfDifferingVoterListPreventsQuorum)
     EXPECT_EQ(d.Reason(), "voter-mismatch");
 }
 
-TEST_F(Owner, AddingMisconfiguredVoterDoesNotPreventAcquiringVip)
+TEST_F(VipLease, AddingMisconfiguredVoterDoesNotPreventAcquiringVip)
 {
     d.config.voters.version = 5;
     Start();
@@ -229,16 +229,17 @@ TEST_F(Owner, AddingMisconfiguredVoterDoesNotPreventAcquiringVip)
     EXPECT_TRUE(e.Serves());
 }
 
-TEST_F(Owner, LeaseReleaseIsSentThreeTimes)
+TEST_F(VipLease, LeaseReleaseIsSentThreeTimes)
 {
     Form();
-    const uint64_t *asks = &sl_engine_stats(d.node->engine)->vip_vote_requests, before = *asks;
+    const uint64_t *requests = &sl_engine_stats(d.node->engine)->vip_vote_requests,
+                   before = *requests;
     ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
     Run(11);
-    EXPECT_EQ(*asks - before, 3u);
+    EXPECT_EQ(*requests - before, 3u);
 }
 
-TEST_F(Owner, CandidateCancelsHandoverRequestWhenItBecomesIneligible)
+TEST_F(VipLease, CandidateCancelsHandoverRequestWhenItBecomesIneligible)
 {
     Form();
     network.blocked_links = {{&e, &d}};
@@ -250,7 +251,7 @@ TEST_F(Owner, CandidateCancelsHandoverRequestWhenItBecomesIneligible)
 }
 
 /* The lists "abc" and "ace" have disjoint majorities: {a, b} and {c, e}. */
-TEST_F(Owner, MismatchedVoterListDoesNotCreateSecondOwner)
+TEST_F(VipLease, MismatchedVoterListDoesNotCreateSecondOwner)
 {
     Form();
     for (uint32_t version : {1u, 2u}) {
@@ -266,7 +267,7 @@ TEST_F(Owner, MismatchedVoterListDoesNotCreateSecondOwner)
     Until([&] { return e.Serves(); });
 }
 
-TEST_F(Owner, OneMisconfiguredVoterDoesNotDelayFailover)
+TEST_F(VipLease, OneMisconfiguredVoterDoesNotDelayFailover)
 {
     Form();
     c.Kill();
@@ -277,19 +278,19 @@ TEST_F(Owner, OneMisconfiguredVoterDoesNotDelayFailover)
     EXPECT_LT(Until([&] { return e.Serves(); }), 100u);
 }
 
-TEST_F(Owner, SnapshotRestoreSuspendsVotingAndEndsLease)
+TEST_F(VipLease, SnapshotRestoreSuspendsVotingAndEndsLease)
 {
     Form();
     ASSERT_EQ(sl_owner_report_snapshot(a.node, network.now_ns), 0);
     Run(3999);
-    EXPECT_FALSE(InjectAsk(d, 1, 1, true));
+    EXPECT_FALSE(InjectVoteRequest(d, 1, 1, true));
     Run(1);
-    EXPECT_TRUE(InjectAsk(d, 1, 2, true));
+    EXPECT_TRUE(InjectVoteRequest(d, 1, 2, true));
     ASSERT_EQ(sl_owner_report_snapshot(d.node, network.now_ns), 0);
     EXPECT_GT(Until([&] { return d.Serves() || e.Serves(); }), 200u);
 }
 
-TEST_F(Owner, OptionalQuorumAllowsTwoOwnersOnlyDuringPartition)
+TEST_F(VipLease, OptionalQuorumAllowsTwoOwnersOnlyDuringPartition)
 {
     for (Member *member : {&d, &e}) {
         member->config.voters = List(1, "de");
@@ -312,7 +313,7 @@ TEST_F(Owner, OptionalQuorumAllowsTwoOwnersOnlyDuringPartition)
     EXPECT_EQ(e.Reason(), "majority");
 }
 
-TEST_F(Owner, InvalidConfigErrorNamesCause)
+TEST_F(VipLease, InvalidConfigErrorNamesCause)
 {
     const sl_owner_group same_v4[] = {Group("x", 1), Group("y", 1)};
     const sl_owner_group same_v6[] = {Group("x", 1, 1), Group("y", 2, 1)};
@@ -343,7 +344,7 @@ TEST_F(Owner, InvalidConfigErrorNamesCause)
     }
 }
 
-TEST_F(Owner, RollingRenameAndReaddressKeepsOneOwner)
+TEST_F(VipLease, RollingRenameAndReaddressKeepsOneOwner)
 {
     Form();
     Member *owner = &d, *standby = &e;
@@ -360,17 +361,18 @@ TEST_F(Owner, RollingRenameAndReaddressKeepsOneOwner)
     }
 }
 
-TEST_F(Owner, LeaseRenewalIsRetriedEarlyIfTooFewVotesAreGranted)
+TEST_F(VipLease, LeaseRenewalIsRetriedEarlyIfTooFewVotesAreGranted)
 {
     Form();
     /* Voter c now replies without granting votes. */
     ASSERT_EQ(sl_owner_report_snapshot(c.node, network.now_ns), 0);
     const uint64_t before_ns = d.fence_ns;
     Until([&] { return d.fence_ns != before_ns; });
-    /* The next three regular ASKs are all that the lease has time for. */
-    const uint64_t *asks = &sl_engine_stats(d.node->engine)->vip_vote_requests, last = *asks + 3;
+    /* Only three more periodic ASKs fit before the lease expires. */
+    const uint64_t *requests = &sl_engine_stats(d.node->engine)->vip_vote_requests,
+                   last = *requests + 3;
     network.blocked_links = {{&b, &d}};
-    EXPECT_EQ(Until([&] { return *asks >= last; }) + Run(3), 0u);
+    EXPECT_EQ(Until([&] { return *requests >= last; }) + Run(3), 0u);
     network.blocked_links.clear();
     EXPECT_EQ(Run(500), 0u);
 }

@@ -9,7 +9,7 @@
 
 namespace
 {
-TEST(Planes, MemberStaysUpInWorkingPlane)
+TEST(Planes, MemberStaysUpOnSecondPlaneWhenFirstFails)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -22,7 +22,7 @@ TEST(Planes, MemberStaysUpInWorkingPlane)
     b.Start({&a});
     network.Run(1000);
     const uint64_t id = sl_node_member_id(a.node, "b");
-    EXPECT_TRUE(sl_node_is_up_in(a.node, id, 0) && sl_node_is_up_in(a.node, id, 1));
+    EXPECT_TRUE(sl_node_is_up_in_plane(a.node, id, 0) && sl_node_is_up_in_plane(a.node, id, 1));
     network.is_plane_down[0] = true;
     network.Run(1000);
     auto member = Sized<sl_member>();
@@ -33,7 +33,7 @@ TEST(Planes, MemberStaysUpInWorkingPlane)
     EXPECT_EQ(a.events.back().detail, "a");
     EXPECT_EQ(a.Count(SL_EVENT_MEMBER_SUSPECT, "b"), 0u);
     EXPECT_EQ(sl_node_set_link(a.node, network.now_ns, 1, false), 0);
-    EXPECT_FALSE(sl_node_is_up_in(a.node, id, 1));
+    EXPECT_FALSE(sl_node_is_up_in_plane(a.node, id, 1));
     EXPECT_EQ(sl_node_set_link(a.node, network.now_ns, 2, false), -EINVAL);
 }
 
@@ -72,7 +72,7 @@ void StartWithout(unsigned plane, Host &host, const Host &seed, uint64_t now_ns)
     ASSERT_EQ(sl_node_join(host.node, now_ns, plane ? &seed.endpoint : &seed.options.second, 1), 0);
 }
 
-TEST(Placeholders, MemberWithoutFirstPlaneIsReportedWithSecondPlaneAddress)
+TEST(PlaceholderAddresses, MemberWithoutFirstPlaneIsReportedWithSecondPlaneAddress)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -92,7 +92,7 @@ TEST(Placeholders, MemberWithoutFirstPlaneIsReportedWithSecondPlaneAddress)
     EXPECT_TRUE(!member.is_up_in[0] && member.is_up_in[1]);
 }
 
-TEST(Placeholders, OrdinaryClassEAddressIsTreatedAsRealAddress)
+TEST(PlaceholderAddresses, OrdinaryClassEAddressIsTreatedAsRealAddress)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -109,7 +109,7 @@ TEST(Placeholders, OrdinaryClassEAddressIsTreatedAsRealAddress)
     EXPECT_TRUE(sl_endpoint_equal(&member.v4, &b.endpoint) && member.is_up_in[0]);
 }
 
-TEST(Placeholders, Ipv6NodesWithoutCommonPlaneAreNotSuspected)
+TEST(PlaceholderAddresses, Ipv6NodesWithoutCommonPlaneAreNotSuspected)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
@@ -125,7 +125,7 @@ TEST(Placeholders, Ipv6NodesWithoutCommonPlaneAreNotSuspected)
     EXPECT_TRUE(network.Until([&] { return b.Count(SL_EVENT_MEMBER_DEAD, "c") > 0; }));
 }
 
-TEST(Placeholders, NodeWithDuplicateNameJoinsOnlyAfterOriginalDies)
+TEST(PlaceholderAddresses, NodeWithDuplicateNameJoinsOnlyAfterOriginalDies)
 {
     Network network;
     Host a(network, "a", 1), first(network, "b", 2), later(network, "b", 3);
@@ -154,7 +154,7 @@ TEST(Placeholders, NodeWithDuplicateNameJoinsOnlyAfterOriginalDies)
 }
 
 /* A placeholder is an IPv4 address, so the nodes share a family only in the second plane. */
-TEST(Placeholders, Ipv6NameConflictIsDetectedIfOneNodeLacksFirstPlane)
+TEST(PlaceholderAddresses, Ipv6NameConflictIsDetectedIfOneNodeLacksFirstPlane)
 {
     for (const bool is_of_later : {true, false}) {
         SCOPED_TRACE(is_of_later ? "the later node has it" : "the first node has it");
@@ -182,7 +182,7 @@ TEST(Placeholders, Ipv6NameConflictIsDetectedIfOneNodeLacksFirstPlane)
     }
 }
 
-TEST(Placeholders, OnlyOneOfTwoSimultaneousNodesWithSameNameJoins)
+TEST(PlaceholderAddresses, OnlyOneOfTwoSimultaneousNodesWithSameNameJoins)
 {
     Network network;
     Host a(network, "a", 1), one(network, "b", 2), other(network, "b", 3);
@@ -287,8 +287,8 @@ TEST(Planes, SinglePlaneNodeHasNoSecondPlane)
     Network network;
     auto hosts = Cluster(network, 2);
     const uint64_t id = sl_node_member_id(hosts[0]->node, "b");
-    EXPECT_TRUE(sl_node_is_up_in(hosts[0]->node, id, 0));
-    EXPECT_FALSE(sl_node_is_up_in(hosts[0]->node, id, 1));
+    EXPECT_TRUE(sl_node_is_up_in_plane(hosts[0]->node, id, 0));
+    EXPECT_FALSE(sl_node_is_up_in_plane(hosts[0]->node, id, 1));
     EXPECT_EQ(sl_node_set_link(hosts[0]->node, network.now_ns, 0, false), -EINVAL);
 }
 } // namespace

@@ -63,7 +63,7 @@ struct Pool {
 
 static const unsigned KEYS = 20000;
 
-TEST(Pool, IsEmptyUntilItIsRefreshed)
+TEST(MemberPool, IsEmptyUntilItIsRefreshed)
 {
     Network network;
     auto hosts = Cluster(network, 3);
@@ -75,7 +75,7 @@ TEST(Pool, IsEmptyUntilItIsRefreshed)
     EXPECT_EQ(0, Refresh(pool.pool)) << "nothing has changed";
 }
 
-TEST(Pool, PeersThatIncludeThemselvesChooseTheSameMember)
+TEST(MemberPool, PeersThatIncludeThemselvesChooseTheSameMember)
 {
     Network network;
     auto hosts = Cluster(network, 3);
@@ -98,7 +98,7 @@ static void Announce(Host &host, uint64_t now_ns, enum sl_service service)
     ASSERT_EQ(0, sl_service_announce(host.node->engine, now_ns, &command, sizeof(command)));
 }
 
-TEST(Pool, ExcludesDrainingMemberIncludingSelf)
+TEST(MemberPool, ExcludesDrainingMemberIncludingSelf)
 {
     Network network;
     auto hosts = Cluster(network, 3);
@@ -120,7 +120,7 @@ TEST(Pool, ExcludesDrainingMemberIncludingSelf)
     }
 }
 
-TEST(Pool, GivesEachMemberAnEqualShareOfTheKeys)
+TEST(MemberPool, GivesEachMemberAnEqualShareOfTheKeys)
 {
     Network network;
     auto hosts = Cluster(network, 6);
@@ -134,7 +134,7 @@ TEST(Pool, GivesEachMemberAnEqualShareOfTheKeys)
         EXPECT_NEAR(KEYS / 5, one.second, KEYS / 50);
 }
 
-TEST(Pool, MemberLossRemapsFewOtherKeys)
+TEST(MemberPool, MemberLossRemapsFewOtherKeys)
 {
     Network network;
     auto hosts = Cluster(network, 9);
@@ -156,7 +156,7 @@ TEST(Pool, MemberLossRemapsFewOtherKeys)
 }
 
 /* The tag excludes both observers, so their pools have the same members. */
-TEST(Pool, SameMembersGiveSameMappingOnEveryNode)
+TEST(MemberPool, SameMembersGiveSameMappingOnEveryNode)
 {
     Network network;
     auto hosts = Cluster(network, 5);
@@ -170,7 +170,7 @@ TEST(Pool, SameMembersGiveSameMappingOnEveryNode)
         ASSERT_EQ(a.Pick(key), b.Pick(key));
 }
 
-TEST(Pool, HasOnlyMembersWithItsTagAndZone)
+TEST(MemberPool, HasOnlyMembersWithItsTagAndZone)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
@@ -189,10 +189,10 @@ TEST(Pool, HasOnlyMembersWithItsTagAndZone)
     EXPECT_EQ(0u, east.Count());
     EXPECT_EQ(sl_node_member_id(a.node, "c"), caches.Pick(1));
     EXPECT_EQ(0u, queues.Count());
-    EXPECT_EQ(0u, longer.Count()) << "its beginning is not enough";
+    EXPECT_EQ(0u, longer.Count()) << "a prefix must not match";
 }
 
-TEST(Pool, RejectsInvalidOptions)
+TEST(MemberPool, RejectsInvalidOptions)
 {
     Network network;
     auto hosts = Cluster(network, 1);
@@ -214,7 +214,7 @@ TEST(Pool, RejectsInvalidOptions)
     EXPECT_EQ(nullptr, pool) << "so that it can be destroyed";
 }
 
-TEST(Pool, AddsMemberThatGainsTag)
+TEST(MemberPool, AddsMemberThatGainsTag)
 {
     Network network;
     auto hosts = Cluster(network, 2);
@@ -228,7 +228,7 @@ TEST(Pool, AddsMemberThatGainsTag)
     EXPECT_EQ(1u, caches.Count());
 }
 
-TEST(Pool, FindsAMemberByItsAddress)
+TEST(MemberPool, FindsAMemberByItsAddress)
 {
     Network network;
     auto hosts = Cluster(network, 5);
@@ -244,7 +244,7 @@ TEST(Pool, FindsAMemberByItsAddress)
     EXPECT_EQ(nullptr, sl_pool_find(pool.pool, &hosts[0]->endpoint));
 }
 
-TEST(Pool, FindsMemberByIpv6Address)
+TEST(MemberPool, FindsMemberByIpv6Address)
 {
     const uint8_t ip[16] = {0x20, 1, 0xd, 0xb8, 2};
     Network network;
@@ -260,7 +260,7 @@ TEST(Pool, FindsMemberByIpv6Address)
 }
 
 /* Hosts that have no address yet use it as their source (RFC 4862, 5.4.2). */
-TEST(Pool, UnspecifiedAddressMatchesNoMember)
+TEST(MemberPool, UnspecifiedAddressMatchesNoMember)
 {
     /* Hashes to the same slot as the unspecified address. */
     const uint8_t ip[4] = {192, 168, 45, 38};
@@ -295,7 +295,7 @@ static void Fill(const Host &host, unsigned first, unsigned last)
     host.node->peer_changes++; /* Bump the view version. */
 }
 
-TEST(Pool, LargePoolAssignsKeysToEveryMember)
+TEST(MemberPool, LargePoolAssignsKeysToEveryMember)
 {
     Network network;
     Host a(network, "a", 1);
@@ -313,7 +313,7 @@ TEST(Pool, LargePoolAssignsKeysToEveryMember)
     EXPECT_EQ(last.id, sl_pool_find(pool.pool, &last.v4)->id);
 }
 
-TEST(Pool, GrowingBeyondDefaultTableSizeRemapsFewKeys)
+TEST(MemberPool, GrowingBeyondDefaultTableSizeRemapsFewKeys)
 {
     Network network;
     Host a(network, "a", 1);
@@ -335,7 +335,7 @@ TEST(Pool, GrowingBeyondDefaultTableSizeRemapsFewKeys)
     EXPECT_LT(moved, KEYS / 100);
 }
 
-TEST(Pool, IsReportedAsUndersizedUntilItShrinksOrIsDestroyed)
+TEST(MemberPool, IsReportedAsUndersizedUntilItShrinksOrIsDestroyed)
 {
     Network network;
     auto hosts = Cluster(network, 4);
@@ -352,7 +352,7 @@ TEST(Pool, IsReportedAsUndersizedUntilItShrinksOrIsDestroyed)
     EXPECT_EQ(0u, node->outgrown_pools);
 }
 
-TEST(Pool, RestoreFailsAfterNodeIsDestroyed)
+TEST(MemberPool, RestoreFailsAfterNodeIsDestroyed)
 {
     Network network;
     auto hosts = Cluster(network, 1);
@@ -364,7 +364,7 @@ TEST(Pool, RestoreFailsAfterNodeIsDestroyed)
 }
 
 /* Nodes of different versions must agree on the mapping. Never update these values. */
-TEST(Pool, MappingMatchesTestVectors)
+TEST(MemberPool, MappingMatchesTestVectors)
 {
     static const struct {
         uint32_t table_size, members, max_members;
@@ -398,7 +398,7 @@ TEST(Pool, MappingMatchesTestVectors)
     }
 }
 
-TEST(Pool, IncludesSelfOnlyWhileJoinedAndUndrained)
+TEST(MemberPool, IncludesSelfOnlyWhileJoinedAndUndrained)
 {
     Network network;
     Host a(network, "a", 1), seed(network, "b", 2);
@@ -414,7 +414,7 @@ TEST(Pool, IncludesSelfOnlyWhileJoinedAndUndrained)
     }
 }
 
-TEST(Pool, FallsBackToUnhealthyMembersOnlyIfNoneIsHealthy)
+TEST(MemberPool, FallsBackToUnhealthyMembersOnlyIfNoneIsHealthy)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
@@ -447,7 +447,7 @@ TEST(Pool, FallsBackToUnhealthyMembersOnlyIfNoneIsHealthy)
     EXPECT_TRUE(sizes_become(0, 0));
 }
 
-TEST(Pool, IncrementalRefreshBecomesVisibleOnlyWhenComplete)
+TEST(MemberPool, IncrementalRefreshBecomesVisibleOnlyWhenComplete)
 {
     Network network;
     Host a(network, "a", 1);
@@ -456,7 +456,7 @@ TEST(Pool, IncrementalRefreshBecomesVisibleOnlyWhenComplete)
     Pool pool(a);
     Fill(a, 1, 1000);
     ASSERT_EQ(1, Refresh(pool.pool));
-    EXPECT_EQ(0, sl_pool_refresh(pool.pool)) << "without a change, no member is looked at";
+    EXPECT_EQ(0, sl_pool_refresh(pool.pool)) << "no scan is needed without a change";
     Fill(a, 1001, 1001);
     unsigned steps = 0;
     for (; sl_pool_refresh(pool.pool) == -EINPROGRESS; steps++)
@@ -465,7 +465,7 @@ TEST(Pool, IncrementalRefreshBecomesVisibleOnlyWhenComplete)
     EXPECT_NEAR(250, steps, 50);
 }
 
-TEST(Pool, ScansRestoredMembersIncrementally)
+TEST(MemberPool, RefreshOfLargeRestoredPoolIsSplitIntoSteps)
 {
     Network network;
     Host a(network, "a", 1), seed(network, "b", 2);
@@ -483,7 +483,7 @@ TEST(Pool, ScansRestoredMembersIncrementally)
     EXPECT_GT(steps, 50u);
 }
 
-TEST(Pool, FindsItsMembersAfterManyChanges)
+TEST(MemberPool, FindsItsMembersAfterManyChanges)
 {
     Network network;
     Host a(network, "a", 1);
@@ -499,7 +499,7 @@ TEST(Pool, FindsItsMembersAfterManyChanges)
     }
 }
 
-TEST(Pool, FollowsAMemberToItsNewAddress)
+TEST(MemberPool, FollowsAMemberToItsNewAddress)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), moved(network, "b", 3);
@@ -517,7 +517,7 @@ TEST(Pool, FollowsAMemberToItsNewAddress)
     EXPECT_NE(nullptr, sl_pool_find(pool.pool, &moved.endpoint));
 }
 
-TEST(Pool, SecondRefreshReturnsEagainUntilRcuGracePeriodEnds)
+TEST(MemberPool, SecondRefreshReturnsEagainUntilRcuGracePeriodEnds)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);

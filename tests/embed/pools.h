@@ -7,7 +7,7 @@
 
 #include "tests/embed/sized_struct.h"
 
-/* Does all steps of a refresh, and returns the result of the last one. */
+/* Runs a pool refresh to completion and returns the result of its last step. */
 inline int Refresh(struct sl_pool *pool)
 {
     int rc;

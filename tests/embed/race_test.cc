@@ -21,7 +21,7 @@ struct Readers {
     };
     std::vector<Waiting> waiting;
 
-    /* Memory that was retired in a round may still be held in that round. */
+    /* The reader may still reference memory that was retired during its current iteration. */
     void Free()
     {
         const uint64_t now = rounds.load(std::memory_order_acquire);

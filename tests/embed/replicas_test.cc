@@ -19,7 +19,7 @@ static std::vector<uint64_t> PickThree(const struct sl_pool *pool, uint64_t key)
     return {members[0].id, members[1].id, members[2].id};
 }
 
-TEST(Pool, PickManyKeepsSurvivingReplicasWhenMemberDies)
+TEST(MemberPool, PickManyKeepsSurvivingReplicasWhenMemberDies)
 {
     Network network;
     auto hosts = Cluster(network, 8);

@@ -74,8 +74,8 @@ class VirtualMachine : public Host
     std::map<Bytes, Bytes> sent_;
 };
 
-/* A node whose frames two others receive. */
-struct Snapshot : ::testing::Test {
+/* A node that is snapshotted and restored, and two peers that receive its frames. */
+struct VmSnapshot : ::testing::Test {
     Network network;
     Host a{network, "a", 1}, b{network, "b", 2};
     VirtualMachine c{network, "c", 3};
@@ -98,7 +98,7 @@ struct Snapshot : ::testing::Test {
     }
 };
 
-TEST_F(Snapshot, RestoredNodeIsNotSuspected)
+TEST_F(VmSnapshot, RestoredNodeIsNotSuspected)
 {
     for (int time = 0; time < 3; time++) {
         const uint64_t salt = c.salt;
@@ -110,7 +110,7 @@ TEST_F(Snapshot, RestoredNodeIsNotSuspected)
     }
 }
 
-TEST_F(Snapshot, SettingTimeAfterRestorePreventsNonceReuse)
+TEST_F(VmSnapshot, SettingTimeAfterRestorePreventsNonceReuse)
 {
     c.Restore();
     const uint64_t unix_time_ns = c.options.unix_time_ns + network.now_ns;

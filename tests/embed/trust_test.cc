@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Clusters whose members sign, and whose authority revokes members. */
+/* Member signing, and revocation of members by the authority. */
 #include <gtest/gtest.h>
 
 #include "lib/embed/embedded.h"
@@ -68,7 +68,7 @@ TEST(EmbeddedTrust, RevocationPropagatesAndRemovesMemberFromFrozenPool)
     uint8_t record[SL_STATE_BYTES_MAX];
     const uint32_t bytes = sl_policy_write(record, sizeof(record), &cluster, &policy);
     EXPECT_FALSE(sl_node_is_revoked(b.node, id));
-    /* A starlingd that reads the authority's store does this. */
+    /* Inject the record as starlingd does after reading it from the authority's store. */
     ASSERT_EQ(0, sl_policies_put(a.node->engine, network.now_ns, record, bytes));
     ASSERT_TRUE(network.Until([&] { return sl_node_is_revoked(b.node, id); }));
     EXPECT_FALSE(b.Sees(c));

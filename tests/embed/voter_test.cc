@@ -6,37 +6,38 @@
 
 namespace owner_test
 {
-TEST_F(Owner, VoterGrantsLeaseToOneProcessAndIgnoresStaleRequests)
+TEST_F(VipLease, VoterGrantsLeaseToOneProcessAndIgnoresStaleRequests)
 {
     Form();
-    EXPECT_TRUE(InjectAsk(d, 1, 7, true));
-    EXPECT_FALSE(InjectAsk(d, 2, 9, true)) << "another life may be another machine";
-    InjectAsk(d, 1, 6, false);
-    EXPECT_FALSE(InjectAsk(e, 1, 1, true));
+    EXPECT_TRUE(InjectVoteRequest(d, 1, 7, true));
+    EXPECT_FALSE(InjectVoteRequest(d, 2, 9, true)) << "another instance ID may be another host";
+    InjectVoteRequest(d, 1, 6, false);
+    EXPECT_FALSE(InjectVoteRequest(e, 1, 1, true));
     Run(299);
-    EXPECT_FALSE(InjectAsk(e, 1, 2, true));
+    EXPECT_FALSE(InjectVoteRequest(e, 1, 2, true));
     EXPECT_EQ(a.grant.holders[0].left_ms, 1);
     Run(1);
-    EXPECT_TRUE(InjectAsk(e, 1, UINT32_MAX / 2, true));
-    InjectAsk(e, 1, UINT32_MAX - 2, true);
-    InjectAsk(e, 1, 1, false);
-    EXPECT_TRUE(InjectAsk(d, 1, 8, true)) << "numbers wrap around";
+    EXPECT_TRUE(InjectVoteRequest(e, 1, UINT32_MAX / 2, true));
+    InjectVoteRequest(e, 1, UINT32_MAX - 2, true);
+    InjectVoteRequest(e, 1, 1, false);
+    EXPECT_TRUE(InjectVoteRequest(d, 1, 8, true)) << "numbers wrap around";
 }
 
-TEST_F(Owner, VoterRejectsNonCandidatesAndLimitsInstanceIdsPerMember)
+TEST_F(VipLease, VoterRejectsNonCandidatesAndLimitsInstanceIdsPerMember)
 {
     d.options.ownership = e.options.ownership = nullptr;
     Start();
     Run(4100);
-    EXPECT_FALSE(InjectAsk(b, 1, 1, true, a.group));
-    EXPECT_TRUE(InjectAsk(d, 1, 1, true, a.group));
+    EXPECT_FALSE(InjectVoteRequest(b, 1, 1, true, a.group));
+    EXPECT_TRUE(InjectVoteRequest(d, 1, 1, true, a.group));
     for (uint64_t instance = 1; instance <= 5; instance++)
-        EXPECT_EQ(InjectAsk(c, instance, 1, true, Group(std::to_string(instance))), instance <= 4);
+        EXPECT_EQ(InjectVoteRequest(c, instance, 1, true, Group(std::to_string(instance))),
+                  instance <= 4);
     Run(300);
-    EXPECT_TRUE(InjectAsk(c, 5, 1, true));
+    EXPECT_TRUE(InjectVoteRequest(c, 5, 1, true));
 }
 
-TEST_F(Owner, FullVoterIgnoresNewRequestersUntilVotesExpire)
+TEST_F(VipLease, FullVoterIgnoresNewRequestersUntilVotesExpire)
 {
     d.options.ownership = e.options.ownership = nullptr;
     a.config.group_count = 0;
@@ -51,18 +52,18 @@ TEST_F(Owner, FullVoterIgnoresNewRequestersUntilVotesExpire)
             for (uint32_t i = 0; i < groups; i++)
                 ask.groups.all[i] = {(uint32_t)id * 100 + i, 0, 0};
         } while (id < 2000 &&
-                 sl_voter_handle_ask(a.node->engine, id + groups * 10000, &ask, &grant));
+                 sl_voter_handle_vote_request(a.node->engine, id + groups * 10000, &ask, &grant));
         return id - 1;
     };
     Run(4100);
-    InjectAsk(b, 1, 1, true); /* Updates the voter's clock and uses one slot. */
+    InjectVoteRequest(b, 1, 1, true); /* Updates the voter's clock and uses one slot. */
     EXPECT_EQ(fill(1), SL_OWNER_REQUESTERS_MAX - 1u);
     Run(400);
-    InjectAsk(b, 1, 2, true);
+    InjectVoteRequest(b, 1, 2, true);
     EXPECT_EQ(fill(90), (SL_OWNER_VOTES_MAX - 1u) / 90);
 }
 
-TEST_F(Owner, SigningRequiresPairKeyForVoteRequests)
+TEST_F(VipLease, SigningRequiresPairKeyForVoteRequests)
 {
     for (Member *member : all) {
         member->credentials.ApplyTo(member->options);
@@ -71,47 +72,47 @@ TEST_F(Owner, SigningRequiresPairKeyForVoteRequests)
     Form();
     const auto *stats = sl_engine_stats(a.node->engine);
     const uint64_t before = stats->vip_vote_replies;
-    InjectAsk(d, 1, 1, true, Group("other"), true);
+    InjectVoteRequest(d, 1, 1, true, Group("other"), true);
     EXPECT_EQ(stats->vip_vote_replies, before);
-    InjectAsk(d, 1, 1, true, Group("other"), false);
+    InjectVoteRequest(d, 1, 1, true, Group("other"), false);
     EXPECT_EQ(stats->vip_vote_replies, before + 1);
 }
 
-TEST_F(Owner, VoterNeverGrantsSameGroupNameOrVipToTwoRequesters)
+TEST_F(VipLease, VoterNeverGrantsSameGroupNameOrVipToTwoRequesters)
 {
     Form();
-    ASSERT_TRUE(InjectAsk(b, 1, 1, true, Group("x", 5, 5)));
+    ASSERT_TRUE(InjectVoteRequest(b, 1, 1, true, Group("x", 5, 5)));
     uint64_t instance = 1;
     for (const sl_owner_group &group : {Group("x"), Group("y", 5), Group("y", 0, 5)})
-        EXPECT_FALSE(InjectAsk(c, instance++, 1, true, group));
+        EXPECT_FALSE(InjectVoteRequest(c, instance++, 1, true, group));
     EXPECT_EQ(a.grant.holders[0].id, sl_node_member_id(a.node, "b"));
-    EXPECT_TRUE(InjectAsk(c, instance, 1, true, Group("y", 6, 6)));
+    EXPECT_TRUE(InjectVoteRequest(c, instance, 1, true, Group("y", 6, 6)));
 }
 
-TEST_F(Owner, ExpiredVoteCannotBeRenewedOnceGrantedToAnotherNode)
+TEST_F(VipLease, ExpiredVoteCannotBeRenewedOnceGrantedToAnotherNode)
 {
     Form();
-    ASSERT_TRUE(InjectAsk(b, 1, 1, true, Group("x", 5)));
+    ASSERT_TRUE(InjectVoteRequest(b, 1, 1, true, Group("x", 5)));
     Run(300);
-    ASSERT_TRUE(InjectAsk(c, 1, 1, true, Group("y", 5)));
-    EXPECT_FALSE(InjectAsk(b, 1, 2, true, Group("x", 5)));
-    EXPECT_TRUE(InjectAsk(c, 1, 2, true, Group("y", 5)));
+    ASSERT_TRUE(InjectVoteRequest(c, 1, 1, true, Group("y", 5)));
+    EXPECT_FALSE(InjectVoteRequest(b, 1, 2, true, Group("x", 5)));
+    EXPECT_TRUE(InjectVoteRequest(c, 1, 2, true, Group("y", 5)));
 }
 
-TEST_F(Owner, NonCandidateCannotGetVipUnderOtherGroupName)
+TEST_F(VipLease, NonCandidateCannotGetVipUnderOtherGroupName)
 {
     d.options.ownership = e.options.ownership = nullptr;
     Start();
     Run(4100);
-    EXPECT_FALSE(InjectAsk(b, 1, 1, true, Group("x", 1)));
-    EXPECT_FALSE(InjectAsk(b, 2, 1, true, Group("x", 0, 1)));
-    EXPECT_TRUE(InjectAsk(d, 1, 1, true, Group("x", 1, 1)));
+    EXPECT_FALSE(InjectVoteRequest(b, 1, 1, true, Group("x", 1)));
+    EXPECT_FALSE(InjectVoteRequest(b, 2, 1, true, Group("x", 0, 1)));
+    EXPECT_TRUE(InjectVoteRequest(d, 1, 1, true, Group("x", 1, 1)));
     auto report = Sized<sl_owner_report>();
     sl_owner_list(a.node, &report, 1);
     EXPECT_EQ(report.owner_id, sl_node_member_id(a.node, "d"));
 }
 
-TEST_F(Owner, DelayedVoteFromBeforeReleaseIsIgnored)
+TEST_F(VipLease, DelayedVoteFromBeforeReleaseIsIgnored)
 {
     Form();
     const sl_lease *lease = d.node->engine->lease;
@@ -126,21 +127,21 @@ TEST_F(Owner, DelayedVoteFromBeforeReleaseIsIgnored)
     uint8_t record[SL_FRAME_BYTES];
     sl_group_bits_add(&late.granted, 0);
     for (const Member *voter : {&a, &b})
-        InjectRecord(d, *voter, record, sl_grant_write(record, &late));
+        InjectRecord(d, *voter, record, sl_grant_record_write(record, &late));
     EXPECT_FALSE(d.Serves());
 }
 
-TEST_F(Owner, DuplicateVoteRequestDoesNotExtendVote)
+TEST_F(VipLease, DuplicateVoteRequestDoesNotExtendVote)
 {
     Form();
-    ASSERT_TRUE(InjectAsk(b, 1, 7, true));
+    ASSERT_TRUE(InjectVoteRequest(b, 1, 7, true));
     Run(200);
-    EXPECT_TRUE(InjectAsk(b, 1, 7, true));
+    EXPECT_TRUE(InjectVoteRequest(b, 1, 7, true));
     Run(100);
-    EXPECT_TRUE(InjectAsk(c, 1, 1, true));
+    EXPECT_TRUE(InjectVoteRequest(c, 1, 1, true));
 }
 
-TEST_F(Owner, KeepsLeaseWithRxFailureInOnePlane)
+TEST_F(VipLease, KeepsLeaseWithRxFailureInOnePlane)
 {
     for (Member *member : all) {
         member->options.second = member->endpoint;
@@ -156,7 +157,7 @@ TEST_F(Owner, KeepsLeaseWithRxFailureInOnePlane)
 }
 
 /* Each voter has its own replay window, which misses frames captured en route to another. */
-TEST_F(Owner, FramesReplayedToOtherMemberAreIgnored)
+TEST_F(VipLease, FramesReplayedToOtherMemberAreIgnored)
 {
     Form();
     ASSERT_EQ(sl_owner_hand_over(a.node, network.now_ns, 0, "e"), 0);
@@ -168,7 +169,7 @@ TEST_F(Owner, FramesReplayedToOtherMemberAreIgnored)
         });
     Deliver(d, a, invitation.bytes);
     Run(400);
-    EXPECT_TRUE(e.Serves()) << "the invitation was for e";
+    EXPECT_TRUE(e.Serves()) << "the handover was addressed to e";
 
     const Member::Sent ask = *std::find_if(
         e.lease_frames.rbegin(), e.lease_frames.rend(),
@@ -180,7 +181,7 @@ TEST_F(Owner, FramesReplayedToOtherMemberAreIgnored)
     EXPECT_EQ(a.grants + c.grants, grants + 1);
 }
 
-TEST_F(Owner, VoterIgnoresUnknownFlagsAndTrailingRecords)
+TEST_F(VipLease, VoterIgnoresUnknownFlagsAndTrailingRecords)
 {
     Form();
     std::vector<uint8_t> ask = d.lease_frames.end()[-2].bytes; /* the last one went to e */
@@ -189,11 +190,11 @@ TEST_F(Owner, VoterIgnoresUnknownFlagsAndTrailingRecords)
     ask.insert(ask.end(), {150, 0, 0, 6, 1, 2});
     Deliver(c, d, ask);
     EXPECT_EQ(c.grants, grants + 1);
-    EXPECT_TRUE(sl_group_bits_has(&c.grant.granted, 0));
+    EXPECT_TRUE(sl_group_bits_test(&c.grant.granted, 0));
 }
 
 /* Voter a has not validated e's address, and b and c each hold one of the groups that e wants. */
-class UnvalidatedRequester : public Owner
+class UnvalidatedRequester : public VipLease
 {
   protected:
     void SetUp() override
@@ -205,28 +206,29 @@ class UnvalidatedRequester : public Owner
         c.Start({&a});
         e.Start({&b});
         Run(4100);
-        ASSERT_TRUE(InjectAsk(b, 1, 1, true, Group("x")) && InjectAsk(c, 1, 1, true, Group("y")));
+        ASSERT_TRUE(InjectVoteRequest(b, 1, 1, true, Group("x")) &&
+                    InjectVoteRequest(c, 1, 1, true, Group("y")));
     }
 
     /* Returns the size of the reply in bytes, or 0 if there is none. */
-    size_t AskForBoth(bool with_groups)
+    size_t RequestBothGroups(bool with_groups)
     {
         sl_ask ask = {sl_node_member_id(a.node, "a"), 1, ++number, 2, 300, 0, {}, {}};
         uint8_t record[SL_FRAME_BYTES];
         if (with_groups)
             ask.groups = {2, {Id(Group("x")), Id(Group("y"))}};
         a.lease_frames.clear();
-        InjectRecord(a, e, record, sl_ask_write(record, &ask));
+        InjectRecord(a, e, record, sl_ask_record_write(record, &ask));
         return a.lease_frames.empty() ? 0 : a.lease_frames[0].bytes.size();
     }
 
     uint32_t number = 0;
 };
 
-TEST_F(UnvalidatedRequester, VoterReportsTakenVipGroupsInReplyNoLargerThanRequest)
+TEST_F(UnvalidatedRequester, VoterListsAlreadyGrantedVipGroupsWithoutAmplification)
 {
-    AskForBoth(true);
-    EXPECT_EQ(AskForBoth(false), SL_HEADER_BYTES + SL_ASK_BYTES);
+    RequestBothGroups(true);
+    EXPECT_EQ(RequestBothGroups(false), SL_HEADER_BYTES + SL_ASK_BYTES);
     ASSERT_EQ(a.grant.holder_count, 1);
     EXPECT_EQ(a.grant.holders[0].id, 0u);
     EXPECT_EQ(a.grant.holders[0].groups.bytes[0], 0xc0);
@@ -236,13 +238,13 @@ TEST_F(UnvalidatedRequester, RepliesAreLimitedToEighthOfBandwidth)
 {
     size_t bytes = 0;
     for (int i = 0; i < 20000; i++)
-        bytes += AskForBoth(true);
+        bytes += RequestBothGroups(true);
     EXPECT_GT(bytes, 0u);
     EXPECT_LE(bytes, sl_budget_current_limit(a.node->engine) / 8);
-    EXPECT_TRUE(InjectAsk(b, 1, 2, true, Group("x")));
+    EXPECT_TRUE(InjectVoteRequest(b, 1, 2, true, Group("x")));
 }
 
-TEST_F(Owner, VoterProbesUnvalidatedRequesterImmediately)
+TEST_F(VipLease, VoterProbesUnvalidatedRequesterImmediately)
 {
     a.Start();
     Run(1000);
@@ -252,12 +254,12 @@ TEST_F(Owner, VoterProbesUnvalidatedRequesterImmediately)
     const uint64_t id = sl_node_member_id(a.node, "d");
     Until([&] { return sl_view_find(voter->view, id, nullptr) != SL_SLOT_NONE; });
     const uint64_t probes = voter->stats.probes;
-    InjectAsk(d, 1, 1, true);
+    InjectVoteRequest(d, 1, 1, true);
     EXPECT_EQ(voter->stats.probes, probes + 1);
 }
 
 /* An adversary with the cluster key (see SECURITY.md). The parameter enables signing. */
-class OwnerAdversary : public Owner, public testing::WithParamInterface<bool>
+class VipLeaseAdversary : public VipLease, public testing::WithParamInterface<bool>
 {
   protected:
     void SetUp() override
@@ -282,7 +284,7 @@ class OwnerAdversary : public Owner, public testing::WithParamInterface<bool>
         sl_grant grant = {lease->instance_id, lease->number, 1, 0, 0, {}, {}, 0, {}, {}, {}};
         uint8_t record[SL_FRAME_BYTES];
         sl_group_bits_add(&grant.granted, 0);
-        InjectRecord(e, from, record, sl_grant_write(record, &grant), is_forged);
+        InjectRecord(e, from, record, sl_grant_record_write(record, &grant), is_forged);
     }
 
     void InjectHandover(Member &to, const Member &from, sl_handover_step step, bool is_forged)
@@ -302,21 +304,21 @@ class OwnerAdversary : public Owner, public testing::WithParamInterface<bool>
         return network.Until([&] { return forgery(), d.Serves() && e.Serves(); }, 2000);
     }
 };
-INSTANTIATE_TEST_SUITE_P(Signs, OwnerAdversary, testing::Bool());
+INSTANTIATE_TEST_SUITE_P(Signs, VipLeaseAdversary, testing::Bool());
 
-TEST_P(OwnerAdversary, ForgedVotesAreAcceptedOnlyWithoutSigning)
+TEST_P(VipLeaseAdversary, ForgedVotesAreAcceptedOnlyWithoutSigning)
 {
     network.blocked_links = {{&a, &e}, {&b, &e}, {&c, &e}};
     EXPECT_EQ(MakesTwoOwners([&] { Vote(a, true), Vote(b, true); }), !Signs());
 }
 
-TEST_P(OwnerAdversary, ForgedHandoverRequestIsAcceptedOnlyWithoutSigning)
+TEST_P(VipLeaseAdversary, ForgedHandoverRequestIsAcceptedOnlyWithoutSigning)
 {
     InjectHandover(d, e, SL_HANDOVER_REQUEST, true);
     EXPECT_EQ(d.Serves(), Signs());
 }
 
-TEST_P(OwnerAdversary, IgnoresVoteFromNonVoterAndHandoverRequestFromNonCandidate)
+TEST_P(VipLeaseAdversary, IgnoresVoteFromNonVoterAndHandoverRequestFromNonCandidate)
 {
     network.blocked_links = {{&a, &e}, {&b, &e}};
     EXPECT_FALSE(MakesTwoOwners([&] { Vote(d, false); }));
@@ -324,7 +326,7 @@ TEST_P(OwnerAdversary, IgnoresVoteFromNonVoterAndHandoverRequestFromNonCandidate
     EXPECT_TRUE(d.Serves());
 }
 
-TEST_P(OwnerAdversary, MaliciousVoterCausesTwoOwnersOnlyIfHonestVotersDisagree)
+TEST_P(VipLeaseAdversary, MaliciousVoterCausesTwoOwnersOnlyIfHonestVotersDisagree)
 {
     const auto forgery = [&] { InjectHandover(e, d, SL_HANDOVER_YOURS, false), Vote(c, false); };
     network.blocked_links = {{&c, &e}, {&e, &c}};
@@ -333,7 +335,7 @@ TEST_P(OwnerAdversary, MaliciousVoterCausesTwoOwnersOnlyIfHonestVotersDisagree)
     EXPECT_TRUE(MakesTwoOwners(forgery));
 }
 
-TEST(OwnerRecords, VoteRequestMatchesWireFormat)
+TEST(VipLeaseRecords, VoteRequestMatchesWireFormat)
 {
     const std::vector<uint8_t> expected = {139, 0, 0, 64, 0, 0,    0, 0, 0, 0, 0, 9,  0, 0, 0, 0,
                                            0,   0, 0, 1,  0, 0,    0, 2, 0, 3, 1, 44, 0, 0, 0, 0,
@@ -342,11 +344,12 @@ TEST(OwnerRecords, VoteRequestMatchesWireFormat)
     sl_ask ask = {9, 1, 2, 3, 300, 4, {}, {1, {{5, 6, 7}}}};
     std::vector<uint8_t> bytes(expected.size());
     sl_group_bits_add(&ask.wanted, 9);
-    EXPECT_EQ(sl_ask_write(bytes.data(), &ask), expected.size());
+    EXPECT_EQ(sl_ask_record_write(bytes.data(), &ask), expected.size());
     EXPECT_EQ(bytes, expected);
-    EXPECT_TRUE(sl_ask_read(bytes.data(), 64, &ask));
-    EXPECT_FALSE(sl_ask_read(bytes.data(), 60, &ask));
+    EXPECT_TRUE(sl_ask_record_read(bytes.data(), 64, &ask));
+    EXPECT_FALSE(sl_ask_record_read(bytes.data(), 60, &ask));
     sl_be16_store(&bytes[26], 4001);
-    EXPECT_FALSE(sl_ask_read(bytes.data(), 64, &ask)) << "a start's silence would be too short";
+    EXPECT_FALSE(sl_ask_record_read(bytes.data(), 64, &ask))
+        << "the lease would outlast a voter's startup delay";
 }
 } // namespace owner_test

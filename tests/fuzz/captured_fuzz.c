@@ -19,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         uint8_t secret[SL_SECRET_BYTES];
         for (uint8_t i = 0; i < sizeof(secret); i++)
             secret[i] = i;
-        const struct sl_group_key key = sl_group_key_from_secret(SL_SUITE_AES_128_GCM, secret);
+        const struct sl_cluster_key key = sl_cluster_key_from_secret(SL_SUITE_AES_128_GCM, secret);
         void *memory = aligned_alloc(64, (sl_seal_reader_bytes() + 63) / 64 * 64);
         SL_ASSERT(memory != NULL);
         sl_seal_reader_init(&decryptor.reader, memory);

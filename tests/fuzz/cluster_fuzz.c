@@ -13,10 +13,10 @@
 
 #include "bench/prng.h"
 #include "lib/api/contact.h"
+#include "lib/api/kv_state.h"
 #include "lib/api/macros.h"
 #include "lib/api/planes.h"
 #include "lib/api/service.h"
-#include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
 #include "lib/base/assert.h"
 #include "lib/crypto/sign/credential.h"
@@ -64,7 +64,7 @@ struct host {
     struct sl_watch watch;
     struct sl_ownership_config ownership;
     uint64_t stalled_until_ns;
-    uint64_t clock_percent; /* the speed of the leases' clock */
+    uint64_t clock_percent; /* lease clock rate */
 };
 
 static struct {
@@ -80,7 +80,7 @@ static struct {
     uint64_t delay_ns;
     uint32_t queued, sent, opened;
     struct frame queue[QUEUE_FRAMES];
-    struct frame on_wire[KEPT_FRAMES]; /* the latest frames, as a host without a key records them */
+    struct frame on_wire[KEPT_FRAMES]; /* recent frames, as seen by an eavesdropper */
     struct frame plain[KEPT_FRAMES];   /* plaintext known to the adversary */
 } run;
 
@@ -200,7 +200,8 @@ static void deliver(struct frame f)
 {
     struct sl_node *node = run.hosts[f.to].node;
     const struct sl_counters *counters = &node->own->counters;
-    const uint64_t accepted = sum_of(counters->rx_frames), answered = sum_of(counters->tx_frames);
+    const uint64_t accepted = sum_of(counters->rx_frames),
+                   sent_before = sum_of(counters->tx_frames);
     const struct sl_endpoint from = address_of(f.from, f.plane, f.is_v6);
     uint8_t *buffer = malloc(sizeof(f.bytes)); /* so that AddressSanitizer sees both of its ends */
     SL_ASSERT(buffer != NULL);
@@ -208,7 +209,7 @@ static void deliver(struct frame f)
     sl_node_receive(node, run.now_ns, buffer, f.length_bytes, sizeof(f.bytes), &from);
     memcpy(f.bytes, buffer, f.length_bytes);
     free(buffer);
-    if (sum_of(counters->rx_frames) > accepted && sum_of(counters->tx_frames) == answered)
+    if (sum_of(counters->rx_frames) > accepted && sum_of(counters->tx_frames) == sent_before)
         save_plaintext(&f);
 }
 
@@ -303,8 +304,8 @@ static void set_credentials(struct sl_node_options *o, uint32_t number, struct c
     };
     struct sl_private_key key;
     sl_ed25519_key_from_seed(&key, own.seed);
-    memcpy(authority.key, sl_ed25519_public(&run.authority), sizeof(authority.key));
-    memcpy(certificate.key, sl_ed25519_public(&key), sizeof(certificate.key));
+    memcpy(authority.key, sl_ed25519_public_key(&run.authority), sizeof(authority.key));
+    memcpy(certificate.key, sl_ed25519_public_key(&key), sizeof(certificate.key));
     strcpy(certificate.name, o->name);
     strcpy(certificate.zone, o->zone);
     sl_credential_sign(&certificate, &run.authority);
@@ -405,7 +406,7 @@ static void append_records_of(struct frame *f, const struct frame *other)
     f->length_bytes += other->length_bytes - first;
 }
 
-/* Made-up members of one zone, at addresses where nobody answers. */
+/* Appends fake members of one zone, with unreachable addresses. */
 static void append_members(struct frame *f, uint32_t first, uint32_t count)
 {
     const struct sl_cluster cluster = sl_cluster_from_name("fuzz");
@@ -522,7 +523,7 @@ static void ignore_change(struct sl_engine *e, struct sl_items *o,
  */
 static int write_unchecked(struct sl_engine *e, uint64_t now_ns, const void *key, uint32_t choice)
 {
-    struct sl_items *o = sl_items_get_store(e, key == NULL ? SL_STORE_EVENTS : SL_STORE_SOFT);
+    struct sl_items *o = sl_items_get_store(e, key == NULL ? SL_STORE_EVENTS : SL_STORE_KV);
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX] = {[12] = 1, 'e'};
     if (o == NULL)
         return 0;
@@ -649,7 +650,7 @@ static void read_state(struct host *h, uint64_t choice)
     struct sl_node_change change;
     sl_node_get(h->node, id_of(choice / 4), key_of(choice), bytes, sizeof(bytes));
     sl_node_get_number(h->node, id_of(choice / 4), key_of(choice), &number);
-    sl_tags_read(sl_engine_soft_store(h->node->engine), id_of(choice / 4), run.now_ns, bytes);
+    sl_tags_read(sl_engine_kv_store(h->node->engine), id_of(choice / 4), run.now_ns, bytes);
     if (h->watch.ring == NULL) {
         void *ring = calloc(1, sl_broadcast_bytes(SL_WATCH_BITS));
         h->watch = (struct sl_watch){.ring = sl_broadcast_init(ring, SL_WATCH_BITS, NULL)};
@@ -742,7 +743,7 @@ static void run_action(void)
         h->stalled_until_ns = run.now_ns + choice * (what & 128 ? 64 : 4) * MS;
     } else if (action == 5) {
         start(h, run.mode & ADVERSARY ? choice : 0);
-    } else if (action == 6) { /* a host without the key repeats a frame, to any node */
+    } else if (action == 6) { /* an attacker without the key replays a frame to any node */
         struct frame f = run.on_wire[choice % KEPT_FRAMES];
         f.to = number;
         if (f.length_bytes != 0 && f.from != number)
@@ -774,7 +775,7 @@ static void heal(void)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    /* Times of 16 and 32 bits wrap during the run. */
+    /* Make 16-bit and 32-bit timestamps wrap around during the run. */
     static const uint64_t wraps_ms[] = {8000, 65536000, 1ull << 31, 1ull << 32};
     static const uint64_t clock_percents[] = {100, 90, 110, 100};
     const uint8_t authority_seed[SL_PRIVATE_KEY_BYTES] = {99};

@@ -10,7 +10,7 @@
 #include "ports/control/reports.h"
 #include "tests/fuzz/fuzz.h"
 
-#define BYTES_MAX 32768 /* less than a socket holds */
+#define BYTES_MAX 32768 /* fits in the socket buffer */
 
 #define ASSERT_TERMINATED(text) SL_ASSERT(strnlen(text, sizeof(text)) < sizeof(text))
 
@@ -26,7 +26,7 @@ static void check(const json_t *line)
     SL_ASSERT(info.alarm_count <= SL_NODE_ALARMS_MAX);
     SL_ASSERT(sl_metric_from_json(line, &metric) != 0 || metric.name[0] != '\0');
     ASSERT_TERMINATED(metric.help);
-    SL_ASSERT(sl_json_bytes(line, "value", value, sizeof(value)) <= (ssize_t)sizeof(value));
+    SL_ASSERT(sl_json_get_bytes(line, "value", value, sizeof(value)) <= (ssize_t)sizeof(value));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -107,7 +107,7 @@ static int seeds(void *context, struct sl_node_seed *out)
     return 1;
 }
 
-static int get(void *context, uint64_t owner_id, const char *key, struct sl_soft_item *out)
+static int get(void *context, uint64_t owner_id, const char *key, struct sl_kv_item *out)
 {
     (void)context;
     memset(out, 0, sizeof(*out));
@@ -117,7 +117,7 @@ static int get(void *context, uint64_t owner_id, const char *key, struct sl_soft
     return 0;
 }
 
-static int state(void *context, const struct sl_soft_query *query, struct sl_soft_item *out,
+static int state(void *context, const struct sl_kv_query *query, struct sl_kv_item *out,
                  uint32_t count)
 {
     uint32_t copied = 0;
@@ -144,7 +144,7 @@ static int aggregate(void *context, const char *key, const char *zone, struct sl
 }
 
 /* The handle counts the changes delivered. The last change reports an overrun. */
-static int watch(void *context, const struct sl_soft_query *query, struct sl_node_watch **out)
+static int watch(void *context, const struct sl_kv_query *query, struct sl_node_watch **out)
 {
     (void)context;
     SL_ASSERT(query->after_id == 0);
@@ -159,7 +159,7 @@ static int watched(void *context, struct sl_node_watch *handle, struct sl_node_c
     if (*read == EVENTS || lost > 3)
         return 0;
     memset(out, 0, sizeof(*out));
-    out->type = (uint32_t)(*read)++ % (SL_NODE_CHANGE_FORGOTTEN + 1);
+    out->type = (uint32_t)(*read)++ % (SL_NODE_CHANGE_REAPED + 1);
     out->item.originator_id = 1;
     out->lost = *read == EVENTS;
     lost += out->lost != 0;
@@ -323,8 +323,10 @@ static void start_server(void)
     atexit(stop_server);
 }
 
-/* Sends as much as fits. A server that reads no more has closed, or waits for its answers to be
- * read. */
+/*
+ * Sends as much input as the server accepts. The server stops reading if it has closed the
+ * connection or its replies are unread.
+ */
 static void serve(int fd, const uint8_t *data, size_t size)
 {
     static uint8_t replies[65536];

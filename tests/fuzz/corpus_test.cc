@@ -42,7 +42,7 @@ TEST(FuzzCorpus, InputsAndTheirTruncationsDoNotCrash)
     for (const auto &entry : std::filesystem::directory_iterator(corpus_dir())) {
         std::ifstream file(entry.path(), std::ios::binary);
         std::vector<char> bytes((std::istreambuf_iterator<char>(file)), {});
-        // A shorter input is just a shorter run of a cluster, and each run is slow.
+        // Truncating a cluster input only shortens the run, and each run is slow.
         const bool is_run = entry.path().parent_path().filename() == "cluster";
         for (size_t length = 0; !is_run && length < bytes.size();
              length += 1 + bytes.size() / kTruncations)

@@ -65,7 +65,7 @@ static void run(struct merlin *node, uint8_t from, const uint8_t *data, uint32_t
     enum sl_verdict verdict = sl_fast_process_frame(&node->fast, &node->lane, 1, &io, input);
     if (verdict == SL_VERDICT_REPLY || verdict == SL_VERDICT_RELAY)
         check_sent(node, &io);
-    SL_ASSERT(verdict != SL_VERDICT_REPLY || from != MERLINS_STRANGER || io.length_bytes <= size);
+    SL_ASSERT(verdict != SL_VERDICT_REPLY || from != UNKNOWN_SENDER || io.length_bytes <= size);
     SL_ASSERT(verdict != SL_VERDICT_RELAY || io.length_bytes <= size);
     SL_ASSERT(verdict != SL_VERDICT_DROP || !io.to_engine);
     if (io.to_engine)
@@ -82,6 +82,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size == 0 || size > SL_FRAME_BYTES_MAX)
         return 0;
     run(node, KESTREL, data, (uint32_t)size);
-    run(node, MERLINS_STRANGER, data, (uint32_t)size);
+    run(node, UNKNOWN_SENDER, data, (uint32_t)size);
     return 0;
 }

@@ -67,7 +67,7 @@ static void check_digests(const uint8_t *from, const uint8_t *end)
         SL_ASSERT(sl_digest_write(head, bytes, &d) == bytes);
         SL_ASSERT(memcmp(head, cursor.at - bytes, SL_DIGEST_HEAD_BYTES) == 0);
         for (uint32_t i = 0; d.type != SL_RECORD_DIFFERS && i < d.count; i++)
-            (void)sl_digest_at(&d, i);
+            (void)sl_digest_get_hash(&d, i);
     }
 }
 
@@ -150,7 +150,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_records(data + sl_frame_records_offset(header.type), data + size);
         check_zone_reports(data + sl_frame_records_offset(header.type), data + size);
     }
-    /* Records on their own as well: a mutation rarely leaves the header valid. */
+    /* Also parse the input as bare records, because few mutations leave the header valid. */
     check_records(data, data + size);
     check_zone_reports(data, data + size);
     return 0;

@@ -7,7 +7,7 @@
 extern "C" {
 #endif
 
-/* Takes any bytes; an error stops the process. Each target's file defines it. */
+/* libFuzzer entry point, defined by each fuzz target. Aborts if a check fails. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 #ifdef __cplusplus

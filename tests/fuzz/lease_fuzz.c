@@ -44,7 +44,7 @@ struct run {
     struct sl_cluster cluster;
     struct sl_counters counters;
     struct sl_lane lane;
-    struct sl_ask last_ask; /* the node's last ASK */
+    struct sl_ask last_vote_request; /* the node's last ASK */
     uint64_t now_ns;
     uint8_t lent[SL_FRAME_BYTES];
 };
@@ -90,8 +90,8 @@ static void on_send(void *context, struct sl_buffer *buffer, uint32_t length, en
     if (buffer->bytes[SL_HEADER_TYPE_AT] != SL_FRAME_GOSSIP || !sl_is_lease_record(at, bytes))
         return;
     SL_ASSERT(count == 1 && to_id != 0);
-    SL_ASSERT(sl_ask_read(at, bytes, &r->last_ask) || sl_grant_read(at, bytes, &grant) ||
-              sl_handover_read(at, bytes, &handover));
+    SL_ASSERT(sl_ask_record_read(at, bytes, &r->last_vote_request) ||
+              sl_grant_record_read(at, bytes, &grant) || sl_handover_read(at, bytes, &handover));
 }
 
 static void on_event(void *context, const struct sl_event *event)
@@ -136,12 +136,12 @@ static void step(struct run *r, const struct sl_input *input)
 static void fix_up_record(struct run *r, uint8_t *record, uint32_t bytes)
 {
     if (record[0] == SL_RECORD_GRANT && bytes >= SL_GRANT_BYTES) {
-        sl_be64_store(record + 4, r->last_ask.instance_id);
-        sl_be32_store(record + 12, r->last_ask.number - record[15]);
+        sl_be64_store(record + 4, r->last_vote_request.instance_id);
+        sl_be32_store(record + 12, r->last_vote_request.number - record[15]);
         for (uint32_t at = SL_GRANT_BYTES; at + 8 <= bytes; at += SL_HOLDER_BYTES)
             sl_be64_store(record + at, id_of(r, names[record[at] % MEMBERS]));
     } else if (record[0] == SL_RECORD_ASK && bytes >= SL_ASK_BYTES) {
-        sl_be64_store(record + 28, r->last_ask.voters_hash);
+        sl_be64_store(record + 28, r->last_vote_request.voters_hash);
     }
     if (record[0] != SL_RECORD_GRANT && bytes >= 12)
         sl_be64_store(record + 4, id_of(r, names[0]));
@@ -189,7 +189,7 @@ static void command(struct run *r, uint64_t which)
     const uint32_t number = (uint32_t)consume(r, 1);
     const struct sl_owner_blocker blocker = {number % 4, number / 8, number / 4 % 2};
     struct sl_owner_move move = {.group = number % 4};
-    struct sl_owner_voters list = {.version = r->last_ask.version + 1u};
+    struct sl_owner_voters list = {.version = r->last_vote_request.version + 1u};
     strcpy(move.to, names[number / 4 % MEMBERS]);
     for (uint32_t i = 0; i < MEMBERS; i++) {
         if (number >> i & 1)

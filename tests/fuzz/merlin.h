@@ -18,7 +18,7 @@ extern "C" {
 #define SL_MERLIN_FRAME_BYTES SL_FRAME_BYTES_MIN
 
 /* Numbers of members, which are the last bytes of their addresses. */
-enum { MERLIN, KESTREL /* the sender of the corpus frames */, MERLINS_STRANGER = 77 };
+enum { MERLIN, KESTREL /* the sender of the corpus frames */, UNKNOWN_SENDER = 77 };
 
 struct merlin {
     struct sl_fast fast;

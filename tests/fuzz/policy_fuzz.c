@@ -6,7 +6,7 @@
 #include "lib/modules/authority/policy.h"
 #include "tests/fuzz/fuzz.h"
 
-/* Offsets of the fields that the writer computes, and of those that nobody signs. */
+/* Offsets of record fields that are computed by the encoder or are not signed. */
 #define AT_ORIGINATOR 20
 #define AT_HOPS       28
 

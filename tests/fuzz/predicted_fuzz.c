@@ -25,7 +25,7 @@ struct outcome {
     struct packet packet;
     struct sl_lane lane;
     struct sl_counters counters;
-    bool is_answered;
+    bool has_reply;
 };
 
 static struct sl_net merlins_net(void)
@@ -43,7 +43,7 @@ static struct sl_net merlins_net(void)
     return net;
 }
 
-/* Sent by kestrel. */
+/* Wraps a frame in a packet from the member named kestrel. */
 static void wrap(struct packet *packet, const struct sl_net *net, const uint8_t *frame,
                  uint16_t bytes)
 {
@@ -74,10 +74,10 @@ static void reset(struct merlin *node)
 
 static void run_predicted_path(struct merlin *node, const struct sl_net *net, struct outcome *out)
 {
-    struct sl_predicted predicted = {.is_made = false};
+    struct sl_predicted predicted = {.has_templates = false};
     reset(node);
     sl_predicted_begin_burst(&predicted, &node->fast, &node->lane, 1);
-    out->is_answered = reply_if_predicted(&predicted, net, &out->packet.m);
+    out->has_reply = reply_if_predicted(&predicted, net, &out->packet.m);
     sl_predicted_end_burst(&predicted);
     out->lane = node->lane;
     out->counters = node->counters;
@@ -96,7 +96,7 @@ static void run_full_pipeline(struct merlin *node, const struct sl_net *net, str
     io.to_engine = false;
     if (sl_fast_process_frame(&node->fast, &node->lane, 1, &io, input) == SL_VERDICT_REPLY) {
         sl_net_rewrite_as_reply(net, m, &rx, (uint16_t)io.length_bytes);
-        out->is_answered = !io.to_engine;
+        out->has_reply = !io.to_engine;
     }
     free(input);
     node->counters.pings_fastpath++;
@@ -107,7 +107,7 @@ static void run_full_pipeline(struct merlin *node, const struct sl_net *net, str
 static void check_same(const struct outcome *a, const struct outcome *b)
 {
     const struct rte_mbuf *m = &a->packet.m, *n = &b->packet.m;
-    SL_ASSERT(b->is_answered);
+    SL_ASSERT(b->has_reply);
     SL_ASSERT(m->data_off == n->data_off && m->data_len == n->data_len);
     SL_ASSERT(memcmp(a->packet.memory + m->data_off, b->packet.memory + n->data_off, m->data_len) ==
               0);
@@ -124,7 +124,7 @@ static void compare(struct merlin *node, const struct packet *packet)
     predicted.packet.m.buf_addr = predicted.packet.memory;
     staged.packet.m.buf_addr = staged.packet.memory;
     run_predicted_path(node, &net, &predicted);
-    if (predicted.is_answered) {
+    if (predicted.has_reply) {
         run_full_pipeline(node, &net, &staged);
         check_same(&predicted, &staged);
     } else {

@@ -42,7 +42,7 @@ static void create_side(struct side *side)
 static void create_ring(void)
 {
     const uint8_t secret[SL_SECRET_BYTES] = {1};
-    const struct sl_group_key key = sl_group_key_from_secret(SL_SUITE_AES_128_GCM, secret);
+    const struct sl_cluster_key key = sl_cluster_key_from_secret(SL_SUITE_AES_128_GCM, secret);
     void *memory = alloc_zeroed(sl_aead_memory_bytes());
     SL_ASSERT(sl_aead_init(&aeads[key.suite], SL_SUITE_AES_128_GCM, memory) == 0);
     SL_ASSERT(sl_key_ring_install(&ring, &key) == 0);

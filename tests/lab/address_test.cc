@@ -72,7 +72,7 @@ TEST_F(Address, SecondDaemonOnSameHostAndAddressExits)
     EXPECT_EQ(cluster[0]->events_about("n2"), changes) << "nobody else learns of it";
 }
 
-/* A cloned machine, which no switch can distinguish from the first. */
+/* Simulates a cloned machine with the same MAC address. */
 TEST_F(Address, DuplicateMacKeepsFirstNodeAndBothReportIt)
 {
     net().bash("ip -n ${LAB}3 link set eth0 address $(lab_mac 0 2)");
@@ -115,7 +115,7 @@ TEST_F(Address, NodeBehindNatIsReachedAtAdvertisedAddress)
         EXPECT_FALSE(node->reported("dead", "n2")) << node->name;
 }
 
-class OwnAddress : public Machine
+class OwnAddress : public HostNetwork
 {
   protected:
     static Flags seeds(const std::string &list)
@@ -158,7 +158,7 @@ TEST_F(OwnAddress, IsKeptWhenPreferredSourceChanges)
     EXPECT_EQ(second.process().err().find("10.77.0.22"), std::string::npos);
 }
 
-TEST_F(OwnAddress, IsSourceOfRouteToResponsiveSeed)
+TEST_F(OwnAddress, NodeUsesSourceAddressOfRouteToSeedThatReplies)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     for (Node *node : {&first, &second}) {

@@ -47,8 +47,10 @@ constexpr int NODES_PER_ZONE = 8;
 class Zones : public Alarm
 {
   protected:
-    /* Nodes 1 to 8 in the east, the others in the west. They start quickly and use little, because
-     * there are more nodes than processors. */
+    /*
+     * Puts nodes 1 to 8 in zone east and the rest in zone west. Nodes use minimal resources,
+     * because they outnumber the CPUs.
+     */
     Cluster start_two_zones()
     {
         Cluster cluster;

@@ -84,8 +84,8 @@ class Appliance(unittest.TestCase):
     @unittest.skipIf(len(CPUS) < 2, "needs two CPUs")
     def test_only_worker_runs_outside_inherited_affinity(self):
         node = self.start(1, "af_packet:eth1", f"--workers.cpus={CPUS[1]}", cpus=CPUS[:1])
-        places = [os.sched_getaffinity(int(thread)) for thread in os.listdir(f"/proc/{node.pid}/task")]
-        self.assertEqual([place for place in places if place != {CPUS[0]}], [{CPUS[1]}])
+        affinities = [os.sched_getaffinity(int(thread)) for thread in os.listdir(f"/proc/{node.pid}/task")]
+        self.assertEqual([affinity for affinity in affinities if affinity != {CPUS[0]}], [{CPUS[1]}])
 
     def test_unavailable_cpu_is_reported(self):
         self.assertEqual(self.spawn(1, "af_packet:eth1", "--workers.cpus=1023").wait(AWAIT_SECONDS), 1)

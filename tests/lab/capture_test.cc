@@ -73,7 +73,7 @@ TEST_F(Capture, ContinuesAfterInterfaceIsRecreated)
     Cluster cluster = start_cluster(net(), 2);
     ASSERT_TRUE(formed(cluster));
     net().bash("lab_unplug 2");
-    ASSERT_TRUE(await("n2 is cut off", [&] { return cluster[1]->info("link") == "gone"; }));
+    ASSERT_TRUE(await("n2 is isolated", [&] { return cluster[1]->info("link") == "gone"; }));
     auto capture = start_capture(*cluster[1]);
     net().bash("lab_plug 2 1500");
     ASSERT_TRUE(await("n2 has its port again", [&] { return cluster[1]->info("link") == "up"; }));

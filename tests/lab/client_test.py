@@ -98,7 +98,7 @@ class Client(unittest.TestCase):
         next(event for event in events if event["type"] == "joined" and event["time_ns"] > end_ns)
         wait_for("both are members again", lambda: nodes.statuses() == {"n1": "alive", "n2": "alive"})
 
-    def test_a_member_leaves(self):
+    def test_a_leave_request_marks_member_as_left(self):
         nodes.client(2).leave()
         wait_for("n1 knows", lambda: nodes.statuses()["n2"] == "left")
         nodes.end(2)

@@ -16,7 +16,7 @@ namespace lab
 {
 namespace
 {
-class Error : public LabTest
+class StartupError : public LabTest
 {
   protected:
     void prepare() override
@@ -66,7 +66,7 @@ class Error : public LabTest
 };
 
 /* DPDK fails with EAGAIN if it cannot see the kernel's modules, as in some containers. */
-TEST_F(Error, MissingSysfsFailsDpdkInit)
+TEST_F(StartupError, MissingSysfsFailsDpdkInit)
 {
     node->start(
         {}, {"unshare", "--mount", "sh", "-c", "mount -t tmpfs none /sys && exec \"$@\"", "sh"});
@@ -74,43 +74,43 @@ TEST_F(Error, MissingSysfsFailsDpdkInit)
     EXPECT_TRUE(node->logs("DPDK did not start"));
 }
 
-TEST_F(Error, UnknownOptionIsReportedWithLine)
+TEST_F(StartupError, UnknownOptionIsReportedWithLine)
 {
     std::string where = edit("mtu = 1500", "color = red");
     expect_refusal(2, {where, "color"});
 }
 
-TEST_F(Error, InvalidValueIsReportedWithLine)
+TEST_F(StartupError, InvalidValueIsReportedWithLine)
 {
     std::string where = edit("max_pause = 200ms", "max_pause = soon");
     expect_refusal(2, {where, "max_pause", "soon"});
 }
 
-TEST_F(Error, MissingAddressPreventsStartup)
+TEST_F(StartupError, MissingAddressPreventsStartup)
 {
     edit("address = 10.77.0.1/24", "");
     expect_refusal(2, {node->config, "address"});
 }
 
-TEST_F(Error, MissingConfigFilePreventsStartup)
+TEST_F(StartupError, MissingConfigFilePreventsStartup)
 {
     std::filesystem::remove(node->config);
     expect_refusal(2, {node->config, "--config"});
 }
 
-TEST_F(Error, MissingInterfacePreventsStartup)
+TEST_F(StartupError, MissingInterfacePreventsStartup)
 {
     std::string where = edit("device = af_packet:eth0", "device = af_packet:eth9");
     expect_refusal(1, {where, "eth9", "ip link"});
 }
 
-TEST_F(Error, Ipv4AddressSharedWithKernelIsRejected)
+TEST_F(StartupError, Ipv4AddressSharedWithKernelIsRejected)
 {
     net().bash("ip -n ${LAB}1 address add 10.77.0.1/16 dev eth0");
     expect_refusal(1, {node->config, "the kernel has 10.77.0.1 on eth0", "port.device = udp"});
 }
 
-TEST_F(Error, Ipv6AddressSharedWithKernelIsRejected)
+TEST_F(StartupError, Ipv6AddressSharedWithKernelIsRejected)
 {
     net().bash("lab_quietly ${LAB}1 sysctl -w net.ipv6.conf.all.disable_ipv6=0 "
                "net.ipv6.conf.eth0.disable_ipv6=0\n"
@@ -119,7 +119,7 @@ TEST_F(Error, Ipv6AddressSharedWithKernelIsRejected)
     expect_refusal(1, {node->config, "the kernel has fd00:77::1 on eth0"});
 }
 
-TEST_F(Error, UnprivilegedStartNamesMissingCapability)
+TEST_F(StartupError, UnprivilegedStartNamesMissingCapability)
 {
     chmod(node->config.c_str(), 0644);
     started = true;
@@ -128,7 +128,7 @@ TEST_F(Error, UnprivilegedStartNamesMissingCapability)
     expect_refusal(1, {node->config, "permission denied", "CAP_NET_RAW"});
 }
 
-TEST_F(Error, ControlSocketInUseIsReportedWithPid)
+TEST_F(StartupError, ControlSocketInUseIsReportedWithPid)
 {
     Node other(net(), 2);
     other.start({"--control.socket=" + node->socket});
@@ -139,13 +139,13 @@ TEST_F(Error, ControlSocketInUseIsReportedWithPid)
     EXPECT_EQ(other.process().wait_exit(), 0);
 }
 
-TEST_F(Error, MissingSocketDirectoryPreventsStartup)
+TEST_F(StartupError, MissingSocketDirectoryPreventsStartup)
 {
     edit("socket = " + node->socket, "socket = " + run_dir() + "/no/where/socket");
     expect_refusal(1, {"/no/where/socket", "[control] socket"});
 }
 
-TEST_F(Error, TooFewHugePagesPreventStartup)
+TEST_F(StartupError, TooFewHugePagesPreventStartup)
 {
     edit("hugepages = no", "hugepages = yes");
     edit("memory = 72MiB", "memory = 1000000MiB");

@@ -41,7 +41,7 @@ class Forwarder : public LabTest
         return run_dir() + "/backend" + std::to_string(number);
     }
 
-    /* Packets that have come to a backend. */
+    /* Returns the number of packets that a backend has received. */
     static long received(int number)
     {
         long count = 0;

@@ -67,14 +67,14 @@ TEST_F(LoneNode, IsNotIsolatedOnUdpDeviceAfterPeersCrashOrLosePower)
     EXPECT_FALSE(cluster[0]->reported("isolated", "n1"));
 }
 
-/* Many machines have their default route in another network than the one of their cluster. */
+/* Hosts often have their default route on a management network, not the cluster network. */
 TEST_F(LoneNode, IsIsolatedIfOnlyManagementGatewayReplies)
 {
     net().bash("lab_manage; ip -n \"${LAB}1\" route add default via 10.78.0.254");
     Cluster cluster = start_cluster(net(), NODES, {}, "udp");
     ASSERT_TRUE(formed(cluster));
     net().bash("lab_isolate 1");
-    EXPECT_TRUE(await("n1 is cut off", [&] { return cluster[0]->reported("isolated", "n1"); }));
+    EXPECT_TRUE(await("n1 is isolated", [&] { return cluster[0]->reported("isolated", "n1"); }));
     EXPECT_FALSE(cluster[0]->reported("dead", "n2"));
 }
 
@@ -109,7 +109,7 @@ TEST_F(LoneNode, IsIsolatedIfOnlyGossipIsFiltered)
                "$nft add table bridge gossip\n"
                "$nft 'add chain bridge gossip lost { type filter hook forward priority 0; }'\n"
                "$nft add rule bridge gossip lost udp dport 7947-8000 drop");
-    EXPECT_TRUE(await("n1 is cut off", [&] { return cluster[0]->reported("isolated", "n1"); }));
+    EXPECT_TRUE(await("n1 is isolated", [&] { return cluster[0]->reported("isolated", "n1"); }));
     EXPECT_FALSE(cluster[0]->reported("dead", "n2"));
 }
 } // namespace

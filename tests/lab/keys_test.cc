@@ -90,7 +90,7 @@ sl_endpoint endpoint_of(int number)
     return sl_endpoint_v4(ip, SL_UDP_PORT);
 }
 
-/* A UDP socket at 10.77.0.N, in the namespace of that number. */
+/* A UDP socket bound to 10.77.0.N in namespace N. */
 class Socket
 {
   public:
@@ -99,7 +99,7 @@ class Socket
         const std::string name = lab.name_of(std::to_string(number));
         run({"ip", "-n", name, "address", "replace", "10.77.0." + std::to_string(number) + "/24",
              "dev", "eth0"});
-        std::thread([&] { /* a socket belongs to the namespace that its thread was in */
+        std::thread([&] { /* a socket stays in the namespace where it was created */
                           const int space =
                               open(("/var/run/netns/" + name).c_str(), O_RDONLY | O_CLOEXEC);
                           EXPECT_EQ(setns(space, CLONE_NEWNET), 0) << name;
@@ -241,7 +241,7 @@ class Outsider
     seal_test::Node self;
 };
 
-class Keys : public LabTest
+class EncryptionKeys : public LabTest
 {
   protected:
     void TearDown() override
@@ -318,7 +318,7 @@ class Keys : public LabTest
     Cluster cluster;
 };
 
-TEST_F(Keys, RotationLocksOutAttackerWithOldKey)
+TEST_F(EncryptionKeys, RotationLocksOutAttackerWithOldKey)
 {
     constexpr int DAEMONS = 8, MEMBERS = 10;
     ASSERT_NO_FATAL_FAILURE(start(DAEMONS, MEMBERS + 1));
@@ -331,7 +331,7 @@ TEST_F(Keys, RotationLocksOutAttackerWithOldKey)
     /* The attacker offers its own key in frames sealed with the old key, and probes with both. */
     const Socket socket(net(), MEMBERS + 1);
     Outsider with_old(socket, old_key, "thief"), with_own(socket, thiefs_key, "helper");
-    const sl_group_key &attacker_key = thiefs_key.ring.keys[0];
+    const sl_cluster_key &attacker_key = thiefs_key.ring.keys[0];
     std::vector<uint8_t> offer(1 + SL_SECRET_BYTES, attacker_key.suite);
     std::copy_n(attacker_key.secret, SL_SECRET_BYTES, offer.begin() + 1);
     std::atomic<bool> is_over{false};
@@ -384,7 +384,7 @@ TEST_F(Keys, RotationLocksOutAttackerWithOldKey)
     EXPECT_EQ(nine.suspicions + ten.suspicions, 0);
 }
 
-TEST_F(Keys, RotationWithSigningDropsNoFrames)
+TEST_F(EncryptionKeys, RotationWithSigningDropsNoFrames)
 {
     ASSERT_NO_FATAL_FAILURE(start(3, 3, true));
     for (const auto &[keys, ids] : steps) {
@@ -400,7 +400,7 @@ TEST_F(Keys, RotationWithSigningDropsNoFrames)
     }
 }
 
-TEST_F(Keys, AppearNeitherInJsonNorInTheLog)
+TEST_F(EncryptionKeys, AppearNeitherInJsonNorInTheLog)
 {
     ASSERT_NO_FATAL_FAILURE(start(2, 2, true));
     std::string node_key;
@@ -422,7 +422,7 @@ TEST_F(Keys, AppearNeitherInJsonNorInTheLog)
         EXPECT_EQ(output.find(key.substr(0, 16)), std::string::npos);
 }
 
-TEST_F(Keys, MemberThatMissedRotationRejoinsWithNewKeyFile)
+TEST_F(EncryptionKeys, MemberThatMissedRotationRejoinsWithNewKeyFile)
 {
     ASSERT_NO_FATAL_FAILURE(start(3, 3));
     n(3).crash();
@@ -445,7 +445,7 @@ TEST_F(Keys, MemberThatMissedRotationRejoinsWithNewKeyFile)
     EXPECT_TRUE(gets_safe(n(1), new_key.id));
 }
 
-TEST_F(Keys, WrongKeyIsolatesNodeUntilCorrected)
+TEST_F(EncryptionKeys, WrongKeyIsolatesNodeUntilCorrected)
 {
     ASSERT_NO_FATAL_FAILURE(start(3, 3));
     install_keys(2, new_key.line);
@@ -459,7 +459,7 @@ TEST_F(Keys, WrongKeyIsolatesNodeUntilCorrected)
     EXPECT_TRUE(n(2).await_alarm_cleared("isolated"));
 }
 
-TEST_F(Keys, InvalidOrMissingFileKeepsKeysAndRaisesAlarm)
+TEST_F(EncryptionKeys, InvalidOrMissingFileKeepsKeysAndRaisesAlarm)
 {
     ASSERT_NO_FATAL_FAILURE(start(2, 2));
     install_keys(2, new_key.line + "AES-128-GCM 12\n");
@@ -473,7 +473,7 @@ TEST_F(Keys, InvalidOrMissingFileKeepsKeysAndRaisesAlarm)
     EXPECT_EQ(suspicions_of(n(1)), 0);
 }
 
-TEST_F(Keys, RestartWithOldFileIsReportedAsLackingNewKey)
+TEST_F(EncryptionKeys, RestartWithOldFileIsReportedAsLackingNewKey)
 {
     ASSERT_NO_FATAL_FAILURE(start(2, 2));
     const auto &[keys, ids] = steps[0];
@@ -483,13 +483,13 @@ TEST_F(Keys, RestartWithOldFileIsReportedAsLackingNewKey)
     n(2).start(RELAXED_TIMING);
     EXPECT_TRUE(gets_safe(n(1), ids)) << "as with a systemd credential";
     n(2).crash();
-    EXPECT_TRUE(waits_for(n(1), "n2 dead " + ids)) << "its last note does not count";
+    EXPECT_TRUE(waits_for(n(1), "n2 dead " + ids)) << "a dead member's last key list is ignored";
     install_keys(2, old_key.line);
     n(2).start(RELAXED_TIMING);
     EXPECT_TRUE(waits_for(n(1), "n2 alive " + old_key.id + " " + new_key.id));
 }
 
-TEST_F(Keys, UnencryptedNodeRaisesEncryptionMismatch)
+TEST_F(EncryptionKeys, UnencryptedNodeRaisesEncryptionMismatch)
 {
     ASSERT_NO_FATAL_FAILURE(start(1, 2));
     Node clear(net(), 2);

@@ -12,7 +12,7 @@ namespace lab
 {
 namespace
 {
-constexpr int STARTS = 20; /* --gtest_repeat=5 makes them a hundred */
+constexpr int STARTS = 20; /* use --gtest_repeat=5 for 100 starts */
 
 class Leak : public LabTest
 {

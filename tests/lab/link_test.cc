@@ -179,8 +179,7 @@ TEST_F(Link, CarrierLossIsReported)
     EXPECT_TRUE(formed(cluster));
 }
 
-/* The interface is deleted often enough that a driver which leaked packets each time would run out.
- */
+/* Deletes the interface often enough to exhaust the mbuf pool if each reopen leaks mbufs. */
 TEST_F(Link, AfPacketReopensRecreatedInterface)
 {
     Cluster cluster = start_cluster(net(), NODES);
@@ -244,7 +243,7 @@ TEST_F(Link, FailedReopenIsRetried)
     net().bash("lab_unplug 2");
     EXPECT_TRUE(await_link(*cluster[1], "gone"));
     net().bash("lab_plug 2 1300");
-    EXPECT_TRUE(await("n2 says why it is cut off", [&] {
+    EXPECT_TRUE(await("n2 says why it is isolated", [&] {
         std::string log = cluster[1]->process().err();
         return log.find("MTU 1300 is too small") != std::string::npos &&
                log.find("cannot be reopened") != std::string::npos;

@@ -7,7 +7,7 @@
 
 namespace lab
 {
-class Machine : public LabTest
+class HostNetwork : public LabTest
 {
   protected:
     static constexpr int NODES = 3;
@@ -22,7 +22,7 @@ class Machine : public LabTest
         net().bash("ip -n \"${LAB}" + std::to_string(host) + "\" address " + what + " dev eth0");
     }
 
-    /* Returns a wrapper under which the name "seed" has that address. */
+    /* Returns a command prefix that makes the host name "seed" resolve to `address`. */
     Process::Command with_seed_at(const std::string &address)
     {
         const std::string hosts = run_dir() + "/hosts";

@@ -13,7 +13,7 @@ const Flags ANY_ADDRESS = {"--port.address="};
 const Process::Command NOBODY = {"setpriv",        "--reuid=65534",   "--regid=65534",
                                  "--clear-groups", "--inh-caps=-all", "--bounding-set=-all"};
 
-TEST_F(Machine, UdpNodesShareHostAddressAndDetectCrash)
+TEST_F(HostNetwork, UdpNodesShareHostAddressAndDetectCrash)
 {
     Cluster cluster = start_cluster(net(), NODES, {}, "udp");
     ASSERT_TRUE(formed(cluster));
@@ -25,7 +25,7 @@ TEST_F(Machine, UdpNodesShareHostAddressAndDetectCrash)
     EXPECT_TRUE(formed(cluster));
 }
 
-TEST_F(Machine, NodeLoadsOnlyDriversForItsPorts)
+TEST_F(HostNetwork, NodeLoadsOnlyDriversForItsPorts)
 {
     Node plain(net(), 1, "udp"), polling(net(), 2);
     plain.start();
@@ -39,7 +39,7 @@ TEST_F(Machine, NodeLoadsOnlyDriversForItsPorts)
     EXPECT_EQ(drivers_of(polling), "librte_net_af_packet librte_net_ring\n");
 }
 
-TEST_F(Machine, UdpNodeRunsWithoutPrivileges)
+TEST_F(HostNetwork, UdpNodeRunsWithoutPrivileges)
 {
     Node first(net(), 1, "udp"), ordinary(net(), 2, "udp");
     first.start();
@@ -54,7 +54,7 @@ TEST_F(Machine, UdpNodeRunsWithoutPrivileges)
     net().bash("rm -r \"$RUN/n2.nobody\" \"$RUN/n2.d\"");
 }
 
-TEST_F(Machine, NodeWaitsForAddressAndFollowsChanges)
+TEST_F(HostNetwork, NodeWaitsForAddressAndFollowsChanges)
 {
     Node first(net(), 1, "udp"), late(net(), 2, "udp");
     address(2, "delete 10.77.0.2/24");
@@ -75,7 +75,7 @@ TEST_F(Machine, NodeWaitsForAddressAndFollowsChanges)
 }
 
 /* The sandboxed node must still be able to bind a privileged port. */
-TEST_F(Machine, PrivilegedPortIsReboundAfterAddressChange)
+TEST_F(HostNetwork, PrivilegedPortIsReboundAfterAddressChange)
 {
     const Flags reserved = {"--port.address=", "--port.udp_port=1000"};
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
@@ -88,7 +88,7 @@ TEST_F(Machine, PrivilegedPortIsReboundAfterAddressChange)
                       [&] { return first.members()["n2"].address == "10.77.0.22:1000"; }));
 }
 
-TEST_F(Machine, NodeWaitsForConfiguredAddress)
+TEST_F(HostNetwork, NodeWaitsForConfiguredAddress)
 {
     Node first(net(), 1, "udp"), late(net(), 2, "udp");
     address(2, "delete 10.77.0.2/24");
@@ -106,7 +106,7 @@ TEST_F(Machine, NodeWaitsForConfiguredAddress)
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
 }
 
-TEST_F(Machine, MissingInterfaceIsLogged)
+TEST_F(HostNetwork, MissingInterfaceIsLogged)
 {
     Node node(net(), 1, "udp");
     node.start({"--port.address=", "--port.device=upd"});
@@ -114,7 +114,7 @@ TEST_F(Machine, MissingInterfaceIsLogged)
 }
 
 /* A socket that stays bound to the old interface receives nothing. */
-TEST_F(Machine, NodeRebindsToRecreatedInterface)
+TEST_F(HostNetwork, NodeRebindsToRecreatedInterface)
 {
     Node first(net(), 1, "udp"), bound(net(), 2, "udp");
     first.start(ANY_ADDRESS);
@@ -133,7 +133,7 @@ TEST_F(Machine, NodeRebindsToRecreatedInterface)
 }
 
 /* Duplicate address detection is still running, so the address cannot be used. */
-TEST_F(Machine, TentativeIpv6AddressIsSkipped)
+TEST_F(HostNetwork, TentativeIpv6AddressIsSkipped)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     net().bash("ip netns exec \"${LAB}2\" sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0 "
@@ -145,7 +145,7 @@ TEST_F(Machine, TentativeIpv6AddressIsSkipped)
 }
 
 /* Both hosts also have an IPv4 address, with a gateway that does not exist. */
-TEST_F(Machine, NodeSelectsAddressFamilyThatReachesSeed)
+TEST_F(HostNetwork, NodeSelectsAddressFamilyThatReachesSeed)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     for (const char *host : {"1", "2"}) {
@@ -162,7 +162,7 @@ TEST_F(Machine, NodeSelectsAddressFamilyThatReachesSeed)
 }
 
 /* Desktop hypervisors give 10.0.2.15 to the first NIC of every VM. */
-TEST_F(Machine, RouteToNamedSeedIsPreferredOverDefaultRoute)
+TEST_F(HostNetwork, RouteToNamedSeedIsPreferredOverDefaultRoute)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     const Flags named = {"--port.address=", "--port.device=udp", "--join.seeds=seed"};
@@ -175,8 +175,8 @@ TEST_F(Machine, RouteToNamedSeedIsPreferredOverDefaultRoute)
     EXPECT_TRUE(first.logs("bootstrapped cluster")) << "it does not know that it is the seed";
 }
 
-/* Some clouds give each pod such an address, for connections to the internet. */
-TEST_F(Machine, FamilyOfNamedSeedIsPreferredOverDefaultRoute)
+/* Some clouds give each pod an extra address that is only for outbound internet traffic. */
+TEST_F(HostNetwork, FamilyOfNamedSeedIsPreferredOverDefaultRoute)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     add_default_uplink(2, "fd00::ac:2/118 nodad", "fd00::ac:1");
@@ -186,7 +186,7 @@ TEST_F(Machine, FamilyOfNamedSeedIsPreferredOverDefaultRoute)
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
 }
 
-TEST_F(Machine, SeedInUnavailableFamilyDoesNotChangeAddress)
+TEST_F(HostNetwork, SeedInUnavailableFamilyDoesNotChangeAddress)
 {
     Node node(net(), 1, "udp");
     node.start({"--port.address=", "--join.seeds=seed"}, with_seed_at("fd77::9"));
@@ -194,7 +194,7 @@ TEST_F(Machine, SeedInUnavailableFamilyDoesNotChangeAddress)
     EXPECT_EQ(node.alarm("link-down"), "");
 }
 
-TEST_F(Machine, StableIpv6AddressIsPreferredOverTemporary)
+TEST_F(HostNetwork, StableIpv6AddressIsPreferredOverTemporary)
 {
     Node node(net(), 1, "udp");
     address(1, "flush");
@@ -208,7 +208,7 @@ TEST_F(Machine, StableIpv6AddressIsPreferredOverTemporary)
     EXPECT_TRUE(is_at(node, "n1", "[fd77::1]"));
 }
 
-TEST_F(Machine, BlockedInboundTrafficRaisesAlarmThatNamesThePort)
+TEST_F(HostNetwork, BlockedInboundTrafficRaisesAlarmThatNamesThePort)
 {
     Node first(net(), 1, "udp"), closed(net(), 2, "udp");
     const std::string nft = "ip netns exec \"${LAB}2\" nft ";
@@ -224,7 +224,7 @@ TEST_F(Machine, BlockedInboundTrafficRaisesAlarmThatNamesThePort)
 }
 
 /* A bridge for containers has the same address on each machine. */
-TEST_F(Machine, AddressLossDoesNotFallBackToContainerBridge)
+TEST_F(HostNetwork, AddressLossDoesNotFallBackToContainerBridge)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     net().bash("ip -n \"${LAB}2\" link add docker0 type bridge\n"
@@ -240,7 +240,7 @@ TEST_F(Machine, AddressLossDoesNotFallBackToContainerBridge)
     EXPECT_TRUE(second.await_alarm("link-down"));
 }
 
-TEST_F(Machine, NodeWaitsIfOnlyContainerBridgeHasAddress)
+TEST_F(HostNetwork, NodeWaitsIfOnlyContainerBridgeHasAddress)
 {
     Node node(net(), 2, "udp");
     address(2, "flush");
@@ -251,7 +251,7 @@ TEST_F(Machine, NodeWaitsIfOnlyContainerBridgeHasAddress)
 }
 
 /* On-link members can still reach the node. */
-TEST_F(Machine, LossOfDefaultRouteDoesNotChangeAddress)
+TEST_F(HostNetwork, LossOfDefaultRouteDoesNotChangeAddress)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     net().bash("ip -n \"${LAB}1\" route add default via 10.77.0.3");
@@ -266,7 +266,7 @@ TEST_F(Machine, LossOfDefaultRouteDoesNotChangeAddress)
     EXPECT_EQ(first.alarm("link-down"), "");
 }
 
-TEST_F(Machine, InsufficientMtuIsLogged)
+TEST_F(HostNetwork, InsufficientMtuIsLogged)
 {
     Node node(net(), 1, "udp");
     node.start();
@@ -276,7 +276,7 @@ TEST_F(Machine, InsufficientMtuIsLogged)
     EXPECT_TRUE(node.logs("interface eth0 has MTU 1000"));
 }
 
-TEST_F(Machine, CarrierLossRaisesLinkDown)
+TEST_F(HostNetwork, CarrierLossRaisesLinkDown)
 {
     Cluster cluster = start_cluster(net(), 2, {}, "udp");
     ASSERT_TRUE(formed(cluster));
@@ -286,7 +286,7 @@ TEST_F(Machine, CarrierLossRaisesLinkDown)
     EXPECT_TRUE(cluster[1]->await_alarm_cleared("link-down"));
 }
 
-TEST_F(Machine, CarrierLossWithAlternateRouteRaisesNoAlarm)
+TEST_F(HostNetwork, CarrierLossWithAlternateRouteRaisesNoAlarm)
 {
     Cluster cluster = start_cluster(net(), 2, {"--port.device=udp"}, "udp");
     ASSERT_TRUE(formed(cluster));
@@ -305,7 +305,7 @@ TEST_F(Machine, CarrierLossWithAlternateRouteRaisesNoAlarm)
     EXPECT_EQ(cluster[1]->alarm("link-down"), "");
 }
 
-TEST_F(Machine, SendErrorsRaiseLinkDownWithCause)
+TEST_F(HostNetwork, SendErrorsRaiseLinkDownWithCause)
 {
     Cluster cluster = start_cluster(net(), 2, {}, "udp");
     ASSERT_TRUE(formed(cluster));
@@ -320,7 +320,7 @@ TEST_F(Machine, SendErrorsRaiseLinkDownWithCause)
 }
 
 /* An egress rule, a container policy or a full queue makes the send call fail for each drop. */
-TEST_F(Machine, SendErrorsToOneMemberDoNotBlockOthers)
+TEST_F(HostNetwork, SendErrorsToOneMemberDoNotBlockOthers)
 {
     Cluster cluster = start_cluster(net(), NODES, {}, "udp");
     ASSERT_TRUE(formed(cluster));

@@ -32,7 +32,7 @@ size_t find_index(const std::vector<std::string> &types, const std::string &type
     return (size_t)(std::find(types.begin(), types.end(), type) - types.begin());
 }
 
-/* Each is the other's only seed, so both wait for a member that has joined. */
+/* Each node is the only seed of the other, so both stay in the joining phase for 5 s. */
 TEST_F(Membership, JoiningNodeReportsNoPeerAsUp)
 {
     build(2);
@@ -76,7 +76,7 @@ TEST_F(Membership, CrashedNodeIsDeclaredDeadAndRejoinsWithHigherIncarnation)
         EXPECT_LT(dead, types.size()) << node->name;
         EXPECT_TRUE(suspect < dead || suspect == types.size()) << node->name;
     }
-    EXPECT_GE(suspecting, 1u) << "who saw it says so before it decides";
+    EXPECT_GE(suspecting, 1u) << "a suspicion must precede the death";
     victim.expect_nothing_left();
     victim.start(RELAXED_TIMING);
     EXPECT_TRUE(formed(cluster));
@@ -167,16 +167,16 @@ TEST_F(Membership, RestartWithoutSeedsStaysOutAfterLeaveThatNobodyReceived)
     EXPECT_TRUE(node.alive({"n5"}));
 }
 
-class Split : public Membership, public testing::WithParamInterface<std::set<int>>
+class NetworkPartition : public Membership, public testing::WithParamInterface<std::set<int>>
 {
 };
 
-TEST_P(Split, EachSideDeclaresTheOtherDeadAndTheyRejoinUnaided)
+TEST_P(NetworkPartition, SidesDeclareEachOtherDeadAndRejoinAfterHeal)
 {
     Cluster cluster = start_five_nodes();
     for (int node : GetParam())
         net().bash("lab_isolate " + std::to_string(node));
-    /* The isolated do not reach each other either. */
+    /* The isolated nodes cannot reach each other either. */
     for (int a = 1; a <= 5; a++)
         for (int b = 1; b <= 5; b++) {
             bool apart = a != b && (GetParam().count(a) || GetParam().count(b));
@@ -190,7 +190,8 @@ TEST_P(Split, EachSideDeclaresTheOtherDeadAndTheyRejoinUnaided)
     EXPECT_TRUE(formed(cluster));
 }
 
-INSTANTIATE_TEST_SUITE_P(Of, Split, testing::Values(std::set<int>{3}, std::set<int>{4, 5}),
+INSTANTIATE_TEST_SUITE_P(Of, NetworkPartition,
+                         testing::Values(std::set<int>{3}, std::set<int>{4, 5}),
                          [](const auto &instance) {
                              return instance.param.size() == 1 ? std::string("OneNode")
                                                                : std::string("TwoNodes");
@@ -248,7 +249,7 @@ TEST_F(Membership, NodeWithDuplicateNameWaitsUntilFirstStops)
                       [&] { return cluster[1]->members()["n1"].address == "10.77.0.3:7947"; }));
 }
 
-/* Like containers whose name server lists only those that are ready. */
+/* Simulates containers behind a DNS service that lists only ready instances. */
 TEST_F(Membership, SeparateClustersMergeOnceDnsListsAllSeeds)
 {
     build(3);
@@ -274,7 +275,7 @@ TEST_F(Membership, SeparateClustersMergeOnceDnsListsAllSeeds)
         std::remove(hosts_of(number).c_str());
 }
 
-/* Like containers that are restarted elsewhere. */
+/* Simulates containers that restart with new addresses. */
 TEST_F(Membership, NodeThatLosesAllPeersResolvesSeedsAgain)
 {
     build(3);

@@ -46,7 +46,7 @@ class Nic : public LabTest
 };
 
 /* In a fake /sys/bus, eth0 belongs to an mlx5 NIC. */
-class HostGuard : public Nic
+class HostInterfaceGuard : public Nic
 {
   protected:
     void prepare() override
@@ -94,14 +94,14 @@ class HostGuard : public Nic
     std::unique_ptr<Node> node;
 };
 
-TEST_F(HostGuard, RefusesAddressOnBridge)
+TEST_F(HostInterfaceGuard, RefusesAddressOnBridge)
 {
     shell("ip link add br0 up type bridge; ip link set eth0 master br0\n"
           "ip address add 192.0.2.1/24 dev br0");
     expect_refused("192.0.2.1 on br0");
 }
 
-TEST_F(HostGuard, RefusesLabeledAddressOnMacvlanAboveBridge)
+TEST_F(HostInterfaceGuard, RefusesLabeledAddressOnMacvlanAboveBridge)
 {
     shell("ip link add br0 up type bridge; ip link set eth0 master br0\n"
           "ip link add mv0 link br0 up type macvlan\n"
@@ -109,14 +109,14 @@ TEST_F(HostGuard, RefusesLabeledAddressOnMacvlanAboveBridge)
     expect_refused("192.0.2.1 on mv0");
 }
 
-TEST_F(HostGuard, RefusesUnnumberedInterfaceOfMultipathRoute)
+TEST_F(HostInterfaceGuard, RefusesUnnumberedInterfaceOfMultipathRoute)
 {
     shell("ip link add other up type veth peer name far\n"
           "ip route add 192.0.2.0/24 table 7 nexthop dev other nexthop via inet6 fe80::2 dev eth0");
     expect_refused("a route to 192.0.2.0/24 on eth0");
 }
 
-TEST_F(HostGuard, RefusesUnnumberedInterfaceOfNexthopObject)
+TEST_F(HostInterfaceGuard, RefusesUnnumberedInterfaceOfNexthopObject)
 {
     shell("sysctl -qw net.ipv4.nexthop_compat_mode=0; ip link set lo up\n"
           "ip nexthop add id 1 dev eth0");
@@ -126,7 +126,7 @@ TEST_F(HostGuard, RefusesUnnumberedInterfaceOfNexthopObject)
     expect_refused("a route to 192.0.2.0/24 on eth0");
 }
 
-TEST_F(HostGuard, RefusesUnnumberedInterfaceOfNexthopGroup)
+TEST_F(HostInterfaceGuard, RefusesUnnumberedInterfaceOfNexthopGroup)
 {
     shell("sysctl -qw net.ipv4.nexthop_compat_mode=0; ip link set lo up\n"
           "ip nexthop add id 2 dev lo; ip nexthop add id 3 via fe80::2 dev eth0\n"
@@ -134,7 +134,7 @@ TEST_F(HostGuard, RefusesUnnumberedInterfaceOfNexthopGroup)
     expect_refused("a route to 192.0.2.0/24 on eth0");
 }
 
-TEST_F(HostGuard, RefusesLinkLocalAddressWithConnection)
+TEST_F(HostInterfaceGuard, RefusesLinkLocalAddressWithConnection)
 {
     shell("sysctl -qw net.ipv6.conf.lo.disable_ipv6=0; ip link set lo up");
     Process login(
@@ -147,7 +147,7 @@ TEST_F(HostGuard, RefusesLinkLocalAddressWithConnection)
     expect_refused("fe80::1 on eth0");
 }
 
-TEST_F(HostGuard, AcceptsInterfaceWhoseVethPeerHasAddress)
+TEST_F(HostInterfaceGuard, AcceptsInterfaceWhoseVethPeerHasAddress)
 {
     shell("ip link delete eth0; ip link add eth0 up type veth peer name far; ip link set far up\n"
           "sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0; ip address add 192.0.2.1/24 dev far");
@@ -155,7 +155,7 @@ TEST_F(HostGuard, AcceptsInterfaceWhoseVethPeerHasAddress)
         EXPECT_PRED_FORMAT2(IsNotSubstring, "would lose", output);
 }
 
-TEST_F(HostGuard, SharedPortRefusesHostAddressOnBridge)
+TEST_F(HostInterfaceGuard, SharedPortRefusesHostAddressOnBridge)
 {
     shell("ip link add br0 up type bridge; ip link set eth0 master br0\n"
           "ip address add 10.77.0.1/24 dev br0");
@@ -164,7 +164,7 @@ TEST_F(HostGuard, SharedPortRefusesHostAddressOnBridge)
     EXPECT_PRED_FORMAT2(IsSubstring, "10.77.0.1 on br0", node->process().err());
 }
 
-/* fixture/emulated_nic.c describes the traits. */
+/* See fixture/emulated_nic.c for the NIC behaviors (traits) that a test can enable. */
 class EmulatedNic : public Nic
 {
   protected:
@@ -173,7 +173,7 @@ class EmulatedNic : public Nic
         if (SL_SANITIZED)
             GTEST_SKIP() << "the sanitizer runtime must be the first library";
         Nic::prepare();
-        /* The sandboxed node must see the traits. */
+        /* The sandboxed daemon needs access to the files that control the emulated NIC. */
         run({"chmod", "a+x", run_dir(), scratch});
     }
 
@@ -182,7 +182,7 @@ class EmulatedNic : public Nic
         std::ofstream(scratch + "/" + name).flush();
     }
 
-    static testing::AssertionResult answers_probes(const Node &node)
+    static testing::AssertionResult replies_to_probes(const Node &node)
     {
         const long long before = node.pings_answered();
         return await("it answers probes", [&] { return node.pings_answered() > before + 3; });
@@ -215,7 +215,7 @@ TEST_F(EmulatedNic, NodeRunsOnOtherPlaneAfterNicRemovalAndExitsIfThatFails)
     add_trait("removed");
     ASSERT_TRUE(node.logs("the device was removed"));
     EXPECT_PRED_FORMAT2(IsSubstring, "restart starlingd", node.alarm("link-down"));
-    EXPECT_TRUE(answers_probes(node));
+    EXPECT_TRUE(replies_to_probes(node));
     shell("ip link set eth1 down");
     EXPECT_EQ(node.process().wait_exit(), 1);
 }
@@ -246,7 +246,7 @@ TEST_F(EmulatedNic, NodeAnswersWhileStatisticsCallBlocks)
     ASSERT_TRUE(node.logs("emulated NIC: blocked"));
     peer.start();
     ASSERT_TRUE(await("they meet", [&] { return peer.alive({"n1", "n2"}); }));
-    EXPECT_TRUE(answers_probes(node));
+    EXPECT_TRUE(replies_to_probes(node));
 }
 
 TEST_F(Nic, ExitRestoresMtuGroAndPromiscuousMode)
@@ -386,7 +386,7 @@ TEST_F(Nic, DoctorReportsVlanStrippingUntilDisabled)
     EXPECT_PRED_FORMAT2(IsNotSubstring, "rxvlan", shell("ethtool -K eth0 rxvlan off; " + doctor));
 }
 
-TEST_F(Nic, ExitUndoesOnlyItsOwnVipSettings)
+TEST_F(Nic, ExitRevertsOnlySysctlAndQdiscChangesMadeByNode)
 {
     const std::string sysctl = "sysctl net.ipv4.conf.eth0.promote_secondaries";
     const std::string settings = sysctl + "; tc qdisc show dev eth0";

@@ -52,7 +52,7 @@ TEST_F(Operator, HookKeepsNexthopGroupInSyncWithMembers)
     cluster[0]->crash();
     cluster[1]->crash();
     cluster[0]->start({"--hook.program=" + example}, {"env", "NEXT_HOPS_DEVICE=eth0"});
-    EXPECT_TRUE(groups("1003 ")) << "a member died while nobody looked";
+    EXPECT_TRUE(groups("1003 ")) << "a member died while the hook was not running";
     cluster[2]->crash();
     EXPECT_TRUE(await("the death of the last member is known", [&] {
         return cluster[0]->run_cli({"events"})->out().find("dead") != std::string::npos;

@@ -17,11 +17,11 @@ long long now_ms()
     return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
 }
 
-/* starling-web and a browser, in a namespace whose loopback nobody else uses. */
-class Page : public LabTest
+/* Runs starling-web and a browser in a namespace with a private loopback interface. */
+class WebDashboard : public LabTest
 {
   protected:
-    /* A browser has processes of its own, which it must end itself. */
+    /* Stop the browser with SIGTERM, so that it can terminate its child processes. */
     void TearDown() override
     {
         if (browser) {
@@ -66,7 +66,7 @@ class Page : public LabTest
     std::optional<Process> web, browser;
 };
 
-TEST_F(Page, ShowsCrashAndRecovery)
+TEST_F(WebDashboard, ShowsCrashAndRecovery)
 {
     build(3);
     Cluster cluster = start_cluster(net(), 3);
@@ -85,7 +85,7 @@ TEST_F(Page, ShowsCrashAndRecovery)
     ASSERT_TRUE(await("the return on the page", [&] { return shown_ms(ALL_ALIVE) >= started_ms; }));
 }
 
-TEST_F(Page, ShowsIndirectlyReachableMember)
+TEST_F(WebDashboard, ShowsIndirectlyReachableMember)
 {
     build(3);
     Cluster cluster = start_cluster(net(), 3, SLOW_PROBES);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Nodes in two networks, each with a bridge of its own. */
+/* Dual-plane nodes, attached to two networks with separate bridges. */
 #include <signal.h>
 
 #include "tests/lab/fixture/node.h"
@@ -284,22 +284,22 @@ TEST_F(Planes, NodeIsNotIsolatedWhileGatewayInSecondPlaneReplies)
  * The flow between the default ports hashes to a broken ECMP link. n1 has a stateful firewall like
  * that of ufw or firewalld.
  */
-TEST_F(Planes, EcmpPortsBypassBrokenLinkThroughFirewall)
+TEST_F(Planes, ProbesFromAlternateSourcePortsBypassBrokenPathDespiteStatefulFirewall)
 {
     add("udp", "").start(relaxed_timing);
     add("af_packet", "").start(relaxed_timing);
     ASSERT_TRUE(formed(cluster));
-    const auto are_answered = [&](const Node &node) {
+    const auto probes_are_acked = [&](const Node &node) {
         const long long before = node.probes_answered();
         return await("probes are answered", [&] { return node.probes_answered() > before + 5; });
     };
-    EXPECT_TRUE(are_answered(*cluster[0]) && are_answered(*cluster[1]));
+    EXPECT_TRUE(probes_are_acked(*cluster[0]) && probes_are_acked(*cluster[1]));
     net().bash("ip netns exec \"${LAB}1\" nft 'add table inet f; add chain inet f input { type "
                "filter hook input priority 0; policy drop; ct state established accept; udp dport "
                "7947 accept; }'; lab_chain loss; ip netns exec \"${LAB}sw\" nft add rule bridge "
                "lab loss udp sport 7947 udp dport 7947 drop");
-    EXPECT_TRUE(are_answered(*cluster[0]));
-    EXPECT_TRUE(are_answered(*cluster[1]));
+    EXPECT_TRUE(probes_are_acked(*cluster[0]));
+    EXPECT_TRUE(probes_are_acked(*cluster[1]));
     expect_no_death();
     net().bash("ip netns exec \"${LAB}sw\" nft flush ruleset");
 }

@@ -150,7 +150,7 @@ TEST_F(Port, UnneededCapabilitiesAreDropped)
     }
 }
 
-/* Sends the node a packet of that many bytes and gets it back. */
+/* Returns true if the node replies to a ping of this size. */
 bool echoes(Lab &lab, const std::string &bytes)
 {
     return Process(lab.inside("sw",
@@ -223,7 +223,7 @@ TEST_F(Port, RxOverflowDuringStallIsCounted)
     }
 }
 
-/* Another program wants the node's CPU. SIGSTOP simulates that it holds the CPU long enough. */
+/* Another process competes for the worker's CPU. SIGSTOP simulates a long preemption. */
 TEST_F(Port, DoctorNamesProcessCompetingForWorkerCpu)
 {
     Node node(net(), 1);

@@ -57,7 +57,7 @@ class Prometheus(unittest.TestCase):
             left = re.fullmatch(r"(.*) (?:[<>]|!=) [\d.]+", expression)
             self.assertTrue(left, f"{expression} does not end with a comparison")
             if "starling_kube_" not in expression:  # deploy/kube_test.py checks the controller's metrics
-                wait_for(left[1], lambda asked=left[1]: query(asked))
+                wait_for(left[1], lambda promql=left[1]: query(promql))
 
     def test_grafana_panels_refer_to_existing_metrics(self):
         dashboard = json.loads((DIRECTORY / "dashboard.json").read_text(encoding="utf-8"))
@@ -65,7 +65,7 @@ class Prometheus(unittest.TestCase):
         self.assertGreater(len(expressions), 10)
         for expression in expressions:
             expression = expression.replace("$__rate_interval", "1m").replace("$instance", ".+")
-            wait_for(expression, lambda asked=expression: query(asked))
+            wait_for(expression, lambda promql=expression: query(promql))
 
 
 if shutil.which("prometheus") is None or shutil.which("promtool") is None:

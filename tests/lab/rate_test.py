@@ -45,8 +45,8 @@ class Rate(unittest.TestCase):
         node = self.node = subprocess.Popen([BUILD / "starlingd", "--config", self.path / f"{name}.conf"], stderr=subprocess.DEVNULL)
         self.addCleanup(node.wait)
         self.addCleanup(node.terminate)
-        asks = [BUILD / "starling", "--socket", self.path / f"{name}.sock", "info"]
-        wait_for(f"{name} runs", lambda: subprocess.run(asks, capture_output=True, check=False).returncode == 0)
+        info_command = [BUILD / "starling", "--socket", self.path / f"{name}.sock", "info"]
+        wait_for(f"{name} runs", lambda: subprocess.run(info_command, capture_output=True, check=False).returncode == 0)
 
     def query(self, *words):
         return json.loads(run(BUILD / "starling", "--socket", self.path / "dut.sock", "--json", *words))
@@ -120,9 +120,9 @@ class Rate(unittest.TestCase):
     def test_a_signal_during_a_trial_restores_the_interface(self):
         self.start(more="[protocol]\nbandwidth_limit = none")
         for number, port in ((signal.SIGINT, "af_packet:eth2"), (signal.SIGTERM, "af_xdp:eth2")):
-            answered = self.stats()["records"]["pings_answered"]
+            acked_before = self.stats()["records"]["pings_answered"]
             generator = self.spawn_generator("--records", 0, "--members", 100, "--pps", 200, "--repetitions", 30, port=port)
-            wait_for("the load runs", lambda: self.stats()["records"]["pings_answered"] > answered + 20)
+            wait_for("the load runs", lambda: self.stats()["records"]["pings_answered"] > acked_before + 20)
             generator.send_signal(number)
             generator.communicate(timeout=60)
             self.assertEqual(generator.returncode, -number)
@@ -220,8 +220,8 @@ class Rate(unittest.TestCase):
         run("ip", "address", "add", f"{NODE}/24", "dev", "eth1")
         self.addCleanup(run, "ip", "address", "flush", "dev", "eth1")
         self.start(port=f"address = {NODE}/24", more="[protocol]\nbandwidth_limit = none")
-        answer_bytes = 138
-        run("tc", "qdisc", "add", "dev", "eth1", "root", "tbf", "rate", 1000 * answer_bytes * 8, "burst", 1400, "limit", 100000)
+        reply_bytes = 138
+        run("tc", "qdisc", "add", "dev", "eth1", "root", "tbf", "rate", 1000 * reply_bytes * 8, "burst", 1400, "limit", 100000)
         self.addCleanup(run, "tc", "qdisc", "del", "dev", "eth1", "root")
         result = self.generate("--members", 100, "--records", 0, "--ahead", 65536, "--window", 128, "--trial-time", "200ms")
         self.assertLess(result["answered_max"], 1100)

@@ -92,7 +92,7 @@ TEST_F(Remedy, SettingGatewayReachesSeedInOtherSubnet)
     EXPECT_TRUE(joins());
 }
 
-TEST_F(Remedy, UdpDeviceOrOtherAddressResolvesKernelConflict)
+TEST_F(Remedy, UdpDeviceOrDifferentIpResolvesAddressConflictWithKernel)
 {
     net().bash("ip -n ${LAB}2 address add 10.77.0.2/24 dev eth0");
     node->start();
@@ -106,7 +106,7 @@ TEST_F(Remedy, UdpDeviceOrOtherAddressResolvesKernelConflict)
     EXPECT_EQ(node->process().err().find("kernel-address-conflict"), std::string::npos);
 }
 
-/* One setting after the other is wrong, and the first node's alarm names it. */
+/* Corrects one mismatched setting at a time. The first node's alarm must name each one. */
 TEST_F(Remedy, MatchingClusterNameEncryptionAndKeyAllowsJoin)
 {
     const std::string other_keys = run_dir() + "/other.keys";
@@ -128,7 +128,7 @@ TEST_F(Remedy, MatchingClusterNameEncryptionAndKeyAllowsJoin)
     std::filesystem::remove(other_keys);
 }
 
-/* The program is found by the advised command, on the machine that the alarm names. */
+/* The command in the alarm's advice must find the forging process on the reported host. */
 TEST_F(Remedy, StoppingForgerClearsAuthFailed)
 {
     net().bash("ip -n ${LAB}3 address add 10.77.0.3/24 dev eth0");
@@ -167,8 +167,7 @@ TEST_F(Remedy, StoppingForgerClearsAuthFailed)
 
 TEST_F(Remedy, DisablingGroOnPathStopsCoalescing)
 {
-    /* Linux has these offloads by default; merged packets then stay merged until a program receives
-     * them. */
+    /* Linux enables these offloads by default, so coalesced packets reach the node unsplit. */
     net().bash("for port in p1 p2; do ip netns exec ${LAB}sw ethtool -K $port tx on rx on sg on "
                "gso on tso on gro on; done\n"
                "for node in 1 2; do ip netns exec ${LAB}$node ethtool -K eth0 tx on rx on sg on "

@@ -153,7 +153,7 @@ TEST_F(Sandbox, InjectedCodeCannotAccessProcessesOfSameUser)
     expect_all_refused(has_landlock ? "none" : "read its memory");
 }
 
-TEST_F(Sandbox, InjectedCodeCannotKillThroughHookProcess)
+TEST_F(Sandbox, InjectedCodeCannotMakeHookProcessKillOtherProcesses)
 {
     Inside inside;
     Process victim({"setsid", "sleep", "100"});

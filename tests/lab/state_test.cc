@@ -17,7 +17,7 @@ namespace
 /* Allows for the delays of a loaded machine. */
 const Flags RELAXED_TIMING = {"--protocol.max_pause=500ms"};
 
-class State : public LabTest
+class ReplicatedState : public LabTest
 {
   protected:
     Cluster start_three_nodes()
@@ -41,7 +41,7 @@ class State : public LabTest
     }
 };
 
-TEST_F(State, ValueSurvivesOriginatorCrashUntilRestart)
+TEST_F(ReplicatedState, ValueOfCrashedMemberIsKeptUntilItRestarts)
 {
     Cluster cluster = start_three_nodes();
     Node &originator = *cluster[1], &reader = *cluster[2];
@@ -67,7 +67,7 @@ TEST_F(State, ValueSurvivesOriginatorCrashUntilRestart)
     EXPECT_EQ(watch->wait_exit(), 128 + SIGINT);
 }
 
-TEST_F(State, VersionsFollowWallClock)
+TEST_F(ReplicatedState, VersionsFollowWallClock)
 {
     Cluster cluster = start_three_nodes();
     const long long tolerated_us = 100000; /* between two reads of clocks on a loaded machine */
@@ -83,7 +83,7 @@ TEST_F(State, VersionsFollowWallClock)
     }));
 }
 
-TEST_F(State, EventsAndServicesReachAllMembers)
+TEST_F(ReplicatedState, EventsAndServicesReachAllMembers)
 {
     Cluster cluster = start_three_nodes();
     cli_output(*cluster[0], {"send-event", "deploy", "v1.2"});
@@ -94,7 +94,7 @@ TEST_F(State, EventsAndServicesReachAllMembers)
     }
 }
 
-TEST_F(State, StartDrainedAppliesUntilFirstResume)
+TEST_F(ReplicatedState, StartDrainedOptionAppliesToRestartsUntilFirstResume)
 {
     build(2);
     Node other(net(), 1), node(net(), 2);
@@ -116,8 +116,8 @@ TEST_F(State, StartDrainedAppliesUntilFirstResume)
     EXPECT_TRUE(node.await_output({"health"}, "State: serving"));
 }
 
-/* Linux mounts a disk with errors read-only. */
-TEST_F(State, DrainSurvivesRestartOnReadOnlyDisk)
+/* Linux remounts a file system read-only after disk errors. */
+TEST_F(ReplicatedState, DrainSurvivesRestartOnReadOnlyDisk)
 {
     build(1);
     Node node(net(), 1);
@@ -140,7 +140,7 @@ TEST_F(State, DrainSurvivesRestartOnReadOnlyDisk)
     run({"rm", "-r", disk});
 }
 
-TEST_F(State, HungDiskDoesNotBlockCliEventsOrWatchdog)
+TEST_F(ReplicatedState, HungDiskDoesNotBlockCliEventsOrWatchdog)
 {
     if (SL_SANITIZED)
         GTEST_SKIP() << "a sanitizer must be the first library of its process";
@@ -149,7 +149,7 @@ TEST_F(State, HungDiskDoesNotBlockCliEventsOrWatchdog)
     const HungDisk disk;
     other.start(RELAXED_TIMING);
     const ServiceManager manager(run_dir() + "/notify");
-    chmod((run_dir() + "/notify").c_str(), 0666); /* the node becomes another user */
+    chmod((run_dir() + "/notify").c_str(), 0666); /* the daemon drops root */
     setenv("WATCHDOG_USEC", "1000000", 1);
     node.start(RELAXED_TIMING, disk.wrapper());
     ASSERT_TRUE(await("they meet", [&] { return node.alive({"n1", "n2"}); }));
@@ -177,7 +177,7 @@ TEST_F(State, HungDiskDoesNotBlockCliEventsOrWatchdog)
     unlink((run_dir() + "/notify").c_str());
 }
 
-TEST_F(State, RuntimeTagsPropagateAndResetOnRestart)
+TEST_F(ReplicatedState, RuntimeTagsPropagateAndResetOnRestart)
 {
     Cluster cluster = start_three_nodes();
     Node &originator = *cluster[1], &reader = *cluster[2];
@@ -201,7 +201,7 @@ TEST_F(State, RuntimeTagsPropagateAndResetOnRestart)
     EXPECT_TRUE(shows(""));
 }
 
-TEST_F(State, RuntimeTagsSurviveReloadOfOtherTags)
+TEST_F(ReplicatedState, RuntimeTagsSurviveReloadOfOtherTags)
 {
     build(1);
     Node node(net(), 1);

@@ -14,7 +14,7 @@ class Versions : public LabTest
 TEST_F(Versions, OlderDaemonsForwardUnknownTransitiveRecords)
 {
     build(4);
-    /* The later ones reach each other only through the older ones. */
+    /* The newer nodes can reach each other only through the older nodes. */
     net().bash("lab_loss 3 4 100 && lab_loss 4 3 100");
     Cluster cluster;
     for (int number = 1; number <= 4; number++) {

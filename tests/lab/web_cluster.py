@@ -31,7 +31,7 @@ def run(*command, **options):
 def wait_for(what, condition):
     end = time.monotonic() + AWAIT_SECONDS
     while not (found := condition()):
-        assert time.monotonic() < end, f"after {AWAIT_SECONDS} s still not so: {what}"
+        assert time.monotonic() < end, f"after {AWAIT_SECONDS} s still waiting until: {what}"
         time.sleep(0.05)
     return found
 
@@ -114,8 +114,8 @@ def get(path, at=WEB, **fields):
     connection = http.client.HTTPConnection(at, timeout=AWAIT_SECONDS)
     try:
         connection.request("GET", path, headers={name.replace("_", "-"): value for name, value in fields.items()})
-        answer = connection.getresponse()
-        return answer.status, answer.headers, answer.read().decode()
+        response = connection.getresponse()
+        return response.status, response.headers, response.read().decode()
     except ConnectionRefusedError:
         return 0, {}, ""
     finally:

@@ -42,7 +42,7 @@ class Web(unittest.TestCase):
         cluster.starling("kv", "set", "motto", "fly together")
         cluster.starling("policy", "set", "region", "north", "--authority", str(cluster.path / "authority"),
                          "--store", f"file:{cluster.path}/facts.json")
-        wait_for("the fact is known", lambda: json.loads(get("/v1/policy")[2]).get("records"))
+        wait_for("the policy record is listed", lambda: json.loads(get("/v1/policy")[2]).get("records"))
         wait_for("the node is ready", lambda: get("/v1/ready")[0] == 200)
         for path, methods in self.description["paths"].items():
             content = methods["get"]["responses"]["200"]["content"]
@@ -61,11 +61,11 @@ class Web(unittest.TestCase):
     def test_killed_node_appears_in_event_stream(self):
         events = http.client.HTTPConnection(WEB, timeout=AWAIT_SECONDS)
         events.request("GET", "/v1/events")
-        answer = events.getresponse()
+        response = events.getresponse()
         os.kill(cluster.processes["n2"].pid, signal.SIGKILL)
         died = False
         while not died:
-            line = answer.readline().decode()
+            line = response.readline().decode()
             self.assertNotEqual(line, "", "the stream has ended")
             if line.startswith("data: "):
                 event = json.loads(line[len("data: "):])

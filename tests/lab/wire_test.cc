@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Frames that cross the bridge, and frames that neighbors receive. */
+/* Checks the packets that nodes put on the wire. */
 #include <signal.h>
 
 #include <algorithm>
@@ -15,7 +15,7 @@ namespace
 class Wire : public LabTest
 {
   protected:
-    /* Rows of the capture that match. */
+    /* Counts the captured packets that match. */
     static long count(const std::string &file, const std::string &filter)
     {
         std::string rows = run({"tshark", "-n", "-r", file, "-o", "ip.check_checksum:TRUE", "-o",
@@ -23,7 +23,7 @@ class Wire : public LabTest
         return std::count(rows.begin(), rows.end(), '\n');
     }
 
-    /* Frames that left a node's interface. */
+    /* Returns the number of Ethernet frames sent by a node's interface. */
     long sent(const std::string &node)
     {
         return std::stol(

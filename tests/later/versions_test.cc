@@ -28,7 +28,7 @@ class Versions : public ::testing::Test
             (decltype(&sl_fast_process_frame))dlsym(library, "sl_fast_process_frame")};
         EXPECT_TRUE(later.step != nullptr && later.step != sl_engine_step);
         cluster.version = [=](int number) { return is_later(number) ? later : ClusterVersion(); };
-        // The later ones never reach each other directly.
+        // The newer nodes cannot reach each other directly.
         cluster.reachable = [](int from, int to) { return !is_later(from) || !is_later(to); };
     }
 

@@ -7,19 +7,19 @@ import { createServer } from "node:http";
 
 const CLASSES = ["probe", "refutation", "suspicion", "membership", "policy", "state", "bulk"];
 const STARTED = 1_797_900_000;
-const LIFE = 7;
+const INSTANCE_ID = 7;
 const NS = 1e6;
 
 function member(i, zones) {
   const id = (i + 1).toString(16).padStart(16, "0");
   const address = `10.${i >> 16}.${(i >> 8) & 255}.${i & 255}:7947`;
-  const life = { status: "alive", incarnation: `${STARTED}.0`, generation: STARTED, refutations: 0 };
+  const liveness = { status: "alive", incarnation: `${STARTED}.0`, generation: STARTED, refutations: 0 };
   const tags = { role: i % 10 === 0 ? "cache" : "edge" };
   return {
     ...{
       name: `node-${i + 1}`,
       id,
-      ...life,
+      ...liveness,
       address,
       address4: address,
       address6: null,
@@ -49,7 +49,7 @@ export class Cluster {
   #responses = {
     "v1/info": () => this.#info(),
     "v1/members/changes": () => ({
-      ...{ schema: 1, instance_id: LIFE, sequence: this.events.length, members: this.members },
+      ...{ schema: 1, instance_id: INSTANCE_ID, sequence: this.events.length, members: this.members },
       ...{ since: 0, revision: 1, slices: [0] },
     }),
     "v1/problems": () => this.verdict ?? this.#problems(),
@@ -113,7 +113,7 @@ export class Cluster {
 
   send(event, time_ms = Date.now()) {
     const time_ns = Math.round(time_ms * NS);
-    this.events.push({ schema: 1, instance_id: LIFE, sequence: this.events.length + 1, time_ns, ...event });
+    this.events.push({ schema: 1, instance_id: INSTANCE_ID, sequence: this.events.length + 1, time_ns, ...event });
     for (const follower of this.#followers) this.#write(follower, this.events.at(-1));
   }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Opens the page and prints each headline that it shows, with the time in ms since 1970: watch.mjs ADDRESS
-// SIGTERM ends it.
+// Runs until it receives SIGTERM.
 import { launch, open } from "./browser.mjs";
 
 const browser = await launch();

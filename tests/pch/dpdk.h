@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Tests with DPDK read these headers besides googletest's. */
+/* Precompiled header for tests that use DPDK. */
 #include "plain.h"
 
 #include <rte_ethdev.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The headers that take longest to read, for all tests. None of ours is here: a missing #include of
- * those would go unnoticed. */
+/*
+ * Precompiled header for all tests. Starling's own headers are left out, because they would hide
+ * missing #include lines.
+ */
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -15,8 +17,10 @@
 #include <set>
 #include <thread>
 
-/* Nothing calls these functions. They use the templates that most tests use, so that the compiler
- * makes code for them once, and not for each file. */
+/*
+ * These functions are never called. They instantiate commonly used templates once, instead of in
+ * every test file.
+ */
 namespace precompiled
 {
 template <class A, class B> void compare(A a, B b)

@@ -15,7 +15,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
 class Banner(unittest.TestCase):
-    def test_the_example_has_a_record_a_command_and_a_metric(self):
+    def test_example_module_adds_record_command_and_metric(self):
         copy = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(ROOT, copy, dirs_exist_ok=True, ignore=shutil.ignore_patterns(".git", "build", "build-*", "tests"))
         for command in (["docs/banner/add"], [sys.executable, "scripts/dev/layering.py"],

@@ -76,8 +76,8 @@ class Nodes(Cluster):
 
     def statuses(self, name):
         """Returns a member's status as seen by each node."""
-        answers = (self.query(number, "members") or {"members": []} for number in NUMBERS)
-        return [next((one["status"] for one in answer["members"] if one["name"] == name), None) for answer in answers]
+        replies = (self.query(number, "members") or {"members": []} for number in NUMBERS)
+        return [next((one["status"] for one in response["members"] if one["name"] == name), None) for response in replies]
 
     def dropped(self, *reasons):
         return sum(one["count"] for one in self.query(1, "stats", "--interval", "100ms")["drops"] if one["reason"] in reasons)
@@ -121,11 +121,11 @@ class Member(unittest.TestCase):
 
     def test_old_counter_gets_reply_with_highest_accepted_counter(self):
         _, peer = self.join("AES-256-GCM", signs=False)
-        n1, answers = peer.cluster.id_of("n1"), []
-        peer.watch = lambda frame, _: answers.append(frame.text) if frame.type == Type.OLD_COUNTER else None
+        n1, replies = peer.cluster.id_of("n1"), []
+        peer.watch = lambda frame, _: replies.append(frame.text) if frame.type == Type.OLD_COUNTER else None
         ping = peer.frame(Type.PING, wire.PROBE_BODY.pack(n1, peer.id, 0), lane=5)
-        wait_for("n1 answers the replay", lambda: peer.send(address(1), ping) or answers)
-        self.assertEqual(answers[0], struct.pack(">QQ", peer.id, 5 << 56 | ping.counter))
+        wait_for("n1 answers the replay", lambda: peer.send(address(1), ping) or replies)
+        self.assertEqual(replies[0], struct.pack(">QQ", peer.id, 5 << 56 | ping.counter))
 
     def test_future_protocol_extensions_are_tolerated(self):
         """Covers each extension point in WIRE.md."""

@@ -37,7 +37,7 @@ class Limits(unittest.TestCase):
         wait_for("n1 has probed the peer", lambda: cls.peer.pings[cls.n1, True] > 1)
 
     def tearDown(self):
-        """Both nodes and their readers still work."""
+        """Checks that both nodes and their clients still work."""
         self.assert_forwarded(self.item(self.id().encode()[-63:], b""), "watch", self.id()[-63:])
         for words in ("members", "--tags"), ("kv", "list", "--all"), ("info",):
             self.assertIsNotNone(self.nodes.query(1, *words), words)
@@ -70,7 +70,7 @@ class Limits(unittest.TestCase):
     def event(self, name, payload=b"", ttl_ms=300000):
         return self.peer.signed(wire.event(self.peer.cluster, self.peer.id, 1, time.time_ns() // 1000, name, payload, ttl_ms))
 
-    def test_events(self):
+    def test_events_beyond_limits_are_rejected(self):
         for length in 513, 560, 1016:
             self.assert_rejected(self.event(b"refused", b"p" * length))
         for length in 0, 64, 255:
@@ -80,7 +80,7 @@ class Limits(unittest.TestCase):
         self.assert_forwarded(self.event(b"e" * 63, b"p" * 512), "events", "p" * 512)
         self.assertNotIn('"refused', self.output("events"))
 
-    def test_keys(self):
+    def test_kv_items_beyond_limits_are_rejected(self):
         longest = wire.FRAME_BYTES - 120 - len(self.item(b"refused", b""))
         for key, length in (b"refused", longest + 1), (b"r", 1025), (b"r", 1061), (b"refused\xff", 0), (b"refused\n", 0):
             self.assert_rejected(self.item(key, b"v" * length))
@@ -95,25 +95,25 @@ class Limits(unittest.TestCase):
         self.assert_forwarded(self.item(b"k" * 63, -2**63, 24 * DAY_MS), "watch", "k" * 63)
         self.assertNotIn('"refused', self.output("watch"))
 
-    def test_messages(self):
+    def test_messages_beyond_limits_are_rejected(self):
         def message(payload, topic=b""):
             return wire.user_message(self.n1, self.peer.words[self.n1] >> 24, payload, topic)
         self.assert_rejected(message(b"m" * 513))
         self.assert_rejected(message(b"", b"t" * 64))
 
-    def test_an_item_keeps_its_key(self):
+    def test_an_item_id_cannot_be_reused_for_another_key(self):
         first = self.item(b"first", b"")
         self.assert_forwarded(first, "watch", "first")
         other = wire.item(self.peer.cluster, Record.STATE, self.peer.id, b"other", time.time_ns() // 1000, b"")
         self.assert_rejected(self.peer.signed(other[:4] + first[4:12] + other[12:]))
 
-    def test_maintenance(self):
+    def test_maintenance_with_invalid_ttl_is_rejected(self):
         for ttl_ms in 0, DAY_MS + 1, 23 * DAY_MS:
             self.assert_rejected(self.item(b"starling/service", b"maintenance", ttl_ms))
         self.assert_forwarded(self.item(b"starling/service", b"maintenance", DAY_MS), "events", "maintenance")
         self.assert_forwarded(self.item(b"starling/service", b"serving"), "events", "serving")
 
-    def test_manifests(self):
+    def test_manifests_beyond_limits_are_rejected(self):
         def part(bits, index, marks):
             part_id = self.peer.cluster.manifest_id(self.peer.id, index)
             head = struct.pack(">QQQBBBH", part_id, 4, self.peer.id, 0, 0, bits, index)
@@ -122,7 +122,7 @@ class Limits(unittest.TestCase):
             self.assert_rejected(part(*fields))
         self.send(part(16, 1, 88))
 
-    def test_claims(self):
+    def test_claims_with_invalid_name_or_zone_length_are_rejected(self):
         def claim(name, zone, fields):
             cluster, key, now_s = self.peer.cluster, self.peer.node_key, int(time.time())
             head = struct.pack(">QQHHBBBx4B", cluster.id_of(name), self.peer.word, wire.PORT, 0, len(name), len(zone),
@@ -134,7 +134,7 @@ class Limits(unittest.TestCase):
         for kind in range(1, 8):
             self.assert_forwarded(claim(str(kind) * 63, "z" * 63, wire.field(kind, b"\xfd" * 253)), "events", str(kind) * 63)
 
-    def test_records_that_store_nothing(self):
+    def test_nodes_survive_other_records_at_and_beyond_limits(self):
         """Sends records that have no visible effect. tearDown() checks that the nodes survive them."""
         for count in 8, 9, 90:
             self.send(b"".join(record(129, struct.pack(">Q", zone + 1)) for zone in range(count)))

@@ -115,7 +115,7 @@ class Peer:
     # ---- sending ----
 
     def frame(self, kind, text, **header):
-        """The next frame of this member; `header` overrides fields of wire.Frame."""
+        """Builds this member's next frame. `header` overrides fields of wire.Frame."""
         with self.changed:
             self.counter += 1
             usual = {"cluster": self.cluster.id, "sender": self.id, "salt": self.salt, "counter": self.counter,
@@ -148,7 +148,7 @@ class Peer:
         return self.request(self.claims[member].address, Type.PING, wire.PROBE_BODY.pack(member, self.id, self.words[member]), member)
 
     def pull(self, address, first=0, last=wire.ALL_BITS):
-        """Merges what a member holds in a range of ids, and returns the records."""
+        """Fetches a member's records for an ID range, merges them, and returns them."""
         records = []
         while first <= last:
             body = wire.SYNC_BODY.pack(first, last, 0, len(self.live()), 0)

@@ -143,7 +143,7 @@ class Vectors(unittest.TestCase):
     def test_both_members_of_a_pair_derive_one_secret(self):
         self.assertEqual(MERLIN_KEY.pair_secret(MERLIN, KESTREL, KESTREL_KEY.public).hex(), rows()["secret of kestrel and merlin"])
 
-    def test_a_sealed_frame_opens_unless_a_byte_was_changed(self):
+    def test_encrypted_frame_decrypts_only_if_unmodified(self):
         for key in KEYS:
             data = FIRST_PING.write(key)
             self.assertEqual(wire.Frame.read(data, KEYS), FIRST_PING)

@@ -62,8 +62,8 @@ class Dissector(unittest.TestCase):
         self.assertEqual(records, numbers_in("record_types.h", "#define SL_MEMBER_RECORDS"))
 
     def test_fields_have_the_values_that_were_sent(self):
-        fact = decode(GOLDEN[0], "starling.item.key", "starling.policy.operation", only="starling.policy.revision")
-        self.assertEqual(fact, [[["member/n5"], ["1"]]])
+        policy = decode(GOLDEN[0], "starling.item.key", "starling.policy.operation", only="starling.policy.revision")
+        self.assertEqual(policy, [[["member/n5"], ["1"]]])
         event = decode(GOLDEN[0], "starling.event.name", only="starling.event.name")
         self.assertEqual(event, [[["deploy"]]])
         message = decode(GOLDEN[0], "starling.message.payload", only="starling.message.receiver")
@@ -72,10 +72,10 @@ class Dissector(unittest.TestCase):
         self.assertEqual(removed, [[["3"]]])
 
     def test_response_links_to_request_with_response_time(self):
-        answers = decode(GOLDEN[1], "starling.response_to", "starling.response_time", only="starling.type == 2")
-        self.assertGreater(len(answers), 0)
-        for (question,), (time,) in answers:
-            self.assertEqual(decode(GOLDEN[1], "starling.type", only=f"frame.number == {question}"), [[["1"]]])
+        replies = decode(GOLDEN[1], "starling.response_to", "starling.response_time", only="starling.type == 2")
+        self.assertGreater(len(replies), 0)
+        for (request,), (time,) in replies:
+            self.assertEqual(decode(GOLDEN[1], "starling.type", only=f"frame.number == {request}"), [[["1"]]])
             self.assertTrue(0 <= float(time) < 1, time)
 
     def test_frames_are_opaque_unless_capture_decrypts_them(self):
@@ -89,17 +89,17 @@ class Dissector(unittest.TestCase):
         whole = GOLDEN[0].read_bytes()
         with tempfile.TemporaryDirectory() as directory:
             for less in (1, 3):
-                cut, at, count = bytearray(whole[:24]), 24, 0
+                truncated, at, count = bytearray(whole[:24]), 24, 0
                 while at < len(whole):
                     time, kept = whole[at:at + 8], struct.unpack_from("<I", whole, at + 8)[0]
                     packet = bytearray(whole[at + 16:at + 16 + kept - less])
                     struct.pack_into(">H", packet, 2, kept - less)
                     struct.pack_into(">H", packet, 24, kept - less - 20)
-                    cut += time + struct.pack("<II", len(packet), len(packet)) + packet
+                    truncated += time + struct.pack("<II", len(packet), len(packet)) + packet
                     at += 16 + kept
                     count += 1
                 capture = pathlib.Path(directory, "cut.pcap")
-                capture.write_bytes(cut)
+                capture.write_bytes(truncated)
                 self.assertEqual(len(decode(capture, only="starling.malformed")), count)
                 self.assertEqual(decode(capture, only="_ws.lua.error"), [])
 

@@ -60,7 +60,7 @@ esac
         subprocess.run([EXAMPLES / example], env=environment, check=True)
         return (self.directory / "commands").read_text().splitlines()
 
-    def test_the_kernel_has_a_group_of_the_members_that_are_up(self):
+    def test_kernel_nexthop_group_contains_up_members(self):
         for event in ("resync", "up-set-changed"):
             self.assertEqual(self.run_hook("next-hops", event), [
                 "link set lo up", "nexthop replace id 1002 via 192.0.2.2 dev eth1 onlink", "nexthop replace id 1003 via 192.0.2.3 dev eth1 onlink",
@@ -71,15 +71,15 @@ esac
         route = "198.51.100.0/24 via 192.0.2"
         self.assertEqual(self.run_hook("vpp-paths", "resync"), [f"ip route add {route}.3 via 192.0.2.4", f"ip route del {route}.9"])
 
-    def test_grout_has_a_group_of_the_members_that_are_up(self):
+    def test_grout_nexthop_group_contains_up_members(self):
         self.assertEqual(self.run_hook("grout-next-hops", "resync"), [
             "nexthop add l3 iface p0 id 1003 address 192.0.2.3", "nexthop add l3 iface p0 id 1004 address 192.0.2.4",
             "nexthop add group id 100 member 1002 member 1003 member 1004", "nexthop del 1009"])
 
     def test_tags_and_members_without_ipv4_change_no_next_hop(self):
-        liar = member(4, tags={"address4": "203.0.113.2:1", "address6": "x"})
+        adversary = member(4, tags={"address4": "203.0.113.2:1", "address6": "x"})
         for example in ("next-hops", "vpp-paths", "grout-next-hops"):
-            self.assertEqual(self.run_hook(example, "up-set-changed", MEMBERS[:3] + [liar, member(5, address4=None)]),
+            self.assertEqual(self.run_hook(example, "up-set-changed", MEMBERS[:3] + [adversary, member(5, address4=None)]),
                              self.run_hook(example, "up-set-changed"))
 
     def test_the_last_member_stays_because_a_group_must_not_be_empty(self):

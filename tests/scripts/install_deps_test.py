@@ -54,11 +54,11 @@ class InstallDeps(unittest.TestCase):
         for name in ("package-lock.json", "meson.build"):
             (page / name).touch()
             os.utime(page / name, (1, 1))
-        for status, looks_again in ((1, False), (0, True)):
+        for status, reconfigures in ((1, False), (0, True)):
             (self.home / "npm").write_text(f"#!/bin/sh\nexit {status}\n")
             (self.home / "npm").chmod(0o755)
             self.assertEqual(0, self.install())
-            self.assertEqual(looks_again, (page / "meson.build").stat().st_mtime > 1)
+            self.assertEqual(reconfigures, (page / "meson.build").stat().st_mtime > 1)
 
 
 if platform.freedesktop_os_release()["ID"] != "debian":

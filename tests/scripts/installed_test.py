@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Builds the examples for embedders against the library as it is installed, and runs them."""
+"""Builds and runs the embedding examples against the installed library."""
 import json
 import os
 import pathlib
@@ -26,7 +26,7 @@ def run(*command, **options):
 
 
 class Programs(unittest.TestCase):
-    def test_building_the_programs_builds_all_that_is_installed(self):
+    def test_building_the_programs_builds_every_installed_file(self):
         targets = json.loads(run("meson", "introspect", "--targets", BUILD))
         installed = {os.path.relpath(file, BUILD) for target in targets if target["installed"] for file in target["filename"]}
         built = set(run("ninja", "-C", BUILD, "-t", "query", "programs").split())

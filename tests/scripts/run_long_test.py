@@ -104,7 +104,7 @@ class RunLong(unittest.TestCase):
         self.assertEqual(code, 1, output)
         self.assertIn("| dead crashed at 99% p50 within 2s | 3.000 s | **no** | 5 seeds, 10 latencies |", self.report())
 
-    def test_a_broken_invariant_and_a_program_that_dies_fail(self):
+    def test_invariant_violation_or_simulator_crash_fails_the_run(self):
         self.scenario("breaks", 2)
         self.scenario("dies", 1)
         self.scenario("fine", 1)
@@ -133,7 +133,7 @@ class RunLong(unittest.TestCase):
         self.assertEqual(long_report.aggregate(runs), (12, True, None))
         self.assertEqual(long_report.aggregate(runs[:1]), (6, False, None))
 
-    def test_nearest_rank(self):
+    def test_percentile_uses_nearest_rank_method(self):
         self.assertEqual(long_report.percentile([4, 1, 3, 2], 50), 2)
         self.assertEqual(long_report.percentile(list(range(1, 101)), 99), 99)
         self.assertIsNone(long_report.percentile([1, None], 100))

@@ -16,7 +16,7 @@ if shutil.which("systemd-analyze") is None:
 text = pathlib.Path(sys.argv[1]).read_text(encoding="utf-8")
 program = re.search(r"^ExecStart=(/\S+/starling(?:d|-web|-bind))( |$)", text, re.M)
 assert program, "the unit starts no program of ours"
-assert not re.search(r"@\w+@", text), "a place is not filled in"
+assert not re.search(r"@\w+@", text), "a placeholder was not replaced"
 assert "\nRestart=" not in text or "\nStartLimitIntervalSec=0\n" in text, "systemd gives up after a few starts that fail"
 assert re.findall(r"^SupplementaryGroups=(.*)", text, re.M) == (["starling-read"] if program[1].endswith("-web") else []), \
     "another group may be allowed to change the node"

@@ -33,7 +33,7 @@ class StandardFiles(unittest.TestCase):
         self.addCleanup(process.kill)
         return process
 
-    def expect_none_taken(self, name, closed, process):
+    def expect_standard_fds_are_dev_null(self, name, closed, process):
         files = [os.readlink(f"/proc/{process.pid}/fd/{fd}") for fd in range(3)]
         self.assertEqual(files, ["/dev/null"] * 3, f"{name} {closed}")
 
@@ -44,7 +44,7 @@ class StandardFiles(unittest.TestCase):
                 os.mkfifo(pipe)
                 process = self.start(name, [*arguments, pipe], closed)
                 with open(pipe, "wb"):  # waits until the program has opened it
-                    self.expect_none_taken(name, closed, process)
+                    self.expect_standard_fds_are_dev_null(name, closed, process)
 
     def test_web_socket_avoids_standard_descriptors(self):
         for number, closed in enumerate(CLOSED):
@@ -54,7 +54,7 @@ class StandardFiles(unittest.TestCase):
                 while client.connect_ex(path) != 0:
                     self.assertIsNone(process.poll(), f"starling-web {closed} has ended")
                     time.sleep(0.01)
-                self.expect_none_taken("starling-web", closed, process)
+                self.expect_standard_fds_are_dev_null("starling-web", closed, process)
 
 
 if __name__ == "__main__":

@@ -77,8 +77,8 @@ class GettingStarted(unittest.TestCase):
                 self.assertEqual(self.sh(steps["share a value"]).returncode, 0)
                 self.eventually(lambda: self.sh(steps["read it elsewhere"]).stdout.strip() == "blue")
                 browser = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-                with browser.open(steps["open the web UI"] + "v1/info") as answer:
-                    self.assertNotIn("loopback", json.dumps(json.load(answer)))
+                with browser.open(steps["open the web UI"] + "v1/info") as response:
+                    self.assertNotIn("loopback", json.dumps(json.load(response)))
                 self.sh(steps["crash node3"])
                 self.read_until(demo, r"dead +node3")
                 self.sh("kill -9 " + " ".join(processes_with(f"{directory}/node1.conf")))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// An authority that revokes members, its store's faults, and policy records that it did not sign.
+// Tests of member revocation, faults of the authority's store, and forged policy records.
 #include "tests/sim/scenario_run.h"
 
 namespace
@@ -27,7 +27,7 @@ TEST(Authority, RevocationReachesAllMembersWithinSeconds)
 {
     ScenarioRun run(std::string(kThreeZones) + "run 20s\nat 3s revoke n5,n25\nat 6s revoke n45\n"
                                                "expect revoked revoked at 100% within 3s\n"
-                                               "expect facts equal at 100% within 3s\n"
+                                               "expect policies equal at 100% within 3s\n"
                                                "expect false_dead == 0\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
@@ -40,8 +40,8 @@ TEST(Authority, MemberRejoinsAfterRevocationIsLifted)
 {
     ScenarioRun run(std::string(kThreeZones) + "run 40s\nat 3s revoke n5\nat 10s allow n5\n"
                                                "at 25s update n5\n"
-                                               "expect spread n5 at 100% within 3s\n"
-                                               "expect facts equal at 100% within 1s\n"
+                                               "expect disseminated n5 at 100% within 3s\n"
+                                               "expect policies equal at 100% within 1s\n"
                                                "expect views equal at 100% within 5s\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
@@ -57,7 +57,7 @@ TEST(Authority, RevocationCanBeLiftedWhileMemberIsDown)
     EXPECT_EQ(run.metric(SIM_METRIC_policies_committed), 2u);
 }
 
-// No node has read the permission when the store loses it.
+// The store is rolled back before any node has read the record that lifts the revocation.
 TEST(Authority, PolicyRecordLostByStoreCanBeWrittenAgain)
 {
     ScenarioRun run(std::string(kThreeZones) + "run 40s\nat 3s revoke n5\nat 6s outage all for 4s\n"
@@ -69,14 +69,14 @@ TEST(Authority, PolicyRecordLostByStoreCanBeWrittenAgain)
     EXPECT_EQ(run.metric(SIM_METRIC_policies_committed), 3u);
 }
 
-// A restored store gives revisions that nodes have seen already, unless the writer continues from a
-// higher one.
+// After a rollback, the store would reuse revisions that nodes have already seen, so the writer
+// must continue from a higher one.
 TEST(Authority, RestoredStoreDoesNotUndoRevocations)
 {
     ScenarioRun run(std::string(kThreeZones) + "run 40s\nat 3s revoke n5,n6,n7\nat 10s restore 1m\n"
                                                "at 20s revoke n8\nat 25s revoke n9\n"
                                                "expect revoked revoked at 100% within 3s\n"
-                                               "expect facts equal at 100% within 3s\n"
+                                               "expect policies equal at 100% within 3s\n"
                                                "expect unrevoked == 0\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
@@ -85,11 +85,11 @@ TEST(Authority, RestoredStoreDoesNotUndoRevocations)
 TEST(Authority, PartitionedMembersReportStalePolicyAndCatchUp)
 {
     ScenarioRun run(std::string(kThreeZones) +
-                        "run 110s\nat 5s cut c\nat 5s outage zone c for 80s\n"
+                        "run 110s\nat 5s partition c\nat 5s outage zone c for 80s\n"
                         "at 20s revoke n5,n45\nat 85s heal\n"
                         "expect policies_stale == 0 at 60s\n"
                         "expect policies_stale >= 20 at 75s\n"
-                        "expect facts equal at 100% within 10s\n",
+                        "expect policies equal at 100% within 10s\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
 }
@@ -99,10 +99,10 @@ TEST(Authority, PartitionedMembersReportStalePolicyAndCatchUp)
 TEST(Authority, ForgedPolicyRecordsAreRejected)
 {
     ScenarioRun run(std::string(kThreeZones) +
-                        "run 20s\nat 3s lie n1-n5 about state every 10ms for 10s\n"
-                        "at 4900ms cut n28\nat 5s revoke n30\nat 6s heal\n"
+                        "run 20s\nat 3s attack n1-n5 about state every 10ms for 10s\n"
+                        "at 4900ms partition n28\nat 5s revoke n30\nat 6s heal\n"
                         "expect revoked n30 at 100% within 3s\n"
-                        "expect facts equal at 100% within 5s\n",
+                        "expect policies equal at 100% within 5s\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
     uint64_t refused = 0;

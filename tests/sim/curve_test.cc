@@ -28,11 +28,11 @@ class Curve : public ::testing::Test
     {
         sim_world_destroy(&world);
     }
-    bool make(sim_curve_kind kind)
+    bool make_curve(sim_curve_kind kind)
     {
         return sim_curve_make(&world, kind, &curve);
     }
-    std::string text()
+    std::string print_curve()
     {
         char *bytes = nullptr;
         size_t length = 0;
@@ -52,7 +52,7 @@ class Curve : public ::testing::Test
 TEST_F(Curve, ShareOfInformedNodesRisesMonotonicallyTo100Percent)
 {
     run_scenario("nodes 100\nstart formed\nrun 15s\nat 1s crash n1-n3\n");
-    ASSERT_TRUE(make(SIM_CURVE_DEATHS));
+    ASSERT_TRUE(make_curve(SIM_CURVE_DEATHS));
     EXPECT_EQ(curve.events, 3u);
     EXPECT_EQ(curve.total, 3u * 97u);
     for (uint32_t i = 1; i < curve.count; i++) {
@@ -60,14 +60,14 @@ TEST_F(Curve, ShareOfInformedNodesRisesMonotonicallyTo100Percent)
         EXPECT_GT(curve.points[i].millionths, curve.points[i - 1].millionths);
     }
     EXPECT_EQ(curve.points[curve.count - 1].millionths, SIM_MILLION);
-    EXPECT_EQ(sim_curve_at(&curve, curve.points[0].after_ns - 1), 0u);
-    EXPECT_EQ(sim_curve_at(&curve, SIM_NEVER), SIM_MILLION);
+    EXPECT_EQ(sim_curve_value_at_time(&curve, curve.points[0].after_ns - 1), 0u);
+    EXPECT_EQ(sim_curve_value_at_time(&curve, SIM_NEVER), SIM_MILLION);
 }
 
 TEST_F(Curve, EndsBelow100PercentIfSomeNodesNeverLearnOfCrash)
 {
     run_scenario("nodes 100\nstart formed\nrun 1500ms\nat 100ms crash n1\n");
-    if (make(SIM_CURVE_DEATHS)) {
+    if (make_curve(SIM_CURVE_DEATHS)) {
         EXPECT_LT(curve.points[curve.count - 1].millionths, SIM_MILLION);
     }
     uint32_t count = 1;
@@ -78,7 +78,7 @@ TEST_F(Curve, EndsBelow100PercentIfSomeNodesNeverLearnOfCrash)
 TEST_F(Curve, PointCountIsBounded)
 {
     run_scenario("nodes 300\nstart formed\nrun 10s\nat 1s crash 10 nodes\n");
-    ASSERT_TRUE(make(SIM_CURVE_DEATHS));
+    ASSERT_TRUE(make_curve(SIM_CURVE_DEATHS));
     EXPECT_GT(curve.total, 2000u);
     EXPECT_LE(curve.count, (uint32_t)SIM_CURVE_POINTS);
     EXPECT_EQ(curve.points[curve.count - 1].millionths, SIM_MILLION);
@@ -87,17 +87,17 @@ TEST_F(Curve, PointCountIsBounded)
 TEST_F(Curve, CanBeComputedForJoinsAndViewConvergence)
 {
     run_scenario("nodes 40\nstart formed n1-n10\nrun 20s\nat 1s join n11-n40 over 1s\n");
-    EXPECT_FALSE(make(SIM_CURVE_DEATHS));
-    ASSERT_TRUE(make(SIM_CURVE_JOINS));
+    EXPECT_FALSE(make_curve(SIM_CURVE_DEATHS));
+    ASSERT_TRUE(make_curve(SIM_CURVE_JOINS));
     EXPECT_EQ(curve.events, 30u);
-    ASSERT_TRUE(make(SIM_CURVE_VIEWS));
+    ASSERT_TRUE(make_curve(SIM_CURVE_VIEWS));
     EXPECT_EQ(curve.points[curve.count - 1].millionths, SIM_MILLION);
 }
 
 TEST_F(Curve, TextPlotIsAboutTenAsciiLines)
 {
     run_scenario("nodes 200\nstart formed\nloss 1%\nrun 15s\nat 1s crash 5 nodes\n");
-    std::string all = text();
+    std::string all = print_curve();
     EXPECT_EQ(all.find("nodes that know of a death, of 975, by elapsed time:\n"), 0u) << all;
     EXPECT_NE(all.find("100.0 % |##################################################\n"),
               std::string::npos)
@@ -114,7 +114,7 @@ TEST_F(Curve, TextPlotIsAboutTenAsciiLines)
 TEST_F(Curve, IsEmptyWithoutEvents)
 {
     run_scenario("nodes 10\nstart formed\nrun 1s\n");
-    EXPECT_EQ(text(), "");
+    EXPECT_EQ(print_curve(), "");
 }
 
 } // namespace

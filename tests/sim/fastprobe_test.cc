@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Fast neighbors in a simulated cluster.
+// Tests of fast neighbor probing in a simulated cluster.
 #include "tests/sim/scenario_run.h"
 
 namespace
@@ -11,14 +11,14 @@ const std::string kFastCluster =
 
 TEST(SimFastprobe, DetectsCrashAfterThreeIntervals)
 {
-    ScenarioRun p(kFastCluster +
-                      "run 20s\nat 2s every 4s until 18s crash n9\nat 4s every 4s until 19s "
-                      "restart n9\n",
-                  1);
-    EXPECT_GE(p.metric(SIM_METRIC_neighbor_down_p50), 20000000u);
-    EXPECT_LE(p.metric(SIM_METRIC_neighbor_down_p50), 30000000u);
-    EXPECT_LE(p.metric(SIM_METRIC_neighbor_down_p99), 45000000u);
-    EXPECT_EQ(p.metric(SIM_METRIC_neighbors_false_down), 0u);
+    ScenarioRun run(kFastCluster +
+                        "run 20s\nat 2s every 4s until 18s crash n9\nat 4s every 4s until 19s "
+                        "restart n9\n",
+                    1);
+    EXPECT_GE(run.metric(SIM_METRIC_neighbor_down_p50), 20000000u);
+    EXPECT_LE(run.metric(SIM_METRIC_neighbor_down_p50), 30000000u);
+    EXPECT_LE(run.metric(SIM_METRIC_neighbor_down_p99), 45000000u);
+    EXPECT_EQ(run.metric(SIM_METRIC_neighbors_false_down), 0u);
 }
 
 TEST(SimFastprobe, PausesAreNotCountedAsFalseDown)
@@ -32,17 +32,17 @@ TEST(SimFastprobe, PausesAreNotCountedAsFalseDown)
 
 TEST(SimFastprobe, PausedNodeReportsNoNeighborDown)
 {
-    ScenarioRun p(kFastCluster + "run 10s\nat 1s every 3s until 9s pause n1 for 200ms\n", 1);
-    EXPECT_EQ(p.metric(SIM_METRIC_neighbors_false_down), 0u);
+    ScenarioRun run(kFastCluster + "run 10s\nat 1s every 3s until 9s pause n1 for 200ms\n", 1);
+    EXPECT_EQ(run.metric(SIM_METRIC_neighbors_false_down), 0u);
 }
 
 TEST(SimFastprobe, OnePercentLossIsDegradedNotDown)
 {
-    ScenarioRun p(kFastCluster + "run 30s\nat 5s loss 1% n1-n8 -> n9-n10\n", 1);
-    EXPECT_EQ(p.metric(SIM_METRIC_neighbors_degraded), 16u);
-    EXPECT_LE(p.metric(SIM_METRIC_neighbor_degraded_p50), 1500000000u);
-    EXPECT_EQ(p.metric(SIM_METRIC_neighbors_false_down), 0u);
-    EXPECT_EQ(p.metric(SIM_METRIC_false_dead), 0u);
+    ScenarioRun run(kFastCluster + "run 30s\nat 5s loss 1% n1-n8 -> n9-n10\n", 1);
+    EXPECT_EQ(run.metric(SIM_METRIC_neighbors_degraded), 16u);
+    EXPECT_LE(run.metric(SIM_METRIC_neighbor_degraded_p50), 1500000000u);
+    EXPECT_EQ(run.metric(SIM_METRIC_neighbors_false_down), 0u);
+    EXPECT_EQ(run.metric(SIM_METRIC_false_dead), 0u);
 }
 
 /*
@@ -51,14 +51,14 @@ TEST(SimFastprobe, OnePercentLossIsDegradedNotDown)
  */
 TEST(SimFastprobe, HundredsOfProbersDoNotOverloadPausedNeighbor)
 {
-    ScenarioRun p(
+    ScenarioRun run(
         "nodes 257\nprofile fast\nset bandwidth_limit 46MB\nset join_bandwidth_limit 46MB\nstart "
         "formed\n"
         "fastprobe n1-n256 n257 every 10ms x3\nrun 4s\nat 1s every 50ms until 3s pause n257 for "
         "20ms\n",
         1);
-    EXPECT_LE(p.metric(SIM_METRIC_bytes_per_node_1s), 46000000u * 10 / 16);
-    EXPECT_EQ(p.metric(SIM_METRIC_neighbors_false_down), 0u);
+    EXPECT_LE(run.metric(SIM_METRIC_bytes_per_node_1s), 46000000u * 10 / 16);
+    EXPECT_EQ(run.metric(SIM_METRIC_neighbors_false_down), 0u);
 }
 
 TEST(SimFastprobe, RejectsInvalidScenarioLines)

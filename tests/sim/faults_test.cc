@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Every fault has an effect, ends, and leaves views that agree.
+// Tests that each simulated fault takes effect, and that the cluster recovers from it.
 #include <gtest/gtest.h>
 
 #include "bench/sim/language/settings.h"
@@ -71,7 +71,7 @@ TEST(SimFaults, CpuStarvedNodeKeepsDrainingRxRingBetweenTimers)
 
 TEST(SimFaults, FalseAccusationsAreRefuted)
 {
-    ScenarioRun run(std::string(kCluster) + "run 60s\nat 2s lie n7 for 5s\n"
+    ScenarioRun run(std::string(kCluster) + "run 60s\nat 2s attack n7 for 5s\n"
                                             "expect views equal at 100% within 40s\n"
                                             "expect false_dead == 0\nexpect forged_held == 0\n",
                     1);
@@ -81,7 +81,7 @@ TEST(SimFaults, FalseAccusationsAreRefuted)
 
 TEST(SimFaults, ViewsConvergeAfterForgedIncarnations)
 {
-    ScenarioRun run(std::string(kCluster) + "run 60s\nat 2s lie n7 forging for 5s\n"
+    ScenarioRun run(std::string(kCluster) + "run 60s\nat 2s attack n7 forging for 5s\n"
                                             "expect views equal at 100% within 40s\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
@@ -101,7 +101,7 @@ TEST(SimFaults, ReplayRedeliversOldPackets)
 TEST(SimFaults, FlappingLinkReportsEachPartitionAndHeal)
 {
     ScenarioRun run("zone a 20\nzone b 20\nprofile lan\nstart formed\nrun 30s\n"
-                    "at 1s every 4s until 13s cut b\nat 3s every 4s until 15s heal\n"
+                    "at 1s every 4s until 13s partition b\nat 3s every 4s until 15s heal\n"
                     "expect false_dead == 0\nexpect views equal at 100% within 12s\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
@@ -111,7 +111,7 @@ TEST(SimFaults, FlappingLinkReportsEachPartitionAndHeal)
 
 TEST(SimFaults, IsolatedNodeIsDeclaredDeadAndRecovers)
 {
-    ScenarioRun run(std::string(kCluster) + "run 40s\nat 2s cut n7\nat 20s heal n7\n"
+    ScenarioRun run(std::string(kCluster) + "run 40s\nat 2s partition n7\nat 20s heal n7\n"
                                             "expect false_dead == 0\n"
                                             "expect views equal at 100% within 20s\n",
                     1);
@@ -149,7 +149,7 @@ TEST(SimFaults, ForgedClaimIsSupersededByRefutation)
 
 TEST(SimFaults, ForgedDeathIsRefutedAndNotCountedAsFalse)
 {
-    for (const char *sender : {"n9", "stranger"}) {
+    for (const char *sender : {"n9", "outsider"}) {
         ScenarioRun run(std::string(kCluster) +
                             "run 30s\nat 5s every 1s until 9s forge dead of n7-n9 from " + sender +
                             "\nexpect views equal at 100% within 15s\nexpect false_dead == 0\n",

@@ -51,10 +51,10 @@ TEST(SimIdentity, ZoneChangeRequiresRestart)
     }
 }
 
-const char *const kOneName = "nodes 20\nname n20 as n3\n";
+const char *const kDuplicateName = "nodes 20\nname n20 as n3\n";
 
-// Expects that all views hold the member at the address of `node`.
-void expect_found_at(const ScenarioRun &run, uint32_t member, uint32_t node)
+// Expect the running nodes among n1 to n19 to list `member` with the address of `node`.
+void expect_member_address(const ScenarioRun &run, uint32_t member, uint32_t node)
 {
     sl_endpoint there = sim_node_endpoint(&run.world.nodes[node]);
     for (uint32_t viewer = 0; viewer < 19; viewer++) {
@@ -67,55 +67,56 @@ void expect_found_at(const ScenarioRun &run, uint32_t member, uint32_t node)
 
 TEST(SimIdentity, NewNodeLosesNameConflict)
 {
-    ScenarioRun run(std::string(kOneName) + "start formed n1-n19\nrun 3m\nat 5s join n20\n"
-                                            "expect nodes_up == 20 at 6s\n"
-                                            "expect views_wrong == 20 at 6s\n"
-                                            "expect nodes_up == 19 at 15s\n"
-                                            "expect views equal at 100% within 10s\n"
-                                            "expect changes of n3 == 0\n",
+    ScenarioRun run(std::string(kDuplicateName) + "start formed n1-n19\nrun 3m\nat 5s join n20\n"
+                                                  "expect nodes_up == 20 at 6s\n"
+                                                  "expect views_wrong == 20 at 6s\n"
+                                                  "expect nodes_up == 19 at 15s\n"
+                                                  "expect views equal at 100% within 10s\n"
+                                                  "expect changes of n3 == 0\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
     EXPECT_EQ(run.world.nodes[19].state, SIM_NODE_DOWN);
-    expect_found_at(run, 2, 2);
+    expect_member_address(run, 2, 2);
 }
 
 TEST(SimIdentity, ReplacedNodeLosesNameConflictOnReturn)
 {
-    ScenarioRun run(std::string(kOneName) +
+    ScenarioRun run(std::string(kDuplicateName) +
                         "start formed n1-n19\nrun 5m\nat 5s crash n3\n"
                         "at 20s join n20\nat 40s restart n3\nat 200s update n20\n"
                         "expect dead n3 at 100% within 3s\n"
                         "expect joined n20 within 3s\n"
                         "expect nodes_up == 20 at 41s\n"
                         "expect nodes_up == 19 at 50s\n"
-                        "expect spread n20 at 100% within 2s\n"
+                        "expect disseminated n20 at 100% within 2s\n"
                         "expect views equal at 100% within 2s\n"
                         "expect dead_seen of n20 by n1 == 1\n"
                         "expect false_dead == 0\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
     EXPECT_EQ(run.world.nodes[2].state, SIM_NODE_DOWN);
-    expect_found_at(run, 2, 19);
+    expect_member_address(run, 2, 19);
 }
 
-// The older node supersedes the younger node's state words, which other members already hold.
+// The original node must override the records of its duplicate, which some members have already
+// accepted.
 TEST(SimIdentity, NameConflictIsResolvedAfterPartitionHeals)
 {
     ScenarioRun run(
         "zone a 10\nzone b 10\nname n20 as n3\nseeds n1,n11\nstart formed n1-n19\nrun 5m\n"
-        "at 5s cut a b\nat 30s join n20\nat 60s heal\n"
+        "at 5s partition a b\nat 30s join n20\nat 60s heal\n"
         "expect nodes_up == 20 at 61s\nexpect nodes_up == 19 at 75s\n"
         "expect views equal at 100% within 10s\nexpect changes of n3 <= 2\n"
         "expect false_dead == 0\n",
         1);
     EXPECT_TRUE(run.meets_expectations());
-    expect_found_at(run, 2, 2);
+    expect_member_address(run, 2, 2);
 }
 
 // Both nodes start with the same generation.
 TEST(SimIdentity, SimultaneousNameConflictLeavesOneNode)
 {
-    ScenarioRun run(std::string(kOneName) +
+    ScenarioRun run(std::string(kDuplicateName) +
                         "start formed all but n3,n20\nrun 4m\nat 5s join n3,n20\n"
                         "expect nodes_up == 20 at 6s\n"
                         "expect nodes_up == 19 at 20s\n"
@@ -125,11 +126,11 @@ TEST(SimIdentity, SimultaneousNameConflictLeavesOneNode)
     EXPECT_TRUE(run.meets_expectations());
 }
 
-// Loss prolongs the conflict. Each session that looks for the difference finds the other claim.
+// Packet loss prolongs the name conflict, during which anti-entropy cannot make the views equal.
 TEST(SimIdentity, NameConflictDoesNotViolateRepairInvariant)
 {
     ScenarioRun run("zone a 30\nzone b 30\nname n60 as n3\nname n59 as n4\nname n58 as n5\n"
-                    "seeds n1,n31\nstart formed n1-n57\nloss 15%\nrun 80s\nat 5s cut a b\n"
+                    "seeds n1,n31\nstart formed n1-n57\nloss 15%\nrun 80s\nat 5s partition a b\n"
                     "at 30s join n58-n60\nat 60s heal\n",
                     4);
     EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
@@ -137,7 +138,7 @@ TEST(SimIdentity, NameConflictDoesNotViolateRepairInvariant)
 
 TEST(SimIdentity, MemberStaysAliveWhenDuplicateCrashes)
 {
-    ScenarioRun run(std::string(kOneName) +
+    ScenarioRun run(std::string(kDuplicateName) +
                         "start formed n1-n19\nrun 30s\nat 5s join n20\n"
                         "at 6s crash n20\nexpect dead crashed at 100% within 0s\n"
                         "expect dead_seen == 0\n"

@@ -33,13 +33,14 @@ TEST(SimMemory, NodeSizedForLargestScenarioFitsMemoryBudget)
                     "kv_max_keys 16000\n"
                     "authority\nstart formed\nrun 20s\nat 1s set all record*30 30 times\n",
                     1);
-    const sim_memory &m = run.world.memory;
-    EXPECT_LE(resident_bytes(m.own, m.count * m.own_bytes) / m.count, 900 * kKiB);
-    EXPECT_LE(m.own_bytes + m.array_bytes, 4800 * kKiB);
+    const sim_memory &memory = run.world.memory;
+    EXPECT_LE(resident_bytes(memory.own, memory.count * memory.own_bytes) / memory.count,
+              900 * kKiB);
+    EXPECT_LE(memory.own_bytes + memory.array_bytes, 4800 * kKiB);
 }
 
-// A host that uses huge pages pays for all of this. docs/embedding.md and docs/l3fwd.md give the
-// sizes.
+// With huge pages, the whole arena is resident. docs/embedding.md and docs/l3fwd.md document its
+// size.
 TEST(SimMemory, EngineWithDefaultLimitsStaysWithinItsBudget)
 {
     sl_config config = {};

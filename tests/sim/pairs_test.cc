@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// With signing and encryption enabled, each pair of nodes seals replies with a pairwise key.
+// With signing and encryption enabled, each pair of nodes encrypts replies with its own shared key.
 #include "tests/sim/scenario_run.h"
 
 namespace

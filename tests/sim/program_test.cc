@@ -38,7 +38,7 @@ class Program : public ::testing::Test
     {
         std::ofstream(path) << text;
     }
-    // Returns the exit code; the program's text is in `output`.
+    // Run a program and return its exit status. Store its stdout and stderr in `output`.
     int run(const std::string &program, const std::string &arguments)
     {
         output.clear();
@@ -182,7 +182,7 @@ TEST_F(Program, ScenarioWithoutRunningNodesExitsWith2)
 
 TEST_F(Program, UnfinishedJoinIsReportedAsNever)
 {
-    write("nodes 5\nstart formed n1-n4\nrun 2s\ncut n5\nat 1s join n5\n");
+    write("nodes 5\nstart formed n1-n4\nrun 2s\npartition n5\nat 1s join n5\n");
     EXPECT_EQ(run(SL_SIM_PROGRAM, "run " + path + " --json"), 0);
     json_t *all = json_loads(output.c_str(), 0, nullptr);
     json_t *metrics = json_object_get(all, "metrics");
@@ -214,7 +214,7 @@ TEST_F(Program, ScriptPoolsResultsOfSeveralSeeds)
           "expect dead crashed at 99% p50 within 5s\nexpect dead crashed at 100% within 1ms\n"
           "expect resurrection_chances == 12\nexpect resurrection_chances >= 13\n"
           "expect nodes_up == 36\nexpect nodes_up >= 37\nexpect probes <= 1\n"
-          "expect views equal at 100% within 4s\nexpect spread n7 at 99% within 1s\n"
+          "expect views equal at 100% within 4s\nexpect disseminated n7 at 99% within 1s\n"
           "expect revived n9 within 1s\nexpect dead_seen of n5 >= 100\n"
           "expect flaps of n9 <= 0\nexpect views equal at 99% at 1100ms\n");
     std::string files;

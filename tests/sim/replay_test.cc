@@ -13,7 +13,7 @@ TEST(SimReplay, ReturnsPacketsIntactAndInOrderWhenDue)
 {
     sim_replay replay = {};
     std::vector<uint8_t> bytes(1232);
-    for (uint32_t i = 0; i < 2000; i++) { // several slabs
+    for (uint32_t i = 0; i < 2000; i++) { // enough packets to fill several slabs
         sim_replay_entry head = {};
         head.due_ns = 1000 + i;
         head.from = i;

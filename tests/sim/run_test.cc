@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Whole runs of small clusters.
+// End-to-end simulator tests with small clusters.
 #include <gtest/gtest.h>
 
 #include <cstring>
@@ -16,10 +16,10 @@ const char *const kFaults =
     "start formed n1-n55\nloss 5%\nduplicate 1%\nreorder 1% by 100ms\n"
     "replay 1% after 5s\ncorrupt 1%\nburst 1% for 50ms\nat 1s join n56-n60 over 1s\n"
     "at 2s crash 3 nodes\nat 3s leave n20\nat 4s every 3s pause 5% for 300ms\n"
-    "at 6s cut b\nat 9s heal\nat 10s restart crashed\n"
+    "at 6s partition b\nat 9s heal\nat 10s restart crashed\n"
     "at 12s clock n30 back 1h\nat 12s crash n30\nat 14s restart n30\n"
     "at 5s clog 3 nodes for 4s\nat 5s starve n9 to 1% for 3s\nat 5s ring n9 to 3 packets\n"
-    "at 7s mtu 500 a b\nat 11s mtu 0 a b\nat 7s lie n10 for 2s\nat 8s update n11\n";
+    "at 7s mtu 500 a b\nat 11s mtu 0 a b\nat 7s attack n10 for 2s\nat 8s update n11\n";
 
 TEST(SimRun, SameSeedGivesSameTrace)
 {
@@ -81,7 +81,7 @@ TEST(SimRun, RandomRestartPicksStoppedNodes)
 
 TEST(SimRun, CrashThenRestartThenLeaveViolatesNoInvariant)
 {
-    // The invariant is sampled at 151 s, when n9 has stopped and its LEFT is still spreading.
+    // The invariant is checked at 151 s, when n9 has stopped and its LEFT is still being gossiped.
     ScenarioRun run("nodes 30\nprofile wan\nrtt 100ms\nstart formed\nrun 153s\nat 120s crash n9\n"
                     "at 140s restart n9\nat 150800ms leave n9\n",
                     1);
@@ -162,8 +162,8 @@ TEST(SimRun, MeasuresUpdateDissemination)
 {
     ScenarioRun run(
         "nodes 200\nrtt 1ms\nstart formed\nrun 8s\nat 1s every 500ms until 3s update 1 node\n"
-        "at 5s update n7\nexpect spread updated at 99% p50 within 10 rounds\n"
-        "expect spread n7 at 100% within 2s\nexpect spread n7 at 50% within 0 rounds\n",
+        "at 5s update n7\nexpect disseminated updated at 99% p50 within 10 rounds\n"
+        "expect disseminated n7 at 100% within 2s\nexpect disseminated n7 at 50% within 0 rounds\n",
         1);
     uint64_t measured;
     EXPECT_TRUE(sim_expect_evaluate(&run.world, &run.scenario->expects[0], &measured));
@@ -195,19 +195,20 @@ TEST(SimRun, MeasuresRemovalDissemination)
 
 TEST(SimRun, UpdateOfIsolatedNodeNeverArrives)
 {
-    ScenarioRun run("zone a 20\nzone b 1\nstart formed\nrun 3s\nat 1s cut b\nat 2s update n21\n"
-                    "expect spread n21 at 5% within 3s\n",
-                    1);
+    ScenarioRun run(
+        "zone a 20\nzone b 1\nstart formed\nrun 3s\nat 1s partition b\nat 2s update n21\n"
+        "expect disseminated n21 at 5% within 3s\n",
+        1);
     uint64_t measured;
     EXPECT_FALSE(sim_expect_evaluate(&run.world, &run.scenario->expects[0], &measured));
     EXPECT_EQ(measured, SIM_NEVER);
 }
 
-// A node that holds a member's later word counts as informed of its earlier ones.
+// A node that has a member's later update counts as having received the earlier ones.
 TEST(SimRun, ReceivingLaterUpdateMarksEarlierOnesAsDelivered)
 {
     ScenarioRun run("nodes 40\nstart formed\nrun 5s\nat 1s update n7\nat 1s update n7\n"
-                    "at 1s update n7\nexpect spread n7 at 100% within 3s\n",
+                    "at 1s update n7\nexpect disseminated n7 at 100% within 3s\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
     EXPECT_EQ(run.world.watch.incidents[SIM_INCIDENT_UPDATE].count, 3u);
@@ -219,7 +220,7 @@ TEST(SimRun, DeathDeclaredJustAfterPartitionIsNotCountedAsFalse)
     for (const char *pair : {"a b", "a c", "a d", "b c", "b d", "c d"})
         zones += std::string("rtt ") + pair + " 1ms jitter 100us\n";
     ScenarioRun run(zones +
-                        "profile fast\nstart formed\nrun 14s\nat 3226ms cut d\n"
+                        "profile fast\nstart formed\nrun 14s\nat 3226ms partition d\n"
                         "at 10021ms crash 2 nodes\nat 11565ms heal d a\nexpect false_dead == 0\n",
                     1280);
     EXPECT_TRUE(run.meets_expectations());
@@ -229,13 +230,13 @@ TEST(SimRun, DeathDeclaredJustAfterPartitionIsNotCountedAsFalse)
 TEST(SimRun, DetectionCountsOnlyObserversThatSawMemberAlive)
 {
     ScenarioRun known(
-        "nodes 20\nprofile lan\nstart formed\nrun 20s\nat 1s cut n7\nat 12s crash n7\n"
+        "nodes 20\nprofile lan\nstart formed\nrun 20s\nat 1s partition n7\nat 12s crash n7\n"
         "expect dead n7 at 100% within 6s\n",
         1);
     EXPECT_TRUE(known.meets_expectations()) << "all held it dead before";
     EXPECT_EQ(known.world.watch.incidents[SIM_INCIDENT_CRASH].all[0].excluded_count, 19u);
     ScenarioRun fresh("nodes 20\nprofile lan\nstart formed n1-n19\nrun 20s\nat 7999ms join n20\n"
-                      "cut n20\nat 8s crash n7\nexpect dead n7 at 100% within 6s\n",
+                      "partition n20\nat 8s crash n7\nexpect dead n7 at 100% within 6s\n",
                       1);
     EXPECT_TRUE(fresh.meets_expectations()) << "n20 never knew it";
     EXPECT_EQ(fresh.world.watch.incidents[SIM_INCIDENT_CRASH].all[0].excluded_count, 1u);
@@ -252,12 +253,12 @@ TEST(SimRun, FailedExpectationReportsMeasuredValue)
     EXPECT_LT(measured, 4000000000u);
 }
 
-// Empty frames of n2 reach n1 at the end of a quiet run.
-struct Flooded : ScenarioRun {
-    Flooded() : ScenarioRun("nodes 2\nstart formed\nrun 5s\n", 1)
+// A finished run of two idle nodes, into which a test can inject empty frames from n2 to n1.
+struct FrameInjectionRun : ScenarioRun {
+    FrameInjectionRun() : ScenarioRun("nodes 2\nstart formed\nrun 5s\n", 1)
     {
     }
-    void receive(uint8_t version)
+    void inject_frame(uint8_t version)
     {
         sl_header header = {};
         header.type = SL_FRAME_GOSSIP;
@@ -277,23 +278,23 @@ struct Flooded : ScenarioRun {
 
 TEST(SimRun, BandwidthInvariantIgnoresRejectedFrames)
 {
-    Flooded run;
+    FrameInjectionRun run;
     run.world.nodes[0].is_seed = false;
     run.world.nodes[0].join_limit_until_ns = 0;
     uint32_t frames = run.scenario->options.config.bandwidth_limit * 5 / 4 / SL_HEADER_BYTES + 1;
     for (uint32_t i = 0; i < frames; i++)
-        run.receive(SL_WIRE_VERSION + 1);
+        run.inject_frame(SL_WIRE_VERSION + 1);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);
     EXPECT_GT(run.metric(SIM_METRIC_bytes_per_node_1s),
               run.scenario->options.config.bandwidth_limit);
     for (uint32_t i = 0; i < frames; i++)
-        run.receive(SL_WIRE_VERSION);
+        run.inject_frame(SL_WIRE_VERSION);
     EXPECT_GT(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);
 }
 
 TEST(SimRun, SustainedSmallBandwidthExcessIsViolation)
 {
-    Flooded run;
+    FrameInjectionRun run;
     run.world.nodes[0].is_seed = false;
     run.world.nodes[0].join_limit_until_ns = 0;
     const uint32_t tenth_bytes = run.scenario->options.config.bandwidth_limit * 102 / 1000;
@@ -307,13 +308,13 @@ TEST(SimRun, SustainedSmallBandwidthExcessIsViolation)
 
 TEST(SimRun, BytesRejectedBeforeRestartCauseNoBandwidthViolation)
 {
-    Flooded run;
+    FrameInjectionRun run;
     run.world.nodes[0].is_seed = false;
     for (uint32_t i = 0; i < 10; i++)
-        run.receive(SL_WIRE_VERSION + 1);
+        run.inject_frame(SL_WIRE_VERSION + 1);
     sim_node_stop(&run.world.nodes[0]);
     ASSERT_EQ(sim_node_start(&run.world.nodes[0]), 0);
-    run.receive(SL_WIRE_VERSION);
+    run.inject_frame(SL_WIRE_VERSION);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);
 }
 
@@ -321,7 +322,7 @@ TEST(SimRun, ForwardingForgedAccusationIsNotInvariantViolation)
 {
     for (uint64_t seed = 1; seed <= 10; seed++) {
         ScenarioRun run(
-            "nodes 5\nstart formed\nat 1s maintain n3 for 25s\nat 4s lie n4 for 2s\nrun 7s\n",
+            "nodes 5\nstart formed\nat 1s maintain n3 for 25s\nat 4s attack n4 for 2s\nrun 7s\n",
             seed);
         EXPECT_EQ(run.world.invariants.broken[SIM_RULE_EXEMPT], 0u) << seed;
     }

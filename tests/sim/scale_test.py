@@ -19,12 +19,12 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 Crowd = runpy.run_path(str(ROOT / "scripts/bench/crowd-figures"))["Crowd"]
 
 
-def scale(*flags):
+def run_scale(*flags):
     text = subprocess.check_output([f"{BUILD}/bench/scale/starling-scale", "--members=1000", *flags], text=True)
     return dict(re.findall(r"(.*): (\S+)", text))
 
 
-def simulator_meets(*lines):
+def simulator_meets_expectations(*lines):
     with tempfile.NamedTemporaryFile("w", suffix=".scenario") as file:
         print("nodes 1000", "rtt 1ms", "profile lan", "loss 1%", *lines, sep="\n", file=file, flush=True)
         done = subprocess.run([f"{BUILD}/starling-sim", "run", file.name], capture_output=True, text=True)
@@ -33,29 +33,29 @@ def simulator_meets(*lines):
 
 
 class Engines(unittest.TestCase):
-    def test_shared_memory_changes_no_frame(self):
-        self.assertEqual(scale("--crash=3"), scale("--crash=3", "--fold=1000"))
+    def test_shared_and_private_memory_give_same_results(self):
+        self.assertEqual(run_scale("--crash=3"), run_scale("--crash=3", "--fold=1000"))
 
-    def expect_like_simulator(self, percent, *flags):
-        took_ms = 1000 * float(scale(f"--crash={10 * percent}", *flags)["99 % of all deaths known"])
+    def expect_detection_matches_simulator(self, percent, *flags):
+        took_ms = 1000 * float(run_scale(f"--crash={10 * percent}", *flags)["99 % of all deaths known"])
         for factor, is_met in ((0.7, False), (1.4, True)):
-            self.assertEqual(is_met, simulator_meets("start formed", f"run {took_ms * factor + 200:.0f}ms", f"at 100ms crash {percent}%",
+            self.assertEqual(is_met, simulator_meets_expectations("start formed", f"run {took_ms * factor + 200:.0f}ms", f"at 100ms crash {percent}%",
                                                      f"expect dead crashed at 99% within {took_ms * factor:.0f}ms"))
 
     def test_full_model_matches_simulator_for_a_few_crashes(self):
-        self.expect_like_simulator(1)
+        self.expect_detection_matches_simulator(1)
 
     def test_folded_model_matches_simulator_for_mass_failure(self):
-        self.expect_like_simulator(10, "--fold=100")
+        self.expect_detection_matches_simulator(10, "--fold=100")
 
 
-class AmongTheCrowd(unittest.TestCase):
+class NodeInEmulatedCluster(unittest.TestCase):
     def test_join_traffic_matches_simulator(self):
         with Crowd(BUILD, 999) as run:
             run.logged("joined")
             bulk = next(row for row in json.loads(run.starling("stats", "--json"))["classes"] if row["class"] == "bulk")
-        real = bulk["rx_bytes"] + bulk["tx_bytes"]  # the crowd's claims are longer
-        self.assertTrue(simulator_meets("start formed n1-n999", "run 2s", "at 100ms join n1000",
+        real = bulk["rx_bytes"] + bulk["tx_bytes"]  # emulated members have longer ALIVE records
+        self.assertTrue(simulator_meets_expectations("start formed n1-n999", "run 2s", "at 100ms join n1000",
                                         f"expect sync_bytes <= {real}B", f"expect sync_bytes >= {real * 2 // 3}B"), real)
 
     def test_a_node_gets_racks_and_tags_and_follows_crashes(self):
@@ -105,25 +105,25 @@ def query(run, request, **fields):
 
 class Consumers(unittest.TestCase):
     def test_slice_changes_keep_replica_in_sync(self):
-        def whole():
+        def fetch_all_members():
             return {one["id"]: one for one in query(run, "members")[0]}
 
-        def catches_up():
+        def sync_replica_and_compare():
             nonlocal copy, last
             items, last = query(run, "members", since=last["revision"])
             self.assertLess(len(items), 500)
             copy = {id_: one for id_, one in copy.items() if int(id_, 16) >> 54 not in last["slices"]}
             copy.update((one["id"], one) for one in items)
-            return copy == whole()
+            return copy == fetch_all_members()
 
         with Crowd(BUILD, 2000) as run:
             run.wait(lambda: run.logged("joined") and run.info()["members"]["up"] == 2001)
-            last, copy = query(run, "members", since=0)[1], whole()
+            last, copy = query(run, "members", since=0)[1], fetch_all_members()
             run.order("restart 10")
-            run.wait(lambda: copy != whole())
+            run.wait(lambda: copy != fetch_all_members())
             run.order("crash 10")
             run.wait(lambda: run.info()["members"]["dead"] == 10)
-            run.wait(catches_up)
+            run.wait(sync_replica_and_compare)
             dead = query(run, "members", status="dead")[0]
             self.assertEqual(dead, query(run, "members", status="dead", unresponsive=True)[0])
             self.assertEqual([bool(one["accuser_name"]) for one in dead], [True] * 10)
@@ -131,10 +131,10 @@ class Consumers(unittest.TestCase):
             self.assertEqual(query(run, "members", name="nobody")[0], [])
             for command in ("remove", dead[0]["name"]), ("tags", "replace", "role=new"), ("drain",):
                 run.starling(*command)
-                run.wait(catches_up)
+                run.wait(sync_replica_and_compare)
 
-    def hook(self, number):
-        """Returns a directory with a program of docs/hooks.md, which writes its files there and counts its runs."""
+    def install_hook(self, number):
+        """Returns a directory with hook script `number` from docs/hooks.md, adapted to write there and log its runs."""
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         text = re.findall(r"(?s)#!/bin/sh\n(.*?)```", (ROOT / "docs/hooks.md").read_text())[number]
         (directory / "hook").write_text(f"#!/bin/sh\necho $STARLING_EVENT >>{directory}/runs\n" + text.replace("/run/", f"{directory}/"))
@@ -142,7 +142,7 @@ class Consumers(unittest.TestCase):
         return directory
 
     def test_the_simple_hook_keeps_its_file_while_the_node_joins(self):
-        directory = self.hook(0)
+        directory = self.install_hook(0)
         (directory / "backends").write_text("old\n")
         with Crowd(BUILD, 10000, node_flags=["--join_bandwidth_limit=50KB"]) as run:
             run.logged("joining: it has fetched")
@@ -151,7 +151,7 @@ class Consumers(unittest.TestCase):
         self.assertEqual((directory / "backends").read_text(), "old\n")
 
     def test_the_hook_for_large_clusters_skips_the_join_and_follows_changes(self):
-        directory = self.hook(1)
+        directory = self.install_hook(1)
         journal = directory / "backends.journal"
 
         def up_count():

@@ -21,7 +21,7 @@ class Scenario : public ::testing::Test
     {
         return sim_scenario_parse(s.get(), "f", text.c_str(), errbuf, sizeof(errbuf));
     }
-    // The error message for a text.
+    // Parse an invalid scenario and return the error message.
     std::string parse_error(const std::string &text)
     {
         errbuf[0] = '\0';
@@ -70,7 +70,7 @@ TEST_F(Scenario, DerivesSuspicionTimeoutsUnlessSet)
 TEST_F(Scenario, ParsesTimeline)
 {
     ASSERT_EQ(parse("zone a 10\nzone b 5\nstart formed\nrun 5m\nloss 0.5%\nat 30s crash 1%\n"
-                    "at 1s every 10s until 2m pause 3 nodes for 2s\nat 5s cut a -> b\n"
+                    "at 1s every 10s until 2m pause 3 nodes for 2s\nat 5s partition a -> b\n"
                     "at 6s heal\nat 7s replay 2% after 5m\nat 8s clock n3 back 1h\n"
                     "at 9s join zone b over 2s\nat 9s restart crashed\n"),
               0)
@@ -96,7 +96,7 @@ TEST_F(Scenario, ParsesNetworkFaultEndpointsAndDirection)
     ASSERT_EQ(
         parse(
             "zone a 10\nzone b 5\nstart formed\nrun 5m\nloss 80% n1-n3\nloss 30% a -> n12,n14-n15\n"
-            "at 1s cut all -> 1%\nat 2s heal 5 nodes -> all\nmtu 900 b zone a\n"
+            "at 1s partition all -> 1%\nat 2s heal 5 nodes -> all\nmtu 900 b zone a\n"
             "burst 5% for 1s crashed\nat 3s rtt n1 b 40ms jitter 2ms\n"
             "at 4s delay n1 -> b 15ms\ndelay b -> a 9ms\n"),
         0)
@@ -107,7 +107,7 @@ TEST_F(Scenario, ParsesNetworkFaultEndpointsAndDirection)
     EXPECT_TRUE(s->actions[1].one_way);
     EXPECT_EQ(s->actions[1].b.count, 2u);
     EXPECT_EQ(s->actions[1].b.ranges[1].first, 13u);
-    EXPECT_TRUE(sim_pick_is_all(&s->actions[2].a, 15));
+    EXPECT_TRUE(sim_selector_is_all(&s->actions[2].a, 15));
     EXPECT_EQ(s->actions[2].b.kind, SIM_PICK_SHARE);
     EXPECT_EQ(s->actions[3].a.kind, SIM_PICK_COUNT);
     EXPECT_FALSE(s->actions[4].one_way);
@@ -127,11 +127,11 @@ TEST_F(Scenario, ParsesNodeLists)
                     "at 2s crash all\nexpect dead n2,n7 at 99% within 5s\n"),
               0)
         << errbuf;
-    EXPECT_TRUE(sim_pick_has_node(&s->formed, 4));
-    EXPECT_FALSE(sim_pick_has_node(&s->formed, 3));
+    EXPECT_TRUE(sim_selector_has_node(&s->formed, 4));
+    EXPECT_FALSE(sim_selector_has_node(&s->formed, 3));
     EXPECT_EQ(s->seeds.count, 2u);
     EXPECT_EQ(s->actions[0].selector.ranges[1].last, 8u);
-    EXPECT_TRUE(sim_pick_is_all(&s->actions[1].selector, 9));
+    EXPECT_TRUE(sim_selector_is_all(&s->actions[1].selector, 9));
     EXPECT_NE(parse_error("nodes 9\ncrash n1,").find("'n1,'"), std::string::npos);
     EXPECT_EQ(parse_error("nodes 9\ncrash n1-n5,n4"),
               "f:2: n4 is listed twice, expected each node once");
@@ -144,12 +144,12 @@ TEST_F(Scenario, AllButSyntaxSelectsAllOtherNodes)
                     "crash all but zone b\n"),
               0)
         << errbuf;
-    EXPECT_FALSE(sim_pick_has_node(&s->formed, 0));
-    EXPECT_TRUE(sim_pick_has_node(&s->formed, 8));
+    EXPECT_FALSE(sim_selector_has_node(&s->formed, 0));
+    EXPECT_TRUE(sim_selector_has_node(&s->formed, 8));
     for (uint32_t node = 0; node < 9; node++) {
-        EXPECT_EQ(sim_pick_has_node(&s->actions[0].selector, node),
+        EXPECT_EQ(sim_selector_has_node(&s->actions[0].selector, node),
                   node == 0 || node == 2 || node == 8);
-        EXPECT_EQ(sim_pick_has_node(&s->actions[1].selector, node), node < 4);
+        EXPECT_EQ(sim_selector_has_node(&s->actions[1].selector, node), node < 4);
     }
     EXPECT_EQ(parse_error("nodes 9\ncrash all but n1-n9"),
               "f:2: the selection is empty; expected fewer nodes after 'but'");
@@ -193,7 +193,7 @@ TEST_F(Scenario, ParsesExpectationTimeMemberAndObserverFilters)
                     "expect revived n4 p50 within 3s\nexpect nodes_up == 9 at 5s\n"),
               0)
         << errbuf;
-    EXPECT_TRUE(s->expects[0].has_moment);
+    EXPECT_TRUE(s->expects[0].has_sample_time);
     EXPECT_EQ(s->expects[0].at_ns, 20000000000u);
     EXPECT_TRUE(s->expects[1].after_first);
     EXPECT_EQ(s->expects[2].value, 2u);
@@ -219,8 +219,8 @@ TEST_F(Scenario, ParsesExpectations)
               "expect dead n7 at 100% within 10s\nexpect views equal at 99.9% within 1m\n"
               "expect joined n1-n9 within 5s\nexpect bytes_per_node_1s <= 50KB\n"
               "expect false_dead == 0\n"
-              "expect spread updated at 99% p90 within 6 rounds\n"
-              "set gossip_interval 70ms\nexpect spread n2-n3 at 100% within 3s\n"),
+              "expect disseminated updated at 99% p90 within 6 rounds\n"
+              "set gossip_interval 70ms\nexpect disseminated n2-n3 at 100% within 3s\n"),
         0)
         << errbuf;
     ASSERT_EQ(s->expect_count, 8u);
@@ -274,16 +274,19 @@ TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
         parse_error("nodes 3\nat 5s explode n1"),
         "f:2: unknown action 'explode'; expected at, crash, restart, pause, leave, remove, join, "
         "update, "
-        "move, clock, drift, clog, starve, ring, lie, set, delete, event, ask, read, revoke, "
-        "allow, outage, restore, forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, "
-        "reorder, replay, corrupt, key, rewind, freeze, unfit, fit, hand, relist, block, unblock, "
+        "move, clock, drift, clog, starve, ring, attack, set, delete, event, request_aggregate, "
+        "read, revoke, "
+        "allow, outage, restore, forge, pick, partition, heal, loss, burst, mtu, rtt, delay, "
+        "duplicate, "
+        "reorder, replay, corrupt, key, rewind, freeze, unhealthy, healthy, handover, "
+        "propose_voters, block, unblock, "
         "unplug, plug, flows, edit, fail_check, drain, maintain, misadvertise, expect or a "
         "topology line");
-    EXPECT_EQ(parse_error("nodes 3\ncut mars"),
+    EXPECT_EQ(parse_error("nodes 3\npartition mars"),
               "f:2: invalid node selector 'mars'; expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, "
               "1%, 5 nodes, "
               "crashed, leavers, owners, all, all but n7, or a pick's name");
-    EXPECT_EQ(parse_error("nodes 3\ncut default"),
+    EXPECT_EQ(parse_error("nodes 3\npartition default"),
               "f:2: cannot partition all nodes from the rest; expected a subset "
               "of the nodes");
     EXPECT_EQ(parse_error("nodes 3\nrtt n1 -> n2 5ms"),
@@ -315,20 +318,20 @@ TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
               "f:2: the percentage for 'starve' must be greater than 0%");
     EXPECT_EQ(parse_error("nodes 3\nring n1 to 2000 packets"),
               "f:2: 2000 is too large, expected at most 1024");
-    EXPECT_EQ(parse_error("nodes 3\nlie n1 loudly"),
+    EXPECT_EQ(parse_error("nodes 3\nattack n1 loudly"),
               "f:2: unexpected word 'loudly'; expected 'for'");
     EXPECT_EQ(parse_error("nodes 3\nexpect unreachable zone mars at 99% within 5s"),
               "f:2: 'mars' is not a zone, expected one of the zones declared above");
-    EXPECT_EQ(parse_error("nodes 3\nexpect spread n1 at 99% within six rounds"),
+    EXPECT_EQ(parse_error("nodes 3\nexpect disseminated n1 at 99% within six rounds"),
               "f:2: invalid number 'six'; expected a number of rounds");
-    EXPECT_EQ(parse_error("nodes 3\nexpect spread crashed at 99% within 5s"),
+    EXPECT_EQ(parse_error("nodes 3\nexpect disseminated crashed at 99% within 5s"),
               "f:2: invalid node selector 'crashed'; expected n7, n3-n10, n1,n5-n9, zone NAME, "
               "all, all but n7 or a "
               "pick's name");
     EXPECT_EQ(parse_error("nodes 3\nexpect luck >= 3"),
-              "f:2: unknown expectation 'luck'; expected dead, removed, revoked, spread, "
+              "f:2: unknown expectation 'luck'; expected dead, removed, revoked, disseminated, "
               "unreachable, reachable, "
-              "joined, revived, flaps, changes, views, state, states, facts or a metric (see "
+              "joined, revived, flaps, changes, views, state, states, policies or a metric (see "
               "bench/sim/README.md)");
     EXPECT_EQ(parse_error("nodes 3\nexpect false_dead = 0"),
               "f:2: unknown operator '='; expected '<=', '<', '==' or '>='");
@@ -369,13 +372,13 @@ TEST_F(Scenario, ValidatesPerNodeSettings)
 
 TEST_F(Scenario, ParsesForgeAction)
 {
-    ASSERT_EQ(parse("nodes 9\nstart formed\nat 5s forge dead of n7,n9 up 3 from stranger to 50%\n"
+    ASSERT_EQ(parse("nodes 9\nstart formed\nat 5s forge dead of n7,n9 up 3 from outsider to 50%\n"
                     "at 6s forge alive of n7 from n2\n"),
               0)
         << errbuf;
     EXPECT_EQ(s->actions[0].status, SL_DEAD);
     EXPECT_EQ(s->actions[0].number, 3u);
-    EXPECT_EQ(s->actions[0].from, SIM_FROM_STRANGER);
+    EXPECT_EQ(s->actions[0].from, SIM_FROM_OUTSIDER);
     EXPECT_EQ(s->actions[0].a.kind, SIM_PICK_SHARE);
     EXPECT_EQ(s->actions[1].from, 1u);
     EXPECT_EQ(s->actions[1].a.kind, SIM_PICK_ALL);
@@ -388,7 +391,7 @@ TEST_F(Scenario, ParsesForgeAction)
         "f:2: the selector can match several nodes, expected the node that issues the removal");
     EXPECT_EQ(parse_error("nodes 9\nremove n7"), "f:2: unexpected end of line, expected 'by'");
     EXPECT_EQ(parse_error("nodes 9\nforge dead of n7 from n2-n3"),
-              "f:2: the selector can match several nodes, expected one node or 'stranger'");
+              "f:2: the selector can match several nodes, expected one node or 'outsider'");
 }
 
 TEST_F(Scenario, ExplicitMaxMembersIsKept)
@@ -436,16 +439,16 @@ TEST_F(Scenario, RejectsReservedAndInvalidZoneNames)
 TEST_F(Scenario, RandomInputDoesNotCrash)
 {
     const char *const words[] = {
-        "nodes",      "zone",  "at",       "5s",        "every",    "until",
-        "crash",      "n1",    "n1-",      "n3-n9,n1",  "all",      "but",
-        "but n1",     "pick",  "bad",      "loss",      "80%",      "->",
-        "a",          "cut",   "heal",     "rtt",       "delay",    "jitter",
-        "expect",     "dead",  "of",       "by",        "within",   "rounds",
-        "views",      "equal", "set",      "max_pause", "for",      "forge",
-        "up",         "from",  "stranger", "over",      "9",        "99999999999999999999",
-        "5",          "start", "formed",   "seeds",     "\xff\xfe", "%",
-        "n",          "n0",    "n16385",   "zone a",    "leavers",  "#",
-        "\t",         "\r",    "\x01",     "join",      "revived",  "flaps",
+        "nodes",      "zone",      "at",       "5s",        "every",    "until",
+        "crash",      "n1",        "n1-",      "n3-n9,n1",  "all",      "but",
+        "but n1",     "pick",      "bad",      "loss",      "80%",      "->",
+        "a",          "partition", "heal",     "rtt",       "delay",    "jitter",
+        "expect",     "dead",      "of",       "by",        "within",   "rounds",
+        "views",      "equal",     "set",      "max_pause", "for",      "forge",
+        "up",         "from",      "outsider", "over",      "9",        "99999999999999999999",
+        "5",          "start",     "formed",   "seeds",     "\xff\xfe", "%",
+        "n",          "n0",        "n16385",   "zone a",    "leavers",  "#",
+        "\t",         "\r",        "\x01",     "join",      "revived",  "flaps",
         "false_dead", "=="};
     sl_prng prng = {7};
     for (int round = 0; round < 20000; round++) {

@@ -24,14 +24,14 @@ class Segments : public ::testing::Test
     {
         sim_segments_destroy(&segments);
     }
-    void split(std::vector<uint32_t> nodes)
+    void split_off_nodes(std::vector<uint32_t> nodes)
     {
         std::vector<uint8_t> set(kNodes, 0);
         for (uint32_t node : nodes)
             set[node] = 1;
         sim_segments_split(&segments, set.data());
     }
-    // From one node to all others and back.
+    // Set the loss rate in both directions between `node` and all nodes.
     void set_loss(uint32_t node, uint32_t loss)
     {
         for (uint32_t other = 0; other < kNodes; other++) {
@@ -48,14 +48,14 @@ TEST_F(Segments, SelectingWholeZoneCreatesNoNewSegment)
     std::vector<uint32_t> zone;
     for (uint32_t node = 0; node < kNodes / 2; node++)
         zone.push_back(node);
-    split(zone);
-    split({});
+    split_off_nodes(zone);
+    split_off_nodes({});
     EXPECT_EQ(segments.count, 2u);
 }
 
 TEST_F(Segments, NodesSplitFromZoneInheritItsPathSettings)
 {
-    split({3, 1500});
+    split_off_nodes({3, 1500});
     EXPECT_EQ(segments.count, 4u);
     EXPECT_EQ(sim_path_between_nodes(&segments, 3, 1500)->delay_ns, 5u);
     EXPECT_EQ(sim_path_between_nodes(&segments, 1500, 4)->delay_ns, 6u);
@@ -66,8 +66,8 @@ TEST_F(Segments, NodesSplitFromZoneInheritItsPathSettings)
 
 TEST_F(Segments, IdenticalSegmentsAreMerged)
 {
-    split({3});
-    split({1500});
+    split_off_nodes({3});
+    split_off_nodes({1500});
     set_loss(3, 7);
     set_loss(1500, 9);
     sim_segments_merge(&segments);
@@ -85,7 +85,7 @@ TEST_F(Segments, IdenticalSegmentsAreMerged)
 TEST_F(Segments, SuccessiveSplitsStayWithinCapacity)
 {
     for (uint32_t node = 0; node < SIM_SEGMENTS_MAX + 100; node++) {
-        split({node});
+        split_off_nodes({node});
         set_loss(node, 7);
         EXPECT_EQ(sim_path_between_nodes(&segments, node, node + 1)->loss, 7u);
         set_loss(node, 0);

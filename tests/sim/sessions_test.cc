@@ -15,24 +15,24 @@ const std::string kGossip =
 
 TEST(SimSessions, GoesDownWithinDetectionTimeAndUpAfterRestart)
 {
-    ScenarioRun p(kBfd + "run 60s\nat 2s every 4s until 55s crash n2\nat 4s every 4s until 57s "
-                         "restart n2\n",
-                  1);
-    EXPECT_GE(p.metric(SIM_METRIC_session_down_p50), 100 * kMs);
-    EXPECT_LE(p.metric(SIM_METRIC_session_down_max), 151 * kMs);
-    EXPECT_LE(p.metric(SIM_METRIC_session_up_max), 1000 * kMs);
-    EXPECT_EQ(p.metric(SIM_METRIC_sessions_false_down), 0u);
-    EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 14u);
-    EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
+    ScenarioRun run(kBfd + "run 60s\nat 2s every 4s until 55s crash n2\nat 4s every 4s until 57s "
+                           "restart n2\n",
+                    1);
+    EXPECT_GE(run.metric(SIM_METRIC_session_down_p50), 100 * kMs);
+    EXPECT_LE(run.metric(SIM_METRIC_session_down_max), 151 * kMs);
+    EXPECT_LE(run.metric(SIM_METRIC_session_up_max), 1000 * kMs);
+    EXPECT_EQ(run.metric(SIM_METRIC_sessions_false_down), 0u);
+    EXPECT_EQ(run.metric(SIM_METRIC_sessions_up), 14u);
+    EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
 }
 
 TEST(SimSessions, OneWayPartitionBringsBothSidesDown)
 {
-    for (const char *partition : {"cut n1 -> n2", "cut n2 -> n1", "cut n1 n2"}) {
-        ScenarioRun p(kBfd + "run 10s\nat 5s " + partition + "\n", 1);
-        EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 12u) << partition;
-        EXPECT_LE(p.metric(SIM_METRIC_session_down_max), 152 * kMs) << partition;
-        EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u) << partition;
+    for (const char *partition : {"partition n1 -> n2", "partition n2 -> n1", "partition n1 n2"}) {
+        ScenarioRun run(kBfd + "run 10s\nat 5s " + partition + "\n", 1);
+        EXPECT_EQ(run.metric(SIM_METRIC_sessions_up), 12u) << partition;
+        EXPECT_LE(run.metric(SIM_METRIC_session_down_max), 152 * kMs) << partition;
+        EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u) << partition;
     }
 }
 
@@ -51,50 +51,50 @@ TEST(SimSessions, ToleratesPauseOfUpToTwoIntervals)
 
 TEST(SimSessions, BfdFlapCausedByPacketLossViolatesNoInvariant)
 {
-    ScenarioRun p(kBfd + "run 60s\nat 2s loss 20%\nat 50s loss 0%\n", 1);
-    EXPECT_GT(p.metric(SIM_METRIC_sessions_false_down), 0u);
-    EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 14u);
-    EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
+    ScenarioRun run(kBfd + "run 60s\nat 2s loss 20%\nat 50s loss 0%\n", 1);
+    EXPECT_GT(run.metric(SIM_METRIC_sessions_false_down), 0u);
+    EXPECT_EQ(run.metric(SIM_METRIC_sessions_up), 14u);
+    EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
 }
 
 const std::string kLongPath = "nodes 2\nstart formed\nbfd n1 n2 every 22ms x1\nrtt 112ms\n";
 
 TEST(SimSessions, RttAboveDetectionTimeCausesNoFalseDown)
 {
-    ScenarioRun p(kLongPath + "run 60s\nat 10s every 5s until 50s cut n1 -> n2\n"
-                              "at 11s every 5s until 51s heal\n",
-                  1);
-    EXPECT_EQ(p.metric(SIM_METRIC_sessions_false_down), 0u);
-    EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 2u);
-    EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
+    ScenarioRun run(kLongPath + "run 60s\nat 10s every 5s until 50s partition n1 -> n2\n"
+                                "at 11s every 5s until 51s heal\n",
+                    1);
+    EXPECT_EQ(run.metric(SIM_METRIC_sessions_false_down), 0u);
+    EXPECT_EQ(run.metric(SIM_METRIC_sessions_up), 2u);
+    EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
 }
 
 TEST(SimSessions, BfdFlapCausedByReorderingViolatesNoInvariant)
 {
     for (uint64_t seed = 1; seed <= 10; seed++) {
-        ScenarioRun p(kLongPath + "run 60s\nat 1s reorder 20% by 698ms\n", seed);
-        EXPECT_GT(p.metric(SIM_METRIC_sessions_false_down), 0u);
-        EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u) << seed;
+        ScenarioRun run(kLongPath + "run 60s\nat 1s reorder 20% by 698ms\n", seed);
+        EXPECT_GT(run.metric(SIM_METRIC_sessions_false_down), 0u);
+        EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u) << seed;
     }
 }
 
 TEST(SimSessions, GossipBackedBfdDetectsPathFailureSoonerWithFastProbes)
 {
-    ScenarioRun p(kGossip + "run 10s\nat 5s cut n2 -> n1\nat 5s cut n8 -> n1\n", 1);
-    EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 10u);
-    EXPECT_LE(p.metric(SIM_METRIC_session_down_p50), 35 * kMs) << "n2's";
-    EXPECT_LE(p.metric(SIM_METRIC_session_down_max), 2000 * kMs) << "n8's";
-    EXPECT_EQ(p.metric(SIM_METRIC_sessions_false_down), 0u);
-    EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
+    ScenarioRun run(kGossip + "run 10s\nat 5s partition n2 -> n1\nat 5s partition n8 -> n1\n", 1);
+    EXPECT_EQ(run.metric(SIM_METRIC_sessions_up), 10u);
+    EXPECT_LE(run.metric(SIM_METRIC_session_down_p50), 35 * kMs) << "n2's";
+    EXPECT_LE(run.metric(SIM_METRIC_session_down_max), 2000 * kMs) << "n8's";
+    EXPECT_EQ(run.metric(SIM_METRIC_sessions_false_down), 0u);
+    EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
 }
 
 TEST(SimSessions, FirstMatchingScenarioLineConfiguresBfdSession)
 {
-    ScenarioRun p("nodes 4\nstart formed\nrun 2s\nbfd n1 n2 every 50ms x3\nbfd all all by gossip\n",
-                  1);
-    EXPECT_EQ(p.world.sessions.count, 12u);
-    EXPECT_EQ(p.world.sessions.sides[0].params->multiplier, 3u);
-    EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 12u);
+    ScenarioRun run(
+        "nodes 4\nstart formed\nrun 2s\nbfd n1 n2 every 50ms x3\nbfd all all by gossip\n", 1);
+    EXPECT_EQ(run.world.sessions.count, 12u);
+    EXPECT_EQ(run.world.sessions.sides[0].params->multiplier, 3u);
+    EXPECT_EQ(run.metric(SIM_METRIC_sessions_up), 12u);
 }
 
 TEST(SimSessions, RejectsInvalidScenarioLines)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The scenarios of bench/sim/scenarios, each with one seed. `scripts/test --long` plays all seeds.
+// Runs the scenarios in bench/sim/scenarios with one seed each. `scripts/test --long` runs all
+// seeds.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -20,24 +21,25 @@ std::string read_scenario(const std::string &name)
     return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
 }
 
-// Unlike SimShipped, this also runs without `--all`.
+// Unlike the SimShipped suite, this test also runs if scripts/test is called without `--all`.
 TEST(SimNewcomers, DetectCrashAsFastAsExistingMembers)
 {
     EXPECT_TRUE(ScenarioRun(read_scenario("newcomers"), 1).meets_expectations());
 }
 
-// One seed of these takes more than 20 s, or 5 GB.
+// Scenarios to skip, because a single run needs more than 20 s or 5 GB.
 const std::set<std::string> kSlow = {
     "crash_wan",     "revoked_partition", "rounds_push_10000", "rounds_push_pull_10000",
     "sick_few_fast", "sick_few_lan",      "state_partition",   "steady_10000"};
 
-// The others in long/ are slow, too, or need all their seeds to reach a count.
-const char *const kQuickOfLong[] = {"long/split_busy", "long/state_100_a_second",
-                                    "long/state_300_a_second"};
+// Scenarios from long/ to include. The others there are slow, or need all their seeds to pass.
+const char *const kIncludedLongScenarios[] = {"long/split_busy", "long/state_100_a_second",
+                                              "long/state_300_a_second"};
 
 std::vector<std::string> list_quick_scenarios()
 {
-    std::vector<std::string> names(std::begin(kQuickOfLong), std::end(kQuickOfLong));
+    std::vector<std::string> names(std::begin(kIncludedLongScenarios),
+                                   std::end(kIncludedLongScenarios));
     for (const auto &file : std::filesystem::directory_iterator(SL_SCENARIOS)) {
         if (file.path().extension() == ".scenario" && kSlow.count(file.path().stem()) == 0)
             names.push_back(file.path().stem());

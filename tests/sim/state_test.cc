@@ -30,13 +30,13 @@ TEST_F(StateLanguage, ParsesKeyRangeSizeTtlAndCount)
 {
     ASSERT_EQ(parse("at 1s every 1ms until 2s set n1 load*100 of 8 bytes for 3s 10 times"), 0)
         << errbuf;
-    const sim_action &a = s->actions[0];
-    EXPECT_EQ(a.verb, SIM_SET);
-    EXPECT_STREQ(a.text, "load");
-    EXPECT_EQ(a.keys, 100u);
-    EXPECT_EQ(a.number, 8u);
-    EXPECT_EQ(a.duration_ns, 3000000000u);
-    EXPECT_EQ(a.times, 10u);
+    const sim_action &action = s->actions[0];
+    EXPECT_EQ(action.verb, SIM_SET);
+    EXPECT_STREQ(action.text, "load");
+    EXPECT_EQ(action.keys, 100u);
+    EXPECT_EQ(action.number, 8u);
+    EXPECT_EQ(action.duration_ns, 3000000000u);
+    EXPECT_EQ(action.times, 10u);
 }
 
 TEST_F(StateLanguage, AllocatesStateOnlyWhenUsed)
@@ -45,7 +45,7 @@ TEST_F(StateLanguage, AllocatesStateOnlyWhenUsed)
     EXPECT_EQ(s->options.config.kv_max_keys, 0u);
     EXPECT_EQ(s->options.config.max_events, 0u);
     ASSERT_EQ(parse("at 1s set n1 load*100\nat 1s set 2 nodes record"), 0) << errbuf;
-    EXPECT_EQ(s->options.config.kv_max_keys, 100u + 5 + 5) << "and a floor for each owner";
+    EXPECT_EQ(s->options.config.kv_max_keys, 100u + 5 + 5) << "and a manifest for each originator";
     EXPECT_EQ(s->options.config.max_events, 0u);
     ASSERT_EQ(parse("at 1s event n1 deploy"), 0) << errbuf;
     EXPECT_GT(s->options.config.max_events, 0u);
@@ -81,12 +81,12 @@ TEST(State, UndeliveredValueCountsAsLostUnlessPartitioned)
 {
     const std::string late = "run 60s\nat 30s set n1 load\n", start = "nodes 5\nprofile wan\n"
                                                                       "rtt 20ms\nstart formed\n";
-    ScenarioRun deaf(start + late + "mtu 100 all -> n5\nexpect state written at 99% within 20s\n",
-                     1);
-    EXPECT_FALSE(deaf.meets_expectations());
-    EXPECT_EQ(deaf.metric(SIM_METRIC_state_lost), 1u);
-    EXPECT_EQ(deaf.metric(SIM_METRIC_state_age_max), SIM_NEVER);
-    ScenarioRun partitioned(start + late + "at 20s cut n5\n", 1);
+    ScenarioRun small_mtu(
+        start + late + "mtu 100 all -> n5\nexpect state written at 99% within 20s\n", 1);
+    EXPECT_FALSE(small_mtu.meets_expectations());
+    EXPECT_EQ(small_mtu.metric(SIM_METRIC_state_lost), 1u);
+    EXPECT_EQ(small_mtu.metric(SIM_METRIC_state_age_max), SIM_NEVER);
+    ScenarioRun partitioned(start + late + "at 20s partition n5\n", 1);
     EXPECT_EQ(partitioned.metric(SIM_METRIC_state_lost), 0u);
 }
 
@@ -106,11 +106,11 @@ TEST(State, DeletedKeysStayDeletedAfterNewManifest)
     EXPECT_TRUE(run.meets_expectations());
     EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
     const sl_store *store =
-        sl_engine_fast_path_state(run.world.nodes[4].engine)->stores[SL_STORE_SOFT];
-    EXPECT_EQ(store->totals.live_count, 11u) << "ten keys and the floor";
+        sl_engine_fast_path_state(run.world.nodes[4].engine)->stores[SL_STORE_KV];
+    EXPECT_EQ(store->totals.live_count, 11u) << "ten keys and the manifest";
 }
 
-// Until then a node that joins may well learn of a key that was deleted meanwhile.
+// Until the gossip backlog has drained, a joining node may still receive a key that was deleted.
 TEST(State, DeliveryDeadlineFollowsBandwidthLimit)
 {
     const std::string nodes = "nodes 20\nprofile wan\nstart formed\nrun 5s\n";
@@ -140,60 +140,60 @@ TEST(State, UndeliveredEventCountsAsMissed)
 
 // ---- invariant checkers ----
 
-sim_item_change holding(uint64_t before, uint64_t version)
+sim_item_change make_item_change(uint64_t before, uint64_t version)
 {
-    sim_item_change h = {};
-    h.originator = 1;
-    h.before = before << SL_ITEM_STATUS_BITS;
-    h.word = version << SL_ITEM_STATUS_BITS;
-    h.is_written = true;
-    h.grace_ns = 60;
-    return h;
+    sim_item_change change = {};
+    change.originator = 1;
+    change.before = before << SL_ITEM_STATUS_BITS;
+    change.word = version << SL_ITEM_STATUS_BITS;
+    change.is_written = true;
+    change.grace_ns = 60;
+    return change;
 }
 
 TEST(StateRules, AcceptsValidInput)
 {
-    sim_invariants v = {};
-    sim_item_change first = holding(0, 5), expired = holding(5, 5);
+    sim_invariants invariants = {};
+    sim_item_change first = make_item_change(0, 5), expired = make_item_change(5, 5);
     expired.word |= SL_ITEM_DELETED;
     first.gone_ns = 60;
-    EXPECT_TRUE(sim_check_item_change(&v, &first));
-    EXPECT_TRUE(sim_check_item_change(&v, &expired));
-    EXPECT_TRUE(sim_check_event_once(&v, 0, 0, 1, false));
-    EXPECT_EQ(sim_count_violations(&v), 0u);
+    EXPECT_TRUE(sim_check_item_change(&invariants, &first));
+    EXPECT_TRUE(sim_check_item_change(&invariants, &expired));
+    EXPECT_TRUE(sim_check_event_once(&invariants, 0, 0, 1, false));
+    EXPECT_EQ(sim_count_violations(&invariants), 0u);
 }
 
 TEST(StateRules, DetectsDecreasingVersion)
 {
-    sim_invariants v = {};
-    sim_item_change h = holding(5, 4);
-    EXPECT_FALSE(sim_check_item_change(&v, &h));
-    EXPECT_EQ(v.broken[SIM_RULE_STATE_FALLS], 1u);
+    sim_invariants invariants = {};
+    sim_item_change change = make_item_change(5, 4);
+    EXPECT_FALSE(sim_check_item_change(&invariants, &change));
+    EXPECT_EQ(invariants.broken[SIM_RULE_STATE_FALLS], 1u);
 }
 
 TEST(StateRules, DetectsUnwrittenVersion)
 {
-    sim_invariants v = {};
-    sim_item_change h = holding(0, 4);
-    h.is_written = false;
-    EXPECT_FALSE(sim_check_item_change(&v, &h));
-    EXPECT_EQ(v.broken[SIM_RULE_STATE_WRITTEN], 1u);
+    sim_invariants invariants = {};
+    sim_item_change change = make_item_change(0, 4);
+    change.is_written = false;
+    EXPECT_FALSE(sim_check_item_change(&invariants, &change));
+    EXPECT_EQ(invariants.broken[SIM_RULE_STATE_WRITTEN], 1u);
 }
 
 TEST(StateRules, DetectsResurrectedKey)
 {
-    sim_invariants v = {};
-    sim_item_change late = holding(0, 4);
+    sim_invariants invariants = {};
+    sim_item_change late = make_item_change(0, 4);
     late.gone_ns = 61;
-    EXPECT_FALSE(sim_check_item_change(&v, &late));
-    EXPECT_EQ(v.broken[SIM_RULE_STATE_RETURNS], 1u);
+    EXPECT_FALSE(sim_check_item_change(&invariants, &late));
+    EXPECT_EQ(invariants.broken[SIM_RULE_STATE_RETURNS], 1u);
 }
 
 TEST(StateRules, DetectsDuplicateEvent)
 {
-    sim_invariants v = {};
-    EXPECT_FALSE(sim_check_event_once(&v, 0, 0, 1, true));
-    EXPECT_EQ(v.broken[SIM_RULE_EVENT_TWICE], 1u);
+    sim_invariants invariants = {};
+    EXPECT_FALSE(sim_check_event_once(&invariants, 0, 0, 1, true));
+    EXPECT_EQ(invariants.broken[SIM_RULE_EVENT_TWICE], 1u);
 }
 
 } // namespace

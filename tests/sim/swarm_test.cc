@@ -22,7 +22,7 @@ constexpr uint64_t kNoLimitMs = 3600000;
 std::string scenario_text(const sim_draft &draft)
 {
     char text[SIM_DRAFT_TEXT_BYTES] = "";
-    EXPECT_TRUE(sim_draft_write(&draft, text)) << draft.seed << "\n" << text;
+    EXPECT_TRUE(sim_draft_format_scenario(&draft, text)) << draft.seed << "\n" << text;
     return text;
 }
 
@@ -47,15 +47,15 @@ sim_verdict run_scenario(const std::string &text)
     return verdict;
 }
 
-void add(sim_draft *draft, uint64_t at_ms, const char *what)
+void add_action(sim_draft *draft, uint64_t at_ms, const char *what)
 {
     sim_draft_event event = {};
     event.at_ms = at_ms;
     snprintf(event.what, sizeof(event.what), "%s", what);
-    sim_draft_add(draft, &event);
+    sim_draft_add_action(draft, &event);
 }
 
-// Pauses that the profile tolerates, among other faults.
+// Build a scenario with mild faults, including pauses that the wan profile must tolerate.
 sim_draft make_pause_draft()
 {
     sim_draft draft = {};
@@ -70,12 +70,12 @@ sim_draft make_pause_draft()
     draft.far_rtt_us[0][1] = 40000;
     draft.faults_ms = 20000;
     draft.is_mild = draft.settles = true;
-    add(&draft, 0, "loss 1%");
-    add(&draft, 2000, "crash 1 nodes");
-    add(&draft, 4000, "duplicate 2%");
-    add(&draft, 6000, "pause 5% for 2000ms");
-    add(&draft, 9000, "restart crashed");
-    add(&draft, 15000, "leave 1 nodes");
+    add_action(&draft, 0, "loss 1%");
+    add_action(&draft, 2000, "crash 1 nodes");
+    add_action(&draft, 4000, "duplicate 2%");
+    add_action(&draft, 6000, "pause 5% for 2000ms");
+    add_action(&draft, 9000, "restart crashed");
+    add_action(&draft, 15000, "leave 1 nodes");
     return draft;
 }
 
@@ -99,33 +99,33 @@ TEST(SimSwarm, GeneratedScenariosParseAndCoverAllVerbs)
                 seen |= 1ull << scenario->actions[i].verb;
         }
     }
-    // Differing configuration files are safe only without partitions, so the owner_files* scenarios
-    // cover `edit`.
-    for (uint32_t verb = 0; sim_verb_name(verb) != nullptr; verb++)
-        EXPECT_EQ(seen >> verb & 1, strcmp(sim_verb_name(verb), "edit") != 0)
-            << sim_verb_name(verb);
+    // The `edit` action is never generated, because conflicting voter lists are safe only without
+    // partitions. The owner_files* scenarios cover it.
+    for (uint32_t verb = 0; sim_action_keyword(verb) != nullptr; verb++)
+        EXPECT_EQ(seen >> verb & 1, strcmp(sim_action_keyword(verb), "edit") != 0)
+            << sim_action_keyword(verb);
 }
 
-// A sanitizer makes seeds slower.
-constexpr uint64_t kDrawn = SL_SEEDS > 1 ? 100 : 10;
+// Number of random scenarios to run. Sanitizer builds are slower, so they run fewer.
+constexpr uint64_t kRandomScenarios = SL_SEEDS > 1 ? 100 : 10;
 
-class SimSwarmDrawn : public testing::TestWithParam<uint64_t>
+class SimSwarmRandom : public testing::TestWithParam<uint64_t>
 {
 };
 
-TEST_P(SimSwarmDrawn, MeetsAllGuarantees)
+TEST_P(SimSwarmRandom, MeetsAllGuarantees)
 {
     sim_verdict verdict = run_scenario(scenario_text(GetParam()));
     EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << scenario_text(GetParam());
     EXPECT_GT(verdict.events, 0u);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmDrawn, testing::Range<uint64_t>(1, kDrawn + 1),
+INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmRandom, testing::Range<uint64_t>(1, kRandomScenarios + 1),
                          [](const auto &seed) { return std::to_string(seed.param); });
 
 TEST(SimSwarm, ClustersRecoverInTimeFromRandomOperatorActions)
 {
-    for (uint64_t seed = 1; seed <= kDrawn; seed++) {
+    for (uint64_t seed = 1; seed <= kRandomScenarios; seed++) {
         const std::string text = operations_scenario_text(seed);
         const sim_verdict verdict = run_scenario(text);
         EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text;
@@ -168,9 +168,10 @@ INSTANTIATE_TEST_SUITE_P(MoreSeeds, SimSwarmAdversary,
                          testing::Combine(testing::Values(SIM_ADVERSARY_SIGNED, SIM_ADVERSARY_KEY),
                                           testing::Range<uint64_t>(4, SL_SEEDS > 1 ? 13 : 5)));
 
-// With these seeds, the adversary hides a crash unless deaths are sent before refutations (23),
-// evidence of a failure survives a forged reply and a removal (103), a DEAD counts even if its
-// claim was missed (189), and a member cannot be made to look new (1527).
+// Regression seeds. The adversary can hide a crash unless DEAD records are sent before refutations
+// (seed 23), evidence of a failure survives a forged reply and a removal (103), a DEAD record
+// counts even if the matching ALIVE was missed (189), and a member cannot be made to look newly
+// joined (1527).
 INSTANTIATE_TEST_SUITE_P(MoreSeedsThatFailed, SimSwarmAdversary,
                          testing::Combine(testing::Values(SIM_ADVERSARY_SIGNED),
                                           testing::Values<uint64_t>(23, 103, 189, 1527)));
@@ -188,11 +189,11 @@ TEST(SimSwarm, ShrinksFailureToSmallScenario)
     for (const char *knob :
          {"max_pause 10s", "suspicion_min 1ms", "suspicion_max 1ms", "max_udp_payload 1000"})
         snprintf(draft.knobs[draft.knob_count++], sizeof(draft.knobs[0]), "%s", knob);
-    add(&draft, 10000, "pause 5% for 8000ms");
+    add_action(&draft, 10000, "pause 5% for 8000ms");
     sim_verdict verdict = run_scenario(scenario_text(draft));
     ASSERT_STREQ(verdict.what, "false_dead == 0");
 
-    sim_swarm_shrink(&draft, &verdict, kNoLimitMs);
+    sim_swarm_minimize_scenario(&draft, &verdict, kNoLimitMs);
     std::string small = scenario_text(draft);
     EXPECT_LE(sim_draft_node_count(&draft), 10u) << small;
     EXPECT_EQ(draft.event_count, 1u) << small;
@@ -230,13 +231,13 @@ TEST_P(SimSwarmFound, RegressionScenarioPasses)
 INSTANTIATE_TEST_SUITE_P(Scenarios, SimSwarmFound, testing::ValuesIn(list_regression_scenarios()),
                          [](const auto &name) { return name.param; });
 
-// The views agree before the partition. At the end they differ, because zone_timeout is short.
+// If the partition never heals, the views differ at the end, because zone_timeout is short.
 TEST(SimSwarm, FailsIfViewsDivergeAtEnd)
 {
     sim_draft draft = make_pause_draft();
     snprintf(draft.knobs[0], sizeof(draft.knobs[0]), "zone_timeout 1s");
     draft.knob_count = 1;
-    add(&draft, 19000, "cut z1");
+    add_action(&draft, 19000, "partition z1");
     std::string text = scenario_text(draft);
     EXPECT_STREQ(run_scenario(text).what, "");
     size_t heal = text.find("at 20000ms heal\n");

@@ -9,7 +9,7 @@
 namespace
 {
 
-bool evaluate(ScenarioRun &run, uint32_t expect, uint64_t *measured)
+bool evaluate_expectation(ScenarioRun &run, uint32_t expect, uint64_t *measured)
 {
     return sim_expect_evaluate(&run.world, &run.scenario->expects[expect], measured);
 }
@@ -25,20 +25,21 @@ TEST(SimTally, CountsDeathsByMemberAndObserver)
         "expect revived n7 by n8 within 1ms\nexpect revived n7 p50 within 1s\n",
         1);
     uint64_t measured;
-    const uint32_t crashed = 1; // which had no time to see anything
-    evaluate(run, 0, &measured);
+    const uint32_t crashed = 1; // n8 crashes before it can see n7 declared dead
+    evaluate_expectation(run, 0, &measured);
     EXPECT_EQ(measured, 29u - crashed);
-    EXPECT_TRUE(evaluate(run, 1, &measured)) << measured;
-    EXPECT_TRUE(evaluate(run, 2, &measured)) << measured;
-    EXPECT_TRUE(evaluate(run, 3, &measured)) << measured;
-    EXPECT_TRUE(evaluate(run, 4, &measured)) << "it was paused for longer than is tolerated";
-    EXPECT_TRUE(evaluate(run, 5, &measured)) << measured;
-    EXPECT_TRUE(evaluate(run, 6, &measured)) << measured;
-    EXPECT_TRUE(evaluate(run, 7, &measured)) << measured;
+    EXPECT_TRUE(evaluate_expectation(run, 1, &measured)) << measured;
+    EXPECT_TRUE(evaluate_expectation(run, 2, &measured)) << measured;
+    EXPECT_TRUE(evaluate_expectation(run, 3, &measured)) << measured;
+    EXPECT_TRUE(evaluate_expectation(run, 4, &measured))
+        << "it was paused for longer than is tolerated";
+    EXPECT_TRUE(evaluate_expectation(run, 5, &measured)) << measured;
+    EXPECT_TRUE(evaluate_expectation(run, 6, &measured)) << measured;
+    EXPECT_TRUE(evaluate_expectation(run, 7, &measured)) << measured;
     EXPECT_GT(measured, 1000000000u) << "it was dead for most of its pause";
-    EXPECT_TRUE(evaluate(run, 8, &measured)) << "n8 never saw it dead";
+    EXPECT_TRUE(evaluate_expectation(run, 8, &measured)) << "n8 never saw it dead";
     EXPECT_EQ(measured, 0u);
-    EXPECT_FALSE(evaluate(run, 9, &measured));
+    EXPECT_FALSE(evaluate_expectation(run, 9, &measured));
 }
 
 TEST(SimTally, FlapMetricCountsEveryRevival)
@@ -48,8 +49,8 @@ TEST(SimTally, FlapMetricCountsEveryRevival)
                     "expect dead_seen of n7 by n1 == 4\nexpect flaps of n7 by all but n7 == 4\n",
                     1);
     uint64_t measured;
-    EXPECT_TRUE(evaluate(run, 0, &measured)) << measured;
-    EXPECT_TRUE(evaluate(run, 1, &measured)) << measured;
+    EXPECT_TRUE(evaluate_expectation(run, 0, &measured)) << measured;
+    EXPECT_TRUE(evaluate_expectation(run, 1, &measured)) << measured;
 }
 
 TEST(SimTally, ChangesMetricCountsEventsPerObserverAndMember)
@@ -58,29 +59,31 @@ TEST(SimTally, ChangesMetricCountsEventsPerObserverAndMember)
                     "at 6s crash n7\nat 7s crash n8\nexpect changes of n7 == 4\n"
                     "expect changes of n8-n9 == 2\nexpect changes of n7 by n8 <= 3\n",
                     1);
-    uint64_t measured; // updated twice, suspected, dead
+    // n7 causes four events: two updates, SUSPECT and DEAD.
+    uint64_t measured;
     for (uint32_t i = 0; i < 3; i++)
-        EXPECT_TRUE(evaluate(run, i, &measured)) << i << ": " << measured;
+        EXPECT_TRUE(evaluate_expectation(run, i, &measured)) << i << ": " << measured;
 }
 
 TEST(SimTally, RevivalTimeIsInfiniteIfMemberStaysDead)
 {
-    ScenarioRun run("nodes 20\nprofile lan\nstart formed\nrun 10s\nat 2s cut n7\n"
+    ScenarioRun run("nodes 20\nprofile lan\nstart formed\nrun 10s\nat 2s partition n7\n"
                     "expect revived n7 by n1 within 10s\nexpect revived n8 by n1 within 10s\n",
                     1);
     uint64_t measured;
-    EXPECT_FALSE(evaluate(run, 0, &measured));
+    EXPECT_FALSE(evaluate_expectation(run, 0, &measured));
     EXPECT_EQ(measured, SIM_NEVER);
-    EXPECT_TRUE(evaluate(run, 1, &measured));
+    EXPECT_TRUE(evaluate_expectation(run, 1, &measured));
 }
 
 TEST(SimTally, RecoveryExpectationIgnoresCrashedMember)
 {
-    ScenarioRun run("nodes 20\nprofile lan\nstart formed\nrun 10s\nat 2s cut n7\nat 6s crash n7\n"
-                    "expect revived n7 within 10s\n",
-                    1);
+    ScenarioRun run(
+        "nodes 20\nprofile lan\nstart formed\nrun 10s\nat 2s partition n7\nat 6s crash n7\n"
+        "expect revived n7 within 10s\n",
+        1);
     uint64_t measured;
-    EXPECT_TRUE(evaluate(run, 0, &measured)) << measured;
+    EXPECT_TRUE(evaluate_expectation(run, 0, &measured)) << measured;
 }
 
 TEST(SimTally, TimedExpectationUsesStateAtThatTime)
@@ -95,8 +98,8 @@ TEST(SimTally, TimedExpectationUsesStateAtThatTime)
     const bool expected[] = {true, false, true, true, true, true, true, true, true, true};
     uint64_t measured;
     for (uint32_t i = 0; i < 10; i++)
-        EXPECT_EQ(evaluate(run, i, &measured), expected[i]) << i << ": " << measured;
-    evaluate(run, 1, &measured);
+        EXPECT_EQ(evaluate_expectation(run, i, &measured), expected[i]) << i << ": " << measured;
+    evaluate_expectation(run, 1, &measured);
     EXPECT_EQ(measured, 0u);
 }
 
@@ -107,8 +110,8 @@ TEST(SimTally, DeathLatencyCanBeMeasuredFromFirstDetection)
                     "expect dead crashed at 100% after first within 5s\n",
                     1);
     uint64_t whole, after_first;
-    EXPECT_TRUE(evaluate(run, 0, &whole));
-    EXPECT_TRUE(evaluate(run, 1, &after_first));
+    EXPECT_TRUE(evaluate_expectation(run, 0, &whole));
+    EXPECT_TRUE(evaluate_expectation(run, 1, &after_first));
     EXPECT_LT(after_first, whole - 800000000) << "less what suspicion takes";
     EXPECT_GT(after_first, 0u);
 }
@@ -122,25 +125,25 @@ TEST(SimTally, NamedRandomSelectionAlwaysRefersToSameNodes)
                     1);
     uint64_t measured;
     for (uint32_t i = 0; i < 3; i++)
-        EXPECT_TRUE(evaluate(run, i, &measured)) << i << ": " << measured;
+        EXPECT_TRUE(evaluate_expectation(run, i, &measured)) << i << ": " << measured;
 }
 
 // Simulate a clock that was set back: the earlier run has the higher generation.
 TEST(SimTally, FalseDeathMetricIgnoresEarlierRunOfNodeWithClockSetBack)
 {
     ScenarioRun run("nodes 5\nstart formed\nrun 1s\n", 1);
-    sim_world *w = &run.world;
-    uint64_t now = sl_word_generation(w->nodes[1].word), ahead = now + 1000;
-    sim_generation_start(&w->history, 1, ahead, w->now_ns);
-    sim_generation_start(&w->history, 1, now, w->now_ns);
+    sim_world *world = &run.world;
+    uint64_t now = sl_word_generation(world->nodes[1].word), ahead = now + 1000;
+    sim_generation_start(&world->history, 1, ahead, world->now_ns);
+    sim_generation_start(&world->history, 1, now, world->now_ns);
     sl_event event = {};
     event.type = SL_EVENT_MEMBER_DEAD;
-    event.id = w->directory.entries[1].id;
+    event.id = world->directory.entries[1].id;
     event.word = sl_word(ahead, 0, SL_DEAD);
-    sim_oracle_handle_event(w, &w->nodes[0], &event);
+    sim_oracle_handle_event(world, &world->nodes[0], &event);
     EXPECT_EQ(run.metric(SIM_METRIC_false_dead), 0u);
     event.word = sl_word(now, 0, SL_DEAD);
-    sim_oracle_handle_event(w, &w->nodes[0], &event);
+    sim_oracle_handle_event(world, &world->nodes[0], &event);
     EXPECT_EQ(run.metric(SIM_METRIC_false_dead), 1u);
 }
 

@@ -25,10 +25,10 @@ class FakeKv
         return sl_member_id(&cluster, name.data(), name.size());
     }
 
-    static struct sl_soft_item item(const std::string &originator, const std::string &key,
-                                    const std::string &value)
+    static struct sl_kv_item item(const std::string &originator, const std::string &key,
+                                  const std::string &value)
     {
-        struct sl_soft_item item = {};
+        struct sl_kv_item item = {};
         item.originator_id = owner_id(originator);
         item.id = std::hash<std::string>()(originator + "/" + key) | 1;
         item.version = 1700000000123456;
@@ -38,17 +38,17 @@ class FakeKv
         memcpy(item.value, value.data(), value.size());
         return item;
     }
-    static struct sl_soft_item item(const std::string &originator, const std::string &key,
-                                    int64_t number)
+    static struct sl_kv_item item(const std::string &originator, const std::string &key,
+                                  int64_t number)
     {
-        struct sl_soft_item numbered = item(originator, key, "");
+        struct sl_kv_item numbered = item(originator, key, "");
         numbered.type = SL_VALUE_NUMBER;
         numbered.number = number;
         return numbered;
     }
 
     // Stores the item, or removes it if `type` is not SL_NODE_CHANGE_SET, and notifies watches.
-    void change(const struct sl_soft_item &item, uint32_t type = SL_NODE_CHANGE_SET)
+    void change(const struct sl_kv_item &item, uint32_t type = SL_NODE_CHANGE_SET)
     {
         std::lock_guard<std::mutex> lock(mutex_);
         if (type == SL_NODE_CHANGE_SET)
@@ -68,7 +68,7 @@ class FakeKv
         sl_wake_signal(wake);
     }
 
-    int get(uint64_t originator, const char *key, struct sl_soft_item *out)
+    int get(uint64_t originator, const char *key, struct sl_kv_item *out)
     {
         std::lock_guard<std::mutex> lock(mutex_);
         for (const auto &[id, item] : items_) {
@@ -80,7 +80,7 @@ class FakeKv
         return status != 0 ? status : -ENOENT;
     }
 
-    int list(const struct sl_soft_query &query, struct sl_soft_item *out, uint32_t count)
+    int list(const struct sl_kv_query &query, struct sl_kv_item *out, uint32_t count)
     {
         std::lock_guard<std::mutex> lock(mutex_);
         uint32_t copied = 0;
@@ -92,7 +92,7 @@ class FakeKv
         return status != 0 ? status : (int)copied;
     }
 
-    int watch(const struct sl_soft_query &query, struct sl_node_watch **out)
+    int watch(const struct sl_kv_query &query, struct sl_node_watch **out)
     {
         std::lock_guard<std::mutex> lock(mutex_);
         if (watches_.size() == max_watches)
@@ -127,24 +127,24 @@ class FakeKv
     int status = 0;       // result of reads
     int write_status = 0; // result of write commands
     size_t watch_capacity = 64, max_watches = 16;
-    std::vector<struct sl_soft_write> writes;
+    std::vector<struct sl_kv_write> writes;
     std::vector<std::string> deleted;
     struct sl_wake *wake = nullptr;
 
   private:
     struct Watch {
-        struct sl_soft_query query;
+        struct sl_kv_query query;
         std::deque<struct sl_node_change> changes;
         uint64_t lost;
     };
 
-    static bool matches(const struct sl_soft_query &query, const struct sl_soft_item &item)
+    static bool matches(const struct sl_kv_query &query, const struct sl_kv_item &item)
     {
         return (query.originator_id == 0 || query.originator_id == item.originator_id) &&
                strncmp(item.key, query.prefix, query.prefix_bytes) == 0;
     }
 
     std::mutex mutex_;
-    std::map<uint64_t, struct sl_soft_item> items_;
+    std::map<uint64_t, struct sl_kv_item> items_;
     std::list<Watch> watches_;
 };

@@ -78,16 +78,16 @@ class FakeNode
                                                .token = 0};
             return self(c)->submit(command);
         };
-        node_.get = [](void *c, uint64_t originator, const char *key, struct sl_soft_item *out) {
+        node_.get = [](void *c, uint64_t originator, const char *key, struct sl_kv_item *out) {
             FakeNode *node = self(c);
             const int error =
-                node->soft.get(originator != 0 ? originator : node->members[0].id, key, out);
+                node->kv.get(originator != 0 ? originator : node->members[0].id, key, out);
             node->fill_originator_names(out, error == 0);
             return error;
         };
-        node_.state = [](void *c, const struct sl_soft_query *query, struct sl_soft_item *out,
+        node_.state = [](void *c, const struct sl_kv_query *query, struct sl_kv_item *out,
                          uint32_t count) {
-            return self(c)->fill_originator_names(out, self(c)->soft.list(*query, out, count));
+            return self(c)->fill_originator_names(out, self(c)->kv.list(*query, out, count));
         };
         const auto read_aggregate = [](void *c, const char *key, const char *zone,
                                        struct sl_aggregate *out) {
@@ -96,13 +96,13 @@ class FakeNode
             *out = node->aggregate;
             return 0;
         };
-        node_.watch = [](void *c, const struct sl_soft_query *query, struct sl_node_watch **out) {
-            return self(c)->soft.watch(*query, out);
+        node_.watch = [](void *c, const struct sl_kv_query *query, struct sl_node_watch **out) {
+            return self(c)->kv.watch(*query, out);
         };
         node_.watched = [](void *c, struct sl_node_watch *watch, struct sl_node_change *out) {
-            return self(c)->fill_originator_names(&out->item, self(c)->soft.watched(watch, out));
+            return self(c)->fill_originator_names(&out->item, self(c)->kv.watched(watch, out));
         };
-        node_.unwatch = [](void *c, struct sl_node_watch *w) { self(c)->soft.unwatch(w); };
+        node_.unwatch = [](void *c, struct sl_node_watch *w) { self(c)->kv.unwatch(w); };
         node_.keys = [](void *c, struct sl_node_keys *out) {
             *out = self(c)->keys;
             return 0;
@@ -159,7 +159,7 @@ class FakeNode
     {
         if (sl_loop_add(loop, &source_) != 0)
             abort();
-        soft.wake = wake_ = &loop->wake;
+        kv.wake = wake_ = &loop->wake;
     }
 
     const struct sl_node_access *node() const
@@ -239,7 +239,7 @@ class FakeNode
     }
 
     // Set these fields before starting a server. Read the recorded ones only after it has stopped.
-    FakeKv soft;
+    FakeKv kv;
     std::string accuser = "witness"; // accuser named in events
     std::vector<struct sl_member_info> members;
     std::vector<struct sl_alarm> alarms;
@@ -254,7 +254,7 @@ class FakeNode
     uint16_t refused_key_id = 0;
     std::atomic<int> join_status{0}, leave_status{0}, info_status{0}, update_status{0};
     std::atomic<int> members_status{0}, remove_status{0};
-    std::vector<std::string> removed; // names
+    std::vector<std::string> removed; // names of removed members
     std::vector<std::string> sent;    // user events, as name followed by payload
     struct sl_service_command service = {};
     struct sl_node_keys keys = {};
@@ -283,7 +283,7 @@ class FakeNode
 
   private:
     // Fills in the originator name of each item. Returns `count`.
-    int fill_originator_names(struct sl_soft_item *items, int count)
+    int fill_originator_names(struct sl_kv_item *items, int count)
     {
         struct sl_member_info originator = {};
         for (int i = 0; i < count; i++) {
@@ -326,27 +326,27 @@ class FakeNode
         if (command.run == sl_tags_replace) {
             tags.assign(arguments, command.bytes);
             result = update_status;
-        } else if (command.run == sl_soft_set || command.run == sl_soft_delete) {
-            struct sl_soft_write write = {};
+        } else if (command.run == sl_kv_set || command.run == sl_kv_delete) {
+            struct sl_kv_write write = {};
             memcpy(&write, arguments, command.bytes);
-            if (command.run == sl_soft_set)
-                soft.writes.push_back(write);
+            if (command.run == sl_kv_set)
+                kv.writes.push_back(write);
             else
-                soft.deleted.emplace_back(write.bytes, write.key_bytes);
-            result = soft.write_status;
+                kv.deleted.emplace_back(write.bytes, write.key_bytes);
+            result = kv.write_status;
         } else if (command.run == sl_user_event_send) {
             struct sl_user_event event = {};
             memcpy(&event, arguments, command.bytes);
             sent.emplace_back(event.bytes, event.name_bytes + event.payload_bytes);
-            result = soft.write_status;
+            result = kv.write_status;
         } else if (command.run == sl_service_announce) {
             memcpy(&service, arguments, sizeof(service));
-            result = soft.write_status;
+            result = kv.write_status;
         } else if (command.run == sl_aggregate_request ||
                    command.run == sl_aggregate_request_unprivileged) {
             requested.emplace_back(arguments, command.bytes);
             requested_as_reader = command.run == sl_aggregate_request_unprivileged;
-            result = soft.write_status;
+            result = kv.write_status;
         } else if (command.run != sl_command_leave) {
             removed.emplace_back(arguments, command.bytes);
             result = remove_status;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Real grace periods for tests that race a writer against readers, in a way that TSan understands.
- */
+/* RCU support with TSan annotations, for tests that race a writer against readers. */
 #include <urcu/urcu-qsbr.h>
 
 #include <atomic>
@@ -13,7 +12,7 @@
 #include <sanitizer/tsan_interface.h>
 #endif
 
-/* liburcu stops its helper but never joins it. */
+/* liburcu stops its call_rcu thread but never joins it. */
 extern "C" const char *__tsan_default_options();
 extern "C" const char *__tsan_default_options()
 {
@@ -64,15 +63,17 @@ inline void on_grace_period_end(struct rcu_head *head)
     pending_callbacks--;
 }
 
-/* The retire function of an engine's or a view's host. */
+/* Host callback that reclaims retired memory after an RCU grace period. */
 inline void retire(void *, sl_retire_ticket *ticket)
 {
     pending_callbacks++;
     urcu_qsbr_call_rcu(reinterpret_cast<struct rcu_head *>(ticket), on_grace_period_end);
 }
 
-/* Registers the writer's thread, with a call_rcu helper of its own; the destructor waits for all
- * grace periods. */
+/*
+ * Registers the writer thread with liburcu and gives it a dedicated call_rcu thread. The destructor
+ * waits for all pending grace periods.
+ */
 class Writer
 {
   public:

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
-// A HashiCorp memberlist node to be pinged, for `starling-bench compare`: its defaults for a LAN, on
-// loopback. Prints its UDP port, then, for each line read, the CPU time in ns that it used so far.
+// Runs a HashiCorp memberlist node on loopback with the default LAN configuration, as a ping target
+// for `starling-bench compare`. It prints its UDP port at startup, and its total CPU time in
+// nanoseconds for each line on standard input.
 package main
 
 import (

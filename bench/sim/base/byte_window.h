@@ -17,20 +17,20 @@ struct sim_byte_window {
 };
 
 /* Add bytes to the current bucket and return the total for the window. */
-static inline uint32_t sim_byte_window_add(struct sim_byte_window *s, uint64_t now_ns,
+static inline uint32_t sim_byte_window_add(struct sim_byte_window *window, uint64_t now_ns,
                                            uint32_t bytes)
 {
     uint64_t number = now_ns / SIM_SECOND_PART_NS;
-    if (number - s->part_number >= SIM_SECOND_PARTS) {
-        memset(s->parts, 0, sizeof(s->parts));
-        s->part_number = number;
-        s->sum = 0;
+    if (number - window->part_number >= SIM_SECOND_PARTS) {
+        memset(window->parts, 0, sizeof(window->parts));
+        window->part_number = number;
+        window->sum = 0;
     }
-    while (s->part_number != number) {
-        uint32_t *part = &s->parts[++s->part_number % SIM_SECOND_PARTS];
-        s->sum -= *part;
+    while (window->part_number != number) {
+        uint32_t *part = &window->parts[++window->part_number % SIM_SECOND_PARTS];
+        window->sum -= *part;
         *part = 0;
     }
-    s->parts[number % SIM_SECOND_PARTS] += bytes;
-    return s->sum += bytes;
+    window->parts[number % SIM_SECOND_PARTS] += bytes;
+    return window->sum += bytes;
 }

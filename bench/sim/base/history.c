@@ -83,15 +83,16 @@ void sim_blackout_end(struct sim_history *history, enum sim_blackout_kind kind, 
                       uint32_t b, uint64_t at_ns)
 {
     for (uint32_t i = 0; i < history->blackout_count; i++) {
-        struct sim_blackout *s = &history->blackouts[i];
-        if (s->kind == kind && s->a == a && s->b == b && s->until_ns > at_ns)
-            s->until_ns = at_ns;
+        struct sim_blackout *blackout = &history->blackouts[i];
+        if (blackout->kind == kind && blackout->a == a && blackout->b == b &&
+            blackout->until_ns > at_ns)
+            blackout->until_ns = at_ns;
     }
 }
 
-static bool affects_zone(const struct sim_blackout *s, uint32_t zone)
+static bool affects_zone(const struct sim_blackout *blackout, uint32_t zone)
 {
-    return s->kind == SIM_BLACKOUT_NODE || s->a == zone || s->b == zone;
+    return blackout->kind == SIM_BLACKOUT_NODE || blackout->a == zone || blackout->b == zone;
 }
 
 /* Blackouts may overlap, so at_ns tracks how far the interval has been accounted for. */
@@ -100,11 +101,12 @@ uint64_t sim_history_connected_ns(const struct sim_history *history, uint32_t zo
 {
     uint64_t at_ns = from_ns, connected_ns = 0;
     for (uint32_t i = 0; i < history->blackout_count; i++) {
-        const struct sim_blackout *s = &history->blackouts[i];
-        if (!affects_zone(s, zone) || s->from_ns >= until_ns || s->until_ns <= at_ns)
+        const struct sim_blackout *blackout = &history->blackouts[i];
+        if (!affects_zone(blackout, zone) || blackout->from_ns >= until_ns ||
+            blackout->until_ns <= at_ns)
             continue;
-        connected_ns += s->from_ns > at_ns ? s->from_ns - at_ns : 0;
-        at_ns = s->until_ns;
+        connected_ns += blackout->from_ns > at_ns ? blackout->from_ns - at_ns : 0;
+        at_ns = blackout->until_ns;
     }
     return connected_ns + (at_ns < until_ns ? until_ns - at_ns : 0);
 }

@@ -26,7 +26,7 @@ struct sim_generation {
 enum sim_blackout_kind {
     SIM_BLACKOUT_PARTITION,  /* zones a and b are partitioned in at least one direction */
     SIM_BLACKOUT_EMPTY_ZONE, /* zone a (equal to b) has no running node, so it looks partitioned */
-    SIM_BLACKOUT_NODE,       /* node a is paused, starved or clogged */
+    SIM_BLACKOUT_NODE,       /* node a is paused, CPU-starved or disconnected */
 };
 
 struct sim_blackout {
@@ -61,7 +61,7 @@ bool sim_generation_is_reused(const struct sim_history *history, uint32_t node,
 void sim_blackout_start(struct sim_history *history, const struct sim_blackout *blackout);
 void sim_blackout_end(struct sim_history *history, enum sim_blackout_kind kind, uint32_t a,
                       uint32_t b, uint64_t at_ns);
-/* Return how much of the interval was outside all blackouts that affect the zone. */
+/* Return how much of the interval lies outside the zone's blackouts (periods of missed updates). */
 uint64_t sim_history_connected_ns(const struct sim_history *history, uint32_t zone,
                                   uint64_t from_ns, uint64_t until_ns);
 

@@ -20,71 +20,73 @@ const char *sim_rule_text(enum sim_rule rule)
 }
 
 static bool __attribute__((format(printf, 4, 5)))
-record_violation(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns, const char *format,
-                 ...)
+record_violation(struct sim_invariants *invariants, enum sim_rule rule, uint64_t at_ns,
+                 const char *format, ...)
 {
-    if (v->broken[rule]++ != 0)
+    if (invariants->broken[rule]++ != 0)
         return false;
-    char *out = v->first[rule];
-    int at = snprintf(out, sizeof(v->first[rule]), "at %" PRIu64 " ms: ", at_ns / 1000000);
+    char *out = invariants->first[rule];
+    int at = snprintf(out, sizeof(invariants->first[rule]), "at %" PRIu64 " ms: ", at_ns / 1000000);
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(out + at, sizeof(v->first[rule]) - (size_t)at, format, arguments);
+    vsnprintf(out + at, sizeof(invariants->first[rule]) - (size_t)at, format, arguments);
     va_end(arguments);
     return false;
 }
 
-void sim_record_violation(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns,
+void sim_record_violation(struct sim_invariants *invariants, enum sim_rule rule, uint64_t at_ns,
                           uint32_t viewer, uint32_t member)
 {
-    record_violation(v, rule, at_ns, "n%u, about n%u", viewer + 1, member + 1);
+    record_violation(invariants, rule, at_ns, "n%u, about n%u", viewer + 1, member + 1);
 }
 
-static bool check_incarnation(struct sim_invariants *v, const struct sim_change *c)
+static bool check_incarnation(struct sim_invariants *invariants, const struct sim_change *change)
 {
-    if (sl_word_incarnation(c->word) <= sl_word_incarnation(c->issued))
+    if (sl_word_incarnation(change->word) <= sl_word_incarnation(change->issued))
         return true;
-    return record_violation(v, SIM_RULE_INCARNATION, c->at_ns,
+    return record_violation(invariants, SIM_RULE_INCARNATION, change->at_ns,
                             "n%u stores the state word %016" PRIx64
                             " for n%u, but the highest word that this member issued is %016" PRIx64,
-                            c->viewer + 1, c->word, c->member + 1, c->issued);
+                            change->viewer + 1, change->word, change->member + 1, change->issued);
 }
 
-bool sim_check_no_resurrection(struct sim_invariants *v, const struct sim_change *c)
+bool sim_check_no_resurrection(struct sim_invariants *invariants, const struct sim_change *change)
 {
-    if (!sl_word_is_live(c->word) || c->gone_ns <= c->grace_ns)
+    if (!sl_word_is_live(change->word) || change->gone_ns <= change->grace_ns)
         return true;
-    return record_violation(v, SIM_RULE_RESURRECTION, c->at_ns,
+    return record_violation(invariants, SIM_RULE_RESURRECTION, change->at_ns,
                             "n%u considers n%u alive (word %016" PRIx64
                             ") although that member has been gone for %" PRIu64 " ms",
-                            c->viewer + 1, c->member + 1, c->word, c->gone_ns / 1000000);
+                            change->viewer + 1, change->member + 1, change->word,
+                            change->gone_ns / 1000000);
 }
 
-bool sim_check_word_monotonic(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer,
-                              uint32_t member, uint64_t before, uint64_t now)
+bool sim_check_state_word_monotonic(struct sim_invariants *invariants, uint64_t at_ns,
+                                    uint32_t viewer, uint32_t member, uint64_t before, uint64_t now)
 {
-    if (now >= before || now == 0) /* 0 means that the member was reaped */
+    if (now >= before || now == 0) /* 0 means that the member is no longer in the table */
         return true;
-    return record_violation(v, SIM_RULE_MONOTONE, at_ns,
+    return record_violation(invariants, SIM_RULE_MONOTONE, at_ns,
                             "the state word that n%u stores for n%u decreased from %016" PRIx64
                             " to %016" PRIx64,
                             viewer + 1, member + 1, before, now);
 }
 
-bool sim_check_member_change(struct sim_invariants *v, const struct sim_change *c)
+bool sim_check_member_change(struct sim_invariants *invariants, const struct sim_change *change)
 {
-    bool good = sim_check_word_monotonic(v, c->at_ns, c->viewer, c->member, c->previous, c->word);
-    good &= check_incarnation(v, c);
-    good &= sim_check_no_resurrection(v, c);
-    return good;
+    bool ok = sim_check_state_word_monotonic(invariants, change->at_ns, change->viewer,
+                                             change->member, change->previous, change->word);
+    ok &= check_incarnation(invariants, change);
+    ok &= sim_check_no_resurrection(invariants, change);
+    return ok;
 }
 
-bool sim_check_refuted(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t accused,
-                       uint64_t now)
+bool sim_check_accusation_refuted(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
+                                  uint64_t accused, uint64_t now)
 {
     if (!sl_word_is_live(now) || now > accused) /* a leaving node does not refute */
         return true;
-    return record_violation(v, SIM_RULE_REFUTES, at_ns,
+    return record_violation(invariants, SIM_RULE_REFUTES, at_ns,
                             "n%u did not refute the state word %016" PRIx64
                             "; its own state word is still %016" PRIx64,
                             node + 1, accused, now);
@@ -95,206 +97,212 @@ bool sim_check_refuted(struct sim_invariants *v, uint64_t at_ns, uint32_t node, 
  * about 100 others, and each step after the first fires 64 of them.
  */
 #define STEPS_MAX 1026
-/* One record or timer may send one frame to a full fan-out of peers. */
+/* Maximum frames per engine step. Each record or timer may send one to a full fan-out of peers. */
 #define SENT_MAX  ((SL_STEP_RECORDS_MAX + SL_STEP_TIMERS_MAX) * SL_FANOUT_MAX)
 
-bool sim_check_bounded_work(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t steps,
-                            uint32_t sent)
+bool sim_check_bounded_work(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
+                            uint32_t steps, uint32_t sent)
 {
     if (steps <= STEPS_MAX && sent <= steps * SENT_MAX)
         return true;
-    return record_violation(v, SIM_RULE_WORK, at_ns,
+    return record_violation(invariants, SIM_RULE_WORK, at_ns,
                             "n%u sent %u packets in %u consecutive engine steps", node + 1, sent,
                             steps);
 }
 
-bool sim_check_queue_capacity(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
+bool sim_check_queue_capacity(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                               uint64_t waiting, uint64_t capacity)
 {
     if (waiting <= capacity)
         return true;
-    return record_violation(v, SIM_RULE_QUEUES, at_ns,
+    return record_violation(invariants, SIM_RULE_QUEUES, at_ns,
                             "n%u: %" PRIu64 " entries, capacity %" PRIu64, node + 1, waiting,
                             capacity);
 }
 
 /*
- * A node's traffic in a single second may exceed its bandwidth limit by 1/PEAK_SHARE, because it
- * cannot control incoming bursts, such as the ACKs of many peers that resume from a pause together.
- * It compensates by sending less in the next second.
+ * A node's traffic in a single second may exceed its bandwidth limit by 1/PEAK_EXCESS_DIVISOR,
+ * because it cannot control incoming bursts, such as the ACKs of many peers that resume from a
+ * pause together. It compensates by sending less in the next second.
  */
-#define PEAK_SHARE 4
+#define PEAK_EXCESS_DIVISOR 4
 
-bool sim_check_peak_bandwidth(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
+bool sim_check_peak_bandwidth(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                               uint64_t bytes, uint64_t cap_bytes)
 {
-    if (bytes <= cap_bytes + cap_bytes / PEAK_SHARE)
+    if (bytes <= cap_bytes + cap_bytes / PEAK_EXCESS_DIVISOR)
         return true;
-    return record_violation(v, SIM_RULE_BYTE_CAP, at_ns, "n%u: %" PRIu64 " bytes, limit %" PRIu64,
-                            node + 1, bytes, cap_bytes);
+    return record_violation(invariants, SIM_RULE_BYTE_CAP, at_ns,
+                            "n%u: %" PRIu64 " bytes, limit %" PRIu64, node + 1, bytes, cap_bytes);
 }
 
-bool sim_check_mean_bytes(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
-                          uint64_t mean_bytes, uint64_t cap_bytes)
+bool sim_check_mean_bandwidth(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
+                              uint64_t mean_bytes, uint64_t cap_bytes)
 {
     if (mean_bytes <= cap_bytes)
         return true;
-    return record_violation(v, SIM_RULE_BYTE_CAP, at_ns,
+    return record_violation(invariants, SIM_RULE_BYTE_CAP, at_ns,
                             "n%u: %" PRIu64 " bytes per second for %d s, limit %" PRIu64, node + 1,
                             mean_bytes, SIM_MEAN_SECONDS, cap_bytes);
 }
 
-bool sim_check_bytes_to_stopped_node(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
-                                     uint64_t bytes, uint64_t cap_bytes)
+bool sim_check_bytes_to_stopped_node(struct sim_invariants *invariants, uint64_t at_ns,
+                                     uint32_t node, uint64_t bytes, uint64_t cap_bytes)
 {
     if (bytes <= cap_bytes)
         return true;
-    return record_violation(v, SIM_RULE_DOWN_CAP, at_ns,
+    return record_violation(invariants, SIM_RULE_DOWN_CAP, at_ns,
                             "n%u is stopped but was sent %" PRIu64 " bytes, limit %" PRIu64,
                             node + 1, bytes, cap_bytes);
 }
 
-bool sim_check_sync_duration(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
+bool sim_check_sync_duration(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                              uint64_t took_ns, uint64_t bound_ns)
 {
     if (took_ns <= bound_ns)
         return true;
-    return record_violation(v, SIM_RULE_REPAIR_ENDS, at_ns,
+    return record_violation(invariants, SIM_RULE_REPAIR_ENDS, at_ns,
                             "an anti-entropy session of n%u has lasted %" PRIu64
                             " ms; the limit is %" PRIu64 " ms",
                             node + 1, took_ns / 1000000, bound_ns / 1000000);
 }
 
-bool sim_check_repair(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t peer,
-                      uint32_t before, uint32_t after)
+bool sim_check_sync_progress(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
+                             uint32_t peer, uint32_t before, uint32_t after)
 {
     if (after < before)
         return true;
-    return record_violation(v, SIM_RULE_REPAIR_SHRINKS, at_ns,
+    return record_violation(invariants, SIM_RULE_REPAIR_SHRINKS, at_ns,
                             "the views of n%u and n%u differed in %u members before they "
                             "synchronized and in %u afterward",
                             node + 1, peer + 1, before, after);
 }
 
-bool sim_check_digest(struct sim_invariants *v, uint64_t at_ns, uint32_t a, uint32_t b,
-                      uint64_t hash_a, uint64_t hash_b, bool same)
+bool sim_check_view_hashes(struct sim_invariants *invariants, uint64_t at_ns, uint32_t a,
+                           uint32_t b, uint64_t hash_a, uint64_t hash_b, bool same)
 {
     if ((hash_a == hash_b) == same)
         return true;
-    return record_violation(v, SIM_RULE_DIGEST, at_ns,
+    return record_violation(invariants, SIM_RULE_DIGEST, at_ns,
                             "n%u %016" PRIx64 " and n%u %016" PRIx64 ": views %s, hashes %s", a + 1,
                             hash_a, b + 1, hash_b, same ? "equal" : "differ",
                             hash_a == hash_b ? "equal" : "differ");
 }
 
-static bool check_version_was_written(struct sim_invariants *v, const struct sim_item_change *h)
+static bool check_version_was_written(struct sim_invariants *invariants,
+                                      const struct sim_item_change *change)
 {
-    if (h->is_written)
+    if (change->is_written)
         return true;
-    return record_violation(v, SIM_RULE_STATE_WRITTEN, h->at_ns,
+    return record_violation(invariants, SIM_RULE_STATE_WRITTEN, change->at_ns,
                             "n%u stores the version word %016" PRIx64
                             " for a key of n%u, which never wrote that version",
-                            h->viewer + 1, h->word, h->originator + 1);
+                            change->viewer + 1, change->word, change->originator + 1);
 }
 
-static bool check_item_not_resurrected(struct sim_invariants *v, const struct sim_item_change *h)
+static bool check_item_not_resurrected(struct sim_invariants *invariants,
+                                       const struct sim_item_change *change)
 {
-    if (h->gone_ns <= h->grace_ns)
+    if (change->gone_ns <= change->grace_ns)
         return true;
     return record_violation(
-        v, SIM_RULE_STATE_RETURNS, h->at_ns,
+        invariants, SIM_RULE_STATE_RETURNS, change->at_ns,
         "n%u accepted the version word %016" PRIx64
         " for a key of n%u, although all nodes could have known of its deletion for %" PRIu64 " ms",
-        h->viewer + 1, h->word, h->originator + 1, h->gone_ns / 1000000);
+        change->viewer + 1, change->word, change->originator + 1, change->gone_ns / 1000000);
 }
 
-bool sim_check_item_change(struct sim_invariants *v, const struct sim_item_change *h)
+bool sim_check_item_change(struct sim_invariants *invariants, const struct sim_item_change *change)
 {
-    bool good = check_version_was_written(v, h);
-    good &= check_item_not_resurrected(v, h);
-    if (sl_item_version(h->word) >= sl_item_version(h->before))
-        return good;
+    bool ok = check_version_was_written(invariants, change);
+    ok &= check_item_not_resurrected(invariants, change);
+    if (sl_item_version(change->word) >= sl_item_version(change->before))
+        return ok;
     return record_violation(
-        v, SIM_RULE_STATE_FALLS, h->at_ns,
+        invariants, SIM_RULE_STATE_FALLS, change->at_ns,
         "the version word that n%u stores for a key of n%u decreased from %016" PRIx64
         " to %016" PRIx64,
-        h->viewer + 1, h->originator + 1, h->before, h->word);
+        change->viewer + 1, change->originator + 1, change->before, change->word);
 }
 
-bool sim_check_event_once(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer,
+bool sim_check_event_once(struct sim_invariants *invariants, uint64_t at_ns, uint32_t viewer,
                           uint32_t originator, bool is_duplicate)
 {
-    return !is_duplicate || record_violation(v, SIM_RULE_EVENT_TWICE, at_ns,
+    return !is_duplicate || record_violation(invariants, SIM_RULE_EVENT_TWICE, at_ns,
                                              "n%u reported the same user event from n%u twice",
                                              viewer + 1, originator + 1);
 }
 
 /* ---- BFD sessions and fast neighbors ---- */
 
-static bool record_timing_violation(struct sim_invariants *v, enum sim_rule rule,
-                                    const struct sim_timed_condition *l, const char *what)
+static bool record_timing_violation(struct sim_invariants *invariants, enum sim_rule rule,
+                                    const struct sim_timed_condition *condition, const char *what)
 {
-    return record_violation(
-        v, rule, l->at_ns, "n%u %s n%u after %" PRIu64 " us; the limit is %" PRIu64 " us",
-        l->node + 1, what, l->other + 1, l->lasted_ns / 1000, l->bound_ns / 1000);
+    return record_violation(invariants, rule, condition->at_ns,
+                            "n%u %s n%u after %" PRIu64 " us; the limit is %" PRIu64 " us",
+                            condition->node + 1, what, condition->other + 1,
+                            condition->lasted_ns / 1000, condition->bound_ns / 1000);
 }
 
-bool sim_check_bfd_late_timeout(struct sim_invariants *v,
-                                const struct sim_timed_condition *deafness)
+bool sim_check_bfd_late_timeout(struct sim_invariants *invariants,
+                                const struct sim_timed_condition *rx_silence)
 {
-    return deafness->lasted_ns <= deafness->bound_ns ||
-           record_timing_violation(v, SIM_RULE_SESSION_DEAF, deafness,
+    return rx_silence->lasted_ns <= rx_silence->bound_ns ||
+           record_timing_violation(invariants, SIM_RULE_SESSION_DEAF, rx_silence,
                                    "still reports BFD 'up' without receiving packets from");
 }
 
-bool sim_check_bfd_early_timeout(struct sim_invariants *v,
+bool sim_check_bfd_early_timeout(struct sim_invariants *invariants,
                                  const struct sim_timed_condition *silence)
 {
     return silence->lasted_ns >= silence->bound_ns ||
-           record_timing_violation(v, SIM_RULE_SESSION_HASTY, silence,
+           record_timing_violation(invariants, SIM_RULE_SESSION_HASTY, silence,
                                    "prematurely timed out its BFD session with");
 }
 
-bool sim_check_bfd_pause(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t other)
+bool sim_record_bfd_pause_violation(struct sim_invariants *invariants, uint64_t at_ns,
+                                    uint32_t node, uint32_t other)
 {
-    return record_violation(v, SIM_RULE_SESSION_PAUSE, at_ns,
+    return record_violation(invariants, SIM_RULE_SESSION_PAUSE, at_ns,
                             "n%u reported its BFD session with n%u as 'down'", node + 1, other + 1);
 }
 
-bool sim_check_bfd_follows_peer(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
+bool sim_check_bfd_follows_peer(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                                 uint32_t other, bool agrees)
 {
-    return agrees || record_violation(v, SIM_RULE_SESSION_SPLIT, at_ns,
+    return agrees || record_violation(invariants, SIM_RULE_SESSION_SPLIT, at_ns,
                                       "n%u did not react to the BFD state that n%u signaled",
                                       node + 1, other + 1);
 }
 
-bool sim_check_bfd_recovery(struct sim_invariants *v, const struct sim_timed_condition *wait)
+bool sim_check_bfd_recovery(struct sim_invariants *invariants,
+                            const struct sim_timed_condition *wait)
 {
     return wait->lasted_ns <= wait->bound_ns ||
-           record_timing_violation(v, SIM_RULE_SESSION_RETURNS, wait,
+           record_timing_violation(invariants, SIM_RULE_SESSION_RETURNS, wait,
                                    "has still not restored its BFD session with");
 }
 
-bool sim_check_back_off(struct sim_invariants *v, const struct sim_timed_condition *absence)
+bool sim_check_flap_backoff(struct sim_invariants *invariants,
+                            const struct sim_timed_condition *absence)
 {
     return absence->lasted_ns >= absence->bound_ns ||
-           record_timing_violation(v, SIM_RULE_BACK_OFF, absence,
+           record_timing_violation(invariants, SIM_RULE_BACK_OFF, absence,
                                    "prematurely reported the recovery of");
 }
 
-bool sim_check_one_owner(struct sim_invariants *v, uint64_t at_ns, const char *group, uint32_t node,
-                         uint32_t other, bool is_duplicate)
+bool sim_check_one_owner(struct sim_invariants *invariants, uint64_t at_ns, const char *group,
+                         uint32_t node, uint32_t other, bool is_duplicate)
 {
     return !is_duplicate ||
-           record_violation(v, SIM_RULE_ONE_OWNER, at_ns, "n%u and n%u both own the group '%s'",
-                            node + 1, other + 1, group);
+           record_violation(invariants, SIM_RULE_ONE_OWNER, at_ns,
+                            "n%u and n%u both own the group '%s'", node + 1, other + 1, group);
 }
 
-uint64_t sim_count_violations(const struct sim_invariants *v)
+uint64_t sim_count_violations(const struct sim_invariants *invariants)
 {
     uint64_t sum = 0;
     for (int i = 0; i < SIM_RULE_COUNT; i++)
-        sum += v->broken[i];
+        sum += invariants->broken[i];
     return sum;
 }

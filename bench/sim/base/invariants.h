@@ -10,7 +10,7 @@
 
 __BEGIN_DECLS
 
-/* X(name, description) */
+/* The list of all invariants, as X(name, description). */
 #define SIM_RULES(X)                                                                         \
     X(MONOTONE, "a stored state word never decreases")                                       \
     X(INCARNATION, "only a member raises its own incarnation")                               \
@@ -100,7 +100,7 @@ void sim_record_violation(struct sim_invariants *invariants, enum sim_rule rule,
 
 /* Each check below returns true if its rule holds, and records a violation otherwise. */
 bool sim_check_item_change(struct sim_invariants *invariants,
-                           const struct sim_item_change *holding);
+                           const struct sim_item_change *item_change);
 /*
  * Check that node `viewer` reports a user event only once. `is_duplicate` is true if it has already
  * reported this event since it started.
@@ -108,8 +108,9 @@ bool sim_check_item_change(struct sim_invariants *invariants,
 bool sim_check_event_once(struct sim_invariants *invariants, uint64_t at_ns, uint32_t viewer,
                           uint32_t originator, bool is_duplicate);
 bool sim_check_member_change(struct sim_invariants *invariants, const struct sim_change *change);
-bool sim_check_word_monotonic(struct sim_invariants *invariants, uint64_t at_ns, uint32_t viewer,
-                              uint32_t member, uint64_t before, uint64_t now);
+bool sim_check_state_word_monotonic(struct sim_invariants *invariants, uint64_t at_ns,
+                                    uint32_t viewer, uint32_t member, uint64_t before,
+                                    uint64_t now);
 /*
  * Check that the observing node does not consider a member's generation alive long after it ended
  * by a crash, a leave or a newer generation. gone_ns counts from that end, or from the observing
@@ -123,10 +124,10 @@ bool sim_check_no_resurrection(struct sim_invariants *invariants, const struct s
  */
 bool sim_check_peak_bandwidth(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                               uint64_t bytes, uint64_t cap_bytes);
-/* Length of the window over which sim_check_mean_bytes() expects the rate to be averaged. */
+/* Length of the window over which sim_check_mean_bandwidth() expects the rate to be averaged. */
 #define SIM_MEAN_SECONDS 3
-bool sim_check_mean_bytes(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
-                          uint64_t mean_bytes, uint64_t cap_bytes);
+bool sim_check_mean_bandwidth(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
+                              uint64_t mean_bytes, uint64_t cap_bytes);
 /* Check the bytes sent to a stopped node in the last second against the bandwidth limit. */
 bool sim_check_bytes_to_stopped_node(struct sim_invariants *invariants, uint64_t at_ns,
                                      uint32_t node, uint64_t bytes, uint64_t cap_bytes);
@@ -134,8 +135,8 @@ bool sim_check_bytes_to_stopped_node(struct sim_invariants *invariants, uint64_t
  * Check that the node's state word, `now`, supersedes the accusation that it just received. A node
  * that is leaving is exempt.
  */
-bool sim_check_refuted(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
-                       uint64_t accused, uint64_t now);
+bool sim_check_accusation_refuted(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
+                                  uint64_t accused, uint64_t now);
 /* Check the number of consecutive engine steps without input, and the frames that they sent. */
 bool sim_check_bounded_work(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                             uint32_t steps, uint32_t sent);
@@ -148,11 +149,11 @@ bool sim_check_sync_duration(struct sim_invariants *invariants, uint64_t at_ns, 
  * Check that an anti-entropy session reduced the number of members on which two views differ. This
  * is valid only for a session that completed while the cluster was stable.
  */
-bool sim_check_repair(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
-                      uint32_t peer, uint32_t before, uint32_t after);
+bool sim_check_sync_progress(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
+                             uint32_t peer, uint32_t before, uint32_t after);
 /* Check that two view hashes match exactly when the views have the `same` live members. */
-bool sim_check_digest(struct sim_invariants *invariants, uint64_t at_ns, uint32_t a, uint32_t b,
-                      uint64_t hash_a, uint64_t hash_b, bool same);
+bool sim_check_view_hashes(struct sim_invariants *invariants, uint64_t at_ns, uint32_t a,
+                           uint32_t b, uint64_t hash_a, uint64_t hash_b, bool same);
 
 /* How long a condition between two nodes has lasted, and the limit to compare it with. */
 struct sim_timed_condition {
@@ -163,13 +164,13 @@ struct sim_timed_condition {
 
 /* Check that a BFD session that is up has received a packet within its detection time. */
 bool sim_check_bfd_late_timeout(struct sim_invariants *invariants,
-                                const struct sim_timed_condition *deafness);
+                                const struct sim_timed_condition *rx_silence);
 /* Check that a BFD session did not time out before its detection time. */
 bool sim_check_bfd_early_timeout(struct sim_invariants *invariants,
                                  const struct sim_timed_condition *silence);
 /* Record a violation: a BFD session timed out during a peer pause that its timers allow. */
-bool sim_check_bfd_pause(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
-                         uint32_t other);
+bool sim_record_bfd_pause_violation(struct sim_invariants *invariants, uint64_t at_ns,
+                                    uint32_t node, uint32_t other);
 /* Check that a BFD session followed the state that its peer signaled. */
 bool sim_check_bfd_follows_peer(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                                 uint32_t other, bool agrees);
@@ -177,8 +178,8 @@ bool sim_check_bfd_follows_peer(struct sim_invariants *invariants, uint64_t at_n
 bool sim_check_bfd_recovery(struct sim_invariants *invariants,
                             const struct sim_timed_condition *wait);
 /* Check that a flapping fast neighbor stayed down for its whole backoff time. */
-bool sim_check_back_off(struct sim_invariants *invariants,
-                        const struct sim_timed_condition *absence);
+bool sim_check_flap_backoff(struct sim_invariants *invariants,
+                            const struct sim_timed_condition *absence);
 
 /* Record a violation if `is_duplicate`, which means that both nodes serve the group. */
 bool sim_check_one_owner(struct sim_invariants *invariants, uint64_t at_ns, const char *group,

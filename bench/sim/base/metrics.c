@@ -46,7 +46,7 @@ bool sim_metric_counts_deaths(enum sim_metric metric)
     }
 }
 
-bool sim_metric_is_live(enum sim_metric metric)
+bool sim_metric_is_readable_mid_run(enum sim_metric metric)
 {
     switch (metric) {
     case SIM_METRIC_events:

@@ -189,7 +189,7 @@ bool sim_metric_is_summed(enum sim_metric metric);
 /* Return true if the metric counts DEAD events. */
 bool sim_metric_counts_deaths(enum sim_metric metric);
 /* Return true if the metric can be read before the run ends. */
-bool sim_metric_is_live(enum sim_metric metric);
+bool sim_metric_is_readable_mid_run(enum sim_metric metric);
 enum sim_unit sim_metric_unit(enum sim_metric metric);
 
 __END_DECLS

@@ -62,7 +62,7 @@ static void free_first_chunk(struct sim_wheel *wheel, struct sim_chunks *list)
     wheel->unused = chunk;
 }
 
-static void append_entry(struct sim_wheel *wheel, struct sim_chunks *list, struct sim_timer *link)
+static void append_entry(struct sim_wheel *wheel, struct sim_chunks *list, struct sim_timer *timer)
 {
     if (list->last == NULL || list->last->count == SIM_CHUNK_ENTRIES) {
         struct sim_chunk *chunk = alloc_chunk(wheel);
@@ -72,19 +72,19 @@ static void append_entry(struct sim_wheel *wheel, struct sim_chunks *list, struc
             list->last->next = chunk;
         list->last = chunk;
     }
-    list->last->due[list->last->count++] = (struct sim_due){link, link->kind, link->owner};
+    list->last->due[list->last->count++] = (struct sim_due){timer, timer->kind, timer->owner};
 }
 
-static void insert_timer(struct sim_wheel *wheel, struct sim_timer *link)
+static void insert_timer(struct sim_wheel *wheel, struct sim_timer *timer)
 {
-    bool far = link->tick - wheel->tick >= SIM_WHEEL_SLOTS;
-    append_entry(wheel, far ? &wheel->far : &wheel->slots[link->tick % SIM_WHEEL_SLOTS], link);
+    bool far = timer->tick - wheel->tick >= SIM_WHEEL_SLOTS;
+    append_entry(wheel, far ? &wheel->far : &wheel->slots[timer->tick % SIM_WHEEL_SLOTS], timer);
 }
 
-void sim_wheel_set(struct sim_wheel *wheel, struct sim_timer *link, uint64_t tick)
+void sim_wheel_arm_timer(struct sim_wheel *wheel, struct sim_timer *timer, uint64_t tick)
 {
-    link->tick = tick > wheel->tick ? tick : wheel->tick + 1;
-    insert_timer(wheel, link);
+    timer->tick = tick > wheel->tick ? tick : wheel->tick + 1;
+    insert_timer(wheel, timer);
 }
 
 struct sim_timer *sim_wheel_pop_expired(struct sim_wheel *wheel)
@@ -96,10 +96,10 @@ struct sim_timer *sim_wheel_pop_expired(struct sim_wheel *wheel)
             wheel->consumed = 0;
             continue;
         }
-        struct sim_timer *link = list->first->due[wheel->consumed++].link;
-        if (link->tick == wheel->tick) { /* skip rescheduled and canceled timers */
-            link->tick = 0;
-            return link;
+        struct sim_timer *timer = list->first->due[wheel->consumed++].timer;
+        if (timer->tick == wheel->tick) { /* skip rescheduled and canceled timers */
+            timer->tick = 0;
+            return timer;
         }
     }
     return NULL;
@@ -112,8 +112,8 @@ static void rescan_overflow_list(struct sim_wheel *wheel)
     wheel->far = (struct sim_chunks){NULL, NULL};
     while (old.first != NULL) {
         for (uint32_t i = 0; i < old.first->count; i++) {
-            if (old.first->due[i].link->tick >= wheel->tick)
-                insert_timer(wheel, old.first->due[i].link);
+            if (old.first->due[i].timer->tick >= wheel->tick)
+                insert_timer(wheel, old.first->due[i].timer);
         }
         free_first_chunk(wheel, &old);
     }

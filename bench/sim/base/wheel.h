@@ -13,7 +13,8 @@
 
 __BEGIN_DECLS
 
-#define SIM_TICK_SHIFT    15 /* a tick is 32,768 ns: below the jitter of any real path */
+/* A tick is 32,768 ns, which is less than typical network jitter. */
+#define SIM_TICK_SHIFT    15
 #define SIM_WHEEL_SLOTS   65536u
 #define SIM_CHUNK_ENTRIES 3 /* this many entries fill a cache line */
 
@@ -25,7 +26,7 @@ struct sim_timer {
 };
 
 struct sim_due {
-    struct sim_timer *link;
+    struct sim_timer *timer;
     uint32_t kind, owner; /* copied from the timer */
 };
 
@@ -49,20 +50,20 @@ struct sim_wheel {
     uint64_t tick;     /* current time */
 };
 
-static inline uint64_t sim_tick_ns(uint64_t tick)
+static inline uint64_t sim_tick_to_ns(uint64_t tick)
 {
     return tick << SIM_TICK_SHIFT;
 }
 
 /* Convert nanoseconds to ticks, rounding up. */
-static inline uint64_t sim_tick_at(uint64_t ns)
+static inline uint64_t sim_ns_to_tick(uint64_t ns)
 {
     return (ns + (1u << SIM_TICK_SHIFT) - 1) >> SIM_TICK_SHIFT;
 }
 
-static inline bool sim_timer_is_armed(const struct sim_timer *link)
+static inline bool sim_timer_is_armed(const struct sim_timer *timer)
 {
-    return link->tick != 0;
+    return timer->tick != 0;
 }
 
 /* Start the wheel at `tick`, which must not be 0. Return false if out of memory. */
@@ -70,12 +71,12 @@ bool sim_wheel_create(struct sim_wheel *wheel, uint64_t tick);
 void sim_wheel_destroy(struct sim_wheel *wheel);
 
 /* Arm or reschedule a timer. If `tick` is not in the future, the timer fires on the next tick. */
-void sim_wheel_set(struct sim_wheel *wheel, struct sim_timer *link, uint64_t tick);
+void sim_wheel_arm_timer(struct sim_wheel *wheel, struct sim_timer *timer, uint64_t tick);
 
 /* Cancel a timer. Its memory must remain valid until the original expiry tick has passed. */
-static inline void sim_wheel_cancel(struct sim_timer *link)
+static inline void sim_wheel_cancel_timer(struct sim_timer *timer)
 {
-    link->tick = 0;
+    timer->tick = 0;
 }
 
 /* Dequeue the next timer of the current tick, or return NULL if none is left. */

@@ -17,7 +17,7 @@ struct sim_world;
  * How long forged state words and TX counters can have an effect after an attack ends. The affected
  * member waits up to a minute before it overrides the forged values.
  */
-#define SIM_FORGERIES_ECHO_NS 60000000000ull
+#define SIM_FORGERY_AFTERMATH_NS 60000000000ull
 
 #define SIM_ATTACKS_MAX    32
 /* Number of captured records that the adversary keeps for replay, per attack topic. */
@@ -25,7 +25,7 @@ struct sim_world;
 #define SIM_RECORDED_BYTES 400
 
 /*
- * One attack, created by the scenario action `lie ... about`. Each attack uses a random subset of
+ * One attack, from the scenario action `attack ... about`. Each attack uses a random subset of
  * frame and record types (swarm testing), because frames that mix all types rarely pass validation.
  */
 struct sim_attack {

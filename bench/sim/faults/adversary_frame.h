@@ -22,21 +22,21 @@ uint32_t sim_forgery_pick_bit(struct sim_forgery *forgery, uint32_t mask, uint32
  * Return `usual` or, when fuzzing, a value that is random or near `usual`, 0, `max` / 2 or `max`.
  * The result can exceed `max`.
  */
-uint64_t sim_forgery_fuzz(struct sim_forgery *forgery, uint64_t usual, uint64_t max);
+uint64_t sim_forgery_fuzz_value(struct sim_forgery *forgery, uint64_t usual, uint64_t max);
 /* Choose the adversary, its victim, the receiver or a random node, which may never have run. */
 uint32_t sim_forgery_pick_member(struct sim_forgery *forgery);
 /* Return the node's ID, occasionally fuzzed. */
-uint64_t sim_forgery_draw_member_id(struct sim_forgery *forgery, uint32_t node);
+uint64_t sim_forgery_fuzz_member_id(struct sim_forgery *forgery, uint32_t node);
 /*
  * Return a state word with the given status. Its incarnation is the member's own, the next one, or
  * a fuzzed value.
  */
-uint64_t sim_forgery_draw_state_word(struct sim_forgery *forgery, uint32_t member,
-                                     enum sl_status status);
+uint64_t sim_forgery_random_state_word(struct sim_forgery *forgery, uint32_t member,
+                                       enum sl_status status);
 /* Return the simulated Unix time in seconds. */
-uint64_t sim_forgery_wall_s(const struct sim_forgery *forgery);
+uint64_t sim_forgery_unix_time_s(const struct sim_forgery *forgery);
 
-static inline bool sim_forgery_has_planes(const struct sim_forgery *forgery, uint32_t node)
+static inline bool sim_forgery_node_is_dual_plane(const struct sim_forgery *forgery, uint32_t node)
 {
     const struct sl_endpoint second =
         sl_cold_second_endpoint(forgery->world->directory.entries[node].cold);
@@ -53,11 +53,11 @@ static inline uint32_t sim_forgery_tailroom(const struct sim_forgery *forgery)
     return forgery->world->scenario->options.config.frame_bytes - forgery->length_bytes;
 }
 
-/* ---- Each of these appends one record if it fits. ---- */
+/* ---- record writers; each appends nothing if its record does not fit in the frame ---- */
 
 /* Append an ALIVE, LEFT, SUSPECT or DEAD record, or a removal. */
 void sim_forgery_add_member_record(struct sim_forgery *forgery);
-/* Append a skippable record (types 128 to 191). */
+/* Append a record of a type that receivers skip if they do not know it (128 to 191). */
 void sim_forgery_add_skippable_record(struct sim_forgery *forgery);
 /* Append a kv, event, policy or unknown transitive record. */
 void sim_forgery_add_state_record(struct sim_forgery *forgery);

@@ -34,8 +34,8 @@ void sim_forgeries_create(struct sim_world *world);
  * Make a node send forgeries once per gossip interval. The call is ignored if SIM_ADVERSARIES_MAX
  * adversaries are already active.
  */
-void sim_forgeries_begin(struct sim_world *world, uint32_t node, uint64_t until_ns,
-                         enum sim_forgery_mode forgery_mode);
+void sim_forgeries_add_adversary(struct sim_world *world, uint32_t node, uint64_t until_ns,
+                                 enum sim_forgery_mode forgery_mode);
 /* Send one round of forgeries and remove expired adversaries. */
 void sim_forgeries_run(struct sim_world *world);
 

@@ -10,29 +10,32 @@
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/truth/joins.h"
 #include "bench/sim/truth/picking.h"
+#include "lib/api/kv_state.h"
 #include "lib/api/macros.h"
-#include "lib/api/soft_state.h"
 #include "lib/api/user_event.h"
 #include "lib/modules/aggregate/aggregate.h"
 
 /* ---- operator actions: leave, update, remove, kv writes and events ---- */
 
 /* Format the key name. A pattern such as load*100 cycles through its keys across repetitions. */
-static void write_key(const struct sim_world *w, const struct sim_action *a, uint32_t time,
-                      struct sl_soft_write *write)
+static void format_key_name(const struct sim_world *world, const struct sim_action *action,
+                            uint32_t time, struct sl_kv_write *write)
 {
-    uint64_t repetition = a->every_ns == 0 ? 0 : (sim_world_elapsed_ns(w) - a->at_ns) / a->every_ns;
-    int bytes = a->keys == 0 ? snprintf(write->bytes, sizeof(write->bytes), "%s", a->text)
-                             : snprintf(write->bytes, sizeof(write->bytes), "%s%u", a->text,
-                                        (uint32_t)((repetition * a->times + time) % a->keys));
+    uint64_t repetition = action->every_ns == 0
+                              ? 0
+                              : (sim_world_elapsed_ns(world) - action->at_ns) / action->every_ns;
+    int bytes = action->keys == 0
+                    ? snprintf(write->bytes, sizeof(write->bytes), "%s", action->text)
+                    : snprintf(write->bytes, sizeof(write->bytes), "%s%u", action->text,
+                               (uint32_t)((repetition * action->times + time) % action->keys));
     write->key_bytes = (uint8_t)bytes;
 }
 
 /*
- * Model load as the product of three uniform variables. The mean is greatest / 8, and the standard
- * deviation is 1.17 times the mean.
+ * Return a random load value, modeled as the product of three uniform variables. The mean is
+ * greatest / 8, and the standard deviation is 1.17 times the mean.
  */
-static int64_t draw_skewed_load(struct sl_prng *prng, uint32_t greatest)
+static int64_t random_skewed_load(struct sl_prng *prng, uint32_t greatest)
 {
     uint64_t value = greatest;
     for (int i = 0; i < 3; i++)
@@ -40,37 +43,39 @@ static int64_t draw_skewed_load(struct sl_prng *prng, uint32_t greatest)
     return (int64_t)value;
 }
 
-static void write_value(const struct sim_node *node, const struct sim_action *a,
-                        struct sl_soft_write *write)
+static void generate_value(const struct sim_node *node, const struct sim_action *action,
+                           struct sl_kv_write *write)
 {
     struct sl_prng prng = {sl_hash_mix(node->number, node->world->now_ns)};
-    if (a->values != SIM_VALUES_BYTES) {
+    if (action->values != SIM_VALUES_BYTES) {
         write->type = SL_VALUE_NUMBER;
-        write->number = a->values == SIM_VALUES_SKEWED ? draw_skewed_load(&prng, a->number)
-                                                       : sl_prng_below(&prng, a->number + 1);
+        write->number = action->values == SIM_VALUES_SKEWED
+                            ? random_skewed_load(&prng, action->number)
+                            : sl_prng_below(&prng, action->number + 1);
         return;
     }
-    for (uint32_t i = 0; i < a->number; i++)
+    for (uint32_t i = 0; i < action->number; i++)
         write->bytes[write->key_bytes + i] = (char)sl_prng_next(&prng);
-    write->value_bytes = (uint16_t)a->number;
+    write->value_bytes = (uint16_t)action->number;
 }
 
-/* Sets or deletes keys, as the action says. */
-static void node_write(struct sim_node *node, const struct sim_action *a)
+/* Apply a `set` or `delete` action to the node's kv state. */
+static void node_write_kv(struct sim_node *node, const struct sim_action *action)
 {
-    struct sl_soft_write write = {.type = SL_VALUE_BYTES, .ttl_ns = a->duration_ns};
+    struct sl_kv_write write = {.type = SL_VALUE_BYTES, .ttl_ns = action->duration_ns};
     uint64_t own_ns = sim_node_now_ns(node);
-    for (uint32_t i = 0; i < a->times; i++) {
-        write_key(node->world, a, i, &write);
-        if (a->verb == SIM_SET)
-            write_value(node, a, &write);
-        int error = a->verb == SIM_SET
-                        ? sl_soft_set(node->engine, own_ns, &write, sizeof(write))
-                        : sl_soft_delete(node->engine, own_ns, &write, sizeof(write));
+    for (uint32_t i = 0; i < action->times; i++) {
+        format_key_name(node->world, action, i, &write);
+        if (action->verb == SIM_SET)
+            generate_value(node, action, &write);
+        int error = action->verb == SIM_SET
+                        ? sl_kv_set(node->engine, own_ns, &write, sizeof(write))
+                        : sl_kv_delete(node->engine, own_ns, &write, sizeof(write));
         sim_metric_add(node->world, SIM_METRIC_state_written, error == 0);
-        sim_metric_add(node->world, SIM_METRIC_state_refused, error != 0 && a->verb == SIM_SET);
+        sim_metric_add(node->world, SIM_METRIC_state_refused,
+                       error != 0 && action->verb == SIM_SET);
     }
-    sim_node_step(node, NULL);
+    sim_node_run_engine(node, NULL);
 }
 
 static void node_send_event(struct sim_node *node, const char *name)
@@ -79,34 +84,34 @@ static void node_send_event(struct sim_node *node, const char *name)
     memcpy(event.bytes, name, event.name_bytes);
     int error = sl_user_event_send(node->engine, sim_node_now_ns(node), &event, sizeof(event));
     sim_metric_add(node->world, SIM_METRIC_events_sent, error == 0);
-    sim_node_step(node, NULL);
+    sim_node_run_engine(node, NULL);
 }
 
 static void node_request_aggregate(struct sim_node *node, const char *key)
 {
     (void)sl_aggregate_request(node->engine, sim_node_now_ns(node), key, (uint32_t)strlen(key));
-    sim_node_step(node, NULL);
+    sim_node_run_engine(node, NULL);
 }
 
 static void node_leave(struct sim_node *node)
 {
     if (sl_engine_leave(node->engine, sim_node_now_ns(node)) == 0)
-        sim_node_step(node, NULL);
+        sim_node_run_engine(node, NULL);
 }
 
 /* Exclude nodes that already know of the member's removal from the incident's statistics. */
-static void exclude_informed_viewers(const struct sim_world *w, uint64_t id,
-                                     struct sim_incident *incident)
+static void exclude_informed_observers(const struct sim_world *world, uint64_t id,
+                                       struct sim_incident *incident)
 {
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
         uint64_t word = 0;
-        if (w->nodes[i].state == SIM_NODE_DOWN)
+        if (world->nodes[i].state == SIM_NODE_DOWN)
             continue;
-        const struct sl_view *view = sl_engine_view(w->nodes[i].engine);
+        const struct sl_view *view = sl_engine_view(world->nodes[i].engine);
         uint32_t slot = sl_view_find(view, id, &word);
         if (slot != SL_SLOT_NONE && sl_word_status(word) == SL_LEFT &&
             sl_view_is_removed(view, slot))
-            sim_incident_exclude_viewer(incident, i);
+            sim_incident_exclude_observer(incident, i);
     }
 }
 
@@ -114,47 +119,47 @@ static void exclude_informed_viewers(const struct sim_world *w, uint64_t id,
  * Make `node` remove member `number`, unless it does not know the member or considers it alive.
  * Errors are ignored.
  */
-static void node_remove(struct sim_node *node, uint32_t number)
+static void node_remove_member(struct sim_node *node, uint32_t number)
 {
-    struct sim_world *w = node->world;
-    struct sim_node *member = &w->nodes[number];
-    uint64_t id = w->directory.entries[number].id;
+    struct sim_world *world = node->world;
+    struct sim_node *member = &world->nodes[number];
+    uint64_t id = world->directory.entries[number].id;
     char name[SL_NAME_BYTES_MAX + 1];
     uint32_t name_bytes = sim_node_name(member, name);
     uint64_t held = sl_view_word(sl_engine_view(node->engine), id);
     if (held == 0 || sl_word_is_live(held))
         return;
     struct sim_incident incident = {
-        .at_ns = sim_world_elapsed_ns(w),
+        .at_ns = sim_world_elapsed_ns(world),
         .word = sl_word_with_status(held, SL_LEFT),
         .node = number,
         .earlier = member->removal,
     };
-    exclude_informed_viewers(w, id, &incident);
+    exclude_informed_observers(world, id, &incident);
     /* Record the incident first, because sl_engine_remove_member() reports the event synchronously.
      */
-    member->removal = sim_record_incident(&w->watch, SIM_INCIDENT_REMOVAL, &incident);
+    member->removal = sim_record_incident(&world->watch, SIM_INCIDENT_REMOVAL, &incident);
     (void)sl_engine_remove_member(node->engine, sim_node_now_ns(node), name, name_bytes);
-    sim_node_step(node, NULL);
+    sim_node_run_engine(node, NULL);
 }
 
 /* Make the node issue an ALIVE record with a higher incarnation, and track its dissemination. */
-static void node_update(struct sim_node *node, bool fails_check)
+static void node_announce_update(struct sim_node *node, bool fails_check)
 {
-    struct sim_world *w = node->world;
+    struct sim_world *world = node->world;
     const uint64_t now_ns = sim_node_now_ns(node), before = sl_engine_self_word(node->engine);
     const int rc = fails_check ? sl_service_set_failed_checks(node->engine, now_ns, "web", 3)
                                : sl_engine_announce(node->engine, now_ns);
     if (rc != 0 || (fails_check && sl_engine_self_word(node->engine) == before))
         return;
     struct sim_incident incident = {
-        .at_ns = sim_world_elapsed_ns(w),
+        .at_ns = sim_world_elapsed_ns(world),
         .word = sl_engine_self_word(node->engine),
         .node = node->number,
         .earlier = node->update,
     };
-    node->update = sim_record_incident(&w->watch, SIM_INCIDENT_UPDATE, &incident);
-    sim_node_step(node, NULL);
+    node->update = sim_record_incident(&world->watch, SIM_INCIDENT_UPDATE, &incident);
+    sim_node_run_engine(node, NULL);
 }
 
 /* ---- the effect of each action on one node ---- */
@@ -164,40 +169,41 @@ struct sim_rank {
     uint32_t index, count;
 };
 
-static void schedule_task(struct sim_node *node, enum sim_task chore, uint64_t in_ns)
+static void schedule_task(struct sim_node *node, enum sim_task task, uint64_t in_ns)
 {
-    struct sim_world *w = node->world;
-    node->task = chore;
-    sim_wheel_set(&w->wheel, &node->task_timer, sim_tick_at(w->now_ns + in_ns));
+    struct sim_world *world = node->world;
+    node->task = task;
+    sim_wheel_arm_timer(&world->wheel, &node->task_timer, sim_ns_to_tick(world->now_ns + in_ns));
 }
 
 /*
  * Exclude nodes that do not consider the crashed node alive from the detection statistics. If
  * another node is running under the same name, exclude all nodes.
  */
-static void exclude_unaffected_viewers(const struct sim_node *crashed,
-                                       struct sim_incident *incident)
+static void exclude_unaffected_observers(const struct sim_node *crashed,
+                                         struct sim_incident *incident)
 {
-    const struct sim_world *w = crashed->world;
-    uint64_t id = w->directory.entries[crashed->number].id;
-    bool goes_on = sim_node_has_name_conflict(crashed);
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (w->nodes[i].state != SIM_NODE_DOWN &&
-            (goes_on || !sl_word_is_live(sl_view_word(sl_engine_view(w->nodes[i].engine), id))))
-            sim_incident_exclude_viewer(incident, i);
+    const struct sim_world *world = crashed->world;
+    uint64_t id = world->directory.entries[crashed->number].id;
+    bool name_still_in_use = sim_node_has_name_conflict(crashed);
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        if (world->nodes[i].state != SIM_NODE_DOWN &&
+            (name_still_in_use ||
+             !sl_word_is_live(sl_view_word(sl_engine_view(world->nodes[i].engine), id))))
+            sim_incident_exclude_observer(incident, i);
     }
 }
 
-static void crash_node(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void crash_node(struct sim_node *node, const struct sim_action *action, struct sim_rank rank)
 {
-    (void)a, (void)rank;
-    struct sim_world *w = node->world;
-    struct sim_incident incident = {.at_ns = sim_world_elapsed_ns(w), .node = node->number};
+    (void)action, (void)rank;
+    struct sim_world *world = node->world;
+    struct sim_incident incident = {.at_ns = sim_world_elapsed_ns(world), .node = node->number};
     sim_node_stop(node);
     incident.earlier = SIM_INCIDENT_NONE;
-    exclude_unaffected_viewers(node, &incident);
-    node->crash = sim_record_incident(&w->watch, SIM_INCIDENT_CRASH, &incident);
-    sim_metric_add(w, SIM_METRIC_resurrection_chances, 1);
+    exclude_unaffected_observers(node, &incident);
+    node->crash = sim_record_incident(&world->watch, SIM_INCIDENT_CRASH, &incident);
+    sim_metric_add(world, SIM_METRIC_resurrection_chances, 1);
 }
 
 /*
@@ -216,178 +222,198 @@ static void record_blackout(struct sim_node *node, uint64_t from_ns, uint64_t un
  * Drop all of the node's traffic for part of the action's duration. The selected nodes lose
  * connectivity one by one in the first quarter, and regain it in random order in the last.
  */
-static void clog_links(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void schedule_link_outage(struct sim_node *node, const struct sim_action *action,
+                                 struct sim_rank rank)
 {
-    struct sim_world *w = node->world;
-    uint64_t quarter_ns = a->duration_ns / 4;
-    node->clog_from_ns = w->now_ns + quarter_ns * rank.index / rank.count;
-    node->clog_until_ns = w->now_ns + 3 * quarter_ns + sl_prng_next(&w->prng) % (quarter_ns + 1);
-    node->exempt_until_ns = node->clog_until_ns + sim_fault_aftermath_ns(w);
+    struct sim_world *world = node->world;
+    uint64_t quarter_ns = action->duration_ns / 4;
+    node->clog_from_ns = world->now_ns + quarter_ns * rank.index / rank.count;
+    node->clog_until_ns =
+        world->now_ns + 3 * quarter_ns + sl_prng_next(&world->prng) % (quarter_ns + 1);
+    node->exempt_until_ns = node->clog_until_ns + sim_fault_aftermath_ns(world);
     record_blackout(node, node->clog_from_ns, node->clog_until_ns);
 }
 
-static void leave_cluster(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void leave_cluster(struct sim_node *node, const struct sim_action *action,
+                          struct sim_rank rank)
 {
-    (void)a, (void)rank;
+    (void)action, (void)rank;
     node->crash = SIM_INCIDENT_NONE;
-    sim_joins_cancel(node);
+    sim_joins_stop_timing(node);
     node_leave(node);
 }
 
-static void schedule_start(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void schedule_start(struct sim_node *node, const struct sim_action *action,
+                           struct sim_rank rank)
 {
     sim_metric_add(node->world, SIM_METRIC_resurrection_chances, 1);
-    schedule_task(node, SIM_TASK_START, a->duration_ns * rank.index / rank.count);
+    schedule_task(node, SIM_TASK_START, action->duration_ns * rank.index / rank.count);
 }
 
-static void pause_node(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void pause_node(struct sim_node *node, const struct sim_action *action, struct sim_rank rank)
 {
     (void)rank;
-    record_blackout(node, node->world->now_ns, node->world->now_ns + a->duration_ns);
-    if (a->verb == SIM_FREEZE)
+    record_blackout(node, node->world->now_ns, node->world->now_ns + action->duration_ns);
+    if (action->verb == SIM_FREEZE)
         sim_node_freeze(node);
     else
         sim_node_pause(node);
-    schedule_task(node, SIM_TASK_RESUME, a->duration_ns);
+    schedule_task(node, SIM_TASK_RESUME, action->duration_ns);
 }
 
-static void starve_node(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void starve_node_cpu(struct sim_node *node, const struct sim_action *action,
+                            struct sim_rank rank)
 {
     (void)rank;
-    uint64_t until_ns = node->world->now_ns + a->duration_ns;
+    uint64_t until_ns = node->world->now_ns + action->duration_ns;
     record_blackout(node, node->world->now_ns, until_ns);
-    sim_node_starve(node, a->millionths, until_ns);
+    sim_node_starve_cpu(node, action->millionths, until_ns);
 }
 
-static void start_adversary(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void start_adversary(struct sim_node *node, const struct sim_action *action,
+                            struct sim_rank rank)
 {
     (void)rank;
-    if (a->forgery_mode >= SIM_ABOUT_MEMBERS)
-        sim_attack_start(node->world, node->number, a);
+    if (action->forgery_mode >= SIM_ABOUT_MEMBERS)
+        sim_attack_start(node->world, node->number, action);
     else
-        sim_forgeries_begin(node->world, node->number, node->world->now_ns + a->duration_ns,
-                            a->forgery_mode);
+        sim_forgeries_add_adversary(node->world, node->number,
+                                    node->world->now_ns + action->duration_ns,
+                                    action->forgery_mode);
 }
 
-static void change_clock(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void step_wall_clock(struct sim_node *node, const struct sim_action *action,
+                            struct sim_rank rank)
 {
     (void)rank;
-    int64_t step_s = (int64_t)(a->duration_ns / SL_SECOND_NS);
-    node->clock_s += a->back ? -step_s : step_s;
+    int64_t step_s = (int64_t)(action->duration_ns / SL_SECOND_NS);
+    node->clock_s += action->back ? -step_s : step_s;
 }
 
-static void set_clock_drift(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void set_clock_drift(struct sim_node *node, const struct sim_action *action,
+                            struct sim_rank rank)
 {
     (void)rank;
-    sim_node_set_clock_drift(node, a->back ? -(int32_t)a->millionths : (int32_t)a->millionths);
+    sim_node_set_clock_drift(node, action->back ? -(int32_t)action->millionths
+                                                : (int32_t)action->millionths);
 }
 
-static void move_or_update_node(struct sim_node *node, const struct sim_action *a,
+static void move_or_update_node(struct sim_node *node, const struct sim_action *action,
                                 struct sim_rank rank)
 {
     (void)rank;
-    if (a->verb == SIM_MOVE)
-        sim_node_move(node, a->number);
+    if (action->verb == SIM_MOVE)
+        sim_node_schedule_address_change(node, action->number);
     else
-        node_update(node, a->verb == SIM_FAIL_CHECK);
+        node_announce_update(node, action->verb == SIM_FAIL_CHECK);
 }
 
-static void misadvertise(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void advertise_wrong_address(struct sim_node *node, const struct sim_action *action,
+                                    struct sim_rank rank)
 {
-    (void)a, (void)rank;
+    (void)action, (void)rank;
     node->misadvertises_next = true;
 }
 
-static void stop_serving(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void start_drain_or_maintenance(struct sim_node *node, const struct sim_action *action,
+                                       struct sim_rank rank)
 {
     (void)rank;
     const struct sl_service_command command = {
-        a->duration_ns, a->verb == SIM_DRAIN ? SL_SERVICE_DRAINING : SL_SERVICE_MAINTENANCE, 0};
+        action->duration_ns,
+        action->verb == SIM_DRAIN ? SL_SERVICE_DRAINING : SL_SERVICE_MAINTENANCE, 0};
     if (node->state != SIM_NODE_UP ||
         sl_service_announce(node->engine, sim_node_now_ns(node), &command, sizeof(command)) != 0)
         return;
-    if (a->verb == SIM_MAINTAIN)
-        node->maintained_ns = node->world->now_ns + a->duration_ns;
+    if (action->verb == SIM_MAINTAIN)
+        node->maintained_ns = node->world->now_ns + action->duration_ns;
     /*
      * Record the announcement so that the simulator can check that peers honor it. Stop checking
      * after 7/8 of its duration, because a peer with a fast clock sees it expire early.
      */
-    node->away = (struct sim_away){.service = command.service,
-                                   .word = sl_engine_self_word(node->engine),
-                                   .until_ns = node->world->now_ns + a->duration_ns / 8 * 7};
-    sim_node_step(node, NULL);
+    node->away =
+        (struct sim_out_of_service){.service = command.service,
+                                    .word = sl_engine_self_word(node->engine),
+                                    .until_ns = node->world->now_ns + action->duration_ns / 8 * 7};
+    sim_node_run_engine(node, NULL);
 }
 
-static void set_rx_ring_size(struct sim_node *node, const struct sim_action *a,
+static void set_rx_ring_size(struct sim_node *node, const struct sim_action *action,
                              struct sim_rank rank)
 {
     (void)rank;
-    node->ring = a->number;
+    node->ring = action->number;
 }
 
-static void change_key(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void change_key(struct sim_node *node, const struct sim_action *action, struct sim_rank rank)
 {
     (void)rank;
-    sim_sealing_change_key(node, a->change, a->number);
+    sim_sealing_change_key(node, action->change, action->number);
 }
 
-static void rewind_counter(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void rewind_counter(struct sim_node *node, const struct sim_action *action,
+                           struct sim_rank rank)
 {
     (void)rank;
-    sim_sealing_rewind_counter(node, a->number);
+    sim_sealing_rewind_counter(node, action->number);
 }
 
-static void write_kv_keys(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void write_kv_keys(struct sim_node *node, const struct sim_action *action,
+                          struct sim_rank rank)
 {
     (void)rank;
-    node_write(node, a);
+    node_write_kv(node, action);
 }
 
-static void send_event(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void send_event(struct sim_node *node, const struct sim_action *action, struct sim_rank rank)
 {
     (void)rank;
-    node_send_event(node, a->text);
+    node_send_event(node, action->text);
 }
 
-static void request_aggregate(struct sim_node *node, const struct sim_action *a,
+static void request_aggregate(struct sim_node *node, const struct sim_action *action,
                               struct sim_rank rank)
 {
     (void)rank;
-    node_request_aggregate(node, a->text);
+    node_request_aggregate(node, action->text);
 }
 
-static void commit_policy(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void commit_policy(struct sim_node *node, const struct sim_action *action,
+                          struct sim_rank rank)
 {
     (void)rank;
-    sim_authority_commit(node->world, node->number, a->verb == SIM_REVOKE);
+    sim_authority_commit_policy(node->world, node->number, action->verb == SIM_REVOKE);
 }
 
-static void start_store_outage(struct sim_node *node, const struct sim_action *a,
+static void start_store_outage(struct sim_node *node, const struct sim_action *action,
                                struct sim_rank rank)
 {
     (void)rank;
-    sim_authority_start_outage(node->world, node->number, node->world->now_ns + a->duration_ns);
+    sim_authority_start_outage(node->world, node->number,
+                               node->world->now_ns + action->duration_ns);
 }
 
-static void run_failover_action(struct sim_node *node, const struct sim_action *a,
+static void run_failover_action(struct sim_node *node, const struct sim_action *action,
                                 struct sim_rank rank)
 {
     (void)rank;
-    struct sim_node *by = a->from == SIM_FROM_STRANGER ? node : &node->world->nodes[a->from];
+    struct sim_node *by =
+        action->from == SIM_FROM_OUTSIDER ? node : &node->world->nodes[action->from];
     if (by->state != SIM_NODE_UP)
         return;
-    if (a->verb == SIM_HANDOVER)
+    if (action->verb == SIM_HANDOVER)
         sim_leases_handover(by, node->number);
-    else if (a->verb == SIM_RELIST)
+    else if (action->verb == SIM_PROPOSE_VOTERS)
         sim_leases_propose_next_voters(node);
-    else if (a->verb == SIM_EDIT)
+    else if (action->verb == SIM_EDIT)
         sim_leases_set_random_voters(node);
     else
-        sim_leases_set_healthy(node, a->verb == SIM_FIT);
-    sim_node_step(by, NULL);
+        sim_leases_set_healthy(node, action->verb == SIM_HEALTHY);
+    sim_node_run_engine(by, NULL);
 }
 
-static void act_on_node(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void apply_node_action(struct sim_node *node, const struct sim_action *action,
+                              struct sim_rank rank)
 {
     static void (*const acts[])(struct sim_node *, const struct sim_action *, struct sim_rank) = {
         [SIM_CRASH] = crash_node,
@@ -395,16 +421,16 @@ static void act_on_node(struct sim_node *node, const struct sim_action *a, struc
         [SIM_PAUSE] = pause_node,
         [SIM_LEAVE] = leave_cluster,
         [SIM_JOIN] = schedule_start,
-        [SIM_CLOCK] = change_clock,
+        [SIM_CLOCK] = step_wall_clock,
         [SIM_DRIFT] = set_clock_drift,
         [SIM_UPDATE] = move_or_update_node,
         [SIM_FAIL_CHECK] = move_or_update_node,
         [SIM_MOVE] = move_or_update_node,
-        [SIM_CLOG] = clog_links,
-        [SIM_STARVE] = starve_node,
+        [SIM_CLOG] = schedule_link_outage,
+        [SIM_STARVE] = starve_node_cpu,
         [SIM_RING] = set_rx_ring_size,
         [SIM_KEY] = change_key,
-        [SIM_FORGERY] = start_adversary,
+        [SIM_ATTACK] = start_adversary,
         [SIM_SET] = write_kv_keys,
         [SIM_DELETE] = write_kv_keys,
         [SIM_EVENT] = send_event,
@@ -414,27 +440,28 @@ static void act_on_node(struct sim_node *node, const struct sim_action *a, struc
         [SIM_OUTAGE] = start_store_outage,
         [SIM_REWIND] = rewind_counter,
         [SIM_FREEZE] = pause_node,
-        [SIM_UNFIT] = run_failover_action,
-        [SIM_FIT] = run_failover_action,
+        [SIM_UNHEALTHY] = run_failover_action,
+        [SIM_HEALTHY] = run_failover_action,
         [SIM_HANDOVER] = run_failover_action,
-        [SIM_RELIST] = run_failover_action,
+        [SIM_PROPOSE_VOTERS] = run_failover_action,
         [SIM_EDIT] = run_failover_action,
-        [SIM_DRAIN] = stop_serving,
-        [SIM_MAINTAIN] = stop_serving,
-        [SIM_MISADVERTISE] = misadvertise,
+        [SIM_DRAIN] = start_drain_or_maintenance,
+        [SIM_MAINTAIN] = start_drain_or_maintenance,
+        [SIM_MISADVERTISE] = advertise_wrong_address,
     };
-    acts[a->verb](node, a, rank);
+    acts[action->verb](node, action, rank);
 }
 
 /* ---- network actions ---- */
 
-static void record_zone_incident(struct sim_world *w, enum sim_incident_kind kind, uint32_t zone)
+static void record_zone_incident(struct sim_world *world, enum sim_incident_kind kind,
+                                 uint32_t zone)
 {
-    struct sim_incident incident = {.at_ns = sim_world_elapsed_ns(w),
+    struct sim_incident incident = {.at_ns = sim_world_elapsed_ns(world),
                                     .node = zone,
                                     .of_zone = true,
                                     .earlier = SIM_INCIDENT_NONE};
-    sim_record_incident(&w->watch, kind, &incident);
+    sim_record_incident(&world->watch, kind, &incident);
 }
 
 static uint32_t count_selected(const uint8_t *set, uint32_t first, uint32_t count)
@@ -446,57 +473,59 @@ static uint32_t count_selected(const uint8_t *set, uint32_t first, uint32_t coun
 }
 
 /* Record an incident when a whole zone becomes isolated or is reconnected. */
-static void record_zone_reachability(struct sim_world *w, const struct sim_action *a,
+static void record_zone_reachability(struct sim_world *world, const struct sim_action *action,
                                      const uint8_t *set_a, const uint8_t *set_b)
 {
-    const struct sim_scenario *s = w->scenario;
-    uint32_t in_a = count_selected(set_a, 0, s->node_count);
-    for (uint32_t zone = 0; zone < s->zone_count; zone++) {
-        uint32_t first = s->zones[zone].first, count = s->zones[zone].count;
+    const struct sim_scenario *scenario = world->scenario;
+    uint32_t in_a = count_selected(set_a, 0, scenario->node_count);
+    for (uint32_t zone = 0; zone < scenario->zone_count; zone++) {
+        uint32_t first = scenario->zones[zone].first, count = scenario->zones[zone].count;
         uint32_t of_a = count_selected(set_a, first, count),
                  of_b = count_selected(set_b, first, count);
-        bool partition = a->verb == SIM_PARTITION && !a->one_way &&
-                         sim_pick_is_all(&a->b, s->node_count) && of_a == count && in_a == count;
-        bool heals = a->verb == SIM_HEAL && w->is_isolated[zone] && of_a + of_b > 0;
+        bool partition = action->verb == SIM_PARTITION && !action->one_way &&
+                         sim_selector_is_all(&action->b, scenario->node_count) && of_a == count &&
+                         in_a == count;
+        bool heals = action->verb == SIM_HEAL && world->is_isolated[zone] && of_a + of_b > 0;
         if (partition)
-            record_zone_incident(w, SIM_INCIDENT_UNREACHABLE, zone);
+            record_zone_incident(world, SIM_INCIDENT_UNREACHABLE, zone);
         if (heals)
-            record_zone_incident(w, SIM_INCIDENT_REACHABLE, zone);
-        w->is_isolated[zone] = (w->is_isolated[zone] || partition) && !heals;
+            record_zone_incident(world, SIM_INCIDENT_REACHABLE, zone);
+        world->is_isolated[zone] = (world->is_isolated[zone] || partition) && !heals;
     }
 }
 
 /* Loss rate from which the invariants treat a path as partitioned. */
 #define PARTITION_LOSS_PPM 500000u
 
-static void find_partitions(const struct sim_world *w,
+static void find_partitions(const struct sim_world *world,
                             bool partitions[SIM_ZONES_MAX][SIM_ZONES_MAX])
 {
-    const struct sim_segments *p = &w->network.segments;
-    for (uint32_t from = 0; from < p->count; from++) {
-        for (uint32_t to = 0; to < p->count; to++) {
-            const struct sim_path *path = sim_segment_path(p, from, to);
+    const struct sim_segments *segments = &world->network.segments;
+    for (uint32_t from = 0; from < segments->count; from++) {
+        for (uint32_t to = 0; to < segments->count; to++) {
+            const struct sim_path *path = sim_segment_path(segments, from, to);
             if (!path->is_partitioned && path->loss < PARTITION_LOSS_PPM)
                 continue;
-            partitions[p->zones[from]][p->zones[to]] = true;
-            partitions[p->zones[to]][p->zones[from]] = true;
+            partitions[segments->zones[from]][segments->zones[to]] = true;
+            partitions[segments->zones[to]][segments->zones[from]] = true;
         }
     }
 }
 
-/* Start or end a blackout for each pair of zones whose partition state changed. */
-static void record_partitions(struct sim_world *w)
+/* For each pair of zones, record the start or end of a partition in the ground-truth history. */
+static void record_partitions(struct sim_world *world)
 {
     bool partitions[SIM_ZONES_MAX][SIM_ZONES_MAX] = {{false}};
-    find_partitions(w, partitions);
-    for (uint32_t a = 0; a < w->scenario->zone_count; a++) {
+    find_partitions(world, partitions);
+    for (uint32_t a = 0; a < world->scenario->zone_count; a++) {
         for (uint32_t b = 0; b <= a; b++) {
-            struct sim_blackout blackout = {w->now_ns, SIM_ENDLESS, SIM_BLACKOUT_PARTITION, a, b};
-            if (partitions[a][b] && !w->is_partitioned[a][b])
-                sim_blackout_start(&w->history, &blackout);
-            if (!partitions[a][b] && w->is_partitioned[a][b])
-                sim_blackout_end(&w->history, SIM_BLACKOUT_PARTITION, a, b, w->now_ns);
-            w->is_partitioned[a][b] = partitions[a][b];
+            struct sim_blackout blackout = {world->now_ns, SIM_ENDLESS, SIM_BLACKOUT_PARTITION, a,
+                                            b};
+            if (partitions[a][b] && !world->is_partitioned[a][b])
+                sim_blackout_start(&world->history, &blackout);
+            if (!partitions[a][b] && world->is_partitioned[a][b])
+                sim_blackout_end(&world->history, SIM_BLACKOUT_PARTITION, a, b, world->now_ns);
+            world->is_partitioned[a][b] = partitions[a][b];
         }
     }
 }
@@ -508,38 +537,40 @@ static void complement_set(uint8_t *all, const uint8_t *others, uint32_t count)
         all[i] = others[i] == 0;
 }
 
-static void set_link_state(struct sim_world *w, const struct sim_action *a, const uint8_t *set)
+static void set_link_state(struct sim_world *world, const struct sim_action *action,
+                           const uint8_t *set)
 {
-    const uint8_t plane = (uint8_t)(1u << a->number);
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        struct sim_node *node = &w->nodes[i];
-        if (set[i] == 0 || !sim_pick_has_node(&w->scenario->planes, i))
+    const uint8_t plane = (uint8_t)(1u << action->number);
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        struct sim_node *node = &world->nodes[i];
+        if (set[i] == 0 || !sim_selector_has_node(&world->scenario->planes, i))
             continue;
-        node->unplugged = a->verb == SIM_PLUG ? node->unplugged & ~plane : node->unplugged | plane;
+        node->unplugged =
+            action->verb == SIM_PLUG ? node->unplugged & ~plane : node->unplugged | plane;
         if (node->state == SIM_NODE_UP)
-            sim_node_step(node, NULL);
+            sim_node_run_engine(node, NULL);
     }
 }
 
-static void act_on_network(struct sim_world *w, const struct sim_action *a)
+static void apply_network_action(struct sim_world *world, const struct sim_action *action)
 {
-    uint32_t nodes = w->scenario->node_count;
-    uint8_t *set_a = sim_world_pick_node_set(w, &a->a, a->verb);
-    uint8_t *set_b = sim_world_pick_node_set(w, &a->b, a->verb);
-    if (a->verb == SIM_PARTITION && sim_pick_is_all(&a->b, nodes))
+    uint32_t nodes = world->scenario->node_count;
+    uint8_t *set_a = sim_world_pick_node_set(world, &action->a, action->verb);
+    uint8_t *set_b = sim_world_pick_node_set(world, &action->b, action->verb);
+    if (action->verb == SIM_PARTITION && sim_selector_is_all(&action->b, nodes))
         complement_set(set_b, set_a, nodes);
-    else if (a->verb == SIM_PARTITION && sim_pick_is_all(&a->a, nodes))
+    else if (action->verb == SIM_PARTITION && sim_selector_is_all(&action->a, nodes))
         complement_set(set_a, set_b, nodes);
-    if (a->verb >= SIM_BLOCK && a->verb <= SIM_PLUG)
-        sim_planes_record_action(w, a);
-    if (a->verb == SIM_UNPLUG || a->verb == SIM_PLUG)
-        set_link_state(w, a, set_a);
+    if (action->verb >= SIM_BLOCK && action->verb <= SIM_PLUG)
+        sim_planes_record_action(world, action);
+    if (action->verb == SIM_UNPLUG || action->verb == SIM_PLUG)
+        set_link_state(world, action, set_a);
     else
-        sim_network_apply_action(&w->network, a, set_a, set_b, w->now_ns);
-    record_zone_reachability(w, a, set_a, set_b);
-    if (a->verb == SIM_HEAL)
-        w->healed_ns = w->now_ns;
-    record_partitions(w);
+        sim_network_apply_action(&world->network, action, set_a, set_b, world->now_ns);
+    record_zone_reachability(world, action, set_a, set_b);
+    if (action->verb == SIM_HEAL)
+        world->healed_ns = world->now_ns;
+    record_partitions(world);
     free(set_a);
     free(set_b);
 }
@@ -547,64 +578,66 @@ static void act_on_network(struct sim_world *w, const struct sim_action *a)
 /* ---- scheduling ---- */
 
 /* Queue the action for one node, staggering the nodes evenly over the action's duration. */
-static void queue_staggered_action(struct sim_node *node, const struct sim_action *a,
+static void queue_staggered_action(struct sim_node *node, const struct sim_action *action,
                                    struct sim_rank rank)
 {
-    struct sim_world *w = node->world;
-    uint64_t at_ns = sim_world_elapsed_ns(w) + a->duration_ns * rank.index / rank.count;
-    w->staggered = sim_array_grow(w->staggered, w->staggered_count, &w->staggered_capacity,
-                                  sizeof(*w->staggered));
-    uint32_t i = w->staggered_count++;
-    for (; i > 0 && w->staggered[i - 1].at_ns > at_ns; i--)
-        w->staggered[i] = w->staggered[i - 1];
-    w->staggered[i] = (struct sim_staggered_action){at_ns, node->number, a->verb};
+    struct sim_world *world = node->world;
+    uint64_t at_ns = sim_world_elapsed_ns(world) + action->duration_ns * rank.index / rank.count;
+    world->staggered = sim_array_grow(world->staggered, world->staggered_count,
+                                      &world->staggered_capacity, sizeof(*world->staggered));
+    uint32_t i = world->staggered_count++;
+    for (; i > 0 && world->staggered[i - 1].at_ns > at_ns; i--)
+        world->staggered[i] = world->staggered[i - 1];
+    world->staggered[i] = (struct sim_staggered_action){at_ns, node->number, action->verb};
 }
 
-static void run_staggered_actions(struct sim_world *w)
+static void run_staggered_actions(struct sim_world *world)
 {
     uint32_t done = 0;
-    for (; done < w->staggered_count && w->staggered[done].at_ns <= sim_world_elapsed_ns(w);
+    for (; done < world->staggered_count &&
+           world->staggered[done].at_ns <= sim_world_elapsed_ns(world);
          done++) {
-        struct sim_node *node = &w->nodes[w->staggered[done].node];
-        enum sim_verb verb = w->staggered[done].verb;
-        if (!sim_verb_applies_to_node(node, verb))
+        struct sim_node *node = &world->nodes[world->staggered[done].node];
+        enum sim_verb verb = world->staggered[done].verb;
+        if (!sim_action_applies_to_node(node, verb))
             continue;
-        sim_record_action_time(&w->watch, sim_world_elapsed_ns(w));
+        sim_record_action_time(&world->watch, sim_world_elapsed_ns(world));
         struct sim_action run_action = {.verb = verb};
-        act_on_node(node, &run_action, (struct sim_rank){0, 1});
+        apply_node_action(node, &run_action, (struct sim_rank){0, 1});
     }
     if (done == 0)
         return;
-    w->staggered_count -= done;
-    memmove(w->staggered, w->staggered + done, w->staggered_count * sizeof(*w->staggered));
+    world->staggered_count -= done;
+    memmove(world->staggered, world->staggered + done,
+            world->staggered_count * sizeof(*world->staggered));
 }
 
-static bool selects_whole_zone(const struct sim_world *w, const struct sim_pick *selector,
+static bool selects_whole_zone(const struct sim_world *world, const struct sim_selector *selector,
                                uint32_t zone)
 {
-    const struct sim_zone *z = &w->scenario->zones[zone];
+    const struct sim_zone *z = &world->scenario->zones[zone];
     for (uint32_t i = 0; i < z->count; i++) {
-        if (!sim_pick_has_node(selector, z->first + i))
+        if (!sim_selector_has_node(selector, z->first + i))
             return false;
     }
     return true;
 }
 
-static void record_zone_crashes(struct sim_world *w, const struct sim_action *a)
+static void record_zone_crashes(struct sim_world *world, const struct sim_action *action)
 {
-    bool at_once = a->verb == SIM_CRASH && a->duration_ns == 0;
-    for (uint32_t zone = 0; at_once && zone < w->scenario->zone_count; zone++) {
-        if (selects_whole_zone(w, &a->selector, zone))
-            record_zone_incident(w, SIM_INCIDENT_UNREACHABLE, zone);
+    bool at_once = action->verb == SIM_CRASH && action->duration_ns == 0;
+    for (uint32_t zone = 0; at_once && zone < world->scenario->zone_count; zone++) {
+        if (selects_whole_zone(world, &action->selector, zone))
+            record_zone_incident(world, SIM_INCIDENT_UNREACHABLE, zone);
     }
 }
 
-static void remove_selected_members(struct sim_world *w, const struct sim_action *a)
+static void remove_selected_members(struct sim_world *world, const struct sim_action *action)
 {
-    uint8_t *chosen = sim_world_pick_node_set(w, &a->selector, a->verb);
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (chosen[i] != 0 && w->nodes[a->from].state == SIM_NODE_UP)
-            node_remove(&w->nodes[a->from], i);
+    uint8_t *chosen = sim_world_pick_node_set(world, &action->selector, action->verb);
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        if (chosen[i] != 0 && world->nodes[action->from].state == SIM_NODE_UP)
+            node_remove_member(&world->nodes[action->from], i);
     }
     free(chosen);
 }
@@ -613,84 +646,87 @@ static void remove_selected_members(struct sim_world *w, const struct sim_action
  * Record the end of the latest fault. Churn and user actions are not faults, and loss is evaluated
  * separately by its rate.
  */
-static void record_fault_time(struct sim_world *w, const struct sim_action *a)
+static void record_fault_time(struct sim_world *world, const struct sim_action *action)
 {
-    const bool is_usual = a->verb == SIM_CRASH || a->verb == SIM_RESTART || a->verb == SIM_JOIN ||
-                          a->verb == SIM_LEAVE || a->verb == SIM_UPDATE || a->verb == SIM_LOSS ||
-                          (a->verb >= SIM_SET && a->verb <= SIM_REQUEST_AGGREGATE);
-    if (!is_usual && w->disturbed_ns < w->now_ns + a->duration_ns)
-        w->disturbed_ns = w->now_ns + a->duration_ns;
+    const bool is_usual = action->verb == SIM_CRASH || action->verb == SIM_RESTART ||
+                          action->verb == SIM_JOIN || action->verb == SIM_LEAVE ||
+                          action->verb == SIM_UPDATE || action->verb == SIM_LOSS ||
+                          (action->verb >= SIM_SET && action->verb <= SIM_REQUEST_AGGREGATE);
+    if (!is_usual && world->disturbed_ns < world->now_ns + action->duration_ns)
+        world->disturbed_ns = world->now_ns + action->duration_ns;
 }
 
-static void run_action(struct sim_world *w, const struct sim_action *a)
+static void run_action(struct sim_world *world, const struct sim_action *action)
 {
-    record_fault_time(w, a);
-    if (a->verb >= SIM_PARTITION) {
-        act_on_network(w, a);
+    record_fault_time(world, action);
+    if (action->verb >= SIM_PARTITION) {
+        apply_network_action(world, action);
         return;
     }
-    if (a->verb == SIM_FORGE) {
-        sim_run_forge_action(w, a);
+    if (action->verb == SIM_FORGE) {
+        sim_run_forge_action(world, action);
         return;
     }
-    if (a->verb == SIM_REMOVE) {
-        remove_selected_members(w, a);
+    if (action->verb == SIM_REMOVE) {
+        remove_selected_members(world, action);
         return;
     }
-    if (a->verb == SIM_RESTORE) {
-        sim_authority_restore(w, a->duration_ns);
+    if (action->verb == SIM_RESTORE) {
+        sim_authority_roll_back_store(world, action->duration_ns);
         return;
     }
-    if (a->verb == SIM_READ) {
-        sim_measure_aggregate_errors(w, a);
+    if (action->verb == SIM_READ) {
+        sim_measure_aggregate_errors(world, action);
         return;
     }
-    if (a->verb == SIM_PICK) {
-        free(w->named[a->number]);
-        w->named[a->number] = sim_world_pick_node_set(w, &a->selector, a->verb);
+    if (action->verb == SIM_PICK) {
+        free(world->named[action->number]);
+        world->named[action->number] =
+            sim_world_pick_node_set(world, &action->selector, action->verb);
         return;
     }
-    if (a->verb == SIM_CLOG || a->verb == SIM_STARVE || a->verb == SIM_FORGERY ||
-        a->verb == SIM_OUTAGE)
-        sim_record_action_time(&w->watch, sim_world_elapsed_ns(w) + a->duration_ns);
-    record_zone_crashes(w, a);
-    uint32_t *chosen = sim_check_alloc(malloc(w->scenario->node_count * sizeof(*chosen)));
-    uint32_t count = sim_world_pick_nodes(w, &a->selector, a->verb, chosen);
-    bool is_staggered = a->duration_ns != 0 && (a->verb == SIM_CRASH || a->verb == SIM_LEAVE);
+    if (action->verb == SIM_CLOG || action->verb == SIM_STARVE || action->verb == SIM_ATTACK ||
+        action->verb == SIM_OUTAGE)
+        sim_record_action_time(&world->watch, sim_world_elapsed_ns(world) + action->duration_ns);
+    record_zone_crashes(world, action);
+    uint32_t *chosen = sim_check_alloc(malloc(world->scenario->node_count * sizeof(*chosen)));
+    uint32_t count = sim_world_pick_nodes(world, &action->selector, action->verb, chosen);
+    bool is_staggered =
+        action->duration_ns != 0 && (action->verb == SIM_CRASH || action->verb == SIM_LEAVE);
     for (uint32_t i = 0; i < count; i++) {
         struct sim_rank rank = {i, count};
         if (is_staggered)
-            queue_staggered_action(&w->nodes[chosen[i]], a, rank);
+            queue_staggered_action(&world->nodes[chosen[i]], action, rank);
         else
-            act_on_node(&w->nodes[chosen[i]], a, rank);
+            apply_node_action(&world->nodes[chosen[i]], action, rank);
     }
     free(chosen);
 }
 
-void sim_timeline_start(struct sim_world *w)
+void sim_timeline_start(struct sim_world *world)
 {
-    w->next_action_ns = 0;
-    for (uint32_t i = 0; i < w->scenario->action_count; i++)
-        w->action_due_ns[i] = w->scenario->actions[i].at_ns;
+    world->next_action_ns = 0;
+    for (uint32_t i = 0; i < world->scenario->action_count; i++)
+        world->action_due_ns[i] = world->scenario->actions[i].at_ns;
 }
 
-void sim_timeline_run(struct sim_world *w)
+void sim_timeline_run(struct sim_world *world)
 {
-    uint64_t now_ns = sim_world_elapsed_ns(w);
-    w->next_action_ns = SIM_NEVER;
-    for (uint32_t i = 0; i < w->scenario->action_count; i++) {
-        const struct sim_action *a = &w->scenario->actions[i];
-        uint64_t *due_ns = &w->action_due_ns[i];
+    uint64_t now_ns = sim_world_elapsed_ns(world);
+    world->next_action_ns = SIM_NEVER;
+    for (uint32_t i = 0; i < world->scenario->action_count; i++) {
+        const struct sim_action *action = &world->scenario->actions[i];
+        uint64_t *due_ns = &world->action_due_ns[i];
         if (*due_ns <= now_ns) {
-            run_action(w, a);
-            sim_record_action_time(&w->watch, now_ns);
-            uint64_t next_ns = *due_ns + a->every_ns;
-            *due_ns = a->every_ns == 0 || next_ns > a->until_ns ? SIM_NEVER : next_ns;
+            run_action(world, action);
+            sim_record_action_time(&world->watch, now_ns);
+            uint64_t next_ns = *due_ns + action->every_ns;
+            *due_ns = action->every_ns == 0 || next_ns > action->until_ns ? SIM_NEVER : next_ns;
         }
-        if (*due_ns < w->next_action_ns)
-            w->next_action_ns = *due_ns;
+        if (*due_ns < world->next_action_ns)
+            world->next_action_ns = *due_ns;
     }
-    run_staggered_actions(w);
-    if (w->staggered_count > 0 && w->staggered[0].at_ns < w->next_action_ns)
-        w->next_action_ns = w->staggered[0].at_ns;
+    run_staggered_actions(world);
+    if (world->staggered_count > 0 && world->staggered[0].at_ns < world->next_action_ns)
+        world->next_action_ns = world->staggered[0].at_ns;
 }

@@ -10,78 +10,80 @@
 
 #include "lib/api/macros.h"
 
-void sim_tokenize_line(struct sim_parser *w, const char *line, size_t length)
+void sim_tokenize_line(struct sim_parser *parser, const char *line, size_t length)
 {
-    w->count = w->next = 0;
-    if (length >= sizeof(w->text)) {
-        sim_parse_error(w, "the line is %zu bytes long, expected at most %zu", length,
-                        sizeof(w->text) - 1);
+    parser->count = parser->next = 0;
+    if (length >= sizeof(parser->text)) {
+        sim_parse_error(parser, "the line is %zu bytes long, expected at most %zu", length,
+                        sizeof(parser->text) - 1);
         return;
     }
-    memcpy(w->text, line, length);
-    w->text[length] = '\0';
-    w->text[strcspn(w->text, "#\r")] = '\0';
+    memcpy(parser->text, line, length);
+    parser->text[length] = '\0';
+    parser->text[strcspn(parser->text, "#\r")] = '\0';
     char *rest = NULL;
-    for (char *word = strtok_r(w->text, " \t", &rest); word != NULL;
+    for (char *word = strtok_r(parser->text, " \t", &rest); word != NULL;
          word = strtok_r(NULL, " \t", &rest)) {
-        if (w->count == SIM_WORDS_MAX) {
-            sim_parse_error(w, "the line has more than %d words; write one statement per line",
+        if (parser->count == SIM_WORDS_MAX) {
+            sim_parse_error(parser, "the line has more than %d words; write one statement per line",
                             SIM_WORDS_MAX);
             return;
         }
-        w->words[w->count++] = word;
+        parser->words[parser->count++] = word;
     }
 }
 
-bool sim_parse_error(struct sim_parser *w, const char *format, ...)
+bool sim_parse_error(struct sim_parser *parser, const char *format, ...)
 {
-    if (w->has_error)
+    if (parser->has_error)
         return false;
-    w->has_error = true;
+    parser->has_error = true;
     char line[16] = "";
-    if (w->line != 0)
-        snprintf(line, sizeof(line), ":%u", w->line);
-    int at = snprintf(w->errbuf, w->errbuf_size, "%s%s: ", w->path, line);
+    if (parser->line != 0)
+        snprintf(line, sizeof(line), ":%u", parser->line);
+    int at = snprintf(parser->errbuf, parser->errbuf_size, "%s%s: ", parser->path, line);
     va_list arguments;
     va_start(arguments, format);
-    if (at >= 0 && (size_t)at < w->errbuf_size)
-        vsnprintf(w->errbuf + at, w->errbuf_size - (size_t)at, format, arguments);
+    if (at >= 0 && (size_t)at < parser->errbuf_size)
+        vsnprintf(parser->errbuf + at, parser->errbuf_size - (size_t)at, format, arguments);
     va_end(arguments);
-    for (char *c = w->errbuf; *c != '\0'; c++) { /* keep escape sequences off the terminal */
+    /* Replace control characters, so that the message cannot contain terminal escapes. */
+    for (char *c = parser->errbuf; *c != '\0'; c++) {
         if (iscntrl((unsigned char)*c))
             *c = '?';
     }
     return false;
 }
 
-bool sim_at_line_end(const struct sim_parser *w)
+bool sim_parser_at_line_end(const struct sim_parser *parser)
 {
-    return w->next == w->count;
+    return parser->next == parser->count;
 }
 
-bool sim_accept_keyword(struct sim_parser *w, const char *word)
+bool sim_accept_keyword(struct sim_parser *parser, const char *word)
 {
-    if (sim_at_line_end(w) || strcmp(w->words[w->next], word) != 0)
+    if (sim_parser_at_line_end(parser) || strcmp(parser->words[parser->next], word) != 0)
         return false;
-    w->next++;
+    parser->next++;
     return true;
 }
 
-const char *sim_next_word(struct sim_parser *w, const char *expected)
+const char *sim_parse_next_word(struct sim_parser *parser, const char *expected)
 {
-    if (!sim_at_line_end(w))
-        return w->words[w->next++];
-    sim_parse_error(w, "unexpected end of line, expected %s", expected);
+    if (!sim_parser_at_line_end(parser))
+        return parser->words[parser->next++];
+    sim_parse_error(parser, "unexpected end of line, expected %s", expected);
     return NULL;
 }
 
-bool sim_require_keyword(struct sim_parser *w, const char *word)
+bool sim_require_keyword(struct sim_parser *parser, const char *word)
 {
-    if (sim_accept_keyword(w, word))
+    if (sim_accept_keyword(parser, word))
         return true;
-    if (sim_at_line_end(w))
-        return sim_parse_error(w, "unexpected end of line, expected '%s'", word);
-    return sim_parse_error(w, "unexpected word '%s'; expected '%s'", w->words[w->next], word);
+    if (sim_parser_at_line_end(parser))
+        return sim_parse_error(parser, "unexpected end of line, expected '%s'", word);
+    return sim_parse_error(parser, "unexpected word '%s'; expected '%s'",
+                           parser->words[parser->next], word);
 }
 
 /* Require a digit as the first character, because strtoull() also accepts signs and blanks. */
@@ -96,28 +98,28 @@ bool sim_parse_digits(const char *word, uint64_t *value, const char **rest)
     return errno == 0;
 }
 
-bool sim_parse_number(struct sim_parser *w, const char *expected, uint64_t *value)
+bool sim_parse_number(struct sim_parser *parser, const char *expected, uint64_t *value)
 {
-    const char *rest, *word = sim_next_word(w, expected);
+    const char *rest, *word = sim_parse_next_word(parser, expected);
     if (word == NULL)
         return false;
     if (sim_parse_digits(word, value, &rest) && *rest == '\0')
         return true;
-    return sim_parse_error(w, "invalid number '%s'; expected %s", word, expected);
+    return sim_parse_error(parser, "invalid number '%s'; expected %s", word, expected);
 }
 
-bool sim_parse_u32(struct sim_parser *w, const char *expected, uint64_t max, uint32_t *value)
+bool sim_parse_u32(struct sim_parser *parser, const char *expected, uint64_t max, uint32_t *value)
 {
     uint64_t number;
-    if (!sim_parse_number(w, expected, &number))
+    if (!sim_parse_number(parser, expected, &number))
         return false;
     *value = (uint32_t)number;
-    return number <= max || sim_parse_error(w, "%llu is too large, expected at most %llu",
+    return number <= max || sim_parse_error(parser, "%llu is too large, expected at most %llu",
                                             (unsigned long long)number, (unsigned long long)max);
 }
 
-static bool parse_with_unit(const char *word, const char *const *units, const uint64_t *factors,
-                            uint64_t *value)
+static bool parse_number_with_unit(const char *word, const char *const *units,
+                                   const uint64_t *factors, uint64_t *value)
 {
     const char *rest;
     if (!sim_parse_digits(word, value, &rest))
@@ -133,37 +135,37 @@ static bool parse_duration(const char *word, uint64_t *ns)
 {
     static const char *const units[] = {"us", "ms", "s", "m", "h", NULL};
     static const uint64_t factors[] = {1000, 1000000, 1000000000, 60000000000, 3600000000000};
-    return parse_with_unit(word, units, factors, ns) && *ns <= 1000 * factors[4];
+    return parse_number_with_unit(word, units, factors, ns) && *ns <= 1000 * factors[4];
 }
 
-static bool next_is_duration(const struct sim_parser *w)
+static bool next_is_duration(const struct sim_parser *parser)
 {
     uint64_t ns;
-    return !sim_at_line_end(w) && parse_duration(w->words[w->next], &ns);
+    return !sim_parser_at_line_end(parser) && parse_duration(parser->words[parser->next], &ns);
 }
 
-bool sim_parse_duration(struct sim_parser *w, uint64_t *ns)
+bool sim_parse_duration(struct sim_parser *parser, uint64_t *ns)
 {
     const char *expected = "a whole number and its unit (us, ms, s, m, h), such as 200ms";
-    const char *word = sim_next_word(w, expected);
+    const char *word = sim_parse_next_word(parser, expected);
     if (word == NULL)
         return false;
     if (parse_duration(word, ns))
         return true;
-    return sim_parse_error(w, "invalid duration '%s'; expected %s", word, expected);
+    return sim_parse_error(parser, "invalid duration '%s'; expected %s", word, expected);
 }
 
-bool sim_parse_size(struct sim_parser *w, uint64_t *bytes)
+bool sim_parse_size(struct sim_parser *parser, uint64_t *bytes)
 {
     static const char *const units[] = {"", "B", "KB", "MB", "KiB", "MiB", NULL};
     static const uint64_t factors[] = {1, 1, 1000, 1000000, 1 << 10, 1 << 20};
     const char *expected = "a size such as 50KB";
-    const char *word = sim_next_word(w, expected);
+    const char *word = sim_parse_next_word(parser, expected);
     if (word == NULL)
         return false;
-    if (parse_with_unit(word, units, factors, bytes))
+    if (parse_number_with_unit(word, units, factors, bytes))
         return true;
-    return sim_parse_error(w, "invalid size '%s'; expected %s", word, expected);
+    return sim_parse_error(parser, "invalid size '%s'; expected %s", word, expected);
 }
 
 /* Parse a percentage with up to four decimal places, such as "0.5%". */
@@ -184,51 +186,53 @@ static bool parse_percentage(const char *word, uint32_t *millionths)
     return strcmp(rest, "%") == 0 && *millionths <= SIM_MILLION;
 }
 
-bool sim_parse_percentage(struct sim_parser *w, uint32_t *millionths)
+bool sim_parse_percentage(struct sim_parser *parser, uint32_t *millionths)
 {
     const char *expected = "a percentage such as 1% or 0.5%";
-    const char *word = sim_next_word(w, expected);
+    const char *word = sim_parse_next_word(parser, expected);
     if (word == NULL)
         return false;
     return parse_percentage(word, millionths) ||
-           sim_parse_error(w, "invalid percentage '%s'; expected %s", word, expected);
+           sim_parse_error(parser, "invalid percentage '%s'; expected %s", word, expected);
 }
 
-bool sim_require_line_end(struct sim_parser *w)
+bool sim_require_line_end(struct sim_parser *parser)
 {
-    return sim_at_line_end(w) ||
-           sim_parse_error(w, "unexpected word '%s'; expected the end of the line",
-                           w->words[w->next]);
+    return sim_parser_at_line_end(parser) ||
+           sim_parse_error(parser, "unexpected word '%s'; expected the end of the line",
+                           parser->words[parser->next]);
 }
 
 /* ---- node selectors ---- */
 
-#define FIXED "n7, n3-n10, n1,n5-n9, zone NAME, all, all but n7"
-#define NODES                                                                              \
+#define FIXED_SELECTOR_HELP "n7, n3-n10, n1,n5-n9, zone NAME, all, all but n7"
+#define SELECTOR_HELP                                                                      \
     "nodes: n7, n3-n10, n1,n5-n9, zone NAME, 1%, 5 nodes, crashed, leavers, owners, all, " \
     "all but n7, or a pick's name"
 
-static bool find_zone(const struct sim_scenario *s, const char *word, uint32_t *zone)
+static bool find_zone(const struct sim_scenario *scenario, const char *word, uint32_t *zone)
 {
-    for (*zone = 0; *zone < s->zone_count; ++*zone) {
-        if (strcmp(s->zones[*zone].name, word) == 0)
+    for (*zone = 0; *zone < scenario->zone_count; ++*zone) {
+        if (strcmp(scenario->zones[*zone].name, word) == 0)
             return true;
     }
     return false;
 }
 
-bool sim_parse_zone(struct sim_parser *w, const struct sim_scenario *s, uint32_t *zone)
+bool sim_parse_zone(struct sim_parser *parser, const struct sim_scenario *scenario, uint32_t *zone)
 {
-    const char *word = sim_next_word(w, "a zone");
+    const char *word = sim_parse_next_word(parser, "a zone");
     if (word == NULL)
         return false;
-    return find_zone(s, word, zone) ||
-           sim_parse_error(w, "'%s' is not a zone, expected one of the zones declared above", word);
+    return find_zone(scenario, word, zone) ||
+           sim_parse_error(parser, "'%s' is not a zone, expected one of the zones declared above",
+                           word);
 }
 
-static struct sim_pick zone_nodes(const struct sim_scenario *s, uint32_t zone)
+static struct sim_selector make_zone_selector(const struct sim_scenario *scenario, uint32_t zone)
 {
-    return sim_pick_range(s->zones[zone].first, s->zones[zone].first + s->zones[zone].count - 1);
+    return sim_selector_from_range(scenario->zones[zone].first,
+                                   scenario->zones[zone].first + scenario->zones[zone].count - 1);
 }
 
 static bool parse_node_number(const char *word, const char **rest, uint32_t *node)
@@ -252,10 +256,10 @@ static bool parse_range(const char *word, const char **rest, struct sim_range *r
     return r->last >= r->first;
 }
 
-static bool parse_range_list(const char *word, struct sim_pick *selector)
+static bool parse_range_list(const char *word, struct sim_selector *selector)
 {
     const char *rest = word;
-    *selector = (struct sim_pick){.kind = SIM_PICK_RANGES};
+    *selector = (struct sim_selector){.kind = SIM_PICK_RANGES};
     for (;;) {
         if (selector->count == SIM_RANGES_MAX ||
             !parse_range(rest, &rest, &selector->ranges[selector->count]))
@@ -268,17 +272,17 @@ static bool parse_range_list(const char *word, struct sim_pick *selector)
     }
 }
 
-static bool check_ranges(struct sim_parser *w, const struct sim_scenario *s,
-                         const struct sim_pick *selector)
+static bool check_ranges(struct sim_parser *parser, const struct sim_scenario *scenario,
+                         const struct sim_selector *selector)
 {
     for (uint32_t i = 0; i < selector->count; i++) {
-        if (selector->ranges[i].last >= s->node_count)
-            return sim_parse_error(w, "n%u does not exist, expected n1 to n%u",
-                                   selector->ranges[i].last + 1, s->node_count);
+        if (selector->ranges[i].last >= scenario->node_count)
+            return sim_parse_error(parser, "n%u does not exist, expected n1 to n%u",
+                                   selector->ranges[i].last + 1, scenario->node_count);
         for (uint32_t j = 0; j < i; j++) {
             if (selector->ranges[i].first <= selector->ranges[j].last &&
                 selector->ranges[j].first <= selector->ranges[i].last)
-                return sim_parse_error(w, "n%u is listed twice, expected each node once",
+                return sim_parse_error(parser, "n%u is listed twice, expected each node once",
                                        (selector->ranges[i].first > selector->ranges[j].first
                                             ? selector->ranges[i].first
                                             : selector->ranges[j].first) +
@@ -289,141 +293,144 @@ static bool check_ranges(struct sim_parser *w, const struct sim_scenario *s,
 }
 
 /* Replace a list of ranges with its complement, for "all but". */
-static bool invert_ranges(struct sim_parser *w, const struct sim_scenario *s,
-                          struct sim_pick *selector)
+static bool invert_ranges(struct sim_parser *parser, const struct sim_scenario *scenario,
+                          struct sim_selector *selector)
 {
-    struct sim_pick all = {.kind = SIM_PICK_RANGES};
-    for (uint32_t node = 0; node < s->node_count;) {
+    struct sim_selector all = {.kind = SIM_PICK_RANGES};
+    for (uint32_t node = 0; node < scenario->node_count;) {
         uint32_t first = node;
-        bool in = sim_pick_has_node(selector, first);
-        while (node < s->node_count && sim_pick_has_node(selector, node) == in)
+        bool in = sim_selector_has_node(selector, first);
+        while (node < scenario->node_count && sim_selector_has_node(selector, node) == in)
             node++;
         if (!in)
             all.ranges[all.count++] = (struct sim_range){first, node - 1};
     }
     *selector = all;
     return all.count > 0 ||
-           sim_parse_error(w, "the selection is empty; expected fewer nodes after 'but'");
+           sim_parse_error(parser, "the selection is empty; expected fewer nodes after 'but'");
 }
 
 /*
- * Return true if the word starts a zone selector or a node list. In that case, *good reports
- * whether the selector is valid.
+ * Return true if the word starts a zone selector or a node list. In that case, *ok reports whether
+ * the selector is valid.
  */
-static bool match_fixed_selector(struct sim_parser *w, const struct sim_scenario *s,
-                                 const char *word, struct sim_pick *selector, bool *good)
+static bool match_fixed_selector(struct sim_parser *parser, const struct sim_scenario *scenario,
+                                 const char *word, struct sim_selector *selector, bool *ok)
 {
     uint32_t zone;
-    *good = true;
+    *ok = true;
     if (strcmp(word, "zone") == 0) {
-        *good = sim_parse_zone(w, s, &zone);
-        if (*good)
-            *selector = zone_nodes(s, zone);
+        *ok = sim_parse_zone(parser, scenario, &zone);
+        if (*ok)
+            *selector = make_zone_selector(scenario, zone);
         return true;
     }
     if (!parse_range_list(word, selector))
         return false;
-    *good = check_ranges(w, s, selector);
+    *ok = check_ranges(parser, scenario, selector);
     return true;
 }
 
-static bool match_named_selector(const struct sim_scenario *s, const char *word,
-                                 struct sim_pick *selector)
+static bool match_named_selector(const struct sim_scenario *scenario, const char *word,
+                                 struct sim_selector *selector)
 {
-    *selector = (struct sim_pick){.kind = SIM_PICK_NAMED};
-    for (; selector->number < s->name_count; selector->number++) {
-        if (strcmp(s->names[selector->number].text, word) == 0)
+    *selector = (struct sim_selector){.kind = SIM_PICK_NAMED};
+    for (; selector->number < scenario->name_count; selector->number++) {
+        if (strcmp(scenario->names[selector->number].text, word) == 0)
             return true;
     }
     return false;
 }
 
-static bool match_state_selector(const char *word, struct sim_pick *selector)
+static bool match_state_selector(const char *word, struct sim_selector *selector)
 {
     bool crashed = strcmp(word, "crashed") == 0;
-    *selector = (struct sim_pick){.kind = crashed ? SIM_PICK_CRASHED : SIM_PICK_LEAVERS};
+    *selector = (struct sim_selector){.kind = crashed ? SIM_PICK_CRASHED : SIM_PICK_LEAVERS};
     if (strcmp(word, "owners") == 0)
         selector->kind = SIM_PICK_OWNERS;
     return selector->kind != SIM_PICK_LEAVERS || strcmp(word, "leavers") == 0;
 }
 
-static bool match_random_selector(struct sim_parser *w, const char *word, struct sim_pick *selector,
-                                  bool *good)
+static bool match_random_selector(struct sim_parser *parser, const char *word,
+                                  struct sim_selector *selector, bool *ok)
 {
     uint64_t count;
     const char *rest;
-    *good = true;
-    *selector = (struct sim_pick){.kind = SIM_PICK_SHARE};
+    *ok = true;
+    *selector = (struct sim_selector){.kind = SIM_PICK_SHARE};
     if (parse_percentage(word, &selector->number))
         return true;
     if (!sim_parse_digits(word, &count, &rest) || *rest != '\0' || count == 0 ||
         count > SIM_NODES_MAX)
         return false;
-    *selector = (struct sim_pick){.kind = SIM_PICK_COUNT, .number = (uint32_t)count};
-    *good = sim_accept_keyword(w, "node") || sim_require_keyword(w, "nodes");
+    *selector = (struct sim_selector){.kind = SIM_PICK_COUNT, .number = (uint32_t)count};
+    *ok = sim_accept_keyword(parser, "node") || sim_require_keyword(parser, "nodes");
     return true;
 }
 
 enum allowed { ALLOW_FIXED = 0, ALLOW_NAMED = 1, ALLOW_STATE = 2, ALLOW_RANDOM = 4 };
 
-static bool parse_selector(struct sim_parser *w, const struct sim_scenario *s, uint32_t allowed,
-                           const char *expected, struct sim_pick *selector)
+static bool parse_selector(struct sim_parser *parser, const struct sim_scenario *scenario,
+                           uint32_t allowed, const char *expected, struct sim_selector *selector)
 {
-    bool good;
-    const char *word = sim_next_word(w, expected);
+    bool ok;
+    const char *word = sim_parse_next_word(parser, expected);
     if (word == NULL)
         return false;
-    bool all = strcmp(word, "all") == 0, but = all && sim_accept_keyword(w, "but");
+    bool all = strcmp(word, "all") == 0, but = all && sim_accept_keyword(parser, "but");
     if (all && !but) {
-        *selector = sim_pick_range(0, s->node_count - 1);
+        *selector = sim_selector_from_range(0, scenario->node_count - 1);
         return true;
     }
-    if (but && (word = sim_next_word(w, "the nodes to exclude")) == NULL)
+    if (but && (word = sim_parse_next_word(parser, "the nodes to exclude")) == NULL)
         return false;
-    if (match_fixed_selector(w, s, word, selector, &good))
-        return good && (!but || invert_ranges(w, s, selector));
-    if (((allowed & ALLOW_NAMED) != 0 && match_named_selector(s, word, selector)) ||
+    if (match_fixed_selector(parser, scenario, word, selector, &ok))
+        return ok && (!but || invert_ranges(parser, scenario, selector));
+    if (((allowed & ALLOW_NAMED) != 0 && match_named_selector(scenario, word, selector)) ||
         ((allowed & ALLOW_STATE) != 0 && match_state_selector(word, selector))) {
         selector->is_inverted = but;
         return true;
     }
-    if ((allowed & ALLOW_RANDOM) != 0 && !but && match_random_selector(w, word, selector, &good))
-        return good;
-    return sim_parse_error(w, "invalid node selector '%s'; expected %s", word, expected);
+    if ((allowed & ALLOW_RANDOM) != 0 && !but && match_random_selector(parser, word, selector, &ok))
+        return ok;
+    return sim_parse_error(parser, "invalid node selector '%s'; expected %s", word, expected);
 }
 
-bool sim_parse_range(struct sim_parser *w, const struct sim_scenario *s, struct sim_pick *selector)
+bool sim_parse_range(struct sim_parser *parser, const struct sim_scenario *scenario,
+                     struct sim_selector *selector)
 {
-    return parse_selector(w, s, ALLOW_FIXED, FIXED, selector);
+    return parse_selector(parser, scenario, ALLOW_FIXED, FIXED_SELECTOR_HELP, selector);
 }
 
-bool sim_parse_node(struct sim_parser *w, const struct sim_scenario *s, const char *expected,
-                    uint32_t *node)
+bool sim_parse_node(struct sim_parser *parser, const struct sim_scenario *scenario,
+                    const char *expected, uint32_t *node)
 {
-    struct sim_pick selector;
-    if (!sim_parse_range(w, s, &selector))
+    struct sim_selector selector;
+    if (!sim_parse_range(parser, scenario, &selector))
         return false;
     *node = selector.ranges[0].first;
     return (selector.count == 1 && selector.ranges[0].last == *node) ||
-           sim_parse_error(w, "the selector can match several nodes, expected %s", expected);
+           sim_parse_error(parser, "the selector can match several nodes, expected %s", expected);
 }
 
-bool sim_parse_node_set(struct sim_parser *w, const struct sim_scenario *s,
-                        struct sim_pick *selector)
+bool sim_parse_node_set(struct sim_parser *parser, const struct sim_scenario *scenario,
+                        struct sim_selector *selector)
 {
-    return parse_selector(w, s, ALLOW_NAMED, FIXED " or a pick's name", selector);
+    return parse_selector(parser, scenario, ALLOW_NAMED, FIXED_SELECTOR_HELP " or a pick's name",
+                          selector);
 }
 
-bool sim_parse_selector(struct sim_parser *w, const struct sim_scenario *s,
-                        struct sim_pick *selector)
+bool sim_parse_selector(struct sim_parser *parser, const struct sim_scenario *scenario,
+                        struct sim_selector *selector)
 {
-    return parse_selector(w, s, ALLOW_NAMED | ALLOW_STATE | ALLOW_RANDOM, NODES, selector);
+    return parse_selector(parser, scenario, ALLOW_NAMED | ALLOW_STATE | ALLOW_RANDOM, SELECTOR_HELP,
+                          selector);
 }
 
 bool sim_word_is_selector(const char *word)
 {
     static const char *const words[] = {"all", "but", "crashed", "leavers", "owners", "zone", "->"};
-    struct sim_pick selector;
+    struct sim_selector selector;
     uint32_t share;
     for (size_t i = 0; i < SL_COUNT_OF(words); i++) {
         if (strcmp(word, words[i]) == 0)
@@ -433,26 +440,27 @@ bool sim_word_is_selector(const char *word)
            strspn(word, "0123456789") == strlen(word);
 }
 
-static bool parse_side(struct sim_parser *w, const struct sim_scenario *s,
-                       struct sim_pick *selector)
+static bool parse_fault_side(struct sim_parser *parser, const struct sim_scenario *scenario,
+                             struct sim_selector *selector)
 {
     uint32_t zone;
-    if (sim_at_line_end(w) || !find_zone(s, w->words[w->next], &zone))
-        return sim_parse_selector(w, s, selector);
-    w->next++;
-    *selector = zone_nodes(s, zone);
+    if (sim_parser_at_line_end(parser) || !find_zone(scenario, parser->words[parser->next], &zone))
+        return sim_parse_selector(parser, scenario, selector);
+    parser->next++;
+    *selector = make_zone_selector(scenario, zone);
     return true;
 }
 
-bool sim_parse_sides(struct sim_parser *w, const struct sim_scenario *s, struct sim_action *a)
+bool sim_parse_fault_sides(struct sim_parser *parser, const struct sim_scenario *scenario,
+                           struct sim_action *action)
 {
-    a->a = a->b = (struct sim_pick){.kind = SIM_PICK_ALL};
-    if (sim_at_line_end(w) || next_is_duration(w))
+    action->a = action->b = (struct sim_selector){.kind = SIM_PICK_ALL};
+    if (sim_parser_at_line_end(parser) || next_is_duration(parser))
         return true;
-    if (!parse_side(w, s, &a->a))
+    if (!parse_fault_side(parser, scenario, &action->a))
         return false;
-    a->one_way = sim_accept_keyword(w, "->");
-    if (!a->one_way && (sim_at_line_end(w) || next_is_duration(w)))
+    action->one_way = sim_accept_keyword(parser, "->");
+    if (!action->one_way && (sim_parser_at_line_end(parser) || next_is_duration(parser)))
         return true;
-    return parse_side(w, s, &a->b);
+    return parse_fault_side(parser, scenario, &action->b);
 }

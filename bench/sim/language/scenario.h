@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "bench/sim/language/pick.h"
+#include "bench/sim/language/selector.h"
 #include "bench/sim/network/sealing.h"
 #include "dataplane/config/options.h"
 #include "lib/api/word.h"
@@ -26,7 +26,7 @@ __BEGIN_DECLS
 #define SIM_TEXT_MAX      160   /* maximum bytes in one line */
 #define SIM_RING_MAX      1024  /* RX ring size, in packets */
 #define SIM_MILLION       1000000u
-#define SIM_ERRBUF_SIZE   512
+#define SIM_ERRBUF_SIZE   640
 #define SIM_TEXT_BYTES    64 /* bytes of an action's text, with the terminator */
 
 struct sim_zone {
@@ -35,8 +35,8 @@ struct sim_zone {
 };
 
 /*
- * Order matters: verbs from SIM_PARTITION on act on the network (timeline.c), and verbs from
- * SIM_FORGE on do not need a running node (picking.c).
+ * The types of scenario actions. Order matters: verbs from SIM_PARTITION on act on the network
+ * (timeline.c), and verbs from SIM_FORGE on do not need a running node (picking.c).
  */
 enum sim_verb {
     SIM_CRASH,
@@ -57,7 +57,7 @@ enum sim_verb {
     SIM_RING,
     SIM_KEY,
     SIM_REWIND,
-    SIM_FORGERY,
+    SIM_ATTACK,
     SIM_SET,
     SIM_DELETE,
     SIM_EVENT,
@@ -66,10 +66,10 @@ enum sim_verb {
     SIM_ALLOW,
     SIM_OUTAGE,
     SIM_FREEZE,
-    SIM_UNFIT,
-    SIM_FIT,
+    SIM_UNHEALTHY,
+    SIM_HEALTHY,
     SIM_HANDOVER,
-    SIM_RELIST,
+    SIM_PROPOSE_VOTERS,
     SIM_EDIT,
     SIM_READ,
     SIM_FORGE,
@@ -94,11 +94,11 @@ enum sim_verb {
     SIM_FLOWS,
 };
 
-#define SIM_FROM_STRANGER UINT32_MAX
+#define SIM_FROM_OUTSIDER UINT32_MAX
 #define SIM_SAME_ZONE     UINT32_MAX
 #define SIM_ALL_ZONES     UINT32_MAX
 
-/* The values that an action sets: bytes, or numbers that are drawn from a distribution. */
+/* The kind of value that a `set` action writes: random bytes, or a number from a distribution. */
 enum sim_values { SIM_VALUES_BYTES, SIM_VALUES_UNIFORM, SIM_VALUES_SKEWED };
 
 /* What an adversary forges. */
@@ -118,9 +118,9 @@ enum sim_forgery_mode {
 struct sim_action {
     uint64_t at_ns, every_ns, until_ns; /* every_ns is 0 for a one-time action */
     enum sim_verb verb;
-    struct sim_pick selector;
+    struct sim_selector selector;
     /* The two sides of a network action. For `forge`, `a` selects the receivers. */
-    struct sim_pick a, b;
+    struct sim_selector a, b;
     /*
      * How long the action lasts. For `clock` and `restore` it is the offset, for `set` the TTL (0
      * for none), and for `rtt` and `delay` the one-way delay.
@@ -140,7 +140,7 @@ struct sim_action {
     uint32_t number;
     enum sim_key_change change;
     enum sim_values values;
-    uint32_t from; /* node that performs the action, or SIM_FROM_STRANGER */
+    uint32_t from; /* node that performs the action, or SIM_FROM_OUTSIDER */
     enum sl_status status;
     enum sim_forgery_mode forgery_mode;
     bool back;            /* `clock` steps backward, or `drift` slows the clock */
@@ -177,10 +177,10 @@ enum sim_compare { SIM_LESS_EQUAL, SIM_LESS, SIM_EQUAL, SIM_GREATER_EQUAL };
 
 struct sim_expect {
     enum sim_expect_kind kind;
-    struct sim_pick selector; /* selected members, or the zone index for zone expectations */
-    struct sim_pick viewers;  /* nodes whose observations are counted */
-    bool has_moment;          /* evaluate at at_ns instead of at the end */
-    bool after_first;         /* measure from the first detection instead of the crash */
+    struct sim_selector selector; /* selected members, or the zone index for zone expectations */
+    struct sim_selector viewers;  /* nodes whose observations are counted */
+    bool has_sample_time;         /* evaluate at at_ns, not at the end of the run */
+    bool after_first;             /* measure from the first detection instead of the crash */
     uint64_t at_ns;
     uint32_t millionths; /* required share of the observing nodes */
     uint32_t percentile; /* latency percentile, from 1 to 100 */
@@ -195,8 +195,8 @@ struct sim_expect {
 
 /* A `set KEY VALUE [for RANGE]` statement, which overrides a configuration option. */
 struct sim_setting {
-    struct sim_pick selector; /* SIM_PICK_ALL or SIM_PICK_RANGES */
-    uint32_t option;          /* index of the option, for option_at() in settings.c */
+    struct sim_selector selector; /* SIM_PICK_ALL or SIM_PICK_RANGES */
+    uint32_t option;              /* index of the option, for option_at() in settings.c */
     uint32_t line;
     char value[32];
 };
@@ -209,14 +209,14 @@ struct sim_shared_name {
 
 /* A `fastprobe` statement, which configures fast neighbors on the selected nodes. */
 struct sim_fastprobe {
-    struct sim_pick selector;
+    struct sim_selector selector;
     struct sl_fastprobe_config config;
     uint32_t line;
 };
 
 /* A `bfd` statement, which creates a session for each pair of nodes from two sets. */
 struct sim_bfd {
-    struct sim_pick selector, peers;
+    struct sim_selector selector, peers;
     uint64_t interval_ns; /* TX interval, or 0 if the state comes from gossip */
     uint32_t multiplier;
 };
@@ -256,20 +256,24 @@ struct sim_scenario {
     uint32_t bfd_count;
     struct sim_bfd bfd[SIM_BFD_MAX];
     struct sim_owners owners;
-    struct sim_pick formed;
-    struct sim_pick planes; /* nodes that have two planes */
-    uint32_t tag_count;     /* number of tags that each node sets at startup */
-    bool has_ecmp_ports;    /* probe retries also use alternate UDP source ports */
+    struct sim_selector formed;
+    struct sim_selector planes; /* nodes that have two planes */
+    uint32_t tag_count;         /* number of tags that each node sets at startup */
+    bool has_ecmp_ports;        /* probe retries also use alternate UDP source ports */
     bool is_sealed;
-    bool is_formed;          /* the `formed` nodes start as members of one cluster */
-    bool changes_identities; /* Identities can change, so views cannot share their cold records. */
-    bool signs_claims;       /* members sign their records ([security] signing = on) */
-    bool has_authority;      /* an authority certified the members' keys */
-    bool decides_policies;   /* an authority issues policy records */
-    bool has_adversary;      /* `lie ... about` is used, so nodes may store forged data */
-    struct sim_pick seeds;
+    bool is_formed; /* the `formed` nodes start as members of one cluster */
+    /*
+     * Member identities can change or differ, so nodes cannot share one copy of the identity
+     * records.
+     */
+    bool changes_identities;
+    bool signs_claims;     /* members sign their records ([security] signing = on) */
+    bool has_authority;    /* an authority certified the members' keys */
+    bool has_policy_store; /* an authority issues policy records */
+    bool has_adversary;    /* `attack ... about` is used, so nodes may store forged data */
+    struct sim_selector seeds;
 
-    bool has_saved_state;      /* members and maintenance survive a restart */
+    bool has_saved_state;      /* member addresses and maintenance mode survive a restart */
     bool has_private_records;  /* each node stores its own copy of a key, with its own expiry */
     uint64_t merge_timeout_ns; /* deadline for connected nodes to merge, or 0 for no check */
     uint64_t run_ns;
@@ -280,9 +284,9 @@ struct sim_scenario {
 };
 
 /* Return true if the verb can be staggered across its nodes with `over TIME`. */
-bool sim_verb_is_staggered(enum sim_verb verb);
+bool sim_action_can_be_staggered(enum sim_verb verb);
 /* Return the keyword of a verb, or NULL if the value is out of range. */
-const char *sim_verb_name(uint32_t verb);
+const char *sim_action_keyword(uint32_t verb);
 
 /* Build a failover configuration, without callbacks, that uses the given voter list. */
 struct sl_ownership_config sim_scenario_ownership_config(const struct sim_scenario *scenario,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Parses the lines of the topology that configure modules. */
+/* Parses the scenario statements that configure fast probes, BFD and VIP failover. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,48 +7,50 @@
 
 /* ---- fastprobe ---- */
 
-static bool parse_neighbors(struct sim_parser *w, const struct sim_scenario *s,
+static bool parse_neighbors(struct sim_parser *parser, const struct sim_scenario *scenario,
                             struct sl_fastprobe_config *config)
 {
-    struct sim_pick members;
-    if (!sim_parse_range(w, s, &members))
+    struct sim_selector members;
+    if (!sim_parse_range(parser, scenario, &members))
         return false;
-    for (uint32_t i = 0; i < s->node_count; i++) {
-        if (!sim_pick_has_node(&members, i))
+    for (uint32_t i = 0; i < scenario->node_count; i++) {
+        if (!sim_selector_has_node(&members, i))
             continue;
         if (config->name_count == SL_FASTPROBE_MAX)
-            return sim_parse_error(w, "too many neighbors, expected at most %d", SL_FASTPROBE_MAX);
+            return sim_parse_error(parser, "too many neighbors, expected at most %d",
+                                   SL_FASTPROBE_MAX);
         snprintf(config->names[config->name_count++], sizeof(config->names[0]), "n%u", i + 1);
     }
     return true;
 }
 
 /* Parse a detection multiplier, such as x3. */
-static bool parse_multiplier(struct sim_parser *w, uint32_t max, uint32_t *multiplier)
+static bool parse_multiplier(struct sim_parser *parser, uint32_t max, uint32_t *multiplier)
 {
     const char *expected = "x and a number of intervals, such as x3", *rest;
-    const char *word = sim_next_word(w, expected);
+    const char *word = sim_parse_next_word(parser, expected);
     uint64_t value;
     if (word == NULL)
         return false;
     if (word[0] != 'x' || !sim_parse_digits(word + 1, &value, &rest) || *rest != '\0' ||
         value > max)
-        return sim_parse_error(w, "invalid multiplier '%s'; expected %s", word, expected);
+        return sim_parse_error(parser, "invalid multiplier '%s'; expected %s", word, expected);
     *multiplier = (uint32_t)value;
     return true;
 }
 
-bool sim_parse_fastprobe(struct sim_parser *w, struct sim_scenario *s)
+bool sim_parse_fastprobe(struct sim_parser *parser, struct sim_scenario *scenario)
 {
-    if (s->fastprobe_count == SIM_FASTPROBE_MAX)
-        return sim_parse_error(w, "too many 'fastprobe' statements, expected at most %d",
+    if (scenario->fastprobe_count == SIM_FASTPROBE_MAX)
+        return sim_parse_error(parser, "too many 'fastprobe' statements, expected at most %d",
                                SIM_FASTPROBE_MAX);
-    struct sim_fastprobe *fastprobe = &s->fastprobe[s->fastprobe_count++];
-    fastprobe->line = w->line;
-    return sim_parse_range(w, s, &fastprobe->selector) &&
-           parse_neighbors(w, s, &fastprobe->config) && sim_require_keyword(w, "every") &&
-           sim_parse_duration(w, &fastprobe->config.interval_ns) &&
-           parse_multiplier(w, UINT32_MAX, &fastprobe->config.multiplier);
+    struct sim_fastprobe *fastprobe = &scenario->fastprobe[scenario->fastprobe_count++];
+    fastprobe->line = parser->line;
+    return sim_parse_range(parser, scenario, &fastprobe->selector) &&
+           parse_neighbors(parser, scenario, &fastprobe->config) &&
+           sim_require_keyword(parser, "every") &&
+           sim_parse_duration(parser, &fastprobe->config.interval_ns) &&
+           parse_multiplier(parser, UINT32_MAX, &fastprobe->config.multiplier);
 }
 
 /* ---- bfd ---- */
@@ -56,103 +58,107 @@ bool sim_parse_fastprobe(struct sim_parser *w, struct sim_scenario *s)
 #define INTERVAL_NS_MIN 3000000ull
 #define INTERVAL_NS_MAX 60000000000ull
 
-static uint32_t count_pairs(const struct sim_scenario *s, const struct sim_bfd *bfd)
+static uint32_t count_bfd_node_pairs(const struct sim_scenario *scenario, const struct sim_bfd *bfd)
 {
-    uint32_t selector = 0, whom = 0, both = 0;
-    for (uint32_t i = 0; i < s->node_count; i++) {
-        bool a = sim_pick_has_node(&bfd->selector, i), b = sim_pick_has_node(&bfd->peers, i);
-        selector += a;
-        whom += b;
+    uint32_t node_count = 0, peer_count = 0, both = 0;
+    for (uint32_t i = 0; i < scenario->node_count; i++) {
+        bool a = sim_selector_has_node(&bfd->selector, i),
+             b = sim_selector_has_node(&bfd->peers, i);
+        node_count += a;
+        peer_count += b;
         both += a && b;
     }
-    return selector * whom - both;
+    return node_count * peer_count - both;
 }
 
-static bool parse_bfd_timers(struct sim_parser *w, struct sim_bfd *bfd)
+static bool parse_bfd_timers(struct sim_parser *parser, struct sim_bfd *bfd)
 {
-    if (sim_accept_keyword(w, "by"))
-        return sim_require_keyword(w, "gossip");
-    if (!sim_require_keyword(w, "every") || !sim_parse_duration(w, &bfd->interval_ns) ||
-        !parse_multiplier(w, UINT8_MAX, &bfd->multiplier))
+    if (sim_accept_keyword(parser, "by"))
+        return sim_require_keyword(parser, "gossip");
+    if (!sim_require_keyword(parser, "every") || !sim_parse_duration(parser, &bfd->interval_ns) ||
+        !parse_multiplier(parser, UINT8_MAX, &bfd->multiplier))
         return false;
     return (bfd->interval_ns >= INTERVAL_NS_MIN && bfd->interval_ns <= INTERVAL_NS_MAX) ||
-           sim_parse_error(w, "the interval of %llu us is out of range, expected 3ms to 60s",
+           sim_parse_error(parser, "the interval of %llu us is out of range, expected 3ms to 60s",
                            (unsigned long long)bfd->interval_ns / 1000);
 }
 
-bool sim_parse_bfd(struct sim_parser *w, struct sim_scenario *s)
+bool sim_parse_bfd(struct sim_parser *parser, struct sim_scenario *scenario)
 {
-    if (s->bfd_count == SIM_BFD_MAX)
-        return sim_parse_error(w, "too many 'bfd' statements, expected at most %d", SIM_BFD_MAX);
-    struct sim_bfd *bfd = &s->bfd[s->bfd_count++];
-    if (!sim_parse_range(w, s, &bfd->selector) || !sim_parse_range(w, s, &bfd->peers))
+    if (scenario->bfd_count == SIM_BFD_MAX)
+        return sim_parse_error(parser, "too many 'bfd' statements, expected at most %d",
+                               SIM_BFD_MAX);
+    struct sim_bfd *bfd = &scenario->bfd[scenario->bfd_count++];
+    if (!sim_parse_range(parser, scenario, &bfd->selector) ||
+        !sim_parse_range(parser, scenario, &bfd->peers))
         return false;
-    uint32_t pairs = count_pairs(s, bfd);
+    uint32_t pairs = count_bfd_node_pairs(scenario, bfd);
     if (pairs == 0 || pairs > SIM_SESSIONS_MAX)
-        return sim_parse_error(w, "'bfd' selects %u pairs of nodes, expected 1 to %d", pairs,
+        return sim_parse_error(parser, "'bfd' selects %u pairs of nodes, expected 1 to %d", pairs,
                                SIM_SESSIONS_MAX);
-    return parse_bfd_timers(w, bfd);
+    return parse_bfd_timers(parser, bfd);
 }
 
-/* ---- voters and group ---- */
+/* ---- VIP failover: the `voters` and `group` statements ---- */
 
 /* Parse a node list, preserving its order. Return the count, or 0 on error. */
-static uint32_t parse_node_list(struct sim_parser *w, const struct sim_scenario *s, uint32_t max,
-                                uint32_t *nodes)
+static uint32_t parse_node_list(struct sim_parser *parser, const struct sim_scenario *scenario,
+                                uint32_t max, uint32_t *nodes)
 {
-    struct sim_pick selector;
+    struct sim_selector selector;
     uint32_t count = 0;
-    if (!sim_parse_range(w, s, &selector))
+    if (!sim_parse_range(parser, scenario, &selector))
         return 0;
     if (selector.kind == SIM_PICK_ALL)
-        selector = sim_pick_range(0, s->node_count - 1);
+        selector = sim_selector_from_range(0, scenario->node_count - 1);
     for (const struct sim_range *r = selector.ranges; r < selector.ranges + selector.count; r++) {
         for (uint32_t node = r->first; node <= r->last; node++) {
             if (count == max)
-                return sim_parse_error(w, "too many nodes, expected at most %u", max);
+                return sim_parse_error(parser, "too many nodes, expected at most %u", max);
             nodes[count++] = node;
         }
     }
     return count;
 }
 
-struct sl_ownership_config sim_scenario_ownership_config(const struct sim_scenario *s,
+struct sl_ownership_config sim_scenario_ownership_config(const struct sim_scenario *scenario,
                                                          uint32_t list)
 {
-    const struct sim_owners *o = &s->owners;
-    return (struct sl_ownership_config){.lease_duration_ns = o->lease_duration_ns,
-                                        .voters = o->lists[list],
-                                        .groups = o->groups,
-                                        .group_count = o->group_count};
+    const struct sim_owners *owners = &scenario->owners;
+    return (struct sl_ownership_config){.lease_duration_ns = owners->lease_duration_ns,
+                                        .voters = owners->lists[list],
+                                        .groups = owners->groups,
+                                        .group_count = owners->group_count};
 }
 
-static bool check_failover_config(struct sim_parser *w, const struct sim_scenario *s)
+static bool check_failover_config(struct sim_parser *parser, const struct sim_scenario *scenario)
 {
     char errbuf[SIM_ERRBUF_SIZE];
-    const struct sl_ownership_config c = sim_scenario_ownership_config(s, s->owners.list_count - 1);
+    const struct sl_ownership_config c =
+        sim_scenario_ownership_config(scenario, scenario->owners.list_count - 1);
     return sl_ownership_check(&c, SL_FRAME_BYTES, errbuf, sizeof(errbuf)) == 0 ||
-           sim_parse_error(w, "%s", errbuf);
+           sim_parse_error(parser, "%s", errbuf);
 }
 
-bool sim_parse_voters(struct sim_parser *w, struct sim_scenario *s)
+bool sim_parse_voters(struct sim_parser *parser, struct sim_scenario *scenario)
 {
-    struct sim_owners *o = &s->owners;
-    if (o->list_count == SIM_LISTS_MAX)
-        return sim_parse_error(w, "too many voter lists, expected at most %d", SIM_LISTS_MAX);
-    struct sl_owner_voters *list = &o->lists[o->list_count];
-    uint32_t *nodes = o->voters[o->list_count];
-    list->version = ++o->list_count;
-    list->count = parse_node_list(w, s, SL_OWNER_VOTERS_MAX, nodes);
+    struct sim_owners *owners = &scenario->owners;
+    if (owners->list_count == SIM_LISTS_MAX)
+        return sim_parse_error(parser, "too many voter lists, expected at most %d", SIM_LISTS_MAX);
+    struct sl_owner_voters *list = &owners->lists[owners->list_count];
+    uint32_t *nodes = owners->voters[owners->list_count];
+    list->version = ++owners->list_count;
+    list->count = parse_node_list(parser, scenario, SL_OWNER_VOTERS_MAX, nodes);
     for (uint32_t i = 0; i < list->count; i++)
         snprintf(list->names[i], sizeof(list->names[i]), "n%u", nodes[i] + 1);
     return list->count > 0 &&
-           (!sim_accept_keyword(w, "lease_duration") ||
-            sim_parse_duration(w, &o->lease_duration_ns)) &&
-           check_failover_config(w, s);
+           (!sim_accept_keyword(parser, "lease_duration") ||
+            sim_parse_duration(parser, &owners->lease_duration_ns)) &&
+           check_failover_config(parser, scenario);
 }
 
 /* Add one failover group, or several for a pattern: `vip*3` adds vip0, vip1 and vip2. */
-static bool add_groups(struct sim_parser *w, struct sim_owners *o, const char *name,
+static bool add_groups(struct sim_parser *parser, struct sim_owners *owners, const char *name,
                        const struct sl_owner_group *group, const uint32_t *nodes)
 {
     const int length = (int)strcspn(name, "*");
@@ -161,42 +167,45 @@ static bool add_groups(struct sim_parser *w, struct sim_owners *o, const char *n
     if (length > SIM_NAME_BYTES ||
         (name[length] != '\0' && !sim_parse_digits(name + length + 1, &count, &rest)) ||
         *rest != '\0' || count == 0)
-        return sim_parse_error(w,
+        return sim_parse_error(parser,
                                "invalid group name '%s', expected a short name such as 'vip', or "
                                "'vip*90' for 90 groups",
                                name);
-    if (count > SL_OWNER_GROUPS_MAX - o->group_count)
-        return sim_parse_error(w, "too many groups, expected at most %d", SL_OWNER_GROUPS_MAX);
-    for (uint32_t i = 0; i < count; i++, o->group_count++) {
-        struct sl_owner_group *added = &o->groups[o->group_count];
+    if (count > SL_OWNER_GROUPS_MAX - owners->group_count)
+        return sim_parse_error(parser, "too many groups, expected at most %d", SL_OWNER_GROUPS_MAX);
+    for (uint32_t i = 0; i < count; i++, owners->group_count++) {
+        struct sl_owner_group *added = &owners->groups[owners->group_count];
         *added = *group;
         snprintf(added->name, sizeof(added->name), name[length] != '\0' ? "%.*s%u" : "%.*s", length,
                  name, i);
-        memcpy(o->candidates[o->group_count], nodes, sizeof(o->candidates[0]));
+        memcpy(owners->candidates[owners->group_count], nodes, sizeof(owners->candidates[0]));
     }
     return true;
 }
 
-bool sim_parse_group(struct sim_parser *w, struct sim_scenario *s)
+bool sim_parse_group(struct sim_parser *parser, struct sim_scenario *scenario)
 {
     struct sl_owner_group group = {.quorum = SL_QUORUM_REQUIRED};
     uint32_t nodes[SL_OWNER_CANDIDATES_MAX] = {0};
-    if (s->owners.list_count == 0)
-        return sim_parse_error(w, "the group has no voters, expected an earlier 'voters' line");
-    const char *name = sim_next_word(w, "a group's name");
+    if (scenario->owners.list_count == 0)
+        return sim_parse_error(parser,
+                               "the group has no voters, expected an earlier 'voters' line");
+    const char *name = sim_parse_next_word(parser, "a group's name");
     if (name == NULL)
         return false;
-    group.candidate_count = parse_node_list(w, s, SL_OWNER_CANDIDATES_MAX, nodes);
+    group.candidate_count = parse_node_list(parser, scenario, SL_OWNER_CANDIDATES_MAX, nodes);
     for (uint32_t i = 0; i < group.candidate_count; i++) {
         snprintf(group.candidates[i].name, sizeof(group.candidates[i].name), "n%u", nodes[i] + 1);
         group.candidates[i].priority = SL_OWNER_CANDIDATES_MAX - i;
     }
-    if (sim_accept_keyword(w, "any"))
+    if (sim_accept_keyword(parser, "any"))
         group.quorum = SL_QUORUM_OPTIONAL;
-    const bool is_changing = sim_accept_keyword(w, "changing");
-    for (uint32_t i = s->owners.group_count; i < SL_OWNER_GROUPS_MAX; i++)
-        s->owners.is_changing[i] = is_changing;
+    const bool is_changing = sim_accept_keyword(parser, "changing");
+    for (uint32_t i = scenario->owners.group_count; i < SL_OWNER_GROUPS_MAX; i++)
+        scenario->owners.is_changing[i] = is_changing;
     return group.candidate_count > 0 &&
-           (!sim_accept_keyword(w, "back") || sim_parse_duration(w, &group.preempt_delay_ns)) &&
-           add_groups(w, &s->owners, name, &group, nodes) && check_failover_config(w, s);
+           (!sim_accept_keyword(parser, "preempt_delay") ||
+            sim_parse_duration(parser, &group.preempt_delay_ns)) &&
+           add_groups(parser, &scenario->owners, name, &group, nodes) &&
+           check_failover_config(parser, scenario);
 }

@@ -38,10 +38,11 @@ static const struct sl_option knobs[] = {
 };
 #define KNOB_COUNT SL_COUNT_OF(knobs)
 
-/* The simulator's parameters are indexed after starlingd's options. */
-static const struct sl_option *option_at(uint32_t index)
+/* Return an option by index. starlingd's options come first, followed by those in `knobs`. */
+static const struct sl_option *option_by_index(uint32_t index)
 {
-    return index < sl_option_count() ? sl_option_at(index) : &knobs[index - sl_option_count()];
+    return index < sl_option_count() ? sl_option_by_index(index)
+                                     : &knobs[index - sl_option_count()];
 }
 
 static int find_option(const char *key)
@@ -66,13 +67,14 @@ static void suggest_option(const char *key, char *out, size_t out_bytes)
     }
 }
 
-static bool reject_duplicate(struct sim_parser *w, const struct sim_scenario *s, const char *key)
+static bool reject_duplicate_setting(struct sim_parser *parser, const struct sim_scenario *scenario,
+                                     const char *key)
 {
-    for (uint32_t i = 0; i < s->setting_count; i++) {
-        if (s->settings[i].selector.kind == SIM_PICK_ALL &&
-            strcmp(option_at(s->settings[i].option)->key, key) == 0)
-            return !sim_parse_error(w, "%s is already set on line %u and can be set only once", key,
-                                    s->settings[i].line);
+    for (uint32_t i = 0; i < scenario->setting_count; i++) {
+        if (scenario->settings[i].selector.kind == SIM_PICK_ALL &&
+            strcmp(option_by_index(scenario->settings[i].option)->key, key) == 0)
+            return !sim_parse_error(parser, "%s is already set on line %u and can be set only once",
+                                    key, scenario->settings[i].line);
     }
     return false;
 }
@@ -95,55 +97,57 @@ static bool is_per_node_option(const char *key)
     return true;
 }
 
-static bool parse_for_clause(struct sim_parser *w, const struct sim_scenario *s, const char *key,
-                             struct sim_pick *selector)
+static bool parse_for_clause(struct sim_parser *parser, const struct sim_scenario *scenario,
+                             const char *key, struct sim_selector *selector)
 {
-    *selector = (struct sim_pick){.kind = SIM_PICK_ALL};
-    if (!sim_accept_keyword(w, "for"))
-        return !reject_duplicate(w, s, key);
-    if (s->node_count == 0)
-        return sim_parse_error(w, "'for' must come after a 'nodes' or 'zone' statement");
-    return sim_parse_range(w, s, selector) &&
+    *selector = (struct sim_selector){.kind = SIM_PICK_ALL};
+    if (!sim_accept_keyword(parser, "for"))
+        return !reject_duplicate_setting(parser, scenario, key);
+    if (scenario->node_count == 0)
+        return sim_parse_error(parser, "'for' must come after a 'nodes' or 'zone' statement");
+    return sim_parse_range(parser, scenario, selector) &&
            (is_per_node_option(key) ||
-            sim_parse_error(w, "%s must be the same on all nodes; remove the 'for' clause", key));
+            sim_parse_error(parser, "%s must be the same on all nodes; remove the 'for' clause",
+                            key));
 }
 
-bool sim_parse_set(struct sim_parser *w, struct sim_scenario *s)
+bool sim_parse_setting(struct sim_parser *parser, struct sim_scenario *scenario)
 {
     char errbuf[SL_OPTIONS_ERRBUF_SIZE];
-    struct sl_options tried = s->options;
-    const char *key = sim_next_word(w, "a key of starlingd's [protocol], and its value");
-    const char *value = sim_next_word(w, "a value after the key");
+    struct sl_options tried = scenario->options;
+    const char *key = sim_parse_next_word(parser, "a key of starlingd's [protocol], and its value");
+    const char *value = sim_parse_next_word(parser, "a value after the key");
     if (key == NULL || value == NULL)
         return false;
     int index = find_option(key);
     if (index < 0) {
         suggest_option(key, errbuf, sizeof(errbuf));
         return sim_parse_error(
-            w,
+            parser,
             "unknown setting '%s', expected a key of starlingd's [protocol] or one from "
             "bench/sim/language/settings.c%s",
             key, errbuf);
     }
-    if (sl_option_parse(option_at((uint32_t)index), value, &tried, errbuf, sizeof(errbuf)) != 0)
-        return sim_parse_error(w, "invalid value '%s' for %s; %s", value, key, errbuf);
-    struct sim_pick selector;
-    if (!parse_for_clause(w, s, key, &selector))
+    if (sl_option_parse(option_by_index((uint32_t)index), value, &tried, errbuf, sizeof(errbuf)) !=
+        0)
+        return sim_parse_error(parser, "invalid value '%s' for %s; %s", value, key, errbuf);
+    struct sim_selector selector;
+    if (!parse_for_clause(parser, scenario, key, &selector))
         return false;
-    if (s->setting_count == SIM_SETTINGS_MAX)
-        return sim_parse_error(w, "too many 'set' statements, expected at most %d",
+    if (scenario->setting_count == SIM_SETTINGS_MAX)
+        return sim_parse_error(parser, "too many 'set' statements, expected at most %d",
                                SIM_SETTINGS_MAX);
-    struct sim_setting *setting = &s->settings[s->setting_count++];
+    struct sim_setting *setting = &scenario->settings[scenario->setting_count++];
     setting->option = (uint32_t)index;
-    setting->line = w->line;
+    setting->line = parser->line;
     setting->selector = selector;
     snprintf(setting->value, sizeof(setting->value), "%s", value);
     return true;
 }
 
-static bool has_key(const struct sim_setting *setting, const char *key)
+static bool setting_has_key(const struct sim_setting *setting, const char *key)
 {
-    return strcmp(option_at(setting->option)->key, key) == 0;
+    return strcmp(option_by_index(setting->option)->key, key) == 0;
 }
 
 /*
@@ -152,21 +156,24 @@ static bool has_key(const struct sim_setting *setting, const char *key)
  */
 static bool is_base_setting(const struct sim_setting *setting)
 {
-    return has_key(setting, "max_pause") || has_key(setting, "dissemination") ||
-           has_key(setting, "max_members");
+    return setting_has_key(setting, "max_pause") || setting_has_key(setting, "dissemination") ||
+           setting_has_key(setting, "max_members");
 }
 
-/* Apply either the base settings of a node or the remaining ones, except index `skipped`. */
-static void apply_settings(const struct sim_scenario *s, uint32_t node, uint32_t skipped,
+/*
+ * Apply the node's `set` statements for which is_base_setting() equals `is_base`. Leave out the one
+ * at index `skipped`.
+ */
+static void apply_settings(const struct sim_scenario *scenario, uint32_t node, uint32_t skipped,
                            bool is_base, struct sl_options *options)
 {
     char errbuf[SL_OPTIONS_ERRBUF_SIZE];
-    for (uint32_t i = 0; i < s->setting_count; i++) {
-        const struct sim_setting *setting = &s->settings[i];
-        bool applies =
-            setting->selector.kind == SIM_PICK_ALL || sim_pick_has_node(&setting->selector, node);
+    for (uint32_t i = 0; i < scenario->setting_count; i++) {
+        const struct sim_setting *setting = &scenario->settings[i];
+        bool applies = setting->selector.kind == SIM_PICK_ALL ||
+                       sim_selector_has_node(&setting->selector, node);
         if (i != skipped && applies && is_base_setting(setting) == is_base)
-            sl_option_parse(option_at(setting->option), setting->value, options, errbuf,
+            sl_option_parse(option_by_index(setting->option), setting->value, options, errbuf,
                             sizeof(errbuf));
     }
 }
@@ -176,168 +183,170 @@ static void apply_settings(const struct sim_scenario *s, uint32_t node, uint32_t
 /* Capacity of the policy store, which costs 30 KB per node. */
 #define POLICIES 256
 
-static bool sends_events(const struct sim_scenario *s)
+static bool sends_events(const struct sim_scenario *scenario)
 {
-    for (uint32_t i = 0; i < s->action_count; i++) {
-        if (s->actions[i].verb == SIM_EVENT)
+    for (uint32_t i = 0; i < scenario->action_count; i++) {
+        if (scenario->actions[i].verb == SIM_EVENT)
             return true;
     }
     return false;
 }
 
 /*
- * Keep the stores small, because each node has its own copy of every value. One member can use half
- * of a store.
+ * Size the kv and event stores for a scenario in which each node has its own copy of every value.
+ * They are kept small to save memory. One member can use half of the kv store.
  */
-static void size_private_stores(struct sl_config *c)
+static void size_private_stores(struct sl_config *config)
 {
-    c->kv_max_member_keys = c->kv_max_keys + 256;
-    c->kv_max_keys = 2 * c->kv_max_member_keys;
-    c->kv_max_member_bytes = 128 * c->kv_max_member_keys;
-    c->kv_max_bytes = 2 * c->kv_max_member_bytes;
-    c->max_events = 256;
+    config->kv_max_member_keys = config->kv_max_keys + 256;
+    config->kv_max_keys = 2 * config->kv_max_member_keys;
+    config->kv_max_member_bytes = 128 * config->kv_max_member_keys;
+    config->kv_max_bytes = 2 * config->kv_max_member_bytes;
+    config->max_events = 256;
 }
 
 /* Load the profile and apply all settings except index `skipped`. */
-static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t skipped,
+static void make_config(const struct sim_scenario *scenario, uint32_t node, uint32_t skipped,
                         struct sl_options *options)
 {
-    struct sl_config *c = &options->config;
-    sl_profile_load(c, s->profile);
-    strcpy(c->cluster_name, "sim");
-    strcpy(c->name, "n1");
-    c->v4 = (struct sl_endpoint){.port = SL_UDP_PORT};
-    c->max_members = s->node_count < 2 ? 2 : s->node_count;
-    apply_settings(s, node, skipped, true, options);
-    sl_config_scale(c);
-    sl_config_derive(c);
-    c->kv_max_keys = sim_scenario_count_keys(s);
-    c->kv_max_bytes = UINT32_MAX; /* costs no memory, because nodes share the values */
+    struct sl_config *config = &options->config;
+    sl_profile_load(config, scenario->profile);
+    strcpy(config->cluster_name, "sim");
+    strcpy(config->name, "n1");
+    config->v4 = (struct sl_endpoint){.port = SL_UDP_PORT};
+    config->max_members = scenario->node_count < 2 ? 2 : scenario->node_count;
+    apply_settings(scenario, node, skipped, true, options);
+    sl_config_scale(config);
+    sl_config_derive(config);
+    config->kv_max_keys = sim_scenario_count_keys(scenario);
+    config->kv_max_bytes = UINT32_MAX; /* costs no memory, because nodes share the values */
     static const struct sl_credentials any;
-    c->credentials = s->signs_claims ? &any : NULL;
-    if (!sends_events(s))
-        c->max_events = 0; /* saves the memory of the event store */
-    c->authority = s->decides_policies ? &sim_authority_keys : NULL;
-    c->max_policy_records = POLICIES;
-    if (s->has_private_records)
-        size_private_stores(c);
-    apply_settings(s, node, skipped, false, options);
+    config->credentials = scenario->signs_claims ? &any : NULL;
+    if (!sends_events(scenario))
+        config->max_events = 0; /* saves the memory of the event store */
+    config->authority = scenario->has_policy_store ? &sim_authority_keys : NULL;
+    config->max_policy_records = POLICIES;
+    if (scenario->has_private_records)
+        size_private_stores(config);
+    apply_settings(scenario, node, skipped, false, options);
 }
 
-const struct sl_fastprobe_config *sim_find_fastprobe_config(const struct sim_scenario *s,
+const struct sl_fastprobe_config *sim_find_fastprobe_config(const struct sim_scenario *scenario,
                                                             uint32_t node)
 {
-    for (uint32_t i = 0; i < s->fastprobe_count; i++) {
-        if (sim_pick_has_node(&s->fastprobe[i].selector, node))
-            return &s->fastprobe[i].config;
+    for (uint32_t i = 0; i < scenario->fastprobe_count; i++) {
+        if (sim_selector_has_node(&scenario->fastprobe[i].selector, node))
+            return &scenario->fastprobe[i].config;
     }
     return NULL;
 }
 
-void sim_build_node_config(const struct sim_scenario *s, uint32_t node, struct sl_config *config)
+void sim_build_node_config(const struct sim_scenario *scenario, uint32_t node,
+                           struct sl_config *config)
 {
-    bool own = false;
-    for (uint32_t i = 0; i < s->setting_count; i++)
-        own |= s->settings[i].selector.kind != SIM_PICK_ALL &&
-               sim_pick_has_node(&s->settings[i].selector, node);
-    *config = s->options.config;
-    if (own) {
-        struct sl_options options = s->options;
-        make_config(s, node, UINT32_MAX, &options);
+    bool has_override = false;
+    for (uint32_t i = 0; i < scenario->setting_count; i++)
+        has_override |= scenario->settings[i].selector.kind != SIM_PICK_ALL &&
+                        sim_selector_has_node(&scenario->settings[i].selector, node);
+    *config = scenario->options.config;
+    if (has_override) {
+        struct sl_options options = scenario->options;
+        make_config(scenario, node, UINT32_MAX, &options);
         *config = options.config;
     }
-    config->fastprobe = sim_find_fastprobe_config(s, node);
+    config->fastprobe = sim_find_fastprobe_config(scenario, node);
 }
 
 /*
  * Return the index of the last setting whose removal would make the configuration valid. If there
  * is none, blame the last setting.
  */
-static uint32_t find_invalid_setting(const struct sim_scenario *s, uint32_t node)
+static uint32_t find_invalid_setting(const struct sim_scenario *scenario, uint32_t node)
 {
     char errbuf[SIM_ERRBUF_SIZE];
-    struct sl_options options = s->options;
-    for (uint32_t i = s->setting_count; i-- > 0;) {
-        make_config(s, node, i, &options);
+    struct sl_options options = scenario->options;
+    for (uint32_t i = scenario->setting_count; i-- > 0;) {
+        make_config(scenario, node, i, &options);
         if (sl_config_check(&options.config, errbuf, sizeof(errbuf)) == 0)
             return i;
     }
-    return s->setting_count - 1;
+    return scenario->setting_count - 1;
 }
 
-static bool check_config(struct sim_parser *w, const struct sim_scenario *s, uint32_t node,
-                         const struct sl_config *config)
+static bool check_config(struct sim_parser *parser, const struct sim_scenario *scenario,
+                         uint32_t node, const struct sl_config *config)
 {
     char errbuf[SIM_ERRBUF_SIZE];
     if (sl_config_check(config, errbuf, sizeof(errbuf)) == 0)
         return true;
-    if (s->setting_count == 0)
-        return sim_parse_error(w, "%s", errbuf);
-    const struct sim_setting *setting = &s->settings[find_invalid_setting(s, node)];
-    w->line = setting->line;
-    return sim_parse_error(w, "set %s %s: %s", option_at(setting->option)->key, setting->value,
-                           errbuf);
+    if (scenario->setting_count == 0)
+        return sim_parse_error(parser, "%s", errbuf);
+    const struct sim_setting *setting = &scenario->settings[find_invalid_setting(scenario, node)];
+    parser->line = setting->line;
+    return sim_parse_error(parser, "set %s %s: %s", option_by_index(setting->option)->key,
+                           setting->value, errbuf);
 }
 
-static bool check_fastprobe(struct sim_parser *w, const struct sim_scenario *s)
+static bool check_fastprobe(struct sim_parser *parser, const struct sim_scenario *scenario)
 {
     char errbuf[SIM_ERRBUF_SIZE];
-    struct sl_config config = s->options.config;
-    for (uint32_t i = 0; i < s->fastprobe_count; i++) {
-        config.fastprobe = &s->fastprobe[i].config;
+    struct sl_config config = scenario->options.config;
+    for (uint32_t i = 0; i < scenario->fastprobe_count; i++) {
+        config.fastprobe = &scenario->fastprobe[i].config;
         if (sl_config_check(&config, errbuf, sizeof(errbuf)) == 0)
             continue;
-        w->line = s->fastprobe[i].line;
-        return sim_parse_error(w, "%s", errbuf);
+        parser->line = scenario->fastprobe[i].line;
+        return sim_parse_error(parser, "%s", errbuf);
     }
     return true;
 }
 
-static bool check_failover(struct sim_parser *w, const struct sim_scenario *s)
+static bool check_failover(struct sim_parser *parser, const struct sim_scenario *scenario)
 {
-    const struct sl_ownership_config ownership = sim_scenario_ownership_config(s, 0);
-    struct sl_config config = s->options.config;
-    config.ownership = s->owners.list_count > 0 ? &ownership : NULL;
-    return check_config(w, s, NO_NODE, &config);
+    const struct sl_ownership_config ownership = sim_scenario_ownership_config(scenario, 0);
+    struct sl_config config = scenario->options.config;
+    config.ownership = scenario->owners.list_count > 0 ? &ownership : NULL;
+    return check_config(parser, scenario, NO_NODE, &config);
 }
 
-bool sim_settings_finish(struct sim_parser *w, struct sim_scenario *s)
+bool sim_settings_finish(struct sim_parser *parser, struct sim_scenario *scenario)
 {
-    make_config(s, NO_NODE, UINT32_MAX, &s->options);
-    if (!check_config(w, s, NO_NODE, &s->options.config) || !check_fastprobe(w, s) ||
-        !check_failover(w, s))
+    make_config(scenario, NO_NODE, UINT32_MAX, &scenario->options);
+    if (!check_config(parser, scenario, NO_NODE, &scenario->options.config) ||
+        !check_fastprobe(parser, scenario) || !check_failover(parser, scenario))
         return false;
-    for (uint32_t i = 0; i < s->setting_count; i++) {
+    for (uint32_t i = 0; i < scenario->setting_count; i++) {
         struct sl_config config;
-        uint32_t node = s->settings[i].selector.ranges[0].first;
-        if (s->settings[i].selector.kind == SIM_PICK_ALL)
+        uint32_t node = scenario->settings[i].selector.ranges[0].first;
+        if (scenario->settings[i].selector.kind == SIM_PICK_ALL)
             continue;
-        sim_build_node_config(s, node, &config);
-        if (!check_config(w, s, node, &config))
+        sim_build_node_config(scenario, node, &config);
+        if (!check_config(parser, scenario, node, &config))
             return false;
     }
     return true;
 }
 
-uint64_t sim_settle_ns(const struct sim_scenario *s)
+uint64_t sim_convergence_deadline_ns(const struct sim_scenario *scenario)
 {
-    const struct sl_config *c = &s->options.config;
+    const struct sl_config *config = &scenario->options.config;
     /*
      * Allow time for a crashed node to become suspected. The chance that no member probes it in 20
      * periods is e^-20.
      */
-    uint64_t accused_ns = 20 * c->probe_period_ns + c->probe_tries * c->probe_try_interval_ns +
-                          c->probe_helper_rounds * c->probe_helper_wait_ns;
+    uint64_t accused_ns = 20 * config->probe_period_ns +
+                          config->probe_tries * config->probe_try_interval_ns +
+                          config->probe_helper_rounds * config->probe_helper_wait_ns;
     /* Allow two suspicion timeouts, because the first accuser may crash too. */
-    uint64_t decided_ns = 2 * c->suspicion_max_ns + c->dissemination_ns;
+    uint64_t decided_ns = 2 * config->suspicion_max_ns + config->dissemination_ns;
     /*
      * After a partition, each side considers the other dead. Allow two reconnect attempts, because
      * the first may find the peer still under suspicion.
      */
-    uint64_t met_ns = 2 * c->reconnect_interval_ns;
+    uint64_t met_ns = 2 * config->reconnect_interval_ns;
     /* A joining node may have just started its longest backoff. */
-    uint64_t joined_ns = c->join_retry_max_ns;
+    uint64_t joined_ns = config->join_retry_max_ns;
     /* Allow three anti-entropy rounds: for a difference, its refutation and resulting updates. */
-    uint64_t repaired_ns = 3 * (c->repair_delay_ns + c->dissemination_ns);
+    uint64_t repaired_ns = 3 * (config->repair_delay_ns + config->dissemination_ns);
     return accused_ns + decided_ns + met_ns + joined_ns + repaired_ns;
 }

@@ -16,7 +16,7 @@ struct sl_endpoint sim_make_endpoint(uint32_t node, uint8_t moves)
 
 #define SECOND_NETWORK 172 /* first byte of addresses in plane b */
 
-struct sl_endpoint sim_make_second_endpoint(uint32_t node, uint8_t moves)
+struct sl_endpoint sim_make_plane_b_endpoint(uint32_t node, uint8_t moves)
 {
     struct sl_endpoint second = sim_make_endpoint(node, moves);
     second.ip[12] = SECOND_NETWORK;
@@ -43,27 +43,31 @@ static int compare_ids(const void *a, const void *b, void *entries)
     return x < y ? -1 : x > y;
 }
 
-static bool alloc_tables(struct sim_directory *d)
+static bool alloc_tables(struct sim_directory *directory)
 {
     uint32_t cells = 16;
-    while (cells < 2 * d->count)
+    while (cells < 2 * directory->count)
         cells *= 2;
-    d->index_mask = cells - 1;
-    d->entries = calloc(d->count, sizeof(*d->entries));
-    d->index = calloc(cells, sizeof(*d->index));
-    d->by_id = calloc(d->count, sizeof(*d->by_id));
-    d->colds = calloc(d->count, (SL_COLD_BYTES_MAX + 7) & ~7u);
-    return d->entries != NULL && d->index != NULL && d->by_id != NULL && d->colds != NULL;
+    directory->index_mask = cells - 1;
+    directory->entries = calloc(directory->count, sizeof(*directory->entries));
+    directory->index = calloc(cells, sizeof(*directory->index));
+    directory->by_id = calloc(directory->count, sizeof(*directory->by_id));
+    directory->colds = calloc(directory->count, (SL_COLD_BYTES_MAX + 7) & ~7u);
+    return directory->entries != NULL && directory->index != NULL && directory->by_id != NULL &&
+           directory->colds != NULL;
 }
 
-/* `named` is the index from which the name is derived. It differs from `node` for a duplicate. */
-static void add_entry(struct sim_directory *d, uint32_t node, uint32_t named, const char *zone,
-                      bool has_planes, uint8_t **at)
+/*
+ * Add a node to the directory. Its name is derived from the index `named`, which differs from
+ * `node` if it duplicates another node's name.
+ */
+static void add_entry(struct sim_directory *directory, uint32_t node, uint32_t named,
+                      const char *zone, bool has_planes, uint8_t **at)
 {
-    const struct sl_endpoint second = sim_make_second_endpoint(node, 0);
+    const struct sl_endpoint second = sim_make_plane_b_endpoint(node, 0);
     char fields[SL_FIELDS_BYTES_MAX];
     char name[SL_NAME_BYTES_MAX + 1];
-    struct sim_entry *entry = &d->entries[node];
+    struct sim_entry *entry = &directory->entries[node];
     struct sl_identity identity = {
         .v4 = sim_make_endpoint(node, 0),
         .name = name,
@@ -73,68 +77,70 @@ static void add_entry(struct sim_directory *d, uint32_t node, uint32_t named, co
         .fields = fields,
         .fields_bytes = has_planes ? sl_fields_write_second_endpoint(fields, &second) : 0,
     };
-    entry->id = sl_member_id(&d->cluster, name, identity.name_bytes);
+    entry->id = sl_member_id(&directory->cluster, name, identity.name_bytes);
     entry->cold = (void *)*at;
     sl_cold_write(entry->cold, entry->id, &identity);
     *at += (sl_cold_bytes(&identity) + 7) & ~7u;
-    uint32_t cell = (uint32_t)(entry->id >> 32) & d->index_mask;
-    while (d->index[cell].node != 0)
-        cell = (cell + 1) & d->index_mask;
-    d->index[cell] = (struct sim_index_cell){entry->id, node + 1};
+    uint32_t cell = (uint32_t)(entry->id >> 32) & directory->index_mask;
+    while (directory->index[cell].node != 0)
+        cell = (cell + 1) & directory->index_mask;
+    directory->index[cell] = (struct sim_index_cell){entry->id, node + 1};
 }
 
 /* Link two nodes that share a name. Return the index from which the node's name is derived. */
-static uint32_t link_duplicate_name(struct sim_directory *d, const struct sim_scenario *s,
-                                    uint32_t node)
+static uint32_t link_duplicate_name(struct sim_directory *directory,
+                                    const struct sim_scenario *scenario, uint32_t node)
 {
-    d->entries[node].namesake = SIM_NODE_NONE;
-    for (uint32_t i = 0; i < s->shared_count; i++) {
-        const struct sim_shared_name *shared = &s->shared[i];
+    directory->entries[node].same_name_node = SIM_NODE_NONE;
+    for (uint32_t i = 0; i < scenario->shared_count; i++) {
+        const struct sim_shared_name *shared = &scenario->shared[i];
         if (node != shared->node && node != shared->first)
             continue;
-        d->entries[node].namesake = node == shared->node ? shared->first : shared->node;
+        directory->entries[node].same_name_node =
+            node == shared->node ? shared->first : shared->node;
         return shared->first;
     }
     return node;
 }
 
-bool sim_directory_create(struct sim_directory *d, const struct sim_scenario *s)
+bool sim_directory_create(struct sim_directory *directory, const struct sim_scenario *scenario)
 {
-    memset(d, 0, sizeof(*d));
-    d->count = s->node_count;
-    d->cluster = sl_cluster_from_name(s->options.config.cluster_name);
-    if (!alloc_tables(d))
+    memset(directory, 0, sizeof(*directory));
+    directory->count = scenario->node_count;
+    directory->cluster = sl_cluster_from_name(scenario->options.config.cluster_name);
+    if (!alloc_tables(directory))
         return false;
-    uint8_t *at = d->colds;
-    for (uint32_t z = 0; z < s->zone_count; z++) {
-        const struct sim_zone *zone = &s->zones[z];
+    uint8_t *at = directory->colds;
+    for (uint32_t z = 0; z < scenario->zone_count; z++) {
+        const struct sim_zone *zone = &scenario->zones[z];
         for (uint32_t node = zone->first; node < zone->first + zone->count; node++) {
-            add_entry(d, node, link_duplicate_name(d, s, node), zone->name,
-                      sim_pick_has_node(&s->planes, node), &at);
-            d->entries[node].zone = z;
-            d->by_id[node] = node;
+            add_entry(directory, node, link_duplicate_name(directory, scenario, node), zone->name,
+                      sim_selector_has_node(&scenario->planes, node), &at);
+            directory->entries[node].zone = z;
+            directory->by_id[node] = node;
         }
     }
-    qsort_r(d->by_id, d->count, sizeof(*d->by_id), compare_ids, d->entries);
+    qsort_r(directory->by_id, directory->count, sizeof(*directory->by_id), compare_ids,
+            directory->entries);
     return true;
 }
 
-void sim_directory_destroy(struct sim_directory *d)
+void sim_directory_destroy(struct sim_directory *directory)
 {
-    free(d->entries);
-    free(d->index);
-    free(d->by_id);
-    free(d->colds);
-    memset(d, 0, sizeof(*d));
+    free(directory->entries);
+    free(directory->index);
+    free(directory->by_id);
+    free(directory->colds);
+    memset(directory, 0, sizeof(*directory));
 }
 
-uint32_t sim_directory_find(const struct sim_directory *d, uint64_t id)
+uint32_t sim_directory_find(const struct sim_directory *directory, uint64_t id)
 {
-    uint32_t cell = (uint32_t)(id >> 32) & d->index_mask;
-    while (d->index[cell].node != 0) {
-        if (d->index[cell].id == id)
-            return d->index[cell].node - 1;
-        cell = (cell + 1) & d->index_mask;
+    uint32_t cell = (uint32_t)(id >> 32) & directory->index_mask;
+    while (directory->index[cell].node != 0) {
+        if (directory->index[cell].id == id)
+            return directory->index[cell].node - 1;
+        cell = (cell + 1) & directory->index_mask;
     }
     return SIM_NODE_NONE;
 }
@@ -146,8 +152,8 @@ const struct sl_cold *sim_directory_find_cold_record(void *directory, uint64_t i
     return node == SIM_NODE_NONE ? NULL : d->entries[node].cold;
 }
 
-uint64_t sim_non_member_id(const struct sim_directory *d)
+uint64_t sim_non_member_id(const struct sim_directory *directory)
 {
     static const char name[] = "a stranger";
-    return sl_member_id(&d->cluster, name, strlen(name));
+    return sl_member_id(&directory->cluster, name, strlen(name));
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* All possible members of the cluster: names, addresses and the cold records that all views share.
-   Nodes are numbers from 0; n1 is node 0. */
+/*
+ * Directory of all simulated nodes: their names, addresses, and the identity (cold) records that
+ * all views share. Node indexes start at 0, so n1 is node 0.
+ */
 #include "bench/sim/language/scenario.h"
 #include "lib/base/hash.h"
 #include "lib/store/view/cold.h"
@@ -12,7 +14,7 @@ struct sim_entry {
     uint64_t id;
     struct sl_cold *cold;
     uint32_t zone;
-    uint32_t namesake; /* the other node with this name, or SIM_NODE_NONE */
+    uint32_t same_name_node; /* the other node with this name, or SIM_NODE_NONE */
 };
 
 /* A hash table entry. It stores the ID next to the node index, so a lookup reads no other table. */
@@ -23,10 +25,10 @@ struct sim_index_cell {
 
 struct sim_directory {
     struct sl_cluster cluster;
-    struct sim_entry *entries;    /* by node */
+    struct sim_entry *entries;    /* indexed by node */
     struct sim_index_cell *index; /* open-addressing hash table, keyed by member ID */
     uint32_t index_mask;
-    uint32_t *by_id; /* nodes in the order of their ids */
+    uint32_t *by_id; /* node indexes, sorted by member ID */
     uint32_t count;
     void *colds;
 };
@@ -46,7 +48,7 @@ const struct sl_cold *sim_directory_find_cold_record(void *directory, uint64_t i
 /* Return the address that a node has after `moves` address changes. */
 struct sl_endpoint sim_make_endpoint(uint32_t node, uint8_t moves);
 /* Return the node's address in the second network plane (plane b). */
-struct sl_endpoint sim_make_second_endpoint(uint32_t node, uint8_t moves);
+struct sl_endpoint sim_make_plane_b_endpoint(uint32_t node, uint8_t moves);
 /* Decode an address into a node index and a move count. Return SIM_NODE_NONE if it is invalid. */
 uint32_t sim_decode_endpoint(const struct sl_endpoint *endpoint, uint8_t *moves);
 

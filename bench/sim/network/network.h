@@ -49,16 +49,16 @@ void sim_segments_split(struct sim_segments *segments, const uint8_t *set);
 /* Merge segments of the same zone that have identical paths. */
 void sim_segments_merge(struct sim_segments *segments);
 
-static inline struct sim_path *sim_segment_path(const struct sim_segments *p, uint32_t from,
+static inline struct sim_path *sim_segment_path(const struct sim_segments *segments, uint32_t from,
                                                 uint32_t to)
 {
-    return &p->paths[from * p->capacity + to];
+    return &segments->paths[from * segments->capacity + to];
 }
 
-static inline struct sim_path *sim_path_between_nodes(const struct sim_segments *p,
+static inline struct sim_path *sim_path_between_nodes(const struct sim_segments *segments,
                                                       uint32_t from_node, uint32_t to_node)
 {
-    return sim_segment_path(p, p->of_node[from_node], p->of_node[to_node]);
+    return sim_segment_path(segments, segments->of_node[from_node], segments->of_node[to_node]);
 }
 
 struct sim_network {

@@ -51,7 +51,7 @@ uint32_t sim_node_name(const struct sim_node *node, char *name)
 
 struct sim_node *sim_node_with_same_name(const struct sim_node *node)
 {
-    uint32_t other = node->world->directory.entries[node->number].namesake;
+    uint32_t other = node->world->directory.entries[node->number].same_name_node;
     return other == SIM_NODE_NONE ? NULL : &node->world->nodes[other];
 }
 
@@ -63,9 +63,9 @@ bool sim_node_has_name_conflict(const struct sim_node *node)
 
 void sim_node_fill_identity(const struct sim_node *node, struct sl_config *config)
 {
-    const struct sim_world *w = node->world;
+    const struct sim_world *world = node->world;
     sim_node_name(node, config->name);
-    strcpy(config->zone, w->scenario->zones[w->directory.entries[node->number].zone].name);
+    strcpy(config->zone, world->scenario->zones[world->directory.entries[node->number].zone].name);
     config->v4 = sim_node_endpoint(node);
     if (node->is_misadvertised) {
         /*
@@ -75,21 +75,21 @@ void sim_node_fill_identity(const struct sim_node *node, struct sl_config *confi
         config->bound_v4 = config->v4;
         config->v4.port++;
     }
-    if (sim_pick_has_node(&w->scenario->planes, node->number))
-        config->second = sim_make_second_endpoint(node->number, node->moves);
-    if (w->signer.credentials != NULL)
-        config->credentials = &w->signer.credentials[node->number];
+    if (sim_selector_has_node(&world->scenario->planes, node->number))
+        config->second = sim_make_plane_b_endpoint(node->number, node->moves);
+    if (world->signer.credentials != NULL)
+        config->credentials = &world->signer.credentials[node->number];
 }
 
-void sim_node_move(struct sim_node *node, uint32_t zone)
+void sim_node_schedule_address_change(struct sim_node *node, uint32_t zone)
 {
     uint32_t now = node->world->directory.entries[node->number].zone;
     node->moves_next = true;
     node->next_zone = zone != SIM_SAME_ZONE ? zone : now;
 }
 
-/* The move count is one byte of the address, so it wraps after 256 moves. */
-void sim_node_apply_move(struct sim_node *node)
+/* The number of address changes is one byte of the IP address, so it wraps after 256 changes. */
+void sim_node_apply_address_change(struct sim_node *node)
 {
     node->is_misadvertised = node->misadvertises_next;
     node->misadvertises_next = false;
@@ -102,7 +102,7 @@ void sim_node_apply_move(struct sim_node *node)
 
 /* ---- bandwidth accounting ---- */
 
-void sim_node_extend_join_limit(struct sim_node *node, uint64_t until_ns)
+void sim_node_extend_join_bandwidth_limit(struct sim_node *node, uint64_t until_ns)
 {
     if (node->join_limit_until_ns < until_ns)
         node->join_limit_until_ns = until_ns;
@@ -110,48 +110,51 @@ void sim_node_extend_join_limit(struct sim_node *node, uint64_t until_ns)
 
 void sim_node_mark_joined(struct sim_node *node)
 {
-    const struct sl_config *c = &node->world->scenario->options.config;
+    const struct sl_config *config = &node->world->scenario->options.config;
     node->joined_ns = node->world->now_ns;
-    /* Keep the join limit until the one-second window no longer includes join traffic. */
+    /* Keep the join bandwidth limit until the one-second window no longer includes join traffic. */
     node->join_limit_until_ns = node->joined_ns + SL_SECOND_NS;
-    sim_node_extend_join_limit(node, node->started_ns + c->join_grace_ns + SL_SECOND_NS);
+    sim_node_extend_join_bandwidth_limit(node,
+                                         node->started_ns + config->join_grace_ns + SL_SECOND_NS);
 }
 
 static uint64_t current_bandwidth_limit(const struct sim_node *node)
 {
-    const struct sl_config *c = &node->world->scenario->options.config;
+    const struct sl_config *config = &node->world->scenario->options.config;
     if (node->is_seed)
-        return c->bandwidth_limit > SIM_SEED_CAP_BYTES ? c->bandwidth_limit : SIM_SEED_CAP_BYTES;
+        return config->bandwidth_limit > SIM_SEED_CAP_BYTES ? config->bandwidth_limit
+                                                            : SIM_SEED_CAP_BYTES;
     return node->world->now_ns < node->join_limit_until_ns &&
-                   c->bandwidth_limit != SL_BANDWIDTH_UNLIMITED
-               ? c->join_bandwidth_limit
-               : c->bandwidth_limit;
+                   config->bandwidth_limit != SL_BANDWIDTH_UNLIMITED
+               ? config->join_bandwidth_limit
+               : config->bandwidth_limit;
 }
 
 static void check_mean_bandwidth(struct sim_node *node, uint32_t bytes)
 {
-    struct sim_world *w = node->world;
-    const uint64_t usual = w->scenario->options.config.bandwidth_limit,
+    struct sim_world *world = node->world;
+    const uint64_t usual = world->scenario->options.config.bandwidth_limit,
                    cap = current_bandwidth_limit(node);
     const uint32_t counted = cap > usual ? (uint32_t)(bytes * usual / cap) : bytes;
-    const uint64_t sum = sim_byte_window_add(&node->mean, w->now_ns / SIM_MEAN_SECONDS, counted);
-    sim_check_mean_bytes(&w->invariants, sim_world_elapsed_ns(w), node->number,
-                         sum / SIM_MEAN_SECONDS, usual);
+    const uint64_t sum =
+        sim_byte_window_add(&node->mean, world->now_ns / SIM_MEAN_SECONDS, counted);
+    sim_check_mean_bandwidth(&world->invariants, sim_world_elapsed_ns(world), node->number,
+                             sum / SIM_MEAN_SECONDS, usual);
 }
 
 void sim_node_count_bytes(struct sim_node *node, uint32_t bytes, bool is_exempt)
 {
-    struct sim_world *w = node->world;
-    uint64_t *max = &w->metrics.values[SIM_METRIC_bytes_per_node_1s];
-    uint64_t sum = sim_byte_window_add(&node->meter, w->now_ns, bytes);
-    w->bytes += bytes;
-    w->packets++;
+    struct sim_world *world = node->world;
+    uint64_t *max = &world->metrics.values[SIM_METRIC_bytes_per_node_1s];
+    uint64_t sum = sim_byte_window_add(&node->meter, world->now_ns, bytes);
+    world->bytes += bytes;
+    world->packets++;
     if (sum > *max)
         *max = sum;
-    sum -= sim_byte_window_add(&node->refused, w->now_ns, is_exempt ? bytes : 0);
+    sum -= sim_byte_window_add(&node->refused, world->now_ns, is_exempt ? bytes : 0);
     if (node->is_adversary)
         return;
-    sim_check_peak_bandwidth(&w->invariants, sim_world_elapsed_ns(w), node->number, sum,
+    sim_check_peak_bandwidth(&world->invariants, sim_world_elapsed_ns(world), node->number, sum,
                              current_bandwidth_limit(node));
     if (!is_exempt)
         check_mean_bandwidth(node, bytes);
@@ -159,11 +162,11 @@ void sim_node_count_bytes(struct sim_node *node, uint32_t bytes, bool is_exempt)
 
 void sim_node_count_bytes_while_down(struct sim_node *node, uint32_t bytes)
 {
-    struct sim_world *w = node->world;
-    uint64_t *max = &w->metrics.values[SIM_METRIC_bytes_to_down_1s];
-    uint64_t sum = sim_byte_window_add(&node->meter, w->now_ns, bytes);
+    struct sim_world *world = node->world;
+    uint64_t *max = &world->metrics.values[SIM_METRIC_bytes_to_down_1s];
+    uint64_t sum = sim_byte_window_add(&node->meter, world->now_ns, bytes);
     if (sum > *max)
         *max = sum;
-    sim_check_bytes_to_stopped_node(&w->invariants, sim_world_elapsed_ns(w), node->number, sum,
-                                    current_bandwidth_limit(node));
+    sim_check_bytes_to_stopped_node(&world->invariants, sim_world_elapsed_ns(world), node->number,
+                                    sum, current_bandwidth_limit(node));
 }

@@ -10,10 +10,10 @@ uint64_t sim_node_now_ns(const struct sim_node *node);
 /* Convert the node's local time to simulator time, rounding up. */
 uint64_t sim_node_to_world_ns(const struct sim_node *node, uint64_t own_ns);
 
-/* Gives the node another address, and maybe another zone, from its next start on. */
-void sim_node_move(struct sim_node *node, uint32_t zone);
+/* Give the node a new address at its next start, and a new zone unless `zone` is SIM_SAME_ZONE. */
+void sim_node_schedule_address_change(struct sim_node *node, uint32_t zone);
 /* Apply pending address and zone changes before the node starts. */
-void sim_node_apply_move(struct sim_node *node);
+void sim_node_apply_address_change(struct sim_node *node);
 struct sl_endpoint sim_node_endpoint(const struct sim_node *node);
 /* Copy the name to a buffer of SL_NAME_BYTES_MAX + 1 bytes, and return its length. */
 uint32_t sim_node_name(const struct sim_node *node, char *name);
@@ -26,7 +26,7 @@ void sim_node_fill_identity(const struct sim_node *node, struct sl_config *confi
 
 void sim_node_mark_joined(struct sim_node *node);
 /* Apply the higher bandwidth limit of a joining node until `until_ns`. */
-void sim_node_extend_join_limit(struct sim_node *node, uint64_t until_ns);
+void sim_node_extend_join_bandwidth_limit(struct sim_node *node, uint64_t until_ns);
 /* Account for a sent or received frame. If `is_exempt`, it does not count toward the limit. */
 void sim_node_count_bytes(struct sim_node *node, uint32_t bytes, bool is_exempt);
 /* Account for a frame sent to a stopped node, and check the bandwidth limit. */

@@ -5,10 +5,10 @@
 #include "lib/api/macros.h"
 #include "lib/wire/frame.h"
 
-static bool is_measured_frame(const struct sim_world *w, const uint8_t *frame,
+static bool is_measured_frame(const struct sim_world *world, const uint8_t *frame,
                               uint32_t length_bytes)
 {
-    if (w->now_ns >= w->overhead.window_end_ns || length_bytes <= SL_HEADER_BYTES)
+    if (world->now_ns >= world->overhead.window_end_ns || length_bytes <= SL_HEADER_BYTES)
         return false;
     const uint8_t type = frame[SL_HEADER_TYPE_AT], first = frame[SL_HEADER_BYTES];
     if (type == SL_FRAME_GOSSIP)
@@ -17,9 +17,9 @@ static bool is_measured_frame(const struct sim_world *w, const uint8_t *frame,
     return type == SL_FRAME_STATE_REQUEST || type == SL_FRAME_STATE;
 }
 
-void sim_overhead_start_window(struct sim_world *w)
+void sim_overhead_start_window(struct sim_world *world)
 {
-    w->overhead.window_end_ns = w->now_ns + SL_SECOND_NS;
+    world->overhead.window_end_ns = world->now_ns + SL_SECOND_NS;
 }
 
 void sim_overhead_count_tx(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes)
@@ -28,16 +28,16 @@ void sim_overhead_count_tx(struct sim_node *node, const uint8_t *frame, uint32_t
         node->state_sent_bytes += length_bytes;
 }
 
-void sim_overhead_count_rx(struct sim_world *w, const uint8_t *frame, uint32_t length_bytes)
+void sim_overhead_count_rx(struct sim_world *world, const uint8_t *frame, uint32_t length_bytes)
 {
-    if (is_measured_frame(w, frame, length_bytes))
-        w->overhead.received_bytes += length_bytes;
+    if (is_measured_frame(world, frame, length_bytes))
+        world->overhead.received_bytes += length_bytes;
 }
 
-void sim_overhead_count_new_record(struct sim_world *w, uint32_t record_bytes)
+void sim_overhead_count_new_record(struct sim_world *world, uint32_t record_bytes)
 {
-    if (w->now_ns < w->overhead.window_end_ns)
-        w->overhead.new_bytes += record_bytes;
+    if (world->now_ns < world->overhead.window_end_ns)
+        world->overhead.new_bytes += record_bytes;
 }
 
 static uint64_t ratio_ppm(uint64_t value, uint64_t to)
@@ -45,16 +45,16 @@ static uint64_t ratio_ppm(uint64_t value, uint64_t to)
     return to == 0 ? 0 : (uint64_t)((unsigned __int128)value * SIM_MILLION / to);
 }
 
-void sim_overhead_set_metrics(struct sim_world *w)
+void sim_overhead_set_metrics(struct sim_world *world)
 {
     uint64_t max = 0, sum = 0, senders = 0;
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        const uint64_t bytes = w->nodes[i].state_sent_bytes;
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        const uint64_t bytes = world->nodes[i].state_sent_bytes;
         max = bytes > max ? bytes : max;
         sum += bytes;
         senders += bytes != 0;
     }
-    w->metrics.values[SIM_METRIC_state_copies] =
-        ratio_ppm(w->overhead.received_bytes, w->overhead.new_bytes);
-    w->metrics.values[SIM_METRIC_state_busiest] = ratio_ppm(max * senders, sum);
+    world->metrics.values[SIM_METRIC_state_copies] =
+        ratio_ppm(world->overhead.received_bytes, world->overhead.new_bytes);
+    world->metrics.values[SIM_METRIC_state_busiest] = ratio_ppm(max * senders, sum);
 }

@@ -22,7 +22,7 @@ void sim_overhead_count_tx(struct sim_node *node, const uint8_t *frame, uint32_t
 void sim_overhead_count_rx(struct sim_world *world, const uint8_t *frame, uint32_t length_bytes);
 /* Count a received record that was new to the node. */
 void sim_overhead_count_new_record(struct sim_world *world, uint32_t record_bytes);
-/* Sets the metrics of a finished run. */
+/* Compute the kv overhead metrics at the end of a run. */
 void sim_overhead_set_metrics(struct sim_world *world);
 
 __END_DECLS

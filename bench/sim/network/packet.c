@@ -31,7 +31,7 @@ static void grow_pool(struct sim_packet_pool *pool)
     pool->slabs[pool->slab_count++] = slab;
     for (uint32_t i = 0; i < PER_SLAB; i++) {
         struct sim_packet *packet = (void *)(slab + i * each);
-        packet->link.tick = 0;
+        packet->timer.tick = 0;
         packet->next = pool->unused;
         pool->unused = packet;
     }
@@ -78,7 +78,7 @@ struct sim_packet *sim_packet_dequeue(struct sim_packet_queue *queue)
     return packet;
 }
 
-/* ---- copies for a replay ---- */
+/* ---- queue of packets to replay ---- */
 
 #define SLAB_BYTES 262144u
 
@@ -93,62 +93,63 @@ static uint32_t replay_entry_size(uint32_t length_bytes)
     return ((uint32_t)sizeof(struct sim_replay_entry) + length_bytes + 7) & ~7u;
 }
 
-static struct sim_replay_slab *add_slab(struct sim_replay *r)
+static struct sim_replay_slab *add_slab(struct sim_replay *replay)
 {
     struct sim_replay_slab *slab = malloc(sizeof(*slab));
     if (slab == NULL)
         errx(1, "out of memory for packets to replay; use a lower replay rate");
     slab->next = NULL;
     slab->read = slab->written = 0;
-    if (r->last == NULL)
-        r->first = slab;
+    if (replay->last == NULL)
+        replay->first = slab;
     else
-        r->last->next = slab;
-    r->last = slab;
+        replay->last->next = slab;
+    replay->last = slab;
     return slab;
 }
 
-void sim_replay_add(struct sim_replay *r, const struct sim_replay_entry *head, const uint8_t *bytes)
+void sim_replay_add(struct sim_replay *replay, const struct sim_replay_entry *head,
+                    const uint8_t *bytes)
 {
     uint32_t size = replay_entry_size(head->length_bytes);
-    struct sim_replay_slab *slab = r->last;
+    struct sim_replay_slab *slab = replay->last;
     if (slab == NULL || slab->written + size > SLAB_BYTES)
-        slab = add_slab(r);
+        slab = add_slab(replay);
     struct sim_replay_entry *old = (void *)(slab->bytes + slab->written);
     *old = *head;
     memcpy(old->bytes, bytes, head->length_bytes);
     slab->written += size;
-    r->count++;
+    replay->count++;
 }
 
-const struct sim_replay_entry *sim_replay_peek_due(const struct sim_replay *r, uint64_t now_ns)
+const struct sim_replay_entry *sim_replay_peek_due(const struct sim_replay *replay, uint64_t now_ns)
 {
-    if (r->count == 0)
+    if (replay->count == 0)
         return NULL;
-    const struct sim_replay_entry *old = (const void *)(r->first->bytes + r->first->read);
+    const struct sim_replay_entry *old = (const void *)(replay->first->bytes + replay->first->read);
     return old->due_ns <= now_ns ? old : NULL;
 }
 
-void sim_replay_drop(struct sim_replay *r)
+void sim_replay_drop(struct sim_replay *replay)
 {
-    struct sim_replay_slab *slab = r->first;
+    struct sim_replay_slab *slab = replay->first;
     const struct sim_replay_entry *old = (const void *)(slab->bytes + slab->read);
     slab->read += replay_entry_size(old->length_bytes);
-    r->count--;
+    replay->count--;
     if (slab->read < slab->written)
         return;
-    r->first = slab->next;
-    if (r->first == NULL)
-        r->last = NULL;
+    replay->first = slab->next;
+    if (replay->first == NULL)
+        replay->last = NULL;
     free(slab);
 }
 
-void sim_replay_destroy(struct sim_replay *r)
+void sim_replay_destroy(struct sim_replay *replay)
 {
-    while (r->first != NULL) {
-        struct sim_replay_slab *slab = r->first;
-        r->first = slab->next;
+    while (replay->first != NULL) {
+        struct sim_replay_slab *slab = replay->first;
+        replay->first = slab->next;
         free(slab);
     }
-    memset(r, 0, sizeof(*r));
+    memset(replay, 0, sizeof(*replay));
 }

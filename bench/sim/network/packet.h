@@ -13,12 +13,12 @@ __BEGIN_DECLS
 
 struct sim_packet {
     /* Arrival timer, whose `owner` is the destination node. This must be the first field. */
-    struct sim_timer link;
+    struct sim_timer timer;
     struct sim_packet *next; /* next packet in a queue or in the free list */
     uint64_t sent_ns;        /* simulator time */
     uint32_t from;           /* the sending node */
     uint32_t length_bytes;
-    uint32_t side; /* receiving BFD side, or SIM_SIDE_NONE for gossip */
+    uint32_t side; /* receiving BFD endpoint, or SIM_SIDE_NONE for gossip */
     uint8_t plane, flow;
     bool is_metered; /* the receiver has counted its bytes */
     uint8_t bytes[]; /* payload; the packet pool determines its capacity */
@@ -62,7 +62,7 @@ struct sim_replay {
     uint64_t count;
 };
 
-/* Exits if out of memory. */
+/* Append a copy of a packet to the replay queue. Exit if out of memory. */
 void sim_replay_add(struct sim_replay *replay, const struct sim_replay_entry *head,
                     const uint8_t *bytes);
 /* Return the head of the queue if it is due, or NULL. */
@@ -93,11 +93,11 @@ static inline void sim_tap_capture_frame(struct sim_tap *tap, uint32_t from, uin
 {
     if (!tap->is_on || tap->count == SIM_TAP_FRAMES || length_bytes > SIM_TAP_BYTES)
         return;
-    struct sim_tapped *t = &tap->frames[tap->count++];
-    t->from = from;
-    t->to = to;
-    t->length_bytes = length_bytes;
-    memcpy(t->bytes, bytes, length_bytes);
+    struct sim_tapped *captured = &tap->frames[tap->count++];
+    captured->from = from;
+    captured->to = to;
+    captured->length_bytes = length_bytes;
+    memcpy(captured->bytes, bytes, length_bytes);
 }
 
 __END_DECLS

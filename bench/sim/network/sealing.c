@@ -27,16 +27,16 @@ static void fake_aead_set_key(const struct sl_aead *aead, struct sl_aead_key *ke
 }
 
 /* Scramble the payload so that code that forgets to decrypt it fails. */
-static void xor_payload(const struct sl_hash_key *key, const struct sl_aead_op *t)
+static void xor_payload(const struct sl_hash_key *key, const struct sl_aead_op *op)
 {
-    for (uint32_t i = 0; i < t->text_bytes; i++)
-        t->text[i] ^= (uint8_t)(key->k1 | 1);
+    for (uint32_t i = 0; i < op->text_bytes; i++)
+        op->text[i] ^= (uint8_t)(key->k1 | 1);
 }
 
-static void compute_tag(const struct sl_hash_key *key, const struct sl_aead_op *t, uint8_t *tag)
+static void compute_tag(const struct sl_hash_key *key, const struct sl_aead_op *op, uint8_t *tag)
 {
-    struct sl_hash_key then = {sl_hash(key, t->aad, t->aad_bytes), key->k1};
-    uint64_t hash = sl_hash(&then, t->text, t->text_bytes);
+    struct sl_hash_key then = {sl_hash(key, op->aad, op->aad_bytes), key->k1};
+    uint64_t hash = sl_hash(&then, op->text, op->text_bytes);
     memcpy(tag, &then.k0, 8);
     memcpy(tag + 8, &hash, 8);
 }
@@ -63,25 +63,26 @@ static void open_burst(const struct sl_aead *aead, struct sl_aead_op *texts, uin
     }
 }
 
-static const struct sl_aead_backend stand_in = {
+static const struct sl_aead_backend fake_aead_backend = {
     "simulated", sizeof(struct sl_hash_key), false, fake_aead_init, fake_aead_set_key, seal_burst,
     open_burst};
 
 static const struct sl_aead aeads[SL_SUITE_COUNT] = {
-    [SL_SUITE_AES_128_GCM] = {
-        .library = &stand_in, .suite = SL_SUITE_AES_128_GCM, .prepared_bytes = SL_CACHE_LINE}};
+    [SL_SUITE_AES_128_GCM] = {.library = &fake_aead_backend,
+                              .suite = SL_SUITE_AES_128_GCM,
+                              .prepared_bytes = SL_CACHE_LINE}};
 
 /* ---- nodes ---- */
 
-static struct sl_group_key make_group_key(uint32_t number)
+static struct sl_cluster_key make_group_key(uint32_t number)
 {
     uint8_t secret[SL_SECRET_BYTES] = {(uint8_t)number};
-    return sl_group_key_from_secret(SL_SUITE_AES_128_GCM, secret);
+    return sl_cluster_key_from_secret(SL_SUITE_AES_128_GCM, secret);
 }
 
 static void install_initial_key(struct sl_key_ring *ring)
 {
-    const struct sl_group_key first = make_group_key(1);
+    const struct sl_cluster_key first = make_group_key(1);
     if (ring->count == 0)
         (void)sl_key_ring_install(ring, &first);
 }
@@ -100,38 +101,39 @@ static bool fake_key_agreement(const void *own, const uint8_t key[SL_PUBLIC_KEY_
 
 static void create_seal_state(struct sim_node *node, struct sl_arena *arena)
 {
-    struct sim_sealing *s = &node->sealing;
+    struct sim_sealing *sealing = &node->sealing;
     const struct sl_credentials *credentials = node->world->signer.credentials;
     const uint32_t members = node->world->scenario->options.config.max_members;
     if (credentials != NULL) {
-        (void)sl_pairs_create(&s->pairs, arena, sl_engine_self_id(node->engine), members);
+        (void)sl_pairs_create(&sealing->pairs, arena, sl_engine_self_id(node->engine), members);
         const uint8_t *key = credentials[node->number].key;
-        s->node.pairs = &s->pairs;
-        s->pairing = (struct sl_pairing){
-            &s->pairs, sl_engine_view(node->engine), fake_key_agreement, key, key, 0, 0};
+        sealing->node.pairs = &sealing->pairs;
+        sealing->pairing = (struct sl_pairing){
+            &sealing->pairs, sl_engine_view(node->engine), fake_key_agreement, key, key, 0, 0};
     }
-    (void)sl_seal_create(&s->seal, arena, &s->node, members, 0);
+    (void)sl_seal_create(&sealing->seal, arena, &sealing->node, members, 0);
 }
 
 int sim_sealing_start(struct sim_node *node, uint64_t wall_s)
 {
-    struct sim_sealing *s = &node->sealing;
+    struct sim_sealing *sealing = &node->sealing;
     const struct sim_scenario *scenario = node->world->scenario;
     if (!scenario->is_sealed)
         return 0;
-    s->node = (struct sl_seal_node){
-        .aeads = aeads, .ring = &s->ring, .epoch = sl_key_epoch_initial(wall_s)};
-    install_initial_key(&s->ring);
+    sealing->node = (struct sl_seal_node){
+        .aeads = aeads, .ring = &sealing->ring, .epoch = sl_key_epoch_initial(wall_s)};
+    install_initial_key(&sealing->ring);
     struct sl_arena arena = sl_arena_for_sizing();
     create_seal_state(node, &arena);
     size_t bytes = arena.used_bytes;
-    s->memory = calloc(1, bytes + SL_CACHE_LINE); /* pages become resident on first write */
-    if (s->memory == NULL)
+    sealing->memory = calloc(1, bytes + SL_CACHE_LINE); /* pages become resident on first write */
+    if (sealing->memory == NULL)
         return -ENOMEM;
-    uintptr_t at = ((uintptr_t)s->memory + SL_CACHE_LINE - 1) & ~(uintptr_t)(SL_CACHE_LINE - 1);
+    uintptr_t at =
+        ((uintptr_t)sealing->memory + SL_CACHE_LINE - 1) & ~(uintptr_t)(SL_CACHE_LINE - 1);
     arena = (struct sl_arena){(uint8_t *)at, bytes, 0};
     create_seal_state(node, &arena);
-    node->lane->seal = &s->seal;
+    node->lane->seal = &sealing->seal;
     return 0;
 }
 
@@ -142,22 +144,22 @@ void sim_sealing_stop(struct sim_node *node)
 }
 
 /*
- * Maximum pair secrets to derive per engine step. A real derivation takes 70 us, and steps are a
- * few milliseconds apart.
+ * Maximum per-peer shared secrets to derive per engine step. A real derivation takes 70 us, and
+ * steps are a few milliseconds apart.
  */
-#define SECRETS_A_STEP 64
+#define SECRETS_PER_STEP 64
 
 void sim_sealing_derive_pair_keys(struct sim_node *node, bool is_idle)
 {
     uint32_t made = 0;
-    while (node->sealing.memory != NULL && made < SECRETS_A_STEP &&
+    while (node->sealing.memory != NULL && made < SECRETS_PER_STEP &&
            sl_pairing_derive_next(&node->sealing.pairing, is_idle))
         made++;
 }
 
 void sim_sealing_change_key(struct sim_node *node, enum sim_key_change change, uint32_t number)
 {
-    const struct sl_group_key key = make_group_key(number);
+    const struct sl_cluster_key key = make_group_key(number);
     struct sl_key_ring *ring = &node->sealing.ring;
     install_initial_key(ring);
     if (change == SIM_KEY_INSTALL)
@@ -178,51 +180,51 @@ void sim_sealing_rewind_counter(struct sim_node *node, uint32_t frames)
 /* ---- adversary support ---- */
 
 /*
- * Derive the frame's key into `trial_key`. If the pair secret for `peer_id` is unknown, fall back
- * to the cluster key, which the receiver will reject.
+ * Derive the frame's key into `trial_key`. If the frame calls for the secret shared with `peer_id`
+ * and that is unknown, fall back to the cluster key, which the receiver will reject.
  */
-static void prepare_key(struct sim_sealing *s, const struct sl_group_key *group,
+static void prepare_key(struct sim_sealing *sealing, const struct sl_cluster_key *group,
                         const uint8_t *frame, uint64_t peer_id)
 {
     uint8_t secret[SL_SECRET_BYTES];
     const uint64_t counter = sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX;
-    const bool is_pair = (frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0 && s->node.pairs != NULL &&
-                         peer_id != s->pairs.self_id &&
-                         sl_pairs_read_or_request_secret(&s->pairs, peer_id, secret);
+    const bool is_pair = (frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0 &&
+                         sealing->node.pairs != NULL && peer_id != sealing->pairs.self_id &&
+                         sl_pairs_read_or_request_secret(&sealing->pairs, peer_id, secret);
     sl_envelope_prepare_key(aeads, group, is_pair ? secret : NULL, frame,
-                            sl_key_number_from_counter(counter), s->seal.trial_key);
+                            sl_key_number_from_counter(counter), sealing->seal.trial_key);
 }
 
-void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *e, uint8_t *frame,
-                       uint32_t length_bytes, uint64_t to_id)
+void sim_sealing_seal_forged_frame(struct sim_node *node, const struct sim_envelope *envelope,
+                                   uint8_t *frame, uint32_t length_bytes, uint64_t to_id)
 {
-    struct sim_sealing *s = &node->sealing;
+    struct sim_sealing *sealing = &node->sealing;
     struct sl_aead_op text;
-    if (s->memory == NULL) {
-        sl_header_set_counter(frame, e->lane, e->counter);
+    if (sealing->memory == NULL) {
+        sl_header_set_counter(frame, envelope->lane, envelope->counter);
         return;
     }
-    const struct sl_group_key *group = &s->ring.keys[0];
-    sl_envelope_write_header(frame, group, e->boot_salt, e->lane, e->counter);
-    prepare_key(s, group, frame, to_id);
-    sl_envelope_init_op(&text, s->seal.trial_key, frame, length_bytes);
+    const struct sl_cluster_key *group = &sealing->ring.keys[0];
+    sl_envelope_write_header(frame, group, envelope->boot_salt, envelope->lane, envelope->counter);
+    prepare_key(sealing, group, frame, to_id);
+    sl_envelope_init_op(&text, sealing->seal.trial_key, frame, length_bytes);
     seal_burst(NULL, &text, 1);
 }
 
 bool sim_sealing_decrypt(struct sim_node *node, uint8_t *frame, uint32_t length_bytes)
 {
-    struct sim_sealing *s = &node->sealing;
+    struct sim_sealing *sealing = &node->sealing;
     struct sl_header header;
     struct sl_aead_op text;
-    if (s->memory == NULL)
+    if (sealing->memory == NULL)
         return true;
     if (sl_header_read(frame, length_bytes, &header) != SL_WIRE_OK)
         return false;
-    const struct sl_group_key *group = sl_key_ring_find(&s->ring, header.key_id);
+    const struct sl_cluster_key *group = sl_key_ring_find(&sealing->ring, header.key_id);
     if (group == NULL)
         return false;
-    prepare_key(s, group, frame, header.sender_id);
-    sl_envelope_init_op(&text, s->seal.trial_key, frame, length_bytes);
+    prepare_key(sealing, group, frame, header.sender_id);
+    sl_envelope_init_op(&text, sealing->seal.trial_key, frame, length_bytes);
     open_burst(NULL, &text, 1);
     return text.is_authentic;
 }

@@ -11,122 +11,127 @@
 #include "lib/base/bytes.h"
 
 /* Copy the frame into a packet that arrives at node `to` after delay_ns. */
-static struct sim_packet *schedule_arrival(struct sim_world *w, uint32_t from, uint32_t to,
+static struct sim_packet *schedule_arrival(struct sim_world *world, uint32_t from, uint32_t to,
                                            const uint8_t *bytes, uint32_t length_bytes,
                                            uint64_t delay_ns)
 {
-    struct sim_packet *packet = sim_packet_alloc(&w->pool);
+    struct sim_packet *packet = sim_packet_alloc(&world->pool);
     packet->from = from;
-    packet->sent_ns = w->now_ns;
+    packet->sent_ns = world->now_ns;
     packet->length_bytes = length_bytes;
     packet->side = SIM_SIDE_NONE;
     packet->plane = 0;
-    packet->flow = (uint8_t)w->flow;
-    packet->link = (struct sim_timer){.kind = SIM_TIMER_PACKET, .owner = to};
+    packet->flow = (uint8_t)world->flow;
+    packet->timer = (struct sim_timer){.kind = SIM_TIMER_PACKET, .owner = to};
     memcpy(packet->bytes, bytes, length_bytes);
-    sim_wheel_set(&w->wheel, &packet->link, sim_tick_at(w->now_ns + delay_ns));
+    sim_wheel_arm_timer(&world->wheel, &packet->timer, sim_ns_to_tick(world->now_ns + delay_ns));
     return packet;
 }
 
 /* Delay of frames from outside the cluster. */
-#define SIM_STRANGE_NS 1000000u
+#define SIM_OUTSIDER_DELAY_NS 1000000u
 
-uint32_t sim_find_node_by_address(const struct sim_world *w, const struct sl_endpoint *endpoint)
+uint32_t sim_find_node_by_address(const struct sim_world *world, const struct sl_endpoint *endpoint)
 {
     uint8_t moves;
     uint32_t node = sim_decode_endpoint(endpoint, &moves);
-    return node < w->scenario->node_count && w->nodes[node].moves == moves ? node : SIM_NODE_NONE;
+    return node < world->scenario->node_count && world->nodes[node].moves == moves ? node
+                                                                                   : SIM_NODE_NONE;
 }
 
-struct sl_endpoint sim_world_node_endpoint(const struct sim_world *w, uint32_t node)
+struct sl_endpoint sim_world_node_endpoint(const struct sim_world *world, uint32_t node)
 {
-    return sim_make_endpoint(node, node < w->scenario->node_count ? w->nodes[node].moves : 0);
+    return sim_make_endpoint(node,
+                             node < world->scenario->node_count ? world->nodes[node].moves : 0);
 }
 
-static bool is_clogged(const struct sim_world *w, uint32_t node)
+static bool has_link_outage(const struct sim_world *world, uint32_t node)
 {
-    const struct sim_node *n = &w->nodes[node];
-    return w->now_ns >= n->clog_from_ns && w->now_ns < n->clog_until_ns;
+    const struct sim_node *n = &world->nodes[node];
+    return world->now_ns >= n->clog_from_ns && world->now_ns < n->clog_until_ns;
 }
 
-/* BFD uses a separate pseudo-plane, so single-plane faults do not affect it. */
-#define PLANE_OF_SESSIONS SL_PLANES
+/*
+ * BFD packets use a network plane number of their own, so that blocking plane a or b spares them.
+ */
+#define BFD_PLANE SL_PLANES
 
-static bool is_unplugged(const struct sim_world *w, uint32_t from, uint32_t to, uint32_t plane)
+static bool is_unplugged(const struct sim_world *world, uint32_t from, uint32_t to, uint32_t plane)
 {
-    return ((w->nodes[from].unplugged | w->nodes[to].unplugged) >> plane & 1) != 0;
+    return ((world->nodes[from].unplugged | world->nodes[to].unplugged) >> plane & 1) != 0;
 }
 
-static struct sim_delivery plan_delivery(struct sim_world *w, uint32_t from, uint32_t to,
+static struct sim_delivery plan_delivery(struct sim_world *world, uint32_t from, uint32_t to,
                                          uint32_t plane, uint32_t length_bytes)
 {
     struct sim_delivery delivery = {.copies = 0};
     struct sim_packet_info info = {
-        .now_ns = w->now_ns, .from = from, .to = to, .plane = plane, .flow = w->flow};
-    sim_metric_add(w, SIM_METRIC_frames_sent, 1);
+        .now_ns = world->now_ns, .from = from, .to = to, .plane = plane, .flow = world->flow};
+    sim_metric_add(world, SIM_METRIC_frames_sent, 1);
     info.length_bytes = length_bytes;
-    if (to < w->scenario->node_count && !is_clogged(w, from) && !is_clogged(w, to) &&
-        !is_unplugged(w, from, to, plane))
-        delivery = sim_network_plan_delivery(&w->network, &info);
+    if (to < world->scenario->node_count && !has_link_outage(world, from) &&
+        !has_link_outage(world, to) && !is_unplugged(world, from, to, plane))
+        delivery = sim_network_plan_delivery(&world->network, &info);
     if (delivery.copies == 0)
-        sim_metric_add(w, SIM_METRIC_frames_lost, 1);
+        sim_metric_add(world, SIM_METRIC_frames_lost, 1);
     return delivery;
 }
 
-void sim_world_send(struct sim_world *w, uint32_t from, const struct sl_endpoint *endpoint,
+void sim_world_send(struct sim_world *world, uint32_t from, const struct sl_endpoint *endpoint,
                     const uint8_t *bytes, uint32_t length_bytes)
 {
-    sim_node_count_bytes(&w->nodes[from], length_bytes, false);
-    sim_overhead_count_tx(&w->nodes[from], bytes, length_bytes);
-    sim_tap_capture_frame(&w->adversaries.tap, from, sim_find_node_by_address(w, endpoint), bytes,
-                          length_bytes);
-    sim_world_send_unmetered(w, from, endpoint, bytes, length_bytes);
+    sim_node_count_bytes(&world->nodes[from], length_bytes, false);
+    sim_overhead_count_tx(&world->nodes[from], bytes, length_bytes);
+    sim_tap_capture_frame(&world->adversaries.tap, from, sim_find_node_by_address(world, endpoint),
+                          bytes, length_bytes);
+    sim_world_send_unmetered(world, from, endpoint, bytes, length_bytes);
 }
 
-void sim_world_send_unmetered(struct sim_world *w, uint32_t from,
+void sim_world_send_unmetered(struct sim_world *world, uint32_t from,
                               const struct sl_endpoint *endpoint, const uint8_t *bytes,
                               uint32_t length_bytes)
 {
-    uint32_t to = sim_find_node_by_address(w, endpoint);
-    struct sim_delivery delivery = plan_delivery(w, from, to, endpoint->plane, length_bytes);
+    uint32_t to = sim_find_node_by_address(world, endpoint);
+    struct sim_delivery delivery = plan_delivery(world, from, to, endpoint->plane, length_bytes);
     for (uint32_t i = 0; i < delivery.copies; i++)
-        schedule_arrival(w, from, to, bytes, length_bytes, delivery.delay_ns[i])->plane =
+        schedule_arrival(world, from, to, bytes, length_bytes, delivery.delay_ns[i])->plane =
             (uint8_t)endpoint->plane;
     if (!delivery.is_replayed)
         return;
-    struct sim_replay_entry old = {w->now_ns + delivery.replay_delay_ns, from, to, length_bytes,
+    struct sim_replay_entry old = {world->now_ns + delivery.replay_delay_ns, from, to, length_bytes,
                                    endpoint->plane};
-    sim_replay_add(&w->replay, &old, bytes);
+    sim_replay_add(&world->replay, &old, bytes);
 }
 
 /* BFD packets are not replayed, because unauthenticated sessions have no replay protection. */
-struct sim_delivery sim_world_send_bfd(struct sim_world *w, uint32_t from, uint32_t side,
+struct sim_delivery sim_world_send_bfd(struct sim_world *world, uint32_t from, uint32_t side,
                                        const uint8_t *bytes, uint32_t length_bytes)
 {
-    uint32_t to = w->sessions.sides[side].node;
-    w->flow = 0;
-    struct sim_delivery delivery = plan_delivery(w, from, to, PLANE_OF_SESSIONS, length_bytes);
+    uint32_t to = world->sessions.sides[side].node;
+    world->flow = 0;
+    struct sim_delivery delivery = plan_delivery(world, from, to, BFD_PLANE, length_bytes);
     for (uint32_t i = 0; i < delivery.copies; i++)
-        schedule_arrival(w, from, to, bytes, length_bytes, delivery.delay_ns[i])->side = side;
+        schedule_arrival(world, from, to, bytes, length_bytes, delivery.delay_ns[i])->side = side;
     return delivery;
 }
 
-void sim_world_send_from_outside(struct sim_world *w, uint32_t to, const uint8_t *bytes,
+void sim_world_send_from_outside(struct sim_world *world, uint32_t to, const uint8_t *bytes,
                                  uint32_t length_bytes)
 {
-    schedule_arrival(w, w->scenario->node_count, to, bytes, length_bytes, SIM_STRANGE_NS);
+    schedule_arrival(world, world->scenario->node_count, to, bytes, length_bytes,
+                     SIM_OUTSIDER_DELAY_NS);
 }
 
-void sim_world_replay(struct sim_world *w)
+void sim_world_replay_due_packets(struct sim_world *world)
 {
     const struct sim_replay_entry *old;
-    while ((old = sim_replay_peek_due(&w->replay, w->now_ns)) != NULL) {
-        sim_metric_add(w, SIM_METRIC_replayed, 1);
-        w->replayed_ns = w->now_ns;
-        sim_metric_add(w, SIM_METRIC_resurrection_chances, 1);
-        schedule_arrival(w, old->from, old->to, old->bytes, old->length_bytes, 0)->plane =
+    while ((old = sim_replay_peek_due(&world->replay, world->now_ns)) != NULL) {
+        sim_metric_add(world, SIM_METRIC_replayed, 1);
+        world->replayed_ns = world->now_ns;
+        sim_metric_add(world, SIM_METRIC_resurrection_chances, 1);
+        schedule_arrival(world, old->from, old->to, old->bytes, old->length_bytes, 0)->plane =
             (uint8_t)old->plane;
-        sim_replay_drop(&w->replay);
+        sim_replay_drop(&world->replay);
     }
 }
 
@@ -146,8 +151,9 @@ struct pcap_packet {
     uint32_t s, ns, kept_bytes, bytes;
 };
 
-static void write_packet(struct sim_capture *c, uint64_t at_ns, const struct sl_endpoint *from,
-                         const struct sl_endpoint *to, const uint8_t *bytes, uint32_t length_bytes)
+static void write_packet(struct sim_capture *capture, uint64_t at_ns,
+                         const struct sl_endpoint *from, const struct sl_endpoint *to,
+                         const uint8_t *bytes, uint32_t length_bytes)
 {
     const uint32_t all = HEADERS_BYTES + length_bytes;
     struct pcap_packet packet = {(uint32_t)(at_ns / SL_SECOND_NS), (uint32_t)(at_ns % SL_SECOND_NS),
@@ -159,32 +165,33 @@ static void write_packet(struct sim_capture *c, uint64_t at_ns, const struct sl_
     sl_be16_store(headers + 20, from->port);
     sl_be16_store(headers + 22, to->port);
     sl_be16_store(headers + 24, (uint16_t)(length_bytes + 8));
-    fwrite(&packet, sizeof(packet), 1, c->file);
-    fwrite(headers, sizeof(headers), 1, c->file);
-    fwrite(bytes, length_bytes, 1, c->file);
+    fwrite(&packet, sizeof(packet), 1, capture->file);
+    fwrite(headers, sizeof(headers), 1, capture->file);
+    fwrite(bytes, length_bytes, 1, capture->file);
 }
 
-void sim_capture_open(struct sim_capture *c, const char *path, struct sim_world *w, uint32_t node)
+void sim_capture_open(struct sim_capture *capture, const char *path, struct sim_world *world,
+                      uint32_t node)
 {
     struct pcap_header header = {PCAP_MAGIC_NS, 2, 4, 0, 0, UINT16_MAX, PCAP_RAW_IP};
-    *c = (struct sim_capture){fopen(path, "we"), node};
-    if (c->file == NULL)
+    *capture = (struct sim_capture){fopen(path, "we"), node};
+    if (capture->file == NULL)
         err(2, "--capture %s", path);
-    fwrite(&header, sizeof(header), 1, c->file);
-    w->capture = c;
+    fwrite(&header, sizeof(header), 1, capture->file);
+    world->capture = capture;
 }
 
-void sim_capture_close(struct sim_capture *c, const char *path)
+void sim_capture_close(struct sim_capture *capture, const char *path)
 {
-    bool failed = ferror(c->file) != 0;
-    if (fclose(c->file) != 0 || failed)
+    bool failed = ferror(capture->file) != 0;
+    if (fclose(capture->file) != 0 || failed)
         errx(1, "--capture %s: the file is incomplete", path);
 }
 
-void sim_capture_frame(struct sim_capture *c, const struct sim_world *w, uint32_t to,
+void sim_capture_frame(struct sim_capture *capture, const struct sim_world *world, uint32_t to,
                        const struct sl_endpoint *from, const uint8_t *bytes, uint32_t length_bytes)
 {
-    const struct sl_endpoint self = sim_world_node_endpoint(w, to);
-    if (to == c->node && w->nodes[to].start_count == 1)
-        write_packet(c, sim_world_elapsed_ns(w), from, &self, bytes, length_bytes);
+    const struct sl_endpoint self = sim_world_node_endpoint(world, to);
+    if (to == capture->node && world->nodes[to].start_count == 1)
+        write_packet(capture, sim_world_elapsed_ns(world), from, &self, bytes, length_bytes);
 }

@@ -25,14 +25,16 @@ void sim_world_send(struct sim_world *world, uint32_t from, const struct sl_endp
 /* Send a frame without charging it to the sender. Used for forged frames and lease traffic. */
 void sim_world_send_unmetered(struct sim_world *world, uint32_t from, const struct sl_endpoint *to,
                               const uint8_t *bytes, uint32_t length_bytes);
-/* Send a BFD packet to the given session side. Address changes do not affect BFD. */
+/*
+ * Send a BFD packet to the session endpoint with index `side`. Address changes do not affect BFD.
+ */
 struct sim_delivery sim_world_send_bfd(struct sim_world *world, uint32_t from, uint32_t side,
                                        const uint8_t *bytes, uint32_t length_bytes);
 /* Send a frame from an address outside the cluster. Network faults do not apply. */
 void sim_world_send_from_outside(struct sim_world *world, uint32_t to, const uint8_t *bytes,
                                  uint32_t length_bytes);
 /* Deliver the replayed packets that are due. */
-void sim_world_replay(struct sim_world *world);
+void sim_world_replay_due_packets(struct sim_world *world);
 
 /* ---- capture to a pcap file ---- */
 
@@ -41,7 +43,7 @@ struct sim_capture {
     uint32_t node;
 };
 
-/* Exits if the file cannot be written. */
+/* Start capturing the frames that `node` receives. Exit if the file cannot be created. */
 void sim_capture_open(struct sim_capture *capture, const char *path, struct sim_world *world,
                       uint32_t node);
 void sim_capture_close(struct sim_capture *capture, const char *path);

@@ -33,8 +33,8 @@ void sim_sign(const struct sl_credentials *credentials, const uint8_t *message, 
 const struct sl_input *sim_signer_verify_pending(struct sim_node *node);
 
 /* Sign a record in place with the key of node `signer`. */
-void sim_signer_sign(const struct sim_world *world, uint32_t signer, uint8_t *record,
-                     uint32_t length_bytes);
+void sim_signer_sign_record(const struct sim_world *world, uint32_t signer, uint8_t *record,
+                            uint32_t length_bytes);
 
 /*
  * If signing is on, sign the node's record about itself for state word `word`, and attach the
@@ -47,17 +47,17 @@ void sim_signer_sign_claim(const struct sim_world *world, uint32_t node, uint64_
  * Forge an ALIVE or LEFT record for the victim, and return its length. It is either unsigned, or
  * signed by the adversary and carries the public key of one of the two nodes.
  */
-uint32_t sim_signer_forge(struct sim_world *world, uint32_t adversary, uint32_t victim,
-                          uint64_t word, uint8_t *out, uint32_t capacity_bytes);
+uint32_t sim_signer_forge_claim(struct sim_world *world, uint32_t adversary, uint32_t victim,
+                                uint64_t word, uint8_t *out, uint32_t capacity_bytes);
 
 /* Writes an accusation that names `accuser_id`, signed by `signer`. It is unsigned if members do
  * not sign or `signer` is SIM_NODE_NONE. */
-uint32_t sim_signer_accuse(const struct sim_world *world, uint32_t signer, uint64_t id,
-                           uint64_t word, uint64_t accuser_id, uint8_t *out,
-                           uint32_t capacity_bytes);
+uint32_t sim_signer_write_accusation(const struct sim_world *world, uint32_t signer, uint64_t id,
+                                     uint64_t word, uint64_t accuser_id, uint8_t *out,
+                                     uint32_t capacity_bytes);
 
 /* Write a self-signed ALIVE for a member that never ran, reusing the adversary's certificate. */
-uint32_t sim_signer_invent_member(struct sim_world *w, uint32_t adversary, uint32_t invented,
+uint32_t sim_signer_invent_member(struct sim_world *world, uint32_t adversary, uint32_t invented,
                                   uint8_t *out, uint32_t capacity_bytes);
 
 __END_DECLS

@@ -17,11 +17,12 @@
 #define MEMBER_BYTES 32u
 #define KEY_BYTES    32u
 
-uint64_t sim_footprint_bytes(const struct sim_scenario *s)
+uint64_t sim_footprint_bytes(const struct sim_scenario *scenario)
 {
-    const uint64_t nodes = s->node_count;
-    const uint64_t keys = MIN(sim_scenario_count_keys(s), s->options.config.kv_max_keys);
-    const bool shares_views = s->is_formed && !s->changes_identities;
+    const uint64_t nodes = scenario->node_count;
+    const uint64_t keys =
+        MIN(sim_scenario_count_keys(scenario), scenario->options.config.kv_max_keys);
+    const bool shares_views = scenario->is_formed && !scenario->changes_identities;
     const uint64_t view_bytes = shares_views ? 0 : nodes * MEMBER_BYTES;
     const uint64_t state_bytes = keys * KEY_BYTES + MIN(keys, nodes) * sizeof(struct sl_originator);
     return nodes * (ENGINE_BYTES + view_bytes + state_bytes);
@@ -47,12 +48,12 @@ static uint64_t memory_limit_bytes(void)
     return MIN(physical, MIN(v1, v2));
 }
 
-void sim_require_enough_memory(const struct sim_scenario *s)
+void sim_require_enough_memory(const struct sim_scenario *scenario)
 {
-    const uint64_t needed = sim_footprint_bytes(s), limit = memory_limit_bytes();
+    const uint64_t needed = sim_footprint_bytes(scenario), limit = memory_limit_bytes();
     if (needed > limit)
         errx(2,
              "%s: not enough memory: %u nodes need an estimated %" PRIu64
              " MB, but the limit is %" PRIu64 " MB; use fewer nodes or lower kv_max_keys",
-             s->path, s->node_count, needed >> 20, limit >> 20);
+             scenario->path, scenario->node_count, needed >> 20, limit >> 20);
 }

@@ -31,35 +31,36 @@ static void *map_private(void *at, size_t bytes, int file)
     return memory;
 }
 
-bool sim_memory_create(struct sim_memory *m, uint32_t count, size_t own_bytes, size_t array_bytes)
+bool sim_memory_create(struct sim_memory *memory, uint32_t count, size_t own_bytes,
+                       size_t array_bytes)
 {
-    *m = (struct sim_memory){
+    *memory = (struct sim_memory){
         .own_bytes = round_up_to_page(own_bytes),
         .array_bytes = round_up_to_page(array_bytes),
         .count = count,
         .image = -1,
     };
-    m->own = map_private(NULL, count * m->own_bytes, -1);
-    m->arrays = map_private(NULL, count * m->array_bytes, -1);
-    if (m->own == NULL || m->arrays == NULL)
+    memory->own = map_private(NULL, count * memory->own_bytes, -1);
+    memory->arrays = map_private(NULL, count * memory->array_bytes, -1);
+    if (memory->own == NULL || memory->arrays == NULL)
         return false;
-    if (m->own_bytes <= DENSE_BYTES_MAX)
-        madvise(m->own, count * m->own_bytes, MADV_HUGEPAGE);
+    if (memory->own_bytes <= DENSE_BYTES_MAX)
+        madvise(memory->own, count * memory->own_bytes, MADV_HUGEPAGE);
     return true;
 }
 
-void sim_memory_destroy(struct sim_memory *m)
+void sim_memory_destroy(struct sim_memory *memory)
 {
-    if (m->own != NULL)
-        munmap(m->own, m->count * m->own_bytes);
-    if (m->arrays != NULL)
-        munmap(m->arrays, m->count * m->array_bytes);
-    if (m->count != 0 && m->image >= 0)
-        close(m->image);
-    memset(m, 0, sizeof(*m));
+    if (memory->own != NULL)
+        munmap(memory->own, memory->count * memory->own_bytes);
+    if (memory->arrays != NULL)
+        munmap(memory->arrays, memory->count * memory->array_bytes);
+    if (memory->count != 0 && memory->image >= 0)
+        close(memory->image);
+    memset(memory, 0, sizeof(*memory));
 }
 
-/* Returns the size without the empty pages at the end, which need no image. */
+/* Return the size of the arrays without their trailing all-zero pages. */
 static size_t bytes_in_use(const uint8_t *arrays, size_t bytes)
 {
     static const uint8_t zeroes[PAGE_BYTES];
@@ -68,28 +69,30 @@ static size_t bytes_in_use(const uint8_t *arrays, size_t bytes)
     return bytes;
 }
 
-bool sim_memory_save_image(struct sim_memory *m, uint32_t node)
+bool sim_memory_save_image(struct sim_memory *memory, uint32_t node)
 {
-    const uint8_t *arrays = sim_memory_array_region(m, node);
-    m->image_bytes = bytes_in_use(arrays, m->array_bytes);
-    m->image = memfd_create("arrays", MFD_CLOEXEC);
-    if (m->image < 0 || ftruncate(m->image, (off_t)m->image_bytes) != 0)
+    const uint8_t *arrays = sim_memory_array_region(memory, node);
+    memory->image_bytes = bytes_in_use(arrays, memory->array_bytes);
+    memory->image = memfd_create("arrays", MFD_CLOEXEC);
+    if (memory->image < 0 || ftruncate(memory->image, (off_t)memory->image_bytes) != 0)
         return false;
-    void *image = mmap(NULL, m->image_bytes, PROT_READ | PROT_WRITE, MAP_SHARED, m->image, 0);
+    void *image =
+        mmap(NULL, memory->image_bytes, PROT_READ | PROT_WRITE, MAP_SHARED, memory->image, 0);
     if (image == MAP_FAILED)
         return false;
-    memcpy(image, arrays, m->image_bytes);
-    munmap(image, m->image_bytes);
+    memcpy(image, arrays, memory->image_bytes);
+    munmap(image, memory->image_bytes);
     return true;
 }
 
-bool sim_memory_map_image(struct sim_memory *m, uint32_t node)
+bool sim_memory_map_image(struct sim_memory *memory, uint32_t node)
 {
-    return map_private(sim_memory_array_region(m, node), m->image_bytes, m->image) != NULL;
+    return map_private(sim_memory_array_region(memory, node), memory->image_bytes, memory->image) !=
+           NULL;
 }
 
-bool sim_memory_clear(struct sim_memory *m, uint32_t node)
+bool sim_memory_clear(struct sim_memory *memory, uint32_t node)
 {
-    return map_private(sim_memory_private_region(m, node), m->own_bytes, -1) != NULL &&
-           map_private(sim_memory_array_region(m, node), m->array_bytes, -1) != NULL;
+    return map_private(sim_memory_private_region(memory, node), memory->own_bytes, -1) != NULL &&
+           map_private(sim_memory_array_region(memory, node), memory->array_bytes, -1) != NULL;
 }

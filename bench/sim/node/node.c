@@ -25,16 +25,17 @@
 
 static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
 {
-    struct sim_world *w = ((struct sim_node *)context)->world;
-    *buffer = (struct sl_buffer){w->tx_buffer, w->scenario->options.config.frame_bytes, NULL, 0};
+    struct sim_world *world = ((struct sim_node *)context)->world;
+    *buffer =
+        (struct sl_buffer){world->tx_buffer, world->scenario->options.config.frame_bytes, NULL, 0};
     return true;
 }
 
 /*
  * Return how many bytes of a frame to attribute to aggregation: those of its samples, or the whole
- * frame if it carries only a summary and samples.
+ * frame if it carries only a store summary and samples.
  */
-static uint32_t sample_bytes(const uint8_t *frame, uint32_t length_bytes)
+static uint32_t count_sample_bytes(const uint8_t *frame, uint32_t length_bytes)
 {
     const uint8_t *at = frame + SL_HEADER_BYTES, *end = frame + length_bytes;
     struct sl_summary summary;
@@ -44,7 +45,10 @@ static uint32_t sample_bytes(const uint8_t *frame, uint32_t length_bytes)
     return at + SL_SUMMARY_BYTES + samples == end && samples != 0 ? length_bytes : samples;
 }
 
-/* Send a copy from an ECMP port. It is charged to the engine's budget after the step. */
+/*
+ * Send a copy of a probe from an alternate UDP source port, to try another ECMP path. The copy is
+ * charged to the engine's bandwidth budget after the engine step.
+ */
 static void send_ecmp_copy(struct sim_node *node, const struct sl_buffer *buffer,
                            uint32_t length_bytes, const struct sl_endpoint *to, uint64_t to_id)
 {
@@ -52,7 +56,7 @@ static void send_ecmp_copy(struct sim_node *node, const struct sl_buffer *buffer
     memcpy(copy, buffer->bytes, length_bytes);
     sl_lane_seal_frame(node->lane, copy, length_bytes, to_id);
     node->world->flow = (buffer->flow - 1) % SL_ECMP_PORTS + 1;
-    node->spare_bytes += length_bytes;
+    node->ecmp_bytes += length_bytes;
     sim_world_send(node->world, node->number, to, copy, length_bytes);
 }
 
@@ -64,7 +68,8 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
     if (traffic == SL_CLASS_BULK && buffer->bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC_REQUEST)
         sim_repairs_record_request(node, sim_find_node_by_address(node->world, to));
     if (traffic == SL_CLASS_STATE)
-        node->world->sample_bytes += (uint64_t)to_count * sample_bytes(buffer->bytes, length_bytes);
+        node->world->sample_bytes +=
+            (uint64_t)to_count * count_sample_bytes(buffer->bytes, length_bytes);
     const bool is_lease = sim_leases_count_frame(node, buffer->bytes, length_bytes, false);
     if (node->world->scenario->has_ecmp_ports &&
         sl_ecmp_should_copy(sl_engine_view(node->engine), buffer, length_bytes, to, to_id))
@@ -105,7 +110,7 @@ static void host_sign(void *context, const uint8_t *message, size_t bytes,
     sim_sign(&node->world->signer.credentials[node->number], message, bytes, signature);
 }
 
-static struct sl_host node_host(struct sim_node *node)
+static struct sl_host make_host_callbacks(struct sim_node *node)
 {
     return (struct sl_host){node,        host_alloc_frame, host_send, host_event,
                             host_retire, host_verify,      host_sign};
@@ -122,26 +127,26 @@ static struct sl_host node_host(struct sim_node *node)
 /* Record the node's new state word and update the ground-truth view hash. */
 static void record_state_word(struct sim_node *node, uint64_t word)
 {
-    struct sim_world *w = node->world;
-    uint64_t id = w->directory.entries[node->number].id;
-    w->true_hash -= node->item_hash;
+    struct sim_world *world = node->world;
+    uint64_t id = world->directory.entries[node->number].id;
+    world->true_hash -= node->item_hash;
     node->item_hash = 0;
     if (sl_word_is_live(word))
         node->item_hash =
             sl_store_item_hash(sl_view_get_store(sl_engine_view(node->engine)), id, word);
-    w->true_hash += node->item_hash;
+    world->true_hash += node->item_hash;
     node->word = word;
-    sim_generation_start(&w->history, node->number, sl_word_generation(word), w->now_ns);
+    sim_generation_start(&world->history, node->number, sl_word_generation(word), world->now_ns);
     node->issued = sl_word_merge(node->issued, word);
 }
 
-struct sl_engine_layout sim_node_engine_layout(struct sim_world *w,
+struct sl_engine_layout sim_node_engine_layout(struct sim_world *world,
                                                const struct sl_items_shared *items,
                                                struct sl_arena *arrays)
 {
     sl_cold_find_fn shared =
-        w->scenario->changes_identities ? NULL : sim_directory_find_cold_record;
-    return (struct sl_engine_layout){shared, &w->directory, arrays, items};
+        world->scenario->changes_identities ? NULL : sim_directory_find_cold_record;
+    return (struct sl_engine_layout){shared, &world->directory, arrays, items};
 }
 
 size_t sim_node_engine_offset(void)
@@ -152,53 +157,54 @@ size_t sim_node_engine_offset(void)
     return before.used_bytes;
 }
 
-const struct sl_engine *sim_node_engine_at(const struct sim_world *w, uint32_t number)
+const struct sl_engine *sim_node_engine_address(const struct sim_world *world, uint32_t number)
 {
-    return (const struct sl_engine *)(sim_memory_private_region(&w->memory, number) +
+    return (const struct sl_engine *)(sim_memory_private_region(&world->memory, number) +
                                       sim_node_engine_offset());
 }
 
 /*
- * Add `more` to the number of running nodes in the node's zone. If none is left, record a blackout,
- * because an empty zone looks partitioned until zone_timeout has passed.
+ * Add `delta` to the number of running nodes in the node's zone. If none is left, record a blackout
+ * (a period of missed updates), because an empty zone looks partitioned until zone_timeout has
+ * passed.
  */
-static void update_zone_count(const struct sim_node *node, int more)
+static void update_zone_count(const struct sim_node *node, int delta)
 {
-    struct sim_world *w = node->world;
-    uint32_t zone = w->directory.entries[node->number].zone;
-    if (w->zone_up[zone] == 0)
-        sim_blackout_end(&w->history, SIM_BLACKOUT_EMPTY_ZONE, zone, zone, w->now_ns);
-    w->zone_up[zone] += (uint32_t)more;
-    if (w->zone_up[zone] > 0)
+    struct sim_world *world = node->world;
+    uint32_t zone = world->directory.entries[node->number].zone;
+    if (world->zone_up[zone] == 0)
+        sim_blackout_end(&world->history, SIM_BLACKOUT_EMPTY_ZONE, zone, zone, world->now_ns);
+    world->zone_up[zone] += (uint32_t)delta;
+    if (world->zone_up[zone] > 0)
         return;
     struct sim_blackout blackout = {
-        .from_ns = w->now_ns,
-        .until_ns = w->now_ns + w->scenario->options.config.zone_timeout_ns,
+        .from_ns = world->now_ns,
+        .until_ns = world->now_ns + world->scenario->options.config.zone_timeout_ns,
         .kind = SIM_BLACKOUT_EMPTY_ZONE,
         .a = zone,
         .b = zone,
     };
-    sim_blackout_start(&w->history, &blackout);
+    sim_blackout_start(&world->history, &blackout);
 }
 
 static int create_engine(struct sim_node *node, const struct sl_config *base, uint64_t wall_s)
 {
-    struct sim_world *w = node->world;
+    struct sim_world *world = node->world;
     struct sl_config config = *base;
-    struct sl_host host = node_host(node);
-    if (node->start_count > 0 && !sim_memory_clear(&w->memory, node->number))
+    struct sl_host host = make_host_callbacks(node);
+    if (node->start_count > 0 && !sim_memory_clear(&world->memory, node->number))
         return -ENOMEM;
-    struct sl_arena arena = {sim_memory_private_region(&w->memory, node->number),
-                             w->memory.own_bytes, 0};
-    struct sl_arena arrays = {sim_memory_array_region(&w->memory, node->number),
-                              w->memory.array_bytes, 0};
-    struct sl_engine_layout layout = sim_node_engine_layout(w, &node->items, &arrays);
+    struct sl_arena arena = {sim_memory_private_region(&world->memory, node->number),
+                             world->memory.own_bytes, 0};
+    struct sl_arena arrays = {sim_memory_array_region(&world->memory, node->number),
+                              world->memory.array_bytes, 0};
+    struct sl_engine_layout layout = sim_node_engine_layout(world, &node->items, &arrays);
     node->lane = sl_arena_alloc(&arena, 1, sizeof(*node->lane));
     node->counters = sl_arena_alloc(&arena, 1, sizeof(*node->counters));
     sim_node_fill_identity(node, &config);
-    config.ownership = sim_leases_config(node);
+    config.ownership = sim_leases_build_config(node);
     node->engine = sl_engine_create(&arena, &config, &layout, &host,
-                                    (struct sl_hash_key){sl_prng_next(&w->prng), 0}, wall_s,
+                                    (struct sl_hash_key){sl_prng_next(&world->prng), 0}, wall_s,
                                     sim_node_now_ns(node));
     if (node->engine == NULL)
         return -ENOMEM;
@@ -209,7 +215,7 @@ static int create_engine(struct sim_node *node, const struct sl_config *base, ui
         return -ENOMEM;
     node->state = SIM_NODE_UP;
     node->start_count++;
-    node->started_ns = w->now_ns;
+    node->started_ns = world->now_ns;
     node->joined_ns = node->join_limit_until_ns = SIM_NEVER;
     node->has_left = node->was_full = false;
     node->exempt_until_ns = node->away.until_ns = node->up_sum = 0;
@@ -220,7 +226,7 @@ static int create_engine(struct sim_node *node, const struct sl_config *base, ui
     memset(&node->meter, 0, sizeof(node->meter));
     memset(&node->refused, 0, sizeof(node->refused));
     memset(&node->mean, 0, sizeof(node->mean));
-    w->up_count++;
+    world->up_count++;
     update_zone_count(node, 1);
     record_state_word(node, sl_engine_self_word(node->engine));
     return sim_bfd_start(node) ? 0 : -ENOMEM;
@@ -228,7 +234,7 @@ static int create_engine(struct sim_node *node, const struct sl_config *base, ui
 
 static uint32_t list_seeds(const struct sim_node *node, struct sl_endpoint *seeds, uint64_t *ids)
 {
-    const struct sim_pick *selector = &node->world->scenario->seeds;
+    const struct sim_selector *selector = &node->world->scenario->seeds;
     uint32_t count = 0;
     for (uint32_t r = 0; r < selector->count; r++) {
         for (uint32_t i = selector->ranges[r].first; i <= selector->ranges[r].last; i++) {
@@ -239,9 +245,9 @@ static uint32_t list_seeds(const struct sim_node *node, struct sl_endpoint *seed
     /* Add the second-plane addresses. As in a real configuration, their plane is not specified. */
     for (uint32_t i = 0, firsts = count; i < firsts && count < SL_SEEDS_MAX; i++) {
         const uint32_t seed = sim_find_node_by_address(node->world, &seeds[i]);
-        if (!sim_pick_has_node(&node->world->scenario->planes, seed))
+        if (!sim_selector_has_node(&node->world->scenario->planes, seed))
             continue;
-        seeds[count] = sim_make_second_endpoint(seed, node->world->nodes[seed].moves);
+        seeds[count] = sim_make_plane_b_endpoint(seed, node->world->nodes[seed].moves);
         seeds[count].plane = 0;
         ids[count++] = ids[i];
     }
@@ -261,20 +267,20 @@ static void set_initial_tags(struct sim_node *node)
 
 int sim_node_start(struct sim_node *node)
 {
-    struct sim_world *w = node->world;
+    struct sim_world *world = node->world;
     struct sl_endpoint seeds[SL_SEEDS_MAX];
     uint64_t ids[SL_SEEDS_MAX];
     int64_t wall_s =
-        (int64_t)(SIM_WALL_S + sim_world_elapsed_ns(w) / SL_SECOND_NS + 1) + node->clock_s;
-    sim_joins_begin(node);
-    sim_node_apply_move(node);
+        (int64_t)(SIM_WALL_S + sim_world_elapsed_ns(world) / SL_SECOND_NS + 1) + node->clock_s;
+    sim_joins_start_timing(node);
+    sim_node_apply_address_change(node);
     struct sl_config config;
-    sim_build_node_config(w->scenario, node->number, &config);
+    sim_build_node_config(world->scenario, node->number, &config);
     int error = create_engine(node, &config, (uint64_t)wall_s);
     if (error)
         return error;
     set_initial_tags(node);
-    if (w->scenario->has_saved_state)
+    if (world->scenario->has_saved_state)
         sim_saved_state_load(node);
     uint32_t count = list_seeds(node, seeds, ids);
     error = sl_engine_join(node->engine, sim_node_now_ns(node), seeds, count);
@@ -282,18 +288,18 @@ int sim_node_start(struct sim_node *node)
     return 0;
 }
 
-static int preload_all(struct sim_node *node)
+static int preload_all_members(struct sim_node *node)
 {
-    const struct sim_directory *d = &node->world->directory;
-    const struct sim_pick *formed = &node->world->scenario->formed;
-    for (uint32_t i = 0; i < d->count; i++) {
-        uint32_t other = d->by_id[i];
-        if (!sim_pick_has_node(formed, other))
+    const struct sim_directory *directory = &node->world->directory;
+    const struct sim_selector *formed = &node->world->scenario->formed;
+    for (uint32_t i = 0; i < directory->count; i++) {
+        uint32_t other = directory->by_id[i];
+        if (!sim_selector_has_node(formed, other))
             continue;
-        struct sl_identity identity = sl_cold_identity(d->entries[other].cold);
+        struct sl_identity identity = sl_cold_identity(directory->entries[other].cold);
         uint8_t tail[SL_TAIL_BYTES_MAX];
         sim_signer_sign_claim(node->world, other, node->word, &identity, tail);
-        struct sl_preload_member member = {d->entries[other].id, node->word, &identity};
+        struct sl_preload_member member = {directory->entries[other].id, node->word, &identity};
         node->up_sum += member.id;
         int error = sl_engine_preload(node->engine, &member, 1);
         if (error)
@@ -302,7 +308,7 @@ static int preload_all(struct sim_node *node)
     return 0;
 }
 
-int sim_node_start_preloaded(struct sim_node *node, const struct sim_node *like)
+int sim_node_start_preloaded(struct sim_node *node, const struct sim_node *model)
 {
     struct sl_config config;
     struct sl_endpoint seeds[SL_SEEDS_MAX];
@@ -321,13 +327,13 @@ int sim_node_start_preloaded(struct sim_node *node, const struct sim_node *like)
     node->join_limit_until_ns = 0;
     struct sim_memory *memory = &node->world->memory;
     bool has_private_view = node->world->scenario->changes_identities;
-    if (like == NULL || has_private_view) {
-        error = preload_all(node);
+    if (model == NULL || has_private_view) {
+        error = preload_all_members(node);
         if (error == 0 && !has_private_view && !sim_memory_save_image(memory, node->number))
             error = -ENOMEM;
     } else if (sim_memory_map_image(memory, node->number)) {
-        sl_engine_preload_clone(node->engine, like->engine);
-        node->up_sum = like->up_sum;
+        sl_engine_preload_clone(node->engine, model->engine);
+        node->up_sum = model->up_sum;
     } else {
         error = -ENOMEM;
     }
@@ -339,72 +345,72 @@ int sim_node_start_preloaded(struct sim_node *node, const struct sim_node *like)
 
 void sim_node_collect_stats(struct sim_node *node)
 {
-    struct sim_world *w = node->world;
+    struct sim_world *world = node->world;
     if (node->state == SIM_NODE_DOWN)
         return;
     const struct sl_engine_stats *stats = sl_engine_stats(node->engine);
     const struct sl_counters *counters = sl_engine_counters(node->engine);
-    sim_metric_add(w, SIM_METRIC_suspicions, stats->suspicions_raised);
-    sim_metric_add(w, SIM_METRIC_refutations, stats->refutations);
-    sim_metric_add(w, SIM_METRIC_probes, stats->probes);
-    sim_metric_add(w, SIM_METRIC_probes_failed, stats->probes_failed);
-    sim_metric_add(w, SIM_METRIC_probes_indirect, stats->probes_indirect);
-    sim_metric_add(w, SIM_METRIC_stalls, stats->stalls);
-    sim_metric_add(w, SIM_METRIC_rumors_sent, stats->rumors_sent);
-    sim_metric_add(w, SIM_METRIC_syncs, stats->syncs_started);
-    sim_metric_add(w, SIM_METRIC_syncs_failed, stats->syncs_failed);
-    sim_metric_add(w, SIM_METRIC_syncs_updates_received, stats->syncs_updates_received);
-    sim_metric_add(w, SIM_METRIC_sync_bytes, counters->tx_bytes[SL_CLASS_BULK]);
-    sim_metric_add(w, SIM_METRIC_refused,
+    sim_metric_add(world, SIM_METRIC_suspicions, stats->suspicions_raised);
+    sim_metric_add(world, SIM_METRIC_refutations, stats->refutations);
+    sim_metric_add(world, SIM_METRIC_probes, stats->probes);
+    sim_metric_add(world, SIM_METRIC_probes_failed, stats->probes_failed);
+    sim_metric_add(world, SIM_METRIC_probes_indirect, stats->probes_indirect);
+    sim_metric_add(world, SIM_METRIC_stalls, stats->stalls);
+    sim_metric_add(world, SIM_METRIC_rumors_sent, stats->rumors_sent);
+    sim_metric_add(world, SIM_METRIC_syncs, stats->syncs_started);
+    sim_metric_add(world, SIM_METRIC_syncs_failed, stats->syncs_failed);
+    sim_metric_add(world, SIM_METRIC_syncs_updates_received, stats->syncs_updates_received);
+    sim_metric_add(world, SIM_METRIC_sync_bytes, counters->tx_bytes[SL_CLASS_BULK]);
+    sim_metric_add(world, SIM_METRIC_refused,
                    counters->drops[SL_DROP_RUMOR_QUEUE_FULL] +
                        counters->drops[SL_DROP_SUSPICIONS_FULL]);
-    sim_metric_add(w, SIM_METRIC_state_sent, counters->tx_frames[SL_CLASS_STATE]);
-    sim_metric_add(w, SIM_METRIC_state_refused, counters->drops[SL_DROP_STATE_FULL]);
+    sim_metric_add(world, SIM_METRIC_state_sent, counters->tx_frames[SL_CLASS_STATE]);
+    sim_metric_add(world, SIM_METRIC_state_refused, counters->drops[SL_DROP_STATE_FULL]);
     const uint64_t *drops = node->counters->drops;
-    sim_metric_add(w, SIM_METRIC_seal_refused,
+    sim_metric_add(world, SIM_METRIC_seal_refused,
                    drops[SL_DROP_UNENCRYPTED] + drops[SL_DROP_KEY_UNKNOWN] +
                        drops[SL_DROP_PAIR_KEY_UNKNOWN] + drops[SL_DROP_AUTH_FAILED]);
-    sim_metric_add(w, SIM_METRIC_replays_refused,
+    sim_metric_add(world, SIM_METRIC_replays_refused,
                    drops[SL_DROP_REPLAYED] + drops[SL_DROP_OLD_KEY_EPOCH]);
     sim_leases_collect_stats(node);
-    w->state_bytes += counters->tx_bytes[SL_CLASS_STATE];
-    w->node_ns += w->now_ns - node->started_ns;
+    world->state_bytes += counters->tx_bytes[SL_CLASS_STATE];
+    world->node_ns += world->now_ns - node->started_ns;
 }
 
 void sim_node_stop(struct sim_node *node)
 {
-    struct sim_world *w = node->world;
+    struct sim_world *world = node->world;
     struct sim_packet *packet;
     if (node->state == SIM_NODE_DOWN)
         return;
     record_state_word(node, sl_word_with_status(node->word, SL_LEFT));
     node->issued = sl_word_merge(node->issued, sl_engine_self_word(node->engine));
     sim_node_collect_stats(node);
-    if (w->scenario->has_saved_state)
+    if (world->scenario->has_saved_state)
         sim_saved_state_store(node);
     node->is_misadvertised = false;
     sim_items_on_node_stop(node);
-    sim_fences_crash(node);
+    sim_fences_on_node_stop(node);
     node->frozen_at_ns = 0;
     while ((packet = sim_packet_dequeue(&node->backlog)) != NULL)
-        sim_packet_free(&w->pool, packet);
-    sim_wheel_cancel(&node->wake);
-    sim_wheel_cancel(&node->task_timer);
+        sim_packet_free(&world->pool, packet);
+    sim_wheel_cancel_timer(&node->wake);
+    sim_wheel_cancel_timer(&node->task_timer);
     sim_sealing_stop(node);
     sim_bfd_stop(node);
     node->engine = NULL;
     node->state = SIM_NODE_DOWN;
-    node->down_ns = w->now_ns;
+    node->down_ns = world->now_ns;
     memset(&node->meter, 0, sizeof(node->meter));
     memset(&node->refused, 0, sizeof(node->refused));
-    if (node->join_limit_until_ns > w->now_ns + LAST_REPLIES_NS)
-        node->join_limit_until_ns = w->now_ns + LAST_REPLIES_NS;
-    w->up_count--;
-    sim_generation_end(&w->history, node->number, w->now_ns);
+    if (node->join_limit_until_ns > world->now_ns + LAST_REPLIES_NS)
+        node->join_limit_until_ns = world->now_ns + LAST_REPLIES_NS;
+    world->up_count--;
+    sim_generation_end(&world->history, node->number, world->now_ns);
     update_zone_count(node, -1);
 }
 
-/* ---- steps of the engine ---- */
+/* ---- running the engine ---- */
 
 static uint64_t next_wakeup_ns(const struct sim_node *node)
 {
@@ -414,14 +420,14 @@ static uint64_t next_wakeup_ns(const struct sim_node *node)
 
 static void arm_timer(struct sim_node *node)
 {
-    uint64_t tick = sim_tick_at(next_wakeup_ns(node));
+    uint64_t tick = sim_ns_to_tick(next_wakeup_ns(node));
     if (!sim_timer_is_armed(&node->wake) || tick < node->wake.tick)
-        sim_wheel_set(&node->world->wheel, &node->wake, tick);
+        sim_wheel_arm_timer(&node->world->wheel, &node->wake, tick);
 }
 
-void sim_node_step(struct sim_node *node, const struct sl_input *input)
+void sim_node_run_engine(struct sim_node *node, const struct sl_input *input)
 {
-    struct sim_world *w = node->world;
+    struct sim_world *world = node->world;
     uint32_t steps = 1;
     node->sent = 0;
     if (node->unplugged != node->reported_unplugged)
@@ -435,18 +441,18 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input)
     sim_sealing_derive_pair_keys(node, true);
     for (; step.more; steps++)
         step = sl_engine_step(node->engine, own_ns, NULL);
-    if (node->spare_bytes != 0)
-        sl_engine_charge_traffic(node->engine, own_ns, node->spare_bytes, 0);
-    node->spare_bytes = 0;
-    sim_check_bounded_work(&w->invariants, sim_world_elapsed_ns(w), node->number, steps,
+    if (node->ecmp_bytes != 0)
+        sl_engine_charge_traffic(node->engine, own_ns, node->ecmp_bytes, 0);
+    node->ecmp_bytes = 0;
+    sim_check_bounded_work(&world->invariants, sim_world_elapsed_ns(world), node->number, steps,
                            node->sent);
     node->deadline_ns = sim_node_to_world_ns(node, step.next_deadline_ns);
     arm_timer(node);
     uint64_t word = sl_engine_self_word(node->engine);
     if (word != node->word)
         record_state_word(node, word);
-    if (node == w->planes.pair.from)
-        sim_planes_watch_pair(w);
+    if (node == world->planes.pair.from)
+        sim_planes_track_path_failover(world);
     if (node->has_events)
         sim_bfd_refresh_from_gossip(node);
     if (node->has_left)
@@ -462,16 +468,17 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input)
 static bool may_ignore_accusation(const struct sim_node *node, const struct sl_input *input,
                                   uint64_t word)
 {
-    const struct sim_scenario *s = node->world->scenario;
-    if (s->signs_claims && sl_word_incarnation(word) > sl_word_incarnation(node->word))
+    const struct sim_scenario *scenario = node->world->scenario;
+    if (scenario->signs_claims && sl_word_incarnation(word) > sl_word_incarnation(node->word))
         return true;
-    return s->has_adversary &&
+    return scenario->has_adversary &&
            (sl_word_generation(sl_word_refute(word)) > sl_word_generation(node->word) ||
-            (s->signs_claims && sl_sign_must_defer_frame(input->header.type)));
+            (scenario->signs_claims && sl_sign_must_defer_frame(input->header.type)));
 }
 
 /* Return the highest accusation against this node in the input, or 0. */
-static uint64_t find_own_accusation(const struct sim_node *node, const struct sl_input *input)
+static uint64_t find_accusation_against_self(const struct sim_node *node,
+                                             const struct sl_input *input)
 {
     uint64_t self_id = sl_engine_self_id(node->engine), worst = 0, id, word;
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
@@ -487,49 +494,49 @@ static uint64_t find_own_accusation(const struct sim_node *node, const struct sl
 
 static void deliver_to_engine(struct sim_node *node, const struct sl_input *input)
 {
-    struct sim_world *w = node->world;
-    uint64_t accused = input->record_count > 0 ? find_own_accusation(node, input) : 0;
-    sim_node_step(node, input);
+    struct sim_world *world = node->world;
+    uint64_t accused = input->record_count > 0 ? find_accusation_against_self(node, input) : 0;
+    sim_node_run_engine(node, input);
     if (accused != 0 && node->state != SIM_NODE_DOWN)
-        sim_check_refuted(&w->invariants, sim_world_elapsed_ns(w), node->number, accused,
-                          sl_engine_self_word(node->engine));
+        sim_check_accusation_refuted(&world->invariants, sim_world_elapsed_ns(world), node->number,
+                                     accused, sl_engine_self_word(node->engine));
 }
 
-/* Returns whether the node accepted the packet. */
+/* Pass a gossip packet through the fast path and the engine. Return false if it was dropped. */
 static bool accept_packet(struct sim_node *node, struct sim_packet *packet)
 {
-    struct sim_world *w = node->world;
-    w->trace = sim_trace_mix(w->trace, w->now_ns ^ (uint64_t)node->number << 40);
-    w->trace = sim_trace_mix_bytes(w->trace, packet->bytes, packet->length_bytes);
-    sim_metric_add(w, SIM_METRIC_events, 1);
+    struct sim_world *world = node->world;
+    world->trace = sim_trace_mix(world->trace, world->now_ns ^ (uint64_t)node->number << 40);
+    world->trace = sim_trace_mix_bytes(world->trace, packet->bytes, packet->length_bytes);
+    sim_metric_add(world, SIM_METRIC_events, 1);
     struct sl_frame_io io = {
         .bytes = packet->bytes,
         .length_bytes = packet->length_bytes,
-        .capacity_bytes = w->scenario->options.config.frame_bytes,
+        .capacity_bytes = world->scenario->options.config.frame_bytes,
         .from = packet->plane == 0
-                    ? sim_world_node_endpoint(w, packet->from)
-                    : sim_make_second_endpoint(packet->from, w->nodes[packet->from].moves),
+                    ? sim_world_node_endpoint(world, packet->from)
+                    : sim_make_plane_b_endpoint(packet->from, world->nodes[packet->from].moves),
     };
-    if (w->capture != NULL)
-        sim_capture_frame(w->capture, w, node->number, &io.from, packet->bytes,
+    if (world->capture != NULL)
+        sim_capture_frame(world->capture, world, node->number, &io.from, packet->bytes,
                           packet->length_bytes);
-    sim_overhead_count_rx(w, packet->bytes, packet->length_bytes);
+    sim_overhead_count_rx(world, packet->bytes, packet->length_bytes);
     uint64_t charged_before = node->counters->charged_bytes;
     uint64_t served_before = node->counters->served_bytes;
     uint64_t own_ns = sim_node_now_ns(node);
     enum sl_verdict verdict = sl_fast_process_frame(sl_engine_fast_path_state(node->engine),
-                                                    node->lane, own_ns, &io, w->input);
+                                                    node->lane, own_ns, &io, world->input);
     sl_engine_charge_traffic(node->engine, own_ns, node->counters->charged_bytes - charged_before,
                              node->counters->served_bytes - served_before);
     if (verdict == SL_VERDICT_REPLY && io.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC)
-        sim_metric_add(w, SIM_METRIC_sync_bytes, io.length_bytes);
-    w->flow = verdict == SL_VERDICT_REPLY ? packet->flow : 0;
+        sim_metric_add(world, SIM_METRIC_sync_bytes, io.length_bytes);
+    world->flow = verdict == SL_VERDICT_REPLY ? packet->flow : 0;
     if (verdict == SL_VERDICT_REPLY)
-        sim_world_send(w, node->number, &io.from, io.bytes, io.length_bytes);
+        sim_world_send(world, node->number, &io.from, io.bytes, io.length_bytes);
     else if (verdict == SL_VERDICT_RELAY)
-        sim_world_send(w, node->number, &io.to, io.bytes, io.length_bytes);
+        sim_world_send(world, node->number, &io.to, io.bytes, io.length_bytes);
     if (io.to_engine)
-        deliver_to_engine(node, w->input);
+        deliver_to_engine(node, world->input);
     else
         sim_sealing_derive_pair_keys(node, false);
     return verdict != SL_VERDICT_DROP;
@@ -566,15 +573,15 @@ static void process_backlog(struct sim_node *node, uint32_t max)
  */
 static void step_and_report_overflow(struct sim_node *node)
 {
-    sim_node_step(node, NULL);
+    sim_node_run_engine(node, NULL);
     if (node->state == SIM_NODE_UP && node->overflowed != 0) {
         sl_engine_report_stall(node->engine, sim_node_now_ns(node), SL_STALL_RX_OVERFLOW, 0);
-        sim_node_step(node, NULL);
+        sim_node_run_engine(node, NULL);
     }
     node->overflowed = 0;
 }
 
-/* Advance a starved node's poll schedule past the idle polls, which are not simulated. */
+/* Advance a CPU-starved node's poll schedule past the idle polls, which are not simulated. */
 static void skip_idle_polls(struct sim_node *node)
 {
     uint64_t now_ns = node->world->now_ns;
@@ -586,27 +593,27 @@ static void skip_idle_polls(struct sim_node *node)
 
 static void enqueue_rx(struct sim_node *node, struct sim_packet *packet)
 {
-    struct sim_world *w = node->world;
+    struct sim_world *world = node->world;
     if (node->backlog.count < node->ring) {
         sim_packet_enqueue(&node->backlog, packet);
         return;
     }
     node->overflowed++;
-    sim_metric_add(w, SIM_METRIC_overflows, 1);
-    sim_metric_add(w, SIM_METRIC_frames_lost, 1);
+    sim_metric_add(world, SIM_METRIC_overflows, 1);
+    sim_metric_add(world, SIM_METRIC_frames_lost, 1);
     if (packet->side != SIM_SIDE_NONE)
-        sim_bfd_record_drop(w, packet);
-    sim_packet_free(&w->pool, packet);
+        sim_bfd_record_drop(world, packet);
+    sim_packet_free(&world->pool, packet);
 }
 
 void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
 {
-    struct sim_world *w = node->world;
+    struct sim_world *world = node->world;
     if (node->state == SIM_NODE_DOWN) {
         if (packet->side == SIM_SIDE_NONE)
             sim_node_count_bytes_while_down(node, packet->length_bytes);
-        sim_metric_add(w, SIM_METRIC_frames_lost, 1);
-        sim_packet_free(&w->pool, packet);
+        sim_metric_add(world, SIM_METRIC_frames_lost, 1);
+        sim_packet_free(&world->pool, packet);
         return;
     }
     if (node->state == SIM_NODE_PAUSED || node->is_starved) {
@@ -616,7 +623,7 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
          */
         packet->is_metered = node->state == SIM_NODE_PAUSED;
         if (packet->is_metered && packet->side == SIM_SIDE_NONE)
-            sim_node_count_bytes(node, packet->length_bytes, w->scenario->has_adversary);
+            sim_node_count_bytes(node, packet->length_bytes, world->scenario->has_adversary);
         if (node->backlog.count == 0)
             skip_idle_polls(node);
         enqueue_rx(node, packet);
@@ -628,10 +635,10 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
     process_packet(node, packet);
 }
 
-/* ---- waking ---- */
+/* ---- timer wakeups ---- */
 
-/* Handles all packets that wait, and then steps the engine. */
-static void catch_up(struct sim_node *node)
+/* Process all packets in the RX ring, and then run the engine. */
+static void process_backlog_after_pause(struct sim_node *node)
 {
     process_backlog(node, UINT32_MAX);
     if (node->state == SIM_NODE_UP)
@@ -640,21 +647,21 @@ static void catch_up(struct sim_node *node)
 
 static void poll_starved_node(struct sim_node *node)
 {
-    struct sim_world *w = node->world;
-    node->is_starved = w->now_ns < node->starved_until_ns;
-    node->next_poll_ns = w->now_ns + node->poll_every_ns;
+    struct sim_world *world = node->world;
+    node->is_starved = world->now_ns < node->starved_until_ns;
+    node->next_poll_ns = world->now_ns + node->poll_every_ns;
     process_backlog(node, node->is_starved ? SIM_POLL_BURST : UINT32_MAX);
 }
 
 void sim_node_wake(struct sim_node *node)
 {
-    struct sim_world *w = node->world;
-    if (next_wakeup_ns(node) > w->now_ns &&
-        !(node->is_starved && node->next_poll_ns <= w->now_ns)) {
+    struct sim_world *world = node->world;
+    if (next_wakeup_ns(node) > world->now_ns &&
+        !(node->is_starved && node->next_poll_ns <= world->now_ns)) {
         arm_timer(node); /* the deadline was postponed after the timer was set */
         return;
     }
-    sim_metric_add(w, SIM_METRIC_events, 1);
+    sim_metric_add(world, SIM_METRIC_events, 1);
     if (node->is_starved)
         poll_starved_node(node);
     if (node->state == SIM_NODE_UP)
@@ -667,26 +674,26 @@ void sim_node_wake(struct sim_node *node)
  * After a long pause, a node replies to probes from all peers at once. Allow it the join bandwidth
  * limit for this long.
  */
-#define AWAKE_NS 2000000000u
+#define RESUME_GRACE_NS 2000000000u
 
 void sim_node_pause(struct sim_node *node)
 {
     node->state = SIM_NODE_PAUSED;
     node->paused_ns = node->world->now_ns;
-    sim_wheel_cancel(&node->wake);
+    sim_wheel_cancel_timer(&node->wake);
     sim_bfd_pause(node);
 }
 
 void sim_node_freeze(struct sim_node *node)
 {
-    sim_fences_advance(node->world);
+    sim_fences_update_stats(node->world);
     node->frozen_at_ns = sim_node_now_ns(node);
     sim_node_pause(node);
 }
 
 static void unfreeze_clock(struct sim_node *node)
 {
-    sim_fences_advance(node->world);
+    sim_fences_update_stats(node->world);
     node->drift_at_ns = node->frozen_at_ns;
     node->drift_from_ns = node->world->now_ns;
     node->frozen_at_ns = 0;
@@ -695,20 +702,20 @@ static void unfreeze_clock(struct sim_node *node)
 
 void sim_node_resume(struct sim_node *node)
 {
-    struct sim_world *w = node->world;
+    struct sim_world *world = node->world;
     if (node->frozen_at_ns != 0)
         unfreeze_clock(node);
     node->state = SIM_NODE_UP;
-    node->resumed_ns = w->now_ns;
-    if (w->now_ns - node->paused_ns > w->scenario->options.config.max_pause_ns) {
-        node->exempt_until_ns = w->now_ns + sim_fault_aftermath_ns(w);
-        sim_node_extend_join_limit(node, w->now_ns + AWAKE_NS);
+    node->resumed_ns = world->now_ns;
+    if (world->now_ns - node->paused_ns > world->scenario->options.config.max_pause_ns) {
+        node->exempt_until_ns = world->now_ns + sim_fault_aftermath_ns(world);
+        sim_node_extend_join_bandwidth_limit(node, world->now_ns + RESUME_GRACE_NS);
     }
-    catch_up(node);
+    process_backlog_after_pause(node);
     sim_bfd_run_timers(node);
 }
 
-void sim_node_starve(struct sim_node *node, uint32_t millionths, uint64_t until_ns)
+void sim_node_starve_cpu(struct sim_node *node, uint32_t millionths, uint64_t until_ns)
 {
     node->is_starved = true;
     node->starved_until_ns = until_ns;
@@ -718,11 +725,11 @@ void sim_node_starve(struct sim_node *node, uint32_t millionths, uint64_t until_
 
 void sim_node_set_clock_drift(struct sim_node *node, int32_t ppm)
 {
-    sim_fences_advance(node->world);
+    sim_fences_update_stats(node->world);
     node->drift_at_ns = sim_node_now_ns(node);
     node->drift_from_ns = node->world->now_ns;
     node->drift_ppm = ppm;
     if (node->state == SIM_NODE_UP)
-        sim_node_step(node, NULL); /* reschedule the wakeup for the new clock rate */
+        sim_node_run_engine(node, NULL); /* reschedule the wakeup for the new clock rate */
     sim_bfd_run_timers(node);
 }

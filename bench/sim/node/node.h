@@ -20,7 +20,7 @@ struct sim_action;
 struct sim_world;
 
 #define SIM_POLL_NS    1000000ull /* base poll interval, which starvation lengthens */
-#define SIM_POLL_BURST 32         /* packets per poll while starved */
+#define SIM_POLL_BURST 32         /* packets per poll while CPU-starved */
 
 #define SIM_SEED_CAP_BYTES 5000000u /* bandwidth limit of a seed, in bytes per second */
 
@@ -29,7 +29,7 @@ enum sim_node_state { SIM_NODE_DOWN, SIM_NODE_UP, SIM_NODE_PAUSED };
 enum sim_task { SIM_TASK_NONE, SIM_TASK_START, SIM_TASK_RESUME };
 
 /* A node's latest drain or maintenance announcement. */
-struct sim_away {
+struct sim_out_of_service {
     enum sl_service service;
     bool is_known; /* all running nodes have received the announcement */
     uint64_t word, until_ns;
@@ -53,15 +53,15 @@ struct sim_node {
     bool is_starved;
     bool has_events; /* gossip-driven BFD sessions need a refresh */
     bool is_seed;
-    bool has_tags;        /* the node set the scenario's tags at startup */
-    uint32_t sent;        /* frames sent in the current engine step */
-    uint32_t spare_bytes; /* bytes sent from ECMP ports in the current step */
+    bool has_tags;       /* the node set the scenario's tags at startup */
+    uint32_t sent;       /* frames sent in the current engine step */
+    uint32_t ecmp_bytes; /* bytes sent from ECMP ports in the current step */
     /*
      * Bitmasks of the network planes whose link is down: now, and as last reported to the engine.
      */
     uint8_t unplugged, reported_unplugged;
 
-    uint64_t item_hash; /* this node's contribution to the world's true_hash */
+    uint64_t item_hash; /* this node's contribution to sim_world.true_hash */
     enum sim_task task;
     struct sim_timer task_timer;
     struct sl_counters *counters;
@@ -76,7 +76,7 @@ struct sim_node {
     uint32_t overflowed; /* packets dropped by the full RX ring since the last poll */
     uint64_t poll_every_ns, next_poll_ns, starved_until_ns;
     uint64_t clog_from_ns, clog_until_ns; /* interval in which all its traffic is dropped */
-    uint32_t start_count;                 /* number of starts */
+    uint32_t start_count;                 /* number of times that the node has started */
     uint64_t joined_ns;                   /* when it last joined; SIM_NEVER while joining */
     uint64_t down_ns, paused_ns, resumed_ns;
     /*
@@ -106,7 +106,7 @@ struct sim_node {
     uint64_t drift_from_ns, drift_at_ns; /* simulator and local time when the drift began */
     uint64_t state_sent_bytes;           /* kv bytes sent, for the overhead metrics */
     uint64_t frozen_at_ns;               /* local time at which its clock froze, or 0 */
-    struct sim_away away;
+    struct sim_out_of_service away;
     uint64_t maintained_ns; /* end of its last maintenance period */
     uint64_t up_sum;        /* sum of the IDs of the members that it has reported up */
     struct sim_leases leases;
@@ -119,7 +119,7 @@ struct sim_node {
 /* Return the offset of the engine in a node's private memory, after the lane and counters. */
 size_t sim_node_engine_offset(void);
 /* Compute the address of a node's engine without reading the node, for prefetching. */
-const struct sl_engine *sim_node_engine_at(const struct sim_world *world, uint32_t number);
+const struct sl_engine *sim_node_engine_address(const struct sim_world *world, uint32_t number);
 
 struct sl_engine_layout sim_node_engine_layout(struct sim_world *world,
                                                const struct sl_items_shared *items,
@@ -127,26 +127,26 @@ struct sl_engine_layout sim_node_engine_layout(struct sim_world *world,
 
 /* Start a node, which joins through the seeds from its first step. Return 0 or -ENOMEM. */
 int sim_node_start(struct sim_node *node);
-/* Start a node as an established member. If `like` is not NULL, its view may be shared. */
-int sim_node_start_preloaded(struct sim_node *node, const struct sim_node *like);
+/* Start a node as an established member. It may share the member table of `model`, if not NULL. */
+int sim_node_start_preloaded(struct sim_node *node, const struct sim_node *model);
 /* Stop the node without announcing a leave. */
 void sim_node_stop(struct sim_node *node);
 
-/* Adds the engine's counters to the run's, before the engine is gone or the run ends. */
+/* Add the engine's counters to the run's metrics. Call this when the node stops or the run ends. */
 void sim_node_collect_stats(struct sim_node *node);
 
-void sim_node_step(struct sim_node *node, const struct sl_input *input);
+void sim_node_run_engine(struct sim_node *node, const struct sl_input *input);
 /* Deliver a packet to the node, which takes ownership of it. */
 void sim_node_receive(struct sim_node *node, struct sim_packet *packet);
-/* Runs the node when its deadline or its poll is due. */
+/* Handle the node's wakeup timer: run the engine if its deadline or next poll is due. */
 void sim_node_wake(struct sim_node *node);
 
 void sim_node_pause(struct sim_node *node);
 /* Pauses the node and stops its clock, as when a virtual machine is stopped. */
 void sim_node_freeze(struct sim_node *node);
 void sim_node_resume(struct sim_node *node);
-/* Lets the node poll at `millionths` of its usual rate until `until_ns`. */
-void sim_node_starve(struct sim_node *node, uint32_t millionths, uint64_t until_ns);
+/* Simulate CPU starvation: poll at `millionths` (ppm) of the normal rate until `until_ns`. */
+void sim_node_starve_cpu(struct sim_node *node, uint32_t millionths, uint64_t until_ns);
 /* Make the node's clock run fast by `ppm`, or slow if it is negative. */
 void sim_node_set_clock_drift(struct sim_node *node, int32_t ppm);
 

@@ -22,12 +22,13 @@ static void add_member(struct sim_saved_state *state, struct sl_endpoint endpoin
  */
 void sim_saved_state_store(struct sim_node *node)
 {
-    const struct sim_world *w = node->world;
+    const struct sim_world *world = node->world;
     const struct sl_view *view = sl_engine_view(node->engine);
     struct sim_saved_state state = {.member_count = 0};
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (i != node->number && sl_word_is_live(sl_view_word(view, w->directory.entries[i].id)))
-            add_member(&state, sim_node_endpoint(&w->nodes[i]));
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        if (i != node->number &&
+            sl_word_is_live(sl_view_word(view, world->directory.entries[i].id)))
+            add_member(&state, sim_node_endpoint(&world->nodes[i]));
     }
     for (uint32_t i = 0; i < node->saved.member_count; i++)
         add_member(&state, node->saved.members[i]);

@@ -16,44 +16,45 @@ struct pool {
     uint64_t total, events; /* see struct sim_curve */
 };
 
-static void add_latency(struct pool *p, uint64_t after_ns)
+static void add_latency(struct pool *pool, uint64_t after_ns)
 {
-    if (p->count == p->capacity) {
-        p->capacity = p->capacity == 0 ? 1024 : 2 * p->capacity;
-        p->after_ns = sim_check_alloc(realloc(p->after_ns, p->capacity * sizeof(*p->after_ns)));
+    if (pool->count == pool->capacity) {
+        pool->capacity = pool->capacity == 0 ? 1024 : 2 * pool->capacity;
+        pool->after_ns =
+            sim_check_alloc(realloc(pool->after_ns, pool->capacity * sizeof(*pool->after_ns)));
     }
-    p->after_ns[p->count++] = after_ns;
+    pool->after_ns[pool->count++] = after_ns;
 }
 
-static void collect_incident_latencies(struct pool *p, const struct sim_world *w,
-                                       const struct sim_incident *n, uint8_t *counts)
+static void collect_incident_latencies(struct pool *pool, const struct sim_world *world,
+                                       const struct sim_incident *incident, uint8_t *counts)
 {
-    p->total += sim_incident_mark_viewers(w, n, counts);
-    p->events++;
-    for (uint32_t i = 0; i < n->count; i++) {
-        uint8_t *is_counted = &counts[n->observations[i].viewer];
+    pool->total += sim_incident_mark_observers(world, incident, counts);
+    pool->events++;
+    for (uint32_t i = 0; i < incident->count; i++) {
+        uint8_t *is_counted = &counts[incident->observations[i].viewer];
         if (*is_counted)
-            add_latency(p, n->observations[i].at_ns - n->at_ns);
+            add_latency(pool, incident->observations[i].at_ns - incident->at_ns);
         *is_counted = 0; /* count each observing node only once */
     }
 }
 
-static void collect_latencies(struct pool *p, const struct sim_world *w,
+static void collect_latencies(struct pool *pool, const struct sim_world *world,
                               enum sim_incident_kind kind)
 {
-    uint8_t *counts = sim_check_alloc(malloc(w->scenario->node_count));
-    for (uint32_t i = 0; i < w->watch.incidents[kind].count; i++)
-        collect_incident_latencies(p, w, &w->watch.incidents[kind].all[i], counts);
+    uint8_t *counts = sim_check_alloc(malloc(world->scenario->node_count));
+    for (uint32_t i = 0; i < world->watch.incidents[kind].count; i++)
+        collect_incident_latencies(pool, world, &world->watch.incidents[kind].all[i], counts);
     free(counts);
 }
 
-static void collect_join_latencies(struct pool *p, const struct sim_world *w)
+static void collect_join_latencies(struct pool *pool, const struct sim_world *world)
 {
-    for (uint32_t i = 0; i < w->watch.start_count; i++) {
-        if (w->watch.starts[i].took_ns != SIM_NEVER)
-            add_latency(p, w->watch.starts[i].took_ns);
-        p->total++;
-        p->events++;
+    for (uint32_t i = 0; i < world->watch.start_count; i++) {
+        if (world->watch.starts[i].took_ns != SIM_NEVER)
+            add_latency(pool, world->watch.starts[i].took_ns);
+        pool->total++;
+        pool->events++;
     }
 }
 
@@ -64,30 +65,30 @@ static int compare_u64(const void *a, const void *b)
 }
 
 /* Downsample the latencies to a cumulative distribution with steps of about equal height. */
-static bool build_cdf(const struct pool *p, struct sim_curve *c)
+static bool build_cdf(const struct pool *pool, struct sim_curve *curve)
 {
-    uint64_t step = p->count / (SIM_CURVE_POINTS - 1) + 1;
-    memset(c, 0, sizeof(*c));
-    if (p->count != 0)
-        qsort(p->after_ns, p->count, sizeof(*p->after_ns), compare_u64);
-    c->events = p->events;
-    c->total = p->total;
-    for (uint64_t i = 0; i < p->count; i += step) {
-        uint64_t last = i + step < p->count ? i : p->count - 1;
+    uint64_t step = pool->count / (SIM_CURVE_POINTS - 1) + 1;
+    memset(curve, 0, sizeof(*curve));
+    if (pool->count != 0)
+        qsort(pool->after_ns, pool->count, sizeof(*pool->after_ns), compare_u64);
+    curve->events = pool->events;
+    curve->total = pool->total;
+    for (uint64_t i = 0; i < pool->count; i += step) {
+        uint64_t last = i + step < pool->count ? i : pool->count - 1;
         if (i == 0)
             last = 0;
-        c->points[c->count++] =
-            (struct sim_point){p->after_ns[last], (uint32_t)((last + 1) * SIM_MILLION / p->total)};
+        curve->points[curve->count++] = (struct sim_point){
+            pool->after_ns[last], (uint32_t)((last + 1) * SIM_MILLION / pool->total)};
     }
-    if (p->count > 1 && step >= p->count)
-        c->points[c->count++] = (struct sim_point){p->after_ns[p->count - 1],
-                                                   (uint32_t)(p->count * SIM_MILLION / p->total)};
-    return c->count != 0;
+    if (pool->count > 1 && step >= pool->count)
+        curve->points[curve->count++] = (struct sim_point){
+            pool->after_ns[pool->count - 1], (uint32_t)(pool->count * SIM_MILLION / pool->total)};
+    return curve->count != 0;
 }
 
-static void build_view_curve(const struct sim_world *w, struct sim_curve *c)
+static void build_view_curve(const struct sim_world *world, struct sim_curve *curve)
 {
-    const struct sim_watch *watch = &w->watch;
+    const struct sim_measurements *watch = &world->watch;
     uint32_t first = 0;
     while (first < watch->views.count && watch->views.all[first].at_ns < watch->last_action_ns)
         first++;
@@ -96,12 +97,12 @@ static void build_view_curve(const struct sim_world *w, struct sim_curve *c)
         const struct sim_sample *s = &watch->views.all[i];
         if (s->total == 0)
             continue;
-        c->points[c->count++] =
+        curve->points[curve->count++] =
             (struct sim_point){s->at_ns - watch->last_action_ns,
                                (uint32_t)((uint64_t)s->converged * SIM_MILLION / s->total)};
-        c->total = s->total;
+        curve->total = s->total;
     }
-    c->events = 1;
+    curve->events = 1;
 }
 
 const char *sim_curve_name(enum sim_curve_kind kind)
@@ -112,40 +113,42 @@ const char *sim_curve_name(enum sim_curve_kind kind)
     return names[kind];
 }
 
-bool sim_curve_make(const struct sim_world *w, enum sim_curve_kind kind, struct sim_curve *c)
+bool sim_curve_make(const struct sim_world *world, enum sim_curve_kind kind,
+                    struct sim_curve *curve)
 {
     struct pool pool = {.count = 0};
     if (kind == SIM_CURVE_VIEWS) {
-        memset(c, 0, sizeof(*c));
-        build_view_curve(w, c);
-        return c->count != 0;
+        memset(curve, 0, sizeof(*curve));
+        build_view_curve(world, curve);
+        return curve->count != 0;
     }
     if (kind == SIM_CURVE_JOINS)
-        collect_join_latencies(&pool, w);
+        collect_join_latencies(&pool, world);
     else
-        collect_latencies(&pool, w,
+        collect_latencies(&pool, world,
                           kind == SIM_CURVE_DEATHS ? SIM_INCIDENT_CRASH : SIM_INCIDENT_UPDATE);
-    bool any = build_cdf(&pool, c);
+    bool any = build_cdf(&pool, curve);
     free(pool.after_ns);
     return any;
 }
 
-uint32_t sim_curve_at(const struct sim_curve *c, uint64_t after_ns)
+uint32_t sim_curve_value_at_time(const struct sim_curve *curve, uint64_t after_ns)
 {
     uint32_t millionths = 0;
-    for (uint32_t i = 0; i < c->count && c->points[i].after_ns <= after_ns; i++)
-        millionths = c->points[i].millionths;
+    for (uint32_t i = 0; i < curve->count && curve->points[i].after_ns <= after_ns; i++)
+        millionths = curve->points[i].millionths;
     return millionths;
 }
 
-uint64_t *sim_detection_latencies(const struct sim_world *w, uint32_t millionths, uint32_t *count)
+uint64_t *sim_detection_latencies(const struct sim_world *world, uint32_t millionths,
+                                  uint32_t *count)
 {
-    const struct sim_incident_list *crashes = &w->watch.incidents[SIM_INCIDENT_CRASH];
+    const struct sim_incident_list *crashes = &world->watch.incidents[SIM_INCIDENT_CRASH];
     uint64_t *values = sim_check_alloc(malloc((crashes->count + 1) * sizeof(*values)));
-    uint8_t *counts = sim_check_alloc(malloc(w->scenario->node_count));
+    uint8_t *counts = sim_check_alloc(malloc(world->scenario->node_count));
     *count = 0;
     for (uint32_t i = 0; i < crashes->count; i++) {
-        uint32_t total = sim_incident_mark_viewers(w, &crashes->all[i], counts);
+        uint32_t total = sim_incident_mark_observers(world, &crashes->all[i], counts);
         values[*count] = sim_incident_latency(&crashes->all[i], counts, total, millionths);
         *count += values[*count] != SIM_NEVER;
     }
@@ -154,13 +157,13 @@ uint64_t *sim_detection_latencies(const struct sim_world *w, uint32_t millionths
     return values;
 }
 
-/* ---- a curve as text ---- */
+/* ---- printing a curve as a bar chart ---- */
 
-#define ROWS 9
-#define WIDE 50
+#define ROWS      9
+#define BAR_WIDTH 50
 
 /* Writes a number with commas, such as 12,345. */
-static void write_thousands(uint64_t value, char *out, size_t out_bytes)
+static void format_with_commas(uint64_t value, char *out, size_t out_bytes)
 {
     if (value < 1000)
         snprintf(out, out_bytes, "%" PRIu64, value);
@@ -171,38 +174,38 @@ static void write_thousands(uint64_t value, char *out, size_t out_bytes)
                  value / 1000 % 1000, value % 1000);
 }
 
-static void write_row(const struct sim_curve *c, uint64_t after_ns, FILE *out)
+static void write_row(const struct sim_curve *curve, uint64_t after_ns, FILE *out)
 {
     static const char bar[] = "##################################################";
-    uint32_t millionths = sim_curve_at(c, after_ns);
-    int length = (int)((uint64_t)millionths * WIDE / SIM_MILLION);
+    uint32_t millionths = sim_curve_value_at_time(curve, after_ns);
+    int length = (int)((uint64_t)millionths * BAR_WIDTH / SIM_MILLION);
     fprintf(out, "  %4" PRIu64 ".%02" PRIu64 " s %3u.%u %% |%.*s\n", after_ns / SL_SECOND_NS,
             after_ns / 10000000 % 100, millionths / 10000, millionths / 1000 % 10, length, bar);
 }
 
 /* Print evenly spaced rows up to 99.5% of the final value, and then the last point. */
-static void write_rows(const struct sim_curve *c, FILE *out)
+static void write_rows(const struct sim_curve *curve, FILE *out)
 {
-    const struct sim_point *last = &c->points[c->count - 1];
+    const struct sim_point *last = &curve->points[curve->count - 1];
     uint32_t nearly = 0;
-    while ((uint64_t)c->points[nearly].millionths * 1000 < (uint64_t)last->millionths * 995)
+    while ((uint64_t)curve->points[nearly].millionths * 1000 < (uint64_t)last->millionths * 995)
         nearly++;
-    uint64_t from_ns = c->points[0].after_ns, to_ns = c->points[nearly].after_ns;
+    uint64_t from_ns = curve->points[0].after_ns, to_ns = curve->points[nearly].after_ns;
     for (uint32_t row = 0; row < ROWS && to_ns > from_ns; row++)
-        write_row(c, from_ns + (to_ns - from_ns) * row / (ROWS - 1), out);
+        write_row(curve, from_ns + (to_ns - from_ns) * row / (ROWS - 1), out);
     if (to_ns == from_ns || last->after_ns > to_ns)
-        write_row(c, last->after_ns, out);
+        write_row(curve, last->after_ns, out);
 }
 
-void sim_curve_print(const struct sim_world *w, FILE *out)
+void sim_curve_print(const struct sim_world *world, FILE *out)
 {
     static struct sim_curve curve;
     char total[32];
     /* Skip the curve of correct views, because it is not monotonic. */
     for (int kind = 0; kind < SIM_CURVE_VIEWS; kind++) {
-        if (!sim_curve_make(w, (enum sim_curve_kind)kind, &curve))
+        if (!sim_curve_make(world, (enum sim_curve_kind)kind, &curve))
             continue;
-        write_thousands(curve.total, total, sizeof(total));
+        format_with_commas(curve.total, total, sizeof(total));
         fprintf(out, "%s, of %s, by elapsed time:\n", sim_curve_name((enum sim_curve_kind)kind),
                 total);
         write_rows(&curve, out);

@@ -37,8 +37,8 @@ const char *sim_curve_name(enum sim_curve_kind kind);
 /* Build the curve of the given kind. Return false if it has no points. */
 bool sim_curve_make(const struct sim_world *world, enum sim_curve_kind kind,
                     struct sim_curve *curve);
-/* Returns the share, in millionths, that is reached by `after_ns`. */
-uint32_t sim_curve_at(const struct sim_curve *curve, uint64_t after_ns);
+/* Return the curve's value at time `after_ns`, in ppm. */
+uint32_t sim_curve_value_at_time(const struct sim_curve *curve, uint64_t after_ns);
 
 /*
  * Return a sorted array of the times from each crash until `millionths` of the observing nodes knew

@@ -16,7 +16,7 @@
 #include "bench/sim/report/results.h"
 #include "lib/api/macros.h"
 
-/* ---- gnuplot's input ---- */
+/* ---- gnuplot scripts and data files ---- */
 
 #define SECOND 1e9
 
@@ -61,11 +61,12 @@ static const char *base_name(const char *path)
     return slash == NULL ? path : slash + 1;
 }
 
-static void write_title(const struct sim_world *w, const char *what, char *out, size_t out_bytes)
+static void write_title(const struct sim_world *world, const char *what, char *out,
+                        size_t out_bytes)
 {
-    const struct sim_scenario *s = w->scenario;
-    snprintf(out, out_bytes, "%s   (%.200s: %u nodes, seed %" PRIu64 ")", what, base_name(s->path),
-             s->node_count, w->seed);
+    const struct sim_scenario *scenario = world->scenario;
+    snprintf(out, out_bytes, "%s   (%.200s: %u nodes, seed %" PRIu64 ")", what,
+             base_name(scenario->path), scenario->node_count, world->seed);
 }
 
 static FILE *open_script(const char *dir, const char *svg, const char *title)
@@ -84,7 +85,7 @@ static FILE *open_script(const char *dir, const char *svg, const char *title)
     return out;
 }
 
-/* ---- convergence ---- */
+/* ---- convergence plot ---- */
 
 struct line {
     const struct sim_curve *curve;
@@ -94,34 +95,34 @@ struct line {
 /*
  * Return when the curve reaches 99.9% of its maximum, so that outliers do not stretch the x axis.
  */
-static double plot_range_s(const struct sim_curve *c)
+static double plot_range_s(const struct sim_curve *curve)
 {
     uint64_t max = 0;
     uint32_t i = 0;
-    for (uint32_t j = 0; j < c->count; j++)
-        max = c->points[j].millionths > max ? c->points[j].millionths : max;
-    while (i + 1 < c->count && (uint64_t)c->points[i].millionths * 1000 < max * 999)
+    for (uint32_t j = 0; j < curve->count; j++)
+        max = curve->points[j].millionths > max ? curve->points[j].millionths : max;
+    while (i + 1 < curve->count && (uint64_t)curve->points[i].millionths * 1000 < max * 999)
         i++;
-    return (double)c->points[i].after_ns / SECOND;
+    return (double)curve->points[i].after_ns / SECOND;
 }
 
-static void write_curve(const struct sim_curve *c, double until_s, FILE *data)
+static void write_curve(const struct sim_curve *curve, double until_s, FILE *data)
 {
     double height = 0, at_s = 0;
     fprintf(data, "0 0\n");
-    for (uint32_t i = 0; i < c->count; i++) {
-        at_s = (double)c->points[i].after_ns / SECOND;
+    for (uint32_t i = 0; i < curve->count; i++) {
+        at_s = (double)curve->points[i].after_ns / SECOND;
         if (i == 0 && at_s > 0)
             fprintf(data, "%.6f 0\n", at_s);
-        height = c->points[i].millionths / 10000.0;
+        height = curve->points[i].millionths / 10000.0;
         fprintf(data, "%.6f %.4f\n", at_s, height);
     }
     if (at_s < until_s)
         fprintf(data, "%.6f %.4f\n", until_s, height);
 }
 
-static void write_lines(const struct line *lines, uint32_t count, const char *title,
-                        const char *dir, const char *svg)
+static void write_curves_script(const struct line *lines, uint32_t count, const char *title,
+                                const char *dir, const char *svg)
 {
     double until_s = 0;
     for (uint32_t i = 0; i < count; i++)
@@ -152,7 +153,7 @@ static void write_lines(const struct line *lines, uint32_t count, const char *ti
 }
 
 /* Write the gnuplot script and data to `dir`. Return false if there is nothing to plot. */
-static bool plot_convergence(const struct sim_world *w, const char *dir, const char *svg)
+static bool plot_convergence(const struct sim_world *world, const char *dir, const char *svg)
 {
     static struct sim_curve curves[SIM_CURVE_KINDS];
     struct line lines[SIM_CURVE_KINDS];
@@ -160,19 +161,19 @@ static bool plot_convergence(const struct sim_world *w, const char *dir, const c
     char title[512];
     for (int i = 0; i < SIM_CURVE_KINDS; i++) {
         enum sim_curve_kind kind = (enum sim_curve_kind)i;
-        if (sim_curve_make(w, kind, &curves[i]))
+        if (sim_curve_make(world, kind, &curves[i]))
             lines[count++] = (struct line){&curves[i], kind};
     }
     if (count == 0)
         return false;
-    write_title(w, "Convergence", title, sizeof(title));
-    write_lines(lines, count, title, dir, svg);
+    write_title(world, "Convergence", title, sizeof(title));
+    write_curves_script(lines, count, title, dir, svg);
     return true;
 }
 
-/* ---- detection ---- */
+/* ---- failure detection plot ---- */
 
-static void write_steps(const uint64_t *values, uint32_t count, double until_s, FILE *data)
+static void write_cdf_data(const uint64_t *values, uint32_t count, double until_s, FILE *data)
 {
     fprintf(data, "0 0\n");
     for (uint32_t i = 0; i < count; i++)
@@ -180,7 +181,7 @@ static void write_steps(const uint64_t *values, uint32_t count, double until_s, 
     fprintf(data, "%.6f 100\n", until_s);
 }
 
-static bool plot_detection(const struct sim_world *w, const char *dir, const char *svg)
+static bool plot_detection(const struct sim_world *world, const char *dir, const char *svg)
 {
     static const struct {
         uint32_t millionths;
@@ -189,14 +190,14 @@ static bool plot_detection(const struct sim_world *w, const char *dir, const cha
     uint64_t *values[2];
     uint32_t counts[2];
     for (int i = 0; i < 2; i++)
-        values[i] = sim_detection_latencies(w, of[i].millionths, &counts[i]);
+        values[i] = sim_detection_latencies(world, of[i].millionths, &counts[i]);
     bool any = counts[0] != 0 && counts[1] != 0;
     if (any) {
         double from_s = (double)values[0][0] / SECOND;
         double until_s = (double)values[1][counts[1] - 1] / SECOND;
         double margin_s = (until_s - from_s) / 10 + 0.01;
         char title[512];
-        write_title(w, "From a crash to DEAD", title, sizeof(title));
+        write_title(world, "From a crash to DEAD", title, sizeof(title));
         FILE *out = open_script(dir, svg, title);
         fprintf(out,
                 "set xlabel 'time since the crash (s)'\nset ylabel 'share of %u crashes (%%)'\n"
@@ -206,7 +207,7 @@ static bool plot_detection(const struct sim_world *w, const char *dir, const cha
             char name[32];
             snprintf(name, sizeof(name), "detection-%d.data", i);
             FILE *data = create_file(dir, name);
-            write_steps(values[i], counts[i], until_s + margin_s, data);
+            write_cdf_data(values[i], counts[i], until_s + margin_s, data);
             close_or_exit(data, name);
             fprintf(out, " '%s/%s' with steps linewidth 2.5 linecolor '%s' title '%s',", dir, name,
                     colors[1 - i], of[i].title);
@@ -238,19 +239,19 @@ struct request {
     int file_count;
 };
 
-static void parse_options(int argc, char **argv, struct request *r)
+static void parse_options(int argc, char **argv, struct request *request)
 {
     const struct bench_option options[] = {
-        {"seed", BENCH_OPTION_U64, &r->seed, .help = "override the scenario's seed"},
-        {"out", BENCH_OPTION_TEXT, &r->out_dir,
+        {"seed", BENCH_OPTION_U64, &request->seed, .help = "override the scenario's seed"},
+        {"out", BENCH_OPTION_TEXT, &request->out_dir,
          .help = "output directory (default: the current one)"},
         {.name = NULL},
     };
-    *r = (struct request){.out_dir = "."};
+    *request = (struct request){.out_dir = "."};
     const int first = bench_options_read(argc, argv, options, usage, argc);
-    r->files = argv + first;
-    r->file_count = argc - first;
-    if (r->file_count == 0)
+    request->files = argv + first;
+    request->file_count = argc - first;
+    if (request->file_count == 0)
         errx(2, "no scenario file; see --help");
 }
 
@@ -296,13 +297,13 @@ static void remove_dir(const char *dir)
 }
 
 /* Build the output path, OUT_DIR/SCENARIO-WHAT.svg. */
-static void make_svg_path(const struct request *r, const struct sim_world *w, const char *what,
-                          char *svg)
+static void make_svg_path(const struct request *request, const struct sim_world *world,
+                          const char *what, char *svg)
 {
-    const char *slash = strrchr(w->scenario->path, '/');
-    const char *base = slash == NULL ? w->scenario->path : slash + 1;
+    const char *slash = strrchr(world->scenario->path, '/');
+    const char *base = slash == NULL ? world->scenario->path : slash + 1;
     size_t length = strcspn(base, ".");
-    int all = snprintf(svg, PATH_MAX, "%s/%.*s-%s.svg", r->out_dir, (int)length, base, what);
+    int all = snprintf(svg, PATH_MAX, "%s/%.*s-%s.svg", request->out_dir, (int)length, base, what);
     if (all < 0 || all >= PATH_MAX)
         errx(2, "--out: path is too long");
 }
@@ -315,19 +316,19 @@ static void print_path(const char *svg)
     free(whole);
 }
 
-static bool draw_all(const struct request *r, const struct sim_world *w)
+static bool draw_all_plots(const struct request *request, const struct sim_world *world)
 {
     static const struct {
         const char *what;
-        bool (*write)(const struct sim_world *w, const char *dir, const char *svg);
+        bool (*write)(const struct sim_world *world, const char *dir, const char *svg);
     } plots[] = {{"convergence", plot_convergence}, {"detection", plot_detection}};
     char dir[DIR_BYTES], svg[PATH_MAX];
     bool drawn = true;
     uint32_t count = 0;
     make_dir(dir);
     for (size_t i = 0; drawn && i < SL_COUNT_OF(plots); i++) {
-        make_svg_path(r, w, plots[i].what, svg);
-        if (!plots[i].write(w, dir, svg))
+        make_svg_path(request, world, plots[i].what, svg);
+        if (!plots[i].write(world, dir, svg))
             continue;
         drawn = run_gnuplot(dir);
         if (drawn)
@@ -335,37 +336,38 @@ static bool draw_all(const struct request *r, const struct sim_world *w)
         count++;
     }
     if (count == 0)
-        warnx("%s: nothing to plot: no node crashed, joined or was updated", w->scenario->path);
+        warnx("%s: nothing to plot: no node crashed, joined or was updated", world->scenario->path);
     remove_dir(dir);
     return drawn;
 }
 
-static bool plot_scenario(const struct request *r, const char *path)
+static bool plot_scenario(const struct request *request, const char *path)
 {
     static struct sim_scenario scenario;
-    static struct sim_world w;
+    static struct sim_world world;
     char errbuf[SIM_ERRBUF_SIZE];
     if (sim_scenario_read(&scenario, path, errbuf, sizeof(errbuf)) != 0)
         errx(2, "%s", errbuf);
     sim_require_enough_memory(&scenario);
-    if (sim_world_create(&w, &scenario, r->seed.is_set ? r->seed.value : scenario.seed) != 0)
+    if (sim_world_create(&world, &scenario,
+                         request->seed.is_set ? request->seed.value : scenario.seed) != 0)
         errx(2, "%s: not enough memory for %u nodes", path, scenario.node_count);
-    w.samples_equality = true;
-    sim_world_run(&w, scenario.run_ns);
-    sim_world_finish(&w);
-    bool drawn = draw_all(r, &w);
-    sim_world_destroy(&w);
+    world.samples_equality = true;
+    sim_world_run(&world, scenario.run_ns);
+    sim_world_finish(&world);
+    bool drawn = draw_all_plots(request, &world);
+    sim_world_destroy(&world);
     return drawn;
 }
 
 int sim_plot_main(int argc, char **argv)
 {
-    struct request r;
+    struct request request;
     bool drawn = true;
-    parse_options(argc, argv, &r);
-    if (access(r.out_dir, W_OK) != 0)
-        err(2, "--out %s", r.out_dir);
-    for (int i = 0; i < r.file_count; i++)
-        drawn &= plot_scenario(&r, r.files[i]);
+    parse_options(argc, argv, &request);
+    if (access(request.out_dir, W_OK) != 0)
+        err(2, "--out %s", request.out_dir);
+    for (int i = 0; i < request.file_count; i++)
+        drawn &= plot_scenario(&request, request.files[i]);
     return drawn ? 0 : 1;
 }

@@ -13,7 +13,7 @@ struct sim_cost {
     uint64_t resident_mb;       /* peak RSS of the process */
 };
 
-/* Each returns whether all expectations and invariants held. */
+/* Print the results of a run. Return true if all expectations and invariants held. */
 bool sim_report_text(struct sim_world *world, const struct sim_cost *cost, FILE *out);
 bool sim_report_json(struct sim_world *world, const struct sim_cost *cost, FILE *out);
 

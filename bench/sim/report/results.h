@@ -26,14 +26,14 @@ const char *sim_comparison_symbol(enum sim_compare compare);
  * Return the raw latencies behind a percentile expectation, including SIM_NEVER values, so that
  * several runs can be combined. Return NULL for other expectations. The caller frees the array.
  */
-uint64_t *sim_world_latencies(const struct sim_world *world, const struct sim_expect *expect,
-                              uint32_t *count);
+uint64_t *sim_expect_collect_latencies(const struct sim_world *world,
+                                       const struct sim_expect *expect, uint32_t *count);
 
 /*
  * Mark in `counts` the nodes that should learn of an incident, and return their number. These are
  * the unaffected nodes that have run ever since and were not excluded.
  */
-uint32_t sim_incident_mark_viewers(const struct sim_world *world,
-                                   const struct sim_incident *incident, uint8_t *counts);
+uint32_t sim_incident_mark_observers(const struct sim_world *world,
+                                     const struct sim_incident *incident, uint8_t *counts);
 
 __END_DECLS

@@ -19,8 +19,8 @@
 #include <jansson.h>
 
 #include "bench/command_line.h"
+#include "bench/sim/base/measurements.h"
 #include "bench/sim/base/wall_clock.h"
-#include "bench/sim/base/watch.h"
 #include "bench/sim/report/results.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
@@ -31,52 +31,54 @@
  * CPU seconds after which a scenario counts as hung; normal ones need only a few. A wall-clock
  * limit would depend on the host's load.
  */
-#define HANGS_S 300
+#define HANG_TIMEOUT_S 300
 
 /*
  * Name a failed expectation by its text without the deadline, which can change during minimization.
  * For example, "expect views equal at 100% within 65s" becomes "views equal at 100%".
  */
-static void name_expectation(const struct sim_expect *x, char *what, size_t what_bytes)
+static void format_expectation_name(const struct sim_expect *expect, char *what, size_t what_bytes)
 {
-    const char *text = x->text + strlen("expect ");
+    const char *text = expect->text + strlen("expect ");
     const char *within = strstr(text, " within ");
     size_t length = within == NULL ? strlen(text) : (size_t)(within - text);
     snprintf(what, what_bytes, "%.*s", (int)length, text);
 }
 
-static void report_if_violated(const struct sim_world *w, enum sim_rule rule, struct sim_verdict *v)
+static void report_if_violated(const struct sim_world *world, enum sim_rule rule,
+                               struct sim_verdict *verdict)
 {
-    if (w->invariants.broken[rule] == 0)
+    if (world->invariants.broken[rule] == 0)
         return;
-    snprintf(v->what, sizeof(v->what), "%s", sim_rule_text(rule));
-    snprintf(v->detail, sizeof(v->detail), "%s", w->invariants.first[rule]);
+    snprintf(verdict->what, sizeof(verdict->what), "%s", sim_rule_text(rule));
+    snprintf(verdict->detail, sizeof(verdict->detail), "%s", world->invariants.first[rule]);
 }
 
 /* Report the most serious failure: an invariant, an expectation, or lastly the bandwidth limit. */
-static void evaluate_run(struct sim_world *w, struct sim_verdict *v)
+static void evaluate_run(struct sim_world *world, struct sim_verdict *verdict)
 {
     uint64_t measured;
-    report_if_violated(w, SIM_RULE_BYTE_CAP, v);
-    for (uint32_t i = w->scenario->expect_count; i-- > 0;) {
-        const struct sim_expect *x = &w->scenario->expects[i];
-        bool held = sim_expect_evaluate(w, x, &measured);
-        if (x->kind == SIM_EXPECT_EQUAL)
-            v->settled_ns = measured;
-        if (x->kind == SIM_EXPECT_DEAD)
-            v->detected_ns = measured;
+    report_if_violated(world, SIM_RULE_BYTE_CAP, verdict);
+    for (uint32_t i = world->scenario->expect_count; i-- > 0;) {
+        const struct sim_expect *expect = &world->scenario->expects[i];
+        bool held = sim_expect_evaluate(world, expect, &measured);
+        if (expect->kind == SIM_EXPECT_EQUAL)
+            verdict->settled_ns = measured;
+        if (expect->kind == SIM_EXPECT_DEAD)
+            verdict->detected_ns = measured;
         if (held)
             continue;
-        name_expectation(x, v->what, sizeof(v->what));
-        snprintf(v->detail, sizeof(v->detail), "line %u: %s", x->line, x->text);
+        format_expectation_name(expect, verdict->what, sizeof(verdict->what));
+        snprintf(verdict->detail, sizeof(verdict->detail), "line %u: %s", expect->line,
+                 expect->text);
     }
     for (int rule = SIM_RULE_COUNT; rule-- > 0;) {
         if (rule != SIM_RULE_BYTE_CAP)
-            report_if_violated(w, (enum sim_rule)rule, v);
+            report_if_violated(world, (enum sim_rule)rule, verdict);
     }
 }
 
-static void run_scenario(const char *text, struct sim_verdict *v)
+static void run_scenario(const char *text, struct sim_verdict *verdict)
 {
     static struct sim_scenario scenario;
     static struct sim_world world;
@@ -84,13 +86,13 @@ static void run_scenario(const char *text, struct sim_verdict *v)
     if (sim_scenario_parse(&scenario, "drawn", text, errbuf, sizeof(errbuf)) != 0)
         errx(1, "%s", errbuf);
     for (uint32_t i = 0; i < scenario.action_count; i++)
-        v->verbs |= 1ull << scenario.actions[i].verb;
+        verdict->verbs |= 1ull << scenario.actions[i].verb;
     if (sim_world_create(&world, &scenario, scenario.seed) != 0)
         errx(1, "not enough memory for %u nodes", scenario.node_count);
     sim_world_run(&world, scenario.run_ns);
     sim_world_finish(&world);
-    v->events = world.metrics.values[SIM_METRIC_events];
-    evaluate_run(&world, v);
+    verdict->events = world.metrics.values[SIM_METRIC_events];
+    evaluate_run(&world, verdict);
 }
 
 void sim_swarm_run_scenario(const char *text, struct sim_verdict *verdict)
@@ -108,7 +110,7 @@ void sim_swarm_run_scenario(const char *text, struct sim_verdict *verdict)
     if (child == 0) {
         signal(SIGINT, SIG_DFL);
         signal(SIGTERM, SIG_DFL);
-        setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = HANGS_S}, NULL);
+        setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = HANG_TIMEOUT_S}, NULL);
         run_scenario(text, shared);
         _exit(0);
     }
@@ -123,7 +125,7 @@ void sim_swarm_run_scenario(const char *text, struct sim_verdict *verdict)
     verdict->interrupted = number == SIGINT || number == SIGTERM;
     if (number == SIGPROF)
         snprintf(verdict->what, sizeof(verdict->what), "the run ends within %d s of CPU time",
-                 HANGS_S);
+                 HANG_TIMEOUT_S);
     else if (number != 0)
         snprintf(verdict->what, sizeof(verdict->what), "the simulator does not crash: %s",
                  strsignal(number));
@@ -133,58 +135,60 @@ void sim_swarm_run_scenario(const char *text, struct sim_verdict *verdict)
 
 /* ---- minimization ---- */
 
-/* Any edit changes the run's random sequence, so try each candidate with this many seeds. */
-#define CHANCES 3
+/*
+ * Editing a scenario changes the run's random sequence, so try each variant with this many seeds.
+ */
+#define SEEDS_PER_VARIANT 3
 
-struct shrinking {
+struct minimizer {
     struct sim_draft *best;
     struct sim_verdict *verdict;
     uint64_t end_ms;
     bool interrupted;
 };
 
-static bool should_stop(const struct shrinking *s)
+static bool should_stop(const struct minimizer *minimizer)
 {
-    return s->interrupted || sim_wall_ms() >= s->end_ms;
+    return minimizer->interrupted || sim_wall_ms() >= minimizer->end_ms;
 }
 
 /* Run a smaller variant of the scenario, and keep it if it fails in the same way. */
-static bool try_candidate(struct shrinking *s, const struct sim_draft *smaller)
+static bool try_smaller_scenario(struct minimizer *minimizer, const struct sim_draft *smaller)
 {
     char text[SIM_DRAFT_TEXT_BYTES];
     struct sim_draft draft = *smaller;
-    for (uint32_t i = 0; i < CHANCES && !should_stop(s); i++, draft.run_seed++) {
+    for (uint32_t i = 0; i < SEEDS_PER_VARIANT && !should_stop(minimizer); i++, draft.run_seed++) {
         struct sim_verdict verdict;
-        if (!sim_draft_write(&draft, text))
+        if (!sim_draft_format_scenario(&draft, text))
             return false;
         sim_swarm_run_scenario(text, &verdict);
-        s->interrupted |= verdict.interrupted;
-        if (verdict.interrupted || strcmp(verdict.what, s->verdict->what) != 0)
+        minimizer->interrupted |= verdict.interrupted;
+        if (verdict.interrupted || strcmp(verdict.what, minimizer->verdict->what) != 0)
             continue;
-        *s->best = draft;
-        *s->verdict = verdict;
+        *minimizer->best = draft;
+        *minimizer->verdict = verdict;
         return true;
     }
     return false;
 }
 
-/* ---- minimization steps; each returns true if it made the best draft smaller ---- */
+/* ---- minimization steps; each returns true if it made the failing scenario smaller ---- */
 
-static bool shrink_nodes(struct shrinking *s, uint32_t of, uint32_t in)
+static bool shrink_nodes(struct minimizer *minimizer, uint32_t numerator, uint32_t denominator)
 {
-    struct sim_draft draft = *s->best;
+    struct sim_draft draft = *minimizer->best;
     uint32_t before = sim_draft_node_count(&draft);
     for (uint32_t i = 0; i < draft.zone_count; i++) {
-        uint32_t nodes = draft.zone_nodes[i] * of / in;
+        uint32_t nodes = draft.zone_nodes[i] * numerator / denominator;
         draft.zone_nodes[i] = nodes == 0 ? 1 : nodes;
     }
     uint32_t nodes = sim_draft_node_count(&draft);
     if (draft.unused != 0 || nodes == before || nodes < SIM_DRAFT_NODES_MIN)
         return false;
-    draft.joiners = draft.joiners * of / in;
+    draft.joiners = draft.joiners * numerator / denominator;
     if (draft.joiners > nodes - SIM_DRAFT_NODES_MIN)
         draft.joiners = nodes - SIM_DRAFT_NODES_MIN;
-    return try_candidate(s, &draft);
+    return try_smaller_scenario(minimizer, &draft);
 }
 
 static void drop_events(struct sim_draft *draft, uint32_t first, uint32_t count)
@@ -194,14 +198,14 @@ static void drop_events(struct sim_draft *draft, uint32_t first, uint32_t count)
             (draft->event_count - first) * sizeof(draft->events[0]));
 }
 
-static bool shrink_events(struct shrinking *s)
+static bool shrink_events(struct minimizer *minimizer)
 {
     bool smaller = false;
-    for (uint32_t size = s->best->event_count; size > 0; size /= 2) {
-        for (uint32_t first = 0; first + size <= s->best->event_count;) {
-            struct sim_draft draft = *s->best;
+    for (uint32_t size = minimizer->best->event_count; size > 0; size /= 2) {
+        for (uint32_t first = 0; first + size <= minimizer->best->event_count;) {
+            struct sim_draft draft = *minimizer->best;
             drop_events(&draft, first, size);
-            if (try_candidate(s, &draft))
+            if (try_smaller_scenario(minimizer, &draft))
                 smaller = true;
             else
                 first += size;
@@ -210,28 +214,28 @@ static bool shrink_events(struct shrinking *s)
     return smaller;
 }
 
-static bool shrink_repetitions(struct shrinking *s)
+static bool shrink_repetitions(struct minimizer *minimizer)
 {
     bool smaller = false;
-    for (uint32_t i = 0; i < s->best->event_count; i++) {
-        struct sim_draft draft = *s->best;
+    for (uint32_t i = 0; i < minimizer->best->event_count; i++) {
+        struct sim_draft draft = *minimizer->best;
         if (draft.events[i].every_ms == 0)
             continue;
         draft.events[i].every_ms = 0;
-        smaller |= try_candidate(s, &draft);
+        smaller |= try_smaller_scenario(minimizer, &draft);
     }
     return smaller;
 }
 
-static bool shrink_settings(struct shrinking *s)
+static bool shrink_settings(struct minimizer *minimizer)
 {
     bool smaller = false;
-    for (uint32_t i = 0; i < s->best->knob_count;) {
-        struct sim_draft draft = *s->best;
+    for (uint32_t i = 0; i < minimizer->best->knob_count;) {
+        struct sim_draft draft = *minimizer->best;
         draft.knob_count--;
         memmove(draft.knobs[i], draft.knobs[i + 1],
                 (draft.knob_count - i) * sizeof(draft.knobs[0]));
-        if (try_candidate(s, &draft))
+        if (try_smaller_scenario(minimizer, &draft))
             smaller = true;
         else
             i++;
@@ -239,15 +243,15 @@ static bool shrink_settings(struct shrinking *s)
     return smaller;
 }
 
-static bool shrink_statements(struct shrinking *s)
+static bool shrink_statements(struct minimizer *minimizer)
 {
     bool smaller = false;
-    for (uint32_t i = 0; i < s->best->line_count;) {
-        struct sim_draft draft = *s->best;
+    for (uint32_t i = 0; i < minimizer->best->line_count;) {
+        struct sim_draft draft = *minimizer->best;
         draft.line_count--;
         memmove(draft.lines[i], draft.lines[i + 1],
                 (draft.line_count - i) * sizeof(draft.lines[0]));
-        if (try_candidate(s, &draft))
+        if (try_smaller_scenario(minimizer, &draft))
             smaller = true;
         else
             i++;
@@ -255,23 +259,23 @@ static bool shrink_statements(struct shrinking *s)
     return smaller;
 }
 
-static bool try_without_encryption(struct shrinking *s)
+static bool try_without_encryption(struct minimizer *minimizer)
 {
-    struct sim_draft draft = *s->best;
+    struct sim_draft draft = *minimizer->best;
     draft.is_sealed = false;
-    return s->best->is_sealed && try_candidate(s, &draft);
+    return minimizer->best->is_sealed && try_smaller_scenario(minimizer, &draft);
 }
 
-static bool try_without_joiners(struct shrinking *s)
+static bool try_without_joiners(struct minimizer *minimizer)
 {
-    struct sim_draft draft = *s->best;
+    struct sim_draft draft = *minimizer->best;
     draft.joiners = 0;
-    return s->best->joiners != 0 && try_candidate(s, &draft);
+    return minimizer->best->joiners != 0 && try_smaller_scenario(minimizer, &draft);
 }
 
-static bool shrink_zones(struct shrinking *s)
+static bool shrink_zones(struct minimizer *minimizer)
 {
-    struct sim_draft draft = *s->best;
+    struct sim_draft draft = *minimizer->best;
     if (draft.zone_count == 1)
         return false;
     /*
@@ -282,13 +286,13 @@ static bool shrink_zones(struct shrinking *s)
     draft.zone_nodes[draft.zone_count - 1] += draft.zone_nodes[draft.zone_count];
     for (uint32_t i = 0; i < draft.zone_count; i++)
         draft.far_rtt_us[i][draft.zone_count] = 0;
-    return try_candidate(s, &draft);
+    return try_smaller_scenario(minimizer, &draft);
 }
 
 /* Try to reproduce the failure with the fault phase shortened to `faults_ms`. */
-static bool shrink_duration(struct shrinking *s, uint64_t faults_ms)
+static bool shrink_duration(struct minimizer *minimizer, uint64_t faults_ms)
 {
-    struct sim_draft draft = *s->best;
+    struct sim_draft draft = *minimizer->best;
     if (faults_ms < 1000 || (draft.joiners != 0 && draft.join_at_ms >= faults_ms))
         return false;
     draft.faults_ms = faults_ms;
@@ -298,20 +302,20 @@ static bool shrink_duration(struct shrinking *s, uint64_t faults_ms)
         else if (draft.events[i].until_ms >= faults_ms)
             draft.events[i].until_ms = faults_ms;
     }
-    return try_candidate(s, &draft);
+    return try_smaller_scenario(minimizer, &draft);
 }
 
-static bool try_without_healing(struct shrinking *s)
+static bool try_without_healing(struct minimizer *minimizer)
 {
-    struct sim_draft draft = *s->best;
+    struct sim_draft draft = *minimizer->best;
     draft.settles = false;
-    return s->best->settles && try_candidate(s, &draft);
+    return minimizer->best->settles && try_smaller_scenario(minimizer, &draft);
 }
 
 /* Shift the timeline so that the first action runs after one second. */
-static bool shrink_initial_delay(struct shrinking *s)
+static bool shrink_initial_delay(struct minimizer *minimizer)
 {
-    struct sim_draft draft = *s->best;
+    struct sim_draft draft = *minimizer->best;
     uint64_t first_ms = draft.joiners != 0 ? draft.join_at_ms : UINT64_MAX;
     for (uint32_t i = 0; i < draft.event_count; i++) {
         if (draft.events[i].at_ms < first_ms)
@@ -326,78 +330,80 @@ static bool shrink_initial_delay(struct shrinking *s)
     }
     draft.join_at_ms -= draft.joiners != 0 ? by_ms : 0;
     draft.faults_ms -= by_ms;
-    return try_candidate(s, &draft);
+    return try_smaller_scenario(minimizer, &draft);
 }
 
-void sim_swarm_shrink(struct sim_draft *draft, struct sim_verdict *verdict, uint64_t limit_ms)
+void sim_swarm_minimize_scenario(struct sim_draft *draft, struct sim_verdict *verdict,
+                                 uint64_t limit_ms)
 {
-    struct shrinking s = {.best = draft, .verdict = verdict, .end_ms = sim_wall_ms() + limit_ms};
+    struct minimizer minimizer = {
+        .best = draft, .verdict = verdict, .end_ms = sim_wall_ms() + limit_ms};
     bool smaller = true;
-    while (smaller && !should_stop(&s)) {
-        smaller = try_without_healing(&s);
-        while (shrink_nodes(&s, 1, 2))
+    while (smaller && !should_stop(&minimizer)) {
+        smaller = try_without_healing(&minimizer);
+        while (shrink_nodes(&minimizer, 1, 2))
             smaller = true;
-        smaller |= shrink_events(&s);
-        smaller |= shrink_duration(&s, s.best->faults_ms / 2);
-        smaller |= shrink_duration(&s, s.best->faults_ms * 3 / 4);
-        smaller |= shrink_initial_delay(&s);
-        smaller |= try_without_encryption(&s);
-        smaller |= try_without_joiners(&s);
-        smaller |= shrink_repetitions(&s);
-        smaller |= shrink_settings(&s);
-        smaller |= shrink_statements(&s);
-        smaller |= shrink_zones(&s);
-        smaller |= shrink_nodes(&s, 3, 4);
+        smaller |= shrink_events(&minimizer);
+        smaller |= shrink_duration(&minimizer, minimizer.best->faults_ms / 2);
+        smaller |= shrink_duration(&minimizer, minimizer.best->faults_ms * 3 / 4);
+        smaller |= shrink_initial_delay(&minimizer);
+        smaller |= try_without_encryption(&minimizer);
+        smaller |= try_without_joiners(&minimizer);
+        smaller |= shrink_repetitions(&minimizer);
+        smaller |= shrink_settings(&minimizer);
+        smaller |= shrink_statements(&minimizer);
+        smaller |= shrink_zones(&minimizer);
+        smaller |= shrink_nodes(&minimizer, 3, 4);
     }
-    verdict->interrupted = s.interrupted;
+    verdict->interrupted = minimizer.interrupted;
 }
 
 /* ---- the report ---- */
 
-static void print_verb_counts(const struct sim_swarm *s, FILE *out)
+static void print_action_counts(const struct sim_swarm *swarm, FILE *out)
 {
     const char *name;
     fprintf(out, "  seeds with");
-    for (uint32_t verb = 0; (name = sim_verb_name(verb)) != NULL; verb++)
-        fprintf(out, "%s %s %" PRIu64, verb == 0 ? "" : ",", name, s->verb_seeds[verb]);
+    for (uint32_t verb = 0; (name = sim_action_keyword(verb)) != NULL; verb++)
+        fprintf(out, "%s %s %" PRIu64, verb == 0 ? "" : ",", name, swarm->verb_seeds[verb]);
     fprintf(out, "\n");
 }
 
-static void print_failures(const struct sim_swarm *s, FILE *out)
+static void print_failures(const struct sim_swarm *swarm, FILE *out)
 {
-    for (uint32_t i = 0; i < s->kind_count; i++) {
-        const struct sim_failure_kind *kind = &s->kinds[i];
+    for (uint32_t i = 0; i < swarm->kind_count; i++) {
+        const struct sim_failure_kind *kind = &swarm->kinds[i];
         fprintf(out, "%" PRIu64 " failed: %s: %s\n  minimized: %s run %s\n", kind->failures,
-                kind->verdict.what, kind->verdict.detail, s->program, kind->file);
+                kind->verdict.what, kind->verdict.detail, swarm->program, kind->file);
     }
 }
 
-static void print_detection_times(struct sim_swarm *s, FILE *out)
+static void print_detection_times(struct sim_swarm *swarm, FILE *out)
 {
-    if (s->detected_count == 0)
+    if (swarm->detected_count == 0)
         return;
     fprintf(out,
             "  a crash is known to all: p50 %" PRIu64 " ms, p99 %" PRIu64 " ms, max %" PRIu64
             " ms\n",
-            sim_percentile(s->detected_ns, s->detected_count, 50) / 1000000,
-            sim_percentile(s->detected_ns, s->detected_count, 99) / 1000000,
-            sim_percentile(s->detected_ns, s->detected_count, 100) / 1000000);
+            sim_percentile(swarm->detected_ns, swarm->detected_count, 50) / 1000000,
+            sim_percentile(swarm->detected_ns, swarm->detected_count, 99) / 1000000,
+            sim_percentile(swarm->detected_ns, swarm->detected_count, 100) / 1000000);
 }
 
-/* Print the summary of all runs as text. This sorts s->settled_ns in place. */
-static void report_text(struct sim_swarm *s, FILE *out)
+/* Print the summary of all runs as text. This sorts swarm->settled_ns in place. */
+static void report_text(struct sim_swarm *swarm, FILE *out)
 {
-    print_failures(s, out);
+    print_failures(swarm, out);
     fprintf(out,
             "swarm: %" PRIu64 " seeds from %" PRIu64 ", %" PRIu64 " failed, %" PRIu64
             " events, %" PRIu64 " s\n",
-            s->seeds, s->first_seed, s->failures, s->events, s->wall_ms / 1000);
-    print_verb_counts(s, out);
-    print_detection_times(s, out);
-    if (s->settled_count == 0)
+            swarm->seeds, swarm->first_seed, swarm->failures, swarm->events, swarm->wall_ms / 1000);
+    print_action_counts(swarm, out);
+    print_detection_times(swarm, out);
+    if (swarm->settled_count == 0)
         return;
-    uint64_t p50_ns = sim_percentile(s->settled_ns, s->settled_count, 50);
-    uint64_t max_ns = sim_percentile(s->settled_ns, s->settled_count, 100);
+    uint64_t p50_ns = sim_percentile(swarm->settled_ns, swarm->settled_count, 50);
+    uint64_t max_ns = sim_percentile(swarm->settled_ns, swarm->settled_count, 100);
     fprintf(out,
             "  views equal after the last fault: p50 %" PRIu64 ".%" PRIu64 " s, max %" PRIu64
             ".%" PRIu64 " s\n",
@@ -405,11 +411,11 @@ static void report_text(struct sim_swarm *s, FILE *out)
             max_ns / 100000000 % 10);
 }
 
-static json_t *json_kinds(const struct sim_swarm *s)
+static json_t *failure_kinds_to_json(const struct sim_swarm *swarm)
 {
     json_t *list = json_array();
-    for (uint32_t i = 0; i < s->kind_count; i++) {
-        const struct sim_failure_kind *kind = &s->kinds[i];
+    for (uint32_t i = 0; i < swarm->kind_count; i++) {
+        const struct sim_failure_kind *kind = &swarm->kinds[i];
         json_array_append_new(list, json_pack("{s:s, s:s, s:I, s:I, s:s}", "what",
                                               kind->verdict.what, "detail", kind->verdict.detail,
                                               "failed", (json_int_t)kind->failures, "first_seed",
@@ -418,29 +424,30 @@ static json_t *json_kinds(const struct sim_swarm *s)
     return list;
 }
 
-static json_t *json_verbs(const struct sim_swarm *s)
+static json_t *action_counts_to_json(const struct sim_swarm *swarm)
 {
     const char *name;
     json_t *verbs = json_object();
-    for (uint32_t verb = 0; (name = sim_verb_name(verb)) != NULL; verb++)
-        json_object_set_new(verbs, name, json_integer((json_int_t)s->verb_seeds[verb]));
+    for (uint32_t verb = 0; (name = sim_action_keyword(verb)) != NULL; verb++)
+        json_object_set_new(verbs, name, json_integer((json_int_t)swarm->verb_seeds[verb]));
     return verbs;
 }
 
-static json_t *json_settle_time_percentile(struct sim_swarm *s, uint32_t percentile)
+static json_t *json_settle_time_percentile(struct sim_swarm *swarm, uint32_t percentile)
 {
-    uint64_t ns = sim_percentile(s->settled_ns, s->settled_count, percentile);
+    uint64_t ns = sim_percentile(swarm->settled_ns, swarm->settled_count, percentile);
     return ns == SIM_NEVER ? json_null() : json_integer((json_int_t)ns);
 }
 
-static void report_json(struct sim_swarm *s, FILE *out)
+static void report_json(struct sim_swarm *swarm, FILE *out)
 {
-    json_t *all = json_pack(
-        "{s:b, s:I, s:I, s:I, s:o, s:o, s:I, s:o, s:o, s:I}", "ok", s->failures == 0, "first_seed",
-        (json_int_t)s->first_seed, "seeds", (json_int_t)s->seeds, "failed", (json_int_t)s->failures,
-        "kinds", json_kinds(s), "verb_seeds", json_verbs(s), "events", (json_int_t)s->events,
-        "settled_p50_ns", json_settle_time_percentile(s, 50), "settled_max_ns",
-        json_settle_time_percentile(s, 100), "wall_ms", (json_int_t)s->wall_ms);
+    json_t *all =
+        json_pack("{s:b, s:I, s:I, s:I, s:o, s:o, s:I, s:o, s:o, s:I}", "ok", swarm->failures == 0,
+                  "first_seed", (json_int_t)swarm->first_seed, "seeds", (json_int_t)swarm->seeds,
+                  "failed", (json_int_t)swarm->failures, "kinds", failure_kinds_to_json(swarm),
+                  "verb_seeds", action_counts_to_json(swarm), "events", (json_int_t)swarm->events,
+                  "settled_p50_ns", json_settle_time_percentile(swarm, 50), "settled_max_ns",
+                  json_settle_time_percentile(swarm, 100), "wall_ms", (json_int_t)swarm->wall_ms);
     json_dumpf(all, out, JSON_COMPACT);
     fputc('\n', out);
     json_decref(all);
@@ -449,16 +456,15 @@ static void report_json(struct sim_swarm *s, FILE *out)
 /* ---- the command ---- */
 
 static const char usage[] =
-    "usage: starling-sim swarm --duration TIME | --seeds N [--seed N] [--liar KIND | "
-    "--operations]\n"
-    "                          [--out DIR] [--json]\n"
+    "usage: starling-sim swarm --duration TIME | --seeds N [--seed N]\n"
+    "                          [--adversary KIND | --operations] [--out DIR] [--json]\n"
     "\n  Generates and runs a random scenario for each seed. After the faults end, all views must\n"
     "  converge. Failing scenarios are saved in DIR, and the first of each kind is minimized.\n"
     "  Exits with 0 if all passed, 1 if any failed, and 2 for a usage error. Ctrl-C stops the\n"
     "  search and prints the results.\n"
-    "\n  With --liar, one of 20 members sends arbitrary packets. signed: members sign, with an\n"
-    "  authority; key: they have only the cluster key; silent: the scenarios of signed without\n"
-    "  the forgeries, to compare times.\n"
+    "\n  With --adversary, one of 20 members sends arbitrary packets. signed: members sign,\n"
+    "  with an authority; key: they have only the cluster key; silent: the scenarios of signed\n"
+    "  without the forgeries, to compare times.\n"
     "\n  Each seed has a second scenario of operations: restarts, stalls and operator mistakes in "
     "a\n"
     "  small cluster, with a deadline for each recovery.\n";
@@ -483,40 +489,41 @@ static void handle_stop_signal(int signal)
     stopped = 1;
 }
 
-static void parse_options(int argc, char **argv, struct request *r)
+static void parse_options(int argc, char **argv, struct request *request)
 {
     /* Indexed by enum sim_draft_adversary. */
     static const char *const adversaries[] = {"none", "signed", "key", "silent", NULL};
     uint32_t adversary = SIM_ADVERSARY_NONE;
     const struct bench_option options[] = {
-        {"duration", BENCH_OPTION_DURATION, &r->duration_ms, 1000, 1000 * 3600000u,
+        {"duration", BENCH_OPTION_DURATION, &request->duration_ms, 1000, 1000 * 3600000u,
          .help = "wall-clock time after which no more seeds are started"},
-        {"seeds", BENCH_OPTION_NUMBER, &r->seeds, 1, UINT32_MAX, .help = "seeds to run"},
-        {"seed", BENCH_OPTION_U64, &r->seed, .help = "the first seed (default: 1)"},
-        {"liar", BENCH_OPTION_WORD, &adversary, .words = adversaries,
+        {"seeds", BENCH_OPTION_NUMBER, &request->seeds, 1, UINT32_MAX, .help = "seeds to run"},
+        {"seed", BENCH_OPTION_U64, &request->seed, .help = "the first seed (default: 1)"},
+        {"adversary", BENCH_OPTION_WORD, &adversary, .words = adversaries,
          .help = "the kind of adversary"},
-        {"operations", BENCH_OPTION_FLAG, &r->only_operations,
+        {"operations", BENCH_OPTION_FLAG, &request->only_operations,
          .help = "run only the operations scenarios"},
-        {"out", BENCH_OPTION_TEXT, &r->out_dir, .help = "directory for failed scenarios"},
-        {"json", BENCH_OPTION_FLAG, &r->json, .help = "print the result as JSON"},
+        {"out", BENCH_OPTION_TEXT, &request->out_dir, .help = "directory for failed scenarios"},
+        {"json", BENCH_OPTION_FLAG, &request->json, .help = "print the result as JSON"},
         {.name = NULL},
     };
-    *r = (struct request){.seed.value = 1, .out_dir = "."};
+    *request = (struct request){.seed.value = 1, .out_dir = "."};
     bench_options_read(argc, argv, options, usage, 0);
-    r->adversary = (enum sim_draft_adversary)adversary;
-    if (r->only_operations && r->adversary != SIM_ADVERSARY_NONE)
-        errx(2, "--operations and --liar cannot be combined");
-    if ((r->duration_ms == 0) == (r->seeds == 0))
+    request->adversary = (enum sim_draft_adversary)adversary;
+    if (request->only_operations && request->adversary != SIM_ADVERSARY_NONE)
+        errx(2, "--operations and --adversary cannot be combined");
+    if ((request->duration_ms == 0) == (request->seeds == 0))
         errx(2, "expected either --duration TIME or --seeds N");
 }
 
-static void write_case(const struct sim_draft *draft, const struct sim_verdict *v, const char *file)
+static void save_failed_scenario(const struct sim_draft *draft, const struct sim_verdict *verdict,
+                                 const char *file)
 {
     char text[SIM_DRAFT_TEXT_BYTES];
-    FILE *out = sim_draft_write(draft, text) ? fopen(file, "w") : NULL;
+    FILE *out = sim_draft_format_scenario(draft, text) ? fopen(file, "w") : NULL;
     if (out == NULL)
         err(1, "%s", file);
-    fprintf(out, "# Did not hold: %s\n%s", v->what, text);
+    fprintf(out, "# Did not hold: %s\n%s", verdict->what, text);
     if (fclose(out) != 0)
         err(1, "%s", file);
 }
@@ -527,18 +534,19 @@ static void write_case(const struct sim_draft *draft, const struct sim_verdict *
  */
 static struct sim_failure_kind *get_failure_kind(struct sim_swarm *swarm, const char *what)
 {
-    static struct sim_failure_kind beyond = {.failures = 1};
+    static struct sim_failure_kind overflow = {.failures = 1};
     for (uint32_t i = 0; i < swarm->kind_count; i++) {
         if (strcmp(swarm->kinds[i].verdict.what, what) == 0)
             return &swarm->kinds[i];
     }
-    return swarm->kind_count == SIM_KINDS_MAX ? &beyond : &swarm->kinds[swarm->kind_count++];
+    return swarm->kind_count == SIM_KINDS_MAX ? &overflow : &swarm->kinds[swarm->kind_count++];
 }
 
-static void make_case_path(const struct request *r, uint64_t seed, const char *suffix, char *file)
+static void make_scenario_path(const struct request *request, uint64_t seed, const char *suffix,
+                               char *file)
 {
     int length =
-        snprintf(file, PATH_MAX, "%s/swarm-%" PRIu64 "%s.scenario", r->out_dir, seed, suffix);
+        snprintf(file, PATH_MAX, "%s/swarm-%" PRIu64 "%s.scenario", request->out_dir, seed, suffix);
     if (length < 0 || length >= PATH_MAX)
         errx(2, "--out: path is too long");
 }
@@ -547,13 +555,13 @@ static void make_case_path(const struct request *r, uint64_t seed, const char *s
  * Save a failed scenario and print the command that reproduces it. Minimize the scenario if it is
  * the first failure of its kind.
  */
-static void report_failure(struct sim_swarm *swarm, const struct request *r,
+static void report_failure(struct sim_swarm *swarm, const struct request *request,
                            struct sim_draft *draft, const struct sim_verdict *verdict)
 {
-    FILE *out = r->json ? stderr : stdout;
+    FILE *out = request->json ? stderr : stdout;
     char file[PATH_MAX];
-    make_case_path(r, draft->seed, "", file);
-    write_case(draft, verdict, file);
+    make_scenario_path(request, draft->seed, "", file);
+    save_failed_scenario(draft, verdict, file);
     fprintf(out, "FAILED seed %" PRIu64 ": %s: %s\n  %s run %s\n", draft->seed, verdict->what,
             verdict->detail, swarm->program, file);
     fflush(out);
@@ -563,9 +571,9 @@ static void report_failure(struct sim_swarm *swarm, const struct request *r,
         return;
     kind->verdict = *verdict;
     kind->seed = draft->seed;
-    sim_swarm_shrink(draft, &kind->verdict, SHRINK_MS);
-    make_case_path(r, draft->seed, "-small", kind->file);
-    write_case(draft, &kind->verdict, kind->file);
+    sim_swarm_minimize_scenario(draft, &kind->verdict, SHRINK_MS);
+    make_scenario_path(request, draft->seed, "-small", kind->file);
+    save_failed_scenario(draft, &kind->verdict, kind->file);
 }
 
 static void append_time(uint64_t **times_ns, uint32_t *count, uint64_t time_ns)
@@ -578,42 +586,43 @@ static void append_time(uint64_t **times_ns, uint32_t *count, uint64_t time_ns)
     (*times_ns)[(*count)++] = time_ns;
 }
 
-static void record_result(struct sim_swarm *swarm, const struct sim_verdict *v)
+static void record_result(struct sim_swarm *swarm, const struct sim_verdict *verdict)
 {
     swarm->seeds++;
-    swarm->events += v->events;
+    swarm->events += verdict->events;
     for (uint32_t verb = 0; verb < 64; verb++)
-        swarm->verb_seeds[verb] += v->verbs >> verb & 1;
-    append_time(&swarm->settled_ns, &swarm->settled_count, v->settled_ns);
-    append_time(&swarm->detected_ns, &swarm->detected_count, v->detected_ns);
+        swarm->verb_seeds[verb] += verdict->verbs >> verb & 1;
+    append_time(&swarm->settled_ns, &swarm->settled_count, verdict->settled_ns);
+    append_time(&swarm->detected_ns, &swarm->detected_count, verdict->detected_ns);
 }
 
-static struct sim_verdict run_draft(const struct sim_draft *draft)
+static struct sim_verdict run_generated_scenario(const struct sim_draft *draft)
 {
     struct sim_verdict verdict;
     char text[SIM_DRAFT_TEXT_BYTES];
-    if (!sim_draft_write(draft, text))
+    if (!sim_draft_format_scenario(draft, text))
         errx(1, "seed %" PRIu64 " generates an invalid scenario; please report this bug",
              draft->seed);
     sim_swarm_run_scenario(text, &verdict);
     return verdict;
 }
 
-/* Runs the seed's scenarios until one fails. */
-static void try_seed(struct sim_swarm *swarm, const struct request *r, uint64_t seed)
+/* Generate and run the scenarios for one random seed, stopping at the first failure. */
+static void run_seed_scenarios(struct sim_swarm *swarm, const struct request *request,
+                               uint64_t seed)
 {
     static struct sim_draft draft;
     struct sim_verdict verdict = {.settled_ns = SIM_NEVER};
-    if (r->adversary != SIM_ADVERSARY_NONE)
-        sim_draft_generate_adversary(&draft, seed, r->adversary);
+    if (request->adversary != SIM_ADVERSARY_NONE)
+        sim_draft_generate_adversary(&draft, seed, request->adversary);
     else
         sim_draft_generate(&draft, seed);
-    if (!r->only_operations)
-        verdict = run_draft(&draft);
-    if (r->adversary == SIM_ADVERSARY_NONE && verdict.what[0] == '\0') {
+    if (!request->only_operations)
+        verdict = run_generated_scenario(&draft);
+    if (request->adversary == SIM_ADVERSARY_NONE && verdict.what[0] == '\0') {
         const struct sim_verdict first = verdict;
         sim_draft_generate_operations(&draft, seed);
-        verdict = run_draft(&draft);
+        verdict = run_generated_scenario(&draft);
         verdict.events += first.events;
         verdict.verbs |= first.verbs;
         verdict.settled_ns = first.settled_ns;
@@ -622,35 +631,35 @@ static void try_seed(struct sim_swarm *swarm, const struct request *r, uint64_t 
         return;
     record_result(swarm, &verdict);
     if (verdict.what[0] != '\0')
-        report_failure(swarm, r, &draft, &verdict);
+        report_failure(swarm, request, &draft, &verdict);
 }
 
 int sim_swarm_main(int argc, char **argv, const char *program)
 {
     static struct sim_swarm swarm;
-    struct request r;
-    parse_options(argc, argv, &r);
-    if (access(r.out_dir, W_OK) != 0)
-        err(2, "--out %s", r.out_dir);
+    struct request request;
+    parse_options(argc, argv, &request);
+    if (access(request.out_dir, W_OK) != 0)
+        err(2, "--out %s", request.out_dir);
     /* Omit SA_RESTART, so that the signal interrupts waitpid(). */
     const struct sigaction on_stop = {.sa_handler = handle_stop_signal};
     sigaction(SIGINT, &on_stop, NULL);
     sigaction(SIGTERM, &on_stop, NULL);
     swarm.program = program;
-    swarm.first_seed = r.seed.value;
+    swarm.first_seed = request.seed.value;
     fprintf(stderr, "swarm: from seed %" PRIu64 "; Ctrl-C stops and prints the results\n",
-            r.seed.value);
-    bool watched = isatty(STDERR_FILENO) != 0;
+            request.seed.value);
+    bool is_terminal = isatty(STDERR_FILENO) != 0;
     uint64_t began_ms = sim_wall_ms();
-    while (!stopped && !ferror(stdout) && (r.seeds == 0 || swarm.seeds < r.seeds) &&
-           (r.duration_ms == 0 || sim_wall_ms() - began_ms < r.duration_ms)) {
-        try_seed(&swarm, &r, r.seed.value + swarm.seeds);
-        if (watched)
+    while (!stopped && !ferror(stdout) && (request.seeds == 0 || swarm.seeds < request.seeds) &&
+           (request.duration_ms == 0 || sim_wall_ms() - began_ms < request.duration_ms)) {
+        run_seed_scenarios(&swarm, &request, request.seed.value + swarm.seeds);
+        if (is_terminal)
             fprintf(stderr, "\r%" PRIu64 " seeds, %" PRIu64 " failed \r", swarm.seeds,
                     swarm.failures);
     }
     swarm.wall_ms = sim_wall_ms() - began_ms;
-    (r.json ? report_json : report_text)(&swarm, stdout);
+    (request.json ? report_json : report_text)(&swarm, stdout);
     free(swarm.settled_ns);
     free(swarm.detected_ns);
     return swarm.failures == 0 ? 0 : 1;

@@ -21,15 +21,15 @@ __BEGIN_DECLS
 #define SIM_DRAFT_TEXT_BYTES 8192
 
 /*
- * One action of a draft. To stay valid when minimization removes nodes, actions avoid naming nodes
- * beyond n4, except in adversary drafts, whose size is fixed.
+ * One action of a generated scenario (draft). To stay valid when minimization removes nodes,
+ * actions avoid naming nodes beyond n4, except in adversary scenarios, whose size is fixed.
  */
 struct sim_draft_event {
     uint64_t at_ms, every_ms, until_ms; /* every_ms is 0 for a one-time action */
     char what[72];
 };
 
-/* Cluster size in adversary drafts. Node n4 is the adversary. */
+/* Cluster size in generated adversary scenarios. Node n4 is the adversary. */
 #define SIM_ADVERSARY_MEMBERS 20
 
 enum sim_draft_adversary {
@@ -40,13 +40,13 @@ enum sim_draft_adversary {
 };
 
 struct sim_draft {
-    uint64_t seed;     /* seed for generating the draft */
+    uint64_t seed;     /* seed for generating the scenario */
     uint64_t run_seed; /* seed for the simulation */
     const char *profile;
     enum sim_draft_adversary adversary;
     bool is_sealed;
     const char *planes;    /* selector for nodes with two planes, or NULL */
-    bool decides_policies; /* an authority issues policy records */
+    bool has_policy_store; /* an authority issues policy records */
     uint32_t zone_count, zone_nodes[SIM_DRAFT_ZONES_MAX];
     uint32_t joiners; /* nodes that join during the run */
     uint32_t unused;  /* number of nodes at the end of the list that never start */
@@ -66,16 +66,16 @@ struct sim_draft {
     bool settles;       /* heal all faults at the end and require the views to converge */
 };
 
-/* Generate a draft deterministically from a seed. */
+/* Generate a random scenario. The same seed gives the same scenario. */
 void sim_draft_generate(struct sim_draft *draft, uint64_t seed);
 void sim_draft_generate_adversary(struct sim_draft *draft, uint64_t seed,
                                   enum sim_draft_adversary adversary);
 void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed);
-void sim_draft_add(struct sim_draft *draft, const struct sim_draft_event *event);
+void sim_draft_add_action(struct sim_draft *draft, const struct sim_draft_event *event);
 
 uint32_t sim_draft_node_count(const struct sim_draft *draft);
-/* Format a draft as scenario text. Return false if the text is too long or does not parse. */
-bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYTES]);
+/* Format a generated scenario as text. Return false if the text is too long or does not parse. */
+bool sim_draft_format_scenario(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYTES]);
 
 /* The result of one scenario. */
 struct sim_verdict {
@@ -91,8 +91,9 @@ struct sim_verdict {
 /* Run a scenario in a child process, so that a crash is reported like any other failure. */
 void sim_swarm_run_scenario(const char *text, struct sim_verdict *verdict);
 
-/* Minimize a failing draft for up to `limit_ms`, preserving its failure. Update the verdict. */
-void sim_swarm_shrink(struct sim_draft *draft, struct sim_verdict *verdict, uint64_t limit_ms);
+/* Minimize a failing scenario for up to `limit_ms`, preserving its failure. Update *verdict. */
+void sim_swarm_minimize_scenario(struct sim_draft *draft, struct sim_verdict *verdict,
+                                 uint64_t limit_ms);
 
 /* ---- accumulated results of the `swarm` command ---- */
 #define SIM_KINDS_MAX 32 /* distinct failures to minimize and summarize */
@@ -106,7 +107,7 @@ struct sim_failure_kind {
 struct sim_swarm {
     const char *program; /* argv[0] */
     uint64_t first_seed, seeds, failures, events, wall_ms;
-    uint64_t verb_seeds[64]; /* number of seeds that used each verb */
+    uint64_t verb_seeds[64]; /* number of seeds that used each action type */
     uint64_t *settled_ns;    /* convergence time of each seed that converged */
     uint64_t *detected_ns;   /* detection time of each seed that measured a crash */
     uint32_t settled_count, detected_count, kind_count;

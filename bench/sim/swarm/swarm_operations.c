@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Generates drafts in which a small cluster goes through restarts, stalls and operator mistakes.
- * The network is lossless and episodes do not overlap, so each recovery has a tight deadline. The
- * drafts of swarm_generate.c overlap their faults, and can only require convergence at the end.
+ * Generates scenarios in which a small cluster goes through restarts, stalls and operator mistakes.
+ * The network is lossless and the incidents do not overlap, so each recovery has a tight deadline.
+ * The scenarios of swarm_generate.c overlap their faults, and can only require convergence at the
+ * end.
  */
 #include <stdarg.h>
 
 #include "bench/sim/swarm/swarm.h"
 #include "lib/api/macros.h"
 
-/* One reconnect interval of the lan profile, with its jitter and the time to exchange views. */
+/*
+ * Deadline for connected nodes to form one cluster: one reconnect interval of the lan profile, plus
+ * its jitter and the time to exchange views.
+ */
 #define MERGE_TIMEOUT_MS 8000
-/* Quiet time after an episode, which must exceed every deadline. */
+/* Fault-free time after each incident. It must exceed every recovery deadline. */
 #define RECOVERY_MS      15000
 
 struct generator {
@@ -20,26 +24,26 @@ struct generator {
     uint64_t now_ms; /* time of the latest event */
 };
 
-static uint32_t random_between(struct generator *g, uint32_t min, uint32_t max)
+static uint32_t random_between(struct generator *gen, uint32_t min, uint32_t max)
 {
-    return min + sl_prng_below(&g->prng, max - min + 1);
+    return min + sl_prng_below(&gen->prng, max - min + 1);
 }
 
-static bool random_chance(struct generator *g, uint32_t percent)
+static bool random_chance(struct generator *gen, uint32_t percent)
 {
-    return sl_prng_below(&g->prng, 100) < percent;
+    return sl_prng_below(&gen->prng, 100) < percent;
 }
 
 static void __attribute__((format(printf, 3, 4)))
-add_after(struct generator *g, uint32_t delay_ms, const char *format, ...)
+add_delayed_action(struct generator *gen, uint32_t delay_ms, const char *format, ...)
 {
-    g->now_ms += delay_ms;
-    struct sim_draft_event event = {.at_ms = g->now_ms};
+    gen->now_ms += delay_ms;
+    struct sim_draft_event event = {.at_ms = gen->now_ms};
     va_list arguments;
     va_start(arguments, format);
     vsnprintf(event.what, sizeof(event.what), format, arguments);
     va_end(arguments);
-    sim_draft_add(g->draft, &event);
+    sim_draft_add_action(gen->draft, &event);
 }
 
 static void add_statement(struct sim_draft *draft, const char *text)
@@ -47,110 +51,112 @@ static void add_statement(struct sim_draft *draft, const char *text)
     snprintf(draft->lines[draft->line_count++], sizeof(draft->lines[0]), "%s", text);
 }
 
-static void crash_and_restart(struct generator *g, const char *selector)
+static void crash_and_restart(struct generator *gen, const char *selector)
 {
-    add_after(g, 1000, "crash %s", selector);
-    add_after(g, random_between(g, 100, 2000), "restart crashed");
+    add_delayed_action(gen, 1000, "crash %s", selector);
+    add_delayed_action(gen, random_between(gen, 100, 2000), "restart crashed");
 }
 
 /*
  * Restart all seed nodes, sometimes during maintenance. A member in maintenance is not suspected,
  * so recovery then cannot rely on failure detection.
  */
-static void restart_all_seeds(struct generator *g)
+static void restart_all_seeds(struct generator *gen)
 {
     static const char *const seeds[] = {"n1", "n1-n2", "n1-n3"};
-    const char *selector = seeds[g->draft->live_seeds - 1];
-    if (random_chance(g, 50))
-        add_after(g, 0, "maintain %s for %ums", selector, RECOVERY_MS);
-    crash_and_restart(g, selector);
+    const char *selector = seeds[gen->draft->live_seeds - 1];
+    if (random_chance(gen, 50))
+        add_delayed_action(gen, 0, "maintain %s for %ums", selector, RECOVERY_MS);
+    crash_and_restart(gen, selector);
 }
 
-static void restart_some_nodes(struct generator *g)
+static void restart_some_nodes(struct generator *gen)
 {
     static const char *const selector[] = {"n1", "2 nodes", "all but n4", "all"};
-    crash_and_restart(g, selector[random_between(g, 0, SL_COUNT_OF(selector) - 1)]);
+    crash_and_restart(gen, selector[random_between(gen, 0, SL_COUNT_OF(selector) - 1)]);
 }
 
 /*
  * Make a seed node leave and restart. Peers have no reason to contact a member that left, so the
  * seed must find them itself.
  */
-static void restart_seed_gracefully(struct generator *g)
+static void restart_seed_gracefully(struct generator *gen)
 {
-    add_after(g, 0, "leave n1");
-    add_after(g, random_between(g, 2000, 4000), "restart n1");
+    add_delayed_action(gen, 0, "leave n1");
+    add_delayed_action(gen, random_between(gen, 2000, 4000), "restart n1");
 }
 
 /*
  * Revoke n4 and later allow it again. Like an embedded node, n4 cannot read the authority's store,
  * so it must learn of the change from its peers.
  */
-static void revoke_and_allow(struct generator *g)
+static void revoke_and_readmit_node(struct generator *gen)
 {
-    g->draft->decides_policies = true;
-    add_after(g, 0, "revoke n4");
-    add_after(g, 4000, "outage n4 for %ums", RECOVERY_MS + 8000);
-    if (random_chance(g, 70))
-        crash_and_restart(g, "all but n4");
-    add_after(g, 8000, "allow n4");
+    gen->draft->has_policy_store = true;
+    add_delayed_action(gen, 0, "revoke n4");
+    add_delayed_action(gen, 4000, "outage n4 for %ums", RECOVERY_MS + 8000);
+    if (random_chance(gen, 70))
+        crash_and_restart(gen, "all but n4");
+    add_delayed_action(gen, 8000, "allow n4");
 }
 
-static void advertise_wrong_address(struct generator *g)
+static void advertise_wrong_address(struct generator *gen)
 {
-    add_after(g, 0, "misadvertise n4");
-    crash_and_restart(g, "n4");
-    g->now_ms += RECOVERY_MS;
-    crash_and_restart(g, "n4");
+    add_delayed_action(gen, 0, "misadvertise n4");
+    crash_and_restart(gen, "n4");
+    gen->now_ms += RECOVERY_MS;
+    crash_and_restart(gen, "n4");
 }
 
 /*
  * Stall a node while keys are written. One key expires during the stall, one waits in the node's
  * receive queue, and one is written afterward.
  */
-static void stall_during_writes(struct generator *g)
+static void stall_during_writes(struct generator *gen)
 {
-    const uint32_t stall_ms = random_between(g, 1000, 10000);
-    const uint32_t ttl_ms = stall_ms + random_between(g, 1000, 4000);
-    add_after(g, 0, "pause n3 for %ums", stall_ms);
-    add_after(g, 100, "set n1-n2 expired for %ums", stall_ms / 3);
-    add_after(g, 500, "set n1-n2 queued for %ums", ttl_ms);
-    add_after(g, stall_ms - random_between(g, 0, 600), "set n1-n2 fresh for %ums", ttl_ms);
-    if (random_chance(g, 50))
-        add_after(g, 0, "maintain n2 for %ums", ttl_ms);
+    const uint32_t stall_ms = random_between(gen, 1000, 10000);
+    const uint32_t ttl_ms = stall_ms + random_between(gen, 1000, 4000);
+    add_delayed_action(gen, 0, "pause n3 for %ums", stall_ms);
+    add_delayed_action(gen, 100, "set n1-n2 expired for %ums", stall_ms / 3);
+    add_delayed_action(gen, 500, "set n1-n2 queued for %ums", ttl_ms);
+    add_delayed_action(gen, stall_ms - random_between(gen, 0, 600), "set n1-n2 fresh for %ums",
+                       ttl_ms);
+    if (random_chance(gen, 50))
+        add_delayed_action(gen, 0, "maintain n2 for %ums", ttl_ms);
 }
 
-/* A simulated health check fails until the node restarts. */
-static void fail_health_check(struct generator *g)
+/* Fail a health check on n3, and then restart n3, which is what clears the simulated failure. */
+static void fail_health_check(struct generator *gen)
 {
-    add_after(g, 0, "fail_check n3");
-    crash_and_restart(g, "n3");
+    add_delayed_action(gen, 0, "fail_check n3");
+    crash_and_restart(gen, "n3");
 }
 
-static void generate_cluster(struct generator *g)
+static void generate_cluster(struct generator *gen)
 {
-    struct sim_draft *draft = g->draft;
-    draft->live_seeds = random_between(g, 1, 3);
-    draft->unused = random_chance(g, 30) ? random_between(g, 1, 40) : 0;
-    draft->zone_nodes[0] = draft->unused + random_between(g, SIM_DRAFT_NODES_MIN, 10);
-    draft->rtt_us = random_between(g, 100, 2000);
+    struct sim_draft *draft = gen->draft;
+    draft->live_seeds = random_between(gen, 1, 3);
+    draft->unused = random_chance(gen, 30) ? random_between(gen, 1, 40) : 0;
+    draft->zone_nodes[0] = draft->unused + random_between(gen, SIM_DRAFT_NODES_MIN, 10);
+    draft->rtt_us = random_between(gen, 100, 2000);
     draft->jitter_us = draft->rtt_us / 4;
     add_statement(draft, "private records");
-    if (random_chance(g, 60))
+    if (random_chance(gen, 60))
         add_statement(draft, "claims signed certified");
-    if (random_chance(g, 60))
+    if (random_chance(gen, 60))
         add_statement(draft, "saved state");
-    if (random_chance(g, 40))
+    if (random_chance(gen, 40))
         add_statement(draft, "tags 2");
 }
 
 void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed)
 {
     static void (*const episodes[])(struct generator *) = {
-        restart_all_seeds,       restart_some_nodes,  restart_seed_gracefully, revoke_and_allow,
-        advertise_wrong_address, stall_during_writes, fail_health_check,
+        restart_all_seeds,       restart_some_nodes,      restart_seed_gracefully,
+        revoke_and_readmit_node, advertise_wrong_address, stall_during_writes,
+        fail_health_check,
     };
-    struct generator g = {.prng = {seed}, .draft = draft, .now_ms = 5000};
+    struct generator gen = {.prng = {seed}, .draft = draft, .now_ms = 5000};
     *draft = (struct sim_draft){
         .seed = seed,
         .run_seed = seed,
@@ -160,10 +166,10 @@ void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed)
         .settles = true,
         .merge_timeout_ms = MERGE_TIMEOUT_MS,
     };
-    generate_cluster(&g);
-    for (uint32_t left = random_between(&g, 1, 3); left > 0; left--) {
-        episodes[random_between(&g, 0, SL_COUNT_OF(episodes) - 1)](&g);
-        g.now_ms += RECOVERY_MS;
+    generate_cluster(&gen);
+    for (uint32_t left = random_between(&gen, 1, 3); left > 0; left--) {
+        episodes[random_between(&gen, 0, SL_COUNT_OF(episodes) - 1)](&gen);
+        gen.now_ms += RECOVERY_MS;
     }
-    draft->faults_ms = g.now_ms;
+    draft->faults_ms = gen.now_ms;
 }

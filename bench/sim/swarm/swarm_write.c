@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Writes a draft as scenario text. */
+/* Formats a generated scenario (a draft) as the text of a scenario file. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -12,23 +12,23 @@
 
 #define MS 1000000ull
 
-struct page {
+struct textbuf {
     char *text;
     size_t length;
     bool full;
 };
 
 static void __attribute__((format(printf, 2, 3)))
-append_text(struct page *p, const char *format, ...)
+append_text(struct textbuf *buf, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    size_t capacity = SIM_DRAFT_TEXT_BYTES - p->length;
-    int length = vsnprintf(p->text + p->length, capacity, format, arguments);
+    size_t capacity = SIM_DRAFT_TEXT_BYTES - buf->length;
+    int length = vsnprintf(buf->text + buf->length, capacity, format, arguments);
     va_end(arguments);
-    p->full |= length < 0 || (size_t)length >= capacity;
-    if (!p->full)
-        p->length += (size_t)length;
+    buf->full |= length < 0 || (size_t)length >= capacity;
+    if (!buf->full)
+        buf->length += (size_t)length;
 }
 
 uint32_t sim_draft_node_count(const struct sim_draft *draft)
@@ -40,67 +40,67 @@ uint32_t sim_draft_node_count(const struct sim_draft *draft)
 }
 
 /* Write the path delays. `when` is a prefix for each line, such as "at 5s ", and may be empty. */
-static void write_paths(struct page *p, const struct sim_draft *draft, const char *when)
+static void write_path_delays(struct textbuf *buf, const struct sim_draft *draft, const char *when)
 {
-    append_text(p, "%srtt %" PRIu64 "us jitter %" PRIu64 "us\n", when, draft->rtt_us,
+    append_text(buf, "%srtt %" PRIu64 "us jitter %" PRIu64 "us\n", when, draft->rtt_us,
                 draft->jitter_us);
     for (uint32_t i = 0; i < draft->zone_count; i++) {
         for (uint32_t j = i + 1; j < draft->zone_count; j++) {
             uint64_t rtt_us = draft->far_rtt_us[i][j];
             if (rtt_us != 0)
-                append_text(p, "%srtt z%u z%u %" PRIu64 "us jitter %" PRIu64 "us\n", when, i + 1,
+                append_text(buf, "%srtt z%u z%u %" PRIu64 "us jitter %" PRIu64 "us\n", when, i + 1,
                             j + 1, rtt_us, rtt_us / 10);
         }
     }
 }
 
-static void write_seeds(struct page *p, const struct sim_draft *draft)
+static void write_seeds(struct textbuf *buf, const struct sim_draft *draft)
 {
     const uint32_t nodes = sim_draft_node_count(draft);
-    append_text(p, "seeds n1-n%u", draft->live_seeds);
+    append_text(buf, "seeds n1-n%u", draft->live_seeds);
     if (draft->unused != 0)
-        append_text(p, ",n%u-n%u", nodes - draft->unused + 1, nodes);
-    append_text(p, "\n");
+        append_text(buf, ",n%u-n%u", nodes - draft->unused + 1, nodes);
+    append_text(buf, "\n");
 }
 
-static void write_topology(struct page *p, const struct sim_draft *draft)
+static void write_topology(struct textbuf *buf, const struct sim_draft *draft)
 {
     uint32_t nodes = sim_draft_node_count(draft) - draft->unused;
     for (uint32_t i = 0; i < draft->zone_count; i++)
-        append_text(p, "zone z%u %u\n", i + 1, draft->zone_nodes[i]);
-    write_paths(p, draft, "");
-    append_text(p, "profile %s\n", draft->profile);
+        append_text(buf, "zone z%u %u\n", i + 1, draft->zone_nodes[i]);
+    write_path_delays(buf, draft, "");
+    append_text(buf, "profile %s\n", draft->profile);
     if (draft->live_seeds != 0)
-        write_seeds(p, draft);
+        write_seeds(buf, draft);
     if (draft->merge_timeout_ms != 0)
-        append_text(p, "merge within %ums\n", draft->merge_timeout_ms);
+        append_text(buf, "merge within %ums\n", draft->merge_timeout_ms);
     if (draft->is_sealed)
-        append_text(p, "sealed\n");
+        append_text(buf, "sealed\n");
     if (draft->adversary == SIM_ADVERSARY_SIGNED || draft->adversary == SIM_ADVERSARY_SILENT)
-        append_text(p, "claims signed certified\n");
+        append_text(buf, "claims signed certified\n");
     if (draft->planes != NULL)
-        append_text(p, "planes %s\n", draft->planes);
-    if (draft->decides_policies)
-        append_text(p, "authority\n");
+        append_text(buf, "planes %s\n", draft->planes);
+    if (draft->has_policy_store)
+        append_text(buf, "authority\n");
     for (uint32_t i = 0; i < draft->knob_count; i++)
-        append_text(p, "set %s\n", draft->knobs[i]);
+        append_text(buf, "set %s\n", draft->knobs[i]);
     for (uint32_t i = 0; i < draft->line_count; i++)
-        append_text(p, "%s\n", draft->lines[i]);
-    append_text(p, "start formed n1-n%u\n", nodes - draft->joiners);
+        append_text(buf, "%s\n", draft->lines[i]);
+    append_text(buf, "start formed n1-n%u\n", nodes - draft->joiners);
 }
 
-static void write_timeline(struct page *p, const struct sim_draft *draft)
+static void write_timeline(struct textbuf *buf, const struct sim_draft *draft)
 {
     uint32_t nodes = sim_draft_node_count(draft) - draft->unused;
     if (draft->joiners != 0)
-        append_text(p, "at %" PRIu64 "ms join n%u-n%u over %" PRIu64 "ms\n", draft->join_at_ms,
+        append_text(buf, "at %" PRIu64 "ms join n%u-n%u over %" PRIu64 "ms\n", draft->join_at_ms,
                     nodes - draft->joiners + 1, nodes, draft->join_over_ms);
     for (uint32_t i = 0; i < draft->event_count; i++) {
         const struct sim_draft_event *e = &draft->events[i];
-        append_text(p, "at %" PRIu64 "ms ", e->at_ms);
+        append_text(buf, "at %" PRIu64 "ms ", e->at_ms);
         if (e->every_ms != 0)
-            append_text(p, "every %" PRIu64 "ms until %" PRIu64 "ms ", e->every_ms, e->until_ms);
-        append_text(p, "%s\n", e->what);
+            append_text(buf, "every %" PRIu64 "ms until %" PRIu64 "ms ", e->every_ms, e->until_ms);
+        append_text(buf, "%s\n", e->what);
     }
 }
 
@@ -127,14 +127,14 @@ static uint64_t last_replay_ms(const struct sim_draft *draft)
 }
 
 /*
- * Write the actions that end the faults. To keep minimized scenarios short, write only those that
- * the draft needs.
+ * Write the actions that end the faults. To keep minimized scenarios short, write only those for
+ * faults that the scenario contains.
  */
-static void write_healing(struct page *p, const struct sim_draft *draft)
+static void write_recovery_actions(struct textbuf *buf, const struct sim_draft *draft)
 {
     static const struct {
-        const char *verb, *cure;
-    } cures[] = {
+        const char *verb, *undo;
+    } undo_actions[] = {
         {"loss", "loss 0%"},
         {"duplicate", "duplicate 0%"},
         {"reorder", "reorder 0% by 0ms"},
@@ -143,73 +143,77 @@ static void write_healing(struct page *p, const struct sim_draft *draft)
         {"burst", "burst 0% for 1s"},
         {"mtu", "mtu 0"},
         {"flows", "flows 0%"},
-        {"cut", "heal"},
+        {"partition", "heal"},
         {"crash", "restart n1-n3"}, /* restart the seeds so that other nodes can join */
-        /* Repeat `allow`, because a restore may have dropped it before any node read it. */
+        /*
+         * Lift revocations again, because a rollback of the authority's store may have dropped the
+         * first `allow` before any node read it.
+         */
         {"revoke n2", "allow n2"},
         {"revoke n4", "allow n4"},
-        {"unfit", "fit n1-n4"},
+        {"unhealthy", "healthy n1-n4"},
         {"block a", "unblock a"},
         {"block b", "unblock b"},
         {"unplug a", "plug a"},
         {"unplug b", "plug b"},
     };
-    for (size_t i = 0; i < SL_COUNT_OF(cures); i++) {
-        if (has_action(draft, cures[i].verb))
-            append_text(p, "at %" PRIu64 "ms %s\n", draft->faults_ms, cures[i].cure);
+    for (size_t i = 0; i < SL_COUNT_OF(undo_actions); i++) {
+        if (has_action(draft, undo_actions[i].verb))
+            append_text(buf, "at %" PRIu64 "ms %s\n", draft->faults_ms, undo_actions[i].undo);
     }
     char when[32];
     snprintf(when, sizeof(when), "at %" PRIu64 "ms ", draft->faults_ms);
     if (has_action(draft, "rtt") || has_action(draft, "delay"))
-        write_paths(p, draft, when);
+        write_path_delays(buf, draft, when);
     if (!has_action(draft, "crash") && has_action(draft, "leave"))
-        append_text(p, "at %" PRIu64 "ms restart n1-n3\n", draft->faults_ms);
+        append_text(buf, "at %" PRIu64 "ms restart n1-n3\n", draft->faults_ms);
     if (has_action(draft, "replay"))
-        append_text(p, "at %" PRIu64 "ms replay 0%% after 0ms # from here it is quiet\n",
+        append_text(buf, "at %" PRIu64 "ms replay 0%% after 0ms # from here it is quiet\n",
                     last_replay_ms(draft));
 }
 
-/* Twice the worst detection time of the same drafts without an adversary. */
+/* Deadline for detecting a crash: twice the worst time in the same scenarios without attacks. */
 #define ADVERSARY_DETECTS_MS 5600
 
 /*
  * Write the expectations for a scenario with an adversary. Without signing, nothing is guaranteed
  * during the attack, so require only that the cluster recovers.
  */
-static void write_adversary_expectations(struct page *p, const struct sim_draft *draft,
+static void write_adversary_expectations(struct textbuf *buf, const struct sim_draft *draft,
                                          uint64_t wait_ms)
 {
     if (draft->settles) {
-        append_text(p, "at %" PRIu64 "ms crash n4\n", draft->faults_ms);
+        append_text(buf, "at %" PRIu64 "ms crash n4\n", draft->faults_ms);
         /*
          * Expect 99%, because 100% would also require the nodes to stay converged, and the
          * heartbeats of the authority's relays keep changing the kv state.
          */
-        append_text(p, "expect states equal at 99%% within %" PRIu64 "ms\n", wait_ms);
-        append_text(p, "expect state_lost == 0\n");
+        append_text(buf, "expect states equal at 99%% within %" PRIu64 "ms\n", wait_ms);
+        append_text(buf, "expect state_lost == 0\n");
     }
     if (draft->adversary == SIM_ADVERSARY_KEY)
         return;
-    append_text(p, "expect false_dead == 0\nexpect forged_dead == 0\n");
+    append_text(buf, "expect false_dead == 0\nexpect forged_dead == 0\n");
     if (!draft->settles)
         return;
-    append_text(p, "expect facts equal at 100%% within %" PRIu64 "ms\n", wait_ms);
-    append_text(p, "expect events_missed == 0\n");
+    append_text(buf, "expect policies equal at 100%% within %" PRIu64 "ms\n", wait_ms);
+    append_text(buf, "expect events_missed == 0\n");
     if (has_action(draft, "crash n5"))
-        append_text(p, "expect dead n5 at 100%% max within %ums\n", ADVERSARY_DETECTS_MS);
+        append_text(buf, "expect dead n5 at 100%% max within %ums\n", ADVERSARY_DETECTS_MS);
 }
 
 /*
- * The seeds are running at the end, and include the voters and a candidate of each group. Skip the
- * check after a voter change, which can leave no quorum if it was interrupted.
+ * Expect each failover group to have exactly one owner at the end. The seed nodes are running by
+ * then, and include the voters and a candidate of each group. Skip the check after a voter change,
+ * which can leave no quorum if it was interrupted.
  */
-static void write_failover_expectations(struct page *p, const struct sim_draft *draft)
+static void write_failover_expectations(struct textbuf *buf, const struct sim_draft *draft)
 {
     bool has_groups = false;
     for (uint32_t i = 0; i < draft->line_count; i++)
         has_groups |= strncmp(draft->lines[i], "group", strlen("group")) == 0;
-    if (has_groups && draft->settles && !has_action(draft, "relist"))
-        append_text(p, "expect groups_unserved == 0\nexpect groups_doubled == 0\n");
+    if (has_groups && draft->settles && !has_action(draft, "propose_voters"))
+        append_text(buf, "expect groups_unserved == 0\nexpect groups_doubled == 0\n");
 }
 
 /*
@@ -219,40 +223,41 @@ static void write_failover_expectations(struct page *p, const struct sim_draft *
 static bool get_convergence_deadline(const char *text, uint64_t *ms)
 {
     char errbuf[SIM_ERRBUF_SIZE];
-    struct sim_scenario *s = calloc(1, sizeof(*s));
-    bool good = s != NULL && sim_scenario_parse(s, "draft", text, errbuf, sizeof(errbuf)) == 0;
-    if (good)
-        *ms = sim_settle_ns(s) / MS;
-    free(s);
-    return good;
+    struct sim_scenario *scenario = calloc(1, sizeof(*scenario));
+    bool ok = scenario != NULL &&
+              sim_scenario_parse(scenario, "draft", text, errbuf, sizeof(errbuf)) == 0;
+    if (ok)
+        *ms = sim_convergence_deadline_ns(scenario) / MS;
+    free(scenario);
+    return ok;
 }
 
-bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYTES])
+bool sim_draft_format_scenario(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYTES])
 {
-    struct page page = {.text = text};
+    struct textbuf textbuf = {.text = text};
     uint64_t wait_ms;
-    append_text(&page, "# starling-sim swarm, seed %" PRIu64 "\n", draft->seed);
-    write_topology(&page, draft);
-    if (page.full || !get_convergence_deadline(text, &wait_ms))
+    append_text(&textbuf, "# starling-sim swarm, seed %" PRIu64 "\n", draft->seed);
+    write_topology(&textbuf, draft);
+    if (textbuf.full || !get_convergence_deadline(text, &wait_ms))
         return false;
     /*
      * Wait for forgeries to lose their effect. This applies even with signing if TX counters are
      * attacked, because signatures do not cover them.
      */
-    if (draft->adversary == SIM_ADVERSARY_KEY || has_action(draft, "lie n4 about counters"))
-        wait_ms += SIM_FORGERIES_ECHO_NS / MS;
-    append_text(&page, "seed %" PRIu64 "\n", draft->run_seed);
-    append_text(&page, "run %" PRIu64 "ms\n",
+    if (draft->adversary == SIM_ADVERSARY_KEY || has_action(draft, "attack n4 about counters"))
+        wait_ms += SIM_FORGERY_AFTERMATH_NS / MS;
+    append_text(&textbuf, "seed %" PRIu64 "\n", draft->run_seed);
+    append_text(&textbuf, "run %" PRIu64 "ms\n",
                 draft->settles ? last_replay_ms(draft) + wait_ms + 1000 : draft->faults_ms);
-    write_timeline(&page, draft);
+    write_timeline(&textbuf, draft);
     if (draft->settles) {
-        write_healing(&page, draft);
-        append_text(&page, "expect views equal at 100%% within %" PRIu64 "ms\n", wait_ms);
+        write_recovery_actions(&textbuf, draft);
+        append_text(&textbuf, "expect views equal at 100%% within %" PRIu64 "ms\n", wait_ms);
     }
     if (draft->adversary != SIM_ADVERSARY_NONE)
-        write_adversary_expectations(&page, draft, wait_ms);
-    write_failover_expectations(&page, draft);
+        write_adversary_expectations(&textbuf, draft, wait_ms);
+    write_failover_expectations(&textbuf, draft);
     if (draft->is_mild)
-        append_text(&page, "expect false_dead == 0\n");
-    return !page.full && get_convergence_deadline(text, &wait_ms);
+        append_text(&textbuf, "expect false_dead == 0\n");
+    return !textbuf.full && get_convergence_deadline(text, &wait_ms);
 }

@@ -10,8 +10,8 @@ struct sim_node;
 struct sim_world;
 
 /**
- * Return true if no path has a fault beyond 1% loss, and no node is paused, unplugged or
- * misadvertised. Clogged, starved and revoked nodes are not considered.
+ * Return true if no path has a fault beyond 1% loss, and no node is paused, has a link down, or
+ * advertises a wrong address. The `clog`, `starve` and `revoke` actions are not considered.
  */
 bool sim_connectivity_is_full(const struct sim_world *world);
 

@@ -5,7 +5,7 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/world/world.h"
 
-/* Gossip rounds between two readings. */
+/* Minimum number of gossip intervals between two samples of the estimates. */
 #define READING_ROUNDS 5
 
 static const struct rank {
@@ -17,18 +17,18 @@ static const struct rank {
     {99, SIM_METRIC_state_estimate_p99},
 };
 
-void sim_estimates_sample(struct sim_world *w)
+void sim_estimates_sample(struct sim_world *world)
 {
-    struct sim_estimates *estimates = &w->estimates;
-    if (w->now_ns < estimates->next_ns)
+    struct sim_estimates *estimates = &world->estimates;
+    if (world->now_ns < estimates->next_ns)
         return;
     estimates->next_ns =
-        w->now_ns + READING_ROUNDS * w->scenario->options.config.gossip_interval_ns;
+        world->now_ns + READING_ROUNDS * world->scenario->options.config.gossip_interval_ns;
     uint32_t count = 0;
-    uint64_t *values = sim_check_alloc(malloc(w->scenario->node_count * sizeof(*values)));
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (w->nodes[i].state != SIM_NODE_DOWN)
-            values[count++] = sl_engine_stats(w->nodes[i].engine)->state_propagation_ns;
+    uint64_t *values = sim_check_alloc(malloc(world->scenario->node_count * sizeof(*values)));
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        if (world->nodes[i].state != SIM_NODE_DOWN)
+            values[count++] = sl_engine_stats(world->nodes[i].engine)->state_propagation_ns;
     }
     for (uint32_t i = 0; i < SIM_ESTIMATES_RANKS && count > 0; i++)
         estimates->read_ns[i][estimates->count % SIM_ESTIMATES_KEPT] =
@@ -37,11 +37,11 @@ void sim_estimates_sample(struct sim_world *w)
     free(values);
 }
 
-void sim_estimates_finish(struct sim_world *w)
+void sim_estimates_set_metrics(struct sim_world *world)
 {
-    struct sim_estimates *estimates = &w->estimates;
+    struct sim_estimates *estimates = &world->estimates;
     const uint32_t count =
         estimates->count < SIM_ESTIMATES_KEPT ? estimates->count : SIM_ESTIMATES_KEPT;
     for (uint32_t i = 0; i < SIM_ESTIMATES_RANKS && count > 0; i++)
-        w->metrics.values[ranks[i].metric] = sim_percentile(estimates->read_ns[i], count, 50);
+        world->metrics.values[ranks[i].metric] = sim_percentile(estimates->read_ns[i], count, 50);
 }

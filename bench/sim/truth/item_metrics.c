@@ -9,10 +9,10 @@
 
 /* ---- propagation latency ---- */
 
-static bool is_expiring_or_deleted(const struct sim_world *w, const struct sim_version *v)
+static bool is_expiring_or_deleted(const struct sim_world *world, const struct sim_version *ver)
 {
-    const struct sim_item *item = &w->items.all[v->item];
-    return v->cold->has_ttl || sim_item_find_invalidation(w, item) != NULL;
+    const struct sim_item *item = &world->items.all[ver->item];
+    return ver->cold->has_ttl || sim_item_find_invalidation(world, item) != NULL;
 }
 
 static uint32_t find_threshold_index(const struct sim_items *items, uint32_t millionths)
@@ -23,35 +23,35 @@ static uint32_t find_threshold_index(const struct sim_items *items, uint32_t mil
     return share;
 }
 
-uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *selector,
+uint64_t *sim_state_latencies(const struct sim_world *world, const struct sim_selector *selector,
                               uint32_t millionths, uint32_t *count)
 {
-    const struct sim_items *items = &w->items;
+    const struct sim_items *items = &world->items;
     uint32_t share = find_threshold_index(items, millionths);
     uint64_t *values = sim_check_alloc(malloc((items->version_count + 1) * sizeof(*values)));
     *count = 0;
     for (uint32_t i = 0; i < items->version_count; i++) {
-        const struct sim_version *v = &items->versions[i];
-        const struct sim_item *item = &items->all[v->item];
+        const struct sim_version *ver = &items->versions[i];
+        const struct sim_item *item = &items->all[ver->item];
         uint64_t took_ns = items->reached_ns[(size_t)i * items->share_count + share];
-        bool is_refused = v->held == 0 && v->reached == 0 && took_ns == SIM_NEVER;
-        if (item->is_event || sim_item_is_manifest(w, item) || is_refused ||
-            !sim_selector_matches(w, selector, item->originator) ||
-            (took_ns == SIM_NEVER && is_expiring_or_deleted(w, v)))
+        bool is_refused = ver->held == 0 && ver->reached == 0 && took_ns == SIM_NEVER;
+        if (item->is_event || sim_item_is_manifest(world, item) || is_refused ||
+            !sim_selector_matches(world, selector, item->originator) ||
+            (took_ns == SIM_NEVER && is_expiring_or_deleted(world, ver)))
             continue;
         values[(*count)++] = took_ns;
     }
     return values;
 }
 
-uint64_t sim_event_percentile(const struct sim_world *w, uint32_t percentile)
+uint64_t sim_event_latency_percentile(const struct sim_world *world, uint32_t percentile)
 {
-    const struct sim_items *items = &w->items;
+    const struct sim_items *items = &world->items;
     uint32_t share = find_threshold_index(items, SIM_DEFAULT_COVERAGE_PPM), count = 0;
     uint64_t *values = sim_check_alloc(malloc((items->version_count + 1) * sizeof(*values)));
     for (uint32_t i = 0; i < items->version_count; i++) {
-        const struct sim_version *v = &items->versions[i];
-        if (items->all[v->item].is_event && (v->held > 0 || v->reached > 0))
+        const struct sim_version *ver = &items->versions[i];
+        if (items->all[ver->item].is_event && (ver->held > 0 || ver->reached > 0))
             values[count++] = items->reached_ns[(size_t)i * items->share_count + share];
     }
     const uint64_t age_ns = count == 0 ? 0 : sim_percentile(values, count, percentile);
@@ -62,74 +62,73 @@ uint64_t sim_event_percentile(const struct sim_world *w, uint32_t percentile)
 /* ---- missing items ---- */
 
 /* Time allowed for gossip, and for anti-entropy to repair what gossip missed. */
-static uint64_t delivery_timeout_ns(const struct sim_world *w)
+static uint64_t delivery_timeout_ns(const struct sim_world *world)
 {
-    const struct sl_config *c = &w->scenario->options.config;
-    return 3 * (c->repair_delay_ns + c->dissemination_ns);
+    const struct sl_config *config = &world->scenario->options.config;
+    return 3 * (config->repair_delay_ns + config->dissemination_ns);
 }
 
 /* Return true if the node has had time to receive what `originator` wrote at `at_ns`. */
-static bool should_have_received(const struct sim_world *w, const struct sim_node *node,
-                                 uint32_t originator, uint64_t at_ns)
+static bool should_have_received_write(const struct sim_world *world, const struct sim_node *node,
+                                       uint32_t originator, uint64_t at_ns)
 {
     if (node->state != SIM_NODE_UP || node->joined_ns == SIM_NEVER ||
-        sim_is_revoked(w, node->number) || sim_is_revoked(w, originator))
+        sim_is_revoked(world, node->number) || sim_is_revoked(world, originator))
         return false;
-    uint64_t from_ns = w->start_ns + at_ns;
+    uint64_t from_ns = world->start_ns + at_ns;
     from_ns = node->joined_ns > from_ns ? node->joined_ns : from_ns;
-    return sim_history_connected_ns(&w->history, w->directory.entries[originator].zone, from_ns,
-                                    w->now_ns) > delivery_timeout_ns(w);
+    return sim_history_connected_ns(&world->history, world->directory.entries[originator].zone,
+                                    from_ns, world->now_ns) > delivery_timeout_ns(world);
 }
 
 static bool has_stale_version(const struct sim_node *node, const struct sim_item *item,
                               uint64_t latest, bool is_gone)
 {
-    const struct sl_store *store = sl_engine_fast_path_state(node->engine)->stores[SL_STORE_SOFT];
+    const struct sl_store *store = sl_engine_fast_path_state(node->engine)->stores[SL_STORE_KV];
     uint64_t held = sl_table_word(&store->table, item->id);
     if (is_gone)
         return held != 0 && !(held & SL_ITEM_DELETED);
     return sl_item_version(held) < sl_item_version(latest);
 }
 
-static bool is_lost(const struct sim_world *w, const struct sim_item *item)
+static bool is_item_lost(const struct sim_world *world, const struct sim_item *item)
 {
-    const struct sim_version *latest = &w->items.versions[item->latest];
-    const struct sim_version *end = sim_item_find_invalidation(w, item);
+    const struct sim_version *latest = &world->items.versions[item->latest];
+    const struct sim_version *end = sim_item_find_invalidation(world, item);
     uint64_t at_ns = end != NULL ? end->at_ns : latest->at_ns;
-    bool is_complete = end != NULL ? item->live == 0 : latest->held >= w->up_count;
+    bool is_complete = end != NULL ? item->live == 0 : latest->held >= world->up_count;
     if (is_complete || latest->held == 0 || latest->cold->has_ttl ||
-        w->nodes[item->originator].state == SIM_NODE_DOWN)
+        world->nodes[item->originator].state == SIM_NODE_DOWN)
         return false;
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        const struct sim_node *node = &w->nodes[i];
-        if (should_have_received(w, node, item->originator, at_ns) &&
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        const struct sim_node *node = &world->nodes[i];
+        if (should_have_received_write(world, node, item->originator, at_ns) &&
             has_stale_version(node, item, latest->word, end != NULL))
             return true;
     }
     return false;
 }
 
-uint64_t sim_count_lost_keys(const struct sim_world *w)
+uint64_t sim_count_lost_keys(const struct sim_world *world)
 {
     uint64_t lost = 0;
-    for (uint32_t i = 0; i < w->items.count; i++)
-        lost += !w->items.all[i].is_event && is_lost(w, &w->items.all[i]);
+    for (uint32_t i = 0; i < world->items.count; i++)
+        lost += !world->items.all[i].is_event && is_item_lost(world, &world->items.all[i]);
     return lost;
 }
 
-static bool has_diverged(const struct sim_world *w, const struct sim_item *item)
+static bool has_diverged(const struct sim_world *world, const struct sim_item *item)
 {
-    const struct sim_version *latest = &w->items.versions[item->latest];
+    const struct sim_version *latest = &world->items.versions[item->latest];
     uint64_t min = UINT64_MAX, max = 0;
-    if (item->is_event || w->nodes[item->originator].state != SIM_NODE_DOWN ||
-        is_expiring_or_deleted(w, latest))
+    if (item->is_event || world->nodes[item->originator].state != SIM_NODE_DOWN ||
+        is_expiring_or_deleted(world, latest))
         return false;
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        const struct sim_node *node = &w->nodes[i];
-        if (node->state == SIM_NODE_DOWN || node->joined_ns > w->start_ns + latest->at_ns)
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        const struct sim_node *node = &world->nodes[i];
+        if (node->state == SIM_NODE_DOWN || node->joined_ns > world->start_ns + latest->at_ns)
             continue;
-        const struct sl_store *store =
-            sl_engine_fast_path_state(node->engine)->stores[SL_STORE_SOFT];
+        const struct sl_store *store = sl_engine_fast_path_state(node->engine)->stores[SL_STORE_KV];
         const uint64_t version = sl_item_version(sl_table_word(&store->table, item->id));
         min = version < min ? version : min;
         max = version > max ? version : max;
@@ -137,35 +136,38 @@ static bool has_diverged(const struct sim_world *w, const struct sim_item *item)
     return min < max;
 }
 
-uint64_t sim_count_diverged_keys(const struct sim_world *w)
+uint64_t sim_count_diverged_keys(const struct sim_world *world)
 {
     uint64_t split = 0;
-    for (uint32_t i = 0; i < w->items.count; i++)
-        split += has_diverged(w, &w->items.all[i]);
+    for (uint32_t i = 0; i < world->items.count; i++)
+        split += has_diverged(world, &world->items.all[i]);
     return split;
 }
 
-/* Events are retained only briefly, so one that was lost in a longer blackout does not count. */
-bool sim_event_is_missed(const struct sim_world *w, const struct sim_item *item,
+/*
+ * Nodes retain user events only briefly, so an event does not count as missed if partitions or
+ * stalls have lasted longer than that.
+ */
+bool sim_event_is_missed(const struct sim_world *world, const struct sim_item *item,
                          const struct sim_node *node)
 {
-    const struct sim_version *sent = &w->items.versions[item->latest];
-    uint64_t sent_ns = w->start_ns + sent->at_ns;
+    const struct sim_version *sent = &world->items.versions[item->latest];
+    uint64_t sent_ns = world->start_ns + sent->at_ns;
     uint64_t connected_ns = sim_history_connected_ns(
-        &w->history, w->directory.entries[item->originator].zone, sent_ns, w->now_ns);
-    return sent->held > 0 && !w->nodes[item->originator].is_adversary &&
+        &world->history, world->directory.entries[item->originator].zone, sent_ns, world->now_ns);
+    return sent->held > 0 && !world->nodes[item->originator].is_adversary &&
            (item->reported[node->number / 64] >> node->number % 64 & 1) == 0 &&
-           should_have_received(w, node, item->originator, sent->at_ns) &&
+           should_have_received_write(world, node, item->originator, sent->at_ns) &&
            node->joined_ns <= sent_ns &&
-           w->now_ns - sent_ns - connected_ns < SL_USER_EVENT_RETENTION_NS;
+           world->now_ns - sent_ns - connected_ns < SL_USER_EVENT_RETENTION_NS;
 }
 
-uint64_t sim_count_missed_events(const struct sim_world *w)
+uint64_t sim_count_missed_events(const struct sim_world *world)
 {
     uint64_t missed = 0;
-    for (uint32_t i = 0; i < w->items.count; i++) {
-        for (uint32_t n = 0; w->items.all[i].is_event && n < w->scenario->node_count; n++)
-            missed += sim_event_is_missed(w, &w->items.all[i], &w->nodes[n]);
+    for (uint32_t i = 0; i < world->items.count; i++) {
+        for (uint32_t n = 0; world->items.all[i].is_event && n < world->scenario->node_count; n++)
+            missed += sim_event_is_missed(world, &world->items.all[i], &world->nodes[n]);
     }
     return missed;
 }

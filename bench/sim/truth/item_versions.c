@@ -30,14 +30,14 @@ static int compare_u32(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-static void collect_thresholds(struct sim_items *items, const struct sim_scenario *s)
+static void collect_thresholds(struct sim_items *items, const struct sim_scenario *scenario)
 {
     uint32_t count = 1, kept = 1;
-    uint32_t *shares = sim_check_alloc(malloc((s->expect_count + 1) * sizeof(*shares)));
+    uint32_t *shares = sim_check_alloc(malloc((scenario->expect_count + 1) * sizeof(*shares)));
     shares[0] = SIM_DEFAULT_COVERAGE_PPM;
-    for (uint32_t i = 0; i < s->expect_count; i++) {
-        if (s->expects[i].kind == SIM_EXPECT_STATE)
-            shares[count++] = s->expects[i].millionths;
+    for (uint32_t i = 0; i < scenario->expect_count; i++) {
+        if (scenario->expects[i].kind == SIM_EXPECT_STATE)
+            shares[count++] = scenario->expects[i].millionths;
     }
     qsort(shares, count, sizeof(*shares), compare_u32);
     for (uint32_t i = 1; i < count; i++) {
@@ -48,11 +48,11 @@ static void collect_thresholds(struct sim_items *items, const struct sim_scenari
     items->share_count = kept;
 }
 
-void sim_items_create(struct sim_world *w)
+void sim_items_create(struct sim_world *world)
 {
-    struct sim_items *items = &w->items;
+    struct sim_items *items = &world->items;
     memset(items, 0, sizeof(*items));
-    collect_thresholds(items, w->scenario);
+    collect_thresholds(items, world->scenario);
     items->index_cells = INDEX_CELLS_MIN;
     items->index = sim_check_alloc(calloc(items->index_cells, sizeof(*items->index)));
 }
@@ -71,7 +71,7 @@ void sim_items_destroy(struct sim_items *items)
     memset(items, 0, sizeof(*items));
 }
 
-/* ---- all versions that were ever written, found by id ---- */
+/* ---- lookup of written items and their versions ---- */
 
 /*
  * Return the cell that holds `id`, or the empty cell for it. IDs are already hashes, so their low
@@ -104,18 +104,18 @@ static const struct sim_version *version_find(const struct sim_items *items,
     return NULL;
 }
 
-bool sim_item_is_manifest(const struct sim_world *w, const struct sim_item *item)
+bool sim_item_is_manifest(const struct sim_world *world, const struct sim_item *item)
 {
-    return w->items.versions[item->latest].cold->key_bytes == 0;
+    return world->items.versions[item->latest].cold->key_bytes == 0;
 }
 
-const struct sim_version *sim_item_find_invalidation(const struct sim_world *w,
+const struct sim_version *sim_item_find_invalidation(const struct sim_world *world,
                                                      const struct sim_item *item)
 {
-    const struct sim_version *latest = &w->items.versions[item->latest];
+    const struct sim_version *latest = &world->items.versions[item->latest];
     if (latest->word & SL_ITEM_DELETED)
         return latest;
-    return item->voided_by == SIM_VERSION_NONE ? NULL : &w->items.versions[item->voided_by];
+    return item->voided_by == SIM_VERSION_NONE ? NULL : &world->items.versions[item->voided_by];
 }
 
 /* ---- recording writes ---- */
@@ -131,10 +131,10 @@ static void grow_index(struct sim_items *items)
         *find_index_cell(items, items->all[i].id) = i + 1;
 }
 
-static struct sim_item *get_or_add_item(struct sim_world *w, const struct sl_items_cold *cold,
+static struct sim_item *get_or_add_item(struct sim_world *world, const struct sl_items_cold *cold,
                                         bool is_event)
 {
-    struct sim_items *items = &w->items;
+    struct sim_items *items = &world->items;
     uint32_t *cell = find_index_cell(items, cold->id);
     if (*cell != 0)
         return &items->all[*cell - 1];
@@ -143,12 +143,12 @@ static struct sim_item *get_or_add_item(struct sim_world *w, const struct sl_ite
     *item = (struct sim_item){
         .id = cold->id,
         .latest = SIM_VERSION_NONE,
-        .originator = sim_directory_find(&w->directory, cold->originator_id),
+        .originator = sim_directory_find(&world->directory, cold->originator_id),
         .is_event = is_event,
     };
     if (is_event)
         item->reported =
-            sim_check_alloc(calloc((w->scenario->node_count + 63) / 64, sizeof(uint64_t)));
+            sim_check_alloc(calloc((world->scenario->node_count + 63) / 64, sizeof(uint64_t)));
     *cell = items->count;
     grow_index(items);
     return &items->all[items->count - 1];
@@ -175,27 +175,28 @@ static void link_version(struct sim_items *items, struct sim_item *item, uint32_
  * Estimate the gossip backlog. Each node forwards each write to gossip_fanout peers, using at most
  * a quarter of its bandwidth limit.
  */
-static void update_tx_backlog(struct sim_world *w, struct sim_version *v)
+static void update_tx_backlog(struct sim_world *world, struct sim_version *ver)
 {
-    const struct sl_config *c = &w->scenario->options.config;
-    struct sim_items *items = &w->items;
-    uint64_t bytes = (uint32_t)SL_STATE_HEAD_BYTES + v->cold->key_bytes + v->cold->value_bytes;
-    uint64_t tx_ns = bytes * c->gossip_fanout * SL_SECOND_NS / (c->bandwidth_limit / 4);
-    uint64_t from_ns = items->backlog_end_ns > v->at_ns ? items->backlog_end_ns : v->at_ns;
+    const struct sl_config *config = &world->scenario->options.config;
+    struct sim_items *items = &world->items;
+    uint64_t bytes = (uint32_t)SL_STATE_HEAD_BYTES + ver->cold->key_bytes + ver->cold->value_bytes;
+    uint64_t tx_ns = bytes * config->gossip_fanout * SL_SECOND_NS / (config->bandwidth_limit / 4);
+    uint64_t from_ns = items->backlog_end_ns > ver->at_ns ? items->backlog_end_ns : ver->at_ns;
     items->total_tx_ns += tx_ns;
     items->backlog_end_ns = from_ns + tx_ns;
-    v->prior_tx_ns = items->total_tx_ns - (items->backlog_end_ns - v->at_ns);
+    ver->prior_tx_ns = items->total_tx_ns - (items->backlog_end_ns - ver->at_ns);
 }
 
 /*
- * A manifest invalidates the older items that its originator no longer has. Read the originator's
- * store instead of the manifest, so that an incorrect manifest is detected.
+ * Mark the items that a new manifest (list of live keys) invalidates: the older ones that the
+ * originator no longer has. Read the originator's store instead of the manifest, so that an
+ * incorrect manifest is detected.
  */
 static void invalidate_older_items(struct sim_items *items, const struct sim_node *originator,
                                    uint32_t manifest)
 {
     const struct sl_store *store =
-        sl_engine_fast_path_state(originator->engine)->stores[SL_STORE_SOFT];
+        sl_engine_fast_path_state(originator->engine)->stores[SL_STORE_KV];
     for (struct sim_item *item = items->all; item < items->all + items->count; item++) {
         if (item->originator == originator->number && !item->is_event &&
             item->voided_by == SIM_VERSION_NONE &&
@@ -209,11 +210,11 @@ static void invalidate_older_items(struct sim_items *items, const struct sim_nod
 static void on_item_written(void *host, enum sl_store_kind kind, uint64_t word,
                             const struct sl_items_cold *cold)
 {
-    struct sim_world *w = ((struct sim_node *)host)->world;
-    struct sim_items *items = &w->items;
+    struct sim_world *world = ((struct sim_node *)host)->world;
+    struct sim_items *items = &world->items;
     if (kind == SL_STORE_POLICIES) /* authority.c stores policy records */
         return;
-    struct sim_item *item = get_or_add_item(w, cold, kind == SL_STORE_EVENTS);
+    struct sim_item *item = get_or_add_item(world, cold, kind == SL_STORE_EVENTS);
     uint32_t number = items->version_count;
     items->versions =
         sim_array_grow(items->versions, number, &items->version_capacity, sizeof(*items->versions));
@@ -221,13 +222,13 @@ static void on_item_written(void *host, enum sl_store_kind kind, uint64_t word,
                                        items->share_count * sizeof(*items->reached_ns));
     items->versions[number] = (struct sim_version){
         .word = word,
-        .at_ns = sim_world_elapsed_ns(w),
+        .at_ns = sim_world_elapsed_ns(world),
         .cold = clone_record(cold),
         .item = (uint32_t)(item - items->all),
     };
-    sim_overhead_start_window(w);
-    sim_estimates_sample(w);
-    update_tx_backlog(w, &items->versions[number]);
+    sim_overhead_start_window(world);
+    sim_estimates_sample(world);
+    update_tx_backlog(world, &items->versions[number]);
     for (uint32_t i = 0; i < items->share_count; i++)
         items->reached_ns[(size_t)number * items->share_count + i] = SIM_NEVER;
     items->version_count++;
@@ -237,75 +238,76 @@ static void on_item_written(void *host, enum sl_store_kind kind, uint64_t word,
         invalidate_older_items(items, host, number);
 }
 
-/* ---- tracking coverage ---- */
+/* ---- coverage: the share of running nodes that have each version ---- */
 
-static bool is_live(uint64_t word)
+static bool is_item_live(uint64_t word)
 {
     return word != 0 && !(word & SL_ITEM_DELETED);
 }
 
-static void update_coverage(struct sim_world *w, uint32_t number)
+static void update_coverage(struct sim_world *world, uint32_t number)
 {
-    struct sim_items *items = &w->items;
-    struct sim_version *v = &items->versions[number];
-    uint64_t held = (uint64_t)v->held * SIM_MILLION;
-    while (v->reached < items->share_count &&
-           held >= (uint64_t)w->up_count * items->shares[v->reached])
-        items->reached_ns[(size_t)number * items->share_count + v->reached++] =
-            sim_world_elapsed_ns(w) - v->at_ns;
+    struct sim_items *items = &world->items;
+    struct sim_version *ver = &items->versions[number];
+    uint64_t held = (uint64_t)ver->held * SIM_MILLION;
+    while (ver->reached < items->share_count &&
+           held >= (uint64_t)world->up_count * items->shares[ver->reached])
+        items->reached_ns[(size_t)number * items->share_count + ver->reached++] =
+            sim_world_elapsed_ns(world) - ver->at_ns;
 }
 
 /*
  * Count a node as a holder of version `word`. Also count it for the versions that it skipped,
  * unless those have already reached all coverage thresholds.
  */
-static void add_holder(struct sim_world *w, const struct sim_item *item, uint64_t before,
-                       uint64_t word)
+static void count_version_holder(struct sim_world *world, const struct sim_item *item,
+                                 uint64_t before, uint64_t word)
 {
-    struct sim_items *items = &w->items;
+    struct sim_items *items = &world->items;
     bool is_first = true;
     for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = items->versions[i].earlier) {
-        struct sim_version *v = &items->versions[i];
-        uint64_t version = sl_item_version(v->word);
+        struct sim_version *ver = &items->versions[i];
+        uint64_t version = sl_item_version(ver->word);
         if (version > sl_item_version(word))
             continue;
-        if (version <= sl_item_version(before) || (!is_first && v->reached == items->share_count))
+        if (version <= sl_item_version(before) || (!is_first && ver->reached == items->share_count))
             return;
-        v->held++;
-        update_coverage(w, i);
+        ver->held++;
+        update_coverage(world, i);
         is_first = false;
     }
 }
 
-static void remove_holder(struct sim_items *items, const struct sim_item *item, uint64_t word)
+static void uncount_version_holder(struct sim_items *items, const struct sim_item *item,
+                                   uint64_t word)
 {
     bool is_first = true;
     for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = items->versions[i].earlier) {
-        struct sim_version *v = &items->versions[i];
-        if (sl_item_version(v->word) > sl_item_version(word))
+        struct sim_version *ver = &items->versions[i];
+        if (sl_item_version(ver->word) > sl_item_version(word))
             continue;
-        if (!is_first && v->reached == items->share_count)
+        if (!is_first && ver->reached == items->share_count)
             return;
-        v->held -= v->held > 0;
+        ver->held -= ver->held > 0;
         is_first = false;
     }
 }
 
 /*
- * Return how long all nodes have had to learn that the item is invalid, or 0 if it is valid.
- * Blackouts and the gossip backlog are excluded.
+ * Return how long all nodes have had to learn that the item is invalid, or 0 if it is valid. Time
+ * spent in partitions and stalls, or draining the gossip backlog, is excluded.
  */
-static uint64_t time_since_invalidation(const struct sim_world *w, const struct sim_item *item)
+static uint64_t time_since_invalidation(const struct sim_world *world, const struct sim_item *item)
 {
-    const struct sim_version *end = sim_item_find_invalidation(w, item);
+    const struct sim_version *end = sim_item_find_invalidation(world, item);
     if (end == NULL)
         return 0;
-    uint64_t from_ns = w->start_ns + end->at_ns;
-    if (w->replayed_ns > from_ns)
-        from_ns = w->replayed_ns;
+    uint64_t from_ns = world->start_ns + end->at_ns;
+    if (world->replayed_ns > from_ns)
+        from_ns = world->replayed_ns;
     uint64_t connected_ns = sim_history_connected_ns(
-        &w->history, w->directory.entries[item->originator].zone, from_ns, w->now_ns);
-    uint64_t busy_ns = w->items.total_tx_ns - end->prior_tx_ns;
+        &world->history, world->directory.entries[item->originator].zone, from_ns, world->now_ns);
+    uint64_t busy_ns = world->items.total_tx_ns - end->prior_tx_ns;
     return connected_ns > busy_ns ? connected_ns - busy_ns : 0;
 }
 
@@ -314,59 +316,61 @@ static const struct sl_store *node_store(const struct sim_node *node, enum sl_st
     return sl_engine_fast_path_state(node->engine)->stores[kind];
 }
 
-/* Compares a node's own expiry time for a key with the originator's. */
+/* Check that a node neither expires a key too early nor accepts it after its TTL has elapsed. */
 static void check_ttl(const struct sim_node *node, const struct sim_item *item, uint64_t before,
                       uint64_t word)
 {
-    struct sim_world *w = node->world;
-    const struct sim_version *version = version_find(&w->items, item, word);
+    struct sim_world *world = node->world;
+    const struct sim_version *version = version_find(&world->items, item, word);
     if (version == NULL || !version->cold->has_ttl || item->is_event)
         return;
-    const uint64_t originator_ns = sim_node_now_ns(&w->nodes[item->originator]);
+    const uint64_t originator_ns = sim_node_now_ns(&world->nodes[item->originator]);
     const int32_t remaining_ms =
         (int32_t)(version->cold->expires_ms - sl_items_time_ms(originator_ns));
-    if (is_live(version->word) && !is_live(word) && remaining_ms > TTL_EARLY_TOLERANCE_MS)
-        sim_record_violation(&w->invariants, SIM_RULE_EXPIRES_EARLY, sim_world_elapsed_ns(w),
-                             node->number, item->originator);
-    if (is_live(word) && !is_live(before) && remaining_ms < -TTL_LATE_TOLERANCE_MS &&
-        w->now_ns - node->resumed_ns > QUEUE_DRAIN_NS)
-        sim_record_violation(&w->invariants, SIM_RULE_EXPIRED_RETURNS, sim_world_elapsed_ns(w),
-                             node->number, item->originator);
+    if (is_item_live(version->word) && !is_item_live(word) && remaining_ms > TTL_EARLY_TOLERANCE_MS)
+        sim_record_violation(&world->invariants, SIM_RULE_EXPIRES_EARLY,
+                             sim_world_elapsed_ns(world), node->number, item->originator);
+    if (is_item_live(word) && !is_item_live(before) && remaining_ms < -TTL_LATE_TOLERANCE_MS &&
+        world->now_ns - node->resumed_ns > QUEUE_DRAIN_NS)
+        sim_record_violation(&world->invariants, SIM_RULE_EXPIRED_RETURNS,
+                             sim_world_elapsed_ns(world), node->number, item->originator);
 }
 
 static void check_item_change(const struct sim_node *node, const struct sim_item *item,
                               uint64_t before, uint64_t word)
 {
-    struct sim_world *w = node->world;
-    struct sim_item_change holding = {
-        .at_ns = sim_world_elapsed_ns(w),
+    struct sim_world *world = node->world;
+    struct sim_item_change item_change = {
+        .at_ns = sim_world_elapsed_ns(world),
         .viewer = node->number,
         .originator = item->originator,
         .word = word,
         .before = before,
-        .is_written = version_find(&w->items, item, word) != NULL,
-        .grace_ns = sim_world_grace_ns(w),
+        .is_written = version_find(&world->items, item, word) != NULL,
+        .grace_ns = sim_resurrection_grace_ns(world),
     };
-    if (is_live(word) && !is_live(before) && !item->is_event)
-        holding.gone_ns = time_since_invalidation(w, item);
-    if (w->scenario->has_private_records && !w->scenario->has_adversary)
+    if (is_item_live(word) && !is_item_live(before) && !item->is_event)
+        item_change.gone_ns = time_since_invalidation(world, item);
+    if (world->scenario->has_private_records && !world->scenario->has_adversary)
         check_ttl(node, item, before, word);
-    sim_check_item_change(&w->invariants, &holding);
+    sim_check_item_change(&world->invariants, &item_change);
 }
 
 /* Return true if the running originator wrote this version and the key has stayed live since. */
-static bool is_still_valid(const struct sim_world *w, const struct sim_item *item, uint64_t word)
+static bool is_version_still_valid(const struct sim_world *world, const struct sim_item *item,
+                                   uint64_t word)
 {
-    const struct sim_node *originator = &w->nodes[item->originator];
+    const struct sim_node *originator = &world->nodes[item->originator];
     if (originator->state == SIM_NODE_DOWN || sim_node_with_same_name(originator) != NULL)
         return false;
-    for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = w->items.versions[i].earlier) {
-        const struct sim_version *v = &w->items.versions[i];
-        const uint64_t at_ns = w->start_ns + v->at_ns;
-        if (!is_live(v->word) || at_ns < originator->started_ns ||
-            (v->cold->has_ttl && sl_items_ttl_left_ms(v->cold, sim_node_now_ns(originator)) == 0))
+    for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = world->items.versions[i].earlier) {
+        const struct sim_version *ver = &world->items.versions[i];
+        const uint64_t at_ns = world->start_ns + ver->at_ns;
+        if (!is_item_live(ver->word) || at_ns < originator->started_ns ||
+            (ver->cold->has_ttl &&
+             sl_items_ttl_left_ms(ver->cold, sim_node_now_ns(originator)) == 0))
             return false;
-        if (sl_item_version(v->word) == sl_item_version(word))
+        if (sl_item_version(ver->word) == sl_item_version(word))
             return true;
     }
     return false;
@@ -376,42 +380,44 @@ static bool is_still_valid(const struct sim_world *w, const struct sim_item *ite
 static void check_dropped_item(const struct sim_node *node, const struct sim_item *item,
                                uint64_t before)
 {
-    struct sim_world *w = node->world;
-    const uint64_t originator_id = w->directory.entries[item->originator].id;
-    if (is_live(before) && !(before & SL_ITEM_HIDDEN) && !item->is_event &&
-        !sim_item_is_manifest(w, item) &&
+    struct sim_world *world = node->world;
+    const uint64_t originator_id = world->directory.entries[item->originator].id;
+    if (is_item_live(before) && !(before & SL_ITEM_HIDDEN) && !item->is_event &&
+        !sim_item_is_manifest(world, item) &&
         sl_word_is_live(sl_view_word(sl_engine_view(node->engine), originator_id)) &&
-        !sim_world_may_be_forged(w, item->originator) && is_still_valid(w, item, before))
-        sim_record_violation(&w->invariants, SIM_RULE_STATE_STAYS, sim_world_elapsed_ns(w),
+        !sim_member_can_be_impersonated(world, item->originator) &&
+        is_version_still_valid(world, item, before))
+        sim_record_violation(&world->invariants, SIM_RULE_STATE_STAYS, sim_world_elapsed_ns(world),
                              node->number, item->originator);
 }
 
 /* An item that no engine wrote must belong to a member that the adversary can impersonate. */
 static void check_unknown_item(const struct sim_node *node, uint64_t id, uint64_t word)
 {
-    struct sim_world *w = node->world;
-    for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS && word != 0; kind++) {
+    struct sim_world *world = node->world;
+    for (int kind = SL_STORE_KV; kind < SL_STORE_KINDS && word != 0; kind++) {
         const struct sl_store *store = node_store(node, (enum sl_store_kind)kind);
         const uint32_t slot = store == NULL ? SL_SLOT_NONE : sl_store_find(store, id, NULL);
         if (slot == SL_SLOT_NONE)
             continue;
         const struct sl_items_cold *cold = sl_store_cold_record(store, slot);
-        const uint32_t originator = sim_directory_find(&w->directory, cold->originator_id);
-        const struct sim_item_change holding = {.at_ns = sim_world_elapsed_ns(w),
-                                                .viewer = node->number,
-                                                .originator = originator,
-                                                .word = word};
-        if (originator == SIM_NODE_NONE || !sim_world_may_be_forged(w, originator))
-            sim_check_item_change(&w->invariants, &holding);
+        const uint32_t originator = sim_directory_find(&world->directory, cold->originator_id);
+        const struct sim_item_change item_change = {.at_ns = sim_world_elapsed_ns(world),
+                                                    .viewer = node->number,
+                                                    .originator = originator,
+                                                    .word = word};
+        if (originator == SIM_NODE_NONE || !sim_member_can_be_impersonated(world, originator))
+            sim_check_item_change(&world->invariants, &item_change);
     }
 }
 
 static void on_item_change(void *host, uint64_t id, uint64_t before, uint64_t word)
 {
     struct sim_node *node = host;
-    struct sim_world *w = node->world;
-    struct sim_item *item = item_find(&w->items, id);
-    if (item == NULL && w->scenario->has_adversary && sim_policy_find(w, id, word) == NULL) {
+    struct sim_world *world = node->world;
+    struct sim_item *item = item_find(&world->items, id);
+    if (item == NULL && world->scenario->has_adversary &&
+        sim_policy_find(world, id, word) == NULL) {
         check_unknown_item(node, id, word);
         return;
     }
@@ -419,31 +425,31 @@ static void on_item_change(void *host, uint64_t id, uint64_t before, uint64_t wo
         sim_policy_on_change(node, id, before, word);
         return;
     }
-    item->live += is_live(word);
-    item->live -= is_live(before);
+    item->live += is_item_live(word);
+    item->live -= is_item_live(before);
     if (word == 0) {
-        remove_holder(&w->items, item, before);
+        uncount_version_holder(&world->items, item, before);
         check_dropped_item(node, item, before);
         return;
     }
-    if (!sim_world_may_be_forged(w, item->originator))
+    if (!sim_member_can_be_impersonated(world, item->originator))
         check_item_change(node, item, before, word);
     if (sl_item_version(word) <= sl_item_version(before))
         return;
-    add_holder(w, item, before, word);
-    const struct sl_items_cold *cold = w->items.versions[item->latest].cold;
+    count_version_holder(world, item, before, word);
+    const struct sl_items_cold *cold = world->items.versions[item->latest].cold;
     if (item->originator != node->number)
         sim_overhead_count_new_record(
-            w, sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed));
+            world, sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed));
 }
 
 static const struct sl_items_cold *find_shared_record(void *host, uint64_t id, uint64_t word)
 {
-    const struct sim_world *w = ((struct sim_node *)host)->world;
-    const struct sim_items *items = &w->items;
+    const struct sim_world *world = ((struct sim_node *)host)->world;
+    const struct sim_items *items = &world->items;
     const struct sim_item *item = item_find(items, id);
     if (item == NULL)
-        return sim_policy_find(w, id, word);
+        return sim_policy_find(world, id, word);
     const struct sim_version *version = version_find(items, item, word);
     /* If no engine wrote this version, use the latest one. The invariants report the error. */
     if (version == NULL)
@@ -451,10 +457,12 @@ static const struct sl_items_cold *find_shared_record(void *host, uint64_t id, u
     return version->cold;
 }
 
-struct sl_items_shared sim_items_callbacks(const struct sim_scenario *s, struct sim_node *node)
+struct sl_items_shared sim_items_callbacks(const struct sim_scenario *scenario,
+                                           struct sim_node *node)
 {
-    return (struct sl_items_shared){
-        node, on_item_written, s->has_private_records ? NULL : find_shared_record, on_item_change};
+    return (struct sl_items_shared){node, on_item_written,
+                                    scenario->has_private_records ? NULL : find_shared_record,
+                                    on_item_change};
 }
 
 static void release_items(struct sim_node *node, const struct sl_store *store)
@@ -466,8 +474,8 @@ static void release_items(struct sim_node *node, const struct sl_store *store)
         struct sim_item *item = item_find(&node->world->items, sl_store_slot_id(store, slot));
         if (item == NULL) /* skip items that the adversary forged */
             continue;
-        item->live -= is_live(word);
-        remove_holder(&node->world->items, item, word);
+        item->live -= is_item_live(word);
+        uncount_version_holder(&node->world->items, item, word);
         if (item->is_event)
             item->reported[node->number / 64] &= ~(1ull << node->number % 64);
     }
@@ -475,50 +483,51 @@ static void release_items(struct sim_node *node, const struct sl_store *store)
 
 void sim_items_on_node_stop(struct sim_node *node)
 {
-    release_items(node, node_store(node, SL_STORE_SOFT));
+    release_items(node, node_store(node, SL_STORE_KV));
     release_items(node, node_store(node, SL_STORE_EVENTS));
 }
 
-void sim_items_sample(struct sim_world *w)
+void sim_items_update_coverage(struct sim_world *world)
 {
-    struct sim_items *items = &w->items;
+    struct sim_items *items = &world->items;
     while (items->first_open < items->version_count &&
            items->versions[items->first_open].reached == items->share_count)
         items->first_open++;
-    if (items->seen_up == w->up_count)
+    if (items->seen_up == world->up_count)
         return;
-    items->seen_up = w->up_count;
+    items->seen_up = world->up_count;
     for (uint32_t i = items->first_open; i < items->version_count; i++) {
         if (items->versions[i].held > 0)
-            update_coverage(w, i);
+            update_coverage(world, i);
     }
 }
 
 void sim_items_on_user_event(struct sim_node *viewer, const struct sl_event *event)
 {
-    struct sim_world *w = viewer->world;
-    struct sim_item *item = item_find(&w->items, event->user.event_id);
+    struct sim_world *world = viewer->world;
+    struct sim_item *item = item_find(&world->items, event->user.event_id);
     if (item == NULL || !item->is_event) /* ignore events that the adversary forged */
         return;
     uint64_t *word = &item->reported[viewer->number / 64], bit = 1ull << viewer->number % 64;
-    bool is_duplicate = (*word & bit) != 0 && !sim_world_may_be_forged(w, item->originator);
+    bool is_duplicate =
+        (*word & bit) != 0 && !sim_member_can_be_impersonated(world, item->originator);
     *word |= bit;
-    sim_metric_add(w, SIM_METRIC_events_twice, is_duplicate);
-    sim_check_event_once(&w->invariants, sim_world_elapsed_ns(w), viewer->number, item->originator,
-                         is_duplicate);
+    sim_metric_add(world, SIM_METRIC_events_twice, is_duplicate);
+    sim_check_event_once(&world->invariants, sim_world_elapsed_ns(world), viewer->number,
+                         item->originator, is_duplicate);
 }
 
 /* The first pass finds the majority hash (Boyer-Moore vote), and the second counts its nodes. */
-uint32_t sim_count_kv_converged(const struct sim_world *w, uint32_t *total)
+uint32_t sim_count_kv_converged(const struct sim_world *world, uint32_t *total)
 {
     *total = 0;
     uint64_t hash = 0;
     uint32_t lead = 0, equal = 0;
     for (uint32_t pass = 0; pass < 2; pass++) {
-        for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-            if (w->nodes[i].state == SIM_NODE_DOWN || sim_is_revoked(w, i))
+        for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+            if (world->nodes[i].state == SIM_NODE_DOWN || sim_is_revoked(world, i))
                 continue;
-            const struct sl_store *store = node_store(&w->nodes[i], SL_STORE_SOFT);
+            const struct sl_store *store = node_store(&world->nodes[i], SL_STORE_KV);
             *total += pass;
             uint64_t own = store == NULL ? 0 : store->totals.hash;
             if (pass == 1) {

@@ -15,12 +15,12 @@ __BEGIN_DECLS
 
 struct sim_world;
 struct sim_node;
-struct sim_pick;
+struct sim_selector;
 struct sim_scenario;
 struct sl_event;
 
 #define SIM_VERSION_NONE         UINT32_MAX
-/* Coverage at which latency metrics are measured, in ppm. */
+/* Share of the nodes, in ppm, that a write must reach for the latency metrics. */
 #define SIM_DEFAULT_COVERAGE_PPM 990000u
 
 struct sim_version {
@@ -29,7 +29,11 @@ struct sim_version {
     struct sl_items_cold *cold;
     uint32_t item;
     uint32_t earlier; /* index of the previous version, or SIM_VERSION_NONE */
-    uint32_t held; /* running nodes that have it (or a newer version, while coverage is measured) */
+    /*
+     * Number of running nodes that have this version. Until all coverage thresholds are reached,
+     * nodes that skipped to a newer version also count.
+     */
+    uint32_t held;
     /* Number of coverage thresholds reached. A version is open until it has reached all. */
     uint32_t reached;
     uint64_t prior_tx_ns; /* total_tx_ns at the time of the write, minus the backlog */
@@ -47,7 +51,7 @@ struct sim_item {
 
 struct sim_items {
     struct sim_item *all;
-    struct sim_version *versions; /* in the order of time */
+    struct sim_version *versions; /* in the order in which they were written */
     uint64_t *reached_ns;         /* latency for each version and threshold, or SIM_NEVER */
     uint32_t *index;              /* hash table by ID; holds the item index + 1, or 0 if empty */
     uint32_t count, capacity, version_count, version_capacity, reached_capacity, index_cells;
@@ -64,16 +68,16 @@ struct sim_items {
 void sim_items_create(struct sim_world *world);
 void sim_items_destroy(struct sim_items *items);
 
-/* The callbacks by which a node's engine finds records and reports which it holds. */
+/* Return the callbacks through which an engine looks up shared kv records and reports changes. */
 struct sl_items_shared sim_items_callbacks(const struct sim_scenario *scenario,
                                            struct sim_node *node);
 /* Remove a stopping node from the holder counts of its items. */
 void sim_items_on_node_stop(struct sim_node *node);
-/* Reevaluate the coverage of open versions after the number of running nodes changes. */
-void sim_items_sample(struct sim_world *world);
-/* Record that a viewer reported a user event, and check for duplicates. */
+/* If the number of running nodes has changed, recompute the share that has each pending version. */
+void sim_items_update_coverage(struct sim_world *world);
+/* Record that node `viewer` reported a user event, and check for duplicates. */
 void sim_items_on_user_event(struct sim_node *viewer, const struct sl_event *event);
-/* Return true if the item is part of a manifest (lib/gossip/items/manifest.h). */
+/* Return true if the item is part of a manifest, which is a member's list of its live keys. */
 bool sim_item_is_manifest(const struct sim_world *world, const struct sim_item *item);
 /* Return the deletion or manifest that invalidated the item, or NULL. */
 const struct sim_version *sim_item_find_invalidation(const struct sim_world *world,
@@ -94,25 +98,25 @@ uint32_t sim_count_kv_converged(const struct sim_world *world, uint32_t *total);
  * comparable with the measured latencies.
  */
 struct sim_estimates {
-    uint64_t next_ns; /* earliest time of the next reading */
-    uint32_t count;   /* readings so far; only the latest are kept */
+    uint64_t next_ns; /* earliest time of the next sample */
+    uint32_t count;   /* samples so far; only the latest are kept */
     uint64_t read_ns[SIM_ESTIMATES_RANKS][SIM_ESTIMATES_KEPT];
 };
 
 /* Sample the estimates if a sample is due. Called on each write. */
 void sim_estimates_sample(struct sim_world *world);
-/* Sets the metrics of a finished run to the medians of the readings. */
-void sim_estimates_finish(struct sim_world *world);
+/* At the end of a run, set the state_estimate_* metrics to the medians of the samples. */
+void sim_estimates_set_metrics(struct sim_world *world);
 
 /*
  * Return the time that each write by the selected nodes needed to reach the given coverage, or
  * SIM_NEVER. Skip rejected writes. Also skip those that never reached the coverage and have a TTL
  * or were deleted. The caller frees the array.
  */
-uint64_t *sim_state_latencies(const struct sim_world *world, const struct sim_pick *selector,
+uint64_t *sim_state_latencies(const struct sim_world *world, const struct sim_selector *selector,
                               uint32_t millionths, uint32_t *count);
 /* Return a percentile of the time that user events needed to reach 99% of the nodes. */
-uint64_t sim_event_percentile(const struct sim_world *world, uint32_t percentile);
+uint64_t sim_event_latency_percentile(const struct sim_world *world, uint32_t percentile);
 /*
  * Count the keys whose latest version some node lacks, although it has had time to receive it. Keys
  * with a TTL and keys of stopped originators are not counted.

@@ -4,12 +4,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "bench/sim/base/watch.h"
+#include "bench/sim/base/measurements.h"
 #include "lib/api/engine_event.h"
 
 __BEGIN_DECLS
 
-/* ---- planes ---- */
+/* ---- dual-plane failures ---- */
 
 struct sim_action;
 struct sim_node;
@@ -31,12 +31,15 @@ struct sim_planes {
 void sim_planes_record_action(struct sim_world *world, const struct sim_action *action);
 /* Report the link state of each network plane to the node's engine. */
 void sim_planes_report_links(struct sim_node *node);
-/* After each step, check whether the blocked pair has switched to the other plane. */
-void sim_planes_watch_pair(struct sim_world *world);
-void sim_planes_finish(struct sim_world *world);
+/*
+ * Check whether the node whose path to one peer was blocked has switched to the other network
+ * plane. Called after each of that node's engine steps.
+ */
+void sim_planes_track_path_failover(struct sim_world *world);
+void sim_planes_set_metrics(struct sim_world *world);
 void sim_planes_destroy(struct sim_planes *planes);
 
-/* ---- members ---- */
+/* ---- member events ---- */
 
 /* Check an event that an engine reported, and add it to the trace and the metrics. */
 void sim_oracle_handle_event(struct sim_world *world, struct sim_node *viewer,

@@ -5,10 +5,10 @@
 
 #include "bench/sim/base/grow.h"
 
-bool sim_verb_applies_to_node(const struct sim_node *node, enum sim_verb verb)
+bool sim_action_applies_to_node(const struct sim_node *node, enum sim_verb verb)
 {
     if (verb >= SIM_FORGE)
-        return true; /* network actions concern addresses, with or without a running node */
+        return true; /* these actions do not need a running node */
     switch (verb) {
     case SIM_RESTART:
     case SIM_JOIN:
@@ -28,9 +28,10 @@ bool sim_verb_applies_to_node(const struct sim_node *node, enum sim_verb verb)
     }
 }
 
-bool sim_selector_matches(const struct sim_world *w, const struct sim_pick *selector, uint32_t node)
+bool sim_selector_matches(const struct sim_world *world, const struct sim_selector *selector,
+                          uint32_t node)
 {
-    const struct sim_node *n = &w->nodes[node];
+    const struct sim_node *n = &world->nodes[node];
     bool down = n->state == SIM_NODE_DOWN;
     switch (selector->kind) {
     case SIM_PICK_CRASHED:
@@ -41,24 +42,24 @@ bool sim_selector_matches(const struct sim_world *w, const struct sim_pick *sele
     case SIM_PICK_OWNERS:
         return sim_fences_is_owner(n) != selector->is_inverted;
     case SIM_PICK_NAMED:
-        return (w->named[selector->number] != NULL && w->named[selector->number][node] != 0) !=
-               selector->is_inverted;
+        return (world->named[selector->number] != NULL &&
+                world->named[selector->number][node] != 0) != selector->is_inverted;
     default:
-        return sim_pick_has_node(selector, node);
+        return sim_selector_has_node(selector, node);
     }
 }
 
 /* Random selectors choose among running nodes, or among stopped ones for `join` and `restart`. */
-static bool is_eligible(const struct sim_world *w, uint32_t node, const struct sim_pick *selector,
-                        enum sim_verb verb)
+static bool is_eligible(const struct sim_world *world, uint32_t node,
+                        const struct sim_selector *selector, enum sim_verb verb)
 {
     bool starts = verb == SIM_JOIN || verb == SIM_RESTART;
     if (selector->kind == SIM_PICK_SHARE || selector->kind == SIM_PICK_COUNT)
-        return w->nodes[node].state == (starts ? SIM_NODE_DOWN : SIM_NODE_UP);
-    return sim_selector_matches(w, selector, node);
+        return world->nodes[node].state == (starts ? SIM_NODE_DOWN : SIM_NODE_UP);
+    return sim_selector_matches(world, selector, node);
 }
 
-static uint32_t selection_size(const struct sim_pick *selector, uint32_t eligible)
+static uint32_t selection_size(const struct sim_selector *selector, uint32_t eligible)
 {
     uint64_t count = eligible;
     if (selector->kind == SIM_PICK_COUNT)
@@ -70,17 +71,18 @@ static uint32_t selection_size(const struct sim_pick *selector, uint32_t eligibl
     return count < eligible ? (uint32_t)count : eligible;
 }
 
-uint32_t sim_world_pick_nodes(struct sim_world *w, const struct sim_pick *selector,
+uint32_t sim_world_pick_nodes(struct sim_world *world, const struct sim_selector *selector,
                               enum sim_verb verb, uint32_t *chosen)
 {
     uint32_t eligible = 0;
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (is_eligible(w, i, selector, verb) && sim_verb_applies_to_node(&w->nodes[i], verb))
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        if (is_eligible(world, i, selector, verb) &&
+            sim_action_applies_to_node(&world->nodes[i], verb))
             chosen[eligible++] = i;
     }
     uint32_t count = selection_size(selector, eligible);
     for (uint32_t i = 0; count < eligible && i < count; i++) {
-        uint32_t other = i + sl_prng_below(&w->prng, eligible - i);
+        uint32_t other = i + sl_prng_below(&world->prng, eligible - i);
         uint32_t node = chosen[other];
         chosen[other] = chosen[i];
         chosen[i] = node;
@@ -88,13 +90,13 @@ uint32_t sim_world_pick_nodes(struct sim_world *w, const struct sim_pick *select
     return count;
 }
 
-uint8_t *sim_world_pick_node_set(struct sim_world *w, const struct sim_pick *selector,
+uint8_t *sim_world_pick_node_set(struct sim_world *world, const struct sim_selector *selector,
                                  enum sim_verb verb)
 {
-    uint32_t nodes = w->scenario->node_count;
+    uint32_t nodes = world->scenario->node_count;
     uint8_t *set = sim_check_alloc(calloc(nodes, 1));
     uint32_t *chosen = sim_check_alloc(malloc(nodes * sizeof(*chosen)));
-    uint32_t count = sim_world_pick_nodes(w, selector, verb, chosen);
+    uint32_t count = sim_world_pick_nodes(world, selector, verb, chosen);
     for (uint32_t i = 0; i < count; i++)
         set[chosen[i]] = 1;
     free(chosen);

@@ -34,11 +34,11 @@ struct sim_repairs {
 /* Records a sync request from `node` to `peer`, which may begin a new session. */
 void sim_repairs_record_request(struct sim_node *node, uint32_t peer);
 /* Check the results of the tracked sessions. Called on each sample. */
-void sim_repairs_run(struct sim_world *world);
+void sim_repairs_check_sessions(struct sim_world *world);
 /* Check for sessions that do not terminate. Called once per second. */
 void sim_repairs_check_termination(struct sim_world *world);
 
 /* Return the maximum duration of a session, including time spent waiting for bandwidth. */
-uint64_t sim_repair_bound_ns(const struct sim_world *world);
+uint64_t sim_max_sync_duration_ns(const struct sim_world *world);
 
 __END_DECLS

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Per-expectation counters: DEAD events for selected members and viewers, recovery times, and
- * metric values sampled at a given time.
+ * Per-expectation counters: DEAD events for selected members and observing nodes, recovery times,
+ * and metric values sampled at a given time.
  */
-#include "bench/sim/base/watch.h"
+#include "bench/sim/base/measurements.h"
 
 __BEGIN_DECLS
 
@@ -28,7 +28,7 @@ struct sim_tally {
     uint32_t now_count, now_capacity, lasted_count, lasted_capacity;
 };
 
-/* Exits if out of memory. */
+/* Allocate the counters for each expectation. Exit if out of memory. */
 void sim_tallies_create(struct sim_world *world);
 void sim_tallies_destroy(struct sim_world *world);
 
@@ -46,7 +46,7 @@ void sim_tallies_on_event(struct sim_world *world, const struct sim_node *viewer
                           const struct sim_node *member, const struct sl_event *event);
 /* Count the nodes whose view matches the set of running nodes. */
 uint32_t sim_count_correct_views(const struct sim_world *world);
-/* Returns how many running nodes hold a stopped node as up, and so might send it traffic. */
+/* Count the running nodes that consider a stopped node up, and so might send it traffic. */
 uint32_t sim_count_stale_up_views(const struct sim_world *world);
 /* Sample the `at TIME` expectations that are due. */
 void sim_tallies_sample(struct sim_world *world);
@@ -55,6 +55,6 @@ void sim_tallies_sample(struct sim_world *world);
  * Return the recovery times for `expect revived`, with SIM_NEVER for members that are still
  * considered dead. The caller frees the array.
  */
-uint64_t *sim_tally_latencies(const struct sim_world *world, uint32_t expect, uint32_t *count);
+uint64_t *sim_tally_recovery_times(const struct sim_world *world, uint32_t expect, uint32_t *count);
 
 __END_DECLS

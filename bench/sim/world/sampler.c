@@ -13,8 +13,8 @@
 #include "bench/sim/language/settings.h"
 #include "bench/sim/network/node_host.h"
 #include "bench/sim/truth/connectivity.h"
+#include "lib/api/kv_state.h"
 #include "lib/api/service.h"
-#include "lib/api/soft_state.h"
 
 /* ---- member status and event delivery ---- */
 
@@ -24,22 +24,24 @@
 #define FEW_CRASHES 3
 
 /* Return true if the node has been a member of a fault-free cluster for `for_ns`. */
-static bool has_been_stable(const struct sim_world *w, const struct sim_node *node, uint64_t for_ns)
+static bool has_been_stable(const struct sim_world *world, const struct sim_node *node,
+                            uint64_t for_ns)
 {
     return node->state == SIM_NODE_UP && node->joined_ns != SIM_NEVER && !node->was_full &&
-           w->now_ns - node->joined_ns >= for_ns && w->now_ns >= w->disturbed_ns + for_ns &&
-           sim_node_with_same_name(node) == NULL && !sim_is_recently_revoked(w, node->number);
+           world->now_ns - node->joined_ns >= for_ns &&
+           world->now_ns >= world->disturbed_ns + for_ns && sim_node_with_same_name(node) == NULL &&
+           !sim_is_recently_revoked(world, node->number);
 }
 
 static bool has_tags(const struct sim_node *viewer, const struct sim_node *member)
 {
-    const struct sim_world *w = viewer->world;
-    const uint64_t id = w->directory.entries[member->number].id;
-    for (uint32_t i = 0; i < w->scenario->tag_count; i++) {
+    const struct sim_world *world = viewer->world;
+    const uint64_t id = world->directory.entries[member->number].id;
+    for (uint32_t i = 0; i < world->scenario->tag_count; i++) {
         char key[16];
-        struct sl_soft_item tag;
+        struct sl_kv_item tag;
         const size_t bytes = (size_t)snprintf(key, sizeof(key), "tag/t%u", i);
-        if (!sl_soft_get(sl_engine_soft_store(viewer->engine), id, key, bytes, 0, &tag))
+        if (!sl_kv_get(sl_engine_kv_store(viewer->engine), id, key, bytes, 0, &tag))
             return false;
     }
     return true;
@@ -55,71 +57,74 @@ static bool has_forged_claim(const struct sim_node *member)
            sl_word_generation(member->forged) == sl_word_generation(member->word);
 }
 
-static void check_member_up(struct sim_world *w, const struct sim_node *viewer,
+static void check_member_up(struct sim_world *world, const struct sim_node *viewer,
                             const struct sim_node *member)
 {
-    const uint64_t id = w->directory.entries[member->number].id;
+    const uint64_t id = world->directory.entries[member->number].id;
     const uint64_t held = sl_view_word(sl_engine_view(viewer->engine), id);
-    const uint64_t bound_ns = sim_fault_aftermath_ns(w) + PATH_TESTS_NS;
+    const uint64_t bound_ns = sim_fault_aftermath_ns(world) + PATH_TESTS_NS;
     if (member->state == SIM_NODE_DOWN || held != member->word || !sl_word_is_live(held))
         return;
     if (!sl_engine_member_is_up(viewer->engine, id)) {
-        if (has_been_stable(w, viewer, bound_ns) && has_been_stable(w, member, bound_ns))
-            sim_record_violation(&w->invariants, SIM_RULE_UP_AGAIN, sim_world_elapsed_ns(w),
+        if (has_been_stable(world, viewer, bound_ns) && has_been_stable(world, member, bound_ns))
+            sim_record_violation(&world->invariants, SIM_RULE_UP_AGAIN, sim_world_elapsed_ns(world),
                                  viewer->number, member->number);
     } else if (member->has_tags && !has_tags(viewer, member) && !has_forged_claim(member) &&
-               !sim_generation_is_reused(&w->history, member->number, sl_word_generation(held))) {
-        sim_record_violation(&w->invariants, SIM_RULE_UP_IS_WHOLE, sim_world_elapsed_ns(w),
+               !sim_generation_is_reused(&world->history, member->number,
+                                         sl_word_generation(held))) {
+        sim_record_violation(&world->invariants, SIM_RULE_UP_IS_WHOLE, sim_world_elapsed_ns(world),
                              viewer->number, member->number);
     }
 }
 
 /* Check that all nodes learn of the last crash. Skip mass failures, which nodes apply late. */
-static void check_last_crash(struct sim_world *w)
+static void check_last_crash(struct sim_world *world)
 {
-    const struct sim_incident_list *crashes = &w->watch.incidents[SIM_INCIDENT_CRASH];
+    const struct sim_incident_list *crashes = &world->watch.incidents[SIM_INCIDENT_CRASH];
     if (crashes->count == 0)
         return;
     const struct sim_incident *crash = &crashes->all[crashes->count - 1];
-    const struct sl_config *c = &w->scenario->options.config;
-    const uint64_t since_ns = sim_world_elapsed_ns(w) - crash->at_ns;
+    const struct sl_config *config = &world->scenario->options.config;
+    const uint64_t since_ns = sim_world_elapsed_ns(world) - crash->at_ns;
     /* Skip a node that has restarted since this crash, even if it is down again because it left. */
-    if (w->nodes[crash->node].crash != crashes->count - 1)
+    if (world->nodes[crash->node].crash != crashes->count - 1)
         return;
-    if (crash->count == 0 || w->nodes[crash->node].state != SIM_NODE_DOWN ||
-        sim_node_with_same_name(&w->nodes[crash->node]) != NULL ||
+    if (crash->count == 0 || world->nodes[crash->node].state != SIM_NODE_DOWN ||
+        sim_node_with_same_name(&world->nodes[crash->node]) != NULL ||
         (crashes->count > FEW_CRASHES &&
-         crash->at_ns - crash[-FEW_CRASHES].at_ns < sim_fault_aftermath_ns(w)) ||
-        sim_world_elapsed_ns(w) - crash->observations[0].at_ns <
-            c->repair_delay_ns + 2 * c->dissemination_ns ||
-        w->disturbed_ns + sim_fault_aftermath_ns(w) + since_ns > w->now_ns)
+         crash->at_ns - crash[-FEW_CRASHES].at_ns < sim_fault_aftermath_ns(world)) ||
+        sim_world_elapsed_ns(world) - crash->observations[0].at_ns <
+            config->repair_delay_ns + 2 * config->dissemination_ns ||
+        world->disturbed_ns + sim_fault_aftermath_ns(world) + since_ns > world->now_ns)
         return;
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (has_been_stable(w, &w->nodes[i], since_ns) &&
-            sl_engine_member_is_up(w->nodes[i].engine, w->directory.entries[crash->node].id))
-            sim_record_violation(&w->invariants, SIM_RULE_CRASH_LEARNED, sim_world_elapsed_ns(w), i,
-                                 crash->node);
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        if (has_been_stable(world, &world->nodes[i], since_ns) &&
+            sl_engine_member_is_up(world->nodes[i].engine,
+                                   world->directory.entries[crash->node].id))
+            sim_record_violation(&world->invariants, SIM_RULE_CRASH_LEARNED,
+                                 sim_world_elapsed_ns(world), i, crash->node);
     }
 }
 
-static void check_events(struct sim_world *w, const struct sim_node *viewer)
+static void check_events(struct sim_world *world, const struct sim_node *viewer)
 {
-    if (!has_been_stable(w, viewer, sim_settle_ns(w->scenario)) ||
+    if (!has_been_stable(world, viewer, sim_convergence_deadline_ns(world->scenario)) ||
         sl_engine_counters(viewer->engine)->drops[SL_DROP_STATE_FULL] != 0)
         return;
-    for (uint32_t i = 0; i < w->items.count; i++) {
-        const struct sim_item *item = &w->items.all[i];
-        if (item->is_event && sim_event_is_missed(w, item, viewer))
-            sim_record_violation(&w->invariants, SIM_RULE_EVENT_ARRIVES, sim_world_elapsed_ns(w),
-                                 viewer->number, item->originator);
+    for (uint32_t i = 0; i < world->items.count; i++) {
+        const struct sim_item *item = &world->items.all[i];
+        if (item->is_event && sim_event_is_missed(world, item, viewer))
+            sim_record_violation(&world->invariants, SIM_RULE_EVENT_ARRIVES,
+                                 sim_world_elapsed_ns(world), viewer->number, item->originator);
     }
 }
 
-static bool is_service_state_disseminated(const struct sim_world *w, const struct sim_node *member)
+static bool is_service_state_disseminated(const struct sim_world *world,
+                                          const struct sim_node *member)
 {
-    const uint64_t id = w->directory.entries[member->number].id;
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        const struct sl_engine *e = w->nodes[i].engine;
+    const uint64_t id = world->directory.entries[member->number].id;
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        const struct sl_engine *e = world->nodes[i].engine;
         if (e != NULL && (sl_service_get_state(e, id) != member->away.service ||
                           sl_view_word(sl_engine_view(e), id) < member->away.word))
             return false;
@@ -127,7 +132,7 @@ static bool is_service_state_disseminated(const struct sim_world *w, const struc
     return true;
 }
 
-static void check_up_events(struct sim_world *w, const struct sim_node *viewer)
+static void check_up_events(struct sim_world *world, const struct sim_node *viewer)
 {
     struct sl_view_range range;
     struct sl_view_item member;
@@ -136,29 +141,34 @@ static void check_up_events(struct sim_world *w, const struct sim_node *viewer)
     while (sl_view_range_next(&range, &member))
         sum += sl_engine_member_is_up(viewer->engine, member.id) ? member.id : 0;
     if (sum != viewer->up_sum)
-        sim_record_violation(&w->invariants, SIM_RULE_UP_BY_EVENTS, sim_world_elapsed_ns(w),
+        sim_record_violation(&world->invariants, SIM_RULE_UP_BY_EVENTS, sim_world_elapsed_ns(world),
                              viewer->number, viewer->number);
 }
 
-/* `is_second` is true once per second and enables the more expensive checks. */
-static void check_visible_state(struct sim_world *w, bool is_second)
+/*
+ * Check the member state that applications can read. `is_full_check` is true once per second and
+ * enables the more expensive checks.
+ */
+static void check_visible_state(struct sim_world *world, bool is_full_check)
 {
-    if (w->scenario->has_adversary || (!is_second && w->scenario->tag_count == 0))
+    if (world->scenario->has_adversary || (!is_full_check && world->scenario->tag_count == 0))
         return;
-    if (w->disturbed_ns < w->now_ns && !sim_connectivity_is_full(w))
-        w->disturbed_ns = w->now_ns;
-    if (is_second)
-        check_last_crash(w);
-    for (struct sim_node *n = w->nodes; is_second && n < w->nodes + w->scenario->node_count; n++)
-        n->away.is_known |= w->now_ns < n->away.until_ns && is_service_state_disseminated(w, n);
+    if (world->disturbed_ns < world->now_ns && !sim_connectivity_is_full(world))
+        world->disturbed_ns = world->now_ns;
+    if (is_full_check)
+        check_last_crash(world);
+    for (struct sim_node *n = world->nodes;
+         is_full_check && n < world->nodes + world->scenario->node_count; n++)
+        n->away.is_known |=
+            world->now_ns < n->away.until_ns && is_service_state_disseminated(world, n);
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++) {
-        const struct sim_node *viewer = &w->nodes[w->watched[i]];
+        const struct sim_node *viewer = &world->nodes[world->watched[i]];
         if (viewer->state == SIM_NODE_DOWN)
             continue;
-        for (uint32_t member = 0; member < w->scenario->node_count; member++)
-            check_member_up(w, viewer, &w->nodes[member]);
-        if (is_second)
-            check_events(w, viewer);
+        for (uint32_t member = 0; member < world->scenario->node_count; member++)
+            check_member_up(world, viewer, &world->nodes[member]);
+        if (is_full_check)
+            check_events(world, viewer);
     }
 }
 
@@ -166,86 +176,87 @@ static void check_visible_state(struct sim_world *w, bool is_second)
 
 #define CHECK_EVERY 10 /* samples between the expensive checks (one second) */
 
-static const struct sl_view *node_view(const struct sim_world *w, uint32_t node)
+static const struct sl_view *node_view(const struct sim_world *world, uint32_t node)
 {
-    return sl_engine_view(w->nodes[node].engine);
+    return sl_engine_view(world->nodes[node].engine);
 }
 
-void sim_sampler_create(struct sim_world *w)
+void sim_sampler_create(struct sim_world *world)
 {
-    uint32_t count = w->scenario->node_count;
-    for (uint32_t i = 0; i < w->scenario->expect_count; i++) {
-        const struct sim_expect *x = &w->scenario->expects[i];
-        w->samples_equality |= x->kind == SIM_EXPECT_EQUAL && !x->has_moment;
-        w->samples_states |= x->kind == SIM_EXPECT_STATES;
-        w->samples_policies |= x->kind == SIM_EXPECT_POLICIES;
+    uint32_t count = world->scenario->node_count;
+    for (uint32_t i = 0; i < world->scenario->expect_count; i++) {
+        const struct sim_expect *expect = &world->scenario->expects[i];
+        world->samples_equality |= expect->kind == SIM_EXPECT_EQUAL && !expect->has_sample_time;
+        world->samples_states |= expect->kind == SIM_EXPECT_STATES;
+        world->samples_policies |= expect->kind == SIM_EXPECT_POLICIES;
     }
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++) {
-        w->watched[i] = sl_prng_below(&w->prng, count);
-        w->watched_words[i] = sim_check_alloc(calloc(count, sizeof(uint64_t)));
+        world->watched[i] = sl_prng_below(&world->prng, count);
+        world->watched_words[i] = sim_check_alloc(calloc(count, sizeof(uint64_t)));
     }
 }
 
-static void sample_views(struct sim_world *w)
+static void sample_views(struct sim_world *world)
 {
-    sim_samples_add(&w->watch.views, sim_world_elapsed_ns(w), sim_count_correct_views(w),
-                    w->up_count);
+    sim_samples_add(&world->watch.views, sim_world_elapsed_ns(world),
+                    sim_count_correct_views(world), world->up_count);
 }
 
-static void sample_states(struct sim_world *w)
+static void sample_states(struct sim_world *world)
 {
-    uint32_t total, equal = sim_count_kv_converged(w, &total);
-    sim_samples_add(&w->watch.states, sim_world_elapsed_ns(w), equal, total);
+    uint32_t total, equal = sim_count_kv_converged(world, &total);
+    sim_samples_add(&world->watch.states, sim_world_elapsed_ns(world), equal, total);
 }
 
-static void sample_policies(struct sim_world *w)
+static void sample_policies(struct sim_world *world)
 {
-    uint32_t total, equal = sim_count_policy_converged(w, &total);
-    sim_samples_add(&w->watch.policies, sim_world_elapsed_ns(w), equal, total);
+    uint32_t total, equal = sim_count_policy_converged(world, &total);
+    sim_samples_add(&world->watch.policies, sim_world_elapsed_ns(world), equal, total);
 }
 
-static void check_no_resurrection(struct sim_world *w, uint32_t viewer, uint32_t member,
+static void check_no_resurrection(struct sim_world *world, uint32_t viewer, uint32_t member,
                                   uint64_t word)
 {
     struct sim_change held = {
-        .at_ns = sim_world_elapsed_ns(w),
+        .at_ns = sim_world_elapsed_ns(world),
         .viewer = viewer,
         .member = member,
         .word = word,
-        .gone_ns = sim_time_since_generation_end(w, viewer, member, word),
-        .grace_ns = sim_world_grace_ns(w),
+        .gone_ns = sim_time_since_generation_end(world, viewer, member, word),
+        .grace_ns = sim_resurrection_grace_ns(world),
     };
-    sim_check_no_resurrection(&w->invariants, &held);
+    sim_check_no_resurrection(&world->invariants, &held);
 }
 
-static void check_watched_view(struct sim_world *w, uint32_t index)
+static void check_watched_view(struct sim_world *world, uint32_t index)
 {
-    uint32_t viewer = w->watched[index];
-    uint64_t *words = w->watched_words[index];
-    const struct sim_node *node = &w->nodes[viewer];
+    uint32_t viewer = world->watched[index];
+    uint64_t *words = world->watched_words[index];
+    const struct sim_node *node = &world->nodes[viewer];
     if (node->state == SIM_NODE_DOWN)
         return;
-    check_up_events(w, node);
-    sim_check_queue_capacity(&w->invariants, sim_world_elapsed_ns(w), viewer,
+    check_up_events(world, node);
+    sim_check_queue_capacity(&world->invariants, sim_world_elapsed_ns(world), viewer,
                              sl_engine_stats(node->engine)->rumors_queued,
-                             w->scenario->options.config.max_rumors);
-    if (node->start_count != w->watched_generations[index])
-        memset(words, 0, w->scenario->node_count * sizeof(*words));
-    w->watched_generations[index] = node->start_count;
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        uint64_t now = sl_view_word(node_view(w, viewer), w->directory.entries[i].id);
-        sim_check_word_monotonic(&w->invariants, sim_world_elapsed_ns(w), viewer, i, words[i], now);
+                             world->scenario->options.config.max_rumors);
+    if (node->start_count != world->watched_generations[index])
+        memset(words, 0, world->scenario->node_count * sizeof(*words));
+    world->watched_generations[index] = node->start_count;
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        uint64_t now = sl_view_word(node_view(world, viewer), world->directory.entries[i].id);
+        sim_check_state_word_monotonic(&world->invariants, sim_world_elapsed_ns(world), viewer, i,
+                                       words[i], now);
         words[i] = now;
-        if (w->history.ended > 0 && !sim_world_may_be_forged(w, i))
-            check_no_resurrection(w, viewer, i, now);
+        if (world->history.ended > 0 && !sim_member_can_be_impersonated(world, i))
+            check_no_resurrection(world, viewer, i, now);
     }
 }
 
-static uint32_t random_running_node(struct sim_world *w)
+static uint32_t random_running_node(struct sim_world *world)
 {
-    uint32_t node = sl_prng_below(&w->prng, w->scenario->node_count);
-    while (w->nodes[node].state == SIM_NODE_DOWN)
-        node = (node + 1) % w->scenario->node_count;
+    uint32_t node = sl_prng_below(&world->prng, world->scenario->node_count);
+    while (world->nodes[node].state == SIM_NODE_DOWN)
+        node = (node + 1) % world->scenario->node_count;
     return node;
 }
 
@@ -271,44 +282,46 @@ static bool have_same_claim(const struct sl_view *a, const struct sl_view *b, ui
     return sl_cold_equal(sl_view_cold_record(b, sl_view_find(b, id, NULL)), &identity);
 }
 
-static void check_digests(struct sim_world *w)
+static void check_view_hashes(struct sim_world *world)
 {
-    if (w->up_count == 0)
+    if (world->up_count == 0)
         return;
-    uint32_t a = random_running_node(w), b = random_running_node(w);
+    uint32_t a = random_running_node(world), b = random_running_node(world);
     bool same = true;
-    for (uint32_t i = 0; i < w->scenario->node_count && same; i++) {
-        uint64_t id = w->directory.entries[i].id;
-        same = have_same_claim(node_view(w, a), node_view(w, b), id);
+    for (uint32_t i = 0; i < world->scenario->node_count && same; i++) {
+        uint64_t id = world->directory.entries[i].id;
+        same = have_same_claim(node_view(world, a), node_view(world, b), id);
     }
-    uint64_t hash_a = sl_view_summary(node_view(w, a))->view_hash;
-    uint64_t hash_b = sl_view_summary(node_view(w, b))->view_hash;
-    uint64_t counted_a = sl_store_range_hash(sl_view_get_store(node_view(w, a)), 0, UINT64_MAX);
-    sim_check_digest(&w->invariants, sim_world_elapsed_ns(w), a, b, hash_a, hash_b, same);
-    sim_check_digest(&w->invariants, sim_world_elapsed_ns(w), a, a, hash_a, counted_a, true);
+    uint64_t hash_a = sl_view_summary(node_view(world, a))->view_hash;
+    uint64_t hash_b = sl_view_summary(node_view(world, b))->view_hash;
+    uint64_t counted_a = sl_store_range_hash(sl_view_get_store(node_view(world, a)), 0, UINT64_MAX);
+    sim_check_view_hashes(&world->invariants, sim_world_elapsed_ns(world), a, b, hash_a, hash_b,
+                          same);
+    sim_check_view_hashes(&world->invariants, sim_world_elapsed_ns(world), a, a, hash_a, counted_a,
+                          true);
 }
 
-void sim_sampler_run(struct sim_world *w)
+void sim_sampler_run(struct sim_world *world)
 {
-    uint64_t number = w->next_sample_ns / SIM_SAMPLE_NS;
-    w->next_sample_ns += SIM_SAMPLE_NS;
-    if (w->samples_equality)
-        sample_views(w);
-    if (w->samples_states)
-        sample_states(w);
-    if (w->samples_policies)
-        sample_policies(w);
-    sim_items_sample(w);
-    sim_tallies_sample(w);
-    sim_repairs_run(w);
-    sim_bfd_check_invariants(w);
-    sim_connectivity_sample(w);
-    check_visible_state(w, number % CHECK_EVERY == 0);
+    uint64_t number = world->next_sample_ns / SIM_SAMPLE_NS;
+    world->next_sample_ns += SIM_SAMPLE_NS;
+    if (world->samples_equality)
+        sample_views(world);
+    if (world->samples_states)
+        sample_states(world);
+    if (world->samples_policies)
+        sample_policies(world);
+    sim_items_update_coverage(world);
+    sim_tallies_sample(world);
+    sim_repairs_check_sessions(world);
+    sim_bfd_check_invariants(world);
+    sim_connectivity_sample(world);
+    check_visible_state(world, number % CHECK_EVERY == 0);
     if (number % CHECK_EVERY != 0)
         return;
-    sim_repairs_check_termination(w);
-    sim_bfd_refresh_all(w);
+    sim_repairs_check_termination(world);
+    sim_bfd_refresh_all(world);
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++)
-        check_watched_view(w, i);
-    check_digests(w);
+        check_watched_view(world, i);
+    check_view_hashes(world);
 }

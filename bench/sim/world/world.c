@@ -32,159 +32,160 @@ static void prefetch_range(const void *from, size_t bytes)
 }
 
 /* Prefetch a node's state. All addresses follow from the node's index, so nothing is read first. */
-static void prefetch_node(const struct sim_world *w, const struct sim_due *due)
+static void prefetch_node(const struct sim_world *world, const struct sim_due *due)
 {
-    const struct sim_node *node = &w->nodes[due->owner];
+    const struct sim_node *node = &world->nodes[due->owner];
     prefetch_range(node, offsetof(struct sim_node, item_hash));
-    sl_engine_prefetch(sim_node_engine_at(w, due->owner));
+    sl_engine_prefetch(sim_node_engine_address(world, due->owner));
     if (due->kind != SIM_TIMER_PACKET)
         return;
-    const uint8_t *own = sim_memory_private_region(&w->memory, due->owner);
-    prefetch_range(due->link, sizeof(struct sim_packet) + SL_HEADER_BYTES);
+    const uint8_t *own = sim_memory_private_region(&world->memory, due->owner);
+    prefetch_range(due->timer, sizeof(struct sim_packet) + SL_HEADER_BYTES);
     prefetch_range(own, SL_CACHE_LINE);
     prefetch_range(own + sizeof(struct sl_lane), sizeof(struct sl_counters));
 }
 
-static void prefetch_upcoming(const struct sim_world *w)
+static void prefetch_upcoming(const struct sim_world *world)
 {
-    const struct sim_chunk *chunk = sim_wheel_peek(&w->wheel, NODES_AHEAD);
+    const struct sim_chunk *chunk = sim_wheel_peek(&world->wheel, NODES_AHEAD);
     for (; chunk != NULL; chunk = chunk->next) {
         for (uint32_t i = 0; i < chunk->count; i++)
-            prefetch_node(w, &chunk->due[i]);
+            prefetch_node(world, &chunk->due[i]);
     }
-    for (chunk = sim_wheel_peek(&w->wheel, DEEP_AHEAD); chunk != NULL; chunk = chunk->next) {
+    for (chunk = sim_wheel_peek(&world->wheel, DEEP_AHEAD); chunk != NULL; chunk = chunk->next) {
         for (uint32_t i = 0; i < chunk->count; i++) {
-            const struct sim_node *node = &w->nodes[chunk->due[i].owner];
+            const struct sim_node *node = &world->nodes[chunk->due[i].owner];
             if (node->state == SIM_NODE_UP)
-                sl_engine_prefetch_deep(node->engine);
+                sl_engine_prefetch_referenced_data(node->engine);
         }
     }
 }
 
-/* ---- the loop ---- */
+/* ---- setup and main loop ---- */
 
-static int form_initial_cluster(struct sim_world *w)
+static int form_initial_cluster(struct sim_world *world)
 {
-    const struct sim_pick *formed = &w->scenario->formed;
-    const struct sim_node *like = NULL;
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (!sim_pick_has_node(formed, i))
+    const struct sim_selector *formed = &world->scenario->formed;
+    const struct sim_node *model = NULL;
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        if (!sim_selector_has_node(formed, i))
             continue;
-        int error = sim_node_start_preloaded(&w->nodes[i], like);
+        int error = sim_node_start_preloaded(&world->nodes[i], model);
         if (error)
             return error;
-        like = like == NULL ? &w->nodes[i] : like;
+        model = model == NULL ? &world->nodes[i] : model;
     }
-    for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (sim_pick_has_node(formed, i))
-            sim_node_step(&w->nodes[i], NULL);
+    for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+        if (sim_selector_has_node(formed, i))
+            sim_node_run_engine(&world->nodes[i], NULL);
     }
     return 0;
 }
 
-static int create_nodes(struct sim_world *w)
+static int create_nodes(struct sim_world *world)
 {
-    const struct sim_scenario *s = w->scenario;
-    w->nodes = aligned_alloc(SL_CACHE_LINE, s->node_count * sizeof(*w->nodes));
-    if (w->nodes == NULL)
+    const struct sim_scenario *scenario = world->scenario;
+    world->nodes = aligned_alloc(SL_CACHE_LINE, scenario->node_count * sizeof(*world->nodes));
+    if (world->nodes == NULL)
         return -ENOMEM;
-    memset(w->nodes, 0, s->node_count * sizeof(*w->nodes));
-    for (uint32_t i = 0; i < s->node_count; i++) {
-        struct sim_node *node = &w->nodes[i];
-        node->world = w;
+    memset(world->nodes, 0, scenario->node_count * sizeof(*world->nodes));
+    for (uint32_t i = 0; i < scenario->node_count; i++) {
+        struct sim_node *node = &world->nodes[i];
+        node->world = world;
         node->number = i;
-        node->items = sim_items_callbacks(s, node);
+        node->items = sim_items_callbacks(scenario, node);
         node->crash = node->update = node->removal = node->revocation = SIM_INCIDENT_NONE;
         node->wake = (struct sim_timer){.kind = SIM_TIMER_WAKE, .owner = i};
         node->ring = SIM_RING_MAX;
         node->task_timer = (struct sim_timer){.kind = SIM_TIMER_TASK, .owner = i};
     }
-    for (uint32_t i = 0; i < s->node_count; i++)
-        w->nodes[i].is_seed = sim_pick_has_node(&s->seeds, i);
-    return s->is_formed ? form_initial_cluster(w) : 0;
+    for (uint32_t i = 0; i < scenario->node_count; i++)
+        world->nodes[i].is_seed = sim_selector_has_node(&scenario->seeds, i);
+    return scenario->is_formed ? form_initial_cluster(world) : 0;
 }
 
-int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t seed)
+int sim_world_create(struct sim_world *world, const struct sim_scenario *scenario, uint64_t seed)
 {
-    memset(w, 0, sizeof(*w));
-    w->scenario = s;
-    w->seed = seed;
-    w->prng.state = seed;
-    w->start_ns = w->now_ns = sim_tick_ns(SIM_START_TICK);
-    struct sl_config largest = s->options.config;
-    largest.fastprobe = s->fastprobe_count > 0 ? &s->fastprobe[0].config : NULL;
-    const struct sl_ownership_config ownership = sim_scenario_ownership_config(s, 0);
-    largest.ownership = s->owners.list_count > 0 ? &ownership : NULL;
-    if (s->planes.count > 0)
-        largest.second = sim_make_second_endpoint(0, 0);
+    memset(world, 0, sizeof(*world));
+    world->scenario = scenario;
+    world->seed = seed;
+    world->prng.state = seed;
+    world->start_ns = world->now_ns = sim_tick_to_ns(SIM_START_TICK);
+    struct sl_config largest = scenario->options.config;
+    largest.fastprobe = scenario->fastprobe_count > 0 ? &scenario->fastprobe[0].config : NULL;
+    const struct sl_ownership_config ownership = sim_scenario_ownership_config(scenario, 0);
+    largest.ownership = scenario->owners.list_count > 0 ? &ownership : NULL;
+    if (scenario->planes.count > 0)
+        largest.second = sim_make_plane_b_endpoint(0, 0);
     const struct sl_config *config = &largest;
-    sim_packet_pool_create(&w->pool, config->frame_bytes);
-    w->tx_buffer = malloc(config->frame_bytes);
-    w->input = malloc(sl_input_bytes(config->frame_bytes));
-    w->action_due_ns = calloc(SIM_ACTIONS_MAX, sizeof(*w->action_due_ns));
-    if (sim_network_create(&w->network, s, sl_prng_next(&w->prng)) != 0 || w->tx_buffer == NULL ||
-        w->input == NULL || w->action_due_ns == NULL ||
-        !sim_wheel_create(&w->wheel, SIM_START_TICK) || !sim_directory_create(&w->directory, s) ||
-        !sim_history_create(&w->history, s->node_count) || !sim_signer_create(w))
+    sim_packet_pool_create(&world->pool, config->frame_bytes);
+    world->tx_buffer = malloc(config->frame_bytes);
+    world->input = malloc(sl_input_bytes(config->frame_bytes));
+    world->action_due_ns = calloc(SIM_ACTIONS_MAX, sizeof(*world->action_due_ns));
+    if (sim_network_create(&world->network, scenario, sl_prng_next(&world->prng)) != 0 ||
+        world->tx_buffer == NULL || world->input == NULL || world->action_due_ns == NULL ||
+        !sim_wheel_create(&world->wheel, SIM_START_TICK) ||
+        !sim_directory_create(&world->directory, scenario) ||
+        !sim_history_create(&world->history, scenario->node_count) || !sim_signer_create(world))
         return -ENOMEM;
     struct sl_arena arrays = sl_arena_for_sizing();
-    const struct sl_items_shared items = sim_items_callbacks(s, NULL);
-    struct sl_engine_layout layout = sim_node_engine_layout(w, &items, &arrays);
+    const struct sl_items_shared items = sim_items_callbacks(scenario, NULL);
+    struct sl_engine_layout layout = sim_node_engine_layout(world, &items, &arrays);
     const size_t own_bytes = sim_node_engine_offset() + sl_engine_arena_bytes(config, &layout);
-    if (!sim_memory_create(&w->memory, s->node_count, own_bytes, arrays.used_bytes))
+    if (!sim_memory_create(&world->memory, scenario->node_count, own_bytes, arrays.used_bytes))
         return -ENOMEM;
-    sim_items_create(w);
-    sim_authority_create(w);
-    if (!sim_bfd_create(w))
+    sim_items_create(world);
+    sim_authority_create(world);
+    if (!sim_bfd_create(world))
         return -ENOMEM;
-    int error = create_nodes(w);
+    int error = create_nodes(world);
     if (error)
         return error;
-    sim_forgeries_create(w);
-    w->adversaries.next_ns = SIM_NEVER;
-    sim_timeline_start(w);
-    sim_sampler_create(w);
-    sim_tallies_create(w);
+    sim_forgeries_create(world);
+    world->adversaries.next_ns = SIM_NEVER;
+    sim_timeline_start(world);
+    sim_sampler_create(world);
+    sim_tallies_create(world);
     return 0;
 }
 
-void sim_world_destroy(struct sim_world *w)
+void sim_world_destroy(struct sim_world *world)
 {
-    if (w->nodes != NULL) {
-        for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-            sim_node_stop(&w->nodes[i]);
-            free(w->nodes[i].leases.config);
+    if (world->nodes != NULL) {
+        for (uint32_t i = 0; i < world->scenario->node_count; i++) {
+            sim_node_stop(&world->nodes[i]);
+            free(world->nodes[i].leases.config);
         }
     }
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++)
-        free(w->watched_words[i]);
-    sim_readings_destroy(&w->readings);
-    sim_fastprobe_destroy(&w->fastprobe, w->scenario->node_count);
-    sim_planes_destroy(&w->planes);
-    sim_bfd_destroy(w);
-    sim_times_destroy(&w->fences.gaps);
-    sim_items_destroy(&w->items);
-    sim_authority_destroy(&w->authority);
-    sim_watch_destroy(&w->watch);
-    sim_history_destroy(&w->history);
-    sim_signer_destroy(w);
-    sim_directory_destroy(&w->directory);
-    sim_wheel_destroy(&w->wheel);
-    sim_packet_pool_destroy(&w->pool);
-    sim_replay_destroy(&w->replay);
-    sim_network_destroy(&w->network);
-    sim_memory_destroy(&w->memory);
-    free(w->nodes);
-    free(w->tx_buffer);
-    free(w->input);
-    free(w->action_due_ns);
-    free(w->staggered);
+        free(world->watched_words[i]);
+    sim_aggregate_errors_destroy(&world->readings);
+    sim_fastprobe_destroy(&world->fastprobe, world->scenario->node_count);
+    sim_planes_destroy(&world->planes);
+    sim_bfd_destroy(world);
+    sim_times_destroy(&world->fences.gaps);
+    sim_items_destroy(&world->items);
+    sim_authority_destroy(&world->authority);
+    sim_measurements_destroy(&world->watch);
+    sim_history_destroy(&world->history);
+    sim_signer_destroy(world);
+    sim_directory_destroy(&world->directory);
+    sim_wheel_destroy(&world->wheel);
+    sim_packet_pool_destroy(&world->pool);
+    sim_replay_destroy(&world->replay);
+    sim_network_destroy(&world->network);
+    sim_memory_destroy(&world->memory);
+    free(world->nodes);
+    free(world->tx_buffer);
+    free(world->input);
+    free(world->action_due_ns);
+    free(world->staggered);
     for (uint32_t i = 0; i < SIM_NAMES_MAX; i++)
-        free(w->named[i]);
-    sim_tallies_destroy(w);
+        free(world->named[i]);
+    sim_tallies_destroy(world);
 }
 
-static void run_task(struct sim_node *node)
+static void run_start_or_resume_task(struct sim_node *node)
 {
     enum sim_task task = node->task;
     node->task = SIM_TASK_NONE;
@@ -193,43 +194,43 @@ static void run_task(struct sim_node *node)
         sim_node_resume(node);
     /* If allocation fails, the node stays down. The nodes_up metric reveals that. */
     if (task == SIM_TASK_START && node->state == SIM_NODE_DOWN && sim_node_start(node) == 0)
-        sim_node_step(node, NULL);
+        sim_node_run_engine(node, NULL);
 }
 
-static void handle_event(struct sim_world *w, struct sim_timer *link)
+static void handle_event(struct sim_world *world, struct sim_timer *timer)
 {
-    struct sim_node *node = &w->nodes[link->owner];
-    if (link->kind == SIM_TIMER_PACKET)
-        sim_node_receive(node, (struct sim_packet *)(void *)link);
-    else if (link->kind == SIM_TIMER_WAKE)
+    struct sim_node *node = &world->nodes[timer->owner];
+    if (timer->kind == SIM_TIMER_PACKET)
+        sim_node_receive(node, (struct sim_packet *)(void *)timer);
+    else if (timer->kind == SIM_TIMER_WAKE)
         sim_node_wake(node);
-    else if (link->kind == SIM_TIMER_BFD)
+    else if (timer->kind == SIM_TIMER_BFD)
         sim_bfd_run_timers(node);
     else
-        run_task(node);
+        run_start_or_resume_task(node);
 }
 
-void sim_world_run(struct sim_world *w, uint64_t until_ns)
+void sim_world_run(struct sim_world *world, uint64_t until_ns)
 {
-    if (until_ns > w->scenario->run_ns)
-        until_ns = w->scenario->run_ns;
-    while (sim_world_elapsed_ns(w) <= until_ns) {
-        struct sim_timer *link;
-        if (sim_world_elapsed_ns(w) >= w->next_action_ns)
-            sim_timeline_run(w);
-        if (w->now_ns >= w->forgeries.next_ns)
-            sim_forgeries_run(w);
-        if (w->now_ns >= w->adversaries.next_ns || w->adversaries.tap.count > 0)
-            sim_adversaries_run(w);
-        if (w->now_ns >= w->authority.next_ns)
-            sim_authority_run(w, sim_node_step);
-        sim_world_replay(w);
-        prefetch_upcoming(w);
-        while ((link = sim_wheel_pop_expired(&w->wheel)) != NULL)
-            handle_event(w, link);
-        if (sim_world_elapsed_ns(w) >= w->next_sample_ns)
-            sim_sampler_run(w);
-        sim_wheel_advance(&w->wheel);
-        w->now_ns = sim_tick_ns(w->wheel.tick);
+    if (until_ns > world->scenario->run_ns)
+        until_ns = world->scenario->run_ns;
+    while (sim_world_elapsed_ns(world) <= until_ns) {
+        struct sim_timer *timer;
+        if (sim_world_elapsed_ns(world) >= world->next_action_ns)
+            sim_timeline_run(world);
+        if (world->now_ns >= world->forgeries.next_ns)
+            sim_forgeries_run(world);
+        if (world->now_ns >= world->adversaries.next_ns || world->adversaries.tap.count > 0)
+            sim_adversaries_run(world);
+        if (world->now_ns >= world->authority.next_ns)
+            sim_authority_run(world, sim_node_run_engine);
+        sim_world_replay_due_packets(world);
+        prefetch_upcoming(world);
+        while ((timer = sim_wheel_pop_expired(&world->wheel)) != NULL)
+            handle_event(world, timer);
+        if (sim_world_elapsed_ns(world) >= world->next_sample_ns)
+            sim_sampler_run(world);
+        sim_wheel_advance(&world->wheel);
+        world->now_ns = sim_tick_to_ns(world->wheel.tick);
     }
 }

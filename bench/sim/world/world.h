@@ -7,8 +7,8 @@
  */
 #include "bench/sim/base/history.h"
 #include "bench/sim/base/invariants.h"
+#include "bench/sim/base/measurements.h"
 #include "bench/sim/base/metrics.h"
-#include "bench/sim/base/watch.h"
 #include "bench/sim/faults/adversary.h"
 #include "bench/sim/faults/forgeries.h"
 #include "bench/sim/modules/aggregate/readings.h"
@@ -31,7 +31,7 @@
 
 __BEGIN_DECLS
 
-/* Engines' clocks begin here, so that no time is 0. */
+/* Initial tick of the simulated clock. It is nonzero so that no valid timestamp is 0. */
 #define SIM_START_TICK  (1ull << 25)
 #define SIM_WALL_S      1800000000ull /* Unix time at the start of every run */
 #define SIM_SAMPLE_NS   100000000ull
@@ -74,7 +74,7 @@ struct sim_world {
     uint32_t zone_up[SIM_ZONES_MAX]; /* running nodes in each zone */
     struct sl_prng prng;             /* randomness for actions, sampling and the engines' secrets */
     uint64_t *action_due_ns;         /* next run time of each action, or SIM_NEVER */
-    struct sim_staggered_action *staggered; /* in the order of time */
+    struct sim_staggered_action *staggered; /* sorted by due time */
     uint32_t staggered_count, staggered_capacity;
     uint64_t next_action_ns;
     uint8_t *named[SIM_NAMES_MAX]; /* node sets defined by `pick`; NULL until it runs */
@@ -82,11 +82,11 @@ struct sim_world {
     uint64_t trace;
     uint64_t true_hash; /* view hash that a correct view would have */
     uint32_t up_count;
-    uint64_t node_ns;        /* total uptime of all nodes that stopped */
+    uint64_t node_ns;        /* total node uptime; added to when a node stops or the run ends */
     uint64_t bytes, packets; /* totals sent and received by all nodes */
     uint64_t state_bytes;    /* bytes of kv and event gossip sent */
     uint64_t sample_bytes;   /* bytes of aggregation samples sent */
-    struct sim_readings readings;
+    struct sim_aggregate_errors readings;
     struct sim_fastprobe_oracle fastprobe;
     struct sim_planes planes;
     uint32_t flow; /* ECMP flow of the frame that is being sent */
@@ -97,7 +97,7 @@ struct sim_world {
     struct sim_estimates estimates;
     struct sim_metrics metrics;
     struct sim_invariants invariants;
-    struct sim_watch watch;
+    struct sim_measurements watch;
     bool samples_equality, samples_states, samples_policies;
     struct sim_tally *tallies; /* in the order of the scenario's expectations */
     uint64_t next_sample_ns;
@@ -108,7 +108,7 @@ struct sim_world {
     uint8_t *tx_buffer;     /* TX buffer shared by all engines */
     struct sl_input *input; /* input buffer shared by all engines */
     struct sim_memory memory;
-    uint64_t strange_frames; /* TX counter for frames forged by a non-member */
+    uint64_t outsider_tx_counter; /* TX counter for frames forged by a non-member */
     struct sim_adversaries adversaries;
 };
 
@@ -116,7 +116,10 @@ struct sim_world {
 int sim_world_create(struct sim_world *world, const struct sim_scenario *scenario, uint64_t seed);
 void sim_world_destroy(struct sim_world *world);
 
-/* Runs until this time since the start, or the scenario's end. */
+/*
+ * Run the simulation until `until_ns` after its start, or until the scenario ends if that is
+ * earlier.
+ */
 void sim_world_run(struct sim_world *world, uint64_t until_ns);
 
 static inline uint64_t sim_world_elapsed_ns(const struct sim_world *world)
@@ -129,12 +132,12 @@ static inline uint64_t sim_world_elapsed_ns(const struct sim_world *world)
  * member: for itself, for any member if signing is off, and for unused names if keys are not
  * certified.
  */
-static inline bool sim_world_may_be_forged(const struct sim_world *world, uint32_t member)
+static inline bool sim_member_can_be_impersonated(const struct sim_world *world, uint32_t member)
 {
-    const struct sim_scenario *s = world->scenario;
+    const struct sim_scenario *scenario = world->scenario;
     const struct sim_node *node = &world->nodes[member];
-    return s->has_adversary && (node->is_adversary || !s->signs_claims ||
-                                (node->start_count == 0 && !s->has_authority));
+    return scenario->has_adversary && (node->is_adversary || !scenario->signs_claims ||
+                                       (node->start_count == 0 && !scenario->has_authority));
 }
 
 static inline void sim_metric_add(struct sim_world *world, enum sim_metric metric, uint64_t by)
@@ -145,12 +148,12 @@ static inline void sim_metric_add(struct sim_world *world, enum sim_metric metri
 /* Return how long DEAD records can keep appearing after the fault that caused them has ended. */
 static inline uint64_t sim_fault_aftermath_ns(const struct sim_world *world)
 {
-    const struct sl_config *c = &world->scenario->options.config;
-    return 2 * c->suspicion_max_ns + c->dissemination_ns;
+    const struct sl_config *config = &world->scenario->options.config;
+    return 2 * config->suspicion_max_ns + config->dissemination_ns;
 }
 
 /* Return the time allowed for detecting that a generation ended and for stale updates to drain. */
-static inline uint64_t sim_world_grace_ns(const struct sim_world *world)
+static inline uint64_t sim_resurrection_grace_ns(const struct sim_world *world)
 {
     return 60000000000ull + 4 * world->scenario->options.config.suspicion_max_ns;
 }

@@ -26,7 +26,7 @@ static void print_options(const struct sl_cli_command *command)
     puts("' ;;");
 }
 
-static void print_words(const struct sl_cli_command *command)
+static void print_argument_completions(const struct sl_cli_command *command)
 {
     if (command->complete == NULL)
         return;
@@ -37,7 +37,7 @@ static void print_words(const struct sl_cli_command *command)
 }
 
 /* Prints the values that an option of `starling members` accepts. */
-static void print_values(const char *option, const char *(*word)(size_t index))
+static void print_option_values(const char *option, const char *(*word)(size_t index))
 {
     printf("    %s) echo '", option);
     for (size_t i = 0; word(i) != NULL; i++)
@@ -48,32 +48,32 @@ static void print_values(const char *option, const char *(*word)(size_t index))
 static void print_commands(void)
 {
     printf("__starling_commands() {\n    printf '%%s\\n' help");
-    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
-        printf(" '%s'", sl_cli_command_at(i)->name);
+    for (size_t i = 0; sl_cli_command_by_index(i) != NULL; i++)
+        printf(" '%s'", sl_cli_command_by_index(i)->name);
     puts("\n}");
 }
 
-static void print_client(void)
+static void print_cli_completions(void)
 {
     print_case_start("__starling_options");
     print_options(NULL);
-    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
-        print_options(sl_cli_command_at(i));
+    for (size_t i = 0; sl_cli_command_by_index(i) != NULL; i++)
+        print_options(sl_cli_command_by_index(i));
     print_case_end();
     print_commands();
     print_case_start("__starling_words");
-    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
-        print_words(sl_cli_command_at(i));
+    for (size_t i = 0; sl_cli_command_by_index(i) != NULL; i++)
+        print_argument_completions(sl_cli_command_by_index(i));
     print_case_end();
     print_case_start("__starling_values");
-    print_values("--status", sl_member_status_name_at);
-    print_values("--sort", sl_member_sort_field_at);
+    print_option_values("--status", sl_member_status_name_by_index);
+    print_option_values("--sort", sl_member_sort_field_by_index);
     print_case_end();
     print_case_start("__starling_statuses");
-    for (size_t i = 0; sl_cli_command_at(i) != NULL; i++) {
-        if (sl_cli_command_at(i)->members != NULL)
-            printf("    '%s') echo '%s' ;;\n", sl_cli_command_at(i)->name,
-                   sl_cli_command_at(i)->members);
+    for (size_t i = 0; sl_cli_command_by_index(i) != NULL; i++) {
+        if (sl_cli_command_by_index(i)->members != NULL)
+            printf("    '%s') echo '%s' ;;\n", sl_cli_command_by_index(i)->name,
+                   sl_cli_command_by_index(i)->members);
     }
     print_case_end();
 }
@@ -88,22 +88,22 @@ static void print_choices(const struct sl_option *option)
     puts("' ;;");
 }
 
-static void print_daemon(void)
+static void print_daemon_completions(void)
 {
     printf("__starlingd_options() {\n    echo '--config= --check --list-options --print-config "
            "--help --version ");
     for (uint32_t i = 0; i < sl_option_count(); i++)
-        printf("--%s.%s= ", sl_option_at(i)->section, sl_option_at(i)->key);
+        printf("--%s.%s= ", sl_option_by_index(i)->section, sl_option_by_index(i)->key);
     puts("'\n}");
     print_case_start("__starlingd_choices");
     for (uint32_t i = 0; i < sl_option_count(); i++)
-        print_choices(sl_option_at(i));
+        print_choices(sl_option_by_index(i));
     print_case_end();
 }
 
 int main(void)
 {
-    print_client();
-    print_daemon();
+    print_cli_completions();
+    print_daemon_completions();
     return fflush(stdout) == 0 ? 0 : 1;
 }

@@ -10,9 +10,9 @@
 static int read_aggregate(void *context, const char *key, const char *zone,
                           struct sl_aggregate *out)
 {
-    struct sl_inspection *n = context;
-    const struct sl_engine *engine = n->runtime->loop.engine;
-    if (sl_engine_soft_store(engine) == NULL)
+    struct sl_inspection *inspection = context;
+    const struct sl_engine *engine = inspection->runtime->loop.engine;
+    if (sl_engine_kv_store(engine) == NULL)
         return -EOPNOTSUPP;
     urcu_qsbr_thread_online();
     if (!sl_aggregate_read(engine, key, strlen(key), zone[0] != '\0' ? zone : NULL, out))

@@ -18,8 +18,9 @@
 #define IN_FLIGHT_MAX 16
 
 /*
- * Number of polls (seconds) for which a record is retried after -EAGAIN. An RCU grace period is
- * much shorter, so by then the table is really full.
+ * Number of polls, one per second, for which a record is retried while the engine's table has no
+ * free entry (-EAGAIN). Entries that await an RCU grace period are freed much sooner, so by then
+ * the table is really full.
  */
 #define RETRY_POLLS_MAX 10
 
@@ -38,14 +39,14 @@ struct sl_waiting_policy {
 
 /* ---- Submission to the engine ---- */
 
-static void append_policy(struct sl_authority_mgr *k, struct sl_waiting_policy *policy)
+static void append_policy(struct sl_authority_mgr *mgr, struct sl_waiting_policy *policy)
 {
     policy->next = NULL;
-    *k->end = policy;
-    k->end = &policy->next;
+    *mgr->end = policy;
+    mgr->end = &policy->next;
 }
 
-static void report_rejection(struct sl_authority_mgr *k, int error)
+static void report_rejection(struct sl_authority_mgr *mgr, int error)
 {
     const char *reason = strerror(error), *advice = "check the node's memory limits";
     if (error == ENOSPC) {
@@ -55,21 +56,21 @@ static void report_rejection(struct sl_authority_mgr *k, int error)
         reason = "a record does not fit in one packet";
         advice = "raise protocol.max_udp_payload on every node, or shorten the record";
     }
-    k->is_refused = true;
-    sl_alarms_raise(k->alarms, SL_ALARM_POLICY_REJECTED, "", 0, advice,
+    mgr->is_refused = true;
+    sl_alarms_raise(mgr->alarms, SL_ALARM_POLICY_REJECTED, "", 0, advice,
                     "this node is missing policy records: %s", reason);
 }
 
-static void submit_queued_policies(struct sl_authority_mgr *k);
+static void submit_queued_policies(struct sl_authority_mgr *mgr);
 
 /* -EAGAIN means that space may free up after an RCU grace period, so requeue the record. */
 static void on_policy_applied(void *context, uint64_t token, int result)
 {
-    struct sl_authority_mgr *k = context;
+    struct sl_authority_mgr *mgr = context;
     struct sl_waiting_policy *policy = (struct sl_waiting_policy *)(uintptr_t)token;
-    k->in_flight--;
-    if (result == -EAGAIN && k->poll_count - policy->queued_at < RETRY_POLLS_MAX) {
-        append_policy(k, policy);
+    mgr->in_flight--;
+    if (result == -EAGAIN && mgr->poll_count - policy->queued_at < RETRY_POLLS_MAX) {
+        append_policy(mgr, policy);
         return;
     }
     free(policy);
@@ -78,64 +79,64 @@ static void on_policy_applied(void *context, uint64_t token, int result)
     if (result == -ESHUTDOWN)
         return;
     if (result != 0)
-        report_rejection(k, -result);
-    submit_queued_policies(k);
+        report_rejection(mgr, -result);
+    submit_queued_policies(mgr);
 }
 
-static bool submit_first_policy(struct sl_authority_mgr *k)
+static bool submit_first_policy(struct sl_authority_mgr *mgr)
 {
-    struct sl_waiting_policy *policy = k->first;
+    struct sl_waiting_policy *policy = mgr->first;
     const struct sl_command command = {.run = sl_policies_put,
                                        .arguments = policy->record,
                                        .bytes = policy->bytes,
                                        .done = on_policy_applied,
-                                       .context = k,
+                                       .context = mgr,
                                        .token = (uintptr_t)policy};
-    if (k->node->submit(k->node->context, &command) != 0)
+    if (mgr->node->submit(mgr->node->context, &command) != 0)
         return false;
-    k->in_flight++;
-    k->first = policy->next;
-    if (k->first == NULL)
-        k->end = &k->first;
+    mgr->in_flight++;
+    mgr->first = policy->next;
+    if (mgr->first == NULL)
+        mgr->end = &mgr->first;
     return true;
 }
 
 /*
- * Submit the queued records, then the heartbeat that marks them as current. Submit the heartbeat
- * even after a rejection, or one excess record would eventually make the whole cluster's policy
- * stale.
+ * Submit the queued policy records to the engine, followed by the heartbeat that says that the
+ * policy is up to date. Submit the heartbeat even if a record was rejected; otherwise, one record
+ * over the limit would eventually make every node treat its policy as stale.
  */
-static void submit_queued_policies(struct sl_authority_mgr *k)
+static void submit_queued_policies(struct sl_authority_mgr *mgr)
 {
-    while (k->first != NULL && k->in_flight < IN_FLIGHT_MAX && submit_first_policy(k))
+    while (mgr->first != NULL && mgr->in_flight < IN_FLIGHT_MAX && submit_first_policy(mgr))
         continue;
-    if (k->first != NULL || k->in_flight > 0 || !k->has_heartbeat)
+    if (mgr->first != NULL || mgr->in_flight > 0 || !mgr->has_heartbeat)
         return;
     const struct sl_command command = {.run = sl_policies_handle_heartbeat,
-                                       .arguments = &k->heartbeat,
-                                       .bytes = sizeof(k->heartbeat)};
-    k->has_heartbeat = k->node->submit(k->node->context, &command) != 0;
-    if (!k->is_refused && k->heartbeat.is_complete)
-        sl_alarms_clear(k->alarms, SL_ALARM_POLICY_REJECTED, NULL);
+                                       .arguments = &mgr->heartbeat,
+                                       .bytes = sizeof(mgr->heartbeat)};
+    mgr->has_heartbeat = mgr->node->submit(mgr->node->context, &command) != 0;
+    if (!mgr->is_refused && mgr->heartbeat.is_complete)
+        sl_alarms_clear(mgr->alarms, SL_ALARM_POLICY_REJECTED, NULL);
 }
 
 /* ---- Store callbacks ---- */
 
 /* Queue a record for the engine. Its signature has already been verified. */
-static void enqueue_policy(struct sl_authority_mgr *k, const struct sl_policy *policy)
+static void enqueue_policy(struct sl_authority_mgr *mgr, const struct sl_policy *policy)
 {
     uint8_t record[SL_STATE_BYTES_MAX];
-    uint32_t bytes = sl_policy_write(record, sizeof(record), &k->cluster, policy);
+    uint32_t bytes = sl_policy_write(record, sizeof(record), &mgr->cluster, policy);
     struct sl_waiting_policy *waiting = bytes > 0 ? malloc(sizeof(*waiting) + bytes) : NULL;
     if (waiting == NULL) {
-        report_rejection(k, bytes > 0 ? ENOMEM : EINVAL);
+        report_rejection(mgr, bytes > 0 ? ENOMEM : EINVAL);
         return;
     }
     waiting->bytes = bytes;
-    waiting->queued_at = k->poll_count;
+    waiting->queued_at = mgr->poll_count;
     memcpy(waiting->record, record, bytes);
-    append_policy(k, waiting);
-    submit_queued_policies(k);
+    append_policy(mgr, waiting);
+    submit_queued_policies(mgr);
 }
 
 static void on_store_policy(void *context, const struct sl_policy *policy)
@@ -145,13 +146,13 @@ static void on_store_policy(void *context, const struct sl_policy *policy)
 
 static void on_store_heartbeat(void *context, const struct sl_authority_heartbeat *heartbeat)
 {
-    struct sl_authority_mgr *k = context;
-    k->heartbeat = *heartbeat;
-    k->has_heartbeat = true;
-    submit_queued_policies(k);
+    struct sl_authority_mgr *mgr = context;
+    mgr->heartbeat = *heartbeat;
+    mgr->has_heartbeat = true;
+    submit_queued_policies(mgr);
 }
 
-static const enum sl_alarm_kind kinds[SL_AUTHORITY_ALARMS] = {
+static const enum sl_alarm_kind alarm_kinds[SL_AUTHORITY_ALARMS] = {
     [SL_AUTHORITY_UNREACHABLE] = SL_ALARM_STORE_UNREACHABLE,
     [SL_AUTHORITY_BAD_POLICY] = SL_ALARM_POLICY_INVALID,
     [SL_AUTHORITY_LOST] = SL_ALARM_POLICY_LOST,
@@ -161,78 +162,78 @@ static const enum sl_alarm_kind kinds[SL_AUTHORITY_ALARMS] = {
 static void on_store_alarm(void *context, enum sl_authority_alarm alarm, const char *text,
                            const char *advice)
 {
-    struct sl_authority_mgr *k = context;
+    struct sl_authority_mgr *mgr = context;
     if (text != NULL)
-        sl_alarms_raise(k->alarms, kinds[alarm], "", 0, advice, "%s", text);
+        sl_alarms_raise(mgr->alarms, alarm_kinds[alarm], "", 0, advice, "%s", text);
     else
-        sl_alarms_clear(k->alarms, kinds[alarm], NULL);
+        sl_alarms_clear(mgr->alarms, alarm_kinds[alarm], NULL);
 }
 
 /* ---- Polling ---- */
 
-static void open_source(struct sl_authority_mgr *k)
+static void open_policy_source(struct sl_authority_mgr *mgr)
 {
-    const struct sl_authority_callbacks callbacks = {.context = k,
+    const struct sl_authority_callbacks callbacks = {.context = mgr,
                                                      .policy = on_store_policy,
                                                      .heartbeat = on_store_heartbeat,
                                                      .alarm = on_store_alarm};
-    k->is_refused = k->has_heartbeat = false;
-    k->reread_ns = sl_loop_now_ns() + REREAD_DELAY_NS;
-    int error = sl_authority_source_open(&k->source, k->loop, k->store, &callbacks);
+    mgr->is_refused = mgr->has_heartbeat = false;
+    mgr->reread_ns = sl_loop_now_ns() + REREAD_DELAY_NS;
+    int error = sl_authority_source_open(&mgr->source, mgr->loop, mgr->store, &callbacks);
     if (error != 0)
-        sl_alarms_raise(k->alarms, SL_ALARM_STORE_UNREACHABLE, "", 0,
+        sl_alarms_raise(mgr->alarms, SL_ALARM_STORE_UNREACHABLE, "", 0,
                         error == -ELIBACC ? "install libcurl4"
                                           : "check the limits on memory and open files",
                         "cannot read the policy store: %s", strerror(-error));
     else
-        SL_LOG(SL_LOG_INFO, "reading policy records from %s", k->store->url);
+        SL_LOG(SL_LOG_INFO, "reading policy records from %s", mgr->store->url);
 }
 
-static void close_source(struct sl_authority_mgr *k)
+static void close_policy_source(struct sl_authority_mgr *mgr)
 {
-    sl_authority_source_close(k->source);
-    k->source = NULL;
+    sl_authority_source_close(mgr->source);
+    mgr->source = NULL;
     for (int i = 0; i < SL_AUTHORITY_ALARMS; i++)
-        sl_alarms_clear(k->alarms, kinds[i], NULL);
+        sl_alarms_clear(mgr->alarms, alarm_kinds[i], NULL);
 }
 
-void sl_authority_mgr_open(struct sl_authority_mgr *k, struct sl_loop *loop,
+void sl_authority_mgr_open(struct sl_authority_mgr *mgr, struct sl_loop *loop,
                            const struct sl_node_access *node, struct sl_alarms *alarms,
                            const struct sl_authority_store *store)
 {
-    *k = (struct sl_authority_mgr){.loop = loop, .node = node, .alarms = alarms, .store = store};
-    k->end = &k->first;
-    k->cluster = sl_cluster_from_name(store->cluster);
+    *mgr = (struct sl_authority_mgr){.loop = loop, .node = node, .alarms = alarms, .store = store};
+    mgr->end = &mgr->first;
+    mgr->cluster = sl_cluster_from_name(store->cluster);
 }
 
-void sl_authority_mgr_poll(struct sl_authority_mgr *k)
+void sl_authority_mgr_poll(struct sl_authority_mgr *mgr)
 {
     struct sl_node_authority now;
-    k->poll_count++;
-    if (k->store->url[0] == '\0' ||
-        SL_NODE_MODULE(k->node, authority)->status(k->node->context, &now) != 0)
+    mgr->poll_count++;
+    if (mgr->store->url[0] == '\0' ||
+        SL_NODE_MODULE(mgr->node, authority)->status(mgr->node->context, &now) != 0)
         return;
-    bool should_read = now.status.is_relay || sl_store_file_path_from_url(k->store->url) != NULL;
-    bool is_due = k->is_refused && sl_loop_now_ns() >= k->reread_ns;
-    if (k->source != NULL && (!should_read || is_due))
-        close_source(k);
-    if (should_read && k->source == NULL)
-        open_source(k);
+    bool should_read = now.status.is_relay || sl_store_file_path_from_url(mgr->store->url) != NULL;
+    bool is_due = mgr->is_refused && sl_loop_now_ns() >= mgr->reread_ns;
+    if (mgr->source != NULL && (!should_read || is_due))
+        close_policy_source(mgr);
+    if (should_read && mgr->source == NULL)
+        open_policy_source(mgr);
     else if (!should_read)
-        sl_alarms_clear(k->alarms, SL_ALARM_POLICY_REJECTED, NULL);
-    if (k->source != NULL)
-        sl_authority_source_expect_records(k->source, now.status.revision, now.status.policies);
-    submit_queued_policies(k);
+        sl_alarms_clear(mgr->alarms, SL_ALARM_POLICY_REJECTED, NULL);
+    if (mgr->source != NULL)
+        sl_authority_source_expect_records(mgr->source, now.status.revision, now.status.policies);
+    submit_queued_policies(mgr);
 }
 
-void sl_authority_mgr_close(struct sl_authority_mgr *k)
+void sl_authority_mgr_close(struct sl_authority_mgr *mgr)
 {
-    sl_authority_source_close(k->source);
-    k->source = NULL;
-    while (k->first != NULL) {
-        struct sl_waiting_policy *next = k->first->next;
-        free(k->first);
-        k->first = next;
+    sl_authority_source_close(mgr->source);
+    mgr->source = NULL;
+    while (mgr->first != NULL) {
+        struct sl_waiting_policy *next = mgr->first->next;
+        free(mgr->first);
+        mgr->first = next;
     }
 }
 
@@ -247,39 +248,42 @@ static void on_cached_policy(void *context, const struct sl_policy *policy)
     enqueue_policy(context, policy);
 }
 
-static void update_save_alarm(const struct sl_policy_saver *s, int error)
+static void update_save_alarm(const struct sl_policy_saver *saver, int error)
 {
-    struct sl_alarms *alarms = s->mgr->alarms;
+    struct sl_alarms *alarms = saver->mgr->alarms;
     if (error == 0)
         sl_alarms_clear(alarms, SL_ALARM_POLICY_SAVE_FAILED, NULL);
     else
         sl_alarms_raise(alarms, SL_ALARM_POLICY_SAVE_FAILED, "", 0,
                         "set authority.cache_file to a writable file that no other node uses",
                         "cannot save the policy, so a restart may lose revocations: %s: %s",
-                        s->path, sl_saved_file_strerror(error));
+                        saver->path, sl_saved_file_strerror(error));
 }
 
 /* Write the serialized policy records to the cache file. Runs on the disk thread. */
-static int write_file(void *saver)
+static int write_cache_file(void *context)
 {
-    const struct sl_policy_saver *s = saver;
-    return sl_saved_file_write(s->fd, s->text, s->text_bytes);
+    const struct sl_policy_saver *saver = context;
+    return sl_saved_file_write(saver->fd, saver->text, saver->text_bytes);
 }
 
-int sl_policy_saver_open(struct sl_policy_saver *s, const char *path, struct sl_authority_mgr *mgr)
+int sl_policy_saver_open(struct sl_policy_saver *saver, const char *path,
+                         struct sl_authority_mgr *mgr)
 {
     if (path[0] == '\0')
         return 0;
-    *s = (struct sl_policy_saver){.mgr = mgr, .path = path, .fd = sl_saved_file_open(path)};
-    int bad = s->fd < 0 ? 0 : sl_saved_policies_read(s->fd, mgr->store, on_cached_policy, mgr);
+    *saver = (struct sl_policy_saver){.mgr = mgr, .path = path, .fd = sl_saved_file_open(path)};
+    int bad =
+        saver->fd < 0 ? 0 : sl_saved_policies_read(saver->fd, mgr->store, on_cached_policy, mgr);
     if (bad > 0)
         SL_LOG(
             SL_LOG_WARNING,
             "%s: ignored %d lines that are not policy records signed by this cluster's authority",
             path, bad);
-    update_save_alarm(s, s->fd < 0 ? s->fd : bad < 0 ? bad : 0);
-    s->disk = (struct sl_disk_thread){.job = write_file, .context = s, .wake = &mgr->loop->wake};
-    return s->fd < 0 ? 0 : sl_disk_thread_open(&s->disk);
+    update_save_alarm(saver, saver->fd < 0 ? saver->fd : bad < 0 ? bad : 0);
+    saver->disk = (struct sl_disk_thread){
+        .job = write_cache_file, .context = saver, .wake = &mgr->loop->wake};
+    return saver->fd < 0 ? 0 : sl_disk_thread_open(&saver->disk);
 }
 
 static int write_policy_lines(const struct sl_node_access *node, FILE *out)
@@ -306,57 +310,57 @@ static int write_policy_lines(const struct sl_node_access *node, FILE *out)
  * Serialize the records if they have changed, and return true if there is text to write. Wait until
  * the manager is idle, or records still queued for the engine would be missing from the file.
  */
-static bool serialize_if_changed(struct sl_policy_saver *s)
+static bool serialize_if_changed(struct sl_policy_saver *saver)
 {
     struct sl_node_authority now;
-    if (!sl_authority_mgr_is_idle(s->mgr) ||
-        SL_NODE_MODULE(s->mgr->node, authority)->status(s->mgr->node->context, &now) != 0 ||
-        now.status.digest == s->digest)
+    if (!sl_authority_mgr_is_idle(saver->mgr) ||
+        SL_NODE_MODULE(saver->mgr->node, authority)->status(saver->mgr->node->context, &now) != 0 ||
+        now.status.digest == saver->digest)
         return false;
-    free(s->text);
-    s->text = NULL;
-    s->text_digest = now.status.digest;
-    FILE *out = open_memstream(&s->text, &s->text_bytes);
-    int error = out == NULL ? -ENOMEM : write_policy_lines(s->mgr->node, out);
+    free(saver->text);
+    saver->text = NULL;
+    saver->text_digest = now.status.digest;
+    FILE *out = open_memstream(&saver->text, &saver->text_bytes);
+    int error = out == NULL ? -ENOMEM : write_policy_lines(saver->mgr->node, out);
     if (out != NULL && fclose(out) != 0)
         error = -ENOMEM;
     if (error != 0)
-        update_save_alarm(s, error);
+        update_save_alarm(saver, error);
     return error == 0;
 }
 
-static void collect_write_result(struct sl_policy_saver *s)
+static void collect_write_result(struct sl_policy_saver *saver)
 {
     int error;
-    if (!sl_disk_thread_poll_result(&s->disk, &error))
+    if (!sl_disk_thread_poll_result(&saver->disk, &error))
         return;
-    update_save_alarm(s, error);
+    update_save_alarm(saver, error);
     if (error == 0)
-        s->digest = s->text_digest;
+        saver->digest = saver->text_digest;
     else
-        s->due_ns = sl_loop_now_ns() + RETRY_NS;
+        saver->due_ns = sl_loop_now_ns() + RETRY_NS;
 }
 
-void sl_policy_saver_poll(struct sl_policy_saver *s)
+void sl_policy_saver_poll(struct sl_policy_saver *saver)
 {
-    if (s->mgr == NULL || s->fd < 0)
+    if (saver->mgr == NULL || saver->fd < 0)
         return;
-    collect_write_result(s);
+    collect_write_result(saver);
     const uint64_t begun_ns = sl_loop_now_ns();
-    if (s->disk.began_ns != 0 || begun_ns < s->due_ns || !serialize_if_changed(s))
+    if (saver->disk.began_ns != 0 || begun_ns < saver->due_ns || !serialize_if_changed(saver))
         return;
-    s->due_ns = sl_loop_now_ns() + PAUSE_FACTOR * (sl_loop_now_ns() - begun_ns);
-    sl_disk_thread_submit(&s->disk);
+    saver->due_ns = sl_loop_now_ns() + PAUSE_FACTOR * (sl_loop_now_ns() - begun_ns);
+    sl_disk_thread_submit(&saver->disk);
 }
 
-void sl_policy_saver_close(struct sl_policy_saver *s)
+void sl_policy_saver_close(struct sl_policy_saver *saver)
 {
-    if (s->mgr == NULL || s->fd < 0)
+    if (saver->mgr == NULL || saver->fd < 0)
         return;
-    sl_disk_thread_close(&s->disk);
-    collect_write_result(s);
-    if (serialize_if_changed(s))
-        update_save_alarm(s, write_file(s));
-    free(s->text);
-    close(s->fd);
+    sl_disk_thread_close(&saver->disk);
+    collect_write_result(saver);
+    if (serialize_if_changed(saver))
+        update_save_alarm(saver, write_cache_file(saver));
+    free(saver->text);
+    close(saver->fd);
 }

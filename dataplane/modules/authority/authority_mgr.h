@@ -46,7 +46,10 @@ static inline bool sl_authority_mgr_is_idle(const struct sl_authority_mgr *mgr)
     return mgr->first == NULL && mgr->in_flight == 0;
 }
 
-/* Call it once a second: starts or stops reading the store. */
+/*
+ * Start or stop reading the store as this node's role requires, and retry queued records. Call once
+ * per second.
+ */
 void sl_authority_mgr_poll(struct sl_authority_mgr *mgr);
 
 /* Call after the engine has stopped. */

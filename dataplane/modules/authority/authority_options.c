@@ -56,7 +56,7 @@ static int check_options(const struct sl_option_check *c)
     const struct sl_options *o = c->options;
     if (o->store.url[0] == '\0')
         return 0;
-    if (!sl_store_is_valid(o->store.url))
+    if (!sl_store_url_is_valid(o->store.url))
         return sl_option_report_invalid(
             c, "authority", "store",
             "expected file:/PATH or a comma-separated list of https://HOST:PORT");

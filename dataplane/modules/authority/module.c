@@ -15,7 +15,7 @@
 
 static struct sl_authority_mgr mgr;
 static struct sl_policy_saver saver;
-static uint64_t revoked_until_ns; /* exit deadline, or 0 if this node is not revoked */
+static uint64_t exit_deadline_ns; /* exit deadline, or 0 if this node is not revoked */
 
 static void add_broker_jobs(const struct sl_daemon *d)
 {
@@ -28,7 +28,7 @@ static void add_broker_jobs(const struct sl_daemon *d)
 }
 
 /* Load the authority's public key, which verifies policy records even if signing is off. */
-static int load_key(struct sl_daemon *d)
+static int load_authority_key(struct sl_daemon *d)
 {
     struct sl_options *o = d->options;
     struct sl_credential authority;
@@ -52,7 +52,7 @@ static int load_key(struct sl_daemon *d)
  * Check that the policy store's TLS and password files are readable. The node starts without them,
  * but then cannot read the store.
  */
-static int check_files(struct sl_daemon *d)
+static int check_credential_files(struct sl_daemon *d)
 {
     const struct sl_authority_store *store = &d->options->store;
     const char *const paths[] = {store->ca, store->certificate, store->key, store->password_file};
@@ -63,38 +63,38 @@ static int check_files(struct sl_daemon *d)
                paths[i], strerror(errno));
         return -EINVAL;
     }
-    return load_key(d);
+    return load_authority_key(d);
 }
 
 static int list_policies(void *context, uint64_t *after, struct sl_policy *out, uint32_t count)
 {
-    const struct sl_node_context *n = context;
-    if (n->options->config.authority == NULL)
+    const struct sl_node_context *node = context;
+    if (node->options->config.authority == NULL)
         return -EOPNOTSUPP;
     urcu_qsbr_thread_online();
-    uint32_t found = sl_policies_list(n->runtime->loop.engine, after, out, count);
+    uint32_t found = sl_policies_list(node->runtime->loop.engine, after, out, count);
     urcu_qsbr_thread_offline();
     return (int)found;
 }
 
 static int read_status(void *context, struct sl_node_authority *out)
 {
-    const struct sl_node_context *n = context;
-    out->store = n->options->store;
+    const struct sl_node_context *node = context;
+    out->store = node->options->store;
     out->is_reading = mgr.source != NULL;
     urcu_qsbr_thread_online();
-    bool is_known =
-        sl_policies_status(n->runtime->loop.engine, sl_clock_now(&n->runtime->clock), &out->status);
+    bool is_known = sl_policies_status(node->runtime->loop.engine,
+                                       sl_clock_now(&node->runtime->clock), &out->status);
     urcu_qsbr_thread_offline();
     return is_known ? 0 : -EOPNOTSUPP;
 }
 
-static void fill_revocation_reason(const struct sl_node_context *n, struct sl_node_info *info)
+static void fill_revocation_reason(const struct sl_node_context *node, struct sl_node_info *info)
 {
-    const struct sl_cluster cluster = sl_cluster_from_name(n->options->config.cluster_name);
+    const struct sl_cluster cluster = sl_cluster_from_name(node->options->config.cluster_name);
     struct sl_policy key, policy;
     if (!sl_policy_set_member_key(&key, &cluster, info->self.name, strlen(info->self.name)) ||
-        !sl_policies_get(n->runtime->loop.engine, key.key, key.key_bytes, &policy))
+        !sl_policies_get(node->runtime->loop.engine, key.key, key.key_bytes, &policy))
         return;
     size_t bytes = policy.value_bytes;
     if (bytes >= sizeof(info->revocation_reason))
@@ -104,12 +104,12 @@ static void fill_revocation_reason(const struct sl_node_context *n, struct sl_no
 }
 
 /* If this node is revoked, add the reason to `info`. */
-static void add_node_info(const struct sl_node_context *n, struct sl_node_info *info)
+static void add_node_info(const struct sl_node_context *node, struct sl_node_info *info)
 {
     if (!info->self.revoked)
         return;
     urcu_qsbr_thread_online();
-    fill_revocation_reason(n, info);
+    fill_revocation_reason(node, info);
     urcu_qsbr_thread_offline();
 }
 
@@ -165,10 +165,10 @@ static void exit_if_revoked(struct sl_daemon *d)
     bool is_revoked = sl_engine_is_revoked(engine, sl_engine_self_id(engine));
     urcu_qsbr_thread_offline();
     if (!is_revoked)
-        revoked_until_ns = 0;
-    else if (revoked_until_ns == 0)
-        revoked_until_ns = now_ns + (is_new ? STARTUP_EXIT_DELAY_NS : EXIT_DELAY_NS);
-    else if (now_ns > revoked_until_ns) {
+        exit_deadline_ns = 0;
+    else if (exit_deadline_ns == 0)
+        exit_deadline_ns = now_ns + (is_new ? STARTUP_EXIT_DELAY_NS : EXIT_DELAY_NS);
+    else if (now_ns > exit_deadline_ns) {
         sl_log_event_line(SL_LOG_ERROR, &event,
                           "the authority has revoked node '%s': exiting (authority.on_revoked); "
                           "run `starling unrevoke %s` before restarting the node",
@@ -187,9 +187,9 @@ static const struct sl_task tasks[] = {
 };
 
 const struct sl_daemon_module sl_authority_daemon_module = {
-    .check = check_files,
+    .check = check_credential_files,
     .add_jobs = add_broker_jobs,
-    .open = load_key,
+    .open = load_authority_key,
     .expose = register_accessors,
     .tasks = tasks,
     .task_count = SL_COUNT_OF(tasks),

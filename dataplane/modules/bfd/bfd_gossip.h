@@ -50,14 +50,14 @@ struct sl_bfd_gossip {
 };
 
 /* `mailbox` must have `capacity` slots and outlive the provider. Return 0 or -ENOMEM. */
-int sl_bfd_gossip_open(struct sl_bfd_gossip *g, struct sl_bfd_mailbox *mailbox, uint32_t capacity,
-                       struct sl_runtime *runtime);
-void sl_bfd_gossip_close(struct sl_bfd_gossip *g);
+int sl_bfd_gossip_open(struct sl_bfd_gossip *gossip, struct sl_bfd_mailbox *mailbox,
+                       uint32_t capacity, struct sl_runtime *runtime);
+void sl_bfd_gossip_close(struct sl_bfd_gossip *gossip);
 
 /* Apply pending requests and evaluate all sessions. Call on every wakeup, and once per second. */
-void sl_bfd_gossip_poll(struct sl_bfd_gossip *g);
+void sl_bfd_gossip_poll(struct sl_bfd_gossip *gossip);
 
 /* Return true if the session in this slot is bound to a member. */
-bool sl_bfd_gossip_has_member(const struct sl_bfd_gossip *g, uint32_t slot);
+bool sl_bfd_gossip_has_member(const struct sl_bfd_gossip *gossip, uint32_t slot);
 
 __END_DECLS

@@ -40,7 +40,8 @@ static uint32_t select_plane(const struct sl_options *o, const struct sl_bfd_pat
  * Check that the port of the session's plane can serve `path`. `first` is the ifindex of plane a's
  * port, or 0 if it has no kernel interface.
  */
-static int check_port(const struct sl_options *o, uint32_t first, const struct sl_bfd_path *path)
+static int check_port_serves_path(const struct sl_options *o, uint32_t first,
+                                  const struct sl_bfd_path *path)
 {
     const struct sl_endpoint remote = sl_bfd_remote_endpoint(path);
     const bool is_second = select_plane(o, path) != 0;
@@ -55,37 +56,40 @@ static int check_port(const struct sl_options *o, uint32_t first, const struct s
     return own != 0 && path->interface != 0 && own != path->interface ? -ENODEV : 0;
 }
 
-static uint32_t find_refused_session(const struct sl_bfd_refusals *r, uint32_t discriminator)
+static uint32_t find_refused_session(const struct sl_bfd_refusals *refusals, uint32_t discriminator)
 {
     uint32_t i = 0;
-    while (i < r->count && r->all[i].discriminator != discriminator)
+    while (i < refusals->count && refusals->all[i].discriminator != discriminator)
         i++;
     return i;
 }
 
-static void forget_refused_session(struct sl_bfd_refusals *r, uint32_t discriminator)
+static void forget_refused_session(struct sl_bfd_refusals *refusals, uint32_t discriminator)
 {
-    uint32_t at = find_refused_session(r, discriminator);
-    if (at == r->count)
+    uint32_t at = find_refused_session(refusals, discriminator);
+    if (at == refusals->count)
         return;
-    r->count--;
-    memmove(&r->all[at], &r->all[at + 1], (r->count - at) * sizeof(r->all[0]));
+    refusals->count--;
+    memmove(&refusals->all[at], &refusals->all[at + 1],
+            (refusals->count - at) * sizeof(refusals->all[0]));
 }
 
 /*
  * Check whether a port can serve the session, and update the list of rejections. Return 0, -ENODEV
  * if it is on another interface, or -EAFNOSUPPORT if the node has no address in its family.
  */
-static int admit_or_refuse_session(struct sl_bfd_refusals *r, const struct sl_options *options,
-                                   const struct sl_bfd_config *wanted)
+static int admit_or_refuse_session(struct sl_bfd_refusals *refusals,
+                                   const struct sl_options *options,
+                                   const struct sl_bfd_config *request)
 {
-    int error = check_port(options, if_nametoindex(options->port.device), &wanted->path);
-    uint32_t at = find_refused_session(r, wanted->discriminator);
+    int error =
+        check_port_serves_path(options, if_nametoindex(options->port.device), &request->path);
+    uint32_t at = find_refused_session(refusals, request->discriminator);
     if (error == 0) {
-        forget_refused_session(r, wanted->discriminator);
+        forget_refused_session(refusals, request->discriminator);
     } else if (at < SL_BFD_REFUSALS_MAX) {
-        r->count += at == r->count;
-        r->all[at] = *wanted;
+        refusals->count += at == refusals->count;
+        refusals->all[at] = *request;
     }
     return error;
 }
@@ -127,17 +131,17 @@ static void report_wrong_interface(const struct sl_options *options, uint32_t in
         peer, upper, options->port.text);
 }
 
-void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *r,
+void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *refusals,
                                     const struct sl_options *options, struct sl_alarms *alarms)
 {
     const struct sl_bfd_path *first = NULL;
-    uint32_t others = 0, own = r->count > 0 ? if_nametoindex(options->port.device) : 0;
+    uint32_t others = 0, own = refusals->count > 0 ? if_nametoindex(options->port.device) : 0;
     char peer[96];
-    for (uint32_t i = 0; i < r->count; i++) {
-        bool is_refused = check_port(options, own, &r->all[i].path) != 0;
+    for (uint32_t i = 0; i < refusals->count; i++) {
+        bool is_refused = check_port_serves_path(options, own, &refusals->all[i].path) != 0;
         others += is_refused && first != NULL;
         if (is_refused && first == NULL)
-            first = &r->all[i].path;
+            first = &refusals->all[i].path;
     }
     if (first == NULL) {
         sl_alarms_clear(alarms, SL_ALARM_BFD_REJECTED, "");
@@ -147,7 +151,7 @@ void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *r,
     int used = snprintf(peer, sizeof(peer), "%s", sl_endpoint_text(&remote).text);
     if (others > 0)
         snprintf(peer + used, sizeof(peer) - (size_t)used, " (and %u more)", others);
-    if (check_port(options, own, first) == -ENODEV)
+    if (check_port_serves_path(options, own, first) == -ENODEV)
         report_wrong_interface(options, first->interface, peer, alarms);
     else
         sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
@@ -160,7 +164,8 @@ void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *r,
 /* ---- the password ---- */
 
 /* BFD authentication types, indexed by the value of bfd.auth. */
-static const uint8_t types[] = {SL_BFD_AUTH_NONE, SL_BFD_AUTH_SHA1, SL_BFD_AUTH_METICULOUS_SHA1};
+static const uint8_t auth_types[] = {SL_BFD_AUTH_NONE, SL_BFD_AUTH_SHA1,
+                                     SL_BFD_AUTH_METICULOUS_SHA1};
 
 /*
  * Runs in the privileged broker, which rereads the configuration because a reload can change the
@@ -203,7 +208,8 @@ static int read_password_file(const char *path, uint8_t key[SL_BFD_KEY_BYTES_MAX
 
 int sl_bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd_auth *out)
 {
-    struct sl_bfd_auth auth = {.type = types[options->auth], .key_id = (uint8_t)options->key_id};
+    struct sl_bfd_auth auth = {.type = auth_types[options->auth],
+                               .key_id = (uint8_t)options->key_id};
     int error =
         auth.type == SL_BFD_AUTH_NONE ? 0 : read_password_file(options->password_file, auth.key);
     if (error == 0)
@@ -218,47 +224,47 @@ int sl_bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd_aut
 
 /* ---- opening and closing ---- */
 
-int sl_bfd_mgr_open(struct sl_bfd_mgr *k, const struct sl_options *options, struct sl_wake *wake)
+int sl_bfd_mgr_open(struct sl_bfd_mgr *mgr, const struct sl_options *options, struct sl_wake *wake)
 {
     bool has_bfdd = options->bfd.bfdd[0] != '\0';
     uint32_t capacity = has_bfdd || options->bfd.peers.count > 0 ? SL_PREFIXES_MAX : 0;
     if (has_bfdd)
         capacity += SL_BFD_REGISTRY_MAX;
-    *k = (struct sl_bfd_mgr){.options = options, .bfdd_fd = -1};
+    *mgr = (struct sl_bfd_mgr){.options = options, .bfdd_fd = -1};
     if (has_bfdd)
-        k->bfdd_fd = sl_bfdd_connect(options->bfd.bfdd);
-    return sl_bfd_providers_open(&k->providers, &options->bfd.by_gossip, capacity, wake);
+        mgr->bfdd_fd = sl_bfdd_connect(options->bfd.bfdd);
+    return sl_bfd_providers_open(&mgr->providers, &options->bfd.by_gossip, capacity, wake);
 }
 
-void sl_bfd_mgr_close(struct sl_bfd_mgr *k)
+void sl_bfd_mgr_close(struct sl_bfd_mgr *mgr)
 {
-    sl_bfd_providers_close(&k->providers);
-    explicit_bzero(&k->auth, sizeof(k->auth));
-    if (k->bfdd_fd >= 0)
-        close(k->bfdd_fd);
+    sl_bfd_providers_close(&mgr->providers);
+    explicit_bzero(&mgr->auth, sizeof(mgr->auth));
+    if (mgr->bfdd_fd >= 0)
+        close(mgr->bfdd_fd);
 }
 
 /* ---- Static sessions ---- */
 
-static bool is_static_session(const struct sl_bfd_mgr *k, uint32_t discriminator)
+static bool is_static_session(const struct sl_bfd_mgr *mgr, uint32_t discriminator)
 {
     uint32_t i = 0;
-    while (i < k->options->bfd.peers.count && k->discriminators[i] != discriminator)
+    while (i < mgr->options->bfd.peers.count && mgr->discriminators[i] != discriminator)
         i++;
-    return i < k->options->bfd.peers.count;
+    return i < mgr->options->bfd.peers.count;
 }
 
 /*
  * Return a random discriminator that an off-path attacker cannot guess (RFC 5880, section 6.8.1),
  * or 0 if getrandom() fails.
  */
-static uint32_t new_discriminator(const struct sl_bfd_mgr *k)
+static uint32_t new_discriminator(const struct sl_bfd_mgr *mgr)
 {
     uint32_t number;
     do {
         if (getrandom(&number, sizeof(number), 0) != (ssize_t)sizeof(number))
             return 0;
-    } while (number == 0 || is_static_session(k, number));
+    } while (number == 0 || is_static_session(mgr, number));
     return number;
 }
 
@@ -288,37 +294,37 @@ static struct sl_bfd_config static_session_config(const struct sl_options_bfd *b
     return config;
 }
 
-static uint32_t plane_interface_id(const struct sl_bfd_mgr *k, uint32_t plane)
+static uint32_t plane_interface_id(const struct sl_bfd_mgr *mgr, uint32_t plane)
 {
-    return sl_options_has_plane_b(k->options) ? sl_net_bfd_plane_to_interface(plane) : 0;
+    return sl_options_has_plane_b(mgr->options) ? sl_net_bfd_plane_to_interface(plane) : 0;
 }
 
 /* Create or update the session for entry `i` of bfd.peers. */
-static int set_static_session(struct sl_bfd_mgr *k, uint32_t i)
+static int set_static_session(struct sl_bfd_mgr *mgr, uint32_t i)
 {
-    const struct sl_options_bfd *bfd = &k->options->bfd;
+    const struct sl_options_bfd *bfd = &mgr->options->bfd;
     struct sl_bfd_config config = static_session_config(bfd, bfd->peers.all[i].ip);
-    config.discriminator = k->discriminators[i];
-    config.auth = k->auth;
-    const uint32_t plane = sl_options_is_on_plane_b(k->options, config.path.remote);
-    config.path.interface = plane_interface_id(k, plane);
-    set_local_address(plane == 0 ? &k->runtime->net : k->runtime->host.ports[plane].net,
+    config.discriminator = mgr->discriminators[i];
+    config.auth = mgr->auth;
+    const uint32_t plane = sl_options_is_on_plane_b(mgr->options, config.path.remote);
+    config.path.interface = plane_interface_id(mgr, plane);
+    set_local_address(plane == 0 ? &mgr->runtime->net : mgr->runtime->host.ports[plane].net,
                       &config.path);
-    int error = sl_bfd_providers_set_session(&k->providers, &config);
+    int error = sl_bfd_providers_set_session(&mgr->providers, &config);
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "cannot start BFD session %u: %s", i + 1, strerror(-error));
     return error;
 }
 
-int sl_bfd_mgr_start(struct sl_bfd_mgr *k, struct sl_runtime *runtime)
+int sl_bfd_mgr_start(struct sl_bfd_mgr *mgr, struct sl_runtime *runtime)
 {
-    k->runtime = runtime;
-    int error = sl_bfd_password_read(&k->options->bfd, &k->auth);
+    mgr->runtime = runtime;
+    int error = sl_bfd_password_read(&mgr->options->bfd, &mgr->auth);
     if (error == 0)
-        error = sl_bfd_providers_start(&k->providers, runtime);
-    for (uint32_t i = 0; i < k->options->bfd.peers.count && error == 0; i++) {
-        k->discriminators[i] = new_discriminator(k);
-        error = set_static_session(k, i);
+        error = sl_bfd_providers_start(&mgr->providers, runtime);
+    for (uint32_t i = 0; i < mgr->options->bfd.peers.count && error == 0; i++) {
+        mgr->discriminators[i] = new_discriminator(mgr);
+        error = set_static_session(mgr, i);
     }
     return error;
 }
@@ -334,22 +340,22 @@ static uint32_t find_peer(const struct sl_prefixes *peers, const struct sl_prefi
 }
 
 /* Unchanged peers keep their discriminators, so their sessions are not interrupted. */
-static void change_peers(struct sl_bfd_mgr *k, const struct sl_prefixes *fresh)
+static void update_static_peers(struct sl_bfd_mgr *mgr, const struct sl_prefixes *fresh)
 {
-    const struct sl_prefixes *before = &k->options->bfd.peers;
+    const struct sl_prefixes *before = &mgr->options->bfd.peers;
     uint32_t own[SL_PREFIXES_MAX];
     for (uint32_t i = 0; i < fresh->count; i++) {
         uint32_t at = find_peer(before, &fresh->all[i]);
-        own[i] = at < before->count ? k->discriminators[at] : new_discriminator(k);
+        own[i] = at < before->count ? mgr->discriminators[at] : new_discriminator(mgr);
     }
     for (uint32_t i = 0; i < before->count; i++) {
         if (find_peer(fresh, &before->all[i]) == fresh->count)
-            sl_bfd_providers_remove_session(&k->providers, k->discriminators[i]);
+            sl_bfd_providers_remove_session(&mgr->providers, mgr->discriminators[i]);
     }
-    memcpy(k->discriminators, own, fresh->count * sizeof(own[0]));
+    memcpy(mgr->discriminators, own, fresh->count * sizeof(own[0]));
 }
 
-void sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
+void sl_bfd_mgr_reload(struct sl_bfd_mgr *mgr, struct sl_options_bfd *running,
                        const struct sl_options_bfd *fresh)
 {
     struct sl_bfd_config config;
@@ -357,49 +363,49 @@ void sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
     running->auth = fresh->auth;
     running->key_id = fresh->key_id;
     memcpy(running->password_file, fresh->password_file, sizeof(running->password_file));
-    change_peers(k, &fresh->peers);
+    update_static_peers(mgr, &fresh->peers);
     running->peers = fresh->peers;
     running->interval_ns = fresh->interval_ns;
     running->multiplier = fresh->multiplier;
     running->echo_interval_ns = fresh->echo_interval_ns;
     running->by_gossip = fresh->by_gossip;
-    while (sl_bfd_providers_next_session(&k->providers, &after, &config)) {
-        if (!is_static_session(k, config.discriminator))
+    while (sl_bfd_providers_next_session(&mgr->providers, &after, &config)) {
+        if (!is_static_session(mgr, config.discriminator))
             /* Set the session again, because it may switch between BFD packets and gossip. */
-            (void)sl_bfd_providers_set_session(&k->providers, &config);
+            (void)sl_bfd_providers_set_session(&mgr->providers, &config);
     }
     for (uint32_t i = 0; i < running->peers.count; i++)
-        (void)set_static_session(k, i);
+        (void)set_static_session(mgr, i);
 }
 
 /* ---- bfdd sessions ---- */
 
-static int set_session(void *context, const struct sl_bfd_config *wanted)
+static int set_session(void *context, const struct sl_bfd_config *request)
 {
-    struct sl_bfd_mgr *k = context;
-    struct sl_bfd_config config = *wanted;
-    if (is_static_session(k, wanted->discriminator))
+    struct sl_bfd_mgr *mgr = context;
+    struct sl_bfd_config config = *request;
+    if (is_static_session(mgr, request->discriminator))
         return -EEXIST;
-    int error = admit_or_refuse_session(&k->refusals, k->options, wanted);
+    int error = admit_or_refuse_session(&mgr->refusals, mgr->options, request);
     if (error != 0)
         return error;
-    config.path.interface = plane_interface_id(k, select_plane(k->options, &wanted->path));
-    return sl_bfd_providers_set_session(&k->providers, &config);
+    config.path.interface = plane_interface_id(mgr, select_plane(mgr->options, &request->path));
+    return sl_bfd_providers_set_session(&mgr->providers, &config);
 }
 
 static void remove_session(void *context, uint32_t discriminator)
 {
-    struct sl_bfd_mgr *k = context;
-    forget_refused_session(&k->refusals, discriminator);
-    if (!is_static_session(k, discriminator))
-        sl_bfd_providers_remove_session(&k->providers, discriminator);
+    struct sl_bfd_mgr *mgr = context;
+    forget_refused_session(&mgr->refusals, discriminator);
+    if (!is_static_session(mgr, discriminator))
+        sl_bfd_providers_remove_session(&mgr->providers, discriminator);
 }
 
 static bool get_session_status(void *context, uint32_t discriminator, struct sl_bfd_status *out)
 {
-    const struct sl_bfd_mgr *k = context;
+    const struct sl_bfd_mgr *mgr = context;
     struct sl_bfd_report report;
-    if (!sl_bfd_providers_read_session(&k->providers, discriminator, &report))
+    if (!sl_bfd_providers_read_session(&mgr->providers, discriminator, &report))
         return false;
     *out = report.status;
     return true;
@@ -407,79 +413,79 @@ static bool get_session_status(void *context, uint32_t discriminator, struct sl_
 
 static bool next_changed_session(void *context, uint32_t *discriminator)
 {
-    struct sl_bfd_mgr *k = context;
-    while (sl_bfd_providers_next_changed(&k->providers, discriminator)) {
-        if (!is_static_session(k, *discriminator))
+    struct sl_bfd_mgr *mgr = context;
+    while (sl_bfd_providers_next_changed_session(&mgr->providers, discriminator)) {
+        if (!is_static_session(mgr, *discriminator))
             return true;
     }
     return false;
 }
 
-int sl_bfd_mgr_serve_bfdd(struct sl_bfd_mgr *k, struct sl_loop *loop)
+int sl_bfd_mgr_serve_bfdd(struct sl_bfd_mgr *mgr, struct sl_loop *loop)
 {
-    const char *path = k->options->bfd.bfdd;
-    k->bfdd_ops = (struct sl_bfd_provider){.context = k,
-                                           .set = set_session,
-                                           .remove = remove_session,
-                                           .status = get_session_status,
-                                           .next_changed = next_changed_session};
+    const char *path = mgr->options->bfd.bfdd;
+    mgr->bfdd_ops = (struct sl_bfd_provider){.context = mgr,
+                                             .set = set_session,
+                                             .remove = remove_session,
+                                             .status = get_session_status,
+                                             .next_changed = next_changed_session};
     int error = 0;
     if (path[0] != '\0')
-        error = sl_bfdd_open(&k->bfdd, loop, path, k->bfdd_fd, &k->bfdd_ops);
+        error = sl_bfdd_open(&mgr->bfdd, loop, path, mgr->bfdd_fd, &mgr->bfdd_ops);
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "bfdd at %s: %s", path, strerror(-error));
     else
-        k->bfdd_fd = -1; /* k->bfdd owns the connection now */
+        mgr->bfdd_fd = -1; /* mgr->bfdd owns the connection now */
     return error;
 }
 
 /* Without a bfdd connection to consume session state changes, discard them here. */
-void sl_bfd_mgr_poll(struct sl_bfd_mgr *k)
+void sl_bfd_mgr_poll(struct sl_bfd_mgr *mgr)
 {
     uint32_t discriminator;
-    if (k->providers.packets == NULL)
+    if (mgr->providers.packets == NULL)
         return;
-    sl_bfd_providers_poll(&k->providers);
-    while (k->bfdd == NULL && next_changed_session(k, &discriminator))
+    sl_bfd_providers_poll(&mgr->providers);
+    while (mgr->bfdd == NULL && next_changed_session(mgr, &discriminator))
         continue;
 }
 
-void sl_bfd_mgr_leave(struct sl_bfd_mgr *k)
+void sl_bfd_mgr_shut_down_static_sessions(struct sl_bfd_mgr *mgr)
 {
     struct sl_bfd_config config;
     uint64_t after = 0;
-    while (k->providers.packets != NULL &&
-           sl_bfd_providers_next_session(&k->providers, &after, &config)) {
+    while (mgr->providers.packets != NULL &&
+           sl_bfd_providers_next_session(&mgr->providers, &after, &config)) {
         config.is_admin_down = true;
-        if (is_static_session(k, config.discriminator))
+        if (is_static_session(mgr, config.discriminator))
             /* Updating an existing session cannot run out of mailbox slots. */
-            (void)sl_bfd_providers_set_session(&k->providers, &config);
+            (void)sl_bfd_providers_set_session(&mgr->providers, &config);
     }
 }
 
 /* ---- Inspection ---- */
 
-static struct sl_node_bfd describe_session(const struct sl_bfd_mgr *k,
+static struct sl_node_bfd describe_session(const struct sl_bfd_mgr *mgr,
                                            const struct sl_bfd_config *config)
 {
     struct sl_bfd_report report;
-    if (!sl_bfd_providers_read_session(&k->providers, config->discriminator, &report))
+    if (!sl_bfd_providers_read_session(&mgr->providers, config->discriminator, &report))
         report = (struct sl_bfd_report){.status = {.state = SL_BFD_DOWN}};
     struct sl_node_bfd out =
-        sl_inspection_describe_bfd_session(config, &report, sl_clock_now(&k->runtime->clock));
-    out.by_gossip = sl_bfd_providers_uses_gossip(&k->providers, config->path.remote);
+        sl_inspection_describe_bfd_session(config, &report, sl_clock_now(&mgr->runtime->clock));
+    out.by_gossip = sl_bfd_providers_uses_gossip(&mgr->providers, config->path.remote);
     out.has_no_member =
-        out.by_gossip && !sl_bfd_gossip_has_member(&k->providers.gossip, config->slot);
-    out.is_bfdd = !is_static_session(k, config->discriminator);
+        out.by_gossip && !sl_bfd_gossip_has_member(&mgr->providers.gossip, config->slot);
+    out.is_bfdd = !is_static_session(mgr, config->discriminator);
     return out;
 }
 
-uint32_t sl_bfd_mgr_list(const struct sl_bfd_mgr *k, uint64_t *after, struct sl_node_bfd *out,
-                         uint32_t count)
+uint32_t sl_bfd_mgr_list_sessions(const struct sl_bfd_mgr *mgr, uint64_t *after,
+                                  struct sl_node_bfd *out, uint32_t count)
 {
     struct sl_bfd_config config;
     uint32_t found = 0;
-    while (found < count && sl_bfd_providers_next_session(&k->providers, after, &config))
-        out[found++] = describe_session(k, &config);
+    while (found < count && sl_bfd_providers_next_session(&mgr->providers, after, &config))
+        out[found++] = describe_session(mgr, &config);
     return found;
 }

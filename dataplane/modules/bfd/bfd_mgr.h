@@ -52,34 +52,34 @@ extern struct sl_bfd_mgr sl_daemon_bfd;
  * Create the mailboxes, and connect to bfdd if it is listening. Call before opening the runtime.
  * Return 0, or log the error and return -errno.
  */
-int sl_bfd_mgr_open(struct sl_bfd_mgr *k, const struct sl_options *options, struct sl_wake *wake);
-void sl_bfd_mgr_close(struct sl_bfd_mgr *k);
+int sl_bfd_mgr_open(struct sl_bfd_mgr *mgr, const struct sl_options *options, struct sl_wake *wake);
+void sl_bfd_mgr_close(struct sl_bfd_mgr *mgr);
 
 /* Start the static sessions. Return 0, or log the error and return -errno. */
-int sl_bfd_mgr_start(struct sl_bfd_mgr *k, struct sl_runtime *runtime);
+int sl_bfd_mgr_start(struct sl_bfd_mgr *mgr, struct sl_runtime *runtime);
 
 /*
- * Copy the reloadable options to `running`, and apply them and `k->auth` to the sessions. Sessions
- * with unchanged peers are not interrupted.
+ * Copy the reloadable options to `running`, and apply them and `mgr->auth` to the sessions.
+ * Sessions with unchanged peers are not interrupted.
  */
-void sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
+void sl_bfd_mgr_reload(struct sl_bfd_mgr *mgr, struct sl_options_bfd *running,
                        const struct sl_options_bfd *fresh);
 
 /* Start serving bfdd, if configured. Return 0, or log the error and return -errno. */
-int sl_bfd_mgr_serve_bfdd(struct sl_bfd_mgr *k, struct sl_loop *loop);
+int sl_bfd_mgr_serve_bfdd(struct sl_bfd_mgr *mgr, struct sl_loop *loop);
 
 /* Update the gossip-backed sessions. Call on every wakeup, and once per second. */
-void sl_bfd_mgr_poll(struct sl_bfd_mgr *k);
+void sl_bfd_mgr_poll(struct sl_bfd_mgr *mgr);
 
 /*
  * Set the static sessions to AdminDown before a graceful shutdown. Leave bfdd's sessions unchanged:
  * the node resumes them if it restarts in time, and otherwise bfdd takes them over.
  */
-void sl_bfd_mgr_leave(struct sl_bfd_mgr *k);
+void sl_bfd_mgr_shut_down_static_sessions(struct sl_bfd_mgr *mgr);
 
 /* Copy up to `count` sessions and return their number. `*after` is a cursor that starts at 0. */
-uint32_t sl_bfd_mgr_list(const struct sl_bfd_mgr *k, uint64_t *after, struct sl_node_bfd *out,
-                         uint32_t count);
+uint32_t sl_bfd_mgr_list_sessions(const struct sl_bfd_mgr *mgr, uint64_t *after,
+                                  struct sl_node_bfd *out, uint32_t count);
 
 /* Name of the option, and of the broker job, for the static sessions' password. */
 #define SL_BFD_PASSWORD_KEY "bfd.password_file"

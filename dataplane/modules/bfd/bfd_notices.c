@@ -22,20 +22,21 @@ static int emit_events(struct sl_engine *engine, uint64_t now_ns, const void *ar
     return 0;
 }
 
-void sl_bfd_notices_send(struct sl_bfd_notices *n, struct sl_command_ring *commands)
+void sl_bfd_notices_send(struct sl_bfd_notices *notices, struct sl_command_ring *commands)
 {
-    const struct sl_command command = {.run = emit_events, .arguments = n, .bytes = sizeof(*n)};
-    if (n->count > 0 && sl_command_submit(commands, &command) == 0)
-        n->count = 0;
+    const struct sl_command command = {
+        .run = emit_events, .arguments = notices, .bytes = sizeof(*notices)};
+    if (notices->count > 0 && sl_command_submit(commands, &command) == 0)
+        notices->count = 0;
 }
 
-bool sl_bfd_notices_add(struct sl_bfd_notices *n, struct sl_command_ring *commands,
+bool sl_bfd_notices_add(struct sl_bfd_notices *notices, struct sl_command_ring *commands,
                         const struct sl_bfd_notice *notice)
 {
-    if (n->count == SL_BFD_NOTICES_MAX)
-        sl_bfd_notices_send(n, commands);
-    if (n->count == SL_BFD_NOTICES_MAX)
+    if (notices->count == SL_BFD_NOTICES_MAX)
+        sl_bfd_notices_send(notices, commands);
+    if (notices->count == SL_BFD_NOTICES_MAX)
         return false;
-    n->all[n->count++] = *notice;
+    notices->all[notices->count++] = *notice;
     return true;
 }

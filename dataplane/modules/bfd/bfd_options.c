@@ -74,7 +74,8 @@ static int check_options(const struct sl_option_check *c)
             "device does not receive; set port.device = af_packet:%s",
             o->port.is_shared ? o->port.device : o->second.port.device);
     for (uint32_t i = 0; i < bfd->peers.count; i++) {
-        if (bfd->peers.all[i].bits != 128 || !sl_options_is_on_polled_link(o, bfd->peers.all[i].ip))
+        if (bfd->peers.all[i].bits != 128 ||
+            !sl_options_is_poll_mode_neighbor(o, bfd->peers.all[i].ip))
             return sl_option_report_invalid(
                 c, "bfd", "peers",
                 "entry %u is not the address of a directly connected peer; use "

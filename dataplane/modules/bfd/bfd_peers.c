@@ -19,8 +19,8 @@
 #define MULTIPLIER      3
 
 /* Reject a peer for which this node has no source address; its session would silently stay down. */
-static int check_source(const struct sl_node_options *node, const struct sl_dpdk_bfd_peer *peer,
-                        char *errbuf)
+static int check_source_address(const struct sl_node_options *node,
+                                const struct sl_dpdk_bfd_peer *peer, char *errbuf)
 {
     char message[SL_ERRBUF_SIZE];
     const bool is_v4 = sl_endpoint_is_v4(&peer->address);
@@ -32,26 +32,25 @@ static int check_source(const struct sl_node_options *node, const struct sl_dpdk
     snprintf(message, sizeof(message),
              "BFD peer '%.63s' needs a local IPv%d address in plane %d; add one to options.node",
              peer->name, is_v4 ? 4 : 6, peer->address.plane != 0);
-    return sl_node_fail_invalid(errbuf, message);
+    return sl_node_fail_einval(errbuf, message);
 }
 
 static int load_peers(const struct sl_dpdk_options *o, struct sl_dpdk_bfd_peer *peers, char *errbuf)
 {
     if (o->bfd_peer_count > SL_DPDK_BFD_PEERS_MAX || o->bfd_peers == NULL)
-        return sl_node_fail_invalid(errbuf, "options.bfd_peers is NULL or has more than 64 peers");
+        return sl_node_fail_einval(errbuf, "options.bfd_peers is NULL or has more than 64 peers");
     if (o->bfd_multiplier > UINT8_MAX)
-        return sl_node_fail_invalid(errbuf, "options.bfd_multiplier must not exceed 255");
+        return sl_node_fail_einval(errbuf, "options.bfd_multiplier must not exceed 255");
     if (o->bfd_interval_ns != 0 &&
         (o->bfd_interval_ns < INTERVAL_NS_MIN || o->bfd_interval_ns > INTERVAL_NS_MAX))
-        return sl_node_fail_invalid(errbuf,
-                                    "options.bfd_interval_ns must be between 1 ms and 10 s");
+        return sl_node_fail_einval(errbuf, "options.bfd_interval_ns must be between 1 ms and 10 s");
     for (uint32_t i = 0; i < o->bfd_peer_count; i++) {
         if (!SL_SIZED_LOAD(&peers[i], o->bfd_peers, i, address))
-            return sl_node_fail_invalid(errbuf,
-                                        SL_SIZE_ERROR("options.bfd_peers[0].", "sl_dpdk_bfd_peer"));
+            return sl_node_fail_einval(errbuf,
+                                       SL_SIZE_ERROR("options.bfd_peers[0].", "sl_dpdk_bfd_peer"));
         if (peers[i].name == NULL)
-            return sl_node_fail_invalid(errbuf, "every peer in options.bfd_peers must have a name");
-        if (check_source(o->node, &peers[i], errbuf) != 0)
+            return sl_node_fail_einval(errbuf, "every peer in options.bfd_peers must have a name");
+        if (check_source_address(o->node, &peers[i], errbuf) != 0)
             return -EINVAL;
     }
     return 0;

@@ -23,30 +23,33 @@ struct sl_bfd_providers {
  * `by_gossip` must outlive the providers. Return 0, or log the error and return -ENOMEM. Close them
  * in either case.
  */
-int sl_bfd_providers_open(struct sl_bfd_providers *p, const struct sl_prefixes *by_gossip,
+int sl_bfd_providers_open(struct sl_bfd_providers *providers, const struct sl_prefixes *by_gossip,
                           uint32_t capacity, struct sl_wake *wake);
 /* Call before adding any session. Return 0, or log the error and return -ENOMEM. */
-int sl_bfd_providers_start(struct sl_bfd_providers *p, struct sl_runtime *runtime);
-void sl_bfd_providers_close(struct sl_bfd_providers *p);
+int sl_bfd_providers_start(struct sl_bfd_providers *providers, struct sl_runtime *runtime);
+void sl_bfd_providers_close(struct sl_bfd_providers *providers);
 
 /* Like the functions in lib/modules/bfd/mailbox.h, but applied to the session's provider. */
-int sl_bfd_providers_set_session(struct sl_bfd_providers *p, const struct sl_bfd_config *config);
-void sl_bfd_providers_remove_session(struct sl_bfd_providers *p, uint32_t discriminator);
-bool sl_bfd_providers_read_session(const struct sl_bfd_providers *p, uint32_t discriminator,
+int sl_bfd_providers_set_session(struct sl_bfd_providers *providers,
+                                 const struct sl_bfd_config *config);
+void sl_bfd_providers_remove_session(struct sl_bfd_providers *providers, uint32_t discriminator);
+bool sl_bfd_providers_read_session(const struct sl_bfd_providers *providers, uint32_t discriminator,
                                    struct sl_bfd_report *out);
-bool sl_bfd_providers_next_changed(struct sl_bfd_providers *p, uint32_t *discriminator);
+bool sl_bfd_providers_next_changed_session(struct sl_bfd_providers *providers,
+                                           uint32_t *discriminator);
 
 /* Return true if sessions with this peer use the gossip provider. */
-bool sl_bfd_providers_uses_gossip(const struct sl_bfd_providers *p, const uint8_t remote[16]);
+bool sl_bfd_providers_uses_gossip(const struct sl_bfd_providers *providers,
+                                  const uint8_t remote[16]);
 
 /*
  * Copy the next session's configuration and advance the cursor `*after`, which starts at 0. Return
  * false at the end.
  */
-bool sl_bfd_providers_next_session(const struct sl_bfd_providers *p, uint64_t *after,
+bool sl_bfd_providers_next_session(const struct sl_bfd_providers *providers, uint64_t *after,
                                    struct sl_bfd_config *out);
 
 /* Evaluate the gossip-backed sessions. Call on every wakeup, and once per second. */
-void sl_bfd_providers_poll(struct sl_bfd_providers *p);
+void sl_bfd_providers_poll(struct sl_bfd_providers *providers);
 
 __END_DECLS

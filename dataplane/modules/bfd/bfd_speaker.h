@@ -37,9 +37,9 @@ struct sl_bfd_speaker {
     struct sl_engine_host *host;
     uint32_t *requested; /* discriminator requested in each mailbox slot, or 0 */
     uint32_t *next;      /* circular list of the slots that share a session */
-    uint32_t *unwanted;  /* discriminators of sessions queued for removal */
-    uint32_t unwanted_count;
-    uint64_t unwanted_ns; /* when a session was last queued for removal */
+    uint32_t *lingering; /* discriminators of sessions queued for removal */
+    uint32_t lingering_count;
+    uint64_t linger_start_ns; /* when a session was last queued for removal */
     uint32_t capacity;
     uint32_t report_at; /* next slot whose counters are published */
     uint64_t report_ns; /* when counters are written next */

@@ -47,7 +47,8 @@ static bool is_bfd_enabled(void)
 static int list_sessions(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count)
 {
     (void)context;
-    return is_bfd_enabled() ? (int)sl_bfd_mgr_list(&sl_daemon_bfd, after, out, count) : -EOPNOTSUPP;
+    return is_bfd_enabled() ? (int)sl_bfd_mgr_list_sessions(&sl_daemon_bfd, after, out, count)
+                            : -EOPNOTSUPP;
 }
 
 static void register_accessors(struct sl_node_access *access)
@@ -101,42 +102,45 @@ static const struct sl_task tasks[] = {
     {.every_ms = 1000, .run = monitor_sessions},
 };
 
-static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
+static bool can_reload(const struct sl_reload *reload, const struct sl_option *option)
 {
-    (void)r;
-    return is_bfd_enabled() && strcmp(o->section, "bfd") == 0 && strcmp(o->key, "frr_socket") != 0;
+    (void)reload;
+    return is_bfd_enabled() && strcmp(option->section, "bfd") == 0 &&
+           strcmp(option->key, "frr_socket") != 0;
 }
 
 /*
  * Add the changed BFD options to the reload result. Return true if the password or an option has
  * changed.
  */
-static bool list_applied_options(struct sl_reload *r, bool is_password_new)
+static bool list_applied_options(struct sl_reload *reload, bool is_password_new)
 {
     bool has_changed = false;
     for (uint32_t i = 0; i < sl_option_count(); i++) {
-        const struct sl_option *o = sl_option_at(i);
-        const bool is_rotated = is_password_new && strcmp(o->key, "password_file") == 0;
-        if (!can_reload(r, o) || (!is_rotated && sl_option_is_equal(o, r->options, r->fresh)))
+        const struct sl_option *option = sl_option_by_index(i);
+        const bool is_rotated = is_password_new && strcmp(option->key, "password_file") == 0;
+        if (!can_reload(reload, option) ||
+            (!is_rotated && sl_option_is_equal(option, reload->options, reload->fresh)))
             continue;
-        sl_reload_append_option(r->result.applied, o->section, o->key);
+        sl_reload_append_option(reload->result.applied, option->section, option->key);
         has_changed = true;
     }
     return has_changed;
 }
 
 /* Return true if the password has changed. After an error, the current authentication stays. */
-static bool reload_password(struct sl_reload *r)
+static bool reload_password(struct sl_reload *reload)
 {
-    struct sl_options_bfd *fresh = &r->fresh->bfd;
+    struct sl_options_bfd *fresh = &reload->fresh->bfd;
     struct sl_bfd_auth auth;
     if (sl_bfd_password_read(fresh, &auth) != 0) {
-        snprintf(r->result.error, sizeof(r->result.error),
+        snprintf(reload->result.error, sizeof(reload->result.error),
                  "cannot read a BFD password from %.160s; check bfd.password_file and reload",
                  fresh->password_file);
-        fresh->auth = r->options->bfd.auth;
-        fresh->key_id = r->options->bfd.key_id;
-        memcpy(fresh->password_file, r->options->bfd.password_file, sizeof(fresh->password_file));
+        fresh->auth = reload->options->bfd.auth;
+        fresh->key_id = reload->options->bfd.key_id;
+        memcpy(fresh->password_file, reload->options->bfd.password_file,
+               sizeof(fresh->password_file));
         return false;
     }
     const bool is_new = auth.type != SL_BFD_AUTH_NONE &&
@@ -146,16 +150,16 @@ static bool reload_password(struct sl_reload *r)
     return is_new;
 }
 
-static void reload_options(struct sl_reload *r)
+static void reload_options(struct sl_reload *reload)
 {
-    if (is_bfd_enabled() && list_applied_options(r, reload_password(r)))
-        sl_bfd_mgr_reload(&sl_daemon_bfd, &r->options->bfd, &r->fresh->bfd);
-    sl_reload_continue(r);
+    if (is_bfd_enabled() && list_applied_options(reload, reload_password(reload)))
+        sl_bfd_mgr_reload(&sl_daemon_bfd, &reload->options->bfd, &reload->fresh->bfd);
+    sl_reload_continue(reload);
 }
 
 static void shut_down_sessions(void)
 {
-    sl_bfd_mgr_leave(&sl_daemon_bfd);
+    sl_bfd_mgr_shut_down_static_sessions(&sl_daemon_bfd);
 }
 
 static void close_module(void)

@@ -74,13 +74,14 @@ int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *errbuf, s
     for (text += strspn(text, ", \t"); *text != '\0'; text += strspn(text, ", \t")) {
         size_t length = strcspn(text, ", \t");
         if (out->count == SL_PREFIXES_MAX)
-            return sl_option_error(errbuf, errbuf_size, "cannot list more than %d addresses",
-                                   SL_PREFIXES_MAX);
+            return sl_option_format_error(errbuf, errbuf_size, "cannot list more than %d addresses",
+                                          SL_PREFIXES_MAX);
         if (!parse_prefix(text, length, &out->all[out->count++]))
-            return sl_option_error(errbuf, errbuf_size,
-                                   "'%.*s' is neither an address nor a network, such as 192.0.2.9 "
-                                   "or 2001:db8::/64",
-                                   (int)(length < 60 ? length : 60), text);
+            return sl_option_format_error(
+                errbuf, errbuf_size,
+                "'%.*s' is neither an address nor a network, such as 192.0.2.9 "
+                "or 2001:db8::/64",
+                (int)(length < 60 ? length : 60), text);
         text += length;
     }
     return 0;

@@ -39,14 +39,14 @@ static const struct sl_option keys[SL_CHECK_KEYS] = {
            "What a failure affects: the whole node, or only the VIP groups that list the check."),
 };
 
-static struct sl_option option_at(uint32_t key, uint32_t index)
+static struct sl_option option_for_check(uint32_t key, uint32_t index)
 {
     struct sl_option option = keys[key];
     option.offset += index * sizeof(struct sl_check_config);
     return option;
 }
 
-static const struct sl_named_section section = {SL_CHECK_KEYS, option_at};
+static const struct sl_named_section section = {SL_CHECK_KEYS, option_for_check};
 
 int sl_check_find(const struct sl_check_options *checks, const char *name)
 {
@@ -78,11 +78,13 @@ static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry
     const char *name = sl_section_instance_name(entry->section, "check");
     const size_t length = strspn(name, NAME_CHARACTERS);
     if (length == 0 || length >= SL_CHECK_NAME_SIZE || name[length] != '\0')
-        return sl_option_error(errbuf, size, "invalid name: use 1 to %d letters, digits, or -_.",
-                               SL_CHECK_NAME_SIZE - 1);
+        return sl_option_format_error(errbuf, size,
+                                      "invalid name: use 1 to %d letters, digits, or -_.",
+                                      SL_CHECK_NAME_SIZE - 1);
     if (sl_check_find(&o->checks, name) < 0) {
         if (o->checks.count == SL_CHECKS_MAX)
-            return sl_option_error(errbuf, size, "too many checks: at most %d", SL_CHECKS_MAX);
+            return sl_option_format_error(errbuf, size, "too many checks: at most %d",
+                                          SL_CHECKS_MAX);
         strcpy(o->checks.all[o->checks.count].name, name);
         sl_section_set_defaults(&section, o, o->checks.count++);
     }
@@ -101,7 +103,7 @@ static bool is_http_url(const char *url)
     return strcspn(at != NULL ? at + 1 : authority, ":/?# ") > 0;
 }
 
-static bool is_listed_by_group(const struct sl_options *o, const char *name)
+static bool is_used_by_vip_group(const struct sl_options *o, const char *name)
 {
     for (uint32_t group = 0; group < o->ownership.group_count; group++) {
         const struct sl_check_list *list = &o->groups[group].checks;
@@ -118,33 +120,34 @@ static int validate_check(const struct sl_options *o, const struct sl_check_conf
 {
     struct sl_seed target;
     if (!!c->pid_file[0] + !!c->tcp[0] + !!c->http[0] + !!c->command[0] != 1)
-        return sl_option_error(errbuf, size, "set exactly one of pid_file, tcp, http, and command");
+        return sl_option_format_error(errbuf, size,
+                                      "set exactly one of pid_file, tcp, http, and command");
     if (c->pid_file[0] != '\0' && c->pid_file[0] != '/')
-        return sl_option_error(
+        return sl_option_format_error(
             errbuf, size, "pid_file = %.60s: expected an absolute path, such as /run/nginx.pid",
             c->pid_file);
     if (c->pid_file[0] != '\0' && c->user[0] != '\0')
-        return sl_option_error(errbuf, size, "user = %s: has no effect with pid_file; remove it",
-                               c->user);
+        return sl_option_format_error(errbuf, size,
+                                      "user = %s: has no effect with pid_file; remove it", c->user);
     if (c->tcp[0] != '\0' &&
         (sl_seed_parse(c->tcp, 0, &target, errbuf, size) != 0 || target.port == 0))
-        return sl_option_error(errbuf, size,
-                               "tcp = %.60s: expected HOST:PORT, such as 127.0.0.1:80 or [::1]:80",
-                               c->tcp);
+        return sl_option_format_error(
+            errbuf, size, "tcp = %.60s: expected HOST:PORT, such as 127.0.0.1:80 or [::1]:80",
+            c->tcp);
     /* The message omits the URL, which may contain a password. */
     if (c->http[0] != '\0' && !is_http_url(c->http))
-        return sl_option_error(errbuf, size,
-                               "http: expected a URL, such as http://127.0.0.1/health");
+        return sl_option_format_error(errbuf, size,
+                                      "http: expected a URL, such as http://127.0.0.1/health");
     if (c->interval_ns < DURATION_NS_MIN || c->interval_ns > DURATION_NS_MAX)
-        return sl_option_error(errbuf, size, "interval: must be between 50ms and 1h");
+        return sl_option_format_error(errbuf, size, "interval: must be between 50ms and 1h");
     if (c->timeout_ns < DURATION_NS_MIN || c->timeout_ns > DURATION_NS_MAX)
-        return sl_option_error(errbuf, size, "timeout: must be between 50ms and 1h");
-    if (c->is_vip_only && !is_listed_by_group(o, c->name))
-        return sl_option_error(
+        return sl_option_format_error(errbuf, size, "timeout: must be between 50ms and 1h");
+    if (c->is_vip_only && !is_used_by_vip_group(o, c->name))
+        return sl_option_format_error(
             errbuf, size,
             "scope = vip: no group lists this check; add it to 'checks' in a [vip NAME] section");
     if (!c->is_vip_only && o->config.kv_max_keys == 0)
-        return sl_option_error(
+        return sl_option_format_error(
             errbuf, size,
             "cannot announce check results with protocol.kv_max_keys = 0; set it above 0");
     return 0;
@@ -156,8 +159,8 @@ static int validate_check_sections(const struct sl_option_check *all)
     char reason[SL_OPTIONS_ERRBUF_SIZE];
     for (uint32_t i = 0; i < o->checks.count; i++) {
         if (validate_check(o, &o->checks.all[i], reason, sizeof(reason)) != 0)
-            return sl_option_error(all->errbuf, all->errbuf_size, "%s: [check %s] %s", o->file,
-                                   o->checks.all[i].name, reason);
+            return sl_option_format_error(all->errbuf, all->errbuf_size, "%s: [check %s] %s",
+                                          o->file, o->checks.all[i].name, reason);
     }
     return 0;
 }

@@ -43,7 +43,7 @@ static int64_t mtime_ms(const struct stat *file)
 }
 
 /* Read the start of a file into a zeroed buffer. Return its modification time in ms, or -errno. */
-static int64_t read_file(const char *path, char *text, size_t size)
+static int64_t read_file_and_mtime(const char *path, char *text, size_t size)
 {
     struct stat file;
     const int fd = sl_privilege_open_trusted_path(path, O_RDONLY, SL_ANY_USER);
@@ -56,11 +56,11 @@ static int64_t read_file(const char *path, char *text, size_t size)
 }
 
 /* Return the CLOCK_BOOTTIME at which a process started, or -1. */
-static int64_t read_start_ms(pid_t pid)
+static int64_t read_process_start_ms(pid_t pid)
 {
     char path[32], text[1024] = "";
     snprintf(path, sizeof(path), "/proc/%d/stat", pid);
-    read_file(path, text, sizeof(text));
+    read_file_and_mtime(path, text, sizeof(text));
     /* Count fields from the ')' that ends field 2, the command name, which may contain spaces. */
     const char *field = strrchr(text, ')');
     for (int i = 2; i < START_TIME_FIELD && field != NULL; i++)
@@ -79,7 +79,7 @@ static int64_t earliest_wall_time_ms(int64_t boottime_ms)
     const int64_t from_now_ms = now_ms(CLOCK_REALTIME) - now_ms(CLOCK_BOOTTIME) + boottime_ms;
     if (stat(BOOT_MOUNT, &boot) != 0)
         return from_now_ms;
-    const int64_t mounted_ms = read_start_ms(1) + BOOT_MOUNT_DELAY_MS_MAX;
+    const int64_t mounted_ms = read_process_start_ms(1) + BOOT_MOUNT_DELAY_MS_MAX;
     return MIN(from_now_ms, mtime_ms(&boot) + MAX(boottime_ms - mounted_ms, 0));
 }
 
@@ -90,7 +90,7 @@ static int64_t earliest_wall_time_ms(int64_t boottime_ms)
  */
 static const char *verify_start_time(const struct sl_pid_file *file)
 {
-    const int64_t start_ms = read_start_ms(file->pid);
+    const int64_t start_ms = read_process_start_ms(file->pid);
     if (start_ms < 0)
         return "the process is not visible in /proc";
     if (start_ms > file->first_seen_ms ||
@@ -102,7 +102,7 @@ static const char *verify_start_time(const struct sl_pid_file *file)
 int sl_check_open_pidfd(const char *path, struct sl_pid_file *file, const char **reason)
 {
     char text[16] = "";
-    const int64_t written_ms = read_file(path, text, sizeof(text));
+    const int64_t written_ms = read_file_and_mtime(path, text, sizeof(text));
     const long pid = strtol(text, NULL, 10);
     if (written_ms < 0 || pid <= 0 || pid > INT_MAX) {
         *reason = written_ms < 0 ? strerror((int)-written_ms) : "the file contains no PID";
@@ -159,7 +159,7 @@ static void drop_privileges(const struct sl_check_config *c)
         exit_with_error("cannot drop capabilities", strerror(errno));
 }
 
-static _Noreturn void connect_tcp(const char *target)
+static _Noreturn void run_tcp_check(const char *target)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct addrinfo *address;
@@ -176,7 +176,7 @@ static _Noreturn void connect_tcp(const char *target)
 }
 
 /* The output omits the URL, which may contain a password. */
-static _Noreturn void get_http(const char *url)
+static _Noreturn void run_http_check(const char *url)
 {
     long status;
     const char *error = sl_http_get_status(url, &status);
@@ -205,9 +205,9 @@ void sl_check_exec(const struct sl_check_config *c, int output_fd)
     drop_privileges(c);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (c->tcp[0] != '\0')
-        connect_tcp(c->tcp);
+        run_tcp_check(c->tcp);
     if (c->http[0] != '\0')
-        get_http(c->http);
+        run_http_check(c->http);
     execl("/bin/sh", "sh", "-c", c->command, (char *)NULL);
     exit_with_error("/bin/sh", strerror(errno));
 }

@@ -13,8 +13,9 @@
  * Capabilities kept for check commands, which may need to ping, access the monitored program's
  * files, signal its processes, or switch to its user.
  */
-#define SL_CHECK_CAPABILITIES \
-    (SL_CAN(NET_RAW) | SL_CAN(DAC_OVERRIDE) | SL_CAN(KILL) | SL_CAN(SETUID) | SL_CAN(SETGID))
+#define SL_CHECK_CAPABILITIES                                                                 \
+    (SL_CAP_BIT(NET_RAW) | SL_CAP_BIT(DAC_OVERRIDE) | SL_CAP_BIT(KILL) | SL_CAP_BIT(SETUID) | \
+     SL_CAP_BIT(SETGID))
 
 /* The last version of a PID file that was read. Zero it before the first use. */
 struct sl_pid_file {

@@ -53,12 +53,12 @@ static int validate_prerequisites(const struct sl_check_options *checks, char *e
 {
     for (const struct sl_check_config *c = checks->all; c < checks->all + checks->count; c++) {
         if (c->user[0] != '\0' && getpwnam(c->user) == NULL)
-            return sl_option_error(errbuf, size,
-                                   "[check %s]: no user '%s'; create it with useradd --system",
-                                   c->name, c->user);
+            return sl_option_format_error(
+                errbuf, size, "[check %s]: no user '%s'; create it with useradd --system", c->name,
+                c->user);
         if (c->http[0] != '\0' && !sl_http_load_libcurl())
-            return sl_option_error(errbuf, size, "[check %s]: cannot load libcurl; install it",
-                                   c->name);
+            return sl_option_format_error(errbuf, size,
+                                          "[check %s]: cannot load libcurl; install it", c->name);
     }
     return 0;
 }
@@ -72,11 +72,11 @@ static int validate_checks(struct sl_daemon *d)
     return rc;
 }
 
-static _Noreturn void write_validation_result(const struct sl_reload *r, int fd)
+static _Noreturn void write_validation_result(const struct sl_reload *reload, int fd)
 {
     static struct sl_options fresh; /* too large for the stack */
     char errbuf[SL_OPTIONS_ERRBUF_SIZE] = "";
-    if (sl_options_load(&fresh, r->argc, r->argv, stderr, errbuf, sizeof(errbuf)) ==
+    if (sl_options_load(&fresh, reload->argc, reload->argv, stderr, errbuf, sizeof(errbuf)) ==
             SL_OPTIONS_RUN &&
         validate_prerequisites(&fresh.checks, errbuf, sizeof(errbuf)) == 0)
         errbuf[0] = '\0';
@@ -88,7 +88,7 @@ static _Noreturn void write_validation_result(const struct sl_reload *r, int fd)
  * up users or load libraries. Fork to keep those libraries out of the broker. Return a pipe with
  * the error message, which may be empty.
  */
-static int validate_job(const char *name, const void *reload)
+static int validate_checks_in_broker(const char *name, const void *reload)
 {
     int ends[2];
     (void)name;
@@ -108,7 +108,7 @@ static int validate_job(const char *name, const void *reload)
 
 static void add_broker_jobs(const struct sl_daemon *d)
 {
-    sl_broker_add_job(validate_job, VALIDATE_JOB, &d->reload);
+    sl_broker_add_job(validate_checks_in_broker, VALIDATE_JOB, &d->reload);
 }
 
 static int start_runner(struct sl_daemon *d)
@@ -248,48 +248,51 @@ static void add_node_info(const struct sl_node_context *node, struct sl_node_inf
  * Return true if the reload would remove a check that a VIP group uses. Groups change only on
  * restart, so their checks must stay until then.
  */
-static bool removes_check_used_by_group(const struct sl_reload *r)
+static bool removes_check_used_by_group(const struct sl_reload *reload)
 {
-    for (uint32_t i = 0; i < r->options->ownership.group_count; i++) {
-        if (sl_check_find_undefined(&r->fresh->checks, &r->options->groups[i].checks) != NULL)
+    for (uint32_t i = 0; i < reload->options->ownership.group_count; i++) {
+        if (sl_check_find_undefined(&reload->fresh->checks, &reload->options->groups[i].checks) !=
+            NULL)
             return true;
     }
     return false;
 }
 
-static bool have_checks_changed(const struct sl_reload *r)
+static bool have_checks_changed(const struct sl_reload *reload)
 {
-    return memcmp(r->options->checks.all, r->fresh->checks.all, sizeof(r->fresh->checks.all)) != 0;
+    return memcmp(reload->options->checks.all, reload->fresh->checks.all,
+                  sizeof(reload->fresh->checks.all)) != 0;
 }
 
-static bool accepts_reload(struct sl_reload *r)
+static bool accepts_reload(struct sl_reload *reload)
 {
-    if (!have_checks_changed(r))
+    if (!have_checks_changed(reload))
         return true;
-    const int fd = sl_broker_run_job(validate_job, VALIDATE_JOB, r);
-    if (fd < 0 || read(fd, r->result.error, sizeof(r->result.error)) <= 0)
-        snprintf(r->result.error, sizeof(r->result.error),
+    const int fd = sl_broker_run_job(validate_checks_in_broker, VALIDATE_JOB, reload);
+    if (fd < 0 || read(fd, reload->result.error, sizeof(reload->result.error)) <= 0)
+        snprintf(reload->result.error, sizeof(reload->result.error),
                  "cannot validate the health checks: %s; reload again, or restart starlingd",
                  strerror(fd < 0 ? -fd : EIO));
     if (fd >= 0)
         close(fd);
-    return r->result.error[0] == '\0';
+    return reload->result.error[0] == '\0';
 }
 
 /*
  * Tell the check runner to reload. A daemon that started without checks needs a restart instead,
  * because it has no runner and its sandbox forbids starting one.
  */
-static void reload_checks(struct sl_reload *r)
+static void reload_checks(struct sl_reload *reload)
 {
-    struct sl_check_options *checks = &r->options->checks;
-    const bool is_applied = source.fd >= 0 && !removes_check_used_by_group(r) &&
+    struct sl_check_options *checks = &reload->options->checks;
+    const bool is_applied = source.fd >= 0 && !removes_check_used_by_group(reload) &&
                             send(source.fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
-    if (have_checks_changed(r))
-        sl_reload_append_option(is_applied ? r->result.applied : r->result.waiting, "check", "*");
+    if (have_checks_changed(reload))
+        sl_reload_append_option(is_applied ? reload->result.applied : reload->result.waiting,
+                                "check", "*");
     if (is_applied)
-        memcpy(checks, &r->fresh->checks, sizeof(*checks));
-    sl_reload_continue(r);
+        memcpy(checks, &reload->fresh->checks, sizeof(*checks));
+    sl_reload_continue(reload);
 }
 
 static const struct sl_task tasks[] = {{.open = start_monitoring}};

@@ -69,7 +69,7 @@ static void kill_child(const struct check *c)
     }
 }
 
-static void reset_run(struct check *c)
+static void reset_check_run(struct check *c)
 {
     close_fd(&c->pidfd);
     close_fd(&c->output_fd);
@@ -80,11 +80,11 @@ static void reset_run(struct check *c)
  * Evaluate a pid_file check. If the process has exited, reread the file before reporting a failure,
  * because it may already name a successor, as after a binary upgrade.
  */
-static void poll_process(struct check *c, bool has_exited)
+static void poll_pid_file_check(struct check *c, bool has_exited)
 {
     const char *reason = NULL;
     if (has_exited)
-        reset_run(c);
+        reset_check_run(c);
     else if (runner.now_ns < c->due_ns)
         return;
     if (c->pidfd < 0)
@@ -108,7 +108,7 @@ static void spawn_check(struct check *c)
     if (c->pidfd < 0 || fcntl(c->output_fd, F_SETFL, O_NONBLOCK) != 0) {
         record_result(c, false, "cannot start", strerror(errno));
         kill_child(c);
-        reset_run(c);
+        reset_check_run(c);
     }
     close_fd(&ends[1]);
 }
@@ -151,7 +151,7 @@ static void poll_child(struct check *c)
     c->due_ns = runner.now_ns + c->config.timeout_ns;
 }
 
-static void finish_run(struct check *c, int status)
+static void finish_check_run(struct check *c, int status)
 {
     const bool has_timed_out = c->due_ns != c->started_ns + c->config.timeout_ns;
     char summary[40] = "";
@@ -166,7 +166,7 @@ static void finish_run(struct check *c, int status)
         snprintf(summary, sizeof(summary), "exit code %d", WEXITSTATUS(status));
     if (!has_timed_out)
         record_result(c, status == 0, summary, c->line);
-    reset_run(c);
+    reset_check_run(c);
     c->due_ns = c->started_ns + c->config.interval_ns;
 }
 
@@ -176,13 +176,16 @@ static void reap_children(void)
     for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
         for (uint32_t i = 0; i < runner.count; i++) {
             if (runner.checks[i].child == pid)
-                finish_run(&runner.checks[i], status);
+                finish_check_run(&runner.checks[i], status);
         }
     }
 }
 
-/* A reload must not interrupt a healthy node: a new check passes until its first result, a
- * modified one keeps its verdict, and an unmodified one is not disturbed. */
+/*
+ * Apply the health check configuration. A reload must not interrupt a healthy node, so a check that
+ * it adds passes until its first result, a modified one keeps its pass/fail state, and an
+ * unmodified one keeps running.
+ */
 static void configure_checks(const struct sl_check_options *options, bool is_reload)
 {
     static struct check next[SL_CHECKS_MAX];
@@ -197,7 +200,7 @@ static void configure_checks(const struct sl_check_options *options, bool is_rel
         const int i = sl_check_find(options, c->config.name);
         if (i < 0 || memcmp(&c->config, &options->all[i], sizeof(c->config)) != 0) {
             kill_child(c);
-            reset_run(c);
+            reset_check_run(c);
             c->due_ns = 0;
         }
         if (i >= 0) {
@@ -249,7 +252,7 @@ static bool poll_checks(void)
     reap_children();
     for (uint32_t i = 0; i < runner.count; i++) {
         if (runner.checks[i].config.pid_file[0] != '\0')
-            poll_process(&runner.checks[i], fds[1 + 2 * i].revents != 0);
+            poll_pid_file_check(&runner.checks[i], fds[1 + 2 * i].revents != 0);
         else
             poll_child(&runner.checks[i]);
     }
@@ -290,7 +293,7 @@ static _Noreturn void supervise_runner(const struct sl_check_options *options)
     signal(SIGCHLD, SIG_DFL);
     prctl(PR_SET_NAME, "starling-check");
     prctl(PR_SET_DUMPABLE, 0);
-    (void)sl_privilege_drop_keep_permitted(SL_CAN(DAC_OVERRIDE) | SL_CAN(KILL),
+    (void)sl_privilege_drop_keep_permitted(SL_CAP_BIT(DAC_OVERRIDE) | SL_CAP_BIT(KILL),
                                            SL_CHECK_CAPABILITIES);
     do {
         if (fork() == 0)

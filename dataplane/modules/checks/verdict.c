@@ -14,22 +14,23 @@
 #define HOLD_DOWN_NS_MAX (30 * SL_SECOND_NS)
 #define STABLE_NS        (60 * SL_SECOND_NS)
 
-void sl_check_record_result(struct sl_check_verdict *v, const struct sl_check_config *config,
+void sl_check_record_result(struct sl_check_verdict *verdict, const struct sl_check_config *config,
                             bool has_passed, uint64_t now_ns)
 {
-    const uint64_t age_ns = now_ns - v->changed_ns;
+    const uint64_t age_ns = now_ns - verdict->changed_ns;
     /* A pid_file check ignores `fall`, because a process exit is not a transient failure. */
     const uint32_t fall = config->pid_file[0] != '\0' ? 1 : config->fall;
-    v->streak = has_passed == v->is_passing ? 0 : v->streak + 1;
-    if (v->has_result &&
-        (has_passed ? v->streak < config->rise || age_ns < v->hold_down_ns : v->streak < fall))
+    verdict->streak = has_passed == verdict->is_passing ? 0 : verdict->streak + 1;
+    if (verdict->has_result &&
+        (has_passed ? verdict->streak < config->rise || age_ns < verdict->hold_down_ns
+                    : verdict->streak < fall))
         return;
     if (!has_passed) {
-        const uint64_t doubled_ns = age_ns < STABLE_NS ? 2 * v->hold_down_ns : 0;
-        v->hold_down_ns = MIN(MAX(doubled_ns, HOLD_DOWN_NS_MIN), HOLD_DOWN_NS_MAX);
+        const uint64_t doubled_ns = age_ns < STABLE_NS ? 2 * verdict->hold_down_ns : 0;
+        verdict->hold_down_ns = MIN(MAX(doubled_ns, HOLD_DOWN_NS_MIN), HOLD_DOWN_NS_MAX);
     }
-    v->is_passing = has_passed;
-    v->has_result = true;
-    v->streak = 0;
-    v->changed_ns = now_ns;
+    verdict->is_passing = has_passed;
+    verdict->has_result = true;
+    verdict->streak = 0;
+    verdict->changed_ns = now_ns;
 }

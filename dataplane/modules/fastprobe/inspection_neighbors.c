@@ -9,19 +9,19 @@
 
 static int list_neighbors(void *context, struct sl_node_neighbor out[SL_FASTPROBE_MAX])
 {
-    const struct sl_inspection *n = context;
-    const struct sl_engine *engine = n->runtime->loop.engine;
+    const struct sl_inspection *inspection = context;
+    const struct sl_engine *engine = inspection->runtime->loop.engine;
     const struct sl_view *view = sl_engine_view(engine);
     struct sl_fastprobe_stats figures[SL_FASTPROBE_MAX];
-    if (n->config->fastprobe == NULL)
+    if (inspection->config->fastprobe == NULL)
         return -EOPNOTSUPP;
     urcu_qsbr_thread_online();
     uint32_t count = sl_fastprobe_list(engine, figures);
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = sl_view_find(view, figures[i].id, NULL);
         const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold_record(view, slot) : NULL;
-        out[i] = (struct sl_node_neighbor){.figures = figures[i],
-                                           .interval_ns = n->config->fastprobe->interval_ns};
+        out[i] = (struct sl_node_neighbor){
+            .figures = figures[i], .interval_ns = inspection->config->fastprobe->interval_ns};
         if (cold != NULL)
             memcpy(out[i].name, cold->text, cold->name_bytes);
     }

@@ -24,39 +24,39 @@ static bool needs_fence(const struct sl_options *o, const char *link)
     return needs;
 }
 
-static void check_interface_fence(const struct sl_doctor *d, struct sl_findings *f,
+static void check_interface_fence(const struct sl_doctor *d, struct sl_findings *findings,
                                   const char *link, struct sl_filter_position filter)
 {
     struct sl_process_name holder;
     const bool is_wanted = (d->has & SL_HAS_NODE) != 0 && needs_fence(&d->options, link);
     if (filter.state == SL_FILTER_MISSING && is_wanted)
-        sl_finding_add(f, SL_LOG_ERROR,
+        sl_finding_add(findings, SL_LOG_ERROR,
                        "interface %s has no fence (tc filter), but a VIP requires one; restart the "
                        "node and check its log",
                        link);
     else if (filter.state == SL_FILTER_BEHIND && is_wanted)
         sl_finding_add(
-            f, SL_LOG_WARNING,
+            findings, SL_LOG_WARNING,
             "interface %s has the fence (tc priority %u), but another program runs before it and "
             "may let packets bypass the fence; see `tc filter show dev %s ingress`",
             link, filter.priority, link);
     else if (!is_wanted && filter.state != SL_FILTER_MISSING &&
              !sl_address_lock_is_fence_held(&holder))
-        sl_finding_add(f, SL_LOG_WARNING,
+        sl_finding_add(findings, SL_LOG_WARNING,
                        "interface %s has the fence of a node that no longer runs, and the fence "
                        "blocks that node's VIPs on this host; start the node, or run `starling vip "
                        "remove-fence` if you are sure that no other host can be using these VIPs",
                        link);
 }
 
-void sl_check_fence(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_fence(const struct sl_doctor *d, struct sl_findings *findings)
 {
     const int netlink = d->root[0] == '\0' ? sl_netlink_open(0) : -1;
     if (netlink < 0)
         return;
     struct if_nameindex *all = if_nameindex();
     for (const struct if_nameindex *one = all; one != NULL && one->if_index != 0; one++)
-        check_interface_fence(d, f, one->if_name,
+        check_interface_fence(d, findings, one->if_name,
                               sl_filter_find_fence_position(netlink, one->if_index, NULL));
     if (all != NULL)
         if_freenameindex(all);

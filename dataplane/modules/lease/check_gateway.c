@@ -3,7 +3,7 @@
 #include "dataplane/doctor/checks_private.h"
 #include "dataplane/modules/lease/vip_proc/vip_proc.h"
 
-void sl_check_vip_gateway(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_vip_gateway(const struct sl_doctor *d, struct sl_findings *findings)
 {
     const struct sl_options *o = &d->options;
     /* Without a running node, the number of voters is the best estimate of the cluster's size. */
@@ -16,7 +16,7 @@ void sl_check_vip_gateway(const struct sl_doctor *d, struct sl_findings *f)
         if (!sl_vip_proc_is_candidate(o, i) || o->leases[i].candidate_count < 2 ||
             !sl_group_has_address(g) || g->v4.has_gateway || g->v6.has_gateway)
             continue;
-        sl_finding_add(f, SL_LOG_WARNING,
+        sl_finding_add(findings, SL_LOG_WARNING,
                        "group '%s' will not fail over if its plane goes down, because two members "
                        "cannot determine whose link failed; set %s in [vip %s] to a router in "
                        "that plane, and restart the candidates one at a time",

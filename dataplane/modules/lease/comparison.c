@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/gossip/kv/soft.h"
+#include "lib/gossip/kv/kv.h"
 
 #define KEY          SL_RESERVED_PREFIX "owners/%u"
 /*
@@ -26,7 +26,7 @@
 #define NODES_MAX    4 /* mismatch alarms at a time, to leave space for other alarms */
 #define ALARM_TTL_NS 2500000000ull
 
-static const char *const LIST_KEYS[CELLS] = {NULL, "voters", "voters_version"};
+static const char *const FAILOVER_KEYS[CELLS] = {NULL, "voters", "voters_version"};
 static const char *const GROUP_KEYS[CELLS] = {
     NULL, "candidates", "require_quorum", "preempt_delay", "address", "address6"};
 
@@ -57,11 +57,11 @@ static uint32_t hash_setting(const struct comparison *c, const void *bytes, size
 static void hash_local_settings(struct comparison *c)
 {
     const struct sl_options *o = c->mgr->options;
-    const struct sl_owner_voters *w = &c->mgr->voters;
+    const struct sl_owner_voters *voters = &c->mgr->voters;
     c->own.count = 1 + o->ownership.group_count;
-    for (uint32_t i = 0; i < w->count; i++)
-        c->own.rows[0][1] ^= hash_setting(c, w->names[i], strlen(w->names[i]), 0);
-    c->own.rows[0][2] = htobe32(w->version);
+    for (uint32_t i = 0; i < voters->count; i++)
+        c->own.rows[0][1] ^= hash_setting(c, voters->names[i], strlen(voters->names[i]), 0);
+    c->own.rows[0][2] = htobe32(voters->version);
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
         const struct sl_owner_group *g = &o->leases[i];
         uint32_t *row = c->own.rows[1 + i];
@@ -84,7 +84,7 @@ static bool fetch_settings(const struct comparison *c, uint64_t id, struct setti
 {
     memset(out, 0, sizeof(*out));
     for (uint32_t page = 0; page < PAGES && out->count == page * PAGE_ROWS; page++) {
-        struct sl_soft_item item;
+        struct sl_kv_item item;
         char key[SL_KEY_BYTES_MAX];
         snprintf(key, sizeof(key), KEY, page);
         if (c->node->get(c->node->context, id, key, &item) != 0 || item.is_orphan ||
@@ -100,7 +100,7 @@ static int write_settings_page(struct sl_engine *engine, uint64_t now_ns, const 
                                uint32_t bytes)
 {
     (void)bytes;
-    return sl_soft_write(engine, now_ns, write);
+    return sl_kv_write(engine, now_ns, write);
 }
 
 /*
@@ -111,10 +111,10 @@ static void publish_settings(const struct comparison *c)
 {
     for (uint32_t first = 0; first <= c->own.count; first += PAGE_ROWS) {
         const uint32_t rows = RTE_MIN(c->own.count - first, (uint32_t)PAGE_ROWS);
-        struct sl_soft_write write = {.value_bytes = (uint16_t)(rows * sizeof(c->own.rows[0]))};
+        struct sl_kv_write write = {.value_bytes = (uint16_t)(rows * sizeof(c->own.rows[0]))};
         const struct sl_command command = {
             .run = write_settings_page, .arguments = &write, .bytes = sizeof(write)};
-        struct sl_soft_item old;
+        struct sl_kv_item old;
         write.key_bytes = (uint8_t)sprintf(write.bytes, KEY, first / PAGE_ROWS);
         if (c->node->get(c->node->context, 0, write.bytes, &old) == 0 &&
             old.value_bytes == write.value_bytes &&
@@ -126,20 +126,20 @@ static void publish_settings(const struct comparison *c)
 }
 
 /* Append an option to the alarm text. `group` is NULL for [failover]. */
-static void append_option_name(struct sl_alarm *t, const char *group, const char *key)
+static void append_option_name(struct sl_alarm *alarm, const char *group, const char *key)
 {
-    const size_t used = strlen(t->text);
-    snprintf(t->text + used, sizeof(t->text) - used, "%s[%s%s] %s", used > 0 ? ", " : "",
+    const size_t used = strlen(alarm->text);
+    snprintf(alarm->text + used, sizeof(alarm->text) - used, "%s[%s%s] %s", used > 0 ? ", " : "",
              group != NULL ? "vip " : "failover", group != NULL ? group : "", key);
 }
 
-static void append_differing_options(struct sl_alarm *t, const char *group, const uint32_t *a,
+static void append_differing_options(struct sl_alarm *alarm, const char *group, const uint32_t *a,
                                      const uint32_t *b)
 {
-    const char *const *keys = group != NULL ? GROUP_KEYS : LIST_KEYS;
+    const char *const *keys = group != NULL ? GROUP_KEYS : FAILOVER_KEYS;
     for (uint32_t i = 0; i < CELLS; i++) {
         if (keys[i] != NULL && a[i] != b[i])
-            append_option_name(t, group, keys[i]);
+            append_option_name(alarm, group, keys[i]);
     }
 }
 
@@ -147,7 +147,7 @@ static void append_differing_options(struct sl_alarm *t, const char *group, cons
 static void compare_with_member(struct comparison *c, const char *name)
 {
     const uint64_t id = sl_member_id(&c->cluster, name, strlen(name));
-    struct sl_alarm t = {.text = ""};
+    struct sl_alarm alarm = {.text = ""};
     struct settings other;
     for (uint32_t i = 0; i < c->seen_count; i++) {
         if (c->seen[i] == id)
@@ -156,36 +156,36 @@ static void compare_with_member(struct comparison *c, const char *name)
     c->seen[c->seen_count++] = id;
     if (strcmp(name, c->mgr->options->config.name) == 0 || !fetch_settings(c, id, &other))
         return;
-    append_differing_options(&t, NULL, c->own.rows[0], other.rows[0]);
+    append_differing_options(&alarm, NULL, c->own.rows[0], other.rows[0]);
     for (uint32_t i = 1; i < c->own.count; i++) {
         const struct sl_owner_group *g = &c->mgr->options->leases[i - 1];
         uint32_t at = 1;
         while (at < other.count && other.rows[at][0] != c->own.rows[i][0])
             at++;
         if (at < other.count)
-            append_differing_options(&t, g->name, c->own.rows[i], other.rows[at]);
+            append_differing_options(&alarm, g->name, c->own.rows[i], other.rows[at]);
         else if (sl_vip_group_has_candidate(g, name))
-            append_option_name(&t, g->name, "(missing on that member)");
+            append_option_name(&alarm, g->name, "(missing on that member)");
     }
-    if (t.text[0] != '\0' && c->differing++ < NODES_MAX)
+    if (alarm.text[0] != '\0' && c->differing++ < NODES_MAX)
         sl_alarms_raise(
             c->mgr->alarms, SL_ALARM_FAILOVER_MISMATCH, name, ALARM_TTL_NS,
             "use the same settings on every node, then run `starling reload` if you changed the "
             "voters, or restart the node if you changed a group; see starlingd(8)",
-            "member '%s' differs from this node in %s", name, t.text);
+            "member '%s' differs from this node in %s", name, alarm.text);
 }
 
-void sl_owner_compare_settings(const struct sl_owner_mgr *k, const struct sl_node_access *node)
+void sl_failover_compare_settings(const struct sl_owner_mgr *mgr, const struct sl_node_access *node)
 {
-    const struct sl_options *o = k->options;
+    const struct sl_options *o = mgr->options;
     if (o->config.ownership == NULL || o->config.kv_max_keys == 0)
         return;
     struct comparison c = {
-        .mgr = k, .node = node, .cluster = sl_cluster_from_name(o->config.cluster_name)};
+        .mgr = mgr, .node = node, .cluster = sl_cluster_from_name(o->config.cluster_name)};
     hash_local_settings(&c);
     publish_settings(&c);
-    for (uint32_t i = 0; i < k->voters.count; i++)
-        compare_with_member(&c, k->voters.names[i]);
+    for (uint32_t i = 0; i < mgr->voters.count; i++)
+        compare_with_member(&c, mgr->voters.names[i]);
     for (uint32_t group = 0; group < o->ownership.group_count; group++) {
         for (uint32_t i = 0; i < o->leases[group].candidate_count; i++)
             compare_with_member(&c, o->leases[group].candidates[i].name);

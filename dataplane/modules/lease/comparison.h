@@ -8,6 +8,7 @@ __BEGIN_DECLS
  * Publish this node's failover settings, and raise an alarm for voters and candidates whose
  * settings differ. Call once per second on the control thread.
  */
-void sl_owner_compare_settings(const struct sl_owner_mgr *mgr, const struct sl_node_access *node);
+void sl_failover_compare_settings(const struct sl_owner_mgr *mgr,
+                                  const struct sl_node_access *node);
 
 __END_DECLS

@@ -31,13 +31,14 @@ static int parse_candidates(const char *text, void *field, char *errbuf, size_t 
         const char *colon = memrchr(word, ':', length), *end = colon != NULL ? colon + 1 : text;
         uint64_t priority = FIRST_PRIORITY - g->candidate_count;
         if (g->candidate_count == SL_OWNER_CANDIDATES_MAX)
-            return sl_option_error(errbuf, errbuf_size, "cannot list more than %d candidates",
-                                   SL_OWNER_CANDIDATES_MAX);
+            return sl_option_format_error(errbuf, errbuf_size,
+                                          "cannot list more than %d candidates",
+                                          SL_OWNER_CANDIDATES_MAX);
         if (colon != NULL &&
             (!sl_digits_parse(&end, &priority) || end != text || priority > PRIORITY_MAX))
-            return sl_option_error(errbuf, errbuf_size,
-                                   "expected NAME or NAME:PRIORITY, with a priority of 0 to %d",
-                                   PRIORITY_MAX);
+            return sl_option_format_error(
+                errbuf, errbuf_size, "expected NAME or NAME:PRIORITY, with a priority of 0 to %d",
+                PRIORITY_MAX);
         struct sl_owner_candidate *one = &g->candidates[g->candidate_count++];
         one->priority = (uint32_t)priority;
         error = sl_option_parse_name(
@@ -53,9 +54,9 @@ static int parse_uplinks(const char *text, void *field, char *errbuf, size_t err
     size_t length;
     while ((word = sl_option_next_word(&text, &length)) != NULL) {
         if (u->count == SL_GROUP_UPLINKS || length >= sizeof(u->names[0]))
-            return sl_option_error(errbuf, errbuf_size,
-                                   "expected up to %d interfaces, such as eth0, eth1",
-                                   SL_GROUP_UPLINKS);
+            return sl_option_format_error(errbuf, errbuf_size,
+                                          "expected up to %d interfaces, such as eth0, eth1",
+                                          SL_GROUP_UPLINKS);
         memcpy(u->names[u->count++], word, length);
     }
     return 0;
@@ -63,8 +64,8 @@ static int parse_uplinks(const char *text, void *field, char *errbuf, size_t err
 
 static int parse_voters(const char *text, void *field, char *errbuf, size_t errbuf_size)
 {
-    struct sl_owner_voters *w = field;
-    return sl_option_parse_names(text, w->names, &w->count, SL_OWNER_VOTERS_MAX, errbuf,
+    struct sl_owner_voters *list = field;
+    return sl_option_parse_names(text, list->names, &list->count, SL_OWNER_VOTERS_MAX, errbuf,
                                  errbuf_size);
 }
 
@@ -180,16 +181,16 @@ static int find_group_key(const char *key)
 }
 
 /* Return a copy of an option, with its offset adjusted for the given group. */
-static struct sl_option group_option_at(uint32_t row, uint32_t group)
+static struct sl_option option_for_group(uint32_t row, uint32_t group)
 {
-    struct sl_option o = group_keys[row];
-    const bool is_of_lease = o.offset < offsetof(struct sl_options, groups);
-    o.offset +=
-        group * (is_of_lease ? sizeof(struct sl_owner_group) : sizeof(struct sl_options_group));
-    return o;
+    struct sl_option option = group_keys[row];
+    const bool is_lease_field = option.offset < offsetof(struct sl_options, groups);
+    option.offset +=
+        group * (is_lease_field ? sizeof(struct sl_owner_group) : sizeof(struct sl_options_group));
+    return option;
 }
 
-static const struct sl_named_section group_section = {SL_GROUP_KEYS, group_option_at};
+static const struct sl_named_section group_section = {SL_GROUP_KEYS, option_for_group};
 
 static void print_section(FILE *out)
 {
@@ -213,21 +214,23 @@ static bool has_section(const char *section)
 }
 
 /* Find or create the section's group. Return its index, or -EINVAL. */
-static int find_group(struct sl_options *o, const char *section, char *errbuf, size_t errbuf_size)
+static int find_or_create_group(struct sl_options *o, const char *section, char *errbuf,
+                                size_t errbuf_size)
 {
     const char *name = sl_section_instance_name(section, SECTION_KIND);
     uint32_t *count = &o->ownership.group_count;
     if (!sl_name_is_valid(name, strlen(name)) || name[strcspn(name, " \t")] != '\0')
-        return sl_option_error(errbuf, errbuf_size,
-                               "a group needs a name without spaces, as in [vip web]; options for "
-                               "all groups belong in [failover]");
+        return sl_option_format_error(
+            errbuf, errbuf_size,
+            "a group needs a name without spaces, as in [vip web]; options for "
+            "all groups belong in [failover]");
     for (uint32_t i = 0; i < *count; i++) {
         if (strcmp(o->leases[i].name, name) == 0)
             return (int)i;
     }
     if (*count == SL_OWNER_GROUPS_MAX)
-        return sl_option_error(errbuf, errbuf_size, "a node can have at most %d groups",
-                               SL_OWNER_GROUPS_MAX);
+        return sl_option_format_error(errbuf, errbuf_size, "a node can have at most %d groups",
+                                      SL_OWNER_GROUPS_MAX);
     strcpy(o->leases[*count].name, name);
     sl_section_set_defaults(&group_section, o, *count);
     return (int)(*count)++;
@@ -238,17 +241,18 @@ static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry
 {
     if (entry->key == NULL)
         return 0;
-    const int group = find_group(o, entry->section, errbuf, errbuf_size);
+    const int group = find_or_create_group(o, entry->section, errbuf, errbuf_size);
     if (group < 0)
         return group;
     const struct sl_rename *renamed = sl_renamed_option(SECTION_KIND, entry->key);
     if (renamed != NULL)
-        return sl_option_error(errbuf, errbuf_size, "unknown option '%s'; it was renamed to '%s'",
-                               entry->key, renamed->new_name);
+        return sl_option_format_error(errbuf, errbuf_size,
+                                      "unknown option '%s'; it was renamed to '%s'", entry->key,
+                                      renamed->new_name);
     if (sl_option_find("failover", entry->key) >= 0)
-        return sl_option_error(errbuf, errbuf_size,
-                               "'%s' belongs in [failover], which applies to all groups",
-                               entry->key);
+        return sl_option_format_error(errbuf, errbuf_size,
+                                      "'%s' belongs in [failover], which applies to all groups",
+                                      entry->key);
     return sl_section_parse(&group_section, o, (uint32_t)group, o->groups[group].lines, entry,
                             errbuf, errbuf_size);
 }
@@ -259,7 +263,7 @@ bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
     for (uint32_t group = 0; group < a->ownership.group_count && are_equal; group++) {
         are_equal = strcmp(a->leases[group].name, b->leases[group].name) == 0;
         for (uint32_t i = 0; i < SL_GROUP_KEYS && are_equal; i++) {
-            const struct sl_option row = group_option_at(i, group);
+            const struct sl_option row = option_for_group(i, group);
             are_equal = sl_option_is_equal(&row, a, b);
         }
     }
@@ -283,7 +287,7 @@ struct check {
  * line.
  */
 static int __attribute__((format(printf, 3, 4)))
-group_error(const struct check *c, const char *key, const char *format, ...)
+report_group_error(const struct check *c, const char *key, const char *format, ...)
 {
     const uint32_t *lines = c->options->groups[c->group].lines;
     uint32_t line = lines[find_group_key(key)];
@@ -297,8 +301,9 @@ group_error(const struct check *c, const char *key, const char *format, ...)
         if (lines[i] != 0 && (line == 0 || lines[i] < line))
             line = lines[i];
     }
-    return sl_option_error(c->errbuf, c->errbuf_size, "%s:%u: [vip %s] %s: %s", c->options->file,
-                           line, c->options->leases[c->group].name, key, message);
+    return sl_option_format_error(c->errbuf, c->errbuf_size, "%s:%u: [vip %s] %s: %s",
+                                  c->options->file, line, c->options->leases[c->group].name, key,
+                                  message);
 }
 
 static bool is_same_address(const struct sl_options_family *a, const struct sl_options_family *b)
@@ -310,18 +315,19 @@ static int check_address(const struct check *c, bool is_v6)
 {
     const struct sl_options *o = c->options;
     const struct sl_options_group *g = &o->groups[c->group];
-    const struct sl_options_family *f = is_v6 ? &g->v6 : &g->v4;
+    const struct sl_options_family *family = is_v6 ? &g->v6 : &g->v4;
     const char *key = is_v6 ? "address6" : "address";
-    if (is_same_address(f, is_v6 ? &o->v6 : &o->v4))
-        return group_error(c, key,
-                           "this is the node's own address; use a separate address for the VIP");
+    if (is_same_address(family, is_v6 ? &o->v6 : &o->v4))
+        return report_group_error(
+            c, key, "this is the node's own address; use a separate address for the VIP");
     for (uint32_t i = 0; i < c->group; i++) {
-        if (is_same_address(f, is_v6 ? &o->groups[i].v6 : &o->groups[i].v4))
-            return group_error(c, key, "group '%s' already uses this address", o->leases[i].name);
+        if (is_same_address(family, is_v6 ? &o->groups[i].v6 : &o->groups[i].v4))
+            return report_group_error(c, key, "group '%s' already uses this address",
+                                      o->leases[i].name);
     }
     /* Require /32 on lo, where the kernel would treat every address in the IPv4 subnet as local. */
-    if (f->set && !is_v6 && f->prefix_bits != 32 && strcmp(g->interface, "lo") == 0)
-        return group_error(c, key, "an address on lo must have a /32 prefix");
+    if (family->set && !is_v6 && family->prefix_bits != 32 && strcmp(g->interface, "lo") == 0)
+        return report_group_error(c, key, "an address on lo must have a /32 prefix");
     return 0;
 }
 
@@ -331,23 +337,24 @@ static int check_interfaces(const struct check *c)
     const struct sl_options_group *g = &c->options->groups[c->group];
     const bool has_interface = g->interface[0] != '\0';
     if (!has_interface && g->uplinks.count > 0)
-        return group_error(c, "uplinks",
-                           "this option requires 'interface' to be set, for example to 'lo'");
+        return report_group_error(
+            c, "uplinks", "this option requires 'interface' to be set, for example to 'lo'");
     if (!g->assign && !sl_group_is_fenced(g))
-        return group_error(c, "manage_address",
-                           "fencing requires an address and an interface; set both");
+        return report_group_error(c, "manage_address",
+                                  "fencing requires an address and an interface; set both");
     if (!has_interface && sl_group_has_address(g) && (port->kind == SL_PORT_UDP || port->is_shared))
-        return group_error(c, "interface",
-                           "specify the kernel interface for the VIP, such as eth0");
+        return report_group_error(c, "interface",
+                                  "specify the kernel interface for the VIP, such as eth0");
     if (sl_group_is_fenced(g) && strcmp(g->interface, "lo") == 0 && g->uplinks.count == 0)
-        return group_error(
+        return report_group_error(
             c, "uplinks",
             "list the interfaces that receive traffic for the address on lo, such as eth0, eth1");
     if (sl_group_is_fenced(g) && port->kind == SL_PORT_AF_XDP && !port->is_shared &&
         strcmp(g->interface, port->device) == 0)
-        return group_error(c, "interface",
-                           "AF_XDP diverts all traffic on this interface away from the kernel; "
-                           "remove this option or add ',shared' to port.device");
+        return report_group_error(
+            c, "interface",
+            "AF_XDP diverts all traffic on this interface away from the kernel; "
+            "remove this option or add ',shared' to port.device");
     return 0;
 }
 
@@ -356,24 +363,26 @@ static int check_group(const struct check *c)
     const struct sl_options *o = c->options;
     const struct sl_options_group *g = &o->groups[c->group];
     if (o->leases[c->group].candidate_count == 0)
-        return group_error(c, "candidates",
-                           "list the members that can own the group, such as node1, node2");
+        return report_group_error(c, "candidates",
+                                  "list the members that can own the group, such as node1, node2");
     if (o->ownership.voters.count == 0)
-        return group_error(
+        return report_group_error(
             c, "candidates",
             "a group requires voters; list three or five members in [failover] voters");
     if (g->track_interval_ns < TRACK_INTERVAL_NS_MIN ||
         g->track_interval_ns > TRACK_INTERVAL_NS_MAX)
-        return group_error(c, "track_interval", "must be between 50ms and 1h");
+        return report_group_error(c, "track_interval", "must be between 50ms and 1h");
     const char *undefined = sl_check_find_undefined(&o->checks, &g->checks);
     if (undefined != NULL)
-        return group_error(c, "checks", "unknown check; add a section [check %s]", undefined);
+        return report_group_error(c, "checks", "unknown check; add a section [check %s]",
+                                  undefined);
     if (g->file[0] != '\0' && g->file[0] != '/')
-        return group_error(c, "state_file", "expected an absolute path, such as /run/vip-a.owner");
+        return report_group_error(c, "state_file",
+                                  "expected an absolute path, such as /run/vip-a.owner");
     for (uint32_t i = 0; i < c->group && g->file[0] != '\0'; i++) {
         if (strcmp(g->file, o->groups[i].file) == 0)
-            return group_error(c, "state_file", "group '%s' already uses this file",
-                               o->leases[i].name);
+            return report_group_error(c, "state_file", "group '%s' already uses this file",
+                                      o->leases[i].name);
     }
     int error = check_address(c, false);
     if (error == 0)
@@ -414,7 +423,7 @@ static int check_options(const struct sl_option_check *all)
         const struct sl_owner_group *lease = &o->leases[c.group];
         snprintf(where, sizeof(where), "group '%.*s'", (int)sizeof(lease->name), lease->name);
         if (strncmp(message, where, strlen(where)) == 0)
-            return group_error(&c, "candidates", "%s", message);
+            return report_group_error(&c, "candidates", "%s", message);
     }
     const char *key = strncmp(message, "lease_duration", strlen("lease_duration")) == 0
                           ? "lease_duration"

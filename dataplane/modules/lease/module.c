@@ -66,9 +66,9 @@ static int start_owner_mgr(struct sl_daemon *d)
 #define PROPOSAL_TIMEOUT_NS SL_SECOND_NS
 
 static struct sl_reload *waiting_reload;
-static uint64_t waits_until_ns;
+static uint64_t proposal_deadline_ns;
 
-static void submit_voters(struct sl_reload *r, sl_command_run_fn run);
+static void submit_voters(struct sl_reload *reload, sl_command_run_fn run);
 
 static void retry_voter_change(struct sl_daemon *d)
 {
@@ -85,7 +85,7 @@ static void check_vip_proc(struct sl_daemon *d)
 
 static void compare_settings(struct sl_daemon *d)
 {
-    sl_owner_compare_settings(&mgr, &d->node);
+    sl_failover_compare_settings(&mgr, &d->node);
 }
 
 static const struct sl_task tasks[] = {
@@ -103,15 +103,15 @@ static void add_node_info(const struct sl_node_context *node, struct sl_node_inf
     sl_owner_mgr_fill_info(&mgr, info);
 }
 
-static bool has_voters(const struct sl_reload *r)
+static bool has_voters(const struct sl_reload *reload)
 {
-    return r->options->config.ownership != NULL && r->fresh->config.ownership != NULL;
+    return reload->options->config.ownership != NULL && reload->fresh->config.ownership != NULL;
 }
 
-static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
+static bool can_reload(const struct sl_reload *reload, const struct sl_option *option)
 {
-    return has_voters(r) && strcmp(o->section, "failover") == 0 &&
-           strcmp(o->key, "lease_duration") != 0;
+    return has_voters(reload) && strcmp(option->section, "failover") == 0 &&
+           strcmp(option->key, "lease_duration") != 0;
 }
 
 static const char *voter_change_advice(int refusal)
@@ -129,48 +129,48 @@ static const char *voter_change_advice(int refusal)
 
 static void on_voters_applied(void *context, uint64_t token, int result)
 {
-    struct sl_reload *r = context;
+    struct sl_reload *reload = context;
     (void)token;
-    if (result == -EHOSTUNREACH && sl_loop_now_ns() < waits_until_ns) {
-        waiting_reload = r;
+    if (result == -EHOSTUNREACH && sl_loop_now_ns() < proposal_deadline_ns) {
+        waiting_reload = reload;
         return;
     }
     if (result == 0) {
-        mgr.voters = r->fresh->ownership.voters;
-        sl_reload_append_option(r->result.applied, "failover", "voters");
+        mgr.voters = reload->fresh->ownership.voters;
+        sl_reload_append_option(reload->result.applied, "failover", "voters");
     } else {
-        snprintf(r->result.error, sizeof(r->result.error), "the new voter list was not applied: %s",
-                 voter_change_advice(result));
-        SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
+        snprintf(reload->result.error, sizeof(reload->result.error),
+                 "the new voter list was not applied: %s", voter_change_advice(result));
+        SL_LOG(SL_LOG_WARNING, "reload: %s", reload->result.error);
     }
-    sl_reload_continue(r);
+    sl_reload_continue(reload);
 }
 
-static void submit_voters(struct sl_reload *r, sl_command_run_fn run)
+static void submit_voters(struct sl_reload *reload, sl_command_run_fn run)
 {
-    const struct sl_owner_voters *fresh = &r->fresh->ownership.voters;
+    const struct sl_owner_voters *fresh = &reload->fresh->ownership.voters;
     const struct sl_command command = {.run = run,
                                        .arguments = fresh,
                                        .bytes = sizeof(*fresh),
                                        .done = on_voters_applied,
-                                       .context = r};
+                                       .context = reload};
     waiting_reload = NULL;
-    int rc = r->node->submit(r->node->context, &command);
+    int rc = reload->node->submit(reload->node->context, &command);
     if (rc != 0)
-        on_voters_applied(r, 0, rc);
+        on_voters_applied(reload, 0, rc);
 }
 
-static void reload_options(struct sl_reload *r)
+static void reload_options(struct sl_reload *reload)
 {
-    const struct sl_owner_voters *fresh = &r->fresh->ownership.voters;
-    if (!sl_groups_are_equal(r->options, r->fresh))
-        sl_reload_append_option(r->result.waiting, "vip", "*");
-    if (!has_voters(r) || memcmp(fresh, &mgr.voters, sizeof(*fresh)) == 0) {
-        sl_reload_continue(r);
+    const struct sl_owner_voters *fresh = &reload->fresh->ownership.voters;
+    if (!sl_groups_are_equal(reload->options, reload->fresh))
+        sl_reload_append_option(reload->result.waiting, "vip", "*");
+    if (!has_voters(reload) || memcmp(fresh, &mgr.voters, sizeof(*fresh)) == 0) {
+        sl_reload_continue(reload);
         return;
     }
-    waits_until_ns = sl_loop_now_ns() + PROPOSAL_TIMEOUT_NS;
-    submit_voters(r, sl_ownership_propose_voters);
+    proposal_deadline_ns = sl_loop_now_ns() + PROPOSAL_TIMEOUT_NS;
+    submit_voters(reload, sl_ownership_propose_voters);
 }
 
 static void close_module(void)

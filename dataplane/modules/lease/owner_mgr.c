@@ -17,7 +17,7 @@
 #include "ports/os/log.h"
 
 #define TICK_NS               200000000ull
-#define VIP_PROC_HANGS_NS     (3 * SL_VIP_PROC_TICK_NS)
+#define VIP_PROC_TIMEOUT_NS   (3 * SL_VIP_PROC_TICK_NS)
 /* Number of gratuitous ARP or ND packets in the initial burst for a VIP on the node's own port. */
 #define ANNOUNCEMENTS         4
 #define ANNOUNCE_NS           20000000ull
@@ -37,107 +37,110 @@ static uint64_t read_clock(void *context)
     return sl_time_ns(CLOCK_BOOTTIME);
 }
 
-static void announce_vips(struct sl_owner_mgr *k, uint32_t group)
+static void announce_vips(struct sl_owner_mgr *mgr, uint32_t group)
 {
-    const struct sl_neighbor_host host = sl_engine_port_neighbor_ops(&k->runtime->host.ports[0]);
-    k->announcements[group].left -= k->announcements[group].left > 0;
-    k->announcements[group].next_ns =
-        k->runtime->host.now_ns + (k->announcements[group].left > 0 ? ANNOUNCE_NS : REANNOUNCE_NS);
-    for (uint32_t i = 0; i < k->served.count; i++) {
-        const struct sl_served_address *one = &k->served.all[i];
+    const struct sl_neighbor_host host = sl_engine_port_neighbor_ops(&mgr->runtime->host.ports[0]);
+    mgr->announcements[group].left -= mgr->announcements[group].left > 0;
+    mgr->announcements[group].next_ns =
+        mgr->runtime->host.now_ns +
+        (mgr->announcements[group].left > 0 ? ANNOUNCE_NS : REANNOUNCE_NS);
+    for (uint32_t i = 0; i < mgr->served.count; i++) {
+        const struct sl_served_address *one = &mgr->served.all[i];
         struct rte_mbuf *m =
-            one->until_ns == &k->vip_proc.until_ns[group] ? host.allocate(host.context) : NULL;
+            one->until_ns == &mgr->vip_proc.until_ns[group] ? host.allocate(host.context) : NULL;
         if (m == NULL)
             continue;
-        sl_vip_responder_announce(&k->runtime->net, m, &one->at);
+        sl_vip_responder_announce(&mgr->runtime->net, m, &one->at);
         host.transmit(host.context, m);
         if (!sl_endpoint_is_v4(&one->at))
-            sl_mld_send_report(&k->runtime->net, &host, one->at.ip);
+            sl_mld_send_report(&mgr->runtime->net, &host, one->at.ip);
     }
 }
 
 static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 {
-    struct sl_owner_mgr *k = context;
-    if (sl_vip_proc_set_deadline(&k->vip_proc, group, until_ns) && k->served.count > 0) {
-        k->announcements[group].left = ANNOUNCEMENTS;
-        k->announcements[group].next_ns = 0;
+    struct sl_owner_mgr *mgr = context;
+    if (sl_vip_proc_set_deadline(&mgr->vip_proc, group, until_ns) && mgr->served.count > 0) {
+        mgr->announcements[group].left = ANNOUNCEMENTS;
+        mgr->announcements[group].next_ns = 0;
     }
-    if (k->served.count > 0 && until_ns > read_clock(k) &&
-        k->runtime->host.now_ns >= k->announcements[group].next_ns)
-        announce_vips(k, group);
+    if (mgr->served.count > 0 && until_ns > read_clock(mgr) &&
+        mgr->runtime->host.now_ns >= mgr->announcements[group].next_ns)
+        announce_vips(mgr, group);
 }
 
 static bool is_lease_applied(void *context, uint32_t group)
 {
-    const struct sl_owner_mgr *k = context;
-    return sl_vip_proc_is_acquisition_confirmed(&k->vip_proc, group) ||
-           !sl_vip_proc_has_group(k->options, group);
+    const struct sl_owner_mgr *mgr = context;
+    return sl_vip_proc_is_acquisition_confirmed(&mgr->vip_proc, group) ||
+           !sl_vip_proc_manages_group(mgr->options, group);
 }
 
 /* ---- the control thread ---- */
 
 /* Return true if the VIP process has exited or its heartbeat is overdue. */
-static bool is_vip_proc_down(const struct sl_owner_mgr *k)
+static bool is_vip_proc_down(const struct sl_owner_mgr *mgr)
 {
-    if (k->vip_proc.socket < 0)
+    if (mgr->vip_proc.socket < 0)
         return false;
-    const uint64_t alive_ns = __atomic_load_n(&k->vip_proc.mailbox->alive_ns, __ATOMIC_RELAXED);
-    return k->has_vip_proc_ended || sl_loop_now_ns() > alive_ns + VIP_PROC_HANGS_NS;
+    const uint64_t alive_ns = __atomic_load_n(&mgr->vip_proc.mailbox->alive_ns, __ATOMIC_RELAXED);
+    return mgr->has_vip_proc_ended || sl_loop_now_ns() > alive_ns + VIP_PROC_TIMEOUT_NS;
 }
 
 /*
- * Return true if a dual-plane node serves the group's VIP on its own port, and that port has lost
- * carrier. The plane's state is not enough: in a two-node cluster, both nodes see the plane as
- * down, so the VIP would not move. Testing `is_down` excludes drivers that never report a link.
+ * Return true if a node with two planes would serve the group's VIP on its DPDK port, and that port
+ * has lost carrier. Probe failures cannot trigger this failover in a two-node cluster, because both
+ * nodes see them. Also requiring `is_down` excludes drivers that never report a link.
  */
-static bool is_on_dead_port(const struct sl_owner_mgr *k, uint32_t group)
+static bool is_vip_port_down(const struct sl_owner_mgr *mgr, uint32_t group)
 {
-    const struct sl_options_group *g = &k->options->groups[group];
-    if (k->planes == NULL || !sl_group_has_address(g) || sl_group_is_fenced(g) ||
-        !sl_vip_proc_is_candidate(k->options, group))
+    const struct sl_options_group *g = &mgr->options->groups[group];
+    if (mgr->planes == NULL || !sl_group_has_address(g) || sl_group_is_fenced(g) ||
+        !sl_vip_proc_is_candidate(mgr->options, group))
         return false;
-    const struct sl_engine_port *p = &k->runtime->host.ports[0];
+    const struct sl_engine_port *p = &mgr->runtime->host.ports[0];
     return __atomic_load_n(&p->is_down, __ATOMIC_RELAXED) && sl_port_carrier(p->port) != SL_LINK_UP;
 }
 
-static uint32_t collect_blockers(const struct sl_owner_mgr *k, uint32_t group, bool lacks_vip_proc)
+static uint32_t collect_blockers(const struct sl_owner_mgr *mgr, uint32_t group,
+                                 bool lacks_vip_proc)
 {
     const union sl_vip_proc_state state = {
-        .word = __atomic_load_n(&k->vip_proc.mailbox->groups[group].word, __ATOMIC_ACQUIRE)};
-    const bool is_stranded = lacks_vip_proc && sl_vip_proc_has_group(k->options, group);
-    const bool is_unhealthy = sl_vip_proc_is_candidate(k->options, group) &&
-                              sl_checks_first_failing(&k->options->groups[group].checks) != NULL;
+        .word = __atomic_load_n(&mgr->vip_proc.mailbox->groups[group].word, __ATOMIC_ACQUIRE)};
+    const bool needs_missing_vip_proc =
+        lacks_vip_proc && sl_vip_proc_manages_group(mgr->options, group);
+    const bool is_unhealthy = sl_vip_proc_is_candidate(mgr->options, group) &&
+                              sl_checks_first_failing(&mgr->options->groups[group].checks) != NULL;
     return state.blockers | (is_unhealthy ? 1u << SL_OWNER_CHECK_FAILED : 0) |
-           (is_stranded ? 1u << SL_OWNER_NO_FENCE : 0) |
-           (is_on_dead_port(k, group) ? 1u << SL_OWNER_NO_CARRIER : 0);
+           (needs_missing_vip_proc ? 1u << SL_OWNER_NO_FENCE : 0) |
+           (is_vip_port_down(mgr, group) ? 1u << SL_OWNER_NO_CARRIER : 0);
 }
 
-static bool is_in_network(const struct sl_options_family *a, const struct sl_options_family *of)
+static bool is_in_subnet(const struct sl_options_family *a, const struct sl_options_family *subnet)
 {
-    const uint32_t bytes = of->prefix_bits / 8, bits = of->prefix_bits % 8;
-    return a->set && of->set && memcmp(a->address, of->address, bytes) == 0 &&
-           (bits == 0 || (a->address[bytes] ^ of->address[bytes]) >> (8 - bits) == 0);
+    const uint32_t bytes = subnet->prefix_bits / 8, bits = subnet->prefix_bits % 8;
+    return a->set && subnet->set && memcmp(a->address, subnet->address, bytes) == 0 &&
+           (bits == 0 || (a->address[bytes] ^ subnet->address[bytes]) >> (8 - bits) == 0);
 }
 
 /*
  * Return true if interface `link` is on a plane that is down. Match the plane by interface name, or
  * else by the VIP's subnet.
  */
-static bool is_link_on_failed_plane(const struct sl_owner_mgr *k, const struct sl_options_group *g,
-                                    const char *link)
+static bool is_link_on_failed_plane(const struct sl_owner_mgr *mgr,
+                                    const struct sl_options_group *g, const char *link)
 {
-    const struct sl_engine_stats *stats = sl_engine_stats(k->runtime->loop.engine);
+    const struct sl_engine_stats *stats = sl_engine_stats(mgr->runtime->loop.engine);
     const bool is_down[SL_PLANES] = {__atomic_load_n(&stats->plane_a_down, __ATOMIC_RELAXED),
                                      __atomic_load_n(&stats->plane_b_down, __ATOMIC_RELAXED)};
     if (link[0] == '\0')
         return sl_group_has_address(g) && is_down[0];
     for (uint32_t i = 0; i < SL_PLANES; i++) {
-        if (strcmp(link, k->planes[i]->port.device) == 0)
+        if (strcmp(link, mgr->planes[i]->port.device) == 0)
             return is_down[i];
     }
     for (uint32_t i = 0; i < SL_PLANES; i++) {
-        if (is_in_network(&g->v4, &k->planes[i]->v4) || is_in_network(&g->v6, &k->planes[i]->v6))
+        if (is_in_subnet(&g->v4, &mgr->planes[i]->v4) || is_in_subnet(&g->v6, &mgr->planes[i]->v6))
             return is_down[i];
     }
     return false;
@@ -148,116 +151,125 @@ static bool is_link_on_failed_plane(const struct sl_owner_mgr *k, const struct s
  * earlier and clears it later than the owner, so that an outage that affects both does not cause a
  * failover.
  */
-static uint32_t plane_down_blocker_bit(struct sl_owner_mgr *k, uint32_t group)
+static uint32_t plane_down_blocker_bit(struct sl_owner_mgr *mgr, uint32_t group)
 {
-    const struct sl_options_group *g = &k->options->groups[group];
+    const struct sl_options_group *g = &mgr->options->groups[group];
     /*
      * Ignore the plane's state if the group has track_ip, which is the better signal: in a two-node
      * cluster, both nodes see the plane as down.
      */
-    if (k->planes == NULL || g->v4.has_gateway || g->v6.has_gateway ||
-        !sl_vip_proc_is_candidate(k->options, group))
+    if (mgr->planes == NULL || g->v4.has_gateway || g->v6.has_gateway ||
+        !sl_vip_proc_is_candidate(mgr->options, group))
         return 0;
-    const uint64_t now_ns = read_clock(k);
-    const bool serves = __atomic_load_n(&k->vip_proc.until_ns[group], __ATOMIC_ACQUIRE) > now_ns;
+    const uint64_t now_ns = read_clock(mgr);
+    const bool serves = __atomic_load_n(&mgr->vip_proc.until_ns[group], __ATOMIC_ACQUIRE) > now_ns;
     bool plane_failed = g->uplinks.count > 0;
     for (uint32_t i = 0; i < g->uplinks.count; i++)
-        plane_failed &= is_link_on_failed_plane(k, g, g->uplinks.names[i]);
-    plane_failed |= is_link_on_failed_plane(k, g, g->interface);
+        plane_failed &= is_link_on_failed_plane(mgr, g, g->uplinks.names[i]);
+    plane_failed |= is_link_on_failed_plane(mgr, g, g->interface);
     if (plane_failed)
-        k->doubted_ns[group] = now_ns + PLANE_RECOVERY_NS;
+        mgr->plane_down_until_ns[group] = now_ns + PLANE_RECOVERY_NS;
     else
-        k->trusted_ns[group] = now_ns + PLANE_FAILURE_SKEW_NS;
-    const bool is_down = serves ? now_ns >= k->trusted_ns[group] : now_ns < k->doubted_ns[group];
+        mgr->plane_up_until_ns[group] = now_ns + PLANE_FAILURE_SKEW_NS;
+    const bool is_down =
+        serves ? now_ns >= mgr->plane_up_until_ns[group] : now_ns < mgr->plane_down_until_ns[group];
     return is_down ? 1u << SL_OWNER_NO_PLANE : 0;
 }
 
 static void finish_command(void *context, uint64_t token, int result)
 {
-    struct sl_owner_mgr *k = context;
+    struct sl_owner_mgr *mgr = context;
     (void)token;
     (void)result;
-    k->commands--;
+    mgr->commands--;
 }
 
 /*
- * Add new blockers before clearing old ones, so that the node is never briefly eligible. Return
- * false if no more commands can be submitted now.
+ * Send the engine the changes to the group's blockers, the reasons why this node cannot own it. Add
+ * new blockers before clearing old ones, so that the node is never briefly eligible. Return false
+ * if no more commands can be submitted now.
  */
-static bool submit_blockers(struct sl_owner_mgr *k, uint32_t group, uint32_t wanted)
+static bool submit_blockers(struct sl_owner_mgr *mgr, uint32_t group, uint32_t wanted)
 {
-    while (k->blockers[group] != wanted) {
-        const uint32_t added = wanted & ~k->blockers[group];
+    while (mgr->blockers[group] != wanted) {
+        const uint32_t added = wanted & ~mgr->blockers[group];
         const uint32_t reason =
-            (uint32_t)__builtin_ctz(added ? added : k->blockers[group] & ~wanted);
+            (uint32_t)__builtin_ctz(added ? added : mgr->blockers[group] & ~wanted);
         const struct sl_owner_blocker blocker = {group, reason, added != 0};
         const struct sl_command command = {.run = sl_ownership_set_blocker,
                                            .arguments = &blocker,
                                            .bytes = sizeof(blocker),
                                            .done = finish_command,
-                                           .context = k};
-        if (k->commands == COMMANDS_MAX || sl_command_submit(&k->runtime->commands, &command) != 0)
+                                           .context = mgr};
+        if (mgr->commands == COMMANDS_MAX ||
+            sl_command_submit(&mgr->runtime->commands, &command) != 0)
             return false;
-        k->commands++;
-        k->blockers[group] ^= 1u << reason;
+        mgr->commands++;
+        mgr->blockers[group] ^= 1u << reason;
     }
     return true;
 }
 
-static void check_vm_restore(struct sl_owner_mgr *k)
+static void check_vm_restore(struct sl_owner_mgr *mgr)
 {
     const struct sl_command command = {.run = sl_ownership_report_snapshot};
-    const uint64_t generation = sl_vm_clock_generation(k->vm_clock);
-    if (generation != k->vm_generation && sl_command_submit(&k->runtime->commands, &command) == 0)
-        k->vm_generation = generation;
+    const uint64_t generation = sl_vm_clock_generation(mgr->vm_clock);
+    if (generation != mgr->vm_generation &&
+        sl_command_submit(&mgr->runtime->commands, &command) == 0)
+        mgr->vm_generation = generation;
 }
 
 /*
  * Repeat the vip-acquired event for VIPs that were removed externally and then restored. The kernel
  * deleted their routes too, so the hook must run again.
  */
-static void report_restored_vips(struct sl_owner_mgr *k)
+static void report_restored_vips(struct sl_owner_mgr *mgr)
 {
-    for (uint32_t i = 0; i < k->options->ownership.group_count && k->commands < COMMANDS_MAX; i++) {
+    for (uint32_t i = 0; i < mgr->options->ownership.group_count && mgr->commands < COMMANDS_MAX;
+         i++) {
         const uint32_t count =
-            __atomic_load_n(&k->vip_proc.mailbox->restorations[i], __ATOMIC_RELAXED);
+            __atomic_load_n(&mgr->vip_proc.mailbox->restorations[i], __ATOMIC_RELAXED);
         const struct sl_command command = {
-            sl_ownership_reemit_acquired, &i, sizeof(i), finish_command, k, 0};
-        if (count == k->restorations[i] || sl_command_submit(&k->runtime->commands, &command) != 0)
+            sl_ownership_reemit_acquired, &i, sizeof(i), finish_command, mgr, 0};
+        if (count == mgr->restorations[i] ||
+            sl_command_submit(&mgr->runtime->commands, &command) != 0)
             continue;
-        k->commands++;
-        k->restorations[i] = count;
+        mgr->commands++;
+        mgr->restorations[i] = count;
         SL_LOG(SL_LOG_WARNING,
                "group '%s': its address was removed from %s and has been restored; if this "
                "repeats, find the program that removes it",
-               k->options->leases[i].name, k->options->groups[i].interface);
+               mgr->options->leases[i].name, mgr->options->groups[i].interface);
     }
 }
 
-static void update_alarms(struct sl_owner_mgr *k);
+static void update_alarms(struct sl_owner_mgr *mgr);
 
 static void poll_groups(struct sl_source *source, short ready)
 {
-    struct sl_owner_mgr *k = source->context;
+    struct sl_owner_mgr *mgr = source->context;
     bool is_sent = true;
-    if (ready != 0 && !sl_vip_proc_drain_wakeups(&k->vip_proc)) {
-        k->has_vip_proc_ended = true;
+    if (ready != 0 && !sl_vip_proc_drain_wakeups(&mgr->vip_proc)) {
+        mgr->has_vip_proc_ended = true;
         source->fd = -1;
     }
-    const bool lacks_vip_proc = is_vip_proc_down(k);
-    for (uint32_t i = 0; i < k->options->ownership.group_count && is_sent; i++)
+    const bool lacks_vip_proc = is_vip_proc_down(mgr);
+    for (uint32_t i = 0; i < mgr->options->ownership.group_count && is_sent; i++)
         is_sent = submit_blockers(
-            k, i, collect_blockers(k, i, lacks_vip_proc) | plane_down_blocker_bit(k, i));
+            mgr, i, collect_blockers(mgr, i, lacks_vip_proc) | plane_down_blocker_bit(mgr, i));
     source->due_ns = sl_loop_now_ns() + (is_sent ? TICK_NS : SL_LOOP_COALESCE_NS);
-    check_vm_restore(k);
-    report_restored_vips(k);
-    (void)sl_address_lock_poll_contender(&k->lock); /* drain the lock socket's queue */
-    update_alarms(k);
+    check_vm_restore(mgr);
+    report_restored_vips(mgr);
+    (void)sl_address_lock_poll_contender(&mgr->lock); /* drain the lock socket's queue */
+    update_alarms(mgr);
 }
 
 /* ---- Lifecycle ---- */
 
-/* Remove only this node's own fence. Another node's may still guard VIPs on this host. */
+/*
+ * Remove the fence (the tc filter that blocks VIPs) that a previous run of this node left behind.
+ * Keep another node's fence, which may still guard VIPs on this host.
+ */
 static void remove_old_fence(const struct sl_options *o)
 {
     struct sl_process_name holder;
@@ -270,74 +282,74 @@ static void remove_old_fence(const struct sl_options *o)
  * Lock the fence or the state file, so that a second starlingd fails before its VIP process can
  * disturb the running node.
  */
-static int lock_groups(struct sl_owner_mgr *k)
+static int lock_fence_or_state_file(struct sl_owner_mgr *mgr)
 {
-    const struct sl_options *o = k->options;
-    if (sl_vip_proc_has_fence(o))
-        return sl_address_lock_acquire_fence(&k->lock, &o->port);
+    const struct sl_options *o = mgr->options;
+    if (sl_vip_proc_needs_fence(o))
+        return sl_address_lock_acquire_fence(&mgr->lock, &o->port);
     remove_old_fence(o);
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
         if (sl_vip_proc_is_candidate(o, i) && o->groups[i].file[0] != '\0')
-            return sl_address_lock_acquire_file(&k->lock, &o->port, o->groups[i].file);
+            return sl_address_lock_acquire_file(&mgr->lock, &o->port, o->groups[i].file);
     }
     return 0;
 }
 
-static void add_port_vips(struct sl_owner_mgr *k, uint32_t group)
+static void add_port_vips(struct sl_owner_mgr *mgr, uint32_t group)
 {
-    const struct sl_options_group *g = &k->options->groups[group];
+    const struct sl_options_group *g = &mgr->options->groups[group];
     for (int is_v6 = 0; is_v6 < 2 && g->interface[0] == '\0'; is_v6++) {
-        const struct sl_options_family *f = is_v6 ? &g->v6 : &g->v4;
-        if (f->set && sl_vip_proc_is_candidate(k->options, group))
-            k->served.all[k->served.count++] = (struct sl_served_address){
-                sl_options_make_endpoint(f->address, is_v6), &k->vip_proc.until_ns[group]};
+        const struct sl_options_family *family = is_v6 ? &g->v6 : &g->v4;
+        if (family->set && sl_vip_proc_is_candidate(mgr->options, group))
+            mgr->served.all[mgr->served.count++] = (struct sl_served_address){
+                sl_options_make_endpoint(family->address, is_v6), &mgr->vip_proc.until_ns[group]};
     }
 }
 
-int sl_owner_mgr_open(struct sl_owner_mgr *k, struct sl_options *o)
+int sl_owner_mgr_open(struct sl_owner_mgr *mgr, struct sl_options *o)
 {
-    *k = (struct sl_owner_mgr){.options = o,
-                               .lock.fd = -1,
-                               .vip_proc.socket = -1,
-                               .vm_clock = -1,
-                               .voters = o->ownership.voters};
-    int error = lock_groups(k);
+    *mgr = (struct sl_owner_mgr){.options = o,
+                                 .lock.fd = -1,
+                                 .vip_proc.socket = -1,
+                                 .vm_clock = -1,
+                                 .voters = o->ownership.voters};
+    int error = lock_fence_or_state_file(mgr);
     if (error == 0 && o->config.ownership != NULL)
-        error = sl_vip_proc_start(&k->vip_proc, o);
+        error = sl_vip_proc_start(&mgr->vip_proc, o);
     for (uint32_t i = 0; i < o->ownership.group_count && error == 0; i++) {
-        o->leases[i].blockers = k->blockers[i] = collect_blockers(k, i, false);
-        add_port_vips(k, i);
+        o->leases[i].blockers = mgr->blockers[i] = collect_blockers(mgr, i, false);
+        add_port_vips(mgr, i);
     }
-    o->ownership.context = k;
+    o->ownership.context = mgr;
     o->ownership.read_clock = read_clock;
     o->ownership.set_deadline = set_deadline;
     return error;
 }
 
-int sl_owner_mgr_start(struct sl_owner_mgr *k, struct sl_runtime *runtime, struct sl_loop *loop,
+int sl_owner_mgr_start(struct sl_owner_mgr *mgr, struct sl_runtime *runtime, struct sl_loop *loop,
                        struct sl_alarms *alarms)
 {
-    if (k->options->config.ownership == NULL)
+    if (mgr->options->config.ownership == NULL)
         return 0;
-    k->runtime = runtime;
-    k->alarms = alarms;
-    k->started_ns = read_clock(k);
-    k->vm_clock = sl_vm_clock_open(SL_VM_CLOCK_PATH);
-    k->vm_generation = sl_vm_clock_generation(k->vm_clock);
+    mgr->runtime = runtime;
+    mgr->alarms = alarms;
+    mgr->started_ns = read_clock(mgr);
+    mgr->vm_clock = sl_vm_clock_open(SL_VM_CLOCK_PATH);
+    mgr->vm_generation = sl_vm_clock_generation(mgr->vm_clock);
     sl_ownership_require_confirmation(runtime->loop.engine, is_lease_applied);
-    runtime->net.served = k->served.count > 0 ? &k->served : NULL;
-    k->source = (struct sl_source){
-        .fd = k->vip_proc.socket, .events = POLLIN, .run = poll_groups, .context = k};
-    sl_checks_subscribe(&k->source);
-    return sl_loop_add(loop, &k->source);
+    runtime->net.served = mgr->served.count > 0 ? &mgr->served : NULL;
+    mgr->source = (struct sl_source){
+        .fd = mgr->vip_proc.socket, .events = POLLIN, .run = poll_groups, .context = mgr};
+    sl_checks_subscribe(&mgr->source);
+    return sl_loop_add(loop, &mgr->source);
 }
 
-void sl_owner_mgr_close(struct sl_owner_mgr *k)
+void sl_owner_mgr_close(struct sl_owner_mgr *mgr)
 {
-    sl_vip_proc_stop(&k->vip_proc);
-    sl_address_lock_release(&k->lock);
-    if (k->vm_clock >= 0)
-        close(k->vm_clock);
+    sl_vip_proc_stop(&mgr->vip_proc);
+    sl_address_lock_release(&mgr->lock);
+    if (mgr->vm_clock >= 0)
+        close(mgr->vm_clock);
 }
 
 /* ---- the control socket ---- */
@@ -345,86 +357,89 @@ void sl_owner_mgr_close(struct sl_owner_mgr *k)
 _Static_assert(SL_NODE_CANDIDATES_BYTES >= SL_OWNER_CANDIDATES_MAX * (SL_NAME_BYTES_MAX + 1),
                "the buffer must hold all candidate names");
 
-static bool is_voter(const struct sl_owner_mgr *k)
+static bool is_voter(const struct sl_owner_mgr *mgr)
 {
     bool found = false;
-    for (uint32_t i = 0; i < k->voters.count; i++)
-        found |= strcmp(k->voters.names[i], k->options->config.name) == 0;
+    for (uint32_t i = 0; i < mgr->voters.count; i++)
+        found |= strcmp(mgr->voters.names[i], mgr->options->config.name) == 0;
     return found;
 }
 
-static void write_address(char *out, size_t bytes, int family, const struct sl_options_family *f)
+static void format_address_with_prefix(char *out, size_t bytes, int family,
+                                       const struct sl_options_family *f)
 {
     if (f->set && inet_ntop(family, f->address, out, (socklen_t)bytes) != NULL)
         snprintf(out + strlen(out), bytes - strlen(out), "/%u", f->prefix_bits);
 }
 
-static void describe_group(const struct sl_owner_mgr *k, uint32_t group,
+static void describe_group(const struct sl_owner_mgr *mgr, uint32_t group,
                            const struct sl_owner_report *r, struct sl_node_owner *out)
 {
-    const struct sl_owner_group *lease = &k->options->leases[group];
-    const uint64_t until_ns = __atomic_load_n(&k->vip_proc.until_ns[group], __ATOMIC_ACQUIRE);
+    const struct sl_owner_group *lease = &mgr->options->leases[group];
+    const uint64_t until_ns = __atomic_load_n(&mgr->vip_proc.until_ns[group], __ATOMIC_ACQUIRE);
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
-    const uint64_t since_ns = r->since_ns != 0 ? r->since_ns : k->started_ns;
+    const uint64_t since_ns = r->since_ns != 0 ? r->since_ns : mgr->started_ns;
     *out = (struct sl_node_owner){.for_ns = now_ns > since_ns ? now_ns - since_ns : 0,
                                   .left_ns = r->until_ns > now_ns ? r->until_ns - now_ns : 0,
                                   .changes = r->changes,
                                   .reason = (uint32_t)r->reason,
                                   .prefer = lease->quorum,
                                   .votes = (uint32_t)r->votes,
-                                  .voters = k->voters.count,
+                                  .voters = mgr->voters.count,
                                   .serves = until_ns > now_ns};
     strcpy(out->name, lease->name);
     if (r->owner < lease->candidate_count)
         strcpy(out->owner, lease->candidates[r->owner].name);
-    write_address(out->address4, sizeof(out->address4), AF_INET, &k->options->groups[group].v4);
-    write_address(out->address6, sizeof(out->address6), AF_INET6, &k->options->groups[group].v6);
+    format_address_with_prefix(out->address4, sizeof(out->address4), AF_INET,
+                               &mgr->options->groups[group].v4);
+    format_address_with_prefix(out->address6, sizeof(out->address6), AF_INET6,
+                               &mgr->options->groups[group].v6);
     for (uint32_t i = 0; i < lease->candidate_count; i++)
         strcat(strcat(out->candidates, i > 0 ? " " : ""), lease->candidates[i].name);
 }
 
-int sl_owner_mgr_list_groups(const struct sl_owner_mgr *k,
+int sl_owner_mgr_list_groups(const struct sl_owner_mgr *mgr,
                              struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
 {
     struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
-    if (k->options->ownership.group_count == 0)
+    if (mgr->options->ownership.group_count == 0)
         return -EOPNOTSUPP;
-    const uint32_t count = sl_ownership_list(k->runtime->loop.engine, reports);
+    const uint32_t count = sl_ownership_list(mgr->runtime->loop.engine, reports);
     for (uint32_t i = 0; i < count; i++)
-        describe_group(k, i, &reports[i], &out[i]);
+        describe_group(mgr, i, &reports[i], &out[i]);
     return (int)count;
 }
 
-void sl_owner_mgr_fill_info(const struct sl_owner_mgr *k, struct sl_node_info *info)
+void sl_owner_mgr_fill_info(const struct sl_owner_mgr *mgr, struct sl_node_info *info)
 {
-    const uint32_t count = k->runtime != NULL ? k->options->ownership.group_count : 0;
+    const uint32_t count = mgr->runtime != NULL ? mgr->options->ownership.group_count : 0;
     const struct sl_owner_group *blocker =
-        count > 0 ? sl_ownership_drain_blocker(k->runtime->loop.engine) : NULL;
+        count > 0 ? sl_ownership_drain_blocker(mgr->runtime->loop.engine) : NULL;
     if (blocker != NULL)
         snprintf(info->needed_for, sizeof(info->needed_for), "group '%.63s'", blocker->name);
     /* Do not overwrite info->waits_for while it describes the progress of the join. */
     if (info->phase == SL_PHASE_JOINING)
         return;
-    if (is_voter(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_LEASE_NS_MAX)
+    if (is_voter(mgr) && sl_time_ns(CLOCK_BOOTTIME) < mgr->started_ns + SL_OWNER_LEASE_NS_MAX)
         strcpy(info->waits_for, "it cannot vote until 4 s after startup");
 }
 
-int sl_owner_mgr_move_group(const struct sl_owner_mgr *k, const struct sl_node_move *wanted,
+int sl_owner_mgr_move_group(const struct sl_owner_mgr *mgr, const struct sl_node_move *wanted,
                             sl_command_done_fn done, void *done_context)
 {
-    const uint32_t count = k->options->ownership.group_count;
+    const uint32_t count = mgr->options->ownership.group_count;
     struct sl_owner_move move = {.group = 0};
     const struct sl_command command = {.run = sl_ownership_move,
                                        .arguments = &move,
                                        .bytes = sizeof(move),
                                        .done = done,
                                        .context = done_context};
-    while (move.group < count && strcmp(k->options->leases[move.group].name, wanted->group) != 0)
+    while (move.group < count && strcmp(mgr->options->leases[move.group].name, wanted->group) != 0)
         move.group++;
     if (move.group == count)
         return count == 0 ? -EOPNOTSUPP : -ESRCH;
     memcpy(move.to, wanted->to, sizeof(move.to));
-    return sl_command_submit(&k->runtime->commands, &command);
+    return sl_command_submit(&mgr->runtime->commands, &command);
 }
 
 /* ---- Alarms (each names only the first affected group) ---- */
@@ -449,32 +464,32 @@ static const struct {
                                   "check that the file's directory exists"},
 };
 
-static void report_fence(const struct sl_owner_mgr *k)
+static void update_fence_alarm(const struct sl_owner_mgr *mgr)
 {
     union sl_vip_proc_state worst = {.word = 0};
     uint32_t group = 0;
-    for (uint32_t i = 0; i < k->options->ownership.group_count; i++) {
+    for (uint32_t i = 0; i < mgr->options->ownership.group_count; i++) {
         const union sl_vip_proc_state one = {
-            .word = __atomic_load_n(&k->vip_proc.mailbox->groups[i].word, __ATOMIC_ACQUIRE)};
+            .word = __atomic_load_n(&mgr->vip_proc.mailbox->groups[i].word, __ATOMIC_ACQUIRE)};
         if (one.problem > worst.problem) {
             worst = one;
             group = i;
         }
     }
-    const struct sl_options_group *g = &k->options->groups[group];
+    const struct sl_options_group *g = &mgr->options->groups[group];
     const char *link = worst.link == 0 ? g->interface : g->uplinks.names[worst.link - 1];
-    if (is_vip_proc_down(k))
-        sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, "restart the node",
+    if (is_vip_proc_down(mgr))
+        sl_alarms_raise(mgr->alarms, SL_ALARM_FENCE_FAILED, "", 0, "restart the node",
                         "the starling-vip process is not running, so this node cannot own groups "
                         "that depend on that process");
     else if (worst.problem != SL_VIP_PROC_OK)
-        sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, PROBLEMS[worst.problem].advice,
-                        "group '%s': %s %s%s%s", k->options->leases[group].name,
+        sl_alarms_raise(mgr->alarms, SL_ALARM_FENCE_FAILED, "", 0, PROBLEMS[worst.problem].advice,
+                        "group '%s': %s %s%s%s", mgr->options->leases[group].name,
                         PROBLEMS[worst.problem].text,
                         worst.problem == SL_VIP_PROC_FILE_REFUSED ? g->file : link,
                         worst.error != 0 ? ": " : "", worst.error ? strerror(worst.error) : "");
     else
-        sl_alarms_clear(k->alarms, SL_ALARM_FENCE_FAILED, "");
+        sl_alarms_clear(mgr->alarms, SL_ALARM_FENCE_FAILED, "");
 }
 
 static const struct {
@@ -498,33 +513,33 @@ static const struct {
  * Return true if the blocker warrants an alarm. A standby sets the track_ip blocker after one lost
  * ping, but the alarm waits for track_fall consecutive losses.
  */
-static bool has_blocker(const struct sl_owner_mgr *k, uint32_t group, enum sl_owner_reason reason)
+static bool has_blocker(const struct sl_owner_mgr *mgr, uint32_t group, enum sl_owner_reason reason)
 {
-    const struct sl_vip_proc_mailbox *mailbox = k->vip_proc.mailbox;
+    const struct sl_vip_proc_mailbox *mailbox = mgr->vip_proc.mailbox;
     if (reason == SL_OWNER_NO_GATEWAY)
         return __atomic_load_n(&mailbox->lacks_gateway[group], __ATOMIC_RELAXED);
-    return (k->blockers[group] & 1u << reason) != 0;
+    return (mgr->blockers[group] & 1u << reason) != 0;
 }
 
-static void report_blockers(const struct sl_owner_mgr *k, uint64_t now_ns)
+static void update_eligibility_alarms(const struct sl_owner_mgr *mgr, uint64_t now_ns)
 {
-    const uint32_t count = k->options->ownership.group_count;
+    const uint32_t count = mgr->options->ownership.group_count;
     for (size_t i = 0; i < SL_COUNT_OF(BLOCKERS); i++) {
         const enum sl_owner_reason reason = BLOCKERS[i].reason;
         const char *subject = sl_owner_reason_name(reason);
         uint32_t group = 0;
-        while (group < count && !has_blocker(k, group, reason))
+        while (group < count && !has_blocker(mgr, group, reason))
             group++;
-        if (group == count || now_ns < k->started_ns + SL_OWNER_LEASE_NS_MAX) {
-            sl_alarms_clear(k->alarms, SL_ALARM_NOT_ELIGIBLE, subject);
+        if (group == count || now_ns < mgr->started_ns + SL_OWNER_LEASE_NS_MAX) {
+            sl_alarms_clear(mgr->alarms, SL_ALARM_NOT_ELIGIBLE, subject);
             continue;
         }
-        const char *check = sl_checks_first_failing(&k->options->groups[group].checks);
-        sl_alarms_raise(k->alarms, SL_ALARM_NOT_ELIGIBLE, subject, 0, BLOCKERS[i].advice,
+        const char *check = sl_checks_first_failing(&mgr->options->groups[group].checks);
+        sl_alarms_raise(mgr->alarms, SL_ALARM_NOT_ELIGIBLE, subject, 0, BLOCKERS[i].advice,
                         "this node %s group '%s', because %s%s",
                         reason == SL_OWNER_NO_GATEWAY ? "is the least preferred owner of"
                                                       : "cannot own",
-                        k->options->leases[group].name, BLOCKERS[i].text,
+                        mgr->options->leases[group].name, BLOCKERS[i].text,
                         reason == SL_OWNER_CHECK_FAILED && check != NULL ? check : "");
     }
 }
@@ -533,28 +548,28 @@ static void report_blockers(const struct sl_owner_mgr *k, uint64_t now_ns)
  * Raise an alarm if another host answers for a VIP. The alarm outlasts one probe interval, in case
  * a probe or its reply is lost.
  */
-static void report_conflict(const struct sl_owner_mgr *k)
+static void report_duplicate_vip(const struct sl_owner_mgr *mgr)
 {
-    for (uint32_t i = 0; i < k->options->ownership.group_count; i++) {
-        const uint64_t word = __atomic_load_n(&k->vip_proc.mailbox->conflicts[i], __ATOMIC_RELAXED);
+    for (uint32_t i = 0; i < mgr->options->ownership.group_count; i++) {
+        const uint64_t word =
+            __atomic_load_n(&mgr->vip_proc.mailbox->conflicts[i], __ATOMIC_RELAXED);
         const uint8_t *mac = (const uint8_t *)&word;
         if (word == 0)
             continue;
         sl_alarms_raise(
-            k->alarms, SL_ALARM_DUPLICATE_VIP, "", SL_VIP_PROC_PROBE_NS + SL_VIP_PROC_TICK_NS,
+            mgr->alarms, SL_ALARM_DUPLICATE_VIP, "", SL_VIP_PROC_PROBE_NS + SL_VIP_PROC_TICK_NS,
             "locate the other host by its MAC address and remove the VIP from it",
             "another host on %s, %02x:%02x:%02x:%02x:%02x:%02x, responds for the VIP of group '%s'",
-            k->options->groups[i].interface, mac[0], mac[1], mac[2], mac[3], mac[4], mac[5],
-            k->options->leases[i].name);
+            mgr->options->groups[i].interface, mac[0], mac[1], mac[2], mac[3], mac[4], mac[5],
+            mgr->options->leases[i].name);
         return;
     }
 }
 
-/* Raises and clears the alarms of the groups. */
-static void update_alarms(struct sl_owner_mgr *k)
+static void update_alarms(struct sl_owner_mgr *mgr)
 {
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
-    report_fence(k);
-    report_conflict(k);
-    report_blockers(k, now_ns);
+    update_fence_alarm(mgr);
+    report_duplicate_vip(mgr);
+    update_eligibility_alarms(mgr, now_ns);
 }

@@ -20,7 +20,7 @@ __BEGIN_DECLS
 /* Maximum size of a struct sl_aead_key over all backends. */
 #define SL_AEAD_PREPARED_BYTES_MAX 4608
 
-/* Cipher suites. The values are part of the wire format. A cluster uses a single suite. */
+/* Cipher suites. The values are part of the wire format. Each cluster key has one suite. */
 enum sl_suite {
     SL_SUITE_NONE,
     SL_SUITE_AES_128_GCM,

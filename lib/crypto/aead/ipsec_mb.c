@@ -33,8 +33,8 @@ static bool init_backend(struct sl_aead *aead)
 /* ---- AES-GCM ---- */
 
 /*
- * Key prefetch distance, in operations. With many senders, the keys do not fit in the core's
- * caches. A larger distance would exceed the number of loads that a core can have in flight.
+ * Number of packets ahead for which the key is prefetched. With many senders, the keys do not fit
+ * in the CPU caches. A larger distance would exceed the loads that a core can have in flight.
  */
 #define PREFETCH_OFFSET 4
 

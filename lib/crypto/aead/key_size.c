@@ -7,14 +7,20 @@
 
 #include "lib/base/secret_memory.h"
 
-/* The library picks its code path by length. These lengths cover every block count up to several
- * rounds of its widest loop (48 blocks), and every size of a partial block. */
+/*
+ * Message lengths used to test which bytes of a key the crypto library accesses. The library picks
+ * its code path by length, so these cover several rounds of its widest loop (48 blocks) and every
+ * size of a partial block.
+ */
 #define TEXT_BYTES_MAX  2560
 #define TEXT_BYTES_STEP 15
 
 static const uint8_t test_key[SL_AEAD_KEY_BYTES_MAX] = {1};
 
-/* Expands a key over two different fill patterns. Bytes that still differ were not written. */
+/*
+ * Measure how many bytes key expansion writes, rounded up to cache lines. Expand the same key into
+ * two buffers with different fill patterns: bytes that still differ were not written.
+ */
 static uint32_t measure_written_bytes(const struct sl_aead *aead)
 {
     _Alignas(64) uint8_t keys[2][SL_AEAD_PREPARED_BYTES_MAX];
@@ -28,7 +34,7 @@ static uint32_t measure_written_bytes(const struct sl_aead *aead)
     return (bytes + 63) & ~63u;
 }
 
-static void exercise_key(const struct sl_aead *aead, struct sl_aead_key *key)
+static void run_cipher_on_test_lengths(const struct sl_aead *aead, struct sl_aead_key *key)
 {
     static const uint8_t zeros[TEXT_BYTES_MAX];
     uint8_t text[TEXT_BYTES_MAX] = {0}, tag[SL_AEAD_TAG_BYTES];
@@ -64,7 +70,7 @@ uint32_t sl_aead_trimmed_key_bytes(const struct sl_aead *aead)
     /* Disable huge pages, so that touching the key's page does not also map the guard page. */
     madvise(pages.addr, pages.bytes, MADV_NOHUGEPAGE);
     uint8_t *guard = (uint8_t *)pages.addr + page_bytes;
-    exercise_key(aead, (struct sl_aead_key *)(void *)(guard - trimmed));
+    run_cipher_on_test_lengths(aead, (struct sl_aead_key *)(void *)(guard - trimmed));
     /* Run the check once first, so that page faults on its own code and stack are not counted. */
     (void)is_page_untouched(guard - 1);
     const bool is_safe = is_page_untouched(guard);

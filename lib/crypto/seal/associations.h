@@ -67,7 +67,8 @@ struct sl_derived_key {
  */
 struct sl_associations {
     struct sl_association *entries;
-    struct sl_derived_key *derived; /* raw key per entry; NULL unless members outnumber the slots */
+    /* Cache of each entry's unexpanded key. NULL unless max_members > SL_PREPARED_KEYS_MAX. */
+    struct sl_derived_key *derived;
     /* Incremented to invalidate all of `derived`. It is unrelated to the senders' key epochs. */
     uint32_t key_epoch;
     struct sl_replay *replays;
@@ -90,22 +91,22 @@ bool sl_associations_create(struct sl_associations *table, struct sl_arena *aren
                             uint32_t max_members, uint32_t prepared_bytes);
 
 static inline struct sl_aead_key *sl_association_key(const struct sl_associations *table,
-                                                     const struct sl_association *a)
+                                                     const struct sl_association *sa)
 {
-    return (struct sl_aead_key *)(void *)(table->keys + (uint64_t)a->slot * table->key_bytes);
+    return (struct sl_aead_key *)(void *)(table->keys + (uint64_t)sa->slot * table->key_bytes);
 }
 
 static inline struct sl_replay *sl_association_replay_window(const struct sl_associations *table,
-                                                             const struct sl_association *a)
+                                                             const struct sl_association *sa)
 {
-    return &table->replays[a->slot];
+    return &table->replays[sa->slot];
 }
 
 /** Return the association's entry in the cache of derived keys, or NULL if there is no cache. */
 static inline struct sl_derived_key *sl_association_derived_key(const struct sl_associations *table,
-                                                                const struct sl_association *a)
+                                                                const struct sl_association *sa)
 {
-    return table->derived != NULL ? &table->derived[a - table->entries] : NULL;
+    return table->derived != NULL ? &table->derived[sa - table->entries] : NULL;
 }
 
 /*
@@ -137,10 +138,10 @@ static inline struct sl_association *sl_associations_find(const struct sl_associ
     for (uint32_t which = 0; which < 2; which++) {
         uint32_t first = sl_association_bucket(table, header->sender_id, header->lane, which);
         for (uint32_t i = first; i < first + SL_ASSOCIATION_BUCKET_SIZE; i++) {
-            struct sl_association *a = &table->entries[i];
-            if (a->sender_id == header->sender_id && a->boot_salt == header->boot_salt &&
-                a->lane == header->lane)
-                return a;
+            struct sl_association *sa = &table->entries[i];
+            if (sa->sender_id == header->sender_id && sa->boot_salt == header->boot_salt &&
+                sa->lane == header->lane)
+                return sa;
         }
     }
     return NULL;
@@ -155,11 +156,11 @@ uint64_t sl_associations_max_counter(const struct sl_associations *table,
                                      const struct sl_header *header);
 
 /*
- * Return whether an honest sender could have reached the frame's counter. `a` is the frame's
+ * Return whether an honest sender could have reached the frame's counter. `sa` is the frame's
  * association, or NULL if there is none yet.
  */
 bool sl_associations_is_counter_plausible(const struct sl_associations *table,
-                                          const struct sl_association *a,
+                                          const struct sl_association *sa,
                                           const struct sl_header *header);
 
 /*
@@ -169,8 +170,11 @@ bool sl_associations_is_counter_plausible(const struct sl_associations *table,
 struct sl_association *sl_associations_add(struct sl_associations *table,
                                            const struct sl_header *header);
 
-/* Assign a slot if the association has none. Required before writing its key or replay bitmap. */
-void sl_associations_assign_slot(struct sl_associations *table, struct sl_association *a);
+/*
+ * Give the association storage for its expanded key and replay bitmap, evicting another
+ * association's if needed. Call this before writing either.
+ */
+void sl_associations_assign_slot(struct sl_associations *table, struct sl_association *sa);
 
 /*
  * Invalidate all cached keys after a key ring or pair secret has changed. Replay windows are

@@ -2,9 +2,9 @@
 #include "lib/crypto/seal/key_epoch.h"
 
 /*
- * Publish a new key epoch with a fresh salt. Two epochs with the same counters differ only in their
- * salt. The salt is keyed with a node-local secret, because a holder of the cluster key can control
- * `entropy` and the counters.
+ * Switch to new TX keys by publishing a key epoch with a fresh salt. If counters repeat, only the
+ * salt prevents nonce reuse, so it is hashed with a node-local secret: a holder of the cluster key
+ * can control the other inputs.
  */
 static void start_epoch(struct sl_seal_node *node, struct sl_key_epoch current, uint32_t count_from,
                         uint64_t entropy)
@@ -25,7 +25,10 @@ void sl_key_epoch_renew(struct sl_seal_node *node, uint32_t count_from, uint64_t
                 entropy);
 }
 
-/* Return whether the counter is higher than any that the lane has used in this key epoch. */
+/*
+ * Return whether the counter that a peer reported is higher than any that the lane has sent in this
+ * key epoch. The top byte of `lane_counter` selects the lane.
+ */
 static bool exceeds_tx_counter(const struct sl_seal_node *node, uint64_t lane_counter)
 {
     const uint64_t reported = lane_counter & SL_COUNTER_MAX;
@@ -45,9 +48,9 @@ void sl_key_epoch_handle_old_counter(struct sl_seal_node *node, uint64_t lane_co
 }
 
 /*
- * Return whether the TX counters may be reset from a far-future key epoch now. If so, double the
- * wait before the next reset: each reset can reuse counters, and a salt collision becomes likely
- * after 2^32 resets.
+ * Return whether TX counters that were pushed far into the future may be reset now. If so, double
+ * the wait before the next reset. A reset can reuse counters, which is safe only while the 64-bit
+ * salts differ, and a salt collision becomes likely after 2^32 resets.
  */
 static bool try_acquire_counter_reset(struct sl_seal_node *node, uint64_t now_s)
 {
@@ -80,8 +83,8 @@ void sl_key_epoch_check_clock_jump(struct sl_seal_node *node, uint64_t zero_us)
     if (before_us == 0 || zero_us - before_us + CLOCK_JUMP_US <= 2 * CLOCK_JUMP_US)
         return;
     /*
-     * Keep the counters, because the new time may be wrong. If they have rolled back, peers report
-     * it with OLD_COUNTER.
+     * Change the salt but keep the TX counters, because the new time may be wrong. If the counters
+     * have rolled back, peers report it with an OLD_COUNTER frame.
      */
     sl_key_epoch_renew(node, 0, zero_us);
 }

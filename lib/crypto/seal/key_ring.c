@@ -11,12 +11,12 @@
 #include "lib/base/hex.h"
 #include "lib/base/secret_memory.h"
 
-struct sl_group_key sl_group_key_from_secret(enum sl_suite suite,
-                                             const uint8_t secret[SL_SECRET_BYTES])
+struct sl_cluster_key sl_cluster_key_from_secret(enum sl_suite suite,
+                                                 const uint8_t secret[SL_SECRET_BYTES])
 {
     static const char label[] = "starling 1 group";
     uint8_t info[sizeof(label)], out[20];
-    struct sl_group_key key = {.suite = (uint8_t)suite};
+    struct sl_cluster_key key = {.suite = (uint8_t)suite};
     memcpy(info, label, sizeof(label) - 1);
     info[sizeof(label) - 1] = (uint8_t)suite;
     memcpy(key.secret, secret, sizeof(key.secret));
@@ -28,7 +28,7 @@ struct sl_group_key sl_group_key_from_secret(enum sl_suite suite,
     return key;
 }
 
-static bool keys_equal(const struct sl_group_key *a, const struct sl_group_key *b)
+static bool keys_equal(const struct sl_cluster_key *a, const struct sl_cluster_key *b)
 {
     uint8_t differs = a->suite ^ b->suite;
     for (uint32_t i = 0; i < SL_SECRET_BYTES; i++)
@@ -48,7 +48,7 @@ bool sl_key_ring_equal(const struct sl_key_ring *a, const struct sl_key_ring *b)
 void sl_key_ring_prepare_successor(struct sl_key_ring *next, const struct sl_key_ring *ring,
                                    uint64_t now_ns)
 {
-    const struct sl_group_key *kept = sl_key_ring_find(next, ring->keys[0].id);
+    const struct sl_cluster_key *kept = sl_key_ring_find(next, ring->keys[0].id);
     next->number = ring->number + 1;
     next->skipped_ns = kept != NULL && keys_equal(kept, &ring->keys[0]) ? ring->skipped_ns : now_ns;
 }
@@ -61,9 +61,9 @@ struct sl_key_info sl_key_ring_fingerprints(const struct sl_key_ring *ring)
     return info;
 }
 
-int sl_key_ring_install(struct sl_key_ring *ring, const struct sl_group_key *key)
+int sl_key_ring_install(struct sl_key_ring *ring, const struct sl_cluster_key *key)
 {
-    const struct sl_group_key *existing = sl_key_ring_find(ring, key->id);
+    const struct sl_cluster_key *existing = sl_key_ring_find(ring, key->id);
     if (existing != NULL)
         return keys_equal(existing, key) ? -EALREADY : -EEXIST;
     if (ring->count == SL_RING_KEYS_MAX)
@@ -75,12 +75,12 @@ int sl_key_ring_install(struct sl_key_ring *ring, const struct sl_group_key *key
 
 int sl_key_ring_set_primary(struct sl_key_ring *ring, uint16_t id)
 {
-    const struct sl_group_key *key = sl_key_ring_find(ring, id);
+    const struct sl_cluster_key *key = sl_key_ring_find(ring, id);
     if (key == NULL)
         return -ENOENT;
     if (key == &ring->keys[0])
         return -EALREADY;
-    struct sl_group_key moved = *key;
+    struct sl_cluster_key moved = *key;
     memmove(&ring->keys[1], &ring->keys[0], (size_t)(key - ring->keys) * sizeof(moved));
     ring->keys[0] = moved;
     explicit_bzero(&moved, sizeof(moved));
@@ -90,7 +90,7 @@ int sl_key_ring_set_primary(struct sl_key_ring *ring, uint16_t id)
 
 int sl_key_ring_retire(struct sl_key_ring *ring, uint16_t id)
 {
-    const struct sl_group_key *key = sl_key_ring_find(ring, id);
+    const struct sl_cluster_key *key = sl_key_ring_find(ring, id);
     if (key == NULL)
         return -ENOENT;
     if (key == &ring->keys[0])
@@ -146,7 +146,7 @@ static __attribute__((noinline)) const char *parse_line(const char *line, size_t
         explicit_bzero(secret, sizeof(secret));
         return "expected exactly 64 hexadecimal digits after the cipher suite name";
     }
-    struct sl_group_key key = sl_group_key_from_secret(suite, secret);
+    struct sl_cluster_key key = sl_cluster_key_from_secret(suite, secret);
     int error = sl_key_ring_install(ring, &key);
     explicit_bzero(&key, sizeof(key));
     explicit_bzero(secret, sizeof(secret));

@@ -39,14 +39,17 @@ struct sl_key_store *sl_key_store_create(struct sl_hash_key secret, uint64_t wal
 /** Free the store. NULL is ignored. */
 void sl_key_store_destroy(struct sl_key_store *store);
 
-/** Create `seal` for a single-lane node, and `pairs` if members sign. Return 0 or -ENOMEM. */
+/**
+ * Create the encryption state of a node with one worker and, if signing is on, its cache of
+ * per-peer secrets. Return 0 or -ENOMEM.
+ */
 int sl_key_store_open_lane(struct sl_key_store *store, const struct sl_config *config);
 
 /**
  * Zero and return the inactive key ring, so that the caller can fill in the next keys. An RCU grace
  * period must have passed since the last sl_key_store_activate().
  */
-struct sl_key_ring *sl_key_store_clear_spare(struct sl_key_store *store);
+struct sl_key_ring *sl_key_store_clear_inactive_ring(struct sl_key_store *store);
 
 /** Return the name of a cipher suite in `ring` that this host does not support, or NULL. */
 const char *sl_key_store_missing_suite(const struct sl_key_store *store,

@@ -23,7 +23,7 @@ bool sl_pair_keys_create(struct sl_pair_keys *keys, struct sl_arena *arena, uint
 }
 
 /* IDs are already hashes, so their two halves select the two buckets. */
-static uint32_t *candidate_entry(const struct sl_pair_keys *keys, uint64_t id, uint32_t index)
+static uint32_t *get_bucket_entry(const struct sl_pair_keys *keys, uint64_t id, uint32_t index)
 {
     const uint32_t half = (uint32_t)(index < BUCKET_SIZE ? id : id >> 32);
     return &keys->slots[(half & keys->bucket_mask) * BUCKET_SIZE + index % BUCKET_SIZE];
@@ -32,7 +32,7 @@ static uint32_t *candidate_entry(const struct sl_pair_keys *keys, uint64_t id, u
 uint32_t sl_pair_keys_find(const struct sl_pair_keys *keys, uint64_t id)
 {
     for (uint32_t i = 0; i < 2 * BUCKET_SIZE; i++) {
-        const uint32_t slot = *candidate_entry(keys, id, i);
+        const uint32_t slot = *get_bucket_entry(keys, id, i);
         if (slot != 0 && keys->entries[slot - 1].peer_id == id)
             return slot - 1;
     }
@@ -45,7 +45,7 @@ static uint32_t alloc_slot(struct sl_pair_keys *keys, uint64_t id)
     uint32_t *idle = NULL, *free[2] = {NULL, NULL};
     uint32_t free_count[2] = {0, 0};
     for (uint32_t i = 0; i < 2 * BUCKET_SIZE; i++) {
-        uint32_t *at = candidate_entry(keys, id, i);
+        uint32_t *at = get_bucket_entry(keys, id, i);
         if (*at == 0) {
             free[i / BUCKET_SIZE] = at;
             free_count[i / BUCKET_SIZE]++;
@@ -59,8 +59,8 @@ static uint32_t alloc_slot(struct sl_pair_keys *keys, uint64_t id)
         return *chosen - 1;
     }
     for (uint32_t i = 0; i < 2 * BUCKET_SIZE && idle == NULL; i++)
-        keys->entries[*candidate_entry(keys, id, i) - 1].is_recent = false;
-    return *(idle != NULL ? idle : candidate_entry(keys, id, 0)) - 1;
+        keys->entries[*get_bucket_entry(keys, id, i) - 1].is_recent = false;
+    return *(idle != NULL ? idle : get_bucket_entry(keys, id, 0)) - 1;
 }
 
 uint32_t sl_pair_keys_find_or_add(struct sl_pair_keys *keys, uint64_t peer_id)

@@ -14,14 +14,15 @@ __BEGIN_DECLS
 
 struct sl_pair_key {
     uint64_t peer_id;
-    uint64_t boot_salt; /* identifies the key epoch in which the peer last used the pair key */
+    /* The peer's boot salt when it last sent a frame encrypted with the pair key. */
+    uint64_t boot_salt;
     bool is_prepared;
     bool is_recent; /* reference bit for clock eviction */
 };
 
 struct sl_pair_keys {
     struct sl_pair_key *entries; /* by slot; slots are allocated sequentially */
-    uint8_t *keys;               /* by slot: a struct sl_aead_key every key_bytes bytes */
+    uint8_t *keys;               /* array of expanded keys, key_bytes each, indexed by slot */
     uint32_t *slots;             /* hash buckets; each entry is slot + 1, or 0 if free */
     uint32_t slots_used;
     uint32_t key_bytes;
@@ -35,7 +36,8 @@ struct sl_pair_keys {
 bool sl_pair_keys_create(struct sl_pair_keys *keys, struct sl_arena *arena, uint32_t max_members,
                          uint32_t prepared_bytes);
 
-static inline struct sl_aead_key *sl_pair_key_at(const struct sl_pair_keys *keys, uint32_t slot)
+static inline struct sl_aead_key *sl_pair_keys_get_key(const struct sl_pair_keys *keys,
+                                                       uint32_t slot)
 {
     return (struct sl_aead_key *)(void *)(keys->keys + (uint64_t)slot * keys->key_bytes);
 }

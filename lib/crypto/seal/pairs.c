@@ -27,7 +27,7 @@ void sl_pairs_wipe(struct sl_pairs *pairs)
 }
 
 /* IDs are already hashes, so their two halves select the two buckets. */
-static struct sl_pair *candidate_entry(const struct sl_pairs *pairs, uint64_t id, uint32_t index)
+static struct sl_pair *get_bucket_entry(const struct sl_pairs *pairs, uint64_t id, uint32_t index)
 {
     const uint32_t half = (uint32_t)(index < BUCKET_SIZE ? id : id >> 32);
     return &pairs->entries[(half & pairs->bucket_mask) * BUCKET_SIZE + index % BUCKET_SIZE];
@@ -37,29 +37,29 @@ static struct sl_pair *candidate_entry(const struct sl_pairs *pairs, uint64_t id
 static struct sl_pair *find_entry(const struct sl_pairs *pairs, uint64_t id, uint64_t match_id)
 {
     for (uint32_t i = 0; i < 2 * BUCKET_SIZE; i++) {
-        struct sl_pair *p = candidate_entry(pairs, id, i);
-        if (__atomic_load_n(&p->id, __ATOMIC_RELAXED) == match_id)
-            return p;
+        struct sl_pair *pair = get_bucket_entry(pairs, id, i);
+        if (__atomic_load_n(&pair->id, __ATOMIC_RELAXED) == match_id)
+            return pair;
     }
     return NULL;
 }
 
 /* Seqlock read. Returns false if the writer modified the entry concurrently. */
-static bool try_copy_secret(struct sl_pair *p, uint64_t id, uint64_t out[SL_SECRET_BYTES / 8])
+static bool try_copy_secret(struct sl_pair *pair, uint64_t id, uint64_t out[SL_SECRET_BYTES / 8])
 {
-    const uint32_t seq = __atomic_load_n(&p->seq, __ATOMIC_ACQUIRE);
-    const bool id_matches = __atomic_load_n(&p->id, __ATOMIC_RELAXED) == id;
+    const uint32_t seq = __atomic_load_n(&pair->seq, __ATOMIC_ACQUIRE);
+    const bool id_matches = __atomic_load_n(&pair->id, __ATOMIC_RELAXED) == id;
     for (uint32_t i = 0; i < SL_SECRET_BYTES / 8; i++)
-        out[i] = __atomic_load_n(&p->secret[i], __ATOMIC_ACQUIRE);
-    return id_matches && seq % 2 == 0 && __atomic_load_n(&p->seq, __ATOMIC_RELAXED) == seq;
+        out[i] = __atomic_load_n(&pair->secret[i], __ATOMIC_ACQUIRE);
+    return id_matches && seq % 2 == 0 && __atomic_load_n(&pair->seq, __ATOMIC_RELAXED) == seq;
 }
 
 bool sl_pairs_read_or_request_secret(struct sl_pairs *pairs, uint64_t id,
                                      uint8_t secret[SL_SECRET_BYTES])
 {
     uint64_t words[SL_SECRET_BYTES / 8];
-    struct sl_pair *p = find_entry(pairs, id, id);
-    const bool found = p != NULL && try_copy_secret(p, id, words);
+    struct sl_pair *pair = find_entry(pairs, id, id);
+    const bool found = pair != NULL && try_copy_secret(pair, id, words);
     if (found)
         memcpy(secret, words, sizeof(words));
     else
@@ -77,7 +77,7 @@ uint64_t sl_pairs_dequeue_request(struct sl_pairs *pairs)
     return 0;
 }
 
-bool sl_pairs_contain(const struct sl_pairs *pairs, uint64_t id)
+bool sl_pairs_has_secret(const struct sl_pairs *pairs, uint64_t id)
 {
     return find_entry(pairs, id, id) != NULL;
 }
@@ -85,39 +85,41 @@ bool sl_pairs_contain(const struct sl_pairs *pairs, uint64_t id)
 bool sl_pairs_should_derive(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
                             bool is_wanted)
 {
-    const struct sl_pair *p = find_entry(pairs, id, id);
-    return p != NULL ? p->key_start != key_start : is_wanted || find_entry(pairs, id, 0) != NULL;
+    const struct sl_pair *pair = find_entry(pairs, id, id);
+    return pair != NULL ? pair->key_start != key_start
+                        : is_wanted || find_entry(pairs, id, 0) != NULL;
 }
 
 /* Return the peer's existing entry, or else a free one, or else an eviction victim. */
-static struct sl_pair *choose_entry(struct sl_pairs *pairs, uint64_t id)
+static struct sl_pair *choose_entry_for_insert(struct sl_pairs *pairs, uint64_t id)
 {
-    struct sl_pair *p = find_entry(pairs, id, id), *free[2] = {NULL, NULL};
+    struct sl_pair *pair = find_entry(pairs, id, id), *free[2] = {NULL, NULL};
     uint32_t free_count[2] = {0, 0};
-    for (uint32_t i = 0; p == NULL && i < 2 * BUCKET_SIZE; i++) {
-        if (candidate_entry(pairs, id, i)->id != 0)
+    for (uint32_t i = 0; pair == NULL && i < 2 * BUCKET_SIZE; i++) {
+        if (get_bucket_entry(pairs, id, i)->id != 0)
             continue;
-        free[i / BUCKET_SIZE] = candidate_entry(pairs, id, i);
+        free[i / BUCKET_SIZE] = get_bucket_entry(pairs, id, i);
         free_count[i / BUCKET_SIZE]++;
     }
-    if (p == NULL) /* prefer the emptier bucket */
-        p = free[free_count[1] > free_count[0]];
-    return p != NULL ? p : candidate_entry(pairs, id, pairs->next_victim++ % (2 * BUCKET_SIZE));
+    if (pair == NULL) /* prefer the emptier bucket */
+        pair = free[free_count[1] > free_count[0]];
+    return pair != NULL ? pair
+                        : get_bucket_entry(pairs, id, pairs->next_victim++ % (2 * BUCKET_SIZE));
 }
 
 void sl_pairs_put_secret(struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
                          const uint8_t secret[SL_SECRET_BYTES])
 {
-    struct sl_pair *p = choose_entry(pairs, id);
-    const bool is_new = p->id != id;
+    struct sl_pair *pair = choose_entry_for_insert(pairs, id);
+    const bool is_new = pair->id != id;
     uint64_t words[SL_SECRET_BYTES / 8];
     memcpy(words, secret, sizeof(words));
-    __atomic_store_n(&p->seq, p->seq + 1, __ATOMIC_RELAXED);
-    p->key_start = key_start;
+    __atomic_store_n(&pair->seq, pair->seq + 1, __ATOMIC_RELAXED);
+    pair->key_start = key_start;
     for (uint32_t i = 0; i < SL_SECRET_BYTES / 8; i++)
-        __atomic_store_n(&p->secret[i], words[i], __ATOMIC_RELEASE);
-    __atomic_store_n(&p->id, id, __ATOMIC_RELEASE);
-    __atomic_store_n(&p->seq, p->seq + 1, __ATOMIC_RELEASE);
+        __atomic_store_n(&pair->secret[i], words[i], __ATOMIC_RELEASE);
+    __atomic_store_n(&pair->id, id, __ATOMIC_RELEASE);
+    __atomic_store_n(&pair->seq, pair->seq + 1, __ATOMIC_RELEASE);
     if (!is_new)
         __atomic_store_n(&pairs->changes, pairs->changes + 1, __ATOMIC_RELEASE);
     explicit_bzero(words, sizeof(words));

@@ -56,7 +56,7 @@ uint64_t sl_pairs_dequeue_request(struct sl_pairs *pairs);
 /*
  * Return whether a secret is cached for the member, even one derived from an outdated public key.
  */
-bool sl_pairs_contain(const struct sl_pairs *pairs, uint64_t id);
+bool sl_pairs_has_secret(const struct sl_pairs *pairs, uint64_t id);
 /*
  * Return whether to derive a secret from the peer's public key, whose first bytes are `key_start`.
  * If a secret is cached, this is true only if it came from another key. Otherwise it is true if

@@ -45,17 +45,17 @@ bool sl_seal_reader_open(struct sl_seal_reader *reader, uint8_t *frame, uint32_t
 {
     uint8_t copy[SL_FRAME_BYTES_MAX]; /* decrypt a copy, because a failure destroys the input */
     struct sl_aead_op text;
-    const struct sl_group_key *group =
+    const struct sl_cluster_key *cluster_key =
         sl_key_ring_find(&reader->ring, sl_be16_load(frame + SL_HEADER_KEY_AT));
-    if (group == NULL || reader->aeads[group->suite].library == NULL ||
-        frame[AT_SUITE] != group->suite)
+    if (cluster_key == NULL || reader->aeads[cluster_key->suite].library == NULL ||
+        frame[AT_SUITE] != cluster_key->suite)
         return false;
     uint64_t counter = sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX;
-    sl_envelope_prepare_key(reader->aeads, group, NULL, frame, sl_key_number_from_counter(counter),
-                            reader->key);
+    sl_envelope_prepare_key(reader->aeads, cluster_key, NULL, frame,
+                            sl_key_number_from_counter(counter), reader->key);
     memcpy(copy, frame, length_bytes);
     sl_envelope_init_op(&text, reader->key, copy, length_bytes);
-    sl_aead_open_burst(&reader->aeads[group->suite], &text, 1);
+    sl_aead_open_burst(&reader->aeads[cluster_key->suite], &text, 1);
     if (!text.is_authentic)
         return false;
     memcpy(frame, copy, length_bytes);

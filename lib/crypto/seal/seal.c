@@ -36,35 +36,35 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
 }
 
 /*
- * Rekey if the next `count` frames need a new TX key. Returns the counter that precedes the first
- * of them.
+ * Derive a new TX key if the next `count` frames need one. Return the first frame's counter minus
+ * 1.
  */
-static uint64_t update_tx_key(struct sl_seal *s, const struct sl_key_ring *ring, uint8_t *frame,
+static uint64_t update_tx_key(struct sl_seal *seal, const struct sl_key_ring *ring, uint8_t *frame,
                               uint32_t count)
 {
-    const struct sl_key_epoch epoch = sl_key_epoch_load(s->node);
-    const uint64_t epoch_salt = sl_key_epoch_salt(s->node, epoch);
-    uint64_t counter = s->counter;
+    const struct sl_key_epoch epoch = sl_key_epoch_load(seal->node);
+    const uint64_t epoch_salt = sl_key_epoch_salt(seal->node, epoch);
+    uint64_t counter = seal->counter;
     uint32_t number = sl_key_number_from_counter(counter + count);
     if (number < epoch.count_from)
         number = epoch.count_from;
-    if (__builtin_expect(number == s->key_number && epoch_salt == s->epoch_salt &&
-                             ring->number == s->ring_number,
+    if (__builtin_expect(number == seal->key_number && epoch_salt == seal->epoch_salt &&
+                             ring->number == seal->ring_number,
                          1))
         return counter;
-    /* If the key epoch moved backward, restart key numbering from it. */
-    if (epoch.count_from < s->epoch_start)
+    /* If the node has reset its TX counters to a lower value, continue from that value. */
+    if (epoch.count_from < seal->epoch_start)
         number = epoch.count_from;
-    if (number != s->key_number)
+    if (number != seal->key_number)
         counter = (uint64_t)number << SL_KEY_FRAMES_BITS;
-    s->epoch_start = epoch.count_from;
-    s->key_number = number;
-    s->ring_number = ring->number;
-    s->epoch_salt = epoch_salt;
-    s->boot_salt = sl_be64_load(frame + SL_HEADER_SALT_AT) ^ epoch_salt;
-    sl_be64_store(frame + SL_HEADER_SALT_AT, s->boot_salt);
-    sl_envelope_prepare_key(s->node->aeads, &ring->keys[0], NULL, frame, number, s->tx_key);
-    sl_pair_keys_invalidate(&s->pair_keys);
+    seal->epoch_start = epoch.count_from;
+    seal->key_number = number;
+    seal->ring_number = ring->number;
+    seal->epoch_salt = epoch_salt;
+    seal->boot_salt = sl_be64_load(frame + SL_HEADER_SALT_AT) ^ epoch_salt;
+    sl_be64_store(frame + SL_HEADER_SALT_AT, seal->boot_salt);
+    sl_envelope_prepare_key(seal->node->aeads, &ring->keys[0], NULL, frame, number, seal->tx_key);
+    sl_pair_keys_invalidate(&seal->pair_keys);
     return counter;
 }
 
@@ -72,15 +72,17 @@ static uint64_t update_tx_key(struct sl_seal *s, const struct sl_key_ring *ring,
  * Write the headers and set up the AEAD operations for frames under the cluster key. Loop
  * invariants are copied to locals because stores to a frame could alias them.
  */
-static inline void prepare_tx_ops(const struct sl_seal *s, const struct sl_group_key *group,
-                                  uint64_t counter, const struct sl_sealed *frames, uint32_t count,
+static inline void prepare_tx_ops(const struct sl_seal *seal,
+                                  const struct sl_cluster_key *cluster_key, uint64_t counter,
+                                  const struct sl_sealed *frames, uint32_t count,
                                   struct sl_aead_op *ops)
 {
-    const struct sl_group_key used = {
-        .id = group->id, .suite = group->suite, .check = {group->check[0], group->check[1]}};
-    const struct sl_aead_key *tx_key = s->tx_key;
-    const uint64_t boot_salt = s->boot_salt;
-    const uint8_t lane = s->lane;
+    const struct sl_cluster_key used = {.id = cluster_key->id,
+                                        .suite = cluster_key->suite,
+                                        .check = {cluster_key->check[0], cluster_key->check[1]}};
+    const struct sl_aead_key *tx_key = seal->tx_key;
+    const uint64_t boot_salt = seal->boot_salt;
+    const uint8_t lane = seal->lane;
     for (uint32_t i = 0; i < count; i++) {
         uint8_t *frame = frames[i].frame;
         sl_envelope_init_op(&ops[i], tx_key, frame, frames[i].length_bytes);
@@ -89,31 +91,33 @@ static inline void prepare_tx_ops(const struct sl_seal *s, const struct sl_group
 }
 
 /* Return the cached TX key for a peer, or NULL. */
-static inline const struct sl_aead_key *find_pair_tx_key(struct sl_seal *s, uint64_t to_id)
+static inline const struct sl_aead_key *find_pair_tx_key(struct sl_seal *seal, uint64_t to_id)
 {
-    const uint32_t slot = sl_pair_keys_find(&s->pair_keys, to_id);
-    if (slot == SL_PAIR_SLOT_NONE || !s->pair_keys.entries[slot].is_prepared)
+    const uint32_t slot = sl_pair_keys_find(&seal->pair_keys, to_id);
+    if (slot == SL_PAIR_SLOT_NONE || !seal->pair_keys.entries[slot].is_prepared)
         return NULL;
-    s->pair_keys.entries[slot].is_recent = true;
-    return sl_pair_key_at(&s->pair_keys, slot);
+    seal->pair_keys.entries[slot].is_recent = true;
+    return sl_pair_keys_get_key(&seal->pair_keys, slot);
 }
 
 /*
  * Derive and cache a peer's TX key, possibly evicting another. Returns NULL if there is no secret.
  */
 static __attribute__((noinline)) const struct sl_aead_key *
-prepare_pair_key(struct sl_seal *s, const struct sl_group_key *group, const struct sl_sealed *f)
+prepare_pair_key(struct sl_seal *seal, const struct sl_cluster_key *cluster_key,
+                 const struct sl_sealed *frame)
 {
     uint8_t secret[SL_SECRET_BYTES];
-    if (f->to_id == s->node->pairs->self_id ||
-        !sl_pairs_read_or_request_secret(s->node->pairs, f->to_id, secret))
+    if (frame->to_id == seal->node->pairs->self_id ||
+        !sl_pairs_read_or_request_secret(seal->node->pairs, frame->to_id, secret))
         return NULL;
-    const uint32_t slot = sl_pair_keys_find_or_add(&s->pair_keys, f->to_id);
-    struct sl_aead_key *key = sl_pair_key_at(&s->pair_keys, slot);
-    sl_be64_store(f->frame + SL_HEADER_SALT_AT, s->boot_salt);
-    sl_envelope_prepare_key(s->node->aeads, group, secret, f->frame, s->key_number, key);
+    const uint32_t slot = sl_pair_keys_find_or_add(&seal->pair_keys, frame->to_id);
+    struct sl_aead_key *key = sl_pair_keys_get_key(&seal->pair_keys, slot);
+    sl_be64_store(frame->frame + SL_HEADER_SALT_AT, seal->boot_salt);
+    sl_envelope_prepare_key(seal->node->aeads, cluster_key, secret, frame->frame, seal->key_number,
+                            key);
     explicit_bzero(secret, sizeof(secret));
-    s->pair_keys.entries[slot].is_prepared = true;
+    seal->pair_keys.entries[slot].is_prepared = true;
     return key;
 }
 
@@ -121,75 +125,79 @@ prepare_pair_key(struct sl_seal *s, const struct sl_group_key *group, const stru
  * Erase a private message (marked with SL_LANE_PAIR) rather than send it under the cluster key. The
  * record header remains, so the receiver counts the loss.
  */
-static void wipe_private_message_body(const struct sl_sealed *f)
+static void wipe_private_message_body(const struct sl_sealed *frame)
 {
     const uint32_t at = SL_HEADER_BYTES + SL_RECORD_HEAD_BYTES;
-    if (f->frame[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP &&
-        (f->frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0 && f->length_bytes > at &&
-        f->frame[SL_HEADER_BYTES] == SL_RECORD_MESSAGE)
-        memset(f->frame + at, 0, f->length_bytes - at);
+    if (frame->frame[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP &&
+        (frame->frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0 && frame->length_bytes > at &&
+        frame->frame[SL_HEADER_BYTES] == SL_RECORD_MESSAGE)
+        memset(frame->frame + at, 0, frame->length_bytes - at);
 }
 
 /*
  * Like prepare_tx_ops(), with pair keys. A cache miss may evict a key that an earlier frame
  * uses, so those frames are encrypted first. Returns how many frames are already encrypted.
  */
-static uint32_t prepare_pairwise_tx_ops(struct sl_seal *s, const struct sl_group_key *group,
-                                        uint64_t counter, const struct sl_sealed *frames,
-                                        uint32_t count, struct sl_aead_op *ops)
+static uint32_t prepare_pair_key_tx_ops(struct sl_seal *seal,
+                                        const struct sl_cluster_key *cluster_key, uint64_t counter,
+                                        const struct sl_sealed *frames, uint32_t count,
+                                        struct sl_aead_op *ops)
 {
     uint32_t sealed = 0;
-    sl_seal_refresh_pairs(s);
+    sl_seal_refresh_pairs(seal);
     for (uint32_t i = 0; i < count; i++) {
-        const struct sl_sealed *f = &frames[i];
-        const struct sl_aead_key *pair = f->to_id != 0 ? find_pair_tx_key(s, f->to_id) : NULL;
-        if (__builtin_expect(pair == NULL && f->to_id != 0, 0)) {
-            sl_aead_seal_burst(&s->node->aeads[group->suite], ops + sealed, i - sealed);
+        const struct sl_sealed *frame = &frames[i];
+        const struct sl_aead_key *pair =
+            frame->to_id != 0 ? find_pair_tx_key(seal, frame->to_id) : NULL;
+        if (__builtin_expect(pair == NULL && frame->to_id != 0, 0)) {
+            sl_aead_seal_burst(&seal->node->aeads[cluster_key->suite], ops + sealed, i - sealed);
             sealed = i;
-            pair = prepare_pair_key(s, group, f);
+            pair = prepare_pair_key(seal, cluster_key, frame);
             if (pair == NULL)
-                wipe_private_message_body(f);
+                wipe_private_message_body(frame);
         }
-        if (f->frame[SL_HEADER_TYPE_AT] == SL_FRAME_PING && sl_probe_has_pair_key_flag(f->frame)) {
-            sl_probe_set_pair_key_flag(f->frame, pair != NULL);
+        if (frame->frame[SL_HEADER_TYPE_AT] == SL_FRAME_PING &&
+            sl_probe_has_pair_key_flag(frame->frame)) {
+            sl_probe_set_pair_key_flag(frame->frame, pair != NULL);
             pair = NULL;
         }
-        sl_envelope_init_op(&ops[i], pair != NULL ? pair : s->tx_key, f->frame, f->length_bytes);
-        sl_envelope_write_header(f->frame, group, s->boot_salt,
-                                 s->lane | (pair != NULL ? SL_LANE_PAIR : 0), ++counter);
+        sl_envelope_init_op(&ops[i], pair != NULL ? pair : seal->tx_key, frame->frame,
+                            frame->length_bytes);
+        sl_envelope_write_header(frame->frame, cluster_key, seal->boot_salt,
+                                 seal->lane | (pair != NULL ? SL_LANE_PAIR : 0), ++counter);
     }
     return sealed;
 }
 
 /* Load the ring only once, so that each frame's key, suite, and key ID are consistent. */
-void sl_seal_encrypt_burst(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
+void sl_seal_encrypt_burst(struct sl_seal *seal, struct sl_sealed *frames, uint32_t count)
 {
     struct sl_aead_op ops[SL_SEAL_BURST_MAX];
     SL_ASSERT(count <= SL_SEAL_BURST_MAX);
     if (count == 0)
         return;
-    const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
-    const struct sl_group_key *group = &ring->keys[0];
-    const uint64_t counter = update_tx_key(s, ring, frames[0].frame, count);
-    __atomic_store_n(&s->counter, counter + count, __ATOMIC_RELAXED);
+    const struct sl_key_ring *ring = __atomic_load_n(&seal->node->ring, __ATOMIC_ACQUIRE);
+    const struct sl_cluster_key *cluster_key = &ring->keys[0];
+    const uint64_t counter = update_tx_key(seal, ring, frames[0].frame, count);
+    __atomic_store_n(&seal->counter, counter + count, __ATOMIC_RELAXED);
     uint32_t sealed = 0;
-    if (s->node->pairs != NULL)
-        sealed = prepare_pairwise_tx_ops(s, group, counter, frames, count, ops);
+    if (seal->node->pairs != NULL)
+        sealed = prepare_pair_key_tx_ops(seal, cluster_key, counter, frames, count, ops);
     else
-        prepare_tx_ops(s, group, counter, frames, count, ops);
-    sl_aead_seal_burst(&s->node->aeads[group->suite], ops + sealed, count - sealed);
+        prepare_tx_ops(seal, cluster_key, counter, frames, count, ops);
+    sl_aead_seal_burst(&seal->node->aeads[cluster_key->suite], ops + sealed, count - sealed);
 }
 
-void sl_seal_encrypt(struct sl_seal *s, uint8_t *frame, uint32_t length_bytes, uint64_t to_id)
+void sl_seal_encrypt(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes, uint64_t to_id)
 {
     struct sl_sealed sealed = {.frame = frame, .length_bytes = length_bytes, .to_id = to_id};
-    sl_seal_encrypt_burst(s, &sealed, 1);
+    sl_seal_encrypt_burst(seal, &sealed, 1);
 }
 
-bool sl_seal_peer_has_pair_key(const struct sl_seal *s, uint64_t member_id, uint64_t boot_salt)
+bool sl_seal_peer_has_pair_key(const struct sl_seal *seal, uint64_t member_id, uint64_t boot_salt)
 {
-    const uint32_t slot = sl_pair_keys_find(&s->pair_keys, member_id);
-    return slot != SL_PAIR_SLOT_NONE && s->pair_keys.entries[slot].boot_salt == boot_salt;
+    const uint32_t slot = sl_pair_keys_find(&seal->pair_keys, member_id);
+    return slot != SL_PAIR_SLOT_NONE && seal->pair_keys.entries[slot].boot_salt == boot_salt;
 }
 
 /* ---- RX: check the headers, decrypt in batches, and then update the replay windows ---- */
@@ -197,8 +205,8 @@ bool sl_seal_peer_has_pair_key(const struct sl_seal *s, uint64_t member_id, uint
 /* A frame that has passed the header checks. */
 struct candidate {
     struct sl_sealed *frame;
-    const struct sl_group_key *group;
-    struct sl_associations *sas;        /* rx_sas, or pair_rx_sas if the frame uses a pair key */
+    const struct sl_cluster_key *group;
+    struct sl_associations *sas;        /* security associations for the frame's key type */
     struct sl_association *association; /* NULL if the sender's lane or key epoch is new */
 };
 
@@ -211,111 +219,115 @@ struct batch {
     bool has_changed; /* the association table may have changed, so repeat lookups */
 };
 
-static inline bool uses_pair_key(const struct sl_sealed *f)
+static inline bool uses_pair_key(const struct sl_sealed *frame)
 {
-    return (f->header->lane & SL_LANE_PAIR) != 0;
+    return (frame->header->lane & SL_LANE_PAIR) != 0;
 }
 
-static inline enum sl_drop update_replay_window(const struct candidate *c, struct sl_association *a)
+static inline enum sl_drop update_replay_window(const struct candidate *candidate,
+                                                struct sl_association *sa)
 {
-    struct sl_sealed *f = c->frame;
-    if (__builtin_expect(sl_replay_update(sl_association_replay_window(c->sas, a), &a->accepted,
-                                          f->header->counter),
+    struct sl_sealed *frame = candidate->frame;
+    if (__builtin_expect(sl_replay_update(sl_association_replay_window(candidate->sas, sa),
+                                          &sa->accepted, frame->header->counter),
                          1)) {
-        a->is_recent = true;
+        sa->is_recent = true;
         return SL_DROP_COUNT;
     }
     /*
      * Send no OLD_COUNTER reply, because the frame was merely duplicated or reordered within this
      * burst.
      */
-    f->newest = 0;
+    frame->newest = 0;
     return SL_DROP_REPLAYED;
 }
 
 static bool try_decrypt(const struct sl_aead *aead, const struct sl_aead_key *key,
-                        const struct sl_sealed *f)
+                        const struct sl_sealed *frame)
 {
     struct sl_aead_op text;
-    sl_envelope_init_op(&text, key, f->frame, f->length_bytes);
+    sl_envelope_init_op(&text, key, frame->frame, frame->length_bytes);
     sl_aead_open_burst(aead, &text, 1);
     return text.is_authentic;
 }
 
-/* Derive the frame's key into s->trial_key. Returns false if the pair secret is missing. */
-static bool derive_trial_key(struct sl_seal *s, const struct candidate *c)
+/* Derive the frame's key into seal->trial_key. Returns false if the pair secret is missing. */
+static bool derive_trial_key(struct sl_seal *seal, const struct candidate *candidate)
 {
-    const struct sl_header *header = c->frame->header;
-    const bool is_pair = uses_pair_key(c->frame);
+    const struct sl_header *header = candidate->frame->header;
+    const bool is_pair = uses_pair_key(candidate->frame);
     uint8_t secret[SL_SECRET_BYTES];
-    if (is_pair && !sl_pairs_read_or_request_secret(s->node->pairs, header->sender_id, secret))
+    if (is_pair && !sl_pairs_read_or_request_secret(seal->node->pairs, header->sender_id, secret))
         return false;
-    sl_envelope_derive_key(c->group, is_pair ? secret : NULL, c->frame->frame,
-                           sl_key_number_from_counter(header->counter), s->trial_raw);
-    sl_aead_key_set(&s->node->aeads[c->group->suite], s->trial_key, s->trial_raw);
+    sl_envelope_derive_key(candidate->group, is_pair ? secret : NULL, candidate->frame->frame,
+                           sl_key_number_from_counter(header->counter), seal->trial_raw);
+    sl_aead_key_set(&seal->node->aeads[candidate->group->suite], seal->trial_key, seal->trial_raw);
     explicit_bzero(secret, sizeof(secret));
     return true;
 }
 
-static void record_pair_sender(struct sl_seal *s, const struct sl_sealed *f)
+static void record_pair_key_use(struct sl_seal *seal, const struct sl_sealed *frame)
 {
-    if (!uses_pair_key(f))
+    if (!uses_pair_key(frame))
         return;
-    const uint32_t slot = sl_pair_keys_find_or_add(&s->pair_keys, f->header->sender_id);
-    s->pair_keys.entries[slot].boot_salt = f->header->boot_salt;
+    const uint32_t slot = sl_pair_keys_find_or_add(&seal->pair_keys, frame->header->sender_id);
+    seal->pair_keys.entries[slot].boot_salt = frame->header->boot_salt;
 }
 
-static void cache_trial_key(struct sl_seal *s, const struct candidate *c, struct sl_association *a)
+static void cache_trial_key(struct sl_seal *seal, const struct candidate *candidate,
+                            struct sl_association *sa)
 {
-    const struct sl_header *header = c->frame->header;
+    const struct sl_header *header = candidate->frame->header;
     /* Keep the cached key if this is a reordered frame from before the sender's last rekey. */
     if (sl_key_number_from_counter(header->counter) <
-        sl_key_number_from_counter(a->accepted.newest))
+        sl_key_number_from_counter(sa->accepted.newest))
         return;
-    a->key_id = c->group->id;
-    memcpy(sl_association_key(c->sas, a), s->trial_key, c->sas->key_bytes);
-    record_pair_sender(s, c->frame);
-    struct sl_derived_key *derived = sl_association_derived_key(c->sas, a);
+    sa->key_id = candidate->group->id;
+    memcpy(sl_association_key(candidate->sas, sa), seal->trial_key, candidate->sas->key_bytes);
+    record_pair_key_use(seal, candidate->frame);
+    struct sl_derived_key *derived = sl_association_derived_key(candidate->sas, sa);
     if (derived != NULL) {
-        memcpy(derived->raw, s->trial_raw, sizeof(derived->raw));
-        derived->epoch = c->sas->key_epoch;
-        derived->key_id = c->group->id;
+        memcpy(derived->raw, seal->trial_raw, sizeof(derived->raw));
+        derived->epoch = candidate->sas->key_epoch;
+        derived->key_id = candidate->group->id;
     }
 }
 
 /* Returns NULL if the frame's key is not in the cache. */
-static const struct sl_derived_key *find_derived_key(const struct candidate *c)
+static const struct sl_derived_key *find_derived_key(const struct candidate *candidate)
 {
-    const struct sl_association *a = c->association;
-    if (a == NULL || sl_key_number_from_counter(a->accepted.newest) !=
-                         sl_key_number_from_counter(c->frame->header->counter))
+    const struct sl_association *sa = candidate->association;
+    if (sa == NULL || sl_key_number_from_counter(sa->accepted.newest) !=
+                          sl_key_number_from_counter(candidate->frame->header->counter))
         return NULL;
-    const struct sl_derived_key *key = sl_association_derived_key(c->sas, a);
-    return key != NULL && key->epoch == c->sas->key_epoch && key->key_id == c->group->id ? key
-                                                                                         : NULL;
+    const struct sl_derived_key *key = sl_association_derived_key(candidate->sas, sa);
+    return key != NULL && key->epoch == candidate->sas->key_epoch &&
+                   key->key_id == candidate->group->id
+               ? key
+               : NULL;
 }
 
 /*
  * Decrypt a frame whose expanded key was evicted, using the cached raw key. Cache the expanded key
- * again only if the counter is close enough to the previous one to need a replay bitmap. Infrequent
- * senders would merely evict each other.
+ * again only for a frequent sender, whose counter is within a replay window of its previous one.
+ * Infrequent senders would merely evict each other.
  */
 static __attribute__((noinline)) enum sl_drop
-open_with_derived_key(struct sl_seal *s, const struct candidate *c,
-                      const struct sl_derived_key *key)
+decrypt_with_derived_key(struct sl_seal *seal, const struct candidate *candidate,
+                         const struct sl_derived_key *key)
 {
-    const struct sl_aead *aead = &s->node->aeads[c->group->suite];
-    struct sl_association *a = c->association;
-    sl_aead_key_set(aead, s->trial_key, key->raw);
-    if (!try_decrypt(aead, s->trial_key, c->frame))
+    const struct sl_aead *aead = &seal->node->aeads[candidate->group->suite];
+    struct sl_association *sa = candidate->association;
+    sl_aead_key_set(aead, seal->trial_key, key->raw);
+    if (!try_decrypt(aead, seal->trial_key, candidate->frame))
         return SL_DROP_AUTH_FAILED;
-    if (!sl_replay_is_beyond_window(a->accepted, c->frame->header->counter)) {
-        sl_associations_assign_slot(c->sas, a);
-        a->key_id = c->group->id;
-        memcpy(sl_association_key(c->sas, a), s->trial_key, c->sas->key_bytes);
+    if (!sl_replay_is_beyond_window(sa->accepted, candidate->frame->header->counter)) {
+        sl_associations_assign_slot(candidate->sas, sa);
+        sa->key_id = candidate->group->id;
+        memcpy(sl_association_key(candidate->sas, sa), seal->trial_key, candidate->sas->key_bytes);
     }
-    record_pair_sender(s, c->frame);
-    return update_replay_window(c, a);
+    record_pair_key_use(seal, candidate->frame);
+    return update_replay_window(candidate, sa);
 }
 
 /*
@@ -326,17 +338,17 @@ open_with_derived_key(struct sl_seal *s, const struct candidate *c,
  * replays of one frame or of one sender's frames must not exhaust the budget. Probes have a
  * separate quota, because most other frames do not get that reply.
  */
-static bool charge_old_frame(struct sl_seal *s, const struct sl_header *header)
+static bool charge_old_counter_budget(struct sl_seal *seal, const struct sl_header *header)
 {
-    if (s->old_frame_budget == 0)
+    if (seal->old_frame_budget == 0)
         return false;
-    /* The period is hashed too, so that two senders never share a quota for long. */
-    const uint64_t input[] = {header->sender_id, s->old_period};
+    /* Hash the period too, so that two senders that collide on a quota do so only briefly. */
+    const uint64_t input[] = {header->sender_id, seal->old_period};
     const bool is_probe = header->type == SL_FRAME_PING || header->type == SL_FRAME_ACK;
-    const uint64_t hash = sl_hash(&s->rx_sas.bucket_key, input, sizeof(input));
-    struct sl_old_quota *quota = &s->old_quotas[(hash + is_probe) % SL_OLD_QUOTAS];
-    if (quota->period != s->old_period)
-        *quota = (struct sl_old_quota){.period = s->old_period};
+    const uint64_t hash = sl_hash(&seal->rx_sas.bucket_key, input, sizeof(input));
+    struct sl_old_quota *quota = &seal->old_quotas[(hash + is_probe) % SL_OLD_QUOTAS];
+    if (quota->period != seal->old_period)
+        *quota = (struct sl_old_quota){.period = seal->old_period};
     if (quota->count == SL_OLD_QUOTA_FRAMES)
         return false;
     for (uint32_t i = 0; i < quota->count; i++) {
@@ -344,133 +356,138 @@ static bool charge_old_frame(struct sl_seal *s, const struct sl_header *header)
             return false;
     }
     quota->counters[quota->count++] = (uint32_t)header->counter;
-    s->old_frame_budget--;
+    seal->old_frame_budget--;
     return true;
 }
 
 /*
- * Slow path for a new key epoch or an uncached key. The associations are modified only after the
- * frame has been authenticated.
+ * Decrypt a frame whose key is not cached and must be derived first. The security associations are
+ * modified only after the frame has been authenticated.
  */
-static __attribute__((noinline)) enum sl_drop open_with_new_key(struct sl_seal *s,
-                                                                const struct candidate *c)
+static __attribute__((noinline)) enum sl_drop open_with_new_key(struct sl_seal *seal,
+                                                                const struct candidate *candidate)
 {
-    const struct sl_header *header = c->frame->header;
-    struct sl_association *a = c->association;
-    uint64_t newest = a != NULL ? 0 : sl_associations_max_counter(c->sas, header);
+    const struct sl_header *header = candidate->frame->header;
+    struct sl_association *sa = candidate->association;
+    uint64_t newest = sa != NULL ? 0 : sl_associations_max_counter(candidate->sas, header);
     bool is_old = header->counter <= newest;
-    c->frame->newest = 0;
-    if (!sl_associations_is_counter_plausible(c->sas, a, header))
+    candidate->frame->newest = 0;
+    if (!sl_associations_is_counter_plausible(candidate->sas, sa, header))
         return SL_DROP_FUTURE_GENERATION;
-    if (is_old && !charge_old_frame(s, header))
+    if (is_old && !charge_old_counter_budget(seal, header))
         return SL_DROP_OLD_KEY_EPOCH;
-    if (!derive_trial_key(s, c))
+    if (!derive_trial_key(seal, candidate))
         return SL_DROP_PAIR_KEY_UNKNOWN;
-    if (!try_decrypt(&s->node->aeads[c->group->suite], s->trial_key, c->frame))
+    if (!try_decrypt(&seal->node->aeads[candidate->group->suite], seal->trial_key,
+                     candidate->frame))
         return SL_DROP_AUTH_FAILED;
     if (is_old) {
-        c->frame->newest = newest;
+        candidate->frame->newest = newest;
         return SL_DROP_OLD_KEY_EPOCH;
     }
-    if (a == NULL)
-        a = sl_associations_add(c->sas, header);
-    sl_associations_assign_slot(c->sas, a);
-    cache_trial_key(s, c, a);
-    return update_replay_window(c, a);
+    if (sa == NULL)
+        sa = sl_associations_add(candidate->sas, header);
+    sl_associations_assign_slot(candidate->sas, sa);
+    cache_trial_key(seal, candidate, sa);
+    return update_replay_window(candidate, sa);
 }
 
 /*
  * Handle a frame that failed the replay check. It may come from a sender that was restored from a
  * snapshot, so if it is authentic, report the highest accepted counter.
  */
-static __attribute__((noinline)) enum sl_drop open_replayed(struct sl_seal *s,
-                                                            const struct candidate *c)
+static __attribute__((noinline)) enum sl_drop open_replayed(struct sl_seal *seal,
+                                                            const struct candidate *candidate)
 {
-    c->frame->newest = 0;
-    if (!charge_old_frame(s, c->frame->header))
+    candidate->frame->newest = 0;
+    if (!charge_old_counter_budget(seal, candidate->frame->header))
         return SL_DROP_REPLAYED;
-    if (derive_trial_key(s, c) &&
-        try_decrypt(&s->node->aeads[c->group->suite], s->trial_key, c->frame))
-        c->frame->newest = sl_associations_max_counter(c->sas, c->frame->header);
+    if (derive_trial_key(seal, candidate) &&
+        try_decrypt(&seal->node->aeads[candidate->group->suite], seal->trial_key, candidate->frame))
+        candidate->frame->newest =
+            sl_associations_max_counter(candidate->sas, candidate->frame->header);
     return SL_DROP_REPLAYED;
 }
 
 /* Run the checks that need no decryption. Returns SL_DROP_COUNT if they pass. */
-static inline enum sl_drop check_header(const struct sl_seal *s, const struct sl_key_ring *ring,
-                                        const struct sl_sealed *f,
-                                        const struct sl_group_key **group)
+static inline enum sl_drop check_header(const struct sl_seal *seal, const struct sl_key_ring *ring,
+                                        const struct sl_sealed *frame,
+                                        const struct sl_cluster_key **cluster_key)
 {
-    const struct sl_header *header = f->header;
-    uint64_t lane_counter = sl_be64_load(f->frame + SL_HEADER_LANE_AT);
+    const struct sl_header *header = frame->header;
+    uint64_t lane_counter = sl_be64_load(frame->frame + SL_HEADER_LANE_AT);
     if (__builtin_expect(header->suite == 0, 0))
         return SL_DROP_UNENCRYPTED;
-    const struct sl_group_key *key = sl_key_ring_find(ring, header->key_id);
+    const struct sl_cluster_key *key = sl_key_ring_find(ring, header->key_id);
     if (__builtin_expect(key == NULL || key->suite != header->suite, 0))
         return SL_DROP_KEY_UNKNOWN;
-    if (uses_pair_key(f) &&
-        (s->node->pairs == NULL || header->sender_id == s->node->pairs->self_id))
+    if (uses_pair_key(frame) &&
+        (seal->node->pairs == NULL || header->sender_id == seal->node->pairs->self_id))
         return SL_DROP_PAIR_KEY_UNKNOWN;
-    *group = key;
-    uint16_t check = sl_be16_load(f->frame + AT_CHECK);
+    *cluster_key = key;
+    uint16_t check = sl_be16_load(frame->frame + AT_CHECK);
     return sl_envelope_compute_filter_tag(key, header->sender_id, lane_counter) == check
                ? SL_DROP_COUNT
                : SL_DROP_AUTH_FAILED;
 }
 
-static void open_batch(struct sl_seal *s, struct batch *b)
+static void decrypt_batch(struct sl_seal *seal, struct batch *batch)
 {
-    if (b->count == 0)
+    if (batch->count == 0)
         return;
-    sl_aead_open_burst(&s->node->aeads[b->suite], b->ops, b->count);
-    for (uint32_t i = 0; i < b->count; i++) {
-        const struct candidate *c = b->candidates[i];
-        c->frame->drop_reason =
-            b->ops[i].is_authentic ? update_replay_window(c, c->association) : SL_DROP_AUTH_FAILED;
+    sl_aead_open_burst(&seal->node->aeads[batch->suite], batch->ops, batch->count);
+    for (uint32_t i = 0; i < batch->count; i++) {
+        const struct candidate *candidate = batch->candidates[i];
+        candidate->frame->drop_reason =
+            batch->ops[i].is_authentic ? update_replay_window(candidate, candidate->association)
+                                       : SL_DROP_AUTH_FAILED;
     }
-    b->count = 0;
+    batch->count = 0;
 }
 
 /* Return the cached expanded key for a frame, or NULL. */
-static inline const struct sl_aead_key *find_rx_key(const struct candidate *c)
+static inline const struct sl_aead_key *find_rx_key(const struct candidate *candidate)
 {
-    const struct sl_association *a = c->association;
-    return a != NULL && a->key_id == c->group->id &&
-                   sl_key_number_from_counter(a->accepted.newest) ==
-                       sl_key_number_from_counter(c->frame->header->counter)
-               ? sl_association_key(c->sas, a)
+    const struct sl_association *sa = candidate->association;
+    return sa != NULL && sa->key_id == candidate->group->id &&
+                   sl_key_number_from_counter(sa->accepted.newest) ==
+                       sl_key_number_from_counter(candidate->frame->header->counter)
+               ? sl_association_key(candidate->sas, sa)
                : NULL;
 }
 
 static inline __attribute__((always_inline)) void
-open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
+decrypt_candidate(struct sl_seal *seal, struct candidate *candidate, struct batch *batch)
 {
-    const uint64_t counter = c->frame->header->counter;
-    if (__builtin_expect(b->has_changed, 0))
-        c->association = sl_associations_find(c->sas, c->frame->header);
-    const struct sl_association *a = c->association;
-    if (a != NULL &&
-        !sl_replay_is_new(sl_association_replay_window(c->sas, a), a->accepted, counter)) {
-        c->frame->drop_reason = open_replayed(s, c);
+    const uint64_t counter = candidate->frame->header->counter;
+    if (__builtin_expect(batch->has_changed, 0))
+        candidate->association = sl_associations_find(candidate->sas, candidate->frame->header);
+    const struct sl_association *sa = candidate->association;
+    if (sa != NULL && !sl_replay_is_new(sl_association_replay_window(candidate->sas, sa),
+                                        sa->accepted, counter)) {
+        candidate->frame->drop_reason = open_replayed(seal, candidate);
         return;
     }
-    const struct sl_aead_key *key = find_rx_key(c);
+    const struct sl_aead_key *key = find_rx_key(candidate);
     bool is_cache_miss = key == NULL;
     /*
      * Decrypt the pending batch first: a batch has one cipher suite, and a cache miss may evict
      * keys that it uses.
      */
-    if (__builtin_expect(is_cache_miss || b->suite != c->group->suite, 0))
-        open_batch(s, b);
+    if (__builtin_expect(is_cache_miss || batch->suite != candidate->group->suite, 0))
+        decrypt_batch(seal, batch);
     if (__builtin_expect(is_cache_miss, 0)) {
-        const struct sl_derived_key *derived = find_derived_key(c);
-        b->has_changed |= derived == NULL;
-        c->frame->drop_reason =
-            derived != NULL ? open_with_derived_key(s, c, derived) : open_with_new_key(s, c);
+        const struct sl_derived_key *derived = find_derived_key(candidate);
+        batch->has_changed |= derived == NULL;
+        candidate->frame->drop_reason = derived != NULL
+                                            ? decrypt_with_derived_key(seal, candidate, derived)
+                                            : open_with_new_key(seal, candidate);
         return;
     }
-    b->suite = c->group->suite;
-    sl_envelope_init_op(&b->ops[b->count], key, c->frame->frame, c->frame->length_bytes);
-    b->candidates[b->count++] = c;
+    batch->suite = candidate->group->suite;
+    sl_envelope_init_op(&batch->ops[batch->count], key, candidate->frame->frame,
+                        candidate->frame->length_bytes);
+    batch->candidates[batch->count++] = candidate;
 }
 
 /*
@@ -478,30 +495,32 @@ open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
  * each stage prefetches for the whole burst before the next stage reads.
  */
 static inline __attribute__((always_inline)) uint32_t
-find_candidates(struct sl_seal *s, const struct sl_key_ring *ring, struct sl_sealed *frames,
-                uint32_t count, struct candidate *candidates, bool has_pairs)
+collect_decrypt_candidates(struct sl_seal *seal, const struct sl_key_ring *ring,
+                           struct sl_sealed *frames, uint32_t count, struct candidate *candidates,
+                           bool has_pairs)
 {
     uint32_t found = 0;
     for (uint32_t i = 0; i < count; i++) {
-        struct candidate *c = &candidates[found];
-        frames[i].drop_reason = check_header(s, ring, &frames[i], &c->group);
+        struct candidate *candidate = &candidates[found];
+        frames[i].drop_reason = check_header(seal, ring, &frames[i], &candidate->group);
         if (__builtin_expect(frames[i].drop_reason != SL_DROP_COUNT, 0))
             continue;
-        c->frame = &frames[i];
-        c->sas = has_pairs && uses_pair_key(c->frame) ? &s->pair_rx_sas : &s->rx_sas;
-        sl_associations_prefetch(c->sas, frames[i].header);
+        candidate->frame = &frames[i];
+        candidate->sas =
+            has_pairs && uses_pair_key(candidate->frame) ? &seal->pair_rx_sas : &seal->rx_sas;
+        sl_associations_prefetch(candidate->sas, frames[i].header);
         found++;
     }
     for (uint32_t i = 0; i < found; i++) {
-        struct candidate *c = &candidates[i];
-        const uint64_t counter = c->frame->header->counter;
-        const struct sl_associations *sas = has_pairs ? c->sas : &s->rx_sas;
-        struct sl_association *a = sl_associations_find(sas, c->frame->header);
-        c->association = a;
-        if (a != NULL && !sl_replay_is_beyond_window(a->accepted, counter))
-            __builtin_prefetch(sl_replay_word(sl_association_replay_window(sas, a), counter), 1);
-        if (a != NULL && a->key_id == 0 && sas->derived != NULL) {
-            const struct sl_derived_key *derived = sl_association_derived_key(sas, a);
+        struct candidate *candidate = &candidates[i];
+        const uint64_t counter = candidate->frame->header->counter;
+        const struct sl_associations *sas = has_pairs ? candidate->sas : &seal->rx_sas;
+        struct sl_association *sa = sl_associations_find(sas, candidate->frame->header);
+        candidate->association = sa;
+        if (sa != NULL && !sl_replay_is_beyond_window(sa->accepted, counter))
+            __builtin_prefetch(sl_replay_word(sl_association_replay_window(sas, sa), counter), 1);
+        if (sa != NULL && sa->key_id == 0 && sas->derived != NULL) {
+            const struct sl_derived_key *derived = sl_association_derived_key(sas, sa);
             __builtin_prefetch(derived->raw);
             __builtin_prefetch(&derived->key_id);
         }
@@ -511,32 +530,32 @@ find_candidates(struct sl_seal *s, const struct sl_key_ring *ring, struct sl_sea
 
 /* Inlined twice, so that nodes without pair keys skip the related branches. */
 static inline __attribute__((always_inline)) void
-open_burst(struct sl_seal *s, struct sl_sealed *frames, uint32_t count, bool has_pairs)
+open_burst(struct sl_seal *seal, struct sl_sealed *frames, uint32_t count, bool has_pairs)
 {
-    const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
+    const struct sl_key_ring *ring = __atomic_load_n(&seal->node->ring, __ATOMIC_ACQUIRE);
     struct candidate candidates[SL_SEAL_BURST_MAX];
-    struct batch b; /* not zeroed as a whole, because it is large */
+    struct batch batch; /* not zeroed as a whole, because it is large */
     SL_ASSERT(count <= SL_SEAL_BURST_MAX);
-    b.count = 0;
-    b.suite = SL_SUITE_NONE;
-    b.has_changed = false;
-    if (__builtin_expect(s->rx_ring_number != ring->number, 0)) {
-        s->rx_ring_number = ring->number;
-        sl_associations_invalidate_keys(&s->rx_sas);
-        sl_associations_invalidate_keys(&s->pair_rx_sas);
+    batch.count = 0;
+    batch.suite = SL_SUITE_NONE;
+    batch.has_changed = false;
+    if (__builtin_expect(seal->rx_ring_number != ring->number, 0)) {
+        seal->rx_ring_number = ring->number;
+        sl_associations_invalidate_keys(&seal->rx_sas);
+        sl_associations_invalidate_keys(&seal->pair_rx_sas);
     }
     if (has_pairs)
-        sl_seal_refresh_pairs(s);
-    uint32_t found = find_candidates(s, ring, frames, count, candidates, has_pairs);
+        sl_seal_refresh_pairs(seal);
+    uint32_t found = collect_decrypt_candidates(seal, ring, frames, count, candidates, has_pairs);
     for (uint32_t i = 0; i < found; i++)
-        open_candidate(s, &candidates[i], &b);
-    open_batch(s, &b);
+        decrypt_candidate(seal, &candidates[i], &batch);
+    decrypt_batch(seal, &batch);
 }
 
-void sl_seal_decrypt_burst(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
+void sl_seal_decrypt_burst(struct sl_seal *seal, struct sl_sealed *frames, uint32_t count)
 {
-    if (s->node->pairs != NULL)
-        open_burst(s, frames, count, true);
+    if (seal->node->pairs != NULL)
+        open_burst(seal, frames, count, true);
     else
-        open_burst(s, frames, count, false);
+        open_burst(seal, frames, count, false);
 }

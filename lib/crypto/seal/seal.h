@@ -29,8 +29,8 @@ __BEGIN_DECLS
  */
 struct sl_key_epoch {
     /*
-     * Lowest key number: the node's start in Unix time, or higher if peers have accepted a higher
-     * counter.
+     * Lowest key number (the TX counter's upper bits) of this epoch. It is normally the node's
+     * start in Unix time, and is raised if peers have accepted a higher counter.
      */
     uint32_t count_from;
     uint32_t salt; /* low half of sl_key_epoch_salt() */
@@ -65,9 +65,9 @@ static inline struct sl_key_epoch sl_key_epoch_load(const struct sl_seal_node *n
 }
 
 /*
- * Return the value that is XORed into the boot salt during `epoch`. The high half is loaded
- * separately and may already belong to the next epoch. That is harmless: it acts as an extra epoch
- * with continuing counters.
+ * Return the value that is XORed into the boot salt during `epoch`. Its high half is loaded
+ * separately and may already belong to the next epoch. That is harmless: the mixed value is just
+ * another fresh salt, so no nonce is reused.
  */
 static inline uint64_t sl_key_epoch_salt(const struct sl_seal_node *node, struct sl_key_epoch epoch)
 {

@@ -86,7 +86,7 @@ static bool parse_value(const struct field *f, const char *value, size_t length,
     case TEXT:
         if (!sl_name_is_valid(value, length))
             return false;
-        memcpy(at, value, length); /* stays NUL-terminated: the zeroed field exceeds any name */
+        memcpy(at, value, length); /* the field is zeroed and has space for a NUL */
         return true;
     case NUMBER:
         if (!parse_number(value, length, UINT32_MAX, &number))
@@ -129,15 +129,15 @@ static uint32_t parse_field(const char *line, size_t length, struct sl_credentia
     return 0;
 }
 
-static int validate_credential(const struct sl_credential *c, uint32_t seen, char *errbuf,
+static int validate_credential(const struct sl_credential *credential, uint32_t seen, char *errbuf,
                                size_t errbuf_size)
 {
     for (uint32_t i = 0; i < FIELDS; i++) {
-        if (kind_has_field(c->kind, &fields[i]) && (seen >> i & 1) == 0)
+        if (kind_has_field(credential->kind, &fields[i]) && (seen >> i & 1) == 0)
             return sl_errorf(EBADMSG, errbuf, errbuf_size, "missing field '%s'", fields[i].keyword);
     }
-    if (sl_public_key_is_set(c->earlier_key) &&
-        sl_signer_id(c->earlier_key) == sl_signer_id(c->key))
+    if (sl_public_key_is_set(credential->earlier_key) &&
+        sl_signer_id(credential->earlier_key) == sl_signer_id(credential->key))
         return sl_errorf(EBADMSG, errbuf, errbuf_size,
                          "both authority keys start with the same four digits; remove one or "
                          "generate a new key");
@@ -146,11 +146,12 @@ static int validate_credential(const struct sl_credential *c, uint32_t seen, cha
 
 /* A file may contain two authorities. A third header is reported as a malformed line. */
 static bool is_second_authority_header(const char *line, size_t length,
-                                       const struct sl_credential *c)
+                                       const struct sl_credential *credential)
 {
     enum sl_credential_kind kind;
-    return c->kind == SL_CREDENTIAL_AUTHORITY && !sl_public_key_is_set(c->earlier_key) &&
-           parse_header(line, length, &kind) && kind == SL_CREDENTIAL_AUTHORITY;
+    return credential->kind == SL_CREDENTIAL_AUTHORITY &&
+           !sl_public_key_is_set(credential->earlier_key) && parse_header(line, length, &kind) &&
+           kind == SL_CREDENTIAL_AUTHORITY;
 }
 
 int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *out, char *errbuf,
@@ -190,20 +191,20 @@ int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *ou
                     : sl_errorf(EBADMSG, errbuf, errbuf_size, "the credential is empty");
 }
 
-struct sl_authority_keys sl_credential_authority(const struct sl_credential *c)
+struct sl_authority_keys sl_credential_authority(const struct sl_credential *credential)
 {
-    const bool has_two = sl_public_key_is_set(c->earlier_key);
+    const bool has_two = sl_public_key_is_set(credential->earlier_key);
     struct sl_authority_keys keys;
-    memcpy(keys.first, has_two ? c->earlier_key : c->key, sizeof(keys.first));
-    memcpy(keys.second, has_two ? c->key : c->earlier_key, sizeof(keys.second));
+    memcpy(keys.first, has_two ? credential->earlier_key : credential->key, sizeof(keys.first));
+    memcpy(keys.second, has_two ? credential->key : credential->earlier_key, sizeof(keys.second));
     return keys;
 }
 
 /* ---- writing ---- */
 
-static void print_value(FILE *out, const struct field *f, const struct sl_credential *c)
+static void print_value(FILE *out, const struct field *f, const struct sl_credential *credential)
 {
-    const uint8_t *at = (const uint8_t *)c + f->at;
+    const uint8_t *at = (const uint8_t *)credential + f->at;
     uint32_t number;
     uint16_t short_number;
     switch (f->encoding) {
@@ -225,18 +226,18 @@ static void print_value(FILE *out, const struct field *f, const struct sl_creden
     }
 }
 
-size_t sl_credential_print(const struct sl_credential *c, char *text, size_t text_bytes)
+size_t sl_credential_print(const struct sl_credential *credential, char *text, size_t text_bytes)
 {
     FILE *out = fmemopen(text, text_bytes, "w");
     if (out == NULL)
         return 0;
     setvbuf(out, NULL, _IONBF, 0); /* keep private keys out of stdio buffers */
-    fprintf(out, "starling %s 1\n", kinds[c->kind]);
+    fprintf(out, "starling %s 1\n", kinds[credential->kind]);
     for (size_t i = 0; i < FIELDS; i++) {
-        if (!kind_has_field(c->kind, &fields[i]))
+        if (!kind_has_field(credential->kind, &fields[i]))
             continue;
         fprintf(out, "%s ", fields[i].keyword);
-        print_value(out, &fields[i], c);
+        print_value(out, &fields[i], credential);
         fputc('\n', out);
     }
     long length = ferror(out) ? 0 : ftell(out);
@@ -246,31 +247,32 @@ size_t sl_credential_print(const struct sl_credential *c, char *text, size_t tex
 
 /* ---- signatures ---- */
 
-static void build_signed_message(const struct sl_credential *c, struct sl_message *message)
+static void build_signed_message(const struct sl_credential *credential, struct sl_message *message)
 {
-    const struct sl_cluster cluster = sl_cluster_from_name(c->cluster);
+    const struct sl_cluster cluster = sl_cluster_from_name(credential->cluster);
     const struct sl_cert_subject certified = {
-        .name = c->name,
-        .zone = c->zone,
-        .name_bytes = (uint8_t)strlen(c->name),
-        .zone_bytes = (uint8_t)strlen(c->zone),
-        .key = c->key,
+        .name = credential->name,
+        .zone = credential->zone,
+        .name_bytes = (uint8_t)strlen(credential->name),
+        .zone_bytes = (uint8_t)strlen(credential->zone),
+        .key = credential->key,
     };
-    sl_signing_input_from_certificate(message, &cluster, &c->certificate, &certified);
+    sl_signing_input_from_certificate(message, &cluster, &credential->certificate, &certified);
 }
 
-void sl_credential_sign(struct sl_credential *c, const struct sl_private_key *authority)
+void sl_credential_sign(struct sl_credential *credential, const struct sl_private_key *authority)
 {
     struct sl_message message;
-    memcpy(c->authority, sl_ed25519_public(authority), sizeof(c->authority));
-    c->certificate.signer_id = sl_signer_id(c->authority);
-    build_signed_message(c, &message);
-    sl_ed25519_sign(authority, message.text, message.bytes, c->certificate.signature);
+    memcpy(credential->authority, sl_ed25519_public_key(authority), sizeof(credential->authority));
+    credential->certificate.signer_id = sl_signer_id(credential->authority);
+    build_signed_message(credential, &message);
+    sl_ed25519_sign(authority, message.text, message.bytes, credential->certificate.signature);
 }
 
-bool sl_credential_is_signed(const struct sl_credential *c)
+bool sl_credential_is_signed(const struct sl_credential *credential)
 {
     struct sl_message message;
-    build_signed_message(c, &message);
-    return sl_ed25519_verify(c->authority, message.text, message.bytes, c->certificate.signature);
+    build_signed_message(credential, &message);
+    return sl_ed25519_verify(credential->authority, message.text, message.bytes,
+                             credential->certificate.signature);
 }

@@ -14,7 +14,7 @@ struct sl_private_key {
 /* Initialize libsodium before any other call. Returns false on failure. */
 bool sl_ed25519_init(void);
 void sl_ed25519_key_from_seed(struct sl_private_key *out, const uint8_t seed[SL_PRIVATE_KEY_BYTES]);
-static inline const uint8_t *sl_ed25519_public(const struct sl_private_key *key)
+static inline const uint8_t *sl_ed25519_public_key(const struct sl_private_key *key)
 {
     return key->bytes + SL_PRIVATE_KEY_BYTES;
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Derivation of pair secrets (lib/crypto/seal/pairs.h) from this node's private key and the
- * public key in each member's signed ALIVE record. One derivation takes about 70 us, so it runs on
- * the signature verification thread. Requests for unknown members are ignored.
+ * Derivation of pair secrets (lib/crypto/seal/pairs.h) from this node's private key and the public
+ * key in each member's signed ALIVE record. One derivation takes about 70 us, so it runs on the
+ * signature verification thread. Workers' requests for the secrets of unknown members are ignored.
  */
 #include <stdbool.h>
 #include <stdint.h>

@@ -74,18 +74,18 @@ bool sl_certificate_read(const uint8_t *at, struct sl_certificate *out)
 
 void sl_signing_input_from_certificate(struct sl_message *out, const struct sl_cluster *cluster,
                                        const struct sl_certificate *certificate,
-                                       const struct sl_cert_subject *c)
+                                       const struct sl_cert_subject *subject)
 {
     static const char default_zone[] = "default";
-    const bool is_default = c->zone_bytes == 0;
-    const uint8_t lengths[] = {c->name_bytes,
-                               is_default ? sizeof(default_zone) - 1 : c->zone_bytes};
+    const bool is_default = subject->zone_bytes == 0;
+    const uint8_t lengths[] = {subject->name_bytes,
+                               is_default ? sizeof(default_zone) - 1 : subject->zone_bytes};
     uint8_t encoded[SL_CERTIFICATE_BYTES];
     sl_certificate_write(encoded, certificate);
     init_message(out, "starling member", cluster);
     append_bytes(out, encoded, SL_CERTIFICATE_HEAD_BYTES);
     append_bytes(out, lengths, sizeof(lengths));
-    append_bytes(out, c->key, SL_PUBLIC_KEY_BYTES);
-    append_bytes(out, c->name, lengths[0]);
-    append_bytes(out, is_default ? default_zone : c->zone, lengths[1]);
+    append_bytes(out, subject->key, SL_PUBLIC_KEY_BYTES);
+    append_bytes(out, subject->name, lengths[0]);
+    append_bytes(out, is_default ? default_zone : subject->zone, lengths[1]);
 }

@@ -8,20 +8,20 @@
 
 /* Conditions that determine how a received DEAD record is handled. */
 enum {
-    LIVE = 1,          /* the member is ALIVE or SUSPECT in the local view */
-    OPEN = 2,          /* the member's zone is not silent, so a probe would be conclusive */
-    BY_SYNC = 4,       /* the record came from anti-entropy and may be old */
-    AUTHENTIC = 8,     /* the accuser is authenticated, or signing is not enforced */
-    SIGNED = 16,       /* signing is enforced, so several accusers are required */
-    UNCLAIMED = 32,    /* signing is enabled and the accused incarnation is not known yet */
+    LIVE = 1,                 /* the member is ALIVE or SUSPECT in the local view */
+    ZONE_REPLIES = 2,         /* the member's zone replies, so a probe would be conclusive */
+    BY_SYNC = 4,              /* the record came from anti-entropy and may be old */
+    AUTHENTIC = 8,            /* the accuser is authenticated, or signing is not enforced */
+    SIGNED = 16,              /* signing is enforced, so several accusers are required */
+    UNKNOWN_INCARNATION = 32, /* signing is on, and the accused incarnation is unknown */
     MASS_FAILURE = 64, /* a mass failure is in progress or recent, and many members are DEAD */
 };
 
 enum verdict {
     IGNORE,
     /*
-     * A few nodes probe the member. Their PINGs carry the DEAD state word, so that the member can
-     * refute it.
+     * A few randomly selected nodes probe the member. Their PINGs carry the DEAD state word, so
+     * that the member can refute it.
      */
     PROBE,
     /*
@@ -42,12 +42,12 @@ static const struct {
      * Probe the member: this node may have missed its last ALIVE record, which a dead member does
      * not repeat.
      */
-    {.when = UNCLAIMED | LIVE | OPEN, .then = PROBE},
+    {.when = UNKNOWN_INCARNATION | LIVE | ZONE_REPLIES, .then = PROBE},
     /*
      * Ignore the record, because it either overtook the member's ALIVE record or is forged.
      * Anti-entropy redelivers a genuine one.
      */
-    {.when = UNCLAIMED, .then = IGNORE},
+    {.when = UNKNOWN_INCARNATION, .then = IGNORE},
     /*
      * The member is already gone, so only the incarnation changes. Anti-entropy compares only live
      * members and does not need this update.
@@ -55,20 +55,20 @@ static const struct {
     {.when = AUTHENTIC, .unless = LIVE | BY_SYNC, .then = DEAD},
     {.unless = LIVE, .then = IGNORE},
     /* The accuser's ID may be spoofed, so the record justifies at most a probe. */
-    {.when = OPEN, .unless = AUTHENTIC, .then = PROBE},
+    {.when = ZONE_REPLIES, .unless = AUTHENTIC, .then = PROBE},
     {.unless = AUTHENTIC, .then = IGNORE},
     /*
      * After a partition, each side has DEAD records for the other's live members, so verify them.
      * After a mass failure there are too many to verify.
      */
-    {.when = BY_SYNC | OPEN, .unless = MASS_FAILURE, .then = PROBE},
+    {.when = BY_SYNC | ZONE_REPLIES, .unless = MASS_FAILURE, .then = PROBE},
     /*
-     * The zone is silent, so skip the probe, which would fail anyway. The accuser either can reach
-     * the zone or has waited for zone_timeout_ns. With signing enforced, one accuser is still not
-     * enough.
+     * No member of the zone replies, so skip the probe, which would fail anyway. The accuser either
+     * can reach the zone or has waited for zone_timeout_ns. With signing enforced, one accuser is
+     * still not enough.
      */
-    {.when = BY_SYNC, .unless = OPEN | SIGNED, .then = DEAD_QUIETLY},
-    {.unless = OPEN | SIGNED, .then = DEAD},
+    {.when = BY_SYNC, .unless = ZONE_REPLIES | SIGNED, .then = DEAD_QUIETLY},
+    {.unless = ZONE_REPLIES | SIGNED, .then = DEAD},
     /*
      * Hold any other DEAD record, because the accuser may be wrong and the member may not know yet
      * that it is accused.
@@ -76,7 +76,7 @@ static const struct {
     {.then = SUSPECT},
 };
 
-static enum verdict evaluate_rules(int conditions)
+static enum verdict choose_dead_record_action(int conditions)
 {
     uint32_t i = 0;
     while ((conditions & rules[i].when) != rules[i].when || (conditions & rules[i].unless) != 0)
@@ -88,13 +88,14 @@ static enum verdict evaluate_rules(int conditions)
  * Return the slot of the record's member. Return SL_SLOT_NONE if the member is unknown, the record
  * is stale, or its incarnation is too far in the future to be refuted.
  */
-static uint32_t find_accused(struct sl_engine *e, const struct sl_record *r, uint64_t *stored)
+static uint32_t find_accused_slot(struct sl_engine *e, const struct sl_record *record,
+                                  uint64_t *stored)
 {
-    uint32_t slot = sl_view_find(e->view, r->id, stored);
-    if (slot == SL_SLOT_NONE || r->word < *stored)
+    uint32_t slot = sl_view_find(e->view, record->id, stored);
+    if (slot == SL_SLOT_NONE || record->word < *stored)
         return SL_SLOT_NONE;
-    if (sl_word_incarnation(r->word) <= sl_word_incarnation(*stored) ||
-        r->word <= sl_self_max_accusation_word(e))
+    if (sl_word_incarnation(record->word) <= sl_word_incarnation(*stored) ||
+        record->word <= sl_self_max_accusation_word(e))
         return slot;
     sl_engine_count_drop(e, SL_DROP_FUTURE_GENERATION);
     return SL_SLOT_NONE;
@@ -106,24 +107,27 @@ static uint32_t find_accused(struct sl_engine *e, const struct sl_record *r, uin
  * its own probes and refutes it.
  */
 void sl_accusation_handle_left(struct sl_engine *e, const struct sl_member_source *source,
-                               const struct sl_record *r)
+                               const struct sl_record *record)
 {
     uint64_t stored = 0;
-    uint32_t slot = find_accused(e, r, &stored);
-    if (slot != SL_SLOT_NONE && r->word > stored && sl_signing_store_left_signature(e, slot, r))
-        sl_merge_dead_or_left(e, slot, r->word, 0, sl_merge_rumor_mode(source));
+    uint32_t slot = find_accused_slot(e, record, &stored);
+    if (slot != SL_SLOT_NONE && record->word > stored &&
+        sl_signing_store_left_signature(e, slot, record))
+        sl_merge_dead_or_left(e, slot, record->word, 0, sl_merge_rumor_mode(source));
 }
 
 /*
- * Return how many nodes should verify a reported death. If all peers agree with the local view, or
- * none does, this node may be the only one that receives the report. The count therefore doubles
- * periodically while that lasts. With a constant count, the found/accusers_of_a_leaver scenario
- * takes 75% longer to converge.
+ * Return how many nodes in the cluster should probe a member to verify its reported death. If every
+ * recent ACK has matched the local view hash, or none has, this node may be the only one that
+ * receives the report. The count therefore doubles periodically while that lasts, unless this node
+ * or the sender has recent view changes. With a constant count, the found/accusers_of_a_leaver
+ * scenario takes 75% longer to converge.
  */
 static uint32_t verifier_count(const struct sl_engine *e, const struct sl_member_source *source)
 {
-    const struct sl_settle *s = &e->member->settle;
-    uint64_t since_ns = s->agreed_ns < s->differed_ns ? s->agreed_ns : s->differed_ns;
+    const struct sl_recent_changes *recent = &e->member->settle;
+    uint64_t since_ns =
+        recent->agreed_ns < recent->differed_ns ? recent->agreed_ns : recent->differed_ns;
     uint64_t doublings = (e->now_ns - since_ns) / (e->config.repair_delay_ns / 2);
     if (source->input->header.unsettled > 0 || sl_view_summary(e->view)->unsettled > 0)
         return SL_VERIFIERS;
@@ -138,10 +142,10 @@ static uint32_t verifier_count(const struct sl_engine *e, const struct sl_member
 #define CHECK_BYTES (SL_RUMOR_BLOCK_BYTES + 2 * SL_SMALL_FRAME_BYTES)
 
 /* Return true for a verification probe that is recent enough for a reply to be likely. */
-static bool is_recent_verification(const struct sl_engine *e, const struct sl_probe *p)
+static bool is_recent_verification(const struct sl_engine *e, const struct sl_probe *probe)
 {
-    return p->purpose == SL_PROBE_CHECK &&
-           e->now_ns - p->started_ns < e->config.probe_try_interval_ns;
+    return probe->purpose == SL_PROBE_CHECK &&
+           e->now_ns - probe->started_ns < e->config.probe_try_interval_ns;
 }
 
 /* Return true if the budget covers the expected replies to one more verification probe. */
@@ -155,8 +159,8 @@ static bool can_afford_verification(struct sl_engine *e)
 
 /*
  * Verify a DEAD record with a probe. A sync can deliver hundreds; any that are skipped arrive again
- * in the next session. A long-standing suspect has had time to refute, so it gets a final probe
- * instead.
+ * in the next session. A long-standing suspect has had time to refute, so it gets a final probe,
+ * whose failure declares it dead.
  */
 static void verify_dead_record(struct sl_engine *e, const struct sl_member_source *source,
                                uint32_t slot, uint64_t word)
@@ -189,12 +193,12 @@ static void hold_dead_record(struct sl_engine *e, const struct sl_member_source 
  * the chance to refute the removal.
  */
 void sl_accusation_handle_removed(struct sl_engine *e, const struct sl_member_source *source,
-                                  const struct sl_record *r)
+                                  const struct sl_record *record)
 {
     uint64_t stored = 0;
-    uint32_t slot = find_accused(e, r, &stored);
-    if (slot == SL_SLOT_NONE || sl_signing_is_future_incarnation(e, stored, r->word) ||
-        (r->word == stored && sl_view_is_removed(e->view, slot)))
+    uint32_t slot = find_accused_slot(e, record, &stored);
+    if (slot == SL_SLOT_NONE || sl_signing_is_future_incarnation(e, stored, record->word) ||
+        (record->word == stored && sl_view_is_removed(e->view, slot)))
         return;
     /*
      * Ignore the removal while the DEAD rumor is being gossiped. A REMOVED rumor would replace it
@@ -205,11 +209,12 @@ void sl_accusation_handle_removed(struct sl_engine *e, const struct sl_member_so
         return;
     bool open = sl_zones_is_responsive(&e->zones, slot);
     if (!sl_word_is_live(stored) || sl_engine_is_exempt_from_suspicion(e, slot))
-        sl_merge_dead_or_left(e, slot, r->word, r->accuser_id, sl_merge_rumor_mode(source));
+        sl_merge_dead_or_left(e, slot, record->word, record->accuser_id,
+                              sl_merge_rumor_mode(source));
     else if (source->via_sync && open)
-        verify_dead_record(e, source, slot, r->word);
-    else if (sl_suspicion_defer_removal(e, slot, r->word, r->accuser_id) && open)
-        verify_dead_record(e, source, slot, r->word);
+        verify_dead_record(e, source, slot, record->word);
+    else if (sl_suspicion_defer_removal(e, slot, record->word, record->accuser_id) && open)
+        verify_dead_record(e, source, slot, record->word);
 }
 
 /*
@@ -227,22 +232,23 @@ static bool is_after_mass_failure(const struct sl_engine *e)
 
 static struct sl_accuser get_accuser(const struct sl_engine *e,
                                      const struct sl_member_source *source,
-                                     const struct sl_record *r)
+                                     const struct sl_record *record)
 {
-    bool is_reply = source->is_from_sync_peer && source->input->header.sender_id == r->accuser_id;
-    return (struct sl_accuser){r->accuser_id, r->signature,
-                               is_reply || r->signature != NULL || !e->evidence.is_signed};
+    bool is_reply =
+        source->is_from_sync_peer && source->input->header.sender_id == record->accuser_id;
+    return (struct sl_accuser){record->accuser_id, record->signature,
+                               is_reply || record->signature != NULL || !e->evidence.is_signed};
 }
 
 void sl_accusation_handle_suspect(struct sl_engine *e, const struct sl_member_source *source,
-                                  const struct sl_record *r)
+                                  const struct sl_record *record)
 {
     uint64_t stored = 0;
-    uint32_t slot = find_accused(e, r, &stored);
-    struct sl_accuser accuser = get_accuser(e, source, r);
+    uint32_t slot = find_accused_slot(e, record, &stored);
+    struct sl_accuser accuser = get_accuser(e, source, record);
     if (slot != SL_SLOT_NONE && accuser.is_authentic &&
-        !sl_signing_is_future_incarnation(e, stored, r->word))
-        sl_suspicion_handle_accusation(e, slot, r->word, accuser);
+        !sl_signing_is_future_incarnation(e, stored, record->word))
+        sl_suspicion_handle_accusation(e, slot, record->word, accuser);
 }
 
 /*
@@ -251,12 +257,12 @@ void sl_accusation_handle_suspect(struct sl_engine *e, const struct sl_member_so
  * verify the record. By forcing constant refutations, an adversary can both exhaust that bandwidth
  * and make this node miss ALIVE records.
  */
-static bool should_accuse_known_incarnation(struct sl_engine *e, const struct sl_record *r,
+static bool should_accuse_known_incarnation(struct sl_engine *e, const struct sl_record *record,
                                             uint64_t stored)
 {
-    return r->signature != NULL && e->evidence.is_signed &&
-           sl_signing_is_future_incarnation(e, stored, r->word) &&
-           sl_word_generation(r->word) == sl_word_generation(stored) &&
+    return record->signature != NULL && e->evidence.is_signed &&
+           sl_signing_is_future_incarnation(e, stored, record->word) &&
+           sl_word_generation(record->word) == sl_word_generation(stored) &&
            !sl_health_is_mass_failure(&e->health) && !can_afford_verification(e);
 }
 
@@ -268,43 +274,43 @@ static bool should_accuse_known_incarnation(struct sl_engine *e, const struct sl
  *   only this node, because an adversary is saturating gossip.
  */
 static void verify_rejected_dead(struct sl_engine *e, const struct sl_member_source *source,
-                                 const struct sl_record *r)
+                                 const struct sl_record *record)
 {
     uint64_t stored = 0;
-    const uint32_t slot = sl_view_find(e->view, r->id, &stored);
-    const bool is_signed = e->evidence.is_signed && r->signature != NULL;
+    const uint32_t slot = sl_view_find(e->view, record->id, &stored);
+    const bool is_signed = e->evidence.is_signed && record->signature != NULL;
     const bool should_probe =
-        r->word > stored || (is_signed && sl_word_is_refuted_death(r->word, stored));
+        record->word > stored || (is_signed && sl_word_is_refuted_death(record->word, stored));
     if (should_probe && sl_word_is_live(stored) && sl_zones_is_responsive(&e->zones, slot))
         verify_dead_record(e, source, slot, stored);
 }
 
 void sl_accusation_handle_dead(struct sl_engine *e, const struct sl_member_source *source,
-                               const struct sl_record *r)
+                               const struct sl_record *record)
 {
     uint64_t stored = 0;
-    uint32_t slot = find_accused(e, r, &stored);
+    uint32_t slot = find_accused_slot(e, record, &stored);
     if (slot == SL_SLOT_NONE)
-        verify_rejected_dead(e, source, r);
-    if (slot == SL_SLOT_NONE || r->word == stored)
+        verify_rejected_dead(e, source, record);
+    if (slot == SL_SLOT_NONE || record->word == stored)
         return;
-    struct sl_accuser accuser = get_accuser(e, source, r);
-    const int conditions = LIVE * sl_word_is_live(stored) |
-                           OPEN * sl_zones_is_responsive(&e->zones, slot) |
-                           BY_SYNC * source->via_sync | AUTHENTIC * accuser.is_authentic |
-                           SIGNED * e->evidence.is_signed |
-                           UNCLAIMED * sl_signing_is_future_incarnation(e, stored, r->word) |
-                           MASS_FAILURE * is_after_mass_failure(e);
-    const enum verdict verdict = evaluate_rules(conditions);
+    struct sl_accuser accuser = get_accuser(e, source, record);
+    const int conditions =
+        LIVE * sl_word_is_live(stored) | ZONE_REPLIES * sl_zones_is_responsive(&e->zones, slot) |
+        BY_SYNC * source->via_sync | AUTHENTIC * accuser.is_authentic |
+        SIGNED * e->evidence.is_signed |
+        UNKNOWN_INCARNATION * sl_signing_is_future_incarnation(e, stored, record->word) |
+        MASS_FAILURE * is_after_mass_failure(e);
+    const enum verdict verdict = choose_dead_record_action(conditions);
     sl_reply_auth_handle_dead(e, slot);
-    if (verdict == PROBE && should_accuse_known_incarnation(e, r, stored))
+    if (verdict == PROBE && should_accuse_known_incarnation(e, record, stored))
         hold_dead_record(e, source, slot, sl_word_with_status(stored, SL_DEAD),
                          (struct sl_accuser){accuser.id, NULL, true});
     else if (verdict == PROBE)
-        verify_dead_record(e, source, slot, r->word);
+        verify_dead_record(e, source, slot, record->word);
     else if (verdict == SUSPECT)
-        hold_dead_record(e, source, slot, r->word, accuser);
+        hold_dead_record(e, source, slot, record->word, accuser);
     else if (verdict != IGNORE)
-        sl_merge_dead_or_left(e, slot, r->word, r->accuser_id,
+        sl_merge_dead_or_left(e, slot, record->word, record->accuser_id,
                               verdict == DEAD ? sl_merge_rumor_mode(source) : SL_RUMOR_NONE);
 }

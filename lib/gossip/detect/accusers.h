@@ -35,9 +35,9 @@ struct sl_accusers {
 };
 
 /*
- * Return false if the member could be a Sybil: signing is enforced without an authority, and the
- * member is provisional and recent. Its accusations are then ignored, and failed probes of it do
- * not indicate a mass failure.
+ * Return false if the member could be fake (a Sybil attack): signing is enforced without
+ * certificates, and the member appeared or changed recently and has never replied to this node. Its
+ * accusations are then ignored, and failed probes of it do not indicate a mass failure.
  */
 bool sl_accusers_is_credible(const struct sl_engine *e, uint32_t slot);
 /*
@@ -45,21 +45,22 @@ bool sl_accusers_is_credible(const struct sl_engine *e, uint32_t slot);
  * accusers from two zones are required, one that adds a missing zone replaces an entry of a full
  * list.
  */
-bool sl_accusers_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_accuser accuser);
+bool sl_accusers_add(struct sl_engine *e, struct sl_suspicion *suspicion,
+                     struct sl_accuser accuser);
 /* Return true if the suspicion has the required number of accusers and zones. */
-bool sl_accusers_meet_threshold(const struct sl_engine *e, const struct sl_suspicion *s);
+bool sl_accusers_meet_threshold(const struct sl_engine *e, const struct sl_suspicion *suspicion);
 /*
  * Return true if a DEAD may take effect: no threshold applies, it is met, or a local probe failed.
  */
-bool sl_accusers_allow_dead(const struct sl_engine *e, const struct sl_suspicion *s);
+bool sl_accusers_allow_dead(const struct sl_engine *e, const struct sl_suspicion *suspicion);
 /*
  * Handle the first DEAD record about a suspect. If it has too few accusers, possibly start a final
  * probe, whose failure makes this node another accuser.
  */
-void sl_accusers_probe_to_confirm(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
-                                  bool from_accuser);
+void sl_accusers_probe_to_confirm(struct sl_engine *e, const struct sl_suspicion *suspicion,
+                                  uint32_t slot, bool from_accuser);
 /* Save the accusers of a suspicion that has ended in DEAD. */
-void sl_accusers_save_from_suspicion(struct sl_engine *e, const struct sl_suspicion *s,
+void sl_accusers_save_from_suspicion(struct sl_engine *e, const struct sl_suspicion *suspicion,
                                      uint32_t slot);
 /* Like sl_claim_write(), but include accusers' signatures in SUSPECT and DEAD records. */
 uint32_t sl_accusers_write_record(struct sl_engine *e, uint8_t *out, uint32_t capacity,

@@ -12,7 +12,7 @@ static struct sl_deferred_relay make_relay(const struct sl_engine *e, const stru
         .body = input->body.probe,
         .until_ns = e->now_ns + SL_WAIT_STRETCH_MAX * e->config.probe_helper_wait_ns,
         /* Like a worker, relay under the cluster key if the PING_REQ used it (see reply_auth.h). */
-        .number = input->header.probe | (input->used_group_key ? SL_PROBE_HAS_PAIR_KEY : 0),
+        .number = input->header.probe | (input->used_cluster_key ? SL_PROBE_HAS_PAIR_KEY : 0),
     };
 }
 
@@ -30,9 +30,9 @@ static bool send_relayed_ping(struct sl_engine *e, const struct sl_deferred_rela
 }
 
 /*
- * Repeat a worker's relay in the other plane, because the requester and the target may have lost
- * different planes. Skip unvalidated requesters: sending them two ACKs would allow traffic
- * amplification.
+ * Resend on the other network (plane) a PING that a worker has relayed, because the requester and
+ * the target may have lost different planes. Skip unvalidated requesters: sending them two ACKs
+ * would allow traffic amplification.
  */
 static void relay_in_other_plane(struct sl_engine *e, const struct sl_input *input, uint32_t slot)
 {
@@ -42,7 +42,7 @@ static void relay_in_other_plane(struct sl_engine *e, const struct sl_input *inp
     const struct sl_endpoint to = sl_engine_member_plane_endpoint(e, slot, plane);
     if (!sl_endpoint_is_set(&to) || !sl_view_is_validated_in_plane(e->view, slot, plane) ||
         sl_paths_is_down(&e->planes->paths, slot, plane) ||
-        !sl_engine_is_from_validated(e, input) ||
+        !sl_engine_is_source_validated(e, input) ||
         !sl_budget_allows_member_sync(e, DEFERRED_RELAY_BYTES))
         return;
     const struct sl_deferred_relay entry = make_relay(e, input);

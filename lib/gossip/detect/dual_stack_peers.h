@@ -21,16 +21,17 @@ struct sl_dual_stack_search {
     bool has_found;
 };
 
-void sl_dual_stack_start_search(struct sl_engine *e, struct sl_dual_stack_search *s,
+void sl_dual_stack_start_search(struct sl_engine *e, struct sl_dual_stack_search *search,
                                 uint32_t target_slot);
 /*
  * Advance the search, and return true when it is finished. If needs_help is set, continue until a
  * validated peer is found, since only those can be helpers.
  */
-bool sl_dual_stack_continue_search(struct sl_engine *e, struct sl_dual_stack_search *s,
+bool sl_dual_stack_continue_search(struct sl_engine *e, struct sl_dual_stack_search *search,
                                    bool needs_help);
 /* Collect up to `count` validated dual-stack peers from the search position. Return how many. */
-uint32_t sl_dual_stack_pick_helpers(const struct sl_engine *e, const struct sl_dual_stack_search *s,
-                                    uint32_t *out, uint32_t count);
+uint32_t sl_dual_stack_pick_helpers(const struct sl_engine *e,
+                                    const struct sl_dual_stack_search *search, uint32_t *out,
+                                    uint32_t count);
 
 __END_DECLS

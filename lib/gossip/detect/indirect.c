@@ -12,8 +12,8 @@
 #define LOSSES_PER_PROBE_MAX (LOSS_THRESHOLD - 1)
 
 /*
- * Bounds the load if no node can reach a member directly: after backoff, it is reprobed at this
- * multiple of the normal cluster-wide probe rate.
+ * Limits the extra probes of a member that no node can reach directly. After backoff, all nodes
+ * together reprobe it at up to this multiple of the normal probe rate.
  */
 #define REPROBE_RATE_FACTOR 16
 #define REPROBE_NS_MIN      SL_SECOND_NS /* minimum time between extra probes of one member */
@@ -27,16 +27,16 @@ static struct sl_indirect *find_entry(struct sl_engine *e, uint64_t id)
     return i < SL_INDIRECT_MEMBERS_MAX ? &all[i] : NULL;
 }
 
-static void update_entry(struct sl_engine *e, struct sl_indirect *d, uint64_t id,
+static void update_entry(struct sl_engine *e, struct sl_indirect *entry, uint64_t id,
                          uint32_t lost_tries)
 {
     uint64_t needed = e->stats.indirect_members;
-    needed -= d->lost_tries >= LOSS_THRESHOLD;
+    needed -= entry->lost_tries >= LOSS_THRESHOLD;
     needed += lost_tries >= LOSS_THRESHOLD;
     if (needed != e->stats.indirect_members)
-        sl_engine_mark_member_dirty(e, d->slot);
-    __atomic_store_n(&d->lost_tries, lost_tries, __ATOMIC_RELAXED);
-    __atomic_store_n(&d->id, id, __ATOMIC_RELAXED);
+        sl_engine_mark_member_dirty(e, entry->slot);
+    __atomic_store_n(&entry->lost_tries, lost_tries, __ATOMIC_RELAXED);
+    __atomic_store_n(&entry->id, id, __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.indirect_members, needed, __ATOMIC_RELAXED);
 }
 
@@ -44,56 +44,59 @@ static void update_entry(struct sl_engine *e, struct sl_indirect *d, uint64_t id
  * Stop tracking a member that has replied directly. If its direct path was not yet considered
  * broken, count the missed PINGs as random loss.
  */
-static void handle_direct_ack(struct sl_engine *e, struct sl_indirect *d)
+static void handle_direct_ack(struct sl_engine *e, struct sl_indirect *entry)
 {
-    if (d->lost_tries < LOSS_THRESHOLD) {
-        sl_round_trip_update_loss(sl_probe_zone_rtt_estimator(e, d->slot), d->lost_tries, 0);
+    if (entry->lost_tries < LOSS_THRESHOLD) {
+        sl_round_trip_update_loss(sl_probe_zone_rtt_estimator(e, entry->slot), entry->lost_tries,
+                                  0);
         sl_engine_publish_path_stats(e);
     }
-    update_entry(e, d, 0, 0);
+    update_entry(e, entry, 0, 0);
 }
 
-static void handle_relayed_ack(struct sl_engine *e, struct sl_indirect *d, const struct sl_probe *p)
+static void handle_relayed_ack(struct sl_engine *e, struct sl_indirect *entry,
+                               const struct sl_probe *probe)
 {
-    const uint32_t tries = p->tries < LOSSES_PER_PROBE_MAX ? p->tries : LOSSES_PER_PROBE_MAX;
-    d->slot = p->slot;
-    if (d->lost_tries == 0)
-        d->since_ns = e->now_ns;
-    if (d->lost_tries < LOSS_THRESHOLD)
-        update_entry(e, d, p->target_id, d->lost_tries + tries);
+    const uint32_t tries =
+        probe->tries < LOSSES_PER_PROBE_MAX ? probe->tries : LOSSES_PER_PROBE_MAX;
+    entry->slot = probe->slot;
+    if (entry->lost_tries == 0)
+        entry->since_ns = e->now_ns;
+    if (entry->lost_tries < LOSS_THRESHOLD)
+        update_entry(e, entry, probe->target_id, entry->lost_tries + tries);
     /*
      * Reprobe as soon as possible, because too few PINGs were lost to conclude that the direct path
      * is broken.
      */
-    if (d->lost_tries < LOSS_THRESHOLD)
-        d->due_ns = e->now_ns;
+    if (entry->lost_tries < LOSS_THRESHOLD)
+        entry->due_ns = e->now_ns;
 }
 
-void sl_indirect_record_result(struct sl_engine *e, const struct sl_probe *p, bool direct)
+void sl_indirect_record_result(struct sl_engine *e, const struct sl_probe *probe, bool direct)
 {
-    struct sl_indirect *d = find_entry(e, p->target_id);
+    struct sl_indirect *entry = find_entry(e, probe->target_id);
     if (direct) {
-        if (d != NULL)
-            handle_direct_ack(e, d);
+        if (entry != NULL)
+            handle_direct_ack(e, entry);
         return;
     }
     /*
      * Ignore single-PING probes, and probes that span a local stall, whose direct ACKs may still be
      * in the RX queue.
      */
-    if (p->is_lightweight || p->first_try_ns < e->detect->stalled_ns)
+    if (probe->is_lightweight || probe->first_try_ns < e->detect->stalled_ns)
         return;
-    if (d == NULL)
-        d = find_entry(e, 0);
-    if (d != NULL)
-        handle_relayed_ack(e, d, p);
+    if (entry == NULL)
+        entry = find_entry(e, 0);
+    if (entry != NULL)
+        handle_relayed_ack(e, entry, probe);
 }
 
 /* Back off in proportion to the age of the fault, so that short faults clear quickly. */
-static uint64_t reprobe_interval_ns(const struct sl_engine *e, const struct sl_indirect *d)
+static uint64_t reprobe_interval_ns(const struct sl_engine *e, const struct sl_indirect *entry)
 {
     const uint64_t max_ns = e->peers.count * e->config.probe_period_ns / REPROBE_RATE_FACTOR;
-    const uint64_t age_ns = e->now_ns - d->since_ns;
+    const uint64_t age_ns = e->now_ns - entry->since_ns;
     const uint64_t wait_ns = age_ns < max_ns ? age_ns : max_ns;
     return wait_ns > REPROBE_NS_MIN ? wait_ns : REPROBE_NS_MIN;
 }
@@ -101,14 +104,14 @@ static uint64_t reprobe_interval_ns(const struct sl_engine *e, const struct sl_i
 void sl_indirect_reprobe(struct sl_engine *e)
 {
     struct sl_indirect *all = e->detect->indirect, *next = NULL;
-    for (struct sl_indirect *d = all; d < all + SL_INDIRECT_MEMBERS_MAX; d++) {
-        if (d->id == 0)
+    for (struct sl_indirect *entry = all; entry < all + SL_INDIRECT_MEMBERS_MAX; entry++) {
+        if (entry->id == 0)
             continue;
-        if (sl_view_slot_id(e->view, d->slot) != d->id ||
-            !sl_word_is_live(sl_view_slot_word(e->view, d->slot)))
-            update_entry(e, d, 0, 0);
-        else if (next == NULL || d->due_ns < next->due_ns)
-            next = d;
+        if (sl_view_slot_id(e->view, entry->slot) != entry->id ||
+            !sl_word_is_live(sl_view_slot_word(e->view, entry->slot)))
+            update_entry(e, entry, 0, 0);
+        else if (next == NULL || entry->due_ns < next->due_ns)
+            next = entry;
     }
     if (next == NULL || e->now_ns < next->due_ns)
         return;

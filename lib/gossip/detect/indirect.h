@@ -31,7 +31,7 @@ struct sl_indirect {
 };
 
 /* Record a successful probe. `direct` is false if a helper relayed the ACK. */
-void sl_indirect_record_result(struct sl_engine *e, const struct sl_probe *p, bool direct);
+void sl_indirect_record_result(struct sl_engine *e, const struct sl_probe *probe, bool direct);
 /* Reprobe one tracked member, to notice a repaired path early. Call once per probe period. */
 void sl_indirect_reprobe(struct sl_engine *e);
 /* Return true if several consecutive probes reached the member only indirectly. Any thread. */

@@ -74,8 +74,8 @@ bool sl_name_conflict_detect_duplicate(struct sl_engine *e, uint64_t word)
 
 /*
  * Supersede the ALIVE record of an unresponsive node with the same name. Limit the attempts, in
- * case that node is alive but unreachable. sl_refute_claim() applies the limit only to later
- * generations.
+ * case that node is alive but unreachable. Attempts against a later generation are not counted in
+ * this function, because sl_refute_claim() counts them.
  */
 static void supersede_stale_claim(struct sl_engine *e, uint64_t word)
 {
@@ -86,8 +86,8 @@ static void supersede_stale_claim(struct sl_engine *e, uint64_t word)
 }
 
 /*
- * Consecutive replies from the other node before this one gives up the name. Probing then continues
- * at a lower rate until the other node stops replying.
+ * Consecutive replies from a node with the same name before this one gives up the name. Probing
+ * then continues at a lower rate until the other node stops replying.
  */
 #define REPLIES_TO_YIELD     5
 #define HOLDER_PROBE_NS      SL_SECOND_NS
@@ -159,20 +159,23 @@ static bool should_yield_name(const struct sl_engine *e, uint64_t other_initial_
 {
     if (e->phase == SL_PHASE_JOINING && !e->name_is_free)
         return true;
-    uint64_t mine = sl_word_generation(e->fast.initial_word);
-    uint64_t theirs = sl_word_generation(other_initial_word);
-    if (mine != theirs)
-        return mine > theirs;
-    const struct sl_endpoint *me = sl_endpoint_is_v4(other) || !sl_endpoint_is_set(&e->config.v6)
-                                       ? &e->config.v4
-                                       : &e->config.v6;
+    uint64_t own_generation = sl_word_generation(e->fast.initial_word);
+    uint64_t other_generation = sl_word_generation(other_initial_word);
+    if (own_generation != other_generation)
+        return own_generation > other_generation;
+    const struct sl_endpoint *own_endpoint =
+        sl_endpoint_is_v4(other) || !sl_endpoint_is_set(&e->config.v6) ? &e->config.v4
+                                                                       : &e->config.v6;
     if (other->plane != 0)
-        me = &e->config.second;
-    int order = memcmp(me->ip, other->ip, sizeof(me->ip));
-    return order != 0 ? order > 0 : me->port > other->port;
+        own_endpoint = &e->config.second;
+    int order = memcmp(own_endpoint->ip, other->ip, sizeof(own_endpoint->ip));
+    return order != 0 ? order > 0 : own_endpoint->port > other->port;
 }
 
-/* The check interval is the time since the join divided by this, up to CHECK_EVERY_MAX_NS. */
+/*
+ * The interval between name conflict checks is the time since the join divided by this value, up to
+ * CHECK_EVERY_MAX_NS.
+ */
 #define CHECKS_PER_AGE     4
 #define CHECK_EVERY_MAX_NS 60000000000ull
 
@@ -194,13 +197,17 @@ void sl_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *membe
         check->requested_ns = e->now_ns;
 }
 
-/* Members may hold another node's key for this name until this long after a join. */
-#define NEW_FOR_NS 30000000000ull
+/*
+ * For this long after joining, peers may still associate this node's name with another node's
+ * signing key.
+ */
+#define NEWCOMER_PERIOD_NS 30000000000ull
 
 bool sl_name_conflict_is_newcomer(const struct sl_engine *e)
 {
     uint64_t since_ns = e->detect->name_check.since_ns;
-    return e->phase == SL_PHASE_JOINING || (since_ns != 0 && e->now_ns - since_ns < NEW_FOR_NS);
+    return e->phase == SL_PHASE_JOINING ||
+           (since_ns != 0 && e->now_ns - since_ns < NEWCOMER_PERIOD_NS);
 }
 
 void sl_name_conflict_handle_frame(struct sl_engine *e, const struct sl_input *input)
@@ -213,7 +220,7 @@ void sl_name_conflict_handle_frame(struct sl_engine *e, const struct sl_input *i
 }
 
 /* Count a reply from the name's holder, and return the number of consecutive replies. */
-static uint32_t count_holder_reply(struct sl_engine *e, const struct sl_endpoint *endpoint)
+static uint32_t count_name_holder_reply(struct sl_engine *e, const struct sl_endpoint *endpoint)
 {
     struct sl_name_holder *other = &e->detect->name_holder;
     bool is_consecutive = sl_endpoint_equal(&other->endpoint, endpoint) &&
@@ -238,9 +245,9 @@ static void wait_for_name(struct sl_engine *e)
 }
 
 /*
- * Return true if the conflict may be staged. An attacker can replay a signed ALIVE record with this
- * node's previous address and reply from there. A genuine holder of the name would see the current
- * record in the PING and sign a greater state word.
+ * Return true if an attacker may be faking the name conflict. An attacker can replay a signed ALIVE
+ * record with this node's previous address and reply from there. A genuine holder of the name would
+ * see the current record in the PING and sign a greater state word.
  */
 static bool may_be_replayed(const struct sl_engine *e, const struct sl_probe *probe)
 {
@@ -253,7 +260,7 @@ void sl_name_conflict_handle_ack(struct sl_engine *e, const struct sl_probe *pro
     uint64_t other_initial_word = input->body.probe.target_word;
     uint32_t replies = 0;
     if (should_yield_name(e, other_initial_word, &probe->endpoint) && !may_be_replayed(e, probe)) {
-        replies = count_holder_reply(e, &probe->endpoint);
+        replies = count_name_holder_reply(e, &probe->endpoint);
         if (replies >= REPLIES_TO_YIELD)
             wait_for_name(e);
         sl_probe_start_name_conflict_check(e, &probe->endpoint, probe->word,

@@ -17,8 +17,8 @@ struct sl_probe;
 struct sl_record;
 
 /*
- * Another node with a better right to this node's name. This node yields after several replies from
- * it.
+ * Another node that uses this node's name and takes precedence. This node yields after several
+ * replies from it.
  */
 struct sl_name_holder {
     struct sl_endpoint endpoint;

@@ -8,8 +8,8 @@
 
 #define RETEST_NS_MIN      SL_SECOND_NS
 /*
- * Retests favor failed paths that have not been reported yet. One round in RETEST_CYCLE is reserved
- * for reported paths and for sampling a plane that is down.
+ * Retests favor failed paths that have no path-down event yet. One round in RETEST_CYCLE is
+ * reserved for the other failed paths, and for pinging random members in a plane that is down.
  */
 #define RETEST_CYCLE       4
 /*
@@ -43,7 +43,7 @@ void sl_path_retests_start(struct sl_engine *e)
     arm_retest_timer(e);
 }
 
-static void retest_now(struct sl_engine *e, uint32_t plane)
+static void schedule_immediate_retest(struct sl_engine *e, uint32_t plane)
 {
     struct sl_path_retest *retest = &e->detect->tests.retests[plane];
     retest->due_ns = e->now_ns;
@@ -52,8 +52,8 @@ static void retest_now(struct sl_engine *e, uint32_t plane)
 }
 
 /*
- * Retest the next failed path that has or has not been reported, according to is_reported. Such a
- * path must exist. Return false if the scan has to continue in another step.
+ * Retest the next failed path that has had its path-down event or, if is_reported is false, has
+ * not. Such a path must exist. Return false if the scan has to continue in another step.
  */
 static bool test_next_failed_path(struct sl_engine *e, uint32_t plane, bool is_reported)
 {
@@ -90,8 +90,11 @@ static void test_random_member(struct sl_engine *e, uint32_t plane)
         sl_path_tests_start(e, slots[0], plane, SL_TEST_RETRY);
 }
 
-/* Start testing random members in a silent plane. This continues for as long as they reply. */
-static void start_sampling(struct sl_engine *e, uint32_t plane)
+/*
+ * Start pinging random members on a network (plane) that appears to be down. This continues for as
+ * long as they reply.
+ */
+static void start_plane_sampling(struct sl_engine *e, uint32_t plane)
 {
     e->detect->tests.retests[plane].sampled = 0;
     test_random_member(e, plane);
@@ -107,11 +110,12 @@ static void handle_sample_ack(struct sl_engine *e, uint32_t plane)
         sl_planes_mark_partially_up(e, plane);
 }
 
-static bool should_retest_reported_path(struct sl_engine *e, const struct sl_plane *p)
+static bool should_retest_reported_path(struct sl_engine *e, const struct sl_plane *plane_info)
 {
     const uint64_t cycle_ns = (e->peers.count + 1ull) * e->config.probe_period_ns;
-    return p->reported > 0 && sl_random_next(&e->random) % cycle_ns <
-                                  RETEST_RATE_FACTOR * retest_interval_ns(e) * p->reported;
+    return plane_info->reported > 0 &&
+           sl_random_next(&e->random) % cycle_ns <
+               RETEST_RATE_FACTOR * retest_interval_ns(e) * plane_info->reported;
 }
 
 /*
@@ -120,17 +124,18 @@ static bool should_retest_reported_path(struct sl_engine *e, const struct sl_pla
  */
 static bool run_retest_round(struct sl_engine *e, uint32_t plane, struct sl_path_retest *retest)
 {
-    const struct sl_plane *p = &e->planes->all[plane];
+    const struct sl_plane *plane_info = &e->planes->all[plane];
     const bool is_down = sl_paths_is_plane_down(&e->planes->paths, plane);
-    const bool has_others = is_down || p->reported > 0;
-    if (p->unreported > 0 && (!has_others || retest->count % RETEST_CYCLE != RETEST_CYCLE - 1))
+    const bool has_others = is_down || plane_info->reported > 0;
+    if (plane_info->unreported > 0 &&
+        (!has_others || retest->count % RETEST_CYCLE != RETEST_CYCLE - 1))
         return test_next_failed_path(e, plane, false);
-    if (retest->is_searching ? p->reported > 0
-                             : should_retest_reported_path(e, p) &&
+    if (retest->is_searching ? plane_info->reported > 0
+                             : should_retest_reported_path(e, plane_info) &&
                                    (!is_down || retest->count / RETEST_CYCLE % 2 == 0))
         return test_next_failed_path(e, plane, true);
     if (is_down)
-        start_sampling(e, plane);
+        start_plane_sampling(e, plane);
     return true;
 }
 
@@ -154,7 +159,7 @@ void sl_engine_set_link(struct sl_engine *e, uint64_t now_ns, uint32_t plane, bo
     e->now_ns = now_ns;
     sl_planes_set_link(e, plane, has_link);
     if (is_back)
-        retest_now(e, plane);
+        schedule_immediate_retest(e, plane);
 }
 
 /* ---- Running a test ---- */
@@ -182,32 +187,33 @@ bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_
         sl_paths_state(&e->planes->paths, at->plane) == SL_PLANE_NO_LINK ||
         !sl_budget_allows_ping(e))
         return false;
-    return slot == SL_SLOT_NONE || sl_engine_is_validated_at(e, slot, at) ||
+    return slot == SL_SLOT_NONE || sl_engine_is_address_validated(e, slot, at) ||
            (sl_addr_limiter_admit_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot),
                                         e->now_ns, SL_URGENCY_NONE) &&
             sl_addr_limiter_admit_ping(&e->addr_limiter, at, e->now_ns, false));
 }
 
 /* Return true if the member is still live, not revoked, and at the tested address. */
-static bool is_target_unchanged(const struct sl_engine *e, const struct sl_path_test *t)
+static bool is_target_unchanged(const struct sl_engine *e, const struct sl_path_test *test)
 {
     uint64_t word;
-    return sl_view_slot_has_id(e->view, t->slot, t->id, &word) && sl_word_is_live(word) &&
-           !sl_engine_id_is_revoked(e, t->id) && sl_engine_member_has_address(e, t->slot, &t->at);
+    return sl_view_slot_has_id(e->view, test->slot, test->id, &word) && sl_word_is_live(word) &&
+           !sl_engine_id_is_revoked(e, test->id) &&
+           sl_engine_member_has_address(e, test->slot, &test->at);
 }
 
-static void schedule_next_step(struct sl_engine *e, struct sl_path_test *t)
+static void schedule_next_step(struct sl_engine *e, struct sl_path_test *test)
 {
     struct sl_timer *timer = &e->detect->tests.timer;
-    uint64_t wait_ns = sl_round_trip_timeout_ns(sl_probe_zone_rtt_estimator(e, t->slot));
+    uint64_t wait_ns = sl_round_trip_timeout_ns(sl_probe_zone_rtt_estimator(e, test->slot));
     if (wait_ns < e->config.probe_try_interval_ns)
         wait_ns = e->config.probe_try_interval_ns;
-    if (t->pings_left > 0)
-        wait_ns =
-            sl_engine_is_validated_at(e, t->slot, &t->at) ? wait_ns / 2 : UNVALIDATED_PAUSE_NS;
-    t->due_ns = e->now_ns + wait_ns;
-    if (!sl_timer_is_set(timer) || t->due_ns < timer->deadline_ns)
-        sl_timer_set(&e->timers, timer, t->due_ns);
+    if (test->pings_left > 0)
+        wait_ns = sl_engine_is_address_validated(e, test->slot, &test->at) ? wait_ns / 2
+                                                                           : UNVALIDATED_PAUSE_NS;
+    test->due_ns = e->now_ns + wait_ns;
+    if (!sl_timer_is_set(timer) || test->due_ns < timer->deadline_ns)
+        sl_timer_set(&e->timers, timer, test->due_ns);
 }
 
 static bool is_retest(enum sl_path_test_kind kind)
@@ -215,19 +221,21 @@ static bool is_retest(enum sl_path_test_kind kind)
     return kind == SL_TEST_RETRY || kind == SL_TEST_SAMPLE;
 }
 
-static bool send_ping(struct sl_engine *e, const struct sl_path_test *t)
+static bool send_ping(struct sl_engine *e, const struct sl_path_test *test)
 {
     struct sl_buffer buffer;
     uint32_t length;
-    if (!sl_path_tests_may_ping(e, t->slot, &t->at) ||
-        !sl_engine_alloc_frame(e, SL_FRAME_PING, t->number | sl_reply_auth_key_flag(e, t->slot),
-                               &buffer, &length))
+    if (!sl_path_tests_may_ping(e, test->slot, &test->at) ||
+        !sl_engine_alloc_frame(e, SL_FRAME_PING,
+                               test->number | sl_reply_auth_key_flag(e, test->slot), &buffer,
+                               &length))
         return false;
-    const struct sl_probe_body body = {t->id, e->self_id, sl_view_slot_word(e->view, t->slot)};
+    const struct sl_probe_body body = {test->id, e->self_id,
+                                       sl_view_slot_word(e->view, test->slot)};
     sl_probe_body_write(buffer.bytes, &body);
-    buffer.flow =
-        t->pings_left + (is_retest(t->kind) ? e->detect->tests.retests[t->at.plane].count : 0);
-    sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, &t->at, t->id);
+    buffer.flow = test->pings_left +
+                  (is_retest(test->kind) ? e->detect->tests.retests[test->at.plane].count : 0);
+    sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, &test->at, test->id);
     sl_meter_add(&e->ping_meter, e->now_ns, length);
     SL_STAT(e, path_tests);
     return true;
@@ -238,10 +246,11 @@ static bool send_ping(struct sl_engine *e, const struct sl_path_test *t)
  * cannot tell a path failure from a crash, so it never counts as the first failure. A test that
  * spans a local stall does not count, because its ACK may still be in the RX queue.
  */
-static bool is_path_failure(const struct sl_engine *e, const struct sl_path_test *t)
+static bool is_path_failure(const struct sl_engine *e, const struct sl_path_test *test)
 {
-    const bool is_silent = sl_paths_fail_count(&e->planes->paths, t->slot, t->at.plane) != 0;
-    return (t->kind == SL_TEST_VERIFY || is_silent) && t->valid_since_ns > e->detect->stalled_ns;
+    const bool is_silent = sl_paths_fail_count(&e->planes->paths, test->slot, test->at.plane) != 0;
+    return (test->kind == SL_TEST_VERIFY || is_silent) &&
+           test->valid_since_ns > e->detect->stalled_ns;
 }
 
 /*
@@ -249,20 +258,20 @@ static bool is_path_failure(const struct sl_engine *e, const struct sl_path_test
  * members to see whether the plane is down. If this failure marks the plane down, verify that by
  * sampling, since a few broken members could be the cause.
  */
-static void handle_path_failure(struct sl_engine *e, const struct sl_path_test *t)
+static void handle_path_failure(struct sl_engine *e, const struct sl_path_test *test)
 {
-    const struct sl_plane *plane = &e->planes->all[t->at.plane];
+    const struct sl_plane *plane = &e->planes->all[test->at.plane];
     const bool is_first =
-        t->kind == SL_TEST_VERIFY && plane->is_doubted && (plane->recent & 1) == 0;
-    const bool was_down = sl_paths_is_plane_down(&e->planes->paths, t->at.plane);
+        test->kind == SL_TEST_VERIFY && plane->is_failure_suspected && (plane->recent & 1) == 0;
+    const bool was_down = sl_paths_is_plane_down(&e->planes->paths, test->at.plane);
     uint32_t slots[EXTRA_PROBES];
-    sl_planes_record_failure(e, t->slot, t->at.plane);
-    const bool is_down = sl_paths_is_plane_down(&e->planes->paths, t->at.plane);
+    sl_planes_record_failure(e, test->slot, test->at.plane);
+    const bool is_down = sl_paths_is_plane_down(&e->planes->paths, test->at.plane);
     if (is_down && !was_down)
-        start_sampling(e, t->at.plane);
+        start_plane_sampling(e, test->at.plane);
     if (!is_first || is_down)
         return;
-    const uint32_t count = sl_peers_pick(&e->peers, &e->random, t->slot, slots, EXTRA_PROBES);
+    const uint32_t count = sl_peers_pick(&e->peers, &e->random, test->slot, slots, EXTRA_PROBES);
     for (uint32_t i = 0; i < count; i++)
         (void)sl_probe_start(e, slots[i], SL_PROBE_ROUND, sl_view_slot_word(e->view, slots[i]));
 }
@@ -271,23 +280,23 @@ static void handle_path_failure(struct sl_engine *e, const struct sl_path_test *
  * Send the path test's next PING, or handle its timeout. A test whose PING cannot be sent ends
  * without a result.
  */
-static void advance_test(struct sl_engine *e, struct sl_path_test *t)
+static void advance_path_test(struct sl_engine *e, struct sl_path_test *test)
 {
-    t->due_ns = 0;
-    if (!is_target_unchanged(e, t))
+    test->due_ns = 0;
+    if (!is_target_unchanged(e, test))
         return;
-    if (t->pings_left == 0) {
-        if (is_path_failure(e, t))
-            handle_path_failure(e, t);
-    } else if (send_ping(e, t)) {
+    if (test->pings_left == 0) {
+        if (is_path_failure(e, test))
+            handle_path_failure(e, test);
+    } else if (send_ping(e, test)) {
         /*
          * Testing an unvalidated address takes seconds, and a busy node stalls more often than
          * that. Only a stall after the last PING can hide an ACK.
          */
-        if (!sl_engine_is_validated_at(e, t->slot, &t->at))
-            t->valid_since_ns = e->now_ns;
-        t->pings_left--;
-        schedule_next_step(e, t);
+        if (!sl_engine_is_address_validated(e, test->slot, &test->at))
+            test->valid_since_ns = e->now_ns;
+        test->pings_left--;
+        schedule_next_step(e, test);
     }
 }
 
@@ -295,17 +304,17 @@ void sl_path_tests_handle_timer(struct sl_engine *e)
 {
     struct sl_path_tests *tests = &e->detect->tests;
     uint64_t next_ns = UINT64_MAX;
-    for (struct sl_path_test *t = tests->all; t < tests->all + SL_PATH_TESTS; t++) {
-        if (t->due_ns != 0 && t->due_ns <= e->now_ns)
-            advance_test(e, t);
+    for (struct sl_path_test *test = tests->all; test < tests->all + SL_PATH_TESTS; test++) {
+        if (test->due_ns != 0 && test->due_ns <= e->now_ns)
+            advance_path_test(e, test);
     }
     /*
-     * Find the next deadline in a second loop, because advance_test() may have started a path test
-     * in any entry.
+     * Find the next deadline in a second loop, because advance_path_test() may have started a path
+     * test in any entry.
      */
-    for (struct sl_path_test *t = tests->all; t < tests->all + SL_PATH_TESTS; t++) {
-        if (t->due_ns != 0 && t->due_ns < next_ns)
-            next_ns = t->due_ns;
+    for (struct sl_path_test *test = tests->all; test < tests->all + SL_PATH_TESTS; test++) {
+        if (test->due_ns != 0 && test->due_ns < next_ns)
+            next_ns = test->due_ns;
     }
     if (next_ns != UINT64_MAX)
         sl_timer_set(&e->timers, &tests->timer, next_ns);
@@ -324,20 +333,21 @@ static bool is_test_active(const struct sl_engine *e, uint32_t slot, uint32_t pl
 }
 
 /* Return NULL if all entries are in use. */
-static struct sl_path_test *alloc_test(struct sl_engine *e, uint32_t slot,
-                                       const struct sl_endpoint *at, enum sl_path_test_kind kind)
+static struct sl_path_test *alloc_path_test(struct sl_engine *e, uint32_t slot,
+                                            const struct sl_endpoint *at,
+                                            enum sl_path_test_kind kind)
 {
     struct sl_path_tests *tests = &e->detect->tests;
     for (uint32_t i = 0; i < SL_PATH_TESTS; i++) {
-        struct sl_path_test *t = &tests->all[tests->next++ % SL_PATH_TESTS];
-        if (t->due_ns != 0)
+        struct sl_path_test *test = &tests->all[tests->next++ % SL_PATH_TESTS];
+        if (test->due_ns != 0)
             continue;
-        *t = (struct sl_path_test){.id = sl_view_slot_id(e->view, slot),
-                                   .valid_since_ns = e->now_ns,
-                                   .slot = slot,
-                                   .kind = kind,
-                                   .at = *at};
-        return t;
+        *test = (struct sl_path_test){.id = sl_view_slot_id(e->view, slot),
+                                      .valid_since_ns = e->now_ns,
+                                      .slot = slot,
+                                      .kind = kind,
+                                      .at = *at};
+        return test;
     }
     return NULL;
 }
@@ -346,14 +356,14 @@ void sl_path_tests_start(struct sl_engine *e, uint32_t slot, uint32_t plane,
                          enum sl_path_test_kind kind)
 {
     const struct sl_endpoint at = sl_engine_member_plane_endpoint(e, slot, plane);
-    struct sl_path_test *t = sl_endpoint_is_set(&at) && !is_test_active(e, slot, plane)
-                                 ? alloc_test(e, slot, &at, kind)
-                                 : NULL;
-    if (t == NULL)
+    struct sl_path_test *test = sl_endpoint_is_set(&at) && !is_test_active(e, slot, plane)
+                                    ? alloc_path_test(e, slot, &at, kind)
+                                    : NULL;
+    if (test == NULL)
         return;
-    t->number = sl_reply_auth_generate_number(e, SL_TRIES_MAX, 0);
-    t->pings_left = is_retest(kind) ? 1 : PINGS_STANDALONE;
-    advance_test(e, t);
+    test->number = sl_reply_auth_generate_number(e, SL_TRIES_MAX, 0);
+    test->pings_left = is_retest(kind) ? 1 : PINGS_STANDALONE;
+    advance_path_test(e, test);
 }
 
 /* Skip a path that is known to be down, because the periodic retests cover it. */
@@ -369,15 +379,16 @@ void sl_path_tests_continue_probe(struct sl_engine *e, uint32_t slot, const stru
 {
     const bool is_known =
         sl_paths_is_down(&e->planes->paths, slot, at->plane) || is_test_active(e, slot, at->plane);
-    struct sl_path_test *t = alloc_test(e, slot, at, is_known ? SL_TEST_LISTEN : SL_TEST_VERIFY);
-    if (t == NULL)
+    struct sl_path_test *test =
+        alloc_path_test(e, slot, at, is_known ? SL_TEST_LISTEN : SL_TEST_VERIFY);
+    if (test == NULL)
         return;
-    t->number = number;
+    test->number = number;
     if (is_known)
         return;
-    e->planes->all[at->plane].is_doubted = true;
-    t->pings_left = PINGS_AFTER_PROBE;
-    schedule_next_step(e, t);
+    e->planes->all[at->plane].is_failure_suspected = true;
+    test->pings_left = PINGS_AFTER_PROBE;
+    schedule_next_step(e, test);
 }
 
 /* ---- Replies ---- */
@@ -387,30 +398,31 @@ static struct sl_path_test *find_test_for_ack(const struct sl_engine *e,
 {
     const uint32_t number = sl_reply_auth_request_number(e, input) / SL_TRIES_MAX * SL_TRIES_MAX;
     struct sl_path_test *all = e->detect->tests.all;
-    for (struct sl_path_test *t = all; number != 0 && t < all + SL_PATH_TESTS; t++) {
-        if (t->number == number && t->id == input->header.sender_id &&
-            t->id == input->body.probe.target_id && sl_ip_equal(&t->at, &input->from))
-            return t;
+    for (struct sl_path_test *test = all; number != 0 && test < all + SL_PATH_TESTS; test++) {
+        if (test->number == number && test->id == input->header.sender_id &&
+            test->id == input->body.probe.target_id && sl_ip_equal(&test->at, &input->from))
+            return test;
     }
     return NULL;
 }
 
 bool sl_path_tests_handle_ack(struct sl_engine *e, const struct sl_input *input)
 {
-    struct sl_path_test *t = e->planes != NULL ? find_test_for_ack(e, input) : NULL;
-    if (t == NULL)
+    struct sl_path_test *test = e->planes != NULL ? find_test_for_ack(e, input) : NULL;
+    if (test == NULL)
         return false;
     sl_budget_charge_reply(e, input);
-    if (sl_view_slot_id(e->view, t->slot) != t->id || !sl_reply_auth_accept(e, t->slot, input))
+    if (sl_view_slot_id(e->view, test->slot) != test->id ||
+        !sl_reply_auth_accept(e, test->slot, input))
         return true;
-    const uint32_t plane = t->at.plane;
-    t->number = 0;
-    t->due_ns = 0;
-    sl_member_validate_address(e, t->id, &t->at);
+    const uint32_t plane = test->at.plane;
+    test->number = 0;
+    test->due_ns = 0;
+    sl_member_validate_address(e, test->id, &test->at);
     /* Retest the plane's other failed paths now, because they may have recovered too. */
-    if (is_retest(t->kind) && e->planes->all[plane].unreported > 0)
-        retest_now(e, plane);
-    if (t->kind == SL_TEST_SAMPLE)
+    if (is_retest(test->kind) && e->planes->all[plane].unreported > 0)
+        schedule_immediate_retest(e, plane);
+    if (test->kind == SL_TEST_SAMPLE)
         handle_sample_ack(e, plane);
     return true;
 }

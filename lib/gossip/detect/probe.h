@@ -87,15 +87,16 @@ uint32_t sl_probe_canary_ping_count(const struct sl_engine *e, uint32_t zone);
 /* Return the RTT estimator of the member's zone, or of the local zone for SL_SLOT_NONE. */
 struct sl_round_trip *sl_probe_zone_rtt_estimator(struct sl_engine *e, uint32_t slot);
 /*
- * Extend active probes after a local stall. Restart them instead if replies were lost or they are
- * final probes. Probes older than max_age_ns are not affected.
+ * Extend the timeouts of active probes after a local stall. Restart a probe instead if replies were
+ * lost, or if it is the last one before DEAD (SL_PROBE_FINAL). Probes older than max_age_ns are not
+ * affected.
  */
 void sl_probe_postpone_all(struct sl_engine *e, uint64_t delay_ns, bool replies_lost,
                            uint64_t max_age_ns);
 
-void sl_probe_release(struct sl_engine *e, struct sl_probe *p);
+void sl_probe_release(struct sl_engine *e, struct sl_probe *probe);
 /* Return true if the probe's result affects the local health score. */
-bool sl_probe_affects_health(const struct sl_probe *p);
+bool sl_probe_affects_health(const struct sl_probe *probe);
 
 void sl_probe_handle_timer(struct sl_engine *e, uint32_t index);
 
@@ -104,19 +105,19 @@ void sl_probe_handle_timer(struct sl_engine *e, uint32_t index);
 /* Return the address for the first PING of the next probe, with port 0 if none is usable. */
 struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot);
 /* Return true if the probe's next PING should be sent in both planes. */
-bool sl_probe_needs_both_planes(const struct sl_probe *p);
+bool sl_probe_needs_both_planes(const struct sl_probe *probe);
 /*
  * Send a PING in the other plane, if the target has an address there, tries remain, and the rate
  * limits allow it.
  */
-void sl_probe_ping_other_plane(struct sl_engine *e, struct sl_probe *p);
+void sl_probe_ping_other_plane(struct sl_engine *e, struct sl_probe *probe);
 /* Return true if the probe needs more tries in the other plane before it may fail. */
-bool sl_probe_awaits_other_plane(const struct sl_engine *e, const struct sl_probe *p);
+bool sl_probe_awaits_other_plane(const struct sl_engine *e, const struct sl_probe *probe);
 /* Return true if the frame acknowledges a PING that was sent in the other plane. */
-bool sl_probe_is_other_plane_ack(const struct sl_engine *e, const struct sl_probe *p,
+bool sl_probe_is_other_plane_ack(const struct sl_engine *e, const struct sl_probe *probe,
                                  const struct sl_input *input);
 /* After an ACK in one plane, start a path test of the remaining plane if necessary. */
-void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *p,
+void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *probe,
                                   bool via_other_plane);
 
 /* ---- Probe scheduling (probe_schedule.c) ---- */
@@ -136,9 +137,9 @@ void sl_probe_validate_address(struct sl_engine *e, uint32_t slot);
  * Send one PING, with rumors or padding if may_be_long is set. Return its length, or 0 if no buffer
  * is available.
  */
-uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *p,
+uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *probe,
                             const struct sl_endpoint *to, uint32_t number, bool may_be_long);
-/* Handle a PING_REQ as a helper: send a NACK, and any relay that the worker could not. */
+/* Handle a PING_REQ as a helper: send a NACK, and relay the PING if the worker could not. */
 void sl_probe_handle_ping_req(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

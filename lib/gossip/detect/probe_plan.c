@@ -10,38 +10,39 @@ static uint64_t clamp_timeout(uint64_t wanted_ns, uint64_t min_ns, uint64_t conf
     return wait_ns < max_ns ? wait_ns : max_ns;
 }
 
-struct sl_probe_plan sl_probe_plan_make(const struct sl_config *c, const struct sl_round_trip *trip,
+struct sl_probe_plan sl_probe_plan_make(const struct sl_config *config,
+                                        const struct sl_round_trip *trip,
                                         const struct sl_health *health, bool is_final)
 {
-    uint64_t try_ns = c->probe_try_interval_ns / (is_final ? 2 : 1);
-    uint64_t helper_ns = c->probe_helper_wait_ns / (is_final ? 2 : 1);
+    uint64_t try_ns = config->probe_try_interval_ns / (is_final ? 2 : 1);
+    uint64_t helper_ns = config->probe_helper_wait_ns / (is_final ? 2 : 1);
     /*
      * Use only one round of helpers during a mass failure, when many helpers are dead too and
      * gossip needs the bandwidth.
      */
-    uint32_t rounds = sl_health_is_mass_failure(health) ? 1 : c->probe_helper_rounds;
-    uint32_t helpers = c->probe_helpers * rounds;
+    uint32_t rounds = sl_health_is_mass_failure(health) ? 1 : config->probe_helper_rounds;
+    uint32_t helpers = config->probe_helpers * rounds;
     struct sl_probe_plan plan = {
-        .tries = sl_round_trip_tries_needed(trip, c->probe_tries, SL_TRIES_MAX),
+        .tries = sl_round_trip_tries_needed(trip, config->probe_tries, SL_TRIES_MAX),
         .helpers = helpers == 0 ? 0 : sl_round_trip_helpers_needed(trip, helpers, SL_HELPERS_MAX),
         .helper_rounds = rounds,
         .try_interval_ns = try_ns,
         .last_wait_ns =
             clamp_timeout(sl_round_trip_timeout_ns(trip), sl_health_scale_duration(health, try_ns),
-                          c->probe_try_interval_ns),
-        .helper_wait_ns =
-            clamp_timeout(0, sl_health_scale_duration(health, helper_ns), c->probe_helper_wait_ns),
+                          config->probe_try_interval_ns),
+        .helper_wait_ns = clamp_timeout(0, sl_health_scale_duration(health, helper_ns),
+                                        config->probe_helper_wait_ns),
     };
-    if (plan.tries > c->probe_tries && c->probe_tries > 1)
-        plan.try_interval_ns = try_ns * (c->probe_tries - 1) / (plan.tries - 1);
+    if (plan.tries > config->probe_tries && config->probe_tries > 1)
+        plan.try_interval_ns = try_ns * (config->probe_tries - 1) / (plan.tries - 1);
     return plan;
 }
 
-uint64_t sl_probe_plan_helper_wait(const struct sl_config *c, const struct sl_probe_plan *plan,
+uint64_t sl_probe_plan_helper_wait(const struct sl_config *config, const struct sl_probe_plan *plan,
                                    uint64_t helper_timeout_ns, uint64_t target_timeout_ns)
 {
     return clamp_timeout(helper_timeout_ns + target_timeout_ns, plan->helper_wait_ns,
-                         c->probe_helper_wait_ns);
+                         config->probe_helper_wait_ns);
 }
 
 uint64_t sl_probe_plan_window_ns(const struct sl_probe_plan *plan)

@@ -29,8 +29,8 @@ struct sl_probe_plan {
 };
 
 /*
- * Compute the plan of one probe. A final probe uses half the configured times if the RTT allows,
- * because a paused member has already had time to resume.
+ * Compute the plan of one probe. The last probe before DEAD (is_final) uses half the configured
+ * times if the RTT allows, because a paused member has already had time to resume.
  */
 struct sl_probe_plan sl_probe_plan_make(const struct sl_config *config,
                                         const struct sl_round_trip *trip,
@@ -42,7 +42,7 @@ struct sl_probe_plan sl_probe_plan_make(const struct sl_config *config,
 uint64_t sl_probe_plan_helper_wait(const struct sl_config *config, const struct sl_probe_plan *plan,
                                    uint64_t helper_timeout_ns, uint64_t target_timeout_ns);
 
-/* Return the time from the first try until the probe fails. */
+/* Return the minimum time from the first PING until the probe fails. */
 uint64_t sl_probe_plan_window_ns(const struct sl_probe_plan *plan);
 
 __END_DECLS

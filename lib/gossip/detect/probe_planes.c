@@ -20,27 +20,30 @@ struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot)
  * The first try of a routine probe usually succeeds, so it uses one plane unless it is the only
  * try.
  */
-bool sl_probe_needs_both_planes(const struct sl_probe *p)
+bool sl_probe_needs_both_planes(const struct sl_probe *probe)
 {
-    return p->tries > 0 || p->plan.tries == 1 || p->purpose != SL_PROBE_ROUND;
+    return probe->tries > 0 || probe->plan.tries == 1 || probe->purpose != SL_PROBE_ROUND;
 }
 
 /* Return true if the probe has an address in the other plane and the target still uses it. */
-static bool has_other_address(const struct sl_engine *e, const struct sl_probe *p)
+static bool has_other_address(const struct sl_engine *e, const struct sl_probe *probe)
 {
-    return sl_endpoint_is_set(&p->other.at) &&
-           (p->slot == SL_SLOT_NONE || (sl_view_slot_id(e->view, p->slot) == p->target_id &&
-                                        sl_engine_member_has_address(e, p->slot, &p->other.at)));
+    return sl_endpoint_is_set(&probe->other.at) &&
+           (probe->slot == SL_SLOT_NONE ||
+            (sl_view_slot_id(e->view, probe->slot) == probe->target_id &&
+             sl_engine_member_has_address(e, probe->slot, &probe->other.at)));
 }
 
-void sl_probe_ping_other_plane(struct sl_engine *e, struct sl_probe *p)
+void sl_probe_ping_other_plane(struct sl_engine *e, struct sl_probe *probe)
 {
     const uint32_t max_tries =
-        p->plan.tries > e->config.probe_tries ? p->plan.tries : e->config.probe_tries;
-    if (has_other_address(e, p) && p->other.tries < (p->is_lightweight ? 1 : max_tries) &&
-        sl_path_tests_may_ping(e, p->slot, &p->other.at) &&
-        sl_probe_send_ping(e, p, &p->other.at, p->other.number + p->other.tries, false) != 0)
-        p->other.tries++;
+        probe->plan.tries > e->config.probe_tries ? probe->plan.tries : e->config.probe_tries;
+    if (has_other_address(e, probe) &&
+        probe->other.tries < (probe->is_lightweight ? 1 : max_tries) &&
+        sl_path_tests_may_ping(e, probe->slot, &probe->other.at) &&
+        sl_probe_send_ping(e, probe, &probe->other.at, probe->other.number + probe->other.tries,
+                           false) != 0)
+        probe->other.tries++;
 }
 
 /*
@@ -48,33 +51,33 @@ void sl_probe_ping_other_plane(struct sl_engine *e, struct sl_probe *p)
  * failed. The other path must then get all of its tries, even if it is rate-limited or a path test
  * has validated it in the meantime.
  */
-bool sl_probe_awaits_other_plane(const struct sl_engine *e, const struct sl_probe *p)
+bool sl_probe_awaits_other_plane(const struct sl_engine *e, const struct sl_probe *probe)
 {
-    return has_other_address(e, p) && sl_probe_affects_health(p) &&
-           p->other.tries < e->config.probe_tries &&
-           e->now_ns - p->started_ns < OTHER_PLANE_TIMEOUT_NS &&
-           e->planes->all[p->endpoint.plane].last_reply_ns < p->started_ns &&
-           !sl_paths_is_down(&e->planes->paths, p->slot, p->other.at.plane) &&
-           (!sl_view_is_validated_in_plane(e->view, p->slot, p->other.at.plane) ||
-            e->planes->all[p->other.at.plane].last_reply_ns >= p->started_ns);
+    return has_other_address(e, probe) && sl_probe_affects_health(probe) &&
+           probe->other.tries < e->config.probe_tries &&
+           e->now_ns - probe->started_ns < OTHER_PLANE_TIMEOUT_NS &&
+           e->planes->all[probe->endpoint.plane].last_reply_ns < probe->started_ns &&
+           !sl_paths_is_down(&e->planes->paths, probe->slot, probe->other.at.plane) &&
+           (!sl_view_is_validated_in_plane(e->view, probe->slot, probe->other.at.plane) ||
+            e->planes->all[probe->other.at.plane].last_reply_ns >= probe->started_ns);
 }
 
-bool sl_probe_is_other_plane_ack(const struct sl_engine *e, const struct sl_probe *p,
+bool sl_probe_is_other_plane_ack(const struct sl_engine *e, const struct sl_probe *probe,
                                  const struct sl_input *input)
 {
-    return sl_reply_auth_request_number(e, input) / SL_TRIES_MAX != p->number / SL_TRIES_MAX;
+    return sl_reply_auth_request_number(e, input) / SL_TRIES_MAX != probe->number / SL_TRIES_MAX;
 }
 
-void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *p,
+void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *probe,
                                   bool via_other_plane)
 {
-    if (!has_other_address(e, p) || p->slot == SL_SLOT_NONE)
+    if (!has_other_address(e, probe) || probe->slot == SL_SLOT_NONE)
         return;
-    if (!via_other_plane && p->other.tries > 0)
-        sl_path_tests_continue_probe(e, p->slot, &p->other.at, p->other.number);
-    else if (via_other_plane && p->tries > 0)
-        sl_path_tests_continue_probe(e, p->slot, &p->endpoint, p->number);
+    if (!via_other_plane && probe->other.tries > 0)
+        sl_path_tests_continue_probe(e, probe->slot, &probe->other.at, probe->other.number);
+    else if (via_other_plane && probe->tries > 0)
+        sl_path_tests_continue_probe(e, probe->slot, &probe->endpoint, probe->number);
     else
-        sl_path_tests_start_validation(e, p->slot,
-                                       via_other_plane ? p->endpoint.plane : p->other.at.plane);
+        sl_path_tests_start_validation(
+            e, probe->slot, via_other_plane ? probe->endpoint.plane : probe->other.at.plane);
 }

@@ -7,8 +7,8 @@
 
 static void compare_view_hash(struct sl_engine *e, const struct sl_header *header)
 {
-    const struct sl_view_summary *mine = sl_view_summary(e->view);
-    if (header->view_hash != mine->view_hash) {
+    const struct sl_view_summary *summary = sl_view_summary(e->view);
+    if (header->view_hash != summary->view_hash) {
         e->member->settle.differed_ns = e->now_ns;
         return;
     }
@@ -24,36 +24,38 @@ static void compare_view_hash(struct sl_engine *e, const struct sl_header *heade
  * have probed a new node. To compensate, pull from a newly validated member whose view differs. The
  * padding permits a reply of the same size.
  */
-static void pull_updates(struct sl_engine *e, const struct sl_probe *p, const struct sl_header *ack)
+static void pull_updates(struct sl_engine *e, const struct sl_probe *probe,
+                         const struct sl_header *ack)
 {
     struct sl_buffer buffer;
     uint32_t length;
-    if (!p->is_unvalidated || p->purpose != SL_PROBE_ROUND || e->phase != SL_PHASE_MEMBER ||
+    if (!probe->is_unvalidated || probe->purpose != SL_PROBE_ROUND || e->phase != SL_PHASE_MEMBER ||
         ack->view_hash == sl_view_summary(e->view)->view_hash)
         return;
     if (!sl_budget_allows_member_sync(e, 2 * SL_SMALL_FRAME_BYTES) ||
         !sl_engine_alloc_frame(e, SL_FRAME_PULL, 0, &buffer, &length))
         return;
     sl_record_write_pad(buffer.bytes + length, SL_SMALL_FRAME_BYTES - length);
-    sl_engine_send(e, &buffer, SL_SMALL_FRAME_BYTES, SL_CLASS_MEMBERSHIP, &p->endpoint, 1);
+    sl_engine_send(e, &buffer, SL_SMALL_FRAME_BYTES, SL_CLASS_MEMBERSHIP, &probe->endpoint, 1);
 }
 
 /*
  * If the ACK reveals a newer incarnation, request the member's ALIVE record, which the ACK does not
  * contain.
  */
-static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t acked_word)
+static void request_alive_record(struct sl_engine *e, const struct sl_probe *probe,
+                                 uint64_t acked_word)
 {
-    const uint64_t stored = sl_view_slot_word(e->view, p->slot);
+    const uint64_t stored = sl_view_slot_word(e->view, probe->slot);
     bool is_newer = sl_word_status(acked_word) == SL_ALIVE && acked_word > stored;
-    /* Always fetch after a reconnect or restart, since gossip may not deliver that ALIVE record. */
-    bool should_fetch = p->purpose == SL_PROBE_RECONNECT ||
+    /* Always request the record after a reconnect or restart, since gossip may not deliver it. */
+    bool should_fetch = probe->purpose == SL_PROBE_RECONNECT ||
                         sl_word_generation(acked_word) != sl_word_generation(stored) ||
                         sl_select_should_self_verify(e, SL_VERIFIERS);
     if (is_newer && should_fetch &&
-        sl_view_is_validated_in_plane(e->view, p->slot, p->endpoint.plane) &&
-        sl_endpoint_is_set(&p->endpoint))
-        sl_request_range(e, &p->endpoint, p->target_id, p->target_id, 0, true,
+        sl_view_is_validated_in_plane(e->view, probe->slot, probe->endpoint.plane) &&
+        sl_endpoint_is_set(&probe->endpoint))
+        sl_request_range(e, &probe->endpoint, probe->target_id, probe->target_id, 0, true,
                          SL_CLAIM_REQUEST_BYTES);
 }
 
@@ -61,15 +63,15 @@ static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t 
  * Update the path MTU estimate. Only a probe's first PING is large, so an ACK of a later PING
  * suggests that the large one was lost.
  */
-static void update_pmtu(struct sl_engine *e, const struct sl_probe *p, uint32_t acked_try)
+static void update_pmtu(struct sl_engine *e, const struct sl_probe *probe, uint32_t acked_try)
 {
-    uint32_t zone = sl_pmtu_zone_index(e, p->slot);
+    uint32_t zone = sl_pmtu_zone_index(e, probe->slot);
     if (acked_try == 1)
-        sl_pmtu_confirm_black_hole(e, zone, p->first_bytes);
-    if (p->first_bytes > sl_pmtu_bytes(e, zone))
-        sl_pmtu_record_test_result(e, zone, p->first_bytes, acked_try == 0);
+        sl_pmtu_confirm_black_hole(e, zone, probe->first_bytes);
+    if (probe->first_bytes > sl_pmtu_bytes(e, zone))
+        sl_pmtu_record_test_result(e, zone, probe->first_bytes, acked_try == 0);
     else if (acked_try == 0)
-        sl_pmtu_record_delivery(e, zone, p->first_bytes);
+        sl_pmtu_record_delivery(e, zone, probe->first_bytes);
     else
         sl_pmtu_record_large_loss(e, zone);
 }
@@ -79,18 +81,18 @@ static void update_pmtu(struct sl_engine *e, const struct sl_probe *p, uint32_t 
  * ACKs are overdue. Relayed ACKs are ignored: losing every try suggests a broken path, where more
  * tries from all nodes would only overload the member.
  */
-static void update_path_estimates(struct sl_engine *e, const struct sl_probe *p,
+static void update_path_estimates(struct sl_engine *e, const struct sl_probe *probe,
                                   const struct sl_input *input)
 {
     /* Skip the sample if a local stall may have delayed the ACK in the RX queue. */
-    if (p->first_try_ns < e->detect->stalled_ns)
+    if (probe->first_try_ns < e->detect->stalled_ns)
         return;
-    struct sl_round_trip *trip = sl_probe_zone_rtt_estimator(e, p->slot);
+    struct sl_round_trip *trip = sl_probe_zone_rtt_estimator(e, probe->slot);
     uint64_t timeout_ns = sl_round_trip_timeout_ns(trip);
     uint32_t acked_try = input->header.probe % SL_TRIES_MAX;
     uint32_t lost = 0;
-    for (uint32_t i = 0; i < p->tries; i++) {
-        uint64_t sent_ns = p->first_try_ns + p->sent_us[i] * 1000ull;
+    for (uint32_t i = 0; i < probe->tries; i++) {
+        uint64_t sent_ns = probe->first_try_ns + probe->sent_us[i] * 1000ull;
         uint64_t elapsed_ns = input->received_ns > sent_ns ? input->received_ns - sent_ns : 0;
         if (i == acked_try) {
             sl_histogram_record(e->detect->probe_rtt, elapsed_ns);
@@ -102,60 +104,60 @@ static void update_path_estimates(struct sl_engine *e, const struct sl_probe *p,
     }
     sl_round_trip_update_loss(trip, lost, 0);
     sl_engine_publish_path_stats(e);
-    if (p->first_bytes > SL_FRAME_BYTES_MIN)
-        update_pmtu(e, p, acked_try);
+    if (probe->first_bytes > SL_FRAME_BYTES_MIN)
+        update_pmtu(e, probe, acked_try);
 }
 
 /* Handle a direct ACK, which validates the address that it came from. */
-static void validate_target(struct sl_engine *e, const struct sl_probe *p, bool via_other_plane)
+static void validate_target(struct sl_engine *e, const struct sl_probe *probe, bool via_other_plane)
 {
-    const struct sl_endpoint *at = via_other_plane ? &p->other.at : &p->endpoint;
+    const struct sl_endpoint *at = via_other_plane ? &probe->other.at : &probe->endpoint;
     sl_counter_add(&e->detect->counts.acked, 1);
     sl_counter_add(&e->detect->counts.acked_v4, sl_endpoint_is_v4(at));
-    sl_member_validate_address(e, p->target_id, at);
-    if (p->is_unvalidated)
-        sl_deferred_relays_flush(e, p->target_id, at);
-    sl_probe_test_remaining_path(e, p, via_other_plane);
+    sl_member_validate_address(e, probe->target_id, at);
+    if (probe->is_unvalidated)
+        sl_deferred_relays_flush(e, probe->target_id, at);
+    sl_probe_test_remaining_path(e, probe, via_other_plane);
 }
 
 /* Update zone and suspicion state. The member may have been reaped during the probe. */
-static void apply_probe_success(struct sl_engine *e, const struct sl_probe *p,
+static void apply_probe_success(struct sl_engine *e, const struct sl_probe *probe,
                                 const struct sl_input *input, bool direct)
 {
-    bool same_member = sl_view_slot_id(e->view, p->slot) == p->target_id;
+    bool same_member = sl_view_slot_id(e->view, probe->slot) == probe->target_id;
     if (same_member) {
-        if (!input->used_group_key || sl_word_is_live(sl_view_slot_word(e->view, p->slot)))
-            sl_zone_handle_reply(e, p->slot);
-        if (sl_endpoint_is_set(&p->endpoint))
-            sl_indirect_record_result(e, p, direct);
+        if (!input->used_cluster_key || sl_word_is_live(sl_view_slot_word(e->view, probe->slot)))
+            sl_zone_handle_reply(e, probe->slot);
+        if (sl_endpoint_is_set(&probe->endpoint))
+            sl_indirect_record_result(e, probe, direct);
     }
-    if (p->purpose == SL_PROBE_CANARY)
-        sl_zone_handle_probe_end(e, p->zone);
+    if (probe->purpose == SL_PROBE_CANARY)
+        sl_zone_handle_probe_end(e, probe->zone);
     if (!same_member)
         return;
-    fetch_claim(e, p, input->body.probe.target_word);
+    request_alive_record(e, probe, input->body.probe.target_word);
     /*
      * A member that was considered DEAD and replies without the pair key has forgotten this node,
      * so resend this node's ALIVE record.
      */
-    if (direct && input->used_group_key && sl_word_status(p->word) == SL_DEAD)
-        sl_self_send_claim(e, &p->endpoint);
-    if (p->purpose != SL_PROBE_FINAL)
+    if (direct && input->used_cluster_key && sl_word_status(probe->word) == SL_DEAD)
+        sl_self_send_claim(e, &probe->endpoint);
+    if (probe->purpose != SL_PROBE_FINAL)
         return;
-    if (e->evidence.is_signed && (input->used_group_key || !direct))
-        sl_suspicion_withdraw(e, p->slot);
+    if (e->evidence.is_signed && (input->used_cluster_key || !direct))
+        sl_suspicion_withdraw_probe_failure(e, probe->slot);
     else
-        sl_suspicion_handle_final_probe(e, p->slot, p->started_ns, true);
+        sl_suspicion_handle_final_probe(e, probe->slot, probe->started_ns, true);
 }
 
-static void complete_probe(struct sl_engine *e, struct sl_probe *p, const struct sl_input *input,
-                           bool direct, bool via_other_plane)
+static void complete_probe(struct sl_engine *e, struct sl_probe *probe,
+                           const struct sl_input *input, bool direct, bool via_other_plane)
 {
     if (direct)
-        validate_target(e, p, via_other_plane);
+        validate_target(e, probe, via_other_plane);
     compare_view_hash(e, &input->header);
-    struct sl_probe ended = *p;
-    sl_probe_release(e, p);
+    struct sl_probe ended = *probe;
+    sl_probe_release(e, probe);
     if (ended.purpose == SL_PROBE_CONFLICT) {
         sl_name_conflict_handle_ack(e, &ended, input);
         return;
@@ -180,18 +182,18 @@ static void complete_probe(struct sl_engine *e, struct sl_probe *p, const struct
     apply_probe_success(e, &ended, input, direct);
 }
 
-static bool is_from_target(const struct sl_probe *p, const struct sl_endpoint *probed,
+static bool is_from_target(const struct sl_probe *probe, const struct sl_endpoint *probed,
                            const struct sl_input *input)
 {
     /* Ignore the UDP port, which depends on the lane that received the PING. */
-    return input->header.sender_id == p->target_id && sl_ip_equal(&input->from, probed);
+    return input->header.sender_id == probe->target_id && sl_ip_equal(&input->from, probed);
 }
 
 /* Return the sender's helper index, or SL_HELPERS_MAX if its ID or address does not match. */
-static uint32_t find_helper(const struct sl_engine *e, const struct sl_probe *p,
+static uint32_t find_helper(const struct sl_engine *e, const struct sl_probe *probe,
                             const struct sl_input *input)
 {
-    uint32_t index = sl_probe_helper_index(p, input->header.sender_id);
+    uint32_t index = sl_probe_helper_index(probe, input->header.sender_id);
     uint64_t word;
     uint32_t slot = index == SL_HELPERS_MAX ? SL_SLOT_NONE
                                             : sl_view_find(e->view, input->header.sender_id, &word);
@@ -202,8 +204,8 @@ static uint32_t find_helper(const struct sl_engine *e, const struct sl_probe *p,
 
 void sl_probe_handle_ack(struct sl_engine *e, const struct sl_input *input)
 {
-    struct sl_probe *p = sl_probe_find(e, sl_reply_auth_request_number(e, input));
-    if (p == NULL || input->body.probe.target_id != p->target_id) {
+    struct sl_probe *probe = sl_probe_find(e, sl_reply_auth_request_number(e, input));
+    if (probe == NULL || input->body.probe.target_id != probe->target_id) {
         if (sl_path_tests_handle_ack(e, input))
             return;
         sl_reply_auth_handle_late_ack(e, input);
@@ -211,20 +213,21 @@ void sl_probe_handle_ack(struct sl_engine *e, const struct sl_input *input)
         return;
     }
     sl_budget_charge_reply(e, input);
-    const bool via_other_plane = sl_probe_is_other_plane_ack(e, p, input);
-    const bool direct = is_from_target(p, via_other_plane ? &p->other.at : &p->endpoint, input);
-    if (!direct && (via_other_plane || find_helper(e, p, input) == SL_HELPERS_MAX))
+    const bool via_other_plane = sl_probe_is_other_plane_ack(e, probe, input);
+    const bool direct =
+        is_from_target(probe, via_other_plane ? &probe->other.at : &probe->endpoint, input);
+    if (!direct && (via_other_plane || find_helper(e, probe, input) == SL_HELPERS_MAX))
         sl_engine_count_drop(e, SL_DROP_SENDER_UNVALIDATED);
-    else if (sl_reply_auth_accept(e, p->slot, input))
-        complete_probe(e, p, input, direct, via_other_plane);
+    else if (sl_reply_auth_accept(e, probe->slot, input))
+        complete_probe(e, probe, input, direct, via_other_plane);
 }
 
 void sl_probe_handle_helper_nack(struct sl_engine *e, const struct sl_input *input)
 {
-    struct sl_probe *p = sl_probe_find(e, sl_reply_auth_request_number(e, input));
-    uint32_t index = p == NULL || input->body.probe.target_id != p->target_id
+    struct sl_probe *probe = sl_probe_find(e, sl_reply_auth_request_number(e, input));
+    uint32_t index = probe == NULL || input->body.probe.target_id != probe->target_id
                          ? SL_HELPERS_MAX
-                         : find_helper(e, p, input);
+                         : find_helper(e, probe, input);
     if (index == SL_HELPERS_MAX) {
         sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
         return;
@@ -236,9 +239,9 @@ void sl_probe_handle_helper_nack(struct sl_engine *e, const struct sl_input *inp
      * The helper knows the nonce and could spoof its other address or a newly claimed one. Only
      * refresh the already validated address to which the request was sent.
      */
-    if (input->from.plane == (p->second_helpers >> index & 1) && slot != SL_SLOT_NONE &&
-        sl_engine_is_validated_at(e, slot, &input->from))
+    if (input->from.plane == (probe->second_helpers >> index & 1) && slot != SL_SLOT_NONE &&
+        sl_engine_is_address_validated(e, slot, &input->from))
         sl_member_validate_address(e, input->header.sender_id, &input->from);
-    p->nacks |= (uint16_t)(1u << index);
+    probe->nacks |= (uint16_t)(1u << index);
     sl_zone_handle_reply(e, slot);
 }

@@ -3,7 +3,7 @@
 #include "lib/gossip/detect/detect_state.h"
 
 /*
- * Maximum number of probe targets considered per period. Members of silent zones and skipped
+ * Maximum number of probe targets considered per period. Members of unresponsive zones and skipped
  * suspects do not count toward the period's probes, so another target is drawn. With two thirds of
  * the cluster unreachable, 4% of periods find no reachable target.
  */
@@ -19,24 +19,24 @@ static bool should_skip_suspect(struct sl_engine *e, uint32_t slot)
 {
     if (!sl_health_is_mass_failure(&e->health))
         return false;
-    const struct sl_suspicion *s = sl_suspicion_find(e, slot);
-    uint32_t accusers = s == NULL ? 0 : s->accuser_count;
+    const struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
+    uint32_t accusers = suspicion == NULL ? 0 : suspicion->accuser_count;
     return accusers > 1 ||
            (accusers == 1 && sl_random_below(&e->random, SINGLE_ACCUSER_DIVISOR) != 0);
 }
 
 /*
- * During a mass failure, a node with at most FEW_PEERS peers immediately speeds up to
- * PROBES_AMONG_FEW probes per period. It would otherwise run out of peers before its average
+ * During a mass failure, a node with at most SMALL_CLUSTER_PEERS peers immediately speeds up to
+ * SMALL_CLUSTER_PROBES probes per period. It would otherwise run out of peers before its average
  * failure rate reached the 75% that this speed normally requires.
  */
-#define FEW_PEERS        16
-#define PROBES_AMONG_FEW 4
+#define SMALL_CLUSTER_PEERS  16
+#define SMALL_CLUSTER_PROBES 4
 
 static uint32_t probes_per_period(const struct sl_engine *e)
 {
-    return e->peers.count <= FEW_PEERS && sl_health_is_mass_failure(&e->health)
-               ? PROBES_AMONG_FEW
+    return e->peers.count <= SMALL_CLUSTER_PEERS && sl_health_is_mass_failure(&e->health)
+               ? SMALL_CLUSTER_PROBES
                : sl_health_probes_per_period(&e->health);
 }
 
@@ -44,17 +44,18 @@ static uint32_t probes_per_period(const struct sl_engine *e)
 
 static void start_queued_scan(struct sl_engine *e)
 {
-    struct sl_detect_state *d = e->detect;
-    if (d->unsearched_slots > 0 || d->next_search_ns == 0)
+    struct sl_detect_state *detect = e->detect;
+    if (detect->unsearched_slots > 0 || detect->next_search_ns == 0)
         return;
-    d->search_ns = d->next_search_ns;
-    d->next_search_ns = 0;
-    d->unsearched_slots = e->config.max_members;
+    detect->search_ns = detect->next_search_ns;
+    detect->next_search_ns = 0;
+    detect->unsearched_slots = e->config.max_members;
 }
 
 /*
- * Delay the scan by the fallback timeout, so that nodes do not all probe at once. A scheduled scan
- * is never postponed, or repeated overflows would starve it.
+ * Delay the scan until a node that is not an accuser would probe this suspect. That time has
+ * per-node jitter, so that nodes do not all probe at once. A scheduled scan is never postponed, or
+ * repeated overflows would starve it.
  */
 void sl_probe_schedule_suspect_scan(struct sl_engine *e, uint32_t slot, uint64_t word)
 {
@@ -71,15 +72,15 @@ void sl_probe_schedule_suspect_scan(struct sl_engine *e, uint32_t slot, uint64_t
  */
 static void probe_untracked_suspect(struct sl_engine *e)
 {
-    struct sl_detect_state *d = e->detect;
+    struct sl_detect_state *detect = e->detect;
     start_queued_scan(e);
-    if (e->now_ns < d->search_ns)
+    if (e->now_ns < detect->search_ns)
         return;
-    for (uint32_t i = 0; i < SEARCHED_SLOTS_MAX && d->unsearched_slots > 0; i++) {
-        const uint32_t slot = d->search_cursor;
+    for (uint32_t i = 0; i < SEARCHED_SLOTS_MAX && detect->unsearched_slots > 0; i++) {
+        const uint32_t slot = detect->search_cursor;
         const uint64_t word = sl_view_slot_word(e->view, slot);
-        d->search_cursor = (slot + 1) % e->config.max_members;
-        d->unsearched_slots--;
+        detect->search_cursor = (slot + 1) % e->config.max_members;
+        detect->unsearched_slots--;
         if (sl_word_status(word) == SL_SUSPECT && sl_suspicion_find(e, slot) == NULL &&
             sl_zones_is_responsive(&e->zones, slot)) {
             (void)sl_probe_start(e, slot, SL_PROBE_ROUND, word);

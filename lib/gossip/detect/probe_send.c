@@ -3,18 +3,19 @@
 #include "lib/gossip/detect/probe_private.h"
 
 /* Return the state word to put in the PING: the greater of the probed and the current one. */
-static uint64_t ping_target_word(const struct sl_engine *e, const struct sl_probe *p)
+static uint64_t ping_target_word(const struct sl_engine *e, const struct sl_probe *probe)
 {
-    if (p->slot == SL_SLOT_NONE || sl_view_slot_id(e->view, p->slot) != p->target_id)
-        return p->purpose == SL_PROBE_CONFLICT ? 0 : p->word;
-    return sl_word_merge(p->word, sl_view_slot_word(e->view, p->slot));
+    if (probe->slot == SL_SLOT_NONE || sl_view_slot_id(e->view, probe->slot) != probe->target_id)
+        return probe->purpose == SL_PROBE_CONFLICT ? 0 : probe->word;
+    return sl_word_merge(probe->word, sl_view_slot_word(e->view, probe->slot));
 }
 
 /* Append padding if a PMTU test is due, and rumors otherwise. */
-static uint32_t append_ping_payload(struct sl_engine *e, const struct sl_probe *p, uint8_t *frame,
-                                    uint32_t length_bytes, struct sl_payload *payload)
+static uint32_t append_ping_payload(struct sl_engine *e, const struct sl_probe *probe,
+                                    uint8_t *frame, uint32_t length_bytes,
+                                    struct sl_payload *payload)
 {
-    uint32_t zone = sl_pmtu_zone_index(e, p->slot);
+    uint32_t zone = sl_pmtu_zone_index(e, probe->slot);
     uint32_t test_bytes = sl_pmtu_test_bytes(e, zone);
     if (test_bytes == 0)
         return sl_gossip_append_rumors(e, frame, length_bytes, sl_pmtu_bytes(e, zone), payload);
@@ -26,156 +27,161 @@ static uint32_t append_ping_payload(struct sl_engine *e, const struct sl_probe *
  * Return true if the PING should carry this node's ALIVE record. In a name conflict, peers may not
  * forward that record because they hold the other node's record or key.
  */
-static bool should_attach_claim(const struct sl_engine *e, const struct sl_probe *p)
+static bool should_attach_alive_record(const struct sl_engine *e, const struct sl_probe *probe)
 {
-    return p->purpose == SL_PROBE_CONFLICT && e->phase == SL_PHASE_MEMBER &&
-           p->word <= e->self_word;
+    return probe->purpose == SL_PROBE_CONFLICT && e->phase == SL_PHASE_MEMBER &&
+           probe->word <= e->self_word;
 }
 
 /*
  * Apply the rate limit of an unvalidated address. The probe's start time is moved forward until its
  * first PING has been sent.
  */
-static bool admit_ping(struct sl_engine *e, struct sl_probe *p)
+static bool admit_ping(struct sl_engine *e, struct sl_probe *probe)
 {
-    if (!p->is_unvalidated)
+    if (!probe->is_unvalidated)
         return true;
-    if (p->first_bytes == 0)
-        p->started_ns = e->now_ns;
-    return sl_addr_limiter_admit_ping(&e->addr_limiter, &p->endpoint, e->now_ns,
-                                      p->purpose != SL_PROBE_RECONNECT);
+    if (probe->first_bytes == 0)
+        probe->started_ns = e->now_ns;
+    return sl_addr_limiter_admit_ping(&e->addr_limiter, &probe->endpoint, e->now_ns,
+                                      probe->purpose != SL_PROBE_RECONNECT);
 }
 
-uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *p,
+uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *probe,
                             const struct sl_endpoint *to, uint32_t number, bool may_be_long)
 {
     struct sl_buffer buffer;
     uint32_t length;
-    if (!sl_engine_alloc_frame(e, SL_FRAME_PING, number | sl_reply_auth_key_flag(e, p->slot),
+    if (!sl_engine_alloc_frame(e, SL_FRAME_PING, number | sl_reply_auth_key_flag(e, probe->slot),
                                &buffer, &length))
         return 0;
-    struct sl_probe_body body = {p->target_id, e->self_id, ping_target_word(e, p)};
+    struct sl_probe_body body = {probe->target_id, e->self_id, ping_target_word(e, probe)};
     sl_probe_body_write(buffer.bytes, &body);
     struct sl_payload payload = {.count = 0};
     if (may_be_long)
-        length = append_ping_payload(e, p, buffer.bytes, length, &payload);
-    if (should_attach_claim(e, p))
+        length = append_ping_payload(e, probe, buffer.bytes, length, &payload);
+    if (should_attach_alive_record(e, probe))
         length += sl_claim_write(e, buffer.bytes + length, SL_FRAME_BYTES_MIN - length,
                                  e->self_slot, SL_RECORD_ALIVE, 0);
     buffer.flow = number % SL_TRIES_MAX;
     sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, to,
-                             p->slot != SL_SLOT_NONE ? p->target_id : 0);
+                             probe->slot != SL_SLOT_NONE ? probe->target_id : 0);
     sl_meter_add(&e->ping_meter, e->now_ns, length);
     sl_gossip_count_sends(e, &payload, 1);
     return length;
 }
 
-static bool send_ping(struct sl_engine *e, struct sl_probe *p)
+static bool send_ping(struct sl_engine *e, struct sl_probe *probe)
 {
     /*
-     * A revoked node sends only lightweight probes, which never accuse, because its peers ignore
-     * its PINGs.
+     * Peers ignore a revoked node's PINGs, so it sends only single-PING probes, whose failure
+     * accuses nobody.
      */
-    bool is_mute = e->is_revoked && !p->is_lightweight;
-    if (is_mute || !sl_budget_allows_ping(e) || !admit_ping(e, p))
+    bool is_suppressed = e->is_revoked && !probe->is_lightweight;
+    if (is_suppressed || !sl_budget_allows_ping(e) || !admit_ping(e, probe))
         return false;
-    /* Retries stay small in case of a PMTU black hole. Unvalidated addresses get no rumors. */
-    const bool may_be_long =
-        p->purpose == SL_PROBE_ROUND && !p->is_lightweight && p->tries == 0 && !p->is_unvalidated;
+    /*
+     * Only the first PING may be large, in case of a path MTU black hole. Unvalidated addresses get
+     * no rumors.
+     */
+    const bool may_be_long = probe->purpose == SL_PROBE_ROUND && !probe->is_lightweight &&
+                             probe->tries == 0 && !probe->is_unvalidated;
     const uint32_t length =
-        sl_probe_send_ping(e, p, &p->endpoint, p->number + p->tries, may_be_long);
+        sl_probe_send_ping(e, probe, &probe->endpoint, probe->number + probe->tries, may_be_long);
     if (length == 0)
         return false;
-    if (sl_probe_needs_both_planes(p))
-        sl_probe_ping_other_plane(e, p);
-    if (p->tries == 0) {
-        p->first_bytes = length;
-        p->first_try_ns = e->now_ns;
+    if (sl_probe_needs_both_planes(probe))
+        sl_probe_ping_other_plane(e, probe);
+    if (probe->tries == 0) {
+        probe->first_bytes = length;
+        probe->first_try_ns = e->now_ns;
     }
-    p->sent_us[p->tries++] = (uint32_t)((e->now_ns - p->first_try_ns) / 1000);
+    probe->sent_us[probe->tries++] = (uint32_t)((e->now_ns - probe->first_try_ns) / 1000);
     return true;
 }
 
-void sl_probe_send_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns)
+void sl_probe_send_try(struct sl_engine *e, struct sl_probe *probe, uint64_t due_ns)
 {
     /*
      * A PING that cannot be sent is normally postponed. Waiting for an unvalidated address's token
      * bucket would delay detection by seconds, so skip ahead to the helpers (scenario
      * found/made_up_suspects).
      */
-    if (!send_ping(e, p) && p->is_unvalidated && p->tries > 0 && p->helper_rounds == 0)
-        p->plan.tries = p->tries;
-    const bool is_last = p->tries == p->plan.tries;
-    sl_timer_set(&e->timers, &p->timer,
-                 due_ns + (is_last ? p->plan.last_wait_ns : p->plan.try_interval_ns));
+    if (!send_ping(e, probe) && probe->is_unvalidated && probe->tries > 0 &&
+        probe->helper_rounds == 0)
+        probe->plan.tries = probe->tries;
+    const bool is_last = probe->tries == probe->plan.tries;
+    sl_timer_set(&e->timers, &probe->timer,
+                 due_ns + (is_last ? probe->plan.last_wait_ns : probe->plan.try_interval_ns));
 }
 
-static bool is_address_used(const struct sl_probe *p, const struct sl_endpoint *chosen,
+static bool is_address_used(const struct sl_probe *probe, const struct sl_endpoint *chosen,
                             uint32_t count, const struct sl_endpoint *endpoint)
 {
-    bool is_used =
-        sl_endpoint_equal(endpoint, &p->endpoint) || sl_endpoint_equal(endpoint, &p->other.at);
+    bool is_used = sl_endpoint_equal(endpoint, &probe->endpoint) ||
+                   sl_endpoint_equal(endpoint, &probe->other.at);
     for (uint32_t i = 0; i < count; i++)
         is_used |= sl_endpoint_equal(endpoint, &chosen[i]);
     return is_used;
 }
 
-uint32_t sl_probe_helper_index(const struct sl_probe *p, uint64_t id)
+uint32_t sl_probe_helper_index(const struct sl_probe *probe, uint64_t id)
 {
     uint32_t i = 0;
-    while (i < p->helper_count && p->helper_ids[i] != id)
+    while (i < probe->helper_count && probe->helper_ids[i] != id)
         i++;
-    return i < p->helper_count ? i : SL_HELPERS_MAX;
+    return i < probe->helper_count ? i : SL_HELPERS_MAX;
 }
 
-static uint32_t pick_helpers(struct sl_engine *e, const struct sl_probe *p, uint32_t *slots,
+static uint32_t pick_helpers(struct sl_engine *e, const struct sl_probe *probe, uint32_t *slots,
                              uint32_t wanted)
 {
-    if (!sl_endpoint_is_set(&p->endpoint))
-        return sl_dual_stack_pick_helpers(e, &p->dual_stack_peers, slots, wanted);
-    uint32_t picked = p->purpose == SL_PROBE_CANARY
-                          ? sl_select_helpers_outside_zone(e, p->slot, slots, wanted)
-                          : sl_select_helpers(e, p->slot, slots, wanted);
-    return sl_select_replace_unvalidated(e, p->slot, slots, picked);
+    if (!sl_endpoint_is_set(&probe->endpoint))
+        return sl_dual_stack_pick_helpers(e, &probe->dual_stack_peers, slots, wanted);
+    uint32_t picked = probe->purpose == SL_PROBE_CANARY
+                          ? sl_select_helpers_outside_zone(e, probe->slot, slots, wanted)
+                          : sl_select_helpers(e, probe->slot, slots, wanted);
+    return sl_select_replace_unvalidated(e, probe->slot, slots, picked);
 }
 
 /* Add helpers with distinct IDs and addresses, excluding this node's and the target's address. */
-static uint32_t add_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t wanted,
+static uint32_t add_helpers(struct sl_engine *e, struct sl_probe *probe, uint32_t wanted,
                             struct sl_endpoint *to, uint64_t *slowest_ns)
 {
     uint32_t slots[SL_HELPERS_MAX];
-    uint32_t picked = pick_helpers(e, p, slots, wanted);
+    uint32_t picked = pick_helpers(e, probe, slots, wanted);
     uint32_t count = 0;
-    for (uint32_t i = 0; i < picked && p->helper_count < SL_HELPERS_MAX; i++) {
+    for (uint32_t i = 0; i < picked && probe->helper_count < SL_HELPERS_MAX; i++) {
         uint64_t id = sl_view_slot_id(e->view, slots[i]);
         uint32_t zone = sl_zones_get_index(&e->zones, slots[i]);
         uint64_t timeout_ns = sl_round_trip_timeout_ns(&e->detect->round_trips[zone]);
         struct sl_endpoint endpoint = sl_engine_member_endpoint(e, slots[i]);
         if (!sl_endpoint_is_set(&endpoint) || sl_self_has_endpoint(e, &endpoint) ||
-            sl_probe_helper_index(p, id) != SL_HELPERS_MAX ||
-            is_address_used(p, to, count, &endpoint))
+            sl_probe_helper_index(probe, id) != SL_HELPERS_MAX ||
+            is_address_used(probe, to, count, &endpoint))
             continue;
         if (zone == sl_zones_get_index(&e->zones, e->self_slot))
-            p->near_helpers |= (uint16_t)(1u << p->helper_count);
-        p->second_helpers |= (uint16_t)(endpoint.plane << p->helper_count);
+            probe->near_helpers |= (uint16_t)(1u << probe->helper_count);
+        probe->second_helpers |= (uint16_t)(endpoint.plane << probe->helper_count);
         if (timeout_ns > *slowest_ns)
             *slowest_ns = timeout_ns;
-        p->helper_ids[p->helper_count++] = id;
+        probe->helper_ids[probe->helper_count++] = id;
         to[count++] = endpoint;
     }
     return count;
 }
 
-static bool send_ping_req(struct sl_engine *e, const struct sl_probe *p,
+static bool send_ping_req(struct sl_engine *e, const struct sl_probe *probe,
                           const struct sl_endpoint *to, uint32_t index)
 {
-    const uint64_t id = p->helper_ids[index];
+    const uint64_t id = probe->helper_ids[index];
     struct sl_buffer buffer;
     uint32_t length;
-    if (!sl_engine_alloc_frame(e, SL_FRAME_PING_REQ, p->number | sl_reply_auth_key_flag(e, p->slot),
-                               &buffer, &length))
+    if (!sl_engine_alloc_frame(e, SL_FRAME_PING_REQ,
+                               probe->number | sl_reply_auth_key_flag(e, probe->slot), &buffer,
+                               &length))
         return false;
-    struct sl_probe_body body = {p->target_id, e->self_id, ping_target_word(e, p)};
+    struct sl_probe_body body = {probe->target_id, e->self_id, ping_target_word(e, probe)};
     sl_probe_body_write(buffer.bytes, &body);
     if (e->now_ns < e->validated_ns) {
         sl_record_write_pad(buffer.bytes + length, SL_PING_REQ_PADDED_BYTES - length);
@@ -187,30 +193,30 @@ static bool send_ping_req(struct sl_engine *e, const struct sl_probe *p,
     return true;
 }
 
-uint64_t sl_probe_send_indirect(struct sl_engine *e, struct sl_probe *p)
+uint64_t sl_probe_send_indirect(struct sl_engine *e, struct sl_probe *probe)
 {
-    if (p->helper_rounds == p->plan.helper_rounds || p->slot == SL_SLOT_NONE)
+    if (probe->helper_rounds == probe->plan.helper_rounds || probe->slot == SL_SLOT_NONE)
         return 0;
     struct sl_endpoint to[SL_HELPERS_MAX];
-    uint32_t rounds_left = p->plan.helper_rounds - p->helper_rounds;
-    uint32_t wanted = p->plan.helpers - p->helper_count;
-    uint32_t sent_before = p->helper_count;
+    uint32_t rounds_left = probe->plan.helper_rounds - probe->helper_rounds;
+    uint32_t wanted = probe->plan.helpers - probe->helper_count;
+    uint32_t sent_before = probe->helper_count;
     uint64_t slowest_ns = 0;
     uint32_t allowed = sl_budget_limit_helpers(e, (wanted + rounds_left - 1) / rounds_left);
-    uint32_t count = add_helpers(e, p, allowed, to, &slowest_ns);
+    uint32_t count = add_helpers(e, probe, allowed, to, &slowest_ns);
     if (count == 0)
         return 0;
     uint32_t sent = 0;
-    while (sent < count && send_ping_req(e, p, &to[sent], sent_before + sent))
+    while (sent < count && send_ping_req(e, probe, &to[sent], sent_before + sent))
         sent++;
-    p->helper_count = sent_before + sent;
-    p->near_helpers &= (uint16_t)((1u << p->helper_count) - 1);
-    p->second_helpers &= (uint16_t)((1u << p->helper_count) - 1);
+    probe->helper_count = sent_before + sent;
+    probe->near_helpers &= (uint16_t)((1u << probe->helper_count) - 1);
+    probe->second_helpers &= (uint16_t)((1u << probe->helper_count) - 1);
     if (sent == 0)
-        return p->plan.try_interval_ns;
-    p->helper_rounds++;
-    uint64_t target_ns = sl_round_trip_timeout_ns(sl_probe_zone_rtt_estimator(e, p->slot));
-    return sl_probe_plan_helper_wait(&e->config, &p->plan, slowest_ns, target_ns);
+        return probe->plan.try_interval_ns;
+    probe->helper_rounds++;
+    uint64_t target_ns = sl_round_trip_timeout_ns(sl_probe_zone_rtt_estimator(e, probe->slot));
+    return sl_probe_plan_helper_wait(&e->config, &probe->plan, slowest_ns, target_ns);
 }
 
 /*
@@ -240,5 +246,5 @@ void sl_probe_handle_ping_req(struct sl_engine *e, const struct sl_input *input)
         return;
     sl_probe_body_write(buffer.bytes, &input->body.probe);
     sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_PROBE,
-                         input->used_group_key ? 0 : input->header.sender_id);
+                         input->used_cluster_key ? 0 : input->header.sender_id);
 }

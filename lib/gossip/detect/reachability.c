@@ -24,20 +24,22 @@
 #define EXEMPT_TIMEOUTS        20
 #define RENEWALS_PER_EXEMPTION 3
 
-/* Flap damping for a node that only a few members reach: each relapse doubles the number of PINGs
- * that it waits for, up to this limit. */
+/*
+ * Flap damping for a node that only a few members reach: each time it becomes unreachable again,
+ * the number of incoming PINGs that it needs to count as reachable doubles, up to this limit.
+ */
 #define PINGS_NEEDED_MAX 32
 
-static uint64_t exemption_ns(const struct sl_engine *e)
+static uint64_t accusation_exemption_ns(const struct sl_engine *e)
 {
     return EXEMPT_TIMEOUTS * e->config.suspicion_max_ns;
 }
 
 static void set_unreachable(struct sl_engine *e, uint32_t slot, bool is_unreachable)
 {
-    struct sl_reachability *r = &e->detect->reachability;
-    uint64_t *bits = &r->unreachable[slot / 64];
-    if (sl_reachability_is_lost(r, slot) == is_unreachable)
+    struct sl_reachability *state = &e->detect->reachability;
+    uint64_t *bits = &state->unreachable[slot / 64];
+    if (sl_reachability_reports_unreachable(state, slot) == is_unreachable)
         return;
     __atomic_store_n(bits, *bits ^ 1ull << slot % 64, __ATOMIC_RELAXED);
     sl_engine_mark_member_dirty(e, slot);
@@ -52,7 +54,8 @@ void sl_reachability_observe(struct sl_engine *e, uint32_t slot, uint64_t word, 
 bool sl_engine_reports_unreachable(const struct sl_engine *e, uint64_t id)
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);
-    return slot != SL_SLOT_NONE && sl_reachability_is_lost(&e->detect->reachability, slot);
+    return slot != SL_SLOT_NONE &&
+           sl_reachability_reports_unreachable(&e->detect->reachability, slot);
 }
 
 bool sl_engine_is_unsigned_among_signers(const struct sl_engine *e)
@@ -73,9 +76,9 @@ bool sl_engine_awaits_admission(const struct sl_engine *e)
 bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot)
 {
     const uint64_t claimed_ns = e->started_ns + e->member->ages.since_s[slot] * SL_SECOND_NS;
-    return sl_reachability_is_lost(&e->detect->reachability, slot) &&
+    return sl_reachability_reports_unreachable(&e->detect->reachability, slot) &&
            sl_word_status(sl_view_slot_word(e->view, slot)) == SL_ALIVE &&
-           e->now_ns - claimed_ns < exemption_ns(e);
+           e->now_ns - claimed_ns < accusation_exemption_ns(e);
 }
 
 /*
@@ -84,70 +87,72 @@ bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot)
  * pair key and fail authentication. Anybody can send such packets, so this evidence expires, and
  * one reply under a valid pair key disables the check.
  */
-static bool is_key_rejected(const struct sl_engine *e, struct sl_reachability *r)
+static bool is_key_rejected(const struct sl_engine *e, struct sl_reachability *state)
 {
     if (!e->evidence.is_signed || e->evidence.is_certified || e->detect->reply_auth.has_paired)
         return false;
     const uint64_t auth_failures = SL_LANE_TOTAL(e, drops[SL_DROP_AUTH_FAILED]);
-    if (auth_failures != r->auth_failures) {
-        r->auth_failures = auth_failures;
-        r->auth_failed_ns = e->now_ns;
+    if (auth_failures != state->auth_failures) {
+        state->auth_failures = auth_failures;
+        state->auth_failed_ns = e->now_ns;
     }
     return sl_endpoint_is_set(&e->up.joined_by) &&
            e->stats.probes_failed >= e->detect->counts.acked + ACKS_NEEDED &&
-           auth_failures >= ACKS_NEEDED && e->now_ns - r->auth_failed_ns < exemption_ns(e);
+           auth_failures >= ACKS_NEEDED &&
+           e->now_ns - state->auth_failed_ns < accusation_exemption_ns(e);
 }
 
-static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *r)
+static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *state)
 {
     const uint64_t pings = SL_LANE_TOTAL(e, pings_answered);
     const uint64_t acks = e->detect->counts.acked;
-    const uint32_t pings_needed = e->member->is_unreachable ? r->pings_needed : 1;
-    if (pings - r->pings >= pings_needed || e->is_revoked) {
-        r->pings = pings;
-        r->acks = acks;
-        r->refutations = e->stats.refutations;
+    const uint32_t pings_needed = e->member->is_unreachable ? state->pings_needed : 1;
+    if (pings - state->pings >= pings_needed || e->is_revoked) {
+        state->pings = pings;
+        state->acks = acks;
+        state->refutations = e->stats.refutations;
     }
-    r->polls_without_ack = acks == r->polled_acks ? r->polls_without_ack + 1 : 0;
-    r->polled_acks = acks;
-    if (r->polls_without_ack >= PARTITION_PERIODS && !e->member->is_unreachable)
-        r->acks = acks;
-    if (acks == r->acks)
-        r->silent_since_ns = e->now_ns;
+    state->polls_without_ack = acks == state->polled_acks ? state->polls_without_ack + 1 : 0;
+    state->polled_acks = acks;
+    if (state->polls_without_ack >= PARTITION_PERIODS && !e->member->is_unreachable)
+        state->acks = acks;
+    if (acks == state->acks)
+        state->silent_since_ns = e->now_ns;
     /* Until the join completes, peers may still probe the address of the previous generation. */
     if (e->phase == SL_PHASE_JOINING)
-        r->pings_at_join = pings;
+        state->pings_at_join = pings;
     /*
      * Require an accusation as confirmation, because peers with slower timers would also be silent.
      * A node that has not been probed since its join needs none if a peer shares its view. The same
      * applies to an unsigned node among signing peers, which never admit it and so never accuse it.
      */
     const bool expects_probes = e->member->settle.agreed_ns != 0 || sl_engine_awaits_admission(e);
-    const bool is_confirmed =
-        e->stats.refutations > r->refutations || (pings == r->pings_at_join && expects_probes);
-    return is_confirmed && acks - r->acks >= ACKS_NEEDED &&
-           e->now_ns - r->silent_since_ns >= SILENT_PERIODS * e->config.probe_period_ns;
+    const bool is_confirmed = e->stats.refutations > state->refutations ||
+                              (pings == state->pings_at_join && expects_probes);
+    return is_confirmed && acks - state->acks >= ACKS_NEEDED &&
+           e->now_ns - state->silent_since_ns >= SILENT_PERIODS * e->config.probe_period_ns;
 }
 
-static void update_damping(const struct sl_engine *e, struct sl_reachability *r)
+static void update_flap_damping(const struct sl_engine *e, struct sl_reachability *state)
 {
-    if (r->pings_needed == 0 || e->now_ns - r->claimed_ns >= exemption_ns(e))
-        r->pings_needed = 1;
-    else if (r->pings_needed < PINGS_NEEDED_MAX)
-        r->pings_needed *= 2;
+    if (state->pings_needed == 0 || e->now_ns - state->claimed_ns >= accusation_exemption_ns(e))
+        state->pings_needed = 1;
+    else if (state->pings_needed < PINGS_NEEDED_MAX)
+        state->pings_needed *= 2;
 }
 
-static void update_unreachable_field(struct sl_engine *e, struct sl_reachability *r)
+static void update_unreachable_field(struct sl_engine *e, struct sl_reachability *state)
 {
-    const bool is_unreachable = is_self_unreachable(e, r);
+    const bool is_unreachable = is_self_unreachable(e, state);
     const bool has_changed = is_unreachable != e->member->is_unreachable;
     const bool needs_renewal =
-        is_unreachable && e->now_ns - r->claimed_ns >= exemption_ns(e) / RENEWALS_PER_EXEMPTION;
+        is_unreachable &&
+        e->now_ns - state->claimed_ns >= accusation_exemption_ns(e) / RENEWALS_PER_EXEMPTION;
     if ((!has_changed && !needs_renewal) || !sl_self_advertise_unreachable(e, is_unreachable))
         return;
     if (has_changed && is_unreachable)
-        update_damping(e, r);
-    r->claimed_ns = e->now_ns;
+        update_flap_damping(e, state);
+    state->claimed_ns = e->now_ns;
 }
 
 void sl_reachability_poll(struct sl_engine *e)

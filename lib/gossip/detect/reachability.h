@@ -6,10 +6,11 @@
  *
  * In plain SWIM such a member refutes every accusation, so it flaps and is up most of the time.
  * Only the member can tell this from packet loss: its own probes succeed, no probe arrives, and it
- * is accused. It then adds SL_FIELD_UNREACHABLE to its claim until probes arrive again.
+ * is accused. It then adds SL_FIELD_UNREACHABLE to its ALIVE record until probes arrive again.
  *
- * Other nodes send it no traffic and keep probing it at the normal rate. They do not accuse it as
- * long as it renews that claim, which replaces the ACK as its sign of life.
+ * Other nodes report it as down, so that it gets no application traffic, and keep probing it at the
+ * normal rate. They do not accuse it as long as it renews that record, which replaces the ACK as
+ * proof of liveness.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -52,9 +53,11 @@ void sl_reachability_observe(struct sl_engine *e, uint32_t slot, uint64_t word, 
 bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot);
 
 /* Return true if the member reports itself unreachable. Any thread may call this. */
-static inline bool sl_reachability_is_lost(const struct sl_reachability *r, uint32_t slot)
+static inline bool sl_reachability_reports_unreachable(const struct sl_reachability *state,
+                                                       uint32_t slot)
 {
-    return (__atomic_load_n(&r->unreachable[slot / 64], __ATOMIC_RELAXED) >> slot % 64 & 1) != 0;
+    return (__atomic_load_n(&state->unreachable[slot / 64], __ATOMIC_RELAXED) >> slot % 64 & 1) !=
+           0;
 }
 
 __END_DECLS

@@ -26,8 +26,9 @@ static bool is_accusation_plausible(const struct sl_engine *e)
 }
 
 /*
- * Return true if refuting the word requires a new generation, because it has a later generation or
- * would use up more than half of the refutation counter.
+ * Return true if a signing member must start a new generation to refute this state word. That
+ * applies to an incarnation above its own that has a later generation or uses up more than half of
+ * the refutation counter.
  */
 static bool needs_generation_jump(const struct sl_engine *e, uint64_t word)
 {
@@ -50,7 +51,7 @@ static void penalize_health(struct sl_engine *e)
     sl_engine_record_local_fault(e);
 }
 
-static void supersede_word(struct sl_engine *e, uint64_t word)
+static void supersede_state_word(struct sl_engine *e, uint64_t word)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return;
@@ -74,7 +75,7 @@ static void supersede_word(struct sl_engine *e, uint64_t word)
         is_new_generation ? sl_word(generation + 1, is_jump, SL_ALIVE) : sl_word_refute(word);
     sl_self_publish_word(e, raised);
     sl_view_advance_word(e->view, e->self_slot, raised);
-    sl_settle_record_change(e);
+    sl_recent_changes_record(e);
     SL_STAT(e, refutations);
     const bool is_at_fault = !is_new_generation && is_accusation_plausible(e);
     if (is_at_fault && sl_word_status(word) != SL_ALIVE)
@@ -89,13 +90,13 @@ static void supersede_word(struct sl_engine *e, uint64_t word)
 void sl_refute(struct sl_engine *e, uint64_t word)
 {
     if (word > e->self_word)
-        supersede_word(e, word);
+        supersede_state_word(e, word);
 }
 
 void sl_refute_claim(struct sl_engine *e, uint64_t word)
 {
     if (word >= e->self_word)
-        supersede_word(e, word);
+        supersede_state_word(e, word);
 }
 
 /*
@@ -124,41 +125,41 @@ static bool is_forged_incarnation(const struct sl_engine *e, uint64_t word)
 
 bool sl_refute_admit_word(struct sl_engine *e, uint64_t word)
 {
-    struct sl_detect_state *d = e->detect;
+    struct sl_detect_state *detect = e->detect;
     if (is_forged_incarnation(e, word))
         return false;
     if (!needs_generation_jump(e, word))
         return true;
-    if (d->generation_jump_ns != 0 &&
-        e->now_ns - d->generation_jump_ns < GENERATION_JUMP_INTERVAL_NS)
+    if (detect->generation_jump_ns != 0 &&
+        e->now_ns - detect->generation_jump_ns < GENERATION_JUMP_INTERVAL_NS)
         return false;
-    d->generation_jump_ns = e->now_ns;
+    detect->generation_jump_ns = e->now_ns;
     return true;
 }
 
 void sl_refute_handle_ping(struct sl_engine *e, const struct sl_input *input)
 {
     /* Ignore the PING's state word if any holder of the cluster key could have sent it. */
-    uint64_t accused = input->used_group_key ? 0 : input->body.probe.target_word;
+    uint64_t accused = input->used_cluster_key ? 0 : input->body.probe.target_word;
     uint64_t stored = 0;
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, &stored);
-    bool am_accused = input->body.probe.target_id == e->self_id && accused >= e->self_word &&
-                      sl_word_status(accused) != SL_ALIVE;
+    bool is_self_accused = input->body.probe.target_id == e->self_id && accused >= e->self_word &&
+                           sl_word_status(accused) != SL_ALIVE;
     /* The state word in a PING is not signed, so ignore one that is too far in the future. */
     if (e->evidence.is_signed && accused > sl_self_max_refutable_word(e))
         return;
     if (!sl_work_admit_refutation(e, input, accused) || !sl_refute_admit_word(e, accused))
         return;
-    if (am_accused || accused > e->self_word)
+    if (is_self_accused || accused > e->self_word)
         sl_refute(e, accused);
     bool gone = slot != SL_SLOT_NONE && !sl_word_is_live(stored);
-    if (slot == SL_SLOT_NONE || !(am_accused || gone))
+    if (slot == SL_SLOT_NONE || !(is_self_accused || gone))
         return;
     /*
      * Validate an unvalidated sender instead of replying, because the ACK has already used up its
      * anti-amplification allowance.
      */
-    if (!sl_engine_is_from_validated(e, input)) {
+    if (!sl_engine_is_source_validated(e, input)) {
         sl_probe_validate_address(e, slot);
         return;
     }

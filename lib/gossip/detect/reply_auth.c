@@ -59,7 +59,7 @@ static bool is_in_grace_period(const struct sl_engine *e, uint32_t slot)
            ((entry & IS_REPORTED_DEAD) == 0 && uptime_s(e) - (entry & SECONDS_MASK) < GRACE_S);
 }
 
-static bool is_paired(const struct sl_engine *e, uint32_t slot)
+static bool has_used_pair_key(const struct sl_engine *e, uint32_t slot)
 {
     return (e->detect->reply_auth.members[slot] & IS_PAIRED) != 0 &&
            sl_word_is_live(sl_view_slot_word(e->view, slot));
@@ -67,7 +67,7 @@ static bool is_paired(const struct sl_engine *e, uint32_t slot)
 
 bool sl_reply_auth_needs_pairing(const struct sl_engine *e, uint32_t slot)
 {
-    return e->evidence.is_signed && e->config.keys.count > 0 && !is_paired(e, slot);
+    return e->evidence.is_signed && e->config.keys.count > 0 && !has_used_pair_key(e, slot);
 }
 
 uint32_t sl_reply_auth_generate_number(struct sl_engine *e, uint32_t entries, uint32_t index)
@@ -88,7 +88,7 @@ uint32_t sl_reply_auth_key_flag(const struct sl_engine *e, uint32_t slot)
 {
     if (e->detect->reply_auth.members == NULL || slot == SL_SLOT_NONE)
         return 0;
-    return is_in_grace_period(e, slot) && !is_paired(e, slot) ? SL_PROBE_HAS_PAIR_KEY : 0;
+    return is_in_grace_period(e, slot) && !has_used_pair_key(e, slot) ? SL_PROBE_HAS_PAIR_KEY : 0;
 }
 
 /*
@@ -97,9 +97,9 @@ uint32_t sl_reply_auth_key_flag(const struct sl_engine *e, uint32_t slot)
  */
 static bool is_key_acceptable(struct sl_engine *e, uint32_t slot, const struct sl_input *input)
 {
-    if (!input->used_group_key)
+    if (!input->used_cluster_key)
         return (input->header.probe & SL_PROBE_HAS_PAIR_KEY) == 0 || is_in_grace_period(e, slot);
-    return !e->evidence.is_signed || (is_in_grace_period(e, slot) && !is_paired(e, slot));
+    return !e->evidence.is_signed || (is_in_grace_period(e, slot) && !has_used_pair_key(e, slot));
 }
 
 bool sl_reply_auth_accept(struct sl_engine *e, uint32_t slot, const struct sl_input *input)
@@ -140,7 +140,7 @@ uint32_t sl_reply_auth_next_paired_peer(struct sl_engine *e)
     for (uint32_t i = 0; i < SCAN_SLOTS && i < max_members; i++) {
         const uint32_t slot = a->cursor;
         a->cursor = (slot + 1) % max_members;
-        if ((a->members[slot] & IS_PAIRED) != 0 && is_paired(e, slot))
+        if ((a->members[slot] & IS_PAIRED) != 0 && has_used_pair_key(e, slot))
             return slot;
     }
     return SL_SLOT_NONE;

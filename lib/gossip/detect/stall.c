@@ -7,7 +7,7 @@
 #include "lib/gossip/detect/detect_state.h"
 
 /*
- * Return the age beyond which stalls no longer postpone a probe or suspicion. The factor is
+ * Return the age beyond which local stalls no longer postpone a probe or suspicion. The factor is
  * Lifeguard's maximum health multiplier.
  */
 static uint64_t max_postponement_ns(const struct sl_engine *e)

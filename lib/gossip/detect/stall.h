@@ -18,7 +18,9 @@ void sl_engine_publish_path_stats(struct sl_engine *e);
  * Isolation also times out, so that a sole survivor eventually declares its peers dead.
  */
 bool sl_engine_is_isolated(const struct sl_engine *e, uint64_t since_ns);
-/* Return true if the host recently found that the local link works but the peers are down. */
+/*
+ * Return true if sl_engine_report_peers_down() was called recently and no frame has arrived since.
+ */
 bool sl_stall_are_others_down(const struct sl_engine *e);
 /* Record that a frame arrived from another member, which ends any isolation. */
 void sl_stall_record_rx(struct sl_engine *e);

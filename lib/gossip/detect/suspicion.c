@@ -78,9 +78,9 @@ uint32_t sl_suspicion_expected_confirmations(const struct sl_engine *e)
  * pause plus the dissemination time. If another node has also accused the member or has forwarded
  * the DEAD record, allow for dissemination only.
  */
-static uint64_t hold_time_ns(const struct sl_engine *e, const struct sl_suspicion *s)
+static uint64_t hold_time_ns(const struct sl_engine *e, const struct sl_suspicion *suspicion)
 {
-    bool corroborated = s->accuser_count > 1 || s->is_death_forwarded;
+    bool corroborated = suspicion->accuser_count > 1 || suspicion->is_death_forwarded;
     return corroborated ? e->config.dissemination_ns : e->config.suspicion_min_ns;
 }
 
@@ -90,7 +90,7 @@ static uint64_t hold_time_ns(const struct sl_engine *e, const struct sl_suspicio
  * The base timeout gives the accusers time to declare the member dead first. It is shorter when a
  * DEAD record is already pending. Per-node jitter staggers the fallback probes across the cluster.
  */
-static uint64_t fallback_timeout_ns(const struct sl_engine *e, const struct sl_suspicion *s)
+static uint64_t fallback_timeout_ns(const struct sl_engine *e, const struct sl_suspicion *suspicion)
 {
     uint64_t max_jitter_ns = e->peers.count * SL_SECOND_NS / FALLBACK_PROBES_PER_SEC;
     /*
@@ -98,11 +98,12 @@ static uint64_t fallback_timeout_ns(const struct sl_engine *e, const struct sl_s
      * a random number, the hash stays the same when the timer is rearmed.
      */
     uint64_t jitter_ns =
-        ((e->self_id ^ s->word) * 0x9e3779b97f4a7c15ull >> 32) * (max_jitter_ns >> 16) >> 16;
+        ((e->self_id ^ suspicion->word) * 0x9e3779b97f4a7c15ull >> 32) * (max_jitter_ns >> 16) >>
+        16;
     uint64_t max_ns = e->config.suspicion_max_ns;
-    if (s->death_accuser_id != 0 && !sl_accusers_allow_dead(e, s))
-        return hold_time_ns(e, s) + jitter_ns / FALLBACK_SPEEDUP;
-    return (s->death_accuser_id != 0 ? max_ns : 2 * max_ns + e->config.dissemination_ns) +
+    if (suspicion->death_accuser_id != 0 && !sl_accusers_allow_dead(e, suspicion))
+        return hold_time_ns(e, suspicion) + jitter_ns / FALLBACK_SPEEDUP;
+    return (suspicion->death_accuser_id != 0 ? max_ns : 2 * max_ns + e->config.dissemination_ns) +
            jitter_ns;
 }
 
@@ -113,9 +114,10 @@ static uint64_t fallback_timeout_ns(const struct sl_engine *e, const struct sl_s
  * Either suggests that the accuser was isolated. A node that can send but not receive accuses all
  * of its peers, which can trigger more refutations than gossip can carry.
  */
-static bool is_accuser_unreliable(const struct sl_engine *e, const struct sl_suspicion *s)
+static bool is_accuser_unreliable(const struct sl_engine *e, const struct sl_suspicion *suspicion)
 {
-    uint64_t saved = s->death_accuser_word, current = sl_view_word(e->view, s->death_accuser_id);
+    uint64_t saved = suspicion->death_accuser_word,
+             current = sl_view_word(e->view, suspicion->death_accuser_id);
     return current != 0 && (!sl_word_is_live(current) ||
                             sl_word_incarnation(current) != sl_word_incarnation(saved));
 }
@@ -124,39 +126,41 @@ static bool is_accuser_unreliable(const struct sl_engine *e, const struct sl_sus
  * Return the time at which the pending DEAD takes effect. Return UINT64_MAX if none is pending, its
  * accuser is unreliable, or it has too few accusers.
  */
-static uint64_t hold_deadline_ns(const struct sl_engine *e, const struct sl_suspicion *s)
+static uint64_t hold_deadline_ns(const struct sl_engine *e, const struct sl_suspicion *suspicion)
 {
-    if (s->death_accuser_id == 0 || is_accuser_unreliable(e, s) || !sl_accusers_allow_dead(e, s))
+    if (suspicion->death_accuser_id == 0 || is_accuser_unreliable(e, suspicion) ||
+        !sl_accusers_allow_dead(e, suspicion))
         return UINT64_MAX;
-    return s->started_ns + hold_time_ns(e, s);
+    return suspicion->started_ns + hold_time_ns(e, suspicion);
 }
 
-uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *s,
+uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *suspicion,
                                           uint32_t slot)
 {
-    const struct sl_config *c = &e->config;
+    const struct sl_config *config = &e->config;
     uint64_t timeout_ns =
-        s->has_failed_probe
-            ? sl_suspicion_timeout(c->suspicion_min_ns, c->suspicion_max_ns, s->accuser_count - 1,
+        suspicion->has_failed_probe
+            ? sl_suspicion_timeout(config->suspicion_min_ns, config->suspicion_max_ns,
+                                   suspicion->accuser_count - 1,
                                    sl_suspicion_expected_confirmations(e))
-            : fallback_timeout_ns(e, s);
+            : fallback_timeout_ns(e, suspicion);
     uint64_t window_ns = sl_probe_window_ns(e, slot, SL_PROBE_FINAL);
-    return s->started_ns + (timeout_ns > window_ns ? timeout_ns - window_ns : 0);
+    return suspicion->started_ns + (timeout_ns > window_ns ? timeout_ns - window_ns : 0);
 }
 
 /* ---- State transitions ---- */
 
 /* Arm the timer for at_ns or the hold deadline, whichever is earlier. */
-static void arm_suspicion_timer(struct sl_engine *e, struct sl_suspicion *s, uint64_t at_ns)
+static void arm_suspicion_timer(struct sl_engine *e, struct sl_suspicion *suspicion, uint64_t at_ns)
 {
-    uint64_t hold_end_ns = hold_deadline_ns(e, s);
+    uint64_t hold_end_ns = hold_deadline_ns(e, suspicion);
     at_ns = at_ns < hold_end_ns ? at_ns : hold_end_ns;
-    sl_timer_set(&e->timers, &s->timer, at_ns > e->now_ns ? at_ns : e->now_ns);
+    sl_timer_set(&e->timers, &suspicion->timer, at_ns > e->now_ns ? at_ns : e->now_ns);
 }
 
-static void rearm_timer(struct sl_engine *e, struct sl_suspicion *s, uint32_t slot)
+static void rearm_timer(struct sl_engine *e, struct sl_suspicion *suspicion, uint32_t slot)
 {
-    arm_suspicion_timer(e, s, sl_suspicion_final_probe_time_ns(e, s, slot));
+    arm_suspicion_timer(e, suspicion, sl_suspicion_final_probe_time_ns(e, suspicion, slot));
 }
 
 struct sl_suspicion *sl_suspicion_find(const struct sl_engine *e, uint32_t slot)
@@ -174,11 +178,11 @@ static struct sl_suspicion *alloc_suspicion(struct sl_engine *e, uint32_t slot, 
         sl_probe_schedule_suspect_scan(e, slot, word);
         return NULL;
     }
-    struct sl_suspicion *s = &e->detect->suspicions[entry];
-    SL_ASSERT(!sl_timer_is_set(&s->timer));
-    *s = (struct sl_suspicion){
-        .timer = s->timer, .word = word, .raised_ns = e->now_ns, .started_ns = e->now_ns};
-    return s;
+    struct sl_suspicion *suspicion = &e->detect->suspicions[entry];
+    SL_ASSERT(!sl_timer_is_set(&suspicion->timer));
+    *suspicion = (struct sl_suspicion){
+        .timer = suspicion->timer, .word = word, .raised_ns = e->now_ns, .started_ns = e->now_ns};
+    return suspicion;
 }
 
 /*
@@ -189,15 +193,15 @@ static struct sl_suspicion *merge_accusation(struct sl_engine *e, uint32_t slot,
                                              struct sl_accuser accuser)
 {
     if (word > sl_view_slot_word(e->view, slot))
-        sl_merge_word(e, slot, word, accuser.id, SL_RUMOR);
-    struct sl_suspicion *s = sl_suspicion_find(e, slot);
-    if (s == NULL)
-        s = alloc_suspicion(e, slot, word);
-    if (s == NULL)
+        sl_merge_state_word(e, slot, word, accuser.id, SL_RUMOR);
+    struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
+    if (suspicion == NULL)
+        suspicion = alloc_suspicion(e, slot, word);
+    if (suspicion == NULL)
         return NULL;
-    bool below_threshold = !sl_accusers_meet_threshold(e, s);
-    if (sl_accusers_add(e, s, accuser)) {
-        if (s->accuser_count > 1)
+    bool below_threshold = !sl_accusers_meet_threshold(e, suspicion);
+    if (sl_accusers_add(e, suspicion, accuser)) {
+        if (suspicion->accuser_count > 1)
             SL_STAT(e, confirmations);
         /*
          * Stop gossiping new accusers once there are enough to reach the minimum timeout or, when
@@ -207,31 +211,31 @@ static struct sl_suspicion *merge_accusation(struct sl_engine *e, uint32_t slot,
             sl_gossip_disseminate(e, slot, SL_RECORD_SUSPECT, sl_record_class(SL_RECORD_SUSPECT),
                                   accuser.id);
     }
-    return s;
+    return suspicion;
 }
 
 bool sl_suspicion_is_overdue(const struct sl_engine *e, uint32_t slot, uint64_t word)
 {
-    const struct sl_suspicion *s = sl_suspicion_find(e, slot);
-    return s != NULL && s->word == sl_word_with_status(word, SL_SUSPECT) &&
-           e->now_ns - s->started_ns >= 2 * e->config.suspicion_max_ns;
+    const struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
+    return suspicion != NULL && suspicion->word == sl_word_with_status(word, SL_SUSPECT) &&
+           e->now_ns - suspicion->started_ns >= 2 * e->config.suspicion_max_ns;
 }
 
 bool sl_suspicion_is_unconfirmed(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_suspicion *s = sl_suspicion_find(e, slot);
-    return s != NULL && s->accuser_count <= 1 && !s->is_gone_elsewhere;
+    const struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
+    return suspicion != NULL && suspicion->accuser_count <= 1 && !suspicion->is_gone_elsewhere;
 }
 
 void sl_suspicion_handle_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
                                     struct sl_accuser accuser)
 {
     bool is_new = word > sl_view_slot_word(e->view, slot);
-    struct sl_suspicion *s = merge_accusation(e, slot, word, accuser);
+    struct sl_suspicion *suspicion = merge_accusation(e, slot, word, accuser);
     if (is_new)
         SL_STAT(e, suspicions_received);
-    if (s != NULL)
-        rearm_timer(e, s, slot);
+    if (suspicion != NULL)
+        rearm_timer(e, suspicion, slot);
 }
 
 bool sl_suspicion_defer_dead(struct sl_engine *e, uint32_t slot, uint64_t word,
@@ -239,21 +243,21 @@ bool sl_suspicion_defer_dead(struct sl_engine *e, uint32_t slot, uint64_t word,
 {
     uint64_t suspect_word = sl_word_with_status(word, SL_SUSPECT);
     *is_new = suspect_word > sl_view_slot_word(e->view, slot);
-    struct sl_suspicion *s = merge_accusation(e, slot, suspect_word, accuser);
+    struct sl_suspicion *suspicion = merge_accusation(e, slot, suspect_word, accuser);
     /*
      * If the table is full, accusers cannot be counted. Discard the DEAD record when signing is
      * enforced; otherwise, let the caller apply it immediately.
      */
-    if (s == NULL)
+    if (suspicion == NULL)
         return e->evidence.accusers_needed != 0;
-    if (s->death_accuser_id == 0)
-        sl_accusers_probe_to_confirm(e, s, slot, from_accuser);
-    s->death_accuser_id = accuser.id;
-    s->death_accuser_word = sl_view_word(e->view, accuser.id);
-    s->is_death_forwarded |= !from_accuser;
-    if (hold_deadline_ns(e, s) <= e->now_ns)
+    if (suspicion->death_accuser_id == 0)
+        sl_accusers_probe_to_confirm(e, suspicion, slot, from_accuser);
+    suspicion->death_accuser_id = accuser.id;
+    suspicion->death_accuser_word = sl_view_word(e->view, accuser.id);
+    suspicion->is_death_forwarded |= !from_accuser;
+    if (hold_deadline_ns(e, suspicion) <= e->now_ns)
         return false;
-    rearm_timer(e, s, slot);
+    rearm_timer(e, suspicion, slot);
     return true;
 }
 
@@ -262,13 +266,13 @@ bool sl_suspicion_defer_removal(struct sl_engine *e, uint32_t slot, uint64_t wor
 {
     uint64_t suspect_word = sl_word_with_status(word, SL_SUSPECT);
     bool is_new = suspect_word > sl_view_slot_word(e->view, slot);
-    struct sl_suspicion *s = merge_accusation(
+    struct sl_suspicion *suspicion = merge_accusation(
         e, slot, suspect_word, (struct sl_accuser){remover_id, NULL, !e->evidence.is_signed});
-    if (s == NULL)
+    if (suspicion == NULL)
         return is_new;
-    s->removed_word = word;
-    s->remover_id = remover_id;
-    rearm_timer(e, s, slot);
+    suspicion->removed_word = word;
+    suspicion->remover_id = remover_id;
+    rearm_timer(e, suspicion, slot);
     return is_new;
 }
 
@@ -285,10 +289,10 @@ bool sl_suspicion_defer_removal(struct sl_engine *e, uint32_t slot, uint64_t wor
  */
 static bool should_suppress_accusation(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_suspicion *s = sl_suspicion_find(e, slot);
+    const struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
     bool many_suspects = e->detect->suspicion_map.count > e->peers.count / MANY_SUSPECTS_DIVISOR;
-    return s != NULL && !s->has_failed_probe && !many_suspects &&
-           sl_suspicion_expected_confirmations(e) > 0 && sl_accusers_meet_threshold(e, s);
+    return suspicion != NULL && !suspicion->has_failed_probe && !many_suspects &&
+           sl_suspicion_expected_confirmations(e) > 0 && sl_accusers_meet_threshold(e, suspicion);
 }
 
 void sl_suspicion_raise_local(struct sl_engine *e, uint32_t slot, uint64_t probed_word)
@@ -298,68 +302,70 @@ void sl_suspicion_raise_local(struct sl_engine *e, uint32_t slot, uint64_t probe
     if (!sl_word_is_acceptable(word) || should_suppress_accusation(e, slot) ||
         sl_engine_is_exempt_from_suspicion(e, slot) || sl_reachability_is_exempt(e, slot))
         return;
-    struct sl_suspicion *s =
+    struct sl_suspicion *suspicion =
         merge_accusation(e, slot, word, (struct sl_accuser){e->self_id, NULL, true});
-    if (s == NULL)
+    if (suspicion == NULL)
         return;
-    if (!s->has_failed_probe)
+    if (!suspicion->has_failed_probe)
         SL_STAT(e, suspicions_raised);
-    s->has_failed_probe = true;
-    s->is_gone_elsewhere |= !sl_word_is_live(probed_word);
+    suspicion->has_failed_probe = true;
+    suspicion->is_gone_elsewhere |= !sl_word_is_live(probed_word);
     if (sl_word_status(probed_word) == SL_LEFT) {
-        s->removed_word = probed_word;
+        suspicion->removed_word = probed_word;
         /* The peer that reported the removal may not know who issued it, so use the local ID. */
-        s->remover_id = e->self_id;
+        suspicion->remover_id = e->self_id;
     }
-    rearm_timer(e, s, slot);
+    rearm_timer(e, suspicion, slot);
 }
 
 void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
-    struct sl_suspicion *s = e->detect->suspicion_map.count > 0 ? sl_suspicion_find(e, slot) : NULL;
-    if (s == NULL)
+    struct sl_suspicion *suspicion =
+        e->detect->suspicion_map.count > 0 ? sl_suspicion_find(e, slot) : NULL;
+    if (suspicion == NULL)
         return;
     /* The member is alive, so count this node's accusation as a false positive. */
-    if (word != 0 && sl_word_status(word) == SL_ALIVE && s->has_failed_probe)
+    if (word != 0 && sl_word_status(word) == SL_ALIVE && suspicion->has_failed_probe)
         sl_health_record_local_fault(&e->health);
     if (sl_word_status(word) == SL_DEAD)
-        sl_accusers_save_from_suspicion(e, s, slot);
-    sl_timer_cancel(&e->timers, &s->timer);
-    sl_slot_map_remove(&e->detect->suspicion_map, s->timer.index);
+        sl_accusers_save_from_suspicion(e, suspicion, slot);
+    sl_timer_cancel(&e->timers, &suspicion->timer);
+    sl_slot_map_remove(&e->detect->suspicion_map, suspicion->timer.index);
 }
 
 void sl_merge_dead_or_left(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
                            enum sl_merge_rumor rumor)
 {
     SL_ASSERT(!sl_word_is_live(word));
-    const struct sl_suspicion *s = sl_suspicion_find(e, slot);
+    const struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
     /*
      * A pending removal normally replaces the DEAD record. When signing is enforced, keep the DEAD
      * record: peers need the accusers' signatures, which a REMOVED record does not carry.
      */
     const bool needs_accusers = e->evidence.accusers_needed != 0 && sl_word_status(word) == SL_DEAD;
-    if (s != NULL && s->removed_word >= word && !needs_accusers) {
-        word = s->removed_word;
-        accuser_id = s->remover_id;
+    if (suspicion != NULL && suspicion->removed_word >= word && !needs_accusers) {
+        word = suspicion->removed_word;
+        accuser_id = suspicion->remover_id;
     }
-    sl_merge_word(e, slot, word, accuser_id, rumor);
+    sl_merge_state_word(e, slot, word, accuser_id, rumor);
 }
 
 void sl_suspicion_handle_timer(struct sl_engine *e, uint32_t entry)
 {
-    struct sl_suspicion *s = &e->detect->suspicions[entry];
+    struct sl_suspicion *suspicion = &e->detect->suspicions[entry];
     uint32_t slot = e->detect->suspicion_map.slots[entry];
     if (e->phase >= SL_PHASE_LEAVING)
         return;
-    if (hold_deadline_ns(e, s) <= e->now_ns) {
-        sl_merge_dead_or_left(e, slot, sl_word_with_status(s->word, SL_DEAD), s->death_accuser_id,
-                              SL_RUMOR);
+    if (hold_deadline_ns(e, suspicion) <= e->now_ns) {
+        sl_merge_dead_or_left(e, slot, sl_word_with_status(suspicion->word, SL_DEAD),
+                              suspicion->death_accuser_id, SL_RUMOR);
         return;
     }
-    if (s->death_accuser_id != 0 && sl_suspicion_final_probe_time_ns(e, s, slot) > e->now_ns) {
+    if (suspicion->death_accuser_id != 0 &&
+        sl_suspicion_final_probe_time_ns(e, suspicion, slot) > e->now_ns) {
         /* The deadline has moved, for example because the accuser is now unreliable. */
-        rearm_timer(e, s, slot);
+        rearm_timer(e, suspicion, slot);
         return;
     }
     /*
@@ -367,30 +373,30 @@ void sl_suspicion_handle_timer(struct sl_engine *e, uint32_t entry)
      * timer acts as a watchdog in case the probe ends without reporting a result.
      */
     bool probing = sl_probe_is_active(e, slot, SL_PROBE_FINAL) ||
-                   sl_probe_start(e, slot, SL_PROBE_FINAL, s->word);
+                   sl_probe_start(e, slot, SL_PROBE_FINAL, suspicion->word);
     uint64_t wait_ns = probing ? 2 * e->config.suspicion_max_ns : e->config.probe_try_interval_ns;
-    arm_suspicion_timer(e, s, e->now_ns + wait_ns);
+    arm_suspicion_timer(e, suspicion, e->now_ns + wait_ns);
 }
 
-static void add_self_as_accuser(struct sl_engine *e, struct sl_suspicion *s)
+static void add_self_as_accuser(struct sl_engine *e, struct sl_suspicion *suspicion)
 {
-    (void)sl_accusers_add(e, s, (struct sl_accuser){e->self_id, NULL, true});
+    (void)sl_accusers_add(e, suspicion, (struct sl_accuser){e->self_id, NULL, true});
 }
 
 /*
  * Restart the timeout and clear the accuser list. If probe_failed is set, this node becomes the
  * only accuser. A pending DEAD or removal remains pending.
  */
-static void reset_suspicion(struct sl_engine *e, struct sl_suspicion *s, uint32_t slot,
+static void reset_suspicion(struct sl_engine *e, struct sl_suspicion *suspicion, uint32_t slot,
                             bool probe_failed)
 {
-    s->started_ns = e->now_ns;
-    s->accuser_count = 0;
-    s->is_death_forwarded = false;
-    s->has_failed_probe = probe_failed;
+    suspicion->started_ns = e->now_ns;
+    suspicion->accuser_count = 0;
+    suspicion->is_death_forwarded = false;
+    suspicion->has_failed_probe = probe_failed;
     if (probe_failed)
-        add_self_as_accuser(e, s);
-    rearm_timer(e, s, slot);
+        add_self_as_accuser(e, suspicion);
+    rearm_timer(e, suspicion, slot);
 }
 
 /*
@@ -400,71 +406,73 @@ static void reset_suspicion(struct sl_engine *e, struct sl_suspicion *s, uint32_
  * compromised sender could time that record to coincide with a pause of the member. Until the
  * minimum timeout has elapsed, a failed probe therefore counts only as an accusation.
  */
-static bool is_probe_premature(const struct sl_engine *e, const struct sl_suspicion *s)
+static bool is_probe_premature(const struct sl_engine *e, const struct sl_suspicion *suspicion)
 {
     return e->evidence.accusers_needed != 0 &&
-           e->now_ns - s->started_ns < e->config.suspicion_min_ns;
+           e->now_ns - suspicion->started_ns < e->config.suspicion_min_ns;
 }
 
 void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns,
                                      bool acked)
 {
-    struct sl_suspicion *s = sl_suspicion_find(e, slot);
-    if (s == NULL)
+    struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
+    if (suspicion == NULL)
         return;
     if (acked) {
         /* The PING carried the suspicion to the member. Wait for its refutation. */
-        reset_suspicion(e, s, slot, false);
+        reset_suspicion(e, suspicion, slot, false);
     } else if (sl_engine_is_isolated(e, probe_start_ns) ||
                sl_engine_is_exempt_from_suspicion(e, slot)) {
         /* Inconclusive: this node is isolated, or the member is exempt from failure detection. */
-        reset_suspicion(e, s, slot, s->has_failed_probe);
-    } else if (is_probe_premature(e, s)) {
-        s->has_failed_probe = true;
-        add_self_as_accuser(e, s);
-        rearm_timer(e, s, slot);
+        reset_suspicion(e, suspicion, slot, suspicion->has_failed_probe);
+    } else if (is_probe_premature(e, suspicion)) {
+        suspicion->has_failed_probe = true;
+        add_self_as_accuser(e, suspicion);
+        rearm_timer(e, suspicion, slot);
     } else {
         SL_STAT(e, deaths_declared);
-        add_self_as_accuser(e, s);
-        sl_merge_dead_or_left(e, slot, sl_word_with_status(s->word, SL_DEAD), e->self_id, SL_RUMOR);
+        add_self_as_accuser(e, suspicion);
+        sl_merge_dead_or_left(e, slot, sl_word_with_status(suspicion->word, SL_DEAD), e->self_id,
+                              SL_RUMOR);
     }
 }
 
-void sl_suspicion_withdraw(struct sl_engine *e, uint32_t slot)
+void sl_suspicion_withdraw_probe_failure(struct sl_engine *e, uint32_t slot)
 {
-    struct sl_suspicion *s = sl_suspicion_find(e, slot);
-    if (s == NULL)
+    struct sl_suspicion *suspicion = sl_suspicion_find(e, slot);
+    if (suspicion == NULL)
         return;
-    s->started_ns = e->now_ns;
-    s->has_failed_probe = false;
-    rearm_timer(e, s, slot);
+    suspicion->started_ns = e->now_ns;
+    suspicion->has_failed_probe = false;
+    rearm_timer(e, suspicion, slot);
 }
 
 void sl_suspicion_restart(struct sl_engine *e, uint32_t zone)
 {
     for (uint32_t i = 0; e->detect->suspicion_map.count > 0 && i < e->config.max_suspicions; i++) {
-        struct sl_suspicion *s = &e->detect->suspicions[i];
+        struct sl_suspicion *suspicion = &e->detect->suspicions[i];
         uint32_t slot = e->detect->suspicion_map.slots[i];
         bool zone_matches = zone == SL_ZONES_MAX || sl_zones_get_index(&e->zones, slot) == zone;
         /* Leave this node off the accuser list so that its next accusation is gossiped. */
-        if (sl_timer_is_set(&s->timer) && zone_matches)
-            reset_suspicion(e, s, slot, false);
+        if (sl_timer_is_set(&suspicion->timer) && zone_matches)
+            reset_suspicion(e, suspicion, slot, false);
     }
 }
 
 void sl_suspicion_postpone_all(struct sl_engine *e, uint64_t delay_ns, uint64_t max_age_ns)
 {
     for (uint32_t i = 0; e->detect->suspicion_map.count > 0 && i < e->config.max_suspicions; i++) {
-        struct sl_suspicion *s = &e->detect->suspicions[i];
+        struct sl_suspicion *suspicion = &e->detect->suspicions[i];
         /*
          * A local stall may have delayed a refutation, so extend suspicions that could soon end in
          * DEAD. The age limit keeps repeated stalls from postponing detection indefinitely.
          */
-        bool at_risk = s->has_failed_probe || s->death_accuser_id != 0;
-        if (!sl_timer_is_set(&s->timer) || !at_risk || e->now_ns - s->raised_ns >= max_age_ns)
+        bool at_risk = suspicion->has_failed_probe || suspicion->death_accuser_id != 0;
+        if (!sl_timer_is_set(&suspicion->timer) || !at_risk ||
+            e->now_ns - suspicion->raised_ns >= max_age_ns)
             continue;
-        uint64_t new_start_ns = s->started_ns + delay_ns;
-        s->started_ns = new_start_ns < e->now_ns ? new_start_ns : e->now_ns;
-        arm_suspicion_timer(e, s, s->timer.deadline_ns + delay_ns);
+        uint64_t new_start_ns = suspicion->started_ns + delay_ns;
+        suspicion->started_ns = new_start_ns < e->now_ns ? new_start_ns : e->now_ns;
+        arm_suspicion_timer(e, suspicion, suspicion->timer.deadline_ns + delay_ns);
     }
 }

@@ -41,12 +41,16 @@ struct sl_suspicion *sl_suspicion_find(const struct sl_engine *e, uint32_t slot)
  * for slow refutations when there are many false accusations.
  */
 bool sl_suspicion_is_overdue(const struct sl_engine *e, uint32_t slot, uint64_t word);
-/* Return true if the suspect has at most one accuser and no verified DEAD or REMOVED report. */
+/*
+ * Return true if the suspect has at most one accuser and no local probe has failed while verifying
+ * a DEAD or REMOVED record about it.
+ */
 bool sl_suspicion_is_unconfirmed(const struct sl_engine *e, uint32_t slot);
 
 /*
- * Accuse a member after a failed local probe. If probed_word has status LEFT, the probe was
- * verifying a removal, which becomes pending.
+ * Accuse a member after a failed local probe, unless it is exempt from failure detection or already
+ * has enough accusers. If probed_word has status LEFT, the probe was verifying a removal, which
+ * becomes pending.
  */
 void sl_suspicion_raise_local(struct sl_engine *e, uint32_t slot, uint64_t probed_word);
 void sl_suspicion_handle_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
@@ -70,8 +74,9 @@ void sl_merge_dead_or_left(struct sl_engine *e, uint32_t slot, uint64_t word, ui
 void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 void sl_suspicion_handle_timer(struct sl_engine *e, uint32_t entry);
 /*
- * Handle the result of a final probe. A failure is ignored if this node has been isolated since the
- * probe started.
+ * Handle the result of a final probe. An ACK restarts the suspicion. A failure normally declares
+ * the member dead, but only restarts the suspicion if this node is isolated or the member is exempt
+ * from failure detection.
  */
 void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns,
                                      bool acked);
@@ -79,7 +84,7 @@ void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_
  * Handle a final probe's ACK that could be forged, because it was relayed or used the cluster key.
  * Restart the timeout and disregard the local probe failure, but keep the accuser list.
  */
-void sl_suspicion_withdraw(struct sl_engine *e, uint32_t slot);
+void sl_suspicion_withdraw_probe_failure(struct sl_engine *e, uint32_t slot);
 /*
  * After a local stall, extend suspicions that have a failed local probe or a pending DEAD, unless
  * they are older than max_age_ns.
@@ -99,7 +104,7 @@ uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirm
  */
 uint32_t sl_suspicion_expected_confirmations(const struct sl_engine *e);
 /* Return when to start the final probe so that it fails at the end of the timeout. */
-uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *s,
+uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *suspicion,
                                           uint32_t slot);
 
 __END_DECLS

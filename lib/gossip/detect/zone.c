@@ -26,33 +26,33 @@
 #define CANARIES_REPORTED 2
 
 /*
- * Checks by all nodes together may use 1/CHECK_SHARE of a zone's combined bandwidth limit, so that
- * they do not overload a small zone.
+ * The reachability probes that all nodes send to a zone may use 1/CHECK_SHARE of a zone's combined
+ * bandwidth limit, so that they do not overload a small zone.
  */
 #define CHECK_SHARE     4
 /*
- * If the zone can serve a check by every node within this time, two reports of its silence trigger
- * a check without jitter. With two canaries per check, the resulting burst uses up to half of the
- * bandwidth limit.
+ * If a zone can answer every node's reachability probes within this time, two reports that it is
+ * silent trigger those probes without a random delay. The resulting burst uses up to half of the
+ * zone's bandwidth limit.
  */
 #define BURST_WINDOW_NS 3000000000ull
 /* Combined size of a PING and its ACK. */
 #define PING_BYTES      (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 
-struct sl_zone_watch *sl_zone_get_watch(struct sl_engine *e, uint32_t zone)
+struct sl_zone_watch *sl_zone_get_detector_state(struct sl_engine *e, uint32_t zone)
 {
-    struct sl_zone_watch *w = &e->detect->zone_watches[zone];
+    struct sl_zone_watch *watch = &e->detect->zone_watches[zone];
     /* Reset an entry that belonged to another zone, which no longer has members. */
-    if (w->zone_id != e->zones.all[zone].id) {
-        bool was_silent = w->state != SL_ZONE_OPEN;
+    if (watch->zone_id != e->zones.all[zone].id) {
+        bool was_silent = watch->state != SL_ZONE_OPEN;
         SL_ASSERT(was_silent == e->zones.all[zone].is_silent);
         sl_zones_set_silent(&e->zones, zone, false);
         if (e->fast.unreachable_zones[zone] != 0)
             sl_counter_add(&e->stats.zones_unreachable, UINT64_MAX);
-        *w = (struct sl_zone_watch){.zone_id = e->zones.all[zone].id};
+        *watch = (struct sl_zone_watch){.zone_id = e->zones.all[zone].id};
         __atomic_store_n(&e->fast.unreachable_zones[zone], 0, __ATOMIC_RELAXED);
     }
-    return w;
+    return watch;
 }
 
 /* Zone failure detection excludes the local zone, the default zone, and small zones. */
@@ -60,18 +60,18 @@ static bool is_zone_monitored(struct sl_engine *e, uint32_t zone)
 {
     if (zone == SL_ZONE_NONE || zone == sl_zones_get_index(&e->zones, e->self_slot))
         return false;
-    return sl_zone_get_watch(e, zone)->state != SL_ZONE_OPEN ||
+    return sl_zone_get_detector_state(e, zone)->state != SL_ZONE_OPEN ||
            e->zones.all[zone].live_count >= SL_ZONE_RULE_MEMBERS_MIN;
 }
 
 bool sl_zone_probe(struct sl_engine *e, uint32_t zone, uint32_t slot)
 {
-    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
+    struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
     if (slot == SL_SLOT_NONE ||
         !sl_probe_start(e, slot, SL_PROBE_CANARY, sl_view_slot_word(e->view, slot)))
         return false;
-    w->probing++;
-    w->checked_ns = e->now_ns;
+    watch->probing++;
+    watch->checked_ns = e->now_ns;
     return true;
 }
 
@@ -89,35 +89,36 @@ static uint64_t check_interval_ns(struct sl_engine *e, uint32_t zone)
                                      CANARIES_PROBED * sl_probe_canary_ping_count(e, zone));
 }
 
-uint32_t sl_zone_count_reports(const struct sl_engine *e, const struct sl_zone_watch *w)
+uint32_t sl_zone_count_reports(const struct sl_engine *e, const struct sl_zone_watch *watch)
 {
     uint64_t window_ns = SL_ZONE_REPORT_INTERVALS * e->config.gossip_idle_interval_ns;
     uint32_t reports = 0;
     for (uint32_t i = 0; i < SL_ZONE_REPORTS_WANTED; i++)
-        reports += w->reports[i].from_id != 0 && e->now_ns - w->reports[i].received_ns <= window_ns;
+        reports += watch->reports[i].from_id != 0 &&
+                   e->now_ns - watch->reports[i].received_ns <= window_ns;
     return reports;
 }
 
-static bool is_being_checked(const struct sl_zone_watch *w)
+static bool is_zone_check_active(const struct sl_zone_watch *watch)
 {
-    return w->probing > 0 && w->last_reply_ns < w->checked_ns;
+    return watch->probing > 0 && watch->last_reply_ns < watch->checked_ns;
 }
 
 /*
- * Probe the most recent responders, which are the most likely to be alive. Replace one with a
- * random member, or the same three would receive every check.
+ * Probe the zone's members that replied most recently, which are the most likely to be alive. When
+ * probing three, replace one with a random member, or the same three would receive every check.
  */
 static void probe_canaries(struct sl_engine *e, uint32_t zone, uint32_t except, uint32_t wanted)
 {
-    const struct sl_zone *z = &e->zones.all[zone];
-    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
+    const struct sl_zone *entry = &e->zones.all[zone];
+    struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
     uint32_t probed = 0;
-    if (is_being_checked(w) || e->now_ns < w->next_probe_ns)
+    if (is_zone_check_active(watch) || e->now_ns < watch->next_probe_ns)
         return;
-    w->next_probe_ns = e->now_ns + check_interval_ns(e, zone);
+    watch->next_probe_ns = e->now_ns + check_interval_ns(e, zone);
     const uint32_t replaced = 1 + sl_random_below(&e->random, CANARIES_PROBED);
     for (uint32_t i = 1; i <= SL_ZONE_CANARIES && probed < wanted; i++) {
-        uint32_t canary = z->canaries[(z->next_canary - i) % SL_ZONE_CANARIES];
+        uint32_t canary = entry->canaries[(entry->next_canary - i) % SL_ZONE_CANARIES];
         if (i == replaced && wanted == CANARIES_PROBED)
             canary = sl_select_zone_member(e, zone, except);
         probed += canary != except && sl_zone_probe(e, zone, canary);
@@ -132,24 +133,25 @@ void sl_zone_probe_canaries(struct sl_engine *e, uint32_t zone, uint32_t except)
 }
 
 /*
- * Check a zone that another node has reported. All nodes receive the report within a few rounds, so
- * each picks a random holdoff time and checks on the first report after it. Traffic keeps flowing
- * to a dead zone until then, so two reports skip the holdoff if the zone can absorb the burst.
+ * Probe a zone that another node has reported as silent. All nodes receive the report within a few
+ * rounds, so each picks a random holdoff time and checks on the first report after it. Traffic
+ * keeps flowing to a dead zone until then, so two reports skip the holdoff if the zone can absorb
+ * the burst.
  */
-static void check_after_holdoff(struct sl_engine *e, uint32_t zone)
+static void check_zone_after_holdoff(struct sl_engine *e, uint32_t zone)
 {
-    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
+    struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
     uint64_t pause_ns = check_interval_ns(e, zone);
-    uint64_t last_ns =
-        w->holdoff_until_ns > w->next_probe_ns ? w->holdoff_until_ns : w->next_probe_ns;
+    uint64_t last_ns = watch->holdoff_until_ns > watch->next_probe_ns ? watch->holdoff_until_ns
+                                                                      : watch->next_probe_ns;
     if (e->now_ns >= last_ns &&
         e->now_ns - last_ns >=
             pause_ns + SL_ZONE_REPORT_INTERVALS * e->config.gossip_idle_interval_ns)
-        w->holdoff_until_ns =
+        watch->holdoff_until_ns =
             e->now_ns + (pause_ns > 0 ? sl_random_next(&e->random) % pause_ns : 0);
     const bool may_burst =
-        pause_ns <= BURST_WINDOW_NS && sl_zone_count_reports(e, w) == SL_ZONE_REPORTS_WANTED;
-    if (may_burst || e->now_ns >= w->holdoff_until_ns)
+        pause_ns <= BURST_WINDOW_NS && sl_zone_count_reports(e, watch) == SL_ZONE_REPORTS_WANTED;
+    if (may_burst || e->now_ns >= watch->holdoff_until_ns)
         probe_canaries(e, zone, SL_SLOT_NONE, may_burst ? CANARIES_REPORTED : CANARIES_PROBED);
 }
 
@@ -158,8 +160,8 @@ void sl_zone_handle_ping_timeout(struct sl_engine *e, uint32_t slot, uint64_t pr
     uint32_t zone = slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_get_index(&e->zones, slot);
     if (!is_zone_monitored(e, zone))
         return;
-    const struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
-    if (w->state == SL_ZONE_OPEN && w->last_reply_ns < probe_start_ns)
+    const struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
+    if (watch->state == SL_ZONE_OPEN && watch->last_reply_ns < probe_start_ns)
         sl_zone_probe_canaries(e, zone, slot);
 }
 
@@ -185,26 +187,27 @@ bool sl_zone_admit_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
     uint32_t zone = sl_zones_get_index(&e->zones, slot);
     if (!is_zone_monitored(e, zone))
         return true;
-    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
-    if (w->state != SL_ZONE_OPEN)
+    struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
+    if (watch->state != SL_ZONE_OPEN)
         return false;
-    if (w->last_reply_ns >= probe_start_ns)
+    if (watch->last_reply_ns >= probe_start_ns)
         return true;
-    if (w->deferred_count < SL_ZONE_DEFERRED_MAX)
-        w->deferred[w->deferred_count++] = (struct sl_zone_deferred){slot, word, final};
+    if (watch->deferred_count < SL_ZONE_DEFERRED_MAX)
+        watch->deferred[watch->deferred_count++] = (struct sl_zone_deferred){slot, word, final};
     sl_zone_probe_canaries(e, zone, slot);
-    if (w->probing == 0)
-        w->deferred_count = 0; /* no check is running, so drop the accusations */
+    if (watch->probing == 0)
+        watch->deferred_count = 0; /* no check is running, so drop the accusations */
     return false;
 }
 
 void sl_zone_handle_probe_end(struct sl_engine *e, uint32_t zone)
 {
-    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
-    if (w->probing == 0 || --w->probing > 0)
+    struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
+    if (watch->probing == 0 || --watch->probing > 0)
         return;
-    w->deferred_count = 0;
-    if (w->last_reply_ns < w->checked_ns && w->state == SL_ZONE_OPEN && is_zone_monitored(e, zone))
+    watch->deferred_count = 0;
+    if (watch->last_reply_ns < watch->checked_ns && watch->state == SL_ZONE_OPEN &&
+        is_zone_monitored(e, zone))
         sl_zone_mark_silent(e, zone);
 }
 
@@ -213,15 +216,15 @@ void sl_zone_handle_reply(struct sl_engine *e, uint32_t slot)
     uint32_t zone = sl_zones_get_index(&e->zones, slot);
     if (zone == SL_ZONE_NONE)
         return;
-    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
-    w->last_reply_ns = e->now_ns;
+    struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
+    watch->last_reply_ns = e->now_ns;
     sl_zones_record_reply(&e->zones, slot);
-    if (w->state != SL_ZONE_OPEN)
+    if (watch->state != SL_ZONE_OPEN)
         sl_zone_mark_reachable(e, zone);
-    uint32_t count = w->deferred_count;
-    w->deferred_count = 0;
+    uint32_t count = watch->deferred_count;
+    watch->deferred_count = 0;
     for (uint32_t i = 0; i < count; i++)
-        apply_deferred_accusation(e, &w->deferred[i]);
+        apply_deferred_accusation(e, &watch->deferred[i]);
 }
 
 /* ---- Zone states ---- */
@@ -268,20 +271,21 @@ static uint32_t count_reachable_peers(struct sl_engine *e)
 {
     uint32_t silent = 0;
     for (uint32_t zone = 1; zone < e->zones.count; zone++)
-        silent +=
-            sl_zone_get_watch(e, zone)->state != SL_ZONE_OPEN ? e->zones.all[zone].live_count : 0;
+        silent += sl_zone_get_detector_state(e, zone)->state != SL_ZONE_OPEN
+                      ? e->zones.all[zone].live_count
+                      : 0;
     return e->peers.count > silent ? e->peers.count - silent : 0;
 }
 
 static void mark_unreachable_if_confirmed(struct sl_engine *e, uint32_t zone)
 {
-    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
-    const uint32_t reports = sl_zone_count_reports(e, w);
+    struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
+    const uint32_t reports = sl_zone_count_reports(e, watch);
     /* Require no more reports than there are reachable peers. */
-    if (w->state != SL_ZONE_SILENT ||
+    if (watch->state != SL_ZONE_SILENT ||
         (reports < SL_ZONE_REPORTS_WANTED && reports < count_reachable_peers(e)))
         return;
-    w->state = SL_ZONE_UNREACHABLE;
+    watch->state = SL_ZONE_UNREACHABLE;
     publish_unreachable(e, zone, true);
     emit_zone_event(e, SL_EVENT_ZONE_UNREACHABLE, zone);
 }
@@ -296,10 +300,10 @@ static uint64_t next_probe_ns(struct sl_engine *e, uint32_t zone)
 
 void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone)
 {
-    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
-    w->state = SL_ZONE_SILENT;
-    w->silent_ns = e->now_ns;
-    w->next_probe_ns = next_probe_ns(e, zone);
+    struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
+    watch->state = SL_ZONE_SILENT;
+    watch->silent_ns = e->now_ns;
+    watch->next_probe_ns = next_probe_ns(e, zone);
     sl_zones_set_silent(&e->zones, zone, true);
     SL_STAT(e, zone_suspicions);
     if (!sl_timer_is_set(&e->detect->zone_timer))
@@ -309,9 +313,9 @@ void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone)
 }
 
 /*
- * Members may have drained or changed tags during the partition, so a reopened zone gets traffic
- * only once one of them has a matching view hash. Under churn that may never happen, so stop
- * waiting after this multiple of repair_delay.
+ * Members may have drained or changed tags during the partition, so a zone that replies again gets
+ * application traffic only once one of them has a matching view hash. Under churn that may never
+ * happen, so stop waiting after this multiple of repair_delay.
  */
 #define RESYNC_REPAIR_DELAYS 4
 
@@ -322,34 +326,35 @@ void sl_zone_check_convergence(struct sl_engine *e, const struct sl_input *input
         return;
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     const uint32_t zone = slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_get_index(&e->zones, slot);
-    if (zone != SL_ZONE_NONE && sl_zone_get_watch(e, zone)->state == SL_ZONE_OPEN)
+    if (zone != SL_ZONE_NONE && sl_zone_get_detector_state(e, zone)->state == SL_ZONE_OPEN)
         publish_unreachable(e, zone, false);
 }
 
 void sl_zone_mark_reachable(struct sl_engine *e, uint32_t zone)
 {
-    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
-    bool was_unreachable = w->state == SL_ZONE_UNREACHABLE;
+    struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
+    bool was_unreachable = watch->state == SL_ZONE_UNREACHABLE;
     sl_zones_set_silent(&e->zones, zone, false);
-    w->state = SL_ZONE_OPEN;
+    watch->state = SL_ZONE_OPEN;
     if (!was_unreachable)
         return;
     if (e->zones.all[zone].live_count == 0) {
         publish_unreachable(e, zone, false);
         return;
     }
-    w->repaired_ns = e->now_ns + RESYNC_REPAIR_DELAYS * e->config.repair_delay_ns;
+    watch->repaired_ns = e->now_ns + RESYNC_REPAIR_DELAYS * e->config.repair_delay_ns;
     emit_zone_event(e, SL_EVENT_ZONE_REACHABLE, zone);
     sl_suspicion_restart(e, zone);
 }
 
 /* ---- Reports from other nodes ---- */
 
-static void store_report(struct sl_engine *e, struct sl_zone_watch *w, uint64_t reporter_id)
+static void store_zone_report(struct sl_engine *e, struct sl_zone_watch *watch,
+                              uint64_t reporter_id)
 {
-    struct sl_zone_report *entry = &w->reports[0];
+    struct sl_zone_report *entry = &watch->reports[0];
     for (uint32_t i = 0; i < SL_ZONE_REPORTS_WANTED; i++) {
-        struct sl_zone_report *r = &w->reports[i];
+        struct sl_zone_report *r = &watch->reports[i];
         if (r->from_id == reporter_id ||
             (entry->from_id != reporter_id && r->received_ns < entry->received_ns))
             entry = r;
@@ -358,35 +363,36 @@ static void store_report(struct sl_engine *e, struct sl_zone_watch *w, uint64_t 
 }
 
 /*
- * Return the duration of a zone check. Other nodes' reports trigger no check if the zone replied
- * within this time.
+ * Return how long it takes to check whether a zone is reachable. Other nodes' reports trigger no
+ * check if the zone replied within this time.
  */
 static uint64_t check_duration_ns(const struct sl_engine *e)
 {
-    const struct sl_config *c = &e->config;
-    return c->probe_tries * c->probe_try_interval_ns + c->probe_helper_wait_ns;
+    const struct sl_config *config = &e->config;
+    return config->probe_tries * config->probe_try_interval_ns + config->probe_helper_wait_ns;
 }
 
-static void handle_report(struct sl_engine *e, uint32_t zone, uint64_t reporter_id)
+static void handle_zone_report(struct sl_engine *e, uint32_t zone, uint64_t reporter_id)
 {
     if (!is_zone_monitored(e, zone))
         return;
-    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
-    store_report(e, w, reporter_id);
-    if (w->state != SL_ZONE_OPEN) {
+    struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
+    store_zone_report(e, watch, reporter_id);
+    if (watch->state != SL_ZONE_OPEN) {
         mark_unreachable_if_confirmed(e, zone);
         return;
     }
-    if (e->now_ns - w->last_reply_ns > check_duration_ns(e))
-        check_after_holdoff(e, zone);
+    if (e->now_ns - watch->last_reply_ns > check_duration_ns(e))
+        check_zone_after_holdoff(e, zone);
 }
 
 /* ---- while a zone is silent ---- */
 
 static bool has_zone_timed_out(const struct sl_engine *e, uint32_t zone)
 {
-    const struct sl_zone_watch *w = &e->detect->zone_watches[zone];
-    return w->state == SL_ZONE_UNREACHABLE && e->now_ns - w->silent_ns >= e->config.zone_timeout_ns;
+    const struct sl_zone_watch *watch = &e->detect->zone_watches[zone];
+    return watch->state == SL_ZONE_UNREACHABLE &&
+           e->now_ns - watch->silent_ns >= e->config.zone_timeout_ns;
 }
 
 /* Declare members of timed-out zones dead. Every affected node does so itself, without gossip. */
@@ -407,17 +413,17 @@ static void declare_zone_members_dead(struct sl_engine *e)
     }
 }
 
-/* Reevaluate and probe a silent zone. Return true if its timeout has expired. */
+/* Reevaluate and probe a zone that has stopped replying. Return true if its timeout has expired. */
 static bool poll_silent_zone(struct sl_engine *e, uint32_t zone)
 {
-    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
+    struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
     if (e->zones.all[zone].live_count == 0) {
         sl_zone_mark_reachable(e, zone);
         return false;
     }
     mark_unreachable_if_confirmed(e, zone);
-    if (e->now_ns >= w->next_probe_ns) {
-        w->next_probe_ns = next_probe_ns(e, zone);
+    if (e->now_ns >= watch->next_probe_ns) {
+        watch->next_probe_ns = next_probe_ns(e, zone);
         sl_zone_probe(e, zone, sl_select_zone_member(e, zone, SL_SLOT_NONE));
     }
     return has_zone_timed_out(e, zone);
@@ -427,10 +433,10 @@ void sl_zone_handle_timer(struct sl_engine *e)
 {
     bool timed_out = false;
     for (uint32_t zone = 1; zone < e->zones.count; zone++) {
-        const struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
-        if (w->state != SL_ZONE_UNREACHABLE && e->now_ns >= w->repaired_ns)
+        const struct sl_zone_watch *watch = sl_zone_get_detector_state(e, zone);
+        if (watch->state != SL_ZONE_UNREACHABLE && e->now_ns >= watch->repaired_ns)
             publish_unreachable(e, zone, false);
-        timed_out |= w->state != SL_ZONE_OPEN && poll_silent_zone(e, zone);
+        timed_out |= watch->state != SL_ZONE_OPEN && poll_silent_zone(e, zone);
     }
     if (timed_out)
         declare_zone_members_dead(e);
@@ -482,8 +488,9 @@ uint32_t sl_zone_reports_write(struct sl_engine *e, uint8_t *frame, uint32_t len
 bool sl_zone_has_new_reports(const struct sl_engine *e)
 {
     for (uint32_t zone = 1; e->zones.silent_count != 0 && zone < e->zones.count; zone++) {
-        const struct sl_zone_watch *w = &e->detect->zone_watches[zone];
-        if (w->state != SL_ZONE_OPEN && e->now_ns - w->silent_ns < e->config.dissemination_ns)
+        const struct sl_zone_watch *watch = &e->detect->zone_watches[zone];
+        if (watch->state != SL_ZONE_OPEN &&
+            e->now_ns - watch->silent_ns < e->config.dissemination_ns)
             return true;
     }
     return false;
@@ -494,7 +501,7 @@ void sl_zone_handle_reports(struct sl_engine *e, const struct sl_input *input)
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     uint64_t zone_id, word;
     /* Reports are unsigned, so ignore those that any holder of the cluster key could forge. */
-    if (input->used_group_key || !sl_record_next_zone_report(&cursor, &zone_id))
+    if (input->used_cluster_key || !sl_record_next_zone_report(&cursor, &zone_id))
         return;
     uint32_t from = sl_view_find(e->view, input->header.sender_id, &word);
     if (from == SL_SLOT_NONE || from == e->self_slot || !sl_word_is_live(word))
@@ -502,6 +509,6 @@ void sl_zone_handle_reports(struct sl_engine *e, const struct sl_input *input)
     do {
         uint32_t zone = sl_zones_find(&e->zones, zone_id);
         if (zone != SL_ZONE_NONE && zone != sl_zones_get_index(&e->zones, from))
-            handle_report(e, zone, input->header.sender_id);
+            handle_zone_report(e, zone, input->header.sender_id);
     } while (sl_record_next_zone_report(&cursor, &zone_id));
 }

@@ -6,8 +6,8 @@
  *
  * A zone is silent if none of its probed members reply; this node then accuses none of them. The
  * zone is unreachable once two other nodes report the same, or all reachable peers if there are
- * fewer. Any reply reopens it. If it is still unreachable after zone_timeout, its members are
- * declared dead. Engine thread only.
+ * fewer. Any reply makes it reachable again. If it is still unreachable after zone_timeout, its
+ * members are declared dead. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -49,7 +49,7 @@ struct sl_zone_report {
     uint64_t received_ns;
 };
 
-/* An accusation that is deferred until the zone check completes. */
+/* An accusation that is deferred until probes show that the member's zone is reachable. */
 struct sl_zone_deferred {
     uint32_t slot;
     uint64_t word;
@@ -63,7 +63,7 @@ struct sl_zone_watch {
     uint64_t silent_ns;        /* when the zone became silent */
     uint64_t next_probe_ns;    /* earliest time to probe the zone's reachability again */
     uint64_t holdoff_until_ns; /* earliest time at which a single report triggers a check */
-    uint64_t repaired_ns;      /* deadline for resuming traffic after the zone reopens */
+    uint64_t repaired_ns;      /* when a recovered zone gets traffic even if views differ */
     enum sl_zone_state state;
     uint32_t probing; /* number of active SL_PROBE_CANARY probes of this zone */
     uint32_t deferred_count;
@@ -74,7 +74,7 @@ struct sl_zone_watch {
 
 /* Mark a zone as silent because none of the members probed in a zone check replied. */
 void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone);
-/* Reopen a zone because a member has replied or no live members remain. */
+/* Mark a zone as reachable again, because a member has replied or no live members remain. */
 void sl_zone_mark_reachable(struct sl_engine *e, uint32_t zone);
 /*
  * Resume traffic to the sender's zone after a partition, if the zone replies again and the frame's
@@ -86,7 +86,7 @@ void sl_zone_postpone_timeouts(struct sl_engine *e, uint64_t delay_ns);
 
 /* ---- Zone checks ---- */
 
-struct sl_zone_watch *sl_zone_get_watch(struct sl_engine *e, uint32_t zone);
+struct sl_zone_watch *sl_zone_get_detector_state(struct sl_engine *e, uint32_t zone);
 /* Count other nodes' recent reports that the zone is silent, up to SL_ZONE_REPORTS_WANTED. */
 uint32_t sl_zone_count_reports(const struct sl_engine *e, const struct sl_zone_watch *watch);
 /*
@@ -112,7 +112,7 @@ void sl_zone_handle_ping_timeout(struct sl_engine *e, uint32_t slot, uint64_t pr
  */
 bool sl_zone_admit_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
                               uint64_t probe_start_ns, bool final);
-/* Record a reply from a member: reopen its zone and apply deferred accusations. */
+/* Record a reply from a member: mark its zone as reachable and apply deferred accusations. */
 void sl_zone_handle_reply(struct sl_engine *e, uint32_t slot);
 /*
  * Record the end of a probe that sl_zone_probe() started. If it succeeded, call

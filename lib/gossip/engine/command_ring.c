@@ -17,7 +17,7 @@ static struct sl_command_slot *get_slot(struct sl_command_ring *ring, uint64_t n
  * Request a wake-up for the next result. The submitter's loop rate-limits its wake-ups, but a
  * result must not wait for that limit.
  */
-static void arm_wake(struct sl_command_ring *ring)
+static void arm_result_wakeup(struct sl_command_ring *ring)
 {
     if (ring->wake != NULL)
         sl_wake_arm(ring->wake);
@@ -37,7 +37,7 @@ int sl_command_submit(struct sl_command_ring *ring, const struct sl_command *com
     if (command->bytes > 0)
         memcpy(slot->arguments, command->arguments, command->bytes);
     if (ring->delivered == ring->submitted)
-        arm_wake(ring);
+        arm_result_wakeup(ring);
     __atomic_store_n(&ring->submitted, ring->submitted + 1, __ATOMIC_RELEASE);
     sl_wake_signal(ring->wake_engine);
     return 0;
@@ -65,7 +65,7 @@ bool sl_command_run_next(struct sl_command_ring *ring, struct sl_engine *engine,
 void sl_command_deliver_results(struct sl_command_ring *ring)
 {
     if (ring->delivered != ring->submitted)
-        arm_wake(ring);
+        arm_result_wakeup(ring);
     while (ring->delivered != __atomic_load_n(&ring->finished, __ATOMIC_ACQUIRE)) {
         const struct sl_command_slot *slot = get_slot(ring, ring->delivered);
         sl_command_done_fn done = slot->done;

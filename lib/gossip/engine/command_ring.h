@@ -46,7 +46,8 @@ bool sl_command_run_next(struct sl_command_ring *ring, struct sl_engine *engine,
 void sl_command_deliver_results(struct sl_command_ring *ring);
 
 /*
- * Fail all queued commands with -ESHUTDOWN. The submitter calls this after the engine has stopped.
+ * Fail all queued commands with -ESHUTDOWN. Invoke all outstanding callbacks. The submitter calls
+ * this after the engine has stopped.
  */
 void sl_command_ring_shutdown(struct sl_command_ring *ring);
 

@@ -13,7 +13,7 @@ static void consume_ack(struct sl_engine *e, const struct sl_input *input)
     /*
      * A member whose certificate has expired may send its own ACK, but not relay another member's.
      */
-    if (sender_id != input->body.probe.target_id && sl_cert_expiry_refuses(e, sender_id))
+    if (sender_id != input->body.probe.target_id && sl_cert_expiry_rejects_member(e, sender_id))
         return;
     SL_MODULES_WITH (sl_modules, consume_ack, m) {
         if (m->consume_ack(e, input))
@@ -33,13 +33,13 @@ static void (*const frame_handlers[SL_FRAME_TYPE_END])(struct sl_engine *e,
 static void compare_store_summary(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_summary summary;
-    struct sl_items *o;
+    struct sl_items *items;
     if (sl_summary_read(input->records, input->records + input->records_bytes, &summary) &&
         summary.kind > SL_STORE_MEMBERS && summary.kind < SL_STORE_KINDS &&
-        (o = sl_items_get_store(e, (enum sl_store_kind)summary.kind)) != NULL)
+        (items = sl_items_get_store(e, (enum sl_store_kind)summary.kind)) != NULL)
         sl_sync_check_store_hash(
             e, (enum sl_store_kind)summary.kind, input->header.sender_id, &input->from,
-            summary.hash, summary.unsettled + (uint32_t)sl_meter_sum(&o->changes, e->now_ns));
+            summary.hash, summary.unsettled + (uint32_t)sl_meter_sum(&items->changes, e->now_ns));
 }
 
 static bool has_signed_records(const struct sl_engine *e)
@@ -47,7 +47,10 @@ static bool has_signed_records(const struct sl_engine *e)
     return e->evidence.keeps_signatures || e->stores[SL_STORE_POLICIES] != NULL;
 }
 
-/* CPU cost of a cached or skipped signature, which still has to be parsed and hashed. */
+/*
+ * CPU cost of a signature whose verification is cached or skipped. Its record still has to be
+ * parsed and hashed.
+ */
 #define COST_SKIPPED_NS 2000
 
 /* The part of a CPU budget's burst that gossip of keys and events cannot use. Otherwise a high
@@ -76,14 +79,14 @@ static void submit_verification(struct sl_engine *e, const struct sl_input *inpu
     if (is_state_gossip(input) && !sl_cpu_has_reserve(account, e->now_ns, RESERVED_BURST_NS))
         sl_engine_count_drop(e, SL_DROP_CPU_BUDGET);
     else if ((is_reply && e->phase == SL_PHASE_JOINING) ||
-             sl_work_admit(e, account, signatures * SL_COST_VERIFY_NS))
+             sl_work_try_charge_cpu(e, account, signatures * SL_COST_VERIFY_NS))
         e->host.check(e->host.context, input);
 }
 
 /*
- * Signatures are verified asynchronously by the host, which then resubmits the input. Some frame
- * types wait as a whole; for the rest, only the signed records do. Return true if the caller must
- * not process this input any further.
+ * Signatures are verified asynchronously by the host, which then resubmits the input. For some
+ * frame types, the whole frame waits for the result; for the rest, only the signed records wait.
+ * Return true if the caller must not process this input any further.
  */
 static bool handle_signed_input(struct sl_engine *e, const struct sl_input *input)
 {
@@ -154,7 +157,7 @@ static void handle_input(struct sl_engine *e, const struct sl_input *input)
         compare_store_summary(e, input);
         sl_haves_handle_frame(e, input);
         if (input->records[0] == SL_RECORD_MESSAGE &&
-            !sl_cert_expiry_refuses(e, input->header.sender_id))
+            !sl_cert_expiry_rejects_member(e, input->header.sender_id))
             sl_message_deliver(e, input);
     }
     SL_MODULES_WITH (sl_modules, after_frame, m)
@@ -177,8 +180,8 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
         sl_engine_dispatch_timer(e, timer);
         fired++;
     }
-    bool more = sl_view_reclaim(e->view, SL_STEP_RETURNS_MAX);
-    for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
+    bool more = sl_view_reclaim(e->view, SL_STEP_RECLAIM_MAX);
+    for (int kind = SL_STORE_KV; kind < SL_STORE_KINDS; kind++)
         more |= sl_items_needs_reclaim(e->stores[kind]) &&
                 sl_items_reclaim(e, (enum sl_store_kind)kind);
     more |= e->is_expired != NULL && sl_cert_expiry_poll(e);
@@ -261,7 +264,7 @@ struct sl_probe_counts sl_engine_probe_counts(const struct sl_engine *e)
                                     __atomic_load_n(&c->acked, __ATOMIC_RELAXED)};
 }
 
-const struct sl_histogram *sl_engine_convergence(const struct sl_engine *e)
+const struct sl_histogram *sl_engine_convergence_histogram(const struct sl_engine *e)
 {
     return e->detect->convergence;
 }
@@ -282,8 +285,9 @@ static const struct sl_whole_engine *get_components(const struct sl_engine *e)
 
 void sl_engine_prefetch(const struct sl_engine *e)
 {
-    const size_t knobs = offsetof(struct sl_config, max_members);
-    prefetch_range((const uint8_t *)&e->config + knobs, sizeof(e->config) - knobs);
+    const size_t settings_offset = offsetof(struct sl_config, max_members);
+    prefetch_range((const uint8_t *)&e->config + settings_offset,
+                   sizeof(e->config) - settings_offset);
     prefetch_range(&e->random,
                    offsetof(struct sl_engine, zones) - offsetof(struct sl_engine, random));
     prefetch_range(&get_components(e)->detect.probe_timer, sizeof(e->detect->probe_timer));
@@ -294,17 +298,20 @@ void sl_engine_prefetch(const struct sl_engine *e)
     prefetch_range(&e->counters, SL_CACHE_LINE);
 }
 
-void sl_engine_prefetch_deep(const struct sl_engine *e)
+void sl_engine_prefetch_referenced_data(const struct sl_engine *e)
 {
-    const struct sl_timers *t = &e->timers;
+    const struct sl_timers *timers = &e->timers;
     sl_view_prefetch_head(e->view);
-    prefetch_range(t->heap, sizeof(t->heap[0]) * 8);
+    prefetch_range(timers->heap, sizeof(timers->heap[0]) * 8);
     prefetch_range(&get_components(e)->detect.probes[0], sizeof(e->detect->probes[0]));
 }
 
 /* ---- contact ---- */
 
-/* Reconnect intervals that members need after a partition to learn of and refute DEAD records. */
+/*
+ * Time, in reconnect intervals, that members need after a partition to learn of and refute DEAD
+ * records.
+ */
 #define RECOVERY_RECONNECTS 5
 
 struct sl_contact sl_engine_peer_contact_times(const struct sl_engine *e)

@@ -12,11 +12,11 @@ static const struct sl_histogram_config latency_histogram = {
  * Choose the hash table's load factor. In a table that fits in cache, a lookup takes 3 ns at 35%
  * and 6 ns at 65%. In a larger one the cache miss dominates (21 vs. 25 ns), so save memory instead.
  */
-static uint32_t load_percent(const struct sl_config *c)
+static uint32_t load_percent(const struct sl_config *config)
 {
-    if (c->table_load_percent != 0)
-        return c->table_load_percent;
-    return c->max_members > SL_MEMBERS_MANY ? 65 : 35;
+    if (config->table_load_percent != 0)
+        return config->table_load_percent;
+    return config->max_members > SL_LARGE_TABLE_MEMBERS ? 65 : 35;
 }
 
 /*
@@ -30,19 +30,21 @@ static uint32_t load_percent(const struct sl_config *c)
 #define SETUP_INFO_BYTES 8u
 
 /*
- * Base bytes per cold record, enough for any name and an IPv6 address. Unused space is never
- * touched, so it does not become resident.
+ * Base size of each member's stored name, zone, and addresses, enough for any name and an IPv6
+ * address. Unused space is never touched, so it does not become resident.
  */
 #define RECORD_BYTES 128u
 
 static uint32_t member_record_bytes(const struct sl_engine *e)
 {
-    const struct sl_config *c = &e->config;
-    const uint32_t more_bytes = (e->evidence.keeps_signatures ? SL_COLD_SIGNED_BYTES : 0) +
-                                (c->keys.count > 0 ? KEY_INFO_BYTES : 0) +
-                                (c->kv_max_keys > 0 ? TAG_INFO_BYTES : 0) +
-                                (c->setup.digests[SL_SETUP_PROFILE] != 0 ? SETUP_INFO_BYTES : 0);
-    return (c->member_record_bytes != 0 ? c->member_record_bytes : RECORD_BYTES) + more_bytes;
+    const struct sl_config *config = &e->config;
+    const uint32_t more_bytes =
+        (e->evidence.keeps_signatures ? SL_COLD_SIGNED_BYTES : 0) +
+        (config->keys.count > 0 ? KEY_INFO_BYTES : 0) +
+        (config->kv_max_keys > 0 ? TAG_INFO_BYTES : 0) +
+        (config->setup.digests[SL_SETUP_PROFILE] != 0 ? SETUP_INFO_BYTES : 0);
+    return (config->member_record_bytes != 0 ? config->member_record_bytes : RECORD_BYTES) +
+           more_bytes;
 }
 
 static void alloc_zone_tables(struct sl_engine *e, struct sl_arena *arena, struct sl_arena *arrays)
@@ -60,16 +62,16 @@ static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
                              const struct sl_engine_layout *layout)
 {
     static const struct sl_engine_layout default_layout;
-    const struct sl_config *c = &e->config;
+    const struct sl_config *config = &e->config;
     if (layout == NULL)
         layout = &default_layout;
     struct sl_view_config view = {
         .cluster = e->cluster,
-        .max_members = c->max_members,
-        .load_percent = load_percent(c),
+        .max_members = config->max_members,
+        .load_percent = load_percent(config),
         .member_record_bytes = member_record_bytes(e),
         .keeps_signatures = e->evidence.keeps_signatures,
-        .has_two_planes = sl_endpoint_is_set(&c->second),
+        .has_two_planes = sl_endpoint_is_set(&config->second),
         .retire = e->host.retire,
         .retire_host = e->host.context,
         .shared_cold = layout->shared_cold,
@@ -80,38 +82,39 @@ static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
     e->view = sl_view_create(arena, &view);
     e->stores[SL_STORE_MEMBERS] = sl_view_get_store(e->view);
     sl_timers_create(&e->timers, arena, sl_engine_timer_count(e));
-    e->up.is_up = sl_arena_alloc(arrays, c->max_members, sizeof(*e->up.is_up));
-    sl_peers_create(&e->peers, arrays, c->max_members);
+    e->up.is_up = sl_arena_alloc(arrays, config->max_members, sizeof(*e->up.is_up));
+    sl_peers_create(&e->peers, arrays, config->max_members);
     alloc_zone_tables(e, arena, arrays);
     sl_sync_create(e, arena);
-    sl_slot_map_create(&e->detect->suspicion_map, arrays, c->max_suspicions);
+    sl_slot_map_create(&e->detect->suspicion_map, arrays, config->max_suspicions);
     e->detect->suspicions =
-        sl_arena_alloc(arrays, c->max_suspicions, sizeof(e->detect->suspicions[0]));
+        sl_arena_alloc(arrays, config->max_suspicions, sizeof(e->detect->suspicions[0]));
     e->detect->signatures =
-        sl_arena_alloc(arrays, e->evidence.keeps_signatures ? c->max_suspicions : 0,
+        sl_arena_alloc(arrays, e->evidence.keeps_signatures ? config->max_suspicions : 0,
                        sizeof(e->detect->signatures[0]));
     e->detect->accusers =
         sl_arena_alloc(arrays, e->evidence.keeps_signatures ? SL_ACCUSER_LISTS_MAX : 0,
                        sizeof(e->detect->accusers[0]));
     e->detect->reachability.unreachable =
-        sl_arena_alloc(arrays, (c->max_members + 63) / 64, sizeof(uint64_t));
+        sl_arena_alloc(arrays, (config->max_members + 63) / 64, sizeof(uint64_t));
     sl_reply_auth_create(e, arrays);
     sl_cert_expiry_create(e, arrays);
-    sl_rumors_create(&e->gossip->rumors, arrays, c->max_rumors);
+    sl_rumors_create(&e->gossip->rumors, arrays, config->max_rumors);
     e->detect->probe_rtt = sl_histogram_create(arrays, &latency_histogram);
     e->detect->convergence = sl_histogram_create(arrays, &latency_histogram);
-    sl_admission_create(&e->member->admission, arrays, c->max_members,
-                        (uint64_t)c->max_members * view.member_record_bytes);
-    (void)sl_ages_create(&e->member->ages, arrays, c->max_members);
+    sl_admission_create(&e->member->admission, arrays, config->max_members,
+                        (uint64_t)config->max_members * view.member_record_bytes);
+    (void)sl_ages_create(&e->member->ages, arrays, config->max_members);
     sl_transitives_create(&e->gossip->transitives, arrays);
     sl_planes_create(e, arena, arrays);
     sl_path_tests_create(e, arena);
-    bool ok = sl_soft_create(e, arena, layout->shared_items);
+    bool ok = sl_kv_create(e, arena, layout->shared_items);
     /* Continue after a failure, because sl_engine_arena_bytes() must count every allocation. */
     ok &= sl_events_create(e, arena, layout->shared_items);
     SL_MODULES_WITH (sl_modules, create, m)
         ok &= m->create(e, arena, layout->shared_items);
-    ok &= !sl_endpoint_is_set(&c->second) || (e->planes != NULL && e->detect->tests.all != NULL);
+    ok &=
+        !sl_endpoint_is_set(&config->second) || (e->planes != NULL && e->detect->tests.all != NULL);
     return ok;
 }
 
@@ -149,12 +152,12 @@ size_t sl_engine_arena_bytes(const struct sl_config *config, const struct sl_eng
 /* Randomize the first deadlines, so that nodes that start together are not synchronized. */
 static void start_timers(struct sl_engine *e)
 {
-    const struct sl_config *c = &e->config;
+    const struct sl_config *config = &e->config;
     uint64_t now = e->now_ns;
     sl_timer_set(&e->timers, &e->detect->probe_timer,
-                 now + sl_random_next(&e->random) % c->probe_period_ns);
+                 now + sl_random_next(&e->random) % config->probe_period_ns);
     sl_timer_set(&e->timers, &e->gossip->gossip_timer,
-                 now + sl_random_next(&e->random) % c->gossip_interval_ns);
+                 now + sl_random_next(&e->random) % config->gossip_interval_ns);
     sl_reconnect_start(e);
     if (e->planes != NULL)
         sl_path_retests_start(e);
@@ -180,7 +183,7 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
     e->wall_us = wall_s * 1000000 - now_ns / 1000;
     e->detect->last_rx_ns = e->detect->last_reply_ns = now_ns;
     e->detect->step_deadline_ns = UINT64_MAX;
-    e->gossip->published_block = SL_BLOCKS;
+    e->gossip->published_block = SL_RUMOR_BLOCKS;
     bool ok = alloc_components(e, arena, layout);
     if (!ok || e->view == NULL || e->timers.heap == NULL ||
         e->member->admission.provisional == NULL || e->member->ages.since_s == NULL)

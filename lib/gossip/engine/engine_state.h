@@ -11,9 +11,9 @@
 #include "lib/gossip/engine/timer_table.h"
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/events.h"
+#include "lib/gossip/kv/kv.h"
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/services.h"
-#include "lib/gossip/kv/soft.h"
 #include "lib/gossip/sync/sync_state.h"
 
 /* One allocation that holds the engine and the component states that it points to. */

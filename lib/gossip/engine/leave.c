@@ -12,9 +12,9 @@
 #define LEAVE_NS_MAX SL_SECOND_NS
 
 /*
- * LEFT is not acknowledged, so its delivery is inferred from incoming traffic. It is assumed lost
- * if no frame arrived during the leave, which starts with a PING, or in this many probe periods
- * before.
+ * LEFT is not acknowledged, so its delivery is inferred from incoming traffic. The record is
+ * assumed lost if no frame arrived during the leave, which starts with a PING, or in this many
+ * probe periods before.
  */
 #define RX_WINDOW_PERIODS 2
 
@@ -37,9 +37,10 @@ static void ping_random_peer(struct sl_engine *e)
 /* Return true if a queued user event has not been sent yet. It may be lost when this node stops. */
 static bool has_unsent_events(const struct sl_engine *e)
 {
-    const struct sl_items *o = sl_items_get_store(e, SL_STORE_EVENTS);
-    return o != NULL &&
-           ((o->rumors.used_lists[SL_CLASS_STATE] | o->rumors.used_lists[SL_CLASS_BULK]) & 1) != 0;
+    const struct sl_items *items = sl_items_get_store(e, SL_STORE_EVENTS);
+    return items != NULL &&
+           ((items->rumors.used_lists[SL_CLASS_STATE] | items->rumors.used_lists[SL_CLASS_BULK]) &
+            1) != 0;
 }
 
 static void finish_leaving(struct sl_engine *e)
@@ -65,7 +66,7 @@ int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
         m->traffic_changed(e);
     sl_self_publish_word(e, sl_word_with_status(e->self_word, SL_LEFT));
     sl_view_advance_word(e->view, e->self_slot, e->self_word);
-    sl_settle_record_change(e);
+    sl_recent_changes_record(e);
     sl_engine_mark_member_dirty(e, e->self_slot);
     /* Gossip LEFT unless peers would reject its state word as out of range. */
     if (sl_word_is_acceptable(e->self_word))

@@ -42,10 +42,10 @@ static bool has_direct_path(const struct sl_engine *e, uint64_t id)
 }
 
 /*
- * Return true if no zone or path is known to have a problem, so that the caller can skip the
+ * Return true if no zone or member is known to be unreachable, so that the caller can skip the
  * per-member reachability checks.
  */
-static bool are_all_reachable(const struct sl_engine *e)
+static bool are_all_members_reachable(const struct sl_engine *e)
 {
     const struct sl_engine_stats *stats = &e->stats;
     return (__atomic_load_n(&stats->indirect_members, __ATOMIC_RELAXED) |
@@ -63,7 +63,7 @@ static __attribute__((noinline)) bool is_member_reachable(const struct sl_engine
            is_in_reachable_zone(e, cold);
 }
 
-static uint8_t load_service(const struct sl_engine *e, uint32_t slot)
+static uint8_t load_service_state(const struct sl_engine *e, uint32_t slot)
 {
     return __atomic_load_n(&e->services[slot], __ATOMIC_RELAXED);
 }
@@ -103,18 +103,19 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *e)
  * Return true if the member meets every condition for being up, ignoring its service state (such as
  * draining).
  */
-static inline bool is_usable(const struct sl_engine *e, uint64_t id, uint32_t slot, uint64_t word)
+static inline bool is_member_usable(const struct sl_engine *e, uint64_t id, uint32_t slot,
+                                    uint64_t word)
 {
     return sl_word_is_live(word) && is_service_known(e, slot) &&
-           !sl_reachability_is_lost(&e->detect->reachability, slot) &&
+           !sl_reachability_reports_unreachable(&e->detect->reachability, slot) &&
            !sl_engine_tags_pending(e, slot) && !sl_engine_id_is_revoked(e, id) &&
            !sl_engine_slot_is_cert_expired(e, slot) &&
-           (are_all_reachable(e) || is_member_reachable(e, id, slot));
+           (are_all_members_reachable(e) || is_member_reachable(e, id, slot));
 }
 
 static inline bool is_up(const struct sl_engine *e, uint64_t id, uint32_t slot, uint64_t word)
 {
-    return load_service(e, slot) == SL_SERVICE_SERVING && is_usable(e, id, slot, word);
+    return load_service_state(e, slot) == SL_SERVICE_SERVING && is_member_usable(e, id, slot, word);
 }
 
 bool sl_engine_member_is_unhealthy(const struct sl_engine *e, uint64_t id)
@@ -122,8 +123,8 @@ bool sl_engine_member_is_unhealthy(const struct sl_engine *e, uint64_t id)
     uint64_t word;
     const uint32_t slot = sl_view_find(e->view, id, &word);
     return slot != SL_SLOT_NONE &&
-           (load_service(e, slot) & ~SL_SERVICE_BY_CLAIM) == SL_SERVICE_UNHEALTHY &&
-           is_usable(e, id, slot, word);
+           (load_service_state(e, slot) & ~SL_SERVICE_BY_CLAIM) == SL_SERVICE_UNHEALTHY &&
+           is_member_usable(e, id, slot, word);
 }
 
 bool sl_engine_member_is_up(const struct sl_engine *e, uint64_t id)
@@ -137,7 +138,7 @@ bool sl_engine_member_is_up(const struct sl_engine *e, uint64_t id)
 
 #define SLOTS_PER_STEP 256
 
-static void emit_if_changed(struct sl_engine *e, uint32_t slot, bool is_up_now)
+static void emit_up_down_event_if_changed(struct sl_engine *e, uint32_t slot, bool is_up_now)
 {
     if (e->up.is_up[slot] == is_up_now)
         return;
@@ -149,7 +150,7 @@ static void emit_if_changed(struct sl_engine *e, uint32_t slot, bool is_up_now)
 
 static void reevaluate_member(struct sl_engine *e, uint32_t slot)
 {
-    emit_if_changed(
+    emit_up_down_event_if_changed(
         e, slot, is_up(e, sl_view_slot_id(e->view, slot), slot, sl_view_slot_word(e->view, slot)));
 }
 
@@ -159,7 +160,7 @@ void sl_up_events_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uin
     sl_engine_mark_member_dirty(e, slot);
     /* The member is being reaped. Emit its `down` event now, while its name is still stored. */
     if (word == 0)
-        emit_if_changed(e, slot, false);
+        emit_up_down_event_if_changed(e, slot, false);
 }
 
 static void report_joined(struct sl_engine *e)

@@ -27,7 +27,7 @@ _Static_assert(SL_HEADER_BYTES + HEAD_BYTES + TOPIC_BYTES_MAX + SL_MESSAGE_BYTES
                    SL_FRAME_BYTES_MIN,
                "every supported path carries the longest message");
 
-static bool is_well_formed(const uint8_t *record, uint32_t length)
+static bool is_message_well_formed(const uint8_t *record, uint32_t length)
 {
     if (length < HEAD_BYTES || record[AT_TOPIC_BYTES] > TOPIC_BYTES_MAX)
         return false;
@@ -36,13 +36,16 @@ static bool is_well_formed(const uint8_t *record, uint32_t length)
 }
 
 /* Applications can subscribe only to the default topic, which has an empty name. */
-static bool is_supported(const uint8_t *record)
+static bool is_supported_message(const uint8_t *record)
 {
     return record[1] == 0 && (sl_be16_load(record + AT_FLAGS) & CRITICAL_FLAGS) == 0 &&
            record[AT_TOPIC_BYTES] == 0;
 }
 
-/* Tolerated clock skew. The sender widens the receiver's start second by this margin. */
+/*
+ * Tolerated clock skew. Senders hold back messages during the second in which the receiver started,
+ * and for this margin before and after it.
+ */
 #define CLOCK_MARGIN_US 100000
 
 /*
@@ -89,12 +92,12 @@ void sl_message_deliver(struct sl_engine *e, const struct sl_input *input)
     const uint32_t length = sl_record_skippable_bytes(input->records, input->records_bytes);
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     /* Any holder of the cluster key can seal a frame in another member's name. */
-    const bool may_be_forged = input->used_group_key && e->evidence.is_signed;
-    if (!is_well_formed(input->records, length))
+    const bool may_be_forged = input->used_cluster_key && e->evidence.is_signed;
+    if (!is_message_well_formed(input->records, length))
         sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
     else if (may_be_forged || slot == SL_SLOT_NONE || slot == e->self_slot ||
              !sl_engine_member_has_address(e, slot, &input->from) ||
-             !is_addressed_to_self(e, input->records) || !is_supported(input->records))
+             !is_addressed_to_self(e, input->records) || !is_supported_message(input->records))
         sl_engine_count_drop(e, SL_DROP_MESSAGE_REJECTED);
     else
         deliver_message(e, slot, input->records + HEAD_BYTES, length - HEAD_BYTES);
@@ -125,7 +128,7 @@ static int send_message_frame(struct sl_engine *e, uint32_t slot, const struct s
         return -EHOSTUNREACH;
     if (e->phase != SL_PHASE_MEMBER || e->messages_paid_ns >= e->now_ns + BURST_NS)
         return -EAGAIN;
-    if (!sl_engine_is_validated_at(e, slot, &to) || sl_reply_auth_needs_pairing(e, slot))
+    if (!sl_engine_is_address_validated(e, slot, &to) || sl_reply_auth_needs_pairing(e, slot))
         return validate_recipient(e, slot);
     if (is_in_generation_start_second(e, sl_view_slot_word(e->view, slot), CLOCK_MARGIN_US))
         return -EAGAIN;

@@ -30,7 +30,10 @@ int sl_engine_preload(struct sl_engine *e, const struct sl_preload_member *membe
     return 0;
 }
 
-/* Pick new members for zone checks, so that cloned engines do not all probe the same ones. */
+/*
+ * Pick new members to probe when testing each zone's reachability, so that cloned engines do not
+ * all probe the same ones.
+ */
 static void randomize_canaries(struct sl_engine *e)
 {
     for (uint32_t zone = 1; zone < e->zones.count; zone++) {

@@ -4,17 +4,17 @@
 #include "lib/wire/placeholder.h"
 #include "lib/wire/record_prefix.h"
 
-static bool is_my_identity(const struct sl_engine *e, const struct sl_record *r)
+static bool is_own_identity(const struct sl_engine *e, const struct sl_record *record)
 {
-    const struct sl_cold *mine = sl_view_cold_record(e->view, e->self_slot);
-    return mine == NULL || sl_cold_equal(mine, &r->identity);
+    const struct sl_cold *stored = sl_view_cold_record(e->view, e->self_slot);
+    return stored == NULL || sl_cold_equal(stored, &record->identity);
 }
 
 /*
  * Return true if the identity has one of this node's addresses. Nodes with the same name share a
  * placeholder address, so in that case compare the plane b address.
  */
-static bool is_at_my_address(const struct sl_engine *e, const struct sl_identity *claimed)
+static bool has_own_address(const struct sl_engine *e, const struct sl_identity *claimed)
 {
     if (!sl_is_placeholder_address(&claimed->v4, e->self_id))
         return sl_self_has_endpoint(e, &claimed->v4) || sl_self_has_endpoint(e, &claimed->v6);
@@ -32,15 +32,15 @@ static bool is_from_unexpired_peer(const struct sl_engine *e, const struct sl_me
            (slot != SL_SLOT_NONE && sl_engine_member_has_address(e, slot, &source->input->from));
 }
 
-static void merge_about_self(struct sl_engine *e, const struct sl_member_source *source,
-                             const struct sl_record *r)
+static void merge_record_about_self(struct sl_engine *e, const struct sl_member_source *source,
+                                    const struct sl_record *record)
 {
-    if (!sl_work_admit_refutation(e, source->input, r->word))
+    if (!sl_work_admit_refutation(e, source->input, record->word))
         return;
-    if (sl_record_is_accusation(r->type) && !sl_refute_admit_word(e, r->word))
+    if (sl_record_is_accusation(record->type) && !sl_refute_admit_word(e, record->word))
         return;
-    bool mine = r->type != SL_RECORD_ALIVE || is_at_my_address(e, &r->identity);
-    if (r->type == SL_RECORD_ALIVE && !sl_merge_id_matches_name(e, r, e->self_slot)) {
+    bool is_own = record->type != SL_RECORD_ALIVE || has_own_address(e, &record->identity);
+    if (record->type == SL_RECORD_ALIVE && !sl_merge_id_matches_name(e, record, e->self_slot)) {
         sl_engine_count_drop(e, SL_DROP_WIRE_FIELD);
         return;
     }
@@ -49,27 +49,27 @@ static void merge_about_self(struct sl_engine *e, const struct sl_member_source 
      * if an unexpired peer forwarded it, so that the old key's holder cannot choose this node's
      * generation.
      */
-    if (r->type == SL_RECORD_ALIVE && sl_cert_expiry_is_superseded(e, e->self_slot, r)) {
+    if (record->type == SL_RECORD_ALIVE && sl_cert_expiry_is_superseded(e, e->self_slot, record)) {
         sl_engine_count_drop(e, SL_DROP_CERT_EXPIRED);
         if (is_from_unexpired_peer(e, source))
-            sl_refute_claim(e, r->word);
+            sl_refute_claim(e, record->word);
         return;
     }
     /*
-     * Ignore ALIVE records with a foreign key, except around the join, when they reveal that the
-     * name is in use.
+     * Ignore ALIVE records that have this node's name but an unacceptable signing key, except
+     * around the join, when they reveal that the name is in use.
      */
-    if (r->type == SL_RECORD_ALIVE && !sl_name_conflict_is_newcomer(e) &&
-        !sl_signing_accepts_key(e, e->self_slot, r))
+    if (record->type == SL_RECORD_ALIVE && !sl_name_conflict_is_newcomer(e) &&
+        !sl_signing_accepts_key(e, e->self_slot, record))
         return;
-    if (r->type == SL_RECORD_DEAD || r->type == SL_RECORD_REMOVED)
-        sl_self_handle_dead(e, r->word);
-    if (!mine)
-        sl_name_conflict_handle_claim(e, r);
-    else if (r->type == SL_RECORD_ALIVE && !is_my_identity(e, r))
-        sl_refute_claim(e, r->word);
+    if (record->type == SL_RECORD_DEAD || record->type == SL_RECORD_REMOVED)
+        sl_self_handle_dead(e, record->word);
+    if (!is_own)
+        sl_name_conflict_handle_claim(e, record);
+    else if (record->type == SL_RECORD_ALIVE && !is_own_identity(e, record))
+        sl_refute_claim(e, record->word);
     else
-        sl_refute(e, r->word);
+        sl_refute(e, record->word);
 }
 
 static void (*const merge_by_type[])(struct sl_engine *e, const struct sl_member_source *source,
@@ -81,11 +81,11 @@ static void (*const merge_by_type[])(struct sl_engine *e, const struct sl_member
 };
 
 /*
- * Parse record prefixes up to the first error and return their count. More than SL_STEP_RECORDS_MAX
- * records is an error.
+ * Parse each record's type, ID, and state word, up to the first error, and return the record count.
+ * More than SL_STEP_RECORDS_MAX records is an error.
  */
-static uint32_t parse_prefixes(const struct sl_input *input, struct sl_record_prefix *records,
-                               enum sl_wire_error *error)
+static uint32_t parse_record_prefixes(const struct sl_input *input,
+                                      struct sl_record_prefix *records, enum sl_wire_error *error)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     struct sl_record_prefix r;
@@ -123,19 +123,19 @@ static bool is_unsigned_claim(const struct sl_engine *e, const struct sl_record_
  * Return true if the record has a signature although this node does not sign, or a certificate
  * although this node has no authority key.
  */
-static bool has_stronger_credentials(const struct sl_engine *e, const struct sl_record *r)
+static bool has_stronger_credentials(const struct sl_engine *e, const struct sl_record *record)
 {
     if (!e->evidence.keeps_signatures)
-        return r->signature != NULL;
-    return r->type == SL_RECORD_ALIVE && !e->config.credentials->has_authority &&
-           r->identity.signed_last.tail_bytes == SL_TAIL_BYTES_MAX;
+        return record->signature != NULL;
+    return record->type == SL_RECORD_ALIVE && !e->config.credentials->has_authority &&
+           record->identity.signed_last.tail_bytes == SL_TAIL_BYTES_MAX;
 }
 
 /* With signing off, signatures are not verified, so they must not be stored. */
-static void strip_signature(struct sl_record *r)
+static void strip_signature(struct sl_record *record)
 {
-    r->signature = NULL;
-    r->identity.signed_last = (struct sl_signed){.tail_bytes = 0};
+    record->signature = NULL;
+    record->identity.signed_last = (struct sl_signed){.tail_bytes = 0};
 }
 
 /* Return false if the record is malformed. */
@@ -162,8 +162,9 @@ static bool merge_record(struct sl_engine *e, const struct sl_member_source *sou
     if (record.type == SL_RECORD_ALIVE && !sl_word_is_live(record.word))
         sl_merge_tombstone(e, source, &record);
     else if (record.id == e->self_id)
-        merge_about_self(e, source, &record);
-    else if (!sl_record_is_accusation(record.type) || !sl_cert_expiry_refuses(e, record.accuser_id))
+        merge_record_about_self(e, source, &record);
+    else if (!sl_record_is_accusation(record.type) ||
+             !sl_cert_expiry_rejects_member(e, record.accuser_id))
         merge_by_type[record.type](e, source, &record);
     if (e->member->admission.needs_eviction)
         sl_evict_probe_candidate(e);
@@ -176,7 +177,7 @@ static void merge_member_records(struct sl_engine *e, struct sl_member_source *s
     uint32_t slots[SL_STEP_RECORDS_MAX];
     enum sl_wire_error error;
     const uint64_t max_word = sl_self_max_word(e);
-    uint32_t count = parse_prefixes(source->input, records, &error);
+    uint32_t count = parse_record_prefixes(source->input, records, &error);
     sl_merge_prefetch(e, records, count, slots);
     for (uint32_t i = 0; i < count; i++) {
         source->slot_hint = slots[i];
@@ -204,7 +205,7 @@ void sl_records_merge_items(struct sl_engine *e, const struct sl_input *input)
     sl_items_merge(e, input->records, input->records_bytes, source);
     while ((length = sl_record_next_transitive(&cursor)) != 0) {
         if (!sl_record_is_state(cursor.at[-(int)length]) &&
-            !sl_cert_expiry_refuses(e, input->header.sender_id))
+            !sl_cert_expiry_rejects_member(e, input->header.sender_id))
             sl_transitives_merge(e, cursor.at - length, length);
     }
 }

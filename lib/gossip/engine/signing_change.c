@@ -23,7 +23,7 @@
  * Request a member's ALIVE record from the member itself, since only it is sure to have the
  * signature.
  */
-static bool request_claim(struct sl_engine *e, uint32_t slot)
+static bool request_alive_record(struct sl_engine *e, uint32_t slot)
 {
     uint64_t id = sl_view_slot_id(e->view, slot);
     const struct sl_endpoint to = sl_engine_member_endpoint(e, slot);
@@ -32,32 +32,32 @@ static bool request_claim(struct sl_engine *e, uint32_t slot)
 }
 
 /* Continue the scan for unsigned ALIVE records. Return true if a request was sent. */
-static bool request_next_unsigned_claim(struct sl_engine *e, struct sl_signing_change *c)
+static bool request_next_unsigned_claim(struct sl_engine *e, struct sl_signing_change *migration)
 {
-    for (uint32_t i = 0; i < SLOTS_PER_STEP && c->next_slot < e->config.max_members; i++) {
-        uint32_t slot = c->next_slot++;
+    for (uint32_t i = 0; i < SLOTS_PER_STEP && migration->next_slot < e->config.max_members; i++) {
+        uint32_t slot = migration->next_slot++;
         if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) ||
             !sl_signing_is_claim_unsigned(e, slot))
             continue;
-        c->has_found = true;
-        if (request_claim(e, slot))
+        migration->has_found = true;
+        if (request_alive_record(e, slot))
             return true;
     }
     return false;
 }
 
-static void finish_scan(struct sl_engine *e, struct sl_signing_change *c)
+static void finish_scan(struct sl_engine *e, struct sl_signing_change *migration)
 {
-    struct sl_items *state = sl_items_get_store(e, SL_STORE_SOFT);
-    if (c->has_found) {
-        c->has_written_state = false;
-    } else if (!c->has_written_state) {
-        c->has_written_state = true;
+    struct sl_items *state = sl_items_get_store(e, SL_STORE_KV);
+    if (migration->has_found) {
+        migration->has_written_state = false;
+    } else if (!migration->has_written_state) {
+        migration->has_written_state = true;
         if (state != NULL)
             sl_manifest_republish_all(e, state);
     }
-    c->has_found = false;
-    c->next_slot = 0;
+    migration->has_found = false;
+    migration->next_slot = 0;
 }
 
 static uint64_t scan_interval_ns(const struct sl_engine *e)
@@ -66,7 +66,10 @@ static uint64_t scan_interval_ns(const struct sl_engine *e)
     return paced_ns > SCAN_INTERVAL_MIN_NS ? paced_ns : SCAN_INTERVAL_MIN_NS;
 }
 
-/* End permissive mode. Restart all suspicions, because their accusers were not authenticated. */
+/*
+ * Stop accepting unsigned records. Restart all suspicions, because their accusers were not
+ * authenticated.
+ */
 static void enforce_signing(struct sl_engine *e)
 {
     sl_evidence_configure(&e->evidence, e->config.credentials, false);
@@ -81,7 +84,7 @@ void sl_signing_change_start(struct sl_engine *e)
 
 void sl_signing_change_handle_timer(struct sl_engine *e)
 {
-    struct sl_signing_change *c = e->signing_change;
+    struct sl_signing_change *migration = e->signing_change;
     uint64_t wait_ns = STEP_NS, lasted_ns = e->now_ns - e->started_ns;
     if (lasted_ns >= e->config.unsigned_for_ns) {
         enforce_signing(e);
@@ -89,13 +92,14 @@ void sl_signing_change_handle_timer(struct sl_engine *e)
     }
     bool may_request =
         e->phase == SL_PHASE_MEMBER && sl_budget_allows_member_sync(e, 2 * SL_CLAIM_REQUEST_BYTES);
-    if (!may_request || request_next_unsigned_claim(e, c)) {
+    if (!may_request || request_next_unsigned_claim(e, migration)) {
         wait_ns = REQUEST_INTERVAL_NS;
-    } else if (c->next_slot == e->config.max_members) {
-        finish_scan(e, c);
+    } else if (migration->next_slot == e->config.max_members) {
+        finish_scan(e, migration);
         wait_ns = scan_interval_ns(e);
     }
     const uint64_t left_ns = e->config.unsigned_for_ns - lasted_ns;
     wait_ns = sl_engine_jitter(e, wait_ns);
-    sl_timer_set(&e->timers, &c->timer, e->now_ns + (wait_ns < left_ns ? wait_ns : left_ns));
+    sl_timer_set(&e->timers, &migration->timer,
+                 e->now_ns + (wait_ns < left_ns ? wait_ns : left_ns));
 }

@@ -4,8 +4,9 @@
  * Rolling migration to signing (permissive mode; see unsigned_for_ns in config.h).
  *
  * Members with signing off strip signatures when they forward records, and enforcing nodes reject
- * those. A permissive node therefore fetches claims directly from their members until all are
- * signed. It then republishes its kv state, which no member will strip anymore. Engine thread only.
+ * those. A permissive node therefore fetches ALIVE records directly from their members until all
+ * are signed. It then republishes its kv state, which no member will strip anymore. Engine thread
+ * only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -24,7 +25,7 @@ struct sl_signing_change {
     bool has_written_state;
 };
 
-/* Start the migration if the engine is in permissive mode. */
+/* Start the migration to signing, if this node signs but still accepts unsigned records. */
 void sl_signing_change_start(struct sl_engine *e);
 void sl_signing_change_handle_timer(struct sl_engine *e);
 

@@ -29,7 +29,7 @@ static const struct {
 } single[] = {
     {AT(detect.probe_timer), run_probe_period},
     {AT(gossip.gossip_timer), run_gossip_round},
-    {AT(member.settle.timer), sl_settle_advance_window},
+    {AT(member.settle.timer), sl_recent_changes_advance_window},
     {AT(head.join_timer), sl_join_handle_timer},
     {AT(sync.reconnect.timer), sl_reconnect_handle_timer},
     {AT(member.retention_timer), sl_retention_sweep},
@@ -95,18 +95,18 @@ void sl_engine_init_timers(struct sl_engine *e)
     for (uint32_t kind = 0; kind < SL_STORE_KINDS; kind++) {
         struct sl_sync *sync = &e->sync->runs[kind];
         init_timer(&sync->timer, SESSION, kind);
-        for (uint32_t i = 0; i < sync->pull_count; i++)
-            init_timer(&sync->pulls[i].timer, PULL, kind * SL_PULLS_MAX + i);
+        for (uint32_t i = 0; i < sync->exchange_count; i++)
+            init_timer(&sync->pulls[i].timer, PULL, kind * SL_EXCHANGES_MAX + i);
     }
     for (uint32_t i = 0; i < e->config.max_suspicions; i++)
         init_timer(&e->detect->suspicions[i].timer, SUSPICION, i);
-    for (uint32_t kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++) {
-        struct sl_items *o = sl_items_get_store(e, (enum sl_store_kind)kind);
-        if (o == NULL)
+    for (uint32_t kind = SL_STORE_KV; kind < SL_STORE_KINDS; kind++) {
+        struct sl_items *items = sl_items_get_store(e, (enum sl_store_kind)kind);
+        if (items == NULL)
             continue;
-        init_timer(&o->round_timer, ROUND, kind);
-        init_timer(&o->sweep_timer, SWEEP, kind);
-        init_timer(&o->extra_timer, EXTRA_ROUND, kind);
+        init_timer(&items->round_timer, ROUND, kind);
+        init_timer(&items->sweep_timer, SWEEP, kind);
+        init_timer(&items->extra_timer, EXTRA_ROUND, kind);
     }
 }
 

@@ -77,7 +77,7 @@ uint64_t sl_broadcast_sequence(const struct sl_broadcast *ring)
     return __atomic_load_n(&ring->sequence, __ATOMIC_ACQUIRE);
 }
 
-static bool is_intact(const struct sl_broadcast *ring, uint64_t position)
+static bool is_message_intact(const struct sl_broadcast *ring, uint64_t position)
 {
     return __atomic_load_n(&ring->oldest, __ATOMIC_RELAXED) <= position;
 }
@@ -86,17 +86,17 @@ uint32_t sl_broadcast_read(const struct sl_broadcast *ring, struct sl_event_curs
                            uint64_t out[SL_BROADCAST_MESSAGE_BYTES_MAX / 8])
 {
     for (;;) {
-        if (!is_intact(ring, cursor->position))
+        if (!is_message_intact(ring, cursor->position))
             cursor->position = __atomic_load_n(&ring->oldest, __ATOMIC_RELAXED);
         if (cursor->position >= __atomic_load_n(&ring->next, __ATOMIC_ACQUIRE))
             return 0;
         uint64_t head = load_word(ring, cursor->position);
-        if (!is_intact(ring, cursor->position))
+        if (!is_message_intact(ring, cursor->position))
             continue;
         bool is_new = head >> 16 > cursor->sequence;
         for (uint64_t i = 1; is_new && i < message_words(head); i++)
             out[i - 1] = load_word(ring, cursor->position + i);
-        if (!is_intact(ring, cursor->position))
+        if (!is_message_intact(ring, cursor->position))
             continue;
         cursor->position += message_words(head);
         if (!is_new)

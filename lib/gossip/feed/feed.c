@@ -52,21 +52,21 @@ uint64_t sl_feed_sequence(const struct sl_feed *feed)
     return __atomic_load_n(&feed->sequence, __ATOMIC_ACQUIRE);
 }
 
-static void put_name(struct packed *p, const char *name, size_t bytes)
+static void put_name(struct packed *entry, const char *name, size_t bytes)
 {
-    p->name_bytes = (uint8_t)bytes;
-    sl_copy_short(p->text, name, bytes);
+    entry->name_bytes = (uint8_t)bytes;
+    sl_copy_short(entry->text, name, bytes);
 }
 
-static void pack_name(struct packed *p, const struct sl_event *event)
+static void pack_name(struct packed *entry, const struct sl_event *event)
 {
     const struct sl_cold *cold = event->cold;
     if (cold != NULL && sl_event_has_zone_subject(event->type))
-        put_name(p, cold->text + cold->name_bytes, cold->zone_bytes);
+        put_name(entry, cold->text + cold->name_bytes, cold->zone_bytes);
     else if (cold != NULL)
-        put_name(p, cold->text, cold->name_bytes);
+        put_name(entry, cold->text, cold->name_bytes);
     else if (event->text != NULL)
-        put_name(p, event->text, strnlen(event->text, SL_NAME_BYTES_MAX));
+        put_name(entry, event->text, strnlen(event->text, SL_NAME_BYTES_MAX));
 }
 
 /* Return the event's address, which defaults to that of its member. */
@@ -81,15 +81,15 @@ static struct sl_endpoint event_endpoint(const struct sl_event *event)
 }
 
 /* Append the name and payload of a user event or message, and return their combined length. */
-static size_t pack_user_data(struct packed *p, const struct sl_event_user_data *user)
+static size_t pack_user_data(struct packed *entry, const struct sl_event_user_data *user)
 {
-    char *text = p->text + p->name_bytes + p->accuser_bytes;
+    char *text = entry->text + entry->name_bytes + entry->accuser_bytes;
     SL_ASSERT(user->name_bytes <= SL_NAME_BYTES_MAX &&
               user->payload_bytes <= SL_USER_EVENT_BYTES_MAX);
-    p->lamport_time = user->lamport_time;
-    p->is_pair_key_required = user->is_pair_key_required;
-    p->user_bytes = user->name_bytes;
-    p->payload_bytes = user->payload_bytes;
+    entry->lamport_time = user->lamport_time;
+    entry->is_pair_key_required = user->is_pair_key_required;
+    entry->user_bytes = user->name_bytes;
+    entry->payload_bytes = user->payload_bytes;
     sl_copy_short(text, user->name, user->name_bytes);
     sl_copy_short(text + user->name_bytes, user->payload, user->payload_bytes);
     return (size_t)user->name_bytes + user->payload_bytes;
@@ -97,75 +97,75 @@ static size_t pack_user_data(struct packed *p, const struct sl_event_user_data *
 
 void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t time_ns)
 {
-    struct packed p; /* not zeroed as a whole: most of its text is not used */
-    p.sequence = feed->sequence + 1;
-    p.previous_event = feed->last_event;
-    p.time_ns = time_ns;
-    p.id = event->id;
-    p.word = event->word;
-    p.previous_word = event->previous_word;
-    p.accuser_id = event->accuser_id;
-    p.lasted_ns = event->lasted_ns;
-    p.endpoint = event_endpoint(event);
-    p.type = (uint16_t)event->type;
-    p.name_bytes = p.accuser_bytes = 0;
-    pack_name(&p, event);
+    struct packed entry; /* not zeroed as a whole: most of its text is not used */
+    entry.sequence = feed->sequence + 1;
+    entry.previous_event = feed->last_event;
+    entry.time_ns = time_ns;
+    entry.id = event->id;
+    entry.word = event->word;
+    entry.previous_word = event->previous_word;
+    entry.accuser_id = event->accuser_id;
+    entry.lasted_ns = event->lasted_ns;
+    entry.endpoint = event_endpoint(event);
+    entry.type = (uint16_t)event->type;
+    entry.name_bytes = entry.accuser_bytes = 0;
+    pack_name(&entry, event);
     if (event->accuser != NULL) {
-        p.accuser_bytes = event->accuser->name_bytes;
-        sl_copy_short(p.text + p.name_bytes, event->accuser->text, p.accuser_bytes);
+        entry.accuser_bytes = event->accuser->name_bytes;
+        sl_copy_short(entry.text + entry.name_bytes, event->accuser->text, entry.accuser_bytes);
     }
-    size_t bytes = offsetof(struct packed, text) + p.name_bytes + p.accuser_bytes;
-    bytes += pack_user_data(&p, &event->user);
+    size_t bytes = offsetof(struct packed, text) + entry.name_bytes + entry.accuser_bytes;
+    bytes += pack_user_data(&entry, &event->user);
 
     const bool is_message = event->type == SL_EVENT_MESSAGE;
-    sl_broadcast_add(is_message ? feed->messages : feed->events, &p, (uint32_t)bytes);
+    sl_broadcast_add(is_message ? feed->messages : feed->events, &entry, (uint32_t)bytes);
     if (!is_message)
-        feed->last_event = p.sequence;
-    __atomic_store_n(&feed->sequence, p.sequence, __ATOMIC_RELEASE);
+        feed->last_event = entry.sequence;
+    __atomic_store_n(&feed->sequence, entry.sequence, __ATOMIC_RELEASE);
     sl_wake_signal(feed->wake);
 }
 
 static bool read_ring(const struct sl_broadcast *ring, struct sl_event_cursor *cursor,
-                      struct packed *p)
+                      struct packed *entry)
 {
     uint64_t message[SL_BROADCAST_MESSAGE_BYTES_MAX / 8];
     uint32_t bytes = sl_broadcast_read(ring, cursor, message);
-    SL_ASSERT(bytes <= sizeof(*p));
-    memcpy(p, message, bytes);
+    SL_ASSERT(bytes <= sizeof(*entry));
+    memcpy(entry, message, bytes);
     return bytes > 0;
 }
 
-static void unpack(const struct packed *p, struct sl_feed_event *out)
+static void unpack_event(const struct packed *entry, struct sl_feed_event *out)
 {
     memset(out, 0, sizeof(*out));
-    out->sequence = p->sequence;
-    out->time_ns = p->time_ns;
-    out->type = p->type;
-    out->id = p->id;
-    out->word = p->word;
-    out->previous_word = p->previous_word;
-    out->accuser_id = p->accuser_id;
-    out->lasted_ns = p->lasted_ns;
-    out->endpoint = p->endpoint;
-    memcpy(out->name, p->text, p->name_bytes);
-    memcpy(out->accuser, p->text + p->name_bytes, p->accuser_bytes);
-    const char *user = p->text + p->name_bytes + p->accuser_bytes;
-    out->lamport_time = p->lamport_time;
-    out->is_pair_key_required = p->is_pair_key_required;
-    out->payload_bytes = p->payload_bytes;
-    memcpy(out->detail, user, p->user_bytes);
-    memcpy(out->payload, user + p->user_bytes, p->payload_bytes);
+    out->sequence = entry->sequence;
+    out->time_ns = entry->time_ns;
+    out->type = entry->type;
+    out->id = entry->id;
+    out->word = entry->word;
+    out->previous_word = entry->previous_word;
+    out->accuser_id = entry->accuser_id;
+    out->lasted_ns = entry->lasted_ns;
+    out->endpoint = entry->endpoint;
+    memcpy(out->name, entry->text, entry->name_bytes);
+    memcpy(out->accuser, entry->text + entry->name_bytes, entry->accuser_bytes);
+    const char *user = entry->text + entry->name_bytes + entry->accuser_bytes;
+    out->lamport_time = entry->lamport_time;
+    out->is_pair_key_required = entry->is_pair_key_required;
+    out->payload_bytes = entry->payload_bytes;
+    memcpy(out->detail, user, entry->user_bytes);
+    memcpy(out->payload, user + entry->user_bytes, entry->payload_bytes);
 }
 
 /* Advance *position to the ring's first entry with a sequence number above `after`, and copy it.
  * Return that number, or UINT64_MAX if there is no such entry. */
 static uint64_t peek_ring(const struct sl_broadcast *ring, uint64_t *position, uint64_t after,
-                          struct packed *p)
+                          struct packed *entry)
 {
     struct sl_event_cursor cursor = {.position = *position};
-    for (; read_ring(ring, &cursor, p); *position = cursor.position) {
-        if (p->sequence > after)
-            return p->sequence;
+    for (; read_ring(ring, &cursor, entry); *position = cursor.position) {
+        if (entry->sequence > after)
+            return entry->sequence;
     }
     return UINT64_MAX;
 }
@@ -191,20 +191,20 @@ bool sl_feed_next(const struct sl_feed *feed, struct sl_event_cursor *cursor,
     if (sequence == UINT64_MAX)
         return false;
 
-    const struct packed *p = sequence == next_event ? &event : &message;
-    cursor->lost = p->previous_event > cursor->sequence ? sequence - cursor->sequence - 1 : 0;
+    const struct packed *entry = sequence == next_event ? &event : &message;
+    cursor->lost = entry->previous_event > cursor->sequence ? sequence - cursor->sequence - 1 : 0;
     cursor->sequence = sequence;
-    unpack(p, out);
+    unpack_event(entry, out);
     return true;
 }
 
 bool sl_feed_read_ring(const struct sl_broadcast *ring, struct sl_event_cursor *cursor,
                        struct sl_feed_event *out)
 {
-    struct packed p;
-    if (!read_ring(ring, cursor, &p))
+    struct packed entry;
+    if (!read_ring(ring, cursor, &entry))
         return false;
-    unpack(&p, out);
+    unpack_event(&entry, out);
     return true;
 }
 

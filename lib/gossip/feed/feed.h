@@ -57,7 +57,7 @@ bool sl_feed_next(const struct sl_feed *feed, struct sl_event_cursor *cursor,
 bool sl_feed_read_ring(const struct sl_broadcast *ring, struct sl_event_cursor *cursor,
                        struct sl_feed_event *out);
 
-/** The position of a reader that gets all other events before messages. Initially all zero. */
+/** Position of a reader that gives events priority over user messages. Initially all zero. */
 struct sl_feed_reader {
     struct sl_event_cursor events, messages;
 };

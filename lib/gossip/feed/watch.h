@@ -25,7 +25,7 @@ __BEGIN_DECLS
 #define SL_WATCH_BITS 18
 
 struct sl_watch {
-    struct sl_soft_query query;    /* constant while the watch is open */
+    struct sl_kv_query query;      /* constant while the watch is open */
     struct sl_event_cursor cursor; /* read position */
     struct sl_broadcast *ring;
 };
@@ -38,14 +38,13 @@ void sl_watch_close(struct sl_watches *watches, const struct sl_watch *watch);
 bool sl_watch_next(struct sl_watch *watch, struct sl_node_change *out);
 
 /* Return true if the key matches the query. Empty keys are internal and never match. */
-bool sl_soft_query_matches(const struct sl_soft_query *query, uint64_t originator_id,
-                           const char *key, size_t key_bytes);
+bool sl_kv_query_matches(const struct sl_kv_query *query, uint64_t originator_id, const char *key,
+                         size_t key_bytes);
 
 /* ---- the engine's thread ---- */
 
 /* Append a change to all matching watches. The data is read from `value`, not from item->value. */
 void sl_watches_publish_change(const struct sl_watches *watches, enum sl_node_change_type type,
-                               uint64_t time_ns, const struct sl_soft_item *item,
-                               const void *value);
+                               uint64_t time_ns, const struct sl_kv_item *item, const void *value);
 
 __END_DECLS

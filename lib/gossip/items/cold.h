@@ -39,10 +39,10 @@ struct sl_items_cold {
     (sizeof(struct sl_items_cold) + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX)
 
 /* Return the size of the cold record needed to store a wire record. */
-static inline size_t sl_items_cold_bytes_needed(const struct sl_state_record *r)
+static inline size_t sl_items_cold_bytes_needed(const struct sl_state_record *record)
 {
-    return sizeof(struct sl_items_cold) + r->key_bytes + r->value_bytes +
-           (r->tail != NULL ? SL_STATE_TAIL_BYTES : 0);
+    return sizeof(struct sl_items_cold) + record->key_bytes + record->value_bytes +
+           (record->tail != NULL ? SL_STATE_TAIL_BYTES : 0);
 }
 
 static inline size_t sl_items_cold_record_bytes(const struct sl_items_cold *cold)

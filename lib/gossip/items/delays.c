@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/delays.h"
 
-#define UNIT_US    64
-#define STEPS_BITS 3
-#define STEPS      (1u << STEPS_BITS) /* buckets for each doubling */
+#define UNIT_US              64
+#define STEPS_BITS           3
+#define BUCKETS_PER_DOUBLING (1u << STEPS_BITS) /* buckets for each doubling */
 
 /* Initial weight of a sample, so that it survives several halvings. */
 #define WEIGHT 16
@@ -19,18 +19,19 @@
 static uint32_t bucket_index(uint64_t delay_us)
 {
     const uint64_t units = delay_us / UNIT_US;
-    if (units < STEPS)
+    if (units < BUCKETS_PER_DOUBLING)
         return (uint32_t)units;
     const uint32_t shift = 63 - (uint32_t)__builtin_clzll(units) - STEPS_BITS;
-    const uint32_t bucket = shift * STEPS + (uint32_t)(units >> shift);
+    const uint32_t bucket = shift * BUCKETS_PER_DOUBLING + (uint32_t)(units >> shift);
     return bucket < SL_DELAY_BUCKETS ? bucket : SL_DELAY_BUCKETS - 1;
 }
 
 static uint64_t bucket_min_us(uint32_t bucket)
 {
-    if (bucket < STEPS)
+    if (bucket < BUCKETS_PER_DOUBLING)
         return bucket * UNIT_US;
-    return (uint64_t)(STEPS + bucket % STEPS) * UNIT_US << (bucket / STEPS - 1);
+    return (uint64_t)(BUCKETS_PER_DOUBLING + bucket % BUCKETS_PER_DOUBLING) * UNIT_US
+           << (bucket / BUCKETS_PER_DOUBLING - 1);
 }
 
 static void decay_weights(struct sl_delays *delays, uint64_t now_ns)

@@ -5,28 +5,29 @@
 #include "lib/store/diff/have_filter.h"
 
 /* Reply with one frame of the requested items. The peer retries any that do not fit. */
-static void send_wanted_items(struct sl_engine *e, struct sl_items *o, const struct sl_input *input,
-                              const struct sl_haves *haves)
+static void send_wanted_items(struct sl_engine *e, struct sl_items *items,
+                              const struct sl_input *input, const struct sl_haves *haves)
 {
     struct sl_buffer buffer;
-    uint32_t length, limit = sl_engine_max_reply_bytes(e, input, sl_items_traffic_class(o));
-    const bool has_budget = limit > 0 && (sl_items_is_policy(o) ? sl_budget_policy_bytes(e) > 0
-                                                                : sl_budget_allows_kv_reply(e));
-    o->pace.was_throttled |= !has_budget;
+    uint32_t length, limit = sl_engine_max_reply_bytes(e, input, sl_items_traffic_class(items));
+    const bool has_budget = limit > 0 && (sl_items_is_policy(items) ? sl_budget_policy_bytes(e) > 0
+                                                                    : sl_budget_allows_kv_reply(e));
+    items->pace.was_throttled |= !has_budget;
     if (!has_budget || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     for (uint32_t i = 0; i < haves->count; i++) {
         struct sl_table_item item;
-        if (sl_have_find_item(&o->store, haves->all[i], &item))
-            length += sl_items_encode_slot(e, o, item.slot, buffer.bytes + length, limit - length);
+        if (sl_have_find_item(&items->store, haves->all[i], &item))
+            length +=
+                sl_items_encode_slot(e, items, item.slot, buffer.bytes + length, limit - length);
     }
-    sl_items_charge_budget(e, o, length);
-    sl_engine_send_reply(e, input, &buffer, length, sl_items_traffic_class(o), 0);
+    sl_items_charge_budget(e, items, length);
+    sl_engine_send_reply(e, input, &buffer, length, sl_items_traffic_class(items), 0);
 }
 
 /*
- * After a stall, the RX queue holds old WANTs and their retries. Serving them all would exceed the
- * requesters' bandwidth limits, so ignore them and wait for fresh retries.
+ * After a stall, the RX queue holds old item requests (WANTs) and their retries. Serving them all
+ * would exceed the requesters' bandwidth limits, so ignore them and wait for fresh retries.
  */
 static bool is_draining_backlog(const struct sl_engine *e)
 {
@@ -41,17 +42,19 @@ void sl_haves_handle_frame(struct sl_engine *e, const struct sl_input *input)
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     while (slot != SL_SLOT_NONE && sl_haves_next(&cursor, &haves)) {
         bool is_kind = haves.kind > SL_STORE_MEMBERS && haves.kind < SL_STORE_KINDS;
-        struct sl_items *o = is_kind ? sl_items_get_store(e, (enum sl_store_kind)haves.kind) : NULL;
-        if (o == NULL)
+        struct sl_items *items =
+            is_kind ? sl_items_get_store(e, (enum sl_store_kind)haves.kind) : NULL;
+        if (items == NULL)
             continue;
         /* Charge the CPU budget per record, because each one can cause a reply frame. */
-        if (!sl_work_admit(e, sl_work_select_cpu_account(e, input, false), SL_COST_REPLY_NS))
+        if (!sl_work_try_charge_cpu(e, sl_work_select_cpu_account(e, input, false),
+                                    SL_COST_REPLY_NS))
             return;
         if (haves.type == SL_RECORD_HAVE)
-            sl_wants_request_missing(e, o, slot, input, &haves);
-        else if (!sl_engine_is_from_validated(e, input))
+            sl_wants_request_missing(e, items, slot, input, &haves);
+        else if (!sl_engine_is_source_validated(e, input))
             sl_items_validate_peer(e, slot); /* validate the sender so that its retry is served */
         else if (!is_draining_backlog(e))
-            send_wanted_items(e, o, input, &haves);
+            send_wanted_items(e, items, input, &haves);
     }
 }

@@ -23,7 +23,7 @@ static inline uint32_t sl_items_is_present(uint64_t word)
     return word != 0 && !(word & SL_ITEM_DELETED);
 }
 
-/* Like sl_items_is_present(), but return 0 for manifest parts. */
+/* Like sl_items_is_present(), but return 0 for internal items without a key (manifest.h). */
 static inline uint32_t sl_items_is_live_key(const struct sl_items_cold *cold, uint64_t word)
 {
     return sl_items_is_present(word) && cold->key_bytes != 0;
@@ -41,28 +41,29 @@ static inline uint32_t sl_items_text_bytes(const struct sl_items_cold *cold, uin
 }
 
 /* Return the item's contribution to its originator's `digest`. */
-static inline uint32_t sl_items_item_digest(const struct sl_engine *e, const struct sl_items *o,
+static inline uint32_t sl_items_item_digest(const struct sl_engine *e, const struct sl_items *items,
                                             const struct sl_items_cold *cold, uint64_t word)
 {
-    return o->config.digest_of != NULL && sl_items_is_present(word) ? o->config.digest_of(e, cold)
-                                                                    : 0;
+    return items->config.compute_digest != NULL && sl_items_is_present(word)
+               ? items->config.compute_digest(e, cold)
+               : 0;
 }
 
-void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record *r,
+void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record *record,
                         uint64_t now_ns);
 
 /*
  * Store an item without checking quotas (see merge.h), and set ref->slot if it is new. `before` is
  * the cold record that it replaces, or NULL.
  */
-enum sl_items_result sl_items_insert_or_replace(struct sl_engine *e, struct sl_items *o,
+enum sl_items_result sl_items_insert_or_replace(struct sl_engine *e, struct sl_items *items,
                                                 struct sl_item_ref *ref,
                                                 const struct sl_state_record *record,
                                                 const struct sl_items_cold *before);
 /* Turn an expired item into a tombstone. */
-void sl_items_expire(struct sl_engine *e, struct sl_items *o, uint32_t slot);
+void sl_items_expire(struct sl_engine *e, struct sl_items *items, uint32_t slot);
 /* Remove an item from the store. It must already be unlinked from its originator's list. */
-void sl_items_erase(struct sl_engine *e, struct sl_items *o, uint32_t slot);
+void sl_items_erase(struct sl_engine *e, struct sl_items *items, uint32_t slot);
 
 /* ---- Reading and encoding ---- */
 
@@ -71,7 +72,7 @@ struct sl_state_record sl_items_to_record(const struct sl_items_cold *cold, uint
                                           uint64_t now_ns);
 
 /* Return true if the record fits in every type of frame that may have to carry it. */
-bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record *r,
+bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record *record,
                          bool is_signed);
 
 /*
@@ -79,12 +80,12 @@ bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record
  * unknown or deleted; the TTL is not checked. Safe on any thread inside an RCU read-side critical
  * section.
  */
-const struct sl_items_cold *sl_items_find_cold_record(const struct sl_items *o, uint64_t id,
+const struct sl_items_cold *sl_items_find_cold_record(const struct sl_items *items, uint64_t id,
                                                       uint64_t *word);
 
 /* Encode the item in `slot`. Return the length, or 0 if it does not fit. */
-uint32_t sl_items_encode_slot(const struct sl_engine *e, const struct sl_items *o, uint32_t slot,
-                              uint8_t *out, uint32_t capacity);
+uint32_t sl_items_encode_slot(const struct sl_engine *e, const struct sl_items *items,
+                              uint32_t slot, uint8_t *out, uint32_t capacity);
 /* The `write` callback of struct sl_kind, which workers also call. */
 uint32_t sl_items_encode(const struct sl_store *store, const struct sl_item *item, uint64_t self_id,
                          uint64_t now_ns, uint8_t *out, uint32_t capacity);

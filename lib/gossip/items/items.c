@@ -29,7 +29,7 @@ static const struct sl_kind item_kind = {
 
 /* ---- set-up ---- */
 
-/* Return the store's capacity, including the reserves. */
+/* Return the item capacity, including the reserves for urgent items and members with few keys. */
 static uint32_t total_capacity(const struct sl_items_config *config)
 {
     const uint32_t more =
@@ -43,9 +43,12 @@ static bool is_shared(const struct sl_items_config *config)
 }
 
 /* A simulator may choose a denser table, to save memory. */
-static uint32_t load_percent(const struct sl_config *c, const struct sl_items_config *config)
+static uint32_t load_percent(const struct sl_config *node_config,
+                             const struct sl_items_config *config)
 {
-    return config->shared != NULL && c->table_load_percent != 0 ? c->table_load_percent : 60;
+    return config->shared != NULL && node_config->table_load_percent != 0
+               ? node_config->table_load_percent
+               : 60;
 }
 
 bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
@@ -69,32 +72,35 @@ bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
         .retire_host = e->host.context,
     };
     struct sl_items dry, *allocated = sl_arena_alloc(arena, 1, sizeof(*allocated));
-    struct sl_items *o = allocated != NULL ? allocated : &dry;
-    bool ok = sl_store_create(&o->store, arena, &store_config);
-    o->config = *config;
-    o->members = e->view != NULL ? sl_view_get_store(e->view) : NULL;
-    o->keeps_signatures = keeps_signatures;
-    o->originator_count = originator_count;
-    o->walk.originator_slot = SL_SLOT_NONE;
-    sl_wants_create(&o->wants);
-    o->next_by_originator =
-        sl_arena_alloc(arena, store_config.max_items, sizeof(*o->next_by_originator));
-    o->next_to_expire = sl_arena_alloc(arena, store_config.max_items, sizeof(*o->next_to_expire));
-    o->previous_to_expire = sl_arena_alloc(arena, store_config.max_items, sizeof(uint32_t));
-    o->originators = sl_arena_alloc(arena, originator_count, sizeof(*o->originators));
-    o->due_originators =
-        sl_arena_alloc(arena, (originator_count + 63) / 64, sizeof(*o->due_originators));
-    o->gone.bits = sl_arena_alloc(arena, (originator_count + 63) / 64, sizeof(*o->gone.bits));
+    struct sl_items *items = allocated != NULL ? allocated : &dry;
+    bool ok = sl_store_create(&items->store, arena, &store_config);
+    items->config = *config;
+    items->members = e->view != NULL ? sl_view_get_store(e->view) : NULL;
+    items->keeps_signatures = keeps_signatures;
+    items->originator_count = originator_count;
+    items->walk.originator_slot = SL_SLOT_NONE;
+    sl_wants_create(&items->wants);
+    items->next_by_originator =
+        sl_arena_alloc(arena, store_config.max_items, sizeof(*items->next_by_originator));
+    items->next_to_expire =
+        sl_arena_alloc(arena, store_config.max_items, sizeof(*items->next_to_expire));
+    items->previous_to_expire = sl_arena_alloc(arena, store_config.max_items, sizeof(uint32_t));
+    items->originators = sl_arena_alloc(arena, originator_count, sizeof(*items->originators));
+    items->due_originators =
+        sl_arena_alloc(arena, (originator_count + 63) / 64, sizeof(*items->due_originators));
+    items->gone.bits =
+        sl_arena_alloc(arena, (originator_count + 63) / 64, sizeof(*items->gone.bits));
     if (config->kept_ms == 0 && config->sole_originator_id == 0) {
-        const uint32_t each = config->max_items_each + config->urgent_items;
-        o->manifest.parts_max = 1u << sl_manifest_part_bits_for_count(
-                                    each < store_config.max_items ? each : store_config.max_items);
-        o->manifest.parts =
-            sl_arena_alloc(arena, o->manifest.parts_max, sizeof(*o->manifest.parts));
+        const uint32_t each = config->max_items_per_originator + config->urgent_items;
+        items->manifest.parts_max =
+            1u << sl_manifest_part_bits_for_count(
+                each < store_config.max_items ? each : store_config.max_items);
+        items->manifest.parts =
+            sl_arena_alloc(arena, items->manifest.parts_max, sizeof(*items->manifest.parts));
     }
-    sl_rumors_create(&o->rumors, arena, config->max_rumors);
-    ok &= o->due_originators != NULL && o->rumors.all != NULL;
-    e->stores[config->kind] = ok && allocated != NULL ? &o->store : NULL;
+    sl_rumors_create(&items->rumors, arena, config->max_rumors);
+    ok &= items->due_originators != NULL && items->rumors.all != NULL;
+    e->stores[config->kind] = ok && allocated != NULL ? &items->store : NULL;
     return e->stores[config->kind] != NULL;
 }
 
@@ -106,50 +112,52 @@ struct sl_items *sl_items_get_store(const struct sl_engine *e, enum sl_store_kin
 
 bool sl_items_reclaim(const struct sl_engine *e, enum sl_store_kind kind)
 {
-    struct sl_items *o = sl_items_get_store(e, kind);
-    return o != NULL && sl_store_reclaim(&o->store, SL_STEP_RETURNS_MAX);
+    struct sl_items *items = sl_items_get_store(e, kind);
+    return items != NULL && sl_store_reclaim(&items->store, SL_STEP_RECLAIM_MAX);
 }
 
-const struct sl_items_cold *sl_items_cold(const struct sl_items *o, uint32_t slot, uint64_t id,
+const struct sl_items_cold *sl_items_cold(const struct sl_items *items, uint32_t slot, uint64_t id,
                                           uint64_t word)
 {
-    const struct sl_items_shared *shared = o->config.shared;
-    return is_shared(&o->config) ? shared->find(shared->host, id, word)
-                                 : sl_store_cold_record(&o->store, slot);
+    const struct sl_items_shared *shared = items->config.shared;
+    return is_shared(&items->config) ? shared->find(shared->host, id, word)
+                                     : sl_store_cold_record(&items->store, slot);
 }
 
-void sl_items_schedule_sweep(struct sl_engine *e, struct sl_items *o)
+void sl_items_schedule_sweep(struct sl_engine *e, struct sl_items *items)
 {
     uint64_t soon_ns = e->now_ns + SWEEP_PAUSE_NS;
-    if (!sl_timer_is_set(&o->sweep_timer) || o->sweep_timer.deadline_ns > soon_ns)
-        sl_timer_set(&e->timers, &o->sweep_timer, soon_ns);
+    if (!sl_timer_is_set(&items->sweep_timer) || items->sweep_timer.deadline_ns > soon_ns)
+        sl_timer_set(&e->timers, &items->sweep_timer, soon_ns);
 }
 
 /* ---- the byte budget ---- */
 
 /* User events share the kv budget, but have priority as long as their rate is low. */
-static bool has_budget_priority(const struct sl_engine *e, struct sl_items *o)
+static bool has_budget_priority(const struct sl_engine *e, struct sl_items *items)
 {
-    return o->config.kind == SL_STORE_EVENTS && !sl_items_is_busy(e, o);
+    return items->config.kind == SL_STORE_EVENTS && !sl_items_is_busy(e, items);
 }
 
-uint32_t sl_items_round_budget(struct sl_engine *e, struct sl_items *o)
+uint32_t sl_items_round_budget(struct sl_engine *e, struct sl_items *items)
 {
-    if (sl_items_is_policy(o))
+    if (sl_items_is_policy(items))
         return sl_budget_policy_bytes(e);
-    return has_budget_priority(e, o) || sl_items_has_urgent(o) ? sl_budget_kv_priority_bytes(e)
-                                                               : sl_budget_kv_bytes(e);
+    return has_budget_priority(e, items) || sl_items_has_urgent_updates(items)
+               ? sl_budget_kv_priority_bytes(e)
+               : sl_budget_kv_bytes(e);
 }
 
-uint32_t sl_items_request_budget(struct sl_engine *e, struct sl_items *o)
+uint32_t sl_items_request_budget(struct sl_engine *e, struct sl_items *items)
 {
-    return sl_items_is_policy(o) || has_budget_priority(e, o) ? sl_items_round_budget(e, o)
-                                                              : sl_budget_kv_request_bytes(e);
+    return sl_items_is_policy(items) || has_budget_priority(e, items)
+               ? sl_items_round_budget(e, items)
+               : sl_budget_kv_request_bytes(e);
 }
 
-void sl_items_charge_budget(struct sl_engine *e, const struct sl_items *o, uint64_t bytes)
+void sl_items_charge_budget(struct sl_engine *e, const struct sl_items *items, uint64_t bytes)
 {
-    if (sl_items_is_policy(o))
+    if (sl_items_is_policy(items))
         sl_budget_charge_policy(e, bytes);
     else
         sl_budget_charge_kv(e, bytes);

@@ -65,7 +65,7 @@ struct sl_items_change {
 };
 
 /* Called after any local or remote item has changed, except for manifest parts. */
-typedef void (*sl_items_changed_fn)(struct sl_engine *e, struct sl_items *o,
+typedef void (*sl_items_changed_fn)(struct sl_engine *e, struct sl_items *items,
                                     const struct sl_items_change *change);
 
 /*
@@ -82,11 +82,11 @@ struct sl_items_config {
     uint64_t
         sole_originator_id; /* originator and signer of all items, or 0 if members write them */
     uint32_t max_items;
-    uint32_t max_items_each; /* item limit per originator, excluding tombstones */
-    uint32_t urgent_items;   /* extra quota for urgent items, per originator and in total */
-    uint32_t bytes;          /* limit of all keys and values, plus 32 bytes per item */
-    uint32_t bytes_each;     /* limit of one originator's keys and values */
-    uint32_t spare_bytes;    /* extra space for replaced records that await an RCU grace period */
+    uint32_t max_items_per_originator; /* item limit per originator, excluding tombstones */
+    uint32_t urgent_items;         /* extra quota for urgent items, per originator and in total */
+    uint32_t bytes;                /* limit of all keys and values, plus 32 bytes per item */
+    uint32_t bytes_per_originator; /* limit of one originator's keys and values */
+    uint32_t spare_bytes; /* extra space for replaced records that await an RCU grace period */
     uint32_t max_rumors;
     /*
      * How long an expired item's tombstone is kept. If this is 0, tombstones are kept until a
@@ -100,7 +100,7 @@ struct sl_items_config {
      * Return an item's contribution to its originator's `digest`, which must be 0 for an item with
      * a TTL. May be NULL.
      */
-    uint32_t (*digest_of)(const struct sl_engine *e, const struct sl_items_cold *cold);
+    uint32_t (*compute_digest)(const struct sl_engine *e, const struct sl_items_cold *cold);
     /* Return true if the key is gossiped first and may exceed the normal quotas. May be NULL. */
     bool (*is_urgent)(const char *key, uint32_t key_bytes);
     /* Return whether the key is a tag; see sl_originator.tags_from. May be NULL. */
@@ -120,7 +120,7 @@ struct sl_originator {
     uint32_t item_count; /* includes tombstones */
     uint32_t live_count; /* live keys; this and `bytes` exclude manifest parts */
     uint32_t bytes;      /* bytes of keys and values */
-    uint32_t digest;     /* sum of config.digest_of() over the live items */
+    uint32_t digest;     /* sum of config.compute_digest() over the live items */
     uint32_t refused;    /* rejected records; any thread may read this */
     bool is_evicted;     /* the sweep will remove the items, unless the originator is live again */
     bool needs_regossip; /* the originator has departed, and its items await a final gossip */
@@ -141,7 +141,7 @@ struct sl_eviction {
     uint32_t next_slot;
     uint32_t left;  /* originators left to scan, or 0 when idle */
     uint32_t freed; /* items marked for eviction so far */
-    uint64_t begun_ns;
+    uint64_t started_ns;
 };
 
 /* Progress of the sweep over originators' item lists. */
@@ -153,8 +153,8 @@ struct sl_originators_walk {
 };
 
 /*
- * When a member departs and the rumor queue is busy, only items written within this many seconds of
- * its last write are announced again.
+ * A departed member's items are gossiped once more. If the rumor queue is busy, only items written
+ * within this many seconds of its last write are announced.
  */
 #define SL_LAST_CHANGES_S 120
 
@@ -164,7 +164,7 @@ struct sl_gone_originators {
     uint64_t first_ns, last_ns; /* first and last departure; first_ns is 0 if there are none */
 };
 
-#define SL_EXPIRY_PARTS 64 /* one-second buckets in the timer wheel */
+#define SL_EXPIRY_BUCKETS 64 /* one-second buckets in the timer wheel */
 
 struct sl_items {
     struct sl_store store; /* must be first, for pointer casts */
@@ -181,12 +181,12 @@ struct sl_items {
     struct sl_originators_walk walk;
     struct sl_gone_originators gone;
     struct sl_eviction eviction;
-    uint32_t forgotten; /* list of reaped members' items: slot + 1, or 0 */
+    uint32_t detached_head; /* reaped members' items to erase: slot + 1, or 0 */
 
     /* Timer wheel for TTL expiry. */
     uint32_t *next_to_expire;     /* slot + 1, UINT32_MAX at the end, or 0 if not scheduled */
     uint32_t *previous_to_expire; /* slot + 1, or a flagged bucket index at the head */
-    uint32_t expiring[SL_EXPIRY_PARTS];
+    uint32_t expiring[SL_EXPIRY_BUCKETS];
     uint32_t expiring_count;
     uint64_t expired_s; /* engine time, in seconds, of the next bucket to expire */
 
@@ -222,45 +222,45 @@ struct sl_items {
 };
 
 /*
- * Allocate a store and register it with the engine, unless max_items is 0. Return false in a sizing
- * run or if the arena is too small.
+ * Allocate a store and register it with the engine, unless max_items is 0. Return false if the
+ * arena is too small or is only being sized.
  */
 bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
                      const struct sl_items_config *config);
 
 /* Return true for the store of policy records, which has its own traffic class and budget. */
-static inline bool sl_items_is_policy(const struct sl_items *o)
+static inline bool sl_items_is_policy(const struct sl_items *items)
 {
-    return o->config.sole_originator_id != 0;
+    return items->config.sole_originator_id != 0;
 }
-static inline enum sl_class sl_items_traffic_class(const struct sl_items *o)
+static inline enum sl_class sl_items_traffic_class(const struct sl_items *items)
 {
-    return sl_items_is_policy(o) ? SL_CLASS_POLICY : SL_CLASS_STATE;
+    return sl_items_is_policy(items) ? SL_CLASS_POLICY : SL_CLASS_STATE;
 }
 
 /*
  * Return true if the update rate is so high that gossip should send fewer copies (pace.h). This is
  * never true for the policy store.
  */
-static inline bool sl_items_is_busy(const struct sl_engine *e, struct sl_items *o)
+static inline bool sl_items_is_busy(const struct sl_engine *e, struct sl_items *items)
 {
-    return !sl_items_is_policy(o) && sl_pace_is_busy(e, &o->pace);
+    return !sl_items_is_policy(items) && sl_pace_is_busy(e, &items->pace);
 }
 
 /* Return true if a policy record or an urgent key is waiting for its first transmission. */
-static inline bool sl_items_has_urgent(const struct sl_items *o)
+static inline bool sl_items_has_urgent_updates(const struct sl_items *items)
 {
-    return (o->rumors.used_lists[SL_CLASS_POLICY] & 1) != 0;
+    return (items->rumors.used_lists[SL_CLASS_POLICY] & 1) != 0;
 }
 
-/* Return the current byte budget for a gossip round, and for requesting items. */
-uint32_t sl_items_round_budget(struct sl_engine *e, struct sl_items *o);
-uint32_t sl_items_request_budget(struct sl_engine *e, struct sl_items *o);
+/* Return the bytes currently available for a gossip round or for item requests, respectively. */
+uint32_t sl_items_round_budget(struct sl_engine *e, struct sl_items *items);
+uint32_t sl_items_request_budget(struct sl_engine *e, struct sl_items *items);
 /* Charge transmitted bytes to the store's budget. */
-void sl_items_charge_budget(struct sl_engine *e, const struct sl_items *o, uint64_t bytes);
+void sl_items_charge_budget(struct sl_engine *e, const struct sl_items *items, uint64_t bytes);
 
-/* Run the sweep (expiry.h) as soon as possible. */
-void sl_items_schedule_sweep(struct sl_engine *e, struct sl_items *o);
+/* Run store maintenance (sl_items_sweep()) as soon as possible. */
+void sl_items_schedule_sweep(struct sl_engine *e, struct sl_items *items);
 
 /* Return the engine's store of this kind, or NULL if it is disabled. */
 struct sl_items *sl_items_get_store(const struct sl_engine *e, enum sl_store_kind kind);
@@ -272,8 +272,8 @@ static inline bool sl_items_needs_reclaim(const struct sl_store *store)
     return store != NULL && store->retired.has_work;
 }
 
-/* The cold record of a known item. */
-const struct sl_items_cold *sl_items_cold(const struct sl_items *o, uint32_t slot, uint64_t id,
+/* Return the record that holds the key and value of a stored item. */
+const struct sl_items_cold *sl_items_cold(const struct sl_items *items, uint32_t slot, uint64_t id,
                                           uint64_t word);
 
 /* Convert engine time to the 32-bit milliseconds used in cold records. */
@@ -290,28 +290,30 @@ static inline uint32_t sl_items_ttl_left_ms(const struct sl_items_cold *cold, ui
 }
 
 /* Return true if the item expired at least kept_ms ago, so that its tombstone can be removed. */
-static inline bool sl_items_is_past_retention(const struct sl_items *o,
+static inline bool sl_items_is_past_retention(const struct sl_items *items,
                                               const struct sl_items_cold *cold, uint64_t word,
                                               uint64_t now_ns)
 {
-    return o->config.kept_ms != 0 && word & SL_ITEM_DELETED && cold->has_ttl &&
-           sl_items_time_ms(now_ns) - cold->expires_ms >= o->config.kept_ms;
+    return items->config.kept_ms != 0 && word & SL_ITEM_DELETED && cold->has_ttl &&
+           sl_items_time_ms(now_ns) - cold->expires_ms >= items->config.kept_ms;
 }
 
 /* ---- Originators (safe on any thread) ---- */
 
 /* Return the originator's slot, or SL_SLOT_NONE if it is unknown. */
-static inline uint32_t sl_items_find_originator(const struct sl_items *o, uint64_t originator_id)
+static inline uint32_t sl_items_find_originator(const struct sl_items *items,
+                                                uint64_t originator_id)
 {
-    if (o->config.sole_originator_id == 0)
-        return sl_store_find(o->members, originator_id, NULL);
-    return originator_id == o->config.sole_originator_id ? 0 : SL_SLOT_NONE;
+    if (items->config.sole_originator_id == 0)
+        return sl_store_find(items->members, originator_id, NULL);
+    return originator_id == items->config.sole_originator_id ? 0 : SL_SLOT_NONE;
 }
 /* Return true for a live member or the authority. */
-static inline bool sl_items_is_originator_live(const struct sl_items *o, uint32_t originator_slot)
+static inline bool sl_items_is_originator_live(const struct sl_items *items,
+                                               uint32_t originator_slot)
 {
-    return o->config.sole_originator_id != 0 ||
-           sl_word_is_live(sl_store_slot_word(o->members, originator_slot));
+    return items->config.sole_originator_id != 0 ||
+           sl_word_is_live(sl_store_slot_word(items->members, originator_slot));
 }
 
 /* ---- items ---- */
@@ -321,11 +323,11 @@ static inline bool sl_items_is_originator_live(const struct sl_items *o, uint32_
  * SL_ITEM_HIDDEN, which excludes them from anti-entropy, because nodes reap them at different
  * times. Stores whose items all expire do not use the flag.
  */
-static inline uint64_t sl_items_local_word(const struct sl_items *o, uint64_t word,
+static inline uint64_t sl_items_local_word(const struct sl_items *items, uint64_t word,
                                            bool is_originator_live)
 {
-    return is_originator_live || o->config.kept_ms != 0 ? word & ~(uint64_t)SL_ITEM_HIDDEN
-                                                        : word | SL_ITEM_HIDDEN;
+    return is_originator_live || items->config.kept_ms != 0 ? word & ~(uint64_t)SL_ITEM_HIDDEN
+                                                            : word | SL_ITEM_HIDDEN;
 }
 
 /* Return an item's write time on its originator's clock, in units of 2^20 us. */
@@ -342,13 +344,13 @@ struct sl_item_ref {
 };
 
 /* Look up an item. slot_hint is the result of an earlier lookup, or SL_SLOT_NONE. */
-static inline struct sl_item_ref sl_items_find(const struct sl_items *o, uint64_t id,
+static inline struct sl_item_ref sl_items_find(const struct sl_items *items, uint64_t id,
                                                uint32_t originator_slot, uint32_t slot_hint)
 {
     struct sl_item_ref ref = {originator_slot, slot_hint, 0};
     if (slot_hint == SL_SLOT_NONE ||
-        !sl_store_slot_has_id(&o->store, slot_hint, id, &ref.stored_word))
-        ref.slot = sl_store_find(&o->store, id, &ref.stored_word);
+        !sl_store_slot_has_id(&items->store, slot_hint, id, &ref.stored_word))
+        ref.slot = sl_store_find(&items->store, id, &ref.stored_word);
     return ref;
 }
 

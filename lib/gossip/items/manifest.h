@@ -21,7 +21,7 @@
 __BEGIN_DECLS
 
 /* Minimum number of tombstones that justifies the cost of a manifest. */
-#define SL_MANIFEST_GONE_MIN 16
+#define SL_MANIFEST_TOMBSTONES_MIN 16
 
 struct sl_engine;
 struct sl_items;
@@ -46,19 +46,23 @@ struct sl_manifest {
 /* Return log2 of the number of parts in a manifest that lists this many live items. */
 uint32_t sl_manifest_part_bits_for_count(uint32_t live_items);
 
-/* Return true if the stored manifest of the item's originator invalidates it. */
-bool sl_manifest_invalidates(const struct sl_items *o, const struct sl_state_record *item);
+/* Return true if the item's originator has published a newer list of live items that omits it. */
+bool sl_manifest_invalidates_item(const struct sl_items *items, const struct sl_state_record *item);
 
 /* Start a new manifest if there are too many local tombstones. */
-void sl_manifest_start_if_needed(struct sl_engine *e, struct sl_items *o);
+void sl_manifest_start_if_needed(struct sl_engine *e, struct sl_items *items);
 /* Republish all local items, because peers may lack their signatures. */
-void sl_manifest_republish_all(struct sl_engine *e, struct sl_items *o);
-/* Supersede a received item that names this node as its originator but is not its current state. */
-void sl_manifest_supersede_item(struct sl_engine *e, struct sl_items *o,
-                                const struct sl_state_record *r);
+void sl_manifest_republish_all(struct sl_engine *e, struct sl_items *items);
 /*
- * Continue building the manifest, decrementing the work budget *items. Return true if unfinished.
+ * Invalidate a received item that names this node as its originator but is not its current state,
+ * by publishing a newer manifest.
  */
-bool sl_manifest_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items);
+void sl_manifest_supersede_item(struct sl_engine *e, struct sl_items *items,
+                                const struct sl_state_record *record);
+/*
+ * Continue building the manifest, decrementing the work budget *work_left. Return true if
+ * unfinished.
+ */
+bool sl_manifest_sweep(struct sl_engine *e, struct sl_items *items, uint32_t *work_left);
 
 __END_DECLS

@@ -8,120 +8,128 @@
 /* ---- Quotas ---- */
 
 /*
- * Manifests free space, so they bypass the store quota, up to one part per this many items. A
- * genuine manifest has at least 22 keys per part.
+ * Manifests (lists of a member's live keys) allow tombstones to be freed, so they bypass the store
+ * quota, up to one part per this many items. A genuine manifest has at least 22 keys per part.
  */
 #define KEYS_PER_PART 16
 
-static bool is_urgent(const struct sl_items *o, const struct sl_originator *originator,
-                      const struct sl_state_record *r)
+static bool is_urgent(const struct sl_items *items, const struct sl_originator *originator,
+                      const struct sl_state_record *record)
 {
-    if (sl_state_record_is_manifest(r))
-        return sl_manifest_part_index(r) * KEYS_PER_PART <= originator->item_count;
-    return o->config.is_urgent != NULL && o->config.is_urgent(r->text, r->key_bytes);
+    if (sl_state_record_is_manifest(record))
+        return sl_manifest_part_index(record) * KEYS_PER_PART <= originator->item_count;
+    return items->config.is_urgent != NULL &&
+           items->config.is_urgent(record->text, record->key_bytes);
 }
 
 /*
  * Return an originator's extra quota for tombstones and manifest parts. Tombstones can match the
- * live items in number before a manifest collects them. Stores with kept_ms have no manifests.
+ * live items in number before a manifest collects them. A store that removes tombstones after a
+ * fixed time (kept_ms) gets no extra quota.
  */
-static uint32_t tombstone_quota(const struct sl_items *o)
+static uint32_t tombstone_quota(const struct sl_items *items)
 {
-    return o->config.kept_ms == 0
-               ? o->config.max_items_each + SL_MANIFEST_GONE_MIN + o->manifest.parts_max
-               : 0;
+    return items->config.kept_ms == 0 ? items->config.max_items_per_originator +
+                                            SL_MANIFEST_TOMBSTONES_MIN + items->manifest.parts_max
+                                      : 0;
 }
 
-static bool is_within_originator_quota(const struct sl_items *o,
+static bool is_within_originator_quota(const struct sl_items *items,
                                        const struct sl_originator *originator,
-                                       const struct sl_state_record *r, uint64_t stored,
+                                       const struct sl_state_record *record, uint64_t stored,
                                        uint32_t before_bytes)
 {
-    uint32_t after_bytes = (uint32_t)r->key_bytes + r->value_bytes;
-    uint32_t max = o->config.max_items_each;
+    uint32_t after_bytes = (uint32_t)record->key_bytes + record->value_bytes;
+    uint32_t max = items->config.max_items_per_originator;
     bool grows = after_bytes > before_bytes,
-         revives = sl_items_is_present(r->word) && !sl_items_is_present(stored);
-    if (sl_state_record_is_manifest(r))
-        return sl_manifest_part_index(r) < o->manifest.parts_max;
-    if (is_urgent(o, originator, r))
-        max += o->config.urgent_items;
-    else if (grows && originator->bytes - before_bytes + after_bytes > o->config.bytes_each)
+         revives = sl_items_is_present(record->word) && !sl_items_is_present(stored);
+    if (sl_state_record_is_manifest(record))
+        return sl_manifest_part_index(record) < items->manifest.parts_max;
+    if (is_urgent(items, originator, record))
+        max += items->config.urgent_items;
+    else if (grows &&
+             originator->bytes - before_bytes + after_bytes > items->config.bytes_per_originator)
         return false;
     return (!revives || originator->live_count < max) &&
-           (stored != 0 || originator->item_count < max + tombstone_quota(o));
+           (stored != 0 || originator->item_count < max + tombstone_quota(items));
 }
 
 /*
  * Return true if the originator stores so little that it may use the store's reserve. Without the
  * reserve, a few members could fill the store and lock out the rest.
  */
-static bool is_low_usage_originator(const struct sl_items *o,
+static bool is_low_usage_originator(const struct sl_items *items,
                                     const struct sl_originator *originator,
-                                    const struct sl_state_record *r, uint64_t stored,
+                                    const struct sl_state_record *record, uint64_t stored,
                                     uint32_t before_bytes)
 {
-    const uint32_t bytes = originator->bytes - before_bytes + r->key_bytes + r->value_bytes;
-    return o->config.sole_originator_id == 0 && !sl_state_record_is_manifest(r) &&
+    const uint32_t bytes =
+        originator->bytes - before_bytes + record->key_bytes + record->value_bytes;
+    return items->config.sole_originator_id == 0 && !sl_state_record_is_manifest(record) &&
            bytes <= SL_LIGHT_USER_BYTES &&
            originator->live_count + !sl_items_is_present(stored) <= SL_LIGHT_USER_ITEMS;
 }
 
 /*
- * Return true if the record fits within the store's item and byte limits. Capacity beyond them is
- * reserved for urgent items and for records awaiting reclamation.
+ * Return true if the record fits within the store's item and byte limits. Capacity beyond them is a
+ * reserve, of which may_use_reserve permits an extra 1/SL_LIGHT_USER_SHARE of each limit.
  */
-static bool is_within_store_quota(const struct sl_items *o, const struct sl_state_record *r,
-                                  uint64_t stored, uint32_t before_bytes, bool may_use_reserve)
+static bool is_within_store_quota(const struct sl_items *item_store,
+                                  const struct sl_state_record *record, uint64_t stored,
+                                  uint32_t before_bytes, bool may_use_reserve)
 {
     const uint64_t more = may_use_reserve ? SL_LIGHT_USER_SHARE : UINT64_MAX;
-    uint64_t items = o->store.totals.item_count + (stored == 0);
-    uint64_t text_bytes = o->text_bytes - before_bytes + r->key_bytes + r->value_bytes;
-    bool grows = stored == 0 || (uint32_t)r->key_bytes + r->value_bytes > before_bytes;
-    return !grows || (items <= o->config.max_items + o->config.max_items / more &&
+    uint64_t items = item_store->store.totals.item_count + (stored == 0);
+    uint64_t text_bytes =
+        item_store->text_bytes - before_bytes + record->key_bytes + record->value_bytes;
+    bool grows = stored == 0 || (uint32_t)record->key_bytes + record->value_bytes > before_bytes;
+    return !grows || (items <= item_store->config.max_items + item_store->config.max_items / more &&
                       text_bytes + items * sizeof(struct sl_items_cold) <=
-                          o->config.bytes + o->config.bytes / more);
+                          item_store->config.bytes + item_store->config.bytes / more);
 }
 
-enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_items *o,
+enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_items *items,
                                                struct sl_item_ref *ref,
-                                               const struct sl_state_record *r)
+                                               const struct sl_state_record *record)
 {
-    SL_ASSERT((r->word | SL_ITEM_HIDDEN) >= ref->stored_word);
+    SL_ASSERT((record->word | SL_ITEM_HIDDEN) >= ref->stored_word);
     const struct sl_items_cold *before =
-        ref->slot == SL_SLOT_NONE ? NULL : sl_items_cold(o, ref->slot, r->id, ref->stored_word);
-    if (before != NULL && before->originator_id != r->originator_id)
+        ref->slot == SL_SLOT_NONE ? NULL
+                                  : sl_items_cold(items, ref->slot, record->id, ref->stored_word);
+    if (before != NULL && before->originator_id != record->originator_id)
         return SL_ITEMS_ID_CONFLICT;
     uint32_t before_bytes = sl_items_text_bytes(before, ref->stored_word);
-    const struct sl_originator *originator = &o->originators[ref->originator_slot];
-    if (!is_within_originator_quota(o, originator, r, ref->stored_word, before_bytes))
+    const struct sl_originator *originator = &items->originators[ref->originator_slot];
+    if (!is_within_originator_quota(items, originator, record, ref->stored_word, before_bytes))
         return SL_ITEMS_OVER_QUOTA;
     /*
      * An item whose TTL is only extended can stay in its timer wheel bucket. Any other must be
      * rescheduled, because its bucket may be too late.
      */
-    const bool is_renewed = r->has_ttl && sl_items_is_present(ref->stored_word) &&
+    const bool is_renewed = record->has_ttl && sl_items_is_present(ref->stored_word) &&
                             before->has_ttl &&
-                            sl_items_ttl_left_ms(before, e->now_ns) <= r->left_ms;
+                            sl_items_ttl_left_ms(before, e->now_ns) <= record->left_ms;
     enum sl_items_result result = SL_ITEMS_FULL;
     /*
      * A member whose tags are pending may use the store's reserve, because it is not reported as up
      * until they arrive.
      */
-    const bool is_pending = o->config.kind == SL_STORE_SOFT &&
+    const bool is_pending = items->config.kind == SL_STORE_KV &&
                             e->pending.states[ref->originator_slot] != SL_PENDING_NOT;
-    if (is_urgent(o, originator, r) ||
-        is_within_store_quota(o, r, ref->stored_word, before_bytes,
-                              is_pending || is_low_usage_originator(
-                                                o, originator, r, ref->stored_word, before_bytes)))
-        result = sl_items_insert_or_replace(e, o, ref, r, before);
+    if (is_urgent(items, originator, record) ||
+        is_within_store_quota(
+            items, record, ref->stored_word, before_bytes,
+            is_pending ||
+                is_low_usage_originator(items, originator, record, ref->stored_word, before_bytes)))
+        result = sl_items_insert_or_replace(e, items, ref, record, before);
     if (result != SL_ITEMS_STORED) {
-        sl_eviction_start(e, o);
-        return sl_originators_any_sweep_pending(o) ? SL_ITEMS_TRY_AGAIN : result;
+        sl_eviction_start(e, items);
+        return sl_originators_any_sweep_pending(items) ? SL_ITEMS_TRY_AGAIN : result;
     }
-    if (r->has_ttl && !is_renewed)
-        sl_expiry_remove(o, ref->slot);
-    if (r->has_ttl)
-        sl_expiry_add(e, o, ref->slot, r->left_ms);
+    if (record->has_ttl && !is_renewed)
+        sl_expiry_remove(items, ref->slot);
+    if (record->has_ttl)
+        sl_expiry_add(e, items, ref->slot, record->left_ms);
     return SL_ITEMS_STORED;
 }
 
@@ -147,16 +155,17 @@ static enum sl_store_kind record_type_to_store_kind(uint8_t type)
 }
 
 /* Check the record's limits, and that its ID is the hash of its originator and key. */
-static bool is_valid_item(const struct sl_engine *e, const struct sl_items *o,
-                          const struct sl_state_record *r)
+static bool is_valid_item(const struct sl_engine *e, const struct sl_items *items,
+                          const struct sl_state_record *record)
 {
-    if (sl_state_record_is_manifest(r))
-        return o->manifest.parts_max != 0 &&
-               r->id ==
-                   sl_manifest_part_id(&e->cluster, r->originator_id, sl_manifest_part_index(r));
-    return r->id == sl_item_id(&e->cluster, r->originator_id, r->text, r->key_bytes) &&
-           sl_items_fits_frame(e, r, r->tail != NULL) &&
-           (o->config.is_within_limits == NULL || o->config.is_within_limits(r));
+    if (sl_state_record_is_manifest(record))
+        return items->manifest.parts_max != 0 &&
+               record->id == sl_manifest_part_id(&e->cluster, record->originator_id,
+                                                 sl_manifest_part_index(record));
+    return record->id ==
+               sl_item_id(&e->cluster, record->originator_id, record->text, record->key_bytes) &&
+           sl_items_fits_frame(e, record, record->tail != NULL) &&
+           (items->config.is_within_limits == NULL || items->config.is_within_limits(record));
 }
 
 static enum sl_drop result_to_drop_reason(enum sl_items_result result)
@@ -168,15 +177,16 @@ static enum sl_drop result_to_drop_reason(enum sl_items_result result)
  * Record the age and hop count of a gossiped update. A timestamp in the future is counted
  * separately, as a sign of clock skew.
  */
-static void record_age(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *r)
+static void record_update_age(struct sl_engine *e, struct sl_items *items,
+                              const struct sl_state_record *record)
 {
-    uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(r->word);
-    if (o->age_ns == NULL)
+    uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(record->word);
+    if (items->age_ns == NULL)
         return;
     SL_STAT(e, state_updates_received);
-    sl_counter_add(&e->stats.state_hops, r->hops);
+    sl_counter_add(&e->stats.state_hops, record->hops);
     if (written_us <= now_us)
-        sl_histogram_record(o->age_ns, (now_us - written_us) * 1000);
+        sl_histogram_record(items->age_ns, (now_us - written_us) * 1000);
     else
         SL_STAT(e, state_future_timestamps);
 }
@@ -185,25 +195,28 @@ static void record_age(struct sl_engine *e, struct sl_items *o, const struct sl_
  * Record an update's propagation delay. Skip items written before this node started, whose age is
  * not such a delay.
  */
-static void record_delay(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *r)
+static void record_propagation_delay(struct sl_engine *e, struct sl_items *items,
+                                     const struct sl_state_record *record)
 {
-    const uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(r->word);
-    if (o->config.kind == SL_STORE_SOFT && e->phase == SL_PHASE_MEMBER &&
+    const uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(record->word);
+    if (items->config.kind == SL_STORE_KV && e->phase == SL_PHASE_MEMBER &&
         written_us >= e->wall_us + e->started_ns / 1000)
-        sl_delays_add_sample(&o->delays, e->now_ns, written_us < now_us ? now_us - written_us : 0);
+        sl_delays_add_sample(&items->delays, e->now_ns,
+                             written_us < now_us ? now_us - written_us : 0);
 }
 
 /*
  * Return true if an item that this node had to fetch is probably known to most members. Policy
  * records have no timestamp, so they count as old only during the join grace period.
  */
-static bool is_probably_known(const struct sl_engine *e, struct sl_items *o,
-                              const struct sl_state_record *r)
+static bool is_probably_disseminated(const struct sl_engine *e, struct sl_items *items,
+                                     const struct sl_state_record *record)
 {
     uint64_t recent_us = RECENT_DISSEMINATIONS * e->config.dissemination_ns / 1000;
-    if (sl_items_is_policy(o))
+    if (sl_items_is_policy(items))
         return e->now_ns - e->started_ns < e->config.join_grace_ns;
-    return sl_items_is_busy(e, o) || sl_item_version(r->word) + recent_us < sl_engine_wall_us(e);
+    return sl_items_is_busy(e, items) ||
+           sl_item_version(record->word) + recent_us < sl_engine_wall_us(e);
 }
 
 /*
@@ -219,72 +232,76 @@ enum via { VIA_GOSSIP, VIA_WANT, VIA_SYNC };
  * Queue a received item for gossip. While pacing is active, skip items found by anti-entropy,
  * because forwarding them would bypass the originator's pacing delay.
  */
-static void forward_item(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref,
-                         const struct sl_state_record *r, enum via via)
+static void forward_item(struct sl_engine *e, struct sl_items *items, const struct sl_item_ref *ref,
+                         const struct sl_state_record *record, enum via via)
 {
-    if (via == VIA_SYNC && o->pace.gap_ns != 0)
+    if (via == VIA_SYNC && items->pace.gap_ns != 0)
         return;
     /*
      * After a local stall, this copy's TTL may be too long, so leave gossip to nodes that kept
      * running.
      */
-    if (r->has_ttl && sl_engine_max_queue_delay_ns(e) > TTL_TOLERANCE_NS)
+    if (record->has_ttl && sl_engine_max_queue_delay_ns(e) > TTL_TOLERANCE_NS)
         return;
     /*
      * A joiner does not forward old items, or it would offer the whole store to members that
      * already have it.
      */
-    if (via == VIA_SYNC && e->phase == SL_PHASE_JOINING && !sl_items_is_policy(o) &&
-        is_probably_known(e, o, r))
+    if (via == VIA_SYNC && e->phase == SL_PHASE_JOINING && !sl_items_is_policy(items) &&
+        is_probably_disseminated(e, items, record))
         return;
     if (via != VIA_SYNC)
-        sl_pace_add_update(e, &o->pace,
-                           sl_state_record_bytes(r->key_bytes, r->value_bytes, r->tail != NULL));
-    /* A HAVE has a resolution of 65 ms, so it cannot distinguish versions closer than that. */
+        sl_pace_add_update(
+            e, &items->pace,
+            sl_state_record_bytes(record->key_bytes, record->value_bytes, record->tail != NULL));
+    /*
+     * A HAVE announcement encodes the version timestamp in units of 65 ms, so it cannot distinguish
+     * writes that are closer together.
+     */
     const bool allows_have =
-        sl_items_is_policy(o) || ref->stored_word == 0 ||
-        sl_have_version_delta(sl_have_from_item(r->id, r->word), ref->stored_word) != 0;
-    if (via != VIA_GOSSIP && allows_have && is_probably_known(e, o, r))
-        sl_updates_queue_have(e, o, ref);
+        sl_items_is_policy(items) || ref->stored_word == 0 ||
+        sl_have_version_delta(sl_have_from_item(record->id, record->word), ref->stored_word) != 0;
+    if (via != VIA_GOSSIP && allows_have && is_probably_disseminated(e, items, record))
+        sl_updates_queue_have(e, items, ref);
     else
-        sl_updates_forward(e, o, ref, r->hops, allows_have);
+        sl_updates_forward(e, items, ref, record->hops, allows_have);
 }
 
-static bool lacks_valid_certificate(const struct sl_engine *e, const struct sl_items *o,
-                                    const struct sl_state_record *r)
+static bool lacks_valid_certificate(const struct sl_engine *e, const struct sl_items *items,
+                                    const struct sl_state_record *record)
 {
-    return sl_engine_id_is_cert_expired(e, r->originator_id) &&
-           (o->config.ignores_cert_expiry == NULL ||
-            !o->config.ignores_cert_expiry(r->text, r->key_bytes));
+    return sl_engine_id_is_cert_expired(e, record->originator_id) &&
+           (items->config.ignores_cert_expiry == NULL ||
+            !items->config.ignores_cert_expiry(record->text, record->key_bytes));
 }
 
-static void store_and_forward(struct sl_engine *e, struct sl_items *o, struct sl_item_ref *ref,
-                              const struct sl_state_record *r, enum via via)
+static void store_and_forward(struct sl_engine *e, struct sl_items *items, struct sl_item_ref *ref,
+                              const struct sl_state_record *record, enum via via)
 {
-    if (lacks_valid_certificate(e, o, r)) {
+    if (lacks_valid_certificate(e, items, record)) {
         sl_engine_count_drop(e, SL_DROP_CERT_EXPIRED);
-        e->refused[o->config.kind]++; /* refused items make anti-entropy back off */
+        e->refused[items->config.kind]++; /* refused items make anti-entropy back off */
         return;
     }
-    enum sl_items_result result = sl_items_put_within_quota(e, o, ref, r);
+    enum sl_items_result result = sl_items_put_within_quota(e, items, ref, record);
     if (result != SL_ITEMS_STORED) {
         sl_engine_count_drop(e, result_to_drop_reason(result));
-        e->refused[o->config.kind]++;
-        sl_originators_count_rejected(o, ref->originator_slot);
+        e->refused[items->config.kind]++;
+        sl_originators_count_rejected(items, ref->originator_slot);
         return;
     }
-    e->learned[o->config.kind] += via == VIA_SYNC;
+    e->learned[items->config.kind] += via == VIA_SYNC;
     if (via != VIA_SYNC)
-        record_age(e, o, r);
-    record_delay(e, o, r);
-    if (sl_state_record_is_manifest(r))
-        sl_originators_schedule_sweep(e, o, ref->originator_slot);
+        record_update_age(e, items, record);
+    record_propagation_delay(e, items, record);
+    if (sl_state_record_is_manifest(record))
+        sl_originators_schedule_sweep(e, items, ref->originator_slot);
     /*
-     * Do not forward a tie-break between equal versions, which receivers would drop as a duplicate.
-     * Items of departed originators are the exception.
+     * Do not forward a record that replaced one of the same version, because receivers would drop
+     * it as a duplicate. Items of departed originators are the exception.
      */
-    if (r->word > ref->stored_word || (ref->stored_word & SL_ITEM_HIDDEN) != 0)
-        forward_item(e, o, ref, r, via);
+    if (record->word > ref->stored_word || (ref->stored_word & SL_ITEM_HIDDEN) != 0)
+        forward_item(e, items, ref, record, via);
 }
 
 /* A parsed record and its lookup results. */
@@ -294,32 +311,36 @@ struct incoming {
     uint32_t originator_slot, slot; /* SL_SLOT_NONE if unknown */
 };
 
-/* Of two live records with the same version, the greater content hash wins. The originator also
- * acts on a conflicting record that loses, because a new version propagates faster. */
-static bool is_update(const struct sl_engine *e, const struct sl_items *o,
-                      const struct sl_item_ref *ref, const struct sl_state_record *r)
+/*
+ * Of two live records with the same version, the greater content hash wins. For this node's own
+ * keys, a losing record counts as an update too, so that the node publishes a new version, which
+ * propagates faster.
+ */
+static bool is_update(const struct sl_engine *e, const struct sl_items *items,
+                      const struct sl_item_ref *ref, const struct sl_state_record *record)
 {
-    if (r->word != (ref->stored_word & ~(uint64_t)SL_ITEM_HIDDEN) || r->word & SL_ITEM_DELETED)
-        return r->word > ref->stored_word;
-    const int order =
-        sl_store_compare_content(&o->store, ref->slot, sl_state_content_hash(&e->cluster, r));
-    const bool can_overwrite = r->originator_id == e->self_id && o->config.kept_ms == 0;
+    if (record->word != (ref->stored_word & ~(uint64_t)SL_ITEM_HIDDEN) ||
+        record->word & SL_ITEM_DELETED)
+        return record->word > ref->stored_word;
+    const int order = sl_store_compare_content(&items->store, ref->slot,
+                                               sl_state_content_hash(&e->cluster, record));
+    const bool can_overwrite = record->originator_id == e->self_id && items->config.kept_ms == 0;
     return can_overwrite ? order != 0 : order > 0;
 }
 
 static void merge_item(struct sl_engine *e, const struct incoming *in, bool is_repair)
 {
-    const struct sl_state_record *r = &in->record;
-    const bool was_requested = sl_wants_complete(&in->o->wants, r);
+    const struct sl_state_record *record = &in->record;
+    const bool was_requested = sl_wants_complete(&in->o->wants, record);
     const enum via via = is_repair ? VIA_SYNC : was_requested ? VIA_WANT : VIA_GOSSIP;
     if (in->originator_slot == SL_SLOT_NONE) {
         sl_engine_count_drop(e, SL_DROP_MEMBER_UNKNOWN);
         return;
     }
-    struct sl_item_ref ref = sl_items_find(in->o, r->id, in->originator_slot, in->slot);
+    struct sl_item_ref ref = sl_items_find(in->o, record->id, in->originator_slot, in->slot);
     const bool is_new = ref.stored_word == 0;
     /* Ignore an unknown item that has expired but that the sender has not removed yet. */
-    if (is_new && r->has_ttl && r->left_ms == 0)
+    if (is_new && record->has_ttl && record->left_ms == 0)
         return;
     /*
      * Check new items against the originator's manifest. Stored items need that check only until
@@ -327,21 +348,22 @@ static void merge_item(struct sl_engine *e, const struct incoming *in, bool is_r
      */
     const bool may_be_invalid =
         is_new || sl_originators_is_sweep_pending(in->o, in->originator_slot);
-    if (!is_update(e, in->o, &ref, r) || (may_be_invalid && sl_manifest_invalidates(in->o, r)))
+    if (!is_update(e, in->o, &ref, record) ||
+        (may_be_invalid && sl_manifest_invalidates_item(in->o, record)))
         return;
     /*
      * An expired record has no key, so its ID cannot be verified. It must not create an item, or a
      * member could squat on another's ID. User events expire only by the local clock.
      */
-    const bool is_expired = r->key_bytes == 0 && !sl_state_record_is_manifest(r);
-    if (!is_expired && !is_valid_item(e, in->o, r))
+    const bool is_expired = record->key_bytes == 0 && !sl_state_record_is_manifest(record);
+    if (!is_expired && !is_valid_item(e, in->o, record))
         sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
-    else if (r->originator_id == e->self_id && in->o->config.kept_ms == 0)
-        sl_manifest_supersede_item(e, in->o, r);
+    else if (record->originator_id == e->self_id && in->o->config.kept_ms == 0)
+        sl_manifest_supersede_item(e, in->o, record);
     else if (is_expired && is_new)
         sl_engine_count_drop(e, SL_DROP_MEMBER_UNKNOWN);
     else if (!is_expired || in->o->config.kept_ms == 0)
-        store_and_forward(e, in->o, &ref, r, via);
+        store_and_forward(e, in->o, &ref, record, via);
 }
 
 /* ---- Batch processing ---- */
@@ -351,13 +373,13 @@ static void merge_item(struct sl_engine *e, const struct incoming *in, bool is_r
  * and anti-entropy fetches it again if it is live. Reducing the TTL is not an option, because
  * queued records cannot be told from fresh ones.
  */
-static bool may_have_expired(const struct sl_engine *e, const struct sl_state_record *r)
+static bool may_have_expired(const struct sl_engine *e, const struct sl_state_record *record)
 {
-    return r->has_ttl && r->left_ms * 1000000ull < sl_engine_max_queue_delay_ns(e);
+    return record->has_ttl && record->left_ms * 1000000ull < sl_engine_max_queue_delay_ns(e);
 }
 
 /*
- * Return the highest acceptable version. If the clock is unset, use the generation epoch instead,
+ * Return the highest acceptable version. If the clock is unset, use SL_GENERATION_EPOCH_S instead,
  * or this node would reject all items, including its own earlier ones.
  */
 static uint64_t max_version(const struct sl_engine *e)

@@ -25,7 +25,7 @@ void sl_items_merge(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
  * Check the quotas and store an item without gossiping it. Its state word must not be lower than
  * the stored one. If the store is full, this fails and calls sl_eviction_start().
  */
-enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_items *o,
+enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_items *items,
                                                struct sl_item_ref *ref,
                                                const struct sl_state_record *record);
 

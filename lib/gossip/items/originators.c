@@ -1,67 +1,72 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/originators.h"
 
+#include "lib/api/kv_state.h"
 #include "lib/api/macros.h"
-#include "lib/api/soft_state.h"
 #include "lib/gossip/items/items_state.h"
 
-void sl_originators_count_rejected(struct sl_items *o, uint32_t originator_slot)
+void sl_originators_count_rejected(struct sl_items *items, uint32_t originator_slot)
 {
-    uint32_t *refused = &o->originators[originator_slot].refused;
+    uint32_t *refused = &items->originators[originator_slot].refused;
     __atomic_store_n(refused, *refused + 1, __ATOMIC_RELAXED);
 }
 
 uint32_t sl_engine_rejected_item_count(const struct sl_engine *e, uint64_t originator_id)
 {
     uint32_t refused = 0;
-    for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++) {
-        const struct sl_items *o = sl_items_get_store(e, (enum sl_store_kind)kind);
-        uint32_t slot = o == NULL ? SL_SLOT_NONE : sl_items_find_originator(o, originator_id);
+    for (int kind = SL_STORE_KV; kind < SL_STORE_KINDS; kind++) {
+        const struct sl_items *items = sl_items_get_store(e, (enum sl_store_kind)kind);
+        uint32_t slot =
+            items == NULL ? SL_SLOT_NONE : sl_items_find_originator(items, originator_id);
         if (slot != SL_SLOT_NONE)
-            refused += __atomic_load_n(&o->originators[slot].refused, __ATOMIC_RELAXED);
+            refused += __atomic_load_n(&items->originators[slot].refused, __ATOMIC_RELAXED);
     }
     return refused;
 }
 
-void sl_originators_schedule_sweep(struct sl_engine *e, struct sl_items *o,
+void sl_originators_schedule_sweep(struct sl_engine *e, struct sl_items *items,
                                    uint32_t originator_slot)
 {
-    if (originator_slot == SL_SLOT_NONE || o->originators[originator_slot].first == 0)
+    if (originator_slot == SL_SLOT_NONE || items->originators[originator_slot].first == 0)
         return;
-    uint64_t *word = &o->due_originators[originator_slot / 64], bit = 1ull << originator_slot % 64;
-    o->due_count += (*word & bit) == 0;
+    uint64_t *word = &items->due_originators[originator_slot / 64],
+             bit = 1ull << originator_slot % 64;
+    items->due_count += (*word & bit) == 0;
     *word |= bit;
-    sl_items_schedule_sweep(e, o);
+    sl_items_schedule_sweep(e, items);
 }
 
-bool sl_originators_any_sweep_pending(const struct sl_items *o)
+bool sl_originators_any_sweep_pending(const struct sl_items *items)
 {
-    return o->forgotten != 0 || o->walk.originator_slot != SL_SLOT_NONE || o->due_count > 0;
+    return items->detached_head != 0 || items->walk.originator_slot != SL_SLOT_NONE ||
+           items->due_count > 0;
 }
 
-bool sl_originators_is_sweep_pending(const struct sl_items *o, uint32_t originator_slot)
+bool sl_originators_is_sweep_pending(const struct sl_items *items, uint32_t originator_slot)
 {
-    bool is_queued = (o->due_originators[originator_slot / 64] >> originator_slot % 64 & 1) != 0;
-    return is_queued || o->walk.originator_slot == originator_slot;
+    bool is_queued =
+        (items->due_originators[originator_slot / 64] >> originator_slot % 64 & 1) != 0;
+    return is_queued || items->walk.originator_slot == originator_slot;
 }
 
 /* A reaped member's slot may be reused soon, so move its items to a separate list for removal. */
-static void detach_items(struct sl_engine *e, struct sl_items *o, uint32_t originator_slot)
+static void detach_items(struct sl_engine *e, struct sl_items *items, uint32_t originator_slot)
 {
-    struct sl_originator *originator = &o->originators[originator_slot];
+    struct sl_originator *originator = &items->originators[originator_slot];
     __atomic_store_n(&originator->refused, 0, __ATOMIC_RELAXED);
     originator->is_evicted = originator->needs_regossip = false;
     if (originator->first == 0)
         return;
-    __atomic_store_n(&o->next_by_originator[originator->last - 1], o->forgotten, __ATOMIC_RELAXED);
-    o->forgotten = originator->first;
+    __atomic_store_n(&items->next_by_originator[originator->last - 1], items->detached_head,
+                     __ATOMIC_RELAXED);
+    items->detached_head = originator->first;
     __atomic_store_n(&originator->first, 0, __ATOMIC_RELAXED);
     __atomic_store_n(&originator->tags_from, 0, __ATOMIC_RELAXED);
     originator->last = originator->item_count = originator->live_count = originator->bytes =
         originator->digest = 0;
-    if (o->walk.originator_slot == originator_slot)
-        o->walk.originator_slot = SL_SLOT_NONE;
-    sl_items_schedule_sweep(e, o);
+    if (items->walk.originator_slot == originator_slot)
+        items->walk.originator_slot = SL_SLOT_NONE;
+    sl_items_schedule_sweep(e, items);
 }
 
 /* ---- Regossiping the items of departed originators ---- */
@@ -73,27 +78,28 @@ static void detach_items(struct sl_engine *e, struct sl_items *o, uint32_t origi
 #define QUIET_S 600
 
 /*
- * Full records are queued only while the rumor queue is less than 1/REGOSSIP_SHARE full. This
- * bounds the traffic after a mass failure and leaves space for live members' updates.
+ * A departed member's items are gossiped again in full only while the rumor queue is less than
+ * 1/REGOSSIP_SHARE full. This bounds the traffic after a mass failure and leaves space for live
+ * members' updates.
  */
 #define REGOSSIP_SHARE 4
 
-static void record_departure(struct sl_engine *e, struct sl_items *o, uint32_t originator_slot)
+static void record_departure(struct sl_engine *e, struct sl_items *items, uint32_t originator_slot)
 {
-    struct sl_originator *originator = &o->originators[originator_slot];
+    struct sl_originator *originator = &items->originators[originator_slot];
     if (originator->first == 0)
         return;
     originator->was_quiet = (uint16_t)(e->now_ns / SL_SECOND_NS - originator->second) > QUIET_S;
     originator->needs_regossip = true;
-    o->gone.bits[originator_slot / 64] |= 1ull << originator_slot % 64;
-    o->gone.last_ns = e->now_ns;
-    if (o->gone.first_ns == 0)
-        o->gone.first_ns = e->now_ns;
+    items->gone.bits[originator_slot / 64] |= 1ull << originator_slot % 64;
+    items->gone.last_ns = e->now_ns;
+    if (items->gone.first_ns == 0)
+        items->gone.first_ns = e->now_ns;
 }
 
 /*
- * Regossip only after departures have paused, because undetected failures break the dissemination
- * ring (ring.h).
+ * Return true if it is time to gossip departed members' items again. Wait, up to a limit, until
+ * departures have paused, because undetected failures break the dissemination ring (ring.h).
  */
 static bool is_regossip_due(const struct sl_engine *e, const struct sl_gone_originators *gone)
 {
@@ -102,25 +108,26 @@ static bool is_regossip_due(const struct sl_engine *e, const struct sl_gone_orig
             e->now_ns - gone->first_ns >= REGOSSIP_DELAY_TIMEOUTS * e->config.suspicion_max_ns);
 }
 
-void sl_originators_regossip_departed(struct sl_engine *e, struct sl_items *o)
+void sl_originators_regossip_departed(struct sl_engine *e, struct sl_items *items)
 {
-    if (!is_regossip_due(e, &o->gone))
+    if (!is_regossip_due(e, &items->gone))
         return;
-    o->gone.first_ns = 0;
-    for (uint32_t i = 0; i < (o->originator_count + 63) / 64; i++) {
-        o->due_count += (uint32_t)__builtin_popcountll(o->gone.bits[i] & ~o->due_originators[i]);
-        o->due_originators[i] |= o->gone.bits[i];
-        o->gone.bits[i] = 0;
+    items->gone.first_ns = 0;
+    for (uint32_t i = 0; i < (items->originator_count + 63) / 64; i++) {
+        items->due_count +=
+            (uint32_t)__builtin_popcountll(items->gone.bits[i] & ~items->due_originators[i]);
+        items->due_originators[i] |= items->gone.bits[i];
+        items->gone.bits[i] = 0;
     }
-    sl_items_schedule_sweep(e, o);
+    sl_items_schedule_sweep(e, items);
 }
 
 /* Return true, and clear the flag, if this sweep should regossip the originator's items. */
-static bool consume_regossip_flag(struct sl_items *o, uint32_t originator_slot)
+static bool consume_regossip_flag(struct sl_items *items, uint32_t originator_slot)
 {
-    struct sl_originator *originator = &o->originators[originator_slot];
+    struct sl_originator *originator = &items->originators[originator_slot];
     if (!originator->needs_regossip ||
-        (o->gone.bits[originator_slot / 64] >> originator_slot % 64 & 1) != 0)
+        (items->gone.bits[originator_slot / 64] >> originator_slot % 64 & 1) != 0)
         return false;
     originator->needs_regossip = false;
     return true;
@@ -130,59 +137,59 @@ static bool consume_regossip_flag(struct sl_items *o, uint32_t originator_slot)
  * Gossip a departed originator's item again. Prefer the full record, because a HAVE carries only
  * the version and cannot reveal conflicting contents.
  */
-static void regossip_item(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref,
-                          const struct sl_items_cold *cold)
+static void regossip_item(struct sl_engine *e, struct sl_items *items,
+                          const struct sl_item_ref *ref, const struct sl_items_cold *cold)
 {
     const bool is_deleted = (ref->stored_word & SL_ITEM_DELETED) != 0;
-    const struct sl_originator *originator = &o->originators[ref->originator_slot];
+    const struct sl_originator *originator = &items->originators[ref->originator_slot];
     const bool is_recent =
         !originator->was_quiet &&
         originator->latest - sl_items_coarse_timestamp(ref->stored_word) <= SL_LAST_CHANGES_S;
-    if (!is_deleted && sl_rumors_count(&o->rumors) < o->config.max_rumors / REGOSSIP_SHARE)
-        sl_updates_forward(e, o, ref, cold->hops, true);
+    if (!is_deleted && sl_rumors_count(&items->rumors) < items->config.max_rumors / REGOSSIP_SHARE)
+        sl_updates_forward(e, items, ref, cold->hops, true);
     else if (is_recent && !(is_deleted && cold->has_ttl))
-        sl_updates_queue_have(e, o, ref);
+        sl_updates_queue_have(e, items, ref);
 }
 
 void sl_originators_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
-    for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++) {
-        struct sl_items *o = sl_items_get_store(e, (enum sl_store_kind)kind);
-        if (o == NULL || o->config.sole_originator_id != 0)
+    for (int kind = SL_STORE_KV; kind < SL_STORE_KINDS; kind++) {
+        struct sl_items *items = sl_items_get_store(e, (enum sl_store_kind)kind);
+        if (items == NULL || items->config.sole_originator_id != 0)
             continue;
         if (word == 0) {
-            detach_items(e, o, slot);
+            detach_items(e, items, slot);
             continue;
         }
-        sl_originators_schedule_sweep(e, o, slot);
-        if (kind == SL_STORE_SOFT && !sl_word_is_live(word))
-            record_departure(e, o, slot);
+        sl_originators_schedule_sweep(e, items, slot);
+        if (kind == SL_STORE_KV && !sl_word_is_live(word))
+            record_departure(e, items, slot);
     }
 }
 
 /* ---- Sweeping item lists ---- */
 
-static void erase_detached_items(struct sl_engine *e, struct sl_items *o, uint32_t *items)
+static void erase_detached_items(struct sl_engine *e, struct sl_items *items, uint32_t *work_left)
 {
-    for (; o->forgotten != 0 && *items > 0; --*items) {
-        uint32_t slot = o->forgotten - 1;
-        o->forgotten = o->next_by_originator[slot];
-        sl_items_erase(e, o, slot);
+    for (; items->detached_head != 0 && *work_left > 0; --*work_left) {
+        uint32_t slot = items->detached_head - 1;
+        items->detached_head = items->next_by_originator[slot];
+        sl_items_erase(e, items, slot);
     }
 }
 
-static void unlink_item(struct sl_items *o, struct sl_originator *originator, uint32_t previous,
+static void unlink_item(struct sl_items *items, struct sl_originator *originator, uint32_t previous,
                         uint32_t slot)
 {
-    uint32_t *link = previous == 0 ? &originator->first : &o->next_by_originator[previous - 1];
-    __atomic_store_n(link, o->next_by_originator[slot], __ATOMIC_RELEASE);
+    uint32_t *link = previous == 0 ? &originator->first : &items->next_by_originator[previous - 1];
+    __atomic_store_n(link, items->next_by_originator[slot], __ATOMIC_RELEASE);
     if (originator->tags_from == slot + 1)
-        __atomic_store_n(&originator->tags_from, o->next_by_originator[slot], __ATOMIC_RELEASE);
+        __atomic_store_n(&originator->tags_from, items->next_by_originator[slot], __ATOMIC_RELEASE);
     if (originator->last == slot + 1)
         originator->last = previous;
-    if (o->manifest.next == slot + 1) /* keep the manifest builder's cursor valid */
-        o->manifest.next = o->next_by_originator[slot];
+    if (items->manifest.next == slot + 1) /* keep the manifest builder's cursor valid */
+        items->manifest.next = items->next_by_originator[slot];
     originator->item_count--;
 }
 
@@ -190,43 +197,44 @@ static void unlink_item(struct sl_items *o, struct sl_originator *originator, ui
  * Remove the item if it is evicted, invalidated, or past retention. Otherwise update SL_ITEM_HIDDEN
  * to match the originator's liveness.
  */
-static void sweep_item(struct sl_engine *e, struct sl_items *o, uint32_t slot)
+static void sweep_item(struct sl_engine *e, struct sl_items *items, uint32_t slot)
 {
-    struct sl_originator *originator = &o->originators[o->walk.originator_slot];
-    uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
-    const struct sl_items_cold *cold = sl_items_cold(o, slot, id, word);
+    struct sl_originator *originator = &items->originators[items->walk.originator_slot];
+    uint64_t id = sl_store_slot_id(&items->store, slot),
+             word = sl_store_slot_word(&items->store, slot);
+    const struct sl_items_cold *cold = sl_items_cold(items, slot, id, word);
     const struct sl_state_record item = sl_items_to_record(cold, word, e->now_ns);
-    const bool is_live = sl_items_is_originator_live(o, o->walk.originator_slot);
-    if ((originator->is_evicted && !is_live) || sl_manifest_invalidates(o, &item) ||
-        sl_items_is_past_retention(o, cold, word, e->now_ns)) {
-        originator->digest -= sl_items_item_digest(e, o, cold, word);
+    const bool is_live = sl_items_is_originator_live(items, items->walk.originator_slot);
+    if ((originator->is_evicted && !is_live) || sl_manifest_invalidates_item(items, &item) ||
+        sl_items_is_past_retention(items, cold, word, e->now_ns)) {
+        originator->digest -= sl_items_item_digest(e, items, cold, word);
         originator->bytes -= sl_items_text_bytes(cold, word);
         originator->live_count -= sl_items_is_live_key(cold, word);
-        unlink_item(o, originator, o->walk.previous, slot);
-        sl_items_erase(e, o, slot);
+        unlink_item(items, originator, items->walk.previous, slot);
+        sl_items_erase(e, items, slot);
         return;
     }
-    uint64_t wanted = sl_items_local_word(o, word, is_live);
+    uint64_t wanted = sl_items_local_word(items, word, is_live);
     if (wanted != word)
-        sl_store_set_local_status(&o->store, slot, wanted);
-    const struct sl_item_ref ref = {o->walk.originator_slot, slot, wanted};
-    if (o->walk.should_regossip && !is_live)
-        regossip_item(e, o, &ref, cold);
-    o->walk.previous = slot + 1;
+        sl_store_set_local_status(&items->store, slot, wanted);
+    const struct sl_item_ref ref = {items->walk.originator_slot, slot, wanted};
+    if (items->walk.should_regossip && !is_live)
+        regossip_item(e, items, &ref, cold);
+    items->walk.previous = slot + 1;
 }
 
-static void sweep_originator(struct sl_engine *e, struct sl_items *o, uint32_t *items)
+static void sweep_originator(struct sl_engine *e, struct sl_items *items, uint32_t *work_left)
 {
-    struct sl_originators_walk *walk = &o->walk;
-    for (; *items > 0; --*items) {
-        uint32_t next = walk->previous == 0 ? o->originators[walk->originator_slot].first
-                                            : o->next_by_originator[walk->previous - 1];
+    struct sl_originators_walk *walk = &items->walk;
+    for (; *work_left > 0; --*work_left) {
+        uint32_t next = walk->previous == 0 ? items->originators[walk->originator_slot].first
+                                            : items->next_by_originator[walk->previous - 1];
         if (next == 0) {
-            o->originators[walk->originator_slot].is_evicted = false;
+            items->originators[walk->originator_slot].is_evicted = false;
             walk->originator_slot = SL_SLOT_NONE;
             return;
         }
-        sweep_item(e, o, next - 1);
+        sweep_item(e, items, next - 1);
     }
 }
 
@@ -234,35 +242,36 @@ static void sweep_originator(struct sl_engine *e, struct sl_items *o, uint32_t *
  * Start sweeping the next originator in due_originators. Each empty word of that bitmap costs one
  * unit of the work budget.
  */
-static void start_next_originator(struct sl_items *o, uint32_t *items)
+static void start_next_originator(struct sl_items *items, uint32_t *work_left)
 {
-    uint32_t words = (o->originator_count + 63) / 64;
-    for (; *items > 0; --*items) {
-        uint32_t at = o->walk.next_word;
-        if (o->due_originators[at] == 0) {
-            o->walk.next_word = (at + 1) % words;
+    uint32_t words = (items->originator_count + 63) / 64;
+    for (; *work_left > 0; --*work_left) {
+        uint32_t at = items->walk.next_word;
+        if (items->due_originators[at] == 0) {
+            items->walk.next_word = (at + 1) % words;
             continue;
         }
-        uint32_t bit = (uint32_t)__builtin_ctzll(o->due_originators[at]);
-        o->due_originators[at] &= o->due_originators[at] - 1;
-        o->due_count--;
-        o->walk.originator_slot = at * 64 + bit;
-        o->walk.previous = 0;
-        o->walk.should_regossip = consume_regossip_flag(o, o->walk.originator_slot);
+        uint32_t bit = (uint32_t)__builtin_ctzll(items->due_originators[at]);
+        items->due_originators[at] &= items->due_originators[at] - 1;
+        items->due_count--;
+        items->walk.originator_slot = at * 64 + bit;
+        items->walk.previous = 0;
+        items->walk.should_regossip = consume_regossip_flag(items, items->walk.originator_slot);
         return;
     }
 }
 
-bool sl_originators_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items)
+bool sl_originators_sweep(struct sl_engine *e, struct sl_items *items, uint32_t *work_left)
 {
-    erase_detached_items(e, o, items);
-    while (*items > 0 && (o->walk.originator_slot != SL_SLOT_NONE || o->due_count > 0)) {
-        if (o->walk.originator_slot == SL_SLOT_NONE)
-            start_next_originator(o, items);
+    erase_detached_items(e, items, work_left);
+    while (*work_left > 0 &&
+           (items->walk.originator_slot != SL_SLOT_NONE || items->due_count > 0)) {
+        if (items->walk.originator_slot == SL_SLOT_NONE)
+            start_next_originator(items, work_left);
         else
-            sweep_originator(e, o, items);
+            sweep_originator(e, items, work_left);
     }
-    return sl_originators_any_sweep_pending(o);
+    return sl_originators_any_sweep_pending(items);
 }
 
 /* ---- eviction ---- */
@@ -273,7 +282,7 @@ bool sl_originators_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *ite
 /* An eviction scan ends once it has marked 1/FREED_SHARE of the store for removal. */
 #define FREED_SHARE 16
 
-/* Originators scanned per unit of the work budget. */
+/* Scanning this many originators for eviction counts as the work of sweeping one item. */
 #define ORIGINATORS_PER_ITEM 16
 
 /*
@@ -282,41 +291,41 @@ bool sl_originators_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *ite
  */
 #define IMMEDIATE_WORK 16
 
-void sl_eviction_start(struct sl_engine *e, struct sl_items *o)
+void sl_eviction_start(struct sl_engine *e, struct sl_items *item_store)
 {
-    struct sl_eviction *search = &o->eviction;
-    bool is_soon = search->begun_ns != 0 && e->now_ns - search->begun_ns < PAUSE_NS;
+    struct sl_eviction *search = &item_store->eviction;
+    bool is_rate_limited = search->started_ns != 0 && e->now_ns - search->started_ns < PAUSE_NS;
     /* Never evict user events, which could then be delivered twice. */
-    if (o->config.kept_ms != 0 || search->left != 0 || is_soon)
+    if (item_store->config.kept_ms != 0 || search->left != 0 || is_rate_limited)
         return;
-    search->begun_ns = e->now_ns;
-    search->left = o->originator_count;
+    search->started_ns = e->now_ns;
+    search->left = item_store->originator_count;
     search->freed = 0;
     uint32_t items = IMMEDIATE_WORK;
-    (void)sl_eviction_sweep(e, o, &items);
-    sl_items_schedule_sweep(e, o);
+    (void)sl_eviction_sweep(e, item_store, &items);
+    sl_items_schedule_sweep(e, item_store);
 }
 
-static void evict_if_departed(struct sl_engine *e, struct sl_items *o, uint32_t originator_slot)
+static void evict_if_departed(struct sl_engine *e, struct sl_items *items, uint32_t originator_slot)
 {
-    struct sl_originator *originator = &o->originators[originator_slot];
+    struct sl_originator *originator = &items->originators[originator_slot];
     if (originator->first == 0 || originator->is_evicted ||
-        sl_items_is_originator_live(o, originator_slot))
+        sl_items_is_originator_live(items, originator_slot))
         return;
-    o->eviction.freed += originator->item_count;
+    items->eviction.freed += originator->item_count;
     originator->is_evicted = true;
-    sl_originators_schedule_sweep(e, o, originator_slot);
+    sl_originators_schedule_sweep(e, items, originator_slot);
 }
 
-bool sl_eviction_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items)
+bool sl_eviction_sweep(struct sl_engine *e, struct sl_items *items, uint32_t *work_left)
 {
-    struct sl_eviction *search = &o->eviction;
-    for (; search->left > 0 && *items > 0; --*items) {
+    struct sl_eviction *search = &items->eviction;
+    for (; search->left > 0 && *work_left > 0; --*work_left) {
         for (uint32_t i = 0; i < ORIGINATORS_PER_ITEM && search->left > 0; i++, search->left--) {
-            evict_if_departed(e, o, search->next_slot);
-            search->next_slot = (search->next_slot + 1) % o->originator_count;
+            evict_if_departed(e, items, search->next_slot);
+            search->next_slot = (search->next_slot + 1) % items->originator_count;
         }
-        if (search->freed > o->config.max_items / FREED_SHARE)
+        if (search->freed > items->config.max_items / FREED_SHARE)
             search->left = 0;
     }
     return search->left > 0;

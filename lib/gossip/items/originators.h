@@ -17,14 +17,14 @@ struct sl_engine;
 struct sl_items;
 
 /* Count a record of this originator that could not be stored. */
-void sl_originators_count_rejected(struct sl_items *o, uint32_t originator_slot);
+void sl_originators_count_rejected(struct sl_items *items, uint32_t originator_slot);
 /* Schedule a sweep of the originator's items. */
-void sl_originators_schedule_sweep(struct sl_engine *e, struct sl_items *o,
+void sl_originators_schedule_sweep(struct sl_engine *e, struct sl_items *items,
                                    uint32_t originator_slot);
 /* Return true if any sweep is pending, which may free space. */
-bool sl_originators_any_sweep_pending(const struct sl_items *o);
+bool sl_originators_any_sweep_pending(const struct sl_items *items);
 /* Return true if a sweep of this originator is pending or running. */
-bool sl_originators_is_sweep_pending(const struct sl_items *o, uint32_t originator_slot);
+bool sl_originators_is_sweep_pending(const struct sl_items *items, uint32_t originator_slot);
 /* Liveness observer that schedules sweeps in the kv and event stores. */
 void sl_originators_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 /*
@@ -32,9 +32,12 @@ void sl_originators_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
  * last updates. Anti-entropy ignores these items, so partial deliveries and conflicts would
  * otherwise persist. Call this every round.
  */
-void sl_originators_regossip_departed(struct sl_engine *e, struct sl_items *o);
-/* Continue the pending sweeps, decrementing the work budget *items. Return true if work remains. */
-bool sl_originators_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items);
+void sl_originators_regossip_departed(struct sl_engine *e, struct sl_items *items);
+/*
+ * Continue the pending sweeps, decrementing the work budget *work_left. Return true if work
+ * remains.
+ */
+bool sl_originators_sweep(struct sl_engine *e, struct sl_items *items, uint32_t *work_left);
 
 /* ---- Eviction of departed members' items ---- */
 
@@ -42,8 +45,10 @@ bool sl_originators_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *ite
  * Start an eviction scan because an item did not fit. This is rate-limited, and does nothing for
  * the user event store.
  */
-void sl_eviction_start(struct sl_engine *e, struct sl_items *o);
-/* Continue the eviction scan, decrementing the work budget *items. Return true if work remains. */
-bool sl_eviction_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items);
+void sl_eviction_start(struct sl_engine *e, struct sl_items *items);
+/*
+ * Continue the eviction scan, decrementing the work budget *work_left. Return true if work remains.
+ */
+bool sl_eviction_sweep(struct sl_engine *e, struct sl_items *items, uint32_t *work_left);
 
 __END_DECLS

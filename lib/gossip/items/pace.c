@@ -5,7 +5,10 @@
 
 #define SECOND_US 1000000ull
 
-/* Per-update overhead of HAVEs and headers, on top of an average of 1.25 copies of the record. */
+/*
+ * Per-update overhead of HAVE announcements and headers, on top of an average of 1.25 copies of the
+ * record.
+ */
 #define OVERHEAD_BYTES 40
 
 /*
@@ -14,8 +17,11 @@
  */
 #define BUSY_SHARE 10
 
-/* The nominal drain rate is 1/USUAL_SHARE of the bandwidth limit. */
-#define USUAL_SHARE 3
+/*
+ * The nominal drain rate of the virtual queue (pace.h) is 1/NOMINAL_RATE_DIVISOR of the bandwidth
+ * limit.
+ */
+#define NOMINAL_RATE_DIVISOR 3
 
 /* A backlog that drains within this many gossip rounds is normal and does not delay updates. */
 #define SLACK_ROUNDS 2
@@ -42,9 +48,9 @@
  * The fraction of gossip rounds that ran out of budget is averaged over THROTTLE_ROUNDS, in Q16.
  * Above THROTTLE_THRESHOLD, the virtual queue drains more slowly.
  */
-#define ONE                65536u
+#define Q16_ONE            65536u
 #define THROTTLE_ROUNDS    48
-#define THROTTLE_THRESHOLD (ONE * 5 / 8)
+#define THROTTLE_THRESHOLD (Q16_ONE * 5 / 8)
 
 /* Jitter on the pause between batches, so that originators do not all send at once. */
 #define JITTER_PERCENT 10
@@ -73,23 +79,26 @@ static uint64_t saturating_sub(uint64_t value, uint64_t by)
 }
 
 /*
- * Return the drain rate in bytes per second, reduced while most rounds are throttled. Occasional
- * throttling is ignored, because it varies between nodes and would give them unequal gaps.
+ * Return the virtual queue's drain rate in bytes per second, reduced while most gossip rounds run
+ * out of budget. Occasional throttling is ignored, because it varies between nodes and would give
+ * them unequal pauses between batches.
  */
 static uint64_t update_drain_rate(struct sl_engine *e, struct sl_pace *pace)
 {
     pace->throttle_rate = pace->throttle_rate - pace->throttle_rate / THROTTLE_ROUNDS +
-                          (pace->was_throttled ? ONE / THROTTLE_ROUNDS : 0);
+                          (pace->was_throttled ? Q16_ONE / THROTTLE_ROUNDS : 0);
     pace->was_throttled = false;
     const uint64_t bytes = sl_budget_kv_sustainable_rate(e);
     return pace->throttle_rate > THROTTLE_THRESHOLD
-               ? bytes * saturating_sub(ONE, pace->throttle_rate) / (ONE - THROTTLE_THRESHOLD)
+               ? bytes * saturating_sub(Q16_ONE, pace->throttle_rate) /
+                     (Q16_ONE - THROTTLE_THRESHOLD)
                : bytes;
 }
 
 /*
- * Anti-windup: cap the backlog where the gap is long enough to send the whole store, since no write
- * rate needs more. Assume that a store that is still filling gets one item per member.
+ * Anti-windup: cap the backlog where the pause between batches is long enough to send the whole
+ * store, since no write rate needs more. Assume that a store that is still filling gets one item
+ * per member.
  */
 static uint64_t max_backlog(struct sl_engine *e, uint32_t item_count, uint64_t records_bytes)
 {
@@ -99,7 +108,7 @@ static uint64_t max_backlog(struct sl_engine *e, uint32_t item_count, uint64_t r
     const uint64_t gap_us =
         (bytes + bytes / SPARE_SHARE) * SECOND_US / sl_budget_kv_sustainable_rate(e);
     const uint64_t drain_us = gap_us / GAIN + SLACK_ROUNDS * e->config.gossip_interval_ns / 1000;
-    return drain_us * (e->config.bandwidth_limit / USUAL_SHARE) / SECOND_US;
+    return drain_us * (e->config.bandwidth_limit / NOMINAL_RATE_DIVISOR) / SECOND_US;
 }
 
 void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_count,
@@ -115,14 +124,14 @@ void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_coun
     if (pace->backlog_bytes > max)
         pace->backlog_bytes = max;
     const uint64_t drain_ns =
-        pace->backlog_bytes * SECOND_US / (e->config.bandwidth_limit / USUAL_SHARE) * 1000;
+        pace->backlog_bytes * SECOND_US / (e->config.bandwidth_limit / NOMINAL_RATE_DIVISOR) * 1000;
     pace->gap_ns = GAIN * saturating_sub(drain_ns, SLACK_ROUNDS * e->config.gossip_interval_ns);
     __atomic_store_n(&e->stats.state_throttle_delay_ns, pace->gap_ns, __ATOMIC_RELAXED);
 }
 
 /*
- * Return the pause before this node's next batch: gap_ns or, if that is shorter, the time that its
- * last batch takes at an equal share of the bandwidth.
+ * Return the pause before this node's next batch: the shorter of gap_ns and the time that its last
+ * batch takes at an equal share of the bandwidth.
  */
 static uint64_t local_batch_interval_ns(struct sl_engine *e, const struct sl_pace *pace)
 {

@@ -4,30 +4,39 @@
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/node/core.h"
 
-/* Stop packing a class after this many records have failed to fit. */
-#define MISFITS_MAX 4
+/* Stop adding records of a traffic class to a frame after this many have failed to fit. */
+#define SKIPPED_RECORDS_MAX 4
 
-/* High-rate originators have low priority, but are guaranteed 1/BUSY_SHARE of a frame. */
+/*
+ * Updates from members that write very often have low priority, but are guaranteed 1/BUSY_SHARE of
+ * a frame.
+ */
 #define BUSY_SHARE 4
 
-/* Sends that make up one round of HAVEs, and the maximum number of such rounds per item. */
+/*
+ * After an item has been pushed in full, it is only announced, in HAVE records. These are the
+ * transmissions per round of announcements, and the maximum rounds per item.
+ */
 #define SENDS_PER_HAVE_ROUND 3
 #define HAVE_ROUNDS_MAX      4
-/* Add one round of HAVEs for every 1/LOSS_PER_HAVE_ROUND of WANTs that are lost. */
+/*
+ * Announce items for one more round for each 1/LOSS_PER_HAVE_ROUND of measured loss among item
+ * requests (WANTs).
+ */
 #define LOSS_PER_HAVE_ROUND  7
 
 /* ---- records ---- */
 
-static bool pack_record(struct sl_engine *e, struct sl_items *o, struct sl_packer *packer,
+static bool pack_record(struct sl_engine *e, struct sl_items *items, struct sl_packer *packer,
                         uint32_t entry, uint32_t limit_bytes)
 {
     uint8_t *record = packer->frame + packer->length_bytes;
-    uint32_t bytes = sl_items_encode_slot(e, o, sl_rumor_item(&o->rumors, entry), record,
+    uint32_t bytes = sl_items_encode_slot(e, items, sl_rumor_item(&items->rumors, entry), record,
                                           limit_bytes - packer->length_bytes);
     if (bytes == 0)
         return false;
     /* Take the hop count from the rumor, because simulated nodes share the stored record. */
-    record[SL_STATE_AT_HOPS] = o->rumors.all[entry].hops;
+    record[SL_STATE_AT_HOPS] = items->rumors.all[entry].hops;
     packer->records.entries[packer->records.count++] = entry;
     packer->length_bytes += bytes;
     return true;
@@ -37,24 +46,27 @@ static bool pack_record(struct sl_engine *e, struct sl_items *o, struct sl_packe
  * Pack the first record that did not fit in the previous frame, so that newer small items cannot
  * starve a large one. Return false if it needs more budget, which the caller then saves up.
  */
-static bool pack_leftover(struct sl_engine *e, struct sl_items *o, struct sl_packer *packer,
-                          uint32_t entry, uint32_t limit_bytes, bool is_whole_frame)
+static bool pack_leftover_record(struct sl_engine *e, struct sl_items *items,
+                                 struct sl_packer *packer, uint32_t entry, uint32_t limit_bytes,
+                                 bool is_whole_frame)
 {
-    if (entry != SL_ENTRY_NONE && !pack_record(e, o, packer, entry, limit_bytes) && !is_whole_frame)
+    if (entry != SL_ENTRY_NONE && !pack_record(e, items, packer, entry, limit_bytes) &&
+        !is_whole_frame)
         return false;
     packer->first = entry;
-    o->leftover = 0;
+    items->leftover = 0;
     return true;
 }
 
 /* Return the rumor left over from the previous frame, or SL_ENTRY_NONE. */
-static uint32_t find_leftover(const struct sl_items *o)
+static uint32_t find_leftover_rumor(const struct sl_items *items)
 {
-    uint32_t entry =
-        o->leftover == 0 ? SL_ENTRY_NONE : sl_slot_map_find(&o->rumors.map, o->leftover - 1);
+    uint32_t entry = items->leftover == 0
+                         ? SL_ENTRY_NONE
+                         : sl_slot_map_find(&items->rumors.map, items->leftover - 1);
     if (entry == SL_ENTRY_NONE)
         return entry;
-    const struct sl_rumor *rumor = &o->rumors.all[entry];
+    const struct sl_rumor *rumor = &items->rumors.all[entry];
     return rumor->pushed && rumor->sends < SL_SENDS_EAGER ? entry : SL_ENTRY_NONE;
 }
 
@@ -62,65 +74,72 @@ static uint32_t find_leftover(const struct sl_items *o)
  * Append the full records of a class that follow `entry` in queue order, stopping at rumors that
  * are due only for a HAVE. Return the last entry visited.
  */
-static uint32_t pack_class(struct sl_engine *e, struct sl_items *o, struct sl_packer *packer,
-                           enum sl_class traffic, uint32_t entry, uint32_t limit_bytes)
+static uint32_t pack_traffic_class(struct sl_engine *e, struct sl_items *items,
+                                   struct sl_packer *packer, enum sl_class traffic, uint32_t entry,
+                                   uint32_t limit_bytes)
 {
-    uint32_t misfits = 0;
-    while (packer->records.count < SL_STEP_RECORDS_MAX && misfits < MISFITS_MAX) {
-        uint32_t next = sl_rumors_walk(&o->rumors, traffic, entry);
-        if (next == SL_ENTRY_NONE || o->rumors.all[next].sends >= SL_SENDS_EAGER)
+    uint32_t skipped_count = 0;
+    while (packer->records.count < SL_STEP_RECORDS_MAX && skipped_count < SKIPPED_RECORDS_MAX) {
+        uint32_t next = sl_rumors_next_in_class(&items->rumors, traffic, entry);
+        if (next == SL_ENTRY_NONE || items->rumors.all[next].sends >= SL_SENDS_EAGER)
             break;
         entry = next;
-        if (entry == packer->first || pack_record(e, o, packer, entry, limit_bytes))
+        if (entry == packer->first || pack_record(e, items, packer, entry, limit_bytes))
             continue;
-        misfits++;
-        if (o->leftover == 0)
-            o->leftover = sl_rumor_item(&o->rumors, entry) + 1;
+        skipped_count++;
+        if (items->leftover == 0)
+            items->leftover = sl_rumor_item(&items->rumors, entry) + 1;
     }
     return entry;
 }
 
-void sl_packer_add_local_updates(struct sl_engine *e, struct sl_items *o, struct sl_packer *packer,
-                                 uint32_t limit_bytes)
+void sl_packer_add_local_updates(struct sl_engine *e, struct sl_items *items,
+                                 struct sl_packer *packer, uint32_t limit_bytes)
 {
     uint32_t left = SL_STEP_RECORDS_MAX;
     for (int traffic = SL_CLASS_POLICY; traffic <= SL_CLASS_BULK; traffic++) {
-        uint32_t entry = o->rumors.lists[traffic][0].head;
-        for (; entry != SL_ENTRY_NONE && left > 0; entry = o->rumors.all[entry].next, left--) {
-            if (o->rumors.all[entry].hops == 0)
-                (void)pack_record(e, o, packer, entry, limit_bytes);
+        uint32_t entry = items->rumors.lists[traffic][0].head;
+        for (; entry != SL_ENTRY_NONE && left > 0; entry = items->rumors.all[entry].next, left--) {
+            if (items->rumors.all[entry].hops == 0)
+                (void)pack_record(e, items, packer, entry, limit_bytes);
         }
     }
 }
 
 /* ---- HAVEs ---- */
 
-/* Collect up to `max` rumors that are due for a HAVE, in queue order. */
-static void collect_haves(const struct sl_rumors *rumors, struct sl_packer *packer, uint32_t max)
+/*
+ * Collect up to `max` rumors that are to be announced (HAVE) rather than sent in full, in queue
+ * order.
+ */
+static void collect_have_entries(const struct sl_rumors *rumors, struct sl_packer *packer,
+                                 uint32_t max)
 {
     for (enum sl_class traffic = SL_CLASS_POLICY; traffic <= SL_CLASS_BULK; traffic++) {
-        uint32_t entry = sl_rumors_walk_from(rumors, traffic, SL_SENDS_EAGER);
+        uint32_t entry = sl_rumors_first_with_min_sends(rumors, traffic, SL_SENDS_EAGER);
         while (entry != SL_ENTRY_NONE && rumors->all[entry].sends < SL_SENDS_DELAYED &&
                packer->announced_count < max) {
             packer->announced[packer->announced_count++] = entry;
-            entry = sl_rumors_walk(rumors, traffic, entry);
+            entry = sl_rumors_next_in_class(rumors, traffic, entry);
         }
     }
 }
 
-static void pack_haves(struct sl_items *o, struct sl_packer *packer, uint32_t limit_bytes)
+static void pack_have_records(struct sl_items *items, struct sl_packer *packer,
+                              uint32_t limit_bytes)
 {
     const uint32_t free_bytes = limit_bytes - packer->length_bytes,
                    rest = free_bytes % SL_HAVES_BYTES_MAX;
     const uint32_t fit = free_bytes / SL_HAVES_BYTES_MAX * SL_HAVES_MAX +
                          (rest > SL_HAVES_HEAD ? (rest - SL_HAVES_HEAD) / SL_HAVE_BYTES : 0);
-    collect_haves(&o->rumors, packer, fit < SL_PACKER_HAVES_MAX ? fit : SL_PACKER_HAVES_MAX);
+    collect_have_entries(&items->rumors, packer,
+                         fit < SL_PACKER_HAVES_MAX ? fit : SL_PACKER_HAVES_MAX);
     for (uint32_t i = 0; i < packer->announced_count;) {
-        struct sl_haves haves = {.type = SL_RECORD_HAVE, .kind = (uint8_t)o->config.kind};
+        struct sl_haves haves = {.type = SL_RECORD_HAVE, .kind = (uint8_t)items->config.kind};
         for (; i < packer->announced_count && haves.count < SL_HAVES_MAX; i++) {
-            const uint32_t slot = sl_rumor_item(&o->rumors, packer->announced[i]);
-            haves.all[haves.count++] = sl_have_from_item(sl_store_slot_id(&o->store, slot),
-                                                         sl_store_slot_word(&o->store, slot));
+            const uint32_t slot = sl_rumor_item(&items->rumors, packer->announced[i]);
+            haves.all[haves.count++] = sl_have_from_item(sl_store_slot_id(&items->store, slot),
+                                                         sl_store_slot_word(&items->store, slot));
         }
         packer->length_bytes += sl_haves_write(packer->frame + packer->length_bytes,
                                                limit_bytes - packer->length_bytes, &haves);
@@ -129,70 +148,72 @@ static void pack_haves(struct sl_items *o, struct sl_packer *packer, uint32_t li
 
 /* ---- a round's frame ---- */
 
-void sl_packer_add_updates(struct sl_engine *e, struct sl_items *o, struct sl_packer *packer,
+void sl_packer_add_updates(struct sl_engine *e, struct sl_items *items, struct sl_packer *packer,
                            uint32_t limit_bytes, bool is_whole_frame)
 {
-    uint32_t leftover = find_leftover(o);
+    uint32_t leftover = find_leftover_rumor(items);
     /*
-     * A leftover record may need the whole frame, so skip the HAVEs unless the store is busy and
-     * relies on them. If there are urgent records, HAVEs get at most half of the space.
+     * A record that did not fit in the previous frame may need all of this one, so skip the HAVE
+     * announcements unless the store is busy and relies on them. If there are urgent records, HAVEs
+     * get at most half of the space.
      */
     const uint32_t urgent_bytes =
-        sl_items_has_urgent(o) ? (limit_bytes - packer->length_bytes) / 2 : 0;
-    if (leftover == SL_ENTRY_NONE || sl_items_is_busy(e, o))
-        pack_haves(o, packer, limit_bytes - urgent_bytes);
+        sl_items_has_urgent_updates(items) ? (limit_bytes - packer->length_bytes) / 2 : 0;
+    if (leftover == SL_ENTRY_NONE || sl_items_is_busy(e, items))
+        pack_have_records(items, packer, limit_bytes - urgent_bytes);
     packer->first = SL_ENTRY_NONE;
-    if (leftover != SL_ENTRY_NONE && o->rumors.all[leftover].traffic == SL_CLASS_POLICY)
+    if (leftover != SL_ENTRY_NONE && items->rumors.all[leftover].traffic == SL_CLASS_POLICY)
         leftover = SL_ENTRY_NONE;
-    pack_class(e, o, packer, SL_CLASS_POLICY, SL_ENTRY_NONE, limit_bytes);
-    if (!pack_leftover(e, o, packer, leftover, limit_bytes, is_whole_frame))
+    pack_traffic_class(e, items, packer, SL_CLASS_POLICY, SL_ENTRY_NONE, limit_bytes);
+    if (!pack_leftover_record(e, items, packer, leftover, limit_bytes, is_whole_frame))
         return;
-    bool are_busy = o->rumors.used_lists[SL_CLASS_BULK] != 0;
+    bool are_busy = items->rumors.used_lists[SL_CLASS_BULK] != 0;
     uint32_t reserved = are_busy ? (limit_bytes - packer->length_bytes) / BUSY_SHARE : 0;
     uint32_t reached =
-        pack_class(e, o, packer, SL_CLASS_STATE, SL_ENTRY_NONE, limit_bytes - reserved);
-    pack_class(e, o, packer, SL_CLASS_BULK, SL_ENTRY_NONE, limit_bytes);
+        pack_traffic_class(e, items, packer, SL_CLASS_STATE, SL_ENTRY_NONE, limit_bytes - reserved);
+    pack_traffic_class(e, items, packer, SL_CLASS_BULK, SL_ENTRY_NONE, limit_bytes);
     if (reserved > 0)
-        pack_class(e, o, packer, SL_CLASS_STATE, reached, limit_bytes);
+        pack_traffic_class(e, items, packer, SL_CLASS_STATE, reached, limit_bytes);
 }
 
-bool sl_packer_is_full(const struct sl_items *o, const struct sl_packer *packer)
+bool sl_packer_is_full(const struct sl_items *items, const struct sl_packer *packer)
 {
     return packer->records.count == SL_STEP_RECORDS_MAX ||
            packer->announced_count == SL_PACKER_HAVES_MAX ||
-           (o->leftover != 0 && packer->records.count + packer->announced_count > 0);
+           (items->leftover != 0 && packer->records.count + packer->announced_count > 0);
 }
 
 /*
- * Return the send count at which a rumor is retired. Without loss, one round of HAVEs is enough,
- * because it includes the ring successor. Use the maximum during a mass failure, and for items of
- * departed originators, which anti-entropy does not repair.
+ * Return the send count at which a rumor is retired. Without loss, one round of announcements
+ * (HAVEs) is enough, because each node also sends it to the next member in ID order (ring.h). Use
+ * the maximum during a mass failure, and for items of departed originators, which anti-entropy does
+ * not repair.
  */
-static uint32_t retransmit_limit(const struct sl_engine *e, const struct sl_items *o,
+static uint32_t retransmit_limit(const struct sl_engine *e, const struct sl_items *items,
                                  uint32_t entry)
 {
-    const uint64_t word = sl_store_slot_word(&o->store, sl_rumor_item(&o->rumors, entry));
-    uint32_t rounds = 1 + o->wants.loss_rate * LOSS_PER_HAVE_ROUND / SL_WANTS_ALL;
+    const uint64_t word = sl_store_slot_word(&items->store, sl_rumor_item(&items->rumors, entry));
+    uint32_t rounds = 1 + items->wants.loss_rate * LOSS_PER_HAVE_ROUND / SL_WANTS_Q16_ONE;
     if (rounds > HAVE_ROUNDS_MAX || word & SL_ITEM_HIDDEN || sl_health_is_mass_failure(&e->health))
         rounds = HAVE_ROUNDS_MAX;
     return SL_SENDS_EAGER + rounds * SENDS_PER_HAVE_ROUND;
 }
 
-void sl_packer_count_sends(struct sl_engine *e, struct sl_items *o, const struct sl_packer *packer,
-                           uint32_t sends)
+void sl_packer_count_sends(struct sl_engine *e, struct sl_items *items,
+                           const struct sl_packer *packer, uint32_t sends)
 {
     for (uint32_t i = 0; i < packer->announced_count; i++)
-        sl_rumors_add_sends(&o->rumors, packer->announced[i], sends,
-                            retransmit_limit(e, o, packer->announced[i]), e->now_ns);
+        sl_rumors_add_sends(&items->rumors, packer->announced[i], sends,
+                            retransmit_limit(e, items, packer->announced[i]), e->now_ns);
     /*
      * Cap the send count at SL_SENDS_EAGER, so that every pushed item is later announced in a round
      * of HAVEs too.
      */
     for (uint32_t i = 0; i < packer->records.count; i++) {
         const uint32_t entry = packer->records.entries[i];
-        const uint32_t left = SL_SENDS_EAGER - o->rumors.all[entry].sends;
-        sl_rumors_add_sends(&o->rumors, entry, sends < left ? sends : left, SL_SENDS_MAX,
+        const uint32_t left = SL_SENDS_EAGER - items->rumors.all[entry].sends;
+        sl_rumors_add_sends(&items->rumors, entry, sends < left ? sends : left, SL_SENDS_MAX,
                             e->now_ns);
     }
-    sl_rumors_expire(&o->rumors, e->now_ns, SL_PACKER_HAVES_MAX);
+    sl_rumors_expire(&items->rumors, e->now_ns, SL_PACKER_HAVES_MAX);
 }

@@ -6,22 +6,23 @@
 #include "lib/crypto/sign/signature.h"
 #include "lib/gossip/items/items_state.h"
 
-uint64_t sl_items_next_version(const struct sl_engine *e, struct sl_items *o)
+uint64_t sl_items_next_version(const struct sl_engine *e, struct sl_items *items)
 {
     uint64_t clock = sl_engine_wall_us(e);
-    o->version = clock > o->version ? clock : o->version + 1;
-    return o->version;
+    items->version = clock > items->version ? clock : items->version + 1;
+    return items->version;
 }
 
 /* `tail` must hold SL_STATE_TAIL_BYTES and outlive the record, which will point to it. */
-static void sign_item(const struct sl_engine *e, const struct sl_items *o,
-                      struct sl_state_record *r, uint8_t *tail)
+static void sign_item(const struct sl_engine *e, const struct sl_items *items,
+                      struct sl_state_record *item, uint8_t *tail)
 {
     uint8_t record[SL_STATE_BYTES_MAX];
     struct sl_message message;
-    sl_be32_store(tail, r->has_ttl ? r->left_ms : 0);
-    r->tail = tail;
-    uint32_t length = sl_state_record_write(record, sizeof(record), o->config.record_type, r);
+    sl_be32_store(tail, item->has_ttl ? item->left_ms : 0);
+    item->tail = tail;
+    uint32_t length =
+        sl_state_record_write(record, sizeof(record), items->config.record_type, item);
     sl_signing_input_from_record(&message, &e->cluster, record, length);
     e->host.sign(e->host.context, message.text, message.bytes, tail + 4);
 }
@@ -30,14 +31,14 @@ static void sign_item(const struct sl_engine *e, const struct sl_items *o,
  * Build the item's cold record (its key, value, and metadata) and pass it to the simulator, which
  * keeps one copy for all simulated nodes.
  */
-static void share_with_simulator(const struct sl_engine *e, const struct sl_items *o,
+static void share_with_simulator(const struct sl_engine *e, const struct sl_items *items,
                                  const struct sl_state_record *record)
 {
-    const struct sl_items_shared *shared = o->config.shared;
+    const struct sl_items_shared *shared = items->config.shared;
     uint64_t storage[SL_ITEMS_COLD_BYTES_MAX / 8 + 1];
     struct sl_items_cold *cold = (struct sl_items_cold *)(void *)storage;
     sl_items_init_cold(cold, record, e->now_ns);
-    shared->keep(shared->host, o->config.kind, record->word, cold);
+    shared->keep(shared->host, items->config.kind, record->word, cold);
 }
 
 uint32_t sl_items_publish_cost(const struct sl_engine *e)
@@ -45,30 +46,30 @@ uint32_t sl_items_publish_cost(const struct sl_engine *e)
     return e->evidence.keeps_signatures ? 16 : 1;
 }
 
-static enum sl_items_result store_and_gossip(struct sl_engine *e, struct sl_items *o,
+static enum sl_items_result store_and_gossip(struct sl_engine *e, struct sl_items *items,
                                              struct sl_item_ref *ref,
                                              const struct sl_state_record *record)
 {
     /* Only a forged item can already have this ID with an equal or greater version. */
     if (record->word <= ref->stored_word)
         return SL_ITEMS_ID_CONFLICT;
-    if (o->config.shared != NULL)
-        share_with_simulator(e, o, record);
-    enum sl_items_result result = sl_items_put_within_quota(e, o, ref, record);
+    if (items->config.shared != NULL)
+        share_with_simulator(e, items, record);
+    enum sl_items_result result = sl_items_put_within_quota(e, items, ref, record);
     if (result == SL_ITEMS_STORED)
-        sl_updates_queue_local(e, o, ref);
+        sl_updates_queue_local(e, items, ref);
     return result;
 }
 
-enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *o,
+enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *items,
                                       const struct sl_state_record *unsigned_record)
 {
     struct sl_state_record record = *unsigned_record;
     uint8_t tail[SL_STATE_TAIL_BYTES] = {0};
     if (e->evidence.keeps_signatures)
-        sign_item(e, o, &record, tail);
-    struct sl_item_ref ref = sl_items_find(o, record.id, e->self_slot, SL_SLOT_NONE);
-    return store_and_gossip(e, o, &ref, &record);
+        sign_item(e, items, &record, tail);
+    struct sl_item_ref ref = sl_items_find(items, record.id, e->self_slot, SL_SLOT_NONE);
+    return store_and_gossip(e, items, &ref, &record);
 }
 
 static int result_to_errno(enum sl_items_result result)
@@ -81,21 +82,22 @@ static int result_to_errno(enum sl_items_result result)
     return errors[result];
 }
 
-int sl_items_set_local(struct sl_engine *e, struct sl_items *o,
+int sl_items_set_local(struct sl_engine *e, struct sl_items *items,
                        const struct sl_state_record *record)
 {
-    if (!sl_items_fits_frame(e, record, o->keeps_signatures))
+    if (!sl_items_fits_frame(e, record, items->keeps_signatures))
         return -EMSGSIZE;
-    return result_to_errno(sl_items_publish(e, o, record));
+    return result_to_errno(sl_items_publish(e, items, record));
 }
 
-int sl_items_inject(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *record)
+int sl_items_inject(struct sl_engine *e, struct sl_items *items,
+                    const struct sl_state_record *record)
 {
-    SL_ASSERT(o->config.sole_originator_id == record->originator_id);
-    struct sl_item_ref ref = sl_items_find(o, record->id, 0, SL_SLOT_NONE);
+    SL_ASSERT(items->config.sole_originator_id == record->originator_id);
+    struct sl_item_ref ref = sl_items_find(items, record->id, 0, SL_SLOT_NONE);
     if (record->word <= ref.stored_word)
         return 0;
     return sl_items_fits_frame(e, record, true)
-               ? result_to_errno(store_and_gossip(e, o, &ref, record))
+               ? result_to_errno(store_and_gossip(e, items, &ref, record))
                : -EMSGSIZE;
 }

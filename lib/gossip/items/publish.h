@@ -8,11 +8,11 @@
 __BEGIN_DECLS
 
 /* Allocate a version: the Unix time in microseconds, forced to increase strictly. */
-uint64_t sl_items_next_version(const struct sl_engine *e, struct sl_items *o);
-/* Return the cost of one write in units of the sweep's work budget. Signing makes it higher. */
+uint64_t sl_items_next_version(const struct sl_engine *e, struct sl_items *items);
+/* Return the cost of one write relative to sweeping one item. Signing makes it higher. */
 uint32_t sl_items_publish_cost(const struct sl_engine *e);
 /* Store and gossip a local item, signing it if signing is enabled. */
-enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *o,
+enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *items,
                                       const struct sl_state_record *record);
 
 /*
@@ -20,10 +20,11 @@ enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *o,
  * large for a frame, -EDQUOT if this node's quota is used up, -ENOSPC if the store is full, -EAGAIN
  * if space is being freed, or -EINVAL for an ID conflict.
  */
-int sl_items_set_local(struct sl_engine *e, struct sl_items *o,
+int sl_items_set_local(struct sl_engine *e, struct sl_items *items,
                        const struct sl_state_record *record);
 /* Store and gossip a signed policy record unless it is known. Returns the same as
  * sl_items_set_local(). */
-int sl_items_inject(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *record);
+int sl_items_inject(struct sl_engine *e, struct sl_items *items,
+                    const struct sl_state_record *record);
 
 __END_DECLS

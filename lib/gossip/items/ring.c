@@ -21,7 +21,10 @@ static bool is_eligible_successor(const struct sl_engine *e, const struct sl_ite
     return sl_endpoint_is_set(&endpoint);
 }
 
-/* An unvalidated successor gets only an occasional PING, and is skipped until it replies. */
+/*
+ * Occasionally ping the next member in ID order to validate its address. The member is skipped
+ * until it replies.
+ */
 static void validate_successor(struct sl_engine *e, struct sl_ring *ring, uint32_t slot)
 {
     if (e->now_ns < ring->ping_ns)

@@ -5,7 +5,7 @@
 #include "lib/gossip/items/items_state.h"
 #include "lib/gossip/items/packer.h"
 
-/* Fanout at high update rates: one random peer and the ring successor (ring.h). */
+/* Fanout at high update rates: one random peer and the next member in ID order (ring.h). */
 #define BUSY_PEERS 2
 
 /* ---- pacing of extra rounds ---- */
@@ -26,56 +26,57 @@
  * Return the minimum time between rounds. It is set by the bandwidth limit and by the rate at which
  * a receiver verifies one sender's signatures, since sending faster only causes drops.
  */
-static uint64_t round_spacing_ns(const struct sl_engine *e, const struct sl_items *o,
+static uint64_t round_spacing_ns(const struct sl_engine *e, const struct sl_items *items,
                                  uint64_t frame_bytes)
 {
     const uint64_t send_ns =
         ROUNDS_SHARE * BUSY_PEERS * frame_bytes * SL_SECOND_NS / e->config.bandwidth_limit;
     const uint64_t signatures =
-        o->keeps_signatures ? frame_bytes / sl_state_record_bytes(0, 0, true) : 0;
+        items->keeps_signatures ? frame_bytes / sl_state_record_bytes(0, 0, true) : 0;
     const uint64_t verify_ns =
         signatures * SL_COST_VERIFY_NS * SL_CPU_SENDER_PARTS * 100 / SL_CPU_PERCENT_MEMBERS;
     return send_ns > verify_ns ? send_ns : verify_ns;
 }
 
 /*
- * Extra rounds need a spacing below 7/8 of the gossip interval, which jitter already reaches. The
- * spacing assumes frames of at least the default size, so that a small max_udp_payload does not
- * enable them: the profiles are tuned for one round per interval.
+ * Allow extra gossip rounds only if they can be less than 7/8 of the gossip interval apart, because
+ * jitter already brings regular rounds that close. The spacing assumes frames of at least the
+ * default size, so that a small max_udp_payload does not enable them: the profiles are tuned for
+ * one round per interval.
  */
-bool sl_rounds_allow_extra(const struct sl_engine *e, const struct sl_items *o)
+bool sl_rounds_may_run_extra(const struct sl_engine *e, const struct sl_items *items)
 {
     const uint32_t bytes =
         e->config.frame_bytes > SL_FRAME_BYTES ? e->config.frame_bytes : SL_FRAME_BYTES;
-    return !sl_items_is_policy(o) &&
-           round_spacing_ns(e, o, bytes) < e->config.gossip_interval_ns * 7 / 8;
+    return !sl_items_is_policy(items) &&
+           round_spacing_ns(e, items, bytes) < e->config.gossip_interval_ns * 7 / 8;
 }
 
 /*
  * Arm the extra round timer for a future time, so that the host handles received frames before that
  * round.
  */
-static void schedule_extra_round(struct sl_engine *e, struct sl_items *o)
+static void schedule_extra_round(struct sl_engine *e, struct sl_items *items)
 {
-    if (!sl_timer_is_set(&o->extra_timer) && sl_rounds_allow_extra(e, o))
-        sl_timer_set(&e->timers, &o->extra_timer,
-                     o->next_extra_ns > e->now_ns ? o->next_extra_ns : e->now_ns + 1);
+    if (!sl_timer_is_set(&items->extra_timer) && sl_rounds_may_run_extra(e, items))
+        sl_timer_set(&e->timers, &items->extra_timer,
+                     items->next_extra_ns > e->now_ns ? items->next_extra_ns : e->now_ns + 1);
 }
 
 /*
- * Postpone the next extra round to account for a round that was just sent. Regular rounds are
- * charged too, but they never wait, so the debt is capped.
+ * Postpone the next extra round to account for a round that was just sent. Regular rounds also
+ * count but are sent regardless, so cap the delay that they can accumulate.
  */
-static void charge_round(struct sl_engine *e, struct sl_items *o)
+static void postpone_next_extra_round(struct sl_engine *e, struct sl_items *items)
 {
-    const uint64_t spacing_ns = round_spacing_ns(e, o, e->config.frame_bytes);
+    const uint64_t spacing_ns = round_spacing_ns(e, items, e->config.frame_bytes);
     const uint64_t credit_ns = (STEP_ROUNDS_MAX - 1) * spacing_ns;
-    if (o->next_extra_ns + credit_ns < e->now_ns)
-        o->next_extra_ns = e->now_ns - credit_ns;
-    if (o->next_extra_ns <= e->now_ns + spacing_ns)
-        o->next_extra_ns += spacing_ns;
-    o->queued_bytes = 0;
-    sl_timer_cancel(&e->timers, &o->extra_timer);
+    if (items->next_extra_ns + credit_ns < e->now_ns)
+        items->next_extra_ns = e->now_ns - credit_ns;
+    if (items->next_extra_ns <= e->now_ns + spacing_ns)
+        items->next_extra_ns += spacing_ns;
+    items->queued_bytes = 0;
+    sl_timer_cancel(&e->timers, &items->extra_timer);
 }
 
 /* ---- Priorities ---- */
@@ -84,35 +85,38 @@ static void charge_round(struct sl_engine *e, struct sl_items *o)
 #define BUSY_CHANGES 32
 
 /*
- * A batch may cost up to 1/BATCH_SHARE of the per-second bandwidth limit. This caps the share of an
- * originator with many keys.
+ * A batch of local updates may cost up to 1/BATCH_SHARE of the per-second bandwidth limit. This
+ * caps the share of an originator with many keys.
  */
 #define BATCH_SHARE 3
 #define BATCH_ITEMS 256 /* maximum updates released per call, to bound latency */
 
-/* A new local update is first sent to at most 1/FIRST_SHARE of the members at once. */
-#define FIRST_SHARE 16
+/* A new local update is first sent to at most 1/INITIAL_FANOUT_DIVISOR of the members at once. */
+#define INITIAL_FANOUT_DIVISOR 16
 
-static const struct sl_items_cold *get_cold_record(const struct sl_items *o, uint32_t slot)
+static const struct sl_items_cold *get_cold_record(const struct sl_items *items, uint32_t slot)
 {
-    return sl_items_cold(o, slot, sl_store_slot_id(&o->store, slot),
-                         sl_store_slot_word(&o->store, slot));
+    return sl_items_cold(items, slot, sl_store_slot_id(&items->store, slot),
+                         sl_store_slot_word(&items->store, slot));
 }
 
 /* Policy records and urgent keys are sent first and are never paced. */
-static bool is_urgent(const struct sl_items *o, uint32_t slot)
+static bool is_urgent(const struct sl_items *items, uint32_t slot)
 {
-    const struct sl_items_cold *cold = get_cold_record(o, slot);
-    return sl_items_is_policy(o) ||
-           (o->config.is_urgent != NULL && o->config.is_urgent(cold->text, cold->key_bytes));
+    const struct sl_items_cold *cold = get_cold_record(items, slot);
+    return sl_items_is_policy(items) || (items->config.is_urgent != NULL &&
+                                         items->config.is_urgent(cold->text, cold->key_bytes));
 }
 
-/* Demote high-rate originators, so that they cannot delay the occasional updates of others. */
-static enum sl_class classify_update(const struct sl_engine *e, const struct sl_items *o,
+/*
+ * Return the update's traffic class. Members that write very often get a lower priority, so that
+ * they cannot delay the occasional updates of others.
+ */
+static enum sl_class classify_update(const struct sl_engine *e, const struct sl_items *items,
                                      const struct sl_item_ref *ref)
 {
-    struct sl_originator *originator = &o->originators[ref->originator_slot];
-    if (is_urgent(o, ref->slot))
+    struct sl_originator *originator = &items->originators[ref->originator_slot];
+    if (is_urgent(items, ref->slot))
         return SL_CLASS_POLICY;
     uint16_t second = (uint16_t)(e->now_ns / SL_SECOND_NS);
     if (originator->second != second) {
@@ -123,18 +127,18 @@ static enum sl_class classify_update(const struct sl_engine *e, const struct sl_
     return originator->changes > BUSY_CHANGES ? SL_CLASS_BULK : SL_CLASS_STATE;
 }
 
-void sl_rounds_expedite(struct sl_engine *e, struct sl_items *o)
+void sl_rounds_expedite(struct sl_engine *e, struct sl_items *items)
 {
-    uint64_t next_ns = o->last_round_ns + e->config.gossip_interval_ns;
+    uint64_t next_ns = items->last_round_ns + e->config.gossip_interval_ns;
     if (next_ns < e->now_ns)
         next_ns = e->now_ns;
-    if (!sl_timer_is_set(&o->round_timer) || next_ns < o->round_timer.deadline_ns)
-        sl_timer_set(&e->timers, &o->round_timer, next_ns);
+    if (!sl_timer_is_set(&items->round_timer) || next_ns < items->round_timer.deadline_ns)
+        sl_timer_set(&e->timers, &items->round_timer, next_ns);
 }
 
-static uint32_t record_bytes(const struct sl_items *o, uint32_t slot)
+static uint32_t record_bytes(const struct sl_items *items, uint32_t slot)
 {
-    const struct sl_items_cold *cold = get_cold_record(o, slot);
+    const struct sl_items_cold *cold = get_cold_record(items, slot);
     return sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed);
 }
 
@@ -142,26 +146,26 @@ static uint32_t record_bytes(const struct sl_items *o, uint32_t slot)
  * Schedule an extra round once the queued records fill two thirds of a frame. The rest is for the
  * header and HAVEs.
  */
-static void count_queued_bytes(struct sl_engine *e, struct sl_items *o, uint32_t slot)
+static void count_queued_bytes(struct sl_engine *e, struct sl_items *items, uint32_t slot)
 {
-    if (sl_timer_is_set(&o->extra_timer))
+    if (sl_timer_is_set(&items->extra_timer))
         return;
-    o->queued_bytes += record_bytes(o, slot);
-    if (o->queued_bytes >= e->config.frame_bytes * 2 / 3)
-        schedule_extra_round(e, o);
+    items->queued_bytes += record_bytes(items, slot);
+    if (items->queued_bytes >= e->config.frame_bytes * 2 / 3)
+        schedule_extra_round(e, items);
 }
 
 /* Queue a rumor with a hop count of 0. Return NULL if the queue is full. */
-static struct sl_rumor *queue_rumor(struct sl_engine *e, struct sl_items *o, uint32_t slot,
+static struct sl_rumor *queue_rumor(struct sl_engine *e, struct sl_items *items, uint32_t slot,
                                     enum sl_class traffic, uint32_t sends)
 {
-    sl_rounds_expedite(e, o);
-    count_queued_bytes(e, o, slot);
-    if (!sl_rumors_add(&o->rumors, slot, o->config.record_type, traffic, 0, sends)) {
+    sl_rounds_expedite(e, items);
+    count_queued_bytes(e, items, slot);
+    if (!sl_rumors_add(&items->rumors, slot, items->config.record_type, traffic, 0, sends)) {
         sl_engine_count_drop(e, SL_DROP_RUMOR_QUEUE_FULL);
         return NULL;
     }
-    struct sl_rumor *rumor = &o->rumors.all[o->rumors.lists[traffic][sends].head];
+    struct sl_rumor *rumor = &items->rumors.all[items->rumors.lists[traffic][sends].head];
     rumor->hops = 0;
     rumor->allows_have = false;
     return rumor;
@@ -169,11 +173,11 @@ static struct sl_rumor *queue_rumor(struct sl_engine *e, struct sl_items *o, uin
 
 /* ---- Forwarded items ---- */
 
-uint32_t sl_updates_initial_fanout(const struct sl_engine *e, const struct sl_items *o)
+uint32_t sl_updates_initial_fanout(const struct sl_engine *e, const struct sl_items *items)
 {
-    const uint32_t count = e->peers.count / FIRST_SHARE;
+    const uint32_t count = e->peers.count / INITIAL_FANOUT_DIVISOR;
     /* Policy records need no high initial fanout, because several nodes inject them. */
-    if (sl_items_is_policy(o) || count <= e->config.gossip_fanout)
+    if (sl_items_is_policy(items) || count <= e->config.gossip_fanout)
         return 0;
     return count < SL_FANOUT_MAX ? count : SL_FANOUT_MAX;
 }
@@ -182,33 +186,36 @@ uint32_t sl_updates_initial_fanout(const struct sl_engine *e, const struct sl_it
  * Return true if most members probably have the item, assuming that the number of copies doubles
  * with each hop.
  */
-static bool is_widely_known(const struct sl_engine *e, const struct sl_items *o, uint8_t hops)
+static bool is_probably_disseminated(const struct sl_engine *e, const struct sl_items *items,
+                                     uint8_t hops)
 {
-    const uint64_t first = sl_updates_initial_fanout(e, o);
+    const uint64_t first = sl_updates_initial_fanout(e, items);
     return hops >= 32 || (first != 0 ? first : e->config.gossip_fanout) << hops >= e->peers.count;
 }
 
-void sl_updates_forward(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref,
+void sl_updates_forward(struct sl_engine *e, struct sl_items *items, const struct sl_item_ref *ref,
                         uint8_t hops, bool allows_have)
 {
-    const enum sl_class traffic = classify_update(e, o, ref);
-    const bool is_lazy = allows_have && traffic != SL_CLASS_POLICY && is_widely_known(e, o, hops) &&
-                         sl_items_is_busy(e, o);
-    struct sl_rumor *rumor = queue_rumor(e, o, ref->slot, traffic, is_lazy ? SL_SENDS_EAGER : 0);
+    const enum sl_class traffic = classify_update(e, items, ref);
+    const bool is_lazy = allows_have && traffic != SL_CLASS_POLICY &&
+                         is_probably_disseminated(e, items, hops) && sl_items_is_busy(e, items);
+    struct sl_rumor *rumor =
+        queue_rumor(e, items, ref->slot, traffic, is_lazy ? SL_SENDS_EAGER : 0);
     if (rumor != NULL) {
         rumor->hops = hops;
         rumor->allows_have = allows_have;
     }
 }
 
-void sl_updates_queue_have(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref)
+void sl_updates_queue_have(struct sl_engine *e, struct sl_items *items,
+                           const struct sl_item_ref *ref)
 {
-    (void)queue_rumor(e, o, ref->slot, classify_update(e, o, ref), SL_SENDS_EAGER);
+    (void)queue_rumor(e, items, ref->slot, classify_update(e, items, ref), SL_SENDS_EAGER);
 }
 
-void sl_updates_downgrade_to_haves(struct sl_items *o)
+void sl_updates_downgrade_to_haves(struct sl_items *items)
 {
-    struct sl_rumors *rumors = &o->rumors;
+    struct sl_rumors *rumors = &items->rumors;
     uint32_t left = 2 * SL_STEP_RECORDS_MAX;
     for (int traffic = SL_CLASS_STATE; traffic <= SL_CLASS_BULK; traffic++) {
         uint32_t entry = rumors->lists[traffic][0].head;
@@ -222,82 +229,84 @@ void sl_updates_downgrade_to_haves(struct sl_items *o)
 
 /* ---- own items ---- */
 
-/* Make a local update ready to send, and return its pacing cost. */
-static uint32_t release_update(struct sl_engine *e, struct sl_items *o,
+/* Make a local update ready to send, and return the estimated bytes to forward it (pace.h). */
+static uint32_t release_update(struct sl_engine *e, struct sl_items *items,
                                const struct sl_item_ref *ref)
 {
-    (void)queue_rumor(e, o, ref->slot, classify_update(e, o, ref), 0);
-    o->has_local_updates = true;
-    return sl_pace_add_update(e, &o->pace, record_bytes(o, ref->slot));
+    (void)queue_rumor(e, items, ref->slot, classify_update(e, items, ref), 0);
+    items->has_local_updates = true;
+    return sl_pace_add_update(e, &items->pace, record_bytes(items, ref->slot));
 }
 
-static bool is_delayed(const struct sl_items *o, uint32_t slot)
+static bool is_update_delayed(const struct sl_items *items, uint32_t slot)
 {
-    const uint32_t entry = sl_slot_map_find(&o->rumors.map, slot);
-    return entry != SL_ENTRY_NONE && o->rumors.all[entry].sends == SL_SENDS_DELAYED;
+    const uint32_t entry = sl_slot_map_find(&items->rumors.map, slot);
+    return entry != SL_ENTRY_NONE && items->rumors.all[entry].sends == SL_SENDS_DELAYED;
 }
 
 /*
  * A rewritten key keeps its queue position, or a hot key would starve. User events are not delayed,
  * because they cannot be coalesced.
  */
-void sl_updates_queue_local(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref)
+void sl_updates_queue_local(struct sl_engine *e, struct sl_items *items,
+                            const struct sl_item_ref *ref)
 {
-    if (o->config.kind != SL_STORE_SOFT || is_urgent(o, ref->slot))
-        (void)release_update(e, o, ref);
-    else if (!is_delayed(o, ref->slot))
-        (void)queue_rumor(e, o, ref->slot, SL_CLASS_BULK, SL_SENDS_DELAYED);
+    if (items->config.kind != SL_STORE_KV || is_urgent(items, ref->slot))
+        (void)release_update(e, items, ref);
+    else if (!is_update_delayed(items, ref->slot))
+        (void)queue_rumor(e, items, ref->slot, SL_CLASS_BULK, SL_SENDS_DELAYED);
 }
 
-void sl_updates_release_batch(struct sl_engine *e, struct sl_items *o)
+void sl_updates_release_batch(struct sl_engine *e, struct sl_items *items)
 {
-    const struct sl_rumor_list *delayed = &o->rumors.lists[SL_CLASS_BULK][SL_SENDS_DELAYED];
-    const bool was_open = o->pace.is_batch_open;
-    o->pace.is_batch_open = false;
+    const struct sl_rumor_list *delayed = &items->rumors.lists[SL_CLASS_BULK][SL_SENDS_DELAYED];
+    const bool was_open = items->pace.is_batch_open;
+    items->pace.is_batch_open = false;
     if (delayed->tail == SL_ENTRY_NONE)
         return;
-    if (e->phase < SL_PHASE_LEAVING && !was_open && !sl_pace_start_batch(e, &o->pace))
+    if (e->phase < SL_PHASE_LEAVING && !was_open && !sl_pace_start_batch(e, &items->pace))
         return;
     for (uint32_t i = 0; i < BATCH_ITEMS && delayed->tail != SL_ENTRY_NONE; i++) {
         const struct sl_item_ref ref = {.originator_slot = e->self_slot,
-                                        .slot = sl_rumor_item(&o->rumors, delayed->tail)};
-        o->pace.batch_bytes += release_update(e, o, &ref);
-        if (o->pace.batch_bytes >= e->config.bandwidth_limit / BATCH_SHARE)
+                                        .slot = sl_rumor_item(&items->rumors, delayed->tail)};
+        items->pace.batch_bytes += release_update(e, items, &ref);
+        if (items->pace.batch_bytes >= e->config.bandwidth_limit / BATCH_SHARE)
             return;
     }
-    o->pace.is_batch_open = delayed->tail != SL_ENTRY_NONE && sl_rounds_allow_extra(e, o);
+    items->pace.is_batch_open = delayed->tail != SL_ENTRY_NONE && sl_rounds_may_run_extra(e, items);
 }
 
 /* ---- sending a round ---- */
 
 /*
- * Initial bursts have a high fanout, so their frames are small and rate-limited: up to FIRST_BURST
- * in a row, then one per FIRST_ROUNDS rounds.
+ * A new local update is first sent to many members at once (the initial burst), so these frames are
+ * small and rate-limited: up to INITIAL_BURSTS_MAX in a row, then one per INITIAL_BURST_ROUNDS
+ * rounds.
  */
-#define FIRST_BYTES  256
-#define FIRST_BURST  3
-#define FIRST_ROUNDS 4
+#define INITIAL_BURST_BYTES  256
+#define INITIAL_BURSTS_MAX   3
+#define INITIAL_BURST_ROUNDS 4
 
 /* Assumed propagation time of a released update at full load, in dissemination times. */
 #define BUSY_DISSEMINATIONS 2
 
-static uint32_t write_summary(struct sl_engine *e, struct sl_items *o, uint8_t *out)
+static uint32_t write_summary(struct sl_engine *e, struct sl_items *items, uint8_t *out)
 {
     const struct sl_summary summary = {
-        .kind = (uint8_t)o->config.kind,
-        .unsettled = (uint32_t)sl_meter_sum(&o->changes, e->now_ns),
-        .hash = o->store.totals.hash,
+        .kind = (uint8_t)items->config.kind,
+        .unsettled = (uint32_t)sl_meter_sum(&items->changes, e->now_ns),
+        .hash = items->store.totals.hash,
     };
     return sl_summary_write(out, &summary);
 }
 
-static bool alloc_frame(struct sl_engine *e, struct sl_items *o, struct sl_buffer *buffer,
+static bool alloc_frame(struct sl_engine *e, struct sl_items *items, struct sl_buffer *buffer,
                         struct sl_packer *packer)
 {
     if (!sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, buffer, &packer->length_bytes))
         return false;
     packer->frame = buffer->bytes;
-    packer->length_bytes += write_summary(e, o, buffer->bytes + packer->length_bytes);
+    packer->length_bytes += write_summary(e, items, buffer->bytes + packer->length_bytes);
     packer->records.count = packer->announced_count = 0;
     return true;
 }
@@ -306,45 +315,45 @@ static bool alloc_frame(struct sl_engine *e, struct sl_items *o, struct sl_buffe
  * Send new local updates to many members at once. This saves the first hops, and no copy is
  * redundant. Updates that do not fit go out with the normal round.
  */
-static void send_initial_burst(struct sl_engine *e, struct sl_items *o)
+static void send_initial_burst(struct sl_engine *e, struct sl_items *items)
 {
-    const uint32_t count = sl_updates_initial_fanout(e, o);
-    const uint64_t each_ns = FIRST_ROUNDS * e->config.gossip_interval_ns;
-    uint8_t records[FIRST_BYTES - SL_HEADER_BYTES - SL_SUMMARY_BYTES];
+    const uint32_t count = sl_updates_initial_fanout(e, items);
+    const uint64_t each_ns = INITIAL_BURST_ROUNDS * e->config.gossip_interval_ns;
+    uint8_t records[INITIAL_BURST_BYTES - SL_HEADER_BYTES - SL_SUMMARY_BYTES];
     struct sl_packer own = {.frame = records}, head;
     struct sl_gossip_peers peers;
     struct sl_buffer buffer;
-    if (count == 0 || o->initial_burst_ns > e->now_ns + (FIRST_BURST - 1) * each_ns)
+    if (count == 0 || items->initial_burst_ns > e->now_ns + (INITIAL_BURSTS_MAX - 1) * each_ns)
         return;
-    sl_packer_add_local_updates(e, o, &own, sizeof(records));
+    sl_packer_add_local_updates(e, items, &own, sizeof(records));
     if (own.length_bytes == 0 || sl_budget_kv_priority_bytes(e) == 0)
         return;
     sl_gossip_pick_peers(e, count, &peers);
-    if (peers.count == 0 || !alloc_frame(e, o, &buffer, &head))
+    if (peers.count == 0 || !alloc_frame(e, items, &buffer, &head))
         return;
     memcpy(buffer.bytes + head.length_bytes, records, own.length_bytes);
     const uint32_t length = head.length_bytes + own.length_bytes;
-    sl_items_charge_budget(e, o, (uint64_t)length * peers.count);
-    sl_engine_send(e, &buffer, length, sl_items_traffic_class(o), peers.to, peers.count);
-    sl_packer_count_sends(e, o, &own, peers.count);
-    o->initial_burst_ns =
-        (o->initial_burst_ns > e->now_ns ? o->initial_burst_ns : e->now_ns) + each_ns;
+    sl_items_charge_budget(e, items, (uint64_t)length * peers.count);
+    sl_engine_send(e, &buffer, length, sl_items_traffic_class(items), peers.to, peers.count);
+    sl_packer_count_sends(e, items, &own, peers.count);
+    items->initial_burst_ns =
+        (items->initial_burst_ns > e->now_ns ? items->initial_burst_ns : e->now_ns) + each_ns;
 }
 
-static bool has_piggyback(const struct sl_engine *e, const struct sl_items *o)
+static bool has_piggyback(const struct sl_engine *e, const struct sl_items *items)
 {
     SL_MODULES_WITH (sl_modules, has_piggyback, m) {
-        if (o->config.kind == SL_STORE_SOFT && m->has_piggyback(e))
+        if (items->config.kind == SL_STORE_KV && m->has_piggyback(e))
             return true;
     }
     return false;
 }
 
 /* Let the modules append their data to a kv gossip frame. Return the number of bytes appended. */
-static uint32_t write_piggyback(struct sl_engine *e, const struct sl_items *o, uint8_t *frame,
+static uint32_t write_piggyback(struct sl_engine *e, const struct sl_items *items, uint8_t *frame,
                                 uint32_t length_bytes, const struct sl_gossip_peers *peers)
 {
-    if (o->config.kind != SL_STORE_SOFT)
+    if (items->config.kind != SL_STORE_KV)
         return 0;
     uint32_t end_bytes = length_bytes;
     SL_MODULES_WITH (sl_modules, piggyback, m)
@@ -356,139 +365,142 @@ static uint32_t write_piggyback(struct sl_engine *e, const struct sl_items *o, u
  * Send one frame to each peer, and return true if it was full. When the store is busy, the round
  * counts as SL_SENDS_EAGER sends despite its lower fanout.
  */
-static bool send_frame(struct sl_engine *e, struct sl_items *o, const struct sl_gossip_peers *peers,
-                       uint32_t budget_bytes, bool with_piggyback)
+static bool send_frame(struct sl_engine *e, struct sl_items *items,
+                       const struct sl_gossip_peers *peers, uint32_t budget_bytes,
+                       bool with_piggyback)
 {
     struct sl_buffer buffer;
     struct sl_packer packer;
-    if (!alloc_frame(e, o, &buffer, &packer))
+    if (!alloc_frame(e, items, &buffer, &packer))
         return false;
     uint32_t piggyback_bytes =
-        with_piggyback ? write_piggyback(e, o, buffer.bytes, packer.length_bytes, peers) : 0;
+        with_piggyback ? write_piggyback(e, items, buffer.bytes, packer.length_bytes, peers) : 0;
     packer.length_bytes += piggyback_bytes;
     uint32_t limit = budget_bytes / peers->count + piggyback_bytes;
     if (limit > peers->pmtu_bytes)
         limit = peers->pmtu_bytes;
     if (limit > packer.length_bytes)
-        sl_packer_add_updates(e, o, &packer, limit, limit == peers->pmtu_bytes);
-    sl_items_charge_budget(e, o, (uint64_t)(packer.length_bytes - piggyback_bytes) * peers->count);
-    sl_engine_send(e, &buffer, packer.length_bytes, sl_items_traffic_class(o), peers->to,
+        sl_packer_add_updates(e, items, &packer, limit, limit == peers->pmtu_bytes);
+    sl_items_charge_budget(e, items,
+                           (uint64_t)(packer.length_bytes - piggyback_bytes) * peers->count);
+    sl_engine_send(e, &buffer, packer.length_bytes, sl_items_traffic_class(items), peers->to,
                    peers->count);
-    sl_packer_count_sends(e, o, &packer, sl_items_is_busy(e, o) ? SL_SENDS_EAGER : peers->count);
-    return sl_packer_is_full(o, &packer);
+    sl_packer_count_sends(e, items, &packer,
+                          sl_items_is_busy(e, items) ? SL_SENDS_EAGER : peers->count);
+    return sl_packer_is_full(items, &packer);
 }
 
 /*
- * Module piggybacks need random peers, but half of a busy node's frames go to its successor. Send
- * them in a separate frame, about once per piggyback interval.
+ * Data that modules piggyback must reach random peers, but half of a busy node's frames go to its
+ * ring successor (ring.h). Send that data in a separate frame, about once per piggyback interval.
  */
-static void send_piggyback_frame(struct sl_engine *e, struct sl_items *o)
+static void send_piggyback_frame(struct sl_engine *e, struct sl_items *items)
 {
     struct sl_gossip_peers peers;
-    if (e->now_ns < o->piggyback_ns)
+    if (e->now_ns < items->piggyback_ns)
         return;
-    o->piggyback_ns = e->now_ns + SL_PIGGYBACK_INTERVAL_NS * 3 / 4;
+    items->piggyback_ns = e->now_ns + SL_PIGGYBACK_INTERVAL_NS * 3 / 4;
     sl_gossip_pick_peers(e, e->config.gossip_fanout, &peers);
     if (peers.count > 0)
-        send_frame(e, o, &peers, 0, true);
+        send_frame(e, items, &peers, 0, true);
 }
 
 /* Send one gossip round. Return true if more updates are ready than it could carry. */
-static bool send_round(struct sl_engine *e, struct sl_items *o, bool has_updates, bool is_extra)
+static bool send_round(struct sl_engine *e, struct sl_items *items, bool has_updates, bool is_extra)
 {
-    const bool is_busy = sl_items_is_busy(e, o);
-    const bool needs_piggyback_frame = is_busy && has_piggyback(e, o);
+    const bool is_busy = sl_items_is_busy(e, items);
+    const bool needs_piggyback_frame = is_busy && has_piggyback(e, items);
     const bool with_piggyback = !needs_piggyback_frame && !is_extra;
     if (needs_piggyback_frame)
-        send_piggyback_frame(e, o);
-    const uint32_t budget = sl_items_round_budget(e, o);
+        send_piggyback_frame(e, items);
+    const uint32_t budget = sl_items_round_budget(e, items);
     uint32_t fanout = has_updates ? e->config.gossip_fanout : 1;
     struct sl_gossip_peers peers;
-    if (is_busy && fanout > BUSY_PEERS && !sl_items_has_urgent(o))
+    if (is_busy && fanout > BUSY_PEERS && !sl_items_has_urgent_updates(items))
         fanout = BUSY_PEERS;
     sl_gossip_pick_peers(e, fanout, &peers);
-    sl_ring_add_successor_to_peers(e, &o->ring, fanout, &peers);
-    o->pace.was_throttled |= has_updates && budget < SL_SMALL_FRAME_BYTES;
+    sl_ring_add_successor_to_peers(e, &items->ring, fanout, &peers);
+    items->pace.was_throttled |= has_updates && budget < SL_SMALL_FRAME_BYTES;
     bool is_full = false;
-    if (peers.count > 0 && (budget > 0 || (with_piggyback && has_piggyback(e, o))))
-        is_full = send_frame(e, o, &peers, budget, with_piggyback);
+    if (peers.count > 0 && (budget > 0 || (with_piggyback && has_piggyback(e, items))))
+        is_full = send_frame(e, items, &peers, budget, with_piggyback);
     if (is_busy)
-        sl_updates_downgrade_to_haves(o);
-    charge_round(e, o);
-    return is_full || o->pace.is_batch_open;
+        sl_updates_downgrade_to_haves(items);
+    postpone_next_extra_round(e, items);
+    return is_full || items->pace.is_batch_open;
 }
 
-static bool has_released_rumors(const struct sl_items *o)
+static bool has_released_rumors(const struct sl_items *items)
 {
-    const uint64_t *lists = o->rumors.used_lists;
+    const uint64_t *lists = items->rumors.used_lists;
     return (lists[SL_CLASS_POLICY] | lists[SL_CLASS_STATE] |
             (lists[SL_CLASS_BULK] & ~(1ull << SL_SENDS_DELAYED))) != 0;
 }
 
-void sl_rounds_run_extra(struct sl_engine *e, struct sl_items *o)
+void sl_rounds_run_extra(struct sl_engine *e, struct sl_items *items)
 {
     if (e->phase >= SL_PHASE_LEFT)
         return;
-    sl_updates_release_batch(e, o);
-    (void)sl_wants_retry(e, o);
-    for (uint32_t i = 0; i < STEP_ROUNDS_MAX && o->next_extra_ns <= e->now_ns; i++) {
-        if (!has_released_rumors(o)) {
-            charge_round(e, o);
+    sl_updates_release_batch(e, items);
+    (void)sl_wants_retry(e, items);
+    for (uint32_t i = 0; i < STEP_ROUNDS_MAX && items->next_extra_ns <= e->now_ns; i++) {
+        if (!has_released_rumors(items)) {
+            postpone_next_extra_round(e, items);
             return;
         }
-        if (!send_round(e, o, true, true))
+        if (!send_round(e, items, true, true))
             return;
     }
-    schedule_extra_round(e, o);
+    schedule_extra_round(e, items);
 }
 
 /*
- * Estimate the propagation time of a typical update, which waits for half of the pacing gap. The
- * measured 99th percentile includes the whole gap.
+ * Estimate the propagation time of a typical update, which waits for half of the pause between two
+ * batches (pace.h). The measured 99th percentile includes the whole pause.
  */
-static uint64_t estimate_propagation_ns(const struct sl_engine *e, const struct sl_items *o)
+static uint64_t estimate_propagation_ns(const struct sl_engine *e, const struct sl_items *items)
 {
-    const uint64_t measured_ns = sl_delays_p99_ns(&o->delays);
-    const uint64_t wait_ns = o->pace.gap_ns / 2;
+    const uint64_t measured_ns = sl_delays_p99_ns(&items->delays);
+    const uint64_t wait_ns = items->pace.gap_ns / 2;
     const uint64_t min_ns =
         wait_ns == 0 ? 0 : wait_ns + BUSY_DISSEMINATIONS * e->config.dissemination_ns;
     return measured_ns > min_ns + wait_ns ? measured_ns - wait_ns : min_ns;
 }
 
-static void publish_stats(struct sl_engine *e, const struct sl_items *o)
+static void publish_stats(struct sl_engine *e, const struct sl_items *items)
 {
-    __atomic_store_n(&e->stats.state_keys, o->store.totals.live_count, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.state_bytes, o->text_bytes, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.state_propagation_ns, estimate_propagation_ns(e, o),
+    __atomic_store_n(&e->stats.state_keys, items->store.totals.live_count, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.state_bytes, items->text_bytes, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.state_propagation_ns, estimate_propagation_ns(e, items),
                      __ATOMIC_RELAXED);
 }
 
-void sl_rounds_run(struct sl_engine *e, struct sl_items *o)
+void sl_rounds_run(struct sl_engine *e, struct sl_items *items)
 {
-    const bool has_updates = sl_rumors_count(&o->rumors) > 0;
-    o->last_round_ns = e->now_ns;
-    if (o->config.kind == SL_STORE_SOFT) {
-        const uint32_t count = o->store.totals.item_count;
-        const uint64_t head_bytes = sl_state_record_bytes(0, 0, o->keeps_signatures);
-        sl_pace_drain(e, &o->pace, count, count * head_bytes + o->text_bytes);
-        publish_stats(e, o);
+    const bool has_updates = sl_rumors_count(&items->rumors) > 0;
+    items->last_round_ns = e->now_ns;
+    if (items->config.kind == SL_STORE_KV) {
+        const uint32_t count = items->store.totals.item_count;
+        const uint64_t head_bytes = sl_state_record_bytes(0, 0, items->keeps_signatures);
+        sl_pace_drain(e, &items->pace, count, count * head_bytes + items->text_bytes);
+        publish_stats(e, items);
     }
     if (e->phase >= SL_PHASE_LEFT)
         return;
-    sl_originators_regossip_departed(e, o);
-    sl_updates_release_batch(e, o);
-    if (o->has_local_updates)
-        send_initial_burst(e, o);
-    o->has_local_updates = false;
-    const bool has_open_wants = sl_wants_retry(e, o);
-    const bool is_empty = o->store.totals.item_count == 0;
-    if (is_empty && !has_open_wants && o->pace.gap_ns == 0)
+    sl_originators_regossip_departed(e, items);
+    sl_updates_release_batch(e, items);
+    if (items->has_local_updates)
+        send_initial_burst(e, items);
+    items->has_local_updates = false;
+    const bool has_open_wants = sl_wants_retry(e, items);
+    const bool is_empty = items->store.totals.item_count == 0;
+    if (is_empty && !has_open_wants && items->pace.gap_ns == 0)
         return;
-    if (!is_empty && send_round(e, o, has_updates, false))
-        schedule_extra_round(e, o);
+    if (!is_empty && send_round(e, items, has_updates, false))
+        schedule_extra_round(e, items);
     uint64_t wait_ns = has_updates || has_open_wants ? e->config.gossip_interval_ns
                                                      : e->config.gossip_idle_interval_ns;
-    if (has_piggyback(e, o) && wait_ns > SL_PIGGYBACK_INTERVAL_NS)
+    if (has_piggyback(e, items) && wait_ns > SL_PIGGYBACK_INTERVAL_NS)
         wait_ns = SL_PIGGYBACK_INTERVAL_NS;
-    sl_timer_set(&e->timers, &o->round_timer, e->now_ns + sl_engine_jitter(e, wait_ns));
+    sl_timer_set(&e->timers, &items->round_timer, e->now_ns + sl_engine_jitter(e, wait_ns));
 }

@@ -4,7 +4,7 @@
 #include "lib/gossip/items/items_state.h"
 #include "lib/store/diff/have_filter.h"
 
-/* Attempts per item before it is left to anti-entropy. */
+/* Maximum requests for an item before it is left to anti-entropy. */
 #define TRIES_MAX 8
 
 /* Maximum members to which retries are sent per round. */
@@ -19,17 +19,17 @@
 #define SET_SIZE 8
 #define NONE     UINT32_MAX
 
-static bool is_open(const struct sl_wants *wants, uint32_t index)
+static bool is_want_outstanding(const struct sl_wants *wants, uint32_t index)
 {
     return (wants->open[index / 64] >> index % 64 & 1) != 0;
 }
 
-static void close_want(struct sl_wants *wants, uint32_t index)
+static void free_want_entry(struct sl_wants *wants, uint32_t index)
 {
     wants->open[index / 64] &= ~(1ull << index % 64);
 }
 
-static uint32_t set_start_index(uint32_t id_high)
+static uint32_t hash_set_first_index(uint32_t id_high)
 {
     return id_high % (SL_WANTS_MAX / SET_SIZE) * SET_SIZE;
 }
@@ -37,17 +37,17 @@ static uint32_t set_start_index(uint32_t id_high)
 /* Return the index of the item's outstanding WANT, or NONE. */
 static uint32_t find_want(const struct sl_wants *wants, uint32_t id_high)
 {
-    const uint32_t first = set_start_index(id_high);
+    const uint32_t first = hash_set_first_index(id_high);
     for (uint32_t index = first; index < first + SET_SIZE; index++) {
-        if (is_open(wants, index) && wants->all[index].id_high == id_high)
+        if (is_want_outstanding(wants, index) && wants->all[index].id_high == id_high)
             return index;
     }
     return NONE;
 }
 
 /*
- * A member that ignores all retries is down or announces fake items. Until it replies, its HAVEs
- * get no retries and cannot displace other entries.
+ * A member that ignores all retries is down or announces fake items. Until it replies, requests for
+ * the items that it announces are not retried and cannot displace other requests.
  */
 static bool is_unresponsive(const struct sl_wants *wants, uint32_t member_slot)
 {
@@ -57,22 +57,23 @@ static bool is_unresponsive(const struct sl_wants *wants, uint32_t member_slot)
 /* Return the first free entry in the item's set, or else the last entry. */
 static uint32_t pick_entry(const struct sl_wants *wants, uint32_t id_high)
 {
-    uint32_t index = set_start_index(id_high);
-    while (index % SET_SIZE != SET_SIZE - 1 && is_open(wants, index))
+    uint32_t index = hash_set_first_index(id_high);
+    while (index % SET_SIZE != SET_SIZE - 1 && is_want_outstanding(wants, index))
         index++;
     return index;
 }
 
-static bool would_displace(const struct sl_wants *wants, uint32_t id_high)
+static bool would_displace_entry(const struct sl_wants *wants, uint32_t id_high)
 {
-    return find_want(wants, id_high) != NONE || is_open(wants, pick_entry(wants, id_high));
+    return find_want(wants, id_high) != NONE ||
+           is_want_outstanding(wants, pick_entry(wants, id_high));
 }
 
 /*
  * Find or create the WANT for an announced item. If its hash set is full, overwrite an entry;
  * anti-entropy recovers the displaced item.
  */
-static struct sl_want *open_want(struct sl_wants *wants, struct sl_have have)
+static struct sl_want *find_or_add_want(struct sl_wants *wants, struct sl_have have)
 {
     uint32_t index = find_want(wants, have.id_high);
     if (index != NONE && wants->all[index].time == have.time)
@@ -90,7 +91,7 @@ static void update_loss_rate(struct sl_wants *wants, struct sl_want *want, bool 
         return;
     want->is_sample = false;
     wants->loss_rate -= wants->loss_rate / SMOOTHING;
-    wants->loss_rate += has_reply ? 0 : SL_WANTS_ALL / SMOOTHING;
+    wants->loss_rate += has_reply ? 0 : SL_WANTS_Q16_ONE / SMOOTHING;
 }
 
 bool sl_wants_complete(struct sl_wants *wants, const struct sl_state_record *record)
@@ -103,7 +104,7 @@ bool sl_wants_complete(struct sl_wants *wants, const struct sl_state_record *rec
     if (want->member_slot != SL_SLOT_NONE && (int16_t)(want->time - have.time) > 0)
         return false;
     update_loss_rate(wants, want, true);
-    close_want(wants, index);
+    free_want_entry(wants, index);
     if (want->tries > 0 && wants->in_flight > 0)
         wants->in_flight--;
     if (want->tries > 0)
@@ -119,8 +120,8 @@ static uint32_t now_us(const struct sl_engine *e)
 }
 
 /*
- * Return true if the WANT is unsent or has timed out. The timeout is 3/4 of a gossip interval or
- * 5/4 of the highest RTT, whichever is longer.
+ * Return true if the item request (WANT) is unsent or has timed out. The timeout is 3/4 of a gossip
+ * interval or 5/4 of the highest RTT, whichever is longer.
  */
 static bool is_want_due(const struct sl_engine *e, const struct sl_want *want)
 {
@@ -130,34 +131,35 @@ static bool is_want_due(const struct sl_engine *e, const struct sl_want *want)
            (now_us(e) - want->sent_us) * 1000ull >= (round_ns > path_ns ? round_ns : path_ns);
 }
 
-static uint32_t mean_record_bytes(const struct sl_items *o)
+static uint32_t mean_record_bytes(const struct sl_items *items)
 {
-    const uint64_t mean_bytes = o->text_bytes / (o->store.totals.item_count + 1);
-    return sl_state_record_bytes(0, (uint32_t)mean_bytes, o->keeps_signatures);
+    const uint64_t mean_bytes = items->text_bytes / (items->store.totals.item_count + 1);
+    return sl_state_record_bytes(0, (uint32_t)mean_bytes, items->keeps_signatures);
 }
 
 /* A peer replies to each WANT_ITEMS record with one frame, and the items that do not fit wait for a
  * retry. Under a high bandwidth limit, that wait would limit throughput, so requests are split. */
-static uint32_t items_per_request(const struct sl_engine *e, const struct sl_items *o)
+static uint32_t items_per_request(const struct sl_engine *e, const struct sl_items *items)
 {
-    if (!sl_rounds_allow_extra(e, o))
+    if (!sl_rounds_may_run_extra(e, items))
         return SL_HAVES_MAX;
-    const uint32_t count = (e->config.frame_bytes - SL_HEADER_BYTES) / (mean_record_bytes(o) + 1);
+    const uint32_t count =
+        (e->config.frame_bytes - SL_HEADER_BYTES) / (mean_record_bytes(items) + 1);
     return count > 0 ? count : 1;
 }
 
-static uint32_t request_frame_bytes(const struct sl_engine *e, const struct sl_items *o,
+static uint32_t request_frame_bytes(const struct sl_engine *e, const struct sl_items *items,
                                     uint32_t count)
 {
-    const uint32_t each = items_per_request(e, o);
+    const uint32_t each = items_per_request(e, items);
     return SL_HEADER_BYTES + (count + each - 1) / each * SL_HAVES_HEAD + count * SL_HAVE_BYTES;
 }
 
 /* Append WANT_ITEMS records for the `wanted` items, and return the new length of the frame. */
-static uint32_t append_requests(const struct sl_engine *e, const struct sl_items *o, uint8_t *frame,
-                                uint32_t length, const struct sl_haves *wanted)
+static uint32_t append_requests(const struct sl_engine *e, const struct sl_items *items,
+                                uint8_t *frame, uint32_t length, const struct sl_haves *wanted)
 {
-    const uint32_t each = items_per_request(e, o);
+    const uint32_t each = items_per_request(e, items);
     for (uint32_t i = 0; i < wanted->count;) {
         struct sl_haves request = {.type = SL_RECORD_WANT_ITEMS, .kind = wanted->kind};
         while (i < wanted->count && request.count < each)
@@ -171,86 +173,86 @@ static uint32_t append_requests(const struct sl_engine *e, const struct sl_items
  * Replies count against the bandwidth limit, so request only what the budget can absorb on top of
  * the items in flight.
  */
-static uint32_t affordable_items(struct sl_engine *e, struct sl_items *o)
+static uint32_t max_items_within_budget(struct sl_engine *e, struct sl_items *item_store)
 {
-    const uint32_t each = mean_record_bytes(o);
-    const uint32_t items = (sl_items_request_budget(e, o) + each - 1) / each;
-    return items > o->wants.in_flight ? items - o->wants.in_flight : 0;
+    const uint32_t each = mean_record_bytes(item_store);
+    const uint32_t items = (sl_items_request_budget(e, item_store) + each - 1) / each;
+    return items > item_store->wants.in_flight ? items - item_store->wants.in_flight : 0;
 }
 
 /*
  * Build a frame that requests up to *affordable of these items, and decrement that. Return the
  * frame's length, or 0 if there is nothing to send.
  */
-static uint32_t write_wants(struct sl_engine *e, struct sl_items *o, struct sl_buffer *buffer,
+static uint32_t write_wants(struct sl_engine *e, struct sl_items *items, struct sl_buffer *buffer,
                             struct sl_haves *haves, uint32_t *affordable)
 {
     uint32_t length;
     if (haves->count > *affordable) {
         haves->count = (uint8_t)*affordable;
-        o->pace.was_throttled = true;
+        items->pace.was_throttled = true;
     }
     if (haves->count == 0 || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, buffer, &length))
         return 0;
     *affordable -= haves->count;
-    o->wants.in_flight += haves->count;
+    items->wants.in_flight += haves->count;
     for (uint32_t i = 0; i < haves->count; i++) {
-        const uint32_t index = find_want(&o->wants, haves->all[i].id_high);
+        const uint32_t index = find_want(&items->wants, haves->all[i].id_high);
         if (index == NONE) /* a later HAVE has overwritten this item's entry */
             continue;
-        struct sl_want *want = &o->wants.all[index];
-        update_loss_rate(&o->wants, want, false);
+        struct sl_want *want = &items->wants.all[index];
+        update_loss_rate(&items->wants, want, false);
         /*
          * Measure loss only on the first requested item, because later ones may be missing just for
          * lack of space in the reply.
          */
         want->is_sample = i == 0 && want->tries == 0 && want->member_slot != SL_SLOT_NONE &&
-                          !is_unresponsive(&o->wants, want->member_slot);
+                          !is_unresponsive(&items->wants, want->member_slot);
         want->sent_us = now_us(e);
         if (++want->tries == TRIES_MAX)
-            close_want(&o->wants, index);
+            free_want_entry(&items->wants, index);
     }
-    return append_requests(e, o, buffer->bytes, length, haves);
+    return append_requests(e, items, buffer->bytes, length, haves);
 }
 
-void sl_wants_request_missing(struct sl_engine *e, struct sl_items *o, uint32_t member_slot,
+void sl_wants_request_missing(struct sl_engine *e, struct sl_items *items, uint32_t member_slot,
                               const struct sl_input *input, struct sl_haves *announced)
 {
     struct sl_buffer buffer;
-    uint32_t affordable = affordable_items(e, o);
+    uint32_t affordable = max_items_within_budget(e, items);
     uint8_t due = 0;
-    sl_haves_filter_missing(&o->store, announced);
+    sl_haves_filter_missing(&items->store, announced);
     if (announced->count == 0)
         return;
-    const bool is_distrusted = is_unresponsive(&o->wants, member_slot);
+    const bool is_distrusted = is_unresponsive(&items->wants, member_slot);
     for (uint32_t i = 0; i < announced->count; i++) {
-        if (is_distrusted && would_displace(&o->wants, announced->all[i].id_high))
+        if (is_distrusted && would_displace_entry(&items->wants, announced->all[i].id_high))
             continue;
-        struct sl_want *want = open_want(&o->wants, announced->all[i]);
+        struct sl_want *want = find_or_add_want(&items->wants, announced->all[i]);
         want->member_slot = member_slot;
         if (is_want_due(e, want))
             announced->all[due++] = announced->all[i];
     }
-    const uint32_t bytes = request_frame_bytes(e, o, due);
+    const uint32_t bytes = request_frame_bytes(e, items, due);
     announced->count =
-        bytes <= sl_engine_max_reply_bytes(e, input, sl_items_traffic_class(o)) ? due : 0;
-    const uint32_t length = write_wants(e, o, &buffer, announced, &affordable);
+        bytes <= sl_engine_max_reply_bytes(e, input, sl_items_traffic_class(items)) ? due : 0;
+    const uint32_t length = write_wants(e, items, &buffer, announced, &affordable);
     if (length > 0)
-        sl_engine_send_reply(e, input, &buffer, length, sl_items_traffic_class(o), 0);
-    sl_rounds_expedite(e, o);
+        sl_engine_send_reply(e, input, &buffer, length, sl_items_traffic_class(items), 0);
+    sl_rounds_expedite(e, items);
 }
 
-void sl_wants_request_once(struct sl_engine *e, struct sl_items *o, const struct sl_endpoint *to,
-                           struct sl_haves *wanted)
+void sl_wants_request_once(struct sl_engine *e, struct sl_items *items,
+                           const struct sl_endpoint *to, struct sl_haves *wanted)
 {
     struct sl_buffer buffer;
-    uint32_t affordable = affordable_items(e, o);
+    uint32_t affordable = max_items_within_budget(e, items);
     for (uint32_t i = 0; i < wanted->count; i++)
-        open_want(&o->wants, wanted->all[i])->member_slot = SL_SLOT_NONE;
-    const uint32_t length = write_wants(e, o, &buffer, wanted, &affordable);
+        find_or_add_want(&items->wants, wanted->all[i])->member_slot = SL_SLOT_NONE;
+    const uint32_t length = write_wants(e, items, &buffer, wanted, &affordable);
     if (length > 0)
-        sl_engine_send(e, &buffer, length, sl_items_traffic_class(o), to, 1);
-    sl_rounds_expedite(e, o);
+        sl_engine_send(e, &buffer, length, sl_items_traffic_class(items), to, 1);
+    sl_rounds_expedite(e, items);
 }
 
 /* ---- Retries ---- */
@@ -265,7 +267,8 @@ struct retries {
     uint32_t count;
 };
 
-static void add_retry(const struct sl_items *o, struct retries *retries, const struct sl_want *want)
+static void add_retry(const struct sl_items *items, struct retries *retries,
+                      const struct sl_want *want)
 {
     uint32_t i = 0;
     while (i < retries->count && retries->all[i].member_slot != want->member_slot)
@@ -274,7 +277,7 @@ static void add_retry(const struct sl_items *o, struct retries *retries, const s
         return;
     if (i == retries->count)
         retries->all[retries->count++] =
-            (struct retry){want->member_slot, {.kind = (uint8_t)o->config.kind}};
+            (struct retry){want->member_slot, {.kind = (uint8_t)items->config.kind}};
     struct sl_haves *haves = &retries->all[i].haves;
     if (haves->count < SL_HAVES_MAX)
         haves->all[haves->count++] = (struct sl_have){want->id_high, want->time};
@@ -292,9 +295,10 @@ static bool may_retry(const struct sl_engine *e, const struct sl_want *want)
  * Collect the WANTs that are due for a retry, and drop those that have no live, responsive member
  * to ask. Return true if any WANTs were outstanding.
  */
-static bool collect_retries(const struct sl_engine *e, struct sl_items *o, struct retries *retries)
+static bool collect_retries(const struct sl_engine *e, struct sl_items *items,
+                            struct retries *retries)
 {
-    struct sl_wants *wants = &o->wants;
+    struct sl_wants *wants = &items->wants;
     uint64_t any = 0;
     wants->in_flight = 0;
     wants->next_word = (wants->next_word + 1) % WORDS;
@@ -307,29 +311,29 @@ static bool collect_retries(const struct sl_engine *e, struct sl_items *o, struc
             if (!is_want_due(e, want))
                 wants->in_flight++;
             else if (may_retry(e, want) && !is_unresponsive(wants, want->member_slot))
-                add_retry(o, retries, want);
+                add_retry(items, retries, want);
             else
-                close_want(wants, index);
+                free_want_entry(wants, index);
         }
     }
     return any != 0;
 }
 
-bool sl_wants_retry(struct sl_engine *e, struct sl_items *o)
+bool sl_wants_retry(struct sl_engine *e, struct sl_items *items)
 {
     struct retries retries;
     retries.count = 0;
-    if (!collect_retries(e, o, &retries))
+    if (!collect_retries(e, items, &retries))
         return false;
-    uint32_t affordable = affordable_items(e, o);
+    uint32_t affordable = max_items_within_budget(e, items);
     for (uint32_t i = 0; i < retries.count; i++) {
         struct retry *retry = &retries.all[i];
         const struct sl_endpoint to = sl_engine_member_endpoint(e, retry->member_slot);
-        uint8_t *retry_count = &o->wants.retries[retry->member_slot % SL_WANTS_RETRY_COUNTERS];
+        uint8_t *retry_count = &items->wants.retries[retry->member_slot % SL_WANTS_RETRY_COUNTERS];
         struct sl_buffer buffer;
-        const uint32_t length = write_wants(e, o, &buffer, &retry->haves, &affordable);
+        const uint32_t length = write_wants(e, items, &buffer, &retry->haves, &affordable);
         if (length > 0)
-            sl_engine_send(e, &buffer, length, sl_items_traffic_class(o), &to, 1);
+            sl_engine_send(e, &buffer, length, sl_items_traffic_class(items), &to, 1);
         *retry_count = (uint8_t)(*retry_count + (retry->haves.count > 0));
     }
     return true;

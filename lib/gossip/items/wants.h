@@ -18,10 +18,10 @@ struct sl_input;
 struct sl_items;
 struct sl_state_record;
 
-/* Maximum outstanding WANTs. */
+/* Maximum outstanding item requests (WANTs). */
 #define SL_WANTS_MAX            1024
 /* 1.0 in Q16 fixed point. */
-#define SL_WANTS_ALL            65536u
+#define SL_WANTS_Q16_ONE        65536u
 /* Number of per-member retry counters, which are indexed by slot modulo this. */
 #define SL_WANTS_RETRY_COUNTERS 256
 
@@ -47,20 +47,20 @@ struct sl_wants {
 /* Initialize the table, assuming 20% loss until there are measurements. */
 static inline void sl_wants_create(struct sl_wants *wants)
 {
-    wants->loss_rate = SL_WANTS_ALL / 5;
+    wants->loss_rate = SL_WANTS_Q16_ONE / 5;
 }
 
 /* Request the announced items that this node lacks from the sender of `input`. */
-void sl_wants_request_missing(struct sl_engine *e, struct sl_items *o, uint32_t member_slot,
+void sl_wants_request_missing(struct sl_engine *e, struct sl_items *items, uint32_t member_slot,
                               const struct sl_input *input, struct sl_haves *announced);
 /*
  * Request any version of items that the peer has not announced. It may not have them, so these
  * WANTs are not retried.
  */
-void sl_wants_request_once(struct sl_engine *e, struct sl_items *o, const struct sl_endpoint *to,
-                           struct sl_haves *wanted);
+void sl_wants_request_once(struct sl_engine *e, struct sl_items *items,
+                           const struct sl_endpoint *to, struct sl_haves *wanted);
 /* Send deferred and timed-out WANTs. Return true if any were outstanding. Call this every round. */
-bool sl_wants_retry(struct sl_engine *e, struct sl_items *o);
+bool sl_wants_retry(struct sl_engine *e, struct sl_items *items);
 /* Complete the WANT that this record satisfies. Return true if one had been sent. */
 bool sl_wants_complete(struct sl_wants *wants, const struct sl_state_record *record);
 

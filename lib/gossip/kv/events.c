@@ -56,14 +56,16 @@ static bool is_valid_event(const char *name, uint32_t name_bytes, uint32_t paylo
     return payload_bytes <= SL_USER_EVENT_BYTES_MAX && sl_name_is_valid(name, name_bytes);
 }
 
-/* Every event needs a bounded TTL, because there are no manifests to remove it. */
-static bool is_within_limits(const struct sl_state_record *r)
+/* Every event needs a bounded TTL, because its originator never deletes it. */
+static bool is_within_limits(const struct sl_state_record *record)
 {
-    if (r->key_bytes != KEY_BYTES || r->value_bytes == 0 || !r->has_ttl || r->left_ms > KEPT_MS)
+    if (record->key_bytes != KEY_BYTES || record->value_bytes == 0 || !record->has_ttl ||
+        record->left_ms > KEPT_MS)
         return false;
-    const uint32_t name_bytes = (uint8_t)r->text[KEY_BYTES];
-    return name_bytes < r->value_bytes &&
-           is_valid_event(r->text + KEY_BYTES + 1, name_bytes, r->value_bytes - 1u - name_bytes);
+    const uint32_t name_bytes = (uint8_t)record->text[KEY_BYTES];
+    return name_bytes < record->value_bytes &&
+           is_valid_event(record->text + KEY_BYTES + 1, name_bytes,
+                          record->value_bytes - 1u - name_bytes);
 }
 
 /*
@@ -87,7 +89,7 @@ static uint64_t max_lamport_time(const struct sl_engine *e, uint64_t ago_s)
 }
 
 /* Advance the Lamport clock and deliver a new event. */
-static void handle_item_change(struct sl_engine *e, struct sl_items *o,
+static void handle_item_change(struct sl_engine *e, struct sl_items *items,
                                const struct sl_items_change *change)
 {
     if (!change->is_new)
@@ -97,8 +99,8 @@ static void handle_item_change(struct sl_engine *e, struct sl_items *o,
         return;
     if (time > max_lamport_time(e, CLOCK_SKEW_S))
         time = max_lamport_time(e, CLOCK_SKEW_S);
-    if (time > o->lamport_time)
-        o->lamport_time = time;
+    if (time > items->lamport_time)
+        items->lamport_time = time;
     if (was_sent_after_startup(e, change->cold))
         deliver_event(e, change->cold);
 }
@@ -106,30 +108,30 @@ static void handle_item_change(struct sl_engine *e, struct sl_items *o,
 void sl_events_request_unknown_originator(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
-    struct sl_state_record r;
+    struct sl_state_record item;
     uint32_t length;
     if (input->header.type != SL_FRAME_STATE && input->header.type != SL_FRAME_STATE_REQUEST)
         return;
     while ((length = sl_record_next_transitive(&cursor)) != 0) {
         const uint8_t *record = cursor.at - length;
-        if (*record == SL_RECORD_EVENT && sl_state_record_read(record, length, &r) &&
-            sl_view_word(e->view, r.originator_id) == 0)
-            sl_admission_request_claim(e, input, r.originator_id);
+        if (*record == SL_RECORD_EVENT && sl_state_record_read(record, length, &item) &&
+            sl_view_word(e->view, item.originator_id) == 0)
+            sl_admission_request_claim(e, input, item.originator_id);
     }
 }
 
 bool sl_events_create(struct sl_engine *e, struct sl_arena *arena,
                       const struct sl_items_shared *shared)
 {
-    const struct sl_config *c = &e->config;
+    const struct sl_config *node_config = &e->config;
     const struct sl_items_config config = {
         .kind = SL_STORE_EVENTS,
         .record_type = SL_RECORD_EVENT,
-        .max_items = c->max_events,
-        .max_items_each = c->max_events / MEMBER_SHARE,
-        .bytes = c->max_events * BYTES_MEAN,
-        .bytes_each = c->max_events / MEMBER_SHARE * BYTES_MEAN,
-        .max_rumors = c->max_rumors,
+        .max_items = node_config->max_events,
+        .max_items_per_originator = node_config->max_events / MEMBER_SHARE,
+        .bytes = node_config->max_events * BYTES_MEAN,
+        .bytes_per_originator = node_config->max_events / MEMBER_SHARE * BYTES_MEAN,
+        .max_rumors = node_config->max_rumors,
         .spare_bytes = SPARE_BYTES,
         .kept_ms = KEPT_MS,
         .changed = handle_item_change,
@@ -159,14 +161,15 @@ static int validate_command(const struct sl_engine *e, const struct sl_user_even
 }
 
 /* Return 0 if an event of this size is within the sender's limits, or -EDQUOT or -ENOSPC. */
-static int check_quota(const struct sl_engine *e, const struct sl_items *o, uint32_t bytes)
+static int check_quota(const struct sl_engine *e, const struct sl_items *items, uint32_t bytes)
 {
-    const struct sl_items_config *c = &o->config;
-    const uint32_t own_items = o->originators[e->self_slot].item_count + 1;
-    const uint32_t own_bytes = o->originators[e->self_slot].bytes + bytes;
-    const uint64_t all_items = o->store.totals.item_count + 1;
-    const uint64_t all_bytes = o->text_bytes + bytes + all_items * sizeof(struct sl_items_cold);
-    if (own_items > c->max_items_each / SENDER_SHARE || own_bytes > c->bytes_each / SENDER_SHARE)
+    const struct sl_items_config *c = &items->config;
+    const uint32_t own_items = items->originators[e->self_slot].item_count + 1;
+    const uint32_t own_bytes = items->originators[e->self_slot].bytes + bytes;
+    const uint64_t all_items = items->store.totals.item_count + 1;
+    const uint64_t all_bytes = items->text_bytes + bytes + all_items * sizeof(struct sl_items_cold);
+    if (own_items > c->max_items_per_originator / SENDER_SHARE ||
+        own_bytes > c->bytes_per_originator / SENDER_SHARE)
         return -EDQUOT;
     /* A node with few stored events may use a reserve, so that busy members cannot lock it out. */
     const bool is_light_user = own_items <= SL_LIGHT_USER_ITEMS && own_bytes <= SL_LIGHT_USER_BYTES;
@@ -180,19 +183,19 @@ static int check_quota(const struct sl_engine *e, const struct sl_items *o, uint
 int sl_user_event_send(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
     const struct sl_user_event *event = arguments;
-    struct sl_items *o = sl_items_get_store(e, SL_STORE_EVENTS);
+    struct sl_items *items = sl_items_get_store(e, SL_STORE_EVENTS);
     uint8_t text[KEY_BYTES + 1 + SL_NAME_BYTES_MAX + SL_USER_EVENT_BYTES_MAX];
     int error = validate_command(e, event, bytes);
     if (error)
         return error;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    uint64_t version = sl_items_next_version(e, o);
-    sl_be64_store(text, o->lamport_time + 1);
+    uint64_t version = sl_items_next_version(e, items);
+    sl_be64_store(text, items->lamport_time + 1);
     sl_be32_store(text + TIME_BYTES, (uint32_t)version);
     text[KEY_BYTES] = event->name_bytes;
     memcpy(text + KEY_BYTES + 1, event->bytes, (size_t)event->name_bytes + event->payload_bytes);
-    struct sl_state_record r = {
+    struct sl_state_record record = {
         .id = sl_item_id(&e->cluster, e->self_id, (const char *)text, KEY_BYTES),
         .word = version << SL_ITEM_STATUS_BITS,
         .originator_id = e->self_id,
@@ -202,6 +205,6 @@ int sl_user_event_send(struct sl_engine *e, uint64_t now_ns, const void *argumen
         .has_ttl = true,
         .text = (const char *)text,
     };
-    error = check_quota(e, o, (uint32_t)r.key_bytes + r.value_bytes);
-    return error ? error : sl_items_set_local(e, o, &r);
+    error = check_quota(e, items, (uint32_t)record.key_bytes + record.value_bytes);
+    return error ? error : sl_items_set_local(e, items, &record);
 }

@@ -15,8 +15,8 @@ __BEGIN_DECLS
 struct sl_engine;
 
 /*
- * Create the user event store, if it is enabled. Return false in a sizing run or if the arena is
- * too small.
+ * Create the user event store, if it is enabled. Return false if the arena is too small or is only
+ * being sized.
  */
 bool sl_events_create(struct sl_engine *e, struct sl_arena *arena,
                       const struct sl_items_shared *shared);

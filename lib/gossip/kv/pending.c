@@ -38,19 +38,20 @@ uint32_t sl_pending_tag_digest(const struct sl_engine *e, const struct sl_items_
 }
 
 /*
- * Build tag info from the member's stored tags. If there are too many, the oldest win; those are
- * the configured ones.
+ * Summarize the member's stored tags for its ALIVE record. If there are too many, list the oldest,
+ * which come from the configuration.
  */
 static struct sl_tag_info build_tag_info(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
-    struct sl_tag_info info = {.since = UINT32_MAX, .digest = o->originators[slot].digest};
+    const struct sl_items *items = sl_items_get_store(e, SL_STORE_KV);
+    struct sl_tag_info info = {.since = UINT32_MAX, .digest = items->originators[slot].digest};
     uint32_t found = 0;
-    for (uint32_t next = o->originators[slot].first; next != 0;
-         next = o->next_by_originator[next - 1]) {
-        const uint64_t id = sl_store_slot_id(&o->store, next - 1);
-        const uint64_t word = sl_store_slot_word(&o->store, next - 1);
-        if (!sl_items_is_present(word) || !is_advertised_tag(sl_items_cold(o, next - 1, id, word)))
+    for (uint32_t next = items->originators[slot].first; next != 0;
+         next = items->next_by_originator[next - 1]) {
+        const uint64_t id = sl_store_slot_id(&items->store, next - 1);
+        const uint64_t word = sl_store_slot_word(&items->store, next - 1);
+        if (!sl_items_is_present(word) ||
+            !is_advertised_tag(sl_items_cold(items, next - 1, id, word)))
             continue;
         info.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_have_from_item(id, word).id_high;
         info.since = sl_items_coarse_timestamp(word) < info.since ? sl_items_coarse_timestamp(word)
@@ -66,7 +67,7 @@ static struct sl_tag_info build_tag_info(const struct sl_engine *e, uint32_t slo
  */
 static bool advertise_tags(struct sl_engine *e)
 {
-    if (sl_items_get_store(e, SL_STORE_SOFT)->originators[e->self_slot].digest ==
+    if (sl_items_get_store(e, SL_STORE_KV)->originators[e->self_slot].digest ==
         e->member->tags.digest)
         return true;
     const struct sl_tag_info info = build_tag_info(e, e->self_slot);
@@ -87,16 +88,16 @@ void sl_pending_update_claim(struct sl_engine *e)
 
 /* ---- Other members' tag info ---- */
 
-/* Maximum missing items per member: its tags and its service key. */
+/* Maximum missing items per member: its tags and the key that holds its service state. */
 #define MISSING_MAX (SL_TAGS_NAMED_MAX + 1)
 
 /* Add the item to `missing` if it is not stored, or if the stored version predates `since`. */
-static void add_if_missing(const struct sl_items *o, uint32_t id_high, uint32_t since,
-                           struct sl_haves *missing)
+static void add_item_if_missing(const struct sl_items *items, uint32_t id_high, uint32_t since,
+                                struct sl_haves *missing)
 {
     const struct sl_have have = {.id_high = id_high};
     struct sl_table_item stored;
-    if (!sl_have_find_item(&o->store, have, &stored) ||
+    if (!sl_have_find_item(&items->store, have, &stored) ||
         sl_items_coarse_timestamp(stored.word) < since)
         missing->all[missing->count++] = have;
 }
@@ -105,19 +106,19 @@ static void add_if_missing(const struct sl_items *o, uint32_t id_high, uint32_t 
  * Add the items that the member's ALIVE record lists and this node lacks. Return true if there are
  * any.
  */
-static bool find_missing(const struct sl_engine *e, uint32_t slot, struct sl_haves *missing)
+static bool find_missing_items(const struct sl_engine *e, uint32_t slot, struct sl_haves *missing)
 {
-    const struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
+    const struct sl_items *items = sl_items_get_store(e, SL_STORE_KV);
     const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
     const struct sl_identity identity = sl_cold_identity(cold);
     const struct sl_tag_info info = sl_identity_tag_info(&identity);
     const uint32_t count_before = missing->count;
     for (uint32_t i = 0; i < info.count; i++)
-        add_if_missing(o, info.ids_high[i], info.since, missing);
+        add_item_if_missing(items, info.ids_high[i], info.since, missing);
     if (e->services[slot] & SL_SERVICE_BY_CLAIM) {
         const uint64_t id =
             sl_item_id(&e->cluster, cold->id, SL_SERVICE_KEY, sizeof(SL_SERVICE_KEY) - 1);
-        add_if_missing(o, sl_have_from_item(id, 0).id_high, 0, missing);
+        add_item_if_missing(items, sl_have_from_item(id, 0).id_high, 0, missing);
     }
     return missing->count > count_before;
 }
@@ -125,23 +126,27 @@ static bool find_missing(const struct sl_engine *e, uint32_t slot, struct sl_hav
 static bool lacks_items(const struct sl_engine *e, uint32_t slot)
 {
     struct sl_haves missing = {.count = 0};
-    return find_missing(e, slot, &missing);
+    return find_missing_items(e, slot, &missing);
 }
 
 /*
- * Return true if the stored tags differ from the digest in the member's ALIVE record. Overdue
- * members are exempt, because tags that change faster than that record never match.
+ * Return true if the stored tags differ from the digest in the member's ALIVE record. Return false
+ * once the wait for the member's tags has timed out, because tags that change faster than that
+ * record never match.
  */
 static bool has_digest_mismatch(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_identity identity = sl_cold_identity(sl_view_cold_record(e->view, slot));
     return e->pending.states[slot] != SL_PENDING_OVERDUE &&
-           sl_items_get_store(e, SL_STORE_SOFT)->originators[slot].digest !=
+           sl_items_get_store(e, SL_STORE_KV)->originators[slot].digest !=
                sl_identity_tag_info(&identity).digest;
 }
 
-/* If the digest differs, request all stored tags, since any may be stale, and return true. */
-static bool find_outdated(const struct sl_engine *e, uint32_t slot, struct sl_haves *missing)
+/*
+ * If the member's stored tags do not match the digest in its ALIVE record, add up to
+ * SL_TAGS_NAMED_MAX of them to `missing`, since any may be stale, and return true.
+ */
+static bool find_outdated_tags(const struct sl_engine *e, uint32_t slot, struct sl_haves *missing)
 {
     if (!has_digest_mismatch(e, slot))
         return false;
@@ -151,7 +156,7 @@ static bool find_outdated(const struct sl_engine *e, uint32_t slot, struct sl_ha
     return true;
 }
 
-static void end_wait(struct sl_engine *e)
+static void end_tag_wait(struct sl_engine *e)
 {
     e->pending.has_waited = true;
     if (e->has_view)
@@ -160,16 +165,16 @@ static void end_wait(struct sl_engine *e)
 
 static void set_pending_state(struct sl_engine *e, uint32_t slot, enum sl_pending_state state)
 {
-    struct sl_pending *p = &e->pending;
-    const enum sl_pending_state before = p->states[slot];
-    __atomic_store_n(&p->states[slot], (uint8_t)state, __ATOMIC_RELAXED);
-    p->count += (uint32_t)(state != SL_PENDING_NOT) - (before != SL_PENDING_NOT);
-    p->awaited -= before == SL_PENDING_AWAITED;
+    struct sl_pending *pending = &e->pending;
+    const enum sl_pending_state before = pending->states[slot];
+    __atomic_store_n(&pending->states[slot], (uint8_t)state, __ATOMIC_RELAXED);
+    pending->count += (uint32_t)(state != SL_PENDING_NOT) - (before != SL_PENDING_NOT);
+    pending->awaited -= before == SL_PENDING_AWAITED;
     sl_engine_mark_member_dirty(e, slot);
     if (before == SL_PENDING_AWAITED)
-        p->progress_ns = e->now_ns;
-    if (before == SL_PENDING_AWAITED && p->awaited == 0)
-        end_wait(e);
+        pending->progress_ns = e->now_ns;
+    if (before == SL_PENDING_AWAITED && pending->awaited == 0)
+        end_tag_wait(e);
 }
 
 /*
@@ -251,19 +256,22 @@ static uint32_t transition_all_pending_states(struct sl_engine *e, enum sl_pendi
 }
 
 /*
- * Collect missing items in round-robin order. Also clear members that became complete without a tag
- * callback, such as through a tombstone or the service key.
+ * Collect missing items in round-robin order. Also stop waiting for members that no longer lack
+ * any, which happens without a tag callback if a tombstone or the service key arrived last.
  */
-static void collect_missing(struct sl_engine *e, struct sl_haves *missing, uint32_t *members_left)
+static void collect_missing_items(struct sl_engine *e, struct sl_haves *missing,
+                                  uint32_t *members_left)
 {
-    struct sl_pending *p = &e->pending;
+    struct sl_pending *pending = &e->pending;
     while (*members_left > 0 && missing->count + MISSING_MAX <= SL_HAVES_MAX) {
-        p->next_slot = p->next_slot + 1 < e->config.max_members ? p->next_slot + 1 : 0;
-        if (p->states[p->next_slot] == SL_PENDING_NOT)
+        pending->next_slot =
+            pending->next_slot + 1 < e->config.max_members ? pending->next_slot + 1 : 0;
+        if (pending->states[pending->next_slot] == SL_PENDING_NOT)
             continue;
         --*members_left;
-        if (!find_missing(e, p->next_slot, missing) && !find_outdated(e, p->next_slot, missing))
-            set_pending_state(e, p->next_slot, SL_PENDING_NOT);
+        if (!find_missing_items(e, pending->next_slot, missing) &&
+            !find_outdated_tags(e, pending->next_slot, missing))
+            set_pending_state(e, pending->next_slot, SL_PENDING_NOT);
     }
 }
 
@@ -273,27 +281,28 @@ static void request_missing_tags(struct sl_engine *e)
     uint32_t members_left = e->pending.count;
     sl_gossip_pick_peers(e, REQUEST_PEERS, &peers);
     for (uint32_t i = 0; i < peers.count && members_left > 0; i++) {
-        struct sl_haves missing = {.kind = SL_STORE_SOFT};
-        collect_missing(e, &missing, &members_left);
-        sl_wants_request_once(e, sl_items_get_store(e, SL_STORE_SOFT), &peers.to[i], &missing);
+        struct sl_haves missing = {.kind = SL_STORE_KV};
+        collect_missing_items(e, &missing, &members_left);
+        sl_wants_request_once(e, sl_items_get_store(e, SL_STORE_KV), &peers.to[i], &missing);
     }
 }
 
 void sl_pending_handle_timer(struct sl_engine *e)
 {
-    struct sl_pending *p = &e->pending;
+    struct sl_pending *pending = &e->pending;
     const bool is_early = e->phase == SL_PHASE_JOINING && !e->has_view;
-    if (p->count == 0 || e->phase >= SL_PHASE_LEAVING)
+    if (pending->count == 0 || e->phase >= SL_PHASE_LEAVING)
         return;
-    if (p->awaited > 0 && e->now_ns - p->progress_ns >= SL_TAGS_TIMEOUT_NS)
-        p->awaited -= transition_all_pending_states(e, SL_PENDING_AWAITED, SL_PENDING_OVERDUE);
-    else if (p->awaited == 0 && !is_early)
-        p->awaited = transition_all_pending_states(e, SL_PENDING_NEW, SL_PENDING_AWAITED);
-    /* Let the join complete, because every member whose tags are missing is overdue. */
-    if (p->awaited == 0 && !is_early)
-        end_wait(e);
+    if (pending->awaited > 0 && e->now_ns - pending->progress_ns >= SL_TAGS_TIMEOUT_NS)
+        pending->awaited -=
+            transition_all_pending_states(e, SL_PENDING_AWAITED, SL_PENDING_OVERDUE);
+    else if (pending->awaited == 0 && !is_early)
+        pending->awaited = transition_all_pending_states(e, SL_PENDING_NEW, SL_PENDING_AWAITED);
+    /* Let the join complete, because the wait for all missing tags has timed out. */
+    if (pending->awaited == 0 && !is_early)
+        end_tag_wait(e);
     request_missing_tags(e);
-    const uint64_t wait_ns = p->awaited > 0 || is_early ? e->config.gossip_interval_ns
-                                                        : e->config.gossip_idle_interval_ns;
-    sl_timer_set(&e->timers, &p->timer, e->now_ns + sl_engine_jitter(e, wait_ns));
+    const uint64_t wait_ns = pending->awaited > 0 || is_early ? e->config.gossip_interval_ns
+                                                              : e->config.gossip_idle_interval_ns;
+    sl_timer_set(&e->timers, &pending->timer, e->now_ns + sl_engine_jitter(e, wait_ns));
 }

@@ -25,7 +25,10 @@ void sl_pending_handle_tag_change(struct sl_engine *e, const struct sl_items_cha
  * for SL_TAGS_TIMEOUT_NS.
  */
 void sl_pending_handle_timer(struct sl_engine *e);
-/* Return an item's contribution to the tag digest. This is the kv store's `digest_of` callback. */
+/*
+ * Return an item's contribution to the tag digest. This is the kv store's `compute_digest`
+ * callback.
+ */
 uint32_t sl_pending_tag_digest(const struct sl_engine *e, const struct sl_items_cold *cold);
 /* Update this node's ALIVE record to match its tags and service state. */
 void sl_pending_update_claim(struct sl_engine *e);

@@ -6,8 +6,8 @@
 
 #include "lib/api/macros.h"
 #include "lib/gossip/items/items_state.h"
+#include "lib/gossip/kv/kv.h"
 #include "lib/gossip/kv/pending.h"
-#include "lib/gossip/kv/soft.h"
 #include "lib/gossip/member/merge.h"
 
 #define WRITE_RETRY_NS (SL_SECOND_NS / 10) /* retry interval if the store is full */
@@ -21,7 +21,7 @@ bool sl_service_is_key(const char *key, uint32_t key_bytes)
  * Parse the service key's value: the name of a state, optionally followed by a space and the failed
  * checks.
  */
-static enum sl_service parse_service(const char *value, uint32_t value_bytes)
+static enum sl_service parse_service_state(const char *value, uint32_t value_bytes)
 {
     const char *space = memchr(value, ' ', value_bytes);
     if (space != NULL)
@@ -40,10 +40,11 @@ static bool is_valid_duration(enum sl_service service, bool has_end, uint64_t fo
     return has_end ? for_ns <= SL_MAINTENANCE_NS_MAX : service != SL_SERVICE_MAINTENANCE;
 }
 
-bool sl_service_is_valid_record(const struct sl_state_record *r)
+bool sl_service_is_valid_record(const struct sl_state_record *record)
 {
-    return is_valid_duration(parse_service(r->text + r->key_bytes, r->value_bytes), r->has_ttl,
-                             r->left_ms * 1000000ull);
+    return is_valid_duration(
+        parse_service_state(record->text + record->key_bytes, record->value_bytes), record->has_ttl,
+        record->left_ms * 1000000ull);
 }
 
 static void emit_service_event(struct sl_engine *e, uint32_t slot, enum sl_service service)
@@ -70,7 +71,7 @@ static enum sl_service apply_health_checks(const struct sl_engine *e, enum sl_se
  * Derive the service state from the member's ALIVE record, which can arrive before the service key.
  * The record distinguishes unhealthy from draining, because BFD must tell them apart right away.
  */
-static uint8_t service_from_claim(const struct sl_engine *e, uint32_t slot)
+static uint8_t service_state_from_alive_record(const struct sl_engine *e, uint32_t slot)
 {
     const bool was_in_maintenance =
         (e->services[slot] & ~SL_SERVICE_BY_CLAIM) == SL_SERVICE_MAINTENANCE;
@@ -86,14 +87,14 @@ static uint8_t service_from_claim(const struct sl_engine *e, uint32_t slot)
  * Recompute whether the member is serving, draining, in maintenance, or unhealthy. by_key is the
  * state in its SL_SERVICE_KEY, or SL_SERVICE_SERVING if it has no such key.
  */
-static void update_service(struct sl_engine *e, uint32_t slot, enum sl_service by_key)
+static void update_service_state(struct sl_engine *e, uint32_t slot, enum sl_service by_key)
 {
     const uint8_t stored = e->services[slot];
     if (slot == e->self_slot)
         by_key = apply_health_checks(e, by_key);
     uint8_t entry = (uint8_t)by_key;
     if (by_key == SL_SERVICE_SERVING && slot != e->self_slot)
-        entry = service_from_claim(e, slot);
+        entry = service_state_from_alive_record(e, slot);
     if (entry == stored)
         return;
     __atomic_store_n(&e->services[slot], entry, __ATOMIC_RELAXED);
@@ -111,10 +112,10 @@ void sl_service_handle_key_change(struct sl_engine *e, const struct sl_items_cha
     /* Always signal a change, because the key's list of failed health checks may differ. */
     sl_engine_mark_changed(e, change->cold->originator_id);
     if (slot != SL_SLOT_NONE)
-        update_service(e, slot,
-                       change->type == SL_ITEMS_SET
-                           ? parse_service(value, change->cold->value_bytes)
-                           : SL_SERVICE_SERVING);
+        update_service_state(e, slot,
+                             change->type == SL_ITEMS_SET
+                                 ? parse_service_state(value, change->cold->value_bytes)
+                                 : SL_SERVICE_SERVING);
     /*
      * A timed drain has expired while health checks are failing, so rewrite the service key. Use
      * the timer, because the store cannot be written from its own callback.
@@ -131,26 +132,25 @@ void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
     if (word == 0) /* the member is being reaped, so reset its slot for reuse */
         __atomic_store_n(&e->services[slot], SL_SERVICE_SERVING, __ATOMIC_RELAXED);
     else if (e->services[slot] == SL_SERVICE_SERVING || e->services[slot] & SL_SERVICE_BY_CLAIM)
-        update_service(e, slot, SL_SERVICE_SERVING);
+        update_service_state(e, slot, SL_SERVICE_SERVING);
 }
 
 static int write_service_key(struct sl_engine *e, uint64_t now_ns, enum sl_service service,
                              uint64_t ttl_ns)
 {
-    struct sl_soft_write write = {.ttl_ns = ttl_ns, .key_bytes = sizeof(SL_SERVICE_KEY) - 1};
+    struct sl_kv_write write = {.ttl_ns = ttl_ns, .key_bytes = sizeof(SL_SERVICE_KEY) - 1};
     const int bytes = snprintf(write.bytes, sizeof(write.bytes), SL_SERVICE_KEY "%s%s%s",
                                sl_service_name(apply_health_checks(e, service)),
                                e->failed_checks[0] != '\0' ? " " : "", e->failed_checks);
     write.value_bytes = (uint16_t)(bytes - write.key_bytes);
-    return sl_soft_write(e, now_ns, &write);
+    return sl_kv_write(e, now_ns, &write);
 }
 
 static bool read_service_key(const struct sl_engine *e, uint64_t id, uint64_t now_ns,
-                             struct sl_soft_item *item)
+                             struct sl_kv_item *item)
 {
-    return sl_engine_soft_store(e) != NULL &&
-           sl_soft_get(sl_engine_soft_store(e), id, SL_SERVICE_KEY, sizeof(SL_SERVICE_KEY) - 1,
-                       now_ns, item);
+    return sl_engine_kv_store(e) != NULL && sl_kv_get(sl_engine_kv_store(e), id, SL_SERVICE_KEY,
+                                                      sizeof(SL_SERVICE_KEY) - 1, now_ns, item);
 }
 
 void sl_service_refresh(struct sl_engine *e)
@@ -158,10 +158,11 @@ void sl_service_refresh(struct sl_engine *e)
     sl_pending_update_claim(e);
     if (!e->is_service_key_stale || e->phase >= SL_PHASE_LEAVING)
         return;
-    struct sl_soft_item item;
+    struct sl_kv_item item;
     const bool has_key = read_service_key(e, e->self_id, e->now_ns, &item);
     const enum sl_service service =
-        has_key ? parse_service((const char *)item.value, item.value_bytes) : SL_SERVICE_SERVING;
+        has_key ? parse_service_state((const char *)item.value, item.value_bytes)
+                : SL_SERVICE_SERVING;
     e->is_service_key_stale =
         write_service_key(e, e->now_ns, service, has_key ? item.left_ns : 0) != 0;
     if (e->is_service_key_stale) {
@@ -169,7 +170,7 @@ void sl_service_refresh(struct sl_engine *e)
          * The key could not be written, so retry later. Update the ALIVE record now, which is
          * enough to take this node out of rotation.
          */
-        update_service(e, e->self_slot, service);
+        update_service_state(e, e->self_slot, service);
         sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns + WRITE_RETRY_NS);
     }
 }
@@ -179,7 +180,7 @@ int sl_service_set_failed_checks(struct sl_engine *e, uint64_t now_ns, const voi
 {
     if (bytes >= sizeof(e->failed_checks))
         return -EINVAL;
-    if (sl_engine_soft_store(e) == NULL)
+    if (sl_engine_kv_store(e) == NULL)
         return -EOPNOTSUPP;
     memcpy(e->failed_checks, names, bytes);
     e->failed_checks[bytes] = '\0';
@@ -192,7 +193,7 @@ int sl_service_set_failed_checks(struct sl_engine *e, uint64_t now_ns, const voi
 void sl_service_get_failed_checks(const struct sl_engine *e, uint64_t id, uint64_t now_ns,
                                   char names[SL_FAILED_CHECKS_SIZE])
 {
-    struct sl_soft_item item;
+    struct sl_kv_item item;
     names[0] = '\0';
     if (sl_service_get_state(e, id) == SL_SERVICE_SERVING ||
         !read_service_key(e, id, now_ns, &item))

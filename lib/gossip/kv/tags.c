@@ -5,17 +5,17 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/api/soft_state.h"
+#include "lib/api/kv_state.h"
 #include "lib/api/tags.h"
 #include "lib/gossip/items/items_state.h"
-#include "lib/gossip/kv/soft.h"
+#include "lib/gossip/kv/kv.h"
 
 struct lines {
     const char *at, *end;
 };
 
 /* Parse the next line into a kv write. Return 1 on success, 0 at the end, or -EINVAL. */
-static int parse_next_tag(struct lines *text, struct sl_soft_write *out)
+static int parse_next_tag(struct lines *text, struct sl_kv_write *out)
 {
     if (text->at == text->end)
         return 0;
@@ -37,23 +37,23 @@ static int parse_next_tag(struct lines *text, struct sl_soft_write *out)
 }
 
 /* Return true if the local tag already has this value. Set *slot to its slot or SL_SLOT_NONE. */
-static bool is_tag_current(const struct sl_engine *e, const struct sl_items *o,
-                           const struct sl_soft_write *tag, uint32_t *slot)
+static bool is_tag_current(const struct sl_engine *e, const struct sl_items *items,
+                           const struct sl_kv_write *tag, uint32_t *slot)
 {
     uint64_t id = sl_item_id(&e->cluster, e->self_id, tag->bytes, tag->key_bytes), word;
-    *slot = sl_store_find(&o->store, id, &word);
+    *slot = sl_store_find(&items->store, id, &word);
     if (*slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
         return false;
-    const struct sl_items_cold *cold = sl_items_cold(o, *slot, id, word);
+    const struct sl_items_cold *cold = sl_items_cold(items, *slot, id, word);
     return !cold->has_ttl && !cold->is_number && cold->value_bytes == tag->value_bytes &&
            memcmp(cold->text, tag->bytes, (size_t)tag->key_bytes + tag->value_bytes) == 0;
 }
 
 /* Return true if `before`, which may be NULL, contains the tag with the same value. */
-static bool had_tag(const struct lines *before, const struct sl_soft_write *tag)
+static bool had_tag(const struct lines *before, const struct sl_kv_write *tag)
 {
     struct lines text = before != NULL ? *before : (struct lines){NULL, NULL};
-    struct sl_soft_write one;
+    struct sl_kv_write one;
     while (parse_next_tag(&text, &one) > 0) {
         if (one.key_bytes == tag->key_bytes && one.value_bytes == tag->value_bytes &&
             memcmp(one.bytes, tag->bytes, (size_t)one.key_bytes + one.value_bytes) == 0)
@@ -63,44 +63,46 @@ static bool had_tag(const struct lines *before, const struct sl_soft_write *tag)
 }
 
 /* Check the syntax, and that the new tags fit before any old ones are deleted. */
-static int validate_tags(const struct sl_engine *e, const struct sl_items *o, struct lines text,
-                         const struct lines *before)
+static int validate_tags(const struct sl_engine *e, const struct sl_items *item_store,
+                         struct lines text, const struct lines *before)
 {
-    const struct sl_originator *originator = &o->originators[e->self_slot];
+    const struct sl_originator *originator = &item_store->originators[e->self_slot];
     uint32_t items = 0, bytes = 0, slot;
-    struct sl_soft_write tag;
+    struct sl_kv_write tag;
     int more;
     while ((more = parse_next_tag(&text, &tag)) > 0) {
-        if (had_tag(before, &tag) || is_tag_current(e, o, &tag, &slot))
+        if (had_tag(before, &tag) || is_tag_current(e, item_store, &tag, &slot))
             continue;
-        items += slot == SL_SLOT_NONE || sl_store_slot_word(&o->store, slot) & SL_ITEM_DELETED;
+        items +=
+            slot == SL_SLOT_NONE || sl_store_slot_word(&item_store->store, slot) & SL_ITEM_DELETED;
         bytes += (uint32_t)tag.key_bytes + tag.value_bytes;
     }
     if (more < 0)
         return more;
-    if (items > 0 && o->store.totals.item_count + items > o->config.max_items)
+    if (items > 0 && item_store->store.totals.item_count + items > item_store->config.max_items)
         return -ENOSPC;
-    bool fits = originator->live_count + items <= o->config.max_items_each &&
-                (uint64_t)originator->bytes + bytes <= o->config.bytes_each;
-    return bytes == 0 || fits ? 0 : -EDQUOT;
+    bool is_within_quota =
+        originator->live_count + items <= item_store->config.max_items_per_originator &&
+        (uint64_t)originator->bytes + bytes <= item_store->config.bytes_per_originator;
+    return bytes == 0 || is_within_quota ? 0 : -EDQUOT;
 }
 
-static int write_tags(struct sl_engine *e, const struct sl_items *o, struct lines text,
+static int write_tags(struct sl_engine *e, const struct sl_items *items, struct lines text,
                       const struct lines *before)
 {
-    struct sl_soft_write tag;
+    struct sl_kv_write tag;
     uint32_t slot;
     int error = 0;
     while (error == 0 && parse_next_tag(&text, &tag) > 0) {
-        if (!had_tag(before, &tag) && !is_tag_current(e, o, &tag, &slot))
-            error = sl_soft_write(e, e->now_ns, &tag);
+        if (!had_tag(before, &tag) && !is_tag_current(e, items, &tag, &slot))
+            error = sl_kv_write(e, e->now_ns, &tag);
     }
     return error;
 }
 
 static bool has_key(struct lines text, const struct sl_items_cold *cold)
 {
-    struct sl_soft_write tag;
+    struct sl_kv_write tag;
     while (parse_next_tag(&text, &tag) > 0) {
         if (tag.key_bytes == cold->key_bytes && memcmp(tag.bytes, cold->text, tag.key_bytes) == 0)
             return true;
@@ -109,22 +111,22 @@ static bool has_key(struct lines text, const struct sl_items_cold *cold)
 }
 
 /* Delete local tags that are not in `text`. If `before` is given, delete only tags listed there. */
-static int delete_obsolete_tags(struct sl_engine *e, const struct sl_items *o, struct lines text,
-                                const struct lines *before)
+static int delete_obsolete_tags(struct sl_engine *e, const struct sl_items *items,
+                                struct lines text, const struct lines *before)
 {
     int error = 0;
-    uint32_t next = o->originators[e->self_slot].first; /* slot + 1 */
-    for (; next != 0 && error == 0; next = o->next_by_originator[next - 1]) {
-        uint64_t id = sl_store_slot_id(&o->store, next - 1);
-        uint64_t word = sl_store_slot_word(&o->store, next - 1);
-        const struct sl_items_cold *cold = sl_items_cold(o, next - 1, id, word);
+    uint32_t next = items->originators[e->self_slot].first; /* slot + 1 */
+    for (; next != 0 && error == 0; next = items->next_by_originator[next - 1]) {
+        uint64_t id = sl_store_slot_id(&items->store, next - 1);
+        uint64_t word = sl_store_slot_word(&items->store, next - 1);
+        const struct sl_items_cold *cold = sl_items_cold(items, next - 1, id, word);
         if (word & SL_ITEM_DELETED || cold->key_bytes <= SL_TAG_PREFIX_BYTES ||
             memcmp(cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) != 0 || has_key(text, cold) ||
             (before != NULL && !has_key(*before, cold)))
             continue;
-        struct sl_soft_write tag = {.key_bytes = cold->key_bytes};
+        struct sl_kv_write tag = {.key_bytes = cold->key_bytes};
         memcpy(tag.bytes, cold->text, cold->key_bytes);
-        error = sl_soft_delete(e, e->now_ns, &tag, sizeof(tag));
+        error = sl_kv_delete(e, e->now_ns, &tag, sizeof(tag));
     }
     return error;
 }
@@ -133,17 +135,17 @@ static int delete_obsolete_tags(struct sl_engine *e, const struct sl_items *o, s
 static int apply_tags(struct sl_engine *e, uint64_t now_ns, struct lines lines,
                       const struct lines *before)
 {
-    const struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
+    const struct sl_items *items = sl_items_get_store(e, SL_STORE_KV);
     if (e->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
-    if (o == NULL)
+    if (items == NULL)
         return -EOPNOTSUPP;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    int error = validate_tags(e, o, lines, before);
+    int error = validate_tags(e, items, lines, before);
     if (error == 0)
-        error = write_tags(e, o, lines, before);
-    return error != 0 ? error : delete_obsolete_tags(e, o, lines, before);
+        error = write_tags(e, items, lines, before);
+    return error != 0 ? error : delete_obsolete_tags(e, items, lines, before);
 }
 
 int sl_tags_replace(struct sl_engine *e, uint64_t now_ns, const void *text, uint32_t bytes)
@@ -176,52 +178,53 @@ struct text {
     char limit[SL_TAGS_BYTES_MAX + 2];
 };
 
-static size_t line_bytes(const struct text *t, size_t at)
+static size_t line_bytes(const struct text *text, size_t at)
 {
-    const char *line = t->lines + at;
-    return (size_t)((const char *)memchr(line, '\n', t->bytes - at) - line) + 1;
+    const char *line = text->lines + at;
+    return (size_t)((const char *)memchr(line, '\n', text->bytes - at) - line) + 1;
 }
 
-static void truncate_at_line(struct text *t, const char *line, size_t bytes)
+static void truncate_at_line(struct text *text, const char *line, size_t bytes)
 {
-    t->is_truncated = true;
-    memcpy(t->limit, line, bytes);
-    t->limit[bytes] = '\0';
+    text->is_truncated = true;
+    memcpy(text->limit, line, bytes);
+    text->limit[bytes] = '\0';
 }
 
-static void drop_last_line(struct text *t)
+static void drop_last_line(struct text *text)
 {
-    const size_t end = t->bytes;
+    const size_t end = text->bytes;
     do
-        t->bytes--;
-    while (t->bytes > 0 && t->lines[t->bytes - 1] != '\n');
-    truncate_at_line(t, t->lines + t->bytes, end - t->bytes);
+        text->bytes--;
+    while (text->bytes > 0 && text->lines[text->bytes - 1] != '\n');
+    truncate_at_line(text, text->lines + text->bytes, end - text->bytes);
 }
 
-static void add_line(struct text *t, const char *line, size_t bytes)
+static void add_line(struct text *text, const char *line, size_t bytes)
 {
     size_t at = 0;
-    if (bytes >= sizeof(t->limit) || (t->limit[0] != '\0' && strncmp(line, t->limit, bytes) >= 0)) {
-        t->is_truncated = true;
+    if (bytes >= sizeof(text->limit) ||
+        (text->limit[0] != '\0' && strncmp(line, text->limit, bytes) >= 0)) {
+        text->is_truncated = true;
         return;
     }
-    while (at < t->bytes && strncmp(t->lines + at, line, line_bytes(t, at)) < 0)
-        at += line_bytes(t, at);
+    while (at < text->bytes && strncmp(text->lines + at, line, line_bytes(text, at)) < 0)
+        at += line_bytes(text, at);
     if (at + bytes > SL_TAGS_BYTES_MAX + 1) {
-        truncate_at_line(t, line, bytes);
-        t->bytes = at;
+        truncate_at_line(text, line, bytes);
+        text->bytes = at;
         return;
     }
-    while (t->bytes + bytes > SL_TAGS_BYTES_MAX + 1)
-        drop_last_line(t);
-    memmove(t->lines + at + bytes, t->lines + at, t->bytes - at);
-    memcpy(t->lines + at, line, bytes);
-    t->bytes += bytes;
+    while (text->bytes + bytes > SL_TAGS_BYTES_MAX + 1)
+        drop_last_line(text);
+    memmove(text->lines + at + bytes, text->lines + at, text->bytes - at);
+    memcpy(text->lines + at, line, bytes);
+    text->bytes += bytes;
 }
 
-static void add_tag(void *context, const struct sl_soft_item *item)
+static void add_tag(void *context, const struct sl_kv_item *item)
 {
-    struct text *t = context;
+    struct text *text = context;
     if (!sl_key_has_prefix(item->key, item->key_bytes, SL_TAG_PREFIX))
         return;
     char line[LINE_BYTES_MAX + 1];
@@ -235,14 +238,14 @@ static void add_tag(void *context, const struct sl_soft_item *item)
         line[at++] = c == '\n' || c == '\0' ? '?' : c;
     }
     line[at++] = '\n';
-    add_line(t, line, at);
+    add_line(text, line, at);
 }
 
-bool sl_tags_read(const struct sl_soft *soft, uint64_t originator_id, uint64_t now_ns,
+bool sl_tags_read(const struct sl_kv *kv, uint64_t originator_id, uint64_t now_ns,
                   char out[SL_TAGS_BYTES_MAX + 1])
 {
     struct text text = {.lines = out};
-    sl_soft_for_each(soft, originator_id, SL_SOFT_TAGS, now_ns, add_tag, &text);
+    sl_kv_for_each(kv, originator_id, SL_KV_TAGS, now_ns, add_tag, &text);
     out[text.bytes > 0 ? text.bytes - 1 : 0] = '\0';
     return !text.is_truncated;
 }

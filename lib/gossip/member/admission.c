@@ -6,11 +6,12 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/member/member_state.h"
 
-void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_t max_members,
-                         uint64_t cold_bytes)
+void sl_admission_create(struct sl_admission *admission, struct sl_arena *arena,
+                         uint32_t max_members, uint64_t cold_bytes)
 {
-    a->provisional = sl_arena_alloc(arena, (max_members + 63) / 64, sizeof(*a->provisional));
-    a->cold_bytes_max = cold_bytes;
+    admission->provisional =
+        sl_arena_alloc(arena, (max_members + 63) / 64, sizeof(*admission->provisional));
+    admission->cold_bytes_max = cold_bytes;
 }
 
 /* ---- Provisional members ---- */
@@ -21,24 +22,24 @@ enum trust {
     UNVALIDATED, /* gossiped by any other node */
 };
 
-static bool is_sent_by_subject(const struct sl_input *input, const struct sl_record *r)
+static bool is_sent_by_subject(const struct sl_input *input, const struct sl_record *record)
 {
-    if (input->header.sender_id != r->id)
+    if (input->header.sender_id != record->id)
         return false;
     if (input->from.plane == 0)
-        return sl_ip_equal(&input->from, &r->identity.v4) ||
-               sl_ip_equal(&input->from, &r->identity.v6);
+        return sl_ip_equal(&input->from, &record->identity.v4) ||
+               sl_ip_equal(&input->from, &record->identity.v6);
     const struct sl_endpoint second =
-        sl_fields_second_endpoint(r->identity.fields, r->identity.fields_bytes);
+        sl_fields_second_endpoint(record->identity.fields, record->identity.fields_bytes);
     return sl_ip_equal(&input->from, &second);
 }
 
 static enum trust classify_source(const struct sl_engine *e, const struct sl_member_source *source,
-                                  const struct sl_record *r)
+                                  const struct sl_record *record)
 {
-    if (is_sent_by_subject(source->input, r) || source->is_solicited)
+    if (is_sent_by_subject(source->input, record) || source->is_solicited)
         return DIRECT;
-    return sl_engine_is_from_validated(e, source->input) ? MEMBER : UNVALIDATED;
+    return sl_engine_is_source_validated(e, source->input) ? MEMBER : UNVALIDATED;
 }
 
 /*
@@ -48,11 +49,11 @@ static enum trust classify_source(const struct sl_engine *e, const struct sl_mem
  * because that sender's older frames are then rejected. The check applies only in the member phase.
  */
 static bool is_claim_fresh(const struct sl_engine *e, const struct sl_member_source *source,
-                           const struct sl_record *r)
+                           const struct sl_record *record)
 {
     return e->phase != SL_PHASE_MEMBER || source->is_solicited ||
-           sl_word_generation(r->word) >= sl_word_generation(e->self_word) ||
-           sl_engine_is_from_validated(e, source->input);
+           sl_word_generation(record->word) >= sl_word_generation(e->self_word) ||
+           sl_engine_is_source_validated(e, source->input);
 }
 
 uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id,
@@ -70,12 +71,13 @@ uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id,
 
 void sl_admission_request_claim(struct sl_engine *e, const struct sl_input *input, uint64_t id)
 {
-    struct sl_admission *a = &e->member->admission;
-    if ((a->requested_ns != 0 && e->now_ns - a->requested_ns < REQUEST_INTERVAL_NS) ||
+    struct sl_admission *admission = &e->member->admission;
+    if ((admission->requested_ns != 0 &&
+         e->now_ns - admission->requested_ns < REQUEST_INTERVAL_NS) ||
         !sl_addr_limiter_admit_ping(&e->addr_limiter, &input->from, e->now_ns, false))
         return;
-    a->requested_ns = e->now_ns;
-    a->requested_id = id;
+    admission->requested_ns = e->now_ns;
+    admission->requested_id = id;
     (void)sl_request_range(e, &input->from, id, id,
                            sl_admission_request_cookie(e, input->header.sender_id, &input->from),
                            true, SL_CLAIM_REQUEST_BYTES);
@@ -84,12 +86,13 @@ void sl_admission_request_claim(struct sl_engine *e, const struct sl_input *inpu
 static bool is_within_provisional_quota(const struct sl_engine *e, enum trust trust,
                                         uint64_t cold_bytes)
 {
-    const struct sl_admission *a = &e->member->admission;
+    const struct sl_admission *admission = &e->member->admission;
     uint64_t eighths = trust == UNVALIDATED ? SL_UNVALIDATED_SHARE : SL_PROVISIONAL_SHARE;
     uint64_t members = e->config.max_members * eighths / 8;
-    if (members < SL_PROVISIONAL_FEW)
-        members = SL_PROVISIONAL_FEW;
-    return a->count < members && a->cold_bytes + cold_bytes <= a->cold_bytes_max * eighths / 16;
+    if (members < SL_PROVISIONAL_LIMIT_MIN)
+        members = SL_PROVISIONAL_LIMIT_MIN;
+    return admission->count < members &&
+           admission->cold_bytes + cold_bytes <= admission->cold_bytes_max * eighths / 16;
 }
 
 /*
@@ -98,14 +101,14 @@ static bool is_within_provisional_quota(const struct sl_engine *e, enum trust tr
  */
 static bool is_rate_limited(struct sl_engine *e)
 {
-    struct sl_admission *a = &e->member->admission;
+    struct sl_admission *admission = &e->member->admission;
     const uint64_t second = e->now_ns >> 30;
     uint32_t max = e->config.max_members / SL_NEWCOMERS_SHARE;
-    if (a->second != second) {
-        a->second = second;
-        a->newcomers = 0;
+    if (admission->second != second) {
+        admission->second = second;
+        admission->newcomers = 0;
     }
-    return a->newcomers >= (max > SL_NEWCOMERS_FEW ? max : SL_NEWCOMERS_FEW);
+    return admission->newcomers >= (max > SL_NEWCOMERS_LIMIT_MIN ? max : SL_NEWCOMERS_LIMIT_MIN);
 }
 
 bool sl_admission_is_provisional(const struct sl_engine *e, uint32_t slot)
@@ -115,22 +118,22 @@ bool sl_admission_is_provisional(const struct sl_engine *e, uint32_t slot)
 
 bool sl_admission_clear_provisional(struct sl_engine *e, uint32_t slot)
 {
-    struct sl_admission *a = &e->member->admission;
+    struct sl_admission *admission = &e->member->admission;
     if (!sl_admission_is_provisional(e, slot))
         return false;
-    a->provisional[slot / 64] &= ~(1ull << slot % 64);
-    a->count--;
-    a->cold_bytes -= sl_view_cold_bytes(e->view, slot);
+    admission->provisional[slot / 64] &= ~(1ull << slot % 64);
+    admission->count--;
+    admission->cold_bytes -= sl_view_cold_bytes(e->view, slot);
     return true;
 }
 
 void sl_admission_mark_provisional(struct sl_engine *e, uint32_t slot)
 {
-    struct sl_admission *a = &e->member->admission;
+    struct sl_admission *admission = &e->member->admission;
     SL_ASSERT(!sl_admission_is_provisional(e, slot));
-    a->provisional[slot / 64] |= 1ull << slot % 64;
-    a->count++;
-    a->cold_bytes += sl_view_cold_bytes(e->view, slot);
+    admission->provisional[slot / 64] |= 1ull << slot % 64;
+    admission->count++;
+    admission->cold_bytes += sl_view_cold_bytes(e->view, slot);
 }
 
 /* ---- Table overflow ---- */
@@ -149,23 +152,23 @@ void sl_admission_report_full(struct sl_engine *e, int error)
     }
 }
 
-static int add_with_eviction(struct sl_engine *e, const struct sl_record *r, bool is_direct,
+static int add_with_eviction(struct sl_engine *e, const struct sl_record *record, bool is_direct,
                              uint32_t *slot)
 {
-    int error = sl_view_add(e->view, r->id, r->word, &r->identity, slot);
+    int error = sl_view_add(e->view, record->id, record->word, &record->identity, slot);
     bool is_full = error == -ENOSPC || (error == -ENOBUFS && !sl_view_has_pending_reclaim(e->view));
     if (is_full && sl_retention_evict_one(e, is_direct))
-        error = sl_view_add(e->view, r->id, r->word, &r->identity, slot);
+        error = sl_view_add(e->view, record->id, record->word, &record->identity, slot);
     else if (is_full && is_direct)
         e->member->admission.needs_eviction = true;
     return error;
 }
 
 bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source,
-                      const struct sl_record *r, uint32_t *slot)
+                      const struct sl_record *record, uint32_t *slot)
 {
-    enum trust trust = classify_source(e, source, r);
-    if (!is_claim_fresh(e, source, r)) {
+    enum trust trust = classify_source(e, source, record);
+    if (!is_claim_fresh(e, source, record)) {
         /*
          * Request the sender's own record. The reply validates the sender, so that its later gossip
          * is accepted.
@@ -174,7 +177,8 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
         sl_admission_request_claim(e, source->input, source->input->header.sender_id);
         return false;
     }
-    if (trust != DIRECT && !is_within_provisional_quota(e, trust, sl_cold_bytes(&r->identity))) {
+    if (trust != DIRECT &&
+        !is_within_provisional_quota(e, trust, sl_cold_bytes(&record->identity))) {
         sl_engine_count_drop(e, SL_DROP_PROVISIONAL_LIMIT);
         return false;
     }
@@ -182,7 +186,7 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
         sl_engine_count_drop(e, SL_DROP_JOIN_RATE_LIMIT);
         return false;
     }
-    int error = add_with_eviction(e, r, trust == DIRECT, slot);
+    int error = add_with_eviction(e, record, trust == DIRECT, slot);
     if (error) {
         sl_admission_report_full(e, error);
         return false;
@@ -190,7 +194,7 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
     /*
      * With signing enforced, provisional members initially do not count as accusers
      * (gossip/detect/accusers.h). Source addresses can be spoofed, so in that mode even a member's
-     * own claim is provisional unless it was requested.
+     * own ALIVE record is provisional unless it was requested.
      */
     bool is_known = trust == DIRECT && (!e->evidence.is_signed || source->is_solicited);
     if (!is_known)

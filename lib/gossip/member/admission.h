@@ -35,19 +35,19 @@ struct sl_admission {
     uint64_t refused_ns;       /* when needs_eviction was last handled, or 0 */
     uint64_t second;           /* current rate limit window, in units of 2^30 ns */
     uint32_t newcomers;        /* members added from gossip in the current window */
-    bool needs_eviction;       /* a direct ALIVE record did not fit in the table */
+    bool needs_eviction;       /* no space for a self-announced or requested member */
     struct sl_hash_key secret; /* random key for sl_admission_request_cookie() */
     uint64_t requested_ns;     /* time of the last request for an ALIVE record, or 0 */
     uint64_t requested_id;     /* the member whose ALIVE record was requested last */
 };
 
-void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_t max_members,
-                         uint64_t cold_bytes);
+void sl_admission_create(struct sl_admission *admission, struct sl_arena *arena,
+                         uint32_t max_members, uint64_t cold_bytes);
 /*
  * Add the member of an ALIVE record to the view. If it is rejected, count a drop and return false.
  */
 bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source,
-                      const struct sl_record *r, uint32_t *slot);
+                      const struct sl_record *record, uint32_t *slot);
 /*
  * Return the request number to use when asking a peer for an ALIVE record: a keyed hash of the
  * peer's ID and address.

@@ -12,9 +12,9 @@
 #define DAY_S          86400
 
 /*
- * Certificates that expire within this many seconds already count toward a mass expiry. A batch of
- * certificates expires moments apart, so this detects the mass expiry at the first one, before half
- * of the cluster is excluded.
+ * Certificates that expire within this many seconds already count when deciding whether most
+ * certificates have expired (a mass expiry). A batch of certificates expires moments apart, so this
+ * detects the mass expiry at the first one, before half of the cluster is excluded.
  */
 #define BATCH_S 600
 
@@ -87,8 +87,8 @@ void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
         schedule_scan(expiry, certificate.until_s + 1ull);
     } else {
         /*
-         * Exclude a new member immediately. Known members wait for the scan, which spares them
-         * during a mass expiry.
+         * Exclude a new member immediately. Known members wait for the scan, which does not exclude
+         * them if most of the cluster's certificates have expired.
          */
         if (previous == 0)
             set_expired(e, slot, true);
@@ -200,7 +200,7 @@ bool sl_engine_is_cert_expired(const struct sl_engine *e, uint32_t slot)
     return sl_engine_slot_is_cert_expired(e, slot);
 }
 
-bool sl_cert_expiry_refuses(struct sl_engine *e, uint64_t id)
+bool sl_cert_expiry_rejects_member(struct sl_engine *e, uint64_t id)
 {
     const bool is_expired = sl_engine_id_is_cert_expired(e, id);
     if (is_expired)

@@ -3,9 +3,10 @@
 /*
  * Excludes members whose certificates are not valid at this node's time.
  *
- * Expiry is a local status and not a condition for merging a claim. An expired member stays in the
- * view, is probed, and exchanges lease frames. Otherwise clock skew would act as a partition, in
- * which views never converge and a group with `require_quorum = no` gets an owner on each side.
+ * Expiry is a local status and not a condition for merging an ALIVE record. An expired member stays
+ * in the view, is probed, and exchanges lease frames. Otherwise clock skew would act as a
+ * partition, in which views never converge and a group with `require_quorum = no` gets an owner on
+ * each side.
  *
  * Engine thread only, except where noted.
  */
@@ -47,7 +48,7 @@ void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
 bool sl_cert_expiry_poll(struct sl_engine *e);
 
 /** Return true and count a drop if member @p id is excluded for an invalid certificate. */
-bool sl_cert_expiry_refuses(struct sl_engine *e, uint64_t id);
+bool sl_cert_expiry_rejects_member(struct sl_engine *e, uint64_t id);
 
 /**
  * Return true if the ALIVE record @p claim has an expired key that the member in @p slot has

@@ -20,7 +20,7 @@ struct sl_member_state {
     bool is_unreachable;
     struct sl_tag_info tags;
     uint64_t wall_s; /* Unix time at startup, at least SL_GENERATION_EPOCH_S */
-    struct sl_settle settle;
+    struct sl_recent_changes settle;
     struct sl_admission admission;
     struct sl_ages ages; /* time of each member's last change, relative to startup */
     uint32_t gone_count; /* DEAD and LEFT members in the view */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Merge rule: the greater state word wins. ALIVE records with equal state words are ordered by
- * wins_tie().
+ * wins_tie_break().
  */
 #include <errno.h>
 
@@ -63,15 +63,15 @@ static bool is_gone(uint64_t word)
     return word != 0 && !sl_word_is_live(word);
 }
 
-/* SL_RUMOR_IF_FEW gossips a change if the view has had at most this many recent changes. */
-#define FEW_CHANGES 32
+/* SL_RUMOR_IF_LOW_CHURN gossips a change if the view has had at most this many recent changes. */
+#define LOW_CHURN_CHANGES_MAX 32
 
 static void update_rumor(struct sl_engine *e, uint32_t slot, uint8_t record_type,
                          enum sl_class traffic, uint64_t accuser_id, enum sl_merge_rumor rumor)
 {
-    bool is_quiet = e->phase == SL_PHASE_MEMBER && e->member->settle.sum <= FEW_CHANGES;
+    bool is_quiet = e->phase == SL_PHASE_MEMBER && e->member->settle.sum <= LOW_CHURN_CHANGES_MAX;
     if (rumor == SL_RUMOR ||
-        (rumor == SL_RUMOR_IF_FEW && (is_quiet || traffic == SL_CLASS_REFUTATION)))
+        (rumor == SL_RUMOR_IF_LOW_CHURN && (is_quiet || traffic == SL_CLASS_REFUTATION)))
         sl_gossip_disseminate(e, slot, record_type, traffic, accuser_id);
     else
         sl_rumors_remove(&e->gossip->rumors, slot); /* any queued rumor is obsolete */
@@ -96,7 +96,7 @@ static bool is_false_positive(const struct sl_engine *e, uint32_t slot, uint64_t
  * Return true for a join, restart, or refutation, and false if an ALIVE member has only updated its
  * record.
  */
-static bool is_arrival(uint64_t word, uint64_t previous)
+static bool is_join_or_refutation(uint64_t word, uint64_t previous)
 {
     return sl_word_generation(previous) != sl_word_generation(word) ||
            sl_word_status(previous) != SL_ALIVE;
@@ -113,8 +113,8 @@ static void handle_member_alive(struct sl_engine *e, uint32_t slot, uint64_t wor
     update_rumor(e, slot, SL_RECORD_ALIVE,
                  was_accused ? SL_CLASS_REFUTATION : sl_record_class(SL_RECORD_ALIVE), 0, rumor);
     sl_member_emit_event(
-        e, is_arrival(word, previous) ? SL_EVENT_MEMBER_ALIVE : SL_EVENT_MEMBER_UPDATED, slot, word,
-        previous, 0);
+        e, is_join_or_refutation(word, previous) ? SL_EVENT_MEMBER_ALIVE : SL_EVENT_MEMBER_UPDATED,
+        slot, word, previous, 0);
 }
 
 static enum sl_event_type departure_event_type(uint64_t word, bool removed)
@@ -142,8 +142,8 @@ static void handle_member_gone(struct sl_engine *e, uint32_t slot, uint64_t word
  * Store a member's new state word, notify the observers, and emit the event. A LEFT with an accuser
  * is an operator's removal.
  */
-static void advance_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
-                         enum sl_merge_rumor rumor)
+static void advance_state_word(struct sl_engine *e, uint32_t slot, uint64_t word,
+                               uint64_t accuser_id, enum sl_merge_rumor rumor)
 {
     struct sl_member_state *m = e->member;
     uint64_t previous = sl_view_slot_word(e->view, slot);
@@ -153,10 +153,10 @@ static void advance_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint
         sl_view_mark_removed(e->view, slot, word);
     else
         sl_view_advance_word(e->view, slot, word);
-    sl_settle_record_change(e);
+    sl_recent_changes_record(e);
     if (is_false_positive(e, slot, word, previous))
         SL_STAT(e, false_positives);
-    sl_ages_touch(&m->ages, slot, e->now_ns - e->started_ns);
+    sl_ages_record_change(&m->ages, slot, e->now_ns - e->started_ns);
     if (is_gone(previous) != is_gone(word))
         m->gone_count += is_gone(word) ? 1u : -1u;
 
@@ -182,10 +182,10 @@ static void advance_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint
     }
 }
 
-void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
-                   enum sl_merge_rumor rumor)
+void sl_merge_state_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
+                         enum sl_merge_rumor rumor)
 {
-    advance_word(e, slot, word, accuser_id, rumor);
+    advance_state_word(e, slot, word, accuser_id, rumor);
     if (sl_word_is_live(word))
         return;
     uint8_t type = accuser_id != 0 ? SL_RECORD_REMOVED : SL_RECORD_LEFT;
@@ -194,47 +194,50 @@ void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t a
     update_rumor(e, slot, type, sl_record_class(type), accuser_id, rumor);
 }
 
-bool sl_merge_id_matches_name(const struct sl_engine *e, const struct sl_record *r, uint32_t slot)
+bool sl_merge_id_matches_name(const struct sl_engine *e, const struct sl_record *record,
+                              uint32_t slot)
 {
     /*
      * Skip hashing if the name equals the stored one, which was checked when the member was added.
      */
     const struct sl_cold *stored = slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(e->view, slot);
-    return (stored != NULL && sl_cold_name_equal(stored, &r->identity)) ||
-           r->id == sl_member_id(&e->cluster, r->identity.name, r->identity.name_bytes);
+    return (stored != NULL && sl_cold_name_equal(stored, &record->identity)) ||
+           record->id ==
+               sl_member_id(&e->cluster, record->identity.name, record->identity.name_bytes);
 }
 
 static void add_member(struct sl_engine *e, const struct sl_member_source *source,
-                       const struct sl_record *r)
+                       const struct sl_record *record)
 {
     uint32_t slot;
-    if (!sl_admission_add(e, source, r, &slot))
+    if (!sl_admission_add(e, source, record, &slot))
         return;
-    sl_ages_touch(&e->member->ages, slot, e->now_ns - e->started_ns);
-    sl_settle_record_change(e);
-    sl_member_call_observers(e, slot, r->word, 0);
-    handle_member_alive(e, slot, r->word, 0, sl_merge_rumor_mode(source));
+    sl_ages_record_change(&e->member->ages, slot, e->now_ns - e->started_ns);
+    sl_recent_changes_record(e);
+    sl_member_call_observers(e, slot, record->word, 0);
+    handle_member_alive(e, slot, record->word, 0, sl_merge_rumor_mode(source));
 }
 
 void sl_merge_tombstone(struct sl_engine *e, const struct sl_member_source *source,
-                        const struct sl_record *r)
+                        const struct sl_record *record)
 {
     /*
      * Accept a DEAD tombstone only once the view is complete, and only for the requested member. No
      * signature proves the death, so a peer could otherwise shut out live members that this node
      * does not know yet.
      */
-    const bool is_dead = sl_word_status(r->word) == SL_DEAD;
-    if (is_dead && (e->phase != SL_PHASE_MEMBER || r->id != e->member->admission.requested_id))
+    const bool is_dead = sl_word_status(record->word) == SL_DEAD;
+    if (is_dead && (e->phase != SL_PHASE_MEMBER || record->id != e->member->admission.requested_id))
         return;
-    uint32_t slot = sl_view_find(e->view, r->id, NULL);
-    if (slot != SL_SLOT_NONE || !source->is_solicited || r->word > sl_self_max_accusation_word(e) ||
-        !sl_merge_id_matches_name(e, r, slot) || !sl_admission_add(e, source, r, &slot))
+    uint32_t slot = sl_view_find(e->view, record->id, NULL);
+    if (slot != SL_SLOT_NONE || !source->is_solicited ||
+        record->word > sl_self_max_accusation_word(e) ||
+        !sl_merge_id_matches_name(e, record, slot) || !sl_admission_add(e, source, record, &slot))
         return;
     e->member->gone_count++;
-    sl_ages_touch(&e->member->ages, slot, e->now_ns - e->started_ns);
-    sl_member_call_observers(e, slot, r->word, 0);
-    handle_member_gone(e, slot, r->word, 0, is_dead ? source->input->header.sender_id : 0);
+    sl_ages_record_change(&e->member->ages, slot, e->now_ns - e->started_ns);
+    sl_member_call_observers(e, slot, record->word, 0);
+    handle_member_gone(e, slot, record->word, 0, is_dead ? source->input->header.sender_id : 0);
 }
 
 int sl_merge_set_identity(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity)
@@ -273,7 +276,7 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
     if (!sl_record_body_matches_identity(claim, &identity))
         return false;
     if (claim->word > stored)
-        sl_merge_word(e, slot, claim->word, 0, sl_merge_rumor_mode(source));
+        sl_merge_state_word(e, slot, claim->word, 0, sl_merge_rumor_mode(source));
     return true;
 }
 
@@ -282,45 +285,45 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
  * wins over an unsigned one, because members that do not sign strip signatures. Otherwise, the
  * greater content hash wins.
  */
-static bool wins_tie(const struct sl_engine *e, uint32_t slot, const struct sl_record *r)
+static bool wins_tie_break(const struct sl_engine *e, uint32_t slot, const struct sl_record *record)
 {
-    const bool is_signed = r->signature != NULL;
+    const bool is_signed = record->signature != NULL;
     if (e->evidence.keeps_signatures && is_signed == sl_signing_is_claim_unsigned(e, slot))
         return is_signed;
     return sl_store_compare_content(sl_view_get_store(e->view), slot,
-                                    sl_claim_content_hash(&e->cluster, &r->identity)) > 0;
+                                    sl_claim_content_hash(&e->cluster, &record->identity)) > 0;
 }
 
 /* Report that a member's ALIVE record changed while its state word did not. */
 static void report_replaced_claim(struct sl_engine *e, uint32_t slot, uint64_t word)
 {
-    sl_settle_record_change(e);
+    sl_recent_changes_record(e);
     sl_member_call_observers(e, slot, word, word);
     sl_engine_add_peer(e, slot);
     sl_member_emit_event(e, SL_EVENT_MEMBER_UPDATED, slot, word, word, 0);
 }
 
 void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
-                    const struct sl_record *r)
+                    const struct sl_record *record)
 {
     uint64_t stored = 0;
-    uint32_t slot = find_member(e, source->slot_hint, r->id, &stored);
-    if (!sl_merge_id_matches_name(e, r, slot)) {
+    uint32_t slot = find_member(e, source->slot_hint, record->id, &stored);
+    if (!sl_merge_id_matches_name(e, record, slot)) {
         sl_engine_count_drop(e, SL_DROP_WIRE_FIELD);
         return;
     }
     if (slot == SL_SLOT_NONE) {
-        add_member(e, source, r);
+        add_member(e, source, record);
         return;
     }
-    const bool is_tie = r->word == stored;
-    if (r->word < stored || (is_tie && !wins_tie(e, slot, r)) ||
-        !sl_signing_accepts_key(e, slot, r))
+    const bool is_tie = record->word == stored;
+    if (record->word < stored || (is_tie && !wins_tie_break(e, slot, record)) ||
+        !sl_signing_accepts_key(e, slot, record))
         return;
     const bool is_conflict =
-        is_tie && !sl_cold_equal(sl_view_cold_record(e->view, slot), &r->identity);
-    const bool has_moved = sl_view_address_differs(e->view, slot, &r->identity);
-    int error = sl_merge_set_identity(e, slot, &r->identity);
+        is_tie && !sl_cold_equal(sl_view_cold_record(e->view, slot), &record->identity);
+    const bool has_moved = sl_view_address_differs(e->view, slot, &record->identity);
+    int error = sl_merge_set_identity(e, slot, &record->identity);
     if (error) {
         sl_admission_report_full(e, error);
         return;
@@ -330,13 +333,13 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
     if (is_conflict)
         report_replaced_claim(e, slot, stored);
     else if (!is_tie)
-        sl_merge_word(e, slot, r->word, 0, sl_merge_rumor_mode(source));
+        sl_merge_state_word(e, slot, record->word, 0, sl_merge_rumor_mode(source));
     /*
      * Emit an `updated` event for the new address. A member that restarts before it is declared
      * dead stays up, so no `up` event would carry that address.
      */
-    if (has_moved && sl_word_is_live(stored) && is_arrival(r->word, stored))
-        sl_member_emit_event(e, SL_EVENT_MEMBER_UPDATED, slot, r->word, r->word, 0);
+    if (has_moved && sl_word_is_live(stored) && is_join_or_refutation(record->word, stored))
+        sl_member_emit_event(e, SL_EVENT_MEMBER_UPDATED, slot, record->word, record->word, 0);
 }
 
 void sl_member_validate_address(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from)
@@ -377,6 +380,6 @@ int sl_engine_remove_member(struct sl_engine *e, uint64_t now_ns, const char *na
         sl_gossip_disseminate(e, slot, SL_RECORD_REMOVED, sl_record_class(SL_RECORD_REMOVED),
                               e->self_id);
     else
-        sl_merge_word(e, slot, sl_word_with_status(stored, SL_LEFT), e->self_id, SL_RUMOR);
+        sl_merge_state_word(e, slot, sl_word_with_status(stored, SL_LEFT), e->self_id, SL_RUMOR);
     return 0;
 }

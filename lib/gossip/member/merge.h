@@ -30,14 +30,14 @@ struct sl_member_source {
 
 /* Whether to gossip a change to a member's state word. */
 enum sl_merge_rumor {
-    SL_RUMOR,        /* always gossip the change */
-    SL_RUMOR_IF_FEW, /* gossip only refutations, or if recent changes are few; for syncs */
-    SL_RUMOR_NONE,   /* do not gossip, because other nodes detect the change themselves */
+    SL_RUMOR,              /* always gossip the change */
+    SL_RUMOR_IF_LOW_CHURN, /* gossip only refutations, or if recent changes are few; for syncs */
+    SL_RUMOR_NONE,         /* do not gossip, because other nodes detect the change themselves */
 };
 
 static inline enum sl_merge_rumor sl_merge_rumor_mode(const struct sl_member_source *source)
 {
-    return source->via_sync ? SL_RUMOR_IF_FEW : SL_RUMOR;
+    return source->via_sync ? SL_RUMOR_IF_LOW_CHURN : SL_RUMOR;
 }
 
 /*
@@ -48,17 +48,18 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
                           const struct sl_record_prefix *claim);
 /* Merge a fully parsed ALIVE record about another member. */
 void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
-                    const struct sl_record *r);
+                    const struct sl_record *record);
 /* Adds an unknown LEFT or DEAD member (sl_record_write_departed()), if this node requested it. */
 void sl_merge_tombstone(struct sl_engine *e, const struct sl_member_source *source,
-                        const struct sl_record *r);
-/* Replace a member's cold record. Return 0 or -ENOBUFS. */
+                        const struct sl_record *record);
+/* Replace a member's stored name, zone, addresses, and extension fields. Return 0 or -ENOBUFS. */
 int sl_merge_set_identity(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity);
 /*
  * Return true if the ALIVE record's ID is the hash of its name. `slot` is the slot that holds this
  * ID, or SL_SLOT_NONE.
  */
-bool sl_merge_id_matches_name(const struct sl_engine *e, const struct sl_record *r, uint32_t slot);
+bool sl_merge_id_matches_name(const struct sl_engine *e, const struct sl_record *record,
+                              uint32_t slot);
 /*
  * Prefetch the memory needed to merge these records. Store each member's slot (or SL_SLOT_NONE) in
  * `slots` to save a second lookup.
@@ -69,8 +70,8 @@ void sl_merge_prefetch(const struct sl_engine *e, const struct sl_record_prefix 
  * Advance a known member's state word and update all dependent state. LEFT with a nonzero
  * accuser_id is a removal, which may have the same word as the current LEFT.
  */
-void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
-                   enum sl_merge_rumor rumor);
+void sl_merge_state_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
+                         enum sl_merge_rumor rumor);
 
 /* Emit an event about the member in `slot`, or about this node if that is SL_SLOT_NONE. */
 void sl_member_emit_event(struct sl_engine *e, enum sl_event_type type, uint32_t slot,

@@ -88,33 +88,33 @@ void sl_retention_sweep(struct sl_engine *e)
 
 /* ---- Recent view changes ---- */
 
-void sl_settle_advance_window(struct sl_engine *e)
+void sl_recent_changes_advance_window(struct sl_engine *e)
 {
-    struct sl_settle *s = &e->member->settle;
-    uint64_t part_ns = e->config.dissemination_ns / SL_SETTLE_PARTS + 1;
+    struct sl_recent_changes *recent = &e->member->settle;
+    uint64_t part_ns = e->config.dissemination_ns / SL_RECENT_CHANGES_BUCKETS + 1;
     uint64_t number = e->now_ns / part_ns;
-    for (uint64_t i = 1; i <= number - s->part_number && i <= SL_SETTLE_PARTS; i++) {
-        uint32_t *part = &s->parts[(s->part_number + i) % SL_SETTLE_PARTS];
-        s->sum -= *part;
+    for (uint64_t i = 1; i <= number - recent->part_number && i <= SL_RECENT_CHANGES_BUCKETS; i++) {
+        uint32_t *part = &recent->parts[(recent->part_number + i) % SL_RECENT_CHANGES_BUCKETS];
+        recent->sum -= *part;
         *part = 0;
     }
-    s->part_number = number;
-    sl_engine_set_unsettled(e, s->sum);
-    if (s->sum > 0)
-        sl_timer_set(&e->timers, &s->timer, (number + 1) * part_ns);
+    recent->part_number = number;
+    sl_engine_publish_recent_changes(e, recent->sum);
+    if (recent->sum > 0)
+        sl_timer_set(&e->timers, &recent->timer, (number + 1) * part_ns);
 }
 
-void sl_settle_record_change(struct sl_engine *e)
+void sl_recent_changes_record(struct sl_engine *e)
 {
-    struct sl_settle *s = &e->member->settle;
-    uint64_t part_ns = e->config.dissemination_ns / SL_SETTLE_PARTS + 1;
-    if (e->now_ns - s->part_number * part_ns >= part_ns)
-        sl_settle_advance_window(e);
-    s->parts[s->part_number % SL_SETTLE_PARTS]++;
-    s->changed_ns = e->now_ns;
-    s->changes++;
-    s->awaiting_agreement = true;
-    sl_engine_set_unsettled(e, ++s->sum);
-    if (s->sum == 1)
-        sl_timer_set(&e->timers, &s->timer, (s->part_number + 1) * part_ns);
+    struct sl_recent_changes *recent = &e->member->settle;
+    uint64_t part_ns = e->config.dissemination_ns / SL_RECENT_CHANGES_BUCKETS + 1;
+    if (e->now_ns - recent->part_number * part_ns >= part_ns)
+        sl_recent_changes_advance_window(e);
+    recent->parts[recent->part_number % SL_RECENT_CHANGES_BUCKETS]++;
+    recent->changed_ns = e->now_ns;
+    recent->changes++;
+    recent->awaiting_agreement = true;
+    sl_engine_publish_recent_changes(e, ++recent->sum);
+    if (recent->sum == 1)
+        sl_timer_set(&e->timers, &recent->timer, (recent->part_number + 1) * part_ns);
 }

@@ -26,12 +26,12 @@ bool sl_retention_evict_one(struct sl_engine *e, bool or_provisional);
 
 /* ---- Recent view changes ---- */
 
-#define SL_SETTLE_PARTS 8 /* buckets in the sliding window */
+#define SL_RECENT_CHANGES_BUCKETS 8 /* buckets in the sliding window */
 
 /* Counts view changes over a sliding window of one dissemination time. */
-struct sl_settle {
+struct sl_recent_changes {
     struct sl_timer timer;
-    uint32_t parts[SL_SETTLE_PARTS];
+    uint32_t parts[SL_RECENT_CHANGES_BUCKETS];
     uint32_t sum;
     uint32_t changes; /* view changes since the engine was created */
     uint64_t part_number;
@@ -41,7 +41,7 @@ struct sl_settle {
     uint64_t differed_ns;    /* time of the last probe ACK with a different view hash */
 };
 
-void sl_settle_record_change(struct sl_engine *e);
-void sl_settle_advance_window(struct sl_engine *e);
+void sl_recent_changes_record(struct sl_engine *e);
+void sl_recent_changes_advance_window(struct sl_engine *e);
 
 __END_DECLS

@@ -10,17 +10,17 @@
 
 bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *endpoint)
 {
-    const struct sl_config *c = &e->config;
+    const struct sl_config *config = &e->config;
     return sl_endpoint_is_set(endpoint) &&
-           (sl_endpoint_equal(endpoint, &c->v4) || sl_endpoint_equal(endpoint, &c->v6) ||
-            sl_endpoint_equal(endpoint, &c->bound_v4) ||
-            sl_endpoint_equal(endpoint, &c->bound_v6) ||
-            sl_ip_and_port_equal(endpoint, &c->second) ||
-            sl_ip_and_port_equal(endpoint, &c->bound_second));
+           (sl_endpoint_equal(endpoint, &config->v4) || sl_endpoint_equal(endpoint, &config->v6) ||
+            sl_endpoint_equal(endpoint, &config->bound_v4) ||
+            sl_endpoint_equal(endpoint, &config->bound_v6) ||
+            sl_ip_and_port_equal(endpoint, &config->second) ||
+            sl_ip_and_port_equal(endpoint, &config->bound_second));
 }
 
 /* Encode the optional fields of this node's ALIVE record and return their length. */
-static uint8_t write_fields(struct sl_engine *e, uint8_t service_field)
+static uint8_t write_extension_fields(struct sl_engine *e, uint8_t service_field)
 {
     char *fields = e->member->fields;
     uint8_t bytes = sl_fields_write_second_endpoint(fields, &e->config.second);
@@ -43,16 +43,16 @@ static uint8_t write_fields(struct sl_engine *e, uint8_t service_field)
 
 static void build_identity(struct sl_engine *e)
 {
-    struct sl_config *c = &e->config;
+    struct sl_config *config = &e->config;
     e->member->identity = (struct sl_identity){
-        .v4 = c->v4,
-        .v6 = c->v6,
-        .name = c->name,
-        .zone = c->zone,
+        .v4 = config->v4,
+        .v6 = config->v6,
+        .name = config->name,
+        .zone = config->zone,
         .fields = e->member->fields,
-        .name_bytes = (uint8_t)strlen(c->name),
-        .zone_bytes = (uint8_t)strlen(c->zone),
-        .fields_bytes = write_fields(e, e->member->service_field),
+        .name_bytes = (uint8_t)strlen(config->name),
+        .zone_bytes = (uint8_t)strlen(config->zone),
+        .fields_bytes = write_extension_fields(e, e->member->service_field),
     };
 }
 
@@ -152,9 +152,10 @@ void sl_self_disseminate(struct sl_engine *e)
 
 /*
  * The previous holder of this name was declared dead, but may still return. The older node wins a
- * name conflict, so backdate this node's initial word to before the dead generation.
+ * name conflict, so backdate this node's initial state word to one generation before the dead
+ * member's.
  */
-static void inherit_name(struct sl_engine *e, uint64_t dead_word)
+static void inherit_name_precedence(struct sl_engine *e, uint64_t dead_word)
 {
     uint64_t generation = sl_word_generation(dead_word);
     if (generation <= 1 || generation > sl_word_generation(e->fast.initial_word))
@@ -165,7 +166,7 @@ static void inherit_name(struct sl_engine *e, uint64_t dead_word)
 void sl_self_handle_dead(struct sl_engine *e, uint64_t word)
 {
     if (e->phase == SL_PHASE_JOINING)
-        inherit_name(e, word);
+        inherit_name_precedence(e, word);
 }
 
 /*
@@ -191,7 +192,7 @@ int sl_engine_announce(struct sl_engine *e, uint64_t now_ns)
         return -EOVERFLOW;
     sl_self_publish_word(e, raised);
     sl_view_advance_word(e->view, e->self_slot, raised);
-    sl_settle_record_change(e);
+    sl_recent_changes_record(e);
     if (e->phase == SL_PHASE_MEMBER || e->name_is_free)
         disseminate_update(e);
     return 0;
@@ -201,7 +202,7 @@ int sl_engine_announce(struct sl_engine *e, uint64_t now_ns)
 static bool advertise_fields(struct sl_engine *e, uint8_t service_field)
 {
     struct sl_identity changed = e->member->identity;
-    changed.fields_bytes = write_fields(e, service_field);
+    changed.fields_bytes = write_extension_fields(e, service_field);
     /* Workers may read the record at any time, so store a signed one only once it is re-signed. */
     if (!e->evidence.keeps_signatures && sl_view_set_identity(e->view, e->self_slot, &changed) != 0)
         return false;
@@ -231,7 +232,7 @@ bool sl_self_advertise_unreachable(struct sl_engine *e, bool is_unreachable)
     if (advertise_fields(e, e->member->service_field))
         return true;
     e->member->is_unreachable = before;
-    (void)write_fields(e, e->member->service_field);
+    (void)write_extension_fields(e, e->member->service_field);
     return false;
 }
 
@@ -242,7 +243,7 @@ bool sl_self_advertise_keys(struct sl_engine *e, const struct sl_key_info *info)
     if (advertise_fields(e, e->member->service_field))
         return true;
     e->config.keys = before;
-    (void)write_fields(e, e->member->service_field); /* restore the old encoded fields */
+    (void)write_extension_fields(e, e->member->service_field); /* restore the old encoded fields */
     return false;
 }
 
@@ -253,7 +254,7 @@ bool sl_self_advertise_tags(struct sl_engine *e, const struct sl_tag_info *info)
     if (advertise_fields(e, e->member->service_field))
         return true;
     e->member->tags = before;
-    (void)write_fields(e, e->member->service_field);
+    (void)write_extension_fields(e, e->member->service_field);
     return false;
 }
 
@@ -261,16 +262,16 @@ int sl_engine_set_addresses(struct sl_engine *e, uint64_t now_ns, const void *ad
                             uint32_t bytes)
 {
     const struct sl_engine_addresses *to = addresses;
-    struct sl_config *c = &e->config;
+    struct sl_config *config = &e->config;
     if (bytes != sizeof(*to) || (!sl_endpoint_is_set(&to->v4) && !sl_endpoint_is_set(&to->v6)) ||
         sl_endpoint_is_set(&to->second) != (e->planes != NULL))
         return -EINVAL;
-    c->v4 = to->v4;
-    c->v6 = to->v6;
-    c->second = to->second;
-    c->bound_v4 = to->bound_v4;
-    c->bound_v6 = to->bound_v6;
-    c->bound_second = to->bound_second;
+    config->v4 = to->v4;
+    config->v6 = to->v6;
+    config->second = to->second;
+    config->bound_v4 = to->bound_v4;
+    config->bound_v6 = to->bound_v6;
+    config->bound_second = to->bound_second;
     publish_addresses(e);
     build_identity(e);
     /* Recheck which members are up, because this node's address families may have changed. */
@@ -313,9 +314,9 @@ uint32_t sl_request_alloc(struct sl_engine *e, struct sl_buffer *buffer, uint32_
 {
     uint32_t length;
     bool is_state = body->kind != SL_STORE_MEMBERS;
-    bool is_mute =
-        sl_engine_is_muted(e) && (is_state ? body->kind != SL_STORE_POLICIES : body->salt != 0);
-    if (is_mute ||
+    bool is_suppressed = sl_engine_is_restricted_by_revocation(e) &&
+                         (is_state ? body->kind != SL_STORE_POLICIES : body->salt != 0);
+    if (is_suppressed ||
         !sl_engine_alloc_frame(e, is_state ? SL_FRAME_STATE_REQUEST : SL_FRAME_SYNC_REQUEST, number,
                                buffer, &length))
         return 0;

@@ -62,7 +62,7 @@ bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *e
 
 /* ---- Member records and sync requests ---- */
 
-/* Encode a record about the member in `slot`. This is the sl_item_write_fn for members. */
+/* Encode a record about the member in `slot`. Return its length, or 0 if it does not fit. */
 uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, uint32_t slot,
                         uint8_t record_type, uint64_t accuser_id);
 

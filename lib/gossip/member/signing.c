@@ -4,7 +4,7 @@
 #include "lib/crypto/sign/signature.h"
 #include "lib/gossip/member/member_state.h"
 
-/* ---- this node's own claim ---- */
+/* ---- This node's ALIVE and LEFT records ---- */
 
 uint8_t sl_signing_write_tail(uint8_t *tail, const struct sl_credentials *c)
 {
@@ -17,33 +17,33 @@ uint8_t sl_signing_write_tail(uint8_t *tail, const struct sl_credentials *c)
 
 void sl_signing_sign_claim(struct sl_engine *e)
 {
-    struct sl_signing *s = &e->member->signing;
+    struct sl_signing *signing = &e->member->signing;
     struct sl_identity *identity = &e->member->identity;
     uint8_t record[SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX];
     struct sl_message message;
-    if (s->word == e->self_word)
+    if (signing->word == e->self_word)
         return;
     /*
      * Copy the configured key and certificate only once, so that a renewed certificate is not
      * overwritten.
      */
-    if (s->tail_bytes == 0)
-        s->tail_bytes = sl_signing_write_tail(s->tail, e->config.credentials);
+    if (signing->tail_bytes == 0)
+        signing->tail_bytes = sl_signing_write_tail(signing->tail, e->config.credentials);
     identity->signed_last = (struct sl_signed){
         .word = e->self_word,
-        .tail = s->tail,
-        .tail_bytes = s->tail_bytes,
+        .tail = signing->tail,
+        .tail_bytes = signing->tail_bytes,
     };
     uint32_t length = sl_record_write_signed(record, sizeof(record), e->self_id, identity);
     sl_signing_input_from_record(&message, &e->cluster, record, length);
     e->host.sign(e->host.context, message.text, message.bytes,
-                 s->tail + identity->signed_last.tail_bytes - SL_SIGNATURE_BYTES);
+                 signing->tail + identity->signed_last.tail_bytes - SL_SIGNATURE_BYTES);
     /*
-     * If the view has no space for the record, leave s->word unchanged so that the next call
+     * If the view has no space for the record, leave signing->word unchanged so that the next call
      * retries.
      */
     if (e->self_slot == SL_SLOT_NONE || sl_view_set_identity(e->view, e->self_slot, identity) == 0)
-        s->word = e->self_word;
+        signing->word = e->self_word;
 }
 
 /* ---- this node's accusations ---- */
@@ -69,21 +69,21 @@ bool sl_signing_sign_accusation(struct sl_engine *e, uint64_t id, uint64_t word,
     return true;
 }
 
-/* ---- Other members' claims ---- */
+/* ---- Other members' ALIVE and LEFT records ---- */
 
 /*
- * Minimum interval between key mismatch events, because a second node with the same name keeps
- * resending its record.
+ * Minimum interval between SL_EVENT_KEY_REJECTED events, because a second node with the same name
+ * keeps resending its record.
  */
 #define NOTIFY_INTERVAL_NS 60000000000ull
 
 static void report_key_mismatch(struct sl_engine *e, uint32_t slot, const struct sl_record *claim)
 {
-    struct sl_signing *s = &e->member->signing;
+    struct sl_signing *signing = &e->member->signing;
     sl_engine_count_drop(e, SL_DROP_SIGNING_KEY_MISMATCH);
-    if (s->notified_ns != 0 && e->now_ns - s->notified_ns < NOTIFY_INTERVAL_NS)
+    if (signing->notified_ns != 0 && e->now_ns - signing->notified_ns < NOTIFY_INTERVAL_NS)
         return;
-    s->notified_ns = e->now_ns;
+    signing->notified_ns = e->now_ns;
     bool is_own = slot == e->self_slot;
     struct sl_event event = {
         .type = SL_EVENT_KEY_REJECTED,
@@ -120,15 +120,16 @@ bool sl_signing_store_left_signature(struct sl_engine *e, uint32_t slot,
     if (!e->evidence.keeps_signatures)
         return true;
     struct sl_identity identity = sl_cold_identity(sl_view_cold_record(e->view, slot));
-    struct sl_signed *s = &identity.signed_last;
-    if (s->tail_bytes == 0)
+    struct sl_signed *signed_data = &identity.signed_last;
+    if (signed_data->tail_bytes == 0)
         return true;
     if (left->signature != NULL) {
-        memcpy(tail, s->tail, s->tail_bytes);
-        memcpy(tail + s->tail_bytes - SL_SIGNATURE_BYTES, left->signature, SL_SIGNATURE_BYTES);
-        *s = (struct sl_signed){left->word, tail, s->tail_bytes};
+        memcpy(tail, signed_data->tail, signed_data->tail_bytes);
+        memcpy(tail + signed_data->tail_bytes - SL_SIGNATURE_BYTES, left->signature,
+               SL_SIGNATURE_BYTES);
+        *signed_data = (struct sl_signed){left->word, tail, signed_data->tail_bytes};
     } else {
-        *s = (struct sl_signed){.tail_bytes = 0};
+        *signed_data = (struct sl_signed){.tail_bytes = 0};
     }
     int error = sl_merge_set_identity(e, slot, &identity);
     if (error)

@@ -41,23 +41,23 @@ enum sl_probe_urgency {
 };
 
 /* Return true if a probe of the member may start. Each of its PINGs still needs a token. */
-bool sl_addr_limiter_admit_probe(struct sl_addr_limiter *s, const struct sl_endpoint *to,
+bool sl_addr_limiter_admit_probe(struct sl_addr_limiter *limiter, const struct sl_endpoint *to,
                                  uint64_t member_id, uint64_t now_ns,
                                  enum sl_probe_urgency urgency);
 /* Return true if the address's token bucket is full. */
-bool sl_addr_limiter_is_idle(struct sl_addr_limiter *s, const struct sl_endpoint *to,
+bool sl_addr_limiter_is_idle(struct sl_addr_limiter *limiter, const struct sl_endpoint *to,
                              uint64_t now_ns);
 /* Return true if several members claim the address and its last probe got no reply. */
-bool sl_addr_limiter_is_contested(struct sl_addr_limiter *s, const struct sl_endpoint *to,
+bool sl_addr_limiter_is_contested(struct sl_addr_limiter *limiter, const struct sl_endpoint *to,
                                   uint64_t now_ns);
 /*
  * Consume a token for one packet to the address, or return false. Probes have priority: they may
  * drain the bucket, while other traffic needs a full one.
  */
-bool sl_addr_limiter_admit_ping(struct sl_addr_limiter *s, const struct sl_endpoint *to,
+bool sl_addr_limiter_admit_ping(struct sl_addr_limiter *limiter, const struct sl_endpoint *to,
                                 uint64_t now_ns, bool is_probe);
 /* Allow a joining node one sync request to an address that it has not probed yet. */
-bool sl_addr_limiter_admit_sync(struct sl_addr_limiter *s, const struct sl_endpoint *to);
-void sl_addr_limiter_reset(struct sl_addr_limiter *s, const struct sl_endpoint *from);
+bool sl_addr_limiter_admit_sync(struct sl_addr_limiter *limiter, const struct sl_endpoint *to);
+void sl_addr_limiter_reset(struct sl_addr_limiter *limiter, const struct sl_endpoint *from);
 
 __END_DECLS

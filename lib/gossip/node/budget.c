@@ -8,7 +8,7 @@ enum traffic {
     STATE,        /* kv and event sync requests */
     KV,           /* gossip of kv items and user events */
     KV_REQUESTED, /* items that this node requests */
-    KV_PRIORITY,  /* first transmissions, requested items, and small batches of events */
+    KV_PRIORITY,  /* first transmissions, replies to item requests, and infrequent events */
     POLICY,       /* gossip and sync requests for policy records */
     SAMPLES,      /* samples for aggregates, which can wait */
     MESSAGES,     /* probes that validate the recipients of messages */
@@ -23,7 +23,7 @@ enum traffic {
  * The limit includes received traffic, which a node cannot control. When thousands of members
  * gossip at once, some receive over three times the mean (with Poisson arrivals at 15 frames/s, 49
  * frames arrive once in 10^11 seconds). Half of the limit is therefore headroom for probes,
- * replies, and such peaks. Heavy kv traffic may borrow some of it; see borrowable_share().
+ * replies, and such peaks. Heavy kv traffic may borrow some of it; see borrowable_headroom().
  */
 static const struct rule {
     uint8_t share;    /* maximum for this kind, or 0 if only `load` applies */
@@ -77,8 +77,8 @@ static uint64_t share_to_bytes(uint64_t cap, uint8_t count)
 }
 
 /*
- * The join limit applies for as long as the join lasts, or until one second before the end of the
- * grace period. That second allows for replies that are still in flight.
+ * Return true while join_bandwidth_limit applies: during the join, and until one second before
+ * join_grace_ns has passed since startup. That second allows for replies that are still in flight.
  */
 static bool is_in_join_grace(const struct sl_engine *e)
 {
@@ -125,34 +125,35 @@ static uint32_t kv_traffic_share(struct sl_engine *e)
 
 void sl_budget_publish(struct sl_engine *e)
 {
-    __atomic_store_n(&e->fast.soft_sixteenths, kv_traffic_share(e), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.kv_sixteenths, kv_traffic_share(e), __ATOMIC_RELAXED);
     __atomic_store_n(&e->fast.bandwidth_limit, sl_budget_current_limit(e), __ATOMIC_RELAXED);
 }
 
 /* More recent view changes than this may indicate the start of a membership update storm. */
-#define FEW_CHANGES 8
+#define LOW_CHURN_CHANGES_MAX 8
 
 /*
  * Return the extra sixteenths of the bandwidth limit that this kind of traffic may use under heavy
  * kv load. Return 0 during a storm of membership updates.
  */
-static uint8_t borrowable_share(struct sl_engine *e, enum traffic kind)
+static uint8_t borrowable_headroom(struct sl_engine *e, enum traffic kind)
 {
-    const bool is_storm = sl_view_summary(e->view)->unsettled > FEW_CHANGES ||
+    const bool is_storm = sl_view_summary(e->view)->unsettled > LOW_CHURN_CHANGES_MAX ||
                           sl_meter_sum(&e->rumor_meter, e->now_ns) >= e->config.bandwidth_limit / 8;
     return is_storm ? 0 : rules[kind].borrows;
 }
 
 /*
- * Return the sixteenths of headroom that this kind borrows now. Borrowing happens only under heavy
- * kv traffic, and includes the other kinds so that they keep their priority. New nodes do not
- * borrow, because they all send to the same few validated members.
+ * Return the extra bandwidth, in sixteenths of the limit, that this kind of traffic currently
+ * borrows from the headroom. Borrowing happens only under heavy kv traffic, and includes the other
+ * kinds so that they keep their priority. New nodes do not borrow, because they all send to the
+ * same few validated members.
  */
-static uint8_t borrowed_share(struct sl_engine *e, enum traffic kind)
+static uint8_t borrowed_headroom(struct sl_engine *e, enum traffic kind)
 {
     const bool is_kv_heavy =
         sl_meter_sum(&e->kv_meter, e->now_ns) >= e->config.bandwidth_limit / 16;
-    return is_kv_heavy && !is_in_join_grace(e) ? borrowable_share(e, kind) : 0;
+    return is_kv_heavy && !is_in_join_grace(e) ? borrowable_headroom(e, kind) : 0;
 }
 
 /*
@@ -162,7 +163,7 @@ static uint8_t borrowed_share(struct sl_engine *e, enum traffic kind)
 static uint64_t available_bytes_under_limit(struct sl_engine *e, enum traffic kind, uint64_t cap)
 {
     uint64_t limit =
-        share_to_bytes(cap, rules[kind].load) + share_to_bytes(cap, borrowed_share(e, kind));
+        share_to_bytes(cap, rules[kind].load) + share_to_bytes(cap, borrowed_headroom(e, kind));
     uint64_t max = sl_budget_current_limit(e) / SL_SERVED_SHARE;
     uint64_t served = sl_meter_sum(&e->served_meter, e->now_ns);
     uint64_t sum = sl_meter_sum(&e->meter, e->now_ns) + (served < max ? served : max);
@@ -216,7 +217,7 @@ static uint32_t round_budget(struct sl_engine *e, enum traffic kind, uint64_t us
     uint64_t share = share_to_bytes(e->config.bandwidth_limit, rules[kind].share),
              available = available_bytes(e, kind);
     if (kind == KV || kind == KV_PRIORITY)
-        share += share_to_bytes(e->config.bandwidth_limit, borrowed_share(e, kind));
+        share += share_to_bytes(e->config.bandwidth_limit, borrowed_headroom(e, kind));
     uint64_t left = used < share ? share - used : 0;
     uint64_t round = share * e->config.gossip_interval_ns / SL_SECOND_NS;
     round = rules[kind].rounds * (round > SL_FRAME_BYTES_MIN ? round : SL_FRAME_BYTES_MIN);
@@ -229,10 +230,10 @@ uint32_t sl_budget_rumor_bytes(struct sl_engine *e, bool is_urgent)
 {
     const uint64_t used = sl_meter_sum(&e->rumor_meter, e->now_ns);
     const uint64_t reserved = share_to_bytes(e->config.bandwidth_limit, rules[RUMORS].reserved);
-    const uint32_t usual = round_budget(e, RUMORS, used, 0);
+    const uint32_t normal_bytes = round_budget(e, RUMORS, used, 0);
     const uint64_t reserve_left = is_urgent && used < reserved ? reserved - used : 0;
-    if (usual >= SL_FRAME_BYTES_MIN || reserve_left <= usual)
-        return usual;
+    if (normal_bytes >= SL_FRAME_BYTES_MIN || reserve_left <= normal_bytes)
+        return normal_bytes;
     return reserve_left < SL_FRAME_BYTES_MIN ? (uint32_t)reserve_left : SL_FRAME_BYTES_MIN;
 }
 
@@ -272,7 +273,7 @@ bool sl_budget_allows_kv_reply(struct sl_engine *e)
 uint32_t sl_budget_kv_sustainable_rate(struct sl_engine *e)
 {
     const uint64_t cap = e->config.bandwidth_limit, min = share_to_bytes(cap, 1);
-    const uint64_t limit = share_to_bytes(cap, rules[KV].load + borrowable_share(e, KV));
+    const uint64_t limit = share_to_bytes(cap, rules[KV].load + borrowable_headroom(e, KV));
     const uint64_t others =
         3 * (sl_meter_sum(&e->rumor_meter, e->now_ns) + sl_meter_sum(&e->ping_meter, e->now_ns));
     const uint64_t rate = others < limit ? (limit - others) * 5 / 12 : 0;

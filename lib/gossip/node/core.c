@@ -11,7 +11,7 @@
  */
 static bool may_send_frame_type(const struct sl_engine *e, enum sl_frame_type type)
 {
-    return !sl_engine_is_muted(e) || type == SL_FRAME_STATE_REQUEST ||
+    return !sl_engine_is_restricted_by_revocation(e) || type == SL_FRAME_STATE_REQUEST ||
            type == SL_FRAME_SYNC_REQUEST || type == SL_FRAME_PING;
 }
 
@@ -69,16 +69,16 @@ void sl_engine_send_unmetered(struct sl_engine *e, struct sl_buffer *buffer, uin
     e->host.send(e->host.context, buffer, length_bytes, traffic, to, 1, to_id);
 }
 
-bool sl_engine_is_from_validated(const struct sl_engine *e, const struct sl_input *input)
+bool sl_engine_is_source_validated(const struct sl_engine *e, const struct sl_input *input)
 {
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    return slot != SL_SLOT_NONE && sl_engine_is_validated_at(e, slot, &input->from);
+    return slot != SL_SLOT_NONE && sl_engine_is_address_validated(e, slot, &input->from);
 }
 
 uint32_t sl_engine_max_reply_bytes(struct sl_engine *e, const struct sl_input *input,
                                    enum sl_class traffic)
 {
-    if (!sl_engine_is_from_validated(e, input))
+    if (!sl_engine_is_source_validated(e, input))
         return sl_budget_unvalidated_reply_bytes(e, input->reply_credit_bytes - e->replied_bytes);
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     return sl_budget_allows_reply(e, traffic) ? sl_pmtu_bytes(e, sl_pmtu_zone_index(e, slot)) : 0;
@@ -88,7 +88,7 @@ void sl_engine_send_reply(struct sl_engine *e, const struct sl_input *input,
                           struct sl_buffer *buffer, uint32_t length_bytes, enum sl_class traffic,
                           uint64_t to_id)
 {
-    const bool is_validated = sl_engine_is_from_validated(e, input);
+    const bool is_validated = sl_engine_is_source_validated(e, input);
     SL_ASSERT(length_bytes <= sl_engine_max_reply_bytes(e, input, traffic));
     e->replied_bytes += is_validated ? 0 : length_bytes;
     sl_meter_add(is_validated ? &e->reply_meters[traffic] : &e->unvalidated_meter, e->now_ns,
@@ -117,7 +117,7 @@ uint64_t sl_engine_sum_lane_counter(const struct sl_engine *e, size_t offset)
     return total;
 }
 
-void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes)
+void sl_engine_publish_recent_changes(struct sl_engine *e, uint32_t changes)
 {
     uint32_t joining = e->phase < SL_PHASE_MEMBER && !e->has_view ? SL_UNSETTLED_JOINING : 0;
     if (changes >= SL_UNSETTLED_JOINING)
@@ -152,8 +152,9 @@ void sl_engine_mark_member_dirty(struct sl_engine *e, uint32_t slot)
 }
 
 /*
- * A member whose service key is still expected may be in maintenance, so it is exempt too. A node
- * without a kv store never gets the key and leaves the decision to other nodes.
+ * A member that is not serving may be in maintenance, so it is also exempt while this node awaits
+ * the key that gives the reason (SL_SERVICE_KEY). A node without a kv store never gets the key and
+ * leaves the decision to other nodes.
  */
 bool sl_engine_is_exempt_from_suspicion(const struct sl_engine *e, uint32_t slot)
 {
@@ -170,7 +171,7 @@ void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase)
     e->phase = phase;
     /* Recheck all members, because no other member counts as up while this node is joining. */
     sl_engine_mark_member_dirty(e, SL_SLOT_NONE);
-    sl_engine_set_unsettled(e, changes);
+    sl_engine_publish_recent_changes(e, changes);
     __atomic_store_n(&e->stats.phase, (uint64_t)phase, __ATOMIC_RELEASE);
 }
 
@@ -192,8 +193,8 @@ bool sl_engine_member_has_address(const struct sl_engine *e, uint32_t slot,
     return sl_endpoint_is_set(&stored) && sl_ip_equal(&stored, at);
 }
 
-bool sl_engine_is_validated_at(const struct sl_engine *e, uint32_t slot,
-                               const struct sl_endpoint *at)
+bool sl_engine_is_address_validated(const struct sl_engine *e, uint32_t slot,
+                                    const struct sl_endpoint *at)
 {
     return sl_view_is_validated(e->view, slot) && sl_engine_member_has_address(e, slot, at) &&
            sl_view_is_validated_in_plane(e->view, slot, at->plane);

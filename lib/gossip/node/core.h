@@ -110,7 +110,7 @@ struct sl_engine {
     uint64_t validated_ns;
 
     struct sl_meter meter;         /* total RX and TX bytes, including the workers' */
-    struct sl_meter served_meter;  /* the workers' served_bytes; not in `meter` */
+    struct sl_meter served_meter;  /* unvalidated worker traffic; not in `meter` */
     struct sl_meter rumor_meter;   /* part of `meter`: gossiped and piggybacked rumors */
     struct sl_meter kv_meter;      /* part of `meter`: kv and event gossip */
     struct sl_meter policy_meter;  /* part of `meter`: policy gossip */
@@ -153,7 +153,7 @@ static inline uint32_t sl_generate_request_number(struct sl_random *random, uint
 /* Increment a statistic that other threads may read. */
 #define SL_STAT(engine, name) sl_counter_add(&(engine)->stats.name, 1)
 
-/* Return the sum of one counter over all lanes. */
+/* Return the sum of one fast-path counter over all workers. */
 #define SL_LANE_TOTAL(engine, field) \
     sl_engine_sum_lane_counter(engine, offsetof(struct sl_counters, field))
 uint64_t sl_engine_sum_lane_counter(const struct sl_engine *e, size_t offset);
@@ -190,7 +190,7 @@ void sl_engine_send_to_member(struct sl_engine *e, struct sl_buffer *buffer, uin
 void sl_engine_send_unmetered(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                               enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id);
 /* Return true if the frame's source is a validated address of its sender. */
-bool sl_engine_is_from_validated(const struct sl_engine *e, const struct sl_input *input);
+bool sl_engine_is_source_validated(const struct sl_engine *e, const struct sl_input *input);
 /*
  * Return the maximum size of a reply to `input`, or 0 if the budget allows none. To prevent
  * amplification, an unvalidated source gets no more bytes than it sent.
@@ -204,7 +204,7 @@ void sl_engine_send_reply(struct sl_engine *e, const struct sl_input *input,
 void sl_engine_count_drop(struct sl_engine *e, enum sl_drop reason);
 void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase);
 /* Publish the number of recent view changes and the joining flag, for use in frame headers. */
-void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes);
+void sl_engine_publish_recent_changes(struct sl_engine *e, uint32_t changes);
 /*
  * Return the member's preferred address, with port 0 if none is usable. If the member is validated,
  * so is this address.
@@ -217,8 +217,8 @@ struct sl_endpoint sl_engine_member_plane_endpoint(const struct sl_engine *e, ui
 bool sl_engine_member_has_address(const struct sl_engine *e, uint32_t slot,
                                   const struct sl_endpoint *at);
 /* Return true if this is the member's address and a reply has validated it. */
-bool sl_engine_is_validated_at(const struct sl_engine *e, uint32_t slot,
-                               const struct sl_endpoint *at);
+bool sl_engine_is_address_validated(const struct sl_engine *e, uint32_t slot,
+                                    const struct sl_endpoint *at);
 /* Hash a zone name to its ID. The default zone has ID 0. Safe on any thread. */
 uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t zone_bytes);
 /* Add a live member to the peer list and its zone, or update its zone. Ignore revoked members. */
@@ -241,7 +241,7 @@ static inline uint64_t sl_engine_max_queue_delay_ns(const struct sl_engine *e)
  * Return true if revocation restricts this node to fetching policy records. A joining node is not
  * restricted: it may have been reinstated, and needs peers to find out.
  */
-static inline bool sl_engine_is_muted(const struct sl_engine *e)
+static inline bool sl_engine_is_restricted_by_revocation(const struct sl_engine *e)
 {
     return e->is_revoked && e->phase != SL_PHASE_JOINING;
 }
@@ -250,7 +250,7 @@ static inline bool sl_engine_is_muted(const struct sl_engine *e)
 static inline bool sl_engine_id_is_revoked(const struct sl_engine *e, uint64_t id)
 {
     const struct sl_denied *denied = __atomic_load_n(&e->fast.denied, __ATOMIC_ACQUIRE);
-    return denied != NULL && sl_denied_has(denied, id);
+    return denied != NULL && sl_denied_contains_id(denied, id);
 }
 static inline bool sl_engine_slot_is_revoked(const struct sl_engine *e, uint32_t slot)
 {

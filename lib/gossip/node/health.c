@@ -68,8 +68,8 @@ uint64_t sl_health_scale_duration(const struct sl_health *health, uint64_t durat
     return duration_ns * (score + 1);
 }
 
-int32_t sl_health_failure_penalty(uint32_t nacks_expected, uint32_t nacks_got)
+int32_t sl_health_failure_penalty(uint32_t nacks_expected, uint32_t nacks_received)
 {
-    SL_ASSERT(nacks_got <= nacks_expected);
-    return nacks_expected == 0 ? 1 : (int32_t)(nacks_expected - nacks_got);
+    SL_ASSERT(nacks_received <= nacks_expected);
+    return nacks_expected == 0 ? 1 : (int32_t)(nacks_expected - nacks_received);
 }

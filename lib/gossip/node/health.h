@@ -35,7 +35,7 @@ void sl_health_adjust_score(struct sl_health *health, int32_t delta);
  * Return the score penalty for a failed probe: one per missing NACK, or one if there were no
  * helpers (as in memberlist's probeNode).
  */
-int32_t sl_health_failure_penalty(uint32_t nacks_expected, uint32_t nacks_got);
+int32_t sl_health_failure_penalty(uint32_t nacks_expected, uint32_t nacks_received);
 
 void sl_health_record_local_fault(struct sl_health *health);
 
@@ -61,7 +61,10 @@ bool sl_health_should_prefer_responder(const struct sl_health *health, struct sl
 
 uint32_t sl_health_probes_per_period(const struct sl_health *health);
 
-/* Return duration_ns * (1 + min(score, contradicted)). */
+/*
+ * Multiply a duration by 1 plus the health score. The score counts only up to the amount of direct
+ * evidence of a local fault (`contradicted`).
+ */
 uint64_t sl_health_scale_duration(const struct sl_health *health, uint64_t duration_ns);
 
 __END_DECLS

@@ -39,7 +39,7 @@ struct sl_module {
     /* Return the maximum number of timers that the module arms at once. */
     uint32_t (*count_timers)(const struct sl_config *config);
     /*
-     * Allocate the module's state. Return false in a sizing run or if the arena is too small.
+     * Allocate the module's state. Return false if the arena is too small or is only being sized.
      * `shared` is for item stores; see struct sl_engine_layout.
      */
     bool (*create)(struct sl_engine *e, struct sl_arena *arena,

@@ -9,19 +9,19 @@
  * Maximum samples per selection. With three equal zones, all of them miss the wanted zone twice in
  * 10^6 selections.
  */
-#define DRAWS_MAX     32
+#define DRAWS_MAX        32
 /*
  * Maximum samples if the filter excludes most members. This bounds the load on each of the
  * remaining members to this multiple of the average.
  */
-#define DRAWS_FOR_FEW 8
-/* DRAWS_FOR_FEW applies if less than 1/FEW_SHARE of the peers remain. */
-#define FEW_SHARE     8
+#define SPARSE_DRAWS_MAX 8
+/* SPARSE_DRAWS_MAX applies if less than 1/SPARSE_DIVISOR of the peers remain. */
+#define SPARSE_DIVISOR   8
 /* One selection in SILENT_SHARE also accepts members that are probably unreachable. */
-#define SILENT_SHARE  8
+#define SILENT_SHARE     8
 
 struct filter {
-    uint32_t in, not_in, nor_in; /* zone indexes, or ANY_ZONE for no constraint */
+    uint32_t in, not_in, also_not_in; /* zone indexes, or ANY_ZONE for no constraint */
 };
 
 #define ANY_ZONE UINT32_MAX
@@ -29,15 +29,15 @@ struct filter {
 static bool zone_matches(const struct filter *filter, uint32_t zone)
 {
     return (filter->in == ANY_ZONE || zone == filter->in) && zone != filter->not_in &&
-           zone != filter->nor_in;
+           zone != filter->also_not_in;
 }
 
 static uint32_t pick_random_peer(struct sl_engine *e)
 {
-    return sl_peers_at(&e->peers, sl_random_below(&e->random, e->peers.count));
+    return sl_peers_get_slot(&e->peers, sl_random_below(&e->random, e->peers.count));
 }
 
-static bool contains(const uint32_t *slots, uint32_t count, uint32_t slot)
+static bool contains_slot(const uint32_t *slots, uint32_t count, uint32_t slot)
 {
     for (uint32_t i = 0; i < count; i++) {
         if (slots[i] == slot)
@@ -57,13 +57,13 @@ static uint32_t pick_canary(struct sl_engine *e, uint32_t zone, uint32_t except,
     for (uint32_t i = 0; zone != SL_ZONE_NONE && i < SL_ZONE_CANARIES; i++) {
         uint32_t slot = e->zones.all[zone].canaries[(start + i) % SL_ZONE_CANARIES];
         if (slot != SL_SLOT_NONE && slot != except && slot != e->self_slot &&
-            !contains(chosen, count, slot))
+            !contains_slot(chosen, count, slot))
             return slot;
     }
     return SL_SLOT_NONE;
 }
 
-/* Return false for members of silent zones, and for suspects during a mass failure. */
+/* Return false for members of unresponsive zones, and for suspects during a mass failure. */
 static bool is_probably_reachable(const struct sl_engine *e, uint32_t slot)
 {
     bool may_be_dead = sl_health_is_mass_failure(&e->health) &&
@@ -78,23 +78,24 @@ static uint32_t zone_live_count(const struct sl_engine *e, uint32_t zone)
 
 static uint32_t max_samples(const struct sl_engine *e, const struct filter *filter)
 {
-    uint32_t excluded = zone_live_count(e, filter->not_in) + zone_live_count(e, filter->nor_in);
+    uint32_t excluded =
+        zone_live_count(e, filter->not_in) + zone_live_count(e, filter->also_not_in);
     uint32_t others = e->peers.count > excluded ? e->peers.count - excluded : 0;
-    return excluded > 0 && others < e->peers.count / FEW_SHARE ? DRAWS_FOR_FEW : DRAWS_MAX;
+    return excluded > 0 && others < e->peers.count / SPARSE_DIVISOR ? SPARSE_DRAWS_MAX : DRAWS_MAX;
 }
 
 /* Pick a peer that is not in `chosen`. Prefer one that matches the filter, then a reachable one. */
 static uint32_t pick_peer(struct sl_engine *e, const struct filter *filter, uint32_t except,
                           const uint32_t *chosen, uint32_t count)
 {
-    bool also_silent = sl_random_below(&e->random, SILENT_SHARE) == 0;
+    bool allows_unreachable = sl_random_below(&e->random, SILENT_SHARE) == 0;
     uint32_t reachable = SL_SLOT_NONE, unreachable = SL_SLOT_NONE;
     uint32_t draws = max_samples(e, filter);
     for (uint32_t i = 0; i < draws; i++) {
         uint32_t slot = pick_random_peer(e);
-        if (slot == except || contains(chosen, count, slot))
+        if (slot == except || contains_slot(chosen, count, slot))
             continue;
-        bool is_usable = also_silent || is_probably_reachable(e, slot);
+        bool is_usable = allows_unreachable || is_probably_reachable(e, slot);
         if (is_usable && zone_matches(filter, sl_zones_get_index(&e->zones, slot)))
             return slot;
         if (is_usable)
@@ -119,11 +120,11 @@ static uint32_t append_slot(uint32_t *out, uint32_t count, uint32_t slot)
     return count;
 }
 
-/* Return true if there are no zones or suspects to avoid, or too few peers to be selective. */
+/* Return true if there are no named zones and no mass failure, or too few peers to choose from. */
 static bool should_pick_uniformly(const struct sl_engine *e, uint32_t count)
 {
-    bool are_alike = e->zones.count == 1 && !sl_health_is_mass_failure(&e->health);
-    return are_alike || e->peers.count <= 2 * count;
+    bool are_peers_equivalent = e->zones.count == 1 && !sl_health_is_mass_failure(&e->health);
+    return are_peers_equivalent || e->peers.count <= 2 * count;
 }
 
 static uint32_t find_responder_slot(const struct sl_engine *e, const struct sl_responder *responder)
@@ -151,14 +152,15 @@ static bool is_eligible_peer(const struct sl_engine *e, uint32_t slot, uint32_t 
            (target == SL_SLOT_NONE || !sl_engine_slot_is_cert_expired(e, slot));
 }
 
-static uint32_t pick_substitute(struct sl_engine *e, uint32_t zone, uint32_t except,
-                                const uint32_t *chosen, uint32_t count)
+static uint32_t pick_substitute_peer(struct sl_engine *e, uint32_t zone, uint32_t except,
+                                     const uint32_t *chosen, uint32_t count)
 {
-    const struct sl_responders *r = &e->responders;
-    uint32_t start = sl_random_below(&e->random, r->count + (r->count == 0)), other = SL_SLOT_NONE;
-    for (uint32_t i = 0; i < r->count; i++) {
-        uint32_t slot = find_responder_slot(e, &r->all[(start + i) % r->count]);
-        if (slot == SL_SLOT_NONE || slot == except || contains(chosen, count, slot) ||
+    const struct sl_responders *responders = &e->responders;
+    uint32_t start = sl_random_below(&e->random, responders->count + (responders->count == 0)),
+             other = SL_SLOT_NONE;
+    for (uint32_t i = 0; i < responders->count; i++) {
+        uint32_t slot = find_responder_slot(e, &responders->all[(start + i) % responders->count]);
+        if (slot == SL_SLOT_NONE || slot == except || contains_slot(chosen, count, slot) ||
             !is_eligible_peer(e, slot, except))
             continue;
         if (sl_zones_get_index(&e->zones, slot) == zone)
@@ -175,7 +177,8 @@ uint32_t sl_select_replace_unvalidated(struct sl_engine *e, uint32_t except, uin
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = slots[i];
         if (!is_eligible_peer(e, slot, except))
-            slot = pick_substitute(e, sl_zones_get_index(&e->zones, slot), except, slots, count);
+            slot =
+                pick_substitute_peer(e, sl_zones_get_index(&e->zones, slot), except, slots, count);
         kept = append_slot(slots, kept, slot);
     }
     return kept;
@@ -185,13 +188,13 @@ uint32_t sl_select_replace_unvalidated(struct sl_engine *e, uint32_t except, uin
  * While many probes fail, sometimes replace one selected peer with a recent responder. Replacing
  * all of them would make the few survivors flood each other.
  */
-static uint32_t mix_in_responder(struct sl_engine *e, uint32_t except, uint32_t *out,
-                                 uint32_t count)
+static uint32_t maybe_substitute_recent_responder(struct sl_engine *e, uint32_t except,
+                                                  uint32_t *out, uint32_t count)
 {
     if (count == 0 || !sl_health_should_prefer_responder(&e->health, &e->random))
         return count;
     uint32_t slot = sl_select_responder(e);
-    if (slot != SL_SLOT_NONE && slot != except && !contains(out, count, slot))
+    if (slot != SL_SLOT_NONE && slot != except && !contains_slot(out, count, slot))
         out[0] = slot;
     return count;
 }
@@ -213,7 +216,8 @@ static uint32_t choose_gossip_peers(struct sl_engine *e, uint32_t *out, uint32_t
 
 uint32_t sl_select_gossip_peers(struct sl_engine *e, uint32_t *out, uint32_t count)
 {
-    return mix_in_responder(e, SL_SLOT_NONE, out, choose_gossip_peers(e, out, count));
+    return maybe_substitute_recent_responder(e, SL_SLOT_NONE, out,
+                                             choose_gossip_peers(e, out, count));
 }
 
 uint32_t sl_select_zone_member(struct sl_engine *e, uint32_t zone, uint32_t except)
@@ -257,7 +261,7 @@ static uint32_t choose_helpers(struct sl_engine *e, uint32_t target, uint32_t *o
 
 uint32_t sl_select_helpers(struct sl_engine *e, uint32_t target, uint32_t *out, uint32_t count)
 {
-    return mix_in_responder(e, target, out, choose_helpers(e, target, out, count));
+    return maybe_substitute_recent_responder(e, target, out, choose_helpers(e, target, out, count));
 }
 
 uint32_t sl_select_helpers_outside_zone(struct sl_engine *e, uint32_t target, uint32_t *out,

@@ -60,7 +60,7 @@ void sl_peers_add(struct sl_peers *peers, uint32_t slot, struct sl_random *rando
     uint32_t at = peers->count++;
     if (sl_random_below(random, peers->count) < peers->cursor) {
         if (peers->cursor < at)
-            store_peer(peers, at, sl_peers_at(peers, peers->cursor));
+            store_peer(peers, at, sl_peers_get_slot(peers, peers->cursor));
         at = peers->cursor++;
     }
     store_peer(peers, at, slot);
@@ -75,14 +75,14 @@ void sl_peers_remove(struct sl_peers *peers, uint32_t slot)
     set_element(&peers->positions, slot, 0);
     if (hole < peers->cursor) {
         /* Move the hole to the edge of the probed part, so that no unprobed peer lands in it. */
-        uint32_t edge = --peers->cursor;
-        if (hole != edge)
-            store_peer(peers, hole, sl_peers_at(peers, edge));
-        hole = edge;
+        uint32_t boundary = --peers->cursor;
+        if (hole != boundary)
+            store_peer(peers, hole, sl_peers_get_slot(peers, boundary));
+        hole = boundary;
     }
     uint32_t last = --peers->count;
     if (hole != last)
-        store_peer(peers, hole, sl_peers_at(peers, last));
+        store_peer(peers, hole, sl_peers_get_slot(peers, last));
 }
 
 uint32_t sl_peers_next(struct sl_peers *peers, struct sl_random *random)
@@ -93,13 +93,13 @@ uint32_t sl_peers_next(struct sl_peers *peers, struct sl_random *random)
         peers->cursor = 0;
     uint32_t at = peers->cursor++;
     uint32_t chosen = at + sl_random_below(random, peers->count - at);
-    uint32_t slot = sl_peers_at(peers, chosen);
-    store_peer(peers, chosen, sl_peers_at(peers, at));
+    uint32_t slot = sl_peers_get_slot(peers, chosen);
+    store_peer(peers, chosen, sl_peers_get_slot(peers, at));
     store_peer(peers, at, slot);
     return slot;
 }
 
-static bool contains(const uint32_t *slots, uint32_t count, uint32_t slot)
+static bool contains_slot(const uint32_t *slots, uint32_t count, uint32_t slot)
 {
     for (uint32_t i = 0; i < count; i++) {
         if (slots[i] == slot)
@@ -115,7 +115,7 @@ static uint32_t pick_by_shuffle(const struct sl_peers *peers, struct sl_random *
     uint32_t eligible[2 * SL_PICK_MAX];
     uint32_t left = 0;
     for (uint32_t i = 0; i < peers->count; i++) {
-        uint32_t slot = sl_peers_at(peers, i);
+        uint32_t slot = sl_peers_get_slot(peers, i);
         if (slot != except)
             eligible[left++] = slot;
     }
@@ -136,8 +136,8 @@ uint32_t sl_peers_pick(const struct sl_peers *peers, struct sl_random *random, u
         return pick_by_shuffle(peers, random, except, out, count);
     uint32_t picked = 0;
     while (picked < count) {
-        uint32_t slot = sl_peers_at(peers, sl_random_below(random, peers->count));
-        if (slot != except && !contains(out, picked, slot))
+        uint32_t slot = sl_peers_get_slot(peers, sl_random_below(random, peers->count));
+        if (slot != except && !contains_slot(out, picked, slot))
             out[picked++] = slot;
     }
     return picked;
@@ -145,22 +145,24 @@ uint32_t sl_peers_pick(const struct sl_peers *peers, struct sl_random *random, u
 
 /* ---- responders ---- */
 
-void sl_responders_add(struct sl_responders *a, uint64_t id, const struct sl_endpoint *endpoint)
+void sl_responders_add(struct sl_responders *responders, uint64_t id,
+                       const struct sl_endpoint *endpoint)
 {
-    for (uint32_t i = 0; i < a->count; i++) {
-        if (a->all[i].id == id) {
-            a->all[i].endpoint = *endpoint;
+    for (uint32_t i = 0; i < responders->count; i++) {
+        if (responders->all[i].id == id) {
+            responders->all[i].endpoint = *endpoint;
             return;
         }
     }
-    a->all[a->next] = (struct sl_responder){id, *endpoint};
-    a->next = (a->next + 1) % SL_RESPONDERS_MAX;
-    if (a->count < SL_RESPONDERS_MAX)
-        a->count++;
+    responders->all[responders->next] = (struct sl_responder){id, *endpoint};
+    responders->next = (responders->next + 1) % SL_RESPONDERS_MAX;
+    if (responders->count < SL_RESPONDERS_MAX)
+        responders->count++;
 }
 
-const struct sl_responder *sl_responders_pick(const struct sl_responders *a,
+const struct sl_responder *sl_responders_pick(const struct sl_responders *responders,
                                               struct sl_random *random)
 {
-    return a->count == 0 ? NULL : &a->all[sl_random_below(random, a->count)];
+    return responders->count == 0 ? NULL
+                                  : &responders->all[sl_random_below(random, responders->count)];
 }

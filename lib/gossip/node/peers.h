@@ -31,7 +31,7 @@ struct sl_peers {
 };
 
 /* Return the slot at index `at`, which must be less than `count`. */
-static inline uint32_t sl_peers_at(const struct sl_peers *peers, uint32_t at)
+static inline uint32_t sl_peers_get_slot(const struct sl_peers *peers, uint32_t at)
 {
     return peers->slots.narrow != NULL ? peers->slots.narrow[at] : peers->slots.wide[at];
 }
@@ -77,10 +77,11 @@ struct sl_responders {
     uint32_t next; /* next entry to overwrite */
 };
 
-void sl_responders_add(struct sl_responders *a, uint64_t id, const struct sl_endpoint *endpoint);
+void sl_responders_add(struct sl_responders *responders, uint64_t id,
+                       const struct sl_endpoint *endpoint);
 
 /* Return a random responder, or NULL if there is none. */
-const struct sl_responder *sl_responders_pick(const struct sl_responders *a,
+const struct sl_responder *sl_responders_pick(const struct sl_responders *responders,
                                               struct sl_random *random);
 
 __END_DECLS

@@ -3,7 +3,10 @@
 #include "lib/gossip/node/core.h"
 #include "lib/wire/placeholder.h"
 
-/* A plane is down if at least DOWN_THRESHOLD of the last HISTORY_LEN results are new failures. */
+/*
+ * A plane is down if at least DOWN_THRESHOLD of its last HISTORY_LEN results (replies and path
+ * failures) are failures of paths that were working.
+ */
 #define DOWN_THRESHOLD         4
 #define HISTORY_LEN            5
 /* Consecutive new path failures that take a partially down plane fully down again. */
@@ -12,7 +15,7 @@
  * With up to this many peers, is_majority_down() does not count those that have no address in the
  * plane.
  */
-#define FEW_PEERS              16
+#define SMALL_CLUSTER_PEERS    16
 /* A plane failure is assumed to be detected within DETECT_NS plus DETECT_PERIODS probe periods. */
 #define DETECT_NS              (10 * SL_SECOND_NS)
 #define DETECT_PERIODS         8
@@ -34,15 +37,16 @@ void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_are
 
 uint32_t sl_planes_next_probe_plane(struct sl_planes *planes)
 {
-    if (!planes->all[planes->probe_plane].is_doubted ||
-        planes->all[planes->probe_plane ^ 1].is_doubted)
+    if (!planes->all[planes->probe_plane].is_failure_suspected ||
+        planes->all[planes->probe_plane ^ 1].is_failure_suspected)
         planes->probe_plane ^= 1;
     return planes->probe_plane;
 }
 
 /* ---- paths ---- */
 
-static void notify_path(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint32_t plane)
+static void emit_path_event(struct sl_engine *e, enum sl_event_type type, uint32_t slot,
+                            uint32_t plane)
 {
     const struct sl_event event = {
         .type = type,
@@ -55,27 +59,27 @@ static void notify_path(struct sl_engine *e, enum sl_event_type type, uint32_t s
     e->host.event(e->host.context, &event);
 }
 
-static void adjust_path_counts(struct sl_plane *p, uint32_t fail_count, uint32_t change)
+static void adjust_path_counts(struct sl_plane *plane_info, uint32_t fail_count, uint32_t change)
 {
     if (fail_count == SL_PATH_FAILURES_REPORTED)
-        p->reported += change;
+        plane_info->reported += change;
     else if (fail_count != 0)
-        p->unreported += change;
+        plane_info->unreported += change;
 }
 
 static void set_fail_count(struct sl_engine *e, uint32_t slot, uint32_t plane, uint32_t fail_count)
 {
-    struct sl_plane *p = &e->planes->all[plane];
+    struct sl_plane *plane_info = &e->planes->all[plane];
     uint8_t *byte = &e->planes->paths.by_slot[slot];
     const uint32_t before = sl_paths_fail_count(&e->planes->paths, slot, plane);
     if (fail_count == before)
         return;
-    adjust_path_counts(p, before, UINT32_MAX);
-    adjust_path_counts(p, fail_count, 1);
+    adjust_path_counts(plane_info, before, UINT32_MAX);
+    adjust_path_counts(plane_info, fail_count, 1);
     __atomic_store_n(byte, (uint8_t)(*byte ^ (before ^ fail_count) << plane * SL_PATH_FAILURE_BITS),
                      __ATOMIC_RELAXED);
     __atomic_store_n(plane == 0 ? &e->stats.paths_a_down : &e->stats.paths_b_down,
-                     p->unreported + p->reported, __ATOMIC_RELAXED);
+                     plane_info->unreported + plane_info->reported, __ATOMIC_RELAXED);
     sl_engine_mark_changed(e, sl_view_slot_id(e->view, slot));
 }
 
@@ -117,31 +121,31 @@ static void set_plane_state(struct sl_engine *e, uint32_t plane, enum sl_plane_s
 
 static bool is_majority_down(const struct sl_engine *e, uint32_t plane)
 {
-    const struct sl_plane *p = &e->planes->all[plane];
+    const struct sl_plane *plane_info = &e->planes->all[plane];
     uint32_t peers = e->peers.count;
-    for (uint32_t i = 0; e->peers.count <= FEW_PEERS && i < e->peers.count; i++) {
+    for (uint32_t i = 0; e->peers.count <= SMALL_CLUSTER_PEERS && i < e->peers.count; i++) {
         const struct sl_endpoint at =
-            sl_engine_member_plane_endpoint(e, sl_peers_at(&e->peers, i), plane);
+            sl_engine_member_plane_endpoint(e, sl_peers_get_slot(&e->peers, i), plane);
         peers -= !sl_endpoint_is_set(&at);
     }
-    return 2 * (p->unreported + p->reported) > peers;
+    return 2 * (plane_info->unreported + plane_info->reported) > peers;
 }
 
 void sl_planes_record_reply(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
     struct sl_paths *paths = &e->planes->paths;
-    struct sl_plane *p = &e->planes->all[plane];
+    struct sl_plane *plane_info = &e->planes->all[plane];
     __atomic_store_n(&paths->last, (uint8_t)plane, __ATOMIC_RELAXED);
-    p->last_reply_ns = e->now_ns;
-    p->is_doubted = false;
-    p->recent <<= 1;
+    plane_info->last_reply_ns = e->now_ns;
+    plane_info->is_failure_suspected = false;
+    plane_info->recent <<= 1;
     if (slot != SL_SLOT_NONE) {
         const bool was_reported =
             sl_paths_fail_count(paths, slot, plane) == SL_PATH_FAILURES_REPORTED;
         set_fail_count(e, slot, plane, 0);
         sl_planes_set_member_preference(e->planes, slot, plane);
         if (was_reported)
-            notify_path(e, SL_EVENT_PATH_UP, slot, plane);
+            emit_path_event(e, SL_EVENT_PATH_UP, slot, plane);
     }
     /*
      * Mark the plane up only once half of its failed paths have cleared. Replies on other paths do
@@ -149,7 +153,7 @@ void sl_planes_record_reply(struct sl_engine *e, uint32_t slot, uint32_t plane)
      */
     const enum sl_plane_state state = sl_paths_state(paths, plane);
     if ((state == SL_PLANE_SILENT || state == SL_PLANE_PARTIAL) &&
-        2 * p->unreported <= p->unreported_peak && !is_majority_down(e, plane))
+        2 * plane_info->unreported <= plane_info->unreported_peak && !is_majority_down(e, plane))
         set_plane_state(e, plane, SL_PLANE_UP);
 }
 
@@ -165,11 +169,11 @@ void sl_planes_mark_partially_up(struct sl_engine *e, uint32_t plane)
  */
 static bool has_plane_failed(const struct sl_engine *e, uint32_t plane)
 {
-    const struct sl_plane *p = &e->planes->all[plane];
+    const struct sl_plane *plane_info = &e->planes->all[plane];
     if (sl_paths_state(&e->planes->paths, plane) == SL_PLANE_PARTIAL)
-        return (~p->recent & ((1u << PARTIAL_DOWN_THRESHOLD) - 1)) == 0;
-    return (__builtin_popcount(p->recent & ((1u << HISTORY_LEN) - 1)) >= DOWN_THRESHOLD &&
-            p->unreported >= DOWN_THRESHOLD) ||
+        return (~plane_info->recent & ((1u << PARTIAL_DOWN_THRESHOLD) - 1)) == 0;
+    return (__builtin_popcount(plane_info->recent & ((1u << HISTORY_LEN) - 1)) >= DOWN_THRESHOLD &&
+            plane_info->unreported >= DOWN_THRESHOLD) ||
            is_majority_down(e, plane);
 }
 
@@ -177,10 +181,11 @@ static bool has_plane_failed(const struct sl_engine *e, uint32_t plane)
  * Return true if no plane-down event is expected: either the latest result in the plane was a
  * reply, or the time to detect a plane failure has passed.
  */
-static bool is_plane_failure_ruled_out(const struct sl_engine *e, const struct sl_plane *p)
+static bool is_plane_failure_ruled_out(const struct sl_engine *e, const struct sl_plane *plane_info)
 {
-    return (p->recent & 1) == 0 ||
-           e->now_ns - p->last_reply_ns >= DETECT_NS + DETECT_PERIODS * e->config.probe_period_ns;
+    return (plane_info->recent & 1) == 0 ||
+           e->now_ns - plane_info->last_reply_ns >=
+               DETECT_NS + DETECT_PERIODS * e->config.probe_period_ns;
 }
 
 /* Suppress the path-down event while the whole plane or the member itself may be down. */
@@ -193,19 +198,20 @@ static void record_repeated_failure(struct sl_engine *e, uint32_t slot, uint32_t
     } else if (fail_count < SL_PATH_FAILURES_REPORTED && is_path_specific &&
                sl_word_status(sl_view_slot_word(e->view, slot)) == SL_ALIVE) {
         set_fail_count(e, slot, plane, SL_PATH_FAILURES_REPORTED);
-        notify_path(e, SL_EVENT_PATH_DOWN, slot, plane);
+        emit_path_event(e, SL_EVENT_PATH_DOWN, slot, plane);
     }
 }
 
 void sl_planes_record_failure(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
-    struct sl_plane *p = &e->planes->all[plane];
+    struct sl_plane *plane_info = &e->planes->all[plane];
     const uint32_t fail_count = sl_paths_fail_count(&e->planes->paths, slot, plane);
     if (fail_count == 0) {
         set_fail_count(e, slot, plane, 1);
-        p->recent = p->recent << 1 | 1;
-        p->unreported_peak =
-            p->unreported > p->unreported_peak ? p->unreported : p->unreported_peak;
+        plane_info->recent = plane_info->recent << 1 | 1;
+        plane_info->unreported_peak = plane_info->unreported > plane_info->unreported_peak
+                                          ? plane_info->unreported
+                                          : plane_info->unreported_peak;
     }
     if (sl_paths_is_plane_down(&e->planes->paths, plane))
         return;

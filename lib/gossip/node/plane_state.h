@@ -23,8 +23,8 @@ struct sl_plane {
     uint32_t reported;        /* failed paths with a path-down event */
     uint32_t unreported_peak; /* peak of `unreported` since the plane went down */
     uint32_t recent; /* result history, newest in bit 0; 1 is a new path failure, 0 a reply */
-    uint64_t last_reply_ns; /* time of the last reply in this plane */
-    bool is_doubted;        /* a member replied only in the other plane since last_reply_ns */
+    uint64_t last_reply_ns;    /* time of the last reply in this plane */
+    bool is_failure_suspected; /* a member replied only in the other plane since last_reply_ns */
 };
 
 struct sl_planes {
@@ -36,13 +36,15 @@ struct sl_planes {
 /* Allocate the path state. Do nothing on a single-plane node. */
 void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_arena *arrays);
 /*
- * Return the plane for the next probe. Planes alternate, but if exactly one has is_doubted set,
- * probes stay in that one.
+ * Return the plane for the next probe. Planes alternate, but if exactly one has
+ * is_failure_suspected set, probes stay in that one.
  */
 uint32_t sl_planes_next_probe_plane(struct sl_planes *planes);
 /* Record a reply in a plane. `slot` is SL_SLOT_NONE if the source is not the member's address. */
 void sl_planes_record_reply(struct sl_engine *e, uint32_t slot, uint32_t plane);
-/* Mark a silent plane as only partially down, because randomly sampled members reply in it. */
+/*
+ * Mark an unresponsive plane as only partially down, because randomly sampled members reply in it.
+ */
 void sl_planes_mark_partially_up(struct sl_engine *e, uint32_t plane);
 /* Prefer this plane for frames to the member, as long as that path is up. */
 void sl_planes_set_member_preference(struct sl_planes *planes, uint32_t slot, uint32_t plane);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/node/round_trip.h"
 
-#define ONE 65536u /* 1.0 in Q16 fixed point */
+#define Q16_ONE 65536u /* 1.0 in Q16 fixed point */
 
 /* EWMA weight of 1/32, small enough that noise at 1% loss does not add retries. */
 #define LOSS_SHIFT 5
@@ -12,7 +12,7 @@
  * one extra PING and one extra helper.
  */
 #define SLOW_LOSS_SHIFT 8
-#define SLOW_LOSS_MAX   (ONE / 8)
+#define SLOW_LOSS_MAX   (Q16_ONE / 8)
 
 static uint64_t abs_diff(uint64_t a, uint64_t b)
 {
@@ -37,7 +37,7 @@ void sl_round_trip_add_sample(struct sl_round_trip *trip, uint64_t rtt_ns)
 
 static uint32_t update_ewma(uint32_t share, bool lost, uint32_t shift)
 {
-    return share - (share >> shift) + (lost ? ONE >> shift : 0);
+    return share - (share >> shift) + (lost ? Q16_ONE >> shift : 0);
 }
 
 static void add_loss_sample(struct sl_round_trip *trip, bool lost)
@@ -68,7 +68,7 @@ uint64_t sl_round_trip_timeout_ns(const struct sl_round_trip *trip)
 /* Return the smallest n in [min, max] for which loss^n <= target, or else max. Both are Q16. */
 static uint32_t attempts_needed(uint32_t loss, uint32_t target, uint32_t min, uint32_t max)
 {
-    uint64_t all_fail = ONE;
+    uint64_t all_fail = Q16_ONE;
     uint32_t count = 0;
     while (count < max && (count < min || all_fail > target)) {
         all_fail = all_fail * loss >> 16;
@@ -79,13 +79,13 @@ static uint32_t attempts_needed(uint32_t loss, uint32_t target, uint32_t min, ui
 
 uint32_t sl_round_trip_tries_needed(const struct sl_round_trip *trip, uint32_t min, uint32_t max)
 {
-    return attempts_needed(expected_loss(trip), ONE / 4096, min, max);
+    return attempts_needed(expected_loss(trip), Q16_ONE / 4096, min, max);
 }
 
 uint32_t sl_round_trip_helpers_needed(const struct sl_round_trip *trip, uint32_t min, uint32_t max)
 {
     /* A probe through a helper takes two round trips, and either may be lost. */
-    uint32_t arrives = ONE - expected_loss(trip);
-    uint32_t loss = ONE - (uint32_t)((uint64_t)arrives * arrives >> 16);
-    return attempts_needed(loss, ONE / 256, min, max);
+    uint32_t success_rate = Q16_ONE - expected_loss(trip);
+    uint32_t loss = Q16_ONE - (uint32_t)((uint64_t)success_rate * success_rate >> 16);
+    return attempts_needed(loss, Q16_ONE / 256, min, max);
 }

@@ -30,8 +30,8 @@ uint64_t sl_round_trip_timeout_ns(const struct sl_round_trip *trip);
 
 /*
  * Return the number of direct PINGs or helpers to use, within [min, max]. At the estimated loss
- * rate, all direct PINGs to a live member fail once in 4,096 probes, and all helpers once in 256.
- * At 1% loss, three of each are enough.
+ * rate, all direct PINGs to a live member fail at most once in 4,096 probes, and all helpers at
+ * most once in 256, unless `max` limits the count. At 1% loss, three of each are enough.
  */
 uint32_t sl_round_trip_tries_needed(const struct sl_round_trip *trip, uint32_t min, uint32_t max);
 uint32_t sl_round_trip_helpers_needed(const struct sl_round_trip *trip, uint32_t min, uint32_t max);

@@ -16,7 +16,7 @@ struct sl_cpu_account sl_work_select_cpu_account(struct sl_engine *e, const stru
                                    sl_cpu_sender_from_address(&input->from)};
 }
 
-bool sl_work_admit(struct sl_engine *e, struct sl_cpu_account account, uint64_t cost_ns)
+bool sl_work_try_charge_cpu(struct sl_engine *e, struct sl_cpu_account account, uint64_t cost_ns)
 {
     if (!sl_cpu_has_credit(account, e->now_ns)) {
         sl_engine_count_drop(e, SL_DROP_CPU_BUDGET);
@@ -29,5 +29,5 @@ bool sl_work_admit(struct sl_engine *e, struct sl_cpu_account account, uint64_t 
 bool sl_work_admit_refutation(struct sl_engine *e, const struct sl_input *input, uint64_t word)
 {
     return !e->evidence.keeps_signatures || word <= e->self_word ||
-           sl_work_admit(e, sl_work_select_cpu_account(e, input, false), SL_COST_SIGN_NS);
+           sl_work_try_charge_cpu(e, sl_work_select_cpu_account(e, input, false), SL_COST_SIGN_NS);
 }

@@ -30,9 +30,11 @@ struct sl_cpu_account sl_work_select_cpu_account(struct sl_engine *e, const stru
                                                  bool is_reply);
 
 /** Charge @p cost_ns and return true, or count a drop and return false if there is no credit. */
-bool sl_work_admit(struct sl_engine *e, struct sl_cpu_account account, uint64_t cost_ns);
+bool sl_work_try_charge_cpu(struct sl_engine *e, struct sl_cpu_account account, uint64_t cost_ns);
 
-/** Like sl_work_admit(), for the signature that refuting the state word @p word would need. */
+/**
+ * Like sl_work_try_charge_cpu(), for the signature that refuting the state word @p word would need.
+ */
 bool sl_work_admit_refutation(struct sl_engine *e, const struct sl_input *input, uint64_t word);
 
 __END_DECLS

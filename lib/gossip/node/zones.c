@@ -43,7 +43,7 @@ void sl_zones_finish_clone(struct sl_zones *zones, const struct sl_zones *from)
 }
 
 /* Return the link that points to the zone, or the chain's terminating link if it is absent. */
-static uint16_t *find_link(const struct sl_zones *zones, uint64_t id)
+static uint16_t *find_hash_chain_link(const struct sl_zones *zones, uint64_t id)
 {
     uint16_t *link = &zones->chains[id % zones->capacity], zone;
     while ((zone = __atomic_load_n(link, __ATOMIC_ACQUIRE)) != SL_ZONE_NONE &&
@@ -54,7 +54,7 @@ static uint16_t *find_link(const struct sl_zones *zones, uint64_t id)
 
 uint32_t sl_zones_find(const struct sl_zones *zones, uint64_t id)
 {
-    return __atomic_load_n(find_link(zones, id), __ATOMIC_RELAXED);
+    return __atomic_load_n(find_hash_chain_link(zones, id), __ATOMIC_RELAXED);
 }
 
 /* If the table is full, reuse the entry of a zone without live members. */
@@ -63,11 +63,11 @@ static uint32_t alloc_zone(struct sl_zones *zones)
     if (zones->count < zones->capacity)
         return zones->count++;
     for (uint32_t i = 1; i < zones->count; i++) {
-        struct sl_zone *z = &zones->all[i];
-        if (z->live_count > 0)
+        struct sl_zone *entry = &zones->all[i];
+        if (entry->live_count > 0)
             continue;
-        __atomic_store_n(find_link(zones, z->id), z->next, __ATOMIC_RELEASE);
-        __atomic_store_n(&z->next, SL_ZONE_NONE, __ATOMIC_RELAXED);
+        __atomic_store_n(find_hash_chain_link(zones, entry->id), entry->next, __ATOMIC_RELEASE);
+        __atomic_store_n(&entry->next, SL_ZONE_NONE, __ATOMIC_RELAXED);
         return i;
     }
     return SL_ZONE_NONE;
@@ -80,7 +80,7 @@ uint32_t sl_zones_find_or_add(struct sl_zones *zones, uint64_t id)
         return zone;
     clear_canaries(&zones->all[zone]);
     __atomic_store_n(&zones->all[zone].id, id, __ATOMIC_RELAXED);
-    __atomic_store_n(find_link(zones, id), (uint16_t)zone, __ATOMIC_RELEASE);
+    __atomic_store_n(find_hash_chain_link(zones, id), (uint16_t)zone, __ATOMIC_RELEASE);
     return zone;
 }
 
@@ -92,15 +92,15 @@ void sl_zones_assign_member(struct sl_zones *zones, uint32_t slot, uint32_t zone
     sl_zones_remove_member(zones, slot);
     if (zone == SL_ZONE_NONE)
         return;
-    struct sl_zone *z = &zones->all[zone];
+    struct sl_zone *entry = &zones->all[zone];
     __atomic_store_n(&zones->of_slot[slot], (uint16_t)zone, __ATOMIC_RELAXED);
-    z->live_count++;
+    entry->live_count++;
     /*
      * Add the member to the zone's probe targets only if an entry is free, so that it does not
      * displace a member that has already replied.
      */
-    if (find_canary(z, SL_SLOT_NONE) != SL_ZONE_CANARIES)
-        z->canaries[find_canary(z, SL_SLOT_NONE)] = slot;
+    if (find_canary(entry, SL_SLOT_NONE) != SL_ZONE_CANARIES)
+        entry->canaries[find_canary(entry, SL_SLOT_NONE)] = slot;
 }
 
 void sl_zones_record_reply(struct sl_zones *zones, uint32_t slot)
@@ -108,11 +108,11 @@ void sl_zones_record_reply(struct sl_zones *zones, uint32_t slot)
     uint32_t zone = zones->of_slot[slot];
     if (zone == SL_ZONE_NONE)
         return;
-    struct sl_zone *z = &zones->all[zone];
-    uint32_t *next = &z->canaries[z->next_canary++ % SL_ZONE_CANARIES];
-    uint32_t index = find_canary(z, slot);
+    struct sl_zone *entry = &zones->all[zone];
+    uint32_t *next = &entry->canaries[entry->next_canary++ % SL_ZONE_CANARIES];
+    uint32_t index = find_canary(entry, slot);
     if (index != SL_ZONE_CANARIES)
-        z->canaries[index] = *next;
+        entry->canaries[index] = *next;
     *next = slot;
 }
 
@@ -121,11 +121,11 @@ void sl_zones_remove_member(struct sl_zones *zones, uint32_t slot)
     uint32_t zone = zones->of_slot[slot];
     if (zone == SL_ZONE_NONE)
         return;
-    struct sl_zone *z = &zones->all[zone];
+    struct sl_zone *entry = &zones->all[zone];
     __atomic_store_n(&zones->of_slot[slot], (uint16_t)SL_ZONE_NONE, __ATOMIC_RELAXED);
-    SL_ASSERT(z->live_count > 0);
-    z->live_count--;
-    uint32_t index = find_canary(z, slot);
+    SL_ASSERT(entry->live_count > 0);
+    entry->live_count--;
+    uint32_t index = find_canary(entry, slot);
     if (index != SL_ZONE_CANARIES)
-        z->canaries[index] = SL_SLOT_NONE;
+        entry->canaries[index] = SL_SLOT_NONE;
 }

@@ -5,8 +5,8 @@
 
 /* ---- packing rumors into frames, the most urgent first ---- */
 
-/* Stop packing a class after this many records have failed to fit. */
-#define MISFITS_MAX 8
+/* Stop adding records of a traffic class to a frame after this many have failed to fit. */
+#define SKIPPED_RECORDS_MAX 8
 
 /*
  * Weights for each class's guaranteed part of a frame, which prevent starvation. Unused space goes
@@ -20,7 +20,7 @@ static const uint32_t shares[SL_CLASS_COUNT] = {[SL_CLASS_REFUTATION] = 3,
                                                 [SL_CLASS_POLICY] = 1,
                                                 [SL_CLASS_STATE] = 1};
 
-static uint32_t sum_of_shares(const struct sl_rumors *rumors)
+static uint32_t sum_class_weights(const struct sl_rumors *rumors)
 {
     uint32_t sum = MEMBERSHIP_SHARES;
     for (int c = SL_CLASS_MEMBERSHIP + 1; c < SL_CLASS_COUNT; c++)
@@ -74,18 +74,18 @@ static struct packer init_packer(struct sl_engine *e, uint8_t *frame, uint32_t l
  * Pack the rumors of one class that follow `entry`, until the frame reaches until_bytes. Return the
  * last entry visited.
  */
-static uint32_t pack_class(struct sl_engine *e, struct packer *packer, enum sl_class traffic,
-                           uint32_t entry, uint32_t until_bytes)
+static uint32_t pack_traffic_class(struct sl_engine *e, struct packer *packer,
+                                   enum sl_class traffic, uint32_t entry, uint32_t until_bytes)
 {
-    uint32_t misfits = 0;
-    while (packer->payload->count < SL_STEP_RECORDS_MAX && misfits < MISFITS_MAX) {
-        uint32_t next = sl_rumors_walk(&e->gossip->rumors, traffic, entry);
+    uint32_t skipped_count = 0;
+    while (packer->payload->count < SL_STEP_RECORDS_MAX && skipped_count < SKIPPED_RECORDS_MAX) {
+        uint32_t next = sl_rumors_next_in_class(&e->gossip->rumors, traffic, entry);
         if (next == SL_ENTRY_NONE || packer->length_bytes >= until_bytes ||
             is_transitive_quota_used(packer, traffic))
             break;
         entry = next;
         if (next != packer->first)
-            misfits += !pack_rumor(e, packer, next);
+            skipped_count += !pack_rumor(e, packer, next);
     }
     return entry;
 }
@@ -111,20 +111,20 @@ static uint32_t pack_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length
     packer.first = sl_slot_map_find(&rumors->map, e->gossip->own_item);
     if (sl_rumors_item_traffic_class(rumors, e->gossip->own_item) != SL_CLASS_COUNT)
         pack_rumor(e, &packer, packer.first);
-    uint32_t free_bytes = packer.limit_bytes - packer.length_bytes, sum = sum_of_shares(rumors);
+    uint32_t free_bytes = packer.limit_bytes - packer.length_bytes, sum = sum_class_weights(rumors);
     for (int c = 0; c < SL_CLASS_COUNT; c++)
         reached[c] = SL_ENTRY_NONE;
     if (should_prioritize_accusations(e))
-        reached[SL_CLASS_SUSPICION] =
-            pack_class(e, &packer, SL_CLASS_SUSPICION, SL_ENTRY_NONE, packer.length_bytes + 1);
+        reached[SL_CLASS_SUSPICION] = pack_traffic_class(e, &packer, SL_CLASS_SUSPICION,
+                                                         SL_ENTRY_NONE, packer.length_bytes + 1);
     for (int c = 0; c < SL_CLASS_COUNT; c++) {
         uint32_t until = packer.length_bytes + free_bytes * shares[c] / sum;
-        reached[c] = pack_class(e, &packer, (enum sl_class)c, reached[c], until);
+        reached[c] = pack_traffic_class(e, &packer, (enum sl_class)c, reached[c], until);
     }
     for (int c = 0; c < SL_CLASS_COUNT; c++) {
         /* Fill the remaining space in priority order. */
         if (shares[c] != 0)
-            pack_class(e, &packer, (enum sl_class)c, reached[c], packer.limit_bytes);
+            pack_traffic_class(e, &packer, (enum sl_class)c, reached[c], packer.limit_bytes);
     }
     return packer.length_bytes;
 }
@@ -133,38 +133,39 @@ static uint32_t pack_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length
  * Append the rumors that are no longer pushed but are still included in replies. Call this after
  * pack_rumors(), because pushed rumors have priority.
  */
-static uint32_t pack_pull_only(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
-                               uint32_t limit_bytes, struct sl_payload *payload)
+static uint32_t pack_pull_only_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
+                                      uint32_t limit_bytes, struct sl_payload *payload)
 {
     const struct sl_rumors *rumors = &e->gossip->rumors;
     struct packer packer = init_packer(e, frame, length_bytes, limit_bytes, payload);
-    uint32_t misfits = 0;
-    uint32_t entry = sl_rumors_walk_pull_only(rumors, SL_ENTRY_NONE);
+    uint32_t skipped_count = 0;
+    uint32_t entry = sl_rumors_next_pull_only(rumors, SL_ENTRY_NONE);
     while (entry != SL_ENTRY_NONE && payload->count < SL_STEP_RECORDS_MAX &&
-           misfits < MISFITS_MAX && rumors->all[entry].pull_only_until_ns > e->now_ns) {
+           skipped_count < SKIPPED_RECORDS_MAX &&
+           rumors->all[entry].pull_only_until_ns > e->now_ns) {
         if (!is_transitive_quota_used(&packer, rumors->all[entry].traffic))
-            misfits += !pack_rumor(e, &packer, entry);
-        entry = sl_rumors_walk_pull_only(rumors, entry);
+            skipped_count += !pack_rumor(e, &packer, entry);
+        entry = sl_rumors_next_pull_only(rumors, entry);
     }
     return packer.length_bytes;
 }
 
 /* ---- Rumor blocks ---- */
 
-static void retire_block(struct sl_engine *e)
+static void retire_rumor_block(struct sl_engine *e)
 {
-    if (e->gossip->published_block == SL_BLOCKS)
+    if (e->gossip->published_block == SL_RUMOR_BLOCKS)
         return;
     struct sl_block_slot *old = &e->gossip->blocks[e->gossip->published_block];
-    e->gossip->published_block = SL_BLOCKS;
+    e->gossip->published_block = SL_RUMOR_BLOCKS;
     old->ticket.pending = 1;
     e->host.retire(e->host.context, &old->ticket);
 }
 
-static uint32_t find_free_block(const struct sl_engine *e)
+static uint32_t find_free_rumor_block(const struct sl_engine *e)
 {
     uint32_t i = 0;
-    while (i < SL_BLOCKS &&
+    while (i < SL_RUMOR_BLOCKS &&
            (i == e->gossip->published_block || sl_retire_is_pending(&e->gossip->blocks[i].ticket)))
         i++;
     return i;
@@ -174,20 +175,20 @@ void sl_gossip_publish_block(struct sl_engine *e)
 {
     if (e->gossip->block_version == e->gossip->rumors.version)
         return;
-    uint32_t index = find_free_block(e);
-    if (index == SL_BLOCKS)
+    uint32_t index = find_free_rumor_block(e);
+    if (index == SL_RUMOR_BLOCKS)
         return;
     struct sl_rumor_block *block = &e->gossip->blocks[index].block;
     struct sl_payload payload = {.count = 0};
     uint32_t bytes = pack_rumors(e, block->records, 0, SL_RUMOR_BLOCK_BYTES, &payload);
-    bytes = pack_pull_only(e, block->records, bytes, SL_RUMOR_BLOCK_BYTES, &payload);
+    bytes = pack_pull_only_rumors(e, block->records, bytes, SL_RUMOR_BLOCK_BYTES, &payload);
     block->bytes = (uint16_t)bytes;
     block->record_count = (uint16_t)payload.count;
     block->number = ++e->gossip->block_number;
     e->gossip->block_version = e->gossip->rumors.version;
     const struct sl_rumor_block *published = block->bytes > 0 ? block : NULL;
     __atomic_store_n(&e->fast.block, published, __ATOMIC_RELEASE);
-    retire_block(e);
+    retire_rumor_block(e);
     if (published != NULL)
         e->gossip->published_block = index;
 }
@@ -211,7 +212,7 @@ static uint32_t retransmit_limit(const struct sl_engine *e)
  * SUSPECT rumors get only one round, because a few accusers are enough and probes inform the
  * suspect. Normally they start with a high send count, which queues them behind DEAD rumors. In a
  * mass failure they start at 0 with a lower limit instead, because an early SUSPECT starts the
- * receiver's hold time for the DEAD that follows.
+ * period that the receiver must wait before it applies the DEAD that follows.
  */
 static uint32_t rumor_send_limit(const struct sl_engine *e, uint32_t entry)
 {
@@ -239,27 +240,27 @@ void sl_gossip_disseminate(struct sl_engine *e, uint32_t item, uint8_t record_ty
 
 void sl_gossip_expedite(struct sl_engine *e)
 {
-    struct sl_gossip_state *s = e->gossip;
-    uint64_t next_ns = s->last_round_ns + e->config.gossip_interval_ns;
+    struct sl_gossip_state *gossip = e->gossip;
+    uint64_t next_ns = gossip->last_round_ns + e->config.gossip_interval_ns;
     if (next_ns < e->now_ns)
         next_ns = e->now_ns;
-    if (next_ns < s->gossip_timer.deadline_ns)
-        sl_timer_set(&e->timers, &s->gossip_timer, next_ns);
+    if (next_ns < gossip->gossip_timer.deadline_ns)
+        sl_timer_set(&e->timers, &gossip->gossip_timer, next_ns);
 }
 
 /* ---- piggybacks ---- */
 
 static uint32_t write_piggybacks(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes)
 {
-    for (const struct sl_piggyback *r = sl_piggybacks; r->write != NULL; r++)
-        length_bytes = r->write(e, frame, length_bytes);
+    for (const struct sl_piggyback *hook = sl_piggybacks; hook->write != NULL; hook++)
+        length_bytes = hook->write(e, frame, length_bytes);
     return length_bytes;
 }
 
 static bool has_piggyback_updates(const struct sl_engine *e)
 {
-    for (const struct sl_piggyback *r = sl_piggybacks; r->write != NULL; r++) {
-        if (r->has_updates(e))
+    for (const struct sl_piggyback *hook = sl_piggybacks; hook->write != NULL; hook++) {
+        if (hook->has_updates(e))
             return true;
     }
     return false;
@@ -290,19 +291,20 @@ uint32_t sl_gossip_append_rumors(struct sl_engine *e, uint8_t *frame, uint32_t l
 
 void sl_gossip_count_sends(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends)
 {
-    struct sl_gossip_state *s = e->gossip;
+    struct sl_gossip_state *gossip = e->gossip;
     /* After the last push, replies carry the rumor until anti-entropy takes over. */
     uint64_t pull_only_until_ns = e->now_ns + e->config.repair_delay_ns;
     for (uint32_t i = 0; i < payload->count; i++) {
         if (e->phase == SL_PHASE_LEAVING &&
-            sl_rumor_item(&s->rumors, payload->entries[i]) == s->own_item)
-            s->leave_sends += sends;
+            sl_rumor_item(&gossip->rumors, payload->entries[i]) == gossip->own_item)
+            gossip->leave_sends += sends;
         uint32_t limit = rumor_send_limit(e, payload->entries[i]);
-        sl_rumors_add_sends(&s->rumors, payload->entries[i], sends, limit, pull_only_until_ns);
+        sl_rumors_add_sends(&gossip->rumors, payload->entries[i], sends, limit, pull_only_until_ns);
     }
-    sl_meter_add(&s->transitives.meter, e->now_ns, payload->transitive_bytes * (uint64_t)sends);
+    sl_meter_add(&gossip->transitives.meter, e->now_ns,
+                 payload->transitive_bytes * (uint64_t)sends);
     sl_counter_add(&e->stats.rumors_sent, (uint64_t)payload->count * sends);
-    __atomic_store_n(&e->stats.rumors_queued, sl_rumors_count(&s->rumors), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.rumors_queued, sl_rumors_count(&gossip->rumors), __ATOMIC_RELAXED);
 }
 
 /* ---- rounds ---- */
@@ -311,7 +313,7 @@ void sl_gossip_count_sends(struct sl_engine *e, const struct sl_payload *payload
  * Replace unvalidated members, whose addresses may be a third party's, with recent responders.
  * Return the number of distinct peers left.
  */
-static uint32_t replace_unvalidated(struct sl_engine *e, uint32_t *slots, uint32_t count)
+static uint32_t replace_unvalidated_peers(struct sl_engine *e, uint32_t *slots, uint32_t count)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -338,7 +340,7 @@ void sl_gossip_pick_peers(struct sl_engine *e, uint32_t fanout, struct sl_gossip
     if (e->phase == SL_PHASE_JOINING && !e->has_view)
         return;
     uint32_t slots[SL_FANOUT_MAX];
-    uint32_t picked = replace_unvalidated(e, slots, sl_select_gossip_peers(e, slots, fanout));
+    uint32_t picked = replace_unvalidated_peers(e, slots, sl_select_gossip_peers(e, slots, fanout));
     for (uint32_t i = 0; i < picked; i++) {
         uint32_t bytes = sl_pmtu_bytes(e, sl_pmtu_zone_index(e, slots[i]));
         out->to[out->count] = sl_engine_member_endpoint(e, slots[i]);
@@ -428,7 +430,7 @@ void sl_gossip_run_round(struct sl_engine *e)
     sl_gossip_publish_block(e);
     bool pushing = sl_rumors_count(&e->gossip->rumors) > 0;
     /*
-     * In pull mode, always run at the active rate, because a node cannot know when there is
+     * In pull mode, never slow down to the idle interval, because a node cannot know when there is
      * something to pull.
      */
     bool busy = pushing || e->config.gossip_mode == SL_GOSSIP_PULL;

@@ -51,7 +51,7 @@ struct sl_payload {
  * Number of rumor blocks. At most one is published to the workers; the others are free or waiting
  * for an RCU grace period.
  */
-#define SL_BLOCKS 4
+#define SL_RUMOR_BLOCKS 4
 
 struct sl_block_slot {
     struct sl_rumor_block block;

@@ -17,7 +17,7 @@ struct sl_gossip_state {
     struct sl_timer gossip_timer;
     uint64_t last_round_ns;
     uint64_t leave_sends; /* number of times that this node's LEFT record was sent */
-    struct sl_block_slot blocks[SL_BLOCKS];
-    uint32_t published_block; /* index into `blocks`, or SL_BLOCKS if none is published */
+    struct sl_block_slot blocks[SL_RUMOR_BLOCKS];
+    uint32_t published_block; /* index into `blocks`, or SL_RUMOR_BLOCKS if none is published */
     uint64_t block_number, block_version;
 };

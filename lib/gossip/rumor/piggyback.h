@@ -14,7 +14,7 @@ struct sl_engine;
 struct sl_piggyback {
     /* Writes its records into a frame that has none yet. Returns the frame's new length. */
     uint32_t (*write)(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes);
-    /* Return true if the records are new enough to justify gossiping at the active rate. */
+    /* Return true if the records are new enough to justify gossiping faster than the idle rate. */
     bool (*has_updates)(const struct sl_engine *e);
 };
 

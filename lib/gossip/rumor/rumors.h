@@ -91,11 +91,13 @@ static inline uint32_t sl_rumor_item(const struct sl_rumors *rumors, uint32_t en
  * Iterate over the pushed rumors of a class in queue order. SL_ENTRY_NONE starts and ends the
  * iteration.
  */
-uint32_t sl_rumors_walk(const struct sl_rumors *rumors, enum sl_class traffic, uint32_t entry);
+uint32_t sl_rumors_next_in_class(const struct sl_rumors *rumors, enum sl_class traffic,
+                                 uint32_t entry);
 /* The first pushed rumor of a class that was sent at least `sends` times. */
-uint32_t sl_rumors_walk_from(const struct sl_rumors *rumors, enum sl_class traffic, uint32_t sends);
-/* Steps through the pull-only rumors, latest first, like sl_rumors_walk(). */
-uint32_t sl_rumors_walk_pull_only(const struct sl_rumors *rumors, uint32_t entry);
+uint32_t sl_rumors_first_with_min_sends(const struct sl_rumors *rumors, enum sl_class traffic,
+                                        uint32_t sends);
+/* Steps through the pull-only rumors, latest first, like sl_rumors_next_in_class(). */
+uint32_t sl_rumors_next_pull_only(const struct sl_rumors *rumors, uint32_t entry);
 
 /* Add to a rumor's send count. At `limit`, it becomes pull-only until pull_only_until_ns. */
 void sl_rumors_add_sends(struct sl_rumors *rumors, uint32_t entry, uint32_t sends, uint32_t limit,

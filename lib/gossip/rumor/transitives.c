@@ -35,13 +35,13 @@ static read_fn *const readers[UINT8_MAX + 1] = {
 /* ---- the store ---- */
 
 /* Return the index of the matching or a free entry, or SL_TRANSITIVES_MAX if the table is full. */
-static uint32_t find_entry(const struct sl_transitives *p, uint8_t type, uint64_t id)
+static uint32_t find_entry(const struct sl_transitives *table, uint8_t type, uint64_t id)
 {
     uint32_t free_index = SL_TRANSITIVES_MAX;
     for (uint32_t i = 0; i < SL_TRANSITIVES_MAX; i++) {
-        if (p->ids[i] == id && p->all[i].record[0] == type)
+        if (table->ids[i] == id && table->all[i].record[0] == type)
             return i;
-        if (p->ids[i] == 0 && free_index == SL_TRANSITIVES_MAX)
+        if (table->ids[i] == 0 && free_index == SL_TRANSITIVES_MAX)
             free_index = i;
     }
     return free_index;
@@ -49,21 +49,21 @@ static uint32_t find_entry(const struct sl_transitives *p, uint8_t type, uint64_
 
 void sl_transitives_merge(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes)
 {
-    struct sl_transitives *p = &e->gossip->transitives;
+    struct sl_transitives *table = &e->gossip->transitives;
     uint64_t id = sl_be64_load(record + SL_RECORD_AT_ID);
     uint64_t word = sl_be64_load(record + SL_RECORD_AT_WORD);
     uint32_t index = id != 0 && length_bytes <= SL_TRANSITIVE_BYTES_MAX
-                         ? find_entry(p, record[0], id)
+                         ? find_entry(table, record[0], id)
                          : SL_TRANSITIVES_MAX;
     if (index == SL_TRANSITIVES_MAX) {
         sl_engine_count_drop(e, SL_DROP_TRANSITIVE_REJECTED);
         return;
     }
-    struct sl_transitive *transitive = &p->all[index];
-    if (p->ids[index] != 0 && word <= sl_be64_load(transitive->record + SL_RECORD_AT_WORD))
+    struct sl_transitive *transitive = &table->all[index];
+    if (table->ids[index] != 0 && word <= sl_be64_load(transitive->record + SL_RECORD_AT_WORD))
         return;
-    p->count += p->ids[index] == 0;
-    p->ids[index] = id;
+    table->count += table->ids[index] == 0;
+    table->ids[index] = id;
     transitive->received_ns = e->now_ns;
     transitive->length_bytes = (uint16_t)length_bytes;
     memcpy(transitive->record, record, length_bytes);
@@ -80,15 +80,16 @@ static bool is_expired(const struct sl_engine *e, const struct sl_transitive *tr
 
 void sl_transitives_expire(struct sl_engine *e)
 {
-    struct sl_transitives *p = &e->gossip->transitives;
-    for (uint32_t i = 0; p->count > 0 && i < SL_TRANSITIVES_MAX; i++) {
-        if (p->ids[i] == 0 || !is_expired(e, &p->all[i]))
+    struct sl_transitives *table = &e->gossip->transitives;
+    for (uint32_t i = 0; table->count > 0 && i < SL_TRANSITIVES_MAX; i++) {
+        if (table->ids[i] == 0 || !is_expired(e, &table->all[i]))
             continue;
         sl_rumors_remove(&e->gossip->rumors, sl_item(SL_ITEM_TRANSITIVE, i));
-        if (e->now_ns - p->all[i].received_ns < RETAIN_REPAIR_DELAYS * e->config.repair_delay_ns)
+        if (e->now_ns - table->all[i].received_ns <
+            RETAIN_REPAIR_DELAYS * e->config.repair_delay_ns)
             continue;
-        p->ids[i] = 0;
-        p->count--;
+        table->ids[i] = 0;
+        table->count--;
     }
 }
 
@@ -96,9 +97,9 @@ void sl_transitives_expire(struct sl_engine *e)
 
 uint32_t sl_transitives_budget(struct sl_engine *e)
 {
-    struct sl_transitives *p = &e->gossip->transitives;
+    struct sl_transitives *table = &e->gossip->transitives;
     uint64_t max = e->config.bandwidth_limit / 4 / SL_TRANSITIVE_SHARE;
-    uint64_t sent = sl_meter_sum(&p->meter, e->now_ns);
+    uint64_t sent = sl_meter_sum(&table->meter, e->now_ns);
     return sent < max ? (uint32_t)(max - sent) / e->config.gossip_fanout + 1 : 0;
 }
 

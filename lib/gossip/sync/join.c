@@ -27,13 +27,14 @@ static uint32_t prefix_match_score(const struct sl_endpoint *own, const struct s
 
 struct sl_endpoint sl_seed_assign_plane(const struct sl_engine *e, const struct sl_endpoint *seed)
 {
-    const struct sl_config *c = &e->config;
-    const uint32_t first = sl_endpoint_is_v4(seed) ? prefix_match_score(&c->v4, &c->bound_v4, seed)
-                                                   : prefix_match_score(&c->v6, &c->bound_v6, seed);
+    const struct sl_config *config = &e->config;
+    const uint32_t first = sl_endpoint_is_v4(seed)
+                               ? prefix_match_score(&config->v4, &config->bound_v4, seed)
+                               : prefix_match_score(&config->v6, &config->bound_v6, seed);
     struct sl_endpoint result = *seed;
-    result.plane =
-        e->planes != NULL &&
-        (seed->plane != 0 || prefix_match_score(&c->second, &c->bound_second, seed) > first);
+    result.plane = e->planes != NULL &&
+                   (seed->plane != 0 ||
+                    prefix_match_score(&config->second, &config->bound_second, seed) > first);
     return result;
 }
 
@@ -48,8 +49,8 @@ static bool member_has_endpoint(const struct sl_engine *e, const struct sl_endpo
 }
 
 /*
- * Return the contact to query in the other plane along with list[index], or port 0 if there is
- * none. If is_late is set, the plane may have been guessed wrong, so use the same address.
+ * Return the seed or saved member to query in the other plane along with list[index], or port 0 if
+ * there is none. If is_late is set, the plane may have been guessed wrong, so use the same address.
  */
 static struct sl_endpoint other_plane_contact(const struct sl_endpoint *list, uint32_t count,
                                               uint32_t index, bool is_late)
@@ -74,8 +75,9 @@ static struct sl_endpoint other_plane_contact(const struct sl_endpoint *list, ui
 /* ---- from the first request to the end of a join ---- */
 
 /*
- * Thousands of nodes may start together, and a seed serves about 2,000 per second. Contacts are
- * therefore queried in batches only after ONE_BY_ONE_TRIES single queries.
+ * Thousands of nodes may start together, and a seed serves about 2,000 per second. Seeds and
+ * members saved by the previous run are therefore queried in batches only after ONE_BY_ONE_TRIES
+ * single queries.
  */
 #define BATCH_SIZE_MIN    3
 #define ONE_BY_ONE_TRIES  3
@@ -109,11 +111,12 @@ bool sl_join_may_complete(const struct sl_engine *e)
 {
     const struct sl_join *join = &e->sync->join;
     uint64_t tries = is_new_bootstrap_node(e) ? TIMEOUT_NEW_CLUSTER : TIMEOUT_ONLY_JOINERS;
-    bool are_all_here =
+    bool are_saved_members_present =
         join->former_count > 0 && join->former_seen == (1u << join->former_count) - 1;
     if (e->now_ns < join->swept_ns || sl_endpoint_is_set(&join->established))
         return false;
-    return are_all_here || e->now_ns - join->started_ns >= tries * e->config.join_retry_min_ns;
+    return are_saved_members_present ||
+           e->now_ns - join->started_ns >= tries * e->config.join_retry_min_ns;
 }
 
 static uint64_t bootstrap_deadline_ns(const struct sl_engine *e)
@@ -144,10 +147,10 @@ static void complete_join(struct sl_engine *e)
 /* Timeout for the initial state syncs, in units of join_retry_min_ns. Most take a few RTTs. */
 #define TIMEOUT_STATE 5
 
-static bool awaits_state(struct sl_engine *e)
+static bool is_awaiting_initial_state(struct sl_engine *e)
 {
     bool is_active = false;
-    for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
+    for (int kind = SL_STORE_KV; kind < SL_STORE_KINDS; kind++)
         is_active |= sl_sync_get_run(e, (enum sl_store_kind)kind)->active;
     return is_active && e->now_ns < e->sync->join.state_until_ns;
 }
@@ -156,7 +159,7 @@ void sl_join_try_complete(struct sl_engine *e)
 {
     if (e->phase != SL_PHASE_JOINING || !e->has_view || !e->name_is_free)
         return;
-    if (awaits_state(e) || (e->pending.count > 0 && !e->pending.has_waited))
+    if (is_awaiting_initial_state(e) || (e->pending.count > 0 && !e->pending.has_waited))
         sl_timer_set(&e->timers, &e->join_timer, e->now_ns + e->config.join_retry_min_ns);
     else
         complete_join(e);
@@ -170,7 +173,7 @@ static void start_state_syncs(struct sl_engine *e)
     e->pending.has_waited = false;
     e->sync->join.state_until_ns = e->now_ns + TIMEOUT_STATE * e->config.join_retry_min_ns;
     sl_timer_set(&e->timers, &e->join_timer, e->sync->join.state_until_ns);
-    for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
+    for (int kind = SL_STORE_KV; kind < SL_STORE_KINDS; kind++)
         sl_sync_state_start(e, (enum sl_store_kind)kind);
     sl_join_try_complete(e);
 }
@@ -229,19 +232,19 @@ static void mark_saved_member_seen(struct sl_engine *e, struct sl_join *join, ui
         join->former_seen |= (uint32_t)member_has_endpoint(e, &join->former[i], slot) << i;
 }
 
-static void end_standalone(struct sl_engine *e)
+static void exit_standalone_mode(struct sl_engine *e)
 {
     if (e->fast.has_cluster) /* avoid writing to a cache line that workers read */
         return;
     __atomic_store_n(&e->fast.has_cluster, true, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->fast.stays_out, false, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.is_rejoin_disabled, false, __ATOMIC_RELAXED);
 }
 
 bool sl_join_admit_frame(struct sl_engine *e, const struct sl_input *input)
 {
-    if (e->fast.stays_out && sl_frame_is_seed_query(input->header.type, &input->body.sync))
-        end_standalone(e);
-    return !e->fast.stays_out;
+    if (e->fast.is_rejoin_disabled && sl_frame_is_seed_query(input->header.type, &input->body.sync))
+        exit_standalone_mode(e);
+    return !e->fast.is_rejoin_disabled;
 }
 
 /* Retry the join within a second, because a member that has just appeared may reply. */
@@ -257,7 +260,7 @@ void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t
     (void)previous;
     struct sl_join *join = &e->sync->join;
     if (slot != e->self_slot)
-        end_standalone(e);
+        exit_standalone_mode(e);
     if (e->phase == SL_PHASE_JOINING && !e->name_is_free && sl_word_is_live(word))
         expedite_retry(e);
     if (e->phase < SL_PHASE_MEMBER && join->former_count > 0 && sl_word_is_live(word))
@@ -285,7 +288,7 @@ int sl_engine_add_former_peers(struct sl_engine *e, uint64_t now_ns, const void 
     (void)now_ns;
     if (count > SL_FORMER_PEERS_MAX)
         return -EINVAL;
-    end_standalone(e);
+    exit_standalone_mode(e);
     join->had_peers = true;
     join->former_seen = join->former_left = join->next_former = 0;
     for (uint32_t i = 0; i < count && join->former_count < SL_FORMER_PEERS_MAX; i++) {
@@ -301,7 +304,7 @@ int sl_engine_disable_rejoin(struct sl_engine *e, uint64_t now_ns, const void *n
     (void)now_ns;
     (void)none;
     (void)bytes;
-    __atomic_store_n(&e->fast.stays_out, !e->fast.has_cluster, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.is_rejoin_disabled, !e->fast.has_cluster, __ATOMIC_RELAXED);
     return 0;
 }
 
@@ -310,7 +313,7 @@ static void reset_backoff(struct sl_engine *e)
     struct sl_join *join = &e->sync->join;
     join->query_count = join->seeds_left = join->former_left = 0;
     join->wait_ns = e->config.join_retry_min_ns;
-    join->query_number = sl_generate_request_number(&e->random, SL_PULLS_MIN, 0);
+    join->query_number = sl_generate_request_number(&e->random, SL_EXCHANGES_MIN, 0);
 }
 
 void sl_join_restart(struct sl_engine *e)
@@ -337,7 +340,7 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     set_seeds(e, seeds, seed_count);
     e->detect->reachability.is_joiner = !may_bootstrap(e);
     if (seed_count > 0)
-        end_standalone(e);
+        exit_standalone_mode(e);
     /* Start at a random seed, so that simultaneous joiners spread their load. */
     join->next_seed = join->seed_count ? sl_random_below(&e->random, join->seed_count) : 0;
     e->sync->reconnect.has_new_seeds = e->phase == SL_PHASE_MEMBER || e->has_view;
@@ -419,7 +422,7 @@ static void query_members(struct sl_engine *e)
  * Query the next batch of seeds and saved members. Return true if all of them have now been
  * queried.
  */
-static bool continue_sweep(struct sl_engine *e, bool in_session)
+static bool query_next_contact_batch(struct sl_engine *e, bool in_session)
 {
     struct sl_join *join = &e->sync->join;
     if (join->seeds_left + join->former_left == 0) {
@@ -456,8 +459,8 @@ static bool is_conflict_probe_active(const struct sl_engine *e)
 }
 
 /*
- * Return true if this node should stop searching and start its own cluster. A node without contacts
- * gets here only after yielding its name.
+ * Return true if this node should stop searching and start its own cluster. For a node without
+ * seeds or saved members, this is called only after it has lost a name conflict.
  */
 static bool should_bootstrap(const struct sl_engine *e)
 {
@@ -487,7 +490,7 @@ void sl_join_handle_timer(struct sl_engine *e)
         return;
     }
     e->has_view = false;
-    /* A node that started without seeds and then yielded its name has no backoff state yet. */
+    /* A node that started without seeds and then lost a name conflict has no backoff state yet. */
     if (join->wait_ns == 0)
         reset_backoff(e);
     const bool in_session = sl_sync_get_run(e, SL_STORE_MEMBERS)->active;
@@ -496,7 +499,8 @@ void sl_join_handle_timer(struct sl_engine *e)
         return;
     }
     /* A session with another joiner does not end the search: the cluster may be elsewhere. */
-    if ((in_session && sl_endpoint_is_set(&join->established)) || !continue_sweep(e, in_session)) {
+    if ((in_session && sl_endpoint_is_set(&join->established)) ||
+        !query_next_contact_batch(e, in_session)) {
         schedule_retry(e, e->config.join_retry_min_ns);
         return;
     }

@@ -72,8 +72,8 @@ void sl_join_send_member_query(struct sl_engine *e, const struct sl_endpoint *to
                                uint32_t number, uint32_t pad_to_bytes);
 
 /*
- * Direct a joiner's next session to an established contact, if its last session was with another
- * joiner and found few changes. Return false to leave the choice to the caller.
+ * Direct a joiner's next sync session to a node that already has the full view, if its last session
+ * was with another joiner and found few changes. Return false to leave the choice to the caller.
  */
 bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync);
 

@@ -30,9 +30,9 @@ static bool has_authenticated_peer(const struct sl_engine *e)
     return frames > SL_LANE_TOTAL(e, drops[SL_DROP_FROM_SELF]);
 }
 
-static uint64_t lifetime_ns(const struct sl_config *c)
+static uint64_t lifetime_ns(const struct sl_config *config)
 {
-    const uint64_t member_ns = c->reconnect_interval_ns, joiner_ns = c->join_retry_max_ns;
+    const uint64_t member_ns = config->reconnect_interval_ns, joiner_ns = config->join_retry_max_ns;
     return EXPIRY_INTERVALS * (member_ns > joiner_ns ? member_ns : joiner_ns);
 }
 

@@ -53,17 +53,17 @@ static void refresh_tombstone(struct sl_engine *e, uint64_t dead_id)
 /* Continue the scan. Each round probes at most one dead member. */
 static void probe_next_dead_member(struct sl_engine *e)
 {
-    struct sl_reconnect *r = &e->sync->reconnect;
-    for (uint32_t i = 0; i < SLOTS_PER_STEP && r->slots_left > 0; i++) {
-        uint32_t slot = r->cursor;
-        r->cursor = (r->cursor + 1) % e->config.max_members;
-        r->slots_left--;
+    struct sl_reconnect *reconnect = &e->sync->reconnect;
+    for (uint32_t i = 0; i < SLOTS_PER_STEP && reconnect->slots_left > 0; i++) {
+        uint32_t slot = reconnect->cursor;
+        reconnect->cursor = (reconnect->cursor + 1) % e->config.max_members;
+        reconnect->slots_left--;
         uint64_t word = sl_view_slot_word(e->view, slot);
         if (word == 0 || sl_word_status(word) != SL_DEAD)
             continue;
         if (sl_probe_start(e, slot, SL_PROBE_RECONNECT, word)) {
             refresh_tombstone(e, sl_view_slot_id(e->view, slot));
-            r->slots_left = 0;
+            reconnect->slots_left = 0;
         }
     }
 }
@@ -126,9 +126,9 @@ static const struct sl_endpoint *missing_contact_endpoint(const struct sl_engine
 
 static void send_hellos(struct sl_engine *e)
 {
-    struct sl_reconnect *r = &e->sync->reconnect;
-    for (uint32_t sent = 0; sent < CONTACTS_PER_STEP && r->contacts_left > 0;) {
-        const struct sl_endpoint *contact = missing_contact_endpoint(e, --r->contacts_left);
+    struct sl_reconnect *reconnect = &e->sync->reconnect;
+    for (uint32_t sent = 0; sent < CONTACTS_PER_STEP && reconnect->contacts_left > 0;) {
+        const struct sl_endpoint *contact = missing_contact_endpoint(e, --reconnect->contacts_left);
         if (contact == NULL || !sl_budget_allows_member_sync(e, HELLO_BYTES))
             continue;
         sl_join_send_member_query(e, contact, HELLO_ID, 0, 0);
@@ -167,56 +167,59 @@ static void request_readmission(struct sl_engine *e)
 
 static void start_round(struct sl_engine *e)
 {
-    struct sl_reconnect *r = &e->sync->reconnect;
+    struct sl_reconnect *reconnect = &e->sync->reconnect;
     const uint64_t interval_ns = e->config.reconnect_interval_ns;
-    r->wait_ns = r->wait_ns < interval_ns ? r->wait_ns : interval_ns;
-    r->next_round_ns = e->now_ns + sl_engine_jitter(e, r->wait_ns);
-    r->wait_ns *= 2;
+    reconnect->wait_ns = reconnect->wait_ns < interval_ns ? reconnect->wait_ns : interval_ns;
+    reconnect->next_round_ns = e->now_ns + sl_engine_jitter(e, reconnect->wait_ns);
+    reconnect->wait_ns *= 2;
     if (e->phase != SL_PHASE_MEMBER)
         return;
     /*
-     * In a large cluster, only a few random nodes try all contacts in each interval. Seeds always
-     * do, because a seed with the wrong key detects the mismatch from their packets. Revoked nodes
-     * do too, as does a node with new seeds, which no other node may know.
+     * In a large cluster, only a few random nodes try all missing seeds and saved members in each
+     * interval. Seeds always do, because a seed with the wrong key detects the mismatch from their
+     * packets. Revoked nodes do too, as does a node with new seeds, which no other node may know.
      */
-    r->tries_all_contacts = e->is_seed || e->is_revoked || r->has_new_seeds ||
-                            sl_random_next(&e->random) % scan_period_ns(e) < interval_ns;
-    r->contacts_left = e->sync->join.seed_count + e->sync->join.former_count;
-    r->has_new_seeds &= r->wait_ns < 2 * interval_ns;
+    reconnect->tries_all_contacts = e->is_seed || e->is_revoked || reconnect->has_new_seeds ||
+                                    sl_random_next(&e->random) % scan_period_ns(e) < interval_ns;
+    reconnect->contacts_left = e->sync->join.seed_count + e->sync->join.former_count;
+    reconnect->has_new_seeds &= reconnect->wait_ns < 2 * interval_ns;
     if (e->member->gone_count > 0)
-        r->slots_left = slots_per_round(e);
+        reconnect->slots_left = slots_per_round(e);
     if (e->is_revoked)
         request_readmission(e);
 }
 
 void sl_reconnect_start(struct sl_engine *e)
 {
-    struct sl_reconnect *r = &e->sync->reconnect;
-    r->cursor = sl_random_below(&e->random, e->config.max_members);
-    r->wait_ns = e->config.reconnect_interval_ns;
-    sl_timer_set(&e->timers, &r->timer, e->now_ns + sl_random_next(&e->random) % r->wait_ns);
+    struct sl_reconnect *reconnect = &e->sync->reconnect;
+    reconnect->cursor = sl_random_below(&e->random, e->config.max_members);
+    reconnect->wait_ns = e->config.reconnect_interval_ns;
+    sl_timer_set(&e->timers, &reconnect->timer,
+                 e->now_ns + sl_random_next(&e->random) % reconnect->wait_ns);
 }
 
 void sl_reconnect_expedite(struct sl_engine *e)
 {
-    struct sl_reconnect *r = &e->sync->reconnect;
-    r->wait_ns = SL_SECOND_NS;
-    r->slots_left = r->contacts_left = 0;
-    sl_timer_set(&e->timers, &r->timer, e->now_ns);
+    struct sl_reconnect *reconnect = &e->sync->reconnect;
+    reconnect->wait_ns = SL_SECOND_NS;
+    reconnect->slots_left = reconnect->contacts_left = 0;
+    sl_timer_set(&e->timers, &reconnect->timer, e->now_ns);
 }
 
 void sl_reconnect_handle_timer(struct sl_engine *e)
 {
-    struct sl_reconnect *r = &e->sync->reconnect;
+    struct sl_reconnect *reconnect = &e->sync->reconnect;
     if (e->phase != SL_PHASE_MEMBER)
-        r->slots_left = r->contacts_left = 0;
-    if (r->slots_left + r->contacts_left == 0)
+        reconnect->slots_left = reconnect->contacts_left = 0;
+    if (reconnect->slots_left + reconnect->contacts_left == 0)
         start_round(e);
     probe_next_dead_member(e);
     send_hellos(e);
-    uint64_t next_ns =
-        r->slots_left + r->contacts_left > 0 ? e->now_ns + STEP_NS : r->next_round_ns;
-    sl_timer_set(&e->timers, &r->timer, next_ns > e->now_ns ? next_ns : e->now_ns + STEP_NS);
+    uint64_t next_ns = reconnect->slots_left + reconnect->contacts_left > 0
+                           ? e->now_ns + STEP_NS
+                           : reconnect->next_round_ns;
+    sl_timer_set(&e->timers, &reconnect->timer,
+                 next_ns > e->now_ns ? next_ns : e->now_ns + STEP_NS);
 }
 
 /* The old keys may be why nobody replies, so retry immediately when they change. */

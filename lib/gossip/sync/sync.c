@@ -10,13 +10,14 @@
 #include "lib/gossip/sync/sync_private.h"
 
 /* Distribute bulk transfers over many members, since one would be limited by its bandwidth. */
-static void choose_peer(struct sl_engine *e, const struct sl_sync *sync, struct sl_pull *pull)
+static void choose_peer(struct sl_engine *e, const struct sl_sync *sync,
+                        struct sl_exchange *exchange)
 {
-    pull->to = sync->peer;
-    pull->zone = sync->peer_zone;
-    if ((pull->kind == SL_PULL_WALK && sync->joining) ||
-        (pull->kind == SL_PULL_SPAN && sync->spans.is_behind))
-        (void)sl_sync_pick_peer(e, sync, 0, &pull->to, &pull->zone);
+    exchange->to = sync->peer;
+    exchange->zone = sync->peer_zone;
+    if ((exchange->kind == SL_EXCHANGE_WALK && sync->joining) ||
+        (exchange->kind == SL_EXCHANGE_SPAN && sync->spans.is_behind))
+        (void)sl_sync_pick_peer(e, sync, 0, &exchange->to, &exchange->zone);
 }
 
 /*
@@ -24,27 +25,27 @@ static void choose_peer(struct sl_engine *e, const struct sl_sync *sync, struct 
  * validation. In a large cluster, a joiner therefore tries each member twice and sticks with one
  * that replies. In a small one, that would overload a few members (writers_that_join.scenario).
  */
-static bool should_reuse_peer(const struct sl_engine *e, const struct sl_pull *pull)
+static bool should_reuse_peer(const struct sl_engine *e, const struct sl_exchange *exchange)
 {
-    return pull->kind == SL_PULL_SPAN && e->phase == SL_PHASE_JOINING &&
-           sl_sync_max_exchanges(e->peers.count) > SL_PULLS_MIN;
+    return exchange->kind == SL_EXCHANGE_SPAN && e->phase == SL_PHASE_JOINING &&
+           sl_sync_max_exchanges(e->peers.count) > SL_EXCHANGES_MIN;
 }
 
-void sl_sync_start_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
-                            enum sl_pull_kind kind, uint64_t first_id, uint64_t last_id)
+void sl_sync_start_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl_exchange *exchange,
+                            enum sl_exchange_kind kind, uint64_t first_id, uint64_t last_id)
 {
-    const bool has_peer = should_reuse_peer(e, pull);
-    pull->kind = kind;
-    pull->is_send_pending = true;
-    pull->failures = 0;
-    pull->round_trips = 0;
-    pull->number =
-        sl_generate_request_number(&e->random, sync->pull_count, (uint32_t)(pull - sync->pulls));
-    pull->first_id = first_id;
-    pull->last_id = last_id;
+    const bool has_peer = should_reuse_peer(e, exchange);
+    exchange->kind = kind;
+    exchange->is_send_pending = true;
+    exchange->failures = 0;
+    exchange->round_trips = 0;
+    exchange->number = sl_generate_request_number(&e->random, sync->exchange_count,
+                                                  (uint32_t)(exchange - sync->pulls));
+    exchange->first_id = first_id;
+    exchange->last_id = last_id;
     if (!has_peer)
-        choose_peer(e, sync, pull);
-    sl_sync_send_request(e, sync, pull);
+        choose_peer(e, sync, exchange);
+    sl_sync_send_request(e, sync, exchange);
 }
 
 /* ---- Session lifecycle ---- */
@@ -56,8 +57,8 @@ void sl_sync_start_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl
 /* Looser threshold for a joiner during a mass failure, when heavy churn is expected to continue. */
 #define AGREEMENT_SHARE_SILENT  4
 /* Item stores count as converged after at most this many changes, to allow for ongoing writes. */
-#define FEW_ITEMS               2
-/* Consecutive converged sessions that end a join and a repair. */
+#define CONVERGED_CHANGES_MAX   2
+/* Consecutive sessions with few changes that end a sync run, for a join and for a repair. */
 #define AGREEMENTS_JOINING      2
 #define AGREEMENTS_REPAIRING    1
 /*
@@ -108,7 +109,7 @@ static void open_session(struct sl_engine *e, struct sl_sync *sync)
     else if (sl_sync_totals(e, sync)->live_count <= SMALL_STORE)
         sl_walk_start(e, sync);
     else
-        sl_sync_start_exchange(e, sync, &sync->pulls[0], SL_PULL_OPENING, 0, UINT64_MAX);
+        sl_sync_start_exchange(e, sync, &sync->pulls[0], SL_EXCHANGE_OPENING, 0, UINT64_MAX);
 }
 
 void sl_sync_start_run(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *peer,
@@ -152,7 +153,10 @@ static void update_session_stats(struct sl_engine *e, struct sl_sync *sync)
     sl_counter_add(&e->stats.syncs_updates_received, session_change_count(e, sync));
 }
 
-/* Two joiners could converge on a view of only themselves, so require an established peer. */
+/*
+ * Two joiners could converge on a view of only themselves, so require a peer that already has the
+ * full view, unless the search for one is over.
+ */
 static bool is_agreement_conclusive(const struct sl_engine *e, const struct sl_sync *sync)
 {
     return !sync->joining || sync->is_peer_established || sl_join_may_complete(e);
@@ -163,8 +167,9 @@ static void close_session(struct sl_engine *e, struct sl_sync *sync)
     update_session_stats(e, sync);
     bool is_churning = sync->joining && sl_health_is_mass_failure(&e->health);
     uint32_t share = is_churning ? AGREEMENT_SHARE_SILENT : AGREEMENT_SHARE;
-    uint32_t threshold =
-        sl_sync_is_membership(sync) ? 1 + sl_sync_totals(e, sync)->live_count / share : FEW_ITEMS;
+    uint32_t threshold = sl_sync_is_membership(sync)
+                             ? 1 + sl_sync_totals(e, sync)->live_count / share
+                             : CONVERGED_CHANGES_MAX;
     uint32_t wanted = sync->joining ? AGREEMENTS_JOINING : AGREEMENTS_REPAIRING;
     uint32_t max_sessions = sync->joining || !sl_sync_is_membership(sync) ? SESSIONS_MAX_JOINING
                                                                           : SESSIONS_MAX_REPAIRING;
@@ -196,10 +201,10 @@ static void close_session(struct sl_engine *e, struct sl_sync *sync)
  * Return true if an item store exchange is waiting for budget or a retry. No more exchanges should
  * be started in that case.
  */
-static bool has_blocked_span(const struct sl_sync *sync)
+static bool has_blocked_exchange(const struct sl_sync *sync)
 {
-    for (uint32_t i = 0; i < sync->pull_count; i++) {
-        if (sync->pulls[i].kind == SL_PULL_SPAN && sync->pulls[i].is_send_pending)
+    for (uint32_t i = 0; i < sync->exchange_count; i++) {
+        if (sync->pulls[i].kind == SL_EXCHANGE_SPAN && sync->pulls[i].is_send_pending)
             return true;
     }
     return false;
@@ -208,18 +213,18 @@ static bool has_blocked_span(const struct sl_sync *sync)
 static uint32_t count_active_exchanges(const struct sl_sync *sync)
 {
     uint32_t busy = 0;
-    for (uint32_t i = 0; i < sync->pull_count; i++)
-        busy += sync->pulls[i].kind != SL_PULL_FREE;
+    for (uint32_t i = 0; i < sync->exchange_count; i++)
+        busy += sync->pulls[i].kind != SL_EXCHANGE_FREE;
     return busy;
 }
 
 /* Items per parallel exchange. This keeps a join at about 30 round trips as the cluster grows. */
-#define ITEMS_PER_PULL 512
+#define ITEMS_PER_EXCHANGE 512
 
 uint32_t sl_sync_max_exchanges(uint32_t items)
 {
-    uint32_t pulls = SL_PULLS_MIN;
-    while (pulls < SL_PULLS_MAX && pulls * ITEMS_PER_PULL < items)
+    uint32_t pulls = SL_EXCHANGES_MIN;
+    while (pulls < SL_EXCHANGES_MAX && pulls * ITEMS_PER_EXCHANGE < items)
         pulls *= 2;
     return pulls;
 }
@@ -227,35 +232,35 @@ uint32_t sl_sync_max_exchanges(uint32_t items)
 void sl_sync_fill_window(struct sl_engine *e, struct sl_sync *sync)
 {
     uint32_t busy = count_active_exchanges(sync);
-    for (uint32_t i = 0; i < sync->pull_count && busy < sync->window; i++) {
-        struct sl_pull *pull = &sync->pulls[i];
-        if (pull->kind != SL_PULL_FREE)
+    for (uint32_t i = 0; i < sync->exchange_count && busy < sync->window; i++) {
+        struct sl_exchange *exchange = &sync->pulls[i];
+        if (exchange->kind != SL_EXCHANGE_FREE)
             continue;
-        if (has_blocked_span(sync))
+        if (has_blocked_exchange(sync))
             break;
         if (sync->walk.active)
-            sl_walk_request_next_range(e, sync, pull);
+            sl_walk_request_next_range(e, sync, exchange);
         else if (sync->spans.active)
-            sl_spans_start_next_region(e, sync, pull);
-        else if (sl_sync_find_part(sync))
-            sl_sync_start_exchange(e, sync, pull, SL_PULL_FOLLOW, 0, UINT64_MAX);
+            sl_spans_start_next_region(e, sync, exchange);
+        else if (sl_sync_find_differing_part(sync))
+            sl_sync_start_exchange(e, sync, exchange, SL_EXCHANGE_FOLLOW, 0, UINT64_MAX);
         else
             break;
-        busy += pull->kind != SL_PULL_FREE;
+        busy += exchange->kind != SL_EXCHANGE_FREE;
     }
     if (busy == 0)
         close_session(e, sync);
 }
 
-void sl_sync_release_exchange(struct sl_engine *e, struct sl_pull *pull)
+void sl_sync_release_exchange(struct sl_engine *e, struct sl_exchange *exchange)
 {
-    sl_timer_cancel(&e->timers, &pull->timer);
-    pull->kind = SL_PULL_FREE;
+    sl_timer_cancel(&e->timers, &exchange->timer);
+    exchange->kind = SL_EXCHANGE_FREE;
 }
 
 static void abort_session(struct sl_engine *e, struct sl_sync *sync)
 {
-    for (uint32_t i = 0; i < sync->pull_count; i++)
+    for (uint32_t i = 0; i < sync->exchange_count; i++)
         sl_sync_release_exchange(e, &sync->pulls[i]);
     sync->failed = true;
     close_session(e, sync);
@@ -275,19 +280,23 @@ void sl_sync_handle_session_timer(struct sl_engine *e, uint32_t kind)
         end_run(e, sync, false);
 }
 
-/* Return true if this is the only outstanding range of a walk, which should be retried quickly. */
-static bool is_last_range(const struct sl_sync *sync, const struct sl_pull *pull)
+/*
+ * Return true if this is the only outstanding ID range of a range-by-range sync (walk.c), which
+ * should be retried quickly.
+ */
+static bool is_last_range(const struct sl_sync *sync, const struct sl_exchange *exchange)
 {
-    return pull->kind == SL_PULL_WALK && !sync->walk.active && count_active_exchanges(sync) == 1;
+    return exchange->kind == SL_EXCHANGE_WALK && !sync->walk.active &&
+           count_active_exchanges(sync) == 1;
 }
 
 /*
  * Schedule a retry, usually with another member. A repair first retries the same address, which may
  * be a seed that is not in the view.
  */
-static void schedule_retry(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
+static void schedule_retry(struct sl_engine *e, struct sl_sync *sync, struct sl_exchange *exchange)
 {
-    bool is_span = pull->kind == SL_PULL_SPAN;
+    bool is_span = exchange->kind == SL_EXCHANGE_SPAN;
     uint64_t max_ns = sl_sync_timeout_ns(e, sync);
     /*
      * Item store exchanges do not back off, because their retries rotate among peers and are
@@ -295,30 +304,31 @@ static void schedule_retry(struct sl_engine *e, struct sl_sync *sync, struct sl_
      */
     if (is_span)
         max_ns /= 4;
-    for (uint32_t i = 1; i < pull->failures && max_ns < WAIT_NS_MAX && !is_span; i++)
+    for (uint32_t i = 1; i < exchange->failures && max_ns < WAIT_NS_MAX && !is_span; i++)
         max_ns *= 2;
-    uint64_t bound_ns = is_last_range(sync, pull) ? 2 * sl_sync_timeout_ns(e, sync) : WAIT_NS_MAX;
+    uint64_t bound_ns =
+        is_last_range(sync, exchange) ? 2 * sl_sync_timeout_ns(e, sync) : WAIT_NS_MAX;
     if (max_ns > bound_ns)
         max_ns = bound_ns;
-    if (should_reuse_peer(e, pull) ? pull->failures % 2 == 0
-                                   : sync->joining || pull->failures > 1 || is_span)
-        (void)sl_sync_pick_peer(e, sync, pull->failures, &pull->to, &pull->zone);
-    if (pull->kind == SL_PULL_OPENING) {
-        sync->peer = pull->to;
-        sync->peer_zone = pull->zone;
+    if (should_reuse_peer(e, exchange) ? exchange->failures % 2 == 0
+                                       : sync->joining || exchange->failures > 1 || is_span)
+        (void)sl_sync_pick_peer(e, sync, exchange->failures, &exchange->to, &exchange->zone);
+    if (exchange->kind == SL_EXCHANGE_OPENING) {
+        sync->peer = exchange->to;
+        sync->peer_zone = exchange->zone;
     }
-    pull->is_send_pending = true;
-    sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_random_next(&e->random) % max_ns);
+    exchange->is_send_pending = true;
+    sl_timer_set(&e->timers, &exchange->timer, e->now_ns + sl_random_next(&e->random) % max_ns);
 }
 
 void sl_sync_handle_exchange_timer(struct sl_engine *e, uint32_t index)
 {
-    struct sl_sync *sync = sl_sync_get_run(e, (enum sl_store_kind)(index / SL_PULLS_MAX));
-    struct sl_pull *pull = &sync->pulls[index % SL_PULLS_MAX];
-    if (!sync->active || pull->kind == SL_PULL_FREE || e->phase >= SL_PHASE_LEAVING)
+    struct sl_sync *sync = sl_sync_get_run(e, (enum sl_store_kind)(index / SL_EXCHANGES_MAX));
+    struct sl_exchange *exchange = &sync->pulls[index % SL_EXCHANGES_MAX];
+    if (!sync->active || exchange->kind == SL_EXCHANGE_FREE || e->phase >= SL_PHASE_LEAVING)
         return;
-    if (pull->is_send_pending) {
-        sl_sync_send_request(e, sync, pull);
+    if (exchange->is_send_pending) {
+        sl_sync_send_request(e, sync, exchange);
         return;
     }
     sync->window = (sync->window + 1) / 2;
@@ -326,22 +336,23 @@ void sl_sync_handle_exchange_timer(struct sl_engine *e, uint32_t index)
      * The timeout may be due to a PMTU black hole, so request a probe with both large and small
      * PINGs.
      */
-    if (pull->max_bytes > SL_FRAME_BYTES_MIN)
-        sl_pmtu_request_test(e, pull->zone);
+    if (exchange->max_bytes > SL_FRAME_BYTES_MIN)
+        sl_pmtu_request_test(e, exchange->zone);
     /*
      * Leave an interrupted membership exchange to the next session, but restart an item store
      * exchange.
      */
-    bool is_span = pull->kind == SL_PULL_SPAN;
-    bool is_abandoned = pull->kind == SL_PULL_FOLLOW || (pull->round_trips > 0 && !is_span);
-    pull->round_trips = 0;
+    bool is_span = exchange->kind == SL_EXCHANGE_SPAN;
+    bool is_abandoned =
+        exchange->kind == SL_EXCHANGE_FOLLOW || (exchange->round_trips > 0 && !is_span);
+    exchange->round_trips = 0;
     bool has_only_seeds = sync->joining && e->peers.count == 0 && e->sync->join.seed_count > 1;
     if (is_abandoned ||
-        ++pull->failures > (has_only_seeds ? FAILURES_MAX_SEEDS_ONLY : FAILURES_MAX)) {
+        ++exchange->failures > (has_only_seeds ? FAILURES_MAX_SEEDS_ONLY : FAILURES_MAX)) {
         sync->failed = true;
-        sl_sync_release_exchange(e, pull);
+        sl_sync_release_exchange(e, exchange);
         sl_sync_fill_window(e, sync);
         return;
     }
-    schedule_retry(e, sync, pull);
+    schedule_retry(e, sync, exchange);
 }

@@ -2,8 +2,8 @@
 #pragma once
 /*
  * Anti-entropy. A session reconciles one store with a peer's, using several parallel exchanges
- * (struct sl_pull) that each cover an ID range. A sync run is a series of sessions, started by a
- * join or a persistent hash mismatch. Engine thread only.
+ * (struct sl_exchange) that each cover an ID range. A sync run is a series of sessions, started by
+ * a join or a persistent hash mismatch. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -22,24 +22,24 @@ struct sl_input;
 struct sl_sync;
 
 /* Bounds on the parallel exchanges per session, which scale with store size. Powers of two. */
-#define SL_PULLS_MIN 8
-#define SL_PULLS_MAX 128
+#define SL_EXCHANGES_MIN 8
+#define SL_EXCHANGES_MAX 128
 
 #define SL_FOLLOW_BITS 4 /* a bucket that differs is compared in 2^4 parts */
 
-enum sl_pull_kind {
-    SL_PULL_FREE = 0,
-    SL_PULL_OPENING, /* compares digests of the whole view */
-    SL_PULL_FOLLOW,  /* compares finer digests of the ID ranges that differ */
-    SL_PULL_WALK_OPENING,
-    SL_PULL_WALK, /* compares the members of one ID range individually */
-    SL_PULL_SPAN, /* compares one ID range of a kv, event, or policy store */
+enum sl_exchange_kind {
+    SL_EXCHANGE_FREE = 0,
+    SL_EXCHANGE_OPENING, /* compares digests of the whole view */
+    SL_EXCHANGE_FOLLOW,  /* compares finer digests of the ID ranges that differ */
+    SL_EXCHANGE_WALK_OPENING,
+    SL_EXCHANGE_WALK, /* compares the members of one ID range individually */
+    SL_EXCHANGE_SPAN, /* compares one ID range of a kv, event, or policy store */
 };
 
 /* One exchange: a request, its reply, and any follow-up round trips. */
-struct sl_pull {
+struct sl_exchange {
     struct sl_timer timer;
-    enum sl_pull_kind kind;
+    enum sl_exchange_kind kind;
     uint32_t number; /* request number; its low bits are this exchange's index */
     uint64_t first_id, last_id;
     struct sl_span span;
@@ -76,7 +76,7 @@ struct sl_mismatch {
     uint64_t wait_ns; /* delay before a sync run; jittered so that nodes do not start together */
     uint64_t seen_ns;
     /* Consecutive runs without progress, each of which doubles the wait. Item stores only. */
-    uint32_t futile;
+    uint32_t runs_without_progress;
     uint64_t own_hash; /* local store hash at the end of the last run */
 };
 
@@ -121,8 +121,8 @@ struct sl_sync {
     uint32_t part_bits, next_part;
     struct sl_walk walk;
     struct sl_spans spans;
-    struct sl_pull *pulls;
-    uint32_t pull_count;
+    struct sl_exchange *pulls;
+    uint32_t exchange_count;
 };
 
 /* Return the maximum number of parallel exchanges for a store of this size. */
@@ -143,11 +143,13 @@ bool sl_sync_is_solicited(const struct sl_engine *e, const struct sl_input *inpu
 bool sl_sync_is_from_peer(const struct sl_engine *e, const struct sl_input *input);
 /* Handle a SYNC or STATE frame. */
 void sl_sync_handle_reply(struct sl_engine *e, const struct sl_input *input);
-/* Handle an exchange's timer. `index` is the store kind * SL_PULLS_MAX + the exchange's index. */
+/*
+ * Handle an exchange's timer. `index` is the store kind * SL_EXCHANGES_MAX + the exchange's index.
+ */
 void sl_sync_handle_exchange_timer(struct sl_engine *e, uint32_t index);
 void sl_sync_handle_session_timer(struct sl_engine *e, uint32_t kind);
 /* Start an exchange with the session's peer, or with a random member during a bulk transfer. */
-void sl_sync_start_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
-                            enum sl_pull_kind kind, uint64_t first_id, uint64_t last_id);
+void sl_sync_start_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl_exchange *exchange,
+                            enum sl_exchange_kind kind, uint64_t first_id, uint64_t last_id);
 
 __END_DECLS

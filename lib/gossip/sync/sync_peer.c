@@ -16,8 +16,8 @@ static bool is_seed(const struct sl_engine *e, uint64_t id)
  * simultaneous joiners all know the same few members. It stops after more than SEED_TIMEOUTS_MAX
  * timeouts, in case it cannot reach the seeds.
  */
-#define FEW_MEMBERS       64
-#define SEED_TIMEOUTS_MAX 1
+#define PREFER_SEEDS_BELOW_PEERS 64
+#define SEED_TIMEOUTS_MAX        1
 
 static bool pick_responder(struct sl_engine *e, struct sl_endpoint *out, uint32_t *zone)
 {
@@ -89,7 +89,7 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
     if (sl_health_is_mass_failure(&e->health) && pick_responder(e, out, zone))
         return true;
     bool wants_seed =
-        sync->joining && e->peers.count < FEW_MEMBERS && timeouts <= SEED_TIMEOUTS_MAX;
+        sync->joining && e->peers.count < PREFER_SEEDS_BELOW_PEERS && timeouts <= SEED_TIMEOUTS_MAX;
     uint32_t slots[SL_PICK_MAX];
     uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, 4);
     uint32_t slot = SL_SLOT_NONE;

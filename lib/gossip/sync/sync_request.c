@@ -6,12 +6,13 @@
 
 uint64_t sl_sync_timeout_ns(const struct sl_engine *e, const struct sl_sync *sync)
 {
-    const struct sl_config *c = &e->config;
-    uint64_t max_ns = c->probe_tries * c->probe_try_interval_ns + c->probe_helper_wait_ns;
+    const struct sl_config *config = &e->config;
+    uint64_t max_ns =
+        config->probe_tries * config->probe_try_interval_ns + config->probe_helper_wait_ns;
     uint64_t rtt_factor = 4;
     /* Peers silently drop state requests when over budget, so move on to another one quickly. */
     if (!sl_sync_is_membership(sync)) {
-        max_ns = 2 * c->probe_try_interval_ns;
+        max_ns = 2 * config->probe_try_interval_ns;
         rtt_factor = 2;
     }
     /*
@@ -19,13 +20,13 @@ uint64_t sl_sync_timeout_ns(const struct sl_engine *e, const struct sl_sync *syn
      * accepted.
      */
     uint64_t adaptive_ns = rtt_factor * sync->slowest_ns;
-    if (adaptive_ns < 2 * c->gossip_interval_ns)
-        adaptive_ns = 2 * c->gossip_interval_ns;
+    if (adaptive_ns < 2 * config->gossip_interval_ns)
+        adaptive_ns = 2 * config->gossip_interval_ns;
     return sync->slowest_ns != 0 && adaptive_ns < max_ns ? adaptive_ns : max_ns;
 }
 
 struct sl_compare sl_sync_init_compare(const struct sl_engine *e, const struct sl_sync *sync,
-                                       const struct sl_pull *pull, uint8_t *frame,
+                                       const struct sl_exchange *exchange, uint8_t *frame,
                                        uint32_t length_bytes)
 {
     uint32_t live = sl_sync_totals(e, sync)->live_count;
@@ -34,16 +35,16 @@ struct sl_compare sl_sync_init_compare(const struct sl_engine *e, const struct s
         .self_id = e->self_id,
         .now_ns = e->now_ns,
         .salt = sync->salt,
-        .first_id = pull->first_id,
-        .last_id = pull->last_id,
+        .first_id = exchange->first_id,
+        .last_id = exchange->last_id,
         .live_count = live > sync->their_count ? live : sync->their_count,
         .work = sl_sync_is_membership(sync) ? SL_COMPARE_WORK : SL_COMPARE_WORK_STATE,
         .out = frame + length_bytes,
-        .capacity = pull->max_bytes - length_bytes,
+        .capacity = exchange->max_bytes - length_bytes,
     };
 }
 
-bool sl_sync_find_part(struct sl_sync *sync)
+bool sl_sync_find_differing_part(struct sl_sync *sync)
 {
     for (; sync->next_part < 1u << sync->part_bits; sync->next_part++) {
         if ((sync->differs[sync->next_part / 8] & 0x80 >> sync->next_part % 8) != 0)
@@ -54,7 +55,7 @@ bool sl_sync_find_part(struct sl_sync *sync)
 
 static void write_part_digests(struct sl_sync *sync, struct sl_compare *compare)
 {
-    while (sl_sync_find_part(sync) &&
+    while (sl_sync_find_differing_part(sync) &&
            sl_compare_write_digests(compare, sync->part_bits, sync->next_part, SL_FOLLOW_BITS))
         sync->next_part++;
 }
@@ -73,14 +74,14 @@ static void write_root_digests(struct sl_compare *compare)
         (void)sl_compare_write_digests(compare, 0, 0, bits);
 }
 
-static void write_request_records(struct sl_sync *sync, struct sl_pull *pull,
+static void write_request_records(struct sl_sync *sync, struct sl_exchange *exchange,
                                   struct sl_compare *compare)
 {
-    if (pull->kind == SL_PULL_SPAN)
-        sl_spans_write_request(sync, pull, compare);
-    else if (pull->kind == SL_PULL_OPENING)
+    if (exchange->kind == SL_EXCHANGE_SPAN)
+        sl_spans_write_request(sync, exchange, compare);
+    else if (exchange->kind == SL_EXCHANGE_OPENING)
         write_root_digests(compare);
-    else if (pull->kind == SL_PULL_FOLLOW)
+    else if (exchange->kind == SL_EXCHANGE_FOLLOW)
         write_part_digests(sync, compare);
     else
         (void)sl_compare_write_items(compare, 0, 0);
@@ -90,24 +91,24 @@ static void write_request_records(struct sl_sync *sync, struct sl_pull *pull,
  * Return true if the peer may limit its reply to the request's size. This applies only to
  * membership, since unvalidated state requests get no reply at all.
  */
-static bool may_be_unvalidated(const struct sl_sync *sync, const struct sl_pull *pull)
+static bool may_be_unvalidated(const struct sl_sync *sync, const struct sl_exchange *exchange)
 {
     return sl_sync_is_membership(sync) &&
-           (pull->failures > 0 || sync->joining || !sync->is_validated_by_peer);
+           (exchange->failures > 0 || sync->joining || !sync->is_validated_by_peer);
 }
 
 /*
  * Return the size to pad a request to, so that the reply can hold any ALIVE record. Full-size
- * requests save round trips but load the peers, so use them only once the window shows a large
- * cluster.
+ * requests save round trips but load the peers, so use them only with more than SL_EXCHANGES_MIN
+ * parallel exchanges, which implies a large cluster.
  */
-static uint32_t padded_bytes(const struct sl_sync *sync, const struct sl_pull *pull)
+static uint32_t padded_bytes(const struct sl_sync *sync, const struct sl_exchange *exchange)
 {
-    if (!may_be_unvalidated(sync, pull))
+    if (!may_be_unvalidated(sync, exchange))
         return 0;
-    if (sync->window <= SL_PULLS_MIN)
+    if (sync->window <= SL_EXCHANGES_MIN)
         return SL_FRAME_BYTES_MIN;
-    return pull->max_bytes < SL_FRAME_BYTES ? pull->max_bytes : SL_FRAME_BYTES;
+    return exchange->max_bytes < SL_FRAME_BYTES ? exchange->max_bytes : SL_FRAME_BYTES;
 }
 
 /*
@@ -115,23 +116,26 @@ static uint32_t padded_bytes(const struct sl_sync *sync, const struct sl_pull *p
  * the peer lacks. That applies to the opening request of a membership session, and whenever the
  * peer may not have validated this node.
  */
-static bool needs_claim(const struct sl_sync *sync, const struct sl_pull *pull)
+static bool should_attach_alive_record(const struct sl_sync *sync,
+                                       const struct sl_exchange *exchange)
 {
-    bool is_opening = pull->kind == SL_PULL_OPENING || pull->kind == SL_PULL_WALK_OPENING;
-    return may_be_unvalidated(sync, pull) || (is_opening && sl_sync_is_membership(sync));
+    bool is_opening =
+        exchange->kind == SL_EXCHANGE_OPENING || exchange->kind == SL_EXCHANGE_WALK_OPENING;
+    return may_be_unvalidated(sync, exchange) || (is_opening && sl_sync_is_membership(sync));
 }
 
 /*
  * Return true if the budget covers this exchange and the remainder of those in flight. State
  * requests also leave headroom for serving other nodes' requests.
  */
-static bool has_budget(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull)
+static bool has_budget(struct sl_engine *e, const struct sl_sync *sync,
+                       const struct sl_exchange *exchange)
 {
     bool is_membership = sl_sync_is_membership(sync);
     uint64_t frames = is_membership ? 2 : 4;
-    for (uint32_t i = 0; i < sync->pull_count; i++) {
-        const struct sl_pull *other = &sync->pulls[i];
-        if (other != pull && other->kind != SL_PULL_FREE && !other->is_send_pending)
+    for (uint32_t i = 0; i < sync->exchange_count; i++) {
+        const struct sl_exchange *other = &sync->pulls[i];
+        if (other != exchange && other->kind != SL_EXCHANGE_FREE && !other->is_send_pending)
             frames += is_membership ? 4 : 1;
     }
     uint64_t bytes = frames * e->config.frame_bytes;
@@ -146,13 +150,13 @@ static bool has_budget(struct sl_engine *e, const struct sl_sync *sync, const st
  * own revocation by keeping membership syncs running.
  */
 static bool admit_request(struct sl_engine *e, const struct sl_sync *sync,
-                          const struct sl_pull *pull)
+                          const struct sl_exchange *exchange)
 {
     const struct sl_sync *members = sl_sync_get_run(e, SL_STORE_MEMBERS);
     if (sync != members && members->active &&
         (members->joining || sync->subject->kind != SL_STORE_POLICIES))
         return false;
-    if (has_budget(e, sync, pull))
+    if (has_budget(e, sync, exchange))
         return true;
     if (sl_sync_is_membership(sync))
         sl_engine_count_drop(e, SL_DROP_BANDWIDTH_LIMIT);
@@ -160,48 +164,51 @@ static bool admit_request(struct sl_engine *e, const struct sl_sync *sync,
 }
 
 uint32_t sl_sync_alloc_request(struct sl_engine *e, const struct sl_sync *sync,
-                               const struct sl_pull *pull, struct sl_buffer *buffer,
+                               const struct sl_exchange *exchange, struct sl_buffer *buffer,
                                bool with_claim)
 {
-    struct sl_sync_body body = {pull->first_id,  pull->last_id,
-                                sync->salt,      sl_sync_totals(e, sync)->live_count,
-                                pull->max_bytes, (uint8_t)sync->subject->kind};
-    return sl_request_alloc(e, buffer, pull->number, &body, with_claim);
+    struct sl_sync_body body = {exchange->first_id,  exchange->last_id,
+                                sync->salt,          sl_sync_totals(e, sync)->live_count,
+                                exchange->max_bytes, (uint8_t)sync->subject->kind};
+    return sl_request_alloc(e, buffer, exchange->number, &body, with_claim);
 }
 
 void sl_sync_mark_final_frame(struct sl_engine *e, const struct sl_sync *sync,
-                              const struct sl_pull *pull, uint8_t *frame, uint32_t length_bytes)
+                              const struct sl_exchange *exchange, uint8_t *frame,
+                              uint32_t length_bytes)
 {
     frame[SL_HEADER_TYPE_AT] = (uint8_t)sync->subject->reply_type;
     if (length_bytes > SL_FRAME_BYTES_MIN)
-        sl_pmtu_request_test(e, pull->zone);
+        sl_pmtu_request_test(e, exchange->zone);
 }
 
-void sl_sync_send_request(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
+void sl_sync_send_request(struct sl_engine *e, struct sl_sync *sync, struct sl_exchange *exchange)
 {
     struct sl_buffer buffer;
     /*
      * Retry with small frames in case of a PMTU black hole. For state requests, wait for the second
      * timeout, since the first usually means that the peer was over budget.
      */
-    bool is_short = pull->failures > (pull->kind == SL_PULL_SPAN ? 1 : 0);
-    pull->max_bytes = is_short ? SL_FRAME_BYTES_MIN : sl_pmtu_bytes(e, pull->zone);
+    bool is_short = exchange->failures > (exchange->kind == SL_EXCHANGE_SPAN ? 1 : 0);
+    exchange->max_bytes = is_short ? SL_FRAME_BYTES_MIN : sl_pmtu_bytes(e, exchange->zone);
     uint64_t wait_ns = sl_sync_timeout_ns(e, sync);
-    uint32_t pad_bytes = padded_bytes(sync, pull);
-    pull->is_send_pending = !admit_request(e, sync, pull);
-    if (pull->is_send_pending) {
+    uint32_t pad_bytes = padded_bytes(sync, exchange);
+    exchange->is_send_pending = !admit_request(e, sync, exchange);
+    if (exchange->is_send_pending) {
         wait_ns = BUDGET_RETRY_NS;
     } else {
-        uint32_t length = sl_sync_alloc_request(e, sync, pull, &buffer, needs_claim(sync, pull));
+        uint32_t length = sl_sync_alloc_request(e, sync, exchange, &buffer,
+                                                should_attach_alive_record(sync, exchange));
         if (length != 0) {
-            struct sl_compare compare = sl_sync_init_compare(e, sync, pull, buffer.bytes, length);
-            write_request_records(sync, pull, &compare);
-            pull->requested_ns = e->now_ns;
-            pull->request_bytes =
-                sl_request_send(e, &buffer, length + compare.length_bytes, pad_bytes, &pull->to);
+            struct sl_compare compare =
+                sl_sync_init_compare(e, sync, exchange, buffer.bytes, length);
+            write_request_records(sync, exchange, &compare);
+            exchange->requested_ns = e->now_ns;
+            exchange->request_bytes = sl_request_send(e, &buffer, length + compare.length_bytes,
+                                                      pad_bytes, &exchange->to);
             if (!sl_sync_is_membership(sync))
-                sl_budget_charge_repair(e, pull->request_bytes);
+                sl_budget_charge_repair(e, exchange->request_bytes);
         }
     }
-    sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_engine_jitter(e, wait_ns));
+    sl_timer_set(&e->timers, &exchange->timer, e->now_ns + sl_engine_jitter(e, wait_ns));
 }

@@ -25,21 +25,22 @@ void sl_walk_start(struct sl_engine *e, struct sl_sync *sync)
     walk->opened = sync->their_count != 0;
     /* The range width depends on the peer's member count, so wait for the first reply. */
     if (!walk->opened)
-        sl_sync_start_exchange(e, sync, &sync->pulls[0], SL_PULL_WALK_OPENING, walk->begin_id,
+        sl_sync_start_exchange(e, sync, &sync->pulls[0], SL_EXCHANGE_WALK_OPENING, walk->begin_id,
                                UINT64_MAX);
 }
 
 static uint64_t range_width(const struct sl_engine *e, const struct sl_sync *sync)
 {
-    uint32_t mine = sl_sync_totals(e, sync)->item_count; /* includes DEAD and LEFT members */
-    uint64_t all = mine > sync->their_count ? mine : sync->their_count;
+    uint32_t own_count = sl_sync_totals(e, sync)->item_count; /* includes DEAD and LEFT members */
+    uint64_t all = own_count > sync->their_count ? own_count : sync->their_count;
     /* Each range ends with a partly empty reply, so use wider ranges in large views. */
     const uint32_t min = sl_sync_max_exchanges(sync->their_count);
     uint64_t members = sync->walk.range_members > min ? sync->walk.range_members : min;
     return all <= members ? UINT64_MAX : UINT64_MAX / all * members;
 }
 
-void sl_walk_request_next_range(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
+void sl_walk_request_next_range(struct sl_engine *e, struct sl_sync *sync,
+                                struct sl_exchange *exchange)
 {
     struct sl_walk *walk = &sync->walk;
     if (!walk->opened)
@@ -57,7 +58,7 @@ void sl_walk_request_next_range(struct sl_engine *e, struct sl_sync *sync, struc
     } else {
         walk->active = false;
     }
-    sl_sync_start_exchange(e, sync, pull, SL_PULL_WALK, first, last);
+    sl_sync_start_exchange(e, sync, exchange, SL_EXCHANGE_WALK, first, last);
 }
 
 static void adapt_range_size(struct sl_walk *walk, const struct sl_input *input, bool full)
@@ -68,24 +69,24 @@ static void adapt_range_size(struct sl_walk *walk, const struct sl_input *input,
         walk->range_members *= 2;
 }
 
-void sl_walk_handle_reply(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+void sl_walk_handle_reply(struct sl_engine *e, struct sl_sync *sync, struct sl_exchange *exchange,
                           const struct sl_input *input)
 {
     struct sl_walk *walk = &sync->walk;
     uint64_t covered = input->body.sync.last_id;
-    bool full = covered < pull->last_id;
+    bool full = covered < exchange->last_id;
     adapt_range_size(walk, input, full);
-    if (!full && pull->kind == SL_PULL_WALK_OPENING) {
+    if (!full && exchange->kind == SL_EXCHANGE_WALK_OPENING) {
         walk->active = !walk->wrapped;
         walk->wrapped = true;
         walk->next_id = 0;
         walk->last_id = walk->begin_id - 1;
-    } else if (pull->kind == SL_PULL_WALK_OPENING) {
+    } else if (exchange->kind == SL_EXCHANGE_WALK_OPENING) {
         walk->next_id = covered + 1;
     }
     walk->opened = true;
-    if (full && pull->kind == SL_PULL_WALK)
-        sl_sync_start_exchange(e, sync, pull, SL_PULL_WALK, covered + 1, pull->last_id);
+    if (full && exchange->kind == SL_EXCHANGE_WALK)
+        sl_sync_start_exchange(e, sync, exchange, SL_EXCHANGE_WALK, covered + 1, exchange->last_id);
     else
-        pull->kind = SL_PULL_FREE;
+        exchange->kind = SL_EXCHANGE_FREE;
 }

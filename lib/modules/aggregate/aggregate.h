@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Statistics of a numeric key (soft_state.h) across all live members or one zone.
+ * Statistics of a numeric key (kv_state.h) across all live members or one zone.
  *
  * Members gossip samples of a key only while it is requested, at a rate independent of cluster
  * size. Results are estimates with error bounds. Cluster-wide estimates are more precise than
@@ -21,7 +21,7 @@ struct sl_engine;
 /*
  * Engine command: request samples of a key for SL_AGGREGATE_REQUEST_TTL_NS. Repeat it to extend the
  * request. The key is not NUL-terminated. Return 0, -EINVAL for an invalid key, -EBUSY if
- * SL_AGGREGATES_MAX other keys are active, or an error of sl_soft_set().
+ * SL_AGGREGATES_MAX other keys are active, or an error of sl_kv_set().
  */
 int sl_aggregate_request(struct sl_engine *engine, uint64_t now_ns, const void *key,
                          uint32_t bytes);

@@ -8,10 +8,10 @@
 #include <math.h>
 #include <string.h>
 
+#include "lib/api/kv_state.h"
 #include "lib/api/macros.h"
-#include "lib/api/soft_state.h"
 #include "lib/gossip/items/rounds.h"
-#include "lib/gossip/kv/soft.h"
+#include "lib/gossip/kv/kv.h"
 #include "lib/gossip/node/core.h"
 #include "lib/modules/aggregate/estimate.h"
 #include "lib/modules/aggregate/sample_record.h"
@@ -64,35 +64,35 @@ struct writer {
 };
 
 /* Write as many samples as fit. */
-static void write_samples(const struct sl_engine *e, struct writer *w,
+static void write_samples(const struct sl_engine *e, struct writer *writer,
                           const struct sl_sample *samples, uint64_t count)
 {
     for (uint64_t i = 0; i < count; i++) {
         const struct sl_wire_sample sample = {
             .member = (uint32_t)(sl_view_slot_id(e->view, samples[i].slot) >> 32),
-            .age_ms = now_ms(e) - samples[i].born_ms + HOP_MS,
+            .age_ms = now_ms(e) - samples[i].sampled_ms + HOP_MS,
             .value = samples[i].value,
             .has_value = samples[i].has_value,
         };
-        uint32_t bytes =
-            sl_sample_write(w->record + w->length_bytes, w->capacity - w->length_bytes, &sample);
+        uint32_t bytes = sl_sample_write(writer->record + writer->length_bytes,
+                                         writer->capacity - writer->length_bytes, &sample);
         if (bytes == 0)
             return;
-        w->length_bytes += bytes;
-        w->count++;
+        writer->length_bytes += bytes;
+        writer->count++;
     }
 }
 
-static void write_extremes(const struct sl_engine *e, struct writer *w, const struct sl_samples *s,
-                           uint64_t max_count)
+static void write_extremes(const struct sl_engine *e, struct writer *writer,
+                           const struct sl_samples *samples, uint64_t max_count)
 {
     for (uint64_t i = 0; i < max_count; i++) {
-        write_samples(e, w, &s->maxima.all[i], i < s->maxima.count);
-        write_samples(e, w, &s->minima.all[i], i < s->minima.count);
+        write_samples(e, writer, &samples->maxima.all[i], i < samples->maxima.count);
+        write_samples(e, writer, &samples->minima.all[i], i < samples->minima.count);
     }
 }
 
-static void write_key(const struct sl_engine *e, struct writer *w,
+static void write_key(const struct sl_engine *e, struct writer *writer,
                       const struct sl_interest *interest, struct sl_samples_head *head)
 {
     uint64_t left_s = (interest->until_ns - e->now_ns) / SL_SECOND_NS;
@@ -100,11 +100,11 @@ static void write_key(const struct sl_engine *e, struct writer *w,
         return;
     head->left_s = (uint8_t)(left_s - HOP_TTL_DECREMENT_S);
     head->key_bytes = interest->key_bytes;
-    memcpy(w->record + w->length_bytes, interest->key, interest->key_bytes);
-    w->length_bytes += interest->key_bytes;
+    memcpy(writer->record + writer->length_bytes, interest->key, interest->key_bytes);
+    writer->length_bytes += interest->key_bytes;
 }
 
-static void write_sketch(struct writer *w, const struct sl_sketch *sketch,
+static void write_sketch(struct writer *writer, const struct sl_sketch *sketch,
                          struct sl_samples_head *head)
 {
     struct sl_wire_sketch wire;
@@ -112,10 +112,10 @@ static void write_sketch(struct writer *w, const struct sl_sketch *sketch,
         return;
     for (int i = 0; i < SL_SKETCH_PARTS; i++)
         wire.parts[i] = llround(fmin(fmax(sketch->parts[i] / units[i], -NUMBER_MAX), NUMBER_MAX));
-    uint32_t bytes =
-        sl_sketch_write(w->record + w->length_bytes, w->capacity - w->length_bytes, &wire);
+    uint32_t bytes = sl_sketch_write(writer->record + writer->length_bytes,
+                                     writer->capacity - writer->length_bytes, &wire);
     head->sketch_bytes = (uint8_t)bytes;
-    w->length_bytes += bytes;
+    writer->length_bytes += bytes;
 }
 
 /*
@@ -123,25 +123,25 @@ static void write_sketch(struct writer *w, const struct sl_sketch *sketch,
  * between the key name, the sketch, and additional extremes.
  */
 static uint32_t samples_write_record(const struct sl_engine *e, const struct sl_interest *interest,
-                                     const struct sl_samples *s, uint32_t number, uint8_t *out,
-                                     uint32_t capacity)
+                                     const struct sl_samples *samples, uint32_t number,
+                                     uint8_t *out, uint32_t capacity)
 {
     struct sl_sample youngest[SAMPLES_SENT_MAX];
-    struct writer w = {out, SL_SAMPLES_HEAD_BYTES, capacity, 0};
+    struct writer writer = {out, SL_SAMPLES_HEAD_BYTES, capacity, 0};
     struct sl_samples_head head = {.key_hash = interest->key_hash};
     /* Only large clusters gossip minima and maxima, because smaller ones sample every member. */
     bool is_large_cluster = e->peers.count >= SL_SAMPLES_MAX;
     bool has_more_extremes = number % 4 == 2;
     if (number % 4 == 0)
-        write_key(e, &w, interest, &head);
+        write_key(e, &writer, interest, &head);
     else if (!has_more_extremes)
-        write_sketch(&w, &s->sketch, &head);
+        write_sketch(&writer, &samples->sketch, &head);
     if (is_large_cluster)
-        write_extremes(e, &w, s, has_more_extremes ? SL_EXTREMES_MAX : 1);
-    head.extreme_count = (uint8_t)w.count;
-    write_samples(e, &w, youngest, sl_samples_get_newest(s, youngest, SAMPLES_SENT_MAX));
-    sl_samples_write_head(out, w.length_bytes, &head);
-    return w.length_bytes;
+        write_extremes(e, &writer, samples, has_more_extremes ? SL_EXTREMES_MAX : 1);
+    head.extreme_count = (uint8_t)writer.count;
+    write_samples(e, &writer, youngest, sl_samples_get_newest(samples, youngest, SAMPLES_SENT_MAX));
+    sl_samples_write_head(out, writer.length_bytes, &head);
+    return writer.length_bytes;
 }
 
 /* ---- reading a record of samples ---- */
@@ -160,7 +160,7 @@ static uint32_t find_member(const struct sl_engine *e, uint32_t upper_half)
     return SL_SLOT_NONE;
 }
 
-static void merge_sketch(struct sl_samples *s, const struct sl_samples_cursor *cursor)
+static void merge_sketch(struct sl_samples *samples, const struct sl_samples_cursor *cursor)
 {
     struct sl_wire_sketch wire;
     struct sl_sketch received;
@@ -168,29 +168,29 @@ static void merge_sketch(struct sl_samples *s, const struct sl_samples_cursor *c
         return;
     for (int i = 0; i < SL_SKETCH_PARTS; i++)
         received.parts[i] = (double)wire.parts[i] * units[i];
-    sl_sketch_add(&s->sketch, &received);
+    sl_sketch_add(&samples->sketch, &received);
 }
 
-static void merge_sample_record(struct sl_engine *e, struct sl_samples *s,
+static void merge_sample_record(struct sl_engine *e, struct sl_samples *samples,
                                 struct sl_samples_cursor *cursor, uint32_t sender_slot)
 {
     struct sl_wire_sample sample;
-    merge_sketch(s, cursor);
+    merge_sketch(samples, cursor);
     for (uint32_t i = 0; i < 2 * SAMPLES_SENT_MAX && sl_samples_next(cursor, &sample); i++) {
         uint32_t slot = find_member(e, sample.member);
         if (slot == SL_SLOT_NONE || slot == e->self_slot || sl_engine_slot_is_cert_expired(e, slot))
             continue;
         const struct sl_sample one = {
             .value = sample.value,
-            .born_ms = now_ms(e) - sample.age_ms,
+            .sampled_ms = now_ms(e) - sample.age_ms,
             .slot = slot & 0xffffff,
             .zone = sl_sample_zone(sl_zones_get_index(&e->zones, slot)) & 0x7f,
             .has_value = sample.has_value,
             .sender_slot = sender_slot & 0xffffff,
         };
         if (i >= cursor->head.extreme_count)
-            sl_samples_put(s, &one);
-        sl_samples_put_extreme(s, &one);
+            sl_samples_put(samples, &one);
+        sl_samples_put_extreme(samples, &one);
     }
 }
 
@@ -242,7 +242,7 @@ static void read_published_samples(const struct sl_published_samples *p, struct 
  * rounds per second. A round that exceeds the budget delays the next one.
  */
 #define ROUND_BYTES   380
-/* Maximum pacing credit, which compensates for gossip rounds that come after the due time. */
+/* Maximum lateness that the sample rate limiter makes up for by allowing later rounds sooner. */
 #define MAX_CREDIT_NS SL_PIGGYBACK_INTERVAL_NS
 
 struct sl_aggregates {
@@ -262,8 +262,8 @@ _Static_assert(PREFIX_BYTES + SL_AGGREGATE_KEY_BYTES_MAX == SL_KEY_BYTES_MAX,
                "the prefix and the longest key must fill a key exactly");
 
 /* Return the key's entry, or else a free entry, or NULL if the table is full. */
-static struct sl_interest *find_interest(const struct sl_engine *e, const char *key,
-                                         uint32_t key_bytes)
+static struct sl_interest *find_requested_key(const struct sl_engine *e, const char *key,
+                                              uint32_t key_bytes)
 {
     struct sl_interest *available = NULL;
     for (uint32_t i = 0; i < SL_AGGREGATES_MAX; i++) {
@@ -277,13 +277,14 @@ static struct sl_interest *find_interest(const struct sl_engine *e, const char *
 }
 
 /* Start or extend a request for `key`. Invalid keys are ignored. */
-static void add_interest(struct sl_engine *e, const char *key, uint32_t key_bytes, uint64_t left_ns)
+static void add_requested_key(struct sl_engine *e, const char *key, uint32_t key_bytes,
+                              uint64_t left_ns)
 {
     uint64_t until_ns =
         e->now_ns + (left_ns < SL_AGGREGATE_REQUEST_TTL_NS ? left_ns : SL_AGGREGATE_REQUEST_TTL_NS);
     if (key_bytes > SL_AGGREGATE_KEY_BYTES_MAX || !sl_name_is_valid(key, key_bytes))
         return;
-    struct sl_interest *one = find_interest(e, key, key_bytes);
+    struct sl_interest *one = find_requested_key(e, key, key_bytes);
     if (one == NULL || until_ns <= one->until_ns)
         return;
     one->until_ns = until_ns;
@@ -299,11 +300,11 @@ static void on_key_changed(struct sl_engine *e, const struct sl_items_change *ch
     if (e->aggregates == NULL || !sl_key_has_prefix(cold->text, cold->key_bytes, prefix) ||
         change->type != SL_ITEMS_SET || !cold->has_ttl)
         return;
-    add_interest(e, cold->text + PREFIX_BYTES, cold->key_bytes - (uint32_t)PREFIX_BYTES,
-                 sl_items_ttl_left_ms(cold, e->now_ns) * 1000000ull);
+    add_requested_key(e, cold->text + PREFIX_BYTES, cold->key_bytes - (uint32_t)PREFIX_BYTES,
+                      sl_items_ttl_left_ms(cold, e->now_ns) * 1000000ull);
 }
 
-static uint32_t count_free_interests(const struct sl_engine *e)
+static uint32_t count_free_key_entries(const struct sl_engine *e)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < SL_AGGREGATES_MAX; i++)
@@ -314,8 +315,9 @@ static uint32_t count_free_interests(const struct sl_engine *e)
 int sl_aggregate_request_unprivileged(struct sl_engine *e, uint64_t now_ns, const void *key,
                                       uint32_t bytes)
 {
-    const struct sl_interest *one = e->aggregates != NULL ? find_interest(e, key, bytes) : NULL;
-    if (one != NULL && one->until_ns <= e->now_ns && count_free_interests(e) == 1)
+    const struct sl_interest *one =
+        e->aggregates != NULL ? find_requested_key(e, key, bytes) : NULL;
+    if (one != NULL && one->until_ns <= e->now_ns && count_free_key_entries(e) == 1)
         return -EBUSY;
     /*
      * Skip early renewals. Each one is gossiped to all members, so a read-only client must not
@@ -330,15 +332,15 @@ int sl_aggregate_request(struct sl_engine *e, uint64_t now_ns, const void *key, 
 {
     if (bytes > SL_AGGREGATE_KEY_BYTES_MAX || !sl_name_is_valid(key, bytes))
         return -EINVAL;
-    if (e->aggregates != NULL && find_interest(e, key, bytes) == NULL)
+    if (e->aggregates != NULL && find_requested_key(e, key, bytes) == NULL)
         return -EBUSY;
-    struct sl_soft_write write = {
+    struct sl_kv_write write = {
         .ttl_ns = SL_AGGREGATE_REQUEST_TTL_NS,
         .key_bytes = (uint8_t)(PREFIX_BYTES + bytes),
     };
     memcpy(write.bytes, prefix, PREFIX_BYTES);
     memcpy(write.bytes + PREFIX_BYTES, key, bytes);
-    return sl_soft_write(e, now_ns, &write);
+    return sl_kv_write(e, now_ns, &write);
 }
 
 static bool is_requested(const struct sl_engine *e, uint32_t index)
@@ -358,57 +360,58 @@ static bool has_requests(const struct sl_engine *e)
 static struct sl_samples *get_samples(struct sl_engine *e, uint32_t index)
 {
     const struct sl_interest *interest = &e->aggregates->interests[index];
-    struct sl_samples *s = &e->aggregates->samples[index];
-    if (s->key_bytes != interest->key_bytes || memcmp(s->key, interest->key, s->key_bytes) != 0) {
-        memset(s, 0, sizeof(*s));
-        s->key_bytes = interest->key_bytes;
-        memcpy(s->key, interest->key, s->key_bytes);
+    struct sl_samples *samples = &e->aggregates->samples[index];
+    if (samples->key_bytes != interest->key_bytes ||
+        memcmp(samples->key, interest->key, samples->key_bytes) != 0) {
+        memset(samples, 0, sizeof(*samples));
+        samples->key_bytes = interest->key_bytes;
+        memcpy(samples->key, interest->key, samples->key_bytes);
     }
-    return s;
+    return samples;
 }
 
 /* ---- sending ---- */
 
-static void add_local_sample(struct sl_engine *e, struct sl_samples *s)
+static void add_local_sample(struct sl_engine *e, struct sl_samples *samples)
 {
-    struct sl_soft_item item;
-    bool has_value =
-        sl_soft_get(sl_engine_soft_store(e), e->self_id, s->key, s->key_bytes, e->now_ns, &item) &&
-        item.type == SL_VALUE_NUMBER;
+    struct sl_kv_item item;
+    bool has_value = sl_kv_get(sl_engine_kv_store(e), e->self_id, samples->key, samples->key_bytes,
+                               e->now_ns, &item) &&
+                     item.type == SL_VALUE_NUMBER;
     const struct sl_sample own = {
         .value = has_value ? item.number : 0,
-        .born_ms = now_ms(e),
+        .sampled_ms = now_ms(e),
         .slot = e->self_slot & 0xffffff,
         .zone = sl_sample_zone(sl_zones_get_index(&e->zones, e->self_slot)) & 0x7f,
         .has_value = has_value,
         .sender_slot = e->self_slot & 0xffffff,
     };
-    sl_samples_put(s, &own);
-    sl_samples_put_extreme(s, &own);
+    sl_samples_put(samples, &own);
+    sl_samples_put_extreme(samples, &own);
 }
 
-static void correct_sketch(struct sl_samples *s)
+static void correct_sketch(struct sl_samples *samples)
 {
     struct sl_aggregate own;
-    if (sl_estimate_from_samples(s, SL_ZONE_ALL, &own))
-        sl_sketch_blend_local_estimate(&s->sketch, &own);
+    if (sl_estimate_from_samples(samples, SL_ZONE_ALL, &own))
+        sl_sketch_blend_local_estimate(&samples->sketch, &own);
 }
 
-static void count_members(const struct sl_engine *e, struct sl_samples *s)
+static void count_members(const struct sl_engine *e, struct sl_samples *samples)
 {
     uint32_t others = 0;
-    s->zone_count = e->zones.count < SL_SAMPLE_ZONES_MAX ? e->zones.count : SL_SAMPLE_ZONES_MAX;
-    for (uint32_t i = 1; i < s->zone_count; i++) {
-        s->zone_ids[i] = e->zones.all[i].id;
-        s->zone_members[i] = e->zones.all[i].live_count;
-        others += s->zone_members[i];
+    samples->zone_count =
+        e->zones.count < SL_SAMPLE_ZONES_MAX ? e->zones.count : SL_SAMPLE_ZONES_MAX;
+    for (uint32_t i = 1; i < samples->zone_count; i++) {
+        samples->zone_ids[i] = e->zones.all[i].id;
+        samples->zone_members[i] = e->zones.all[i].live_count;
+        others += samples->zone_members[i];
     }
-    s->zone_members[SL_ZONE_NONE] = e->peers.count + 1 - others;
+    samples->zone_members[SL_ZONE_NONE] = e->peers.count + 1 - others;
 }
 
-/* Removes members with expired certificates from the samples and from the counts that weight them.
- */
-static void exclude_expired(const struct sl_engine *e, struct sl_samples *s)
+/* Exclude members with expired certificates from the samples and the per-zone member counts. */
+static void exclude_cert_expired_members(const struct sl_engine *e, struct sl_samples *samples)
 {
     if (e->is_expired == NULL)
         return;
@@ -416,13 +419,14 @@ static void exclude_expired(const struct sl_engine *e, struct sl_samples *s)
     for (const bool *at = e->is_expired; (at = memchr(at, true, (size_t)(end - at))) != NULL;
          at++) {
         const uint32_t slot = (uint32_t)(at - e->is_expired);
-        uint32_t *members = &s->zone_members[sl_sample_zone(sl_zones_get_index(&e->zones, slot))];
+        uint32_t *members =
+            &samples->zone_members[sl_sample_zone(sl_zones_get_index(&e->zones, slot))];
         if (*members > 0 && sl_word_is_live(sl_view_slot_word(e->view, slot)))
             --*members;
     }
-    for (uint32_t i = s->count; i-- > 0;) {
-        if (sl_engine_slot_is_cert_expired(e, s->all[i].slot))
-            sl_samples_remove(s, s->all[i].slot);
+    for (uint32_t i = samples->count; i-- > 0;) {
+        if (sl_engine_slot_is_cert_expired(e, samples->all[i].slot))
+            sl_samples_remove(samples, samples->all[i].slot);
     }
 }
 
@@ -430,11 +434,11 @@ static void exclude_expired(const struct sl_engine *e, struct sl_samples *s)
 static void clear_expired_requests(struct sl_engine *e)
 {
     for (uint32_t i = 0; i < SL_AGGREGATES_MAX; i++) {
-        struct sl_samples *s = &e->aggregates->samples[i];
-        if (s->key_bytes == 0 || is_requested(e, i))
+        struct sl_samples *samples = &e->aggregates->samples[i];
+        if (samples->key_bytes == 0 || is_requested(e, i))
             continue;
-        memset(s, 0, sizeof(*s));
-        publish_samples(&e->aggregates->published[i], s);
+        memset(samples, 0, sizeof(*samples));
+        publish_samples(&e->aggregates->published[i], samples);
     }
 }
 
@@ -469,13 +473,13 @@ static uint32_t piggyback_samples(struct sl_engine *e, uint8_t *frame, uint32_t 
         a->current = (a->current + 1) % SL_AGGREGATES_MAX;
     } while (!is_requested(e, a->current));
 
-    struct sl_samples *s = get_samples(e, a->current);
-    sl_samples_expire(s, now_ms(e));
-    add_local_sample(e, s);
-    count_members(e, s);
-    exclude_expired(e, s);
-    correct_sketch(s);
-    publish_samples(&a->published[a->current], s);
+    struct sl_samples *samples = get_samples(e, a->current);
+    sl_samples_expire(samples, now_ms(e));
+    add_local_sample(e, samples);
+    count_members(e, samples);
+    exclude_cert_expired_members(e, samples);
+    correct_sketch(samples);
+    publish_samples(&a->published[a->current], samples);
 
     uint32_t capacity = ROUND_BYTES / copies > SL_SAMPLES_RECORD_BYTES_MIN
                             ? ROUND_BYTES / copies
@@ -487,8 +491,8 @@ static uint32_t piggyback_samples(struct sl_engine *e, uint8_t *frame, uint32_t 
         !sl_budget_allows_samples(e, (uint64_t)capacity * copies))
         return length_bytes;
     uint32_t written =
-        samples_write_record(e, &e->aggregates->interests[a->current], s, a->records[a->current]++,
-                             frame + length_bytes, capacity);
+        samples_write_record(e, &e->aggregates->interests[a->current], samples,
+                             a->records[a->current]++, frame + length_bytes, capacity);
     charge_sample_bytes(e, (written + overhead) * copies);
     return length_bytes + written;
 }
@@ -508,7 +512,8 @@ static void receive_samples(struct sl_engine *e, const struct sl_input *input)
     if (!sl_samples_cursor_init(&cursor, at, length))
         return;
     if (cursor.head.key_bytes != 0)
-        add_interest(e, cursor.head.key, cursor.head.key_bytes, cursor.head.left_s * SL_SECOND_NS);
+        add_requested_key(e, cursor.head.key, cursor.head.key_bytes,
+                          cursor.head.left_s * SL_SECOND_NS);
     const uint32_t sender_slot = sl_view_find(e->view, input->header.sender_id, NULL);
     if (sl_engine_slot_is_cert_expired(e, sender_slot))
         return;
@@ -528,25 +533,27 @@ static void on_member_changed(struct sl_engine *e, uint32_t slot, uint64_t word,
 
 /* ---- readers ---- */
 
-static uint32_t find_zone(const struct sl_engine *e, const struct sl_samples *s, const char *name)
+static uint32_t find_zone(const struct sl_engine *e, const struct sl_samples *samples,
+                          const char *name)
 {
     uint64_t id = sl_engine_zone_id(e, name, strlen(name));
-    for (uint32_t i = 0; i < s->zone_count; i++) {
-        if (s->zone_ids[i] == id)
+    for (uint32_t i = 0; i < samples->zone_count; i++) {
+        if (samples->zone_ids[i] == id)
             return i;
     }
-    return s->zone_count;
+    return samples->zone_count;
 }
 
 bool sl_aggregate_read(const struct sl_engine *e, const char *key, size_t key_bytes,
                        const char *zone, struct sl_aggregate *out)
 {
     for (uint32_t i = 0; e->aggregates != NULL && i < SL_AGGREGATES_MAX; i++) {
-        struct sl_samples s;
-        read_published_samples(&e->aggregates->published[i], &s);
-        if (key_bytes != 0 && s.key_bytes == key_bytes && memcmp(s.key, key, key_bytes) == 0)
-            return sl_estimate_aggregate(&s, zone == NULL ? SL_ZONE_ALL : find_zone(e, &s, zone),
-                                         out);
+        struct sl_samples samples;
+        read_published_samples(&e->aggregates->published[i], &samples);
+        if (key_bytes != 0 && samples.key_bytes == key_bytes &&
+            memcmp(samples.key, key, key_bytes) == 0)
+            return sl_estimate_aggregate(
+                &samples, zone == NULL ? SL_ZONE_ALL : find_zone(e, &samples, zone), out);
     }
     return false;
 }

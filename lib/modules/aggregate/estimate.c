@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Horvitz-Thompson estimator (1952). Gossip favors the local zone, so each sample is weighted by
- * its zone's member count divided by its zone's sample count. A sample of weight w contributes w (w
- * - 1) times its squared deviation to the variance.
+ * its zone's member count divided by its zone's sample count. A sample of weight w contributes
+ * w(w-1) times its squared deviation to the variance.
  */
 #include "lib/modules/aggregate/estimate.h"
 
@@ -18,29 +18,32 @@ struct weighted {
     bool has_value;
 };
 
-/* Copies the samples of a zone with their weights. Returns how many. */
-static uint32_t weight_samples(const struct sl_samples *s, uint32_t zone, struct weighted *out,
+/*
+ * Copy the samples of `zone` (or SL_ZONE_ALL) to `out`, weighting each by the number of members
+ * that it represents. Return the number copied.
+ */
+static uint32_t weight_samples(const struct sl_samples *table, uint32_t zone, struct weighted *out,
                                uint32_t *member_count)
 {
     uint32_t samples[SL_SAMPLE_ZONES_MAX] = {0}, sampled_members = 0, count = 0;
-    for (uint32_t i = 0; i < s->count; i++)
-        samples[s->all[i].zone]++;
+    for (uint32_t i = 0; i < table->count; i++)
+        samples[table->all[i].zone]++;
     *member_count = 0;
-    for (uint32_t z = 0; z < s->zone_count; z++) {
+    for (uint32_t z = 0; z < table->zone_count; z++) {
         if (zone != SL_ZONE_ALL && zone != z)
             continue;
-        *member_count += s->zone_members[z];
-        sampled_members += samples[z] > 0 ? s->zone_members[z] : 0;
+        *member_count += table->zone_members[z];
+        sampled_members += samples[z] > 0 ? table->zone_members[z] : 0;
     }
     /* Assume that unsampled zones resemble the sampled ones. */
     double scale = sampled_members > 0 ? (double)*member_count / sampled_members : 1;
-    for (uint32_t i = 0; i < s->count; i++) {
-        uint32_t z = s->all[i].zone;
+    for (uint32_t i = 0; i < table->count; i++) {
+        uint32_t z = table->all[i].zone;
         if (zone != SL_ZONE_ALL && zone != z)
             continue;
-        double weight = scale * s->zone_members[z] / samples[z];
-        out[count++] =
-            (struct weighted){s->all[i].value, weight < 1 ? 1 : weight, s->all[i].has_value};
+        double weight = scale * table->zone_members[z] / samples[z];
+        out[count++] = (struct weighted){table->all[i].value, weight < 1 ? 1 : weight,
+                                         table->all[i].has_value};
     }
     return count;
 }
@@ -96,9 +99,9 @@ static void radix_sort(struct weighted *all, uint32_t count)
         if (counts[radix_digit(&from[0], shift)] == count)
             continue;
         for (uint32_t d = 0; d < 256; d++) {
-            uint32_t here = counts[d];
+            uint32_t digit_count = counts[d];
             counts[d] = before;
-            before += here;
+            before += digit_count;
         }
         for (uint32_t i = 0; i < count; i++)
             to[counts[radix_digit(&from[i], shift)]++] = from[i];
@@ -134,11 +137,12 @@ static void estimate_percentiles(struct weighted *all, uint32_t count, struct sl
     out->rank_error = DEVIATIONS * 50 * sqrt(parts) / out->count;
 }
 
-bool sl_estimate_from_samples(const struct sl_samples *s, uint32_t zone, struct sl_aggregate *out)
+bool sl_estimate_from_samples(const struct sl_samples *samples, uint32_t zone,
+                              struct sl_aggregate *out)
 {
     struct weighted all[SL_SAMPLES_MAX];
     memset(out, 0, sizeof(*out));
-    out->sample_count = weight_samples(s, zone, all, &out->member_count);
+    out->sample_count = weight_samples(samples, zone, all, &out->member_count);
     if (out->sample_count == 0 || out->member_count == 0)
         return false;
     estimate_sums(all, out->sample_count, out);
@@ -146,17 +150,18 @@ bool sl_estimate_from_samples(const struct sl_samples *s, uint32_t zone, struct 
     return true;
 }
 
-bool sl_estimate_aggregate(const struct sl_samples *s, uint32_t zone, struct sl_aggregate *out)
+bool sl_estimate_aggregate(const struct sl_samples *samples, uint32_t zone,
+                           struct sl_aggregate *out)
 {
-    if (!sl_estimate_from_samples(s, zone, out))
+    if (!sl_estimate_from_samples(samples, zone, out))
         return false;
     if (zone != SL_ZONE_ALL || out->sample_count == out->member_count)
         return true;
     /* Use the gossiped minimum and maximum, because the samples rarely include the true ones. */
-    if (s->minima.count > 0 && s->minima.all[0].value < out->percentiles[0])
-        out->percentiles[0] = s->minima.all[0].value;
-    if (s->maxima.count > 0 && s->maxima.all[0].value > out->percentiles[100])
-        out->percentiles[100] = s->maxima.all[0].value;
-    sl_sketch_apply_to_aggregate(&s->sketch, out);
+    if (samples->minima.count > 0 && samples->minima.all[0].value < out->percentiles[0])
+        out->percentiles[0] = samples->minima.all[0].value;
+    if (samples->maxima.count > 0 && samples->maxima.all[0].value > out->percentiles[100])
+        out->percentiles[100] = samples->maxima.all[0].value;
+    sl_sketch_apply_to_aggregate(&samples->sketch, out);
     return true;
 }

@@ -7,8 +7,8 @@
  * A relayed sample could be forged, so only direct samples are forwarded, and each sender has a
  * quota of relayed ones.
  *
- * Extremes are forwarded by every node because of their values, so they are stored separately to
- * avoid bias. They expire unless their member refreshes them.
+ * Every node forwards the minima and maxima (extremes). They are not a random sample, so they are
+ * stored separately. They expire unless their member refreshes them.
  *
  * The struct has no pointers, so it can be copied for readers. It is not thread-safe.
  */
@@ -22,7 +22,9 @@ __BEGIN_DECLS
 /* Number of minima, and of maxima, to keep. The runner-up takes over when the first expires. */
 #define SL_EXTREMES_MAX 2
 
-/* Zones with a higher index count as "default", because they would have too few samples each. */
+/*
+ * Zones with this index or higher count as "default", because they would have too few samples each.
+ */
 #define SL_SAMPLE_ZONES_MAX 64
 
 static inline uint32_t sl_sample_zone(uint32_t zone)
@@ -32,7 +34,7 @@ static inline uint32_t sl_sample_zone(uint32_t zone)
 
 struct sl_sample {
     int64_t value;
-    uint32_t born_ms; /* when the value was sampled, on this node's clock, modulo 2^32 */
+    uint32_t sampled_ms; /* when the value was sampled, on this node's clock, modulo 2^32 */
     uint32_t slot : 24;
     uint32_t zone : 7; /* zone index */
     uint32_t has_value : 1;
@@ -63,14 +65,15 @@ struct sl_samples {
  * one from the member itself. If a relayed sample needs a new entry and its sender is at its quota,
  * it can only evict that sender's oldest relayed sample.
  */
-void sl_samples_put(struct sl_samples *s, const struct sl_sample *sample);
+void sl_samples_put(struct sl_samples *samples, const struct sl_sample *sample);
 /* Store the sample if it is among the smallest or largest values. */
-void sl_samples_put_extreme(struct sl_samples *s, const struct sl_sample *sample);
+void sl_samples_put_extreme(struct sl_samples *samples, const struct sl_sample *sample);
 /* Removes the samples of a member that is gone. */
-void sl_samples_remove(struct sl_samples *s, uint32_t slot);
+void sl_samples_remove(struct sl_samples *samples, uint32_t slot);
 /* Remove the minima and maxima that their members have not refreshed. */
-void sl_samples_expire(struct sl_samples *s, uint32_t now_ms);
+void sl_samples_expire(struct sl_samples *samples, uint32_t now_ms);
 /* Copy up to `count` samples that were not relayed, newest first. Return how many. */
-uint32_t sl_samples_get_newest(const struct sl_samples *s, struct sl_sample *out, uint32_t count);
+uint32_t sl_samples_get_newest(const struct sl_samples *samples, struct sl_sample *out,
+                               uint32_t count);
 
 __END_DECLS

@@ -16,8 +16,8 @@
 #define SAMPLES_MIN 128
 
 /*
- * Factor by which the sketch reduces the error of a local estimate, as measured with 10,000
- * members.
+ * Factor by which the cluster-wide average (the sketch) reduces the error of a local estimate, as
+ * measured with 10,000 members.
  */
 #define PRECISION 0.5
 
@@ -52,19 +52,19 @@ static struct local_estimate estimate_component(const struct sl_aggregate *own, 
     };
 }
 
-void sl_sketch_blend_local_estimate(struct sl_sketch *o, const struct sl_aggregate *own)
+void sl_sketch_blend_local_estimate(struct sl_sketch *sketch, const struct sl_aggregate *own)
 {
     double correction = CORRECTION * own->sample_count / SL_SAMPLES_MAX;
-    if (o->weight == 0 && own->sample_count < SAMPLES_MIN)
+    if (sketch->weight == 0 && own->sample_count < SAMPLES_MIN)
         return;
     for (int i = 0; i < SL_SKETCH_PARTS; i++) {
         struct local_estimate part = estimate_component(own, i);
-        if (o->weight == 0)
-            o->parts[i] = part.value;
-        o->parts[i] += correction * (part.value - o->parts[i]);
-        o->parts[i] = fmin(fmax(o->parts[i], part.min), part.max);
+        if (sketch->weight == 0)
+            sketch->parts[i] = part.value;
+        sketch->parts[i] += correction * (part.value - sketch->parts[i]);
+        sketch->parts[i] = fmin(fmax(sketch->parts[i], part.min), part.max);
     }
-    o->weight = 1;
+    sketch->weight = 1;
 }
 
 static int64_t clamp_and_round(double value, int64_t min, int64_t max)
@@ -88,12 +88,12 @@ static void shift_range(int64_t *percentiles, int first, int last, double first_
     }
 }
 
-static void shift_percentiles(const struct sl_sketch *o, int64_t *percentiles)
+static void shift_percentiles(const struct sl_sketch *sketch, int64_t *percentiles)
 {
     int before = 0;
     double previous_offset = 0;
     for (int i = 0; i < SL_SKETCH_MARK_COUNT; i++) {
-        double offset = o->parts[SL_SKETCH_MARKS + i] - (double)percentiles[marks[i]];
+        double offset = sketch->parts[SL_SKETCH_MARKS + i] - (double)percentiles[marks[i]];
         shift_range(percentiles, before, marks[i], previous_offset, offset);
         before = marks[i];
         previous_offset = offset;
@@ -101,16 +101,16 @@ static void shift_percentiles(const struct sl_sketch *o, int64_t *percentiles)
     shift_range(percentiles, before, 100, previous_offset, 0);
 }
 
-void sl_sketch_apply_to_aggregate(const struct sl_sketch *o, struct sl_aggregate *out)
+void sl_sketch_apply_to_aggregate(const struct sl_sketch *sketch, struct sl_aggregate *out)
 {
-    if (o->weight == 0)
+    if (sketch->weight == 0)
         return;
-    out->count = o->parts[SL_SKETCH_SHARE] * out->member_count;
-    out->mean = o->parts[SL_SKETCH_MEAN];
+    out->count = sketch->parts[SL_SKETCH_SHARE] * out->member_count;
+    out->mean = sketch->parts[SL_SKETCH_MEAN];
     out->sum = out->mean * out->count;
     out->count_error *= PRECISION;
     out->sum_error *= PRECISION;
     out->mean_error *= PRECISION;
     out->rank_error *= PRECISION;
-    shift_percentiles(o, out->percentiles);
+    shift_percentiles(sketch, out->percentiles);
 }

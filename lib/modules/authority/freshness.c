@@ -93,49 +93,50 @@ static bool announce_service(struct sl_engine *e, bool must_drain)
 /*
  * Publish changes to the freshness and drain state. If a write fails, the next poll reschedules it.
  */
-static void announce_changes(struct sl_engine *e, struct sl_freshness_state *f)
+static void announce_changes(struct sl_engine *e, struct sl_freshness_state *state)
 {
-    if (f->announced_stale != f->is_stale &&
-        sl_freshness_publish_level(e, f->is_stale ? "stale" : "fresh"))
-        f->announced_stale = f->is_stale;
-    if (f->announced_drain != f->must_drain && announce_service(e, f->must_drain))
-        f->announced_drain = f->must_drain;
+    if (state->announced_stale != state->is_stale &&
+        sl_freshness_publish_level(e, state->is_stale ? "stale" : "fresh"))
+        state->announced_stale = state->is_stale;
+    if (state->announced_drain != state->must_drain && announce_service(e, state->must_drain))
+        state->announced_drain = state->must_drain;
 }
 
-static void schedule_announcement(struct sl_engine *e, struct sl_freshness_state *f)
+static void schedule_announcement(struct sl_engine *e, struct sl_freshness_state *state)
 {
-    bool is_known = f->announced_stale == f->is_stale && f->announced_drain == f->must_drain;
+    bool is_known =
+        state->announced_stale == state->is_stale && state->announced_drain == state->must_drain;
     if (is_known || e->phase != SL_PHASE_MEMBER) {
-        f->announce_ns = 0;
-    } else if (f->announce_ns == 0) {
+        state->announce_ns = 0;
+    } else if (state->announce_ns == 0) {
         uint64_t span_ns = e->peers.count * SL_SECOND_NS / ANNOUNCEMENTS_PER_SEC;
-        f->announce_ns = e->now_ns + 1 + sl_random_next(&e->random) % (span_ns + 1);
-    } else if (e->now_ns >= f->announce_ns) {
-        f->announce_ns = 0;
-        announce_changes(e, f);
+        state->announce_ns = e->now_ns + 1 + sl_random_next(&e->random) % (span_ns + 1);
+    } else if (e->now_ns >= state->announce_ns) {
+        state->announce_ns = 0;
+        announce_changes(e, state);
     }
 }
 
 void sl_freshness_poll(struct sl_engine *e)
 {
-    struct sl_freshness_state *f = &e->policies->freshness;
+    struct sl_freshness_state *state = &e->policies->freshness;
     enum sl_freshness level = sl_freshness_from_age(e, sl_freshness_age_ns(e, e->now_ns));
     bool is_stale = time_without_heartbeat_ns(e, e->now_ns) > e->config.stale_ns;
     __atomic_store_n(&e->stats.policy_freshness, (uint64_t)level, __ATOMIC_RELAXED);
     sl_counter_add(&e->stats.policy_stale_s, is_stale);
-    if (is_stale != f->is_stale)
+    if (is_stale != state->is_stale)
         emit_freshness_event(e, is_stale);
-    f->is_stale = is_stale;
-    f->must_drain = e->is_revoked || sl_freshness_must_drain(e, e->now_ns);
-    schedule_announcement(e, f);
+    state->is_stale = is_stale;
+    state->must_drain = e->is_revoked || sl_freshness_must_drain(e, e->now_ns);
+    schedule_announcement(e, state);
 }
 
 /* ---- the election of relays ---- */
 
-/* Members that run_election() scans per call. With few zones, it finishes after about a dozen. */
+/* Maximum members that one call of run_relay_election() scans, to keep the engine step short. */
 #define SCAN_MAX 256
 
-/* How long a node acts as a temporary relay: enough to connect to the policy store and read it. */
+/* How long a node that volunteers to read the policy store does so. It allows time to connect. */
 #define TERM_NS (10 * SL_SECOND_NS)
 #define TERM_S  10
 
@@ -151,21 +152,21 @@ static bool is_eligible_relay(const struct sl_engine *e, const struct sl_item *i
  * Continue the election of the relays that read the policy store. This node is elected if fewer
  * than SL_RELAYS_PER_ZONE eligible members of its zone have lower IDs.
  */
-static void run_election(struct sl_engine *e, struct sl_relays *r)
+static void run_relay_election(struct sl_engine *e, struct sl_relays *relays)
 {
     struct sl_store_range range;
     struct sl_item item;
     uint32_t scanned = 0;
-    sl_store_range_begin(&range, sl_view_get_store(e->view), r->next_id + 1, e->self_id - 1);
-    while (r->found < SL_RELAYS_PER_ZONE && sl_store_range_next(&range, &item)) {
-        r->next_id = item.id;
-        r->found += is_eligible_relay(e, &item);
+    sl_store_range_begin(&range, sl_view_get_store(e->view), relays->next_id + 1, e->self_id - 1);
+    while (relays->found < SL_RELAYS_PER_ZONE && sl_store_range_next(&range, &item)) {
+        relays->next_id = item.id;
+        relays->found += is_eligible_relay(e, &item);
         if (++scanned == SCAN_MAX)
             return;
     }
-    r->is_elected = r->found < SL_RELAYS_PER_ZONE;
-    r->next_id = 0;
-    r->found = 0;
+    relays->is_elected = relays->found < SL_RELAYS_PER_ZONE;
+    relays->next_id = 0;
+    relays->found = 0;
 }
 
 /* ---- Temporary relays ---- */
@@ -184,12 +185,12 @@ static uint32_t count_local_zone_members(const struct sl_engine *e)
  * While no member reaches the policy store, randomly volunteer to read it. The probability yields
  * one temporary relay per zone on average.
  */
-static void maybe_volunteer_as_relay(struct sl_engine *e, struct sl_relays *r)
+static void maybe_volunteer_as_relay(struct sl_engine *e, struct sl_relays *relays)
 {
     bool is_missed = sl_freshness_age_ns(e, e->now_ns) > e->config.fresh_ns;
-    if (is_missed && e->now_ns >= r->until_ns &&
+    if (is_missed && e->now_ns >= relays->until_ns &&
         sl_random_below(&e->random, TERM_S * count_local_zone_members(e)) == 0)
-        r->until_ns = e->now_ns + TERM_NS;
+        relays->until_ns = e->now_ns + TERM_NS;
 }
 
 /*
@@ -198,47 +199,53 @@ static void maybe_volunteer_as_relay(struct sl_engine *e, struct sl_relays *r)
  */
 #define JOINING_NS (10 * SL_SECOND_NS)
 
-static bool is_in_join_delay(struct sl_engine *e, struct sl_relays *r)
+static bool is_in_join_delay(struct sl_engine *e, struct sl_relays *relays)
 {
-    if (r->join_delay_ns == 0)
-        r->join_delay_ns = JOINING_NS + sl_random_next(&e->random) % (2 * JOINING_NS);
-    return e->phase == SL_PHASE_JOINING && e->now_ns - e->started_ns < r->join_delay_ns;
+    if (relays->join_delay_ns == 0)
+        relays->join_delay_ns = JOINING_NS + sl_random_next(&e->random) % (2 * JOINING_NS);
+    return e->phase == SL_PHASE_JOINING && e->now_ns - e->started_ns < relays->join_delay_ns;
 }
 
 void sl_relays_poll(struct sl_engine *e)
 {
-    struct sl_relays *r = &e->policies->relays;
-    if (is_in_join_delay(e, r))
+    struct sl_relays *relays = &e->policies->relays;
+    if (is_in_join_delay(e, relays))
         return;
-    run_election(e, r);
-    maybe_volunteer_as_relay(e, r);
-    __atomic_store_n(&r->is_relay, r->is_elected || e->now_ns < r->until_ns, __ATOMIC_RELAXED);
+    run_relay_election(e, relays);
+    maybe_volunteer_as_relay(e, relays);
+    __atomic_store_n(&relays->is_relay, relays->is_elected || e->now_ns < relays->until_ns,
+                     __ATOMIC_RELAXED);
 }
 
 /* ---- Policy revisions that other members advertise ---- */
 
-/* Return true if a later read of the store showed that the advertised revision does not exist. */
-static bool is_advertised_revision_bogus(const struct sl_engine *e, const struct sl_relays *r)
+/*
+ * Return true if a peer advertised a policy revision that a later read of the store did not find.
+ */
+static bool is_advertised_revision_bogus(const struct sl_engine *e, const struct sl_relays *relays)
 {
-    return r->unseen > e->policies->heartbeat.revision &&
-           r->unseen_since_ns < e->policies->heartbeat.at_ns;
+    return relays->unseen > e->policies->heartbeat.revision &&
+           relays->unseen_since_ns < e->policies->heartbeat.at_ns;
 }
 
 void sl_relays_check_peer_revision(struct sl_engine *e, const struct sl_input *input)
 {
-    struct sl_relays *r = &e->policies->relays;
+    struct sl_relays *relays = &e->policies->relays;
     uint64_t revision = input->header.authority_revision;
-    if (r->unseen != 0 &&
-        (r->unseen <= sl_policies_revision(e) || is_advertised_revision_bogus(e, r)))
-        __atomic_store_n(&r->unseen, 0, __ATOMIC_RELAXED);
+    if (relays->unseen != 0 &&
+        (relays->unseen <= sl_policies_revision(e) || is_advertised_revision_bogus(e, relays)))
+        __atomic_store_n(&relays->unseen, 0, __ATOMIC_RELAXED);
     if (revision <= sl_policies_revision(e) ||
         sl_view_find(e->view, input->header.sender_id, NULL) == SL_SLOT_NONE)
         return;
-    if (r->unseen == 0)
-        r->unseen_since_ns = e->now_ns;
-    if (revision > r->unseen)
-        __atomic_store_n(&r->unseen, revision, __ATOMIC_RELAXED);
-    /* Signal a mismatch to anti-entropy by reporting a hash that differs from the local one. */
+    if (relays->unseen == 0)
+        relays->unseen_since_ns = e->now_ns;
+    if (revision > relays->unseen)
+        __atomic_store_n(&relays->unseen, revision, __ATOMIC_RELAXED);
+    /*
+     * The sender has newer policy. Trigger anti-entropy by passing the inverted local hash as the
+     * sender's, which guarantees a mismatch.
+     */
     sl_sync_check_store_hash(e, SL_STORE_POLICIES, input->header.sender_id, &input->from,
                              ~e->stores[SL_STORE_POLICIES]->totals.hash, 0);
 }

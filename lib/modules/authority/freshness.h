@@ -59,7 +59,7 @@ struct sl_relays {
     uint64_t join_delay_ns; /* random delay before a joining node may be a relay; set lazily */
     uint64_t until_ns;      /* end of this node's term as a temporary relay */
     bool is_relay;   /* this node is an elected or temporary relay; any thread may read this */
-    uint64_t unseen; /* highest advertised revision that this node lacks, or 0 */
+    uint64_t unseen; /* highest policy revision that peers report and this node lacks, or 0 */
     uint64_t unseen_since_ns;
 };
 

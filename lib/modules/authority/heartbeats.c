@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/authority/heartbeats.h"
 
-#include "lib/gossip/kv/soft.h"
+#include "lib/gossip/kv/kv.h"
 #include "lib/modules/authority/policies_state.h"
 
 static bool is_heartbeat(const char *key, uint32_t key_bytes)
@@ -38,23 +38,23 @@ void sl_heartbeats_on_key_changed(struct sl_engine *e, const struct sl_items_cha
 
 void sl_heartbeats_publish_revision(struct sl_engine *e, uint64_t revision)
 {
-    struct sl_soft_write write = {
+    struct sl_kv_write write = {
         .ttl_ns = SL_HEARTBEAT_TTL_NS,
         .number = (int64_t)revision,
         .type = SL_VALUE_NUMBER,
         .key_bytes = sizeof(SL_HEARTBEAT_KEY) - 1,
     };
     memcpy(write.bytes, SL_HEARTBEAT_KEY, write.key_bytes);
-    (void)sl_soft_write(e, e->now_ns, &write); /* on failure, the next heartbeat retries */
+    (void)sl_kv_write(e, e->now_ns, &write); /* on failure, the next heartbeat retries */
 }
 
 bool sl_freshness_publish_level(struct sl_engine *e, const char *level)
 {
-    struct sl_soft_write write = {
+    struct sl_kv_write write = {
         .key_bytes = sizeof(SL_FRESHNESS_KEY) - 1,
         .value_bytes = (uint16_t)strlen(level),
     };
     memcpy(write.bytes, SL_FRESHNESS_KEY, write.key_bytes);
     memcpy(write.bytes + write.key_bytes, level, write.value_bytes);
-    return sl_soft_write(e, e->now_ns, &write) == 0;
+    return sl_kv_write(e, e->now_ns, &write) == 0;
 }

@@ -3,8 +3,8 @@
 /*
  * Reserved key-value entries for policy freshness. A heartbeat states that a member has reached the
  * policy store, and holds the store's highest revision. Its age is derived from its remaining TTL,
- * so clock skew does not matter. The freshness key holds the member's own level. Engine thread
- * only.
+ * so clock skew does not matter. The freshness key says whether the member's own policy is "fresh"
+ * or "stale". Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -34,7 +34,7 @@ void sl_heartbeats_on_key_changed(struct sl_engine *e, const struct sl_items_cha
 
 /* Gossip a heartbeat, which announces that this node has just reached the policy store. */
 void sl_heartbeats_publish_revision(struct sl_engine *e, uint64_t revision);
-/* Publish this node's freshness level. Return false if the write fails. */
+/* Gossip whether this node's policy is "fresh" or "stale". Return false if the write fails. */
 bool sl_freshness_publish_level(struct sl_engine *e, const char *level);
 
 __END_DECLS

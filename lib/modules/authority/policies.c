@@ -20,7 +20,7 @@
  * Handle a stored policy record. If this version cannot parse it, the previous revocation state
  * stays in force.
  */
-static void on_policy_changed(struct sl_engine *e, struct sl_items *o,
+static void on_policy_changed(struct sl_engine *e, struct sl_items *items,
                               const struct sl_items_change *change)
 {
     uint64_t revision = sl_policy_revision(change->word);
@@ -30,31 +30,32 @@ static void on_policy_changed(struct sl_engine *e, struct sl_items *o,
     if (revision > sl_policies_revision(e))
         __atomic_store_n(&sl_view_summary_mutable(e->view)->authority_revision, revision,
                          __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.policies, o->store.totals.live_count, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->policies->digest, o->store.totals.hash, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.policies, items->store.totals.live_count, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->policies->digest, items->store.totals.hash, __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.policy_revision, sl_policies_revision(e), __ATOMIC_RELAXED);
     if (sl_policy_from_record(&record, &policy))
-        sl_revocations_update(e, sl_store_find(&o->store, record.id, NULL), &policy);
+        sl_revocations_update(e, sl_store_find(&items->store, record.id, NULL), &policy);
 }
 
 static bool create_module(struct sl_engine *e, struct sl_arena *arena,
                           const struct sl_items_shared *shared)
 {
-    const struct sl_config *c = &e->config;
-    if (c->authority == NULL)
+    const struct sl_config *node_config = &e->config;
+    if (node_config->authority == NULL)
         return true;
     const struct sl_items_config config = {
         .kind = SL_STORE_POLICIES,
         .record_type = SL_RECORD_POLICY,
         .sole_originator_id = sl_authority_id(&e->cluster),
-        .max_items = c->max_policy_records,
-        .urgent_items = sl_revocations_reserved_slots(c->max_policy_records),
+        .max_items = node_config->max_policy_records,
+        .urgent_items = sl_revocations_reserved_slots(node_config->max_policy_records),
         /* Apply no per-writer limit, because the authority writes all policy records. */
-        .max_items_each = SL_KEYS_MAX,
-        .bytes = c->max_policy_records * BYTES_MEAN + LONG_BYTES,
-        .bytes_each = UINT32_MAX,
+        .max_items_per_originator = SL_KEYS_MAX,
+        .bytes = node_config->max_policy_records * BYTES_MEAN + LONG_BYTES,
+        .bytes_per_originator = UINT32_MAX,
         .spare_bytes = SPARE_BYTES,
-        .max_rumors = c->max_policy_records + sl_revocations_reserved_slots(c->max_policy_records),
+        .max_rumors = node_config->max_policy_records +
+                      sl_revocations_reserved_slots(node_config->max_policy_records),
         .changed = on_policy_changed,
         .is_urgent = sl_policy_is_member_key,
         .shared = shared,
@@ -87,29 +88,30 @@ static int check_accepts_commands(const struct sl_engine *e)
     return e->policies == NULL ? -EOPNOTSUPP : 0;
 }
 
-static bool is_authority_record(const struct sl_engine *e, const struct sl_items *o,
-                                const struct sl_state_record *r)
+static bool is_authority_record(const struct sl_engine *e, const struct sl_items *items,
+                                const struct sl_state_record *record)
 {
-    return r->originator_id == o->config.sole_originator_id &&
-           r->id == sl_item_id(&e->cluster, r->originator_id, r->text, r->key_bytes);
+    return record->originator_id == items->config.sole_originator_id &&
+           record->id ==
+               sl_item_id(&e->cluster, record->originator_id, record->text, record->key_bytes);
 }
 
 int sl_policies_put(struct sl_engine *e, uint64_t now_ns, const void *record, uint32_t bytes)
 {
-    struct sl_state_record r;
+    struct sl_state_record item;
     struct sl_policy policy;
     int error = check_accepts_commands(e);
     if (error)
         return error;
-    struct sl_items *o = sl_items_get_store(e, SL_STORE_POLICIES);
-    if (!sl_policy_read(record, bytes, &policy) || !sl_state_record_read(record, bytes, &r) ||
-        !is_authority_record(e, o, &r) ||
+    struct sl_items *items = sl_items_get_store(e, SL_STORE_POLICIES);
+    if (!sl_policy_read(record, bytes, &policy) || !sl_state_record_read(record, bytes, &item) ||
+        !is_authority_record(e, items, &item) ||
         sl_authority_key(e->config.authority, policy.signer_id) == NULL)
         return -EINVAL;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    bool is_new = r.word > sl_table_word(&o->store.table, r.id);
-    error = sl_items_inject(e, o, &r);
+    bool is_new = item.word > sl_table_word(&items->store.table, item.id);
+    error = sl_items_inject(e, items, &item);
     if (error == 0 && is_new)
         sl_revocations_notify_member(e, sl_policy_member_id(&policy, &e->cluster), record, bytes);
     return error;
@@ -140,11 +142,11 @@ static uint64_t max_u64(uint64_t a, uint64_t b)
 
 bool sl_policies_status(const struct sl_engine *e, uint64_t now_ns, struct sl_authority_status *out)
 {
-    const struct sl_policies *f = e->policies;
-    if (f == NULL)
+    const struct sl_policies *policies = e->policies;
+    if (policies == NULL)
         return false;
     uint64_t held = sl_policies_revision(e),
-             unseen = __atomic_load_n(&f->relays.unseen, __ATOMIC_RELAXED);
+             unseen = __atomic_load_n(&policies->relays.unseen, __ATOMIC_RELAXED);
     uint64_t stored = __atomic_load_n(&e->policies->heartbeat.revision, __ATOMIC_RELAXED);
     uint64_t age_ns = sl_freshness_age_ns(e, now_ns);
     *out = (struct sl_authority_status){
@@ -152,7 +154,7 @@ bool sl_policies_status(const struct sl_engine *e, uint64_t now_ns, struct sl_au
         .advertised_revision = max_u64(held, max_u64(unseen, stored)),
         .store_revision = stored,
         .heartbeat_age_ns = age_ns,
-        .digest = __atomic_load_n(&f->digest, __ATOMIC_RELAXED),
+        .digest = __atomic_load_n(&policies->digest, __ATOMIC_RELAXED),
         .freshness = sl_freshness_from_age(e, age_ns),
         .policies = (uint32_t)__atomic_load_n(&e->stats.policies, __ATOMIC_RELAXED),
         .revoked = (uint32_t)__atomic_load_n(&e->stats.policy_revoked_members, __ATOMIC_RELAXED),
@@ -169,10 +171,10 @@ bool sl_policies_is_relay(const struct sl_engine *e)
 }
 
 /* Return false if the record does not exist or this version cannot parse it. */
-static bool copy_policy(const struct sl_items *o, uint64_t id, struct sl_policy *out)
+static bool copy_policy(const struct sl_items *items, uint64_t id, struct sl_policy *out)
 {
     uint64_t word;
-    const struct sl_items_cold *cold = sl_items_find_cold_record(o, id, &word);
+    const struct sl_items_cold *cold = sl_items_find_cold_record(items, id, &word);
     if (cold == NULL)
         return false;
     const struct sl_state_record record = sl_items_to_record(cold, word, 0);
@@ -182,15 +184,15 @@ static bool copy_policy(const struct sl_items *o, uint64_t id, struct sl_policy 
 uint32_t sl_policies_list(const struct sl_engine *e, uint64_t *after, struct sl_policy *out,
                           uint32_t count)
 {
-    const struct sl_items *o = sl_items_get_store(e, SL_STORE_POLICIES);
+    const struct sl_items *items = sl_items_get_store(e, SL_STORE_POLICIES);
     struct sl_store_range range;
     struct sl_item item;
     uint32_t found = 0;
-    if (o == NULL || *after == UINT64_MAX)
+    if (items == NULL || *after == UINT64_MAX)
         return 0;
-    sl_store_range_begin(&range, &o->store, *after + 1, UINT64_MAX);
+    sl_store_range_begin(&range, &items->store, *after + 1, UINT64_MAX);
     while (found < count && sl_store_range_next(&range, &item)) {
-        found += copy_policy(o, item.id, &out[found]);
+        found += copy_policy(items, item.id, &out[found]);
         *after = item.id;
     }
     return found;
@@ -199,18 +201,18 @@ uint32_t sl_policies_list(const struct sl_engine *e, uint64_t *after, struct sl_
 bool sl_policies_get(const struct sl_engine *e, const char *key, uint32_t key_bytes,
                      struct sl_policy *out)
 {
-    const struct sl_items *o = sl_items_get_store(e, SL_STORE_POLICIES);
-    if (o == NULL || key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
+    const struct sl_items *items = sl_items_get_store(e, SL_STORE_POLICIES);
+    if (items == NULL || key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
         return false;
-    return copy_policy(o, sl_item_id(&e->cluster, o->config.sole_originator_id, key, key_bytes),
-                       out);
+    return copy_policy(
+        items, sl_item_id(&e->cluster, items->config.sole_originator_id, key, key_bytes), out);
 }
 
 /* ---- the module ---- */
 
-static uint32_t count_timers(const struct sl_config *c)
+static uint32_t count_timers(const struct sl_config *config)
 {
-    return c->authority != NULL;
+    return config->authority != NULL;
 }
 
 static void start_module(struct sl_engine *e)

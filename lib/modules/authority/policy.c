@@ -20,7 +20,7 @@ static const char MEMBER_PREFIX[] = "member/", ID_PREFIX[] = "id/", SET_PREFIX[]
 
 /* ---- keys ---- */
 
-static bool begins_with(const char *key, size_t key_bytes, const char *prefix)
+static bool has_prefix(const char *key, size_t key_bytes, const char *prefix)
 {
     size_t bytes = strlen(prefix);
     return key_bytes > bytes && memcmp(key, prefix, bytes) == 0;
@@ -28,7 +28,7 @@ static bool begins_with(const char *key, size_t key_bytes, const char *prefix)
 
 bool sl_policy_is_member_key(const char *key, uint32_t key_bytes)
 {
-    return begins_with(key, key_bytes, MEMBER_PREFIX) || begins_with(key, key_bytes, ID_PREFIX);
+    return has_prefix(key, key_bytes, MEMBER_PREFIX) || has_prefix(key, key_bytes, ID_PREFIX);
 }
 
 /* Return the part of the key after `prefix`, or NULL if the prefix does not match. */
@@ -36,7 +36,7 @@ static const char *strip_key_prefix(const struct sl_policy *policy, const char *
                                     size_t *left_bytes)
 {
     size_t bytes = strlen(prefix);
-    if (!begins_with(policy->key, policy->key_bytes, prefix))
+    if (!has_prefix(policy->key, policy->key_bytes, prefix))
         return NULL;
     *left_bytes = policy->key_bytes - bytes;
     return policy->key + bytes;
@@ -155,34 +155,35 @@ uint32_t sl_policy_write(uint8_t *out, uint32_t capacity, const struct sl_cluste
     return sl_state_record_write(out, capacity, SL_RECORD_POLICY, &record);
 }
 
-bool sl_policy_from_record(const struct sl_state_record *r, struct sl_policy *out)
+bool sl_policy_from_record(const struct sl_state_record *record, struct sl_policy *out)
 {
-    const uint8_t *value = (const uint8_t *)r->text + r->key_bytes;
-    if (r->tail == NULL || r->has_ttl || r->is_number ||
-        r->word != sl_policy_word(sl_policy_revision(r->word)) ||
-        r->value_bytes < SL_POLICY_HEAD_BYTES || value[AT_RESERVED] != 0)
+    const uint8_t *value = (const uint8_t *)record->text + record->key_bytes;
+    if (record->tail == NULL || record->has_ttl || record->is_number ||
+        record->word != sl_policy_word(sl_policy_revision(record->word)) ||
+        record->value_bytes < SL_POLICY_HEAD_BYTES || value[AT_RESERVED] != 0)
         return false;
-    out->revision = sl_policy_revision(r->word);
+    out->revision = sl_policy_revision(record->word);
     out->signer_id = sl_be16_load(value + AT_SIGNER);
     memset(out->reserved, 0, sizeof(out->reserved));
     out->operation = value[AT_OPERATION];
-    out->key_bytes = r->key_bytes;
-    out->value_bytes = (uint16_t)(r->value_bytes - SL_POLICY_HEAD_BYTES);
+    out->key_bytes = record->key_bytes;
+    out->value_bytes = (uint16_t)(record->value_bytes - SL_POLICY_HEAD_BYTES);
     out->from_s = sl_be32_load(value + AT_FROM);
     out->until_s = sl_be32_load(value + AT_UNTIL);
-    memcpy(out->key, r->text, r->key_bytes);
-    out->key[r->key_bytes] = '\0';
+    memcpy(out->key, record->text, record->key_bytes);
+    out->key[record->key_bytes] = '\0';
     memcpy(out->value, value + SL_POLICY_HEAD_BYTES, out->value_bytes);
-    memcpy(out->signature, r->tail + SL_STATE_TAIL_BYTES - SL_SIGNATURE_BYTES, SL_SIGNATURE_BYTES);
+    memcpy(out->signature, record->tail + SL_STATE_TAIL_BYTES - SL_SIGNATURE_BYTES,
+           SL_SIGNATURE_BYTES);
     return is_valid_policy(out);
 }
 
 bool sl_policy_read(const uint8_t *record, uint32_t length_bytes, struct sl_policy *out)
 {
-    struct sl_state_record r;
+    struct sl_state_record item;
     return length_bytes >= SL_STATE_HEAD_BYTES && *record == SL_RECORD_POLICY &&
            sl_be16_load(record + 2) == length_bytes &&
-           sl_state_record_read(record, length_bytes, &r) && sl_policy_from_record(&r, out);
+           sl_state_record_read(record, length_bytes, &item) && sl_policy_from_record(&item, out);
 }
 
 /* ---- the signature ---- */
@@ -202,7 +203,7 @@ bool sl_policy_sign(struct sl_policy *policy, const struct sl_cluster *cluster,
                     const struct sl_private_key *authority)
 {
     struct sl_message message;
-    policy->signer_id = sl_signer_id(sl_ed25519_public(authority));
+    policy->signer_id = sl_signer_id(sl_ed25519_public_key(authority));
     if (!build_signed_message(&message, policy, cluster))
         return false;
     sl_ed25519_sign(authority, message.text, message.bytes, policy->signature);

@@ -34,9 +34,9 @@ static void emit_revocation_event(struct sl_engine *e, uint64_t id, uint32_t pol
                                   bool is_revoked)
 {
     static const char prefix[] = "member/";
-    const struct sl_items *o = sl_items_get_store(e, SL_STORE_POLICIES);
-    uint64_t policy_id = sl_store_slot_id(&o->store, policy_slot), word;
-    const struct sl_items_cold *policy = sl_items_find_cold_record(o, policy_id, &word);
+    const struct sl_items *items = sl_items_get_store(e, SL_STORE_POLICIES);
+    uint64_t policy_id = sl_store_slot_id(&items->store, policy_slot), word;
+    const struct sl_items_cold *policy = sl_items_find_cold_record(items, policy_id, &word);
     char name[SL_KEY_BYTES_MAX + 1] = "";
     uint32_t slot = sl_view_find(e->view, id, &word);
     if (memcmp(policy->text, prefix, sizeof(prefix) - 1) == 0)
@@ -73,7 +73,7 @@ static void set_revoked(struct sl_engine *e, uint64_t id, bool is_revoked)
 }
 
 /* Return true if any record revokes the member. It can have two: one by name and one by ID. */
-static bool is_revoked_by_any(const struct sl_engine *e, uint64_t member_id)
+static bool is_revoked_by_any_record(const struct sl_engine *e, uint64_t member_id)
 {
     const struct sl_revocation *all = e->policies->revocations.all;
     for (uint32_t i = 0; i < policy_slot_count(e); i++) {
@@ -89,18 +89,19 @@ static bool is_revoked_by_any(const struct sl_engine *e, uint64_t member_id)
  */
 static bool evaluate_revocation(struct sl_engine *e, uint32_t slot, uint64_t wall_s)
 {
-    struct sl_revocation *r = &e->policies->revocations.all[slot];
-    bool is_in_force =
-        r->is_revocation && wall_s >= r->from_s && (r->until_s == 0 || wall_s < r->until_s);
-    if (r->is_in_force == is_in_force)
+    struct sl_revocation *revocation = &e->policies->revocations.all[slot];
+    bool is_in_force = revocation->is_revocation && wall_s >= revocation->from_s &&
+                       (revocation->until_s == 0 || wall_s < revocation->until_s);
+    if (revocation->is_in_force == is_in_force)
         return false;
-    bool was_revoked = sl_denied_has(&e->policies->revocations.denied, r->member_id);
-    r->is_in_force = is_in_force;
-    bool is_revoked = is_in_force || is_revoked_by_any(e, r->member_id);
+    bool was_revoked =
+        sl_denied_contains_id(&e->policies->revocations.denied, revocation->member_id);
+    revocation->is_in_force = is_in_force;
+    bool is_revoked = is_in_force || is_revoked_by_any_record(e, revocation->member_id);
     if (is_revoked == was_revoked)
         return false;
-    set_revoked(e, r->member_id, is_revoked);
-    emit_revocation_event(e, r->member_id, slot, is_revoked);
+    set_revoked(e, revocation->member_id, is_revoked);
+    emit_revocation_event(e, revocation->member_id, slot, is_revoked);
     return true;
 }
 
@@ -116,28 +117,28 @@ static bool detect_clock_rollback(struct sl_revocations *revocations, uint64_t w
     return is_back;
 }
 
-static void schedule_next_change(struct sl_revocations *revocations, const struct sl_revocation *r,
-                                 uint64_t wall_s)
+static void schedule_next_change(struct sl_revocations *revocations,
+                                 const struct sl_revocation *revocation, uint64_t wall_s)
 {
-    uint64_t next_s = r->from_s > wall_s ? r->from_s : r->until_s;
-    if (r->is_revocation && next_s > wall_s && next_s < revocations->next_change_s)
+    uint64_t next_s = revocation->from_s > wall_s ? revocation->from_s : revocation->until_s;
+    if (revocation->is_revocation && next_s > wall_s && next_s < revocations->next_change_s)
         revocations->next_change_s = next_s;
 }
 
 void sl_revocations_update(struct sl_engine *e, uint32_t slot, const struct sl_policy *policy)
 {
-    struct sl_revocation *r = &e->policies->revocations.all[slot];
+    struct sl_revocation *revocation = &e->policies->revocations.all[slot];
     uint64_t wall_s = sl_engine_wall_us(e) / 1000000;
     uint64_t member_id = sl_policy_member_id(policy, &e->cluster);
     if (member_id == 0)
         return;
     if (detect_clock_rollback(&e->policies->revocations, wall_s))
         e->policies->revocations.next_change_s = 0;
-    r->member_id = member_id;
-    r->from_s = policy->from_s;
-    r->until_s = policy->until_s;
-    r->is_revocation = policy->operation == SL_POLICY_REVOKE;
-    schedule_next_change(&e->policies->revocations, r, wall_s);
+    revocation->member_id = member_id;
+    revocation->from_s = policy->from_s;
+    revocation->until_s = policy->until_s;
+    revocation->is_revocation = policy->operation == SL_POLICY_REVOKE;
+    schedule_next_change(&e->policies->revocations, revocation, wall_s);
     (void)evaluate_revocation(e, slot, wall_s);
 }
 

@@ -6,73 +6,78 @@
 #define BITS_PER_SESSION 32 /* a session sets two bits, so false positives are at most 1/16 */
 #define YOUR_AT          8  /* offset of Your Discriminator */
 
-void sl_bfd_filter_create(struct sl_bfd_filter *f, struct sl_arena *arena, uint32_t sessions)
+void sl_bfd_filter_create(struct sl_bfd_filter *filter, struct sl_arena *arena, uint32_t sessions)
 {
     uint32_t bits = 64;
     while (bits < sessions * BITS_PER_SESSION)
         bits *= 2;
-    f->mask = bits - 1;
-    f->bits = sl_arena_alloc(arena, bits / 64, sizeof(f->bits[0]));
-    f->counts = sl_arena_alloc(arena, bits, sizeof(f->counts[0]));
+    filter->mask = bits - 1;
+    filter->bits = sl_arena_alloc(arena, bits / 64, sizeof(filter->bits[0]));
+    filter->counts = sl_arena_alloc(arena, bits, sizeof(filter->counts[0]));
 }
 
-static uint32_t hash_to_bit(const struct sl_bfd_filter *f, const void *bytes, size_t length_bytes)
+static uint32_t hash_to_bit(const struct sl_bfd_filter *filter, const void *bytes,
+                            size_t length_bytes)
 {
-    return (uint32_t)sl_hash(&f->key, bytes, length_bytes) & f->mask;
+    return (uint32_t)sl_hash(&filter->key, bytes, length_bytes) & filter->mask;
 }
 
-static bool test_bit(const struct sl_bfd_filter *f, uint32_t bit)
+static bool test_bit(const struct sl_bfd_filter *filter, uint32_t bit)
 {
-    return __atomic_load_n(&f->bits[bit / 64], __ATOMIC_RELAXED) >> bit % 64 & 1;
+    return __atomic_load_n(&filter->bits[bit / 64], __ATOMIC_RELAXED) >> bit % 64 & 1;
 }
 
-static void toggle_bit(struct sl_bfd_filter *f, uint32_t bit)
+static void toggle_bit(struct sl_bfd_filter *filter, uint32_t bit)
 {
-    __atomic_store_n(&f->bits[bit / 64], f->bits[bit / 64] ^ 1ull << bit % 64, __ATOMIC_RELAXED);
+    __atomic_store_n(&filter->bits[bit / 64], filter->bits[bit / 64] ^ 1ull << bit % 64,
+                     __ATOMIC_RELAXED);
 }
 
-static void update_refcount(struct sl_bfd_filter *f, uint32_t bit, bool is_added)
+static void update_refcount(struct sl_bfd_filter *filter, uint32_t bit, bool is_added)
 {
-    uint8_t *sessions = &f->counts[bit];
+    uint8_t *sessions = &filter->counts[bit];
     if (*sessions == UINT8_MAX)
         return;
     *sessions = (uint8_t)(*sessions + (is_added ? 1 : -1));
-    if (test_bit(f, bit) != (*sessions != 0))
-        toggle_bit(f, bit);
+    if (test_bit(filter, bit) != (*sessions != 0))
+        toggle_bit(filter, bit);
 }
 
-void sl_bfd_filter_add(struct sl_bfd_filter *f, const uint8_t remote[16], uint32_t discriminator)
+void sl_bfd_filter_add(struct sl_bfd_filter *filter, const uint8_t remote[16],
+                       uint32_t discriminator)
 {
-    update_refcount(f, hash_to_bit(f, remote, 16), true);
-    update_refcount(f, hash_to_bit(f, &discriminator, sizeof(discriminator)), true);
+    update_refcount(filter, hash_to_bit(filter, remote, 16), true);
+    update_refcount(filter, hash_to_bit(filter, &discriminator, sizeof(discriminator)), true);
 }
 
-void sl_bfd_filter_remove(struct sl_bfd_filter *f, const uint8_t remote[16], uint32_t discriminator)
+void sl_bfd_filter_remove(struct sl_bfd_filter *filter, const uint8_t remote[16],
+                          uint32_t discriminator)
 {
-    update_refcount(f, hash_to_bit(f, remote, 16), false);
-    update_refcount(f, hash_to_bit(f, &discriminator, sizeof(discriminator)), false);
+    update_refcount(filter, hash_to_bit(filter, remote, 16), false);
+    update_refcount(filter, hash_to_bit(filter, &discriminator, sizeof(discriminator)), false);
 }
 
-enum sl_bfd_sender sl_bfd_filter_classify(const struct sl_bfd_filter *f, const uint8_t remote[16],
-                                          const uint8_t *bytes)
+enum sl_bfd_sender sl_bfd_filter_classify(const struct sl_bfd_filter *filter,
+                                          const uint8_t remote[16], const uint8_t *bytes)
 {
     uint32_t discriminator = sl_be32_load(bytes + YOUR_AT);
     if (discriminator == 0)
-        return test_bit(f, hash_to_bit(f, remote, 16)) ? SL_BFD_SENDER_BY_ADDRESS
-                                                       : SL_BFD_SENDER_UNKNOWN;
-    return test_bit(f, hash_to_bit(f, &discriminator, sizeof(discriminator)))
+        return test_bit(filter, hash_to_bit(filter, remote, 16)) ? SL_BFD_SENDER_BY_ADDRESS
+                                                                 : SL_BFD_SENDER_UNKNOWN;
+    return test_bit(filter, hash_to_bit(filter, &discriminator, sizeof(discriminator)))
                ? SL_BFD_SENDER_BY_DISCRIMINATOR
                : SL_BFD_SENDER_UNKNOWN;
 }
 
-enum sl_bfd_sender sl_bfd_filter_classify_echo(const struct sl_bfd_filter *f,
+enum sl_bfd_sender sl_bfd_filter_classify_echo(const struct sl_bfd_filter *filter,
                                                const uint8_t from[16], const uint8_t to[16],
                                                const uint8_t *bytes)
 {
     uint32_t discriminator = sl_be32_load(bytes);
-    if (test_bit(f, hash_to_bit(f, &discriminator, sizeof(discriminator))))
+    if (test_bit(filter, hash_to_bit(filter, &discriminator, sizeof(discriminator))))
         return SL_BFD_SENDER_BY_DISCRIMINATOR;
-    return test_bit(f, hash_to_bit(f, to, 16)) || test_bit(f, hash_to_bit(f, from, 16))
+    return test_bit(filter, hash_to_bit(filter, to, 16)) ||
+                   test_bit(filter, hash_to_bit(filter, from, 16))
                ? SL_BFD_SENDER_BY_ADDRESS
                : SL_BFD_SENDER_UNKNOWN;
 }

@@ -115,83 +115,83 @@ struct sl_bfd_mailbox *sl_bfd_mailbox_create(struct sl_arena *arena, uint32_t ca
 
 /* ---- Configuring thread ---- */
 
-static void post_request(struct sl_bfd_mailbox *b, uint32_t slot,
+static void post_request(struct sl_bfd_mailbox *mailbox, uint32_t slot,
                          const struct sl_bfd_config *config)
 {
     union request one = {.config = *config};
     one.config.slot = slot;
-    seqlock_write(&b->slots[slot].request_version, b->slots[slot].request.words, one.words,
-                  WORDS(struct sl_bfd_config));
-    queue_push(&b->requests, slot);
+    seqlock_write(&mailbox->slots[slot].request_version, mailbox->slots[slot].request.words,
+                  one.words, WORDS(struct sl_bfd_config));
+    queue_push(&mailbox->requests, slot);
 }
 
-int sl_bfd_mailbox_set_session(struct sl_bfd_mailbox *b, const struct sl_bfd_config *config)
+int sl_bfd_mailbox_set_session(struct sl_bfd_mailbox *mailbox, const struct sl_bfd_config *config)
 {
     if (!sl_bfd_config_is_valid(config))
         return -EINVAL;
-    uint32_t slot = sl_slot_map_find(&b->map, config->discriminator);
+    uint32_t slot = sl_slot_map_find(&mailbox->map, config->discriminator);
     if (slot == SL_ENTRY_NONE)
-        slot = sl_slot_map_add(&b->map, config->discriminator);
+        slot = sl_slot_map_add(&mailbox->map, config->discriminator);
     if (slot == SL_ENTRY_NONE)
         return -ENOSPC;
-    post_request(b, slot, config);
+    post_request(mailbox, slot, config);
     return 0;
 }
 
-void sl_bfd_mailbox_remove_session(struct sl_bfd_mailbox *b, uint32_t discriminator)
+void sl_bfd_mailbox_remove_session(struct sl_bfd_mailbox *mailbox, uint32_t discriminator)
 {
     const struct sl_bfd_config none = {.discriminator = 0};
-    uint32_t slot = sl_slot_map_find(&b->map, discriminator);
+    uint32_t slot = sl_slot_map_find(&mailbox->map, discriminator);
     if (slot == SL_ENTRY_NONE)
         return;
-    sl_slot_map_remove(&b->map, slot);
-    post_request(b, slot, &none);
+    sl_slot_map_remove(&mailbox->map, slot);
+    post_request(mailbox, slot, &none);
 }
 
-bool sl_bfd_mailbox_read_report(const struct sl_bfd_mailbox *b, uint32_t discriminator,
+bool sl_bfd_mailbox_read_report(const struct sl_bfd_mailbox *mailbox, uint32_t discriminator,
                                 struct sl_bfd_report *out)
 {
-    uint32_t slot = sl_slot_map_find(&b->map, discriminator);
+    uint32_t slot = sl_slot_map_find(&mailbox->map, discriminator);
     if (slot == SL_ENTRY_NONE)
         return false;
-    const struct slot *at = &b->slots[slot];
+    const struct slot *at = &mailbox->slots[slot];
     while (
         !seqlock_try_read(&at->report_version, at->report.words, out, WORDS(struct sl_bfd_report)))
         continue;
     return out->status.discriminator == discriminator;
 }
 
-bool sl_bfd_mailbox_next_changed(struct sl_bfd_mailbox *b, uint32_t *discriminator)
+bool sl_bfd_mailbox_next_changed(struct sl_bfd_mailbox *mailbox, uint32_t *discriminator)
 {
     uint32_t slot;
-    while (queue_pop(&b->changes, &slot)) {
-        *discriminator = b->slots[slot].request.config.discriminator;
+    while (queue_pop(&mailbox->changes, &slot)) {
+        *discriminator = mailbox->slots[slot].request.config.discriminator;
         if (*discriminator != 0)
             return true;
     }
     return false;
 }
 
-bool sl_bfd_mailbox_next_config(const struct sl_bfd_mailbox *b, uint32_t slot,
+bool sl_bfd_mailbox_next_config(const struct sl_bfd_mailbox *mailbox, uint32_t slot,
                                 struct sl_bfd_config *out)
 {
-    while (slot < b->map.capacity && b->slots[slot].request.config.discriminator == 0)
+    while (slot < mailbox->map.capacity && mailbox->slots[slot].request.config.discriminator == 0)
         slot++;
-    if (slot >= b->map.capacity)
+    if (slot >= mailbox->map.capacity)
         return false;
-    *out = b->slots[slot].request.config;
+    *out = mailbox->slots[slot].request.config;
     return true;
 }
 
 /* ---- Session thread ---- */
 
 /* Skip a slot that is being written, because the writer queues it again when it finishes. */
-bool sl_bfd_mailbox_next_request(struct sl_bfd_mailbox *b, struct sl_bfd_config *out)
+bool sl_bfd_mailbox_next_request(struct sl_bfd_mailbox *mailbox, struct sl_bfd_config *out)
 {
     uint32_t slot;
     union request one;
-    while (queue_pop(&b->requests, &slot)) {
-        const struct slot *at = &b->slots[slot];
+    while (queue_pop(&mailbox->requests, &slot)) {
+        const struct slot *at = &mailbox->slots[slot];
         if (!seqlock_try_read(&at->request_version, at->request.words, one.words,
                               WORDS(struct sl_bfd_config)))
             continue;
@@ -201,17 +201,17 @@ bool sl_bfd_mailbox_next_request(struct sl_bfd_mailbox *b, struct sl_bfd_config 
     return false;
 }
 
-static void write_report(struct sl_bfd_mailbox *b, uint32_t slot,
+static void write_report(struct sl_bfd_mailbox *mailbox, uint32_t slot,
                          const struct sl_bfd_report *report)
 {
-    struct slot *at = &b->slots[slot];
+    struct slot *at = &mailbox->slots[slot];
     seqlock_write(&at->report_version, at->report.words, report, WORDS(struct sl_bfd_report));
 }
 
-void sl_bfd_mailbox_write_report(struct sl_bfd_mailbox *b, const struct sl_bfd_status *status,
+void sl_bfd_mailbox_write_report(struct sl_bfd_mailbox *mailbox, const struct sl_bfd_status *status,
                                  uint64_t now_ns, bool notify)
 {
-    struct sl_bfd_report report = b->slots[status->slot].report.report;
+    struct sl_bfd_report report = mailbox->slots[status->slot].report.report;
     bool is_first = report.status.discriminator == 0;
     uint8_t before = is_first ? SL_BFD_DOWN : report.status.state;
     if (is_first || before != status->state)
@@ -219,20 +219,20 @@ void sl_bfd_mailbox_write_report(struct sl_bfd_mailbox *b, const struct sl_bfd_s
     report.ups += status->state == SL_BFD_UP && before != SL_BFD_UP;
     report.downs += status->state != SL_BFD_UP && before == SL_BFD_UP;
     report.status = *status;
-    write_report(b, status->slot, &report);
+    write_report(mailbox, status->slot, &report);
     if (!notify)
         return;
-    queue_push(&b->changes, status->slot);
-    sl_wake_signal(b->wake);
+    queue_push(&mailbox->changes, status->slot);
+    sl_wake_signal(mailbox->wake);
 }
 
-void sl_bfd_mailbox_clear_report(struct sl_bfd_mailbox *b, uint32_t slot)
+void sl_bfd_mailbox_clear_report(struct sl_bfd_mailbox *mailbox, uint32_t slot)
 {
     const struct sl_bfd_report none = {.since_ns = 0};
-    write_report(b, slot, &none);
+    write_report(mailbox, slot, &none);
 }
 
-void sl_bfd_mailbox_copy_report(struct sl_bfd_mailbox *b, uint32_t from, uint32_t to)
+void sl_bfd_mailbox_copy_report(struct sl_bfd_mailbox *mailbox, uint32_t from, uint32_t to)
 {
-    write_report(b, to, &b->slots[from].report.report);
+    write_report(mailbox, to, &mailbox->slots[from].report.report);
 }

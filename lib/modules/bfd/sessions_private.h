@@ -18,9 +18,9 @@ enum sl_bfd_timer { SL_BFD_TIMER_SEND, SL_BFD_TIMER_DETECT, SL_BFD_TIMER_ECHO };
  * a packet without the Final bit, so that each Final is unambiguous (6.8.3).
  */
 struct sl_bfd_poll {
-    bool running;      /* periodic packets carry the Poll bit */
-    bool wanted;       /* another sequence is pending */
-    bool ended_lately; /* a Poll Sequence ended, and only Final packets have arrived since */
+    bool running;        /* periodic packets carry the Poll bit */
+    bool wanted;         /* another sequence is pending */
+    bool has_just_ended; /* a Poll Sequence ended, and only Final packets have arrived since */
 };
 
 struct sl_bfd_echo {
@@ -28,8 +28,9 @@ struct sl_bfd_echo {
     uint32_t sent, received; /* last sequence numbers sent and returned */
     uint64_t due_ns;
     uint64_t last_rx_ns;
-    uint64_t stalled_ns;      /* snapshot of sl_bfd_sessions.stalled_ns at last_rx_ns */
-    uint64_t peer_limiter_ns; /* virtual time of the rate limiter for the peer's echoes */
+    uint64_t stalled_ns; /* snapshot of sl_bfd_sessions.stalled_ns at last_rx_ns */
+    /* Rate limiter for the peer's echoes: the time at which its burst allowance is full again. */
+    uint64_t peer_limiter_ns;
     struct sl_timer timer;
 };
 
@@ -83,33 +84,36 @@ static inline bool sl_bfd_matches_local_address(const struct sl_bfd_path *own,
 }
 
 /* Return the single-hop session with this peer, or NULL. */
-struct sl_bfd_session *sl_bfd_find_neighbor(const struct sl_bfd_sessions *t,
+struct sl_bfd_session *sl_bfd_find_neighbor(const struct sl_bfd_sessions *table,
                                             const uint8_t remote[16]);
 
 /* Change state, update the intervals, and notify the host. The caller sends the packet. */
-void sl_bfd_set_state(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_bfd_state state,
-                      enum sl_bfd_diagnostic diagnostic, uint64_t now_ns);
+void sl_bfd_set_state(struct sl_bfd_sessions *table, struct sl_bfd_session *session,
+                      enum sl_bfd_state state, enum sl_bfd_diagnostic diagnostic, uint64_t now_ns);
 
 /*
  * Recompute the TX and RX intervals from the configuration and the session state, and start a Poll
  * Sequence if the advertised values change.
  */
-void sl_bfd_set_intervals(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
+void sl_bfd_set_intervals(struct sl_bfd_sessions *table, struct sl_bfd_session *session,
+                          uint64_t now_ns);
 
 /*
  * Send a Control packet now and restart the TX timer. A passive session sends nothing while its
  * peer is unknown.
  */
-void sl_bfd_send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
+void sl_bfd_send(struct sl_bfd_sessions *table, struct sl_bfd_session *session, uint64_t now_ns);
 
 /* Return the path for outgoing packets, with a wildcard local address resolved. */
-struct sl_bfd_path sl_bfd_tx_path(const struct sl_bfd_session *s);
+struct sl_bfd_path sl_bfd_tx_path(const struct sl_bfd_session *session);
 
 /* Update the Echo interval and timer. Return true if Echo is used for failure detection. */
-bool sl_bfd_schedule_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
+bool sl_bfd_schedule_echo(struct sl_bfd_sessions *table, struct sl_bfd_session *session,
+                          uint64_t now_ns);
 
 /* Handle the Echo timer: send the next echo, or bring the session down on timeout. */
-void sl_bfd_on_echo_timer(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
+void sl_bfd_on_echo_timer(struct sl_bfd_sessions *table, struct sl_bfd_session *session,
+                          uint64_t now_ns);
 
 /* Apply jitter to an interval and return it in ns. */
-uint64_t sl_bfd_jittered_ns(struct sl_bfd_sessions *t, uint32_t interval_us);
+uint64_t sl_bfd_jittered_ns(struct sl_bfd_sessions *table, uint32_t interval_us);

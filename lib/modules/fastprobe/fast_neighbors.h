@@ -41,7 +41,7 @@ struct sl_fastprobe_stats {
     uint64_t state;         /* enum sl_fastprobe_state */
     uint64_t round_trip_ns; /* median of the last 32 samples, or 0 until there are enough */
     uint64_t usual_ns;      /* long-term baseline RTT */
-    uint64_t lost_ppm;      /* isolated PING losses, in parts per million */
+    uint64_t lost_ppm;      /* rate of single (not consecutive) PING losses, in parts per million */
     uint64_t flaps;         /* transitions to DOWN */
 };
 

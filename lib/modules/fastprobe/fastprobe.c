@@ -19,7 +19,7 @@
 #include "lib/api/tags.h"
 #include "lib/base/bounds.h"
 #include "lib/gossip/items/items_state.h"
-#include "lib/gossip/kv/soft.h"
+#include "lib/gossip/kv/kv.h"
 #include "lib/modules/fastprobe/fastprobe_state.h"
 
 /* The low bits of a probe number encode the neighbor and its PING slot. */
@@ -38,118 +38,121 @@ _Static_assert((PING_IDS & (PING_IDS - 1)) == 0, "the low bits of a number say w
  * them. A neighbor with a long RTT is never boosted, because its PING slots would be reused before
  * the ACKs arrive.
  */
-static bool may_boost_rate(const struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *p)
+static bool may_boost_rate(const struct sl_fastprobe *fastprobe,
+                           const struct sl_fastprobe_peer *peer)
 {
-    const bool is_within_quota = p->is_boosted || p->has_switched ||
+    const bool is_within_quota = peer->is_boosted || peer->has_switched ||
                                  fastprobe->boosted <= fastprobe->map.count / BOOST_FACTOR;
-    bool is_far = p->round_trip.smoothed_ns > 3 * fastprobe->config->interval_ns;
-    return !is_far && p->boost_credit > 0 && is_within_quota;
+    bool is_far = peer->round_trip.smoothed_ns > 3 * fastprobe->config->interval_ns;
+    return !is_far && peer->boost_credit > 0 && is_within_quota;
 }
 
 /*
- * Spend one credit for a PING at the boosted rate, or earn BOOST_CREDIT for a regular PING. Credit
- * is capped at about one second's earnings.
+ * Update the token bucket that limits PINGs at the increased (boosted) rate. A boosted PING spends
+ * one credit, and a regular PING earns BOOST_CREDIT, up to about one second's worth.
  */
-static void update_boost_credit(const struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p)
+static void update_boost_credit(const struct sl_fastprobe *fastprobe,
+                                struct sl_fastprobe_peer *peer)
 {
-    if (p->is_boosted)
-        p->boost_credit -= p->boost_credit > 0;
-    else if (p->boost_credit < BOOST_CREDIT * SL_SECOND_NS / fastprobe->config->interval_ns)
-        p->boost_credit += BOOST_CREDIT;
+    if (peer->is_boosted)
+        peer->boost_credit -= peer->boost_credit > 0;
+    else if (peer->boost_credit < BOOST_CREDIT * SL_SECOND_NS / fastprobe->config->interval_ns)
+        peer->boost_credit += BOOST_CREDIT;
 }
 
-static void set_boosted(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p,
-                        bool is_boosted)
+static void set_rate_boost(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *peer,
+                           bool is_boosted)
 {
-    fastprobe->boosted += (uint32_t)is_boosted - (uint32_t)p->is_boosted;
-    p->is_boosted = is_boosted;
+    fastprobe->boosted += (uint32_t)is_boosted - (uint32_t)peer->is_boosted;
+    peer->is_boosted = is_boosted;
 }
 
-static void start_probing(struct sl_engine *e, struct sl_fastprobe_peer *p)
+static void start_probing(struct sl_engine *e, struct sl_fastprobe_peer *peer)
 {
     uint64_t interval_ns = e->fastprobe->config->interval_ns;
-    p->next_ns = e->now_ns + sl_random_next(&e->random) % interval_ns;
-    sl_timer_set(&e->timers, &p->timer, p->next_ns);
+    peer->next_ns = e->now_ns + sl_random_next(&e->random) % interval_ns;
+    sl_timer_set(&e->timers, &peer->timer, peer->next_ns);
 }
 
-static void stop_probing(struct sl_engine *e, struct sl_fastprobe_peer *p)
+static void stop_probing(struct sl_engine *e, struct sl_fastprobe_peer *peer)
 {
-    set_boosted(e->fastprobe, p, false);
-    sl_timer_cancel(&e->timers, &p->timer);
+    set_rate_boost(e->fastprobe, peer, false);
+    sl_timer_cancel(&e->timers, &peer->timer);
 }
 
 /* Alternate between the working planes, so that both paths are monitored. */
-static struct sl_endpoint next_address(struct sl_engine *e, struct sl_fastprobe_peer *p)
+static struct sl_endpoint next_address(struct sl_engine *e, struct sl_fastprobe_peer *peer)
 {
-    const uint32_t other = p->endpoint.plane ^ 1u;
-    if (e->planes == NULL || !sl_view_is_validated_in_plane(e->view, p->slot, other) ||
-        sl_paths_is_down(&e->planes->paths, p->slot, other))
-        return sl_engine_member_endpoint(e, p->slot);
-    if (!p->has_switched && sl_fastprobe_is_ack_overdue(e, p)) {
-        p->has_switched = true;
-        p->missed_plane = (uint8_t)p->endpoint.plane;
+    const uint32_t other = peer->endpoint.plane ^ 1u;
+    if (e->planes == NULL || !sl_view_is_validated_in_plane(e->view, peer->slot, other) ||
+        sl_paths_is_down(&e->planes->paths, peer->slot, other))
+        return sl_engine_member_endpoint(e, peer->slot);
+    if (!peer->has_switched && sl_fastprobe_is_ack_overdue(e, peer)) {
+        peer->has_switched = true;
+        peer->missed_plane = (uint8_t)peer->endpoint.plane;
     }
-    const struct sl_endpoint at = sl_engine_member_plane_endpoint(e, p->slot, other);
-    return sl_endpoint_is_set(&at) ? at : sl_engine_member_endpoint(e, p->slot);
+    const struct sl_endpoint at = sl_engine_member_plane_endpoint(e, peer->slot, other);
+    return sl_endpoint_is_set(&at) ? at : sl_engine_member_endpoint(e, peer->slot);
 }
 
 /*
  * Select the address for the next PING. If it is new and unvalidated, cancel the outstanding PINGs:
  * the neighbor knows their probe numbers and could use them to spoof ACKs from that address.
  */
-static void choose_address(struct sl_engine *e, struct sl_fastprobe_peer *p)
+static void choose_address(struct sl_engine *e, struct sl_fastprobe_peer *peer)
 {
-    const struct sl_endpoint before = p->endpoint;
-    p->endpoint = next_address(e, p);
-    if (sl_view_is_validated(e->view, p->slot) || sl_endpoint_equal(&before, &p->endpoint))
+    const struct sl_endpoint before = peer->endpoint;
+    peer->endpoint = next_address(e, peer);
+    if (sl_view_is_validated(e->view, peer->slot) || sl_endpoint_equal(&before, &peer->endpoint))
         return;
     for (uint32_t i = 0; i < SL_QUALITY_PINGS; i++)
-        p->pings[i].number = 0;
+        peer->pings[i].number = 0;
 }
 
 /*
  * Send a fast probe, and return false on a local failure. A PING suppressed by the rate limit for
  * unvalidated addresses counts as sent, so it does not extend the neighbor's timeout.
  */
-static bool send_ping(struct sl_engine *e, struct sl_fastprobe_peer *p)
+static bool send_ping(struct sl_engine *e, struct sl_fastprobe_peer *peer)
 {
     struct sl_buffer buffer;
-    uint32_t length, index = (uint32_t)(p - e->fastprobe->peers);
-    choose_address(e, p);
-    if (e->is_revoked || !sl_endpoint_is_set(&p->endpoint))
+    uint32_t length, index = (uint32_t)(peer - e->fastprobe->peers);
+    choose_address(e, peer);
+    if (e->is_revoked || !sl_endpoint_is_set(&peer->endpoint))
         return false;
-    if (!sl_view_is_validated(e->view, p->slot) &&
-        (sl_addr_limiter_is_contested(&e->addr_limiter, &p->endpoint, e->now_ns) ||
-         !sl_addr_limiter_admit_ping(&e->addr_limiter, &p->endpoint, e->now_ns, false)))
+    if (!sl_view_is_validated(e->view, peer->slot) &&
+        (sl_addr_limiter_is_contested(&e->addr_limiter, &peer->endpoint, e->now_ns) ||
+         !sl_addr_limiter_admit_ping(&e->addr_limiter, &peer->endpoint, e->now_ns, false)))
         return true;
-    struct sl_fastprobe_ping *ping = &p->pings[p->quality.sent % SL_QUALITY_PINGS];
-    uint32_t ping_slot = (uint32_t)(ping - p->pings);
+    struct sl_fastprobe_ping *ping = &peer->pings[peer->quality.sent % SL_QUALITY_PINGS];
+    uint32_t ping_slot = (uint32_t)(ping - peer->pings);
     uint32_t number =
         sl_reply_auth_generate_number(e, PING_IDS, index * SL_QUALITY_PINGS + ping_slot);
-    if (!sl_engine_alloc_frame(e, SL_FRAME_PING, number | sl_reply_auth_key_flag(e, p->slot),
+    if (!sl_engine_alloc_frame(e, SL_FRAME_PING, number | sl_reply_auth_key_flag(e, peer->slot),
                                &buffer, &length))
         return false;
-    const struct sl_probe_body body = {p->id, e->self_id, sl_view_slot_word(e->view, p->slot)};
+    const struct sl_probe_body body = {peer->id, e->self_id,
+                                       sl_view_slot_word(e->view, peer->slot)};
     sl_probe_body_write(buffer.bytes, &body);
-    sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, &p->endpoint, p->id);
-    *ping =
-        (struct sl_fastprobe_ping){e->now_ns, number, p->is_boosted, (uint8_t)p->endpoint.plane};
-    sl_quality_record_ping(&p->quality);
-    update_boost_credit(e->fastprobe, p);
+    sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, &peer->endpoint, peer->id);
+    *ping = (struct sl_fastprobe_ping){e->now_ns, number, peer->is_boosted,
+                                       (uint8_t)peer->endpoint.plane};
+    sl_quality_record_ping(&peer->quality);
+    update_boost_credit(e->fastprobe, peer);
     SL_STAT(e, fastprobe_pings);
     return true;
 }
 
 /* Decide whether to boost the probe rate, and return when the PING after `from_ns` is due. */
-static uint64_t next_ping_ns(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t from_ns)
+static uint64_t next_ping_ns(struct sl_engine *e, struct sl_fastprobe_peer *peer, uint64_t from_ns)
 {
     uint64_t interval_ns = e->fastprobe->config->interval_ns,
              tick_ns = interval_ns / TICKS_PER_INTERVAL;
-    bool is_doubtful = sl_fastprobe_is_up(e->fastprobe, p) &&
-                       (sl_fastprobe_is_ack_overdue(e, p) ||
-                        sl_quality_has_unconfirmed_loss(&p->quality, e->now_ns));
-    set_boosted(e->fastprobe, p, is_doubtful && may_boost_rate(e->fastprobe, p));
-    if (p->is_boosted) {
+    bool needs_boost = sl_fastprobe_is_up(e->fastprobe, peer) &&
+                       (sl_fastprobe_is_ack_overdue(e, peer) ||
+                        sl_quality_has_unconfirmed_loss(&peer->quality, e->now_ns));
+    set_rate_boost(e->fastprobe, peer, needs_boost && may_boost_rate(e->fastprobe, peer));
+    if (peer->is_boosted) {
         interval_ns /= BOOST_FACTOR;
         tick_ns = 1;
     }
@@ -160,22 +163,22 @@ static uint64_t next_ping_ns(struct sl_engine *e, struct sl_fastprobe_peer *p, u
 
 static void on_neighbor_timer(struct sl_engine *e, uint32_t index)
 {
-    struct sl_fastprobe_peer *p = &e->fastprobe->peers[index];
+    struct sl_fastprobe_peer *peer = &e->fastprobe->peers[index];
     if (e->phase >= SL_PHASE_LEAVING)
         return;
-    sl_fastprobe_check_timeout(e, p);
-    if (p->id == 0) /* handling the timeout freed this neighbor's entry */
+    sl_fastprobe_check_timeout(e, peer);
+    if (peer->id == 0) /* handling the timeout freed this neighbor's entry */
         return;
-    if (e->now_ns >= p->next_ns) {
-        if (!send_ping(e, p))
-            sl_fastprobe_restart_timeout(e, p, e->now_ns);
+    if (e->now_ns >= peer->next_ns) {
+        if (!send_ping(e, peer))
+            sl_fastprobe_restart_timeout(e, peer, e->now_ns);
         /* Schedule the next PING. After a stall, skip the missed ones instead of catching up. */
-        p->next_ns = next_ping_ns(e, p, p->next_ns);
-        if (p->next_ns <= e->now_ns)
-            p->next_ns = next_ping_ns(e, p, e->now_ns);
+        peer->next_ns = next_ping_ns(e, peer, peer->next_ns);
+        if (peer->next_ns <= e->now_ns)
+            peer->next_ns = next_ping_ns(e, peer, e->now_ns);
     }
-    uint64_t down_ns = sl_fastprobe_deadline_ns(e, p);
-    sl_timer_set(&e->timers, &p->timer, down_ns < p->next_ns ? down_ns : p->next_ns);
+    uint64_t down_ns = sl_fastprobe_deadline_ns(e, peer);
+    sl_timer_set(&e->timers, &peer->timer, down_ns < peer->next_ns ? down_ns : peer->next_ns);
 }
 
 /* Return the outstanding fast probe that this ACK matches, or NULL. */
@@ -185,29 +188,33 @@ static struct sl_fastprobe_ping *match_ack(struct sl_engine *e, const struct sl_
     uint32_t number = sl_reply_auth_request_number(e, input), entry = number % PING_IDS;
     if (e->fastprobe == NULL || number == 0)
         return NULL;
-    struct sl_fastprobe_peer *p = &e->fastprobe->peers[entry / SL_QUALITY_PINGS];
-    struct sl_fastprobe_ping *ping = &p->pings[entry % SL_QUALITY_PINGS];
-    *peer = p;
-    if (ping->number != number || input->body.probe.target_id != p->id ||
-        input->header.sender_id != p->id)
+    struct sl_fastprobe_peer *neighbor = &e->fastprobe->peers[entry / SL_QUALITY_PINGS];
+    struct sl_fastprobe_ping *ping = &neighbor->pings[entry % SL_QUALITY_PINGS];
+    *peer = neighbor;
+    if (ping->number != number || input->body.probe.target_id != neighbor->id ||
+        input->header.sender_id != neighbor->id)
         return NULL;
-    if (ping->plane == p->endpoint.plane)
-        return sl_ip_equal(&input->from, &p->endpoint) ? ping : NULL;
-    return input->from.plane == ping->plane && sl_engine_is_validated_at(e, p->slot, &input->from)
+    if (ping->plane == neighbor->endpoint.plane)
+        return sl_ip_equal(&input->from, &neighbor->endpoint) ? ping : NULL;
+    return input->from.plane == ping->plane &&
+                   sl_engine_is_address_validated(e, neighbor->slot, &input->from)
                ? ping
                : NULL;
 }
 
-/* Record an ACK on `plane`. Test the other path if it missed an ACK or is not yet validated. */
-static void record_plane_ack(struct sl_engine *e, struct sl_fastprobe_peer *p, uint32_t plane)
+/*
+ * Record an ACK on network `plane`. Test the path through the other plane if an ACK was missed
+ * there or its address is not yet validated.
+ */
+static void record_plane_ack(struct sl_engine *e, struct sl_fastprobe_peer *peer, uint32_t plane)
 {
-    sl_planes_record_reply(e, p->slot, plane);
-    if (p->has_switched && p->missed_plane != plane &&
-        !sl_paths_is_down(&e->planes->paths, p->slot, p->missed_plane))
-        sl_path_tests_start(e, p->slot, p->missed_plane, SL_TEST_VERIFY);
+    sl_planes_record_reply(e, peer->slot, plane);
+    if (peer->has_switched && peer->missed_plane != plane &&
+        !sl_paths_is_down(&e->planes->paths, peer->slot, peer->missed_plane))
+        sl_path_tests_start(e, peer->slot, peer->missed_plane, SL_TEST_VERIFY);
     else
-        sl_path_tests_start_validation(e, p->slot, plane ^ 1);
-    p->has_switched = false;
+        sl_path_tests_start_validation(e, peer->slot, plane ^ 1);
+    peer->has_switched = false;
 }
 
 /* ---- Neighbor selection ---- */
@@ -230,15 +237,16 @@ static void schedule_scan(struct sl_engine *e)
 static void load_config(struct sl_engine *e)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
-    const struct sl_fastprobe_config *c = fastprobe->config;
-    uint64_t one_bytes = sl_fastprobe_min_bandwidth(c, 1);
+    const struct sl_fastprobe_config *config = fastprobe->config;
+    uint64_t one_bytes = sl_fastprobe_min_bandwidth(config, 1);
     uint64_t capacity = e->config.bandwidth_limit / one_bytes;
     fastprobe->capacity = capacity < SL_FASTPROBE_MAX ? (uint32_t)capacity : SL_FASTPROBE_MAX;
-    for (uint32_t i = 0; i < c->name_count; i++)
-        fastprobe->listed[i] = sl_member_id(&e->cluster, c->names[i], strlen(c->names[i]));
+    for (uint32_t i = 0; i < config->name_count; i++)
+        fastprobe->listed[i] =
+            sl_member_id(&e->cluster, config->names[i], strlen(config->names[i]));
 }
 
-static bool is_listed(const struct sl_fastprobe *fastprobe, uint64_t id)
+static bool is_configured_neighbor(const struct sl_fastprobe *fastprobe, uint64_t id)
 {
     for (uint32_t i = 0; i < fastprobe->config->name_count; i++) {
         if (fastprobe->listed[i] == id)
@@ -257,18 +265,18 @@ static bool is_in_local_zone(const struct sl_engine *e, uint32_t slot)
 
 static bool has_tag(const struct sl_engine *e, uint64_t id)
 {
-    const struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
+    const struct sl_items *items = sl_items_get_store(e, SL_STORE_KV);
     const char *tag = e->fastprobe->config->tag, *equals = strchr(tag, '=');
-    if (o == NULL || equals == NULL)
+    if (items == NULL || equals == NULL)
         return false;
     char key[SL_KEY_BYTES_MAX + 1] = SL_TAG_PREFIX;
     uint32_t key_bytes = SL_TAG_PREFIX_BYTES + (uint32_t)(equals - tag);
     memcpy(key + SL_TAG_PREFIX_BYTES, tag, (size_t)(equals - tag));
     uint64_t word, item_id = sl_item_id(&e->cluster, id, key, key_bytes);
-    uint32_t slot = sl_store_find(&o->store, item_id, &word);
+    uint32_t slot = sl_store_find(&items->store, item_id, &word);
     if (slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
         return false;
-    const struct sl_items_cold *cold = sl_items_cold(o, slot, item_id, word);
+    const struct sl_items_cold *cold = sl_items_cold(items, slot, item_id, word);
     if (cold->has_ttl &&
         /* the tag has expired and is about to be deleted */
         sl_items_ttl_left_ms(cold, e->now_ns) == 0)
@@ -279,10 +287,11 @@ static bool has_tag(const struct sl_engine *e, uint64_t id)
 
 static bool should_probe_member(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_fastprobe_config *c = e->fastprobe->config;
+    const struct sl_fastprobe_config *config = e->fastprobe->config;
     uint64_t id = sl_view_slot_id(e->view, slot);
-    return is_listed(e->fastprobe, id) || (c->same_zone != 0 && is_in_local_zone(e, slot)) ||
-           (c->tag[0] != '\0' && has_tag(e, id));
+    return is_configured_neighbor(e->fastprobe, id) ||
+           (config->same_zone != 0 && is_in_local_zone(e, slot)) ||
+           (config->tag[0] != '\0' && has_tag(e, id));
 }
 
 /* ---- entries ---- */
@@ -293,23 +302,24 @@ static struct sl_fastprobe_peer *find_neighbor(const struct sl_engine *e, uint32
     return entry == SL_ENTRY_NONE ? NULL : &e->fastprobe->peers[entry];
 }
 
-static void set_dead(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p, bool is_dead)
+static void set_dead(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *peer, bool is_dead)
 {
-    fastprobe->dead += (uint32_t)is_dead - (uint32_t)p->is_dead;
-    p->is_dead = is_dead;
+    fastprobe->dead += (uint32_t)is_dead - (uint32_t)peer->is_dead;
+    peer->is_dead = is_dead;
 }
 
-static void free_neighbor(struct sl_engine *e, struct sl_fastprobe_peer *p)
+static void free_neighbor(struct sl_engine *e, struct sl_fastprobe_peer *peer)
 {
-    struct sl_fastprobe_stats *f = sl_fastprobe_peer_stats(e->fastprobe, p);
-    stop_probing(e, p);
-    sl_fastprobe_set_state(e, p, SL_FASTPROBE_NONE);
-    uint64_t *const fields[] = {&f->id, &f->round_trip_ns, &f->usual_ns, &f->lost_ppm, &f->flaps};
+    struct sl_fastprobe_stats *stats = sl_fastprobe_peer_stats(e->fastprobe, peer);
+    stop_probing(e, peer);
+    sl_fastprobe_set_state(e, peer, SL_FASTPROBE_NONE);
+    uint64_t *const fields[] = {&stats->id, &stats->round_trip_ns, &stats->usual_ns,
+                                &stats->lost_ppm, &stats->flaps};
     for (uint32_t i = 0; i < SL_COUNT_OF(fields); i++)
         __atomic_store_n(fields[i], 0, __ATOMIC_RELAXED);
-    p->id = 0;
-    set_dead(e->fastprobe, p, false);
-    sl_slot_map_remove(&e->fastprobe->map, (uint32_t)(p - e->fastprobe->peers));
+    peer->id = 0;
+    set_dead(e->fastprobe, peer, false);
+    sl_slot_map_remove(&e->fastprobe->map, (uint32_t)(peer - e->fastprobe->peers));
 }
 
 /* Evict the dead neighbor that has been silent the longest. */
@@ -318,9 +328,9 @@ static void evict_dead_neighbor(struct sl_engine *e)
     struct sl_fastprobe *fastprobe = e->fastprobe;
     struct sl_fastprobe_peer *oldest = NULL;
     for (uint32_t i = 0; i < SL_FASTPROBE_MAX; i++) {
-        struct sl_fastprobe_peer *p = &fastprobe->peers[i];
-        if (p->is_dead && (oldest == NULL || p->silent_since_ns < oldest->silent_since_ns))
-            oldest = p;
+        struct sl_fastprobe_peer *peer = &fastprobe->peers[i];
+        if (peer->is_dead && (oldest == NULL || peer->silent_since_ns < oldest->silent_since_ns))
+            oldest = peer;
     }
     free_neighbor(e, oldest);
 }
@@ -338,15 +348,15 @@ static bool add_neighbor(struct sl_engine *e, uint32_t slot)
                          : SL_ENTRY_NONE;
     if (entry == SL_ENTRY_NONE)
         return false;
-    struct sl_fastprobe_peer *p = &fastprobe->peers[entry];
-    *p = (struct sl_fastprobe_peer){.timer = p->timer,
-                                    .id = sl_view_slot_id(e->view, slot),
-                                    .slot = slot,
-                                    .silent_since_ns = e->now_ns,
-                                    .stalled_ns = fastprobe->stalled_ns};
-    sl_fastprobe_set_state(e, p, SL_FASTPROBE_STARTING);
-    __atomic_store_n(&fastprobe->figures[entry].id, p->id, __ATOMIC_RELEASE);
-    start_probing(e, p);
+    struct sl_fastprobe_peer *peer = &fastprobe->peers[entry];
+    *peer = (struct sl_fastprobe_peer){.timer = peer->timer,
+                                       .id = sl_view_slot_id(e->view, slot),
+                                       .slot = slot,
+                                       .silent_since_ns = e->now_ns,
+                                       .stalled_ns = fastprobe->stalled_ns};
+    sl_fastprobe_set_state(e, peer, SL_FASTPROBE_STARTING);
+    __atomic_store_n(&fastprobe->peer_stats[entry].id, peer->id, __ATOMIC_RELEASE);
+    start_probing(e, peer);
     return true;
 }
 
@@ -362,17 +372,17 @@ static void rescan_if_skipped(struct sl_engine *e)
 
 static void reconcile_neighbor(struct sl_engine *e, uint32_t slot)
 {
-    struct sl_fastprobe_peer *p = find_neighbor(e, slot);
+    struct sl_fastprobe_peer *peer = find_neighbor(e, slot);
     bool wanted = slot != e->self_slot && should_probe_member(e, slot);
-    if (p == NULL && wanted) {
+    if (peer == NULL && wanted) {
         if (!add_neighbor(e, slot))
             schedule_scan(e);
-    } else if (p != NULL && !wanted) {
-        free_neighbor(e, p);
+    } else if (peer != NULL && !wanted) {
+        free_neighbor(e, peer);
         rescan_if_skipped(e);
-    } else if (p != NULL && p->is_dead) {
-        set_dead(e->fastprobe, p, false);
-        start_probing(e, p);
+    } else if (peer != NULL && peer->is_dead) {
+        set_dead(e->fastprobe, peer, false);
+        start_probing(e, peer);
     }
 }
 
@@ -385,14 +395,14 @@ static void on_member_changed(struct sl_engine *e, uint32_t slot, uint64_t word,
         reconcile_neighbor(e, slot);
         return;
     }
-    struct sl_fastprobe_peer *p = find_neighbor(e, slot);
-    if (p == NULL)
+    struct sl_fastprobe_peer *peer = find_neighbor(e, slot);
+    if (peer == NULL)
         return;
-    sl_fastprobe_on_member_gone(e, p);
-    stop_probing(e, p);
-    set_dead(e->fastprobe, p, true);
+    sl_fastprobe_on_member_gone(e, peer);
+    stop_probing(e, peer);
+    set_dead(e->fastprobe, peer, true);
     if (word == 0 || sl_word_status(word) == SL_LEFT)
-        free_neighbor(e, p);
+        free_neighbor(e, peer);
     rescan_if_skipped(e);
 }
 
@@ -451,9 +461,9 @@ static uint64_t load_relaxed(const uint64_t *field)
 enum sl_fastprobe_state sl_fastprobe_state(const struct sl_engine *e, uint64_t id)
 {
     for (uint32_t i = 0; e->fastprobe != NULL && id != 0 && i < SL_FASTPROBE_MAX; i++) {
-        const struct sl_fastprobe_stats *f = &e->fastprobe->figures[i];
-        if (__atomic_load_n(&f->id, __ATOMIC_ACQUIRE) == id)
-            return (enum sl_fastprobe_state)load_relaxed(&f->state);
+        const struct sl_fastprobe_stats *stats = &e->fastprobe->peer_stats[i];
+        if (__atomic_load_n(&stats->id, __ATOMIC_ACQUIRE) == id)
+            return (enum sl_fastprobe_state)load_relaxed(&stats->state);
     }
     return SL_FASTPROBE_NONE;
 }
@@ -463,16 +473,16 @@ uint32_t sl_fastprobe_list(const struct sl_engine *e,
 {
     uint32_t count = 0;
     for (uint32_t i = 0; e->fastprobe != NULL && i < SL_FASTPROBE_MAX; i++) {
-        const struct sl_fastprobe_stats *f = &e->fastprobe->figures[i];
-        uint64_t id = __atomic_load_n(&f->id, __ATOMIC_ACQUIRE);
+        const struct sl_fastprobe_stats *stats = &e->fastprobe->peer_stats[i];
+        uint64_t id = __atomic_load_n(&stats->id, __ATOMIC_ACQUIRE);
         if (id == 0)
             continue;
         out[count++] = (struct sl_fastprobe_stats){id,
-                                                   load_relaxed(&f->state),
-                                                   load_relaxed(&f->round_trip_ns),
-                                                   load_relaxed(&f->usual_ns),
-                                                   load_relaxed(&f->lost_ppm),
-                                                   load_relaxed(&f->flaps)};
+                                                   load_relaxed(&stats->state),
+                                                   load_relaxed(&stats->round_trip_ns),
+                                                   load_relaxed(&stats->usual_ns),
+                                                   load_relaxed(&stats->lost_ppm),
+                                                   load_relaxed(&stats->flaps)};
     }
     return count;
 }
@@ -482,7 +492,7 @@ uint32_t sl_fastprobe_list(const struct sl_engine *e,
 #define MS         1000000ull
 #define SCAN_TIMER SL_FASTPROBE_MAX /* lower timer indexes belong to the neighbors */
 
-/* Bytes per neighbor and interval: a PING and an ACK in each direction. */
+/* Traffic per neighbor in each probe interval: a PING and an ACK in each direction. */
 #define FASTPROBE_BYTES     (4ull * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 /* Fast probes may use 1/N of the bandwidth limit. ACKs are rate-limited above a quarter of it. */
 #define FASTPROBE_CAP_SHARE 4
@@ -515,9 +525,9 @@ static void format_limit_reason(char *out, size_t out_bytes,
                  fastprobe->lanes);
 }
 
-static int check_config(const struct sl_config *c, char *errbuf, size_t errbuf_size)
+static int check_config(const struct sl_config *config, char *errbuf, size_t errbuf_size)
 {
-    const struct sl_fastprobe_config *fastprobe = c->fastprobe;
+    const struct sl_fastprobe_config *fastprobe = config->fastprobe;
     if (fastprobe == NULL)
         return 0;
     const struct sl_bound bounds[] = {
@@ -529,9 +539,9 @@ static int check_config(const struct sl_config *c, char *errbuf, size_t errbuf_s
         return error;
     uint32_t count = fastprobe->name_count > 0 ? fastprobe->name_count : 1;
     uint64_t required = sl_fastprobe_min_bandwidth(fastprobe, count);
-    bool is_joining = c->bandwidth_limit >= required;
-    uint32_t cap = is_joining ? c->join_bandwidth_limit : c->bandwidth_limit;
-    if (cap >= required || c->bandwidth_limit == SL_BANDWIDTH_UNLIMITED)
+    bool is_joining = config->bandwidth_limit >= required;
+    uint32_t cap = is_joining ? config->join_bandwidth_limit : config->bandwidth_limit;
+    if (cap >= required || config->bandwidth_limit == SL_BANDWIDTH_UNLIMITED)
         return 0;
     char interval[32], share[96];
     sl_bound_format(interval, sizeof(interval), fastprobe->interval_ns, SL_BOUND_TIME);
@@ -548,8 +558,8 @@ static bool create_module(struct sl_engine *e, struct sl_arena *arena,
                           const struct sl_items_shared *shared)
 {
     (void)shared;
-    const struct sl_fastprobe_config *c = e->config.fastprobe;
-    if (c == NULL)
+    const struct sl_fastprobe_config *config = e->config.fastprobe;
+    if (config == NULL)
         return true;
     struct sl_fastprobe *fastprobe = sl_arena_alloc(arena, 1, sizeof(*fastprobe));
     struct sl_slot_map map;
@@ -557,7 +567,7 @@ static bool create_module(struct sl_engine *e, struct sl_arena *arena,
     if (fastprobe == NULL) /* the arena is too small or is only being sized */
         return false;
     e->fastprobe = fastprobe;
-    fastprobe->config = c;
+    fastprobe->config = config;
     fastprobe->map = map;
     for (uint32_t i = 0; i < SL_FASTPROBE_MAX; i++)
         sl_module_timer_init(&fastprobe->peers[i].timer, SL_MODULE_fastprobe, i);
@@ -566,9 +576,9 @@ static bool create_module(struct sl_engine *e, struct sl_arena *arena,
     return true;
 }
 
-static uint32_t count_timers(const struct sl_config *c)
+static uint32_t count_timers(const struct sl_config *config)
 {
-    return c->fastprobe != NULL ? SL_FASTPROBE_MAX + 1 : 0;
+    return config->fastprobe != NULL ? SL_FASTPROBE_MAX + 1 : 0;
 }
 
 static void start_module(struct sl_engine *e)
@@ -587,25 +597,25 @@ static void on_timer(struct sl_engine *e, uint32_t index)
 
 static bool handle_ack(struct sl_engine *e, const struct sl_input *input)
 {
-    struct sl_fastprobe_peer *p;
-    struct sl_fastprobe_ping *ping = match_ack(e, input, &p);
+    struct sl_fastprobe_peer *peer;
+    struct sl_fastprobe_ping *ping = match_ack(e, input, &peer);
     if (ping == NULL)
         return false;
     sl_budget_charge_reply(e, input);
-    if (!sl_reply_auth_accept(e, p->slot, input))
+    if (!sl_reply_auth_accept(e, peer->slot, input))
         return true;
-    if (!sl_view_is_validated(e->view, p->slot))
-        sl_member_validate_address(e, p->id, &p->endpoint);
+    if (!sl_view_is_validated(e->view, peer->slot))
+        sl_member_validate_address(e, peer->id, &peer->endpoint);
     if (e->planes != NULL)
-        record_plane_ack(e, p, ping->plane);
+        record_plane_ack(e, peer, ping->plane);
     uint64_t rtt_ns = input->received_ns > ping->sent_ns ? input->received_ns - ping->sent_ns : 0;
-    uint64_t age = (p->quality.sent - 1 - (uint64_t)(ping - p->pings)) % SL_QUALITY_PINGS;
+    uint64_t age = (peer->quality.sent - 1 - (uint64_t)(ping - peer->pings)) % SL_QUALITY_PINGS;
     ping->number = 0;
-    sl_round_trip_add_sample(&p->round_trip, rtt_ns);
-    if (sl_quality_record_ack(&p->quality, p->quality.sent - 1 - age, ping->is_boosted ? 0 : rtt_ns,
-                              e->now_ns))
+    sl_round_trip_add_sample(&peer->round_trip, rtt_ns);
+    if (sl_quality_record_ack(&peer->quality, peer->quality.sent - 1 - age,
+                              ping->is_boosted ? 0 : rtt_ns, e->now_ns))
         SL_STAT(e, fastprobe_lost);
-    sl_fastprobe_on_ack(e, p, rtt_ns, input->body.probe.target_word);
+    sl_fastprobe_on_ack(e, peer, rtt_ns, input->body.probe.target_word);
     return true;
 }
 

@@ -30,7 +30,7 @@ struct sl_fastprobe_peer {
     bool is_boosted;       /* probed at the increased rate */
     bool has_switched;     /* an ACK was missed, and the next PING used the other plane */
     uint8_t missed_plane;  /* the plane of the missed ACK */
-    uint32_t boost_credit; /* boosted PINGs still allowed */
+    uint32_t boost_credit; /* PINGs that may still be sent at the increased rate */
     bool is_dead;          /* the member is dead; its entry is kept until it is evicted or reaped */
 
     /*
@@ -63,24 +63,24 @@ struct sl_fastprobe {
     bool needs_rescan; /* another scan was requested while one was pending */
 
     /* Statistics for each entry of `peers`. An ID of 0 marks a free entry. */
-    struct sl_fastprobe_stats figures[SL_FASTPROBE_MAX];
+    struct sl_fastprobe_stats peer_stats[SL_FASTPROBE_MAX];
 };
 
-static inline struct sl_fastprobe_stats *sl_fastprobe_peer_stats(struct sl_fastprobe *fastprobe,
-                                                                 const struct sl_fastprobe_peer *p)
+static inline struct sl_fastprobe_stats *
+sl_fastprobe_peer_stats(struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *peer)
 {
-    return &fastprobe->figures[p - fastprobe->peers];
+    return &fastprobe->peer_stats[peer - fastprobe->peers];
 }
 
 static inline enum sl_fastprobe_state sl_fastprobe_peer_state(const struct sl_fastprobe *fastprobe,
-                                                              const struct sl_fastprobe_peer *p)
+                                                              const struct sl_fastprobe_peer *peer)
 {
-    return (enum sl_fastprobe_state)fastprobe->figures[p - fastprobe->peers].state;
+    return (enum sl_fastprobe_state)fastprobe->peer_stats[peer - fastprobe->peers].state;
 }
 
 static inline bool sl_fastprobe_is_up(const struct sl_fastprobe *fastprobe,
-                                      const struct sl_fastprobe_peer *p)
+                                      const struct sl_fastprobe_peer *peer)
 {
-    enum sl_fastprobe_state state = sl_fastprobe_peer_state(fastprobe, p);
+    enum sl_fastprobe_state state = sl_fastprobe_peer_state(fastprobe, peer);
     return state == SL_FASTPROBE_UP || state == SL_FASTPROBE_DEGRADED;
 }

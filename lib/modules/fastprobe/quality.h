@@ -33,21 +33,22 @@ struct sl_quality {
     uint64_t usual_ns;
 };
 
-void sl_quality_record_ping(struct sl_quality *q);
+void sl_quality_record_ping(struct sl_quality *quality);
 
 /*
  * Record the ACK of PING `number`. An `rtt_ns` of 0 is not sampled. Return true if this reveals the
  * loss of an earlier PING.
  */
-bool sl_quality_record_ack(struct sl_quality *q, uint64_t number, uint64_t rtt_ns, uint64_t now_ns);
+bool sl_quality_record_ack(struct sl_quality *quality, uint64_t number, uint64_t rtt_ns,
+                           uint64_t now_ns);
 
 /* Return true if a recent loss should be confirmed by probing faster. */
-bool sl_quality_has_unconfirmed_loss(const struct sl_quality *q, uint64_t now_ns);
+bool sl_quality_has_unconfirmed_loss(const struct sl_quality *quality, uint64_t now_ns);
 
 /* Clear is_lossy after a long enough period without loss. */
-void sl_quality_expire_loss(struct sl_quality *q, uint64_t now_ns);
+void sl_quality_expire_loss(struct sl_quality *quality, uint64_t now_ns);
 
 /* Exclude all PINGs sent so far from loss detection, for example after a stall. */
-void sl_quality_ignore_outstanding(struct sl_quality *q);
+void sl_quality_ignore_outstanding(struct sl_quality *quality);
 
 __END_DECLS

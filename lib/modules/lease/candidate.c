@@ -22,52 +22,57 @@ static void lower_deadline(uint64_t *due_ns, uint64_t at_ns)
  */
 #define MISSED_REPLIES_MAX 8
 
-static void build_ask(const struct sl_lease *l, struct sl_ask *ask)
+static void build_vote_request(const struct sl_lease *lease, struct sl_ask *ask)
 {
     *ask = (struct sl_ask){
-        .instance_id = l->instance_id,
-        .number = l->number,
-        .version = l->version,
-        .lease_duration_ms = (uint16_t)(l->duration_ns / SL_LEASE_MS),
-        .voters_hash = l->voters_hash,
+        .instance_id = lease->instance_id,
+        .number = lease->number,
+        .version = lease->version,
+        .lease_duration_ms = (uint16_t)(lease->duration_ns / SL_LEASE_MS),
+        .voters_hash = lease->voters_hash,
     };
-    for (uint32_t i = 0; i < l->config->group_count; i++) {
-        ask->groups.all[i] = l->groups[i].id;
-        if (l->groups[i].is_wanted)
+    for (uint32_t i = 0; i < lease->config->group_count; i++) {
+        ask->groups.all[i] = lease->groups[i].id;
+        if (lease->groups[i].is_wanted)
             sl_group_bits_add(&ask->wanted, i);
     }
 }
 
 /*
- * Return true if a majority replied to the latest ASK and every lease was renewed. Both checks are
- * needed, because a voter that has just started replies without voting.
+ * Return true if a majority replied to the latest vote request (ASK) and every lease was renewed.
+ * Both checks are needed, because a voter that has just started replies without voting.
  */
-static bool did_last_ask_succeed(const struct sl_lease *l)
+static bool did_last_vote_request_succeed(const struct sl_lease *lease)
 {
-    const uint64_t renewed_ns = sl_lease_last_ask_ns(l) + sl_lease_validity_ns(l);
+    const uint64_t renewed_ns = sl_lease_last_vote_request_ns(lease) + sl_lease_validity_ns(lease);
     uint32_t replies = 0;
-    for (const struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
-        if (g->until_ns != 0 && g->until_ns < renewed_ns && g->config->quorum == SL_QUORUM_REQUIRED)
+    for (const struct sl_group *group = lease->groups;
+         group < lease->groups + lease->config->group_count; group++) {
+        if (group->until_ns != 0 && group->until_ns < renewed_ns &&
+            group->config->quorum == SL_QUORUM_REQUIRED)
             return false;
     }
-    for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++)
-        replies += v->ask_sent_ns != 0 && v->grant.number == l->number;
-    return replies >= sl_lease_majority(l);
+    for (const struct sl_voter *voter = lease->voters; voter < lease->voters + lease->voter_count;
+         voter++)
+        replies += voter->ask_sent_ns != 0 && voter->grant.number == lease->number;
+    return replies >= sl_lease_majority(lease);
 }
 
 /*
- * Return true if no majority has replied to the recent ASKs. Late replies count, because on a long
- * path the next ASK is sent before they arrive.
+ * Return true if no majority has replied to the recent vote requests (ASKs). Late replies count,
+ * because on a long path the next ASK is sent before they arrive.
  */
-static bool is_quorum_unresponsive(const struct sl_lease *l)
+static bool is_quorum_unresponsive(const struct sl_lease *lease)
 {
     uint32_t replies = 0;
-    for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++)
-        replies += v->ask_sent_ns != 0 && l->number - v->grant.number <= MISSED_REPLIES_MAX;
-    return replies < sl_lease_majority(l);
+    for (const struct sl_voter *voter = lease->voters; voter < lease->voters + lease->voter_count;
+         voter++)
+        replies +=
+            voter->ask_sent_ns != 0 && lease->number - voter->grant.number <= MISSED_REPLIES_MAX;
+    return replies < sl_lease_majority(lease);
 }
 
-static void send_ask_to(struct sl_engine *e, struct sl_contender *to, struct sl_ask *ask)
+static void send_vote_request(struct sl_engine *e, struct sl_contender *to, struct sl_ask *ask)
 {
     struct sl_grant grant;
     uint8_t record[SL_ASK_BYTES + sizeof(ask->groups.all)];
@@ -75,162 +80,170 @@ static void send_ask_to(struct sl_engine *e, struct sl_contender *to, struct sl_
     ask->voter_id = to->id;
     ask->groups.count = is_self || to->lacks_groups ? e->lease->config->group_count : 0;
     to->lacks_groups = false;
-    if (is_self && sl_voter_handle_ask(e, to->id, ask, &grant))
+    if (is_self && sl_voter_handle_vote_request(e, to->id, ask, &grant))
         sl_candidate_handle_grant(e, to->id, &grant);
     else if (!is_self && sl_lease_find_endpoint(e, to->id, &to->endpoint))
-        sl_lease_send(e, record, sl_ask_write(record, ask), to->id, &to->endpoint);
+        sl_lease_send(e, record, sl_ask_record_write(record, ask), to->id, &to->endpoint);
 }
 
-static uint64_t retry_ns(const struct sl_lease *l)
+static uint64_t retry_ns(const struct sl_lease *lease)
 {
-    return sl_lease_last_ask_ns(l) + (2 * l->step_ns << l->retries);
-}
-
-/*
- * Reset the retry backoff if the last ASK succeeded, or else double it. Double it only once the
- * retry interval has elapsed, because acquisition attempts send ASKs in bursts.
- */
-static void update_retry_backoff(struct sl_lease *l)
-{
-    if (did_last_ask_succeed(l))
-        l->retries = 0;
-    else if (l->now_ns >= retry_ns(l) && l->retries < DOUBLINGS_MAX)
-        l->retries++;
+    return sl_lease_last_vote_request_ns(lease) + (2 * lease->step_ns << lease->retries);
 }
 
 /*
- * Keep each group's first_number within the window of recent ASKs. Sequence numbers wrap, so it
- * would otherwise appear to be in the future after 2^31 ASKs.
+ * Reset the retry backoff if the last vote request (ASK) succeeded, or else double it. Double it
+ * only once the retry interval has elapsed, because acquisition attempts send ASKs in bursts.
  */
-static void advance_first_ask_numbers(struct sl_lease *l)
+static void update_retry_backoff(struct sl_lease *lease)
 {
-    const uint32_t oldest = l->number - SL_LEASE_ASKS;
-    for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
-        if (sl_lease_is_number_newer(oldest, g->first_number))
-            g->first_number = oldest;
+    if (did_last_vote_request_succeed(lease))
+        lease->retries = 0;
+    else if (lease->now_ns >= retry_ns(lease) && lease->retries < DOUBLINGS_MAX)
+        lease->retries++;
+}
+
+/*
+ * Keep each group's first_number, the oldest vote request (ASK) whose votes count, within the
+ * window of recent ASKs. Sequence numbers wrap, so it would otherwise appear to be in the future
+ * after 2^31 ASKs.
+ */
+static void advance_first_request_numbers(struct sl_lease *lease)
+{
+    const uint32_t oldest = lease->number - SL_LEASE_ASKS;
+    for (struct sl_group *group = lease->groups; group < lease->groups + lease->config->group_count;
+         group++) {
+        if (sl_lease_is_number_newer(oldest, group->first_number))
+            group->first_number = oldest;
     }
 }
 
-void sl_candidate_send_ask(struct sl_engine *e)
+void sl_candidate_send_vote_request(struct sl_engine *e)
 {
-    struct sl_lease *l = e->lease;
+    struct sl_lease *lease = e->lease;
     struct sl_ask ask;
-    update_retry_backoff(l);
-    l->repeats -= l->repeats > 0;
-    l->must_send_ask = false;
-    l->sent_ns[++l->number % SL_LEASE_ASKS] = l->now_ns;
-    advance_first_ask_numbers(l);
-    l->renew_ns =
-        l->now_ns + l->duration_ns / 4 - sl_random_next(&e->random) % (l->duration_ns / 100);
-    build_ask(l, &ask);
-    for (uint32_t i = 0; i < l->voter_count; i++)
-        send_ask_to(e, &l->voters[i].as_contender, &ask);
-    for (struct sl_contender *r = l->contenders; r < l->contenders + l->contender_count; r++) {
-        r->silent_ns = r->silent_ns != 0 ? r->silent_ns : l->now_ns;
-        if (sl_voters_find(l, r->id) == NULL)
-            send_ask_to(e, r, &ask);
+    update_retry_backoff(lease);
+    lease->repeats -= lease->repeats > 0;
+    lease->must_send_ask = false;
+    lease->sent_ns[++lease->number % SL_LEASE_ASKS] = lease->now_ns;
+    advance_first_request_numbers(lease);
+    lease->renew_ns = lease->now_ns + lease->duration_ns / 4 -
+                      sl_random_next(&e->random) % (lease->duration_ns / 100);
+    build_vote_request(lease, &ask);
+    for (uint32_t i = 0; i < lease->voter_count; i++)
+        send_vote_request(e, &lease->voters[i].as_contender, &ask);
+    for (struct sl_contender *contender = lease->contenders;
+         contender < lease->contenders + lease->contender_count; contender++) {
+        contender->silent_ns = contender->silent_ns != 0 ? contender->silent_ns : lease->now_ns;
+        if (sl_voters_find(lease, contender->id) == NULL)
+            send_vote_request(e, contender, &ask);
     }
     SL_STAT(e, vip_vote_requests);
 }
 
 void sl_candidate_query_new_voter(struct sl_engine *e)
 {
-    struct sl_lease *l = e->lease;
+    struct sl_lease *lease = e->lease;
     struct sl_ask ask;
-    build_ask(l, &ask);
+    build_vote_request(lease, &ask);
     ask.version++;
-    ask.voters_hash += l->newcomer.id;
-    l->newcomer.lacks_groups = l->is_candidate;
-    send_ask_to(e, &l->newcomer, &ask);
+    ask.voters_hash += lease->newcomer.id;
+    lease->newcomer.lacks_groups = lease->is_candidate;
+    send_vote_request(e, &lease->newcomer, &ask);
 }
 
-uint64_t sl_candidate_next_ask_ns(const struct sl_lease *l)
+uint64_t sl_candidate_next_vote_request_ns(const struct sl_lease *lease)
 {
-    const uint64_t ask_sent_ns = sl_lease_last_ask_ns(l);
-    if (l->must_send_ask)
+    const uint64_t ask_sent_ns = sl_lease_last_vote_request_ns(lease);
+    if (lease->must_send_ask)
         return 0;
-    if (l->repeats > 0)
-        return ask_sent_ns + l->step_ns;
-    if (!did_last_ask_succeed(l))
-        return sl_lease_min(retry_ns(l), l->renew_ns);
-    return ask_sent_ns + l->duration_ns;
+    if (lease->repeats > 0)
+        return ask_sent_ns + lease->step_ns;
+    if (!did_last_vote_request_succeed(lease))
+        return sl_lease_min(retry_ns(lease), lease->renew_ns);
+    return ask_sent_ns + lease->duration_ns;
 }
 
 /*
  * Update the voter's RTT estimate. It rises slowly but falls immediately, because a pause can
  * inflate a single sample.
  */
-static void update_rtt(struct sl_voter *v, uint64_t rtt_ns)
+static void update_rtt(struct sl_voter *voter, uint64_t rtt_ns)
 {
-    const bool is_shorter = v->ask_sent_ns == 0 || rtt_ns < v->round_trip_ns;
-    v->round_trip_ns = is_shorter ? rtt_ns : (3 * v->round_trip_ns + rtt_ns) / 4;
+    const bool is_shorter = voter->ask_sent_ns == 0 || rtt_ns < voter->round_trip_ns;
+    voter->round_trip_ns = is_shorter ? rtt_ns : (3 * voter->round_trip_ns + rtt_ns) / 4;
 }
 
-static void record_holders(const struct sl_lease *l, struct sl_voter *v)
+static void record_vote_holders(const struct sl_lease *lease, struct sl_voter *voter)
 {
-    memset(v->holders, 0, sizeof(v->holders));
-    for (uint8_t h = 0; h < v->grant.holder_count; h++) {
-        for (uint32_t i = 0; i < l->config->group_count; i++)
-            v->holders[i] = sl_group_bits_has(&v->grant.holders[h].groups, i) ? (uint8_t)(h + 1)
-                                                                              : v->holders[i];
+    memset(voter->holders, 0, sizeof(voter->holders));
+    for (uint8_t h = 0; h < voter->grant.holder_count; h++) {
+        for (uint32_t i = 0; i < lease->config->group_count; i++)
+            voter->holders[i] = sl_group_bits_test(&voter->grant.holders[h].groups, i)
+                                    ? (uint8_t)(h + 1)
+                                    : voter->holders[i];
     }
 }
 
-static void record_votes(struct sl_lease *l, struct sl_voter *v)
+static void record_votes(struct sl_lease *lease, struct sl_voter *voter)
 {
-    for (uint32_t i = 0; i < l->config->group_count; i++) {
-        const struct sl_group *g = &l->groups[i];
-        if (g->is_wanted && !sl_lease_is_number_newer(g->first_number, v->grant.number) &&
-            sl_group_bits_has(&v->grant.granted, i))
-            v->valid_ns[i] = v->ask_sent_ns + sl_lease_validity_ns(l);
+    for (uint32_t i = 0; i < lease->config->group_count; i++) {
+        const struct sl_group *group = &lease->groups[i];
+        if (group->is_wanted &&
+            !sl_lease_is_number_newer(group->first_number, voter->grant.number) &&
+            sl_group_bits_test(&voter->grant.granted, i))
+            voter->valid_ns[i] = voter->ask_sent_ns + sl_lease_validity_ns(lease);
     }
 }
 
-static void handle_voter_grant(struct sl_lease *l, struct sl_voter *v, const struct sl_grant *grant)
+static void handle_voter_grant(struct sl_lease *lease, struct sl_voter *voter,
+                               const struct sl_grant *grant)
 {
-    const uint64_t sent_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
-    sl_contender_handle_grant(l, &v->as_contender, grant);
-    if (sent_ns < v->ask_sent_ns || (v->ask_sent_ns != 0 && grant->number == v->grant.number))
+    const uint64_t sent_ns = lease->sent_ns[grant->number % SL_LEASE_ASKS];
+    sl_contender_handle_grant(lease, &voter->as_contender, grant);
+    if (sent_ns < voter->ask_sent_ns ||
+        (voter->ask_sent_ns != 0 && grant->number == voter->grant.number))
         return;
-    v->version = grant->version;
-    v->refuses_list = (grant->flags & SL_GRANT_OTHER_LIST) != 0;
-    v->has_agreed |= !v->refuses_list && grant->version == l->version;
-    v->last_reply_ns = l->now_ns;
-    if (v->has_list_ns == 0 && grant->version >= l->version + v->refuses_list)
-        v->has_list_ns = l->now_ns;
+    voter->version = grant->version;
+    voter->refuses_list = (grant->flags & SL_GRANT_OTHER_LIST) != 0;
+    voter->has_agreed |= !voter->refuses_list && grant->version == lease->version;
+    voter->last_reply_ns = lease->now_ns;
+    if (voter->has_list_ns == 0 && grant->version >= lease->version + voter->refuses_list)
+        voter->has_list_ns = lease->now_ns;
     if (grant->flags & SL_GRANT_NO_VOTE)
         return;
-    update_rtt(v, l->now_ns - sent_ns);
-    v->grant = *grant;
-    v->ask_sent_ns = sent_ns;
-    v->grant_rx_ns = l->now_ns;
-    record_holders(l, v);
-    record_votes(l, v);
+    update_rtt(voter, lease->now_ns - sent_ns);
+    voter->grant = *grant;
+    voter->ask_sent_ns = sent_ns;
+    voter->grant_rx_ns = lease->now_ns;
+    record_vote_holders(lease, voter);
+    record_votes(lease, voter);
 }
 
 void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, const struct sl_grant *grant)
 {
-    struct sl_lease *l = e->lease;
-    struct sl_voter *voter = sl_voters_find(l, id);
-    struct sl_contender *contender = sl_contenders_find(l, id);
-    if ((voter == NULL && contender == NULL && id != l->newcomer.id) ||
-        grant->instance_id != l->instance_id || l->number - grant->number >= SL_LEASE_ASKS ||
-        l->sent_ns[grant->number % SL_LEASE_ASKS] == 0) {
+    struct sl_lease *lease = e->lease;
+    struct sl_voter *voter = sl_voters_find(lease, id);
+    struct sl_contender *contender = sl_contenders_find(lease, id);
+    if ((voter == NULL && contender == NULL && id != lease->newcomer.id) ||
+        grant->instance_id != lease->instance_id ||
+        lease->number - grant->number >= SL_LEASE_ASKS ||
+        lease->sent_ns[grant->number % SL_LEASE_ASKS] == 0) {
         sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
     if (contender != NULL)
-        sl_contender_handle_grant(l, contender, grant);
+        sl_contender_handle_grant(lease, contender, grant);
     /*
      * Record the votes only if this node is a candidate. Other nodes send ASKs only to check a
      * proposed voter list, so their record of the votes would go stale.
      */
-    if (voter != NULL && l->is_candidate)
-        handle_voter_grant(l, voter, grant);
-    sl_proposal_handle_grant(l, id, grant);
+    if (voter != NULL && lease->is_candidate)
+        handle_voter_grant(lease, voter, grant);
+    sl_proposal_handle_grant(lease, id, grant);
 }
 
-/* ---- Handover: coordinates timing only; ownership still requires votes ---- */
+/* ---- Handover between candidates; the new owner still acquires the lease as usual ---- */
 
 _Static_assert(SL_OWNER_CANDIDATES_MAX <= 8, "handover_to has a bit for each candidate");
 
@@ -251,33 +264,34 @@ _Static_assert(SL_OWNER_CANDIDATES_MAX <= 8, "handover_to has a bit for each can
 #define PREEMPTS_MAX          3
 
 /*
- * Queue a HANDOVER, to be sent SL_LEASE_SENDS times. `to` is a candidate index, or SL_LEASE_NOBODY
- * for all other candidates.
+ * Queue a HANDOVER, to be sent SL_LEASE_SENDS times. `to` is a candidate index, or
+ * SL_LEASE_NO_CANDIDATE for all other candidates.
  */
-static void queue_handover(struct sl_lease *l, struct sl_group *g, enum sl_handover_step step,
-                           uint32_t to)
+static void queue_handover(struct sl_lease *lease, struct sl_group *group,
+                           enum sl_handover_step step, uint32_t to)
 {
-    const uint32_t others = ((1u << g->config->candidate_count) - 1) & ~(1u << g->self);
-    g->handover_step = (uint8_t)step;
-    g->handover_to = (uint8_t)(to == SL_LEASE_NOBODY ? others : 1u << to);
-    g->handover_sends = SL_LEASE_SENDS;
-    g->is_preempting = false;
-    l->handover_ns = l->now_ns;
+    const uint32_t others = ((1u << group->config->candidate_count) - 1) & ~(1u << group->self);
+    group->handover_step = (uint8_t)step;
+    group->handover_to = (uint8_t)(to == SL_LEASE_NO_CANDIDATE ? others : 1u << to);
+    group->handover_sends = SL_LEASE_SENDS;
+    group->is_preempting = false;
+    lease->handover_ns = lease->now_ns;
 }
 
 /* Send member `id` one HANDOVER of type `step`, listing all groups that have one queued for it. */
-static void send_handover_to(struct sl_engine *e, uint8_t step, uint64_t id, uint8_t *waiting)
+static void send_handover_to_member(struct sl_engine *e, uint8_t step, uint64_t id,
+                                    uint8_t *waiting)
 {
-    const struct sl_lease *l = e->lease;
+    const struct sl_lease *lease = e->lease;
     struct sl_handover handover = {.candidate_id = id, .step = step};
     uint8_t record[SL_HANDOVER_BYTES + sizeof(handover.groups.all)];
     struct sl_endpoint to = {.port = 0};
-    for (uint32_t i = 0; i < l->config->group_count; i++) {
-        const uint32_t bit = 1u << sl_group_candidate_index(&l->groups[i], id);
-        if (l->groups[i].handover_step != step || (waiting[i] & bit) == 0)
+    for (uint32_t i = 0; i < lease->config->group_count; i++) {
+        const uint32_t bit = 1u << sl_group_candidate_index(&lease->groups[i], id);
+        if (lease->groups[i].handover_step != step || (waiting[i] & bit) == 0)
             continue;
         waiting[i] &= (uint8_t)~bit;
-        handover.groups.all[handover.groups.count++] = l->groups[i].id;
+        handover.groups.all[handover.groups.count++] = lease->groups[i].id;
     }
     if (sl_lease_find_endpoint(e, id, &to))
         sl_lease_send(e, record, sl_handover_write(record, &handover), id, &to);
@@ -285,20 +299,20 @@ static void send_handover_to(struct sl_engine *e, uint8_t step, uint64_t id, uin
 
 void sl_handover_send(struct sl_engine *e)
 {
-    struct sl_lease *l = e->lease;
+    struct sl_lease *lease = e->lease;
     uint8_t waiting[SL_OWNER_GROUPS_MAX];
-    l->handover_ns = 0;
-    for (uint32_t i = 0; i < l->config->group_count; i++) {
-        struct sl_group *g = &l->groups[i];
-        waiting[i] = g->handover_sends > 0 ? g->handover_to : 0;
-        if (g->handover_sends > 0 && --g->handover_sends > 0)
-            l->handover_ns = l->now_ns + l->step_ns;
+    lease->handover_ns = 0;
+    for (uint32_t i = 0; i < lease->config->group_count; i++) {
+        struct sl_group *group = &lease->groups[i];
+        waiting[i] = group->handover_sends > 0 ? group->handover_to : 0;
+        if (group->handover_sends > 0 && --group->handover_sends > 0)
+            lease->handover_ns = lease->now_ns + lease->step_ns;
     }
-    for (uint32_t i = 0; i < l->config->group_count; i++) {
-        const struct sl_group *g = &l->groups[i];
+    for (uint32_t i = 0; i < lease->config->group_count; i++) {
+        const struct sl_group *group = &lease->groups[i];
         while (waiting[i] != 0)
-            send_handover_to(e, g->handover_step, g->candidates[__builtin_ctz(waiting[i])],
-                             waiting);
+            send_handover_to_member(e, group->handover_step,
+                                    group->candidates[__builtin_ctz(waiting[i])], waiting);
     }
 }
 
@@ -306,69 +320,72 @@ void sl_handover_send(struct sl_engine *e)
  * Request the group from its owner. Decline if the group requires a quorum that this node cannot
  * reach, because the group would be left without an owner.
  */
-static void accept_invitation(struct sl_engine *e, struct sl_group *g)
+static void accept_handover_invitation(struct sl_engine *e, struct sl_group *group)
 {
-    struct sl_lease *l = e->lease;
-    const bool lacks_quorum = sl_lease_lacks_quorum_for(l, l->step_ns);
-    if (!g->is_wanted && (!lacks_quorum || g->config->quorum == SL_QUORUM_OPTIONAL))
-        queue_handover(l, g, SL_HANDOVER_REQUEST, SL_LEASE_NOBODY);
+    struct sl_lease *lease = e->lease;
+    const bool lacks_quorum = sl_lease_lacks_quorum_for_duration(lease, lease->step_ns);
+    if (!group->is_wanted && (!lacks_quorum || group->config->quorum == SL_QUORUM_OPTIONAL))
+        queue_handover(lease, group, SL_HANDOVER_REQUEST, SL_LEASE_NO_CANDIDATE);
 }
 
-static void release_to_candidate(struct sl_engine *e, struct sl_group *g, uint32_t to)
+static void release_to_candidate(struct sl_engine *e, struct sl_group *group, uint32_t to)
 {
-    struct sl_lease *l = e->lease;
-    sl_group_release(e, g, SL_OWNER_MOVED);
-    g->holdoff_ns = l->now_ns + HOLDOFF_STEPS * l->step_ns;
-    g->preempt_ns = l->now_ns + g->config->preempt_delay_ns;
-    g->offer_ns = l->now_ns + OFFER_AGAIN_NS;
-    queue_handover(l, g, SL_HANDOVER_YOURS, to);
+    struct sl_lease *lease = e->lease;
+    sl_group_release(e, group, SL_OWNER_MOVED);
+    group->holdoff_ns = lease->now_ns + HOLDOFF_STEPS * lease->step_ns;
+    group->preempt_ns = lease->now_ns + group->config->preempt_delay_ns;
+    group->offer_ns = lease->now_ns + OFFER_AGAIN_NS;
+    queue_handover(lease, group, SL_HANDOVER_YOURS, to);
 }
 
-static void record_preemption(const struct sl_lease *l, struct sl_group *g)
+static void record_preemption(const struct sl_lease *lease, struct sl_group *group)
 {
-    if (!g->is_preempting)
+    if (!group->is_preempting)
         return;
-    g->is_preempting = false;
-    g->preempt_count++;
-    g->preempted_ns = l->now_ns;
+    group->is_preempting = false;
+    group->preempt_count++;
+    group->preempted_ns = lease->now_ns;
 }
 
-static void handle_handover_step(struct sl_engine *e, struct sl_group *g, uint64_t id, uint8_t step)
+static void handle_handover_step(struct sl_engine *e, struct sl_group *group, uint64_t id,
+                                 uint8_t step)
 {
-    const uint32_t from = sl_group_candidate_index(g, id);
+    const uint32_t from = sl_group_candidate_index(group, id);
     const bool has_released = step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE;
-    if (from != SL_LEASE_NOBODY && has_released)
-        g->contenders[from]->roles[sl_lease_group_index(e->lease, g)] = SL_ROLE_WANTS;
+    if (from != SL_LEASE_NO_CANDIDATE && has_released)
+        group->contenders[from]->roles[sl_lease_group_index(e->lease, group)] = SL_ROLE_WANTS;
     if (step == SL_HANDOVER_INVITE) {
-        if (from != SL_LEASE_NOBODY || sl_voters_find(e->lease, id) != NULL)
-            accept_invitation(e, g);
-    } else if (from == SL_LEASE_NOBODY) {
+        if (from != SL_LEASE_NO_CANDIDATE || sl_voters_find(e->lease, id) != NULL)
+            accept_handover_invitation(e, group);
+    } else if (from == SL_LEASE_NO_CANDIDATE) {
         sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
     } else if (step == SL_HANDOVER_OFFER) {
-        if (!sl_group_is_impaired(g))
-            accept_invitation(e, g);
+        if (!sl_group_is_impaired(group))
+            accept_handover_invitation(e, group);
     } else if (step == SL_HANDOVER_REQUEST) {
-        if (g->until_ns != 0)
-            release_to_candidate(e, g, from);
-    } else if (step == SL_HANDOVER_YOURS && !g->is_wanted) {
-        g->handover_sends = 0;
-        record_preemption(e->lease, g);
-        sl_group_start_acquire(e->lease, g);
-    } else if (!g->is_wanted && g->try_ns == 0) {
-        g->last_owner_id = id;
-        sl_group_schedule_attempt(e, g);
+        if (group->until_ns != 0)
+            release_to_candidate(e, group, from);
+    } else if (step == SL_HANDOVER_YOURS && !group->is_wanted) {
+        group->handover_sends = 0;
+        record_preemption(e->lease, group);
+        sl_group_start_acquire(e->lease, group);
+    } else if (!group->is_wanted && group->try_ns == 0) {
+        group->last_owner_id = id;
+        sl_group_schedule_attempt(e, group);
     }
 }
 
 void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_handover *handover)
 {
-    struct sl_lease *l = e->lease;
-    for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
+    struct sl_lease *lease = e->lease;
+    for (struct sl_group *group = lease->groups; group < lease->groups + lease->config->group_count;
+         group++) {
         bool matches = false;
         for (uint32_t i = 0; i < handover->groups.count; i++)
-            matches |= sl_group_ids_overlap(&handover->groups.all[i], &g->id);
-        if (matches && g->self != SL_LEASE_NOBODY && sl_group_blocker(e, g) == SL_LEASE_ELIGIBLE)
-            handle_handover_step(e, g, id, handover->step);
+            matches |= sl_group_ids_overlap(&handover->groups.all[i], &group->id);
+        if (matches && group->self != SL_LEASE_NO_CANDIDATE &&
+            sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE)
+            handle_handover_step(e, group, id, handover->step);
     }
 }
 
@@ -377,17 +394,17 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
     const struct sl_owner_move *move = arguments;
     if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
-    struct sl_lease *l = e->lease;
-    if (bytes != sizeof(*move) || move->group >= l->config->group_count)
+    struct sl_lease *lease = e->lease;
+    if (bytes != sizeof(*move) || move->group >= lease->config->group_count)
         return -EINVAL;
-    struct sl_group *g = &l->groups[move->group];
+    struct sl_group *group = &lease->groups[move->group];
     const uint64_t id = sl_member_id(&e->cluster, move->to, strnlen(move->to, sizeof(move->to)));
-    const uint32_t to = sl_group_candidate_index(g, id);
-    if (to == SL_LEASE_NOBODY)
+    const uint32_t to = sl_group_candidate_index(group, id);
+    if (to == SL_LEASE_NO_CANDIDATE)
         return -ENOENT;
-    if (g->self == SL_LEASE_NOBODY && !l->is_voter)
+    if (group->self == SL_LEASE_NO_CANDIDATE && !lease->is_voter)
         return -EPERM;
-    if (to == g->self && g->until_ns != 0)
+    if (to == group->self && group->until_ns != 0)
         return -EALREADY;
     if (!sl_word_is_live(sl_view_word(e->view, id)))
         return -EHOSTUNREACH;
@@ -395,11 +412,11 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
      * Send the invitation even if the target seems to be the owner, because another node may have
      * moved the group since the report was updated.
      */
-    const int result = id == g->report.owner_id ? -EALREADY : 0;
-    if (to == g->self)
-        accept_invitation(e, g);
+    const int result = id == group->report.owner_id ? -EALREADY : 0;
+    if (to == group->self)
+        accept_handover_invitation(e, group);
     else
-        queue_handover(l, g, SL_HANDOVER_INVITE, to);
+        queue_handover(lease, group, SL_HANDOVER_INVITE, to);
     sl_lease_update(e);
     return result;
 }
@@ -410,15 +427,17 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
  * Return true if this node may serve the group without a majority of the votes. That is never
  * allowed just after startup, when it might not know the voters' addresses yet.
  */
-static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
-                         const struct sl_votes *votes)
+static bool may_serve_without_majority(const struct sl_lease *lease, const struct sl_group *group,
+                                       const struct sl_votes *votes)
 {
-    if (g->config->quorum != SL_QUORUM_OPTIONAL || l->now_ns - l->started_ns < SL_LEASE_WAIT_NS)
+    if (group->config->quorum != SL_QUORUM_OPTIONAL ||
+        lease->now_ns - lease->started_ns < SL_LEASE_WAIT_NS)
         return false;
     if (votes->replies == 0)
-        return sl_lease_is_isolated(l);
+        return sl_lease_is_isolated(lease);
     return votes->contender_votes == 0 && votes->free > 0 &&
-           (l->quorum_lost_ns == 0 || sl_lease_lacks_quorum_for(l, SL_LEASE_SENDS * l->step_ns));
+           (lease->quorum_lost_ns == 0 ||
+            sl_lease_lacks_quorum_for_duration(lease, SL_LEASE_SENDS * lease->step_ns));
 }
 
 /*
@@ -426,90 +445,95 @@ static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
  * that has a majority, or to a higher-priority one that it sees only through the voters. This
  * resolves duplicate owners after a partition heals.
  */
-static bool must_yield(const struct sl_lease *l, const struct sl_group *g,
-                       const struct sl_votes *votes, const struct sl_contention *contention)
+static bool must_yield_group(const struct sl_lease *lease, const struct sl_group *group,
+                             const struct sl_votes *votes, const struct sl_contention *contention)
 {
-    const uint32_t contender = sl_group_candidate_index(g, votes->contender_id);
-    return votes->contender_votes >= sl_lease_majority(l) ||
-           (contender != SL_LEASE_NOBODY && !(contention->responsive >> contender & 1) &&
-            sl_group_outranks(g, contender, g->self));
+    const uint32_t contender = sl_group_candidate_index(group, votes->contender_id);
+    return votes->contender_votes >= sl_lease_majority(lease) ||
+           (contender != SL_LEASE_NO_CANDIDATE && !(contention->responsive >> contender & 1) &&
+            sl_group_candidate_outranks(group, contender, group->self));
 }
 
 /*
- * Extend the lease regardless of votes. The deadline is still relative to the latest ASK, so the
- * host stops serving if this node hangs.
+ * Extend the lease regardless of votes (require_quorum = no). It still expires a fixed time after
+ * the latest vote request, so the host stops serving if this node hangs.
  */
-static void extend_lease_unconditionally(struct sl_engine *e, struct sl_group *g,
+static void extend_lease_unconditionally(struct sl_engine *e, struct sl_group *group,
                                          enum sl_owner_reason reason)
 {
-    sl_group_open_fence(e, g, sl_lease_last_ask_ns(e->lease) + sl_lease_validity_ns(e->lease),
-                        reason);
+    sl_group_open_fence(
+        e, group, sl_lease_last_vote_request_ns(e->lease) + sl_lease_validity_ns(e->lease), reason);
 }
 
 /* ---- Acquiring and renewing ---- */
 
 /* Release the group and wait a random time, which prevents repeated split votes. */
-static void release_and_back_off(struct sl_engine *e, struct sl_group *g)
+static void release_and_back_off(struct sl_engine *e, struct sl_group *group)
 {
-    struct sl_lease *l = e->lease;
-    sl_group_release(e, g, SL_OWNER_STANDBY);
-    g->holdoff_ns = l->now_ns + l->step_ns + sl_random_next(&e->random) % (2 * l->step_ns);
+    struct sl_lease *lease = e->lease;
+    sl_group_release(e, group, SL_OWNER_STANDBY);
+    group->holdoff_ns =
+        lease->now_ns + lease->step_ns + sl_random_next(&e->random) % (2 * lease->step_ns);
 }
 
 /*
  * If the lease has expired, report the release and start reacquiring. Report it even if reacquiring
  * succeeds at once, because the host has already stopped serving.
  */
-static void check_lease_expiry(struct sl_engine *e, struct sl_group *g)
+static void check_lease_expiry(struct sl_engine *e, struct sl_group *group)
 {
-    if (g->until_ns == 0 || g->until_ns > e->lease->now_ns)
+    if (group->until_ns == 0 || group->until_ns > e->lease->now_ns)
         return;
-    sl_group_close_fence(e, g, SL_OWNER_EXPIRED);
-    sl_group_start_acquire(e->lease, g);
+    sl_group_close_fence(e, group, SL_OWNER_EXPIRED);
+    sl_group_start_acquire(e->lease, group);
 }
 
 /* Return when an acquisition attempt times out, allowing two RTTs for other candidates to reply. */
-static uint64_t attempt_deadline_ns(const struct sl_group *g,
+static uint64_t attempt_deadline_ns(const struct sl_group *group,
                                     const struct sl_contention *contention)
 {
-    return sl_lease_max(g->try_end_ns, g->wanted_ns + 2 * contention->round_trip_ns);
+    return sl_lease_max(group->try_end_ns, group->wanted_ns + 2 * contention->round_trip_ns);
 }
 
-static void evaluate_lease(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes,
-                           const struct sl_contention *contention)
+static void evaluate_lease(struct sl_engine *e, struct sl_group *group,
+                           const struct sl_votes *votes, const struct sl_contention *contention)
 {
-    struct sl_lease *l = e->lease;
+    struct sl_lease *lease = e->lease;
     uint32_t vote_count;
     const uint64_t voted_until_ns =
-        sl_voters_majority_expiry_ns(l, sl_lease_group_index(l, g), &vote_count);
-    const bool serves_anyway = g->until_ns != 0 && g->config->quorum == SL_QUORUM_OPTIONAL;
-    const bool is_over = g->until_ns == 0 && l->now_ns >= attempt_deadline_ns(g, contention);
-    const bool is_ask_recent = l->now_ns - sl_lease_last_ask_ns(l) < sl_lease_validity_ns(l);
-    if (g->until_ns != 0 ? contention->must_stop : !contention->may_begin) {
-        if (g->until_ns != 0 || is_over)
-            release_and_back_off(e, g);
+        sl_voters_majority_expiry_ns(lease, sl_lease_group_index(lease, group), &vote_count);
+    const bool serves_with_optional_quorum =
+        group->until_ns != 0 && group->config->quorum == SL_QUORUM_OPTIONAL;
+    const bool is_over =
+        group->until_ns == 0 && lease->now_ns >= attempt_deadline_ns(group, contention);
+    const bool is_ask_recent =
+        lease->now_ns - sl_lease_last_vote_request_ns(lease) < sl_lease_validity_ns(lease);
+    if (group->until_ns != 0 ? contention->must_stop : !contention->may_begin) {
+        if (group->until_ns != 0 || is_over)
+            release_and_back_off(e, group);
         return;
     }
-    if (voted_until_ns > l->now_ns && serves_anyway)
-        extend_lease_unconditionally(e, g, SL_OWNER_MAJORITY);
-    else if (voted_until_ns > l->now_ns)
-        sl_group_open_fence(e, g, voted_until_ns, SL_OWNER_MAJORITY);
-    else if (serves_anyway ? !must_yield(l, g, votes, contention)
-                           : is_over && is_ask_recent && is_unopposed(l, g, votes))
-        extend_lease_unconditionally(e, g, SL_OWNER_UNOPPOSED);
-    else if (serves_anyway || is_over)
-        release_and_back_off(e, g);
-    if (g->until_ns != 0)
-        sl_lease_publish_owner(e, g, e->self_id, vote_count, g->until_ns);
+    if (voted_until_ns > lease->now_ns && serves_with_optional_quorum)
+        extend_lease_unconditionally(e, group, SL_OWNER_MAJORITY);
+    else if (voted_until_ns > lease->now_ns)
+        sl_group_open_fence(e, group, voted_until_ns, SL_OWNER_MAJORITY);
+    else if (serves_with_optional_quorum
+                 ? !must_yield_group(lease, group, votes, contention)
+                 : is_over && is_ask_recent && may_serve_without_majority(lease, group, votes))
+        extend_lease_unconditionally(e, group, SL_OWNER_UNOPPOSED);
+    else if (serves_with_optional_quorum || is_over)
+        release_and_back_off(e, group);
+    if (group->until_ns != 0)
+        sl_lease_publish_owner(e, group, e->self_id, vote_count, group->until_ns);
 }
 
 /* ---- Standby ---- */
 
-static bool is_voter_list_rejected(const struct sl_lease *l)
+static bool is_voter_list_rejected(const struct sl_lease *lease)
 {
     bool is_refused = false;
-    for (uint32_t i = 0; i < l->voter_count; i++)
-        is_refused |= l->voters[i].refuses_list;
+    for (uint32_t i = 0; i < lease->voter_count; i++)
+        is_refused |= lease->voters[i].refuses_list;
     return is_refused;
 }
 
@@ -517,57 +541,61 @@ static bool is_voter_list_rejected(const struct sl_lease *l)
  * Update the reported owner and return why this node is not serving. Keep the previous owner while
  * missing replies could still give it a majority.
  */
-static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl_group *g,
+static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl_group *group,
                                                   const struct sl_votes *votes,
                                                   const struct sl_contention *contention)
 {
-    const struct sl_lease *l = e->lease;
-    const uint32_t majority = sl_lease_majority(l);
-    const uint64_t known_id = g->report.owner_id;
-    const bool lacks_quorum = sl_lease_is_isolated(l);
+    const struct sl_lease *lease = e->lease;
+    const uint32_t majority = sl_lease_majority(lease);
+    const uint64_t known_id = group->report.owner_id;
+    const bool lacks_quorum = sl_lease_is_isolated(lease);
     const uint32_t min_votes =
-        g->config->quorum == SL_QUORUM_OPTIONAL && !g->is_wanted ? 1 : majority;
-    const uint32_t possible = l->voter_count - votes->replies +
+        group->config->quorum == SL_QUORUM_OPTIONAL && !group->is_wanted ? 1 : majority;
+    const uint32_t possible = lease->voter_count - votes->replies +
                               (votes->contender_id == known_id ? votes->contender_votes : 0);
     if (votes->contender_votes >= min_votes) {
-        sl_lease_publish_owner(e, g, votes->contender_id, votes->contender_votes,
+        sl_lease_publish_owner(e, group, votes->contender_id, votes->contender_votes,
                                votes->contender_ns);
         return SL_OWNER_STANDBY;
     }
     if (contention->owner_id != 0) {
-        sl_lease_publish_owner(e, g, contention->owner_id, votes->contender_votes,
+        sl_lease_publish_owner(e, group, contention->owner_id, votes->contender_votes,
                                contention->owner_ns);
         return SL_OWNER_STANDBY;
     }
     if (!lacks_quorum && known_id != 0 && possible >= majority)
         return SL_OWNER_STANDBY;
-    sl_lease_publish_owner(e, g, 0, 0, 0);
+    sl_lease_publish_owner(e, group, 0, 0, 0);
     if (lacks_quorum)
-        return is_voter_list_rejected(l) ? SL_OWNER_VOTER_MISMATCH : SL_OWNER_NO_QUORUM;
+        return is_voter_list_rejected(lease) ? SL_OWNER_VOTER_MISMATCH : SL_OWNER_NO_QUORUM;
     return votes->replies - votes->free >= majority ? SL_OWNER_WAITING : SL_OWNER_REQUESTING;
 }
 
-/* Return true if the time since the last preemption is at least `times` backoff periods. */
-static bool is_preempt_backoff_over(const struct sl_lease *l, const struct sl_group *g,
+/*
+ * Return true if preempt_count is 0, or if the last preemption was at least `times` backoff periods
+ * ago. The period is preempt_delay_ns, multiplied by 16 for each preemption in preempt_count.
+ */
+static bool is_preempt_backoff_over(const struct sl_lease *lease, const struct sl_group *group,
                                     uint32_t times)
 {
-    return g->preempt_count == 0 || (l->now_ns - g->preempted_ns) >>
-                                        PREEMPT_BACKOFF_SHIFT * g->preempt_count >=
-                                        times * g->config->preempt_delay_ns;
+    return group->preempt_count == 0 || (lease->now_ns - group->preempted_ns) >>
+                                            PREEMPT_BACKOFF_SHIFT * group->preempt_count >=
+                                            times * group->config->preempt_delay_ns;
 }
 
-static void maybe_preempt(struct sl_lease *l, struct sl_group *g)
+static void maybe_preempt(struct sl_lease *lease, struct sl_group *group)
 {
-    const struct sl_owner_candidate *all = g->config->candidates;
-    const uint32_t owner = (uint32_t)g->report.owner;
-    if (g->config->preempt_delay_ns == 0 || l->now_ns < g->preempt_ns || l->quorum_lost_ns != 0 ||
-        owner == SL_LEASE_NOBODY || all[owner].priority >= all[g->self].priority)
+    const struct sl_owner_candidate *all = group->config->candidates;
+    const uint32_t owner = (uint32_t)group->report.owner;
+    if (group->config->preempt_delay_ns == 0 || lease->now_ns < group->preempt_ns ||
+        lease->quorum_lost_ns != 0 || owner == SL_LEASE_NO_CANDIDATE ||
+        all[owner].priority >= all[group->self].priority)
         return;
-    if (g->preempt_count == PREEMPTS_MAX || !is_preempt_backoff_over(l, g, 1))
+    if (group->preempt_count == PREEMPTS_MAX || !is_preempt_backoff_over(lease, group, 1))
         return;
-    g->preempt_ns = l->now_ns + l->duration_ns;
-    queue_handover(l, g, SL_HANDOVER_REQUEST, owner);
-    g->is_preempting = true;
+    group->preempt_ns = lease->now_ns + lease->duration_ns;
+    queue_handover(lease, group, SL_HANDOVER_REQUEST, owner);
+    group->is_preempting = true;
 }
 
 /*
@@ -575,44 +603,44 @@ static void maybe_preempt(struct sl_lease *l, struct sl_group *g)
  * majority of free votes counts only if the replies are recent. Stale ones could show the group as
  * free after the voters have failed, which would cause a flood of ASKs.
  */
-static void run_standby(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes,
+static void run_standby(struct sl_engine *e, struct sl_group *group, const struct sl_votes *votes,
                         const struct sl_contention *contention)
 {
-    struct sl_lease *l = e->lease;
-    const bool is_free = votes->free >= sl_lease_majority(l) && !is_quorum_unresponsive(l);
+    struct sl_lease *lease = e->lease;
+    const bool is_free = votes->free >= sl_lease_majority(lease) && !is_quorum_unresponsive(lease);
     /*
      * Hold off after losing contact with the voters, because the previous owner may have lost
-     * contact too. That owner retries every quarter of the lease duration, so it wins and its
-     * connections survive.
+     * contact too. That owner retries every quarter of the lease duration, so it is likely to win
+     * again, which preserves its connections.
      */
-    if (g->config->quorum == SL_QUORUM_REQUIRED &&
-        sl_lease_lacks_quorum_for(l, l->duration_ns / 4) && g->last_owner_id != 0 &&
-        g->last_owner_id != e->self_id)
-        g->holdoff_ns = l->now_ns + l->duration_ns / 2;
+    if (group->config->quorum == SL_QUORUM_REQUIRED &&
+        sl_lease_lacks_quorum_for_duration(lease, lease->duration_ns / 4) &&
+        group->last_owner_id != 0 && group->last_owner_id != e->self_id)
+        group->holdoff_ns = lease->now_ns + lease->duration_ns / 2;
     if (contention->owner_id != 0 || contention->is_silent)
-        g->try_ns = 0;
-    else if (g->try_ns == 0 && (is_free || is_unopposed(l, g, votes)))
-        sl_group_schedule_attempt(e, g);
-    if (g->try_ns != 0 && g->try_ns <= l->now_ns)
-        sl_group_start_acquire(l, g);
+        group->try_ns = 0;
+    else if (group->try_ns == 0 && (is_free || may_serve_without_majority(lease, group, votes)))
+        sl_group_schedule_attempt(e, group);
+    if (group->try_ns != 0 && group->try_ns <= lease->now_ns)
+        sl_group_start_acquire(lease, group);
     else
-        maybe_preempt(l, g);
+        maybe_preempt(lease, group);
 }
 
-static void withdraw_candidacy(struct sl_engine *e, struct sl_group *g,
+static void withdraw_candidacy(struct sl_engine *e, struct sl_group *group,
                                enum sl_owner_reason blocker)
 {
     /*
      * Tell the other candidates that the group is free. Do so also when draining during an attempt,
      * because this node may hold votes that one of them needs.
      */
-    if (g->until_ns != 0 || (g->is_wanted && sl_drain_is_pending(e->lease)))
-        queue_handover(e->lease, g, SL_HANDOVER_FREE, SL_LEASE_NOBODY);
-    else if (g->handover_step == SL_HANDOVER_REQUEST)
-        g->handover_sends = 0;
-    if (g->is_wanted)
-        sl_group_release(e, g, blocker);
-    g->try_ns = 0;
+    if (group->until_ns != 0 || (group->is_wanted && sl_drain_is_pending(e->lease)))
+        queue_handover(e->lease, group, SL_HANDOVER_FREE, SL_LEASE_NO_CANDIDATE);
+    else if (group->handover_step == SL_HANDOVER_REQUEST)
+        group->handover_sends = 0;
+    if (group->is_wanted)
+        sl_group_release(e, group, blocker);
+    group->try_ns = 0;
 }
 
 /* ---- Per-group state machine ---- */
@@ -621,75 +649,79 @@ static void withdraw_candidacy(struct sl_engine *e, struct sl_group *g,
  * If this node owns the group but has degraded connectivity (SL_LEASE_IMPAIRMENTS), periodically
  * offer the group to the other candidates. Only unimpaired ones accept.
  */
-static void offer_handover_if_impaired(struct sl_lease *l, struct sl_group *g)
+static void offer_handover_if_impaired(struct sl_lease *lease, struct sl_group *group)
 {
-    if (!sl_group_is_impaired(g)) {
-        g->offer_ns = 0;
-    } else if (g->until_ns != 0 && l->now_ns >= g->offer_ns) {
-        g->offer_ns = l->now_ns + l->duration_ns / 2;
-        queue_handover(l, g, SL_HANDOVER_OFFER, SL_LEASE_NOBODY);
+    if (!sl_group_is_impaired(group)) {
+        group->offer_ns = 0;
+    } else if (group->until_ns != 0 && lease->now_ns >= group->offer_ns) {
+        group->offer_ns = lease->now_ns + lease->duration_ns / 2;
+        queue_handover(lease, group, SL_HANDOVER_OFFER, SL_LEASE_NO_CANDIDATE);
     }
 }
 
 /*
- * Lower the times in `due` to this group's next ASK and next evaluation. A standby polls the voters
- * when the owner's votes would expire. That ASK does not request the group, so it cannot interfere
- * with a handover.
+ * Move the deadlines in `due` earlier if this group needs a vote request (ASK) or a reevaluation
+ * sooner. A standby polls the voters when the owner's votes would expire. That ASK does not request
+ * the group, so it cannot interfere with a handover.
  */
-static void update_deadlines(const struct sl_lease *l, const struct sl_group *g,
+static void update_deadlines(const struct sl_lease *lease, const struct sl_group *group,
                              const struct sl_votes *votes, const struct sl_contention *contention,
                              struct sl_lease_due *due)
 {
-    const uint64_t soonest_ns = sl_lease_last_ask_ns(l) + l->step_ns;
+    const uint64_t soonest_ns = sl_lease_last_vote_request_ns(lease) + lease->step_ns;
     /*
-     * If mutual exclusion depends on another candidate's replies, refresh them before they expire.
+     * Query the other candidates again before their replies expire, if those replies rather than
+     * the votes are what prevents two owners.
      */
     if (contention->is_contested ||
         (contention->owner_id != 0 && votes->contender_id != contention->owner_id))
-        lower_deadline(&due->ask_ns, l->renew_ns);
+        lower_deadline(&due->ask_ns, lease->renew_ns);
     if (contention->owner_id != 0)
         lower_deadline(&due->update_ns, contention->owner_ns);
-    if (g->is_wanted) {
-        lower_deadline(&due->ask_ns, g->until_ns != 0 ? l->renew_ns : soonest_ns);
-        lower_deadline(&due->update_ns,
-                       g->until_ns != 0 ? g->until_ns : attempt_deadline_ns(g, contention));
-    } else if (g->try_ns != 0) {
-        lower_deadline(&due->update_ns, g->try_ns);
-    } else if (votes->free_ns > sl_lease_last_ask_ns(l)) {
+    if (group->is_wanted) {
+        lower_deadline(&due->ask_ns, group->until_ns != 0 ? lease->renew_ns : soonest_ns);
+        lower_deadline(&due->update_ns, group->until_ns != 0
+                                            ? group->until_ns
+                                            : attempt_deadline_ns(group, contention));
+    } else if (group->try_ns != 0) {
+        lower_deadline(&due->update_ns, group->try_ns);
+    } else if (votes->free_ns > sl_lease_last_vote_request_ns(lease)) {
         lower_deadline(&due->ask_ns, sl_lease_max(votes->free_ns, soonest_ns));
     } else if (votes->free_ns != 0) { /* the votes should have expired, so poll again soon */
-        lower_deadline(&due->ask_ns, soonest_ns + l->step_ns);
+        lower_deadline(&due->ask_ns, soonest_ns + lease->step_ns);
     }
-    if (!g->is_wanted && g->config->quorum == SL_QUORUM_OPTIONAL &&
-        votes->contender_ns > sl_lease_last_ask_ns(l))
+    if (!group->is_wanted && group->config->quorum == SL_QUORUM_OPTIONAL &&
+        votes->contender_ns > sl_lease_last_vote_request_ns(lease))
         lower_deadline(&due->ask_ns, sl_lease_max(votes->contender_ns, soonest_ns));
 }
 
-void sl_candidate_update_group(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)
+void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
+                               struct sl_lease_due *due)
 {
-    struct sl_lease *l = e->lease;
-    const struct sl_votes votes = sl_voters_tally(e, sl_lease_group_index(l, g));
-    const enum sl_owner_reason blocker = sl_group_blocker(e, g);
+    struct sl_lease *lease = e->lease;
+    const struct sl_votes votes = sl_voters_tally(e, sl_lease_group_index(lease, group));
+    const enum sl_owner_reason blocker = sl_group_find_blocker(e, group);
     const bool is_eligible = blocker == SL_LEASE_ELIGIBLE;
-    if (!is_eligible || sl_group_is_impaired(g) || sl_lease_is_isolated(l))
-        g->preempt_ns = l->now_ns + g->config->preempt_delay_ns;
+    if (!is_eligible || sl_group_is_impaired(group) || sl_lease_is_isolated(lease))
+        group->preempt_ns = lease->now_ns + group->config->preempt_delay_ns;
     if (!is_eligible)
-        withdraw_candidacy(e, g, blocker);
-    check_lease_expiry(e, g);
-    const struct sl_contention contention = sl_contenders_evaluate(e, g);
-    __atomic_store_n(&g->report.standbys, contention.standbys, __ATOMIC_RELAXED);
-    if (g->is_wanted)
-        evaluate_lease(e, g, &votes, &contention);
-    if (g->until_ns != 0 && is_preempt_backoff_over(l, g, 2))
-        g->preempt_count = 0;
-    offer_handover_if_impaired(l, g);
-    if (g->until_ns == 0) {
-        const enum sl_owner_reason reason = update_observed_owner(e, g, &votes, &contention);
-        const enum sl_owner_reason own =
-            sl_group_is_impaired(g) ? (enum sl_owner_reason)__builtin_ctz(g->blockers) : reason;
-        sl_lease_publish_owner_reason(g, is_eligible ? own : blocker);
+        withdraw_candidacy(e, group, blocker);
+    check_lease_expiry(e, group);
+    const struct sl_contention contention = sl_contenders_evaluate(e, group);
+    __atomic_store_n(&group->report.standbys, contention.standbys, __ATOMIC_RELAXED);
+    if (group->is_wanted)
+        evaluate_lease(e, group, &votes, &contention);
+    if (group->until_ns != 0 && is_preempt_backoff_over(lease, group, 2))
+        group->preempt_count = 0;
+    offer_handover_if_impaired(lease, group);
+    if (group->until_ns == 0) {
+        const enum sl_owner_reason reason = update_observed_owner(e, group, &votes, &contention);
+        const enum sl_owner_reason own = sl_group_is_impaired(group)
+                                             ? (enum sl_owner_reason)__builtin_ctz(group->blockers)
+                                             : reason;
+        sl_lease_publish_owner_reason(group, is_eligible ? own : blocker);
     }
-    if (is_eligible && !g->is_wanted)
-        run_standby(e, g, &votes, &contention);
-    update_deadlines(l, g, &votes, &contention, due);
+    if (is_eligible && !group->is_wanted)
+        run_standby(e, group, &votes, &contention);
+    update_deadlines(lease, group, &votes, &contention, due);
 }

@@ -9,8 +9,8 @@
 #define HOST_BLOCKERS     ((2u << SL_OWNER_NO_FENCE) - (1u << SL_OWNER_NO_CARRIER))
 
 /*
- * A lease is renewed every 0.25 of its duration and is valid for 0.8, so an owner survives a pause
- * of 0.55 durations. The 300 ms minimum adds a margin when max_pause is short.
+ * Use twice max_pause. A lease is renewed after 25% of its duration and is usable for 80%, so an
+ * owner survives a pause of 55% of the duration. The 300 ms minimum adds a margin.
  */
 uint64_t sl_ownership_default_lease_ns(uint64_t max_pause_ns)
 {
@@ -24,42 +24,42 @@ static bool is_valid_name(const char name[SL_NAME_BYTES_MAX + 1])
     return bytes > 0 && bytes <= SL_NAME_BYTES_MAX && sl_name_is_valid(name, bytes);
 }
 
-static int check_voters(const struct sl_owner_voters *w, char *errbuf, size_t errbuf_size)
+static int check_voters(const struct sl_owner_voters *voters, char *errbuf, size_t errbuf_size)
 {
-    if (w->count == 0 || w->count > SL_OWNER_VOTERS_MAX)
+    if (voters->count == 0 || voters->count > SL_OWNER_VOTERS_MAX)
         return sl_errorf(EINVAL, errbuf, errbuf_size, "%u voters are configured; expected 1 to %d",
-                         w->count, SL_OWNER_VOTERS_MAX);
-    if (w->version == 0 || w->version > UINT16_MAX)
+                         voters->count, SL_OWNER_VOTERS_MAX);
+    if (voters->version == 0 || voters->version > UINT16_MAX)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "invalid voters_version %u: expected an integer from 1 to 65535",
-                         w->version);
-    for (uint32_t i = 0; i < w->count; i++) {
-        if (!is_valid_name(w->names[i]))
+                         voters->version);
+    for (uint32_t i = 0; i < voters->count; i++) {
+        if (!is_valid_name(voters->names[i]))
             return sl_errorf(EINVAL, errbuf, errbuf_size, "voter %u has an invalid name", i + 1);
         for (uint32_t k = 0; k < i; k++) {
-            if (strcmp(w->names[i], w->names[k]) == 0)
+            if (strcmp(voters->names[i], voters->names[k]) == 0)
                 return sl_errorf(EINVAL, errbuf, errbuf_size, "voter '%s' is listed twice",
-                                 w->names[i]);
+                                 voters->names[i]);
         }
     }
     return 0;
 }
 
-static int check_candidates(const struct sl_owner_group *g, char *errbuf, size_t errbuf_size)
+static int check_candidates(const struct sl_owner_group *group, char *errbuf, size_t errbuf_size)
 {
-    if (g->candidate_count == 0 || g->candidate_count > SL_OWNER_CANDIDATES_MAX)
+    if (group->candidate_count == 0 || group->candidate_count > SL_OWNER_CANDIDATES_MAX)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
-                         "group '%s' has %u candidates; expected 1 to %d", g->name,
-                         g->candidate_count, SL_OWNER_CANDIDATES_MAX);
-    for (uint32_t i = 0; i < g->candidate_count; i++) {
-        if (!is_valid_name(g->candidates[i].name))
+                         "group '%s' has %u candidates; expected 1 to %d", group->name,
+                         group->candidate_count, SL_OWNER_CANDIDATES_MAX);
+    for (uint32_t i = 0; i < group->candidate_count; i++) {
+        if (!is_valid_name(group->candidates[i].name))
             return sl_errorf(EINVAL, errbuf, errbuf_size,
-                             "group '%s' has an invalid name for candidate %u", g->name, i + 1);
+                             "group '%s' has an invalid name for candidate %u", group->name, i + 1);
         for (uint32_t k = 0; k < i; k++) {
-            if (strcmp(g->candidates[i].name, g->candidates[k].name) == 0)
+            if (strcmp(group->candidates[i].name, group->candidates[k].name) == 0)
                 return sl_errorf(EINVAL, errbuf, errbuf_size,
-                                 "group '%s' lists candidate '%s' twice", g->name,
-                                 g->candidates[i].name);
+                                 "group '%s' lists candidate '%s' twice", group->name,
+                                 group->candidates[i].name);
         }
     }
     return 0;
@@ -72,54 +72,55 @@ static bool have_common_address(const struct sl_owner_group *a, const struct sl_
            (sl_group_has_v6(a) && memcmp(a->address6, b->address6, sizeof(a->address6)) == 0);
 }
 
-static int check_group(const struct sl_ownership_config *c, uint32_t index, char *errbuf,
+static int check_group(const struct sl_ownership_config *config, uint32_t index, char *errbuf,
                        size_t errbuf_size)
 {
-    const struct sl_owner_group *g = &c->groups[index];
-    if (!is_valid_name(g->name))
+    const struct sl_owner_group *group = &config->groups[index];
+    if (!is_valid_name(group->name))
         return sl_errorf(EINVAL, errbuf, errbuf_size, "group %u has an invalid name", index + 1);
     for (uint32_t k = 0; k < index; k++) {
-        if (strcmp(g->name, c->groups[k].name) == 0)
-            return sl_errorf(EINVAL, errbuf, errbuf_size, "group '%s' is defined twice", g->name);
-        if (have_common_address(g, &c->groups[k]))
+        if (strcmp(group->name, config->groups[k].name) == 0)
+            return sl_errorf(EINVAL, errbuf, errbuf_size, "group '%s' is defined twice",
+                             group->name);
+        if (have_common_address(group, &config->groups[k]))
             return sl_errorf(EINVAL, errbuf, errbuf_size,
-                             "group '%s' has the same address as group '%s'", g->name,
-                             c->groups[k].name);
+                             "group '%s' has the same address as group '%s'", group->name,
+                             config->groups[k].name);
     }
-    if (g->quorum > SL_QUORUM_OPTIONAL || (g->blockers & ~HOST_BLOCKERS) != 0)
+    if (group->quorum > SL_QUORUM_OPTIONAL || (group->blockers & ~HOST_BLOCKERS) != 0)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
-                         "group '%s' has an invalid value for 'quorum' or 'blockers'", g->name);
-    if (g->quorum == SL_QUORUM_REQUIRED && c->voters.count < QUORUM_VOTERS_MIN)
+                         "group '%s' has an invalid value for 'quorum' or 'blockers'", group->name);
+    if (group->quorum == SL_QUORUM_REQUIRED && config->voters.count < QUORUM_VOTERS_MIN)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "group '%s' requires a quorum, which needs at least 3 voters to tolerate "
                          "a failure: add a third voter, or set require_quorum = no",
-                         g->name);
-    return check_candidates(g, errbuf, errbuf_size);
+                         group->name);
+    return check_candidates(group, errbuf, errbuf_size);
 }
 
-int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes, char *errbuf,
+int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_bytes, char *errbuf,
                        size_t errbuf_size)
 {
     const uint64_t ask_bytes = SL_HEADER_BYTES + SL_ASK_BYTES +
-                               (uint64_t)SL_GROUP_ID_BYTES * c->group_count +
+                               (uint64_t)SL_GROUP_ID_BYTES * config->group_count +
                                SL_FRAME_RESERVE_BYTES;
-    if (c->lease_duration_ns != 0 &&
-        (c->lease_duration_ns < SL_OWNER_LEASE_NS_MIN ||
-         c->lease_duration_ns > SL_OWNER_LEASE_NS_MAX || c->lease_duration_ns % SL_LEASE_MS != 0))
+    if (config->lease_duration_ns != 0 && (config->lease_duration_ns < SL_OWNER_LEASE_NS_MIN ||
+                                           config->lease_duration_ns > SL_OWNER_LEASE_NS_MAX ||
+                                           config->lease_duration_ns % SL_LEASE_MS != 0))
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "lease_duration must be 100 ms to 4 s, in whole milliseconds");
-    if (c->group_count > SL_OWNER_GROUPS_MAX)
+    if (config->group_count > SL_OWNER_GROUPS_MAX)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
-                         "%u groups are configured; expected at most %d", c->group_count,
+                         "%u groups are configured; expected at most %d", config->group_count,
                          SL_OWNER_GROUPS_MAX);
-    if (c->group_count > 0 && c->groups == NULL)
+    if (config->group_count > 0 && config->groups == NULL)
         return sl_errorf(EINVAL, errbuf, errbuf_size, "the array of groups is NULL");
     if (ask_bytes > frame_bytes)
         return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "max_udp_payload is %u, must be at least %u for %u groups", frame_bytes,
-                         (uint32_t)ask_bytes, c->group_count);
-    int error = check_voters(&c->voters, errbuf, errbuf_size);
-    for (uint32_t i = 0; error == 0 && i < c->group_count; i++)
-        error = check_group(c, i, errbuf, errbuf_size);
+                         (uint32_t)ask_bytes, config->group_count);
+    int error = check_voters(&config->voters, errbuf, errbuf_size);
+    for (uint32_t i = 0; error == 0 && i < config->group_count; i++)
+        error = check_group(config, i, errbuf, errbuf_size);
     return error;
 }

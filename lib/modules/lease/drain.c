@@ -24,8 +24,8 @@
 /* A drain is abandoned if the caller does not repeat its request for this long. */
 #define REQUEST_TIMEOUT_NS  (4 * SL_SECOND_NS)
 /*
- * Limits the ASK rate during a drain. Receivers drop ASKs that exceed the per-sender quota, which
- * would also drop lease renewals.
+ * Limits the rate of vote requests (ASKs) during a drain. Receivers drop ASKs that exceed the
+ * per-sender quota, which would also drop lease renewals.
  */
 #define ASKS_PER_LEASE      16
 #define ASK_INTERVAL_NS_MIN (SL_OWNER_LEASE_NS_MIN / 4)
@@ -39,25 +39,27 @@ enum coverage {
     COVERAGE_SERVED,
 };
 
-static enum coverage contender_coverage(const struct sl_engine *e, const struct sl_contender *r,
-                                        uint32_t group)
+static enum coverage contender_coverage(const struct sl_engine *e,
+                                        const struct sl_contender *contender, uint32_t group)
 {
-    const struct sl_lease *l = e->lease;
-    if (r == NULL)
+    const struct sl_lease *lease = e->lease;
+    if (contender == NULL)
         return COVERAGE_NONE;
-    const bool is_fresh = r->ask_sent_ns != 0 &&
-                          l->now_ns < r->ask_sent_ns + sl_lease_validity_ns(l) &&
-                          sl_lease_is_number_newer(r->number, l->drain.last_stale_number);
+    const bool is_fresh =
+        contender->ask_sent_ns != 0 &&
+        lease->now_ns < contender->ask_sent_ns + sl_lease_validity_ns(lease) &&
+        sl_lease_is_number_newer(contender->number, lease->drain.last_stale_number);
     if (!is_fresh)
-        return sl_word_is_live(sl_view_word(e->view, r->id)) ? COVERAGE_UNKNOWN : COVERAGE_NONE;
+        return sl_word_is_live(sl_view_word(e->view, contender->id)) ? COVERAGE_UNKNOWN
+                                                                     : COVERAGE_NONE;
     /*
      * Do not count an impaired contender (SL_LEASE_IMPAIRMENTS), which may be unable to carry
      * traffic. Make an exception if this node is impaired too, or a fault that all candidates share
      * would prevent every drain.
      */
-    if (sl_group_bits_has(&r->impaired, group) && !l->groups[group].was_impaired)
+    if (sl_group_bits_test(&contender->impaired, group) && !lease->groups[group].was_impaired)
         return COVERAGE_NONE;
-    switch (r->roles[group]) {
+    switch (contender->roles[group]) {
     case SL_ROLE_NONE:
         return COVERAGE_NONE;
     case SL_ROLE_STANDBY:
@@ -65,68 +67,73 @@ static enum coverage contender_coverage(const struct sl_engine *e, const struct 
     case SL_ROLE_WANTS: /* also the role of any node that has just started, eligible or not */
         return COVERAGE_UNKNOWN;
     default:
-        return sl_group_bits_has(&r->unconfirmed, group) ? COVERAGE_LEASED : COVERAGE_SERVED;
+        return sl_group_bits_test(&contender->unconfirmed, group) ? COVERAGE_LEASED
+                                                                  : COVERAGE_SERVED;
     }
 }
 
 /*
- * Return the coverage of the group that is furthest from having a successor. Unless another
- * candidate already serves that group, publish it as the one that holds up the drain.
+ * Return the takeover progress of the group that is furthest from being served by another
+ * candidate. Unless another candidate already serves that group, publish it as the one that holds
+ * up the drain.
  */
-static enum coverage evaluate_coverage(struct sl_engine *e)
+static enum coverage evaluate_successor_coverage(struct sl_engine *e)
 {
-    struct sl_lease *l = e->lease;
+    struct sl_lease *lease = e->lease;
     enum coverage worst = COVERAGE_SERVED;
-    for (uint32_t group = 0; group < l->config->group_count; group++) {
-        const struct sl_group *g = &l->groups[group];
-        if (!g->needs_successor || (g->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
+    for (uint32_t group = 0; group < lease->config->group_count; group++) {
+        const struct sl_group *lease_group = &lease->groups[group];
+        if (!lease_group->needs_successor || (lease_group->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
             continue;
         enum coverage best = COVERAGE_NONE;
-        for (uint32_t i = 0; i < g->config->candidate_count; i++) {
-            const enum coverage coverage = contender_coverage(e, g->contenders[i], group);
+        for (uint32_t i = 0; i < lease_group->config->candidate_count; i++) {
+            const enum coverage coverage = contender_coverage(e, lease_group->contenders[i], group);
             best = coverage > best ? coverage : best;
         }
         if (best < worst) {
             worst = best;
-            __atomic_store_n(&l->drain.blocker, g->config, __ATOMIC_RELAXED);
+            __atomic_store_n(&lease->drain.blocker, lease_group->config, __ATOMIC_RELAXED);
         }
     }
     return worst;
 }
 
-static void enter_drain_phase(struct sl_lease *l, enum sl_drain_phase phase, uint64_t timeout_ns)
+static void enter_drain_phase(struct sl_lease *lease, enum sl_drain_phase phase,
+                              uint64_t timeout_ns)
 {
-    l->drain.phase = phase;
-    l->drain.last_stale_number = l->number;
-    l->drain.deadline_ns = l->now_ns + timeout_ns;
-    l->must_send_ask = true;
+    lease->drain.phase = phase;
+    lease->drain.last_stale_number = lease->number;
+    lease->drain.deadline_ns = lease->now_ns + timeout_ns;
+    lease->must_send_ask = true;
 }
 
 void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
 {
-    struct sl_lease *l = e->lease;
-    if (l->now_ns >= l->drain.requested_ns + REQUEST_TIMEOUT_NS)
-        l->drain.phase = SL_DRAIN_IDLE;
-    if (!sl_drain_is_pending(l))
+    struct sl_lease *lease = e->lease;
+    if (lease->now_ns >= lease->drain.requested_ns + REQUEST_TIMEOUT_NS)
+        lease->drain.phase = SL_DRAIN_IDLE;
+    if (!sl_drain_is_pending(lease))
         return;
 
-    const enum coverage coverage = evaluate_coverage(e);
+    const enum coverage coverage = evaluate_successor_coverage(e);
     const uint64_t deadline_ns = coverage == COVERAGE_LEASED
-                                     ? l->drain.started_ns + CONFIRM_TIMEOUT_NS
-                                     : l->drain.deadline_ns;
-    const bool is_overdue = coverage != COVERAGE_SERVED && l->now_ns >= deadline_ns;
-    if (l->drain.phase == SL_DRAIN_CHECKING && coverage >= COVERAGE_STANDBY) {
+                                     ? lease->drain.started_ns + CONFIRM_TIMEOUT_NS
+                                     : lease->drain.deadline_ns;
+    const bool is_overdue = coverage != COVERAGE_SERVED && lease->now_ns >= deadline_ns;
+    if (lease->drain.phase == SL_DRAIN_CHECKING && coverage >= COVERAGE_STANDBY) {
         /*
          * Release the groups, and wait up to two lease durations for successors. Even a standby
          * that misses the HANDOVER finds the group free within one.
          */
-        enter_drain_phase(l, SL_DRAIN_RELEASED, sl_lease_min(2 * l->duration_ns, PHASE_TIMEOUT_NS));
+        enter_drain_phase(lease, SL_DRAIN_RELEASED,
+                          sl_lease_min(2 * lease->duration_ns, PHASE_TIMEOUT_NS));
     } else if (coverage == COVERAGE_NONE || is_overdue) {
-        l->drain.phase = SL_DRAIN_REFUSED;
+        lease->drain.phase = SL_DRAIN_REFUSED;
         return;
     }
-    const uint64_t interval_ns = sl_lease_max(l->duration_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
-    due->ask_ns = sl_lease_min(due->ask_ns, sl_lease_last_ask_ns(l) + interval_ns);
+    const uint64_t interval_ns =
+        sl_lease_max(lease->duration_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
+    due->ask_ns = sl_lease_min(due->ask_ns, sl_lease_last_vote_request_ns(lease) + interval_ns);
 }
 
 /*
@@ -134,33 +141,35 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
  */
 static bool start_drain(struct sl_engine *e)
 {
-    struct sl_lease *l = e->lease;
+    struct sl_lease *lease = e->lease;
     bool is_needed = false;
-    l->drain.started_ns = l->now_ns;
-    l->drain.phase = SL_DRAIN_IDLE;
-    for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
-        g->needs_successor =
-            g->self != SL_LEASE_NOBODY && sl_group_blocker(e, g) == SL_LEASE_ELIGIBLE;
-        g->was_impaired = sl_group_is_impaired(g);
-        is_needed |= g->needs_successor;
+    lease->drain.started_ns = lease->now_ns;
+    lease->drain.phase = SL_DRAIN_IDLE;
+    for (struct sl_group *group = lease->groups; group < lease->groups + lease->config->group_count;
+         group++) {
+        group->needs_successor = group->self != SL_LEASE_NO_CANDIDATE &&
+                                 sl_group_find_blocker(e, group) == SL_LEASE_ELIGIBLE;
+        group->was_impaired = sl_group_is_impaired(group);
+        is_needed |= group->needs_successor;
     }
     if (is_needed)
-        enter_drain_phase(l, SL_DRAIN_CHECKING, PHASE_TIMEOUT_NS);
+        enter_drain_phase(lease, SL_DRAIN_CHECKING, PHASE_TIMEOUT_NS);
     return is_needed;
 }
 
 static int poll_drain(struct sl_engine *e)
 {
-    struct sl_lease *l = e->lease;
-    const bool is_new =
-        l->drain.phase == SL_DRAIN_IDLE || l->now_ns >= l->drain.requested_ns + REQUEST_TIMEOUT_NS;
+    struct sl_lease *lease = e->lease;
+    const bool is_new = lease->drain.phase == SL_DRAIN_IDLE ||
+                        lease->now_ns >= lease->drain.requested_ns + REQUEST_TIMEOUT_NS;
     if (is_new && !start_drain(e))
         return 0;
-    l->drain.requested_ns = l->now_ns;
+    lease->drain.requested_ns = lease->now_ns;
     sl_lease_update(e);
-    if (l->drain.phase == SL_DRAIN_REFUSED)
+    if (lease->drain.phase == SL_DRAIN_REFUSED)
         return -EBUSY;
-    if (l->drain.phase == SL_DRAIN_RELEASED && evaluate_coverage(e) == COVERAGE_SERVED)
+    if (lease->drain.phase == SL_DRAIN_RELEASED &&
+        evaluate_successor_coverage(e) == COVERAGE_SERVED)
         return 0;
     return -EINPROGRESS;
 }
@@ -170,16 +179,16 @@ int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
 {
     if (e->phase >= SL_PHASE_LEAVING || !sl_lease_begin_command(e, now_ns))
         return 0;
-    struct sl_lease *l = e->lease;
+    struct sl_lease *lease = e->lease;
     const bool is_guarded = command->is_guarded && command->service != SL_SERVICE_SERVING;
     const int result = is_guarded ? poll_drain(e) : 0;
-    if (result != -EINPROGRESS && l->drain.phase != SL_DRAIN_IDLE) {
-        l->drain.phase = SL_DRAIN_IDLE;
+    if (result != -EINPROGRESS && lease->drain.phase != SL_DRAIN_IDLE) {
+        lease->drain.phase = SL_DRAIN_IDLE;
         /*
          * Defer the lease update to a timer, so that it runs after the caller has announced the new
          * service state.
          */
-        sl_timer_set(&e->timers, &l->timer, e->now_ns);
+        sl_timer_set(&e->timers, &lease->timer, e->now_ns);
     }
     return result;
 }

@@ -38,15 +38,15 @@ void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, u
         send_record(e, record, bytes, id, &other);
 }
 
-/* A GRANT to an unvalidated address is subject to the amplification and bandwidth limits. */
-static void reply_unvalidated(struct sl_engine *e, const struct sl_input *input,
-                              struct sl_grant *grant)
+/* Send a shortened vote reply (GRANT), if the anti-amplification and bandwidth limits allow. */
+static void reply_to_unvalidated_sender(struct sl_engine *e, const struct sl_input *input,
+                                        struct sl_grant *grant)
 {
     struct sl_buffer buffer;
     uint32_t length;
     uint8_t record[SL_GRANT_BYTES_MAX];
     sl_voter_merge_holders(grant);
-    const uint32_t bytes = sl_grant_write(record, grant);
+    const uint32_t bytes = sl_grant_record_write(record, grant);
     if (sl_engine_max_reply_bytes(e, input, SL_CLASS_MEMBERSHIP) < SL_HEADER_BYTES + bytes ||
         !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
@@ -56,18 +56,18 @@ static void reply_unvalidated(struct sl_engine *e, const struct sl_input *input,
     sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_MEMBERSHIP, input->header.sender_id);
 }
 
-static void reply_to_ask(struct sl_engine *e, const struct sl_input *input,
-                         const struct sl_ask *ask)
+static void reply_to_vote_request(struct sl_engine *e, const struct sl_input *input,
+                                  const struct sl_ask *ask)
 {
     struct sl_grant grant;
     uint8_t record[SL_GRANT_BYTES_MAX];
     const uint64_t id = input->header.sender_id;
-    if (!sl_voter_handle_ask(e, id, ask, &grant))
+    if (!sl_voter_handle_vote_request(e, id, ask, &grant))
         return;
-    if (sl_engine_is_from_validated(e, input))
-        send_record(e, record, sl_grant_write(record, &grant), id, &input->from);
+    if (sl_engine_is_source_validated(e, input))
+        send_record(e, record, sl_grant_record_write(record, &grant), id, &input->from);
     else
-        reply_unvalidated(e, input, &grant);
+        reply_to_unvalidated_sender(e, input, &grant);
 }
 
 /* Modeled CPU times; see the table in SECURITY.md. */
@@ -82,24 +82,24 @@ static void reply_to_ask(struct sl_engine *e, const struct sl_input *input,
 #define PEER_PERCENT      40
 #define BYSTANDER_PERCENT 10
 
-static struct sl_cpu_account sender_cpu_account(struct sl_lease *l, uint64_t id)
+static struct sl_cpu_account sender_cpu_account(struct sl_lease *lease, uint64_t id)
 {
-    bool is_peer = sl_voters_find(l, id) != NULL;
-    for (uint32_t i = 0; !is_peer && i < l->config->group_count; i++)
-        is_peer = sl_group_candidate_index(&l->groups[i], id) != SL_LEASE_NOBODY;
+    bool is_peer = sl_voters_find(lease, id) != NULL;
+    for (uint32_t i = 0; !is_peer && i < lease->config->group_count; i++)
+        is_peer = sl_group_candidate_index(&lease->groups[i], id) != SL_LEASE_NO_CANDIDATE;
     if (is_peer)
-        return (struct sl_cpu_account){&l->peer_budget, PEER_PERCENT, id};
-    return (struct sl_cpu_account){&l->bystander_budget, BYSTANDER_PERCENT, id};
+        return (struct sl_cpu_account){&lease->peer_budget, PEER_PERCENT, id};
+    return (struct sl_cpu_account){&lease->bystander_budget, BYSTANDER_PERCENT, id};
 }
 
 /*
  * Return the modeled CPU time of a lease frame. It can trigger sl_lease_update(), in which each
  * configured group may scan the whole vote table.
  */
-static uint64_t frame_cost_ns(const struct sl_lease *l)
+static uint64_t frame_cost_ns(const struct sl_lease *lease)
 {
-    return COST_FRAME_NS + COST_COMPARISON_NS * l->config->group_count *
-                               (l->vote_table.count + SL_OWNER_GROUPS_MAX);
+    return COST_FRAME_NS + COST_COMPARISON_NS * lease->config->group_count *
+                               (lease->vote_table.count + SL_OWNER_GROUPS_MAX);
 }
 
 /*
@@ -115,15 +115,15 @@ static enum sl_drop handle_record(struct sl_engine *e, const struct sl_input *in
         struct sl_grant grant;
         struct sl_handover handover;
     } record;
-    if (sl_ask_read(input->records, input->records_bytes, &record.ask)) {
+    if (sl_ask_record_read(input->records, input->records_bytes, &record.ask)) {
         if (record.ask.voter_id != e->self_id)
             return SL_DROP_TARGET_MISMATCH;
         sl_cpu_charge(account, e->now_ns,
                       COST_COMPARISON_NS *
                           sl_voter_max_group_comparisons(e->lease, id, &record.ask));
-        sl_contenders_handle_ask(e->lease, id, &record.ask);
-        reply_to_ask(e, input, &record.ask);
-    } else if (sl_grant_read(input->records, input->records_bytes, &record.grant)) {
+        sl_contenders_handle_vote_request(e->lease, id, &record.ask);
+        reply_to_vote_request(e, input, &record.ask);
+    } else if (sl_grant_record_read(input->records, input->records_bytes, &record.grant)) {
         sl_candidate_handle_grant(e, id, &record.grant);
     } else if (sl_handover_read(input->records, input->records_bytes, &record.handover)) {
         if (record.handover.candidate_id != e->self_id)
@@ -142,12 +142,12 @@ bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
      * another member.
      */
     if (e->lease == NULL || input->header.sender_id == e->self_id ||
-        (input->used_group_key && e->evidence.is_signed)) {
+        (input->used_cluster_key && e->evidence.is_signed)) {
         sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }
     const struct sl_cpu_account account = sender_cpu_account(e->lease, input->header.sender_id);
-    if (!sl_work_admit(e, account, frame_cost_ns(e->lease)))
+    if (!sl_work_try_charge_cpu(e, account, frame_cost_ns(e->lease)))
         return false;
     sl_counter_add(&e->stats.vip_rx_bytes, SL_HEADER_BYTES + input->records_bytes);
     sl_lease_read_clock(e->lease);
@@ -157,8 +157,8 @@ bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
         return false;
     }
     /*
-     * A candidate skips sl_lease_update() after another node's ASK. The ASK affects only its status
-     * reports, which it refreshes within a lease duration anyway.
+     * A candidate skips sl_lease_update() after another node's vote request (ASK). The ASK affects
+     * only its status reports, which it refreshes within a lease duration anyway.
      */
     const bool is_ask = input->records[0] == SL_RECORD_ASK;
     if (!is_ask || !e->lease->is_candidate)

@@ -15,10 +15,10 @@ struct sl_group_id {
     uint32_t v4, v6; /* 0 if the group has no address of that family */
 };
 
-static inline bool sl_group_has_v6(const struct sl_owner_group *g)
+static inline bool sl_group_has_v6(const struct sl_owner_group *group)
 {
-    static const uint8_t none[sizeof(g->address6)] = {0};
-    return memcmp(g->address6, none, sizeof(none)) != 0;
+    static const uint8_t none[sizeof(group->address6)] = {0};
+    return memcmp(group->address6, none, sizeof(none)) != 0;
 }
 
 /*
@@ -26,14 +26,15 @@ static inline bool sl_group_has_v6(const struct sl_owner_group *g)
  * that addresses in one /96 do not collide, except where a sum of 0 becomes 1.
  */
 static inline struct sl_group_id sl_group_id_from_config(const struct sl_cluster *cluster,
-                                                         const struct sl_owner_group *g)
+                                                         const struct sl_owner_group *group)
 {
     const uint32_t name =
-        (uint32_t)sl_cluster_hash(cluster, SL_HASH_GROUP_NAME, g->name, strlen(g->name));
-    const uint32_t v6 = (uint32_t)sl_cluster_hash(cluster, SL_HASH_GROUP_PREFIX, g->address6, 12) +
-                        sl_be32_load(g->address6 + 12);
-    const struct sl_group_id id = {name + (name == 0), sl_be32_load(g->address4),
-                                   sl_group_has_v6(g) ? v6 + (v6 == 0) : 0};
+        (uint32_t)sl_cluster_hash(cluster, SL_HASH_GROUP_NAME, group->name, strlen(group->name));
+    const uint32_t v6 =
+        (uint32_t)sl_cluster_hash(cluster, SL_HASH_GROUP_PREFIX, group->address6, 12) +
+        sl_be32_load(group->address6 + 12);
+    const struct sl_group_id id = {name + (name == 0), sl_be32_load(group->address4),
+                                   sl_group_has_v6(group) ? v6 + (v6 == 0) : 0};
     return id;
 }
 

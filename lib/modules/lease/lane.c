@@ -12,8 +12,8 @@ enum sl_verdict sl_frame_ctx_handle_lease(struct sl_frame_ctx *ctx)
     const uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
     if (sl_frame_ctx_sender(ctx)->trust == SL_SENDER_UNVALIDATED)
         return sl_frame_ctx_drop(ctx, SL_DROP_LEASE_REJECTED);
-    if (sl_share_charge(&ctx->lane->shares, sl_share_sender_key(&ctx->frame->header), ctx->now_ns,
-                        ctx->received_bytes, cap))
+    if (sl_sender_quota_charge(&ctx->lane->shares, sl_sender_quota_key(&ctx->frame->header),
+                               ctx->now_ns, ctx->received_bytes, cap))
         return sl_frame_ctx_drop(ctx, SL_DROP_SENDER_RATE_LIMIT);
     if (!sl_frame_ctx_copy_record(ctx, record, sl_be16_load(record + 2)))
         return sl_frame_ctx_drop(ctx, SL_DROP_LEASE_REJECTED);

@@ -18,60 +18,61 @@ static uint64_t load_relaxed(const uint64_t *field)
     return __atomic_load_n(field, __ATOMIC_RELAXED);
 }
 
-static void report_event(struct sl_engine *e, const struct sl_group *g, enum sl_event_type type,
+static void report_event(struct sl_engine *e, const struct sl_group *group, enum sl_event_type type,
                          uint64_t id, enum sl_owner_reason reason)
 {
     uint64_t word = 0;
     const uint32_t slot = sl_view_find(e->view, id, &word),
-                   candidate = sl_group_candidate_index(g, id);
+                   candidate = sl_group_candidate_index(group, id);
     const char *text = sl_owner_reason_name(reason);
     const struct sl_event event = {
         .type = type,
         .id = id,
         .word = word,
         .cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold_record(e->view, slot),
-        .text = candidate == SL_LEASE_NOBODY ? NULL : g->config->candidates[candidate].name,
-        .user = {.name = g->config->name,
-                 .name_bytes = (uint8_t)strlen(g->config->name),
+        .text =
+            candidate == SL_LEASE_NO_CANDIDATE ? NULL : group->config->candidates[candidate].name,
+        .user = {.name = group->config->name,
+                 .name_bytes = (uint8_t)strlen(group->config->name),
                  .payload = text,
                  .payload_bytes = (uint16_t)strlen(text)},
     };
     e->host.event(e->host.context, &event);
 }
 
-void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id,
+void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *group, uint64_t owner_id,
                             uint32_t votes, uint64_t until_ns)
 {
-    struct sl_owner_report *r = &g->report;
+    struct sl_owner_report *r = &group->report;
     store_relaxed(&r->votes, votes);
     store_relaxed(&r->until_ns, until_ns);
     if (r->owner_id == owner_id)
         return;
     store_relaxed(&r->owner_id, owner_id);
-    store_relaxed(&r->owner, sl_group_candidate_index(g, owner_id));
+    store_relaxed(&r->owner, sl_group_candidate_index(group, owner_id));
     store_relaxed(&r->since_ns, e->lease->now_ns);
     store_relaxed(&r->changes, r->changes + 1);
     if (owner_id != 0)
-        g->last_owner_id = owner_id;
+        group->last_owner_id = owner_id;
     if (owner_id != 0 && owner_id != e->self_id)
-        report_event(e, g, SL_EVENT_VIP_MOVED, owner_id, SL_OWNER_STANDBY);
+        report_event(e, group, SL_EVENT_VIP_MOVED, owner_id, SL_OWNER_STANDBY);
 }
 
-void sl_lease_publish_owner_reason(struct sl_group *g, enum sl_owner_reason reason)
+void sl_lease_publish_owner_reason(struct sl_group *group, enum sl_owner_reason reason)
 {
-    store_relaxed(&g->report.reason, reason);
+    store_relaxed(&group->report.reason, reason);
 }
 
-void sl_lease_publish_voters(struct sl_lease *l)
+void sl_lease_publish_voters(struct sl_lease *lease)
 {
-    for (uint32_t i = 0; i < l->voter_count; i++) {
-        const struct sl_voter *v = &l->voters[i];
-        store_relaxed(&l->reports[i].id, v->id);
-        store_relaxed(&l->reports[i].last_reply_ns, v->last_reply_ns);
-        store_relaxed(&l->reports[i].round_trip_ns, v->round_trip_ns);
-        store_relaxed(&l->reports[i].version, v->version);
+    for (uint32_t i = 0; i < lease->voter_count; i++) {
+        const struct sl_voter *voter = &lease->voters[i];
+        store_relaxed(&lease->reports[i].id, voter->id);
+        store_relaxed(&lease->reports[i].last_reply_ns, voter->last_reply_ns);
+        store_relaxed(&lease->reports[i].round_trip_ns, voter->round_trip_ns);
+        store_relaxed(&lease->reports[i].version, voter->version);
     }
-    __atomic_store_n(&l->report_count, l->voter_count, __ATOMIC_RELEASE);
+    __atomic_store_n(&lease->report_count, lease->voter_count, __ATOMIC_RELEASE);
 }
 
 uint32_t sl_ownership_list(const struct sl_engine *e,
@@ -116,38 +117,39 @@ const uint64_t *sl_ownership_deadline(const struct sl_engine *e, uint32_t group)
 
 /* ---- Group state ---- */
 
-static void init_group(struct sl_engine *e, struct sl_group *g, const struct sl_owner_group *config)
+static void init_group(struct sl_engine *e, struct sl_group *group,
+                       const struct sl_owner_group *config)
 {
-    g->config = config;
-    g->id = sl_group_id_from_config(&e->cluster, config);
+    group->config = config;
+    group->id = sl_group_id_from_config(&e->cluster, config);
     for (uint32_t i = 0; i < config->candidate_count; i++) {
         const char *name = config->candidates[i].name;
-        g->candidates[i] = sl_member_id(&e->cluster, name, strlen(name));
+        group->candidates[i] = sl_member_id(&e->cluster, name, strlen(name));
     }
-    g->self = sl_group_candidate_index(g, e->self_id);
-    sl_contenders_add(e->lease, g);
-    g->blockers = config->blockers;
-    g->preempt_ns = e->lease->now_ns + config->preempt_delay_ns;
-    g->report = (struct sl_owner_report){
-        .reason = g->self == SL_LEASE_NOBODY ? SL_OWNER_NO_CANDIDATE : SL_OWNER_WAITING,
-        .owner = SL_LEASE_NOBODY,
+    group->self = sl_group_candidate_index(group, e->self_id);
+    sl_contenders_add(e->lease, group);
+    group->blockers = config->blockers;
+    group->preempt_ns = e->lease->now_ns + config->preempt_delay_ns;
+    group->report = (struct sl_owner_report){
+        .reason = group->self == SL_LEASE_NO_CANDIDATE ? SL_OWNER_NO_CANDIDATE : SL_OWNER_WAITING,
+        .owner = SL_LEASE_NO_CANDIDATE,
         .since_ns = e->lease->now_ns,
     };
 }
 
-uint32_t sl_group_candidate_index(const struct sl_group *g, uint64_t id)
+uint32_t sl_group_candidate_index(const struct sl_group *group, uint64_t id)
 {
-    for (uint32_t i = 0; i < g->config->candidate_count; i++) {
-        if (g->candidates[i] == id)
+    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+        if (group->candidates[i] == id)
             return i;
     }
-    return SL_LEASE_NOBODY;
+    return SL_LEASE_NO_CANDIDATE;
 }
 
-bool sl_group_outranks(const struct sl_group *g, uint32_t candidate, uint32_t than)
+bool sl_group_candidate_outranks(const struct sl_group *group, uint32_t candidate, uint32_t than)
 {
-    const struct sl_owner_candidate *a = &g->config->candidates[candidate];
-    const struct sl_owner_candidate *b = &g->config->candidates[than];
+    const struct sl_owner_candidate *a = &group->config->candidates[candidate];
+    const struct sl_owner_candidate *b = &group->config->candidates[than];
     return a->priority != b->priority ? a->priority > b->priority : strcmp(a->name, b->name) < 0;
 }
 
@@ -155,18 +157,19 @@ bool sl_group_outranks(const struct sl_group *g, uint32_t candidate, uint32_t th
  * The membership view is used only to stagger the candidates' attempts, so mutual exclusion does
  * not depend on it. If the view is outdated, two candidates try at once or one waits too long.
  */
-void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *g)
+void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group)
 {
-    const struct sl_lease *l = e->lease;
-    uint32_t rank = sl_group_is_impaired(g) ? SL_OWNER_CANDIDATES_MAX : 0;
-    for (uint32_t i = 0; i < g->config->candidate_count; i++) {
-        rank += sl_group_outranks(g, i, g->self) && g->candidates[i] != g->last_owner_id &&
-                sl_engine_member_is_up(e, g->candidates[i]);
+    const struct sl_lease *lease = e->lease;
+    uint32_t rank = sl_group_is_impaired(group) ? SL_OWNER_CANDIDATES_MAX : 0;
+    for (uint32_t i = 0; i < group->config->candidate_count; i++) {
+        rank += sl_group_candidate_outranks(group, i, group->self) &&
+                group->candidates[i] != group->last_owner_id &&
+                sl_engine_member_is_up(e, group->candidates[i]);
     }
-    g->try_ns = sl_lease_max(l->now_ns, g->holdoff_ns) + rank * l->step_ns;
+    group->try_ns = sl_lease_max(lease->now_ns, group->holdoff_ns) + rank * lease->step_ns;
 }
 
-enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl_group *g)
+enum sl_owner_reason sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return SL_OWNER_LEAVING;
@@ -181,178 +184,182 @@ enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl
     if (e->services[e->self_slot] != SL_SERVICE_SERVING ||
         e->lease->drain.phase == SL_DRAIN_RELEASED)
         return SL_OWNER_NOT_SERVING;
-    if ((g->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
-        return (enum sl_owner_reason)__builtin_ctz(g->blockers & ~SL_LEASE_IMPAIRMENTS);
-    if (g->until_ns == 0 && g->config->quorum == SL_QUORUM_REQUIRED &&
-        sl_voters_have_list_conflict(e->lease, sl_lease_group_index(e->lease, g)))
+    if ((group->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
+        return (enum sl_owner_reason)__builtin_ctz(group->blockers & ~SL_LEASE_IMPAIRMENTS);
+    if (group->until_ns == 0 && group->config->quorum == SL_QUORUM_REQUIRED &&
+        sl_voters_have_list_conflict(e->lease, sl_lease_group_index(e->lease, group)))
         return SL_OWNER_VOTER_MISMATCH;
     return SL_LEASE_ELIGIBLE;
 }
 
-void sl_group_start_acquire(struct sl_lease *l, struct sl_group *g)
+void sl_group_start_acquire(struct sl_lease *lease, struct sl_group *group)
 {
-    if (!g->is_wanted)
-        g->first_number = l->number + 1;
-    g->is_wanted = l->must_send_ask = true;
-    g->wanted_number = l->number;
-    g->wanted_ns = l->now_ns;
-    g->was_elected = false;
-    g->try_ns = 0;
-    g->try_end_ns = l->now_ns + SL_LEASE_SENDS * l->step_ns;
+    if (!group->is_wanted)
+        group->first_number = lease->number + 1;
+    group->is_wanted = lease->must_send_ask = true;
+    group->wanted_number = lease->number;
+    group->wanted_ns = lease->now_ns;
+    group->was_elected = false;
+    group->try_ns = 0;
+    group->try_end_ns = lease->now_ns + SL_LEASE_SENDS * lease->step_ns;
 }
 
-static void set_deadline(struct sl_lease *l, struct sl_group *g, uint64_t until_ns)
+static void set_deadline(struct sl_lease *lease, struct sl_group *group, uint64_t until_ns)
 {
-    __atomic_store_n(&g->until_ns, until_ns, __ATOMIC_RELEASE);
-    if (l->config->set_deadline != NULL)
-        l->config->set_deadline(l->config->context, sl_lease_group_index(l, g), until_ns);
+    __atomic_store_n(&group->until_ns, until_ns, __ATOMIC_RELEASE);
+    if (lease->config->set_deadline != NULL)
+        lease->config->set_deadline(lease->config->context, sl_lease_group_index(lease, group),
+                                    until_ns);
 }
 
-void sl_group_open_fence(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
+void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t until_ns,
                          enum sl_owner_reason reason)
 {
-    const bool is_new = g->until_ns == 0;
-    if (until_ns > g->until_ns)
-        set_deadline(e->lease, g, until_ns);
-    sl_lease_publish_owner_reason(g, reason);
-    g->was_elected |= reason == SL_OWNER_MAJORITY;
+    const bool is_new = group->until_ns == 0;
+    if (until_ns > group->until_ns)
+        set_deadline(e->lease, group, until_ns);
+    sl_lease_publish_owner_reason(group, reason);
+    group->was_elected |= reason == SL_OWNER_MAJORITY;
     if (!is_new)
         return;
     SL_STAT(e, vip_acquisitions);
     SL_STAT(e, vip_groups_owned);
-    sl_lease_publish_owner(e, g, e->self_id, 0, until_ns);
-    report_event(e, g, SL_EVENT_VIP_ACQUIRED, e->self_id, reason);
+    sl_lease_publish_owner(e, group, e->self_id, 0, until_ns);
+    report_event(e, group, SL_EVENT_VIP_ACQUIRED, e->self_id, reason);
 }
 
-void sl_group_close_fence(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason)
+void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_owner_reason reason)
 {
-    if (g->until_ns == 0)
+    if (group->until_ns == 0)
         return;
-    set_deadline(e->lease, g, 0);
+    set_deadline(e->lease, group, 0);
     __atomic_store_n(&e->stats.vip_groups_owned, e->stats.vip_groups_owned - 1, __ATOMIC_RELAXED);
     sl_counter_add(&e->stats.vip_leases_expired, reason == SL_OWNER_EXPIRED);
-    sl_lease_publish_owner_reason(g, SL_OWNER_REQUESTING);
-    sl_lease_publish_owner(e, g, 0, 0, 0);
-    report_event(e, g, SL_EVENT_VIP_RELEASED, e->self_id, reason);
+    sl_lease_publish_owner_reason(group, SL_OWNER_REQUESTING);
+    sl_lease_publish_owner(e, group, 0, 0, 0);
+    report_event(e, group, SL_EVENT_VIP_RELEASED, e->self_id, reason);
 }
 
-void sl_group_release(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason)
+void sl_group_release(struct sl_engine *e, struct sl_group *group, enum sl_owner_reason reason)
 {
-    struct sl_lease *l = e->lease;
-    sl_group_close_fence(e, g, reason);
-    g->is_wanted = false;
-    for (uint32_t i = 0; i < l->voter_count; i++)
-        l->voters[i].valid_ns[sl_lease_group_index(l, g)] = 0;
-    l->must_send_ask = true;
-    l->repeats = SL_LEASE_SENDS;
+    struct sl_lease *lease = e->lease;
+    sl_group_close_fence(e, group, reason);
+    group->is_wanted = false;
+    for (uint32_t i = 0; i < lease->voter_count; i++)
+        lease->voters[i].valid_ns[sl_lease_group_index(lease, group)] = 0;
+    lease->must_send_ask = true;
+    lease->repeats = SL_LEASE_SENDS;
 }
 
 /* ---- Update loop and commands ---- */
 
-void sl_lease_read_clock(struct sl_lease *l)
+void sl_lease_read_clock(struct sl_lease *lease)
 {
-    l->now_ns = l->config->read_clock(l->config->context);
+    lease->now_ns = lease->config->read_clock(lease->config->context);
 }
 
 /*
- * Choose a new instance ID, so that this node inherits no votes. As a voter, it grants none until
- * all those that it may have granted earlier have expired.
+ * Choose a new instance ID, so that votes granted to this node's previous run do not count. As a
+ * voter, grant no votes until those that the previous run may have granted have expired.
  */
 static void start_instance(struct sl_engine *e)
 {
-    struct sl_lease *l = e->lease;
-    sl_random_reseed(&e->random, l->now_ns ^ e->wall_us);
-    l->instance_id = sl_random_next(&e->random);
-    l->started_ns = l->now_ns;
-    l->vote_table.ready_ns = l->now_ns + SL_LEASE_WAIT_NS;
-    l->must_send_ask = true;
+    struct sl_lease *lease = e->lease;
+    sl_random_reseed(&e->random, lease->now_ns ^ e->wall_us);
+    lease->instance_id = sl_random_next(&e->random);
+    lease->started_ns = lease->now_ns;
+    lease->vote_table.ready_ns = lease->now_ns + SL_LEASE_WAIT_NS;
+    lease->must_send_ask = true;
 }
 
 static void start_module(struct sl_engine *e)
 {
-    struct sl_lease *l = e->lease;
-    if (l == NULL)
+    struct sl_lease *lease = e->lease;
+    if (lease == NULL)
         return;
-    sl_module_timer_init(&l->timer, SL_MODULE_lease, 0);
-    const struct sl_ownership_config *c = l->config = e->config.ownership;
-    SL_ASSERT(c->read_clock != NULL && c->group_count <= SL_OWNER_GROUPS_MAX);
-    sl_lease_read_clock(l);
-    l->duration_ns = c->lease_duration_ns != 0
-                         ? c->lease_duration_ns
-                         : sl_ownership_default_lease_ns(e->config.max_pause_ns);
+    sl_module_timer_init(&lease->timer, SL_MODULE_lease, 0);
+    const struct sl_ownership_config *config = lease->config = e->config.ownership;
+    SL_ASSERT(config->read_clock != NULL && config->group_count <= SL_OWNER_GROUPS_MAX);
+    sl_lease_read_clock(lease);
+    lease->duration_ns = config->lease_duration_ns != 0
+                             ? config->lease_duration_ns
+                             : sl_ownership_default_lease_ns(e->config.max_pause_ns);
     start_instance(e);
-    sl_voters_set(e, &c->voters);
-    for (uint32_t i = 0; i < c->group_count; i++) {
-        init_group(e, &l->groups[i], &c->groups[i]);
-        l->is_candidate |= l->groups[i].self != SL_LEASE_NOBODY;
+    sl_voters_set(e, &config->voters);
+    for (uint32_t i = 0; i < config->group_count; i++) {
+        init_group(e, &lease->groups[i], &config->groups[i]);
+        lease->is_candidate |= lease->groups[i].self != SL_LEASE_NO_CANDIDATE;
     }
-    sl_voter_start(l);
-    e->stats.vip_groups = c->group_count;
-    sl_timer_set(&e->timers, &l->timer, e->now_ns);
+    sl_voter_start(lease);
+    e->stats.vip_groups = config->group_count;
+    sl_timer_set(&e->timers, &lease->timer, e->now_ns);
 }
 
 /*
  * Report the owner of a group for which this node is not a candidate. Use the voters' replies if
  * they show a majority, or else this node's own vote.
  */
-static void observe_group(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)
+static void observe_group(struct sl_engine *e, struct sl_group *group, struct sl_lease_due *due)
 {
-    const struct sl_lease *l = e->lease;
-    const struct sl_requester *holder = sl_voter_holder(l, sl_lease_group_index(l, g), NULL);
-    const struct sl_votes votes = sl_voters_tally(e, sl_lease_group_index(l, g));
-    if (votes.contender_votes >= sl_lease_majority(l)) {
-        sl_lease_publish_owner(e, g, votes.contender_id, votes.contender_votes, votes.contender_ns);
+    const struct sl_lease *lease = e->lease;
+    const struct sl_requester *holder =
+        sl_voter_find_vote_holder(lease, sl_lease_group_index(lease, group), NULL);
+    const struct sl_votes votes = sl_voters_tally(e, sl_lease_group_index(lease, group));
+    if (votes.contender_votes >= sl_lease_majority(lease)) {
+        sl_lease_publish_owner(e, group, votes.contender_id, votes.contender_votes,
+                               votes.contender_ns);
     } else if (holder != NULL) {
-        sl_lease_publish_owner(e, g, holder->id, 1, holder->until_ns);
+        sl_lease_publish_owner(e, group, holder->id, 1, holder->until_ns);
         due->update_ns = sl_lease_min(due->update_ns, holder->until_ns);
-    } else if (l->quorum_lost_ns == 0 || sl_lease_is_isolated(l) || !l->is_candidate) {
-        sl_lease_publish_owner(e, g, 0, 0, 0);
+    } else if (lease->quorum_lost_ns == 0 || sl_lease_is_isolated(lease) || !lease->is_candidate) {
+        sl_lease_publish_owner(e, group, 0, 0, 0);
     }
 }
 
 static struct sl_lease_due update_groups(struct sl_engine *e)
 {
-    struct sl_lease *l = e->lease;
+    struct sl_lease *lease = e->lease;
     struct sl_lease_due due = {SL_LEASE_NEVER, SL_LEASE_NEVER};
     sl_voters_update_reachability(e);
     sl_drain_advance(e, &due);
-    for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
-        if (g->self == SL_LEASE_NOBODY)
-            observe_group(e, g, &due);
+    for (struct sl_group *group = lease->groups; group < lease->groups + lease->config->group_count;
+         group++) {
+        if (group->self == SL_LEASE_NO_CANDIDATE)
+            observe_group(e, group, &due);
         else
-            sl_candidate_update_group(e, g, &due);
+            sl_candidate_update_group(e, group, &due);
     }
-    if (l->is_candidate)
-        due.ask_ns = sl_lease_min(due.ask_ns, sl_candidate_next_ask_ns(l));
+    if (lease->is_candidate)
+        due.ask_ns = sl_lease_min(due.ask_ns, sl_candidate_next_vote_request_ns(lease));
     return due;
 }
 
 void sl_lease_update(struct sl_engine *e)
 {
-    struct sl_lease *l = e->lease;
+    struct sl_lease *lease = e->lease;
     if (e->phase == SL_PHASE_LEFT)
         return;
-    sl_lease_read_clock(l);
+    sl_lease_read_clock(lease);
     struct sl_lease_due due = update_groups(e);
-    if (due.ask_ns <= l->now_ns) {
-        sl_candidate_send_ask(e);
+    if (due.ask_ns <= lease->now_ns) {
+        sl_candidate_send_vote_request(e);
         due = update_groups(e);
     }
-    if (l->handover_ns != 0 && l->handover_ns <= l->now_ns)
+    if (lease->handover_ns != 0 && lease->handover_ns <= lease->now_ns)
         sl_handover_send(e);
-    sl_lease_publish_voters(l);
+    sl_lease_publish_voters(lease);
 
     /* The timer is set with a relative delay, so the lease and engine clocks need not agree. */
     uint64_t next_ns = sl_lease_min(due.ask_ns, due.update_ns);
-    next_ns = l->handover_ns != 0 ? sl_lease_min(next_ns, l->handover_ns) : next_ns;
+    next_ns = lease->handover_ns != 0 ? sl_lease_min(next_ns, lease->handover_ns) : next_ns;
     if (next_ns == SL_LEASE_NEVER)
-        sl_timer_cancel(&e->timers, &l->timer);
+        sl_timer_cancel(&e->timers, &lease->timer);
     else
-        sl_timer_set(&e->timers, &l->timer,
-                     e->now_ns + (next_ns > l->now_ns ? next_ns - l->now_ns : 1));
+        sl_timer_set(&e->timers, &lease->timer,
+                     e->now_ns + (next_ns > lease->now_ns ? next_ns - lease->now_ns : 1));
 }
 
-/* Return true if a release or HANDOVER still has transmissions pending. */
+/* Return true if a vote release or a HANDOVER still has to be sent or retransmitted. */
 static bool is_handover_pending(const struct sl_engine *e)
 {
     return e->lease->repeats > 0 || e->lease->handover_ns != 0;
@@ -371,18 +378,19 @@ bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns)
 int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *arguments,
                              uint32_t bytes)
 {
-    const struct sl_owner_blocker *o = arguments;
+    const struct sl_owner_blocker *blocker = arguments;
     if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
     const uint32_t count = e->lease->config->group_count;
-    if (bytes != sizeof(*o) || o->reason < SL_OWNER_NO_CARRIER || o->reason > SL_OWNER_NO_FENCE ||
-        (o->group >= count && o->group != SL_OWNER_ALL_GROUPS))
+    if (bytes != sizeof(*blocker) || blocker->reason < SL_OWNER_NO_CARRIER ||
+        blocker->reason > SL_OWNER_NO_FENCE ||
+        (blocker->group >= count && blocker->group != SL_OWNER_ALL_GROUPS))
         return -EINVAL;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t *blockers = &e->lease->groups[i].blockers;
-        if (o->group == i || o->group == SL_OWNER_ALL_GROUPS)
-            *blockers =
-                o->is_present ? *blockers | 1u << o->reason : *blockers & ~(1u << o->reason);
+        if (blocker->group == i || blocker->group == SL_OWNER_ALL_GROUPS)
+            *blockers = blocker->is_present ? *blockers | 1u << blocker->reason
+                                            : *blockers & ~(1u << blocker->reason);
     }
     sl_lease_update(e);
     return 0;
@@ -395,11 +403,11 @@ int sl_ownership_reemit_acquired(struct sl_engine *e, uint64_t now_ns, const voi
     if (e->lease == NULL)
         return -ENOTSUP;
     SL_ASSERT(bytes == sizeof(*index) && *index < e->lease->config->group_count);
-    const struct sl_group *g = &e->lease->groups[*index];
+    const struct sl_group *lease_group = &e->lease->groups[*index];
     e->now_ns = now_ns;
-    if (g->until_ns != 0)
-        report_event(e, g, SL_EVENT_VIP_ACQUIRED, e->self_id,
-                     (enum sl_owner_reason)g->report.reason);
+    if (lease_group->until_ns != 0)
+        report_event(e, lease_group, SL_EVENT_VIP_ACQUIRED, e->self_id,
+                     (enum sl_owner_reason)lease_group->report.reason);
     return 0;
 }
 
@@ -410,13 +418,13 @@ int sl_ownership_report_snapshot(struct sl_engine *e, uint64_t now_ns, const voi
     (void)bytes;
     if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
-    struct sl_lease *l = e->lease;
-    for (uint32_t i = 0; i < l->config->group_count; i++) {
-        if (l->groups[i].is_wanted)
-            sl_group_release(e, &l->groups[i], SL_OWNER_EXPIRED);
+    struct sl_lease *lease = e->lease;
+    for (uint32_t i = 0; i < lease->config->group_count; i++) {
+        if (lease->groups[i].is_wanted)
+            sl_group_release(e, &lease->groups[i], SL_OWNER_EXPIRED);
     }
-    for (uint32_t i = 0; i < l->voter_count; i++)
-        l->voters[i].ask_sent_ns = 0;
+    for (uint32_t i = 0; i < lease->voter_count; i++)
+        lease->voters[i].ask_sent_ns = 0;
     start_instance(e);
     sl_lease_update(e);
     return 0;
@@ -425,12 +433,12 @@ int sl_ownership_report_snapshot(struct sl_engine *e, uint64_t now_ns, const voi
 /* ---- the module ---- */
 
 /* Reject groups whose hashed IDs collide, because voters would reject this node's ASKs. */
-static int check_hash_collisions(const struct sl_config *c, char *errbuf, size_t errbuf_size)
+static int check_hash_collisions(const struct sl_config *config, char *errbuf, size_t errbuf_size)
 {
-    const struct sl_cluster cluster = sl_cluster_from_name(c->cluster_name);
-    const struct sl_owner_group *groups = c->ownership->groups;
+    const struct sl_cluster cluster = sl_cluster_from_name(config->cluster_name);
+    const struct sl_owner_group *groups = config->ownership->groups;
     struct sl_group_id ids[SL_OWNER_GROUPS_MAX];
-    for (uint32_t i = 0; i < c->ownership->group_count; i++) {
+    for (uint32_t i = 0; i < config->ownership->group_count; i++) {
         ids[i] = sl_group_id_from_config(&cluster, &groups[i]);
         for (uint32_t k = 0; k < i; k++) {
             if (sl_group_ids_overlap(&ids[i], &ids[k]))
@@ -443,17 +451,17 @@ static int check_hash_collisions(const struct sl_config *c, char *errbuf, size_t
     return 0;
 }
 
-static int check_config(const struct sl_config *c, char *errbuf, size_t errbuf_size)
+static int check_config(const struct sl_config *config, char *errbuf, size_t errbuf_size)
 {
-    if (c->ownership == NULL)
+    if (config->ownership == NULL)
         return 0;
-    const int rc = sl_ownership_check(c->ownership, c->frame_bytes, errbuf, errbuf_size);
-    return rc != 0 ? rc : check_hash_collisions(c, errbuf, errbuf_size);
+    const int rc = sl_ownership_check(config->ownership, config->frame_bytes, errbuf, errbuf_size);
+    return rc != 0 ? rc : check_hash_collisions(config, errbuf, errbuf_size);
 }
 
-static uint32_t count_timers(const struct sl_config *c)
+static uint32_t count_timers(const struct sl_config *config)
 {
-    return c->ownership != NULL;
+    return config->ownership != NULL;
 }
 
 static bool create_module(struct sl_engine *e, struct sl_arena *arena,
@@ -493,8 +501,9 @@ static void on_eligibility_changed(struct sl_engine *e)
         return;
     const uint32_t bit = 1u << SL_OWNER_UNREACHABLE;
     for (uint32_t i = 0; i < e->lease->config->group_count; i++) {
-        struct sl_group *g = &e->lease->groups[i];
-        g->blockers = e->stats.unreachable != 0 ? g->blockers | bit : g->blockers & ~bit;
+        struct sl_group *group = &e->lease->groups[i];
+        group->blockers =
+            e->stats.unreachable != 0 ? group->blockers | bit : group->blockers & ~bit;
     }
     sl_lease_update(e);
 }

@@ -11,18 +11,18 @@
 
 __BEGIN_DECLS
 
-#define SL_LEASE_MS       1000000ull
-#define SL_LEASE_NEVER    UINT64_MAX
-#define SL_LEASE_ASKS     64 /* window of recent ASKs whose replies are accepted */
+#define SL_LEASE_MS           1000000ull
+#define SL_LEASE_NEVER        UINT64_MAX
+#define SL_LEASE_ASKS         64 /* replies are accepted for this many recent vote requests (ASKs) */
 /*
  * Times that each vote release, HANDOVER, or acquisition request is sent, to survive packet loss.
  */
-#define SL_LEASE_SENDS    3
-#define SL_LEASE_NOBODY   SL_OWNER_CANDIDATES_MAX
-/* Returned by sl_group_blocker() if nothing prevents this node from owning the group. */
-#define SL_LEASE_ELIGIBLE SL_OWNER_MAJORITY
+#define SL_LEASE_SENDS        3
+#define SL_LEASE_NO_CANDIDATE SL_OWNER_CANDIDATES_MAX
+/* Returned by sl_group_find_blocker() if nothing prevents this node from owning the group. */
+#define SL_LEASE_ELIGIBLE     SL_OWNER_MAJORITY
 /* Time after which all votes from a previous instance or voter list have expired. */
-#define SL_LEASE_WAIT_NS  SL_OWNER_LEASE_NS_MAX
+#define SL_LEASE_WAIT_NS      SL_OWNER_LEASE_NS_MAX
 
 /* ---- Voter state ---- */
 
@@ -45,7 +45,7 @@ struct sl_vote {
     bool has_overlap; /* another entry may overlap, so lookups must scan the table */
     /* Index + 1 of the requester that holds this vote, or 0 if the vote is not granted. */
     uint16_t holder;
-    uint16_t users; /* references from requesters and the configuration; 0 if free */
+    uint16_t users; /* reference count (requesters and configured groups); 0 if free */
 };
 
 struct sl_granted_votes {
@@ -57,7 +57,7 @@ struct sl_granted_votes {
     uint16_t version;
     uint64_t voters_hash;
     uint64_t in_use_ns; /* candidates count as using that voter list until this time */
-    uint32_t count;     /* high-water mark of `all` */
+    uint32_t count;     /* number of entries of `all` that have ever been used */
     struct sl_requester requesters[SL_OWNER_REQUESTERS_MAX];
     struct sl_vote all[SL_OWNER_VOTES_MAX];
 };
@@ -90,13 +90,21 @@ struct sl_voter {
     /* The voter has accepted our voter list, or sl_ownership_set_voters() verified that list. */
     bool has_agreed;
     uint64_t last_reply_ns; /* time of its latest reply of any kind */
-    struct sl_grant grant;  /* its latest reply without SL_GRANT_NO_VOTE */
+    struct sl_grant grant;  /* the voter's latest reply that reported its votes */
     uint64_t ask_sent_ns;   /* send time of the ASK that returned `grant`, or 0 */
     uint64_t grant_rx_ns;   /* arrival time of `grant` */
     uint64_t round_trip_ns;
-    uint64_t has_list_ns; /* when the voter first reported our list version or a later one, or 0 */
+    /*
+     * When the voter first reported that it has this node's voter list version or a later one, or
+     * 0.
+     */
+    uint64_t has_list_ns;
     uint16_t version;
-    uint8_t holders[SL_OWNER_GROUPS_MAX]; /* per group: index in grant.holders + 1, or 0 if free */
+    /*
+     * For each group, who has this voter's vote: an index in grant.holders plus 1, or 0 if the vote
+     * is free or granted to this node.
+     */
+    uint8_t holders[SL_OWNER_GROUPS_MAX];
     /* For each group, the time until which this node may rely on this voter's vote. */
     uint64_t valid_ns[SL_OWNER_GROUPS_MAX];
 };
@@ -105,7 +113,7 @@ struct sl_group {
     const struct sl_owner_group *config;
     struct sl_group_id id;
     uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
-    uint32_t self;     /* this node's index in `candidates`, or SL_LEASE_NOBODY */
+    uint32_t self;     /* this node's index in `candidates`, or SL_LEASE_NO_CANDIDATE */
     uint32_t blockers; /* bitmask of enum sl_owner_reason */
     struct sl_contender *contenders[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
@@ -125,10 +133,11 @@ struct sl_group {
     uint32_t preempt_count; /* consecutive preemptions after which this node did not stay owner */
     bool is_preempting;     /* the last handover request was sent to preempt the owner */
     uint64_t preempted_ns;  /* when the last preemption was accepted */
-    uint64_t offer_ns;      /* when an impaired owner next offers the group */
+    /* When to next offer a handover, while this node owns the group with degraded connectivity. */
+    uint64_t offer_ns;
     uint64_t last_owner_id;
     bool needs_successor; /* this node could own the group when the pending drain began */
-    bool was_impaired;    /* this node was impaired when the pending drain began */
+    bool was_impaired;    /* a fault in SL_LEASE_IMPAIRMENTS was present when the drain began */
 
     /* Type (enum sl_handover_step) and remaining transmissions of the queued HANDOVER. */
     uint8_t handover_step, handover_sends;
@@ -247,9 +256,9 @@ static inline uint64_t sl_lease_max(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-static inline uint32_t sl_lease_majority(const struct sl_lease *l)
+static inline uint32_t sl_lease_majority(const struct sl_lease *lease)
 {
-    return l->voter_count / 2 + 1;
+    return lease->voter_count / 2 + 1;
 }
 
 /*
@@ -257,14 +266,14 @@ static inline uint32_t sl_lease_majority(const struct sl_lease *l)
  * duration. This ends before the vote does even if the candidate's clock is 10% slow and the
  * voter's is 10% fast (0.8 < 0.9 / 1.1).
  */
-static inline uint64_t sl_lease_validity_ns(const struct sl_lease *l)
+static inline uint64_t sl_lease_validity_ns(const struct sl_lease *lease)
 {
-    return l->duration_ns / 5 * 4;
+    return lease->duration_ns / 5 * 4;
 }
 
-static inline uint64_t sl_lease_last_ask_ns(const struct sl_lease *l)
+static inline uint64_t sl_lease_last_vote_request_ns(const struct sl_lease *lease)
 {
-    return l->sent_ns[l->number % SL_LEASE_ASKS];
+    return lease->sent_ns[lease->number % SL_LEASE_ASKS];
 }
 
 /*
@@ -274,9 +283,9 @@ static inline uint64_t sl_lease_last_ask_ns(const struct sl_lease *l)
 #define SL_LEASE_IMPAIRMENTS \
     (1u << SL_OWNER_NO_GATEWAY | 1u << SL_OWNER_NO_PLANE | 1u << SL_OWNER_UNREACHABLE)
 
-static inline bool sl_group_is_impaired(const struct sl_group *g)
+static inline bool sl_group_is_impaired(const struct sl_group *group)
 {
-    return (g->blockers & SL_LEASE_IMPAIRMENTS) != 0;
+    return (group->blockers & SL_LEASE_IMPAIRMENTS) != 0;
 }
 
 /* Compare ASK sequence numbers modulo 2^32. */
@@ -286,65 +295,70 @@ static inline bool sl_lease_is_number_newer(uint32_t number, uint32_t than)
 }
 
 /* Return true if this node has been without replies from a majority for at least `for_ns`. */
-static inline bool sl_lease_lacks_quorum_for(const struct sl_lease *l, uint64_t for_ns)
+static inline bool sl_lease_lacks_quorum_for_duration(const struct sl_lease *lease, uint64_t for_ns)
 {
-    return l->quorum_lost_ns != 0 && l->now_ns - l->quorum_lost_ns >= for_ns;
+    return lease->quorum_lost_ns != 0 && lease->now_ns - lease->quorum_lost_ns >= for_ns;
 }
 
 /* Return true if the quorum has been missing for longer than packet loss would explain. */
-static inline bool sl_lease_is_isolated(const struct sl_lease *l)
+static inline bool sl_lease_is_isolated(const struct sl_lease *lease)
 {
-    return sl_lease_lacks_quorum_for(l, l->duration_ns / 2);
+    return sl_lease_lacks_quorum_for_duration(lease, lease->duration_ns / 2);
 }
 
-static inline uint32_t sl_lease_group_index(const struct sl_lease *l, const struct sl_group *g)
+static inline uint32_t sl_lease_group_index(const struct sl_lease *lease,
+                                            const struct sl_group *group)
 {
-    return (uint32_t)(g - l->groups);
+    return (uint32_t)(group - lease->groups);
 }
 
-static inline bool sl_drain_is_pending(const struct sl_lease *l)
+static inline bool sl_drain_is_pending(const struct sl_lease *lease)
 {
-    return l->drain.phase == SL_DRAIN_CHECKING || l->drain.phase == SL_DRAIN_RELEASED;
+    return lease->drain.phase == SL_DRAIN_CHECKING || lease->drain.phase == SL_DRAIN_RELEASED;
 }
 
 /* lease.c */
 /* Reevaluate all groups, send any frames that are due, and rearm the timer. */
 void sl_lease_update(struct sl_engine *e);
-void sl_lease_read_clock(struct sl_lease *l);
+void sl_lease_read_clock(struct sl_lease *lease);
 /* Update the clocks at the start of a command. Return false if failover is not configured. */
 bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns);
 
-/* Index of the member among the candidates, or SL_LEASE_NOBODY. */
-uint32_t sl_group_candidate_index(const struct sl_group *g, uint64_t id);
-bool sl_group_outranks(const struct sl_group *g, uint32_t candidate, uint32_t than);
+/* Index of the member among the candidates, or SL_LEASE_NO_CANDIDATE. */
+uint32_t sl_group_candidate_index(const struct sl_group *group, uint64_t id);
+bool sl_group_candidate_outranks(const struct sl_group *group, uint32_t candidate, uint32_t than);
 /*
  * Schedule an acquisition attempt. After any holdoff, wait one step_ns per higher-priority
  * candidate that is up, except the previous owner. An impaired node goes after all others.
  */
-void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *g);
+void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *group);
 /* Return what prevents this node from owning the group, or SL_LEASE_ELIGIBLE. */
-enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl_group *g);
-void sl_group_start_acquire(struct sl_lease *l, struct sl_group *g);
+enum sl_owner_reason sl_group_find_blocker(const struct sl_engine *e, const struct sl_group *group);
+void sl_group_start_acquire(struct sl_lease *lease, struct sl_group *group);
 /* Let the host serve the group until `until_ns`. An existing deadline is never shortened. */
-void sl_group_open_fence(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
+void sl_group_open_fence(struct sl_engine *e, struct sl_group *group, uint64_t until_ns,
                          enum sl_owner_reason reason);
 /* If the host serves the group, make it stop, and emit VIP_RELEASED. */
-void sl_group_close_fence(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason);
+void sl_group_close_fence(struct sl_engine *e, struct sl_group *group, enum sl_owner_reason reason);
 /* Stop serving the group, and schedule the ASKs that release its votes. */
-void sl_group_release(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason);
+void sl_group_release(struct sl_engine *e, struct sl_group *group, enum sl_owner_reason reason);
 
-void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id,
+void sl_lease_publish_owner(struct sl_engine *e, struct sl_group *group, uint64_t owner_id,
                             uint32_t votes, uint64_t until_ns);
-void sl_lease_publish_owner_reason(struct sl_group *g, enum sl_owner_reason reason);
-void sl_lease_publish_voters(struct sl_lease *l);
+void sl_lease_publish_owner_reason(struct sl_group *group, enum sl_owner_reason reason);
+void sl_lease_publish_voters(struct sl_lease *lease);
 
 /* voter.c */
-void sl_voter_start(struct sl_lease *l);
-/* Process an ASK and fill in the GRANT. Return false if no reply should be sent. */
-bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
-                         struct sl_grant *grant);
-/** Return an upper bound on the group IDs that sl_voter_handle_ask() compares for this ASK. */
-uint32_t sl_voter_max_group_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
+void sl_voter_start(struct sl_lease *lease);
+/*
+ * Process a vote request (ASK) and fill in the reply (GRANT). Return false if no reply should be
+ * sent.
+ */
+bool sl_voter_handle_vote_request(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
+                                  struct sl_grant *grant);
+/** Return an upper bound on the group ID comparisons needed to handle this vote request. */
+uint32_t sl_voter_max_group_comparisons(struct sl_lease *lease, uint64_t id,
+                                        const struct sl_ask *ask);
 /*
  * Shorten a GRANT by merging its list of vote holders into one entry, with member ID 0 and the
  * earliest expiry. A single holder is left unchanged.
@@ -354,14 +368,14 @@ void sl_voter_merge_holders(struct sl_grant *grant);
  * Return a requester other than `except` that holds this vote or an overlapping one, or NULL.
  * `vote` is an index in the vote table, which for a configured group equals the group's index.
  */
-const struct sl_requester *sl_voter_holder(const struct sl_lease *l, uint32_t vote,
-                                           const struct sl_requester *except);
+const struct sl_requester *sl_voter_find_vote_holder(const struct sl_lease *lease, uint32_t vote,
+                                                     const struct sl_requester *except);
 
 void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list);
 /* Return NULL if the member is not a voter. */
-struct sl_voter *sl_voters_find(struct sl_lease *l, uint64_t id);
-/* Count a reply toward the proposed voter list. */
-void sl_proposal_handle_grant(struct sl_lease *l, uint64_t id, const struct sl_grant *grant);
+struct sl_voter *sl_voters_find(struct sl_lease *lease, uint64_t id);
+/* If the sender is in the proposed voter list and is able to vote, record that it replied. */
+void sl_proposal_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl_grant *grant);
 /* Update step_ns and quorum_lost_ns from the voters' replies. */
 void sl_voters_update_reachability(struct sl_engine *e);
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group);
@@ -369,43 +383,55 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group);
  * Return true if a voter that has never accepted this node's voter list has recently rejected it or
  * voted for another holder. A majority of a different list may then grant the group.
  */
-bool sl_voters_have_list_conflict(const struct sl_lease *l, uint32_t group);
-/* Return when this node's majority expires, and set *votes to the number of valid votes. */
-uint64_t sl_voters_majority_expiry_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes);
+bool sl_voters_have_list_conflict(const struct sl_lease *lease, uint32_t group);
+/*
+ * Return when this node stops holding a majority of the group's votes, and set *votes to the number
+ * of valid votes.
+ */
+uint64_t sl_voters_majority_expiry_ns(const struct sl_lease *lease, uint32_t group,
+                                      uint32_t *votes);
 
 /* contenders.c */
-void sl_contenders_add(struct sl_lease *l, struct sl_group *g);
+void sl_contenders_add(struct sl_lease *lease, struct sl_group *group);
 /* Return NULL if the member is not a candidate for any of this node's groups. */
-struct sl_contender *sl_contenders_find(struct sl_lease *l, uint64_t id);
+struct sl_contender *sl_contenders_find(struct sl_lease *lease, uint64_t id);
 void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_requester *requester,
                                struct sl_grant *grant);
-void sl_contenders_handle_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
-void sl_contender_handle_grant(const struct sl_lease *l, struct sl_contender *r,
+void sl_contenders_handle_vote_request(struct sl_lease *lease, uint64_t id,
+                                       const struct sl_ask *ask);
+void sl_contender_handle_grant(const struct sl_lease *lease, struct sl_contender *contender,
                                const struct sl_grant *grant);
-struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const struct sl_group *g);
+struct sl_contention sl_contenders_evaluate(const struct sl_engine *e,
+                                            const struct sl_group *group);
 
 /* candidate.c */
-void sl_candidate_send_ask(struct sl_engine *e);
+void sl_candidate_send_vote_request(struct sl_engine *e);
 /*
- * Send the latest ASK to the proposed voter, under the next list version. Its votes do not count
- * yet.
+ * Send a vote request (ASK) to the voter that a proposed voter list adds, to check that it
+ * responds. Its votes do not count until the list is installed.
  */
 void sl_candidate_query_new_voter(struct sl_engine *e);
 void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, const struct sl_grant *grant);
-/* Return when the next ASK is due, ignoring per-group deadlines. */
-uint64_t sl_candidate_next_ask_ns(const struct sl_lease *l);
+/* Return when the next vote request (ASK) is due, ignoring per-group deadlines. */
+uint64_t sl_candidate_next_vote_request_ns(const struct sl_lease *lease);
 
 struct sl_lease_due {
     uint64_t ask_ns, update_ns;
 };
-/* Run one group's state machine, and lower the times in `due` to its next deadlines. */
-void sl_candidate_update_group(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due);
+/*
+ * Run one group's state machine, and move the deadlines in `due` earlier if the group needs that.
+ */
+void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
+                               struct sl_lease_due *due);
 
 void sl_handover_send(struct sl_engine *e);
 void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_handover *handover);
 
 /* drain.c */
-/* Advance a pending drain, and lower `due` to its next ASK. Call it before updating the groups. */
+/*
+ * Advance a pending drain, and move `due` earlier if the drain needs to query the other candidates
+ * sooner. Call it before updating the groups.
+ */
 void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due);
 /*
  * Hook that runs before this node announces a service state. For a drain or maintenance with

@@ -44,7 +44,7 @@ static uint32_t write_ids(uint8_t *out, const struct sl_group_ids *ids)
     return SL_GROUP_ID_BYTES * ids->count;
 }
 
-bool sl_ask_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
+bool sl_ask_record_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
 {
     if (bytes < SL_ASK_BYTES || at[0] != SL_RECORD_ASK)
         return false;
@@ -60,7 +60,7 @@ bool sl_ask_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
            read_ids(at + SL_ASK_BYTES, bytes - SL_ASK_BYTES, &out->groups);
 }
 
-uint32_t sl_ask_write(uint8_t *out, const struct sl_ask *ask)
+uint32_t sl_ask_record_write(uint8_t *out, const struct sl_ask *ask)
 {
     sl_be64_store(out + 4, ask->voter_id);
     sl_be64_store(out + 12, ask->instance_id);
@@ -74,7 +74,7 @@ uint32_t sl_ask_write(uint8_t *out, const struct sl_ask *ask)
                       SL_ASK_BYTES + write_ids(out + SL_ASK_BYTES, &ask->groups));
 }
 
-bool sl_grant_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out)
+bool sl_grant_record_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out)
 {
     if (bytes < SL_GRANT_BYTES || at[0] != SL_RECORD_GRANT ||
         (at[1] & HAS_ROLES && bytes == SL_GRANT_BYTES))
@@ -109,7 +109,7 @@ bool sl_grant_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out)
     return true;
 }
 
-uint32_t sl_grant_write(uint8_t *out, const struct sl_grant *grant)
+uint32_t sl_grant_record_write(uint8_t *out, const struct sl_grant *grant)
 {
     uint32_t bytes = SL_GRANT_BYTES;
     sl_be64_store(out + 4, grant->instance_id);
@@ -120,8 +120,8 @@ uint32_t sl_grant_write(uint8_t *out, const struct sl_grant *grant)
         out[bytes++] = grant->role_count;
         for (uint32_t i = 0; i < grant->role_count; i++)
             out[bytes++] = grant->roles[i] |
-                           (sl_group_bits_has(&grant->impaired, i) ? ROLE_IMPAIRED : 0) |
-                           (sl_group_bits_has(&grant->unconfirmed, i) ? ROLE_UNCONFIRMED : 0);
+                           (sl_group_bits_test(&grant->impaired, i) ? ROLE_IMPAIRED : 0) |
+                           (sl_group_bits_test(&grant->unconfirmed, i) ? ROLE_UNCONFIRMED : 0);
     }
     for (uint32_t i = 0; i < grant->holder_count; i++, bytes += SL_HOLDER_BYTES) {
         const struct sl_holder *holder = &grant->holders[i];

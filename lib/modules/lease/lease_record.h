@@ -33,7 +33,7 @@ struct sl_group_bits {
     uint8_t bytes[12];
 };
 
-static inline bool sl_group_bits_has(const struct sl_group_bits *bits, uint32_t position)
+static inline bool sl_group_bits_test(const struct sl_group_bits *bits, uint32_t position)
 {
     return (bits->bytes[position / 8] & 0x80 >> position % 8) != 0;
 }
@@ -70,9 +70,9 @@ enum sl_role {
     SL_ROLE_NONE, /* not a candidate, or unable to serve */
     SL_ROLE_STANDBY,
     SL_ROLE_WANTS,
-    SL_ROLE_SERVES,    /* serving, and never had a majority */
-    SL_ROLE_SERVES_ON, /* still serving after losing its majority */
-    SL_ROLE_ELECTED,   /* serving with a majority */
+    SL_ROLE_SERVES,                   /* serving, and never had a majority */
+    SL_ROLE_SERVES_AFTER_QUORUM_LOSS, /* still serving after losing its majority */
+    SL_ROLE_ELECTED,                  /* serving with a majority */
 };
 
 struct sl_holder {
@@ -120,13 +120,13 @@ static inline bool sl_is_lease_record(const uint8_t *at, size_t bytes)
 }
 
 /* Parse a record of exactly `bytes` bytes. Return false if it has another type or is malformed. */
-bool sl_ask_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out);
-bool sl_grant_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out);
+bool sl_ask_record_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out);
+bool sl_grant_record_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out);
 bool sl_handover_read(const uint8_t *at, uint32_t bytes, struct sl_handover *out);
 
 /* Encode a record and return its length. */
-uint32_t sl_ask_write(uint8_t *out, const struct sl_ask *ask);
-uint32_t sl_grant_write(uint8_t *out, const struct sl_grant *grant);
+uint32_t sl_ask_record_write(uint8_t *out, const struct sl_ask *ask);
+uint32_t sl_grant_record_write(uint8_t *out, const struct sl_grant *grant);
 uint32_t sl_handover_write(uint8_t *out, const struct sl_handover *handover);
 
 __END_DECLS

@@ -13,28 +13,28 @@
 
 #define NO_VOTE SL_OWNER_VOTES_MAX
 
-static uint16_t encode_holder(const struct sl_granted_votes *p,
+static uint16_t encode_holder(const struct sl_granted_votes *table,
                               const struct sl_requester *requester)
 {
-    return (uint16_t)(1 + (requester - p->requesters));
+    return (uint16_t)(1 + (requester - table->requesters));
 }
 
-static const struct sl_requester *unexpired_holder(const struct sl_lease *l,
+static const struct sl_requester *unexpired_holder(const struct sl_lease *lease,
                                                    const struct sl_vote *vote)
 {
     const struct sl_requester *holder =
-        vote->holder == 0 ? NULL : &l->vote_table.requesters[vote->holder - 1];
-    return holder != NULL && holder->until_ns > l->now_ns ? holder : NULL;
+        vote->holder == 0 ? NULL : &lease->vote_table.requesters[vote->holder - 1];
+    return holder != NULL && holder->until_ns > lease->now_ns ? holder : NULL;
 }
 
-const struct sl_requester *sl_voter_holder(const struct sl_lease *l, uint32_t vote,
-                                           const struct sl_requester *except)
+const struct sl_requester *sl_voter_find_vote_holder(const struct sl_lease *lease, uint32_t vote,
+                                                     const struct sl_requester *except)
 {
-    const struct sl_granted_votes *p = &l->vote_table;
-    const struct sl_vote *own = &p->all[vote];
-    const struct sl_vote *end = own->has_overlap ? p->all + p->count : own + 1;
-    for (const struct sl_vote *one = own->has_overlap ? p->all : own; one < end; one++) {
-        const struct sl_requester *holder = unexpired_holder(l, one);
+    const struct sl_granted_votes *table = &lease->vote_table;
+    const struct sl_vote *own = &table->all[vote];
+    const struct sl_vote *end = own->has_overlap ? table->all + table->count : own + 1;
+    for (const struct sl_vote *one = own->has_overlap ? table->all : own; one < end; one++) {
+        const struct sl_requester *holder = unexpired_holder(lease, one);
         if (holder != NULL && holder != except &&
             sl_group_ids_overlap(&one->group_id, &own->group_id))
             return holder;
@@ -44,73 +44,76 @@ const struct sl_requester *sl_voter_holder(const struct sl_lease *l, uint32_t vo
 
 /* ---- Vote table ---- */
 
-static void release_votes(struct sl_granted_votes *p, const struct sl_requester *requester)
+static void release_votes(struct sl_granted_votes *table, const struct sl_requester *requester)
 {
     for (uint32_t i = 0; i < requester->count; i++) {
-        struct sl_vote *vote = &p->all[requester->vote_indexes[i]];
-        if (vote->holder == encode_holder(p, requester))
+        struct sl_vote *vote = &table->all[requester->vote_indexes[i]];
+        if (vote->holder == encode_holder(table, requester))
             vote->holder = 0;
     }
 }
 
-static void free_requester(struct sl_granted_votes *p, struct sl_requester *requester)
+static void free_requester(struct sl_granted_votes *table, struct sl_requester *requester)
 {
-    release_votes(p, requester);
+    release_votes(table, requester);
     for (uint32_t i = 0; i < requester->count; i++)
-        p->all[requester->vote_indexes[i]].users--;
+        table->all[requester->vote_indexes[i]].users--;
     *requester = (struct sl_requester){.id = 0};
 }
 
 /* Free the expired requesters of member `id`, or of all members if it is 0. */
-static void free_expired_requesters(struct sl_lease *l, uint64_t id)
+static void free_expired_requesters(struct sl_lease *lease, uint64_t id)
 {
-    struct sl_granted_votes *p = &l->vote_table;
-    for (struct sl_requester *a = p->requesters; a < p->requesters + SL_OWNER_REQUESTERS_MAX; a++) {
-        if (a->id != 0 && (id == 0 || a->id == id) && a->until_ns <= l->now_ns)
-            free_requester(p, a);
+    struct sl_granted_votes *table = &lease->vote_table;
+    for (struct sl_requester *requester = table->requesters;
+         requester < table->requesters + SL_OWNER_REQUESTERS_MAX; requester++) {
+        if (requester->id != 0 && (id == 0 || requester->id == id) &&
+            requester->until_ns <= lease->now_ns)
+            free_requester(table, requester);
     }
 }
 
-static struct sl_requester *find_requester(struct sl_granted_votes *p, uint64_t id,
+static struct sl_requester *find_requester(struct sl_granted_votes *table, uint64_t id,
                                            uint64_t instance_id)
 {
-    for (struct sl_requester *a = p->requesters; a < p->requesters + SL_OWNER_REQUESTERS_MAX; a++) {
-        if (a->id == id && a->instance_id == instance_id)
-            return a;
+    for (struct sl_requester *requester = table->requesters;
+         requester < table->requesters + SL_OWNER_REQUESTERS_MAX; requester++) {
+        if (requester->id == id && requester->instance_id == instance_id)
+            return requester;
     }
     return NULL;
 }
 
-static void add_vote(struct sl_granted_votes *p, uint32_t index, const struct sl_group_id *id)
+static void add_vote(struct sl_granted_votes *table, uint32_t index, const struct sl_group_id *id)
 {
-    p->all[index] = (struct sl_vote){.group_id = *id};
-    p->count += index == p->count;
-    for (struct sl_vote *other = p->all; other < p->all + p->count; other++) {
+    table->all[index] = (struct sl_vote){.group_id = *id};
+    table->count += index == table->count;
+    for (struct sl_vote *other = table->all; other < table->all + table->count; other++) {
         if (other->users != 0 && sl_group_ids_overlap(&other->group_id, id))
-            other->has_overlap = p->all[index].has_overlap = true;
+            other->has_overlap = table->all[index].has_overlap = true;
     }
-    p->all[index].users = 1;
+    table->all[index].users = 1;
 }
 
-void sl_voter_start(struct sl_lease *l)
+void sl_voter_start(struct sl_lease *lease)
 {
-    for (uint32_t i = 0; i < l->config->group_count; i++)
-        add_vote(&l->vote_table, i, &l->groups[i].id);
+    for (uint32_t i = 0; i < lease->config->group_count; i++)
+        add_vote(&lease->vote_table, i, &lease->groups[i].id);
 }
 
-static uint32_t ref_vote_entry(struct sl_granted_votes *p, const struct sl_group_id *id)
+static uint32_t ref_vote_entry(struct sl_granted_votes *table, const struct sl_group_id *id)
 {
-    uint32_t unused = p->count;
-    for (uint32_t i = p->count; i-- > 0;) {
-        if (p->all[i].users == 0) {
+    uint32_t unused = table->count;
+    for (uint32_t i = table->count; i-- > 0;) {
+        if (table->all[i].users == 0) {
             unused = i;
-        } else if (sl_group_ids_equal(&p->all[i].group_id, id)) {
-            p->all[i].users++;
+        } else if (sl_group_ids_equal(&table->all[i].group_id, id)) {
+            table->all[i].users++;
             return i;
         }
     }
     if (unused != NO_VOTE)
-        add_vote(p, unused, id);
+        add_vote(table, unused, id);
     return unused;
 }
 
@@ -118,20 +121,20 @@ static uint32_t ref_vote_entry(struct sl_granted_votes *p, const struct sl_group
  * Register a candidate instance and its groups. Return NULL if the requester or vote table is full,
  * or if the member has too many instances.
  */
-static struct sl_requester *add_requester(struct sl_granted_votes *p, uint64_t id,
+static struct sl_requester *add_requester(struct sl_granted_votes *table, uint64_t id,
                                           const struct sl_ask *ask)
 {
-    struct sl_requester *requester = find_requester(p, 0, 0);
+    struct sl_requester *requester = find_requester(table, 0, 0);
     uint32_t instances = 0;
     for (uint32_t i = 0; i < SL_OWNER_REQUESTERS_MAX; i++)
-        instances += p->requesters[i].id == id;
+        instances += table->requesters[i].id == id;
     if (requester == NULL || instances >= INSTANCES_MAX)
         return NULL;
     *requester = (struct sl_requester){.id = id, .instance_id = ask->instance_id};
     while (requester->count < ask->groups.count) {
-        const uint32_t vote = ref_vote_entry(p, &ask->groups.all[requester->count]);
+        const uint32_t vote = ref_vote_entry(table, &ask->groups.all[requester->count]);
         if (vote == NO_VOTE) {
-            free_requester(p, requester);
+            free_requester(table, requester);
             return NULL;
         }
         requester->vote_indexes[requester->count++] = (uint16_t)vote;
@@ -150,7 +153,7 @@ static bool has_overlapping_groups(const struct sl_group_ids *groups)
     return false;
 }
 
-static struct sl_requester *admit_requester(struct sl_lease *l, uint64_t id,
+static struct sl_requester *admit_requester(struct sl_lease *lease, uint64_t id,
                                             const struct sl_ask *ask)
 {
     /*
@@ -159,24 +162,25 @@ static struct sl_requester *admit_requester(struct sl_lease *l, uint64_t id,
      */
     if (has_overlapping_groups(&ask->groups))
         return NULL;
-    free_expired_requesters(l, id);
-    struct sl_requester *requester = add_requester(&l->vote_table, id, ask);
+    free_expired_requesters(lease, id);
+    struct sl_requester *requester = add_requester(&lease->vote_table, id, ask);
     if (requester != NULL)
         return requester;
-    free_expired_requesters(l, 0);
-    return add_requester(&l->vote_table, id, ask);
+    free_expired_requesters(lease, 0);
+    return add_requester(&lease->vote_table, id, ask);
 }
 
 /*
- * Vote table scans per group of a new requester: two in each of admit_requester()'s two attempts,
- * and one for the reply.
+ * Worst-case number of vote table scans for each group in a candidate's first vote request: two in
+ * each of admit_requester()'s two attempts, and one to build the reply.
  */
 #define ADMISSION_SCANS 5
 
-uint32_t sl_voter_max_group_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
+uint32_t sl_voter_max_group_comparisons(struct sl_lease *lease, uint64_t id,
+                                        const struct sl_ask *ask)
 {
-    const struct sl_requester *requester = find_requester(&l->vote_table, id, ask->instance_id);
-    const uint32_t entries = l->vote_table.count + l->config->group_count;
+    const struct sl_requester *requester = find_requester(&lease->vote_table, id, ask->instance_id);
+    const uint32_t entries = lease->vote_table.count + lease->config->group_count;
     if (requester != NULL)
         return requester->count * entries;
     return ADMISSION_SCANS * ask->groups.count * (entries + ask->groups.count);
@@ -219,37 +223,40 @@ void sl_voter_merge_holders(struct sl_grant *grant)
 }
 
 /* Return true if the member is a candidate for every configured group that overlaps this one. */
-static bool is_allowed_candidate(const struct sl_lease *l, uint32_t vote, uint64_t id)
+static bool is_allowed_candidate(const struct sl_lease *lease, uint32_t vote, uint64_t id)
 {
-    const struct sl_vote *own = &l->vote_table.all[vote];
-    const uint32_t count = l->config->group_count;
+    const struct sl_vote *own = &lease->vote_table.all[vote];
+    const uint32_t count = lease->config->group_count;
     if (!own->has_overlap)
-        return vote >= count || sl_group_candidate_index(&l->groups[vote], id) != SL_LEASE_NOBODY;
-    for (const struct sl_group *g = l->groups; g < l->groups + count; g++) {
-        if (sl_group_ids_overlap(&g->id, &own->group_id) &&
-            sl_group_candidate_index(g, id) == SL_LEASE_NOBODY)
+        return vote >= count ||
+               sl_group_candidate_index(&lease->groups[vote], id) != SL_LEASE_NO_CANDIDATE;
+    for (const struct sl_group *group = lease->groups; group < lease->groups + count; group++) {
+        if (sl_group_ids_overlap(&group->id, &own->group_id) &&
+            sl_group_candidate_index(group, id) == SL_LEASE_NO_CANDIDATE)
             return false;
     }
     return true;
 }
 
-static void grant_votes(struct sl_lease *l, struct sl_requester *requester,
+static void grant_votes(struct sl_lease *lease, struct sl_requester *requester,
                         const struct sl_ask *ask, struct sl_grant *grant)
 {
     const uint64_t duration_ns = ask->lease_duration_ms * SL_LEASE_MS;
     /*
-     * Release the requester's old votes first, so that extending until_ns revives no expired vote.
+     * Release the requester's old votes first. They share one expiry time, so extending it would
+     * otherwise revive votes that have expired.
      */
-    release_votes(&l->vote_table, requester);
+    release_votes(&lease->vote_table, requester);
     for (uint32_t position = 0; position < requester->count; position++) {
         const uint32_t index = requester->vote_indexes[position];
-        const struct sl_requester *contender = sl_voter_holder(l, index, requester);
+        const struct sl_requester *contender = sl_voter_find_vote_holder(lease, index, requester);
         if (contender != NULL) {
-            add_holder_to_grant(grant, position, contender->id, contender->until_ns - l->now_ns);
-        } else if (!is_allowed_candidate(l, index, requester->id)) {
+            add_holder_to_grant(grant, position, contender->id,
+                                contender->until_ns - lease->now_ns);
+        } else if (!is_allowed_candidate(lease, index, requester->id)) {
             add_holder_to_grant(grant, position, 0, duration_ns);
-        } else if (sl_group_bits_has(&ask->wanted, position)) {
-            l->vote_table.all[index].holder = encode_holder(&l->vote_table, requester);
+        } else if (sl_group_bits_test(&ask->wanted, position)) {
+            lease->vote_table.all[index].holder = encode_holder(&lease->vote_table, requester);
             sl_group_bits_add(&grant->granted, position);
         }
     }
@@ -257,8 +264,8 @@ static void grant_votes(struct sl_lease *l, struct sl_requester *requester,
      * Extend the votes unless this ASK is a duplicate, because the candidate measures its lease
      * from when it sent the original.
      */
-    if (requester->until_ns <= l->now_ns || ask->number != requester->number)
-        requester->until_ns = sl_lease_max(requester->until_ns, l->now_ns + duration_ns);
+    if (requester->until_ns <= lease->now_ns || ask->number != requester->number)
+        requester->until_ns = sl_lease_max(requester->until_ns, lease->now_ns + duration_ns);
     requester->number = ask->number;
 }
 
@@ -284,41 +291,42 @@ static bool requests_any_group(const struct sl_ask *ask)
  * newer. Each ASK that uses the table's list keeps that list in effect for two lease durations.
  * Once that time has passed, the table adopts this node's current voter list.
  */
-static bool accept_voter_list(struct sl_lease *l, const struct sl_ask *ask)
+static bool accept_voter_list(struct sl_lease *lease, const struct sl_ask *ask)
 {
-    struct sl_granted_votes *p = &l->vote_table;
-    if (l->now_ns >= p->in_use_ns) {
-        p->version = l->version;
-        p->voters_hash = l->voters_hash;
+    struct sl_granted_votes *table = &lease->vote_table;
+    if (lease->now_ns >= table->in_use_ns) {
+        table->version = lease->version;
+        table->voters_hash = lease->voters_hash;
     }
-    if (ask->version != p->version || ask->voters_hash != p->voters_hash)
-        return ask->version == p->version + 1;
-    p->in_use_ns = sl_lease_max(p->in_use_ns, l->now_ns + 2 * ask->lease_duration_ms * SL_LEASE_MS);
+    if (ask->version != table->version || ask->voters_hash != table->voters_hash)
+        return ask->version == table->version + 1;
+    table->in_use_ns =
+        sl_lease_max(table->in_use_ns, lease->now_ns + 2 * ask->lease_duration_ms * SL_LEASE_MS);
     return true;
 }
 
-bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
-                         struct sl_grant *grant)
+bool sl_voter_handle_vote_request(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
+                                  struct sl_grant *grant)
 {
-    struct sl_lease *l = e->lease;
-    struct sl_granted_votes *p = &l->vote_table;
+    struct sl_lease *lease = e->lease;
+    struct sl_granted_votes *table = &lease->vote_table;
     /*
      * Do not vote until this node's name is known to be unique, or two nodes could act as the same
      * voter.
      */
     if (e->phase == SL_PHASE_JOINING && !e->name_is_free)
         return false;
-    const bool is_accepted = accept_voter_list(l, ask);
+    const bool is_accepted = accept_voter_list(lease, ask);
     *grant = (struct sl_grant){
-        .instance_id = ask->instance_id, .number = ask->number, .version = p->version};
+        .instance_id = ask->instance_id, .number = ask->number, .version = table->version};
     grant->flags |= is_accepted ? 0 : SL_GRANT_OTHER_LIST;
-    grant->flags |= ask->voters_hash == l->voters_hash ? SL_GRANT_SAME_LIST : 0;
-    struct sl_requester *requester = find_requester(p, id, ask->instance_id);
+    grant->flags |= ask->voters_hash == lease->voters_hash ? SL_GRANT_SAME_LIST : 0;
+    struct sl_requester *requester = find_requester(table, id, ask->instance_id);
     if (requester == NULL && ask->groups.count == 0) {
         grant->flags |= SL_GRANT_SEND_GROUPS;
         return true;
     }
-    if (requester == NULL && (requester = admit_requester(l, id, ask)) == NULL) {
+    if (requester == NULL && (requester = admit_requester(lease, id, ask)) == NULL) {
         sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }
@@ -329,14 +337,15 @@ bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *
      * Ignore a reordered ASK, which could release a newer vote. Reply to a duplicate of the newest,
      * because it may have arrived on the only plane with a working return path.
      */
-    if (requester->until_ns > l->now_ns && sl_lease_is_number_newer(requester->number, ask->number))
+    if (requester->until_ns > lease->now_ns &&
+        sl_lease_is_number_newer(requester->number, ask->number))
         return false;
-    if (l->now_ns < p->ready_ns)
-        withhold_votes(requester, grant, p->ready_ns - l->now_ns);
+    if (lease->now_ns < table->ready_ns)
+        withhold_votes(requester, grant, table->ready_ns - lease->now_ns);
     else if (requests_any_group(ask) && sl_engine_id_is_cert_expired(e, id))
         withhold_votes(requester, grant, ask->lease_duration_ms * SL_LEASE_MS);
     else
-        grant_votes(l, requester, ask, grant);
+        grant_votes(lease, requester, ask, grant);
     SL_STAT(e, vip_vote_replies);
     return true;
 }
@@ -348,20 +357,23 @@ bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *
 
 /* How long replies count toward a proposed voter list. It allows several round trips on a WAN. */
 #define PROPOSAL_LIFETIME_NS (2000 * SL_LEASE_MS)
-/* Minimum time between ASKs for a proposal, however often the caller polls. */
+/*
+ * Minimum time between queries to the members of a proposed voter list, however often the caller
+ * polls.
+ */
 #define PROPOSAL_RETRY_NS    (50 * SL_LEASE_MS)
 
-struct sl_voter *sl_voters_find(struct sl_lease *l, uint64_t id)
+struct sl_voter *sl_voters_find(struct sl_lease *lease, uint64_t id)
 {
-    for (uint32_t i = 0; i < l->voter_count; i++) {
-        if (l->voters[i].id == id)
-            return &l->voters[i];
+    for (uint32_t i = 0; i < lease->voter_count; i++) {
+        if (lease->voters[i].id == id)
+            return &lease->voters[i];
     }
     return NULL;
 }
 
-static uint64_t voter_id_at(const struct sl_engine *e, const struct sl_owner_voters *list,
-                            uint32_t i)
+static uint64_t voter_id_at_index(const struct sl_engine *e, const struct sl_owner_voters *list,
+                                  uint32_t i)
 {
     return sl_member_id(&e->cluster, list->names[i], strlen(list->names[i]));
 }
@@ -370,62 +382,64 @@ static bool is_listed(const struct sl_engine *e, const struct sl_owner_voters *l
 {
     bool is_found = false;
     for (uint32_t i = 0; i < list->count; i++)
-        is_found |= voter_id_at(e, list, i) == id;
+        is_found |= voter_id_at_index(e, list, i) == id;
     return is_found;
 }
 
 /* Install a voter list. Votes from voters that remain stay valid, so an owner keeps serving. */
 void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
 {
-    struct sl_lease *l = e->lease;
-    for (uint32_t i = l->voter_count; i-- > 0;) {
-        if (!is_listed(e, list, l->voters[i].id) && i != --l->voter_count)
-            l->voters[i] = l->voters[l->voter_count];
+    struct sl_lease *lease = e->lease;
+    for (uint32_t i = lease->voter_count; i-- > 0;) {
+        if (!is_listed(e, list, lease->voters[i].id) && i != --lease->voter_count)
+            lease->voters[i] = lease->voters[lease->voter_count];
     }
-    l->voters_hash = 0;
+    lease->voters_hash = 0;
     for (uint32_t i = 0; i < list->count; i++) {
-        const uint64_t id = voter_id_at(e, list, i);
-        struct sl_voter *found = sl_voters_find(l, id);
+        const uint64_t id = voter_id_at_index(e, list, i);
+        struct sl_voter *found = sl_voters_find(lease, id);
         if (found == NULL)
-            *(found = &l->voters[l->voter_count++]) =
+            *(found = &lease->voters[lease->voter_count++]) =
                 (struct sl_voter){.id = id, .as_contender.id = id};
         const struct sl_voter voter = *found;
-        *found = l->voters[i];
-        l->voters[i] = voter;
-        l->voters[i].has_list_ns = 0;
-        l->voters_hash += id;
+        *found = lease->voters[i];
+        lease->voters[i] = voter;
+        lease->voters[i].has_list_ns = 0;
+        lease->voters_hash += id;
     }
-    l->version = (uint16_t)list->version;
-    for (uint32_t i = 0; i < l->contender_count; i++)
-        l->contenders[i].same_list_ns = 0;
-    l->list_ns = l->now_ns;
-    l->is_voter = sl_voters_find(l, e->self_id) != NULL;
-    l->must_send_ask = true;
-    sl_lease_publish_voters(l);
+    lease->version = (uint16_t)list->version;
+    for (uint32_t i = 0; i < lease->contender_count; i++)
+        lease->contenders[i].same_list_ns = 0;
+    lease->list_ns = lease->now_ns;
+    lease->is_voter = sl_voters_find(lease, e->self_id) != NULL;
+    lease->must_send_ask = true;
+    sl_lease_publish_voters(lease);
 }
 
 /*
- * Return true once all votes under the previous list have expired. A non-candidate gets no replies,
- * so it just waits.
+ * Return true once all votes under the previous list have expired. A node that is not a candidate
+ * does not track the voters, so it waits a fixed time.
  */
-static bool is_list_settled(const struct sl_lease *l)
+static bool is_voter_list_settled(const struct sl_lease *lease)
 {
     uint32_t settled = 0;
-    if (l->vote_table.version != l->version && l->now_ns < l->vote_table.in_use_ns)
+    if (lease->vote_table.version != lease->version && lease->now_ns < lease->vote_table.in_use_ns)
         return false;
-    for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++)
-        settled += v->has_list_ns != 0 && l->now_ns - v->has_list_ns >= SL_LEASE_WAIT_NS;
-    return l->is_candidate ? settled >= sl_lease_majority(l)
-                           : l->now_ns - l->list_ns >= SL_LEASE_WAIT_NS;
+    for (const struct sl_voter *voter = lease->voters; voter < lease->voters + lease->voter_count;
+         voter++)
+        settled +=
+            voter->has_list_ns != 0 && lease->now_ns - voter->has_list_ns >= SL_LEASE_WAIT_NS;
+    return lease->is_candidate ? settled >= sl_lease_majority(lease)
+                               : lease->now_ns - lease->list_ns >= SL_LEASE_WAIT_NS;
 }
 
-static bool has_voted_lately(const struct sl_lease *l, const struct sl_voter *v)
+static bool has_voted_recently(const struct sl_lease *lease, const struct sl_voter *voter)
 {
-    return v->ask_sent_ns != 0 && l->now_ns - v->grant_rx_ns <= 2 * l->duration_ns;
+    return voter->ask_sent_ns != 0 && lease->now_ns - voter->grant_rx_ns <= 2 * lease->duration_ns;
 }
 
 /* Return true if the GRANT's sender would vote under the next version of the list. */
-static bool would_vote_under_next_list(const struct sl_lease *l, const struct sl_grant *grant,
+static bool would_vote_under_next_list(const struct sl_lease *lease, const struct sl_grant *grant,
                                        bool is_newcomer)
 {
     /*
@@ -433,8 +447,9 @@ static bool would_vote_under_next_list(const struct sl_lease *l, const struct sl
      * Existing voters were asked with the current version, and a new voter with the next.
      */
     if (grant->flags & SL_GRANT_OTHER_LIST)
-        return grant->version > l->version + is_newcomer;
-    if (grant->version < l->version || (l->is_candidate && (grant->flags & SL_GRANT_SEND_GROUPS)))
+        return grant->version > lease->version + is_newcomer;
+    if (grant->version < lease->version ||
+        (lease->is_candidate && (grant->flags & SL_GRANT_SEND_GROUPS)))
         return false;
     /*
      * Do not count a voter that withholds a vote because it has just started or does not know this
@@ -442,56 +457,57 @@ static bool would_vote_under_next_list(const struct sl_lease *l, const struct sl
      * for the holders that did not fit.
      */
     for (uint32_t h = 0; h < grant->holder_count && h < SL_HOLDERS_MAX - 1; h++) {
-        for (uint32_t i = 0; grant->holders[h].id == 0 && i < l->config->group_count; i++) {
-            if (l->groups[i].self != SL_LEASE_NOBODY &&
-                sl_group_bits_has(&grant->holders[h].groups, i))
+        for (uint32_t i = 0; grant->holders[h].id == 0 && i < lease->config->group_count; i++) {
+            if (lease->groups[i].self != SL_LEASE_NO_CANDIDATE &&
+                sl_group_bits_test(&grant->holders[h].groups, i))
                 return false;
         }
     }
     return true;
 }
 
-void sl_proposal_handle_grant(struct sl_lease *l, uint64_t id, const struct sl_grant *grant)
+void sl_proposal_handle_grant(struct sl_lease *lease, uint64_t id, const struct sl_grant *grant)
 {
-    struct sl_proposal *p = &l->proposal;
-    if (l->now_ns >= p->expires_ns ||
+    struct sl_proposal *p = &lease->proposal;
+    if (lease->now_ns >= p->expires_ns ||
         !sl_lease_is_number_newer(grant->number, p->last_stale_number))
         return;
     for (uint32_t i = 0; i < p->count; i++) {
-        if (p->ids[i] == id && would_vote_under_next_list(l, grant, id == l->newcomer.id))
+        if (p->ids[i] == id && would_vote_under_next_list(lease, grant, id == lease->newcomer.id))
             p->replied |= 1u << i;
     }
 }
 
 /* Start checking that the proposed voters respond, unless a check of this list is running. */
-static void start_proposal(struct sl_engine *e, const struct sl_owner_voters *list)
+static void start_voter_list_proposal(struct sl_engine *e, const struct sl_owner_voters *list)
 {
-    struct sl_lease *l = e->lease;
-    struct sl_proposal next = {.expires_ns = l->now_ns + PROPOSAL_LIFETIME_NS,
-                               .last_stale_number = l->number,
+    struct sl_lease *lease = e->lease;
+    struct sl_proposal next = {.expires_ns = lease->now_ns + PROPOSAL_LIFETIME_NS,
+                               .last_stale_number = lease->number,
                                .count = list->count};
-    l->newcomer = (struct sl_contender){.id = 0};
+    lease->newcomer = (struct sl_contender){.id = 0};
     for (uint32_t i = 0; i < list->count; i++) {
-        next.ids[i] = voter_id_at(e, list, i);
+        next.ids[i] = voter_id_at_index(e, list, i);
         next.voters_hash += next.ids[i];
-        if (sl_voters_find(l, next.ids[i]) == NULL)
-            l->newcomer.id = next.ids[i];
+        if (sl_voters_find(lease, next.ids[i]) == NULL)
+            lease->newcomer.id = next.ids[i];
     }
-    if (l->now_ns >= l->proposal.expires_ns || next.voters_hash != l->proposal.voters_hash)
-        l->proposal = next;
+    if (lease->now_ns >= lease->proposal.expires_ns ||
+        next.voters_hash != lease->proposal.voters_hash)
+        lease->proposal = next;
 }
 
 /* Return true if a majority of the proposed voters has replied. Otherwise, query them again. */
-static bool poll_proposal(struct sl_engine *e)
+static bool poll_voter_list_proposal(struct sl_engine *e)
 {
-    struct sl_lease *l = e->lease;
-    struct sl_proposal *p = &l->proposal;
+    struct sl_lease *lease = e->lease;
+    struct sl_proposal *p = &lease->proposal;
     if ((uint32_t)__builtin_popcount(p->replied) > p->count / 2)
         return true;
-    if (l->now_ns >= p->next_ask_ns) {
-        p->next_ask_ns = l->now_ns + PROPOSAL_RETRY_NS;
-        sl_candidate_send_ask(e);
-        if (l->newcomer.id != 0)
+    if (lease->now_ns >= p->next_ask_ns) {
+        p->next_ask_ns = lease->now_ns + PROPOSAL_RETRY_NS;
+        sl_candidate_send_vote_request(e);
+        if (lease->newcomer.id != 0)
             sl_candidate_query_new_voter(e);
         sl_lease_update(e);
     }
@@ -503,8 +519,8 @@ int sl_ownership_set_voters(struct sl_engine *e, uint64_t now_ns, const void *ar
 {
     if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
-    struct sl_lease *l = e->lease;
-    struct sl_ownership_config next = *l->config;
+    struct sl_lease *lease = e->lease;
+    struct sl_ownership_config next = *lease->config;
     const struct sl_owner_voters *list = &next.voters;
     char errbuf[1];
     if (bytes != sizeof(*list))
@@ -514,21 +530,21 @@ int sl_ownership_set_voters(struct sl_engine *e, uint64_t now_ns, const void *ar
         return -EINVAL;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < list->count; i++)
-        kept += sl_voters_find(l, voter_id_at(e, list, i)) != NULL;
-    const uint32_t changes = list->count - kept + l->voter_count - kept;
-    if (changes == 0 && list->version == l->version)
+        kept += sl_voters_find(lease, voter_id_at_index(e, list, i)) != NULL;
+    const uint32_t changes = list->count - kept + lease->voter_count - kept;
+    if (changes == 0 && list->version == lease->version)
         return 0;
-    if (changes != 1 || list->version != l->version + 1u)
+    if (changes != 1 || list->version != lease->version + 1u)
         return -EINVAL;
-    if (!is_list_settled(l))
+    if (!is_voter_list_settled(lease))
         return -EAGAIN;
-    start_proposal(e, list);
-    if (!poll_proposal(e))
+    start_voter_list_proposal(e, list);
+    if (!poll_voter_list_proposal(e))
         return -EHOSTUNREACH;
-    l->proposal.expires_ns = 0;
+    lease->proposal.expires_ns = 0;
     sl_voters_set(e, list);
-    for (uint32_t i = 0; i < l->voter_count; i++)
-        l->voters[i].has_agreed = true;
+    for (uint32_t i = 0; i < lease->voter_count; i++)
+        lease->voters[i].has_agreed = true;
     sl_lease_update(e);
     return 0;
 }
@@ -543,29 +559,32 @@ int sl_ownership_propose_voters(struct sl_engine *e, uint64_t now_ns, const void
 
 /* ---- Tallying votes ---- */
 
-static bool is_responsive(const struct sl_lease *l, const struct sl_voter *v)
+static bool is_responsive(const struct sl_lease *lease, const struct sl_voter *voter)
 {
-    return v->ask_sent_ns != 0 && v->ask_sent_ns + l->duration_ns / 2 >= sl_lease_last_ask_ns(l);
+    return voter->ask_sent_ns != 0 &&
+           voter->ask_sent_ns + lease->duration_ns / 2 >= sl_lease_last_vote_request_ns(lease);
 }
 
 void sl_voters_update_reachability(struct sl_engine *e)
 {
-    struct sl_lease *l = e->lease;
+    struct sl_lease *lease = e->lease;
     uint64_t longest_ns = 0;
-    uint32_t replies = 0, lately = 0;
-    for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
-        replies += is_responsive(l, v);
-        if (!has_voted_lately(l, v))
+    uint32_t replies = 0, reachable_count = 0;
+    for (const struct sl_voter *voter = lease->voters; voter < lease->voters + lease->voter_count;
+         voter++) {
+        replies += is_responsive(lease, voter);
+        if (!has_voted_recently(lease, voter))
             continue;
-        lately++;
-        longest_ns = sl_lease_max(longest_ns, v->round_trip_ns);
+        reachable_count++;
+        longest_ns = sl_lease_max(longest_ns, voter->round_trip_ns);
     }
-    l->step_ns = sl_lease_min(sl_lease_max(longest_ns / 2 * 3, STEP_NS_MIN), l->duration_ns / 4);
-    if (replies >= sl_lease_majority(l))
-        l->quorum_lost_ns = 0;
-    else if (l->quorum_lost_ns == 0)
-        l->quorum_lost_ns = l->now_ns;
-    __atomic_store_n(&e->stats.vip_voters_reachable, lately, __ATOMIC_RELAXED);
+    lease->step_ns =
+        sl_lease_min(sl_lease_max(longest_ns / 2 * 3, STEP_NS_MIN), lease->duration_ns / 4);
+    if (replies >= sl_lease_majority(lease))
+        lease->quorum_lost_ns = 0;
+    else if (lease->quorum_lost_ns == 0)
+        lease->quorum_lost_ns = lease->now_ns;
+    __atomic_store_n(&e->stats.vip_voters_reachable, reachable_count, __ATOMIC_RELAXED);
 }
 
 /*
@@ -573,13 +592,15 @@ void sl_voters_update_reachability(struct sl_engine *e)
  * disagrees keeps it from acquiring the group. A voter that has agreed once loses this veto, so
  * that a later misconfiguration cannot block failover.
  */
-bool sl_voters_have_list_conflict(const struct sl_lease *l, uint32_t group)
+bool sl_voters_have_list_conflict(const struct sl_lease *lease, uint32_t group)
 {
-    for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
-        if (v->has_agreed || l->now_ns - v->last_reply_ns > SL_LEASE_WAIT_NS + 2 * l->duration_ns)
+    for (const struct sl_voter *voter = lease->voters; voter < lease->voters + lease->voter_count;
+         voter++) {
+        if (voter->has_agreed ||
+            lease->now_ns - voter->last_reply_ns > SL_LEASE_WAIT_NS + 2 * lease->duration_ns)
             continue;
-        if (v->refuses_list ||
-            (v->holders[group] != 0 && v->grant.holders[v->holders[group] - 1].id != 0))
+        if (voter->refuses_list ||
+            (voter->holders[group] != 0 && voter->grant.holders[voter->holders[group] - 1].id != 0))
             return true;
     }
     return false;
@@ -594,15 +615,16 @@ static void insert_sorted(uint64_t *values, uint32_t count, uint64_t value)
 
 struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
 {
-    const struct sl_lease *l = e->lease;
+    const struct sl_lease *lease = e->lease;
     struct sl_votes votes = {.free_ns = SL_LEASE_NEVER};
     uint64_t ends_ns[SL_OWNER_VOTERS_MAX], ids[SL_OWNER_VOTERS_MAX];
-    for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
-        if (!is_responsive(l, v))
+    for (const struct sl_voter *voter = lease->voters; voter < lease->voters + lease->voter_count;
+         voter++) {
+        if (!is_responsive(lease, voter))
             continue;
         const struct sl_holder *h =
-            v->holders[group] == 0 ? NULL : &v->grant.holders[v->holders[group] - 1];
-        const uint64_t end_ns = h == NULL ? 0 : v->grant_rx_ns + h->left_ms * SL_LEASE_MS;
+            voter->holders[group] == 0 ? NULL : &voter->grant.holders[voter->holders[group] - 1];
+        const uint64_t end_ns = h == NULL ? 0 : voter->grant_rx_ns + h->left_ms * SL_LEASE_MS;
         const uint64_t id = h == NULL || h->id == e->self_id ? 0 : h->id;
         insert_sorted(ends_ns, votes.replies, end_ns);
         ids[votes.replies++] = id;
@@ -617,18 +639,18 @@ struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
         votes.contender_id = id;
         votes.contender_votes = equal;
     }
-    if (votes.replies >= sl_lease_majority(l))
-        votes.free_ns = ends_ns[sl_lease_majority(l) - 1];
+    if (votes.replies >= sl_lease_majority(lease))
+        votes.free_ns = ends_ns[sl_lease_majority(lease) - 1];
     return votes;
 }
 
-uint64_t sl_voters_majority_expiry_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes)
+uint64_t sl_voters_majority_expiry_ns(const struct sl_lease *lease, uint32_t group, uint32_t *votes)
 {
     uint64_t ends_ns[SL_OWNER_VOTERS_MAX] = {0};
     *votes = 0;
-    for (uint32_t i = 0; i < l->voter_count; i++) {
-        insert_sorted(ends_ns, i, l->voters[i].valid_ns[group]);
-        *votes += l->voters[i].valid_ns[group] > l->now_ns;
+    for (uint32_t i = 0; i < lease->voter_count; i++) {
+        insert_sorted(ends_ns, i, lease->voters[i].valid_ns[group]);
+        *votes += lease->voters[i].valid_ns[group] > lease->now_ns;
     }
-    return ends_ns[l->voter_count - sl_lease_majority(l)];
+    return ends_ns[lease->voter_count - sl_lease_majority(lease)];
 }

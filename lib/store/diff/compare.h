@@ -53,32 +53,35 @@ struct sl_compare {
     uint32_t written;       /* number of item records written */
     bool is_truncated;      /* an item record did not fit */
     uint64_t covered_id;    /* last ID compared; below last_id if space or budget ran out */
-    uint32_t searched;      /* requested hashes searched, summed over the local items */
+    uint32_t searched;      /* upper bound on hash comparisons for requested items */
 };
 
 /* Write the reply to all DIGESTS, ITEMS, and WANT records. Other records are skipped. */
-void sl_compare_build_reply(struct sl_compare *c, const uint8_t *records, uint32_t bytes);
+void sl_compare_build_reply(struct sl_compare *compare, const uint8_t *records, uint32_t bytes);
 
 /*
  * Like sl_compare_build_reply(), for the BUCKETS records of non-member stores (WIRE.md, "Comparison
  * of state"). Sets live_count.
  */
-void sl_compare_buckets_build_reply(struct sl_compare *c, const uint8_t *records, uint32_t bytes);
+void sl_compare_buckets_build_reply(struct sl_compare *compare, const uint8_t *records,
+                                    uint32_t bytes);
 /*
  * Write the request that starts a comparison of first_id..last_id with buckets of this depth. If
  * `many_differ`, list the items directly instead of sending sums.
  */
-void sl_compare_buckets_build_request(struct sl_compare *c, uint32_t depth, bool many_differ);
+void sl_compare_buckets_build_request(struct sl_compare *compare, uint32_t depth, bool many_differ);
 
 /* Write a DIGESTS or ITEMS record. Returns false if it does not fit or exceeds the work budget. */
-bool sl_compare_write_digests(struct sl_compare *c, uint32_t depth, uint32_t bucket, uint32_t bits);
-bool sl_compare_write_items(struct sl_compare *c, uint32_t depth, uint32_t bucket);
+bool sl_compare_write_digests(struct sl_compare *compare, uint32_t depth, uint32_t bucket,
+                              uint32_t bits);
+bool sl_compare_write_items(struct sl_compare *compare, uint32_t depth, uint32_t bucket);
 
 /*
  * Write an item's record. Returns false if the output would exceed `capacity`. Returns true without
- * writing if sl_kind.is_withheld excludes the item, or if c->skip is nonzero, in which case c->skip
- * is decremented.
+ * writing if sl_kind.is_withheld excludes the item, or if compare->skip is nonzero, in which case
+ * compare->skip is decremented.
  */
-bool sl_compare_write_record(struct sl_compare *c, const struct sl_item *item, uint32_t capacity);
+bool sl_compare_write_record(struct sl_compare *compare, const struct sl_item *item,
+                             uint32_t capacity);
 
 __END_DECLS

@@ -18,7 +18,7 @@ struct sl_ages {
 bool sl_ages_create(struct sl_ages *ages, struct sl_arena *arena, uint32_t max_items);
 
 /* Record that a slot's state word has changed. All calls must use the same clock. */
-static inline void sl_ages_touch(struct sl_ages *ages, uint32_t slot, uint64_t now_ns)
+static inline void sl_ages_record_change(struct sl_ages *ages, uint32_t slot, uint64_t now_ns)
 {
     ages->since_s[slot] = (uint32_t)(now_ns / SL_SECOND_NS);
 }

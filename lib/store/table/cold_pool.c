@@ -5,12 +5,15 @@
 
 #include "lib/base/assert.h"
 
-/* Minimum block size in units. It fits a hole's header and its trailing size. */
+/* Minimum block size, in 8-byte units. It fits a free block's header and its trailing size. */
 #define UNITS_MIN 4
 
 _Static_assert(SL_COLD_UNITS_MAX + UNITS_MIN < SL_COLD_SIZE_WORDS * 64, "each list has a bit");
 
-/* Header of a free block. Holes are never adjacent to each other or to the unallocated tail. */
+/*
+ * Header of a free block. Freeing coalesces neighbors, so a free block never borders another one or
+ * the pool's unallocated tail.
+ */
 struct hole {
     uint64_t no_id; /* always 0, which distinguishes a hole from a record */
     uint32_t next, previous;
@@ -39,7 +42,7 @@ bool sl_cold_pool_create(struct sl_cold_pool *pool, struct sl_arena *arena, uint
     return pool->region != NULL && pool->holes != NULL;
 }
 
-static struct hole *hole_at(const struct sl_cold_pool *pool, uint32_t reference)
+static struct hole *get_free_block(const struct sl_cold_pool *pool, uint32_t reference)
 {
     return (struct hole *)(void *)(pool->region + reference);
 }
@@ -49,26 +52,26 @@ static uint32_t free_list_index(const struct sl_cold_pool *pool, uint32_t size)
     return size < pool->large ? size : pool->large;
 }
 
-static void hole_insert(struct sl_cold_pool *pool, uint32_t reference, uint32_t size)
+static void insert_free_block(struct sl_cold_pool *pool, uint32_t reference, uint32_t size)
 {
     uint32_t list = free_list_index(pool, size);
     uint32_t *first = &pool->holes[list];
-    struct hole *hole = hole_at(pool, reference);
+    struct hole *hole = get_free_block(pool, reference);
     *hole = (struct hole){.next = *first, .size = size};
     pool->region[reference + size - 1] = size;
     if (*first != 0)
-        hole_at(pool, *first)->previous = reference;
+        get_free_block(pool, *first)->previous = reference;
     *first = reference;
     pool->sizes[list / 64] |= 1ull << list % 64;
 }
 
-static void hole_remove(struct sl_cold_pool *pool, uint32_t reference)
+static void remove_free_block(struct sl_cold_pool *pool, uint32_t reference)
 {
-    const struct hole *hole = hole_at(pool, reference);
+    const struct hole *hole = get_free_block(pool, reference);
     if (hole->next != 0)
-        hole_at(pool, hole->next)->previous = hole->previous;
+        get_free_block(pool, hole->next)->previous = hole->previous;
     if (hole->previous != 0) {
-        hole_at(pool, hole->previous)->next = hole->next;
+        get_free_block(pool, hole->previous)->next = hole->next;
         return;
     }
     uint32_t list = free_list_index(pool, hole->size);
@@ -77,8 +80,11 @@ static void hole_remove(struct sl_cold_pool *pool, uint32_t reference)
         pool->sizes[list / 64] &= ~(1ull << list % 64);
 }
 
-/* Find the best fit whose remainder is 0 or at least UNITS_MIN. Returns 0 if there is none. */
-static uint32_t hole_find(const struct sl_cold_pool *pool, uint32_t size)
+/*
+ * Find a free block of exactly `size` units, or else the smallest that leaves at least UNITS_MIN
+ * when split. Return its offset, or 0 if there is none.
+ */
+static uint32_t find_free_block(const struct sl_cold_pool *pool, uint32_t size)
 {
     if (pool->holes[size] != 0)
         return pool->holes[size];
@@ -96,12 +102,12 @@ uint32_t sl_cold_pool_alloc(struct sl_cold_pool *pool, size_t bytes)
 {
     uint32_t size = bytes_to_units(bytes);
     SL_ASSERT(size + UNITS_MIN <= pool->large);
-    uint32_t reference = hole_find(pool, size);
+    uint32_t reference = find_free_block(pool, size);
     if (reference != 0) {
-        uint32_t rest = hole_at(pool, reference)->size - size;
-        hole_remove(pool, reference);
+        uint32_t rest = get_free_block(pool, reference)->size - size;
+        remove_free_block(pool, reference);
         if (rest > 0)
-            hole_insert(pool, reference + size, rest);
+            insert_free_block(pool, reference + size, rest);
         else
             *sl_cold_pool_link_ptr(pool, reference + size) &= ~SL_COLD_PREV_FREE;
         return reference;
@@ -120,18 +126,18 @@ void sl_cold_pool_free(struct sl_cold_pool *pool, uint32_t reference, size_t byt
         uint32_t prev_size = (uint32_t)pool->region[reference - 1];
         reference -= prev_size;
         size += prev_size;
-        hole_remove(pool, reference);
+        remove_free_block(pool, reference);
     }
     uint32_t next_block = reference + size;
-    if (next_block < pool->unused_from && hole_at(pool, next_block)->no_id == 0) {
-        size += hole_at(pool, next_block)->size;
-        hole_remove(pool, next_block);
+    if (next_block < pool->unused_from && get_free_block(pool, next_block)->no_id == 0) {
+        size += get_free_block(pool, next_block)->size;
+        remove_free_block(pool, next_block);
         next_block = reference + size;
     }
     if (next_block == pool->unused_from) {
         pool->unused_from = reference;
         return;
     }
-    hole_insert(pool, reference, size);
+    insert_free_block(pool, reference, size);
     *sl_cold_pool_link_ptr(pool, next_block) |= SL_COLD_PREV_FREE;
 }

@@ -18,7 +18,7 @@ struct sl_store;
 /* A node has one store per kind. The values are part of the wire format. */
 enum sl_store_kind {
     SL_STORE_MEMBERS = 0,
-    SL_STORE_SOFT = 1,
+    SL_STORE_KV = 1,
     SL_STORE_EVENTS = 2,
     SL_STORE_POLICIES = 3,
     SL_STORE_KINDS,

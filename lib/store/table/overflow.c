@@ -104,7 +104,7 @@ bool sl_overflow_find_first(const struct sl_overflow *tree, uint64_t first_id, u
     return leaf != 0 && tree->nodes[leaf].id <= last_id;
 }
 
-static uint64_t sum_up_to(const struct sl_overflow *tree, uint64_t last_id)
+static uint64_t sum_hashes_up_to_id(const struct sl_overflow *tree, uint64_t last_id)
 {
     const struct sl_overflow_node *nodes = tree->nodes;
     uint32_t node = LOAD(tree->root);
@@ -118,5 +118,6 @@ static uint64_t sum_up_to(const struct sl_overflow *tree, uint64_t last_id)
 
 uint64_t sl_overflow_sum(const struct sl_overflow *tree, uint64_t first_id, uint64_t last_id)
 {
-    return sum_up_to(tree, last_id) - (first_id == 0 ? 0 : sum_up_to(tree, first_id - 1));
+    return sum_hashes_up_to_id(tree, last_id) -
+           (first_id == 0 ? 0 : sum_hashes_up_to_id(tree, first_id - 1));
 }

@@ -8,8 +8,9 @@
  * cells, slots, and records are reclaimed in one batch per RCU grace period (retired.h).
  *
  * An item needs 20 * 100 / load_percent bytes for cells and 4 for its slot; a cold record adds its
- * size plus 12. Another 68 bytes are reserved for overflow, but are touched only if IDs collide.
- * After sustained churn, a lookup miss reads 1.7 cache lines at 60% load, and 4.2 at 80%.
+ * size plus 12. Another 68 bytes are reserved for overflow, but are touched only if the probe limit
+ * is exceeded. After sustained churn, a lookup miss reads 1.7 cache lines at 60% load, and 4.2 at
+ * 80%.
  *
  * The engine is the only writer. Readers are lock-free and write no shared memory. Their pointers
  * remain valid until they report a quiescent state (liburcu QSBR in the daemon).
@@ -125,7 +126,7 @@ static inline const void *sl_store_cold_record(const struct sl_store *store, uin
 
 /**
  * Return the content hash of the item in a slot, or 0 if the store has no cold records or no
- * hash_content callback. Simulated nodes that share their records need no content hashes.
+ * hash_content callback.
  */
 static inline uint64_t sl_store_content_hash(const struct sl_store *store, uint32_t slot)
 {

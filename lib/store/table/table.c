@@ -7,7 +7,10 @@
 
 /* Maximum cache lines per lookup: the first, plus the 255 that a byte of reach[] can count. */
 #define PROBE_LINES_MAX 256
-/* An erased cell's ID records the number of the RCU grace period, modulo this value. */
+/*
+ * The ID field of an erased cell records the RCU grace period in which it was erased, modulo this
+ * value.
+ */
 #define EPOCHS          16
 
 _Static_assert(SL_ID_VACANT + EPOCHS == 0, "every ID from SL_ID_VACANT on encodes a grace period");
@@ -39,7 +42,8 @@ static uint64_t probe_range_end(const struct sl_table *table, uint64_t line)
 /*
  * Return the maximum probe length in cells. With linear probing, the probability of a displacement
  * beyond k cells falls at least as fast as exp(-k * (1 - load)^2 / 2). Choose k so that the
- * exponent is -32 and random IDs do not overflow, but cap it at PROBE_LINES_MAX lines.
+ * exponent is -32, which makes overflow negligible for random IDs, but cap it at PROBE_LINES_MAX
+ * lines.
  */
 static uint32_t probe_limit(uint32_t load_percent)
 {
@@ -62,14 +66,14 @@ bool sl_table_create(struct sl_table *table, struct sl_arena *arena, uint32_t ma
     size_t cells = (size_t)table->cell_count + max_items;
     table->cells = sl_arena_alloc(arena, cells, sizeof(*table->cells));
     table->slots = sl_arena_alloc(arena, cells, sizeof(*table->slots));
-    bool fits = sl_overflow_create(&table->overflow, arena, max_items);
+    bool is_allocated = sl_overflow_create(&table->overflow, arena, max_items);
     table->slot_to_cell = sl_arena_alloc(arena, max_items, sizeof(*table->slot_to_cell));
     table->reach = sl_arena_alloc(arena, table->line_count, sizeof(*table->reach));
     /*
      * Checking the last allocation covers the earlier ones, because an exhausted arena keeps
      * failing.
      */
-    return sl_occupancy_create(&table->occupancy, arena, table->cell_count) && fits;
+    return sl_occupancy_create(&table->occupancy, arena, table->cell_count) && is_allocated;
 }
 
 void sl_table_finish_clone(struct sl_table *table, const struct sl_table *from)
@@ -81,8 +85,8 @@ void sl_table_finish_clone(struct sl_table *table, const struct sl_table *from)
 /* ---- lookups ---- */
 
 /* Returns the overflow cell with the lowest ID in the range, or NULL if there is none. */
-static const struct sl_cell *first_overflowed(const struct sl_table *table, uint64_t first_id,
-                                              uint64_t last_id)
+static const struct sl_cell *find_first_overflow_cell(const struct sl_table *table,
+                                                      uint64_t first_id, uint64_t last_id)
 {
     uint32_t slot;
     const bool is_found = sl_overflow_find_first(&table->overflow, first_id, last_id, &slot);
@@ -109,7 +113,7 @@ const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id)
         if (load_id(cell) == id)
             return cell;
     }
-    return first_overflowed(table, id, id);
+    return find_first_overflow_cell(table, id, id);
 }
 
 uint64_t sl_table_lookup_slow(const struct sl_table *table, uint64_t id)
@@ -120,9 +124,12 @@ uint64_t sl_table_lookup_slow(const struct sl_table *table, uint64_t id)
 
 /* ---- updates ---- */
 
-/* A cell is free if it was never used, or if a grace period has passed since it was vacated. When
- * the counter wraps, an old cell looks recent again, which only delays its reuse. */
-static bool is_free(const struct sl_table *table, uint64_t id)
+/*
+ * A cell is free if it was never used, or if an RCU grace period has passed since its item was
+ * erased. Grace periods are counted modulo EPOCHS, so an old cell can look recent, which only
+ * delays its reuse.
+ */
+static bool is_cell_free(const struct sl_table *table, uint64_t id)
 {
     if (id < SL_ID_VACANT)
         return id == 0;
@@ -145,7 +152,7 @@ void sl_table_insert(struct sl_table *table, uint64_t id, uint64_t word, uint32_
     SL_ASSERT(sl_table_is_valid_id(id));
     const uint64_t home = sl_table_home_index(table, id);
     for (uint64_t cell = home; cell < home + table->probe_limit; cell++) {
-        if (!is_free(table, table->cells[cell].id))
+        if (!is_cell_free(table, table->cells[cell].id))
             continue;
         const uint8_t distance = (uint8_t)((cell - home) / SL_LINE_CELLS);
         uint8_t *reach = &table->reach[home / SL_LINE_CELLS];
@@ -166,7 +173,7 @@ void sl_table_set_word(struct sl_table *table, uint32_t slot, uint64_t word)
     __atomic_store_n(&cell->word, word, __ATOMIC_RELEASE);
 }
 
-static bool line_has_item_from_home(const struct sl_table *table, uint64_t line, uint64_t home)
+static bool line_has_displaced_item(const struct sl_table *table, uint64_t line, uint64_t home)
 {
     const struct sl_cell *cell = &table->cells[line * SL_LINE_CELLS];
     for (uint32_t i = 0; i < SL_LINE_CELLS; i++) {
@@ -179,7 +186,7 @@ static bool line_has_item_from_home(const struct sl_table *table, uint64_t line,
 static void shrink_probe_range(struct sl_table *table, uint64_t home)
 {
     uint8_t reach = table->reach[home];
-    while (reach > 0 && !line_has_item_from_home(table, home + reach, home))
+    while (reach > 0 && !line_has_displaced_item(table, home + reach, home))
         reach--;
     if (reach != table->reach[home])
         __atomic_store_n(&table->reach[home], reach, __ATOMIC_RELEASE);
@@ -297,7 +304,7 @@ uint32_t sl_table_read_range(const struct sl_table *table, uint64_t first_id, ui
         if (!was_full && count == SL_TABLE_READ_MAX)
             scan_set_last_id(&scan, items[count - 1].id);
     }
-    while ((cell = first_overflowed(table, first_id, last_id)) != NULL) {
+    while ((cell = find_first_overflow_cell(table, first_id, last_id)) != NULL) {
         id = load_id(cell);
         count = insert_sorted(table, cell, id, items, count);
         if (count == SL_TABLE_READ_MAX)

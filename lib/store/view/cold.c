@@ -15,7 +15,10 @@ static size_t record_bytes(size_t text_bytes, bool has_v6, uint8_t tail_bytes)
            (tail_bytes != 0 ? 8 + tail_bytes : 0);
 }
 
-/* Return a pointer to the signed state word, which the signature tail follows. */
+/*
+ * Return a pointer to the state word that the member signed. The public key, any certificate, and
+ * the signature follow it.
+ */
 static const char *signed_word_ptr(const struct sl_cold *cold)
 {
     return cold->text + sl_cold_text_bytes(cold) + (cold->v6_port != 0 ? 16 : 0);
@@ -33,7 +36,7 @@ size_t sl_cold_record_bytes(const struct sl_cold *cold)
     return record_bytes(sl_cold_text_bytes(cold), cold->v6_port != 0, cold->tail_bytes);
 }
 
-static char *append(char *at, const char *bytes, size_t count)
+static char *append_bytes(char *at, const char *bytes, size_t count)
 {
     if (count > 0)
         memcpy(at, bytes, count);
@@ -53,15 +56,15 @@ void sl_cold_write(struct sl_cold *out, uint64_t id, const struct sl_identity *i
     memset(out->v4_ip, 0, sizeof(out->v4_ip));
     if (sl_endpoint_is_set(&identity->v4))
         memcpy(out->v4_ip, identity->v4.ip + sizeof(SL_V4_PREFIX), sizeof(out->v4_ip));
-    char *at = append(out->text, identity->name, identity->name_bytes);
-    at = append(at, identity->zone, identity->zone_bytes);
-    at = append(at, identity->fields, identity->fields_bytes);
+    char *at = append_bytes(out->text, identity->name, identity->name_bytes);
+    at = append_bytes(at, identity->zone, identity->zone_bytes);
+    at = append_bytes(at, identity->fields, identity->fields_bytes);
     if (sl_endpoint_is_set(&identity->v6))
-        at = append(at, (const char *)identity->v6.ip, sizeof(identity->v6.ip));
+        at = append_bytes(at, (const char *)identity->v6.ip, sizeof(identity->v6.ip));
     if (out->tail_bytes == 0)
         return;
-    at = append(at, (const char *)&identity->signed_last.word, sizeof(uint64_t));
-    append(at, (const char *)identity->signed_last.tail, out->tail_bytes);
+    at = append_bytes(at, (const char *)&identity->signed_last.word, sizeof(uint64_t));
+    append_bytes(at, (const char *)identity->signed_last.tail, out->tail_bytes);
 }
 
 static struct sl_endpoint endpoint_v4(const struct sl_cold *cold)
@@ -122,13 +125,14 @@ bool sl_cold_name_equal(const struct sl_cold *cold, const struct sl_identity *id
            bytes_equal(cold->text, identity->name, cold->name_bytes);
 }
 
-bool sl_cold_signature_equal(const struct sl_cold *cold, const struct sl_signed *s)
+bool sl_cold_signature_equal(const struct sl_cold *cold, const struct sl_signed *signed_data)
 {
-    if (cold->tail_bytes == 0 || s->tail_bytes == 0)
-        return cold->tail_bytes == s->tail_bytes;
+    if (cold->tail_bytes == 0 || signed_data->tail_bytes == 0)
+        return cold->tail_bytes == signed_data->tail_bytes;
     const char *at = signed_word_ptr(cold);
-    return cold->tail_bytes == s->tail_bytes && memcmp(at, &s->word, sizeof(s->word)) == 0 &&
-           memcmp(at + sizeof(s->word), s->tail, s->tail_bytes) == 0;
+    return cold->tail_bytes == signed_data->tail_bytes &&
+           memcmp(at, &signed_data->word, sizeof(signed_data->word)) == 0 &&
+           memcmp(at + sizeof(signed_data->word), signed_data->tail, signed_data->tail_bytes) == 0;
 }
 
 bool sl_cold_equal(const struct sl_cold *cold, const struct sl_identity *identity)

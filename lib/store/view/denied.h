@@ -36,7 +36,7 @@ bool sl_denied_set(struct sl_denied *denied, uint64_t id, bool is_denied);
 /* Search the hash set, bypassing the bitmap filter. */
 bool sl_denied_search(const struct sl_denied *denied, uint64_t id);
 
-static inline bool sl_denied_has(const struct sl_denied *denied, uint64_t id)
+static inline bool sl_denied_contains_id(const struct sl_denied *denied, uint64_t id)
 {
     uint32_t bit = (uint32_t)id & denied->bit_mask;
     uint64_t word = __atomic_load_n(&denied->bits[bit / 64], __ATOMIC_ACQUIRE);

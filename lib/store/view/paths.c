@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/store/view/paths.h"
 
-/* Path penalties. Each one outweighs all of the preceding ones combined. */
+/*
+ * Penalties for choosing between a member's two network paths; the lower total wins. Each one
+ * outweighs all of the preceding ones combined.
+ */
 enum {
     UNVALIDATED = 1 << 0,
     PLANE_SILENT = 1 << 1,

@@ -44,8 +44,8 @@ struct sl_fast {
     struct sl_endpoint self_v4, self_v6;   /* advertised addresses */
     struct sl_endpoint bound_v4, bound_v6; /* the local addresses, see struct sl_config */
     /*
-     * Bitmask of the record types that the stale filter must pass to the engine if they are signed
-     * and their state word equals the stored one.
+     * Bitmask of the signed record types that may be new even if their state word equals the stored
+     * one, so that workers must examine them further.
      */
     uint32_t signed_update_if_equal;
     uint32_t cluster_id;
@@ -61,7 +61,7 @@ struct sl_fast {
      * Key-value traffic, in sixteenths of the bandwidth limit, that workers disregard when they
      * decide whether there is bandwidth to serve a sync request. Load relaxed.
      */
-    uint32_t soft_sixteenths;
+    uint32_t kv_sixteenths;
     /* For each zone index, the zone's ID if it is unreachable, or else 0. Load relaxed. */
     uint64_t *unreachable_zones;
     uint32_t unreachable_end;     /* high-water mark of unreachable_zones; load relaxed */
@@ -82,7 +82,7 @@ struct sl_fast {
      * After sl_engine_disable_rejoin(), a standalone node ignores frames, except from a node that
      * has it as a seed. Load relaxed.
      */
-    bool stays_out;
+    bool is_rejoin_disabled;
 };
 
 /**

@@ -97,7 +97,7 @@ static inline uint32_t write_member(const struct sl_view *view, const struct sl_
     return sl_cold_write_claim(cold, out, capacity, item->id, item->word);
 }
 
-/* Implements sl_kind.write. A suspect is written as an ALIVE record. */
+/* Encode a member for anti-entropy (sl_kind.write). A suspected member is written as ALIVE. */
 static uint32_t write_item(const struct sl_store *store, const struct sl_item *item,
                            uint64_t self_id, uint64_t now_ns, uint8_t *out, uint32_t capacity)
 {
@@ -106,18 +106,18 @@ static uint32_t write_item(const struct sl_store *store, const struct sl_item *i
 }
 
 /*
- * Maximum number of suspects at which view_is_withheld() still omits any from anti-entropy. Above
- * it, all are sent, so that other nodes share the probing: one node can declare only about 20
+ * Maximum number of suspects at which is_withheld_from_sync() still omits any from anti-entropy.
+ * Above it, all are sent, so that other nodes share the probing: one node can declare only about 20
  * members dead per second, and an adversary can inject thousands.
  */
 #define WITHHELD_SUSPECTS_MAX 256
 
 /*
- * Omit suspects that have never replied to this node from anti-entropy. Nodes that joined after a
- * member died have no tombstone for it, and would otherwise propagate it faster than they detect
- * its failure. A live member is still propagated by the nodes that it has replied to.
+ * Omit suspected members that have never replied to this node from anti-entropy. Nodes that joined
+ * after a member died have no tombstone for it, and would otherwise propagate it faster than they
+ * detect its failure. A live member is still propagated by the nodes that it has replied to.
  */
-static bool view_is_withheld(const struct sl_store *store, const struct sl_item *item)
+static bool is_withheld_from_sync(const struct sl_store *store, const struct sl_item *item)
 {
     const struct sl_view *view = (const struct sl_view *)(const void *)store;
     return sl_word_status(item->word) == SL_SUSPECT && !sl_view_is_validated(view, item->slot) &&
@@ -199,7 +199,7 @@ static const struct sl_kind members = {
     .status_bits = 2,
     .cold_bytes = cold_bytes,
     .write = write_item,
-    .is_withheld = view_is_withheld,
+    .is_withheld = is_withheld_from_sync,
 };
 
 /* ---- Setup ---- */
@@ -232,7 +232,7 @@ struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_conf
     return ok && v->validated != NULL && v->removed != NULL ? view : NULL;
 }
 
-/* Copy the store's totals into the summary, so that workers read a single cache line. */
+/* Copy the store's hash and member counts into the summary that workers read. */
 static void publish_totals(struct sl_view *view)
 {
     const struct sl_store_totals *totals = &view->store.totals;

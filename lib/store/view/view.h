@@ -29,7 +29,7 @@ struct sl_view_config {
     struct sl_cluster cluster;
     uint32_t max_members; /* capacity, including DEAD and LEFT members */
     /*
-     * Hash table load factor, 5 to 95. Real nodes use 35, or 65 above SL_MEMBERS_MANY. The
+     * Hash table load factor, 5 to 95. Real nodes use 35, or 65 above SL_LARGE_TABLE_MEMBERS. The
      * simulator uses denser tables.
      */
     uint32_t load_percent;
@@ -125,7 +125,7 @@ static inline uint32_t sl_view_find(const struct sl_view *view, uint64_t id, uin
     return sl_store_find(sl_view_get_store(view), id, word);
 }
 
-/* Return a slot's cold record, or NULL if the slot is free. */
+/* Return the record with a member's name, zone, and addresses, or NULL if the slot is free. */
 const struct sl_cold *sl_view_cold_record(const struct sl_view *view, uint32_t slot);
 
 struct sl_view_item {
@@ -202,8 +202,9 @@ void sl_view_advance_word(struct sl_view *view, uint32_t slot, uint64_t word);
 void sl_view_mark_removed(struct sl_view *view, uint32_t slot, uint64_t word);
 
 /*
- * Replace a member's cold record if it differs. An address change clears that plane's validation.
- * Does nothing if the view uses shared_cold. Returns 0 or -ENOBUFS.
+ * Replace a member's stored identity (name, zone, addresses, and extension fields) if it differs.
+ * An address change clears that plane's validation. Does nothing if the view uses shared_cold.
+ * Returns 0 or -ENOBUFS.
  */
 int sl_view_set_identity(struct sl_view *view, uint32_t slot, const struct sl_identity *identity);
 

@@ -30,9 +30,10 @@ static int draw_problems(const struct sl_top_node *node, int rows)
     if (node->failure[0] != '\0') {
         sl_top_format_timestamp(when, node->read_ns, node->read_ns);
         snprintf(text, sizeof(text), "%s. Showing data from %s.", node->failure, when);
-        row = sl_screen_wrap(0, rows, SL_STYLE_ERROR, node->read_ns != 0 ? text : node->failure);
+        row = sl_screen_draw_wrapped_text(0, rows, SL_STYLE_ERROR,
+                                          node->read_ns != 0 ? text : node->failure);
     } else if (count == 0) {
-        return sl_screen_wrap(0, rows, SL_STYLE_OK, "No problems detected.");
+        return sl_screen_draw_wrapped_text(0, rows, SL_STYLE_OK, "No problems detected.");
     }
     for (size_t i = 0; i < count && row < rows; i++) {
         const json_t *problem = json_array_get(problems, i);
@@ -40,13 +41,14 @@ static int draw_problems(const struct sl_top_node *node, int rows)
         if (!is_last && row > 0 && row == rows - 1) {
             snprintf(text, sizeof(text),
                      "%zu more problems are hidden; enlarge the terminal to see them", count - i);
-            return row + sl_screen_wrap(row, 1, SL_STYLE_BOLD, text);
+            return row + sl_screen_draw_wrapped_text(row, 1, SL_STYLE_BOLD, text);
         }
         /* Reserve one row for the "more problems" line. */
         const int max_rows = is_last || rows == 1 ? rows - row : rows - row - 1;
         const bool is_severe = json_array_size(json_object_get(problem, "advice")) > 0;
         sl_text_format_problem(text, sizeof(text), problem);
-        row += sl_screen_wrap(row, max_rows, is_severe ? SL_STYLE_ERROR : SL_STYLE_WARNING, text);
+        row += sl_screen_draw_wrapped_text(row, max_rows,
+                                           is_severe ? SL_STYLE_ERROR : SL_STYLE_WARNING, text);
     }
     return row;
 }
@@ -57,10 +59,10 @@ static int draw_problems(const struct sl_top_node *node, int rows)
 static int draw_node(const struct sl_node_info *info, int row)
 {
     char counts[SL_MEMBER_COUNTS_BYTES], text[768];
-    sl_member_counts_text(counts, info);
+    sl_member_format_status_counts(counts, info);
     snprintf(text, sizeof(text), "%s; %s (%s) in %s, zone %s", counts, info->self.name,
              sl_phase_name(info->phase), info->cluster, info->self.zone);
-    sl_screen_put(row, 0, sl_screen_columns(), SL_STYLE_BOLD, text);
+    sl_screen_draw_text(row, 0, sl_screen_columns(), SL_STYLE_BOLD, text);
     return 1;
 }
 
@@ -72,9 +74,9 @@ static int draw_metrics(const struct sl_top_node *node, int row)
         const char *label = sl_top_format_summary(node, i, text);
         if (label == NULL)
             continue;
-        sl_screen_put(row + used, 0, LABEL_COLUMNS, SL_STYLE_BOLD, label);
-        sl_screen_put(row + used, LABEL_COLUMNS, sl_screen_columns() - LABEL_COLUMNS,
-                      SL_STYLE_PLAIN, text);
+        sl_screen_draw_text(row + used, 0, LABEL_COLUMNS, SL_STYLE_BOLD, label);
+        sl_screen_draw_text(row + used, LABEL_COLUMNS, sl_screen_columns() - LABEL_COLUMNS,
+                            SL_STYLE_PLAIN, text);
         used++;
     }
     return used;
@@ -109,7 +111,7 @@ static void draw_headings(int row, enum sl_top_column order, const int widths[SL
     for (int i = 0, at = 0; i < SL_TOP_COLUMNS; at += widths[i++]) {
         char text[16];
         snprintf(text, sizeof(text), "%s%s", columns[i].heading, i == (int)order ? " v" : "");
-        sl_screen_put(row, at, widths[i], SL_STYLE_REVERSE, text);
+        sl_screen_draw_text(row, at, widths[i], SL_STYLE_REVERSE, text);
     }
 }
 
@@ -128,12 +130,13 @@ static void draw_member(int row, const struct sl_top_row *r, const int widths[SL
     const struct sl_member_info *m = r->member;
     char since[16], endpoint[SL_ENDPOINT_TEXT_BYTES], name[SL_NAME_BYTES_MAX + 3];
     sl_top_format_timestamp(since, r->since_ns, now_ns);
-    sl_text_endpoint(endpoint, sl_member_endpoint(m));
+    sl_text_format_endpoint(endpoint, sl_member_endpoint(m));
     snprintf(name, sizeof(name), "%s%s", m->name, m->self ? " *" : "");
     const char *texts[SL_TOP_COLUMNS] = {sl_member_status(m), name, m->zone, since, endpoint};
     for (int i = 0, at = 0; i < SL_TOP_COLUMNS; at += widths[i++]) {
         enum sl_style style = i == SL_TOP_STATUS ? member_style(m) : SL_STYLE_PLAIN;
-        sl_screen_put(row, at, widths[i] - 1, is_selected ? SL_STYLE_REVERSE : style, texts[i]);
+        sl_screen_draw_text(row, at, widths[i] - 1, is_selected ? SL_STYLE_REVERSE : style,
+                            texts[i]);
     }
 }
 
@@ -167,7 +170,7 @@ static void draw_member_details(int row, const struct sl_top_row *r)
 {
     const struct sl_member_info *m = r->member;
     char text[640], incarnation[SL_INCARNATION_TEXT_BYTES];
-    sl_text_incarnation(incarnation, m->word);
+    sl_text_format_incarnation(incarnation, m->word);
     int at = snprintf(text, sizeof(text), "%s: incarnation %s", m->name, incarnation);
     if (m->accuser[0] != '\0')
         at += snprintf(text + at, sizeof(text) - (size_t)at, ", accused by %s", m->accuser);
@@ -175,7 +178,7 @@ static void draw_member_details(int row, const struct sl_top_row *r)
         snprintf(text + at, sizeof(text) - (size_t)at, ", tags %s", m->tags);
     for (char *end = text; (end = strchr(end, '\n')) != NULL;)
         *end = ',';
-    sl_screen_put(row, 0, sl_screen_columns(), SL_STYLE_PLAIN, text);
+    sl_screen_draw_text(row, 0, sl_screen_columns(), SL_STYLE_PLAIN, text);
 }
 
 static void draw_members(const struct sl_top_node *node, struct sl_top_view *view, int row,
@@ -203,8 +206,8 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
     if (count > 0)
         draw_member_details(row + lines - 1, &rows[view->selected]);
     else
-        sl_screen_put(row + 1, 0, sl_screen_columns(), SL_STYLE_PLAIN,
-                      "No member matches the filter.");
+        sl_screen_draw_text(row + 1, 0, sl_screen_columns(), SL_STYLE_PLAIN,
+                            "No member matches the filter.");
     free(rows);
 }
 
@@ -213,7 +216,7 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
 static void draw_events(const struct sl_top_events *events, int row, int lines)
 {
     uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
-    sl_screen_put(row, 0, sl_screen_columns(), SL_STYLE_REVERSE, "EVENTS (newest first)");
+    sl_screen_draw_text(row, 0, sl_screen_columns(), SL_STYLE_REVERSE, "EVENTS (newest first)");
     for (int i = 0; i + 1 < lines; i++) {
         const struct sl_top_event *event = sl_top_events_get_recent(events, (size_t)i);
         char when[16], text[sizeof(when) + sizeof(event->text) + 1];
@@ -221,7 +224,7 @@ static void draw_events(const struct sl_top_events *events, int row, int lines)
             return;
         sl_top_format_timestamp(when, event->time_ns, now_ns);
         snprintf(text, sizeof(text), "%-10s %s", when, event->text);
-        sl_screen_put_safe(row + 1 + i, 0, sl_screen_columns(), SL_STYLE_PLAIN, text);
+        sl_screen_draw_sanitized_text(row + 1 + i, 0, sl_screen_columns(), SL_STYLE_PLAIN, text);
     }
 }
 
@@ -234,7 +237,7 @@ static void draw_footer(const struct sl_top_view *view, int row)
         snprintf(text, sizeof(text), "Filtered by '%s'   Esc: clear   /: edit", view->filter);
     else
         snprintf(text, sizeof(text), "q: quit   ?: help   /: filter   left, right: sort");
-    sl_screen_put(row, 0, sl_screen_columns(), SL_STYLE_BOLD, text);
+    sl_screen_draw_text(row, 0, sl_screen_columns(), SL_STYLE_BOLD, text);
 }
 
 static void draw_help(void)
@@ -251,7 +254,7 @@ static void draw_help(void)
         "Press any key to return.",
     };
     for (int i = 0; i < (int)(SL_COUNT_OF(lines)); i++)
-        sl_screen_put(i, 0, sl_screen_columns(), SL_STYLE_PLAIN, lines[i]);
+        sl_screen_draw_text(i, 0, sl_screen_columns(), SL_STYLE_PLAIN, lines[i]);
 }
 
 void sl_top_draw(const struct sl_top_node *node, struct sl_top_view *view)

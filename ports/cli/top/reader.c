@@ -27,18 +27,18 @@ struct poller {
     json_t *problems, *neighbors, *sessions;
 };
 
-static int fetch_events(struct poller *w)
+static int fetch_events(struct poller *poller)
 {
     json_auto_t *event = NULL;
     bool more = true;
-    if (w->info.last_event > w->last_event + SL_TOP_EVENTS)
-        w->last_event = w->info.last_event - SL_TOP_EVENTS;
-    int code =
-        sl_cli_send(&w->cli, "events", json_pack("{s:I}", "after", (json_int_t)w->last_event));
-    while (code == SL_CLI_OK && (code = sl_cli_receive(&w->cli, &event, &more)) == SL_CLI_OK &&
+    if (poller->info.last_event > poller->last_event + SL_TOP_EVENTS)
+        poller->last_event = poller->info.last_event - SL_TOP_EVENTS;
+    int code = sl_cli_send(&poller->cli, "events",
+                           json_pack("{s:I}", "after", (json_int_t)poller->last_event));
+    while (code == SL_CLI_OK && (code = sl_cli_receive(&poller->cli, &event, &more)) == SL_CLI_OK &&
            more) {
-        w->last_event = sl_json_number(event, "sequence");
-        sl_top_events_add(&w->events, event);
+        poller->last_event = sl_json_get_u64(event, "sequence");
+        sl_top_events_add(&poller->events, event);
     }
     return code;
 }
@@ -47,115 +47,119 @@ static int fetch_events(struct poller *w)
  * Refetch the problem list only if the members or alarms have changed, because the request is
  * expensive after a mass failure.
  */
-static int fetch_problems(struct poller *w)
+static int fetch_problems(struct poller *poller)
 {
-    const struct sl_node_info *before = &w->reader->node.info;
-    if (w->revision != 0 && w->revision == w->members.revision &&
-        before->members_by_status[SL_STATUS_ALIVE] == w->info.members_by_status[SL_STATUS_ALIVE] &&
-        memcmp(before->alarms, w->info.alarms, sizeof(before->alarms)) == 0)
+    const struct sl_node_info *before = &poller->reader->node.info;
+    if (poller->revision != 0 && poller->revision == poller->members.revision &&
+        before->members_by_status[SL_STATUS_ALIVE] ==
+            poller->info.members_by_status[SL_STATUS_ALIVE] &&
+        memcmp(before->alarms, poller->info.alarms, sizeof(before->alarms)) == 0)
         return SL_CLI_OK;
-    json_decref(w->problems);
-    w->problems = NULL;
-    return sl_cli_request(&w->cli, "problems", NULL, &w->problems);
+    json_decref(poller->problems);
+    poller->problems = NULL;
+    return sl_cli_request(&poller->cli, "problems", NULL, &poller->problems);
 }
 
 /* Fetch fast-probe neighbors and BFD sessions. The daemon may reject either if it has none. */
-static int fetch_neighbors_and_bfd(struct poller *w)
+static int fetch_neighbors_and_bfd(struct poller *poller)
 {
-    json_decref(w->neighbors);
-    json_decref(w->sessions);
-    w->sessions = NULL;
-    const int code = sl_cli_try_request(&w->cli, "neighbors", NULL, &w->neighbors);
-    return code == SL_CLI_OK ? sl_cli_try_request(&w->cli, "bfd", NULL, &w->sessions) : code;
+    json_decref(poller->neighbors);
+    json_decref(poller->sessions);
+    poller->sessions = NULL;
+    const int code = sl_cli_try_request(&poller->cli, "neighbors", NULL, &poller->neighbors);
+    return code == SL_CLI_OK ? sl_cli_try_request(&poller->cli, "bfd", NULL, &poller->sessions)
+                             : code;
 }
 
 /*
  * Reset the event position if the daemon has restarted, because its sequence numbers then start
  * over.
  */
-static void detect_daemon_restart(struct poller *w)
+static void detect_daemon_restart(struct poller *poller)
 {
-    if (w->instance_id == w->cli.client.instance_id)
+    if (poller->instance_id == poller->cli.client.instance_id)
         return;
-    w->instance_id = w->cli.client.instance_id;
-    w->last_event = 0;
+    poller->instance_id = poller->cli.client.instance_id;
+    poller->last_event = 0;
 }
 
-static int fetch_all(struct poller *w)
+static int fetch_node_snapshot(struct poller *poller)
 {
     int code = SL_CLI_OK;
-    if (w->cli.client.fd < 0) {
-        code = sl_cli_open(&w->cli);
+    if (poller->cli.client.fd < 0) {
+        code = sl_cli_connect(&poller->cli);
         if (code != SL_CLI_OK)
             return code;
-        detect_daemon_restart(w);
+        detect_daemon_restart(poller);
     }
-    code = sl_cli_fetch_info(&w->cli, &w->info);
+    code = sl_cli_fetch_info(&poller->cli, &poller->info);
     if (code == SL_CLI_OK)
-        code = sl_stats_fetch(&w->cli, &w->stats);
+        code = sl_stats_fetch(&poller->cli, &poller->stats);
     if (code == SL_CLI_OK)
-        code = fetch_events(w);
+        code = fetch_events(poller);
     if (code == SL_CLI_OK)
-        code = sl_member_list_fetch(&w->cli, json_pack("{s:I}", "since", (json_int_t)w->revision),
-                                    &w->members);
+        code = sl_member_list_fetch(&poller->cli,
+                                    json_pack("{s:I}", "since", (json_int_t)poller->revision),
+                                    &poller->members);
     if (code == SL_CLI_OK)
-        code = fetch_problems(w);
-    return code == SL_CLI_OK ? fetch_neighbors_and_bfd(w) : code;
+        code = fetch_problems(poller);
+    return code == SL_CLI_OK ? fetch_neighbors_and_bfd(poller) : code;
 }
 
-static int publish_snapshot(struct poller *w, bool is_same_process)
+static int publish_snapshot(struct poller *poller, bool is_same_process)
 {
-    struct sl_top_node *node = &w->reader->node;
+    struct sl_top_node *node = &poller->reader->node;
     uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
-    pthread_mutex_lock(&w->reader->lock);
+    pthread_mutex_lock(&poller->reader->lock);
     node->failure[0] = '\0';
     node->read_ns = now_ns;
-    node->info = w->info;
+    node->info = poller->info;
     node->before = node->after;
     if (!is_same_process)
         node->before.count = 0;
-    node->after = w->stats;
-    node->events = w->events;
+    node->after = poller->stats;
+    node->events = poller->events;
     json_t *neighbors = node->neighbors, *sessions = node->sessions;
-    node->neighbors = w->neighbors;
-    w->neighbors = neighbors;
-    node->sessions = w->sessions;
-    w->sessions = sessions;
-    if (w->problems != NULL) {
+    node->neighbors = poller->neighbors;
+    poller->neighbors = neighbors;
+    node->sessions = poller->sessions;
+    poller->sessions = sessions;
+    if (poller->problems != NULL) {
         json_decref(node->problems);
-        node->problems = w->problems;
-        w->problems = NULL;
+        node->problems = poller->problems;
+        poller->problems = NULL;
     }
-    const int error = sl_top_roster_update(&node->roster, &w->members, &w->events, now_ns);
-    pthread_mutex_unlock(&w->reader->lock);
-    return error == 0 ? SL_CLI_OK : sl_cli_fail(&w->cli, SL_CLI_REFUSED, "out of memory");
+    const int error =
+        sl_top_roster_update(&node->roster, &poller->members, &poller->events, now_ns);
+    pthread_mutex_unlock(&poller->reader->lock);
+    return error == 0 ? SL_CLI_OK : sl_cli_fail(&poller->cli, SL_CLI_REFUSED, "out of memory");
 }
 
-static void poll_daemon(struct poller *w)
+static void poll_daemon(struct poller *poller)
 {
-    uint32_t instance_id = w->instance_id;
-    int code = fetch_all(w);
+    uint32_t instance_id = poller->instance_id;
+    int code = fetch_node_snapshot(poller);
     if (code == SL_CLI_OK)
-        code = publish_snapshot(w, instance_id == w->instance_id);
-    w->revision = code == SL_CLI_OK ? w->members.revision : 0;
-    free(w->members.all);
-    w->members = (struct sl_member_list){0};
+        code = publish_snapshot(poller, instance_id == poller->instance_id);
+    poller->revision = code == SL_CLI_OK ? poller->members.revision : 0;
+    free(poller->members.all);
+    poller->members = (struct sl_member_list){0};
     if (code != SL_CLI_OK) {
-        sl_control_client_close(&w->cli.client);
-        pthread_mutex_lock(&w->reader->lock);
-        memcpy(w->reader->node.failure, w->failure, sizeof(w->failure));
-        pthread_mutex_unlock(&w->reader->lock);
+        sl_control_client_close(&poller->cli.client);
+        pthread_mutex_lock(&poller->reader->lock);
+        memcpy(poller->reader->node.failure, poller->failure, sizeof(poller->failure));
+        pthread_mutex_unlock(&poller->reader->lock);
     }
-    eventfd_write(w->reader->update_fd, 1);
+    eventfd_write(poller->reader->update_fd, 1);
 }
 
 static void *reader_main(void *context)
 {
-    struct poller *w = context;
+    struct poller *poller = context;
     struct timespec next;
     clock_gettime(CLOCK_MONOTONIC, &next);
     for (;;) {
-        poll_daemon(w);
+        poll_daemon(poller);
         struct timespec now;
         clock_gettime(CLOCK_MONOTONIC, &now);
         /* After a slow poll, skip the missed intervals instead of catching up. */

@@ -14,11 +14,11 @@
 
 void sl_top_events_add(struct sl_top_events *events, const json_t *event)
 {
-    const char *status = sl_json_text(event, "status");
+    const char *status = sl_json_get_text(event, "status");
     struct sl_top_event *e = &events->latest[events->count++ % SL_TOP_EVENTS];
     *e = (struct sl_top_event){
-        .id = sl_json_id(event, "id"),
-        .time_ns = sl_json_number(event, "time_ns"),
+        .id = sl_json_get_id(event, "id"),
+        .time_ns = sl_json_get_u64(event, "time_ns"),
         .status = sl_member_status_from_name(
             sl_json_field_equals(event, "previous_status", status) ? "" : status),
     };
@@ -107,7 +107,7 @@ static bool matches_filter(const struct sl_member_info *m, const char *filter)
         strcasestr(m->zone, filter) != NULL || strcasestr(m->tags, filter) != NULL ||
         strcasestr(sl_member_status(m), filter) != NULL)
         return true;
-    sl_text_endpoint(endpoint, sl_member_endpoint(m));
+    sl_text_format_endpoint(endpoint, sl_member_endpoint(m));
     return strcasestr(endpoint, filter) != NULL;
 }
 

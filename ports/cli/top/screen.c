@@ -78,7 +78,8 @@ void sl_screen_refresh(void)
     refresh();
 }
 
-void sl_screen_put_safe(int row, int column, int width, enum sl_style style, const char *text)
+void sl_screen_draw_sanitized_text(int row, int column, int width, enum sl_style style,
+                                   const char *text)
 {
     int available = sl_screen_columns() - column;
     uint32_t used = 0;
@@ -93,14 +94,14 @@ void sl_screen_put_safe(int row, int column, int width, enum sl_style style, con
     attrset(A_NORMAL);
 }
 
-void sl_screen_put(int row, int column, int width, enum sl_style style, const char *text)
+void sl_screen_draw_text(int row, int column, int width, enum sl_style style, const char *text)
 {
     char safe[SL_TEXT_CLEAN_BYTES];
     sl_text_sanitize(safe, sizeof(safe), text);
-    sl_screen_put_safe(row, column, width, style, safe);
+    sl_screen_draw_sanitized_text(row, column, width, style, safe);
 }
 
-/* Returns how many bytes of the text fit into one line. */
+/* Return the number of bytes that fit on one line, breaking at a space if possible. */
 static size_t find_line_break(const char *text, int columns)
 {
     uint32_t width;
@@ -112,7 +113,7 @@ static size_t find_line_break(const char *text, int columns)
     return end > 0 ? end : bytes;
 }
 
-int sl_screen_wrap(int row, int rows, enum sl_style style, const char *text)
+int sl_screen_draw_wrapped_text(int row, int rows, enum sl_style style, const char *text)
 {
     char safe[SL_TEXT_CLEAN_BYTES], line[SL_TEXT_CLEAN_BYTES];
     const char *at = safe;
@@ -122,7 +123,7 @@ int sl_screen_wrap(int row, int rows, enum sl_style style, const char *text)
         size_t bytes = find_line_break(at, sl_screen_columns());
         bytes = bytes > 0 ? bytes : strlen(at);
         snprintf(line, sizeof(line), "%.*s", (int)bytes, at);
-        sl_screen_put_safe(row + used++, 0, sl_screen_columns(), style, line);
+        sl_screen_draw_sanitized_text(row + used++, 0, sl_screen_columns(), style, line);
         at += bytes;
         at += strspn(at, " ");
     }

@@ -31,10 +31,11 @@ void sl_screen_clear(void);
 void sl_screen_refresh(void);
 
 /* Sanitize text and draw it in `width` columns, truncated or padded, and clipped to the screen. */
-void sl_screen_put(int row, int column, int width, enum sl_style style, const char *text);
+void sl_screen_draw_text(int row, int column, int width, enum sl_style style, const char *text);
 
-/* Works like sl_screen_put(), for text that is already sanitized. */
-void sl_screen_put_safe(int row, int column, int width, enum sl_style style, const char *text);
+/* Works like sl_screen_draw_text(), for text that is already sanitized. */
+void sl_screen_draw_sanitized_text(int row, int column, int width, enum sl_style style,
+                                   const char *text);
 
 /* Draw word-wrapped text in at most `rows` lines. Returns the number of lines used. */
-int sl_screen_wrap(int row, int rows, enum sl_style style, const char *text);
+int sl_screen_draw_wrapped_text(int row, int rows, enum sl_style style, const char *text);

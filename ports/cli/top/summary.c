@@ -23,43 +23,45 @@ static void write_rate(FILE *out, double rate, const char *unit)
     fprintf(out, "%.*f%s%s%s/s", i > 0, rate, blank, prefixes[i], unit);
 }
 
-static double total_rate(const struct sl_stats_interval *v, const char *name)
+static double total_rate(const struct sl_stats_interval *interval, const char *name)
 {
     double sum = 0;
-    for (uint32_t i = 0; i < v->after->count; i++) {
-        const struct sl_control_metric *m = &v->after->metrics[i];
+    for (uint32_t i = 0; i < interval->after->count; i++) {
+        const struct sl_control_metric *m = &interval->after->metrics[i];
         if (strcmp(m->name, name) == 0)
-            sum += sl_stats_rate(v, name, m->item);
+            sum += sl_stats_rate(interval, name, m->item);
     }
     return sum;
 }
 
 static void write_traffic(FILE *out, const struct sl_top_node *node,
-                          const struct sl_stats_interval *v)
+                          const struct sl_stats_interval *interval)
 {
     (void)node;
     fputs("received ", out);
-    write_rate(out, total_rate(v, "classes.rx_packets"), "packets");
+    write_rate(out, total_rate(interval, "classes.rx_packets"), "packets");
     fputs(", ", out);
-    write_rate(out, total_rate(v, "classes.rx_bytes"), "B");
+    write_rate(out, total_rate(interval, "classes.rx_bytes"), "B");
     fputs("; sent ", out);
-    write_rate(out, total_rate(v, "classes.tx_packets"), "packets");
+    write_rate(out, total_rate(interval, "classes.tx_packets"), "packets");
     fputs(", ", out);
-    write_rate(out, total_rate(v, "classes.tx_bytes"), "B");
+    write_rate(out, total_rate(interval, "classes.tx_bytes"), "B");
 }
 
 /* Returns the drop reason with the next lower rate after `last`, or the highest if `last` is NULL.
  * Returns NULL if none is left. */
-static const struct sl_control_metric *next_drop_reason(const struct sl_stats_interval *v,
+static const struct sl_control_metric *next_drop_reason(const struct sl_stats_interval *interval,
                                                         const struct sl_control_metric *last)
 {
     const struct sl_control_metric *best = NULL;
-    double last_rate = last != NULL ? sl_stats_rate(v, last->name, last->item) : 0, best_rate = 0;
-    for (uint32_t i = 0; i < v->after->count; i++) {
-        const struct sl_control_metric *m = &v->after->metrics[i];
-        double rate = strcmp(m->name, "drops.count") == 0 ? sl_stats_rate(v, m->name, m->item) : 0;
-        bool is_behind = last == NULL || rate < last_rate || (rate == last_rate && m > last);
-        if (is_behind && rate > best_rate) {
+    double last_rate = last != NULL ? sl_stats_rate(interval, last->name, last->item) : 0,
+           best_rate = 0;
+    for (uint32_t i = 0; i < interval->after->count; i++) {
+        const struct sl_control_metric *m = &interval->after->metrics[i];
+        double rate =
+            strcmp(m->name, "drops.count") == 0 ? sl_stats_rate(interval, m->name, m->item) : 0;
+        bool sorts_after_last = last == NULL || rate < last_rate || (rate == last_rate && m > last);
+        if (sorts_after_last && rate > best_rate) {
             best = m;
             best_rate = rate;
         }
@@ -68,34 +70,36 @@ static const struct sl_control_metric *next_drop_reason(const struct sl_stats_in
 }
 
 static void write_drops(FILE *out, const struct sl_top_node *node,
-                        const struct sl_stats_interval *v)
+                        const struct sl_stats_interval *interval)
 {
-    const struct sl_control_metric *drop = next_drop_reason(v, NULL);
+    const struct sl_control_metric *drop = next_drop_reason(interval, NULL);
     (void)node;
     if (drop == NULL)
         fputs("none", out);
-    for (const char *comma = ""; drop != NULL; drop = next_drop_reason(v, drop), comma = ", ") {
+    for (const char *comma = ""; drop != NULL;
+         drop = next_drop_reason(interval, drop), comma = ", ") {
         fprintf(out, "%s%s ", comma, drop->help);
-        write_rate(out, sl_stats_rate(v, drop->name, drop->item), "");
+        write_rate(out, sl_stats_rate(interval, drop->name, drop->item), "");
     }
 }
 
 static void write_workers(FILE *out, const struct sl_top_node *node,
-                          const struct sl_stats_interval *v)
+                          const struct sl_stats_interval *interval)
 {
     const char *comma = "load ";
     (void)node;
-    for (uint32_t i = 0; i < v->after->count; i++) {
-        const struct sl_control_metric *m = &v->after->metrics[i];
+    for (uint32_t i = 0; i < interval->after->count; i++) {
+        const struct sl_control_metric *m = &interval->after->metrics[i];
         if (strcmp(m->name, "workers.busy_ns") != 0)
             continue;
-        fprintf(out, "%s%s: %.1f %%", comma, m->item, sl_stats_rate(v, m->name, m->item) / 1e7);
+        fprintf(out, "%s%s: %.1f %%", comma, m->item,
+                sl_stats_rate(interval, m->name, m->item) / 1e7);
         comma = ", ";
     }
 }
 
 static void write_latency(FILE *out, const struct sl_top_node *node,
-                          const struct sl_stats_interval *v)
+                          const struct sl_stats_interval *interval)
 {
     static const struct {
         const char *label, *p50, *p99;
@@ -106,8 +110,10 @@ static void write_latency(FILE *out, const struct sl_top_node *node,
     (void)node;
     for (size_t i = 0; i < SL_COUNT_OF(times); i++) {
         char p50[32], p99[32];
-        sl_text_duration(p50, sizeof(p50), sl_stats_value(v->after, times[i].p50, ""));
-        sl_text_duration(p99, sizeof(p99), sl_stats_value(v->after, times[i].p99, ""));
+        sl_text_format_duration(p50, sizeof(p50),
+                                sl_stats_get_value(interval->after, times[i].p50, ""));
+        sl_text_format_duration(p99, sizeof(p99),
+                                sl_stats_get_value(interval->after, times[i].p99, ""));
         fprintf(out, "%s %s (p99 %s)", times[i].label, p50, p99);
     }
 }
@@ -129,32 +135,32 @@ static void write_list(FILE *out, const json_t *list, void (*write)(FILE *out, c
 
 static void write_neighbor(FILE *out, const json_t *n)
 {
-    fprintf(out, "%s %s", sl_json_text(n, "name"), sl_json_text(n, "state"));
+    fprintf(out, "%s %s", sl_json_get_text(n, "name"), sl_json_get_text(n, "state"));
     if (sl_json_has_field(n, "rtt_ns"))
-        fprintf(out, " %.2f ms", (double)sl_json_number(n, "rtt_ns") / 1e6);
+        fprintf(out, " %.2f ms", (double)sl_json_get_u64(n, "rtt_ns") / 1e6);
 }
 
 static void write_neighbors(FILE *out, const struct sl_top_node *node,
-                            const struct sl_stats_interval *v)
+                            const struct sl_stats_interval *interval)
 {
-    (void)v;
+    (void)interval;
     write_list(out, node->neighbors, write_neighbor);
 }
 
-static void write_session(FILE *out, const json_t *s)
+static void write_bfd_session(FILE *out, const json_t *s)
 {
-    const struct sl_endpoint remote = sl_json_endpoint(s, "peer");
+    const struct sl_endpoint remote = sl_json_get_endpoint(s, "peer");
     char address[SL_ENDPOINT_TEXT_BYTES], duration[32];
-    sl_text_address(address, &remote);
-    sl_text_duration(duration, sizeof(duration), sl_json_number(s, "state_ns"));
-    fprintf(out, "%s %s for %s", address, sl_json_text(s, "state"), duration);
+    sl_text_format_address(address, &remote);
+    sl_text_format_duration(duration, sizeof(duration), sl_json_get_u64(s, "state_ns"));
+    fprintf(out, "%s %s for %s", address, sl_json_get_text(s, "state"), duration);
 }
 
-static void write_sessions(FILE *out, const struct sl_top_node *node,
-                           const struct sl_stats_interval *v)
+static void write_bfd_sessions(FILE *out, const struct sl_top_node *node,
+                               const struct sl_stats_interval *interval)
 {
-    (void)v;
-    write_list(out, node->sessions, write_session);
+    (void)interval;
+    write_list(out, node->sessions, write_bfd_session);
 }
 
 static const struct {
@@ -164,7 +170,7 @@ static const struct {
 } summaries[SL_TOP_SUMMARY_LINES] = {
     {"traffic", true, write_traffic}, {"drops", true, write_drops},
     {"workers", true, write_workers}, {"latency", false, write_latency},
-    {"fast", false, write_neighbors}, {"BFD", false, write_sessions},
+    {"fast", false, write_neighbors}, {"BFD", false, write_bfd_sessions},
 };
 
 const char *sl_top_format_summary(const struct sl_top_node *node, size_t number,

@@ -44,7 +44,7 @@ static int run_top(struct sl_cli *cli, int argc, char **argv)
     if (cli->json)
         sl_cli_usage(cli, "--json is not supported; use `starling --json info` instead");
     /* Fail immediately on a wrong socket path. Later connection failures are retried. */
-    int code = sl_cli_open(cli);
+    int code = sl_cli_connect(cli);
     sl_control_client_close(&cli->client);
     if (code != SL_CLI_OK)
         return code;

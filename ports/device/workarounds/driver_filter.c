@@ -15,10 +15,13 @@
  * NULL-terminated list of the ports whose drivers may be loaded, or NULL to allow all. It changes
  * only while no other thread loads libraries.
  */
-static const struct sl_port_spec *const *limited_to;
+static const struct sl_port_spec *const *allowed_ports;
 
-/* `file` is a library's file name without the prefix, such as "net_memif.so.23.0". */
-static bool is_driver(const char *file, const char *driver)
+/*
+ * Return true if `file`, a library name without "librte_" such as "net_memif.so.23.0", is this
+ * driver's.
+ */
+static bool is_driver_library(const char *file, const char *driver)
 {
     return driver != NULL && strncmp(file, driver, strlen(driver)) == 0 &&
            file[strlen(driver)] == '.';
@@ -31,20 +34,20 @@ static bool is_driver(const char *file, const char *driver)
 static bool is_library_needed(const char *path)
 {
     const char *name = strrchr(path, '/');
-    if (limited_to == NULL || name == NULL ||
+    if (allowed_ports == NULL || name == NULL ||
         strncmp(name, LIBRARY_PREFIX, strlen(LIBRARY_PREFIX)) != 0)
         return true;
     name += strlen(LIBRARY_PREFIX);
-    for (const struct sl_port_spec *const *spec = limited_to; *spec != NULL; spec++) {
-        if ((*spec)->kind == SL_PORT_PCI || is_driver(name, sl_port_spec_driver(*spec)))
+    for (const struct sl_port_spec *const *spec = allowed_ports; *spec != NULL; spec++) {
+        if ((*spec)->kind == SL_PORT_PCI || is_driver_library(name, sl_port_spec_driver(*spec)))
             return true;
     }
-    return is_driver(name, "mempool_ring");
+    return is_driver_library(name, "mempool_ring");
 }
 
 void sl_driver_filter_limit_to_ports(const struct sl_port_spec *const *specs)
 {
-    limited_to = specs;
+    allowed_ports = specs;
 }
 
 /*

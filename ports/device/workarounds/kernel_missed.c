@@ -16,24 +16,24 @@ static uint64_t read_and_clear_drops(int fd)
     return getsockopt(fd, SOL_PACKET, PACKET_STATISTICS, &stats, &bytes) == 0 ? stats.tp_drops : 0;
 }
 
-void sl_kernel_drop_counter_init(struct sl_kernel_missed *m, const struct sl_port_spec *spec)
+void sl_kernel_drop_counter_init(struct sl_kernel_missed *missed, const struct sl_port_spec *spec)
 {
-    memset(m, 0, sizeof(*m));
+    memset(missed, 0, sizeof(*missed));
     if (spec->kind == SL_PORT_AF_PACKET && RTE_VERSION < RTE_VERSION_NUM(25, 3, 0, 0))
-        m->count = sl_driver_sockets_find(spec, m->fd, SL_WORKERS_MAX);
+        missed->count = sl_driver_sockets_find(spec, missed->fd, SL_WORKERS_MAX);
 }
 
-uint64_t sl_kernel_drop_counter_read(struct sl_kernel_missed *m)
+uint64_t sl_kernel_drop_counter_read(struct sl_kernel_missed *missed)
 {
     uint64_t drops = 0;
-    if (m->count == 0)
+    if (missed->count == 0)
         return 0;
-    for (unsigned i = 0; i < m->count; i++)
-        drops += read_and_clear_drops(m->fd[i]);
-    return __atomic_add_fetch(&m->total, drops, __ATOMIC_RELAXED);
+    for (unsigned i = 0; i < missed->count; i++)
+        drops += read_and_clear_drops(missed->fd[i]);
+    return __atomic_add_fetch(&missed->total, drops, __ATOMIC_RELAXED);
 }
 
-void sl_kernel_drop_counter_close(struct sl_kernel_missed *m)
+void sl_kernel_drop_counter_close(struct sl_kernel_missed *missed)
 {
-    m->count = 0;
+    missed->count = 0;
 }

@@ -59,7 +59,7 @@ static uint16_t guarded_burst(void *queue, struct rte_mbuf **packets, uint16_t c
     return count;
 }
 
-void sl_memif_guard_add(uint16_t ethdev_id, enum sl_memif_direction direction, uint16_t queue)
+void sl_memif_guard_add_queue(uint16_t ethdev_id, enum sl_memif_direction direction, uint16_t queue)
 {
     struct queue *q = &directions[ethdev_id * SL_MEMIF_DIRECTIONS + direction].queues[queue];
     SL_ASSERT(last_handle != NULL);

@@ -10,7 +10,8 @@
 enum sl_memif_direction { SL_MEMIF_RX, SL_MEMIF_TX, SL_MEMIF_DIRECTIONS };
 
 /* Register a queue. Call this immediately after its rte_eth_{rx,tx}_queue_setup(). */
-void sl_memif_guard_add(uint16_t ethdev_id, enum sl_memif_direction direction, uint16_t queue);
+void sl_memif_guard_add_queue(uint16_t ethdev_id, enum sl_memif_direction direction,
+                              uint16_t queue);
 
 /* Wrap the burst functions until the device stops. Call after start, before the first burst. */
 void sl_memif_guard_start(uint16_t ethdev_id);

@@ -32,7 +32,7 @@ static int get_bound_ifindex(int fd)
 /* Join the fanout group of the port's earlier queues, or create one. Runs on the control thread. */
 static int join_fanout_group(int fd, uint32_t wanted)
 {
-    static int member = -1; /* the socket that joined last; it may be closed, or another port's */
+    static int member = -1; /* last socket to join; may be closed or belong to another port */
     uint32_t group = 0;
     socklen_t bytes = sizeof(group);
     if (getsockopt(member, SOL_PACKET, PACKET_FANOUT, &group, &bytes) != 0 ||

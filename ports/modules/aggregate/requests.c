@@ -16,7 +16,7 @@ static bool is_valid_key(const char *key)
 /* Makes the members exchange samples of a key for a minute. */
 static int handle_sample(struct sl_call *call)
 {
-    const char *key = sl_json_text(call->arguments, "key");
+    const char *key = sl_json_get_text(call->arguments, "key");
     if (!is_valid_key(key))
         return -EILSEQ;
     return sl_call_submit(call,
@@ -38,8 +38,8 @@ static json_t *aggregate_to_json(const struct sl_aggregate *a)
 
 static int handle_aggregate(struct sl_call *call)
 {
-    const char *key = sl_json_text(call->arguments, "key");
-    const char *zone = sl_json_text(call->arguments, "zone");
+    const char *key = sl_json_get_text(call->arguments, "key");
+    const char *zone = sl_json_get_text(call->arguments, "zone");
     struct sl_aggregate found = {0};
     if (!is_valid_key(key) || strlen(zone) > SL_ZONE_BYTES_MAX)
         return -EILSEQ;

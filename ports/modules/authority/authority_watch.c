@@ -5,44 +5,45 @@
 #include "lib/modules/authority/node_authority.h"
 #include "ports/monitor/monitor.h"
 
-static void raise_revoked(struct sl_alarms *t, const struct sl_node_info *info)
+static void raise_revoked(struct sl_alarms *alarms, const struct sl_node_info *info)
 {
     char advice[SL_NAME_BYTES_MAX + 120];
     snprintf(advice, sizeof(advice),
              "ask the cluster administrator to lift the revocation with `starling unrevoke '%s'`",
              info->self.name);
-    sl_alarms_raise(t, SL_ALARM_REVOKED, "", 0, advice,
+    sl_alarms_raise(alarms, SL_ALARM_REVOKED, "", 0, advice,
                     "the authority has revoked this node, so all members reject its packets");
 }
 
-static void check_self_revoked(struct sl_alarms *t, const struct sl_node_access *node)
+static void check_self_revoked(struct sl_alarms *alarms, const struct sl_node_access *node)
 {
     struct sl_node_info info = {0};
     if (node->info(node->context, &info) != 0 || !info.self.revoked)
-        sl_alarms_clear(t, SL_ALARM_REVOKED, NULL);
+        sl_alarms_clear(alarms, SL_ALARM_REVOKED, NULL);
     else
-        raise_revoked(t, &info);
+        raise_revoked(alarms, &info);
 }
 
 /*
  * Raise or clear the policy-stale alarm. Before the first store heartbeat, raise it only if the
  * stale policy has made this node stop serving.
  */
-static void check_freshness(struct sl_alarms *t, const struct sl_node_authority *authority_state)
+static void check_freshness(struct sl_alarms *alarms,
+                            const struct sl_node_authority *authority_state)
 {
     static const char advice[] = "check that the store is running and reachable from the members; "
                                  "run `starling authority status` for details";
     const char *url =
         authority_state->store.url[0] != '\0' ? authority_state->store.url : "the policy store";
     if (authority_state->status.is_closed)
-        sl_alarms_raise(t, SL_ALARM_POLICY_STALE, "", 0, advice,
+        sl_alarms_raise(alarms, SL_ALARM_POLICY_STALE, "", 0, advice,
                         "no member can reach %s, so this node has stopped serving", url);
     else if (authority_state->status.freshness == SL_STALE &&
              authority_state->status.heartbeat_age_ns != UINT64_MAX)
-        sl_alarms_raise(t, SL_ALARM_POLICY_STALE, "", 0, advice,
+        sl_alarms_raise(alarms, SL_ALARM_POLICY_STALE, "", 0, advice,
                         "no member can reach %s, so this node may be missing revocations", url);
     else
-        sl_alarms_clear(t, SL_ALARM_POLICY_STALE, NULL);
+        sl_alarms_clear(alarms, SL_ALARM_POLICY_STALE, NULL);
 }
 
 /*

@@ -52,7 +52,7 @@ static bool parse_reply_line(struct sl_etcd_call *call)
     return is_good;
 }
 
-static bool add_to_line(struct sl_etcd_call *call, const char *bytes, size_t count)
+static bool append_to_line_buffer(struct sl_etcd_call *call, const char *bytes, size_t count)
 {
     if (count > LINE_BYTES_MAX - call->line_bytes) {
         snprintf(call->error, sizeof(call->error), "the reply from etcd is too long");
@@ -77,7 +77,7 @@ static bool handle_body_data(void *context, const char *bytes, size_t count)
     while (count > 0) {
         const char *newline = memchr(bytes, '\n', count);
         size_t part = newline != NULL ? (size_t)(newline - bytes) : count;
-        if (!add_to_line(call, bytes, part))
+        if (!append_to_line_buffer(call, bytes, part))
             return false;
         if (newline == NULL)
             return true;
@@ -89,21 +89,23 @@ static bool handle_body_data(void *context, const char *bytes, size_t count)
     return true;
 }
 
-static void free_line(struct sl_etcd_call *call)
+static void free_line_buffer(struct sl_etcd_call *call)
 {
     free(call->line);
     call->line = NULL;
     call->line_bytes = call->line_capacity = 0;
 }
 
-/* The last object has no trailing newline, so parse whatever is still buffered. */
+/*
+ * Complete the call. First parse any buffered data, because the last reply has no trailing newline.
+ */
 static void end_call(void *context, long status, const char *failure)
 {
     struct sl_etcd_call *call = context;
     char text[SL_HTTP_ERRBUF_SIZE];
     if (call->line_bytes > 0 && (failure == NULL || call->request.stays_open))
         parse_reply_line(call);
-    free_line(call);
+    free_line_buffer(call);
     if (call->error[0] != '\0')
         failure = call->error;
     if (failure == NULL && status != 200) {
@@ -115,7 +117,7 @@ static void end_call(void *context, long status, const char *failure)
     call->end(call->context, failure != NULL ? text : NULL);
 }
 
-/* ---- calls ---- */
+/* ---- Calls ---- */
 
 static int start_request(struct sl_etcd_call *call, struct sl_http *http, struct sl_http_post *post,
                          const char *endpoint, const char *method, json_t *body)
@@ -126,7 +128,7 @@ static int start_request(struct sl_etcd_call *call, struct sl_http *http, struct
     if (text == NULL)
         return -ENOMEM;
     snprintf(url, sizeof(url), "%s%s", endpoint, method);
-    free_line(call);
+    free_line_buffer(call);
     call->error[0] = '\0';
     call->request.context = call;
     call->request.data = handle_body_data;
@@ -161,10 +163,10 @@ bool sl_etcd_call_send(struct sl_etcd_call *call, const char *text)
 void sl_etcd_call_cancel(struct sl_etcd_call *call)
 {
     sl_http_cancel(&call->request);
-    free_line(call);
+    free_line_buffer(call);
 }
 
-/* ---- values ---- */
+/* ---- Values ---- */
 
 char *sl_etcd_decode_bytes(const json_t *encoded, size_t *count)
 {
@@ -198,7 +200,7 @@ json_t *sl_etcd_encode_u64(uint64_t number)
     return json_sprintf("%" PRIu64, number);
 }
 
-/* ---- login ---- */
+/* ---- Login ---- */
 
 #define PASSWORD_BYTES 256
 

@@ -56,7 +56,7 @@ static inline bool sl_etcd_call_is_busy(const struct sl_etcd_call *call)
     return call->request.handle != NULL;
 }
 
-/* ---- values ---- */
+/* ---- Values ---- */
 
 /* Decode a base64 key or value into an allocated, NUL-terminated buffer. Return NULL on failure. */
 char *sl_etcd_decode_bytes(const json_t *encoded, size_t *count);

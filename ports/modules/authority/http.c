@@ -30,7 +30,7 @@ struct sl_http {
     struct sl_source sockets[SOCKETS_MAX]; /* a slot is free if its context is NULL */
 };
 
-/* ---- loading libcurl ---- */
+/* ---- Loading libcurl ---- */
 
 #define FUNCTIONS(X)       \
     X(global_init)         \
@@ -59,7 +59,7 @@ static struct {
 } libcurl; /* valid after sl_http_load_libcurl() has succeeded */
 static bool is_loaded;
 
-/* The library's name depends on the TLS library that it was built with. */
+/* Try both names of libcurl, which differ between its OpenSSL and GnuTLS builds. */
 static void *open_library(void)
 {
     void *library = dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
@@ -252,7 +252,7 @@ void sl_http_close(struct sl_http *http)
     free(http);
 }
 
-/* ---- requests ---- */
+/* ---- Requests ---- */
 
 static size_t handle_body_data(char *bytes, size_t size, size_t count, void *context)
 {

@@ -33,7 +33,7 @@ void sl_intake_close(struct sl_intake *in)
     in->seen = NULL;
 }
 
-/* ---- alarms ---- */
+/* ---- Alarms ---- */
 
 static void raise_alarm(struct sl_intake *in, enum sl_authority_alarm alarm, const char *text,
                         const char *advice)
@@ -89,8 +89,8 @@ static void report_invalid_record(struct sl_intake *in, const char *where, const
 /* ---- Cache of verified records ---- */
 
 /* Return the slot with this digest, or the free slot where it belongs (linear probing). */
-static struct sl_intake_seen *find_cache_slot(struct sl_intake_seen *seen, uint32_t capacity,
-                                              uint64_t digest)
+static struct sl_intake_cache_entry *find_cache_slot(struct sl_intake_cache_entry *seen,
+                                                     uint32_t capacity, uint64_t digest)
 {
     uint32_t at = (uint32_t)digest & (capacity - 1);
     while (seen[at].digest != 0 && seen[at].digest != digest)
@@ -109,7 +109,7 @@ static bool reserve_cache_slot(struct sl_intake *in)
         return true;
     }
     uint32_t capacity = in->seen_capacity != 0 ? 2 * in->seen_capacity : CACHE_SLOTS_MIN;
-    struct sl_intake_seen *grown = calloc(capacity, sizeof(*grown));
+    struct sl_intake_cache_entry *grown = calloc(capacity, sizeof(*grown));
     if (grown == NULL)
         return false;
     for (uint32_t i = 0; i < in->seen_capacity; i++) {
@@ -146,14 +146,14 @@ uint64_t sl_intake_process_record(struct sl_intake *in, const char *where, const
     struct sl_policy policy;
     /* Set the low bit of the digest, because 0 marks a free cache slot. */
     uint64_t digest = sl_hash(&in->secret, text, bytes) | 1;
-    struct sl_intake_seen *seen =
+    struct sl_intake_cache_entry *seen =
         reserve_cache_slot(in) ? find_cache_slot(in->seen, in->seen_capacity, digest) : NULL;
     if (seen != NULL && seen->digest == digest)
         return seen->revision;
     if (!verify_record(in, where, text, bytes, &policy))
         return 0;
     if (seen != NULL) {
-        *seen = (struct sl_intake_seen){digest, policy.revision};
+        *seen = (struct sl_intake_cache_entry){digest, policy.revision};
         in->seen_count++;
     }
     if (policy.revision > in->max_revision)
@@ -162,7 +162,7 @@ uint64_t sl_intake_process_record(struct sl_intake *in, const char *where, const
     return policy.revision;
 }
 
-void sl_intake_begin_list(struct sl_intake *in)
+void sl_intake_begin_store_listing(struct sl_intake *in)
 {
     in->list_has_bad = false;
     in->list_min_revision = in->max_revision;
@@ -170,11 +170,11 @@ void sl_intake_begin_list(struct sl_intake *in)
 }
 
 /*
- * Raise or clear the alarm for lost records. They remain in effect, because only a newer record
- * replaces one. A store that has lost data still counts as reachable; otherwise, anyone with write
- * access could stop the cluster by deleting a key.
+ * Raise or clear the alarm for records missing from the store. Such records remain in effect until
+ * a newer revision replaces them. A store that has lost data still counts as reachable; otherwise,
+ * anyone with write access could stop the cluster by deleting a key.
  */
-void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
+void sl_intake_end_store_listing(struct sl_intake *in, uint64_t revision, uint32_t count)
 {
     char text[400];
     if (!in->list_has_bad)

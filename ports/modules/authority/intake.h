@@ -10,7 +10,7 @@
 /*
  * Cache entry for a verified record, keyed by a hash of its JSON. Avoids repeated signature checks.
  */
-struct sl_intake_seen {
+struct sl_intake_cache_entry {
     uint64_t digest, revision; /* the slot is free if digest is 0 */
 };
 
@@ -19,7 +19,7 @@ struct sl_intake {
     struct sl_authority_callbacks callbacks;
     struct sl_cluster cluster;
     struct sl_hash_key secret;
-    struct sl_intake_seen *seen;
+    struct sl_intake_cache_entry *seen;
     uint32_t seen_count, seen_capacity; /* the capacity is a power of two, or 0 */
     uint64_t max_revision;              /* highest revision of any verified record */
     uint32_t max_count;                 /* highest record count seen; records are never deleted */
@@ -34,12 +34,12 @@ struct sl_intake {
     bool raised[SL_AUTHORITY_ALARMS];
 };
 
-/* `store` must outlive the intake. Return 0 or -errno. */
+/* Initialize the record verifier. `store` must outlive it. Return 0 or -errno. */
 int sl_intake_open(struct sl_intake *in, const struct sl_authority_store *store,
                    const struct sl_authority_callbacks *callbacks);
 void sl_intake_close(struct sl_intake *in);
 
-void sl_intake_begin_list(struct sl_intake *in);
+void sl_intake_begin_store_listing(struct sl_intake *in);
 
 /*
  * Verify and deliver a JSON record. `where` identifies it in messages. Return its revision, or
@@ -52,7 +52,7 @@ uint64_t sl_intake_process_record(struct sl_intake *in, const char *where, const
  * Finish a listing of `count` valid records. `revision` is the maximum of their revisions and the
  * store's counter.
  */
-void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count);
+void sl_intake_end_store_listing(struct sl_intake *in, uint64_t revision, uint32_t count);
 
 /* Report that the store responded. `is_complete` means that all its records have been processed. */
 void sl_intake_report_heartbeat(struct sl_intake *in, uint64_t revision, bool is_complete);

@@ -79,7 +79,7 @@ const char *sl_policy_operation_name(uint8_t operation)
     return operation < SL_POLICY_OPERATIONS ? operations[operation] : "unknown";
 }
 
-/* ---- writing ---- */
+/* ---- Writing ---- */
 
 /* Return the value as a JSON string, or NULL if it contains a NUL or is not UTF-8. */
 static json_t *value_to_json_string(const struct sl_policy *policy)
@@ -102,9 +102,9 @@ json_t *sl_policy_to_json(const struct sl_policy *policy)
                      sl_json_encode_base64(policy->signature, sizeof(policy->signature)));
 }
 
-/* ---- reading ---- */
+/* ---- Reading ---- */
 
-/* An absent number is 0, as in etcd's own JSON. */
+/* Parse an integer field in the range 0..max. A missing field yields 0, as in etcd's JSON. */
 static bool parse_number(const json_t *json, const char *name, uint64_t max, uint64_t *out)
 {
     const json_t *number = json_object_get(json, name);

@@ -38,8 +38,8 @@ int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *l
 }
 
 /*
- * Check only etcd for records that other members know. A file store is local to one host, so it may
- * legitimately lack them.
+ * Raise the expected revision and record count, but only for etcd. A file store is local to one
+ * host, so it may lack records that other members know.
  */
 void sl_authority_source_expect_records(struct sl_authority_source *source, uint64_t revision,
                                         uint32_t count)

@@ -52,7 +52,7 @@ int sl_store_parse_servers(const char *url, char out[SL_ETCD_SERVERS][SL_ETCD_SE
     }
 }
 
-bool sl_store_is_valid(const char *url)
+bool sl_store_url_is_valid(const char *url)
 {
     char servers[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES];
     const char *path = sl_store_file_path_from_url(url);

@@ -22,7 +22,7 @@ __BEGIN_DECLS
 #define SL_ETCD_SERVERS      8
 #define SL_ETCD_SERVER_BYTES 128
 
-bool sl_store_is_valid(const char *url);
+bool sl_store_url_is_valid(const char *url);
 
 /* Returns the path after "file:", or NULL for another kind of store. */
 const char *sl_store_file_path_from_url(const char *url);

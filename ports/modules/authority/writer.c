@@ -28,25 +28,26 @@
 
 /* The result of reading the store. */
 struct snapshot {
-    uint64_t counter; /* the store's revision counter, which is not signed */
-    uint64_t as_of;   /* etcd's revision at which the counter was written */
-    bool has_policy;  /* the store has a valid record for the requested key */
+    uint64_t counter;      /* the store's revision counter, which is not signed */
+    uint64_t mod_revision; /* etcd's revision at which the counter was written */
+    bool has_policy;       /* the store has a valid record for the requested key */
     struct sl_policy policy;
     /* Totals over all records read: */
-    uint32_t good, bad; /* number of valid and invalid records */
-    uint64_t greatest;  /* highest revision of a valid record */
+    uint32_t good, bad;    /* number of valid and invalid records */
+    uint64_t max_revision; /* highest revision of a valid record */
 };
 
 struct writer_ops {
     /* Open the store. Return 0, or -errno with a message in writer->errbuf. */
     int (*open)(struct sl_writer *writer, void **context);
-    /* Read the record for `key` and, unless writer->is_right_key is set, a sample of others. */
-    int (*read)(struct sl_writer *writer, void *context, const char *key, struct snapshot *held);
+    /* Read the record for `key` and, unless writer->is_key_verified is set, a sample of others. */
+    int (*read)(struct sl_writer *writer, void *context, const char *key,
+                struct snapshot *snapshot);
     /*
      * Write the record and the counter. Return -EAGAIN on a conflict with another writer, or
      * -ECONNABORTED if the outcome is unknown.
      */
-    int (*commit)(struct sl_writer *writer, void *context, const struct snapshot *held,
+    int (*commit)(struct sl_writer *writer, void *context, const struct snapshot *snapshot,
                   const struct sl_policy *policy, uint64_t counter);
     void (*close)(void *context);
 };
@@ -54,10 +55,10 @@ struct writer_ops {
 #define TRIES 20 /* limit on attempts when writers conflict */
 
 /*
- * Maximum lead of the store's counter over the expected revision. Other writers can advance the
- * counter, but a forged value must not exhaust the revision space.
+ * How far the store's revision counter may be ahead of the expected revision. Other writers can
+ * advance the counter, but a forged value must not exhaust the revision space.
  */
-#define AHEAD_MAX (1u << 20)
+#define COUNTER_LEAD_MAX (1u << 20)
 
 /* Plausible range of the wall clock: from 2024 to the end of 32-bit Unix time. */
 #define CLOCK_MIN_S 1704067200u
@@ -98,8 +99,8 @@ static void add_to_snapshot(const struct sl_writer *writer, struct snapshot *sna
         return;
     }
     snapshot->good++;
-    if (policy.revision > snapshot->greatest)
-        snapshot->greatest = policy.revision;
+    if (policy.revision > snapshot->max_revision)
+        snapshot->max_revision = policy.revision;
     if (strcmp(policy.key, key) == 0) {
         snapshot->has_policy = true;
         snapshot->policy = policy;
@@ -124,16 +125,16 @@ static bool adopt_stored_record(const struct sl_writer *writer, const struct sna
     if (!snapshot->has_policy || snapshot->policy.revision < writer->renewed_revision)
         return false;
     *policy = snapshot->policy;
-    return policy->signer_id == sl_signer_id(sl_ed25519_public(writer->authority));
+    return policy->signer_id == sl_signer_id(sl_ed25519_public_key(writer->authority));
 }
 
 /*
  * Reject a key that signed none of the sampled records. Members would ignore the new record, and
  * the valid one that it replaced would be lost.
  */
-static int check_key(struct sl_writer *writer, const struct snapshot *snapshot)
+static int check_signing_key(struct sl_writer *writer, const struct snapshot *snapshot)
 {
-    if (writer->is_right_key || snapshot->good > 0 || snapshot->bad == 0)
+    if (writer->is_key_verified || snapshot->good > 0 || snapshot->bad == 0)
         return 0;
     return set_writer_error(writer, EPERM,
                             "the records in %s were signed by another authority's key, or are not "
@@ -158,12 +159,12 @@ static int sign_with_next_revision(struct sl_writer *writer, const struct snapsh
                                    const struct timespec *now, struct sl_policy *policy)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(writer->store->cluster);
-    uint64_t last =
-        writer->known_revision > snapshot->greatest ? writer->known_revision : snapshot->greatest;
+    uint64_t last = writer->known_revision > snapshot->max_revision ? writer->known_revision
+                                                                    : snapshot->max_revision;
     policy->revision = sl_revision_next(last, (uint64_t)now->tv_sec);
     if (policy->revision == 0)
         return report_invalid_clock(writer, now);
-    if (snapshot->counter > policy->revision + AHEAD_MAX)
+    if (snapshot->counter > policy->revision + COUNTER_LEAD_MAX)
         return set_writer_error(writer, ERANGE,
                                 "%s reports revision %llu, but the highest signed revision is "
                                 "%llu; find out who changed the store, and reset \"revision\" to "
@@ -201,7 +202,7 @@ static int try_write_policy(struct sl_writer *writer, const struct writer_ops *o
         snapshot.policy.revision >= policy->revision)
         return 0;
     clock_gettime(CLOCK_REALTIME, &now);
-    error = check_key(writer, &snapshot);
+    error = check_signing_key(writer, &snapshot);
     if (error == 0 && writer->authority != NULL)
         error = sign_with_next_revision(writer, &snapshot, &now, policy);
     if (error != 0)
@@ -224,37 +225,38 @@ struct file_store {
 };
 
 /* Use a separate lock file, because each write replaces the store's inode. */
-static int lock_store(struct sl_writer *writer, struct file_store *o)
+static int lock_store(struct sl_writer *writer, struct file_store *store)
 {
     char path[SL_STORE_URL_BYTES];
     strcpy(path, sl_store_file_path_from_url(writer->store->url));
-    snprintf(o->lock_path, sizeof(o->lock_path), "%s.lock", path);
+    snprintf(store->lock_path, sizeof(store->lock_path), "%s.lock", path);
     const char *directory = dirname(path);
     struct sl_process_name holder;
-    o->directory = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    o->lock =
-        o->directory < 0 ? -errno : sl_lock_file_acquire(o->lock_path, LOCK_TIMEOUT_MS, &holder);
-    if (o->lock == -EBUSY)
+    store->directory = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    store->lock = store->directory < 0
+                      ? -errno
+                      : sl_lock_file_acquire(store->lock_path, LOCK_TIMEOUT_MS, &holder);
+    if (store->lock == -EBUSY)
         return set_writer_error(writer, EBUSY,
                                 "%s has held %s for %d s; stop that process and try again",
-                                holder.text, o->lock_path, LOCK_TIMEOUT_MS / 1000);
-    if (o->lock < 0)
-        return set_writer_error(writer, -o->lock,
+                                holder.text, store->lock_path, LOCK_TIMEOUT_MS / 1000);
+    if (store->lock < 0)
+        return set_writer_error(writer, -store->lock,
                                 "cannot write to the authority's store in %s: %s; create the "
                                 "directory, or change --store",
-                                directory, strerror(-o->lock));
+                                directory, strerror(-store->lock));
     return 0;
 }
 
-static int load_store(struct sl_writer *writer, struct file_store *o)
+static int load_store(struct sl_writer *writer, struct file_store *store)
 {
     char errbuf[SL_POLICY_FILE_ERRBUF_SIZE];
     const char *path = sl_store_file_path_from_url(writer->store->url);
     int error;
-    o->root = sl_policy_file_read(path, &error, errbuf, sizeof(errbuf));
+    store->root = sl_policy_file_read(path, &error, errbuf, sizeof(errbuf));
     if (error == -ENOENT)
-        o->root = json_pack("{s:i, s:[]}", "revision", 0, "facts");
-    if (o->root != NULL)
+        store->root = json_pack("{s:i, s:[]}", "revision", 0, "facts");
+    if (store->root != NULL)
         return 0;
     if (error != -EBADMSG)
         return set_writer_error(writer, -error, "cannot read the authority's store %s: %s", path,
@@ -267,26 +269,26 @@ static int load_store(struct sl_writer *writer, struct file_store *o)
 
 static void close_file(void *context)
 {
-    struct file_store *o = context;
-    if (o->lock >= 0)
-        sl_lock_file_release(o->lock_path, o->lock);
-    if (o->directory >= 0)
-        close(o->directory);
-    json_decref(o->root);
-    free(o);
+    struct file_store *store = context;
+    if (store->lock >= 0)
+        sl_lock_file_release(store->lock_path, store->lock);
+    if (store->directory >= 0)
+        close(store->directory);
+    json_decref(store->root);
+    free(store);
 }
 
 static int open_file(struct sl_writer *writer, void **context)
 {
-    struct file_store *o = calloc(1, sizeof(*o));
-    if (o == NULL)
+    struct file_store *store = calloc(1, sizeof(*store));
+    if (store == NULL)
         return set_writer_error(writer, ENOMEM, "out of memory");
-    int error = lock_store(writer, o);
+    int error = lock_store(writer, store);
     if (error == 0)
-        error = load_store(writer, o);
+        error = load_store(writer, store);
     if (error != 0)
-        close_file(o);
-    *context = o;
+        close_file(store);
+    *context = store;
     return error;
 }
 
@@ -295,8 +297,9 @@ static size_t find_record(const json_t *policies, const char *key)
 {
     size_t i = 0;
     while (i < json_array_size(policies)) {
-        const char *one = json_string_value(json_object_get(json_array_get(policies, i), "key"));
-        if (one != NULL && strcmp(one, key) == 0)
+        const char *record_key =
+            json_string_value(json_object_get(json_array_get(policies, i), "key"));
+        if (record_key != NULL && strcmp(record_key, key) == 0)
             break;
         i++;
     }
@@ -306,12 +309,12 @@ static size_t find_record(const json_t *policies, const char *key)
 static int read_file(struct sl_writer *writer, void *context, const char *key,
                      struct snapshot *snapshot)
 {
-    const struct file_store *o = context;
-    const json_t *policies = json_object_get(o->root, "facts");
+    const struct file_store *store = context;
+    const json_t *policies = json_object_get(store->root, "facts");
     size_t count = json_array_size(policies), at = find_record(policies, key);
-    snapshot->counter = (uint64_t)json_integer_value(json_object_get(o->root, "revision"));
+    snapshot->counter = (uint64_t)json_integer_value(json_object_get(store->root, "revision"));
     add_to_snapshot(writer, snapshot, json_array_get(policies, at), key);
-    for (size_t i = 1; !writer->is_right_key && i <= count && i <= KEY_SAMPLE_RECORDS; i++)
+    for (size_t i = 1; !writer->is_key_verified && i <= count && i <= KEY_SAMPLE_RECORDS; i++)
         add_to_snapshot(writer, snapshot, json_array_get(policies, count - i), key);
     return 0;
 }
@@ -319,16 +322,16 @@ static int read_file(struct sl_writer *writer, void *context, const char *key,
 static int commit_file(struct sl_writer *writer, void *context, const struct snapshot *snapshot,
                        const struct sl_policy *policy, uint64_t counter)
 {
-    struct file_store *o = context;
+    struct file_store *store = context;
     const char *path = sl_store_file_path_from_url(writer->store->url);
-    json_t *policies = json_object_get(o->root, "facts");
+    json_t *policies = json_object_get(store->root, "facts");
     size_t at = find_record(policies, policy->key);
     (void)snapshot;
     json_array_remove(policies, at); /* keep the newest record last */
     json_array_append_new(policies, sl_policy_to_json(policy));
-    json_object_set_new(o->root, "revision", json_integer((json_int_t)counter));
-    int error = sl_policy_file_write(path, o->root);
-    if (error == 0 && fsync(o->directory) != 0) /* make the rename durable */
+    json_object_set_new(store->root, "revision", json_integer((json_int_t)counter));
+    int error = sl_policy_file_write(path, store->root);
+    if (error == 0 && fsync(store->directory) != 0) /* make the rename durable */
         error = -errno;
     if (error == 0)
         return 0;
@@ -357,95 +360,99 @@ struct session {
 
 static bool save_reply(void *context, const json_t *reply)
 {
-    struct session *s = context;
-    json_decref(s->reply);
-    s->reply = json_deep_copy(reply);
-    return s->reply != NULL;
+    struct session *session = context;
+    json_decref(session->reply);
+    session->reply = json_deep_copy(reply);
+    return session->reply != NULL;
 }
 
 static void complete_call(void *context, const char *errbuf)
 {
-    struct session *s = context;
-    snprintf(s->errbuf, sizeof(s->errbuf), "%s", errbuf != NULL ? errbuf : "");
-    s->has_ended = true;
+    struct session *session = context;
+    snprintf(session->errbuf, sizeof(session->errbuf), "%s", errbuf != NULL ? errbuf : "");
+    session->has_ended = true;
 }
 
 /*
  * Run the loop until the call completes, and return true on success. `error` is the result of
  * starting the call.
  */
-static bool wait_for_call(struct session *s, int error)
+static bool wait_for_call(struct session *session, int error)
 {
     if (error != 0)
-        complete_call(s, strerror(-error));
-    while (!s->has_ended)
-        sl_loop_run_once(&s->loop, -1);
-    return s->errbuf[0] == '\0' && s->reply != NULL;
+        complete_call(session, strerror(-error));
+    while (!session->has_ended)
+        sl_loop_run_once(&session->loop, -1);
+    return session->errbuf[0] == '\0' && session->reply != NULL;
 }
 
 /* Divide the remaining time equally among `tries` attempts. */
-static void set_call_timeout(struct session *s, int tries)
+static void set_call_timeout(struct session *session, int tries)
 {
-    uint64_t now_ns = sl_loop_now_ns(), left_ns = s->end_ns > now_ns ? s->end_ns - now_ns : 0;
-    s->call.timeout_ms = 1 + (long)(left_ns / 1000000u) / tries;
+    uint64_t now_ns = sl_loop_now_ns(),
+             left_ns = session->end_ns > now_ns ? session->end_ns - now_ns : 0;
+    session->call.timeout_ms = 1 + (long)(left_ns / 1000000u) / tries;
 }
 
-static void reset_call(struct session *s)
+static void reset_call(struct session *session)
 {
-    s->call.context = s;
-    s->call.on_reply = save_reply;
-    s->call.end = complete_call;
-    s->has_ended = false;
-    json_decref(s->reply);
-    s->reply = NULL;
+    session->call.context = session;
+    session->call.on_reply = save_reply;
+    session->call.end = complete_call;
+    session->has_ended = false;
+    json_decref(session->reply);
+    session->reply = NULL;
 }
 
-static bool log_in(struct session *s, const struct sl_authority_store *store)
+static bool log_in_to_etcd(struct session *session, const struct sl_authority_store *store)
 {
-    s->token[0] = '\0';
+    session->token[0] = '\0';
     if (store->user[0] == '\0')
         return true;
-    reset_call(s);
-    return wait_for_call(s, sl_etcd_login_begin(&s->call, s->http, s->servers[s->server], store)) &&
-           sl_etcd_parse_token(s->reply, s->token);
+    reset_call(session);
+    return wait_for_call(session, sl_etcd_login_begin(&session->call, session->http,
+                                                      session->servers[session->server], store)) &&
+           sl_etcd_parse_token(session->reply, session->token);
 }
 
-static bool run_transaction(struct session *s, json_t *transaction)
+static bool run_transaction(struct session *session, json_t *transaction)
 {
-    reset_call(s);
-    return wait_for_call(s, sl_etcd_call_begin(&s->call, s->http, s->servers[s->server],
-                                               "/v3/kv/txn", s->token, transaction));
+    reset_call(session);
+    return wait_for_call(session, sl_etcd_call_begin(&session->call, session->http,
+                                                     session->servers[session->server],
+                                                     "/v3/kv/txn", session->token, transaction));
 }
 
 /* ---- etcd backend: read and commit ---- */
 
 static void close_session(void *context)
 {
-    struct session *s = context;
-    json_decref(s->reply);
-    sl_http_close(s->http);
-    sl_loop_close(&s->loop);
-    free(s);
+    struct session *session = context;
+    json_decref(session->reply);
+    sl_http_close(session->http);
+    sl_loop_close(&session->loop);
+    free(session);
 }
 
 static int open_session(struct sl_writer *writer, void **context)
 {
     const struct sl_authority_store *store = writer->store;
     const struct sl_http_identity identity = {store->ca, store->certificate, store->key};
-    struct session *s = calloc(1, sizeof(*s));
-    int error = s == NULL ? -ENOMEM : sl_loop_open(&s->loop);
+    struct session *session = calloc(1, sizeof(*session));
+    int error = session == NULL ? -ENOMEM : sl_loop_open(&session->loop);
     if (error == 0)
-        error = sl_http_open(&s->http, &s->loop, &identity);
+        error = sl_http_open(&session->http, &session->loop, &identity);
     if (error != 0) {
-        free(s);
+        free(session);
         return set_writer_error(writer, -error, "%s",
                                 error == -ELIBACC ? "libcurl is missing; install libcurl4"
                                                   : strerror(-error));
     }
-    s->server_count = sl_store_parse_servers(store->url, s->servers);
-    s->end_ns = sl_loop_now_ns() +
-                1000000ull * (writer->timeout_ms != 0 ? writer->timeout_ms : SL_WRITER_TIMEOUT_MS);
-    *context = s;
+    session->server_count = sl_store_parse_servers(store->url, session->servers);
+    session->end_ns =
+        sl_loop_now_ns() +
+        1000000ull * (writer->timeout_ms != 0 ? writer->timeout_ms : SL_WRITER_TIMEOUT_MS);
+    *context = session;
     return 0;
 }
 
@@ -477,7 +484,7 @@ static void parse_snapshot(const struct sl_writer *writer, const json_t *reply, 
     size_t bytes, i;
     char *text = sl_etcd_decode_bytes(json_object_get(counter, "value"), &bytes);
     snapshot->counter = text != NULL ? strtoull(text, NULL, 10) : 0;
-    snapshot->as_of = sl_etcd_get_u64(counter, "mod_revision");
+    snapshot->mod_revision = sl_etcd_get_u64(counter, "mod_revision");
     free(text);
     for (size_t read = 1; read < json_array_size(json_object_get(reply, "responses")); read++) {
         json_array_foreach(get_range_pairs(reply, read), i, pair)
@@ -491,15 +498,16 @@ static void parse_snapshot(const struct sl_writer *writer, const json_t *reply, 
     }
 }
 
-static int report_etcd_error(struct sl_writer *writer, const struct session *s, int error)
+static int report_etcd_error(struct sl_writer *writer, const struct session *session, int error)
 {
-    bool is_identity = strstr(s->errbuf, "ertificate") != NULL;
+    bool is_cert_error = strstr(session->errbuf, "ertificate") != NULL;
     return set_writer_error(
         writer, error, "cannot write to the authority's store %s: %s; %s", writer->store->url,
-        s->errbuf,
-        is_identity ? "pass the CA certificate with --ca, and a client certificate with "
-                      "--certificate and --key"
-                    : "check that etcd is running and accepts your credentials, or change --store");
+        session->errbuf,
+        is_cert_error
+            ? "pass the CA certificate with --ca, and a client certificate with "
+              "--certificate and --key"
+            : "check that etcd is running and accepts your credentials, or change --store");
 }
 
 /* Build a range request for the most recently modified records. */
@@ -520,7 +528,7 @@ static json_t *build_read_transaction(const struct sl_writer *writer, const char
     json_t *reads = json_pack("[{s:{s:o}}, {s:{s:o}}]", "request_range", "key",
                               encode_key(store, SL_ETCD_REVISION), "request_range", "key",
                               encode_policy_key(store, key));
-    if (!writer->is_right_key)
+    if (!writer->is_key_verified)
         json_array_append_new(reads, build_sample_request(store));
     return json_pack("{s:o}", "success", reads);
 }
@@ -529,16 +537,17 @@ static json_t *build_read_transaction(const struct sl_writer *writer, const char
 static int read_etcd(struct sl_writer *writer, void *context, const char *key,
                      struct snapshot *snapshot)
 {
-    struct session *s = context;
-    for (int i = 0; i < s->server_count; i++) {
-        set_call_timeout(s, s->server_count - i);
-        if (log_in(s, writer->store) && run_transaction(s, build_read_transaction(writer, key))) {
-            parse_snapshot(writer, s->reply, key, snapshot);
+    struct session *session = context;
+    for (int i = 0; i < session->server_count; i++) {
+        set_call_timeout(session, session->server_count - i);
+        if (log_in_to_etcd(session, writer->store) &&
+            run_transaction(session, build_read_transaction(writer, key))) {
+            parse_snapshot(writer, session->reply, key, snapshot);
             return 0;
         }
-        s->server = (s->server + 1) % s->server_count;
+        session->server = (session->server + 1) % session->server_count;
     }
-    return report_etcd_error(writer, s, EHOSTUNREACH);
+    return report_etcd_error(writer, session, EHOSTUNREACH);
 }
 
 /*
@@ -547,7 +556,7 @@ static int read_etcd(struct sl_writer *writer, void *context, const char *key,
 static int commit_etcd(struct sl_writer *writer, void *context, const struct snapshot *snapshot,
                        const struct sl_policy *policy, uint64_t counter)
 {
-    struct session *s = context;
+    struct session *session = context;
     char number[24];
     json_t *json = sl_policy_to_json(policy);
     char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
@@ -558,16 +567,16 @@ static int commit_etcd(struct sl_writer *writer, void *context, const struct sna
     json_t *writes =
         json_pack("{s:[{s:o, s:s, s:o}], s:[{s:{s:o, s:o}}, {s:{s:o, s:o}}]}", "compare", "key",
                   encode_key(writer->store, SL_ETCD_REVISION), "target", "MOD", "mod_revision",
-                  sl_etcd_encode_u64(snapshot->as_of), "success", "request_put", "key",
+                  sl_etcd_encode_u64(snapshot->mod_revision), "success", "request_put", "key",
                   encode_key(writer->store, SL_ETCD_REVISION), "value",
                   sl_json_encode_base64(number, strlen(number)), "request_put", "key",
                   encode_policy_key(writer->store, policy->key), "value",
                   sl_json_encode_base64(text, strlen(text)));
     free(text);
-    set_call_timeout(s, 1);
-    if (!run_transaction(s, writes))
-        return report_etcd_error(writer, s, ECONNABORTED);
-    return json_is_true(json_object_get(s->reply, "succeeded")) ? 0 : -EAGAIN;
+    set_call_timeout(session, 1);
+    if (!run_transaction(session, writes))
+        return report_etcd_error(writer, session, ECONNABORTED);
+    return json_is_true(json_object_get(session->reply, "succeeded")) ? 0 : -EAGAIN;
 }
 
 static const struct writer_ops etcd_writer = {open_session, read_etcd, commit_etcd, close_session};
@@ -598,7 +607,7 @@ int sl_writer_put_policy(struct sl_writer *writer, struct sl_policy *policy)
     }
     ops->close(context);
     if (error == 0)
-        writer->is_right_key = true;
+        writer->is_key_verified = true;
     if (error == -EHOSTUNREACH && was_lost)
         strncat(writer->errbuf,
                 "; the record may have been written anyway, so check `starling policy`",

@@ -24,7 +24,7 @@ struct sl_writer {
      * A member or an earlier write has confirmed that the key matches the store. If false, the
      * writer samples the store's records and fails if the key signed none of them.
      */
-    bool is_right_key;
+    bool is_key_verified;
 
     /* Outputs of sl_writer_put_policy(): */
     bool is_first;    /* the store had no records for this cluster */

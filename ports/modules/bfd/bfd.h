@@ -21,8 +21,8 @@ struct sl_net_bfd_rx {
 };
 
 /*
- * Return the interface number that sessions use for a plane. Unlike an ifindex, it survives
- * recreation of the interface. Single-plane nodes use 0, which matches any interface.
+ * Return the interface number that BFD sessions use for a network plane. Unlike an ifindex, it
+ * survives recreation of the interface. Single-plane nodes use 0, which matches any interface.
  */
 static inline uint32_t sl_net_bfd_plane_to_interface(uint32_t plane)
 {

@@ -10,7 +10,7 @@
 #include "ports/os/log.h"
 #include "ports/os/plain_text.h"
 
-#define READS_AT_ONCE 16 /* maximum reads before yielding to other event sources */
+#define READS_PER_POLL_MAX 16 /* maximum reads before yielding to other event sources */
 
 /* ---- Output ---- */
 
@@ -59,7 +59,7 @@ void sl_bfdd_link_send_state(struct sl_bfdd_link *link, const struct sl_bfd_stat
     link->source.events |= POLLOUT;
 }
 
-/* ---- requests ---- */
+/* ---- Requests ---- */
 
 static const char *describe_error(int error)
 {
@@ -74,7 +74,8 @@ static const char *describe_error(int error)
     }
 }
 
-static void log_refused(struct sl_bfdd_link *link, const struct sl_bfd_config *config, int error)
+static void log_rejected_session(struct sl_bfdd_link *link, const struct sl_bfd_config *config,
+                                 int error)
 {
     static const struct sl_log_event event = {.id = SL_LOG_ID_OTHER};
     struct sl_endpoint remote = sl_bfd_remote_endpoint(&config->path);
@@ -87,7 +88,7 @@ static void log_refused(struct sl_bfdd_link *link, const struct sl_bfd_config *c
  * Add or update a session and report its state, because bfdd considers it down until told
  * otherwise. If the provider rejects an update, the session keeps its old settings.
  */
-static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *config)
+static void add_or_update_session(struct sl_bfdd_link *link, const struct sl_bfd_config *config)
 {
     const struct sl_bfd_provider *provider = link->provider;
     struct sl_bfd_status status;
@@ -95,19 +96,19 @@ static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *c
     int error = sl_bfd_registry_add(link->wanted, config, link, &replaced);
     if (error != 0) {
         provider->remove(provider->context, config->discriminator);
-        log_refused(link, config, error);
+        log_rejected_session(link, config, error);
         return;
     }
     sl_bfd_registry_schedule_report(link->wanted, config->discriminator,
-                                    sl_loop_now_ns() + SL_BFD_DOWN_HELD_NS);
-    link->handed_over++;
+                                    sl_loop_now_ns() + SL_BFD_DOWN_REPORT_DELAY_NS);
+    link->accepted_sessions++;
     error = provider->set(provider->context, config);
     /* Remove the displaced session only after set(), so that the new one can inherit its state. */
     if (replaced != 0)
         provider->remove(provider->context, replaced);
     /* Do not log -ENODEV and -EAFNOSUPPORT, because the provider reports them itself. */
     if (error != 0 && error != -ENODEV && error != -EAFNOSUPPORT)
-        log_refused(link, config, error);
+        log_rejected_session(link, config, error);
     if (provider->status(provider->context, config->discriminator, &status))
         sl_bfdd_link_send_state(link, &status);
 }
@@ -152,7 +153,7 @@ static int handle_message(struct sl_bfdd_link *link, const struct sl_bfdd_messag
     case SL_BFDD_SESSION_SET:
         error = read_session(message, &config);
         if (error == 0)
-            set_session(link, &config);
+            add_or_update_session(link, &config);
         break;
     case SL_BFDD_SESSION_REMOVE:
         error = sl_bfdd_session_read(message, &config);
@@ -196,7 +197,10 @@ static int handle_buffered_messages(struct sl_bfdd_link *link)
     return length < 0 ? length : error;
 }
 
-/* Repeat if flushing freed output space, because buffered input triggers no further poll event. */
+/*
+ * Handle buffered messages and flush the replies. Repeat if the flush freed output space, because
+ * buffered input triggers no further poll event.
+ */
 static int process_and_flush(struct sl_bfdd_link *link)
 {
     int result;
@@ -232,7 +236,7 @@ static int read_input(struct sl_bfdd_link *link)
 int sl_bfdd_link_serve(struct sl_bfdd_link *link)
 {
     int result = flush_output(link);
-    for (int i = 0; result == 0 && i < READS_AT_ONCE; i++) {
+    for (int i = 0; result == 0 && i < READS_PER_POLL_MAX; i++) {
         int got = read_input(link);
         result = process_and_flush(link);
         if (got < 0 && result != -EPROTO)

@@ -19,12 +19,12 @@
 struct sl_bfdd_link {
     struct sl_source source;
     const struct sl_bfd_provider *provider;
-    struct sl_bfd_registry *wanted;
-    struct sl_log_rate *refusals; /* limits log lines about refused sessions */
-    uint8_t version;              /* bfdd's protocol version; 0 until its first message */
-    uint32_t handed_over;         /* session requests accepted on this connection */
-    uint32_t in_bytes;            /* unprocessed bytes in `in` */
-    uint32_t out_at, out_end;     /* range of unsent bytes in `out` */
+    struct sl_bfd_registry *wanted; /* sessions that bfdd has requested */
+    struct sl_log_rate *refusals;   /* limits log lines about refused sessions */
+    uint8_t version;                /* bfdd's protocol version; 0 until its first message */
+    uint32_t accepted_sessions;     /* session requests accepted on this connection */
+    uint32_t in_bytes;              /* unprocessed bytes in `in` */
+    uint32_t out_at, out_end;       /* range of unsent bytes in `out` */
     uint8_t in[SL_BFDD_MESSAGE_BYTES_MAX];
     uint8_t out[SL_BFDD_OUT_BYTES];
 };

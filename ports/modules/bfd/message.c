@@ -8,7 +8,7 @@
 #include "lib/api/ip_address.h"
 #include "lib/base/bytes.h"
 
-#define HEAD_BYTES     8
+#define HEADER_BYTES   8
 #define VERSION_MAX    2
 #define ECHO_BYTES     16
 #define STATE_BYTES    28
@@ -45,24 +45,24 @@ enum {
     REMOTE_DEMAND = 0x02,
 };
 
-/* ---- messages from bfdd ---- */
+/* ---- Messages from bfdd ---- */
 
 int sl_bfdd_message_read(const uint8_t *bytes, size_t length_bytes, struct sl_bfdd_message *out)
 {
-    if (length_bytes < HEAD_BYTES)
+    if (length_bytes < HEADER_BYTES)
         return 0;
-    uint32_t own_bytes = sl_be16_load(bytes + 6);
-    if (bytes[0] == 0 || bytes[0] > VERSION_MAX || own_bytes < HEAD_BYTES ||
-        own_bytes > SL_BFDD_MESSAGE_BYTES_MAX)
+    uint32_t message_bytes = sl_be16_load(bytes + 6);
+    if (bytes[0] == 0 || bytes[0] > VERSION_MAX || message_bytes < HEADER_BYTES ||
+        message_bytes > SL_BFDD_MESSAGE_BYTES_MAX)
         return -EPROTO;
-    if (own_bytes > length_bytes)
+    if (message_bytes > length_bytes)
         return 0;
     *out = (struct sl_bfdd_message){.version = bytes[0],
                                     .type = sl_be16_load(bytes + 2),
                                     .id = sl_be16_load(bytes + 4),
-                                    .body = bytes + HEAD_BYTES,
-                                    .body_bytes = own_bytes - HEAD_BYTES};
-    return (int)own_bytes;
+                                    .body = bytes + HEADER_BYTES,
+                                    .body_bytes = message_bytes - HEADER_BYTES};
+    return (int)message_bytes;
 }
 
 /*
@@ -112,24 +112,24 @@ uint32_t sl_bfdd_counters_request_read(const struct sl_bfdd_message *message)
     return message->body_bytes >= 4 ? sl_be32_load(message->body) : 0;
 }
 
-/* ---- messages to bfdd ---- */
+/* ---- Messages to bfdd ---- */
 
 /* Write the header, zero the body, and return a pointer to the body. */
-static uint8_t *write_head(uint8_t *out, uint8_t version, enum sl_bfdd_type type, uint16_t id,
-                           uint32_t body_bytes)
+static uint8_t *write_header(uint8_t *out, uint8_t version, enum sl_bfdd_type type, uint16_t id,
+                             uint32_t body_bytes)
 {
-    memset(out, 0, HEAD_BYTES + body_bytes);
+    memset(out, 0, HEADER_BYTES + body_bytes);
     out[0] = version;
     sl_be16_store(out + 2, (uint16_t)type);
     sl_be16_store(out + 4, id);
-    sl_be16_store(out + 6, (uint16_t)(HEAD_BYTES + body_bytes));
-    return out + HEAD_BYTES;
+    sl_be16_store(out + 6, (uint16_t)(HEADER_BYTES + body_bytes));
+    return out + HEADER_BYTES;
 }
 
 uint32_t sl_bfdd_state_write(uint8_t *out, uint8_t version, const struct sl_bfd_status *status)
 {
     const struct sl_bfd_remote *remote = &status->remote;
-    uint8_t *body = write_head(out, version, SL_BFDD_STATE, 0, STATE_BYTES);
+    uint8_t *body = write_header(out, version, SL_BFDD_STATE, 0, STATE_BYTES);
     sl_be32_store(body, status->discriminator);
     sl_be32_store(body + 4, remote->discriminator);
     sl_be32_store(body + 8, (remote->control_plane_independent ? REMOTE_INDEPENDENT : 0) |
@@ -145,14 +145,14 @@ uint32_t sl_bfdd_state_write(uint8_t *out, uint8_t version, const struct sl_bfd_
                                                                           : status->state;
     body[25] = remote->diagnostic;
     body[26] = remote->detect_multiplier;
-    return HEAD_BYTES + STATE_BYTES;
+    return HEADER_BYTES + STATE_BYTES;
 }
 
 uint32_t sl_bfdd_counters_write(uint8_t *out, const struct sl_bfdd_message *request,
                                 const struct sl_bfd_status *status)
 {
     uint8_t *body =
-        write_head(out, request->version, SL_BFDD_COUNTERS, request->id, COUNTERS_BYTES);
+        write_header(out, request->version, SL_BFDD_COUNTERS, request->id, COUNTERS_BYTES);
     sl_be32_store(body, status->discriminator);
     sl_be64_store(body + 8, status->received.bytes);
     sl_be64_store(body + 16, status->received.packets);
@@ -162,14 +162,15 @@ uint32_t sl_bfdd_counters_write(uint8_t *out, const struct sl_bfdd_message *requ
     sl_be64_store(body + 48, status->echo_received.packets);
     sl_be64_store(body + 56, status->echo_sent.bytes);
     sl_be64_store(body + 64, status->echo_sent.packets);
-    return HEAD_BYTES + COUNTERS_BYTES;
+    return HEADER_BYTES + COUNTERS_BYTES;
 }
 
 uint32_t sl_bfdd_echo_write(uint8_t *out, const struct sl_bfdd_message *request, uint64_t wall_us)
 {
-    uint8_t *body = write_head(out, request->version, SL_BFDD_ECHO_REPLY, request->id, ECHO_BYTES);
+    uint8_t *body =
+        write_header(out, request->version, SL_BFDD_ECHO_REPLY, request->id, ECHO_BYTES);
     if (request->body_bytes >= ECHO_BYTES)
         memcpy(body + 8, request->body + 8, 8); /* bfdd's timestamp */
     sl_be64_store(body, wall_us);
-    return HEAD_BYTES + ECHO_BYTES;
+    return HEADER_BYTES + ECHO_BYTES;
 }

@@ -8,12 +8,14 @@
  * Return the detection time (RFC 5880, 6.8.4), or 0 if nothing has been received. While echo is
  * active, return the echo detection time.
  */
-static uint64_t detection_us(const struct sl_node_bfd *b)
+static uint64_t detection_time_us(const struct sl_node_bfd *session)
 {
-    if (b->echo_us != 0)
-        return (uint64_t)b->multiplier * b->echo_us;
-    uint32_t interval_us = b->min_rx_us > b->remote_min_tx_us ? b->min_rx_us : b->remote_min_tx_us;
-    return (uint64_t)b->remote_multiplier * interval_us;
+    if (session->echo_us != 0)
+        return (uint64_t)session->multiplier * session->echo_us;
+    uint32_t interval_us = session->min_rx_us > session->remote_min_tx_us
+                               ? session->min_rx_us
+                               : session->remote_min_tx_us;
+    return (uint64_t)session->remote_multiplier * interval_us;
 }
 
 static json_t *parameters_to_json(uint32_t discriminator, uint8_t diagnostic, uint32_t min_tx_us,
@@ -25,23 +27,27 @@ static json_t *parameters_to_json(uint32_t discriminator, uint8_t diagnostic, ui
                      multiplier);
 }
 
-static json_t *session_to_json(const struct sl_node_bfd *b)
+static json_t *session_to_json(const struct sl_node_bfd *session)
 {
     static const char *const states[] = {"admin-down", "down", "init", "up"};
     return json_pack(
         "{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:s, s:o, s:o}", "peer",
-        sl_json_from_endpoint(&b->remote), "state", b->state < 4 ? states[b->state] : "?", "reason",
-        b->has_no_member ? "no member has this address" : sl_bfd_diagnostic_name(b->diagnostic),
-        "state_ns", (json_int_t)b->state_ns, "detection_us", (json_int_t)detection_us(b), "echo_us",
-        (json_int_t)b->echo_us, "ups", (json_int_t)b->ups, "downs", (json_int_t)b->downs,
-        "packets_received", (json_int_t)b->received, "packets_sent", (json_int_t)b->sent,
-        "provider", b->by_gossip ? "gossip" : "packets", "client",
-        b->is_bfdd ? "bfdd" : "configuration", "local",
-        parameters_to_json(b->discriminator, b->diagnostic, b->min_tx_us, b->min_rx_us,
-                           b->multiplier),
+        sl_json_from_endpoint(&session->remote), "state",
+        session->state < 4 ? states[session->state] : "?", "reason",
+        session->has_no_member ? "no member has this address"
+                               : sl_bfd_diagnostic_name(session->diagnostic),
+        "state_ns", (json_int_t)session->state_ns, "detection_us",
+        (json_int_t)detection_time_us(session), "echo_us", (json_int_t)session->echo_us, "ups",
+        (json_int_t)session->ups, "downs", (json_int_t)session->downs, "packets_received",
+        (json_int_t)session->received, "packets_sent", (json_int_t)session->sent, "provider",
+        session->by_gossip ? "gossip" : "packets", "client",
+        session->is_bfdd ? "bfdd" : "configuration", "local",
+        parameters_to_json(session->discriminator, session->diagnostic, session->min_tx_us,
+                           session->min_rx_us, session->multiplier),
         "remote",
-        parameters_to_json(b->remote_discriminator, b->remote_diagnostic, b->remote_min_tx_us,
-                           b->remote_min_rx_us, b->remote_multiplier));
+        parameters_to_json(session->remote_discriminator, session->remote_diagnostic,
+                           session->remote_min_tx_us, session->remote_min_rx_us,
+                           session->remote_multiplier));
 }
 
 static int handle_bfd(struct sl_call *call)

@@ -8,15 +8,16 @@
 
 static json_t *neighbor_to_json(const struct sl_node_neighbor *one)
 {
-    const struct sl_fastprobe_stats *f = &one->figures;
-    const bool is_measured = f->round_trip_ns != 0;
-    return json_pack(
-        "{s:o, s:o, s:s, s:I, s:o, s:o, s:I, s:I}", "name", sl_json_from_text(one->name), "id",
-        sl_json_from_id(f->id), "state", sl_fastprobe_state_name((enum sl_fastprobe_state)f->state),
-        "interval_ns", (json_int_t)one->interval_ns, "rtt_ns",
-        is_measured ? json_integer((json_int_t)f->round_trip_ns) : json_null(), "baseline_rtt_ns",
-        is_measured ? json_integer((json_int_t)f->usual_ns) : json_null(), "loss_ppm",
-        (json_int_t)f->lost_ppm, "flaps", (json_int_t)f->flaps);
+    const struct sl_fastprobe_stats *stats = &one->figures;
+    const bool is_measured = stats->round_trip_ns != 0;
+    return json_pack("{s:o, s:o, s:s, s:I, s:o, s:o, s:I, s:I}", "name",
+                     sl_json_from_text(one->name), "id", sl_json_from_id(stats->id), "state",
+                     sl_fastprobe_state_name((enum sl_fastprobe_state)stats->state), "interval_ns",
+                     (json_int_t)one->interval_ns, "rtt_ns",
+                     is_measured ? json_integer((json_int_t)stats->round_trip_ns) : json_null(),
+                     "baseline_rtt_ns",
+                     is_measured ? json_integer((json_int_t)stats->usual_ns) : json_null(),
+                     "loss_ppm", (json_int_t)stats->lost_ppm, "flaps", (json_int_t)stats->flaps);
 }
 
 static int compare_by_name(const void *one, const void *other)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Alarms for leases. Most name only the first group or voter, because all may have the same cause.
- * Only the engine's thread may read the lease clock, so durations are measured from the poll that
- * saw a report change.
+ * Alarms for VIP failover. Most alarms name only the first affected group or voter, because the
+ * others probably have the same cause. Only the engine's thread may read the lease clock, so
+ * durations are measured from the poll that first saw a change.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -36,22 +36,22 @@ struct name {
 };
 
 /* Return how long the value has been unchanged. */
-static uint64_t track_time_since_change_ns(const struct snapshot *s,
+static uint64_t track_time_since_change_ns(const struct snapshot *snapshot,
                                            struct sl_tracked_value *tracked, uint64_t value)
 {
     if (tracked->since_ns == 0 || tracked->value != value)
-        *tracked = (struct sl_tracked_value){value, s->alarms->now_ns};
-    return s->alarms->now_ns - tracked->since_ns;
+        *tracked = (struct sl_tracked_value){value, snapshot->alarms->now_ns};
+    return snapshot->alarms->now_ns - tracked->since_ns;
 }
 
-static uint64_t member_id_from_name(const struct snapshot *s, const char *name)
+static uint64_t member_id_from_name(const struct snapshot *snapshot, const char *name)
 {
-    return sl_member_id(&s->cluster, name, strlen(name));
+    return sl_member_id(&snapshot->cluster, name, strlen(name));
 }
 
-static bool find_member(const struct snapshot *s, uint64_t id, struct name *name)
+static bool find_member(const struct snapshot *snapshot, uint64_t id, struct name *name)
 {
-    const struct sl_engine_reader *reader = &s->monitor->reader;
+    const struct sl_engine_reader *reader = &snapshot->monitor->reader;
     const struct sl_view *view = sl_engine_view(reader->engine);
     reader->rcu_online();
     const uint32_t slot = sl_view_find(view, id, NULL);
@@ -66,17 +66,17 @@ static bool find_member(const struct snapshot *s, uint64_t id, struct name *name
  * Return a voter's name from the member table or the configured voter list. Fall back to its hex
  * ID, as for a voter that was added at run time and never joined.
  */
-static struct name voter_name(const struct snapshot *s, uint64_t id)
+static struct name voter_name(const struct snapshot *snapshot, uint64_t id)
 {
-    const struct sl_owner_voters *list = s->monitor->lease.voters;
+    const struct sl_owner_voters *list = snapshot->monitor->lease.voters;
     struct name name;
-    if (find_member(s, id, &name))
+    if (find_member(snapshot, id, &name))
         return name;
     if (list == NULL)
-        list = &s->config->voters;
+        list = &snapshot->config->voters;
     snprintf(name.text, sizeof(name.text), "%016" PRIx64, id);
     for (uint32_t i = 0; i < list->count; i++) {
-        if (member_id_from_name(s, list->names[i]) == id)
+        if (member_id_from_name(snapshot, list->names[i]) == id)
             memcpy(name.text, list->names[i], sizeof(name.text));
     }
     return name;
@@ -88,121 +88,125 @@ static bool is_awaiting_quorum(uint64_t reason)
            reason == SL_OWNER_WAITING;
 }
 
-static void report_no_quorum(const struct snapshot *s)
+static void report_no_quorum(const struct snapshot *snapshot)
 {
     uint32_t group = 0;
-    while (group < s->group_count && !is_awaiting_quorum(s->groups[group].reason))
+    while (group < snapshot->group_count && !is_awaiting_quorum(snapshot->groups[group].reason))
         group++;
-    const bool has_stuck_group = group < s->group_count;
-    if (track_time_since_change_ns(s, &s->monitor->lease.is_stuck, has_stuck_group) < TIMEOUT_NS ||
+    const bool has_stuck_group = group < snapshot->group_count;
+    if (track_time_since_change_ns(snapshot, &snapshot->monitor->lease.is_stuck, has_stuck_group) <
+            TIMEOUT_NS ||
         !has_stuck_group)
-        sl_alarms_clear(s->alarms, SL_ALARM_NO_QUORUM, "");
+        sl_alarms_clear(snapshot->alarms, SL_ALARM_NO_QUORUM, "");
     else
-        sl_alarms_raise(s->alarms, SL_ALARM_NO_QUORUM, "", 0,
+        sl_alarms_raise(snapshot->alarms, SL_ALARM_NO_QUORUM, "", 0,
                         "check that the voters are running and have the same [failover] settings",
                         "this node cannot obtain a quorum for group '%s' (%s)",
-                        s->config->groups[group].name,
-                        sl_owner_reason_name(s->groups[group].reason));
+                        snapshot->config->groups[group].name,
+                        sl_owner_reason_name(snapshot->groups[group].reason));
 }
 
-static void report_unreachable_voter(const struct snapshot *s)
+static void report_unreachable_voter(const struct snapshot *snapshot)
 {
-    struct sl_lease_watch *watch = &s->monitor->lease;
+    struct sl_lease_watch *watch = &snapshot->monitor->lease;
     uint64_t silent_id = 0;
     bool is_requesting = false;
-    for (uint32_t i = 0; i < s->group_count; i++)
-        is_requesting |= s->groups[i].reason < SL_OWNER_NO_CANDIDATE;
-    for (uint32_t i = s->voter_count; i-- > 0;) {
-        if (track_time_since_change_ns(s, &watch->replies[i], s->voters[i].last_reply_ns) >=
-            TIMEOUT_NS)
-            silent_id = s->voters[i].id;
+    for (uint32_t i = 0; i < snapshot->group_count; i++)
+        is_requesting |= snapshot->groups[i].reason < SL_OWNER_NO_CANDIDATE;
+    for (uint32_t i = snapshot->voter_count; i-- > 0;) {
+        if (track_time_since_change_ns(snapshot, &watch->replies[i],
+                                       snapshot->voters[i].last_reply_ns) >= TIMEOUT_NS)
+            silent_id = snapshot->voters[i].id;
     }
-    if (track_time_since_change_ns(s, &watch->is_requesting, is_requesting) < TIMEOUT_NS ||
+    if (track_time_since_change_ns(snapshot, &watch->is_requesting, is_requesting) < TIMEOUT_NS ||
         !is_requesting || silent_id == 0)
-        sl_alarms_clear(s->alarms, SL_ALARM_VOTER_UNREACHABLE, "");
+        sl_alarms_clear(snapshot->alarms, SL_ALARM_VOTER_UNREACHABLE, "");
     else
-        sl_alarms_raise(s->alarms, SL_ALARM_VOTER_UNREACHABLE, "", 0,
+        sl_alarms_raise(snapshot->alarms, SL_ALARM_VOTER_UNREACHABLE, "", 0,
                         "check that the voter is running and has failover.voters set; a VIP group "
                         "has an owner only while a majority of the voters respond",
-                        "voter '%s' is not responding", voter_name(s, silent_id).text);
+                        "voter '%s' is not responding", voter_name(snapshot, silent_id).text);
 }
 
 /*
  * Return true if this node is a voter or a candidate of the group. Other nodes do not learn who
  * owns the group.
  */
-static bool is_voter_or_candidate(const struct snapshot *s, const struct sl_owner_group *group)
+static bool is_voter_or_candidate(const struct snapshot *snapshot,
+                                  const struct sl_owner_group *group)
 {
-    const struct sl_engine_reader *reader = &s->monitor->reader;
+    const struct sl_engine_reader *reader = &snapshot->monitor->reader;
     bool found = false;
-    for (uint32_t i = 0; i < s->voter_count; i++)
-        found |= s->voters[i].id == sl_engine_self_id(reader->engine);
+    for (uint32_t i = 0; i < snapshot->voter_count; i++)
+        found |= snapshot->voters[i].id == sl_engine_self_id(reader->engine);
     for (uint32_t i = 0; i < group->candidate_count; i++)
         found |= strcmp(group->candidates[i].name, reader->config->name) == 0;
     return found;
 }
 
-static void report_ownerless_groups(const struct snapshot *s, bool is_starting)
+static void report_ownerless_groups(const struct snapshot *snapshot, bool is_starting)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < s->group_count; i++) {
-        const struct sl_owner_group *group = &s->config->groups[i];
-        const uint64_t owner_id = s->groups[i].owner_id;
-        const bool is_out =
-            track_time_since_change_ns(s, &s->monitor->lease.owners[i], owner_id) >= OUTAGE_NS &&
+    for (uint32_t i = 0; i < snapshot->group_count; i++) {
+        const struct sl_owner_group *group = &snapshot->config->groups[i];
+        const uint64_t owner_id = snapshot->groups[i].owner_id;
+        const bool is_ownerless =
+            track_time_since_change_ns(snapshot, &snapshot->monitor->lease.owners[i], owner_id) >=
+                OUTAGE_NS &&
             owner_id == 0;
-        if (is_out && !is_starting && is_voter_or_candidate(s, group) && count++ < OUTAGES_MAX)
-            sl_alarms_raise(s->alarms, SL_ALARM_NO_OWNER, group->name, 0,
+        if (is_ownerless && !is_starting && is_voter_or_candidate(snapshot, group) &&
+            count++ < OUTAGES_MAX)
+            sl_alarms_raise(snapshot->alarms, SL_ALARM_NO_OWNER, group->name, 0,
                             "run `starling vip` on each candidate to see why it is not serving",
                             "group '%s' has no owner", group->name);
         else
-            sl_alarms_clear(s->alarms, SL_ALARM_NO_OWNER, group->name);
+            sl_alarms_clear(snapshot->alarms, SL_ALARM_NO_OWNER, group->name);
     }
 }
 
-static void report_unknown_names(const struct snapshot *s)
+static void report_unknown_members(const struct snapshot *snapshot)
 {
     static const char advice[] = "compare the configured name with the output of `starling "
                                  "members`, or start the missing member";
-    for (uint32_t i = 0; i < s->voter_count; i++) {
-        if (find_member(s, s->voters[i].id, NULL))
+    for (uint32_t i = 0; i < snapshot->voter_count; i++) {
+        if (find_member(snapshot, snapshot->voters[i].id, NULL))
             continue;
-        sl_alarms_raise(s->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
+        sl_alarms_raise(snapshot->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
                         "failover.voters lists '%s', but no member has this name",
-                        voter_name(s, s->voters[i].id).text);
+                        voter_name(snapshot, snapshot->voters[i].id).text);
         return;
     }
-    for (uint32_t group = 0; group < s->group_count; group++) {
-        const struct sl_owner_group *g = &s->config->groups[group];
+    for (uint32_t group = 0; group < snapshot->group_count; group++) {
+        const struct sl_owner_group *g = &snapshot->config->groups[group];
         for (uint32_t i = 0; i < g->candidate_count; i++) {
-            if (find_member(s, member_id_from_name(s, g->candidates[i].name), NULL))
+            if (find_member(snapshot, member_id_from_name(snapshot, g->candidates[i].name), NULL))
                 continue;
             sl_alarms_raise(
-                s->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
+                snapshot->alarms, SL_ALARM_UNKNOWN_MEMBER, "", 0, advice,
                 "the 'candidates' option in [vip %s] lists '%s', but no member has this name",
                 g->name, g->candidates[i].name);
             return;
         }
     }
-    sl_alarms_clear(s->alarms, SL_ALARM_UNKNOWN_MEMBER, "");
+    sl_alarms_clear(snapshot->alarms, SL_ALARM_UNKNOWN_MEMBER, "");
 }
 
 void sl_lease_watch_poll(struct sl_monitor *m)
 {
     if (m->reader.config->ownership == NULL)
         return;
-    struct snapshot s = {
+    struct snapshot snapshot = {
         .monitor = m,
         .alarms = &m->reporter->alarms,
         .config = m->reader.config->ownership,
         .cluster = sl_cluster_from_name(m->reader.config->cluster_name),
     };
-    const bool is_starting = s.alarms->now_ns < m->reporter->started_ns + TIMEOUT_NS;
-    s.group_count = sl_ownership_list(m->reader.engine, s.groups);
-    s.voter_count = sl_ownership_voters(m->reader.engine, s.voters);
-    report_ownerless_groups(&s, is_starting);
-    report_no_quorum(&s);
-    report_unreachable_voter(&s);
+    const bool is_starting = snapshot.alarms->now_ns < m->reporter->started_ns + TIMEOUT_NS;
+    snapshot.group_count = sl_ownership_list(m->reader.engine, snapshot.groups);
+    snapshot.voter_count = sl_ownership_voters(m->reader.engine, snapshot.voters);
+    report_ownerless_groups(&snapshot, is_starting);
+    report_no_quorum(&snapshot);
+    report_unreachable_voter(&snapshot);
     if (!is_starting)
-        report_unknown_names(&s);
+        report_unknown_members(&snapshot);
 }

@@ -7,22 +7,24 @@
 #include "lib/wire/identity.h"
 #include "ports/control/call.h"
 
-static json_t *group_to_json(const struct sl_node_owner *o)
+static json_t *group_to_json(const struct sl_node_owner *group)
 {
     json_t *candidates = json_array();
-    for (const char *at = o->candidates; *at != '\0'; at += strspn(at, " ")) {
+    for (const char *at = group->candidates; *at != '\0'; at += strspn(at, " ")) {
         const size_t bytes = strcspn(at, " ");
         json_array_append_new(candidates, sl_json_from_text_bytes(at, bytes));
         at += bytes;
     }
-    return json_pack(
-        "{s:o, s:o, s:b, s:s, s:o, s:o, s:b, s:o, s:I, s:I, s:I, s:I, s:I}", "group",
-        sl_json_from_text(o->name), "owner", sl_json_from_text_or_null(o->owner), "active",
-        o->serves != 0, "reason", sl_owner_reason_name(o->reason), "address4",
-        sl_json_from_text_or_null(o->address4), "address6", sl_json_from_text_or_null(o->address6),
-        "require_quorum", o->prefer == SL_QUORUM_REQUIRED, "candidates", candidates, "votes",
-        (json_int_t)o->votes, "voters", (json_int_t)o->voters, "uptime_ns", (json_int_t)o->for_ns,
-        "lease_remaining_ns", (json_int_t)o->left_ns, "changes", (json_int_t)o->changes);
+    return json_pack("{s:o, s:o, s:b, s:s, s:o, s:o, s:b, s:o, s:I, s:I, s:I, s:I, s:I}", "group",
+                     sl_json_from_text(group->name), "owner",
+                     sl_json_from_text_or_null(group->owner), "active", group->serves != 0,
+                     "reason", sl_owner_reason_name(group->reason), "address4",
+                     sl_json_from_text_or_null(group->address4), "address6",
+                     sl_json_from_text_or_null(group->address6), "require_quorum",
+                     group->prefer == SL_QUORUM_REQUIRED, "candidates", candidates, "votes",
+                     (json_int_t)group->votes, "voters", (json_int_t)group->voters, "uptime_ns",
+                     (json_int_t)group->for_ns, "lease_remaining_ns", (json_int_t)group->left_ns,
+                     "changes", (json_int_t)group->changes);
 }
 
 static int handle_vip(struct sl_call *call)
@@ -40,13 +42,13 @@ static int handle_vip(struct sl_call *call)
 /* Moving a group to its current owner counts as success. */
 static void complete_move(void *call, uint64_t token, int status)
 {
-    sl_call_done(call, token, status == -EALREADY ? 0 : status == -EPERM ? -ENOLINK : status);
+    sl_call_complete(call, token, status == -EALREADY ? 0 : status == -EPERM ? -ENOLINK : status);
 }
 
 static int handle_move_vip(struct sl_call *call)
 {
-    const char *group = sl_json_text(call->arguments, "group");
-    const char *to = sl_json_text(call->arguments, "to");
+    const char *group = sl_json_get_text(call->arguments, "group");
+    const char *to = sl_json_get_text(call->arguments, "to");
     struct sl_node_move request = {.group = ""};
     const struct sl_lease_access *lease = SL_NODE_MODULE(call->node, lease);
     if (lease == NULL)

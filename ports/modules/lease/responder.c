@@ -36,22 +36,22 @@ static struct sl_endpoint get_target_address(const uint8_t *l3, uint32_t bytes)
     return sl_endpoint_v6(is_solicitation ? nd->target : sl_ipv6_destination(ip), 0);
 }
 
-static bool has_valid_lease(const struct sl_vip_responder *s, const struct sl_endpoint *at)
+static bool has_valid_lease(const struct sl_vip_responder *responder, const struct sl_endpoint *at)
 {
-    for (uint32_t i = 0; i < s->count; i++) {
-        if (sl_ip_equal(&s->all[i].at, at))
-            return __atomic_load_n(s->all[i].until_ns, __ATOMIC_ACQUIRE) >
+    for (uint32_t i = 0; i < responder->count; i++) {
+        if (sl_ip_equal(&responder->all[i].at, at))
+            return __atomic_load_n(responder->all[i].until_ns, __ATOMIC_ACQUIRE) >
                    sl_time_ns(CLOCK_BOOTTIME);
     }
     return false;
 }
 
-bool sl_vip_responder_reply(const struct sl_vip_responder *s, const struct sl_net *net,
+bool sl_vip_responder_reply(const struct sl_vip_responder *responder, const struct sl_net *net,
                             struct rte_mbuf *m, const struct sl_net_l3 *l3)
 {
     const struct sl_endpoint at = get_target_address(
         rte_pktmbuf_mtod_offset(m, const uint8_t *, l3->at), (uint32_t)m->data_len - l3->at);
-    if (!has_valid_lease(s, &at))
+    if (!has_valid_lease(responder, &at))
         return false;
     const struct sl_net other = copy_net_with_address(net, &at);
     struct sl_net_rx rx;

@@ -30,13 +30,13 @@ static struct {
     bool is_behind; /* the last burst was full, so more packets are queued */
 } guest;
 
-static inline struct sl_endpoint guest_endpoint(const char *variable)
+static inline struct sl_endpoint guest_endpoint_from_env(const char *variable)
 {
     const in_addr_t ip = inet_addr(getenv(variable) != NULL ? getenv(variable) : "0.0.0.0");
     return sl_endpoint_v4((const uint8_t *)&ip, SL_UDP_PORT);
 }
 
-static inline FILE *guest_file(const char *mode)
+static inline FILE *guest_open_saved_hops(const char *mode)
 {
     return getenv("STARLING_SAVED") != NULL ? fopen(getenv("STARLING_SAVED"), mode) : NULL;
 }
@@ -54,7 +54,7 @@ static inline void guest_open(struct rte_mempool *packets, uint16_t tx_queue)
         .size_bytes = sizeof(node),
         .cluster = "demo",
         .name = getenv("STARLING_NAME"),
-        .v4 = guest_endpoint("STARLING_ADDRESS"),
+        .v4 = guest_endpoint_from_env("STARLING_ADDRESS"),
         .profile = "fast",
         .keys = getenv("STARLING_KEYS"),
         .is_insecure = getenv("STARLING_INSECURE") != NULL,
@@ -71,14 +71,14 @@ static inline void guest_open(struct rte_mempool *packets, uint16_t tx_queue)
         .control_socket = getenv("STARLING_SOCKET"),
         .log = guest_log,
     };
-    const struct sl_endpoint seed = guest_endpoint("STARLING_SEED");
+    const struct sl_endpoint seed = guest_endpoint_from_env("STARLING_SEED");
     const struct sl_pool_options filter = {.size_bytes = sizeof(filter), .tag = "role=hop"};
     struct sl_pool_member saved[64];
     char errbuf[SL_ERRBUF_SIZE];
     if (sl_dpdk_attach(&options, &guest.dpdk, errbuf) != 0)
         fprintf(stderr, "starling: %s\n", errbuf);
     sl_pool_create(sl_dpdk_node(guest.dpdk), &filter, &guest.hops);
-    FILE *file = guest_file("rb");
+    FILE *file = guest_open_saved_hops("rb");
     if (file != NULL) {
         sl_pool_restore(guest.hops, saved, (unsigned)fread(saved, sizeof(*saved), 64, file));
         fclose(file);
@@ -127,7 +127,7 @@ static inline void guest_close(void)
     struct rte_mbuf *packets[GUEST_BURST];
     struct sl_pool_member hops[64] = {{.size_bytes = sizeof(hops[0])}};
     const unsigned count = sl_pool_members(guest.hops, hops, 64);
-    FILE *file = count > 0 ? guest_file("wb") : NULL;
+    FILE *file = count > 0 ? guest_open_saved_hops("wb") : NULL;
     if (file != NULL) {
         fwrite(hops, sizeof(*hops), RTE_MIN(count, 64u), file);
         fclose(file);

@@ -26,7 +26,8 @@ static void print(const sl_node *node)
 int main(int argc, char **argv)
 {
     sl_endpoint local, seed;
-    if (argc < 3 || !udp_address(argv[2], &local) || (argc > 3 && !udp_address(argv[3], &seed))) {
+    if (argc < 3 || !udp_parse_address(argv[2], &local) ||
+        (argc > 3 && !udp_parse_address(argv[3], &seed))) {
         std::cerr << "usage: members NAME IPV4 [SEED]\n";
         return 2;
     }

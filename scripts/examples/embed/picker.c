@@ -28,7 +28,8 @@ static const struct sl_pool_member *pick(const struct sl_node *node, const struc
 int main(int argc, char **argv)
 {
     struct sl_endpoint local, seed = {.port = 0};
-    if (argc < 3 || !udp_address(argv[2], &local) || (argc > 3 && !udp_address(argv[3], &seed)))
+    if (argc < 3 || !udp_parse_address(argv[2], &local) ||
+        (argc > 3 && !udp_parse_address(argv[3], &seed)))
         return fprintf(stderr, "usage: picker NAME IPV4 [SEED]\n"), 2;
     int fd = udp_open(&local);
     struct sl_node_options options = {.size_bytes = sizeof(options),

@@ -15,7 +15,7 @@ static inline uint64_t udp_now_ns(void)
     return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
 }
 
-static inline bool udp_address(const char *ipv4, struct sl_endpoint *out)
+static inline bool udp_parse_address(const char *ipv4, struct sl_endpoint *out)
 {
     uint8_t ip[4];
     bool is_valid = inet_pton(AF_INET, ipv4, ip) == 1;

@@ -7,7 +7,7 @@ authorization: {mode: AlwaysAllow}
 clusterDNS: [192.0.2.1]
 clusterDomain: cluster.local
 resolvConf: ""
-# It must not change the host, and must not depend on the host's swap, disk or memory.
+# The kubelet must not change the host or depend on the host's swap, disk or memory.
 protectKernelDefaults: true
 volumePluginDir: /var/lib/volumes
 oomScoreAdj: 0

@@ -68,7 +68,7 @@ TEST_F(DaemonRemedy, ReloadingRenewedCertificateClearsAlarm)
     EXPECT_EQ(run_cli("reload").find("security.cert_file"), std::string::npos);
 }
 
-/* A full pipe stands for a journal on a full disk. */
+/* A full pipe simulates a journal that is blocked by a full disk. */
 TEST_F(DaemonRemedy, UnblockedLogReportsDroppedLinesAndClearsAlarm)
 {
     start();

@@ -75,7 +75,7 @@ TEST_F(DaemonRestart, UnwritableStateDirectoryRaisesAlarm)
 TEST_F(DaemonRestart, FullDiskKeepsOldStateAndRetriesSave)
 {
     const rlimit full = {1, RLIM_INFINITY}, unlimited = {RLIM_INFINITY, RLIM_INFINITY};
-    signal(SIGXFSZ, SIG_IGN); /* for the daemon, too */
+    signal(SIGXFSZ, SIG_IGN); /* inherited by the daemon */
     /* Setting the limits of another user's process would need CAP_SYS_RESOURCE. */
     std::ofstream(directory + "/conf", std::ios::app) << "[security]\nuser = " << geteuid() << "\n";
     start();

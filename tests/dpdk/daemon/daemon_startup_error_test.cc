@@ -33,7 +33,7 @@ TEST_F(Daemon, UnknownOptionExitsWith2)
 {
     start({"--port.sepc\033[2J", "ring"});
     EXPECT_EQ(wait_for_exit(), 2);
-    EXPECT_EQ(log_text.find('\033'), std::string::npos) << "a terminal would obey";
+    EXPECT_EQ(log_text.find('\033'), std::string::npos) << "escape sequences must not be logged";
     EXPECT_EQ(std::count(log_text.begin(), log_text.end(), '\n'), 1) << log_text;
 }
 

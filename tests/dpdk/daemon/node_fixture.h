@@ -25,10 +25,10 @@ namespace node_test
 {
 constexpr uint32_t MEMBERS = 30000;
 
-class Node : public testing::Test
+class DaemonNode : public testing::Test
 {
   protected:
-    Node()
+    DaemonNode()
     {
         urcu_qsbr_register_thread();
         urcu_qsbr_thread_offline();
@@ -43,7 +43,7 @@ class Node : public testing::Test
         api = sl_node_context_init(&context);
     }
 
-    ~Node() override
+    ~DaemonNode() override
     {
         free(context.inspection.accusations);
         node.reset();
@@ -107,7 +107,7 @@ class Node : public testing::Test
     // Create and load a key file with one key. Returns the key ID.
     uint16_t seal(const std::string &file)
     {
-        sl_group_key key;
+        sl_cluster_key key;
         EXPECT_EQ(sl_key_file_create(file.c_str(), SL_SUITE_AES_128_GCM, &key), 0);
         snprintf(options.key_file, sizeof(options.key_file), "%s", file.c_str());
         EXPECT_EQ(sl_key_mgr_open(&mgr, &options, getegid(), 1700000000), 0);

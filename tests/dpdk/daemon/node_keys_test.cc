@@ -4,7 +4,7 @@
 
 namespace node_test
 {
-TEST_F(Node, ReportsSecurityOffWithoutKey)
+TEST_F(DaemonNode, ReportsSecurityOffWithoutKey)
 {
     sl_node_keys keys = {};
     sl_node_info info;
@@ -14,7 +14,7 @@ TEST_F(Node, ReportsSecurityOffWithoutKey)
     EXPECT_STREQ(info.security, "off");
 }
 
-TEST_F(Node, KeyStatusExcludesMembersThatLeft)
+TEST_F(DaemonNode, KeyStatusExcludesMembersThatLeft)
 {
     TempDir dir;
     sl_node_keys keys;
@@ -28,7 +28,7 @@ TEST_F(Node, KeyStatusExcludesMembersThatLeft)
 }
 
 // Otherwise peers would reject the node after every later restart.
-TEST_F(Node, ClampsImplausibleStartTime)
+TEST_F(DaemonNode, ClampsImplausibleStartTime)
 {
     TempDir dir;
     seal(dir.file("keys"));
@@ -38,7 +38,7 @@ TEST_F(Node, ClampsImplausibleStartTime)
     EXPECT_EQ(mgr.store->node.epoch.count_from, SL_GENERATION_START_MAX);
 }
 
-TEST_F(Node, VmRestoreStartsNewKeyEpoch)
+TEST_F(DaemonNode, VmRestoreStartsNewKeyEpoch)
 {
     TempDir dir;
     const std::string path = dir.file("vmclock0");

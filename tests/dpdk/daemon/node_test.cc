@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Node info, member lists, and statistics as reported through struct sl_node_access. */
-#include "dataplane/monitor/traffic_event.h"
+#include "dataplane/monitor/up_set_event.h"
 #include "tests/dpdk/daemon/node_fixture.h"
 
 namespace node_test
 {
-TEST_F(Node, InfoReportsSelfAndCountsByStatus)
+TEST_F(DaemonNode, InfoReportsSelfAndCountsByStatus)
 {
     fill(MEMBERS - 1);
     auto *view = const_cast<sl_view *>(sl_engine_view(node->runtime.loop.engine));
@@ -26,7 +26,7 @@ TEST_F(Node, InfoReportsSelfAndCountsByStatus)
     EXPECT_EQ(info.members_by_status[SL_STATUS_REMOVED], 3u) << "removed";
 }
 
-TEST_F(Node, StatsIncludeAllWorkerLoadFields)
+TEST_F(DaemonNode, StatsIncludeAllWorkerLoadFields)
 {
     sl_worker_load &load = node->runtime.workers[0]->load;
     load = {.polls = 11, .empty_polls = 12, .busy_ns = 13, .asleep_ns = 14, .cpu = 15, .lcore = 16};
@@ -42,7 +42,7 @@ TEST_F(Node, StatsIncludeAllWorkerLoadFields)
     EXPECT_EQ(reported.lcore, 16u);
 }
 
-TEST_F(Node, StatsIncludeUnresolvedNeighborDrops)
+TEST_F(DaemonNode, StatsIncludeUnresolvedNeighborDrops)
 {
     auto stats = std::make_unique<sl_node_stats>();
     node->runtime.workers[0]->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED] = 2;
@@ -51,7 +51,7 @@ TEST_F(Node, StatsIncludeUnresolvedNeighborDrops)
     EXPECT_EQ(stats->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED], 7u);
 }
 
-TEST_F(Node, PaginationListsEachMemberOnce)
+TEST_F(DaemonNode, PaginationListsEachMemberOnce)
 {
     fill(MEMBERS - 1);
     std::vector<sl_member_info> page(96);
@@ -75,7 +75,7 @@ TEST_F(Node, PaginationListsEachMemberOnce)
     EXPECT_EQ(api.members(api.context, UINT64_MAX, page.data(), 96), 0);
 }
 
-TEST_F(Node, MemberOfOtherAddressFamilyIsReachableOnlyViaDualStackPeer)
+TEST_F(DaemonNode, MemberOfOtherAddressFamilyIsReachableOnlyViaDualStackPeer)
 {
     using Names = std::set<std::string>;
     add("a", true, false);
@@ -86,7 +86,7 @@ TEST_F(Node, MemberOfOtherAddressFamilyIsReachableOnlyViaDualStackPeer)
 }
 
 // SL_EVENT_UP_SET_CHANGED, which reports a change in the members that can accept traffic.
-class Traffic : public Node
+class UpSetChanges : public DaemonNode
 {
   protected:
     unsigned events()
@@ -142,10 +142,10 @@ class Traffic : public Node
     sl_event_cursor cursor_ = {};
 };
 
-TEST_F(Traffic, SimultaneousChangesProduceOneEvent)
+TEST_F(UpSetChanges, SimultaneousChangesProduceOneEvent)
 {
     fill(1000);
-    EXPECT_EQ(poll_events(), 1u) << "for all that it found when it joined";
+    EXPECT_EQ(poll_events(), 1u) << "one event covers all initial members";
     EXPECT_EQ(poll_events(), 0u);
     for (uint64_t i = 0; i < 1000; i += 4) // these are alive
         leave(i);
@@ -155,7 +155,7 @@ TEST_F(Traffic, SimultaneousChangesProduceOneEvent)
     EXPECT_EQ(poll_events(), 0u);
 }
 
-TEST_F(Traffic, MemberThatDiesAndReturnsBetweenPollsStillProducesEvent)
+TEST_F(UpSetChanges, MemberThatDiesAndReturnsBetweenPollsStillProducesEvent)
 {
     fill(4);
     ASSERT_EQ(poll_events(), 1u);
@@ -169,7 +169,7 @@ TEST_F(Traffic, MemberThatDiesAndReturnsBetweenPollsStillProducesEvent)
     EXPECT_EQ(poll_events(), 0u);
 }
 
-TEST_F(Traffic, SecondPlaneAddressChangeProducesEvent)
+TEST_F(UpSetChanges, SecondPlaneAddressChangeProducesEvent)
 {
     fill(4);
     ASSERT_EQ(poll_events(), 1u);

@@ -160,7 +160,7 @@ TEST_F(Reload, SignalDuringReloadIsDeferred)
     std::function<void()> first = finish;
     first();
     EXPECT_EQ(updates, (std::vector<std::string>{"role=web", "role=db"}));
-    EXPECT_EQ(lines().size(), 2u) << "one for each reading";
+    EXPECT_EQ(lines().size(), 2u) << "one line per reload";
     EXPECT_STREQ(options->tags, "role=db");
 }
 
@@ -183,7 +183,7 @@ TEST_F(Reload, ClientGetsResultAfterEngineCompletes)
     ASSERT_EQ(results.size(), 2u);
     EXPECT_EQ(results[1].find("//" + path + ":"), 0u) << results[1];
     run_reload();
-    EXPECT_EQ(results.size(), 2u) << "a signal is nobody's";
+    EXPECT_EQ(results.size(), 2u) << "a reload by signal has no client to notify";
 }
 
 TEST_F(Reload, AppliesSeeds)

@@ -54,7 +54,7 @@ struct Case {
     std::function<int()> attempt;
 };
 
-TEST(SystemCalls, FilterBlocksSandboxEscapes)
+TEST(SeccompSandbox, FilterBlocksSandboxEscapes)
 {
     const Case refused[] = {
         {"execve",
@@ -105,7 +105,7 @@ TEST(SystemCalls, FilterBlocksSandboxEscapes)
         EXPECT_EQ(run_sandboxed(one.attempt), EPERM) << one.name;
 }
 
-TEST(SystemCalls, FilterAllowsThreadsReadsAndNameLookups)
+TEST(SeccompSandbox, FilterAllowsThreadsReadsAndNameLookups)
 {
     const Case allowed[] = {
         {"a thread",
@@ -136,7 +136,7 @@ TEST(SystemCalls, FilterAllowsThreadsReadsAndNameLookups)
     EXPECT_EQ(run_sandboxed(abort_it), 1000 + SIGABRT);
 }
 
-TEST(SystemCalls, FilterDependsOnPortKind)
+TEST(SeccompSandbox, FilterDependsOnPortKind)
 {
     auto packets = [] { return to_errno(socket(AF_PACKET, SOCK_RAW, 0)); };
     auto memory = [] { return to_errno(memfd_create("x", 0)); };
@@ -165,7 +165,7 @@ TEST(Capabilities, DropAppliesToExistingThreads)
     if (child == 0) {
         urcu_qsbr_register_thread();
         urcu_qsbr_thread_offline();
-        sl_reclaim reclaim; /* has a thread of liburcu's, which may block all signals */
+        sl_reclaim reclaim; /* starts a liburcu thread, which may block all signals */
         std::thread([] {
             while (true)
                 pause();

@@ -19,7 +19,7 @@ void poll_and_write(sl_self_saver *saver)
         sl_self_saver_collect_write_result(saver);
 }
 
-TEST(SelfSaver, ReplacesDeadMembersAndRemovesThoseThatLeft)
+TEST(SavedPeerList, ReplacesDeadMembersAndRemovesThoseThatLeft)
 {
     TempDir dir;
     FakeNode node;

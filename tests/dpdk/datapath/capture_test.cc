@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Copies of the packets that a worker receives and sends. */
+/* Packet capture on a worker's RX and TX paths. */
 #include "dataplane/datapath/capture.h"
 
 #include "tests/dpdk/datapath/worker_fixture.h"
@@ -34,11 +34,11 @@ class Capture : public Worker
             sl_capture_close(capture);
         capture = nullptr;
     }
-    /* Counts the waiting copies of received and of sent packets. */
+    /* Returns the numbers of captured RX and TX packets in the queue. */
     std::pair<unsigned, unsigned> count()
     {
         std::pair<unsigned, unsigned> found;
-        while (const sl_node_packet *packet = sl_capture_next(capture)) {
+        while (const sl_node_packet *packet = sl_capture_next_packet(capture)) {
             (packet->is_sent ? found.second : found.first)++;
             lost += packet->lost;
         }
@@ -55,13 +55,13 @@ TEST_F(Capture, RecordsRequestThenCompleteReply)
 {
     send(ping());
     poll();
-    const sl_node_packet *request = sl_capture_next(capture);
+    const sl_node_packet *request = sl_capture_next_packet(capture);
     ASSERT_NE(request, nullptr);
     const uint64_t request_ns = request->time_ns;
     EXPECT_FALSE(request->is_sent);
     EXPECT_GT(request_ns, ZERO_NS);
     EXPECT_EQ(request->data[42 + SL_HEADER_TYPE_AT], SL_FRAME_PING);
-    const sl_node_packet *reply = sl_capture_next(capture);
+    const sl_node_packet *reply = sl_capture_next_packet(capture);
     ASSERT_NE(reply, nullptr);
     EXPECT_TRUE(reply->is_sent);
     EXPECT_GE(reply->time_ns, request_ns);
@@ -71,7 +71,7 @@ TEST_F(Capture, RecordsRequestThenCompleteReply)
     EXPECT_EQ(reply->whole_bytes, sent->pkt_len);
     EXPECT_EQ(memcmp(reply->data, rte_pktmbuf_mtod(sent, void *), reply->bytes), 0);
     rte_pktmbuf_free(sent);
-    EXPECT_EQ(sl_capture_next(capture), nullptr);
+    EXPECT_EQ(sl_capture_next_packet(capture), nullptr);
 }
 
 TEST_F(Capture, RetriedTransmitIsCapturedOnce)

@@ -21,10 +21,10 @@ bool verify(const uint8_t *, const uint8_t *, size_t, const uint8_t *signature)
     return signature[0] == 1;
 }
 
-class Checker : public testing::Test
+class SignatureChecker : public testing::Test
 {
   protected:
-    Checker()
+    SignatureChecker()
     {
         sl_handoff_config config = {"checker", 1232,      1,         RING_SIZE,
                                     RING_SIZE, RING_SIZE, RING_SIZE, 0};
@@ -45,7 +45,7 @@ class Checker : public testing::Test
         checker.handoff = &handoff;
     }
 
-    ~Checker() override
+    ~SignatureChecker() override
     {
         sl_checker_stop(&checker);
         sl_handoff_destroy(&handoff);
@@ -69,7 +69,7 @@ class Checker : public testing::Test
         input->header.probe = mark;
         input->header.sender_id = mark;
         input->records_bytes = (uint16_t)sl_record_write_signed(input->records, 512, 5, &identity);
-        sl_handoff_enqueue_unchecked(&handoff, input, &counters);
+        sl_handoff_enqueue_for_verification(&handoff, input, &counters);
     }
 
     /* Wait for the next checked input. */
@@ -90,7 +90,7 @@ class Checker : public testing::Test
     void *memory;
 };
 
-TEST_F(Checker, ReturnsValidClaimsAndCountsInvalidOnes)
+TEST_F(SignatureChecker, ReturnsValidClaimsAndCountsInvalidOnes)
 {
     ASSERT_EQ(sl_checker_start(&checker), 0);
     enqueue(1, 1);
@@ -103,7 +103,7 @@ TEST_F(Checker, ReturnsValidClaimsAndCountsInvalidOnes)
     EXPECT_EQ(bad.refused_count, 1);
 }
 
-TEST_F(Checker, QueueOverflowIsCounted)
+TEST_F(SignatureChecker, QueueOverflowIsCounted)
 {
     for (uint32_t i = 0; i < RING_SIZE + 3; i++)
         enqueue(i, 1);
@@ -113,7 +113,7 @@ TEST_F(Checker, QueueOverflowIsCounted)
         EXPECT_EQ(dequeue().header.probe, i);
 }
 
-TEST_F(Checker, StopsWithUnconsumedOutput)
+TEST_F(SignatureChecker, StopsWithUnconsumedOutput)
 {
     ASSERT_EQ(sl_checker_start(&checker), 0);
     for (uint32_t i = 0; i < 4 * RING_SIZE; i++)

@@ -81,7 +81,7 @@ TEST(Clock, RecoversFromTscReset)
     uint64_t hour =
         (uint64_t)(((sl_clock_wide)3600000000000ull << 32) / (sl_clock_wide)clock.discipline.rate);
     clock.discipline.last.tsc += hour;
-    clock.lines[0].bend_tsc += hour;
+    clock.lines[0].anchor_tsc += hour;
     EXPECT_LT((int64_t)sl_clock_now(&clock), monotonic_ns() - 3500000000000);
     for (int i = 0; i < 100 && clock.sequence == 0; i++) /* an interrupted reading is repeated */
         sl_clock_adjust(&clock);

@@ -7,12 +7,12 @@
 
 namespace
 {
-class Handoff : public testing::Test
+class WorkerToEngineHandoff : public testing::Test
 {
   protected:
     static constexpr unsigned URGENT = 4, ORDINARY = 8, PACKETS = 4, UNCHECKED = 4, BFD = 6;
 
-    Handoff()
+    WorkerToEngineHandoff()
     {
         sl_handoff_config config = {"handoff", 1232, 1, URGENT, ORDINARY, PACKETS, UNCHECKED, BFD};
         EXPECT_EQ(sl_handoff_create(&handoff, &config), 0);
@@ -23,7 +23,7 @@ class Handoff : public testing::Test
         spare = sl_handoff_alloc_input(&handoff);
     }
 
-    ~Handoff() override
+    ~WorkerToEngineHandoff() override
     {
         sl_handoff_free_input(&handoff, spare);
         sl_handoff_destroy(&handoff);
@@ -56,7 +56,7 @@ class Handoff : public testing::Test
     sl_input *spare;
 };
 
-TEST_F(Handoff, PreservesInputOrder)
+TEST_F(WorkerToEngineHandoff, PreservesInputOrder)
 {
     for (uint32_t i = 0; i < 5; i++)
         enqueue(false, i);
@@ -65,7 +65,7 @@ TEST_F(Handoff, PreservesInputOrder)
     EXPECT_TRUE(dequeue(3).empty());
 }
 
-TEST_F(Handoff, UrgentInputsComeFirst)
+TEST_F(WorkerToEngineHandoff, UrgentInputsComeFirst)
 {
     enqueue(false, 1);
     enqueue(true, 2);
@@ -74,7 +74,7 @@ TEST_F(Handoff, UrgentInputsComeFirst)
     EXPECT_EQ(dequeue(8), (std::vector<uint32_t>{2, 4, 1, 3}));
 }
 
-TEST_F(Handoff, FullRingCountsDropAndKeepsSpareBuffer)
+TEST_F(WorkerToEngineHandoff, InputsBeyondRingCapacityAreDroppedAndCounted)
 {
     for (uint32_t i = 0; i < ORDINARY + 3; i++)
         enqueue(false, i);
@@ -82,7 +82,7 @@ TEST_F(Handoff, FullRingCountsDropAndKeepsSpareBuffer)
     EXPECT_EQ(dequeue(64).size(), ORDINARY);
 }
 
-TEST_F(Handoff, RecordFloodDoesNotBlockUrgentInput)
+TEST_F(WorkerToEngineHandoff, RecordFloodDoesNotBlockUrgentInput)
 {
     for (uint32_t i = 0; i < 10 * ORDINARY; i++)
         enqueue(false, i);
@@ -92,7 +92,7 @@ TEST_F(Handoff, RecordFloodDoesNotBlockUrgentInput)
     EXPECT_EQ(dequeue(1), std::vector<uint32_t>{4711});
 }
 
-TEST_F(Handoff, EmptyPoolCountsDropAndKeepsSpareBuffer)
+TEST_F(WorkerToEngineHandoff, InputIsDroppedAndCountedWhileBufferPoolIsEmpty)
 {
     std::vector<sl_input *> all;
     while (sl_input *input = sl_handoff_alloc_input(&handoff))
@@ -108,28 +108,28 @@ TEST_F(Handoff, EmptyPoolCountsDropAndKeepsSpareBuffer)
     EXPECT_EQ(dequeue(1), std::vector<uint32_t>{2});
 }
 
-TEST_F(Handoff, SenderIsLimitedToQuarterOfVerifyQueue)
+TEST_F(WorkerToEngineHandoff, SenderIsLimitedToQuarterOfVerifyQueue)
 {
     auto check = [this](uint64_t sender_id) {
         spare->header.sender_id = sender_id;
         spare->records_bytes = 0;
         uint64_t refused = counters.drops[SL_DROP_VERIFY_QUEUE_FULL];
-        sl_handoff_enqueue_unchecked(&handoff, spare, &counters);
+        sl_handoff_enqueue_for_verification(&handoff, spare, &counters);
         return counters.drops[SL_DROP_VERIFY_QUEUE_FULL] == refused;
     };
     spare->urgent = false;
     EXPECT_TRUE(check(1));
     EXPECT_FALSE(check(1));
     EXPECT_TRUE(check(2));
-    sl_input *checked = sl_handoff_dequeue_unchecked(&handoff);
+    sl_input *checked = sl_handoff_dequeue_for_verification(&handoff);
     checked->is_checked = true;
-    ASSERT_TRUE(sl_handoff_enqueue_checked(&handoff, checked));
+    ASSERT_TRUE(sl_handoff_enqueue_checked_input(&handoff, checked));
     EXPECT_FALSE(check(1));
     dequeue(1);
     EXPECT_TRUE(check(1));
 }
 
-TEST_F(Handoff, OverflowPacketsAreFreedAndCounted)
+TEST_F(WorkerToEngineHandoff, OverflowPacketsAreFreedAndCounted)
 {
     MbufPool pool; /* Detects mbuf leaks. */
     for (unsigned i = 0; i < PACKETS + 2; i++)
@@ -140,7 +140,7 @@ TEST_F(Handoff, OverflowPacketsAreFreedAndCounted)
     rte_pktmbuf_free_bulk(packets, PACKETS);
 }
 
-TEST_F(Handoff, BfdWithoutDiscriminatorCannotFillRing)
+TEST_F(WorkerToEngineHandoff, BfdWithoutDiscriminatorCannotFillRing)
 {
     sl_net_bfd_rx greeting = {}, stranger = {}, known = {}, dequeued[BFD + 1];
     stranger.path.remote[15] = 9;
@@ -151,13 +151,13 @@ TEST_F(Handoff, BfdWithoutDiscriminatorCannotFillRing)
     }
     EXPECT_EQ(counters.drops[SL_DROP_BFD_NO_SESSION], BFD);
     EXPECT_EQ(counters.drops[SL_DROP_BFD_RING_FULL], BFD / 2);
-    EXPECT_EQ(handoff.bfd_lost, 0u) << "which would excuse silence";
+    EXPECT_EQ(handoff.bfd_lost, 0u) << "counted losses would postpone detection";
     for (unsigned i = 0; i < BFD / 2; i++)
         sl_handoff_enqueue_bfd(&handoff, &known, &counters);
     EXPECT_EQ(sl_handoff_dequeue_bfd(&handoff, dequeued, BFD + 1), BFD);
 }
 
-TEST_F(Handoff, BfdFloodDoesNotBlockOtherPackets)
+TEST_F(WorkerToEngineHandoff, BfdFloodDoesNotBlockOtherPackets)
 {
     MbufPool pool;
     sl_net_bfd_rx packet = {}, dequeued[BFD + 1];
@@ -167,7 +167,7 @@ TEST_F(Handoff, BfdFloodDoesNotBlockOtherPackets)
     EXPECT_EQ(counters.drops[SL_DROP_BFD_RING_FULL], 3u);
     EXPECT_EQ(handoff.bfd_lost, 3u);
     sl_handoff_enqueue_packet(&handoff, pool.allocate(), &counters);
-    EXPECT_EQ(counters.drops[SL_DROP_ENGINE_RING_FULL], 0u) << "which would count as a stall";
+    EXPECT_EQ(counters.drops[SL_DROP_ENGINE_RING_FULL], 0u) << "such drops would count as a stall";
     ASSERT_EQ(sl_handoff_dequeue_bfd(&handoff, dequeued, BFD + 1), BFD);
     for (unsigned i = 0; i < BFD; i++)
         EXPECT_EQ(dequeued[i].ttl, i);
@@ -176,7 +176,7 @@ TEST_F(Handoff, BfdFloodDoesNotBlockOtherPackets)
     EXPECT_EQ(sl_handoff_dequeue_bfd(&handoff, dequeued, 1), 0u);
 }
 
-TEST_F(Handoff, DestroyFreesQueuedEntries)
+TEST_F(WorkerToEngineHandoff, DestroyFreesQueuedEntries)
 {
     MbufPool pool;
     sl_handoff other;

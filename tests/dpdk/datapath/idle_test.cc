@@ -16,7 +16,7 @@ namespace
 {
 constexpr uint64_t FAR = UINT64_MAX, NOW = 1000000000;
 
-class Idle : public testing::Test
+class IdleWorker : public testing::Test
 {
   protected:
     void start(bool busy, int doorbell = 0)
@@ -37,7 +37,7 @@ class Idle : public testing::Test
 
     uint64_t poll_empty(uint64_t deadline = FAR)
     {
-        return sl_idler_after_poll(&idler, false, NOW, deadline);
+        return sl_idler_next_sleep_ns(&idler, false, NOW, deadline);
     }
 
     void exhaust_spin_polls()
@@ -50,14 +50,14 @@ class Idle : public testing::Test
     sl_idler idler = {};
 };
 
-TEST_F(Idle, BusyPollingNeverSleeps)
+TEST_F(IdleWorker, BusyPollingNeverSleeps)
 {
     start(true);
     for (int i = 0; i < 100000; i++)
         ASSERT_EQ(poll_empty(), 0u);
 }
 
-TEST_F(Idle, SleepBacksOffToMaximumAfterEmptyPolls)
+TEST_F(IdleWorker, SleepBacksOffToMaximumAfterEmptyPolls)
 {
     start(false);
     exhaust_spin_polls();
@@ -68,17 +68,17 @@ TEST_F(Idle, SleepBacksOffToMaximumAfterEmptyPolls)
     EXPECT_EQ(poll_empty(), (uint64_t)SL_IDLE_SLEEP_MAX_NS);
 }
 
-TEST_F(Idle, PacketResetsBackoff)
+TEST_F(IdleWorker, PacketResetsBackoff)
 {
     start(false);
     exhaust_spin_polls();
     EXPECT_GT(poll_empty(), 0u);
-    EXPECT_EQ(sl_idler_after_poll(&idler, true, NOW, FAR), 0u);
+    EXPECT_EQ(sl_idler_next_sleep_ns(&idler, true, NOW, FAR), 0u);
     exhaust_spin_polls();
     EXPECT_EQ(poll_empty(), SL_IDLE_SLEEP_MIN_NS);
 }
 
-TEST_F(Idle, NeverSleepsPastTheDeadline)
+TEST_F(IdleWorker, NeverSleepsPastTheDeadline)
 {
     start(false);
     exhaust_spin_polls();
@@ -87,7 +87,7 @@ TEST_F(Idle, NeverSleepsPastTheDeadline)
     EXPECT_EQ(poll_empty(NOW - 1), 0u);
 }
 
-TEST_F(Idle, WaitOnWakeupFdBacksOffButEndsAtDeadline)
+TEST_F(IdleWorker, WaitOnWakeupFdBacksOffButEndsAtDeadline)
 {
     start(false, 1);
     exhaust_spin_polls();
@@ -98,17 +98,17 @@ TEST_F(Idle, WaitOnWakeupFdBacksOffButEndsAtDeadline)
     EXPECT_EQ(poll_empty(NOW + 7), 7u);
 }
 
-TEST_F(Idle, LongIdleSkipsSpinningAndWakesOnCommand)
+TEST_F(IdleWorker, LongIdleSkipsSpinningAndWakesOnCommand)
 {
-    sl_idle_bell doorbell, bell;
-    ASSERT_EQ(sl_idle_bell_open(&doorbell) | sl_idle_bell_open(&bell), 0);
+    sl_idle_wakeup doorbell, bell;
+    ASSERT_EQ(sl_idle_wakeup_open(&doorbell) | sl_idle_wakeup_open(&bell), 0);
     start(false, doorbell.fd);
     idler.bell = &bell;
     sl_clock clock = sl_clock_start();
     urcu_qsbr_register_thread();
     sl_idler_sleep(&idler, &clock, 2 * SL_IDLE_SLEEP_MAX_NS);
     urcu_qsbr_unregister_thread();
-    sl_idler_after_poll(&idler, true, NOW, FAR);
+    sl_idler_next_sleep_ns(&idler, true, NOW, FAR);
     EXPECT_EQ(poll_empty(), 0u);
     EXPECT_EQ(poll_empty(), (uint64_t)SL_IDLE_WAIT_LONG_NS);
     for (int command = 0; command < 2; command++) {
@@ -119,7 +119,7 @@ TEST_F(Idle, LongIdleSkipsSpinningAndWakesOnCommand)
     close(bell.fd);
 }
 
-TEST_F(Idle, WakeupFdEndsWait)
+TEST_F(IdleWorker, WakeupFdEndsWait)
 {
     int bell = eventfd(1, EFD_CLOEXEC);
     start(false, bell);
@@ -128,7 +128,7 @@ TEST_F(Idle, WakeupFdEndsWait)
 }
 
 /* Behaves like the socket of an interface that went down. */
-TEST_F(Idle, BrokenWakeupFdDoesNotCauseSpinning)
+TEST_F(IdleWorker, BrokenWakeupFdDoesNotCauseSpinning)
 {
     int ends[2];
     ASSERT_EQ(pipe(ends), 0);
@@ -140,7 +140,7 @@ TEST_F(Idle, BrokenWakeupFdDoesNotCauseSpinning)
     close(ends[0]);
 }
 
-TEST_F(Idle, SleepDoesNotBlockRcuGracePeriod)
+TEST_F(IdleWorker, SleepDoesNotBlockRcuGracePeriod)
 {
     start(false);
     sl_clock clock = sl_clock_start();
@@ -161,7 +161,7 @@ TEST_F(Idle, SleepDoesNotBlockRcuGracePeriod)
     EXPECT_GE(load.asleep_ns, 1900000000u) << "EAL rounds the rate of the TSC";
 }
 
-TEST_F(Idle, LoadSeparatesBusyEmptyAndSleepTime)
+TEST_F(IdleWorker, LoadSeparatesBusyEmptyAndSleepTime)
 {
     start(false);
     sl_idler_record_load(&idler, true, 100);
@@ -188,11 +188,12 @@ TEST(Clock, IsMonotonicAndDoesNotOverflowInAYear)
         ASSERT_GE(now, last);
         last = now;
     }
-    const sl_clock_line &line = clock.lines[0];
-    EXPECT_EQ(sl_clock_tsc_to_ns(&clock, line.bend_tsc), line.bend_ns);
+    const sl_clock_mapping &line = clock.lines[0];
+    EXPECT_EQ(sl_clock_tsc_to_ns(&clock, line.anchor_tsc), line.anchor_ns);
     double ns_per_tick = (double)line.rate_after / 4294967296.0;
     auto year_tsc = (uint64_t)(31536000e9 / ns_per_tick);
-    double year_ns = (double)(sl_clock_tsc_to_ns(&clock, line.bend_tsc + year_tsc) - line.bend_ns);
+    double year_ns =
+        (double)(sl_clock_tsc_to_ns(&clock, line.anchor_tsc + year_tsc) - line.anchor_ns);
     EXPECT_NEAR(year_ns / 31536000e9, 1.0, 1e-6) << "the multiplication does not overflow";
 }
 } // namespace

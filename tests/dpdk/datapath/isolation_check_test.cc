@@ -129,7 +129,7 @@ TEST_F(IsolationCheck, IsInconclusiveIfMemberRepliesOrAllHostsAreSilent)
     EXPECT_EQ(link.reports, 0);
 }
 
-TEST_F(IsolationCheck, MemberIsNotUsedAsReferenceHost)
+TEST_F(IsolationCheck, OnlyNonMemberHostsAreUsedToTestConnectivity)
 {
     for (int member : link.members) {
         link.hosts = {member};
@@ -170,7 +170,7 @@ TEST_F(IsolationCheck, TrafficFromMemberResetsCheck)
     EXPECT_FALSE(sl_isolation_check_poll(&check, now_ns + WAIT_NS));
     link.peers_silent = true;
     EXPECT_FALSE(sl_isolation_check_poll(&check, now_ns + WAIT_NS))
-        << "the old answers do not count";
+        << "earlier replies must be ignored";
     EXPECT_TRUE(sl_isolation_check_poll(&check, now_ns + 2 * WAIT_NS));
 }
 

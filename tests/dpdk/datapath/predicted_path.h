@@ -19,7 +19,7 @@ static inline bool reply_if_predicted(struct sl_predicted *predicted, const stru
     memset(&frame, 0, sizeof(frame));
     frame.io = &io;
     scratch.counters = &counters;
-    sl_fast_admit(predicted->fast, &scratch, &frame, 1);
+    sl_fast_admit_burst(predicted->fast, &scratch, &frame, 1);
     sl_fast_decrypt_burst(predicted->fast, &scratch, predicted->now_ns, &frame, 1);
     if (frame.verdict != SL_VERDICT_DONE || !sl_predicted_try_reply(predicted, &frame))
         return false;

@@ -49,12 +49,12 @@ struct Packet {
     }
 };
 
-class Predicted : public FastTest
+class PredictedFastPath : public FastPath
 {
   protected:
     void SetUp() override
     {
-        FastTest::SetUp();
+        FastPath::SetUp();
         for (uint32_t i = 0; i < 40; i++)
             add(MANY + i, word(i, i % 7 == 0 ? SL_SUSPECT : SL_ALIVE), 100 + i);
         Identity six("six", sl_endpoint{}, v6(6));
@@ -111,7 +111,7 @@ class Predicted : public FastTest
     Bytes draw_ping(uint64_t sender)
     {
         uint64_t own = word(draw(20) == 0 ? (uint32_t)draw(8) : 5, SL_ALIVE);
-        uint64_t prober = draw(10) == 0 ? one_of({A, B, SELF, STRANGER}) : sender;
+        uint64_t prober = draw(10) == 0 ? one_of({A, B, SELF, NON_MEMBER}) : sender;
         Bytes frame =
             probe(draw(30) == 0 ? SL_FRAME_PING_REQ : SL_FRAME_PING, sender, SELF, prober, own);
         sl_header h;
@@ -302,7 +302,7 @@ class Predicted : public FastTest
         Packet packet;
         for (uint64_t i = 0; i < count && !HasFailure(); i++) {
             if (i % 11 == 0) {
-                uint64_t sender = draw(30) == 0 ? SELF : one_of({A, B, SIX, STRANGER});
+                uint64_t sender = draw(30) == 0 ? SELF : one_of({A, B, SIX, NON_MEMBER});
                 sl_endpoint at = sender == SIX ? v6(6) : v4(sender == A ? 1 : sender == B ? 2 : 77);
                 if (draw(50) == 0)
                     at = draw_invalid_source(sender != SIX);
@@ -356,47 +356,47 @@ uint64_t packets()
     return more != nullptr ? strtoull(more, nullptr, 10) : 100000;
 }
 
-TEST_F(Predicted, RepliesMatchFullPipeline)
+TEST_F(PredictedFastPath, RepliesMatchFullPipeline)
 {
     uint64_t predicted = compare_many(packets());
     EXPECT_GT(predicted, packets() / 50);
     printf("%lu of %lu were predicted\n", predicted, packets());
 }
 
-/* The table exceeds the caches, and many members are outside their home lines. */
-class PredictedFar : public Predicted
+/* The table exceeds the CPU caches, and hash collisions displace many members. */
+class PredictedFastPathLargeTable : public PredictedFastPath
 {
   protected:
-    PredictedFar()
+    PredictedFastPathLargeTable()
     {
         max_members = 60000;
         load_percent = 65;
     }
     void SetUp() override
     {
-        Predicted::SetUp();
+        PredictedFastPath::SetUp();
         ASSERT_TRUE(sl_view_exceeds_cache(view));
         for (uint32_t i = 0; i < 40000; i++)
             add(random() | 1, word(1, SL_ALIVE), 1000 + i);
     }
 };
 
-TEST_F(PredictedFar, RepliesMatchFullPipeline)
+TEST_F(PredictedFastPathLargeTable, RepliesMatchFullPipeline)
 {
     EXPECT_GT(compare_many(packets()), packets() / 50);
 }
 
-TEST_F(Predicted, BurstsMatchPerPacketProcessing)
+TEST_F(PredictedFastPath, BurstsMatchPerPacketProcessing)
 {
     compare_bursts(packets() / 50);
 }
 
-TEST_F(PredictedFar, BurstsMatchPerPacketProcessing)
+TEST_F(PredictedFastPathLargeTable, BurstsMatchPerPacketProcessing)
 {
     compare_bursts(packets() / 50);
 }
 
-TEST_F(Predicted, VlanRepliesMatchFullPipeline)
+TEST_F(PredictedFastPath, VlanRepliesMatchFullPipeline)
 {
     prepare(7, 48);
     EXPECT_GT(compare_many(packets()), packets() / 50);

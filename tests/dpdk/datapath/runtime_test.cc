@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Two whole nodes in one process, each on lcores of its own, over crossed rings. */
+/* Two complete nodes in one process, on separate lcores, connected by ring ports. */
 #define SL_TEST_LCORES "(0-6)@0"
 #include "dataplane/datapath/runtime.h"
 
@@ -11,7 +11,7 @@
 #include <memory>
 #include <thread>
 
-#include "lib/api/soft_state.h"
+#include "lib/api/kv_state.h"
 #include "lib/api/tags.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/test_node.h"
@@ -45,7 +45,7 @@ class Runtime : public testing::TestWithParam<unsigned>
             node[i] =
                 std::make_unique<TestNode>("n" + std::to_string(i), ports->port[i], pool.get(),
                                            (uint8_t)(i + 1), workers, 1 + i * workers);
-            EXPECT_EQ(sl_runtime_launch(&node[i]->runtime), 0);
+            EXPECT_EQ(sl_runtime_launch_workers(&node[i]->runtime), 0);
         }
     }
 
@@ -98,7 +98,7 @@ class Runtime : public testing::TestWithParam<unsigned>
     {
         char text[SL_TAGS_BYTES_MAX + 1];
         urcu_qsbr_thread_online();
-        (void)sl_tags_read(sl_engine_soft_store(node[i]->runtime.loop.engine), node[peer]->id(), 0,
+        (void)sl_tags_read(sl_engine_kv_store(node[i]->runtime.loop.engine), node[peer]->id(), 0,
                            text);
         urcu_qsbr_thread_offline();
         return text;
@@ -177,7 +177,7 @@ TEST_P(Runtime, IdleWorkerRecordsSleepTime)
     })) << "an idle node sleeps";
 }
 
-/* Cores that never sleep are never offline, so grace periods end only by their quiescent states. */
+/* Busy-polling lcores never go RCU-offline, so they must report quiescent states. */
 TEST(BusyRuntime, RcuGracePeriodEndsWhileBusyPolling)
 {
     urcu_qsbr_register_thread();
@@ -186,7 +186,7 @@ TEST(BusyRuntime, RcuGracePeriodEndsWhileBusyPolling)
         PacketPool pool;
         CrossedPorts ports(pool.get(), 1);
         TestNode node("busy", ports.port[0], pool.get(), 1, 1, 1, {}, true);
-        ASSERT_EQ(sl_runtime_launch(&node.runtime), 0);
+        ASSERT_EQ(sl_runtime_launch_workers(&node.runtime), 0);
         const sl_worker_load *load = &node.runtime.workers[0]->load;
         ASSERT_TRUE(await([&] { return __atomic_load_n(&load->polls, __ATOMIC_RELAXED) > 0; }));
         std::atomic<bool> ended{false};

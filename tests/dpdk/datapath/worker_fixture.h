@@ -33,7 +33,7 @@ class Worker : public testing::Test
         peer.v4.address[3] = 2;
         now = sl_clock_now(&node.runtime.clock);
         /* On a slow machine the real time would overtake `now`, and the engine would see stalls. */
-        sl_clock_stop(&node.runtime.clock);
+        sl_clock_freeze(&node.runtime.clock);
         self = sl_endpoint_v4(node.net.v4.address, 7947);
     }
 
@@ -68,7 +68,7 @@ class Worker : public testing::Test
         return frame(SL_FRAME_PING, &body);
     }
 
-    /* A datagram from the peer to the node. */
+    /* Send a UDP datagram from the peer to the node. */
     void send(rte_mbuf *m)
     {
         sl_net_encapsulate(&peer, m, &self, &node.net.mac, 0);

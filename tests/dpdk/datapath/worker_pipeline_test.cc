@@ -16,7 +16,7 @@ namespace
 {
 using namespace worker_test;
 
-/* A host on the wire, by the last byte of its address. */
+/* A simulated host, identified by the last byte of its address. */
 struct Host {
     uint8_t number;
     std::string name;
@@ -234,7 +234,7 @@ TEST_F(WorkerPipeline, PingIsAckedAndItsRecordsReachEngine)
     Sent ack = sent_to(prober, SL_FRAME_ACK);
     EXPECT_TRUE(ack.to_its_host);
     EXPECT_EQ(ack.header.probe, 77u);
-    EXPECT_EQ(sl_engine_self_word(engine()), before) << "a worker decides nothing";
+    EXPECT_EQ(sl_engine_self_word(engine()), before) << "only the engine changes state";
     step_engine();
     EXPECT_EQ(sl_engine_self_word(engine()),
               sl_word_refute(sl_word_with_status(before, SL_SUSPECT)));
@@ -336,7 +336,7 @@ TEST_F(WorkerPipeline, UnresolvedRelayIsCountedAndFreed)
     EXPECT_TRUE(all_freed);
 }
 
-TEST_F(WorkerPipeline, TxBacklogShortensDeadline)
+TEST_F(WorkerPipeline, TxBacklogLimitsHowLongWorkerMaySleep)
 {
     while (!worker->transmitter.backed_up) {
         for (int i = 0; i < SL_BURST; i++)
@@ -358,8 +358,10 @@ TEST_F(WorkerPipeline, FloodCausesNoMissedOrFalseFailure)
 {
     introduce({prober, target});
     const sl_config &c = node.config;
-    /* The target has never answered, so the tries of both probes are a second apart. The final one
-     * has twice as many, because this node alone accuses. */
+    /*
+     * The target has never replied, so both probes retry once per second. The final probe makes
+     * twice as many attempts, because this node is the only accuser.
+     */
     const uint64_t timeout_ns = 3 * c.probe_tries * 1000 * MS + c.suspicion_max_ns + c.max_pause_ns;
     const uint64_t end_ns = now + timeout_ns;
     const sl_view *view = sl_engine_view(engine());
@@ -399,7 +401,7 @@ TEST_F(WorkerPipeline, EventTimestampIsRefreshedEachIteration)
     step_engine();
     sl_event event = {};
     event.type = SL_EVENT_LINK_UP;
-    sl_engine_host_notify(&node.runtime.host, &event);
+    sl_engine_host_emit_event(&node.runtime.host, &event);
     sl_event_cursor cursor = {};
     sl_feed_event last = {};
     while (sl_feed_next(node.runtime.feed, &cursor, &last)) {

@@ -17,7 +17,7 @@
 
 static __thread uint64_t allocations;
 
-/* Counts all calls of the process and passes them to glibc. */
+/* Counts every heap allocation in the process and forwards it to glibc. */
 extern "C" {
 void *__libc_malloc(size_t bytes);
 void *__libc_calloc(size_t count, size_t bytes);
@@ -175,7 +175,7 @@ TEST_F(Worker, EngineRecoversFromEmptyPool)
     for (int i = 0; i < 100; i++, now += 50 * MS)
         step_engine();
     rte_mbuf *m = dequeue_tx();
-    EXPECT_NE(m, nullptr) << "with buffers back it asks for its neighbor";
+    EXPECT_NE(m, nullptr) << "ARP resumes once mbufs are available";
     rte_pktmbuf_free(m);
     drain_tx();
 }
@@ -216,7 +216,7 @@ TEST_F(Worker, RecordsReachTheEngineThroughTheRings)
     send(m);
     EXPECT_EQ(poll(), 1u);
     const sl_view *view = sl_engine_view(node.runtime.loop.engine);
-    EXPECT_EQ(sl_view_word(view, id), 0u) << "a worker decides nothing";
+    EXPECT_EQ(sl_view_word(view, id), 0u) << "only the engine changes state";
     step_engine();
     EXPECT_NE(sl_view_word(view, id), 0u);
     EXPECT_EQ(worker->counters.records_new, 1u);
@@ -241,7 +241,7 @@ TEST_F(Worker, EngineRingOverflowIsCounted)
     drain_tx();
 }
 
-TEST_F(Worker, EngineRingDropCountsAsStall)
+TEST_F(Worker, DropOnFullEngineRingCountsAsLocalStall)
 {
     const struct sl_engine_stats *stats = sl_engine_stats(node.runtime.loop.engine);
     step_engine();
@@ -261,15 +261,15 @@ TEST_F(Worker, OnlyHighRxMissRateCountsAsStall)
     run_ms(10);
     uint64_t before = stats->stalls;
     poll_pings();
-    node.runtime.port.missed_earlier += SL_BURST / 8;
+    node.runtime.port.missed_before_reopen += SL_BURST / 8;
     run_ms(10);
     EXPECT_EQ(stats->stalls, before) << "less than one in eight";
     poll_pings();
-    node.runtime.port.missed_earlier += SL_BURST / 4;
+    node.runtime.port.missed_before_reopen += SL_BURST / 4;
     run_ms(10);
     EXPECT_EQ(stats->stalls, before + 1);
     run_ms(10);
-    EXPECT_EQ(stats->stalls, before + 1) << "it misses no more";
+    EXPECT_EQ(stats->stalls, before + 1) << "RX misses have stopped";
     drain_tx();
 }
 

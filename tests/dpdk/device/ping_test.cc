@@ -41,7 +41,7 @@ class Ping : public testing::TestWithParam<const char *>
 TEST_P(Ping, DetectsEchoReply)
 {
     const sl_endpoint local = endpoint(GetParam());
-    EXPECT_FALSE(sl_ping_has_reply(&ping, &local, 1)) << "nobody was asked";
+    EXPECT_FALSE(sl_ping_has_reply(&ping, &local, 1)) << "no request was sent";
     sl_ping_send(&ping, &local, 1);
     EXPECT_TRUE(wait_for_reply(local));
 }

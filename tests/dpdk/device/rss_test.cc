@@ -33,7 +33,7 @@ class Rss : public testing::Test
         EXPECT_EQ(rte_eal_hotplug_add("vdev", "net_null0", ""), 0);
         EXPECT_EQ(rte_eth_dev_get_port_by_name("net_null0", &ethdev), 0);
         EXPECT_EQ(rte_eth_dev_info_get(ethdev, &info), 0);
-        sl_steer_configure(&conf, &info, QUEUES);
+        sl_steer_configure_rss(&conf, &info, QUEUES);
         conf.rx_adv_conf.rss_conf.rss_key = const_cast<uint8_t *>(KEY);
         conf.rx_adv_conf.rss_conf.rss_key_len = sizeof(KEY);
         EXPECT_EQ(rte_eth_dev_configure(ethdev, QUEUES, QUEUES, &conf), 0);
@@ -56,11 +56,11 @@ class Rss : public testing::Test
                 group.reta[i] = (uint16_t)(i % queues);
         }
         ASSERT_EQ(rte_eth_dev_rss_reta_update(ethdev, groups, TABLE), 0);
-        sl_rss_read(&rss, ethdev, QUEUES, FIRST_PORT);
+        sl_rss_read_device_config(&rss, ethdev, QUEUES, FIRST_PORT);
         ASSERT_TRUE(rss.known);
     }
 
-    /* The queue to which the device would deliver an answer. */
+    /* Returns the RX queue that RSS would select for a reply. */
     static uint16_t rx_queue(const sl_endpoint &from, const uint8_t *local, uint16_t port)
     {
         uint32_t tuple[9], words = 0;
@@ -131,18 +131,18 @@ TEST_F(Rss, QueueMissingFromRetaUsesItsDefaultSourcePort)
 
 TEST_F(Rss, PortRangeStopsAt65535)
 {
-    sl_rss_read(&rss, ethdev, QUEUES, 65530);
+    sl_rss_read_device_config(&rss, ethdev, QUEUES, 65530);
     ASSERT_TRUE(rss.known);
     EXPECT_EQ(rss.ports, 6);
 }
 
 TEST_F(Rss, DisabledWithOneQueue)
 {
-    sl_rss_read(&rss, ethdev, 1, FIRST_PORT);
+    sl_rss_read_device_config(&rss, ethdev, 1, FIRST_PORT);
     EXPECT_FALSE(rss.known);
 }
 
-TEST(PortRss, UnknownIfDriverDoesNotReportIt)
+TEST(PortRss, RssConfigIsUnknownIfDriverDoesNotReportIt)
 {
     MbufPool pool;
     sl_port port;

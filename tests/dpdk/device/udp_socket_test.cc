@@ -125,7 +125,7 @@ TEST_P(UdpSocket, ReceiveHonorsBurstSize)
     EXPECT_EQ(all, 5u);
 }
 
-/* A firewall or a missing route must not hold up the packets behind. */
+/* A packet rejected by a firewall or for lack of a route must not block later packets. */
 TEST_P(UdpSocket, SkipsPacketRejectedByKernel)
 {
     rte_mbuf *sent[2] = {packet({1}), packet({2})};

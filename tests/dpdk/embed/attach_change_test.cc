@@ -12,7 +12,7 @@ using namespace attach_test;
 
 namespace
 {
-class AttachChange : public Attach
+class DpdkAttachStateChange : public DpdkAttach
 {
   protected:
     sl_node *a()
@@ -56,7 +56,7 @@ class AttachChange : public Attach
     }
 };
 
-TEST_F(AttachChange, AppliesImmediatelyOnWorker0)
+TEST_F(DpdkAttachStateChange, AppliesImmediatelyOnWorker0)
 {
     start(0);
     EXPECT_EQ(set("load"), 0);
@@ -66,12 +66,12 @@ TEST_F(AttachChange, AppliesImmediatelyOnWorker0)
     for (; rc == 0 && count < 100000; count++)
         rc = set(std::to_string(count).c_str());
     EXPECT_EQ(rc, -EDQUOT);
-    EXPECT_TRUE(has(std::to_string(count - 2).c_str())) << "each that was promised is there";
+    EXPECT_TRUE(has(std::to_string(count - 2).c_str())) << "accepted writes must be stored";
     EXPECT_EQ(sl_node_leave(a(), 0), 0);
     EXPECT_EQ(sl_node_leave(a(), 0), -EALREADY);
 }
 
-TEST_F(AttachChange, RunsOnCallerBeforeWorkersStart)
+TEST_F(DpdkAttachStateChange, RunsOnCallerBeforeWorkersStart)
 {
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
     EXPECT_EQ(set("load"), 0);
@@ -84,7 +84,7 @@ TEST_F(AttachChange, RunsOnCallerBeforeWorkersStart)
 }
 
 /* Packets that the node would send are dropped, and none leaks (~MbufPool). */
-TEST_F(AttachChange, RunsOnCallerAfterWorkersStop)
+TEST_F(DpdkAttachStateChange, RunsOnCallerAfterWorkersStop)
 {
     form_cluster();
     sl_dpdk_end(dpdk[0], 0);
@@ -93,7 +93,7 @@ TEST_F(AttachChange, RunsOnCallerAfterWorkersStop)
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
 }
 
-TEST_F(AttachChange, CallFromOtherThreadBlocksUntilChangeIsApplied)
+TEST_F(DpdkAttachStateChange, CallFromOtherThreadBlocksUntilChangeIsApplied)
 {
     start(0);
     EXPECT_EQ(run_on_other_thread([&] { return set("load"); }), 0);
@@ -101,7 +101,7 @@ TEST_F(AttachChange, CallFromOtherThreadBlocksUntilChangeIsApplied)
     EXPECT_EQ(run_on_other_thread([&] { return sl_node_unset(a(), 0, "none"); }), -ENOENT);
 }
 
-TEST_F(AttachChange, ConcurrentChangesAllApply)
+TEST_F(DpdkAttachStateChange, ConcurrentChangesAllApply)
 {
     constexpr int THREADS = 4, KEYS = 50;
     start(0);
@@ -122,7 +122,7 @@ TEST_F(AttachChange, ConcurrentChangesAllApply)
     EXPECT_TRUE(has("3/49"));
 }
 
-TEST_F(AttachChange, TimedOutChangeMayApplyLater)
+TEST_F(DpdkAttachStateChange, TimedOutChangeMayApplyLater)
 {
     options[0].has_control_loop = true; /* a control thread would queue commands too */
     start(0);                           /* this thread does not poll meanwhile */
@@ -142,7 +142,7 @@ TEST_F(AttachChange, TimedOutChangeMayApplyLater)
 }
 
 /* The node is not reentrant, so it must be marked busy during the transmit callback. */
-TEST_F(AttachChange, TransmitCallbackRunsUnderReentrancyGuard)
+TEST_F(DpdkAttachStateChange, TransmitCallbackRunsUnderReentrancyGuard)
 {
     static unsigned calls;
     calls = 0;
@@ -161,12 +161,12 @@ TEST_F(AttachChange, TransmitCallbackRunsUnderReentrancyGuard)
         burst.push_back(pool.allocate(ping(0)));
     calls = 0;
     EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, burst.data(), 32), 0);
-    EXPECT_GT(calls, 0u) << "a whole burst of answers leaves at once";
+    EXPECT_GT(calls, 0u) << "a full burst of replies is sent immediately";
     rte_mbuf *m = pool.allocate(ping(0));
     EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, &m, 1), 0); /* The reply is flushed at teardown. */
 }
 
-TEST_F(AttachChange, PendingChangeAppliesWhenWorker0Stops)
+TEST_F(DpdkAttachStateChange, PendingChangeAppliesWhenWorker0Stops)
 {
     start(0);
     std::atomic<int> rc{1};

@@ -29,10 +29,10 @@ inline Ip from_peer(const std::string &to, unsigned proto = 17)
     return out;
 }
 
-class Attach : public testing::Test
+class DpdkAttach : public testing::Test
 {
   protected:
-    explicit Attach(uint16_t queues = 1) : ports(pool.get(), queues)
+    explicit DpdkAttach(uint16_t queues = 1) : ports(pool.get(), queues)
     {
         urcu_qsbr_register_thread();
         for (int i = 0; i < 2; i++) {
@@ -55,7 +55,7 @@ class Attach : public testing::Test
         }
     }
 
-    ~Attach() override
+    ~DpdkAttach() override
     {
         for (sl_dpdk *one : dpdk) {
             if (one != nullptr)

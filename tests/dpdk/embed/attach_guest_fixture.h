@@ -9,10 +9,10 @@
 
 namespace attach_test
 {
-class AttachGuest : public Attach
+class DpdkAttachApi : public DpdkAttach
 {
   protected:
-    AttachGuest() : Attach(2)
+    DpdkAttachApi() : DpdkAttach(2)
     {
         node[0].context = &reasons;
         node[0].failed = [](void *context, const char *reason) {
@@ -20,7 +20,7 @@ class AttachGuest : public Attach
         };
     }
 
-    /* The first node begins the cluster, so the second need not wait for others. */
+    /* Node 0 bootstraps the cluster, so node 1 does not wait for other members. */
     void form_cluster()
     {
         start(0);
@@ -30,7 +30,7 @@ class AttachGuest : public Attach
         ASSERT_TRUE(until([&] { return sees(0, "b") && sees(1, "a"); }));
     }
 
-    /* The engine asserts that its time never goes back. */
+    /* Trigger the engine's assertion that time never goes backward. */
     void break_engine()
     {
         sl_engine_report_stall(dpdk[0]->runtime.loop.engine, UINT64_MAX / 2, SL_STALL_LATE_STEP, 0);

@@ -14,7 +14,7 @@ using namespace attach_test;
 
 namespace
 {
-/* Returns the mask of blocked signals of each thread, by the thread's number. */
+/* Returns each thread's blocked signal mask, keyed by thread ID. */
 std::map<std::string, uint64_t> blocked_signals()
 {
     std::map<std::string, uint64_t> masks;
@@ -28,7 +28,7 @@ std::map<std::string, uint64_t> blocked_signals()
     return masks;
 }
 
-TEST_F(AttachGuest, RejectsNullArguments)
+TEST_F(DpdkAttachApi, RejectsNullArguments)
 {
     sl_pool *all;
     uint8_t mac[6];
@@ -45,7 +45,7 @@ TEST_F(AttachGuest, RejectsNullArguments)
     EXPECT_EQ(sl_pool_destroy(all), 0);
 }
 
-TEST_F(AttachGuest, RejectsCallsAfterDetach)
+TEST_F(DpdkAttachApi, RejectsCallsAfterDetach)
 {
     sl_pool *all;
     form_cluster();
@@ -58,14 +58,14 @@ TEST_F(AttachGuest, RejectsCallsAfterDetach)
     EXPECT_EQ(sl_dpdk_detach(dpdk[0]), -EBADF);
 }
 
-TEST_F(AttachGuest, RejectsWorkerCallsFromWrongThread)
+TEST_F(DpdkAttachApi, RejectsWorkerCallsFromWrongThread)
 {
     sl_pool *kept = nullptr;
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
     for (uint16_t worker : {0, 1, SL_DPDK_WORKERS_MAX, UINT16_MAX})
         expect_nothing_done(dpdk[0], worker);
     EXPECT_EQ(sl_dpdk_control(dpdk[0], 0), -EINVAL);
-    std::thread([&] { /* liburcu does not know this thread */
+    std::thread([&] { /* a thread that is not registered with liburcu */
                       sl_pool *own;
                       ASSERT_EQ(CreatePool(sl_dpdk_node(dpdk[0]), &own, nullptr, true), 0);
                       EXPECT_EQ(Refresh(own), 1);
@@ -85,7 +85,7 @@ TEST_F(AttachGuest, RejectsWorkerCallsFromWrongThread)
     EXPECT_TRUE(until([&] { return sees(0, "b"); }));
 }
 
-TEST_F(AttachGuest, RejectsCallsFromTransmitCallback)
+TEST_F(DpdkAttachApi, RejectsCallsFromTransmitCallback)
 {
     static unsigned calls;
     calls = 0;
@@ -104,7 +104,7 @@ TEST_F(AttachGuest, RejectsCallsFromTransmitCallback)
 }
 
 /* The node's background threads must not access memory that rte_eal_cleanup() frees. */
-TEST_F(AttachGuest, RejectsCallsAfterEalCleanup)
+TEST_F(DpdkAttachApi, RejectsCallsAfterEalCleanup)
 {
     GTEST_FLAG_SET(death_test_style, "threadsafe"); /* with an EAL of its own */
     options[0].log = [](void *, int, const char *) {};
@@ -119,7 +119,7 @@ TEST_F(AttachGuest, RejectsCallsAfterEalCleanup)
     EXPECT_EXIT(end(), testing::ExitedWithCode(0), "");
 }
 
-TEST_F(AttachGuest, AssertionStopsNodeAndReattachWorks)
+TEST_F(DpdkAttachApi, FailedAssertionStopsNodeButAllowsReattach)
 {
     form_cluster();
     break_engine();
@@ -133,7 +133,7 @@ TEST_F(AttachGuest, AssertionStopsNodeAndReattachWorks)
     EXPECT_TRUE(until([&] { return sees(1, "a"); }));
 }
 
-TEST_F(AttachGuest, FailedNodeDoesNotBlockRcuGracePeriod)
+TEST_F(DpdkAttachApi, FailedNodeDoesNotBlockRcuGracePeriod)
 {
     std::atomic<bool> is_over{false};
     urcu_qsbr_unregister_thread(); /* the node does that itself */
@@ -149,7 +149,7 @@ TEST_F(AttachGuest, FailedNodeDoesNotBlockRcuGracePeriod)
     urcu_qsbr_register_thread();
 }
 
-TEST_F(AttachGuest, OtherThreadsMayUseTxQueueIfTransmitCallbackIsSet)
+TEST_F(DpdkAttachApi, OtherThreadsMayUseTxQueueIfTransmitCallbackIsSet)
 {
     options[0].transmit = [](void *, uint16_t, rte_mbuf **packets, uint16_t count) {
         return rte_pktmbuf_free_bulk(packets, count), count;
@@ -160,7 +160,7 @@ TEST_F(AttachGuest, OtherThreadsMayUseTxQueueIfTransmitCallbackIsSet)
     EXPECT_TRUE(reasons.empty());
 }
 
-TEST_F(AttachGuest, FailedNodeDoesNotFlushOnWorkerEnd)
+TEST_F(DpdkAttachApi, FailedNodeDoesNotFlushOnWorkerEnd)
 {
     static unsigned calls;
     options[0].transmit = [](void *, uint16_t, rte_mbuf **, uint16_t) -> uint16_t {
@@ -176,7 +176,7 @@ TEST_F(AttachGuest, FailedNodeDoesNotFlushOnWorkerEnd)
     EXPECT_EQ(calls, 0u);
 }
 
-TEST_F(AttachGuest, RejectsDetachFromFailureCallback)
+TEST_F(DpdkAttachApi, RejectsDetachFromFailureCallback)
 {
     static int result;
     result = 1;
@@ -189,7 +189,7 @@ TEST_F(AttachGuest, RejectsDetachFromFailureCallback)
 }
 
 /* An application that uses signalfd dies if any thread leaves the signal unblocked. */
-TEST_F(AttachGuest, LibraryThreadsBlockSignals)
+TEST_F(DpdkAttachApi, LibraryThreadsBlockSignals)
 {
     const auto before = blocked_signals();
     options[0].log = [](void *, int, const char *) {};
@@ -204,7 +204,7 @@ TEST_F(AttachGuest, LibraryThreadsBlockSignals)
     EXPECT_EQ(after.at(std::to_string(gettid())), before.at(std::to_string(gettid())));
 }
 
-TEST_F(AttachGuest, OtherThreadsMayUseTxQueueWhileWorkerIsStopped)
+TEST_F(DpdkAttachApi, OtherThreadsMayUseTxQueueWhileWorkerIsStopped)
 {
     const auto send_elsewhere = [&] {
         rte_mbuf *m = pool.allocate(datagram(from_peer("10.0.0.9"), 1, 80, {2}));
@@ -219,7 +219,7 @@ TEST_F(AttachGuest, OtherThreadsMayUseTxQueueWhileWorkerIsStopped)
     EXPECT_TRUE(reasons.empty());
 }
 
-TEST_F(AttachGuest, UsesAndGuardsOnlyConfiguredTxQueue)
+TEST_F(DpdkAttachApi, OtherThreadSendingOnNodeTxQueueIsFatalButOtherQueuesAreFree)
 {
     const auto send_elsewhere = [&](uint16_t queue) {
         rte_mbuf *m = pool.allocate(datagram(from_peer("10.0.0.9"), 1, 80, {2}));
@@ -243,7 +243,7 @@ TEST_F(AttachGuest, UsesAndGuardsOnlyConfiguredTxQueue)
     EXPECT_TRUE(has_failed_because("TX queue 1"));
 }
 
-TEST_F(AttachGuest, StaysUpWhenPolledOnlyAtDeadlines)
+TEST_F(DpdkAttachApi, StaysUpWhenPolledOnlyAtDeadlines)
 {
     form_cluster();
     is_paused[0] = true;
@@ -262,7 +262,7 @@ TEST_F(AttachGuest, StaysUpWhenPolledOnlyAtDeadlines)
     EXPECT_LT(polls, rounds / 2);
 }
 
-TEST_F(AttachGuest, ResolvesMacForApplication)
+TEST_F(DpdkAttachApi, ResolvesMacForApplication)
 {
     uint8_t mac[6];
     start(0);
@@ -270,7 +270,7 @@ TEST_F(AttachGuest, ResolvesMacForApplication)
     EXPECT_TRUE(until([&] { return sl_dpdk_mac(dpdk[0], &endpoint[1], mac); }));
 }
 
-TEST_F(AttachGuest, IsUpReportsBfdPeerState)
+TEST_F(DpdkAttachApi, IsUpReportsBfdPeerState)
 {
     const sl_dpdk_bfd_peer peers[2] = {{sizeof(peers[0]), "router", endpoint[1], {}},
                                        {sizeof(peers[0]), "router", endpoint[0], {}}};
@@ -295,7 +295,7 @@ TEST_F(AttachGuest, IsUpReportsBfdPeerState)
     EXPECT_GT(sl_node_view_version(sl_dpdk_node(dpdk[0])), before);
 }
 
-TEST_F(AttachGuest, RejectsBfdPeerWithoutMatchingLocalAddress)
+TEST_F(DpdkAttachApi, RejectsBfdPeerWithoutMatchingLocalAddress)
 {
     const uint8_t ip6[16] = {0xfd, 1};
     sl_dpdk_bfd_peer peer = {sizeof(peer), "router", sl_endpoint_v6(ip6, 0), {}};
@@ -309,7 +309,7 @@ TEST_F(AttachGuest, RejectsBfdPeerWithoutMatchingLocalAddress)
     EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], errbuf), -EINVAL);
 }
 
-TEST_F(AttachGuest, FollowsTheSystemClockUnlessTheProgramSuppliesTheTime)
+TEST_F(DpdkAttachApi, FollowsTheSystemClockUnlessTheProgramSuppliesTheTime)
 {
     const uint64_t wrong_ns = 1000000000 * SL_SECOND_NS;
     node[1].unix_time_ns = wrong_ns;
@@ -327,7 +327,7 @@ TEST_F(AttachGuest, FollowsTheSystemClockUnlessTheProgramSuppliesTheTime)
     EXPECT_FALSE(is_corrected(1));
 }
 
-TEST_F(AttachGuest, OnlyOneNodeCanUseTelemetry)
+TEST_F(DpdkAttachApi, OnlyOneNodeCanUseTelemetry)
 {
     options[0].has_telemetry = options[1].has_telemetry = true;
     start(0);

@@ -26,10 +26,10 @@ extern "C" mode_t umask(mode_t mask) noexcept
 
 namespace
 {
-class AttachOperator : public AttachGuest, public testing::WithParamInterface<bool>
+class DpdkAttachControlSocket : public DpdkAttachApi, public testing::WithParamInterface<bool>
 {
   protected:
-    AttachOperator()
+    DpdkAttachControlSocket()
     {
         options[0].control_socket = path.c_str();
         options[0].has_control_loop = GetParam();
@@ -69,9 +69,9 @@ class AttachOperator : public AttachGuest, public testing::WithParamInterface<bo
     sl_node_info info;
 };
 
-INSTANTIATE_TEST_SUITE_P(ControlLoop, AttachOperator, testing::Bool());
+INSTANTIATE_TEST_SUITE_P(ControlLoop, DpdkAttachControlSocket, testing::Bool());
 
-TEST_P(AttachOperator, KeyringListsMemberWithoutNewKey)
+TEST_P(DpdkAttachControlSocket, KeyringListsMemberWithoutNewKey)
 {
     const std::string one = "AES-128-GCM " + std::string(64, '1') + "\n";
     const std::string both = one + "AES-128-GCM " + std::string(64, '2');
@@ -82,8 +82,8 @@ TEST_P(AttachOperator, KeyringListsMemberWithoutNewKey)
             do {
                 json_decref(keys);
             } while (send_request("keyring", nullptr, &keys) == 0 &&
-                     sl_json_number(json_array_get(json_object_get(keys, "keys"), 1),
-                                    "accepted_by") != count &&
+                     sl_json_get_u64(json_array_get(json_object_get(keys, "keys"), 1),
+                                     "accepted_by") != count &&
                      time(nullptr) < end);
         });
     };
@@ -91,15 +91,16 @@ TEST_P(AttachOperator, KeyringListsMemberWithoutNewKey)
     node[1].keys = one.c_str();
     form_cluster();
     wait_for_key_holders(1);
-    ASSERT_EQ(sl_json_number(keys, "out_of_sync"), 1u);
+    ASSERT_EQ(sl_json_get_u64(keys, "out_of_sync"), 1u);
     EXPECT_STREQ(
-        sl_json_text(json_array_get(json_object_get(keys, "out_of_sync_members"), 0), "name"), "b");
+        sl_json_get_text(json_array_get(json_object_get(keys, "out_of_sync_members"), 0), "name"),
+        "b");
     ASSERT_EQ(sl_node_set_keys(sl_dpdk_node(dpdk[1]), both.c_str(), nullptr), 0);
     wait_for_key_holders(2);
-    EXPECT_EQ(sl_json_number(keys, "out_of_sync"), 0u);
+    EXPECT_EQ(sl_json_get_u64(keys, "out_of_sync"), 0u);
 }
 
-TEST_P(AttachOperator, SupportsInfoAndTagsButNotDaemonRequests)
+TEST_P(DpdkAttachControlSocket, ServesInfoAndTagsButRejectsDaemonOnlyRequests)
 {
     form_cluster();
     as_operator([&] {
@@ -117,7 +118,7 @@ TEST_P(AttachOperator, SupportsInfoAndTagsButNotDaemonRequests)
     EXPECT_NE(access(path.c_str(), F_OK), 0);
 }
 
-TEST_P(AttachOperator, ChangeInSetOfUpMembersProducesEvent)
+TEST_P(DpdkAttachControlSocket, ChangeInSetOfUpMembersProducesEvent)
 {
     form_cluster();
     sl_event_cursor cursor = {};
@@ -133,7 +134,7 @@ TEST_P(AttachOperator, ChangeInSetOfUpMembersProducesEvent)
     EXPECT_TRUE(until([&] { return received_event("1 member is up"); }));
 }
 
-TEST_P(AttachOperator, SettingsApplyAndAlarmsAreListed)
+TEST_P(DpdkAttachControlSocket, SettingsApplyAndAlarmsAreListed)
 {
     const char *settings[] = {"max_pause=1234ms", "dscp=46", "start_drained=yes", nullptr};
     node[1].settings = settings;
@@ -156,7 +157,7 @@ TEST_P(AttachOperator, SettingsApplyAndAlarmsAreListed)
     EXPECT_TRUE(until([&] { return sees(0, "b"); }));
 }
 
-TEST_P(AttachOperator, FatalErrorIsReportedAsAlarm)
+TEST_P(DpdkAttachControlSocket, FatalErrorIsReportedAsAlarm)
 {
     start(0);
     break_engine();
@@ -168,7 +169,7 @@ TEST_P(AttachOperator, FatalErrorIsReportedAsAlarm)
     EXPECT_NE(strstr(info.alarms[0].text, "assertion failed"), nullptr);
 }
 
-TEST_P(AttachOperator, DeviceRemovalRaisesAlarmUntilTrafficResumes)
+TEST_P(DpdkAttachControlSocket, DeviceRemovalRaisesAlarmUntilTrafficResumes)
 {
     const auto has_alarm = [&] {
         as_operator([&] { query_info(); });
@@ -188,7 +189,7 @@ TEST_P(AttachOperator, DeviceRemovalRaisesAlarmUntilTrafficResumes)
     EXPECT_TRUE(until([&] { return !has_alarm(); }));
 }
 
-TEST_P(AttachOperator, LogCallbackCannotDetachTheNode)
+TEST_P(DpdkAttachControlSocket, LogCallbackCannotDetachTheNode)
 {
     static std::atomic<int> result;
     result = 1;
@@ -205,8 +206,8 @@ TEST_P(AttachOperator, LogCallbackCannotDetachTheNode)
     EXPECT_EQ(result, -EDEADLK);
 }
 
-/* The mask belongs to the process, whose other threads may create files at the same time. */
-TEST_P(AttachOperator, SetsSocketModeWithoutUmask)
+/* The umask is process-wide, so changing it would affect files created by other threads. */
+TEST_P(DpdkAttachControlSocket, SetsSocketModeWithoutUmask)
 {
     struct stat file;
     const unsigned before = umask_calls;
@@ -216,7 +217,7 @@ TEST_P(AttachOperator, SetsSocketModeWithoutUmask)
     EXPECT_EQ(file.st_mode & 0777, 0660u);
 }
 
-TEST_P(AttachOperator, CapturesOnlyThePacketsOfTheNode)
+TEST_P(DpdkAttachControlSocket, CapturesOnlyThePacketsOfTheNode)
 {
     const Bytes theirs = datagram(from_peer("10.0.0.9"), 1, 80, {2});
     form_cluster();
@@ -235,7 +236,7 @@ TEST_P(AttachOperator, CapturesOnlyThePacketsOfTheNode)
     access.capture_end(access.context, capture);
 }
 
-TEST_P(AttachOperator, SocketInUseFailsAttach)
+TEST_P(DpdkAttachControlSocket, SocketInUseFailsAttach)
 {
     char errbuf[SL_ERRBUF_SIZE] = "";
     start(0);

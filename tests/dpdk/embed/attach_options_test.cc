@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A port's properties: as the program declares them, and as the driver reports them. */
+/* Port capabilities, as declared by the application and as reported by the driver. */
 #include <rte_malloc.h>
 
 #include "dataplane/embed/state.h"
@@ -29,15 +29,15 @@ extern "C" int rte_eth_tx_queue_info_get(uint16_t, uint16_t, rte_eth_txq_info *i
 
 namespace
 {
-class AttachPort : public Attach
+class DpdkAttachPort : public DpdkAttach
 {
   protected:
-    AttachPort()
+    DpdkAttachPort()
     {
         queue = {true, 0, 0, pool.get()};
     }
 
-    ~AttachPort() override
+    ~DpdkAttachPort() override
     {
         queue = {};
     }
@@ -52,7 +52,7 @@ class AttachPort : public Attach
 constexpr uint64_t SUMS_RX = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM;
 constexpr uint64_t SUMS_TX = RTE_ETH_TX_OFFLOAD_IPV4_CKSUM | RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
 
-TEST_F(AttachPort, UsesEnabledChecksumOffloads)
+TEST_F(DpdkAttachPort, UsesEnabledChecksumOffloads)
 {
     queue.rx_offloads = SUMS_RX | RTE_ETH_RX_OFFLOAD_VLAN_STRIP;
     queue.tx_offloads = SUMS_TX;
@@ -60,15 +60,15 @@ TEST_F(AttachPort, UsesEnabledChecksumOffloads)
     EXPECT_TRUE(port.rx_checksum && port.tx_checksum_ipv4 && port.tx_checksum_udp);
 }
 
-TEST_F(AttachPort, IgnoresPartialRxChecksumOffload)
+TEST_F(DpdkAttachPort, IgnoresPartialRxChecksumOffload)
 {
     queue.rx_offloads = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM;
     const sl_port &port = read();
     EXPECT_FALSE(port.rx_checksum || port.tx_checksum_ipv4 || port.tx_checksum_udp);
 }
 
-/* The node cannot know what the program's transmit function does with offloads. */
-TEST_F(AttachPort, TransmitCallbackDisablesTxOffloads)
+/* The application's transmit callback might not support offloads. */
+TEST_F(DpdkAttachPort, TransmitCallbackDisablesTxOffloads)
 {
     queue.tx_offloads = SUMS_TX;
     options[0].workers = 2; /* and one queue */
@@ -80,7 +80,7 @@ TEST_F(AttachPort, TransmitCallbackDisablesTxOffloads)
     EXPECT_FALSE(port.tx_checksum_ipv4 || port.tx_checksum_udp);
 }
 
-TEST_F(Attach, RegistersRcuThreadIfApplicationDoesNot)
+TEST_F(DpdkAttach, RegistersRcuThreadIfApplicationDoesNot)
 {
     options[0].has_rcu = false;
     urcu_qsbr_unregister_thread();
@@ -94,7 +94,7 @@ TEST_F(Attach, RegistersRcuThreadIfApplicationDoesNot)
 }
 
 /* The application can use the same cleanup path whether or not attach succeeded. */
-TEST_F(Attach, DetachIsSafeAfterFailedAttach)
+TEST_F(DpdkAttach, DetachIsSafeAfterFailedAttach)
 {
     options[0].workers = 0;
     dpdk[0] = reinterpret_cast<sl_dpdk *>(this);
@@ -103,7 +103,7 @@ TEST_F(Attach, DetachIsSafeAfterFailedAttach)
     sl_dpdk_detach(dpdk[0]);
 }
 
-TEST_F(Attach, DetachIsSafeAfterEalCleanup)
+TEST_F(DpdkAttach, DetachIsSafeAfterEalCleanup)
 {
     GTEST_FLAG_SET(death_test_style, "threadsafe"); /* with an EAL of its own */
     start(0);
@@ -111,13 +111,13 @@ TEST_F(Attach, DetachIsSafeAfterEalCleanup)
                 "");
 }
 
-TEST_F(AttachPort, AcceptsLargestPayloadForMtu)
+TEST_F(DpdkAttachPort, AcceptsLargestPayloadForMtu)
 {
     node[0].max_udp_payload = 1472;
     start(0);
 }
 
-TEST_F(AttachPort, OutOfMemoryIsReportedOnlyInErrbuf)
+TEST_F(DpdkAttachPort, OutOfMemoryIsReportedOnlyInErrbuf)
 {
     char errbuf[SL_ERRBUF_SIZE] = "";
     void *reserved = rte_malloc(nullptr, 160 << 20, 0); /* of EAL's 256 MB */
@@ -130,7 +130,7 @@ TEST_F(AttachPort, OutOfMemoryIsReportedOnlyInErrbuf)
     rte_free(reserved);
 }
 
-TEST_F(AttachPort, ErrorNamesInvalidOption)
+TEST_F(DpdkAttachPort, ErrorNamesInvalidOption)
 {
     const MbufPool other, small(64, RTE_PKTMBUF_HEADROOM + SL_FRAME_BYTES - 1);
     struct InvalidCase {

@@ -6,7 +6,7 @@ using namespace attach_test;
 
 namespace
 {
-TEST_F(Attach, ReturnsApplicationPacketsInOrder)
+TEST_F(DpdkAttach, ReturnsApplicationPacketsInOrder)
 {
     node[0].v6 = frames::endpoint(MY_V6, SL_UDP_PORT);
     options[0].v6.prefix_bits = 64;
@@ -42,7 +42,7 @@ TEST_F(Attach, ReturnsApplicationPacketsInOrder)
     }
 }
 
-TEST_F(Attach, AcceptsOversizedBurst)
+TEST_F(DpdkAttach, AcceptsOversizedBurst)
 {
     start(0);
     std::vector<rte_mbuf *> burst;
@@ -53,7 +53,7 @@ TEST_F(Attach, AcceptsOversizedBurst)
     EXPECT_TRUE(until([&] { return !sl_dpdk_poll(dpdk[0], 0); }));
 }
 
-TEST_F(Attach, ConsumesOnlyConfiguredVlan)
+TEST_F(DpdkAttach, ConsumesOnlyConfiguredVlan)
 {
     options[0].vlan_id = 4094;
     start(0);
@@ -67,7 +67,7 @@ TEST_F(Attach, ConsumesOnlyConfiguredVlan)
     rte_pktmbuf_free_bulk(burst, 2);
 }
 
-TEST_F(Attach, ReplyRestoresStrippedVlanTag)
+TEST_F(DpdkAttach, ReplyRestoresStrippedVlanTag)
 {
     options[0].vlan_id = 7;
     start(0);
@@ -85,7 +85,7 @@ TEST_F(Attach, ReplyRestoresStrippedVlanTag)
 }
 
 /* Some drivers deliver packets in external buffers, whose free callback must run. */
-TEST_F(Attach, ReleasesExternalBufferAfterReply)
+TEST_F(DpdkAttach, ReleasesExternalBufferAfterReply)
 {
     start(0);
     const Bytes request = ping(0);
@@ -106,7 +106,7 @@ TEST_F(Attach, ReleasesExternalBufferAfterReply)
     EXPECT_TRUE(is_back);
 }
 
-TEST_F(Attach, SharedAddressConsumesOnlyGossip)
+TEST_F(DpdkAttach, NodeSharingApplicationAddressConsumesOnlyGossipPackets)
 {
     for (int i = 0; i < 2; i++) {
         options[i].v4.prefix_bits = 32; /* the program decides who is a neighbor */
@@ -118,7 +118,7 @@ TEST_F(Attach, SharedAddressConsumesOnlyGossip)
         };
     }
     form_cluster();
-    EXPECT_TRUE(app_packets[0].empty() && app_packets[1].empty()) << "nobody asked for addresses";
+    EXPECT_TRUE(app_packets[0].empty() && app_packets[1].empty()) << "no ARP or ND was sent";
     const Bytes inner = udp(from_peer(MY_V4), 1, SL_UDP_PORT, {1});
     Ip fragment = from_peer(MY_V4);
     fragment.fragment = 0x2000;

@@ -16,10 +16,10 @@ struct SecondPorts {
     CrossedPorts second_ports{second_pool.get(), 1};
 };
 
-class AttachPlanes : public SecondPorts, public Attach
+class DpdkAttachPlanes : public SecondPorts, public DpdkAttach
 {
   protected:
-    AttachPlanes()
+    DpdkAttachPlanes()
     {
         for (int i = 0; i < 2; i++) {
             node[i].second = frames::endpoint(i == 0 ? "10.1.0.1" : "10.1.0.2", SL_UDP_PORT);
@@ -47,7 +47,7 @@ class AttachPlanes : public SecondPorts, public Attach
     bool is_up_in(unsigned plane)
     {
         sl_node *a = sl_dpdk_node(dpdk[0]);
-        return sl_node_is_up_in(a, sl_node_member_id(a, "b"), plane);
+        return sl_node_is_up_in_plane(a, sl_node_member_id(a, "b"), plane);
     }
 
     /* Form the cluster with node 0's control plane enabled, but without a control thread. */
@@ -75,7 +75,7 @@ class AttachPlanes : public SecondPorts, public Attach
  * Plane 1 fails when the test stops polling its ports. Validate the path first, because testing an
  * unvalidated path takes seconds and a stall voids the test.
  */
-TEST_F(AttachPlanes, SilentPortMarksOnlyItsPlaneDown)
+TEST_F(DpdkAttachPlanes, SilentPortMarksOnlyItsPlaneDown)
 {
     form_cluster();
     const uint64_t id = sl_node_member_id(sl_dpdk_node(dpdk[0]), "b");
@@ -90,7 +90,7 @@ TEST_F(AttachPlanes, SilentPortMarksOnlyItsPlaneDown)
     EXPECT_TRUE(until_with_second([&] { return sl_dpdk_mac(dpdk[0], &there, mac); }));
 }
 
-TEST_F(AttachPlanes, InfoShowsEachPortWithItsOwnLink)
+TEST_F(DpdkAttachPlanes, InfoShowsEachPortWithItsOwnLink)
 {
     form_with_control();
     EXPECT_EQ(links(), "up up");
@@ -101,7 +101,7 @@ TEST_F(AttachPlanes, InfoShowsEachPortWithItsOwnLink)
     EXPECT_TRUE(until([&] { return links() == "up down"; }));
 }
 
-TEST_F(AttachPlanes, InfoShowsSingleLinkDown)
+TEST_F(DpdkAttachPlanes, InfoShowsSingleLinkDown)
 {
     node[0].second = {};
     options[0].second = nullptr;
@@ -112,7 +112,7 @@ TEST_F(AttachPlanes, InfoShowsSingleLinkDown)
     EXPECT_EQ(rte_eth_dev_set_link_up(options[0].port_id), 0);
 }
 
-TEST_F(AttachPlanes, ProbeRetryIsDuplicatedFromEcmpPort)
+TEST_F(DpdkAttachPlanes, ProbeRetryIsDuplicatedFromEcmpPort)
 {
     node[0].second = {};
     options[0].second = nullptr;
@@ -138,7 +138,7 @@ TEST_F(AttachPlanes, ProbeRetryIsDuplicatedFromEcmpPort)
     EXPECT_EQ(try_of(before), try_of(last));
 }
 
-TEST_F(AttachPlanes, RejectsIncompleteSecondPortOptions)
+TEST_F(DpdkAttachPlanes, RejectsIncompleteSecondPortOptions)
 {
     char errbuf[SL_ERRBUF_SIZE] = "";
     second[0].route.prefix_bits = 0;

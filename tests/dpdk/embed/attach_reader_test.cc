@@ -47,7 +47,7 @@ class SlowReader
     }};
 };
 
-TEST_F(Attach, PoolRefreshNeverWaitsForReaders)
+TEST_F(DpdkAttach, PoolRefreshNeverWaitsForReaders)
 {
     form_cluster();
     sl_pool *pool_of_b;
@@ -65,7 +65,7 @@ TEST_F(Attach, PoolRefreshNeverWaitsForReaders)
 }
 
 /* ASan reports an RCU callback that runs after the pool is freed. */
-TEST_F(Attach, PoolCanBeDestroyedRightAfterRefresh)
+TEST_F(DpdkAttach, PoolCanBeDestroyedRightAfterRefresh)
 {
     form_cluster();
     for (int i = 0; i < 10; i++) {
@@ -76,7 +76,7 @@ TEST_F(Attach, PoolCanBeDestroyedRightAfterRefresh)
     }
 }
 
-TEST_F(Attach, TwoNodesCanShareOneThread)
+TEST_F(DpdkAttach, TwoNodesCanShareOneThread)
 {
     urcu_qsbr_unregister_thread();
     options[0].has_rcu = options[1].has_rcu = false;
@@ -85,7 +85,7 @@ TEST_F(Attach, TwoNodesCanShareOneThread)
     sl_dpdk_end(dpdk[1], 0);
     EXPECT_TRUE(until([&] { return !sees(0, "b"); })) << "the other goes on";
     sl_dpdk_end(dpdk[0], 0);
-    EXPECT_EQ(urcu_qsbr_read_ongoing(), 0) << "the thread is no reader any more";
+    EXPECT_EQ(urcu_qsbr_read_ongoing(), 0) << "the thread must no longer be an RCU reader";
     for (sl_dpdk *&one : dpdk) {
         sl_dpdk_detach(one);
         one = nullptr;
@@ -93,17 +93,17 @@ TEST_F(Attach, TwoNodesCanShareOneThread)
     urcu_qsbr_register_thread();
 }
 
-class AttachTwoWorkers : public Attach
+class DpdkAttachTwoWorkers : public DpdkAttach
 {
   protected:
-    AttachTwoWorkers() : Attach(2)
+    DpdkAttachTwoWorkers() : DpdkAttach(2)
     {
         options[0].workers = 2;
         options[0].has_rcu = false;
     }
 };
 
-TEST_F(AttachTwoWorkers, PausedWorkerDoesNotBlockRcuGracePeriod)
+TEST_F(DpdkAttachTwoWorkers, PausedWorkerDoesNotBlockRcuGracePeriod)
 {
     urcu_qsbr_unregister_thread(); /* the node does that itself */
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
@@ -122,7 +122,8 @@ TEST_F(AttachTwoWorkers, PausedWorkerDoesNotBlockRcuGracePeriod)
     while (!sleeps)
         std::this_thread::yield();
     urcu_qsbr_synchronize_rcu();
-    EXPECT_EQ(dpdk[0]->runtime.workers[1]->load.polls, 0u) << "nor is it taken to stand still";
+    EXPECT_EQ(dpdk[0]->runtime.workers[1]->load.polls, 0u)
+        << "a paused worker must not appear stalled";
     must_end = true;
     other.join();
     sl_dpdk_detach(dpdk[0]);
@@ -130,7 +131,7 @@ TEST_F(AttachTwoWorkers, PausedWorkerDoesNotBlockRcuGracePeriod)
     urcu_qsbr_register_thread();
 }
 
-TEST_F(Attach, PreservesApplicationCallRcuData)
+TEST_F(DpdkAttach, PreservesApplicationCallRcuData)
 {
     call_rcu_data *own = urcu_qsbr_create_call_rcu_data(0, -1);
     urcu_qsbr_set_thread_call_rcu_data(own);

@@ -18,7 +18,7 @@ std::atomic<int> slow_port{-1};
 std::atomic<unsigned> calls_started, calls_finished;
 
 /* Uses net_null, because net_ring is not sampled. */
-class AttachSampler : public Attach
+class DpdkAttachStatsSampler : public DpdkAttach
 {
   protected:
     void SetUp() override
@@ -52,7 +52,7 @@ class AttachSampler : public Attach
     }
 };
 
-TEST_F(AttachSampler, DriverIsCalledOnlyBetweenBeginAndEndOfFirstWorker)
+TEST_F(DpdkAttachStatsSampler, DriverIsPolledOnlyWhileFirstWorkerIsRunning)
 {
     expect_driver_idle();
     for (int round = 0; round < 2; round++) {

@@ -19,11 +19,11 @@ extern "C" int rte_eth_macaddr_get(uint16_t port_id, rte_ether_addr *mac)
 
 namespace
 {
-TEST_F(Attach, TwoNodesJoinAndResolveMacs)
+TEST_F(DpdkAttach, TwoNodesJoinAndResolveMacs)
 {
     form_cluster();
     for (const Bytes &packet : app_packets[0])
-        EXPECT_EQ(packet[13], 0x06) << "what is left is news of others' addresses (ARP)";
+        EXPECT_EQ(packet[13], 0x06) << "only ARP reaches the application";
     auto member = Sized<sl_member>();
     ASSERT_TRUE(sl_node_member(sl_dpdk_node(dpdk[0]), sl_node_member_id(sl_dpdk_node(dpdk[0]), "b"),
                                &member));
@@ -34,7 +34,7 @@ TEST_F(Attach, TwoNodesJoinAndResolveMacs)
     EXPECT_FALSE(sl_dpdk_mac(dpdk[0], &nobody, mac));
 }
 
-TEST_F(Attach, OffLinkAddressResolvesToGatewayMac)
+TEST_F(DpdkAttach, OffLinkAddressResolvesToGatewayMac)
 {
     memcpy(options[0].v4.gateway, address(PEER_V4).data(), 4);
     form_cluster();
@@ -46,7 +46,7 @@ TEST_F(Attach, OffLinkAddressResolvesToGatewayMac)
 }
 
 /* The link-local address derived from the MAC belongs to the application. */
-TEST_F(Attach, SolicitsLinkLocalGatewayFromNodeAddress)
+TEST_F(DpdkAttach, SolicitsLinkLocalGatewayFromNodeAddress)
 {
     const sl_endpoint far = frames::endpoint("2001:db8::1", SL_UDP_PORT);
     node[0].v6 = frames::endpoint(MY_V6, SL_UDP_PORT);
@@ -66,7 +66,7 @@ TEST_F(Attach, SolicitsLinkLocalGatewayFromNodeAddress)
     EXPECT_EQ(Bytes(&request[22], &request[38]), address(MY_V6));
 }
 
-TEST_F(Attach, SupportsKeyRotationAndCounters)
+TEST_F(DpdkAttach, SupportsKeyRotationAndCounters)
 {
 #define OLD_KEY "AES-128-GCM 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n"
 #define NEW_KEY "AES-256-GCM 202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f\n"
@@ -91,7 +91,7 @@ TEST_F(Attach, SupportsKeyRotationAndCounters)
     EXPECT_TRUE(until([&] { return counter("records.pings_answered") > ack_count + 3; }));
 }
 
-TEST_F(Attach, SupportsStatePoolsAndEvents)
+TEST_F(DpdkAttach, SupportsStatePoolsAndEvents)
 {
     form_cluster();
     sl_node *a = sl_dpdk_node(dpdk[0]), *b = sl_dpdk_node(dpdk[1]);
@@ -116,7 +116,7 @@ TEST_F(Attach, SupportsStatePoolsAndEvents)
     EXPECT_TRUE(has_left);
 }
 
-TEST_F(Attach, EncryptedNodeDropsPlaintext)
+TEST_F(DpdkAttach, EncryptedNodeDropsPlaintext)
 {
     node[0].keys = "AES-128-GCM 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n";
     start(0);
@@ -126,7 +126,7 @@ TEST_F(Attach, EncryptedNodeDropsPlaintext)
     EXPECT_TRUE(until([&] { return *refused > 0; }));
 }
 
-TEST_F(Attach, SigningMembersJoin)
+TEST_F(DpdkAttach, SigningMembersJoin)
 {
     const auto now_s = (uint32_t)time(nullptr);
     const Credentials credentials[2] = {{"a", 1, now_s}, {"b", 2, now_s}};
@@ -135,7 +135,7 @@ TEST_F(Attach, SigningMembersJoin)
     form_cluster();
 }
 
-TEST_F(Attach, AttachedNodeRejectsDirectPollReceiveAndDestroy)
+TEST_F(DpdkAttach, AttachedNodeRejectsDirectPollReceiveAndDestroy)
 {
     start(0);
     sl_node *node = sl_dpdk_node(dpdk[0]);
@@ -146,7 +146,7 @@ TEST_F(Attach, AttachedNodeRejectsDirectPollReceiveAndDestroy)
     EXPECT_EQ(sl_node_destroy(node), -EPERM);
 }
 
-TEST_F(Attach, GraphNodeForwardsApplicationPackets)
+TEST_F(DpdkAttach, GraphNodeForwardsApplicationPackets)
 {
     start(0);
     ASSERT_EQ(test_graph_open(dpdk[0]), 0);
@@ -166,7 +166,7 @@ TEST_F(Attach, GraphNodeForwardsApplicationPackets)
     test_graph_close();
 }
 
-TEST_F(Attach, SendsThroughTransmitCallback)
+TEST_F(DpdkAttach, SendsThroughTransmitCallback)
 {
     static unsigned sent;
     sent = 0;

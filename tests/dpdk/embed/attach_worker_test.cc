@@ -11,16 +11,16 @@ using namespace attach_test;
 
 namespace
 {
-class AttachWorkers : public Attach
+class DpdkAttachWorkers : public DpdkAttach
 {
   protected:
-    AttachWorkers() : Attach(2)
+    DpdkAttachWorkers() : DpdkAttach(2)
     {
         options[0].workers = 2;
         is_paused[0] = true;
     }
 
-    ~AttachWorkers() override
+    ~DpdkAttachWorkers() override
     {
         must_end = true;
         for (std::thread &thread : threads)
@@ -67,27 +67,27 @@ class AttachWorkers : public Attach
     std::vector<std::thread> threads;
 };
 
-TEST_F(AttachWorkers, WorksWithoutRxOnWorker0)
+TEST_F(DpdkAttachWorkers, WorksWithoutRxOnWorker0)
 {
     options[0].has_rcu = false;
     expect_join_and_failure_detection();
 }
 
-TEST_F(AttachWorkers, WorksWithApplicationRcuThreads)
+TEST_F(DpdkAttachWorkers, WorksWithApplicationRcuThreads)
 {
     expect_join_and_failure_detection();
 }
 
-class AttachTwoQueues : public Attach
+class DpdkAttachTwoQueues : public DpdkAttach
 {
   protected:
-    AttachTwoQueues() : Attach(2)
+    DpdkAttachTwoQueues() : DpdkAttach(2)
     {
         options[0].workers = 2;
     }
 };
 
-TEST_F(AttachTwoQueues, StoppedWorkerIsNotTreatedAsStalled)
+TEST_F(DpdkAttachTwoQueues, StoppedWorkerIsNotTreatedAsStalled)
 {
     start(0);
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 1), 0);
@@ -98,7 +98,7 @@ TEST_F(AttachTwoQueues, StoppedWorkerIsNotTreatedAsStalled)
     EXPECT_EQ(polls, 0u) << "as before it began";
 }
 
-TEST_F(AttachTwoQueues, OnlyWorker0DisciplinesClock)
+TEST_F(DpdkAttachTwoQueues, OnlyWorker0DisciplinesClock)
 {
     start(0);
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 1), 0);
@@ -111,7 +111,7 @@ TEST_F(AttachTwoQueues, OnlyWorker0DisciplinesClock)
     sl_dpdk_end(dpdk[0], 1);
 }
 
-TEST_F(AttachTwoQueues, StopWithQueuedPacketsDoesNotLeak)
+TEST_F(DpdkAttachTwoQueues, StopWithQueuedPacketsDoesNotLeak)
 {
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 1), 0);
@@ -128,7 +128,7 @@ TEST_F(AttachTwoQueues, StopWithQueuedPacketsDoesNotLeak)
 }
 
 /* Each worker has its own UDP source port. */
-TEST_F(AttachTwoQueues, ConsumesWorkerAndEcmpUdpPorts)
+TEST_F(DpdkAttachTwoQueues, ConsumesWorkerAndEcmpUdpPorts)
 {
     options[0].resolve = [](void *, const uint8_t *, uint8_t *) { return false; };
     options[0].v4.prefix_bits = 0;
@@ -142,14 +142,14 @@ TEST_F(AttachTwoQueues, ConsumesWorkerAndEcmpUdpPorts)
 }
 
 /* The null PMD supports RSS configuration. */
-TEST_F(AttachTwoQueues, UsesRssAwareSourcePorts)
+TEST_F(DpdkAttachTwoQueues, UsesRssAwareSourcePorts)
 {
     ASSERT_EQ(rte_eal_hotplug_add("vdev", "net_null0", ""), 0);
     ASSERT_EQ(rte_eth_dev_get_port_by_name("net_null0", &options[0].port_id), 0);
     rte_eth_dev_info info;
     rte_eth_conf conf = {};
     EXPECT_EQ(rte_eth_dev_info_get(options[0].port_id, &info), 0);
-    sl_steer_configure(&conf, &info, 2);
+    sl_steer_configure_rss(&conf, &info, 2);
     ASSERT_EQ(rte_eth_dev_configure(options[0].port_id, 2, 2, &conf), 0);
     start(0);
     const sl_net &net = dpdk[0]->runtime.net;
@@ -161,7 +161,7 @@ TEST_F(AttachTwoQueues, UsesRssAwareSourcePorts)
     rte_eal_hotplug_remove("vdev", "net_null0");
 }
 
-TEST_F(AttachTwoQueues, TransmitCallbackGetsWorkerIndex)
+TEST_F(DpdkAttachTwoQueues, TransmitCallbackGetsWorkerIndex)
 {
     std::vector<uint16_t> workers;
     options[0].context = &workers;
@@ -179,7 +179,7 @@ TEST_F(AttachTwoQueues, TransmitCallbackGetsWorkerIndex)
     sl_dpdk_end(dpdk[0], 1);
 }
 
-TEST_F(Attach, WorkerCanRestart)
+TEST_F(DpdkAttach, WorkerCanRestart)
 {
     form_cluster();
     sl_dpdk_end(dpdk[0], 0);
@@ -188,7 +188,7 @@ TEST_F(Attach, WorkerCanRestart)
     EXPECT_TRUE(until([&] { return !sees(0, "b"); }));
 }
 
-TEST_F(Attach, WorkerStartCanBeRetriedAfterEnobufs)
+TEST_F(DpdkAttach, WorkerStartCanBeRetriedAfterEnobufs)
 {
     urcu_qsbr_unregister_thread();
     options[0].has_rcu = false;

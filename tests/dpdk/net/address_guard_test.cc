@@ -16,7 +16,7 @@ const std::string ZERO = "0.0.0.0";
 const std::string MY_GROUP_V6 = "ff02::1:ff00:1";
 const Bytes MY_GROUP_MAC = {0x33, 0x33, 0xff, 0, 0, 1};
 
-class AddressGuard : public Neighbor
+class AddressConflictDetection : public Neighbor
 {
   protected:
     sl_address_state state()
@@ -77,7 +77,7 @@ class AddressGuard : public Neighbor
     }
 };
 
-TEST_F(AddressGuard, ProbesBothFamiliesThenAnnounces)
+TEST_F(AddressConflictDetection, ProbesBothFamiliesThenAnnounces)
 {
     sl_neighbor_start_address_guard(table, now);
     EXPECT_EQ(state(), SL_ADDRESS_PROBING);
@@ -94,7 +94,7 @@ TEST_F(AddressGuard, ProbesBothFamiliesThenAnnounces)
     EXPECT_TRUE(conflicts.empty());
 }
 
-TEST_F(AddressGuard, YieldsToExistingHolder)
+TEST_F(AddressConflictDetection, NodeDoesNotUseAddressThatAnotherHostHolds)
 {
     for (const Bytes &reply : {reply_v4(PEER_MAC), conflict_v4(PEER_MAC), conflict_v6(PEER_MAC)}) {
         restart();
@@ -108,12 +108,12 @@ TEST_F(AddressGuard, YieldsToExistingHolder)
         drain_sent();
         EXPECT_FALSE(send(PEER_V4));
         run(SL_ADDRESS_WAIT_NS - 1);
-        EXPECT_TRUE(drain_sent().empty()) << "says nothing in that name";
+        EXPECT_TRUE(drain_sent().empty()) << "nothing may be sent from a duplicate address";
     }
 }
 
 /* The other host may shut down, or a switch's proxy ARP entry may expire. */
-TEST_F(AddressGuard, RetriesUntilAddressIsFree)
+TEST_F(AddressConflictDetection, RetriesUntilAddressIsFree)
 {
     sl_neighbor_start_address_guard(table, now);
     for (int i = 0; i < 3; i++) {
@@ -132,7 +132,7 @@ TEST_F(AddressGuard, RetriesUntilAddressIsFree)
     EXPECT_FALSE(sl_neighbors_get_conflict(table, &mac)) << "the conflict is over";
 }
 
-TEST_F(AddressGuard, YieldsAddressOnConflictWithinFirstFiveSeconds)
+TEST_F(AddressConflictDetection, YieldsAddressOnConflictWithinFirstFiveSeconds)
 {
     acquire_address();
     run(4 * S);
@@ -140,7 +140,7 @@ TEST_F(AddressGuard, YieldsAddressOnConflictWithinFirstFiveSeconds)
     EXPECT_EQ(state(), SL_ADDRESS_DUPLICATE);
 }
 
-TEST_F(AddressGuard, KeepsAddressOnConflictAfterFirstFiveSeconds)
+TEST_F(AddressConflictDetection, KeepsAddressOnConflictAfterFirstFiveSeconds)
 {
     acquire_address();
     run(5 * S);
@@ -148,7 +148,7 @@ TEST_F(AddressGuard, KeepsAddressOnConflictAfterFirstFiveSeconds)
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
 }
 
-TEST_F(AddressGuard, LowerMacWinsSimultaneousProbes)
+TEST_F(AddressConflictDetection, LowerMacWinsSimultaneousProbes)
 {
     sl_neighbor_start_address_guard(table, now);
     run(10 * MS);
@@ -160,7 +160,7 @@ TEST_F(AddressGuard, LowerMacWinsSimultaneousProbes)
     EXPECT_EQ(state(), SL_ADDRESS_DUPLICATE);
 }
 
-TEST_F(AddressGuard, ConflictIsReportedOnceAndDefenseIsRateLimited)
+TEST_F(AddressConflictDetection, ConflictIsReportedOnceAndDefenseIsRateLimited)
 {
     acquire_address();
     size_t defenses = 0;
@@ -179,7 +179,7 @@ TEST_F(AddressGuard, ConflictIsReportedOnceAndDefenseIsRateLimited)
     EXPECT_FALSE(sl_neighbors_get_conflict(table, &mac)) << "it is gone";
 }
 
-TEST_F(AddressGuard, ConflictReportsAreRateLimited)
+TEST_F(AddressConflictDetection, ConflictReportsAreRateLimited)
 {
     acquire_address();
     Bytes mac = OTHER_MAC;
@@ -191,7 +191,7 @@ TEST_F(AddressGuard, ConflictReportsAreRateLimited)
     EXPECT_LE(conflicts.size(), 3u);
 }
 
-TEST_F(AddressGuard, ProbeForHeldAddressGetsReplyAndIsReported)
+TEST_F(AddressConflictDetection, ProbeForHeldAddressGetsReplyAndIsReported)
 {
     acquire_address();
     receive(probe_v4(PEER_MAC));
@@ -201,7 +201,7 @@ TEST_F(AddressGuard, ProbeForHeldAddressGetsReplyAndIsReported)
     EXPECT_EQ(conflicts.size(), 1u);
 }
 
-TEST_F(AddressGuard, ProbeForUnspecifiedAddressIsNoConflict)
+TEST_F(AddressConflictDetection, ArpProbeForZeroAddressIsNotConflict)
 {
     sl_neighbor_start_address_guard(table, now);
     run(10 * MS);
@@ -210,7 +210,7 @@ TEST_F(AddressGuard, ProbeForUnspecifiedAddressIsNoConflict)
 }
 
 /* Switches track hosts with probes that are unicast or carry another host's MAC. */
-TEST_F(AddressGuard, SwitchTrackingProbeIsNotConflict)
+TEST_F(AddressConflictDetection, SwitchTrackingProbeIsNotConflict)
 {
     const Bytes unicast =
         ethernet(MY_MAC, LOWER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, ZERO_MAC, MY_V4));
@@ -227,23 +227,23 @@ TEST_F(AddressGuard, SwitchTrackingProbeIsNotConflict)
     run(140 * MS);
     drain_sent();
     receive(unicast);
-    EXPECT_EQ(drain_sent().size(), 1u) << "which asks for an answer all the same";
+    EXPECT_EQ(drain_sent().size(), 1u) << "the probe still gets a reply";
     receive(proxied);
     drain_sent();
     receive(unicast_v6);
-    EXPECT_TRUE(drain_sent().empty()) << "RFC 4861, 7.1.1: passed over";
+    EXPECT_TRUE(drain_sent().empty()) << "discarded per RFC 4861, 7.1.1";
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
     EXPECT_TRUE(conflicts.empty());
 }
 
-TEST_F(AddressGuard, DoesNotReplyWhileProbing)
+TEST_F(AddressConflictDetection, DoesNotReplyWhileProbing)
 {
     sl_neighbor_start_address_guard(table, now);
     receive_arp(1, PEER_MAC, PEER_V4);
     EXPECT_TRUE(drain_sent().empty());
 }
 
-TEST_F(AddressGuard, ReflectedFramesAreNotConflicts)
+TEST_F(AddressConflictDetection, ReflectedFramesAreNotConflicts)
 {
     acquire_address();
     receive(conflict_v4(MY_MAC));
@@ -253,7 +253,7 @@ TEST_F(AddressGuard, ReflectedFramesAreNotConflicts)
 
 /* The kernel has the link-local address of the same interface, unless it is configured
  * otherwise. */
-TEST_F(AddressGuard, KernelLinkLocalTrafficIsNotConflict)
+TEST_F(AddressConflictDetection, KernelLinkLocalTrafficIsNotConflict)
 {
     Ip ip = nd_ip("::", MY_GROUP_V6);
     const Bytes request =
@@ -271,13 +271,13 @@ TEST_F(AddressGuard, KernelLinkLocalTrafficIsNotConflict)
 }
 
 /* A switch does not deliver a unicast reply to a cloned host with the same MAC. */
-TEST_F(AddressGuard, ProbeFromClonedMacTriggersAnnouncement)
+TEST_F(AddressConflictDetection, ProbeFromClonedMacTriggersAnnouncement)
 {
     for (const Bytes &request : {probe_v4(MY_MAC), probe_v6(MY_MAC)}) {
         restart();
         acquire_address();
         receive(request);
-        EXPECT_TRUE(conflicts.empty()) << "it may be its own";
+        EXPECT_TRUE(conflicts.empty()) << "the probe may be this node's own";
         run(1 * S);
         for (int i = 0; i < SL_ADDRESS_PROBES; i++)
             receive(request);
@@ -287,21 +287,21 @@ TEST_F(AddressGuard, ProbeFromClonedMacTriggersAnnouncement)
     }
 }
 
-TEST_F(AddressGuard, YieldsToAnnouncementFromClonedMac)
+TEST_F(AddressConflictDetection, YieldsToAnnouncementFromClonedMac)
 {
     for (const Bytes &claim : {conflict_v4(MY_MAC), conflict_v6(MY_MAC)}) {
         restart();
         sl_neighbor_start_address_guard(table, now);
         run(10 * MS);
         receive(reply_v4(MY_MAC));
-        EXPECT_EQ(state(), SL_ADDRESS_PROBING) << "a switch answers in its hosts' names";
+        EXPECT_EQ(state(), SL_ADDRESS_PROBING) << "a switch may reply on behalf of its hosts";
         receive(claim);
         EXPECT_EQ(state(), SL_ADDRESS_DUPLICATE);
         EXPECT_EQ(conflicts.size(), 1u);
     }
 }
 
-TEST_F(AddressGuard, ReannouncesImmediatelyAfterPortReopen)
+TEST_F(AddressConflictDetection, ReannouncesImmediatelyAfterPortReopen)
 {
     acquire_address();
     sl_neighbor_start_address_guard(table, now);

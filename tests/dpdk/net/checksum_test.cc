@@ -23,7 +23,7 @@ uint16_t sum_of_sixteen_bits(const Bytes &bytes)
     return rte_cpu_to_be_16((uint16_t)sum);
 }
 
-TEST(Sum, MatchesRfc1071AtEveryLength)
+TEST(InternetChecksum, MatchesRfc1071AtEveryLength)
 {
     std::mt19937 random(1);
     for (int pattern = 0; pattern < 4; pattern++) {
@@ -41,7 +41,7 @@ TEST(Sum, MatchesRfc1071AtEveryLength)
     }
 }
 
-TEST(Sum, AllOnesCheckAgreesWithFoldedSum)
+TEST(InternetChecksum, ValidityCheckAgreesWithFoldedChecksum)
 {
     std::mt19937_64 random(1);
     EXPECT_TRUE(sl_cksum_is_valid(UINT64_MAX));

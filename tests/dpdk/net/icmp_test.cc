@@ -7,7 +7,7 @@ namespace
 
 using namespace net_test;
 
-class Echo : public Net
+class IcmpEcho : public Net
 {
   protected:
     Bytes echo_reply(const Bytes &frame)
@@ -22,7 +22,7 @@ class Echo : public Net
     }
 };
 
-TEST_F(Echo, Ipv4ReplyMatchesReference)
+TEST_F(IcmpEcho, Ipv4ReplyMatchesReference)
 {
     Ip ip = v4(), back = v4();
     ip.proto = back.proto = 1;
@@ -37,7 +37,7 @@ TEST_F(Echo, Ipv4ReplyMatchesReference)
     }
 }
 
-TEST_F(Echo, Ipv6ReplyMatchesReference)
+TEST_F(IcmpEcho, Ipv6ReplyMatchesReference)
 {
     Ip ip = icmp6(), back = icmp6();
     ip.hop_limit = 3;
@@ -51,7 +51,7 @@ TEST_F(Echo, Ipv6ReplyMatchesReference)
     }
 }
 
-TEST_F(Echo, InvalidRequestsAreDropped)
+TEST_F(IcmpEcho, InvalidRequestsAreDropped)
 {
     Ip ip = v4();
     ip.proto = 1;

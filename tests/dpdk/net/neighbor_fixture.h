@@ -103,7 +103,7 @@ class Neighbor : public testing::Test
         return ethernet(mac, MY_MAC, ether_type(ip), packet(ip, udp(ip, PORT, PEER_PORT, payload)));
     }
 
-    /* Runs the table at each of its deadlines within that time. */
+    /* Advance time by `duration`, running the table's timers at each deadline. */
     void run(uint64_t duration)
     {
         uint64_t end = now + duration;

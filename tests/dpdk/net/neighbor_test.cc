@@ -38,7 +38,7 @@ TEST(LinkLocal, UsesModifiedEui64)
 {
     const rte_ether_addr mac = {{0x34, 0x56, 0x78, 0x9a, 0xbc, 0xde}};
     uint8_t made[16];
-    sl_nd_link_local(made, &mac);
+    sl_nd_derive_link_local(made, &mac);
     EXPECT_EQ(Bytes(made, made + 16), address("fe80::3656:78ff:fe9a:bcde"));
 }
 
@@ -99,7 +99,8 @@ TEST_F(Neighbor, PendingQueueIsBounded)
     for (uint8_t i = 0; i < SL_NEIGHBOR_HOLD; i++)
         EXPECT_TRUE(send(PEER_V4, {i}));
     EXPECT_FALSE(send(PEER_V4, {99}));
-    EXPECT_EQ(drain_sent(), Frames{arp_request(PEER_V4)}) << "one question for all";
+    EXPECT_EQ(drain_sent(), Frames{arp_request(PEER_V4)})
+        << "one ARP request for all queued packets";
     receive_arp(2, PEER_MAC, PEER_V4);
     Frames expected;
     for (uint8_t i = 0; i < SL_NEIGHBOR_HOLD; i++)
@@ -118,7 +119,7 @@ TEST_F(Neighbor, RetriesThenDropsAndCounts)
     EXPECT_EQ(drain_sent(), Frames{arp_request(PEER_V4)});
 }
 
-TEST_F(Neighbor, EmptyPoolOnlyDelaysRequest)
+TEST_F(Neighbor, ArpRequestIsSentLaterIfMbufPoolIsEmpty)
 {
     std::vector<rte_mbuf *> all;
     sl_endpoint e = endpoint(PEER_V4, PEER_PORT);
@@ -138,7 +139,7 @@ TEST_F(Neighbor, RepliesToArpWithoutCreatingEntry)
     receive_arp(1, PEER_MAC, PEER_V4);
     EXPECT_EQ(drain_sent(),
               Frames{ethernet(PEER_MAC, MY_MAC, 0x0806, arp(2, MY_MAC, MY_V4, PEER_MAC, PEER_V4))});
-    EXPECT_FALSE(known(PEER_V4)) << "a stranger's question takes no room";
+    EXPECT_FALSE(known(PEER_V4)) << "an ARP request must not create an entry";
 }
 
 TEST_F(Neighbor, ArpCarriesVlanTag)
@@ -206,11 +207,11 @@ TEST_F(Neighbor, AcceptsNewMacOnceOldOneIsSilent)
         claim(PEER_MAC);
         drain_sent();
         claim(OTHER_MAC);
-        ASSERT_EQ(sent.size(), 1u) << "the old place is asked";
+        ASSERT_EQ(sent.size(), 1u) << "the old MAC is probed first";
         EXPECT_EQ(Bytes(sent[0].begin(), sent[0].begin() + 6), PEER_MAC);
         EXPECT_TRUE(found(peer, PEER_MAC));
-        run(100 * MS); // The fast profile tolerates no longer outage.
-        EXPECT_EQ(drain_sent().size(), 3u) << "and again, then everybody";
+        run(100 * MS); // longest outage that the fast profile tolerates
+        EXPECT_EQ(drain_sent().size(), 3u) << "unicast retries, then a broadcast";
         claim(OTHER_MAC);
         EXPECT_TRUE(found(peer, OTHER_MAC));
         claim(OTHER_MAC);
@@ -260,7 +261,7 @@ TEST_F(Neighbor, RecoversFromSpoofedMacWithinOneSecond)
     ASSERT_TRUE(found(PEER_V4, OTHER_MAC)) << "it was the first";
     drain_sent();
     run(500 * MS);
-    ASSERT_EQ(drain_sent().back(), arp_request(PEER_V4)) << "it does not answer, all are asked";
+    ASSERT_EQ(drain_sent().back(), arp_request(PEER_V4)) << "falls back to broadcast";
     receive_arp(2, PEER_MAC, PEER_V4);
     EXPECT_TRUE(found(PEER_V4, PEER_MAC));
 }
@@ -305,7 +306,7 @@ TEST_F(Neighbor, RefreshReplyKeepsEntry)
     EXPECT_TRUE(send(PEER_V4));
     EXPECT_EQ(drain_sent(),
               (Frames{datagram_to(PEER_V4, PEER_MAC), arp_request(PEER_V4, PEER_MAC)}))
-        << "sent at once, asked behind";
+        << "the datagram is sent before the refresh";
     receive_arp(2, PEER_MAC, PEER_V4);
     run(20 * S);
     EXPECT_TRUE(drain_sent().empty());

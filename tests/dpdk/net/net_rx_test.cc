@@ -47,7 +47,7 @@ TEST_F(Net, AcceptsOnlyConfiguredUdpPorts)
     expect_drop(datagram(v6(), PEER_PORT, PORT + 2, PAYLOAD), SL_DROP_NOT_GOSSIP);
 }
 
-/* Sets the TTL with which a neighbor sends. */
+/* Sets TTL 255, as a directly connected BFD peer does. */
 Ip direct(Ip ip)
 {
     ip.hop_limit = 255;
@@ -117,7 +117,7 @@ TEST_F(Net, VerifiesBfdChecksumWithEncryptionOn)
     }
 }
 
-TEST_F(Net, EveryTruncationIsDroppedForItsLayer)
+TEST_F(Net, TruncatedPacketIsDroppedAsMalformedEthernetOrIp)
 {
     for (const Ip &ip : {v4(), v6()}) {
         Bytes whole = datagram(ip, PEER_PORT, PORT, PAYLOAD);

@@ -8,7 +8,7 @@ namespace
 
 using namespace net_test;
 
-class Reply : public Net
+class ReplyHeaders : public Net
 {
   protected:
     Bytes reply(const Bytes &frame, const Bytes &response)
@@ -44,7 +44,7 @@ class Reply : public Net
     uint64_t ol_flags = 0, tx_offload = 0;
 };
 
-TEST_F(Reply, Ipv4MatchesReferenceAtEveryLength)
+TEST_F(ReplyHeaders, Ipv4MatchesReferenceAtEveryLength)
 {
     for (size_t length = 0; length < 70; length++) {
         Bytes response(length);
@@ -56,7 +56,7 @@ TEST_F(Reply, Ipv4MatchesReferenceAtEveryLength)
     EXPECT_EQ(ol_flags, 0u);
 }
 
-TEST_F(Reply, Ipv6MatchesReferenceAtEveryLength)
+TEST_F(ReplyHeaders, Ipv6MatchesReferenceAtEveryLength)
 {
     for (size_t length = 0; length < 70; length++) {
         Bytes response(length, (uint8_t)(length * 11));
@@ -65,7 +65,7 @@ TEST_F(Reply, Ipv6MatchesReferenceAtEveryLength)
     }
 }
 
-TEST_F(Reply, LinkLocalRequestGetsLinkLocalSource)
+TEST_F(ReplyHeaders, LinkLocalRequestGetsLinkLocalSource)
 {
     Ip ip = v6();
     ip.from = PEER_LINK_LOCAL;
@@ -76,7 +76,7 @@ TEST_F(Reply, LinkLocalRequestGetsLinkLocalSource)
               ethernet(PEER_MAC, MY_MAC, 0x86dd, ipv6(back, udp(back, PORT, PEER_PORT, {9}))));
 }
 
-TEST_F(Reply, ZeroChecksumIsSentAsAllOnes)
+TEST_F(ReplyHeaders, ZeroChecksumIsSentAsAllOnes)
 {
     /* A payload whose checksum is zero. */
     Ip ip = reply_ip(PEER_V4);
@@ -87,7 +87,7 @@ TEST_F(Reply, ZeroChecksumIsSentAsAllOnes)
     EXPECT_EQ(out[41], 0xff);
 }
 
-TEST_F(Reply, KeepsVlanAndSetsPriority)
+TEST_F(ReplyHeaders, KeepsVlanAndSetsPriority)
 {
     net.vlan_id = 5;
     Ip ip = v4();
@@ -97,7 +97,7 @@ TEST_F(Reply, KeepsVlanAndSetsPriority)
               tagged(PEER_MAC, MY_MAC, 6 << 13 | 5, 0x0800, expected(PEER_V4, PORT, {7})));
 }
 
-TEST_F(Reply, UsesTxChecksumOffload)
+TEST_F(ReplyHeaders, UsesTxChecksumOffload)
 {
     net.tx_checksum_ipv4 = net.tx_checksum_udp = true;
     Bytes out = reply(datagram(v4(), PEER_PORT, PORT, PAYLOAD), {7});
@@ -112,7 +112,7 @@ TEST_F(Reply, UsesTxChecksumOffload)
     EXPECT_EQ(out[60] << 8 | out[61], (uint16_t)~checksum(pseudo(reply_ip(PEER_V6), 9)));
 }
 
-class Wrap : public Reply
+class UdpEncapsulation : public ReplyHeaders
 {
   protected:
     Bytes wrap(const Bytes &payload, const std::string &to, uint8_t lane)
@@ -129,7 +129,7 @@ class Wrap : public Reply
     }
 };
 
-TEST_F(Wrap, MatchesReferenceForBothFamilies)
+TEST_F(UdpEncapsulation, MatchesReferenceForBothFamilies)
 {
     for (size_t length : {0u, 1u, 2u, 63u, 64u, 1231u, 1232u}) {
         Bytes payload(length, 0xa5);
@@ -140,7 +140,7 @@ TEST_F(Wrap, MatchesReferenceForBothFamilies)
     }
 }
 
-TEST_F(Wrap, AddsVlanTag)
+TEST_F(UdpEncapsulation, AddsVlanTag)
 {
     net.vlan_id = 100;
     EXPECT_EQ(wrap(PAYLOAD, PEER_V4, 0),
@@ -149,7 +149,7 @@ TEST_F(Wrap, AddsVlanTag)
               tagged(PEER_MAC, MY_MAC, 6 << 13 | 100, 0x86dd, expected(PEER_V6, PORT, PAYLOAD)));
 }
 
-TEST_F(Wrap, UnwrappedFrameCanBeForwarded)
+TEST_F(UdpEncapsulation, UnwrappedFrameCanBeForwarded)
 {
     net.vlan_id = 5;
     Ip ip = v4();

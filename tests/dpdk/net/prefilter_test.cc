@@ -53,7 +53,7 @@ TEST_F(Prefilter, MatchesAllTrafficForLocalAddresses)
 TEST_F(Prefilter, IgnoresTrafficForOtherHosts)
 {
     EXPECT_FALSE(matches(solicitation(PEER_V6)));
-    EXPECT_FALSE(matches(solicitation(MY_V6, 136))) << "no question";
+    EXPECT_FALSE(matches(solicitation(MY_V6, 136))) << "not a solicitation";
     EXPECT_FALSE(matches(arp_frame(PEER_V4, GATEWAY_V4)));
     Bytes other = solicitation(MY_V6);
     other[20] = 17;
@@ -110,7 +110,7 @@ TEST_F(Prefilter, MatchesVlanWithAnyPriority)
     EXPECT_FALSE(matches(ethernet(MY_MAC, PEER_MAC, 0x88a8, u16(7) + u16(0x0800) + inner)))
         << "a provider's tag";
     EXPECT_FALSE(matches(tagged(MY_MAC, PEER_MAC, 7, 0x8100, u16(7) + u16(0x0800) + inner)))
-        << "a network in mine";
+        << "nested VLAN tag";
 }
 
 TEST_F(Prefilter, HandlesStrippedVlanTag)
@@ -132,7 +132,7 @@ TEST_F(Prefilter, HandlesStrippedVlanTag)
     EXPECT_TRUE(stripped(0xe007, bare));
     EXPECT_FALSE(stripped(8, bare));
     EXPECT_FALSE(stripped(8, second));
-    EXPECT_FALSE(stripped(7, second)) << "a VLAN in mine";
+    EXPECT_FALSE(stripped(7, second)) << "nested VLAN tag";
 }
 
 /* IEEE 802.1Q: VLAN ID 0 marks a priority-tagged frame. */

@@ -16,7 +16,8 @@ bool gets_red_zones(void *memory)
     return __asan_address_is_poisoned(static_cast<char *>(sl_arena_alloc(&arena, 1, 10)) + 10);
 }
 
-// Red zones in a mapping would outlast it. The kernel puts the large block right below the mapping.
+// ASan poisoning would persist after munmap(). The kernel places the large heap block directly
+// below the mapping.
 TEST(Arena, GetsAsanRedZonesInHeapMemoryButNotInMappedMemory)
 {
     const size_t bytes = 1 << 24;

@@ -77,7 +77,7 @@ TEST(Hash, ItemHashCoversIdAndIncarnationInNetworkByteOrder)
               sl_cluster_hash(&c, SL_HASH_VERSION, item, sizeof(item)));
 }
 
-TEST(Hash, ItemHashTellsIdAndIncarnationApart)
+TEST(Hash, ItemHashChangesIfIdAndIncarnationAreSwapped)
 {
     struct sl_cluster c = sl_cluster_from_name("north");
     EXPECT_NE(sl_item_hash(&c, 1, 2), sl_item_hash(&c, 2, 1));

@@ -45,7 +45,7 @@ TEST(Histogram, SizesAreAsDocumented)
     EXPECT_EQ(sl_histogram_bytes(&ten_seconds), 28u * 1024 + 64 + SL_ARENA_RED_ZONE_BYTES);
 }
 
-TEST(Histogram, EverySlotHoldsExactlyItsRangeInEveryConfiguration)
+TEST(Histogram, SlotRangesAreContiguousAndWithinConfiguredPrecision)
 {
     const struct sl_histogram_config configs[] = {
         second, {1, 2, 1}, {1000, 3600000000, 3}, {1, INT64_MAX, 1}, {1023, 1u << 30, 5}};
@@ -119,7 +119,7 @@ TEST(Histogram, StatisticsMatchHdrHistogram)
         EXPECT_EQ(sl_histogram_percentile(a.h, p), value) << p;
 }
 
-TEST(Histogram, PercentilesRoundUpButNotPastAnExactRank)
+TEST(Histogram, PercentileUsesNearestRankAndClampsInvalidInput)
 {
     Histogram a(second);
     for (uint64_t i = 1; i <= 100; i++)
@@ -152,7 +152,7 @@ TEST(Histogram, ValuesAboveTheHighestAreClampedAndCounted)
     EXPECT_EQ(sl_histogram_clamped(b.h), 2u);
 }
 
-TEST(Histogram, MergingAddsAndResettingEmpties)
+TEST(Histogram, MergeAddsCountsAndResetClearsThem)
 {
     Histogram a(second), b(second), both(second);
     for (uint64_t i = 0; i < 500; i++) {
@@ -179,7 +179,7 @@ TEST(Histogram, MergingIntoFinerHistogramKeepsThePercentiles)
         EXPECT_EQ(sl_histogram_percentile(fine.h, p), sl_histogram_percentile(coarse.h, p)) << p;
 }
 
-TEST(Histogram, AReaderMergesWhileTheWriterRecords)
+TEST(Histogram, MergeIsSafeWhileAnotherThreadRecords)
 {
     const uint64_t values = 200000;
     Histogram live(second);
@@ -212,7 +212,7 @@ TEST(Histogram, BucketsCountValuesUpToBound)
     uint64_t up_to[4];
     for (uint64_t value : {0, 10, 10, 200, 999999999})
         sl_histogram_record(a.h, value);
-    sl_histogram_count_up_to(a.h, bounds, 4, up_to);
+    sl_histogram_cumulative_counts(a.h, bounds, 4, up_to);
     EXPECT_EQ(std::vector<uint64_t>(up_to, up_to + 4), (std::vector<uint64_t>{1, 3, 4, 4}));
 }
 

@@ -7,7 +7,7 @@
 #include <random>
 #include <utility>
 
-TEST(Meter, NeverUnderestimatesSlidingWindow)
+TEST(RateMeter, NeverUnderestimatesSlidingWindow)
 {
     sl_meter meter = {};
     std::deque<std::pair<uint64_t, uint64_t>> recent;
@@ -27,7 +27,7 @@ TEST(Meter, NeverUnderestimatesSlidingWindow)
     }
 }
 
-TEST(Meter, ExpiresSamplesOlderThanWindow)
+TEST(RateMeter, ExpiresSamplesOlderThanWindow)
 {
     sl_meter meter = {};
     sl_meter_add(&meter, 1000000000ull, 700);

@@ -88,7 +88,7 @@ TEST(Metrics, EveryMetricRoundTripsThroughJson)
 {
     for_each_metric(*make_distinct_stats(), [](const struct sl_metric &metric) {
         struct sl_control_metric out;
-        json_auto_t *json = sl_metric_json(&metric);
+        json_auto_t *json = sl_metric_to_json(&metric);
         EXPECT_EQ(sl_metric_from_json(json, &out), 0) << metric.name;
         EXPECT_STREQ(out.name, metric.name);
         EXPECT_STREQ(out.unit, metric.unit);

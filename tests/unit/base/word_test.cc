@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-TEST(Word, HigherIncarnationWinsOverAnyStatus)
+TEST(StateWord, HigherIncarnationWinsOverAnyStatus)
 {
     uint64_t left = sl_word(100, 0, SL_LEFT);
     uint64_t alive = sl_word(100, 1, SL_ALIVE);
@@ -11,7 +11,7 @@ TEST(Word, HigherIncarnationWinsOverAnyStatus)
     EXPECT_EQ(sl_word_merge(alive, left), alive);
 }
 
-TEST(Word, WithinOneIncarnationTheWorseStatusWins)
+TEST(StateWord, WithinOneIncarnationTheWorseStatusWins)
 {
     uint64_t previous = 0;
     for (enum sl_status s : {SL_ALIVE, SL_SUSPECT, SL_DEAD, SL_LEFT}) {
@@ -23,7 +23,7 @@ TEST(Word, WithinOneIncarnationTheWorseStatusWins)
     }
 }
 
-TEST(Word, FieldsRoundTrip)
+TEST(StateWord, FieldsRoundTrip)
 {
     uint64_t w = sl_word(SL_GENERATION_MAX, SL_REFUTATION_MAX, SL_DEAD);
     EXPECT_EQ(sl_word_generation(w), SL_GENERATION_MAX);
@@ -31,7 +31,7 @@ TEST(Word, FieldsRoundTrip)
     EXPECT_EQ(sl_word_status(w), SL_DEAD);
 }
 
-TEST(Word, RefutationBeatsTheAccusationAndCarriesIntoTheGeneration)
+TEST(StateWord, RefutationCounterOverflowIncrementsGeneration)
 {
     uint64_t accused = sl_word(9, SL_REFUTATION_MAX, SL_DEAD);
     uint64_t refuted = sl_word_refute(accused);
@@ -39,7 +39,7 @@ TEST(Word, RefutationBeatsTheAccusationAndCarriesIntoTheGeneration)
     EXPECT_EQ(refuted, sl_word(10, 0, SL_ALIVE));
 }
 
-TEST(Word, RefutationOfAnyAcceptedStateWordIsAcceptedOneSecondLater)
+TEST(StateWord, RefutationOfAnyAcceptedStateWordIsAcceptedOneSecondLater)
 {
     const uint64_t epoch = SL_GENERATION_EPOCH_S;
     for (uint64_t wall_s : {(uint64_t)0, epoch - 1, epoch, epoch + 1, epoch + 1000000000}) {
@@ -59,7 +59,7 @@ TEST(Word, RefutationOfAnyAcceptedStateWordIsAcceptedOneSecondLater)
     EXPECT_LE(sl_word_generation(sl_word_max_acceptable(UINT64_MAX)), SL_GENERATION_MAX);
 }
 
-TEST(Word, AcceptanceToleratesDecadesOfClockSkew)
+TEST(StateWord, AcceptanceToleratesDecadesOfClockSkew)
 {
     const uint64_t now_s = 1800000000;
     for (uint64_t clock_s : {(uint64_t)0, now_s - 600000000, now_s, now_s + 600000000})
@@ -67,7 +67,7 @@ TEST(Word, AcceptanceToleratesDecadesOfClockSkew)
             EXPECT_LE(sl_word(born_s, 9, SL_SUSPECT), sl_word_max_acceptable(clock_s));
 }
 
-TEST(Word, AccusationIsAcceptableOnlyIfRefutable)
+TEST(StateWord, AccusationIsAcceptableOnlyIfRefutable)
 {
     for (uint64_t generation :
          std::initializer_list<uint64_t>{1, SL_GENERATION_MAX - 1, SL_GENERATION_MAX})

@@ -18,7 +18,7 @@ using Bytes = std::vector<uint8_t>;
 
 constexpr size_t HEADERS = 14 + 20 + 8;
 
-// An IPv4 datagram of the gossip port.
+// Wraps the frame in an IPv4 UDP packet for the gossip port.
 Bytes packet_with(const Bytes &frame)
 {
     Bytes packet(HEADERS);
@@ -51,7 +51,7 @@ std::vector<Bytes> packets_in(const std::string &text)
     for (size_t at = 0, bytes; at + 12 <= text.size(); at += bytes) {
         bytes = number_at(text, at + 4);
         if (bytes < 12 || at + bytes > text.size())
-            break; // the rest is still to come
+            break; // incomplete block
         if (number_at(text, at) == 6)
             packets.emplace_back(text.begin() + (long)at + 28,
                                  text.begin() + (long)at + 28 + number_at(text, at + 20));
@@ -74,7 +74,7 @@ class CliCapture : public Cli
         fake_.add_member("me", SL_ALIVE);
         file_ = dir_.file("out.pcapng");
     }
-    // Starts it, and interrupts it when the file has all packets.
+    // Runs `starling capture` and signals it once all packets have been written.
     int capture(std::vector<std::string> arguments, int signal = SIGINT)
     {
         arguments.insert(arguments.begin(), {"--socket", path_, "capture", "--output", file_});
@@ -126,7 +126,7 @@ TEST_F(CliCapture, StopsAfterDuration)
     serve();
     EXPECT_EQ(run({"capture", "--for", "10ms"}), 0) << err_;
     EXPECT_EQ(run({"capture", "--for", "soon"}), 2);
-    EXPECT_EQ(run({"capture", "--for", "0s"}), 2) << "which is no wish to capture for ever";
+    EXPECT_EQ(run({"capture", "--for", "0s"}), 2) << "zero must not mean unlimited";
 }
 
 TEST_F(CliCapture, ReportsDroppedPackets)

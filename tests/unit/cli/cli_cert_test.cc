@@ -39,7 +39,7 @@ TEST_F(CliCert, AuthoritySignsMemberKey)
     EXPECT_TRUE(json_is_true(json_object_get(shown.get(), "signed")));
 }
 
-TEST_F(CliCert, AFileIsNeverOverwritten)
+TEST_F(CliCert, FileIsNeverOverwritten)
 {
     std::string key = dir_.file("key");
     std::string first = text_of(cert({"keygen", key}).get(), "key");
@@ -47,7 +47,7 @@ TEST_F(CliCert, AFileIsNeverOverwritten)
     EXPECT_EQ(text_of(cert({"show", key}).get(), "key"), first);
 }
 
-TEST_F(CliCert, WrongUsageIsRefused)
+TEST_F(CliCert, InvalidArgumentsExitWith2)
 {
     cert({"sign", dir_.file("x")}, 2);
     cert({"bake", dir_.file("x")}, 2);

@@ -27,7 +27,7 @@ class CliEvent : public Cli
         snprintf(e.name, sizeof(e.name), "sender");
         fake_.add_event(e);
     }
-    // The text of the lines after the sender.
+    // Returns the text that follows the sender on each output line.
     std::string printed_events()
     {
         std::string all;
@@ -80,7 +80,7 @@ TEST_F(CliEvent, RejectsInvalidArguments)
     EXPECT_TRUE(fake_.sent.empty());
 }
 
-TEST_F(CliEvent, ErrorsReferToEventsNotKeys)
+TEST_F(CliEvent, SendEventErrorsExplainCause)
 {
     const std::pair<int, std::string> refusals[] = {
         {-EDQUOT, "this node has reached its event quota"},
@@ -90,7 +90,7 @@ TEST_F(CliEvent, ErrorsReferToEventsNotKeys)
         {-ESHUTDOWN, "leaving the cluster"},
     };
     for (const auto &[status, text] : refusals) {
-        fake_.soft.write_status = status;
+        fake_.kv.write_status = status;
         serve();
         EXPECT_EQ(run({"send-event", "deploy"}), 1);
         expect_one_line_of_error();
@@ -119,7 +119,7 @@ TEST_F(CliEvent, PrintsUserEventsWithTimeAndPayload)
     EXPECT_NE(out_.find("\"payload\":null,\"base64\":\"AP8=\""), std::string::npos) << out_;
 }
 
-TEST_F(CliEvent, ReorderSortsByLamportTime)
+TEST_F(CliEvent, ReorderOptionSortsEventsByLamportTime)
 {
     add_user_event(3, "c", "");
     add_user_event(1, "a", "");
@@ -129,7 +129,7 @@ TEST_F(CliEvent, ReorderSortsByLamportTime)
     EXPECT_EQ(printed_events(), "a  time 1\nb  time 2\nc  time 3\n");
 }
 
-TEST_F(CliEvent, ReorderDoesNotDelayOldEvents)
+TEST_F(CliEvent, ReorderOptionPrintsPastEventsWithoutDelay)
 {
     add_user_event(2, "b", "");
     add_user_event(1, "a", "");
@@ -165,7 +165,8 @@ TEST_F(CliEvent, MaintenanceDrainAndResumeSetServiceState)
     fake_.service.service = SL_SERVICE_MAINTENANCE;
     ASSERT_EQ(run({"health"}), 0) << err_;
     EXPECT_EQ(out_, "State: serving\n");
-    EXPECT_EQ(fake_.service.service, (uint32_t)SL_SERVICE_MAINTENANCE) << "it only asked";
+    EXPECT_EQ(fake_.service.service, (uint32_t)SL_SERVICE_MAINTENANCE)
+        << "a query must not change the state";
 }
 
 TEST_F(CliEvent, HealthCheckSucceedsOnlyWhenServing)

@@ -18,7 +18,7 @@ class CliExec : public Cli
         chmod(path.c_str(), 0755);
         return path;
     }
-    // A test that fails is ended by its time limit.
+    // Has no timeout: on failure, the test runner's time limit ends the wait.
     static void await_lines(const std::string &path, const std::string &lines)
     {
         for (std::string all; all != lines; usleep(10000)) {
@@ -150,7 +150,7 @@ TEST_F(CliExec, MembershipEventsRunBeforePendingMessages)
     finish();
 }
 
-TEST_F(CliExec, NewOptionSkipsPastEvents)
+TEST_F(CliExec, HookSkipsPastEventsIfOnlyNewOnesAreRequested)
 {
     const std::string log = dir_.file("log");
     const std::string hook = write_hook("echo $STARLING_EVENT $STARLING_MISSED >>" + log);
@@ -174,7 +174,7 @@ TEST_F(CliExec, HookInheritsSocketPath)
     EXPECT_NE(out_.find("n1 *"), std::string::npos) << out_ << err_;
 }
 
-TEST_F(CliExec, PendingUpSetEventsAreCoalesced)
+TEST_F(CliExec, QueuedUpSetChangedEventsRunHookOnce)
 {
     for (int i = 0; i < 100; i++) {
         fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");

@@ -74,7 +74,7 @@ TEST_F(CliKeys, FailsIfClusterKeyStateIsUnknown)
     EXPECT_NE(out_.find("security.encryption = off"), std::string::npos) << out_;
 }
 
-TEST_F(CliKeys, ActionsEditAFileWithoutANode)
+TEST_F(CliKeys, KeyringCommandsEditKeyFileWithoutRunningDaemon)
 {
     const std::string path = dir_.file("keys"), other = dir_.file("new.keys");
     const std::string old_id = generate(path);

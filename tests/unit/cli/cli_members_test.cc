@@ -47,7 +47,7 @@ TEST_F(Cli, MembersPrintsPlainTableSortedByName)
                     "zoe *  alive   1700000000.2  10.0.0.1:7947  east\n");
 }
 
-TEST_F(Cli, MembersNamesOmitsUnprintableNames)
+TEST_F(Cli, MembersWithNamesOptionOmitsUnprintableNames)
 {
     fake_.add_member("zoe", SL_ALIVE);
     fake_.add_member("a b", SL_DEAD);
@@ -103,7 +103,7 @@ std::string run_members_on_terminal(const std::string &path, bool no_color)
     return shown;
 }
 
-TEST_F(Cli, ATableFitsTheTerminalAndIsColored)
+TEST_F(Cli, TableFitsTheTerminalAndIsColored)
 {
     fake_.add_member("a-name-that-is-far-too-long-for-forty-columns", SL_DEAD);
     serve();
@@ -176,9 +176,9 @@ TEST_F(Cli, MembersTagFilterMatchesTruncatedTags)
         fake_.members.back().tags_truncated = strcmp(name, "d") != 0;
         snprintf(fake_.members.back().tags, SL_TAGS_BYTES_MAX, "note=long");
     }
-    fake_.soft.change(FakeKv::item("a", "tag/role", "cache"));
-    fake_.soft.change(FakeKv::item("b", "tag/role", "edge"));
-    fake_.soft.change(FakeKv::item("c", "tag/roles", "cache"));
+    fake_.kv.change(FakeKv::item("a", "tag/role", "cache"));
+    fake_.kv.change(FakeKv::item("b", "tag/role", "edge"));
+    fake_.kv.change(FakeKv::item("c", "tag/roles", "cache"));
     serve();
     for (const auto &[tag, expected] : std::vector<std::pair<std::string, std::string>>{
              {"role=cache", "a\n"}, {"role", "a\nb\n"}, {"note=l*", "a\nb\nc\nd\n"}, {"rol", ""}}) {
@@ -371,7 +371,7 @@ TEST_F(Cli, MembersUpFailsWhileJoining)
     EXPECT_EQ(out_, "well\n");
 }
 
-TEST_F(Cli, FallbackListsUnhealthyMembersOnlyIfNoMatchIsUp)
+TEST_F(Cli, MembersFallbackOptionListsUnhealthyMembersOnlyIfNoMatchingMemberIsUp)
 {
     fake_.add_member("web1", SL_ALIVE);
     fake_.members.back().status = SL_STATUS_UNHEALTHY;

@@ -48,7 +48,7 @@ TEST_F(Cli, InfoShowsAlarmsWithAdvice)
     EXPECT_EQ(out_.find('\x1b'), std::string::npos) << out_;
 }
 
-TEST_F(Cli, StatsAreRatesBetweenTwoReads)
+TEST_F(Cli, StatsComputesRatesFromTwoSamples)
 {
     serve();
     ASSERT_EQ(run({"stats", "--json", "--interval", "10ms"}), 0) << err_;
@@ -146,7 +146,7 @@ TEST_F(Cli, EventTextNamesAccuser)
         << out_;
 }
 
-TEST_F(Cli, AnEventAboutAZoneNamesTheZoneAndHasNoStatus)
+TEST_F(Cli, EventAboutAZoneNamesTheZoneAndHasNoStatus)
 {
     fake_.add_event(SL_EVENT_ZONE_UNREACHABLE, "east");
     serve();

@@ -11,7 +11,7 @@ namespace
 
 using namespace cli_test;
 
-class CliState : public Cli
+class CliKv : public Cli
 {
   protected:
     void SetUp() override
@@ -22,7 +22,7 @@ class CliState : public Cli
     }
     std::string written(size_t index)
     {
-        const struct sl_soft_write &write = fake_.soft.writes.at(index);
+        const struct sl_kv_write &write = fake_.kv.writes.at(index);
         return write.type == SL_VALUE_NUMBER
                    ? "number " + std::to_string(write.number)
                    : std::string(write.bytes + write.key_bytes, write.value_bytes);
@@ -31,11 +31,11 @@ class CliState : public Cli
 
 const std::string kBinary("\0\xff\x1b", 3);
 
-TEST_F(CliState, GetPrintsValueVerbatim)
+TEST_F(CliKv, GetPrintsValueVerbatim)
 {
-    fake_.soft.change(FakeKv::item("me", "load", -42));
-    fake_.soft.change(FakeKv::item("other", "motd", "a\tb\\\nc"));
-    fake_.soft.change(FakeKv::item("me", "key", kBinary));
+    fake_.kv.change(FakeKv::item("me", "load", -42));
+    fake_.kv.change(FakeKv::item("other", "motd", "a\tb\\\nc"));
+    fake_.kv.change(FakeKv::item("me", "key", kBinary));
     serve();
     ASSERT_EQ(run({"kv", "get", "load"}), 0) << err_;
     EXPECT_EQ(out_, "-42\n");
@@ -52,20 +52,20 @@ TEST_F(CliState, GetPrintsValueVerbatim)
     EXPECT_EQ(err_, "");
 }
 
-TEST_F(CliState, GetWarnsIfOriginatorIsDead)
+TEST_F(CliKv, GetWarnsIfOriginatorIsDead)
 {
-    struct sl_soft_item orphan = FakeKv::item("other", "load", 7);
+    struct sl_kv_item orphan = FakeKv::item("other", "load", 7);
     orphan.is_orphan = true;
-    fake_.soft.change(orphan);
+    fake_.kv.change(orphan);
     serve();
     ASSERT_EQ(run({"kv", "get", "other", "load"}), 0) << err_;
     EXPECT_EQ(out_, "7\n");
     EXPECT_EQ(err_, "starling kv get: other is dead or has left; this is its last known value\n");
     ASSERT_EQ(run({"kv", "get", "other", "load", "--json"}), 0) << err_;
-    EXPECT_EQ(err_, "") << "the object says it";
+    EXPECT_EQ(err_, "") << "the JSON output carries the warning";
 }
 
-TEST_F(CliState, SetReadsStandardInput)
+TEST_F(CliKv, SetReadsStandardInput)
 {
     serve();
     int input = open(dir_.write("input", "from a pipe\n").c_str(), O_RDONLY | O_CLOEXEC);
@@ -79,7 +79,7 @@ TEST_F(CliState, SetReadsStandardInput)
     EXPECT_EQ(written(0), "from a pipe\n");
 }
 
-TEST_F(CliState, GetReportsUnknownKeyOrMember)
+TEST_F(CliKv, GetReportsUnknownKeyOrMember)
 {
     serve();
     EXPECT_EQ(run({"kv", "get", "load"}), 1);
@@ -94,14 +94,14 @@ TEST_F(CliState, GetReportsUnknownKeyOrMember)
     EXPECT_NE(err_.find("': expected 1 to 63 bytes"), std::string::npos) << err_;
 }
 
-TEST_F(CliState, GetRefusesUnsafeValueOnTerminal)
+TEST_F(CliKv, GetRefusesUnsafeValueOnTerminal)
 {
-    fake_.soft.change(FakeKv::item("me", "hides",
-                                   "a\xe2\x80\xae"
-                                   "b"));
-    fake_.soft.change(FakeKv::item("me", "plain",
-                                   "k\xc3\xbc"
-                                   "che"));
+    fake_.kv.change(FakeKv::item("me", "hides",
+                                 "a\xe2\x80\xae"
+                                 "b"));
+    fake_.kv.change(FakeKv::item("me", "plain",
+                                 "k\xc3\xbc"
+                                 "che"));
     serve();
     const std::tuple<const char *, const char *, int> cases[] = {
         {"hides", nullptr, 1}, {"hides", "--file=-", 1}, {"plain", nullptr, 0}};
@@ -122,11 +122,11 @@ TEST_F(CliState, GetRefusesUnsafeValueOnTerminal)
     }
 }
 
-TEST_F(CliState, ValuesAsJsonKeepTheirType)
+TEST_F(CliKv, ValuesAsJsonKeepTheirType)
 {
-    fake_.soft.change(FakeKv::item("me", "load", INT64_MIN));
-    fake_.soft.change(FakeKv::item("me", "name", std::string(SL_VALUE_BYTES_MAX, 'v')));
-    fake_.soft.change(FakeKv::item("me", "key", kBinary));
+    fake_.kv.change(FakeKv::item("me", "load", INT64_MIN));
+    fake_.kv.change(FakeKv::item("me", "name", std::string(SL_VALUE_BYTES_MAX, 'v')));
+    fake_.kv.change(FakeKv::item("me", "key", kBinary));
     serve();
     ASSERT_EQ(run({"kv", "get", "load", "--json"}), 0) << err_;
     Json item = parse(out_);
@@ -144,7 +144,7 @@ TEST_F(CliState, ValuesAsJsonKeepTheirType)
     EXPECT_TRUE(json_is_null(json_object_get(item.get(), "value")));
 }
 
-class CliStateStdin : public CliState
+class CliKvStdin : public CliKv
 {
   protected:
     int set_from(const std::string &lines)
@@ -162,7 +162,7 @@ class CliStateStdin : public CliState
     }
 };
 
-TEST_F(CliStateStdin, SetsOneKeyPerLine)
+TEST_F(CliKvStdin, SetsOneKeyPerLine)
 {
     std::string lines = "a two words\nb\t42\nc \n";
     for (int i = 0; i < 996; i++)
@@ -175,22 +175,22 @@ TEST_F(CliStateStdin, SetsOneKeyPerLine)
     EXPECT_EQ(written(999), "no newline");
 }
 
-TEST_F(CliStateStdin, StopsAtMalformedLine)
+TEST_F(CliKvStdin, StopsAtMalformedLine)
 {
     EXPECT_EQ(set_from("a 1\nb\nc 3\n"), 2);
     EXPECT_NE(err_.find("line 2: expected a key"), std::string::npos) << err_;
-    EXPECT_EQ(fake_.soft.writes.size(), 1u);
+    EXPECT_EQ(fake_.kv.writes.size(), 1u);
 }
 
-TEST_F(CliStateStdin, ReportsFirstRefusedLine)
+TEST_F(CliKvStdin, ReportsFirstRefusedLine)
 {
-    fake_.soft.write_status = -EDQUOT;
+    fake_.kv.write_status = -EDQUOT;
     EXPECT_EQ(set_from("a 1\nb 2\n"), 1);
     EXPECT_NE(err_.find("line 1: this node has reached its key-value quota"), std::string::npos)
         << err_;
 }
 
-TEST_F(CliState, SetStoresIntegersAsNumbers)
+TEST_F(CliKv, SetStoresIntegersAsNumbers)
 {
     serve();
     const std::pair<std::vector<std::string>, std::string> values[] = {
@@ -223,12 +223,12 @@ TEST_F(CliState, SetStoresIntegersAsNumbers)
     server_.reset();
     for (size_t i = 0; i < std::size(values); i++)
         EXPECT_EQ(written(i), values[i].second);
-    EXPECT_EQ(fake_.soft.writes[0].ttl_ns, 0u);
-    EXPECT_EQ(fake_.soft.writes[1].ttl_ns, 30000000000u);
-    EXPECT_EQ(fake_.soft.deleted, (std::vector<std::string>{"load", "load"}));
+    EXPECT_EQ(fake_.kv.writes[0].ttl_ns, 0u);
+    EXPECT_EQ(fake_.kv.writes[1].ttl_ns, 30000000000u);
+    EXPECT_EQ(fake_.kv.deleted, (std::vector<std::string>{"load", "load"}));
 }
 
-TEST_F(CliState, SetRejectsInvalidArguments)
+TEST_F(CliKv, SetRejectsInvalidArguments)
 {
     serve();
     const std::pair<std::vector<std::string>, std::string> wrong[] = {
@@ -254,10 +254,10 @@ TEST_F(CliState, SetRejectsInvalidArguments)
         EXPECT_NE(err_.find(message), std::string::npos) << err_;
     }
     server_.reset();
-    EXPECT_TRUE(fake_.soft.writes.empty());
+    EXPECT_TRUE(fake_.kv.writes.empty());
 }
 
-TEST_F(CliState, WriteErrorsSuggestFix)
+TEST_F(CliKv, WriteErrorsSuggestFix)
 {
     const std::pair<int, std::string> refusals[] = {
         {-ENOENT, "no such key; run `starling kv list`"},
@@ -269,7 +269,7 @@ TEST_F(CliState, WriteErrorsSuggestFix)
         {-ESHUTDOWN, "leaving the cluster"},
     };
     for (const auto &[status, text] : refusals) {
-        fake_.soft.write_status = status;
+        fake_.kv.write_status = status;
         serve();
         EXPECT_EQ(run({"kv", "del", "load"}), 1);
         expect_one_line_of_error();
@@ -278,16 +278,16 @@ TEST_F(CliState, WriteErrorsSuggestFix)
     }
 }
 
-TEST_F(CliState, ListSortsByMemberAndKey)
+TEST_F(CliKv, ListSortsByMemberAndKey)
 {
-    struct sl_soft_item orphan = FakeKv::item("other", "load", 7);
+    struct sl_kv_item orphan = FakeKv::item("other", "load", 7);
     orphan.is_orphan = true;
-    fake_.soft.change(orphan);
-    fake_.soft.change(FakeKv::item("me", "load", 42));
-    struct sl_soft_item expires = FakeKv::item("me", "depth", "\033[1m");
+    fake_.kv.change(orphan);
+    fake_.kv.change(FakeKv::item("me", "load", 42));
+    struct sl_kv_item expires = FakeKv::item("me", "depth", "\033[1m");
     expires.left_ns = 90500000000;
-    fake_.soft.change(expires);
-    fake_.soft.change(FakeKv::item("me", "key", kBinary));
+    fake_.kv.change(expires);
+    fake_.kv.change(FakeKv::item("me", "key", kBinary));
     serve();
     ASSERT_EQ(run({"kv", "list"}), 0) << err_;
     const std::pair<std::string, std::string> lines[] = {
@@ -310,9 +310,9 @@ TEST_F(CliState, ListSortsByMemberAndKey)
     EXPECT_EQ(out_.find("TTL"), std::string::npos) << out_;
 }
 
-TEST_F(CliState, LongValuesAreTruncatedInTableButNotJson)
+TEST_F(CliKv, LongValuesAreTruncatedInTableButNotJson)
 {
-    fake_.soft.change(FakeKv::item("me", "long", std::string(SL_VALUE_BYTES_MAX, 'v')));
+    fake_.kv.change(FakeKv::item("me", "long", std::string(SL_VALUE_BYTES_MAX, 'v')));
     serve();
     ASSERT_EQ(run({"kv", "list"}), 0) << err_;
     EXPECT_NE(out_.find("  " + std::string(63, 'v') + "\xe2\x80\xa6\n"), std::string::npos) << out_;
@@ -320,10 +320,10 @@ TEST_F(CliState, LongValuesAreTruncatedInTableButNotJson)
     EXPECT_NE(out_.find(std::string(SL_VALUE_BYTES_MAX, 'v')), std::string::npos);
 }
 
-TEST_F(CliState, InternalKeysAreHiddenUnlessRequested)
+TEST_F(CliKv, InternalKeysAreHiddenUnlessRequested)
 {
-    fake_.soft.change(FakeKv::item("me", "load", 1));
-    fake_.soft.change(FakeKv::item("me", "starling/service", "draining"));
+    fake_.kv.change(FakeKv::item("me", "load", 1));
+    fake_.kv.change(FakeKv::item("me", "starling/service", "draining"));
     serve();
     const std::pair<std::vector<std::string>, std::string> cases[] = {
         {{}, "load"},
@@ -360,10 +360,10 @@ TEST_F(CliState, InternalKeysAreHiddenUnlessRequested)
     EXPECT_EQ(out_.find("starling/service"), std::string::npos) << out_;
 }
 
-TEST_F(CliState, JsonListContainsAllKeys)
+TEST_F(CliKv, JsonListContainsAllKeys)
 {
     for (int i = 0; i < 300; i++)
-        fake_.soft.change(FakeKv::item(i % 2 ? "me" : "other", std::to_string(i), i));
+        fake_.kv.change(FakeKv::item(i % 2 ? "me" : "other", std::to_string(i), i));
     serve();
     ASSERT_EQ(run({"kv", "list", "--json"}), 0) << err_;
     Json whole = parse(out_);
@@ -372,35 +372,35 @@ TEST_F(CliState, JsonListContainsAllKeys)
     EXPECT_EQ(out_, "{\"schema\": 1, \"items\": []}\n");
 }
 
-TEST_F(CliState, WatchStreamsUntilDaemonExits)
+TEST_F(CliKv, WatchStreamsUntilDaemonExits)
 {
-    fake_.soft.change(FakeKv::item("me", "load", 1));
+    fake_.kv.change(FakeKv::item("me", "load", 1));
     serve();
     start({"--socket", path_, "kv", "watch", "lo"});
     FILE *out = fdopen(dup(out_fd_), "r");
     char line[1024];
     ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
     EXPECT_NE(std::string(line).find("  present    me  load  1\n"), std::string::npos) << line;
-    struct sl_soft_item item = FakeKv::item("other", "lo", "two\nlines");
+    struct sl_kv_item item = FakeKv::item("other", "lo", "two\nlines");
     item.left_ns = 5000000000;
-    fake_.soft.change(item);
+    fake_.kv.change(item);
     ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
     EXPECT_NE(std::string(line).find("  set        other  lo  two\\u000alines  for 5s\n"),
               std::string::npos)
         << line;
-    fake_.soft.change(item, SL_NODE_CHANGE_DELETED);
+    fake_.kv.change(item, SL_NODE_CHANGE_DELETED);
     ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
     EXPECT_NE(std::string(line).find("  deleted    other  lo\n"), std::string::npos) << line;
     fclose(out);
     server_.reset();
     EXPECT_EQ(finish(), 3);
     EXPECT_NE(err_.find("the daemon closed the connection"), std::string::npos) << err_;
-    EXPECT_EQ(fake_.soft.watches(), 0u);
+    EXPECT_EQ(fake_.kv.watches(), 0u);
 }
 
-TEST_F(CliState, WatchExitsWhenOutputPipeCloses)
+TEST_F(CliKv, WatchExitsWhenOutputPipeCloses)
 {
-    fake_.soft.change(FakeKv::item("me", "load", 1));
+    fake_.kv.change(FakeKv::item("me", "load", 1));
     serve();
     start({"--socket", path_, "kv", "watch"});
     char byte;
@@ -412,9 +412,9 @@ TEST_F(CliState, WatchExitsWhenOutputPipeCloses)
     close(err_fd_);
 }
 
-TEST_F(CliState, WatchPrintsJsonLines)
+TEST_F(CliKv, WatchPrintsJsonLines)
 {
-    fake_.soft.change(FakeKv::item("me", "load", 1));
+    fake_.kv.change(FakeKv::item("me", "load", 1));
     serve();
     start({"--socket", path_, "kv", "watch", "--member", "me", "--json"});
     FILE *out = fdopen(dup(out_fd_), "r");

@@ -106,7 +106,7 @@ TEST_F(Cli, StatsJsonKeysAreStable)
             << fields[i].second;
 }
 
-TEST_F(Cli, StatsHaveAnObjectForEachClassDropAndWorker)
+TEST_F(Cli, StatsJsonListsEachTrafficClassDropReasonAndWorker)
 {
     fake_.next_stats.counters.drops[SL_DROP_DUPLICATE_NODE] = 12;
     serve();
@@ -114,10 +114,10 @@ TEST_F(Cli, StatsHaveAnObjectForEachClassDropAndWorker)
     Json shown = parse(out_);
     json_t *classes = json_object_get(shown.get(), "classes");
     ASSERT_EQ(json_array_size(classes), (size_t)SL_CLASS_COUNT);
-    json_t *soft = json_array_get(classes, SL_CLASS_STATE);
-    EXPECT_EQ(text_of(soft, "class"), "state");
-    EXPECT_EQ(number_at(soft, "tx_bytes"), 10000);
-    EXPECT_EQ(json_real_value(json_object_get(soft, "tx_bytes_per_second")), 5000);
+    json_t *state_class = json_array_get(classes, SL_CLASS_STATE);
+    EXPECT_EQ(text_of(state_class, "class"), "state");
+    EXPECT_EQ(number_at(state_class, "tx_bytes"), 10000);
+    EXPECT_EQ(json_real_value(json_object_get(state_class, "tx_bytes_per_second")), 5000);
     json_t *twin = json_array_get(json_object_get(shown.get(), "drops"), SL_DROP_DUPLICATE_NODE);
     EXPECT_EQ(text_of(twin, "reason"), "DUPLICATE_NODE");
     EXPECT_EQ(text_of(twin, "text"), sl_drop_text(SL_DROP_DUPLICATE_NODE));

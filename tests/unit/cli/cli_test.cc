@@ -413,7 +413,7 @@ TEST_F(Cli, HelpAndVersionFailOnFullDisk)
     }
 }
 
-TEST_F(Cli, AFullDiskIsAnError)
+TEST_F(Cli, OutputToFullDiskExitsWith1)
 {
     serve();
     int full = open("/dev/full", O_WRONLY | O_CLOEXEC);
@@ -435,7 +435,7 @@ TEST_F(Cli, FullDiskStopsStreamingWithOneError)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "n1");
-    fake_.soft.change(FakeKv::item("me", "load", 1));
+    fake_.kv.change(FakeKv::item("me", "load", 1));
     serve();
     for (std::string command :
          {"kv watch", "events --follow", "--json kv watch", "--json events --follow"}) {

@@ -58,7 +58,7 @@ class Top : public testing::Test
         event.previous_word = from != UINT8_MAX ? sl_word(1, 0, (enum sl_status)from) : 0;
         event.word = sl_word(1, 0, (enum sl_status)to);
         event.time_ns = time_ns;
-        json_auto_t *json = sl_event_json(&event, 1);
+        json_auto_t *json = sl_event_to_json(&event, 1);
         sl_top_events_add(&node_->events, json);
     }
 
@@ -113,7 +113,7 @@ TEST_F(Top, PartialMemberListReplacesOnlyItsIdRanges)
     EXPECT_EQ(names(SL_TOP_NAME), "z");
 }
 
-TEST_F(Top, PartialSortReturnsFirstRows)
+TEST_F(Top, PartialSortOrdersRequestedNumberOfRows)
 {
     std::vector<sl_member_info> members;
     for (uint64_t i = 1; i <= 500; i++)
@@ -168,7 +168,7 @@ TEST_F(Top, SortsByEachColumn)
     EXPECT_EQ(names(SL_TOP_ADDRESS), "b c a");
 }
 
-TEST_F(Top, PendingSortsBeforeAlive)
+TEST_F(Top, PendingMembersSortBeforeAliveMembers)
 {
     sl_member_info pending = member(1, "pending", SL_ALIVE);
     pending.status = SL_STATUS_PENDING;

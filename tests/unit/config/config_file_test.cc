@@ -49,7 +49,7 @@ TEST_F(ConfigFile, ParsesSectionsOptionsCommentsAndWhitespace)
     EXPECT_EQ(seen_, "4 node.name=a b|5 node.zone=x#y|7 port.device=a=b|8 port.mtu=|");
 }
 
-TEST_F(ConfigFile, TheLastLineNeedsNoNewline)
+TEST_F(ConfigFile, LastLineNeedsNoNewline)
 {
     EXPECT_EQ(read("[a]\nk = v"), 0);
     EXPECT_EQ(seen_, "2 a.k=v|");
@@ -87,7 +87,7 @@ TEST_F(ConfigFile, StopsWhenCallbackFails)
     EXPECT_EQ(seen_, "2 a.k=1|3 a.stop=2|");
 }
 
-TEST_F(ConfigFile, AMissingFileAndADirectoryAreErrors)
+TEST_F(ConfigFile, MissingFileAndADirectoryAreErrors)
 {
     EXPECT_EQ(sl_config_file_read("/nonexistent/x", record_entry, this, errbuf_, sizeof(errbuf_)),
               -ENOENT);

@@ -109,7 +109,7 @@ class AddressSearch : public SeedAddresses
     }
     std::string try_next()
     {
-        return select_address(sl_host_address_try_next);
+        return select_address(sl_host_address_try_next_candidate);
     }
 
     const int home_ = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);

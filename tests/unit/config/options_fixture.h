@@ -75,7 +75,7 @@ class Options : public ::testing::Test
             text.replace(at, path_.size(), "FILE");
         return text;
     }
-    // The message for the smallest valid file followed by `more`.
+    // Loads a minimal valid file with `more` appended, and returns the error message.
     std::string complaint(const std::string &more)
     {
         EXPECT_LT(load(kMinimalConfig + more), 0) << more;

@@ -26,7 +26,7 @@ TEST_F(SecondPort, SetsSecondPlaneAddress)
     EXPECT_EQ(second->v4.address[1], 1);
 }
 
-TEST_F(SecondPort, ErrorsNameItsOwnLine)
+TEST_F(SecondPort, ConfigErrorsGiveLineInSecondPortSection)
 {
     const std::pair<const char *, const char *> cases[] = {
         {"[port.b]\naddress = 10.1.0.2/24\n",
@@ -41,7 +41,7 @@ TEST_F(SecondPort, ErrorsNameItsOwnLine)
         EXPECT_NE(complaint(text).find(words), std::string::npos) << errbuf_;
 }
 
-TEST_F(SecondPort, ABfdPeerMayBeOnEitherLink)
+TEST_F(SecondPort, BfdPeerMayBeInSubnetOfEitherPort)
 {
     const std::string both = "[port.b]\ndevice = ring\naddress = 10.1.0.2/24\n[bfd]\npeers = ";
     EXPECT_EQ(load(kMinimalConfig + both + "10.0.0.9, 10.1.0.9\n"), 0) << errbuf_;

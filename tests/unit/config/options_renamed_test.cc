@@ -60,7 +60,7 @@ TEST_F(Options, RenamedFlagsNameTheirReplacements)
     }
 }
 
-TEST_F(Options, RatesAndMemoryHaveUnits)
+TEST_F(Options, BandwidthAndMemoryValuesRequireValidUnits)
 {
     ASSERT_EQ(load(kMinimalConfig,
                    {"--bandwidth_limit=1MB/s", "--join_bandwidth_limit=2MiB/s", "--memory=8GiB"}),

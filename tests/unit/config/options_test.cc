@@ -171,7 +171,7 @@ TEST_F(Options, ParsesListsAndUnits)
     EXPECT_EQ(o_->config.max_pause_ns, 300000000u);
 }
 
-TEST_F(Options, LeftRetentionFollowsDeadRetention)
+TEST_F(Options, LeftRetentionIsRaisedToMatchLongDeadRetention)
 {
     ASSERT_EQ(
         load(kMinimalConfig + std::string("[protocol]\nzone_timeout = 2h\ndead_retention = 3h\n")),
@@ -286,7 +286,7 @@ TEST_F(Options, RejectsInvalidFastProbeSettings)
               "FILE:9: [fast_probe] tag: 'router' is not a valid tag; expected key=value");
 }
 
-TEST_F(Options, AListOfNeighborsIsBounded)
+TEST_F(Options, RejectsTooManyFastProbeMembers)
 {
     std::string names = "n",
                 caps = "[protocol]\nbandwidth_limit = 100MB\njoin_bandwidth_limit = 100MB\n";
@@ -353,7 +353,7 @@ TEST_F(Options, ShortConfigFlagTakesASeparateOrAttachedValue)
     EXPECT_EQ(last_error(), "starlingd: -c requires a value");
 }
 
-TEST_F(Options, SocketVariableOverridesOnlyTheDefault)
+TEST_F(Options, SocketEnvironmentVariableOverridesDefaultButNotConfigFile)
 {
     setenv("STARLING_SOCKET", "/run/env.sock", 1);
     EXPECT_EQ(load(kMinimalConfig), 0) << last_error();
@@ -364,7 +364,7 @@ TEST_F(Options, SocketVariableOverridesOnlyTheDefault)
     unsetenv("STARLING_SOCKET");
 }
 
-TEST_F(Options, TheExampleLoadsAndItsCommentedDefaultsAreTheDefaults)
+TEST_F(Options, ExampleLoadsAndItsCommentedDefaultsAreTheDefaults)
 {
     std::string example = printed(sl_options_print_example), all;
     ASSERT_EQ(load(example), 0) << last_error();
@@ -379,7 +379,7 @@ TEST_F(Options, TheExampleLoadsAndItsCommentedDefaultsAreTheDefaults)
     ASSERT_EQ(load(all), 0) << last_error();
     EXPECT_EQ(memcmp(&plain.config, &o_->config, sizeof(plain.config)), 0);
     for (uint32_t i = 0; i < sl_option_count(); i++)
-        EXPECT_NE(o_->origin[i], 0u) << sl_option_at(i)->key; // every key is in the example
+        EXPECT_NE(o_->origin[i], 0u) << sl_option_by_index(i)->key; // every key is in the example
 }
 
 TEST_F(Options, ComparisonDetectsOnlyChangedOption)
@@ -402,7 +402,7 @@ TEST_F(Options, ComparisonDetectsOnlyChangedOption)
         ASSERT_EQ(load(kMinimalConfig, {flag}), SL_OPTIONS_RUN) << last_error();
         std::string differ;
         for (uint32_t i = 0; i < sl_option_count(); i++) {
-            const sl_option *o = sl_option_at(i);
+            const sl_option *o = sl_option_by_index(i);
             if (!sl_option_is_equal(o, before.get(), o_.get()))
                 differ += std::string(o->section) + "." + o->key;
         }

@@ -90,7 +90,7 @@ TEST(ControlReports, MemberAddressesOfBothPlanesRoundTrip)
     for (const bool has_a : {true, false}) {
         sent.v4 = has_a ? sl_endpoint_v4(a, 7) : sl_placeholder_address(sent.id, 7);
         sent.v6 = has_a ? v6 : sl_endpoint{};
-        json_auto_t *json = sl_member_json(&sent);
+        json_auto_t *json = sl_member_to_json(&sent);
         sl_member_from_json(json, &read);
         EXPECT_EQ(memcmp(&sent, &read, sizeof(sent)), 0) << has_a;
     }

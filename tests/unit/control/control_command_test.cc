@@ -82,11 +82,11 @@ TEST_F(Control, WritesArePipelinedAndRepliesStayInOrder)
     for (const auto &[barrier, status] : barriers) {
         const int fd = connect_with_hello();
         fake_.holds_results = true;
-        fake_.soft.writes.clear();
+        fake_.kv.writes.clear();
         send_raw(fd, set + set + barrier + set);
         shutdown(fd, SHUT_WR);
         connect_with_hello();
-        EXPECT_EQ(fake_.soft.writes.size(), 2u);
+        EXPECT_EQ(fake_.kv.writes.size(), 2u);
         fake_.holds_results = false;
         sl_wake_signal(&loop_.wake);
         for (int expected : {0, 0, status, 0})
@@ -103,12 +103,12 @@ TEST_F(Control, ClientThatFillsCommandPipelineDoesNotBlockOthers)
     for (int round = 0; round < 2; round++) {
         const int greedy = connect_with_hello(), other = connect_with_hello();
         fake_.holds_results = true;
-        fake_.soft.writes.clear();
+        fake_.kv.writes.clear();
         send_raw(greedy, writes);
         connect_with_hello();
         send_raw(other, writes);
         connect_with_hello();
-        EXPECT_EQ(fake_.soft.writes.size(), SL_CALL_PIPELINE_MAX + 2u);
+        EXPECT_EQ(fake_.kv.writes.size(), SL_CALL_PIPELINE_MAX + 2u);
         shutdown(greedy, SHUT_RDWR);
         connect_with_hello();
         fake_.holds_results = false;
@@ -147,7 +147,7 @@ TEST_F(Control, FullKvStoreIsNotLoggedAsFullDisk)
         {-EDQUOT, "reached its per-member quota ([protocol] kv_max_member_keys"},
     };
     for (const auto &[status, text] : refusals) {
-        fake_.soft.write_status = status;
+        fake_.kv.write_status = status;
         testing::internal::CaptureStderr();
         int fd = connect_with_hello();
         send_request(fd, "set-service", field("service", "serving"));
@@ -217,7 +217,7 @@ TEST_F(Control, WritesByReadOnlyClientAreDeniedAndLogged)
     EXPECT_EQ(fake_.submitted, 0u);
     EXPECT_TRUE(fake_.seeds.empty());
     EXPECT_EQ(status_for_reader(fake_.node(), request("info")), 0);
-    // `starling kv aggregate` reads, too.
+    // `starling kv aggregate` needs only read access.
     EXPECT_EQ(status_for_reader(fake_.node(), request("sample", field("key", "load"))), 0);
     EXPECT_TRUE(fake_.requested_as_reader);
     fake_.end(-ESHUTDOWN);

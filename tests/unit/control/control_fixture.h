@@ -39,15 +39,15 @@ struct Reply {
     }
     std::string text(const char *name) const
     {
-        return sl_json_text(json.get(), name);
+        return sl_json_get_text(json.get(), name);
     }
     uint64_t number(const char *name) const
     {
-        return sl_json_number(json.get(), name);
+        return sl_json_get_u64(json.get(), name);
     }
     bool flag(const char *name) const
     {
-        return sl_json_flag(json.get(), name);
+        return sl_json_get_bool(json.get(), name);
     }
 };
 
@@ -57,7 +57,7 @@ inline std::string field(const std::string &name, const std::string &text)
     return '"' + name + "\": \"" + text + '"';
 }
 
-// Server and clients in one thread: the server runs only where the test lets it.
+// Runs the server and clients in one thread. The server advances only when the test polls it.
 class Control : public ::testing::Test
 {
   protected:
@@ -73,7 +73,7 @@ class Control : public ::testing::Test
         struct sl_control_socket_config socket_config = {path_.c_str(), "", 0660, ""};
         return sl_control_server_create(server, &loop_, &socket_config, timeouts_, fake_.node());
     }
-    // Serves with these timeouts, for tests in which time runs out.
+    // Restarts the server with custom timeouts.
     void serve_with(struct sl_control_timeouts timeouts)
     {
         sl_control_server_destroy(server_);

@@ -8,7 +8,7 @@ namespace
 using namespace control_test;
 using Texts = std::vector<std::string>;
 
-class Problems : public Control
+class ClusterProblems : public Control
 {
   protected:
     void SetUp() override
@@ -42,8 +42,8 @@ class Problems : public Control
              i++)
             text += json_is_string(part) ? json_string_value(part)
                     : sl_json_has_field(part, "code")
-                        ? std::string("[") + sl_json_text(part, "code") + "]"
-                        : std::string("<") + sl_json_text(part, "name") + ">";
+                        ? std::string("[") + sl_json_get_text(part, "code") + "]"
+                        : std::string("<") + sl_json_get_text(part, "name") + ">";
         return text;
     }
 
@@ -66,7 +66,7 @@ class Problems : public Control
     Texts texts_, advice_;
 };
 
-TEST_F(Problems, NoneAreListedIfAllMembersAreAliveOrLeft)
+TEST_F(ClusterProblems, NoneAreListedIfAllMembersAreAliveOrLeft)
 {
     add("gone", SL_STATUS_LEFT);
     EXPECT_EQ(fetch_summary(), "good: The only member is alive.");
@@ -76,7 +76,7 @@ TEST_F(Problems, NoneAreListedIfAllMembersAreAliveOrLeft)
     EXPECT_EQ(texts_, Texts{});
 }
 
-TEST_F(Problems, AreSortedBySeverity)
+TEST_F(ClusterProblems, AreSortedBySeverity)
 {
     add("c", SL_STATUS_SUSPECT);
     EXPECT_EQ(fetch_summary(), "warn: <c> is not responding.");
@@ -94,7 +94,7 @@ TEST_F(Problems, AreSortedBySeverity)
     EXPECT_EQ(texts_.size(), 5u);
 }
 
-TEST_F(Problems, IsolationIsListedFirst)
+TEST_F(ClusterProblems, IsolationIsListedFirst)
 {
     add_alarm("bandwidth-limited");
     EXPECT_EQ(fetch_summary(), "warn: <me> has 1 alarm.");
@@ -108,7 +108,7 @@ TEST_F(Problems, IsolationIsListedFirst)
     EXPECT_EQ(texts_, (Texts{"isolated", texts_[1], "seed-unreachable", "bandwidth-limited"}));
 }
 
-TEST_F(Problems, SoleSurvivorReportsDeathsInsteadOfIsolation)
+TEST_F(ClusterProblems, SoleSurvivorReportsDeathsInsteadOfIsolation)
 {
     add("b", SL_STATUS_DEAD);
     add_alarm("isolated");
@@ -121,7 +121,7 @@ TEST_F(Problems, SoleSurvivorReportsDeathsInsteadOfIsolation)
     EXPECT_EQ(fetch_summary(), "bad: <b> is dead.");
 }
 
-TEST_F(Problems, LiveMemberThatReceivesNoTrafficIsListed)
+TEST_F(ClusterProblems, LiveMemberThatReceivesNoTrafficIsListed)
 {
     struct sl_member_info &c = add("c", SL_STATUS_UNREACHABLE);
     EXPECT_EQ(fetch_summary(), "warn: <c> is unreachable from this node.");
@@ -134,7 +134,7 @@ TEST_F(Problems, LiveMemberThatReceivesNoTrafficIsListed)
     }
 }
 
-TEST_F(Problems, SummaryNamesUpToThreeDeadMembersThenShowsOnlyCount)
+TEST_F(ClusterProblems, SummaryNamesUpToThreeDeadMembersThenShowsOnlyCount)
 {
     for (const char *name : {"c", "a", "b"})
         add(name, SL_STATUS_DEAD);
@@ -145,7 +145,7 @@ TEST_F(Problems, SummaryNamesUpToThreeDeadMembersThenShowsOnlyCount)
     EXPECT_NE(advice_.at(0).find("common cause"), std::string::npos);
 }
 
-TEST_F(Problems, DeathsInManyZonesAreSummarized)
+TEST_F(ClusterProblems, DeathsInManyZonesAreSummarized)
 {
     for (int i = 0; i < 400; i++)
         add("n", SL_STATUS_DEAD, std::to_string(i % 100).c_str());
@@ -155,7 +155,7 @@ TEST_F(Problems, DeathsInManyZonesAreSummarized)
     EXPECT_EQ(texts_[6], "376 members are dead, in other zones");
 }
 
-TEST_F(Problems, ShellUnsafeNameIsOmittedFromAdvice)
+TEST_F(ClusterProblems, ShellUnsafeNameIsOmittedFromAdvice)
 {
     struct sl_member_info &dead = add("", SL_STATUS_DEAD);
     for (const char *name : {"$(reboot)", "--socket", "a b"}) {
@@ -165,7 +165,7 @@ TEST_F(Problems, ShellUnsafeNameIsOmittedFromAdvice)
     }
 }
 
-TEST_F(Problems, FailedPathIsListedUnlessItsWholePlaneIsDown)
+TEST_F(ClusterProblems, FailedPathIsListedUnlessItsWholePlaneIsDown)
 {
     add("b", SL_STATUS_ALIVE).paths[1] = SL_PATH_DOWN;
     EXPECT_EQ(fetch_summary(), "warn: All 2 members are alive.");

@@ -52,7 +52,7 @@ TEST_F(Control, LongMemberListHasEachMemberOnce)
     uint64_t next = 0x1000;
     send_request(fd, "members");
     for (Reply a = read_reply(fd); a.more; a = read_reply(fd))
-        ASSERT_EQ(sl_json_id(a.json.get(), "id"), next++);
+        ASSERT_EQ(sl_json_get_id(a.json.get(), "id"), next++);
     EXPECT_EQ(next, 0x1000u + 16 * SL_CALL_ITEMS);
 }
 
@@ -173,7 +173,7 @@ TEST_F(Control, CompactMemberFormatsPreserveSpecialCharactersInNames)
     }
 }
 
-TEST_F(Control, TheDaemonFiltersMembers)
+TEST_F(Control, DaemonFiltersMembers)
 {
     fake_.add_member("edge-1", SL_ALIVE);
     fake_.add_member("edge-2", SL_DEAD);

@@ -18,7 +18,7 @@
 
 static thread_local std::function<void()> after_bind;
 
-// Replaces the C library's function, so that a test can act at the moment that an attacker needs.
+// Overrides libc's bind(), so that a test can simulate an attacker who races with it.
 extern "C" int bind(int fd, const struct sockaddr *address, socklen_t bytes) noexcept
 {
     const int result = (int)syscall(SYS_bind, fd, address, bytes);
@@ -36,18 +36,18 @@ int create(struct sl_control_server **server, const std::string &path, const Fak
            const char *group = "", uint32_t mode = 0660)
 {
     struct sl_control_socket_config socket_config = {path.c_str(), group, mode, ""};
-    static struct sl_loop loop; // which nobody runs
+    static struct sl_loop loop; // never run
     return sl_control_server_create(server, &loop, &socket_config, {60000, 60000}, fake.node());
 }
 
-TEST_F(Control, TheSocketIsForOwnerAndGroupOnly)
+TEST_F(Control, SocketIsForOwnerAndGroupOnly)
 {
     struct stat file;
     ASSERT_EQ(stat(path_.c_str(), &file), 0);
     EXPECT_EQ(file.st_mode & 0777, 0660u);
 }
 
-TEST_F(Control, ALiveSocketIsNotTakenOver)
+TEST_F(Control, SecondServerFailsIfSocketIsInUse)
 {
     struct sl_control_server *second = nullptr;
     testing::internal::CaptureStderr();
@@ -164,7 +164,7 @@ TEST(ControlSocket, ServerDoesNotWriteToHardLinkedLockFile)
     EXPECT_EQ(file.st_size, 0);
 }
 
-TEST(ControlSocket, AnUnknownGroupIsRefusedAndLeavesNoFile)
+TEST(ControlSocket, UnknownGroupIsRefusedAndLeavesNoFile)
 {
     TempDir dir;
     FakeNode fake;
@@ -227,7 +227,7 @@ TEST(ControlSocket, CreatedDirectoryIsKeptOnClose)
 
 constexpr gid_t ADMINS = 54321, OTHERS = 12345;
 
-// The status that a process of this user and these groups gets when it asks the node to leave.
+// Sends a leave request as the given user and groups, and returns the reply status.
 int status_of_leave(const std::string &path, uid_t user, gid_t group,
                     const std::vector<gid_t> &more)
 {

@@ -14,7 +14,7 @@ std::string key_fields(const char *originator, const char *key, const char *name
     return field("member", originator) + ", " + field(name, key);
 }
 
-class ControlState : public Control
+class ControlKv : public Control
 {
   protected:
     void SetUp() override
@@ -43,7 +43,7 @@ class ControlState : public Control
 
     void wait_for_watches(size_t count)
     {
-        while (fake_.soft.watches() < count)
+        while (fake_.kv.watches() < count)
             run(1000);
         run(0); // for the items that are present
     }
@@ -56,13 +56,13 @@ class ControlState : public Control
     }
 };
 
-TEST_F(ControlState, GetFindsKeyByOriginatorName)
+TEST_F(ControlKv, GetFindsKeyByOriginatorName)
 {
-    struct sl_soft_item orphan = FakeKv::item("other", "load", 7);
+    struct sl_kv_item orphan = FakeKv::item("other", "load", 7);
     orphan.is_orphan = true;
     orphan.left_ns = 5;
-    fake_.soft.change(orphan);
-    fake_.soft.change(FakeKv::item("me", "load", std::string("a\0b", 3)));
+    fake_.kv.change(orphan);
+    fake_.kv.change(FakeKv::item("me", "load", std::string("a\0b", 3)));
     int fd = connect_with_hello();
     Reply item = get(fd, "", "load");
     EXPECT_EQ(item.text("member"), "me");
@@ -77,7 +77,7 @@ TEST_F(ControlState, GetFindsKeyByOriginatorName)
     EXPECT_TRUE(item.flag("orphan"));
 }
 
-TEST_F(ControlState, GetRejectsUnknownOrInvalidKey)
+TEST_F(ControlKv, GetRejectsUnknownOrInvalidKey)
 {
     int fd = connect_with_hello();
     const std::string endless(SL_KEY_BYTES_MAX + 1, 'x');
@@ -90,12 +90,12 @@ TEST_F(ControlState, GetRejectsUnknownOrInvalidKey)
     EXPECT_EQ(request_status(fd, "list", field("prefix", endless)), EILSEQ);
 }
 
-TEST_F(ControlState, ListReturnsEachMatchingKeyOnce)
+TEST_F(ControlKv, ListReturnsEachMatchingKeyOnce)
 {
     for (int i = 0; i < 200; i++) {
-        fake_.soft.change(FakeKv::item("me", "load" + std::to_string(i), i));
-        fake_.soft.change(FakeKv::item("other", "load" + std::to_string(i), i));
-        fake_.soft.change(FakeKv::item("me", "depth" + std::to_string(i), i));
+        fake_.kv.change(FakeKv::item("me", "load" + std::to_string(i), i));
+        fake_.kv.change(FakeKv::item("other", "load" + std::to_string(i), i));
+        fake_.kv.change(FakeKv::item("me", "depth" + std::to_string(i), i));
     }
     int fd = connect_with_hello();
     int64_t count = 0, sum = 0;
@@ -104,29 +104,29 @@ TEST_F(ControlState, ListReturnsEachMatchingKeyOnce)
         sum += (int64_t)a.number("value");
     EXPECT_EQ(count, 200);
     EXPECT_EQ(sum, 199 * 200 / 2);
-    fake_.soft.status = -EOPNOTSUPP;
+    fake_.kv.status = -EOPNOTSUPP;
     send_request(fd, "list");
     EXPECT_EQ(read_reply(fd).status, EOPNOTSUPP);
 }
 
-TEST_F(ControlState, WriteReachesNodeIntact)
+TEST_F(ControlKv, WriteReachesNodeIntact)
 {
     int fd = connect_with_hello();
     const std::string longest(SL_KEY_BYTES_MAX, 'k'), zeros = std::string(1366, 'A') + "==";
     EXPECT_EQ(set(fd, longest, R"("ttl_ns": 9, )" + field("base64", zeros)), 0);
     EXPECT_EQ(set(fd, "n", R"("value": -5)"), 0);
     EXPECT_EQ(request_status(fd, "del", field("key", "n")), 0);
-    ASSERT_EQ(fake_.soft.writes.size(), 2u);
-    EXPECT_EQ(fake_.soft.writes[0].ttl_ns, 9u);
-    EXPECT_EQ(fake_.soft.writes[0].value_bytes, SL_VALUE_BYTES_MAX);
-    EXPECT_EQ(std::string(fake_.soft.writes[0].bytes, SL_KEY_BYTES_MAX), longest);
-    EXPECT_EQ(fake_.soft.writes[1].number, -5);
-    EXPECT_EQ(fake_.soft.deleted, std::vector<std::string>{"n"});
-    fake_.soft.write_status = -EDQUOT;
+    ASSERT_EQ(fake_.kv.writes.size(), 2u);
+    EXPECT_EQ(fake_.kv.writes[0].ttl_ns, 9u);
+    EXPECT_EQ(fake_.kv.writes[0].value_bytes, SL_VALUE_BYTES_MAX);
+    EXPECT_EQ(std::string(fake_.kv.writes[0].bytes, SL_KEY_BYTES_MAX), longest);
+    EXPECT_EQ(fake_.kv.writes[1].number, -5);
+    EXPECT_EQ(fake_.kv.deleted, std::vector<std::string>{"n"});
+    fake_.kv.write_status = -EDQUOT;
     EXPECT_EQ(set(fd, "n", R"("value": 1)"), EDQUOT);
 }
 
-TEST_F(ControlState, EveryFieldOfAWriteIsChecked)
+TEST_F(ControlKv, EveryFieldOfAWriteIsChecked)
 {
     int fd = connect_with_hello();
     const std::string many(SL_VALUE_BYTES_MAX + 1, 'v');
@@ -136,15 +136,15 @@ TEST_F(ControlState, EveryFieldOfAWriteIsChecked)
     }
     for (const std::string &wrong : std::vector<std::string>{
              R"("value": 0.5)", R"("value": "v", "base64": "YQBi")", R"("ttl_ns": -1)",
-             "\"ttl_ns\": " + std::to_string(SL_SOFT_TTL_NS_MAX + 1), field("value", many),
+             "\"ttl_ns\": " + std::to_string(SL_KV_TTL_NS_MAX + 1), field("value", many),
              field("base64", "?"), field("base64", std::string(1368, 'A'))})
         EXPECT_EQ(set(fd, "k", wrong), EINVAL) << wrong;
     EXPECT_EQ(set(fd, "k", field("ttl_ns", "1s")), EBADMSG);
-    EXPECT_TRUE(fake_.soft.writes.empty());
-    EXPECT_TRUE(fake_.soft.deleted.empty());
+    EXPECT_TRUE(fake_.kv.writes.empty());
+    EXPECT_TRUE(fake_.kv.deleted.empty());
 }
 
-TEST_F(ControlState, WritesAreNotLogged)
+TEST_F(ControlKv, WritesAreNotLogged)
 {
     int fd = connect_with_hello();
     testing::internal::CaptureStderr();
@@ -153,71 +153,71 @@ TEST_F(ControlState, WritesAreNotLogged)
     EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
 }
 
-TEST_F(ControlState, WatchListsExistingKeysThenChanges)
+TEST_F(ControlKv, WatchListsExistingKeysThenChanges)
 {
-    fake_.soft.change(FakeKv::item("me", "load", 1));
-    fake_.soft.change(FakeKv::item("me", "depth", 1));
+    fake_.kv.change(FakeKv::item("me", "load", 1));
+    fake_.kv.change(FakeKv::item("me", "depth", 1));
     int fd = open_watch(key_fields("", "lo"));
     EXPECT_EQ(next_change(fd), "present load");
-    fake_.soft.change(FakeKv::item("me", "depth", 2));
-    fake_.soft.change(FakeKv::item("other", "lost", 2));
+    fake_.kv.change(FakeKv::item("me", "depth", 2));
+    fake_.kv.change(FakeKv::item("other", "lost", 2));
     EXPECT_EQ(next_change(fd), "set lost");
-    fake_.soft.change(FakeKv::item("me", "load", 1), SL_NODE_CHANGE_EXPIRED);
-    fake_.soft.change(FakeKv::item("other", "lost", 2), SL_NODE_CHANGE_FORGOTTEN);
+    fake_.kv.change(FakeKv::item("me", "load", 1), SL_NODE_CHANGE_EXPIRED);
+    fake_.kv.change(FakeKv::item("other", "lost", 2), SL_NODE_CHANGE_REAPED);
     EXPECT_EQ(next_change(fd), "expired load");
     EXPECT_EQ(next_change(fd), "reaped lost");
     int of_other = open_watch(key_fields("other", ""));
     wait_for_watches(2);
-    fake_.soft.change(FakeKv::item("me", "load", 3));
-    fake_.soft.change(FakeKv::item("other", "load", 3), SL_NODE_CHANGE_DELETED);
+    fake_.kv.change(FakeKv::item("me", "load", 3));
+    fake_.kv.change(FakeKv::item("other", "load", 3), SL_NODE_CHANGE_DELETED);
     EXPECT_EQ(next_change(of_other), "deleted load");
 }
 
-TEST_F(ControlState, WatchResendsAllKeysAfterItsQueueOverflows)
+TEST_F(ControlKv, WatchResendsAllKeysAfterItsQueueOverflows)
 {
-    fake_.soft.watch_capacity = 4;
+    fake_.kv.watch_capacity = 4;
     int fd = open_watch(key_fields("", ""));
     wait_for_watches(1);
     for (int i = 0; i < 10; i++)
-        fake_.soft.change(FakeKv::item("me", "load", i));
+        fake_.kv.change(FakeKv::item("me", "load", i));
     for (int i = 0; i < 4; i++)
         EXPECT_EQ(next_change(fd), "set load");
-    fake_.soft.change(FakeKv::item("me", "load", 10));
+    fake_.kv.change(FakeKv::item("me", "load", 10));
     EXPECT_EQ(next_change(fd), "lost ");
     Reply a = read_reply(fd);
     EXPECT_EQ(a.text("change"), "present");
     EXPECT_EQ(a.number("value"), 10u);
-    fake_.soft.change(FakeKv::item("me", "load", 11));
+    fake_.kv.change(FakeKv::item("me", "load", 11));
     EXPECT_EQ(next_change(fd), "set load");
-    EXPECT_EQ(fake_.soft.watches(), 1u);
+    EXPECT_EQ(fake_.kv.watches(), 1u);
 }
 
-TEST_F(ControlState, WatchDeliversAllKeysEvenIfTheyExceedSocketBuffer)
+TEST_F(ControlKv, WatchDeliversAllKeysEvenIfTheyExceedSocketBuffer)
 {
     constexpr int KEYS = 2000;
     for (int i = 0; i < KEYS; i++)
-        fake_.soft.change(FakeKv::item("me", std::to_string(i), std::string(1024, 'v')));
+        fake_.kv.change(FakeKv::item("me", std::to_string(i), std::string(1024, 'v')));
     int fd = open_watch(key_fields("", ""));
     for (int i = 0; i < 100; i++)
         run(0);
     for (int i = 0; i < KEYS; i++)
         ASSERT_EQ(next_change(fd).find("present "), 0u);
-    fake_.soft.change(FakeKv::item("me", "load", 1));
+    fake_.kv.change(FakeKv::item("me", "load", 1));
     EXPECT_EQ(next_change(fd), "set load");
 }
 
-TEST_F(ControlState, WatchSkipsUpdatesOlderThanValuesAlreadySent)
+TEST_F(ControlKv, WatchSkipsUpdatesOlderThanValuesAlreadySent)
 {
     constexpr int KEYS = 2000; // more than the socket holds, so the listing pauses
     for (int i = 0; i < KEYS; i++)
-        fake_.soft.change(FakeKv::item("me", std::to_string(i), std::string(1024, 'v')));
+        fake_.kv.change(FakeKv::item("me", std::to_string(i), std::string(1024, 'v')));
     int fd = open_watch(key_fields("", ""));
     wait_for_watches(1);
     const auto change = [&](int64_t version, uint32_t type) {
-        sl_soft_item item = FakeKv::item("me", "load", version);
+        sl_kv_item item = FakeKv::item("me", "load", version);
         item.id = UINT64_MAX - 1; // listed last
         item.version = (uint64_t)version;
-        fake_.soft.change(item, type);
+        fake_.kv.change(item, type);
     };
     change(1, SL_NODE_CHANGE_SET);
     change(2, SL_NODE_CHANGE_DELETED);
@@ -225,36 +225,36 @@ TEST_F(ControlState, WatchSkipsUpdatesOlderThanValuesAlreadySent)
     for (int i = 0; i < KEYS; i++)
         ASSERT_EQ(next_change(fd).find("present "), 0u);
     ASSERT_EQ(read_reply(fd).number("value"), 3u);
-    change(3, SL_NODE_CHANGE_FORGOTTEN);
+    change(3, SL_NODE_CHANGE_REAPED);
     change(1, SL_NODE_CHANGE_SET);
     ASSERT_EQ(read_reply(fd).number("value"), 3u);
     EXPECT_EQ(next_change(fd), "reaped load");
     EXPECT_EQ(read_reply(fd).number("value"), 1u);
 }
 
-TEST_F(ControlState, AWatchEndsWithItsConnection)
+TEST_F(ControlKv, WatchEndsWithItsConnection)
 {
     int fd = open_watch(key_fields("", ""));
     wait_for_watches(1);
     shutdown(fd, SHUT_RDWR);
-    while (fake_.soft.watches() > 0)
+    while (fake_.kv.watches() > 0)
         run(1000);
 }
 
-TEST_F(ControlState, ConnectionIsUsableAfterRejectedWatch)
+TEST_F(ControlKv, ConnectionIsUsableAfterRejectedWatch)
 {
-    fake_.soft.max_watches = 0;
+    fake_.kv.max_watches = 0;
     int fd = open_watch(key_fields("", ""));
     EXPECT_EQ(read_reply(fd).status, EMFILE);
     send_request(fd, "watch", key_fields("stranger", ""));
     EXPECT_EQ(read_reply(fd).status, ENXIO);
     send_request(fd, "info");
     EXPECT_EQ(read_reply(fd).status, 0);
-    fake_.soft.max_watches = 1;
-    fake_.soft.status = -EIO;
+    fake_.kv.max_watches = 1;
+    fake_.kv.status = -EIO;
     send_request(fd, "watch", key_fields("", ""));
     EXPECT_EQ(read_reply(fd).status, EIO);
-    EXPECT_EQ(fake_.soft.watches(), 0u);
+    EXPECT_EQ(fake_.kv.watches(), 0u);
     send_request(fd, "info");
     EXPECT_EQ(read_reply(fd).status, 0);
 }
@@ -271,7 +271,7 @@ TEST_F(Control, KeyListingDoesNotReadMemberRecords)
     const struct sl_control_socket_config socket_config = {path_.c_str(), "", 0660, ""};
     sl_control_server_destroy(server_);
     ASSERT_EQ(sl_control_server_create(&server_, &loop_, &socket_config, timeouts_, &node), 0);
-    fake_.soft.change(FakeKv::item("n2", "load", 1));
+    fake_.kv.change(FakeKv::item("n2", "load", 1));
     send_request(connect_with_hello(), "list");
     EXPECT_EQ(read_reply(fds_.back()).text("key"), "load");
 }

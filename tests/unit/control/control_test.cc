@@ -24,7 +24,7 @@ TEST_F(Control, HelloReturnsVersionAndPid)
     EXPECT_NE(a.number("instance_id"), 0u);
 }
 
-TEST_F(Control, ARequestNeedsNoHelloAndMayHaveUnknownFields)
+TEST_F(Control, RequestNeedsNoHelloAndMayHaveUnknownFields)
 {
     EXPECT_EQ(request_status(connect_client(), "info", R"("of_a_later_release": [1, {}])"), 0);
 }
@@ -157,7 +157,7 @@ class ControlLimits : public Control
         EXPECT_EQ(seteuid(0), 0);
         return fd;
     }
-    // Returns the first of the clients. Each is idle after its hello, or follows events.
+    // Connects `count` clients, idle or following events, and returns the first one's socket.
     int connect_clients(uid_t user, int count, bool follows)
     {
         for (int i = 0; i < count; i++) {
@@ -175,7 +175,7 @@ TEST_F(ControlLimits, LongestIdleClientIsEvicted)
     const int oldest = connect_clients(0, SL_CONTROL_ADMINS_MAX - 2, false);
     EXPECT_EQ(request_status(active, "hello"), 0);
     connect_clients(4711, 1, false);
-    EXPECT_EQ(counts().ended_idle, 0u) << "a reader has a place of its own";
+    EXPECT_EQ(counts().ended_idle, 0u) << "read-only clients have their own slots";
     connect_with_hello();
     EXPECT_EQ(request_status(active, "hello"), 0);
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "x");
@@ -218,7 +218,7 @@ TEST_F(ControlLimits, QueuedReadOnlyClientsDoNotDelayRoot)
 
 TEST_F(ControlLimits, ReadOnlyClientsMayUseAtMostHalfOfKeyWatchSlots)
 {
-    fake_.soft.change(FakeKv::item("n2", "load", 1));
+    fake_.kv.change(FakeKv::item("n2", "load", 1));
     const auto watches = [&](uid_t user) {
         send_request(connect_as(user), "watch");
         return read_reply(fds_.back()).more;
@@ -226,7 +226,7 @@ TEST_F(ControlLimits, ReadOnlyClientsMayUseAtMostHalfOfKeyWatchSlots)
     for (int i = 0; i < SL_WATCHES_MAX; i++)
         EXPECT_EQ(watches(4711), i < SL_WATCHES_MAX / 2);
     shutdown(fds_[0], SHUT_RDWR);
-    while (fake_.soft.watches() == SL_WATCHES_MAX / 2)
+    while (fake_.kv.watches() == SL_WATCHES_MAX / 2)
         run(1000);
     EXPECT_TRUE(watches(4711));
     EXPECT_TRUE(watches(0));

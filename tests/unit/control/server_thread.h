@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// The control socket of a fake node.
+// Serves a fake node's control socket on a background thread.
 #include <atomic>
 #include <cstdlib>
 #include <string>

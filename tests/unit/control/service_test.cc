@@ -11,13 +11,13 @@
 namespace
 {
 
-class Service : public CapturedLog
+class SystemdNotify : public CapturedLog
 {
   protected:
     TempDir dir_;
 };
 
-TEST_F(Service, NotifiesThroughPathSocket)
+TEST_F(SystemdNotify, NotifiesThroughPathSocket)
 {
     ServiceManager manager(dir_.file("notify"));
     sl_service_manager_notify(SL_SERVICE_READY);
@@ -27,7 +27,7 @@ TEST_F(Service, NotifiesThroughPathSocket)
     EXPECT_TRUE(lines().empty());
 }
 
-TEST_F(Service, NotifiesReloadTimeThroughAbstractSocket)
+TEST_F(SystemdNotify, NotifiesReloadTimeThroughAbstractSocket)
 {
     ServiceManager manager("@starling-test-" + std::to_string(getpid()));
     struct timespec now;
@@ -40,7 +40,7 @@ TEST_F(Service, NotifiesReloadTimeThroughAbstractSocket)
     EXPECT_LE(began_us, (unsigned long long)now.tv_sec * 1000000 + now.tv_nsec / 1000);
 }
 
-TEST_F(Service, IsSilentWithoutServiceManager)
+TEST_F(SystemdNotify, IsSilentWithoutServiceManager)
 {
     sl_service_manager_notify(SL_SERVICE_READY);
     setenv("NOTIFY_SOCKET", "", 1);
@@ -50,7 +50,7 @@ TEST_F(Service, IsSilentWithoutServiceManager)
     EXPECT_TRUE(lines().empty());
 }
 
-TEST_F(Service, UnreachableManagerIsLoggedOncePerOutage)
+TEST_F(SystemdNotify, UnreachableManagerIsLoggedOncePerOutage)
 {
     for (int i = 0; i < 2; i++) {
         setenv("NOTIFY_SOCKET", dir_.file("gone").c_str(), 1);
@@ -63,7 +63,7 @@ TEST_F(Service, UnreachableManagerIsLoggedOncePerOutage)
     }
 }
 
-TEST_F(Service, WatchdogIsDisabledIfWatchdogPidIsAnotherProcess)
+TEST_F(SystemdNotify, WatchdogIsDisabledIfWatchdogPidIsAnotherProcess)
 {
     setenv("WATCHDOG_USEC", "10000000", 1);
     EXPECT_EQ(sl_service_manager_watchdog_ns(), 0u) << "there is no manager";

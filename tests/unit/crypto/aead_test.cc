@@ -46,7 +46,7 @@ const std::vector<Library> libraries = {
     {SL_SUITE_CHACHA20_POLY1305, &sl_nettle_chacha20_poly1305, EVP_chacha20_poly1305},
 };
 
-/* The expected result of sealing: the sealed text, followed by the tag. */
+/* Returns the reference ciphertext, followed by the authentication tag. */
 Bytes oracle_seal(const Library &l, const Bytes &key, const Bytes &nonce, const Bytes &head,
                   const Bytes &text)
 {
@@ -218,7 +218,7 @@ TEST(Aead, RefusesUnknownSuites)
     EXPECT_EQ(sl_aead_init(&aead, SL_SUITE_COUNT, nullptr), -EINVAL);
 }
 
-TEST(Derive, MatchesHkdfExpandVector)
+TEST(KeyDerivation, MatchesHkdfExpandVector)
 {
     /* RFC 5869, A.1: PRK, info, OKM */
     const uint8_t secret[SL_SECRET_BYTES] = {0x07, 0x77, 0x09, 0x36, 0x2c, 0x2e, 0x32, 0xdf,

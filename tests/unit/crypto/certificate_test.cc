@@ -119,7 +119,7 @@ TEST_F(Certificates, WrongZoneIsRejected)
     EXPECT_FALSE(is_admitted(keys_of(5)));
 }
 
-TEST_F(Certificates, AnExpiredNewcomerIsNeverUp)
+TEST_F(Certificates, ExpiredNewcomerIsNeverUp)
 {
     certify(keys_of(5), "n5", "", kAuthority, (uint32_t)cluster.wall_s - 1);
     EXPECT_TRUE(is_admitted(keys_of(5)));

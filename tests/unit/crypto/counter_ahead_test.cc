@@ -12,10 +12,10 @@ namespace
 
 using namespace seal_test;
 
-constexpr uint64_t NOW = SL_GENERATION_EPOCH_S + 1000000; /* s since 1970 */
+constexpr uint64_t NOW = SL_GENERATION_EPOCH_S + 1000000; /* Unix time in seconds */
 constexpr uint64_t LATEST = NOW + SL_GENERATION_AHEAD_S;  /* the latest start that is accepted */
 
-struct CounterAhead : ::testing::Test {
+struct FutureTxCounter : ::testing::Test {
     Node member{10, NOW}, b{11, NOW};
 
     void SetUp() override
@@ -53,14 +53,14 @@ struct CounterAhead : ::testing::Test {
     }
 };
 
-TEST_F(CounterAhead, ImplausibleCounterInCurrentEpochIsRejected)
+TEST_F(FutureTxCounter, ImplausibleCounterInCurrentEpochIsRejected)
 {
     EXPECT_EQ(send_forged(member.salt, SL_COUNTER_MAX - 1), SL_DROP_FUTURE_GENERATION);
     EXPECT_EQ(send_forged(member.salt, last_counter(LATEST)), SL_DROP_FUTURE_GENERATION);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
 }
 
-TEST_F(CounterAhead, EpochBeyondClockToleranceIsRejected)
+TEST_F(FutureTxCounter, EpochBeyondClockToleranceIsRejected)
 {
     EXPECT_EQ(send_forged(2, SL_COUNTER_MAX - 1), SL_DROP_FUTURE_GENERATION);
     EXPECT_EQ(send_forged(2, last_counter(LATEST + 1)), SL_DROP_FUTURE_GENERATION);
@@ -69,7 +69,7 @@ TEST_F(CounterAhead, EpochBeyondClockToleranceIsRejected)
 }
 
 /* A receiver tracks two key epochs per lane, so forged epochs could evict the real one. */
-TEST_F(CounterAhead, ForgedEpochsBlockNeitherCurrentNorNextEpoch)
+TEST_F(FutureTxCounter, ForgedKeyEpochsDoNotLockOutRealSender)
 {
     for (uint32_t salt = 2; salt < 10; salt++)
         ASSERT_EQ(send_forged(salt, last_counter(LATEST - 10 + salt)), SL_DROP_COUNT);
@@ -79,7 +79,7 @@ TEST_F(CounterAhead, ForgedEpochsBlockNeitherCurrentNorNextEpoch)
 }
 
 /* A receiver must accept counters that an honest sender may have reached since its last frame. */
-TEST_F(CounterAhead, MemberRecoversFromSmallForgedJumpOfItsCounter)
+TEST_F(FutureTxCounter, MemberRecoversFromSmallForgedJumpOfItsCounter)
 {
     ASSERT_EQ(send_forged(member.salt, last_counter(NOW + 1000)), SL_DROP_COUNT);
     ASSERT_EQ(send_forged(2, last_counter(LATEST)), SL_DROP_COUNT);
@@ -91,7 +91,7 @@ TEST_F(CounterAhead, MemberRecoversFromSmallForgedJumpOfItsCounter)
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
 }
 
-TEST_F(CounterAhead, MemberRecoversFromForgedNearFutureKeyEpoch)
+TEST_F(FutureTxCounter, MemberRecoversFromForgedNearFutureKeyEpoch)
 {
     ASSERT_EQ(send_forged(2, last_counter(LATEST)), SL_DROP_COUNT);
     for (uint32_t salt = 3; salt < 6; salt++) {
@@ -107,7 +107,7 @@ TEST_F(CounterAhead, MemberRecoversFromForgedNearFutureKeyEpoch)
 }
 
 /* The attacker has also sent the member a NACK. */
-TEST_F(CounterAhead, MemberRecoversFromForgedFarFutureOldCounterReply)
+TEST_F(FutureTxCounter, MemberRecoversAfterForgedReplyPushesItsCounterFarAhead)
 {
     sl_key_epoch_handle_old_counter(&member.shared, last_counter(LATEST - 101), LATEST - 100, 1);
     ASSERT_EQ(b.receive(member.send()), SL_DROP_COUNT);
@@ -121,11 +121,11 @@ TEST_F(CounterAhead, MemberRecoversFromForgedFarFutureOldCounterReply)
     const uint64_t salt = member.seal.boot_salt;
     sl_key_epoch_handle_excessive_counter(&member.shared, newest, NOW + 2, 3);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
-    EXPECT_EQ(member.seal.boot_salt, salt) << "it has come back already";
+    EXPECT_EQ(member.seal.boot_salt, salt) << "the counter was already reset";
 }
 
 /* The attacker advances the counters of its forged epochs in small steps. */
-TEST_F(CounterAhead, RepeatedCounterJumpsBlockMemberOnlyForSeconds)
+TEST_F(FutureTxCounter, RepeatedCounterJumpsBlockMemberOnlyForSeconds)
 {
     constexpr uint64_t STEP = 4096, STEPS = 1000;
     ASSERT_EQ(send_forged(2, last_counter(LATEST)), SL_DROP_COUNT);
@@ -146,8 +146,8 @@ TEST_F(CounterAhead, RepeatedCounterJumpsBlockMemberOnlyForSeconds)
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT) << "under the next key";
 }
 
-/* Otherwise others could replay what long-running members have sent. */
-TEST_F(CounterAhead, ForgedSendersDoNotDisableReplayProtection)
+/* Otherwise an attacker could replay frames from long-running members. */
+TEST_F(FutureTxCounter, ForgedSendersDoNotDisableReplayProtection)
 {
     for (uint64_t id = 1000; id < 1600; id++) {
         Node made_up(id << 32 | id, NOW + id);
@@ -162,7 +162,7 @@ TEST_F(CounterAhead, ForgedSendersDoNotDisableReplayProtection)
 }
 
 /* The member's clock is ahead now, but was correct in its previous epoch. */
-TEST_F(CounterAhead, RolledBackSenderLearnsItsNewestCounter)
+TEST_F(FutureTxCounter, ReplayRejectionReportsNewestCounterOfRolledBackSender)
 {
     Node next(10, NOW + 2 * SL_KEY_EPOCH_AHEAD_S, 2);
     ASSERT_EQ(b.receive(next.send()), SL_DROP_COUNT);
@@ -173,7 +173,7 @@ TEST_F(CounterAhead, RolledBackSenderLearnsItsNewestCounter)
 }
 
 /* An attacker recorded frames while the member's clock was wrong. */
-TEST_F(CounterAhead, FutureFramesCannotBeReplayedAfterRestarts)
+TEST_F(FutureTxCounter, FutureFramesCannotBeReplayedAfterRestarts)
 {
     Node first(10, NOW + 100000000, 2), second(10, NOW + 200000000, 3);
     const std::vector<Bytes> recorded = {first.send(), second.send()};
@@ -183,7 +183,7 @@ TEST_F(CounterAhead, FutureFramesCannotBeReplayedAfterRestarts)
         Node next(10, NOW + epoch, 10 + epoch);
         ASSERT_EQ(b.receive(next.send()), SL_DROP_COUNT);
         for (const Bytes &frame : recorded)
-            EXPECT_NE(b.receive(frame), SL_DROP_COUNT) << "after life " << epoch;
+            EXPECT_NE(b.receive(frame), SL_DROP_COUNT) << "after key epoch " << epoch;
     }
 }
 

@@ -70,7 +70,7 @@ TEST(KeyEpoch, RecoversFromSecondRestoreOfSameSnapshot)
     EXPECT_NE(second.seal.boot_salt, third.seal.boot_salt);
 }
 
-TEST(KeyEpoch, IsKeptIfOldCounterReplyShowsNoRollback)
+TEST(KeyEpoch, IsNotRenewedIfCounterReportedByPeerShowsNoRollback)
 {
     Node a(10), b(11);
     const uint64_t salt = frame_salt(a.send());
@@ -103,7 +103,7 @@ TEST(KeyEpoch, RenewalCanChangeEverySaltBit)
     EXPECT_EQ(changed, UINT64_MAX);
 }
 
-/* Each return reuses counters, so frequent returns would risk a salt collision. */
+/* Each reset reuses counter values, so frequent resets would risk a salt collision. */
 TEST(KeyEpoch, RepeatedResetsOfFarFutureEpochBackOffExponentially)
 {
     PairNode a(10);
@@ -166,8 +166,7 @@ void seal_many(Node &a, uint64_t count, std::vector<uint64_t> &used)
     }
 }
 
-/* The node returns to one snapshot again and again. SL_FRAMES=10000000 compares ten million frames.
- */
+/* Restores the same snapshot repeatedly. Set SL_FRAMES=10000000 to compare ten million frames. */
 TEST(KeyEpoch, NoNonceReuseAfterDetectedRollback)
 {
     constexpr uint64_t EPOCHS = 10;

@@ -21,7 +21,7 @@ class KeyInfo : public ::testing::Test
                   0);
         cluster.node(number).step(nullptr);
     }
-    // The fingerprints in the claim that node 1 holds of a member.
+    // Returns the key fingerprints that the member advertises, as seen by node 1.
     std::vector<uint32_t> claimed_fingerprints(const std::string &name)
     {
         const sl_view *view = sl_engine_view(cluster.node(1).engine);
@@ -43,7 +43,7 @@ TEST_F(KeyInfo, IsAdvertisedOnlyWhileTheMemberHasSeveralKeys)
     set_keys(2, TWO);
     const uint64_t word = cluster.node(2).word();
     set_keys(2, TWO);
-    EXPECT_EQ(cluster.node(2).word(), word) << "equal keys are no news";
+    EXPECT_EQ(cluster.node(2).word(), word) << "unchanged keys cause no update";
     cluster.run(kS);
     EXPECT_EQ(claimed_fingerprints("n2"), (std::vector<uint32_t>{0x11110001, 0x22220002}));
     set_keys(2, ONE);

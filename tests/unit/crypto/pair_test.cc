@@ -13,7 +13,7 @@ using namespace seal_test;
 
 constexpr uint64_t A = 10, B = 11, C = 12;
 
-struct PairTest : ::testing::Test {
+struct PairKeys : ::testing::Test {
     PairNode a{A}, b{B}, c{C};
 
     void SetUp() override
@@ -49,7 +49,7 @@ struct PairTest : ::testing::Test {
     }
 };
 
-TEST_F(PairTest, OnlyIntendedPeerCanDecryptPairKeyFrame)
+TEST_F(PairKeys, OnlyIntendedPeerCanDecryptPairKeyFrame)
 {
     const Bytes frame = seal_for(a, B);
     Bytes opened;
@@ -60,16 +60,18 @@ TEST_F(PairTest, OnlyIntendedPeerCanDecryptPairKeyFrame)
     EXPECT_EQ(b.receive(frame), SL_DROP_REPLAYED);
 }
 
-TEST_F(PairTest, AllMembersCanDecryptClusterKeyFrames)
+TEST_F(PairKeys, AllMembersCanDecryptClusterKeyFrames)
 {
     const Bytes frame = a.send();
     EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
     EXPECT_EQ(c.receive(frame), SL_DROP_COUNT);
 }
 
-/* Equal keys and nonces would encrypt equal texts alike. The nonce has only the lower half of the
- * boot salt. */
-TEST_F(PairTest, KeyDiffersPerSenderAndEpoch)
+/*
+ * The same key and nonce would give identical ciphertexts. The nonce contains only the lower half
+ * of the boot salt.
+ */
+TEST_F(PairKeys, KeyDiffersPerSenderAndEpoch)
 {
     PairNode restarted(A, BORN, a.salt | 1ull << 63);
     restarted.share(B, 1);
@@ -84,7 +86,7 @@ TEST_F(PairTest, KeyDiffersPerSenderAndEpoch)
     EXPECT_EQ(a.receive(first), SL_DROP_PAIR_KEY_UNKNOWN) << "its own frame";
 }
 
-TEST_F(PairTest, LateFramesDecryptAfterRekey)
+TEST_F(PairKeys, LateFramesDecryptAfterRekey)
 {
     ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     a.seal.counter = ((BORN + 1) << SL_KEY_FRAMES_BITS) - 2;
@@ -95,10 +97,10 @@ TEST_F(PairTest, LateFramesDecryptAfterRekey)
     EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
 }
 
-/* The host publishes rings while a lane seals. */
-TEST_F(PairTest, FramesStayDecryptableWhileKeyRingIsSwappedConcurrently)
+/* One thread publishes new key rings while another encrypts frames. */
+TEST_F(PairKeys, FramesStayDecryptableWhileKeyRingIsSwappedConcurrently)
 {
-    const struct sl_group_key other = group_key(2, SL_SUITE_CHACHA20_POLY1305);
+    const struct sl_cluster_key other = group_key(2, SL_SUITE_CHACHA20_POLY1305);
     for (PairNode *n : {&a, &b})
         ASSERT_EQ(sl_key_ring_install(&n->ring, &other), 0);
     sl_key_ring next = a.ring;
@@ -117,7 +119,7 @@ TEST_F(PairTest, FramesStayDecryptableWhileKeyRingIsSwappedConcurrently)
 }
 
 /* With more receivers than cached keys, a key is evicted in the middle of the burst. */
-TEST_F(PairTest, EachFrameOfABurstDecryptsAtItsReceiver)
+TEST_F(PairKeys, EachFrameOfABurstDecryptsAtItsReceiver)
 {
     constexpr uint32_t COUNT = SL_SEAL_BURST_MAX;
     std::vector<Bytes> frames(COUNT, Bytes(SL_HEADER_BYTES));
@@ -140,17 +142,17 @@ TEST_F(PairTest, EachFrameOfABurstDecryptsAtItsReceiver)
     }
 }
 
-TEST_F(PairTest, ClusterKeyCannotForgeOrBlockPairKeyFrames)
+TEST_F(PairKeys, ClusterKeyCannotForgeOrBlockPairKeyFrames)
 {
     const uint64_t later = (BORN + 100) << SL_KEY_FRAMES_BITS;
     ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     EXPECT_EQ(b.receive(forged(SL_LANE_PAIR, later)), SL_DROP_AUTH_FAILED);
-    ASSERT_EQ(b.receive(forged(0, later)), SL_DROP_COUNT) << "a frame for all";
+    ASSERT_EQ(b.receive(forged(0, later)), SL_DROP_COUNT) << "a cluster key frame";
     EXPECT_EQ(b.receive(a.send()), SL_DROP_REPLAYED);
     EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
 }
 
-TEST_F(PairTest, WorkerRequestsMissingPairSecret)
+TEST_F(PairKeys, WorkerRequestsMissingPairSecret)
 {
     PairNode d(13);
     d.share(A, 4);
@@ -162,7 +164,7 @@ TEST_F(PairTest, WorkerRequestsMissingPairSecret)
     EXPECT_EQ(a.receive(frame), SL_DROP_COUNT);
 }
 
-TEST_F(PairTest, FallsBackToClusterKeyWithoutSecret)
+TEST_F(PairKeys, FallsBackToClusterKeyWithoutSecret)
 {
     PairNode d(13);
     const Bytes frame = seal_for(d, A);
@@ -171,7 +173,7 @@ TEST_F(PairTest, FallsBackToClusterKeyWithoutSecret)
     EXPECT_EQ(sl_pairs_dequeue_request(&d.all), A);
 }
 
-TEST_F(PairTest, NewEpochReusesSecretAndInvalidatesOldEpoch)
+TEST_F(PairKeys, NewEpochReusesSecretAndInvalidatesOldEpoch)
 {
     const Bytes early = seal_for(a, B), undelivered = seal_for(a, B);
     PairNode restarted(A, BORN + 10, 2);
@@ -185,9 +187,9 @@ TEST_F(PairTest, NewEpochReusesSecretAndInvalidatesOldEpoch)
     EXPECT_EQ(other.receive(undelivered), SL_DROP_OLD_KEY_EPOCH);
 }
 
-TEST_F(PairTest, NewClusterKeyChangesAllPairKeys)
+TEST_F(PairKeys, NewClusterKeyChangesAllPairKeys)
 {
-    const struct sl_group_key key = group_key(2);
+    const struct sl_cluster_key key = group_key(2);
     ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     for (PairNode *n : {&a, &b}) {
         ASSERT_EQ(sl_key_ring_install(&n->ring, &key), 0);
@@ -198,13 +200,14 @@ TEST_F(PairTest, NewClusterKeyChangesAllPairKeys)
     EXPECT_EQ(a.receive(seal_for(b, A)), SL_DROP_COUNT) << "still under the old one";
     EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     a.ring = {};
-    const struct sl_group_key stolen = group_key(3);
+    const struct sl_cluster_key stolen = group_key(3);
     ASSERT_EQ(sl_key_ring_install(&a.ring, &stolen), 0);
     a.ring.number = 99;
-    EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_KEY_UNKNOWN) << "who lacks the group key is out";
+    EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_KEY_UNKNOWN)
+        << "pair keys also require the cluster key";
 }
 
-TEST_F(PairTest, NewNodeKeyReplacesOldSecret)
+TEST_F(PairKeys, NewNodeKeyReplacesOldSecret)
 {
     ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     EXPECT_TRUE(sl_pairs_should_derive(&b.all, A, 2, false));
@@ -215,7 +218,7 @@ TEST_F(PairTest, NewNodeKeyReplacesOldSecret)
     EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
 }
 
-TEST_F(PairTest, FullTableEvictsSecretsForNewPeers)
+TEST_F(PairKeys, FullTableEvictsSecretsForNewPeers)
 {
     PairNode full(1);
     for (uint64_t i = 0; i < 10 * Node::MEMBERS; i++) {

@@ -14,7 +14,7 @@ namespace seal_test
 
 using Bytes = std::vector<uint8_t>;
 
-constexpr uint64_t BORN = 1700000000; /* s since 1970 */
+constexpr uint64_t BORN = 1700000000; /* Unix time in seconds */
 constexpr uint32_t CLUSTER = 7;
 
 struct Memory {
@@ -29,7 +29,7 @@ struct Memory {
     }
 };
 
-/* The suites, once for all tests. */
+/* Returns the AEAD cipher suites, which all tests share. */
 inline const sl_aead *suites()
 {
     static sl_aead aeads[SL_SUITE_COUNT];
@@ -41,11 +41,11 @@ inline const sl_aead *suites()
     return aeads;
 }
 
-inline sl_group_key group_key(uint8_t secret, sl_suite suite = SL_SUITE_AES_128_GCM)
+inline sl_cluster_key group_key(uint8_t secret, sl_suite suite = SL_SUITE_AES_128_GCM)
 {
     uint8_t bytes[SL_SECRET_BYTES];
     memset(bytes, secret, sizeof(bytes));
-    return sl_group_key_from_secret(suite, bytes);
+    return sl_cluster_key_from_secret(suite, bytes);
 }
 
 /* One lane of a node. */
@@ -55,7 +55,7 @@ struct Node {
     uint64_t salt;
     sl_key_ring ring{};
     sl_seal_node shared{};
-    Memory memory; /* a key that nettle has prepared takes 4 KB */
+    Memory memory; /* each expanded Nettle key takes 4 KB */
     sl_seal seal{};
 
     explicit Node(uint64_t id_, uint64_t born_s = BORN, uint64_t salt_ = 1, uint8_t lane = 0,
@@ -63,7 +63,7 @@ struct Node {
         : id(id_), salt(salt_), memory(members > MEMBERS ? 96u << 20 : 4u << 20)
     {
         shared.pairs = pairs;
-        const struct sl_group_key key = group_key(1);
+        const struct sl_cluster_key key = group_key(1);
         shared.aeads = suites();
         shared.ring = &ring;
         shared.epoch.count_from = (uint32_t)born_s;
@@ -94,7 +94,7 @@ struct Node {
         return frame;
     }
 
-    /* Opens frames that arrived together. */
+    /* Decrypts a burst of frames and returns each one's drop reason. */
     std::vector<sl_drop> receive(std::vector<Bytes> &frames, uint64_t *newest = nullptr)
     {
         std::vector<sl_header> headers(frames.size());
@@ -161,7 +161,7 @@ struct Pairs {
     }
 };
 
-/* A node that shares secrets. */
+/* A node with pairwise secrets. */
 struct PairNode : Pairs, Node {
     explicit PairNode(uint64_t id_, uint64_t born_s = BORN, uint64_t salt_ = 1, uint8_t lane = 0)
         : Pairs(id_), Node(id_, born_s, salt_, lane, &all)

@@ -7,7 +7,7 @@ namespace
 {
 using namespace seal_test;
 
-struct SealReader : ::testing::Test {
+struct CaptureDecryption : ::testing::Test {
     Memory memory{sl_seal_reader_bytes()};
     sl_seal_reader reader{};
     Node node{0x1234};
@@ -21,7 +21,7 @@ struct SealReader : ::testing::Test {
     {
         sl_seal_reader_close(&reader);
     }
-    void install_key(const sl_group_key &key)
+    void install_key(const sl_cluster_key &key)
     {
         EXPECT_EQ(sl_key_ring_install(&reader.ring, &key), 0);
     }
@@ -37,7 +37,7 @@ struct SealReader : ::testing::Test {
     }
 };
 
-TEST_F(SealReader, OpensReplayedFrames)
+TEST_F(CaptureDecryption, OpensReplayedFrames)
 {
     const Bytes sealed = node.send(Bytes(24, 0xab));
     Bytes open_text(16, 0);
@@ -50,11 +50,11 @@ TEST_F(SealReader, OpensReplayedFrames)
     }
 }
 
-TEST_F(SealReader, OpensFramesOfAllSuites)
+TEST_F(CaptureDecryption, OpensFramesOfAllSuites)
 {
     for (sl_suite suite : {SL_SUITE_AES_256_GCM, SL_SUITE_CHACHA20_POLY1305}) {
         Node other(0x5678);
-        const sl_group_key key = group_key((uint8_t)(10 + suite), suite);
+        const sl_cluster_key key = group_key((uint8_t)(10 + suite), suite);
         other.ring = {};
         other.ring.number = 99;
         ASSERT_EQ(sl_key_ring_install(&other.ring, &key), 0);
@@ -65,7 +65,7 @@ TEST_F(SealReader, OpensFramesOfAllSuites)
     }
 }
 
-TEST_F(SealReader, LeavesCorruptFrameUnchanged)
+TEST_F(CaptureDecryption, LeavesCorruptFrameUnchanged)
 {
     const Bytes sealed = node.send();
     for (size_t at : {60u, 80u}) { /* the tag, the text */
@@ -77,7 +77,7 @@ TEST_F(SealReader, LeavesCorruptFrameUnchanged)
     }
 }
 
-TEST_F(SealReader, IgnoresShortAndPlaintextFrames)
+TEST_F(CaptureDecryption, IgnoresShortAndPlaintextFrames)
 {
     Bytes frame = node.send();
     EXPECT_FALSE(sl_seal_reader_is_sealed(frame.data(), SL_HEADER_BYTES - 1));

@@ -10,7 +10,7 @@ namespace
 
 using namespace seal_test;
 
-TEST(Seal, RoundTripsPayload)
+TEST(FrameEncryption, RoundTripsPayload)
 {
     Node a(10), b(11);
     const Bytes text = {1, 2, 3, 4, 5};
@@ -21,11 +21,11 @@ TEST(Seal, RoundTripsPayload)
     EXPECT_EQ(Bytes(opened.begin() + SL_HEADER_BYTES, opened.end()), text);
 }
 
-TEST(Seal, SupportsEverySuite)
+TEST(FrameEncryption, SupportsEverySuite)
 {
     for (int suite = 1; suite < SL_SUITE_COUNT; suite++) {
         Node a(10), b(11);
-        const struct sl_group_key key = group_key(9, (sl_suite)suite);
+        const struct sl_cluster_key key = group_key(9, (sl_suite)suite);
         for (Node *n : {&a, &b}) {
             ASSERT_EQ(sl_key_ring_install(&n->ring, &key), 0);
             ASSERT_EQ(sl_key_ring_set_primary(&n->ring, key.id), 0);
@@ -36,7 +36,7 @@ TEST(Seal, SupportsEverySuite)
 }
 
 /* Otherwise the shorter key would be the first half of the longer one. */
-TEST(Seal, DerivesUnrelatedKeysForTwoSuitesFromOneSecret)
+TEST(FrameEncryption, DerivesUnrelatedKeysForTwoSuitesFromOneSecret)
 {
     static const sl_aead_backend raw = {
         "raw",
@@ -50,7 +50,7 @@ TEST(Seal, DerivesUnrelatedKeysForTwoSuitesFromOneSecret)
     const Bytes frame = Node(10).send();
     Bytes keys[2] = {Bytes(16), Bytes(16)};
     for (sl_suite suite : {SL_SUITE_AES_128_GCM, SL_SUITE_AES_256_GCM}) {
-        const struct sl_group_key group = group_key(9, suite);
+        const struct sl_cluster_key group = group_key(9, suite);
         aeads[suite].library = &raw;
         sl_envelope_prepare_key(aeads, &group, nullptr, frame.data(), 1,
                                 (sl_aead_key *)keys[suite - 1].data());
@@ -59,7 +59,7 @@ TEST(Seal, DerivesUnrelatedKeysForTwoSuitesFromOneSecret)
 }
 
 /* The id has 16 bits, so a later key may have the id of one that was retired. */
-TEST(Seal, DropsCachedKeyWhenKeyIdIsReused)
+TEST(FrameEncryption, DropsCachedKeyWhenKeyIdIsReused)
 {
     Node thief(10), b(11);
     ASSERT_EQ(b.receive(thief.send()), SL_DROP_COUNT);
@@ -68,7 +68,7 @@ TEST(Seal, DropsCachedKeyWhenKeyIdIsReused)
     EXPECT_EQ(b.receive(thief.send()), SL_DROP_AUTH_FAILED);
 }
 
-TEST(Seal, RejectsAnyFlippedBit)
+TEST(FrameEncryption, RejectsAnyFlippedBit)
 {
     Node a(10), b(11);
     ASSERT_EQ(b.receive(a.send()), SL_DROP_COUNT);
@@ -81,7 +81,7 @@ TEST(Seal, RejectsAnyFlippedBit)
     EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
 }
 
-TEST(Seal, RejectsTruncatedOrExtendedFrame)
+TEST(FrameEncryption, RejectsTruncatedOrExtendedFrame)
 {
     Node a(10), b(11);
     const Bytes frame = a.send();
@@ -91,7 +91,7 @@ TEST(Seal, RejectsTruncatedOrExtendedFrame)
     EXPECT_EQ(b.receive(longer), SL_DROP_AUTH_FAILED);
 }
 
-TEST(Seal, RefusesFramesInTheClear)
+TEST(FrameEncryption, RejectsPlaintextFrames)
 {
     Node a(10), b(11);
     Bytes plain(SL_HEADER_BYTES);
@@ -101,17 +101,17 @@ TEST(Seal, RefusesFramesInTheClear)
     EXPECT_EQ(b.receive(plain), SL_DROP_UNENCRYPTED);
 }
 
-TEST(Seal, RefusesFramesOfAnotherGroup)
+TEST(FrameEncryption, RejectsFramesWithUnknownClusterKey)
 {
     Node a(10), b(11);
     a.ring = {};
-    const struct sl_group_key other = group_key(2);
+    const struct sl_cluster_key other = group_key(2);
     ASSERT_EQ(sl_key_ring_install(&a.ring, &other), 0);
     EXPECT_EQ(b.receive(a.send()), SL_DROP_KEY_UNKNOWN);
 }
 
 /* Only one forged frame in 65,536 passes the header check and costs a decryption. */
-TEST(Seal, RejectsForgedFramesBeforeDecryption)
+TEST(FrameEncryption, RejectsForgedFramesBeforeDecryption)
 {
     Node a(10), b(11);
     uint32_t decrypted = 0;
@@ -125,10 +125,10 @@ TEST(Seal, RejectsForgedFramesBeforeDecryption)
     }
     EXPECT_LT(decrypted, 20u);
     for (uint32_t i = 0; i < b.seal.rx_sas.bucket_count * SL_ASSOCIATION_BUCKET_SIZE; i++)
-        ASSERT_EQ(b.seal.rx_sas.entries[i].sender_id, 0u) << "a stranger is remembered";
+        ASSERT_EQ(b.seal.rx_sas.entries[i].sender_id, 0u) << "a forged frame created sender state";
 }
 
-TEST(Seal, AcceptsEachFrameOnce)
+TEST(FrameEncryption, AcceptsEachFrameOnce)
 {
     Node a(10), b(11);
     const Bytes first = a.send(), second = a.send();
@@ -139,7 +139,7 @@ TEST(Seal, AcceptsEachFrameOnce)
     EXPECT_EQ(b.receive(second), SL_DROP_REPLAYED);
 }
 
-TEST(Seal, AcceptsOneOfTwoCopiesThatArriveTogether)
+TEST(FrameEncryption, AcceptsOneOfTwoCopiesThatArriveTogether)
 {
     for (bool is_known : {false, true}) {
         Node a(10), b(11);
@@ -153,7 +153,7 @@ TEST(Seal, AcceptsOneOfTwoCopiesThatArriveTogether)
     }
 }
 
-TEST(Seal, AcceptsLateFramesWithinTheWindow)
+TEST(FrameEncryption, AcceptsLateFramesWithinTheWindow)
 {
     Node a(10), b(11);
     std::vector<Bytes> sent;
@@ -167,12 +167,12 @@ TEST(Seal, AcceptsLateFramesWithinTheWindow)
         ASSERT_EQ(b.receive(sent[i]), SL_DROP_REPLAYED) << i;
 }
 
-/* Compared with a window that forgets nothing. */
-TEST(Replay, MatchesReferenceWindow)
+/* The reference implementation remembers every counter that it has seen. */
+TEST(ReplayWindow, MatchesReferenceWindow)
 {
     std::mt19937_64 random(5);
     sl_replay replay;
-    memset(&replay, 0xff, sizeof(replay)); /* as another sender has left it */
+    memset(&replay, 0xff, sizeof(replay)); /* stale state from another sender */
     sl_replay_head head{};
     std::set<uint64_t> accepted;
     uint64_t newest = 0, top = 1;
@@ -192,7 +192,7 @@ TEST(Replay, MatchesReferenceWindow)
     }
 }
 
-TEST(Replay, LargeJumpKeepsWindowExactWithoutClearingRing)
+TEST(ReplayWindow, LargeCounterJumpStillDetectsReplaysWithoutClearingBitmap)
 {
     const uint64_t first = 5000, jumped = first + SL_REPLAY_FRAMES;
     sl_replay replay{};
@@ -210,7 +210,7 @@ TEST(Replay, LargeJumpKeepsWindowExactWithoutClearingRing)
         ASSERT_FALSE(sl_replay_is_new(&replay, head, again)) << again;
 }
 
-TEST(Replay, CounterAtTrailingEdgeOfWindowIsStillDetectedAsReplay)
+TEST(ReplayWindow, CounterAtTrailingEdgeOfWindowIsStillDetectedAsReplay)
 {
     sl_replay replay{};
     sl_replay_head head{};
@@ -219,20 +219,21 @@ TEST(Replay, CounterAtTrailingEdgeOfWindowIsStillDetectedAsReplay)
     EXPECT_FALSE(sl_replay_is_new(&replay, head, 5000));
 }
 
-TEST(Seal, PreparesASendersKeyOnce)
+TEST(FrameEncryption, DerivesSenderKeyOnlyForFirstFrame)
 {
     Node a(10), b(11);
     ASSERT_EQ(b.receive(a.send()), SL_DROP_COUNT);
     memset((void *)b.seal.trial_key, 0, 64);
     ASSERT_EQ(b.receive(a.send()), SL_DROP_COUNT);
     const uint8_t zeros[64] = {};
-    EXPECT_EQ(memcmp((void *)b.seal.trial_key, zeros, sizeof(zeros)), 0) << "it did so again";
+    EXPECT_EQ(memcmp((void *)b.seal.trial_key, zeros, sizeof(zeros)), 0)
+        << "the key was derived again";
 }
 
-TEST(Seal, OpensFramesOfTwoSuitesThatArriveTogether)
+TEST(FrameEncryption, OpensFramesOfTwoSuitesThatArriveTogether)
 {
     Node a(10), c(12), b(11);
-    const struct sl_group_key key = group_key(9, SL_SUITE_AES_256_GCM);
+    const struct sl_cluster_key key = group_key(9, SL_SUITE_AES_256_GCM);
     for (Node *n : {&a, &b, &c})
         ASSERT_EQ(sl_key_ring_install(&n->ring, &key), 0);
     ASSERT_EQ(sl_key_ring_set_primary(&c.ring, key.id), 0);
@@ -247,7 +248,7 @@ TEST(Seal, OpensFramesOfTwoSuitesThatArriveTogether)
     EXPECT_EQ(b.receive(then), std::vector<sl_drop>(6, SL_DROP_COUNT));
 }
 
-TEST(Seal, TracksReplayPerLane)
+TEST(FrameEncryption, TracksReplayPerLane)
 {
     Node a0(10, BORN, 1, 0), a1(10, BORN, 1, 1), b(11);
     const Bytes one = a0.send(), other = a1.send();
@@ -257,7 +258,7 @@ TEST(Seal, TracksReplayPerLane)
     EXPECT_EQ(b.receive(other), SL_DROP_REPLAYED);
 }
 
-TEST(Seal, RejectsFramesOfOldEpochs)
+TEST(FrameEncryption, RejectsFramesOfOldEpochs)
 {
     Node before(10), after(10, BORN + 60, 2), next(10, BORN + 70, 3), b(11);
     const Bytes delivered = before.send(), undelivered = before.send();
@@ -271,7 +272,7 @@ TEST(Seal, RejectsFramesOfOldEpochs)
 
 /* Two nodes may share a name by mistake. Their engines resolve that, so each must receive the
  * other's frames. */
-TEST(Seal, AcceptsTwoNodesWithSameName)
+TEST(FrameEncryption, AcceptsTwoNodesWithSameName)
 {
     Node first(10), second(10, BORN + 60, 2), b(11);
     for (int i = 0; i < 3; i++) {
@@ -280,7 +281,7 @@ TEST(Seal, AcceptsTwoNodesWithSameName)
     }
 }
 
-TEST(Seal, ReportsNewestCounterAfterSenderClockRollback)
+TEST(FrameEncryption, ReportsNewestCounterAfterSenderClockRollback)
 {
     Node before(10), after(10, BORN - 1000000, 2), b(11);
     ASSERT_EQ(b.receive(before.send()), SL_DROP_COUNT);
@@ -291,10 +292,10 @@ TEST(Seal, ReportsNewestCounterAfterSenderClockRollback)
     EXPECT_EQ(b.receive(after.send()), SL_DROP_COUNT);
 }
 
-TEST(Seal, ChangesKeysWithoutLosingAFrame)
+TEST(FrameEncryption, ChangesKeysWithoutLosingAFrame)
 {
     Node a(10), b(11);
-    const struct sl_group_key key = group_key(2, SL_SUITE_AES_256_GCM);
+    const struct sl_cluster_key key = group_key(2, SL_SUITE_AES_256_GCM);
     const uint16_t old_id = a.ring.keys[0].id;
     const Bytes before = a.send(), late = a.send();
     ASSERT_EQ(b.receive(before), SL_DROP_COUNT);
@@ -312,7 +313,7 @@ TEST(Seal, ChangesKeysWithoutLosingAFrame)
     EXPECT_EQ(a.receive(older), SL_DROP_KEY_UNKNOWN);
 }
 
-void replace_key(Node &node, const sl_group_key &key)
+void replace_key(Node &node, const sl_cluster_key &key)
 {
     sl_key_ring next{};
     ASSERT_EQ(sl_key_ring_install(&next, &key), 0);
@@ -320,10 +321,10 @@ void replace_key(Node &node, const sl_group_key &key)
     node.ring = next;
 }
 
-TEST(Seal, NewKeyWithSameIdReplacesOldKey)
+TEST(FrameEncryption, NewKeyWithSameIdReplacesOldKey)
 {
     Node a(10), b(11), thief(12);
-    sl_group_key key = group_key(2);
+    sl_cluster_key key = group_key(2);
     key.id = a.ring.keys[0].id;
     memcpy(key.check, a.ring.keys[0].check, sizeof(key.check)); /* The check is guessable. */
     ASSERT_EQ(b.receive(a.send()), SL_DROP_COUNT);
@@ -334,7 +335,7 @@ TEST(Seal, NewKeyWithSameIdReplacesOldKey)
     EXPECT_EQ(b.receive(thief.send()), SL_DROP_AUTH_FAILED);
 }
 
-TEST(Seal, ReinstalledKeyAllowsNoReplay)
+TEST(FrameEncryption, ReinstalledKeyAllowsNoReplay)
 {
     Node a(10), b(11);
     const Bytes first = a.send();
@@ -347,7 +348,7 @@ TEST(Seal, ReinstalledKeyAllowsNoReplay)
     EXPECT_EQ(b.receive(first), SL_DROP_REPLAYED);
 }
 
-TEST(Seal, RekeysAtFrameLimit)
+TEST(FrameEncryption, RekeysAtFrameLimit)
 {
     Node a(10), b(11);
     ASSERT_EQ(b.receive(a.send()), SL_DROP_COUNT);
@@ -361,7 +362,7 @@ TEST(Seal, RekeysAtFrameLimit)
     EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
 }
 
-TEST(Seal, AttackerCannotEvictReplayWindowWithPrecomputedIdCollisions)
+TEST(FrameEncryption, AttackerCannotEvictReplayWindowWithPrecomputedIdCollisions)
 {
     Node member(1), attacker(2), target(3);
     target.shared.secret = {7, 8};
@@ -383,7 +384,7 @@ TEST(Seal, AttackerCannotEvictReplayWindowWithPrecomputedIdCollisions)
     EXPECT_EQ(target.receive(recorded), SL_DROP_REPLAYED);
 }
 
-TEST(Seal, EvictsOldestEpochsForNewSenders)
+TEST(FrameEncryption, EvictsOldestEpochsForNewSenders)
 {
     Node b(11);
     for (uint64_t i = 0; i < 20 * Node::MEMBERS; i++) {
@@ -398,12 +399,12 @@ TEST(Seal, EvictsOldestEpochsForNewSenders)
  * Frames that an on-path attacker can construct. Each run uses a new seed, so --gtest_repeat=100
  * tries 100 million.
  */
-TEST(Seal, AcceptsNoneOfAMillionHostileFrames)
+TEST(FrameEncryption, AcceptsNoneOfAMillionHostileFrames)
 {
     static uint64_t seed = 1;
     std::mt19937_64 random(seed++);
     Node a(10), other_group(10), earlier(10, BORN - 60, 2), b(11);
-    const struct sl_group_key other = group_key(2);
+    const struct sl_cluster_key other = group_key(2);
     other_group.ring = {};
     ASSERT_EQ(sl_key_ring_install(&other_group.ring, &other), 0);
     std::vector<Bytes> delivered, fresh, foreign, old;
@@ -438,15 +439,15 @@ TEST(Seal, AcceptsNoneOfAMillionHostileFrames)
         for (sl_drop refused : b.receive(frames))
             ASSERT_NE(refused, SL_DROP_COUNT) << "burst " << burst << " of seed " << seed - 1;
     }
-    EXPECT_EQ(b.seal.rx_sas.slots_used, slots_used) << "an enemy takes memory";
+    EXPECT_EQ(b.seal.rx_sas.slots_used, slots_used) << "hostile frames consumed slots";
     for (const Bytes &frame : fresh)
-        EXPECT_EQ(b.receive(frame), SL_DROP_COUNT) << "an enemy has locked the member out";
+        EXPECT_EQ(b.receive(frame), SL_DROP_COUNT) << "hostile frames locked the member out";
 }
 
 TEST(KeyRing, InstallsUsesAndRetiresKeys)
 {
     sl_key_ring ring{};
-    const struct sl_group_key keys[] = {group_key(1), group_key(2), group_key(3)};
+    const struct sl_cluster_key keys[] = {group_key(1), group_key(2), group_key(3)};
     for (const auto &key : keys)
         ASSERT_EQ(sl_key_ring_install(&ring, &key), 0);
     EXPECT_EQ(sl_key_ring_install(&ring, &keys[1]), -EALREADY);
@@ -458,14 +459,14 @@ TEST(KeyRing, InstallsUsesAndRetiresKeys)
     EXPECT_EQ(sl_key_ring_find(&ring, keys[0].id), nullptr);
     EXPECT_EQ(sl_key_ring_retire(&ring, keys[0].id), -ENOENT);
     EXPECT_EQ(sl_key_ring_set_primary(&ring, keys[0].id), -ENOENT);
-    const uint8_t zeros[sizeof(struct sl_group_key)] = {};
+    const uint8_t zeros[sizeof(struct sl_cluster_key)] = {};
     EXPECT_EQ(memcmp(&ring.keys[2], zeros, sizeof(zeros)), 0) << "a secret is left behind";
 }
 
 TEST(KeyRing, RejectsTooManyKeysAndDuplicateIds)
 {
     sl_key_ring ring{};
-    struct sl_group_key key = group_key(1);
+    struct sl_cluster_key key = group_key(1);
     ASSERT_EQ(sl_key_ring_install(&ring, &key), 0);
     key.secret[0] ^= 1;
     EXPECT_EQ(sl_key_ring_install(&ring, &key), -EEXIST);
@@ -492,7 +493,7 @@ Bytes make_frame(uint32_t sender, uint64_t count)
     return frame;
 }
 
-TEST(Seal, RejectsReplaysWhenSendersOutnumberKeyCacheSlots)
+TEST(FrameEncryption, RejectsReplaysWhenSendersOutnumberKeyCacheSlots)
 {
     constexpr uint32_t SENDERS = SL_PREPARED_KEYS_MAX + 1000;
     Node b(11, BORN, 1, 0, nullptr, SENDERS);
@@ -509,7 +510,7 @@ TEST(Seal, RejectsReplaysWhenSendersOutnumberKeyCacheSlots)
     EXPECT_EQ(b.seal.rx_sas.slots_used, (uint32_t)SL_PREPARED_KEYS_MAX);
 }
 
-TEST(Seal, DerivedKeysSurviveCacheEvictionButNotKeyRingChange)
+TEST(FrameEncryption, DerivedKeysSurviveCacheEvictionButNotKeyRingChange)
 {
     constexpr uint32_t SENDERS = SL_PREPARED_KEYS_MAX + 1000;
     Node b(11, BORN, 1, 0, nullptr, SENDERS);

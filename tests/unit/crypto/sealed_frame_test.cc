@@ -108,8 +108,8 @@ struct SealedFrame : ::testing::Test {
 
     void SetUp() override
     {
-        const struct sl_group_key key =
-            sl_group_key_from_secret(SL_SUITE_AES_128_GCM, secret().data());
+        const struct sl_cluster_key key =
+            sl_cluster_key_from_secret(SL_SUITE_AES_128_GCM, secret().data());
         node.ring = {};
         ASSERT_EQ(sl_key_ring_install(&node.ring, &key), 0);
         sl_pairs_put_secret(&node.all, Vectors{}.merlin, 1, pair_secret().data());
@@ -142,7 +142,7 @@ TEST_F(SealedFrame, ClusterKeyFrameMatchesReference)
     EXPECT_EQ(seal(plain), seal_per_spec(plain, 2, counter + 2));
 }
 
-TEST_F(SealedFrame, ProbeNumberIsUnchangedWithoutSigning)
+TEST_F(SealedFrame, EncryptionLeavesProbeNumberUnchangedWithoutPairKeys)
 {
     Bytes ping = Vectors{}.ping();
     ping[SL_HEADER_PROBE_AT] = 0xff;

@@ -9,10 +9,10 @@
 namespace
 {
 
-class SignCheck : public SignedCluster
+class SignatureCheck : public SignedCluster
 {
   protected:
-    SignCheck() : memory_(sl_input_bytes(SL_FRAME_BYTES))
+    SignatureCheck() : memory_(sl_input_bytes(SL_FRAME_BYTES))
     {
         cluster.start(1, {});
         check_->cluster = hash_;
@@ -59,7 +59,7 @@ class SignCheck : public SignedCluster
     sl_input *input_;
 };
 
-TEST_F(SignCheck, ASecondCopyIsNotVerifiedAgain)
+TEST_F(SignatureCheck, SecondCopyIsNotVerifiedAgain)
 {
     check(SL_FRAME_GOSSIP, {good_, good_});
     check(SL_FRAME_GOSSIP, {good_});
@@ -67,7 +67,7 @@ TEST_F(SignCheck, ASecondCopyIsNotVerifiedAgain)
     EXPECT_EQ(check_->verified_count, 1u);
 }
 
-TEST_F(SignCheck, BadSignatureIsNotCached)
+TEST_F(SignatureCheck, BadSignatureIsNotCached)
 {
     Bytes bad = good_;
     bad.back() ^= 1;
@@ -79,7 +79,7 @@ TEST_F(SignCheck, BadSignatureIsNotCached)
     EXPECT_EQ(check_->verified_count, 3u);
 }
 
-TEST_F(SignCheck, AccusationsAreStrippedFromAckButKeptInSync)
+TEST_F(SignatureCheck, AccusationsAreStrippedFromAckButKeptInSync)
 {
     check(SL_FRAME_ACK, {accusation_, good_});
     EXPECT_EQ(remaining_records(), good_);
@@ -88,7 +88,7 @@ TEST_F(SignCheck, AccusationsAreStrippedFromAckButKeptInSync)
     EXPECT_TRUE(input_->is_checked);
 }
 
-TEST_F(SignCheck, TruncatedRecordIsDropped)
+TEST_F(SignatureCheck, TruncatedRecordIsDropped)
 {
     Bytes truncated = good_;
     truncated.resize(truncated.size() - 1);
@@ -98,7 +98,7 @@ TEST_F(SignCheck, TruncatedRecordIsDropped)
 
 // ---- accusations ----
 
-TEST_F(SignCheck, AccusationMustBeSignedByAccuser)
+TEST_F(SignatureCheck, AccusationMustBeSignedByAccuser)
 {
     const uint64_t word = sl_word(7, 3, SL_SUSPECT);
     const Bytes good = accusation(word, "n1", 1);
@@ -107,7 +107,7 @@ TEST_F(SignCheck, AccusationMustBeSignedByAccuser)
     EXPECT_EQ(input_->refused_count, 2);
 }
 
-TEST_F(SignCheck, AccusationSignatureCoversIncarnation)
+TEST_F(SignatureCheck, AccusationSignatureCoversIncarnation)
 {
     Bytes replayed = accusation(sl_word(7, 3, SL_SUSPECT), "n1", 1);
     sl_be64_store(&replayed[SL_RECORD_AT_WORD], sl_word(7, 4, SL_SUSPECT));
@@ -115,7 +115,7 @@ TEST_F(SignCheck, AccusationSignatureCoversIncarnation)
     EXPECT_EQ(remaining_records(), Bytes());
 }
 
-TEST_F(SignCheck, SignatureOfSuspectRecordIsAlsoValidForDeadRecord)
+TEST_F(SignatureCheck, SignatureOfSuspectRecordIsAlsoValidForDeadRecord)
 {
     Bytes death = accusation(sl_word(7, 3, SL_SUSPECT), "n1", 1);
     death[0] = SL_RECORD_DEAD;

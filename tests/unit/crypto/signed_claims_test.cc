@@ -48,7 +48,7 @@ TEST_F(SignedClaims, RestartedMemberIsAccepted)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
 }
 
-TEST_F(SignedClaims, AnUnsignedClaimChangesNothing)
+TEST_F(SignedClaims, UnsignedClaimChangesNothing)
 {
     form(cluster, 3);
     Puppet adversary(cluster, 9, "n9");
@@ -59,7 +59,7 @@ TEST_F(SignedClaims, AnUnsignedClaimChangesNothing)
     EXPECT_EQ(drops(1, SL_DROP_CLAIM_UNSIGNED), 2u);
 }
 
-TEST_F(SignedClaims, AClaimWithAnotherKeyIsRefusedAndReportedOnce)
+TEST_F(SignedClaims, ClaimWithAnotherKeyIsRefusedAndReportedOnce)
 {
     form(cluster, 3);
     Puppet adversary(cluster, 9, "n9");
@@ -88,7 +88,7 @@ TEST_F(SignedClaims, TamperedClaimIsRejected)
     EXPECT_EQ(cluster.node(1).word_of("n2"), sl_word_refute(held));
 }
 
-TEST_F(SignedClaims, AnAccusationOfAnIncarnationThatNobodyClaimedIsIgnored)
+TEST_F(SignedClaims, AccusationOfAnIncarnationThatNobodyClaimedIsIgnored)
 {
     form(cluster, 3);
     Puppet adversary(cluster, 9, "n9");
@@ -114,7 +114,7 @@ TEST_F(SignedClaims, DeathOfUnknownIncarnationTriggersProbe)
     EXPECT_EQ(probes_after(SL_DEAD), 1u);
 }
 
-TEST_F(SignedClaims, AClaimOfAnotherClusterIsRefused)
+TEST_F(SignedClaims, ClaimOfAnotherClusterIsRefused)
 {
     form(cluster, 2);
     Puppet adversary(cluster, 9, "n9");

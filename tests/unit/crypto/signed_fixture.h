@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// Clusters whose members sign their claims, and what others can forge.
+// Fixture for clusters with signed claims, including functions that forge records.
 #include <string>
 #include <vector>
 
@@ -21,7 +21,7 @@ class SignedCluster : public KvCluster
         cluster.keys = [this](int number) { return &keys_of(number); };
     }
 
-    // Made on first use; a number always has the same keys.
+    // Returns the signing keys of node `number`, generating them on first use.
     ClusterKeys &keys_of(int number)
     {
         auto found = keys_.find(number);
@@ -30,7 +30,7 @@ class SignedCluster : public KvCluster
         ClusterKeys &keys = keys_[number];
         const uint8_t seed[SL_PRIVATE_KEY_BYTES] = {(uint8_t)number, (uint8_t)(number >> 8)};
         sl_ed25519_key_from_seed(&keys.key, seed);
-        memcpy(keys.credentials.key, sl_ed25519_public(&keys.key), SL_PUBLIC_KEY_BYTES);
+        memcpy(keys.credentials.key, sl_ed25519_public_key(&keys.key), SL_PUBLIC_KEY_BYTES);
         return keys;
     }
 
@@ -64,7 +64,7 @@ class SignedCluster : public KvCluster
         return sl_member_id(&hash_, name.data(), name.size());
     }
 
-    // The engine's count of records that the check refused.
+    // Returns the number of records that the node's engine dropped for this reason.
     uint64_t drops(int number, sl_drop reason)
     {
         return sl_engine_counters(cluster.node(number).engine)->drops[reason];

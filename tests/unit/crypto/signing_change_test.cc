@@ -62,11 +62,11 @@ class ChangingCluster : public SignedCluster
         return count;
     }
 
-    // Claims and live items without a signature that a node holds.
+    // Counts the unsigned claims and live items that a node stores.
     static uint32_t count_unsigned(const ClusterNode &node)
     {
         const sl_view *view = sl_engine_view(node.engine);
-        const sl_items *state = sl_items_get_store(node.engine, SL_STORE_SOFT);
+        const sl_items *state = sl_items_get_store(node.engine, SL_STORE_KV);
         uint32_t count = 0;
         for (uint32_t slot = 0; slot < node.config.max_members; slot++)
             count += sl_word_is_live(sl_view_slot_word(view, slot)) &&
@@ -116,7 +116,7 @@ TEST_F(SigningRules, PermissiveModeRejectsBadSignature)
 }
 
 // The signature cannot be checked if the originator's claim came through members that do not sign.
-TEST_F(SigningRules, PermissiveModeAcceptsStateWithUnknownKey)
+TEST_F(SigningRules, PermissiveModeAcceptsKvRecordSignedWithUnknownKey)
 {
     start(1, PERMISSIVE);
     Puppet other(cluster, 9, "n9");

@@ -14,10 +14,10 @@ uint64_t hz_to_rate(uint64_t hz)
     return (SECOND << 32) / hz;
 }
 
-/* A TSC and a kernel's clock that the test moves, and the clock that follows them. */
+/* A simulated TSC and kernel clock, and the clock under test that tracks them. */
 struct SimulatedClock {
-    sl_clock_pair truth = {77 * TRUE_HZ, 500 * SECOND};
-    sl_clock_line line;
+    sl_clock_sample truth = {77 * TRUE_HZ, 500 * SECOND};
+    sl_clock_mapping line;
     sl_clock_rate discipline;
 
     explicit SimulatedClock(uint64_t believed_hz)
@@ -28,7 +28,7 @@ struct SimulatedClock {
 
     int64_t error() const
     {
-        return (int64_t)(sl_clock_line_tsc_to_ns(&line, truth.tsc) - truth.ns);
+        return (int64_t)(sl_clock_mapping_tsc_to_ns(&line, truth.tsc) - truth.ns);
     }
 
     void advance_second(int64_t jitter_ns = 0)
@@ -40,17 +40,18 @@ struct SimulatedClock {
 
     void sample(int64_t jitter_ns = 0)
     {
-        sl_clock_pair seen = {truth.tsc, truth.ns + (uint64_t)jitter_ns};
+        sl_clock_sample seen = {truth.tsc, truth.ns + (uint64_t)jitter_ns};
         uint64_t rate =
-            sl_clock_rate_update(&discipline, &seen, sl_clock_line_tsc_to_ns(&line, truth.tsc));
-        sl_clock_line old = line;
-        line = sl_clock_line_change_rate(&line, truth.tsc + AHEAD, rate);
+            sl_clock_rate_update(&discipline, &seen, sl_clock_mapping_tsc_to_ns(&line, truth.tsc));
+        sl_clock_mapping old = line;
+        line = sl_clock_mapping_change_rate(&line, truth.tsc + AHEAD, rate);
         sl_clock_wide last = 0;
-        for (uint64_t tsc = line.bend_tsc - 2000; tsc < line.bend_tsc + 2000; tsc++) {
-            sl_clock_wide now = sl_clock_line_tsc_to_ns_q32(&line, tsc);
-            ASSERT_GT(now, last) << "the clock went back or stood";
-            if (tsc <= line.bend_tsc) {
-                ASSERT_EQ(sl_clock_line_tsc_to_ns(&old, tsc), sl_clock_line_tsc_to_ns(&line, tsc));
+        for (uint64_t tsc = line.anchor_tsc - 2000; tsc < line.anchor_tsc + 2000; tsc++) {
+            sl_clock_wide now = sl_clock_mapping_tsc_to_ns_q32(&line, tsc);
+            ASSERT_GT(now, last) << "the clock did not advance";
+            if (tsc <= line.anchor_tsc) {
+                ASSERT_EQ(sl_clock_mapping_tsc_to_ns(&old, tsc),
+                          sl_clock_mapping_tsc_to_ns(&line, tsc));
             }
             last = now;
         }
@@ -105,7 +106,7 @@ TEST(ClockRate, JitterOfTheReadingsHardlyMovesTheClock)
 TEST(ClockRate, SlewIsLimitedTo500Ppm)
 {
     SimulatedClock sim(TRUE_HZ);
-    sim.line.bend_ns += SECOND;
+    sim.line.anchor_ns += SECOND;
     for (int i = 0; i < 3000; i++) {
         sim.advance_second();
         uint64_t rate = hz_to_rate(TRUE_HZ);
@@ -121,7 +122,7 @@ TEST(ClockRate, TscResetKeepsClockContinuous)
         for (int i = 0; i < 20; i++)
             sim.advance_second();
         sim.discipline.offset_ns = offset_ns;
-        sl_clock_pair pair = {sim.truth.tsc, sim.truth.ns};
+        sl_clock_sample pair = {sim.truth.tsc, sim.truth.ns};
         uint64_t clock_ns = 1;
         EXPECT_FALSE(sl_clock_rate_detect_reset(&sim.discipline, &pair, &clock_ns));
         pair = {1000, sim.truth.ns + SECOND / 2};

@@ -20,8 +20,7 @@ class AddressLock : public CapturedLog
   protected:
     AddressLock()
     {
-        // The device exists on no test host, and has the pid in its name because other tests may
-        // run.
+        // A nonexistent device name. The PID keeps it unique among concurrent tests.
         device_ = "no" + std::to_string(getpid());
     }
     ~AddressLock() override
@@ -100,7 +99,7 @@ TEST_F(AddressLock, CanBeAcquiredAfterRelease)
     EXPECT_EQ(lock_address(&second_, "af_packet"), 0);
 }
 
-TEST_F(AddressLock, OtherAddressesPortsAndVlansOfAnInterfaceAreFree)
+TEST_F(AddressLock, DifferentAddressUdpPortOrVlanOnSameInterfaceDoesNotConflict)
 {
     ASSERT_EQ(lock_address(&first_, "af_packet"), 0);
     EXPECT_EQ(lock_address(&second_, "af_packet", 3), 0);
@@ -139,7 +138,7 @@ TEST_F(AddressLock, AfXdpIsRefusedWhereAfPacketServesAnAddress)
     EXPECT_EQ(lock_device(&second_, "af_packet"), 0);
     EXPECT_EQ(lock_device(&second_, "af_xdp"), -EADDRINUSE);
     sl_address_lock_release(&first_);
-    EXPECT_EQ(lock_device(&second_, "af_xdp"), 0) << "a refusal keeps nothing";
+    EXPECT_EQ(lock_device(&second_, "af_xdp"), 0) << "a failed attempt holds no lock";
 }
 
 // The kernel lets two processes open a NIC that is bound to uio_pci_generic, and the second one
@@ -161,7 +160,7 @@ TEST_F(AddressLock, PciDeviceIsExclusive)
     EXPECT_EQ(lock_device(&second_, "pci"), 0);
 }
 
-// Any user can bind such a name.
+// Any unprivileged user can bind the lock's socket name.
 TEST_F(AddressLock, LockSquatterDoesNotBlockStartup)
 {
     const std::string address = device_ + ".0 10.77.0.2:7947";
@@ -186,14 +185,14 @@ TEST_F(AddressLock, LockSquatterDoesNotBlockStartup)
 
 TEST_F(AddressLock, UdpDeviceNeedsNoLock)
 {
-    first_.fd = 12345; // whatever was there
+    first_.fd = 12345; // stale value
     ASSERT_EQ(lock_address(&first_, "udp"), 0);
     EXPECT_EQ(first_.fd, -1);
     EXPECT_EQ(lock_address(&second_, "udp"), 0);
     EXPECT_EQ(sl_address_lock_poll_contender(&first_), 0);
 }
 
-// The loopback interface has an address wherever tests run; the lab has the rest.
+// Uses loopback, which has an address on every host. tests/lab covers other interfaces.
 TEST(KernelAddress, FindsOnlyAddressesAssignedToInterface)
 {
     const uint8_t there[4] = {127, 0, 0, 1}, elsewhere[4] = {127, 0, 0, 9};

@@ -8,7 +8,7 @@
 
 namespace
 {
-class Spec : public testing::Test
+class DeviceSpec : public testing::Test
 {
   protected:
     bool parse(const std::string &text)
@@ -32,7 +32,7 @@ class Spec : public testing::Test
     char errbuf[512];
 };
 
-TEST_F(Spec, ParsesEveryDeviceKind)
+TEST_F(DeviceSpec, ParsesEveryDeviceKind)
 {
     const struct {
         const char *text, *device;
@@ -57,7 +57,7 @@ TEST_F(Spec, ParsesEveryDeviceKind)
     }
 }
 
-TEST_F(Spec, ErrorSuggestsCorrection)
+TEST_F(DeviceSpec, ErrorSuggestsCorrection)
 {
     const struct {
         const char *text, *meant;
@@ -79,14 +79,14 @@ TEST_F(Spec, ErrorSuggestsCorrection)
     EXPECT_EQ(std::string(errbuf).find("did you mean"), std::string::npos) << errbuf;
 }
 
-TEST_F(Spec, KeepsOptionsVerbatim)
+TEST_F(DeviceSpec, KeepsOptionsVerbatim)
 {
     ASSERT_TRUE(parse("memif:/run/x.sock,role=server,id=3"));
     EXPECT_STREQ(spec.device, "/run/x.sock");
     EXPECT_STREQ(spec.options, "role=server,id=3");
 }
 
-TEST_F(Spec, AnAfXdpPortMayBeShared)
+TEST_F(DeviceSpec, ParsesSharedFlagOfAfXdpDevice)
 {
     ASSERT_TRUE(parse("af_xdp:eth1,shared"));
     EXPECT_TRUE(spec.is_shared);
@@ -98,7 +98,7 @@ TEST_F(Spec, AnAfXdpPortMayBeShared)
     EXPECT_FALSE(spec.is_shared);
 }
 
-TEST_F(Spec, RejectsMalformedInput)
+TEST_F(DeviceSpec, RejectsMalformedInput)
 {
     for (const char *text : {"",
                              ":",
@@ -129,7 +129,7 @@ TEST_F(Spec, RejectsMalformedInput)
         EXPECT_FALSE(parse(text)) << text;
 }
 
-TEST_F(Spec, RejectsOverlongInput)
+TEST_F(DeviceSpec, RejectsOverlongInput)
 {
     EXPECT_TRUE(parse("memif:/" + std::string(62, 'x')));
     EXPECT_FALSE(parse("memif:/" + std::string(63, 'x')));
@@ -138,14 +138,14 @@ TEST_F(Spec, RejectsOverlongInput)
     EXPECT_FALSE(parse(std::string(5000, 'x')));
 }
 
-TEST_F(Spec, ErrorListsValidForms)
+TEST_F(DeviceSpec, ErrorListsValidForms)
 {
     ASSERT_FALSE(parse("vhost:eth1"));
     EXPECT_NE(std::string(errbuf).find("eth1"), std::string::npos) << errbuf;
     EXPECT_NE(std::string(errbuf).find("af_packet:eth1"), std::string::npos) << errbuf;
 }
 
-TEST_F(Spec, BuildsEalArguments)
+TEST_F(DeviceSpec, BuildsEalArguments)
 {
     EXPECT_EQ(argument("pci:3b:00.0,a=1"), "--allow=0000:3b:00.0,a=1");
     EXPECT_EQ(argument("af_packet:eth1"),
@@ -157,7 +157,7 @@ TEST_F(Spec, BuildsEalArguments)
     EXPECT_EQ(argument("ring"), "");
 }
 
-TEST_F(Spec, RingFramesAndBuffersHoldTheLongestPacket)
+TEST_F(DeviceSpec, AfPacketFramesAndMbufsAreSizedForLongestPacket)
 {
     char argument[256];
     ASSERT_TRUE(parse("af_packet:eth1"));
@@ -184,7 +184,7 @@ TEST_F(Spec, RingFramesAndBuffersHoldTheLongestPacket)
     EXPECT_EQ(sl_port_spec_mbuf_data_size(&spec), 3274u) << "the kernel keeps 256 before a frame";
 }
 
-TEST_F(Spec, PacketsTooLongForAKindOfPortAreRefused)
+TEST_F(DeviceSpec, PacketsTooLongForAKindOfPortAreRefused)
 {
     ASSERT_TRUE(parse("af_xdp:lo"));
     spec.packet_bytes = 3301;
@@ -198,7 +198,7 @@ TEST_F(Spec, PacketsTooLongForAKindOfPortAreRefused)
     EXPECT_NE(std::string(errbuf).find("8192"), std::string::npos) << errbuf;
 }
 
-TEST_F(Spec, AnInterfaceWithoutEthernetIsRefused)
+TEST_F(DeviceSpec, InterfaceWithoutEthernetIsRefused)
 {
     for (const char *text : {"af_packet:lo", "af_xdp:lo"}) {
         ASSERT_TRUE(parse(text));
@@ -209,7 +209,7 @@ TEST_F(Spec, AnInterfaceWithoutEthernetIsRefused)
     }
 }
 
-TEST_F(Spec, PortsOfSameKindGetDistinctNames)
+TEST_F(DeviceSpec, PortsOfSameKindGetDistinctNames)
 {
     ASSERT_TRUE(parse("memif:/run/x.sock"));
     spec.number = 1;
@@ -220,7 +220,7 @@ TEST_F(Spec, PortsOfSameKindGetDistinctNames)
     EXPECT_STREQ(argument, "--vdev=net_memif1,socket=/run/x.sock,socket-abstract=no");
 }
 
-TEST_F(Spec, AnOperatorsOptionReplacesTheDefault)
+TEST_F(DeviceSpec, UserDevargsOverrideDefaults)
 {
     EXPECT_EQ(argument("af_packet:eth1,framesz=16384,blocksz=16384"),
               "--vdev=net_af_packet0,iface=eth1,qpairs=2,framecnt=1024,framesz=16384,"
@@ -231,7 +231,7 @@ TEST_F(Spec, AnOperatorsOptionReplacesTheDefault)
               "--vdev=net_memif0,socket=/run/x.sock,socket-abstract=yes");
 }
 
-TEST_F(Spec, AnArgumentThatDoesNotFitIsAnError)
+TEST_F(DeviceSpec, ArgumentThatDoesNotFitIsAnError)
 {
     ASSERT_TRUE(parse("af_xdp:eth1"));
     std::string whole = argument("af_xdp:eth1");
@@ -240,7 +240,7 @@ TEST_F(Spec, AnArgumentThatDoesNotFitIsAnError)
     EXPECT_EQ(sl_port_spec_eal_argument(&spec, 1, out.data(), whole.size()), -ENAMETOOLONG);
 }
 
-TEST_F(Spec, CheckReportsMissingDevice)
+TEST_F(DeviceSpec, CheckReportsMissingDevice)
 {
     ASSERT_TRUE(parse("af_packet:nosuch0"));
     EXPECT_EQ(sl_port_spec_check(&spec, errbuf, sizeof(errbuf)), -ENODEV);

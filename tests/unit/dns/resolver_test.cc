@@ -57,7 +57,7 @@ class Resolver : public ::testing::Test
         names.started = names.finished = 0;
         ASSERT_EQ(sl_resolver_create(&r_, 7947, fake_lookup), 0);
     }
-    // Lookups outlive their resolver, so the next test waits for their end.
+    // Lookups can outlive their resolver, so wait for them before the next test starts.
     void TearDown() override
     {
         sl_resolver_destroy(r_);
@@ -88,7 +88,7 @@ class Resolver : public ::testing::Test
             ;
     }
 
-    // Waits for the end of the seeds' lookups in progress.
+    // Waits for all pending seed lookups and returns the state of each seed.
     std::vector<sl_seed_state> settled()
     {
         std::vector<sl_seed_state> states(SL_SEEDS_MAX);
@@ -151,7 +151,7 @@ TEST_F(Resolver, LiteralAddressesAreDeduplicatedWithoutLookup)
     EXPECT_EQ(names.started, 0);
 }
 
-TEST_F(Resolver, ANameYieldsAllItsAddressesWithItsPort)
+TEST_F(Resolver, NameYieldsAllItsAddressesWithItsPort)
 {
     names.hosts["seed.example"] = {5, 6, 7};
     ASSERT_EQ(set({"seed.example:1234", "10.0.0.9"}), 0);
@@ -196,7 +196,7 @@ TEST_F(Resolver, DiscardsResultForReplacedSeeds)
     names.changed.notify_all();
     names.changed.wait(lock, [] { return names.started == 2; });
     lock.unlock();
-    EXPECT_EQ(await_result(), 0u); // the old name's answer is in, the new one's is not
+    EXPECT_EQ(await_result(), 0u); // only the old name has been resolved
     lock.lock();
     names.allowed = 2;
     names.changed.notify_all();
@@ -229,7 +229,7 @@ TEST_F(Resolver, DestroyingDoesNotWaitForAStuckLookup)
     std::unique_lock<std::mutex> lock(names.mutex);
     names.changed.wait(lock, [] { return names.started == 1; });
     lock.unlock();
-    sl_resolver_destroy(r_); // a wait would never end
+    sl_resolver_destroy(r_); // must not wait for the blocked lookup
     r_ = nullptr;
     lock.lock();
     names.allowed = INT_MAX;
@@ -237,7 +237,7 @@ TEST_F(Resolver, DestroyingDoesNotWaitForAStuckLookup)
     names.changed.wait(lock, [] { return names.finished == 1; });
 }
 
-TEST_F(Resolver, ABadSeedChangesNothing)
+TEST_F(Resolver, BadSeedChangesNothing)
 {
     ASSERT_EQ(set({"10.0.0.1"}), 0);
     EXPECT_EQ(set({"10.0.0.2", "bad name"}), -EINVAL);

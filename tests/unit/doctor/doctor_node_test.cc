@@ -67,7 +67,7 @@ TEST_F(Doctor, ReportsMissingSeedsUntilAnotherMemberJoins)
     EXPECT_EQ(findings("seeds"), "");
 }
 
-TEST_F(Doctor, TheLongestAlarmKeepsItsAdvice)
+TEST_F(Doctor, AdviceOfMaximumLengthAlarmIsNotTruncated)
 {
     d_->has = SL_HAS_NODE;
     d_->info.alarm_count = 1;

@@ -18,7 +18,7 @@ constexpr const char *kMemory = "MemAvailable:    4096000 kB\nHugePages_Total:  
                                 "HugePages_Free:       12\nHugePages_Rsvd:        2\n"
                                 "Hugepagesize:       2048 kB\n";
 
-TEST_F(Doctor, TwoMembersWithTwoPlanesNeedAGateway)
+TEST_F(Doctor, SuggestsTrackIpForVipInTwoNodeDualPlaneCluster)
 {
     const std::string plane = "[port.b]\ndevice = udp\naddress = 10.1.0.2/24\n";
     const std::string group = "[failover]\nvoters = n, m, w\n[vip vip]\ncandidates = n, m\n"
@@ -53,16 +53,16 @@ TEST_F(Doctor, ReportsCgroupHugePageAndCpuLimits)
     write_host_file("/sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages", "32\n");
     configure("ring", "[eal]\nhugepages = yes\nmemory = 64MiB\n[workers]\ncpus = 3\n",
               SL_HAS_NO_NODE);
-    d_->gets_huge_pages = [](uint32_t) { return false; };
+    d_->can_allocate_hugepages = [](uint32_t) { return false; };
     d_->find_usable_cpus = [](cpu_set_t *usable) { CPU_ZERO(usable); };
     expect("hugepages", "raise the cgroup's limit");
     expect("cpus", "may not use CPUs 3, which workers.cpus lists");
-    d_->gets_huge_pages = [](uint32_t) { return true; };
+    d_->can_allocate_hugepages = [](uint32_t) { return true; };
     d_->find_usable_cpus = [](cpu_set_t *usable) { CPU_SET(3, usable); };
     EXPECT_EQ(findings("hugepages") + findings("cpus"), "");
 }
 
-TEST_F(Doctor, HugePagesMatterToAPciPortOnly)
+TEST_F(Doctor, MissingHugePagesAreReportedOnlyForPciPort)
 {
     write_host_file("/proc/meminfo", kMemory);
     configure("pci:0000:3b:00.0", "[eal]\nmemory = 64MiB\n", SL_HAS_NO_NODE);
@@ -162,7 +162,7 @@ TEST_F(Doctor, ReportsThreadsCompetingForNodeCpus)
     expect("cpu-contention", "or isolate these CPUs\n");
 }
 
-TEST_F(Doctor, APciDeviceNeedsAnIommu)
+TEST_F(Doctor, PciDeviceNeedsAnIommu)
 {
     const std::string device = "/sys/bus/pci/devices/0000:3b:00.0/";
     fs::create_directories(root_ + device);

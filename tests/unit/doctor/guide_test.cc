@@ -143,7 +143,7 @@ TEST_F(AlarmsManPage, MentionsOnlyExistingOptions)
             std::string name = (*at)[1];
             bool is_section = false;
             for (uint32_t i = 0; i < sl_option_count(); i++)
-                is_section |= name == sl_option_at(i)->section;
+                is_section |= name == sl_option_by_index(i)->section;
             if (!is_section)
                 continue;
             keys++;

@@ -9,7 +9,7 @@ namespace
 
 using namespace fast_test;
 
-TEST_F(FastTest, SyncRequestsAreDroppedAboveHalfOfBandwidthLimit)
+TEST_F(FastPath, SyncRequestsAreDroppedAboveHalfOfBandwidthLimit)
 {
     fast.bandwidth_limit = 20000;
     uint32_t served = 0, bytes = 0;
@@ -26,30 +26,30 @@ TEST_F(FastTest, SyncRequestsAreDroppedAboveHalfOfBandwidthLimit)
     EXPECT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0)), SL_VERDICT_REPLY);
 }
 
-TEST_F(FastTest, UnvalidatedSyncRequestsAreDroppedFirst)
+TEST_F(FastPath, UnvalidatedSyncRequestsAreDroppedFirst)
 {
     fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 5500);
-    for (uint64_t sender : {A, STRANGER}) {
+    for (uint64_t sender : {A, NON_MEMBER}) {
         Bytes request = sync(SL_FRAME_SYNC_REQUEST, sender, 0, UINT64_MAX, 0) + pad(500);
         EXPECT_EQ(run(request) == SL_VERDICT_REPLY, sender == A);
     }
 }
 
-TEST_F(FastTest, KvTrafficDoesNotStarveSyncRequests)
+TEST_F(FastPath, KvTrafficDoesNotStarveSyncRequests)
 {
     fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 13000);
-    for (uint32_t soft_sixteenths : {0, 7}) {
-        fast.soft_sixteenths = soft_sixteenths;
-        for (uint64_t sender : {STRANGER, A}) {
+    for (uint32_t kv_sixteenths : {0, 7}) {
+        fast.kv_sixteenths = kv_sixteenths;
+        for (uint64_t sender : {NON_MEMBER, A}) {
             Bytes request = sync(SL_FRAME_SYNC_REQUEST, sender, 0, UINT64_MAX, 0) + pad(500);
-            EXPECT_EQ(run(request) == SL_VERDICT_REPLY, soft_sixteenths != 0);
+            EXPECT_EQ(run(request) == SL_VERDICT_REPLY, kv_sixteenths != 0);
         }
     }
 }
 
-TEST_F(FastTest, NearBandwidthLimitDropsPingReqButAcksPing)
+TEST_F(FastPath, NearBandwidthLimitDropsPingReqButAcksPing)
 {
     fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 11500);
@@ -57,11 +57,12 @@ TEST_F(FastTest, NearBandwidthLimitDropsPingReqButAcksPing)
     sl_meter_add(&lane.meter, now, 700);
     expect_drop(probe(SL_FRAME_PING_REQ, A, B, A), SL_DROP_BANDWIDTH_LIMIT);
     EXPECT_EQ(run(ping()), SL_VERDICT_REPLY);
-    EXPECT_EQ(run(probe(SL_FRAME_ACK, B, B, A)), SL_VERDICT_RELAY) << "it said that it would help";
+    EXPECT_EQ(run(probe(SL_FRAME_ACK, B, B, A)), SL_VERDICT_RELAY)
+        << "an accepted relay is completed";
 }
 
 /* One member must not be able to exhaust the shared bandwidth limit. */
-TEST_F(FastTest, FloodingMemberIsTemporarilyRateLimited)
+TEST_F(FastPath, FloodingMemberIsTemporarilyRateLimited)
 {
     fast.bandwidth_limit = 20000;
     uint32_t accepted = 0;
@@ -79,7 +80,7 @@ TEST_F(FastTest, FloodingMemberIsTemporarilyRateLimited)
 }
 
 /* The frames carry A's ID but come from another address. */
-TEST_F(FastTest, SpoofedFramesDoNotConsumeMemberQuota)
+TEST_F(FastPath, SpoofedFramesDoNotConsumeMemberQuota)
 {
     fast.bandwidth_limit = 20000;
     from = v4(50);
@@ -90,7 +91,7 @@ TEST_F(FastTest, SpoofedFramesDoNotConsumeMemberQuota)
     EXPECT_EQ(counters.drops[SL_DROP_SENDER_RATE_LIMIT], 0u);
 }
 
-TEST_F(FastTest, LanesShareBandwidthLimitEvenly)
+TEST_F(FastPath, LanesShareBandwidthLimitEvenly)
 {
     uint32_t served[2] = {};
     for (uint8_t lanes : {1, 4}) {
@@ -104,7 +105,7 @@ TEST_F(FastTest, LanesShareBandwidthLimitEvenly)
     EXPECT_LE(4 * served[1], served[0]);
 }
 
-TEST_F(FastTest, AcksOmitRumorsAboveHalfOfBandwidthLimit)
+TEST_F(FastPath, AcksOmitRumorsAboveHalfOfBandwidthLimit)
 {
     fast.bandwidth_limit = 20000;
     for (int i = 0; sl_meter_sum(&lane.meter, now) < 11000; i++) {
@@ -116,7 +117,7 @@ TEST_F(FastTest, AcksOmitRumorsAboveHalfOfBandwidthLimit)
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
 }
 
-TEST_F(FastTest, PingsQueuedDuringPauseGetTwoAcksPerMember)
+TEST_F(FastPath, PingsQueuedDuringPauseGetTwoAcksPerMember)
 {
     const auto replies = [&](uint64_t sender, uint32_t host) {
         uint32_t count = 0;
@@ -144,7 +145,7 @@ TEST_F(FastTest, PingsQueuedDuringPauseGetTwoAcksPerMember)
     }
 }
 
-TEST_F(FastTest, RelayedAndSpoofedPingsDoNotConsumeAckQuotaAfterPause)
+TEST_F(FastPath, RelayedAndSpoofedPingsDoNotConsumeAckQuotaAfterPause)
 {
     run(ping());
     now += 2 * SECOND;
@@ -157,7 +158,7 @@ TEST_F(FastTest, RelayedAndSpoofedPingsDoNotConsumeAckQuotaAfterPause)
     EXPECT_EQ(run(ping(A)), SL_VERDICT_REPLY);
 }
 
-TEST_F(FastTest, PingBacklogAfterPauseBypassesPredictedPath)
+TEST_F(FastPath, PingBacklogAfterPauseBypassesPredictedPath)
 {
     sl_predicted predicted = {};
     const auto is_predicted_after = [&](uint64_t ns) {
@@ -169,7 +170,7 @@ TEST_F(FastTest, PingBacklogAfterPauseBypassesPredictedPath)
     EXPECT_TRUE(is_predicted_after(SECOND / 50));
 }
 
-TEST_F(FastTest, HelperInAnotherZoneGetsExtraAckUnderLoad)
+TEST_F(FastPath, PingRelayedFromAnotherZoneIsAckedBeyondNormalAckLimit)
 {
     const Bytes relayed = probe(SL_FRAME_PING, B, SELF, A);
     fast.bandwidth_limit = 20000;
@@ -180,24 +181,24 @@ TEST_F(FastTest, HelperInAnotherZoneGetsExtraAckUnderLoad)
     EXPECT_EQ(run(relayed), SL_VERDICT_REPLY);
     EXPECT_EQ(run(relayed), SL_VERDICT_DONE);
     zones[sl_view_find(fast.view, B, nullptr)] = 1;
-    EXPECT_EQ(run(relayed), SL_VERDICT_REPLY) << "only its way back may work";
+    EXPECT_EQ(run(relayed), SL_VERDICT_REPLY) << "this may be the only working return path";
 }
 
-TEST_F(FastTest, ProbeRetriesGetAtMostThreeAcksUnderLoad)
+TEST_F(FastPath, ProbeRetriesGetAtMostThreeAcksUnderLoad)
 {
     Bytes direct = probe(SL_FRAME_PING, A, SELF, A), relayed = probe(SL_FRAME_PING, B, SELF, A);
     fast.bandwidth_limit = 20000;
     for (int i = 0; i < 3; i++)
-        EXPECT_EQ(run(direct), SL_VERDICT_REPLY) << "there is room";
+        EXPECT_EQ(run(direct), SL_VERDICT_REPLY) << "below the limit";
     sl_meter_add(&lane.meter, now, 5000);
     sl_meter_add(&lane.acks[SL_PING_ANY], now, fast.bandwidth_limit / 32);
     EXPECT_EQ(run(direct), SL_VERDICT_REPLY);
     EXPECT_EQ(run(direct), SL_VERDICT_DONE);
     from = v4(2);
-    EXPECT_EQ(run(relayed), SL_VERDICT_REPLY) << "the direct way back may be cut";
+    EXPECT_EQ(run(relayed), SL_VERDICT_REPLY) << "the direct return path may be down";
     EXPECT_EQ(run(relayed), SL_VERDICT_REPLY);
     EXPECT_EQ(run(relayed + left(B, word(3, SL_LEFT))), SL_VERDICT_DONE);
-    EXPECT_EQ(engine_records().size(), 1u) << "what it carries is news all the same";
+    EXPECT_EQ(engine_records().size(), 1u) << "piggybacked updates are still processed";
     EXPECT_EQ(counters.drops[SL_DROP_BANDWIDTH_LIMIT], 0u);
     EXPECT_EQ(counters.drops[SL_DROP_PING_REDUNDANT], 2u);
     from = v4(1);
@@ -206,7 +207,7 @@ TEST_F(FastTest, ProbeRetriesGetAtMostThreeAcksUnderLoad)
 }
 
 /* With packet loss, two ACKs per probe would be too few. */
-TEST_F(FastTest, RelayedPingsAreStillAckedUnderUnrelatedLoad)
+TEST_F(FastPath, RelayedPingsAreStillAckedUnderUnrelatedLoad)
 {
     fast.bandwidth_limit = 50000;
     sl_meter_add(&lane.meter, now, 20000);
@@ -216,7 +217,7 @@ TEST_F(FastTest, RelayedPingsAreStillAckedUnderUnrelatedLoad)
 }
 
 /* A node that stopped sending ACKs would be declared dead. */
-TEST_F(FastTest, InboundTrafficDoesNotConsumeAckReserve)
+TEST_F(FastPath, SomePingsAreStillAckedWhenInboundTrafficExceedsBandwidthLimit)
 {
     fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 40000);
@@ -230,14 +231,14 @@ TEST_F(FastTest, InboundTrafficDoesNotConsumeAckReserve)
     EXPECT_LT(served, 20000u / 4 / PROBE_BYTES);
 }
 
-TEST_F(FastTest, ExhaustedAckReserveAllowsOneAckPerMemberPerSecond)
+TEST_F(FastPath, ExhaustedAckReserveAllowsOneAckPerMemberPerSecond)
 {
     Bytes of_a = ping(A), of_b = probe(SL_FRAME_PING, A, SELF, B);
     Bytes reconnect = probe(SL_FRAME_PING, B, SELF, B, word(9, SL_DEAD));
     fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 12000);
     from = v4(2);
-    EXPECT_EQ(run(reconnect), SL_VERDICT_REPLY) << "there is room";
+    EXPECT_EQ(run(reconnect), SL_VERDICT_REPLY) << "below the limit";
     sl_meter_add(&lane.acks[SL_PING_ANY], now, 20000 * 3 / 16 - PROBE_BYTES);
     from = v4(1);
     EXPECT_EQ(run(of_a), SL_VERDICT_REPLY);

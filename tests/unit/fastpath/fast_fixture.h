@@ -20,7 +20,7 @@ inline void retire_never(void *, sl_retire_ticket *)
 {
 }
 
-struct FastTest : ::testing::Test {
+struct FastPath : ::testing::Test {
     sl_cluster cluster = sl_cluster_from_name("test");
     std::vector<uint8_t> memory = std::vector<uint8_t>(24u << 20);
     uint64_t unreachable_zones[8] = {};

@@ -27,7 +27,7 @@ constexpr uint32_t FRAME_LIMIT = 1232;
 constexpr uint32_t BUFFER_BYTES = 2048;
 constexpr uint32_t PROBE_BYTES = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
 constexpr uint32_t SYNC_BYTES = SL_HEADER_BYTES + SL_SYNC_BODY_BYTES;
-constexpr uint64_t SELF = 0x5e1f, A = 0xa000, B = 0xb000, STRANGER = 0x57a;
+constexpr uint64_t SELF = 0x5e1f, A = 0xa000, B = 0xb000, NON_MEMBER = 0x57a;
 constexpr uint64_t GENERATION = 1000;
 
 inline uint64_t word(uint32_t refutations, sl_status status)

@@ -8,13 +8,13 @@ namespace
 
 using namespace fast_test;
 
-struct PairFast : FastTest {
+struct FastPathPairKeys : FastPath {
     seal_test::PairNode self{SELF, GENERATION, 77, 3};
     seal_test::PairNode a{A, GENERATION}, b{B, GENERATION};
 
     void SetUp() override
     {
-        FastTest::SetUp();
+        FastPath::SetUp();
         lane.seal = &self.seal;
         self.share(A, 1);
         a.share(SELF, 1);
@@ -34,7 +34,7 @@ struct PairFast : FastTest {
         return frame;
     }
 
-    bool is_pairwise() const
+    bool uses_pair_key() const
     {
         return (io.bytes[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0;
     }
@@ -49,19 +49,19 @@ struct PairFast : FastTest {
     }
 };
 
-TEST_F(PairFast, PairKeyPingGetsPairKeyAck)
+TEST_F(FastPathPairKeys, PairKeyPingGetsPairKeyAck)
 {
     for (int i = 0; i < 3; i++) {
         ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_REPLY);
-        EXPECT_TRUE(is_pairwise());
+        EXPECT_TRUE(uses_pair_key());
         EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
     }
 }
 
-TEST_F(PairFast, PingWithHasPairKeyFlagGetsPairKeyAck)
+TEST_F(FastPathPairKeys, PingWithHasPairKeyFlagGetsPairKeyAck)
 {
     ASSERT_EQ(run(sealed(a, with_either_flag(ping()), SELF)), SL_VERDICT_REPLY);
-    EXPECT_TRUE(is_pairwise());
+    EXPECT_TRUE(uses_pair_key());
     const Bytes ack = opened_by(a);
     EXPECT_NE(sl_be32_load(&ack[SL_HEADER_PROBE_AT]) & SL_PROBE_HAS_PAIR_KEY, 0u);
 }
@@ -70,16 +70,16 @@ TEST_F(PairFast, PingWithHasPairKeyFlagGetsPairKeyAck)
  * An attacker with the group key impersonates A to obtain a pairwise ACK, which it could replay to
  * A later.
  */
-TEST_F(PairFast, ClusterKeyProbeCannotObtainPairKeyReply)
+TEST_F(FastPathPairKeys, ClusterKeyProbeCannotObtainPairKeyReply)
 {
     ASSERT_EQ(run(sealed(a, ping(), 0)), SL_VERDICT_REPLY);
-    EXPECT_FALSE(is_pairwise());
+    EXPECT_FALSE(uses_pair_key());
     ASSERT_EQ(run(sealed(a, probe(SL_FRAME_PING_REQ, A, B, A), 0)), SL_VERDICT_RELAY);
-    EXPECT_FALSE(is_pairwise());
+    EXPECT_FALSE(uses_pair_key());
     EXPECT_NE(io.bytes[SL_HEADER_PROBE_AT] & SL_PROBE_HAS_PAIR_KEY >> 24, 0);
 }
 
-TEST_F(PairFast, ClusterKeyPingsDoNotConsumePairKeyAckQuotaAfterPause)
+TEST_F(FastPathPairKeys, ClusterKeyPingsDoNotConsumePairKeyAckQuotaAfterPause)
 {
     run(sealed(a, ping(), SELF));
     now += 2 * SECOND;
@@ -88,40 +88,40 @@ TEST_F(PairFast, ClusterKeyPingsDoNotConsumePairKeyAckQuotaAfterPause)
     EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_REPLY);
 }
 
-TEST_F(PairFast, HelperRelaysWithItsOwnPairKeys)
+TEST_F(FastPathPairKeys, HelperRelaysWithItsOwnPairKeys)
 {
     ASSERT_EQ(run(sealed(a, probe(SL_FRAME_PING_REQ, A, B, A), SELF)), SL_VERDICT_RELAY);
-    EXPECT_TRUE(is_pairwise());
+    EXPECT_TRUE(uses_pair_key());
     EXPECT_EQ(opened_by(b)[SL_HEADER_TYPE_AT], SL_FRAME_PING);
     from = v4(2);
     ASSERT_EQ(run(sealed(b, probe(SL_FRAME_ACK, B, B, A), SELF)), SL_VERDICT_RELAY);
-    EXPECT_TRUE(is_pairwise());
+    EXPECT_TRUE(uses_pair_key());
     EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
 }
 
-TEST_F(PairFast, HelperRelaysClusterKeyAckWithClusterKey)
+TEST_F(FastPathPairKeys, HelperRelaysClusterKeyAckWithClusterKey)
 {
     from = v4(2);
     ASSERT_EQ(run(sealed(b, probe(SL_FRAME_ACK, B, B, A), 0)), SL_VERDICT_RELAY);
-    EXPECT_FALSE(is_pairwise());
+    EXPECT_FALSE(uses_pair_key());
 }
 
-TEST_F(PairFast, SyncReplyUsesPairKeyOnceRequesterUsedPairKey)
+TEST_F(FastPathPairKeys, SyncReplyUsesPairKeyOnceRequesterUsedPairKey)
 {
     const Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0);
     ASSERT_EQ(run(sealed(a, request, SELF)), SL_VERDICT_REPLY);
-    EXPECT_TRUE(is_pairwise());
+    EXPECT_TRUE(uses_pair_key());
     from = v4(2);
     ASSERT_EQ(run(sealed(b, sync(SL_FRAME_SYNC_REQUEST, B, 0, UINT64_MAX, 0), 0)),
               SL_VERDICT_REPLY);
-    EXPECT_FALSE(is_pairwise());
+    EXPECT_FALSE(uses_pair_key());
     from = v4(1);
     ASSERT_EQ(run(sealed(a, request, 0)), SL_VERDICT_REPLY);
-    EXPECT_TRUE(is_pairwise());
+    EXPECT_TRUE(uses_pair_key());
 }
 
 /* Simulates A being restored from a VM snapshot. */
-TEST_F(PairFast, CounterRollbackGetsOldCounterReply)
+TEST_F(FastPathPairKeys, CounterRollbackGetsOldCounterReply)
 {
     ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_REPLY);
     const uint64_t before = a.seal.counter;
@@ -129,14 +129,14 @@ TEST_F(PairFast, CounterRollbackGetsOldCounterReply)
     const uint64_t last_counter = a.seal.counter;
     a.seal.counter = before;
     ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_REPLY);
-    EXPECT_TRUE(is_pairwise());
+    EXPECT_TRUE(uses_pair_key());
     const Bytes reply = opened_by(a);
     EXPECT_EQ(reply[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
     EXPECT_EQ(sl_be64_load(&reply[AT_OLD_COUNTER]), last_counter) << "lane 0 and its counter";
 }
 
 /* A's probes use a different lane, so they would not reveal the rollback. */
-TEST_F(PairFast, ReplayedGossipGetsOldCounterReply)
+TEST_F(FastPathPairKeys, ReplayedGossipGetsOldCounterReply)
 {
     const Bytes update = gossip() + accuse(B, word(2, SL_SUSPECT), A);
     ASSERT_EQ(run(sealed(a, update, 0)), SL_VERDICT_DONE);
@@ -149,7 +149,7 @@ TEST_F(PairFast, ReplayedGossipGetsOldCounterReply)
  * The flood names fake probers and A. It is either forged in A's name with the group key, or sent
  * by member B.
  */
-TEST_F(PairFast, PingFloodDoesNotStarveOtherMembers)
+TEST_F(FastPathPairKeys, PingFloodDoesNotStarveOtherMembers)
 {
     fast.bandwidth_limit = 20000;
     for (bool is_member : {false, true}) {
@@ -171,7 +171,7 @@ TEST_F(PairFast, PingFloodDoesNotStarveOtherMembers)
 }
 
 /* Any holder of the group key can make A advance its counter this far. */
-TEST_F(PairFast, AcceptsCounterAdvancedToMaximumClockSkew)
+TEST_F(FastPathPairKeys, AcceptsCounterAdvancedToMaximumClockSkew)
 {
     const uint64_t now_s = SL_GENERATION_EPOCH_S + 1000;
     fast.word_max = sl_word_max_acceptable(now_s);
@@ -179,21 +179,21 @@ TEST_F(PairFast, AcceptsCounterAdvancedToMaximumClockSkew)
     EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_REPLY);
 }
 
-TEST_F(PairFast, EngineInputReportsKeyType)
+TEST_F(FastPathPairKeys, EngineInputReportsKeyType)
 {
     const Bytes ack = probe(SL_FRAME_ACK, A, A, SELF);
     ASSERT_EQ(run(sealed(a, ack, SELF)), SL_VERDICT_DONE);
-    EXPECT_FALSE(input->used_group_key);
+    EXPECT_FALSE(input->used_cluster_key);
     ASSERT_EQ(run(sealed(a, ack, 0)), SL_VERDICT_DONE);
-    EXPECT_TRUE(input->used_group_key);
+    EXPECT_TRUE(input->used_cluster_key);
 }
 
-TEST_F(PairFast, NodeWithoutSigningUsesOnlyClusterKey)
+TEST_F(FastPathPairKeys, NodeWithoutSigningUsesOnlyClusterKey)
 {
     seal_test::Node plain{SELF, GENERATION, 77, 3};
     lane.seal = &plain.seal;
     ASSERT_EQ(run(sealed(a, probe(SL_FRAME_ACK, A, A, SELF), 0)), SL_VERDICT_DONE);
-    EXPECT_FALSE(input->used_group_key);
+    EXPECT_FALSE(input->used_cluster_key);
     EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_DROP);
     EXPECT_EQ(counters.drops[SL_DROP_PAIR_KEY_UNKNOWN], 1u);
 }

@@ -11,7 +11,7 @@ namespace
 
 using namespace fast_test;
 
-TEST_F(FastTest, OnlyRecordsWithGreaterStateWordAreNew)
+TEST_F(FastPath, RecordIsNewOnlyWithHigherIncarnationOrWorseStatus)
 {
     EXPECT_FALSE(is_new(alive(A, word(1, SL_ALIVE), 1)));
     EXPECT_FALSE(is_new(alive(A, word(0, SL_ALIVE), 1)));
@@ -27,7 +27,7 @@ TEST_F(FastTest, OnlyRecordsWithGreaterStateWordAreNew)
 }
 
 // A guard page follows the frame, so any overread crashes.
-TEST_F(FastTest, DoesNotReadPastLastRecord)
+TEST_F(FastPath, DoesNotReadPastLastRecord)
 {
     size_t page = (size_t)sysconf(_SC_PAGESIZE);
     auto *memory = (uint8_t *)mmap(nullptr, 2 * page, PROT_READ | PROT_WRITE,
@@ -46,7 +46,7 @@ TEST_F(FastTest, DoesNotReadPastLastRecord)
     munmap(memory, 2 * page);
 }
 
-TEST_F(FastTest, RemovalIsNewUntilMemberIsRemoved)
+TEST_F(FastPath, RemovalIsNewUntilMemberIsRemoved)
 {
     EXPECT_TRUE(is_new(accuse(A, word(1, SL_LEFT), B)));
     raise(A, word(1, SL_LEFT));
@@ -55,27 +55,27 @@ TEST_F(FastTest, RemovalIsNewUntilMemberIsRemoved)
     EXPECT_TRUE(is_new(accuse(A, word(1, SL_LEFT), B)));
     sl_view_mark_removed(view, sl_view_find(view, A, NULL), word(1, SL_LEFT));
     EXPECT_FALSE(is_new(accuse(A, word(1, SL_LEFT), B)));
-    EXPECT_FALSE(is_new(accuse(STRANGER, word(0, SL_LEFT), B)));
+    EXPECT_FALSE(is_new(accuse(NON_MEMBER, word(0, SL_LEFT), B)));
 }
 
-TEST_F(FastTest, OnlyAliveRecordAddsUnknownMember)
+TEST_F(FastPath, OnlyAliveRecordAddsUnknownMember)
 {
-    EXPECT_FALSE(is_new(accuse(STRANGER, word(0, SL_SUSPECT), B)));
-    EXPECT_FALSE(is_new(accuse(STRANGER, word(0, SL_DEAD), B)));
-    EXPECT_FALSE(is_new(left(STRANGER, word(0, SL_LEFT))));
-    EXPECT_TRUE(is_new(alive(STRANGER, word(0, SL_ALIVE), 60)));
+    EXPECT_FALSE(is_new(accuse(NON_MEMBER, word(0, SL_SUSPECT), B)));
+    EXPECT_FALSE(is_new(accuse(NON_MEMBER, word(0, SL_DEAD), B)));
+    EXPECT_FALSE(is_new(left(NON_MEMBER, word(0, SL_LEFT))));
+    EXPECT_TRUE(is_new(alive(NON_MEMBER, word(0, SL_ALIVE), 60)));
 }
 
-TEST_F(FastTest, EachAccuserConfirmsASuspicionOnce)
+TEST_F(FastPath, EachAccuserConfirmsASuspicionOnce)
 {
     raise(A, word(1, SL_SUSPECT));
     EXPECT_TRUE(is_new(accuse(A, word(1, SL_SUSPECT), B)));
     EXPECT_FALSE(is_new(accuse(A, word(1, SL_SUSPECT), B)));
-    EXPECT_TRUE(is_new(accuse(A, word(1, SL_SUSPECT), STRANGER)));
-    EXPECT_FALSE(is_new(accuse(A, word(1, SL_SUSPECT), STRANGER)));
+    EXPECT_TRUE(is_new(accuse(A, word(1, SL_SUSPECT), NON_MEMBER)));
+    EXPECT_FALSE(is_new(accuse(A, word(1, SL_SUSPECT), NON_MEMBER)));
 }
 
-TEST_F(FastTest, ConfirmationInDroppedFrameIsNotRemembered)
+TEST_F(FastPath, AccusationInDroppedFrameIsStillNewWhenReceivedAgain)
 {
     raise(A, word(1, SL_SUSPECT));
     Bytes confirmation = accuse(A, word(1, SL_SUSPECT), B);
@@ -94,7 +94,7 @@ Bytes transitive(uint8_t bytes, uint64_t its_word)
     return r;
 }
 
-TEST_F(FastTest, TransitiveRecordReachesEngineOncePerStateWord)
+TEST_F(FastPath, TransitiveRecordReachesEngineOncePerStateWord)
 {
     Bytes first = transitive(40, 1), update = alive(A, word(2, SL_ALIVE), 1);
     run(gossip() + first + update + transitive(60, 2));
@@ -106,7 +106,7 @@ TEST_F(FastTest, TransitiveRecordReachesEngineOncePerStateWord)
     EXPECT_FALSE(io.to_engine);
 }
 
-TEST_F(FastTest, TransitiveRecordFromUnvalidatedSenderIsDroppedButOtherRecordsAreKept)
+TEST_F(FastPath, TransitiveRecordFromUnvalidatedSenderIsDroppedButOtherRecordsAreKept)
 {
     from = v4(200);
     run(gossip() + transitive(40, 1) + alive(A, word(2, SL_ALIVE), 1));
@@ -115,7 +115,7 @@ TEST_F(FastTest, TransitiveRecordFromUnvalidatedSenderIsDroppedButOtherRecordsAr
     EXPECT_EQ(counters.drops[SL_DROP_TRANSITIVE_REJECTED], 1u);
 }
 
-TEST_F(FastTest, AccusationOfSelfIsNewAndUrgent)
+TEST_F(FastPath, AccusationOfSelfIsNewAndUrgent)
 {
     EXPECT_FALSE(is_new(accuse(SELF, word(4, SL_DEAD), A)));
     EXPECT_TRUE(is_new(accuse(SELF, word(5, SL_SUSPECT), A)));
@@ -124,7 +124,7 @@ TEST_F(FastTest, AccusationOfSelfIsNewAndUrgent)
     EXPECT_TRUE(input->urgent);
 }
 
-TEST_F(FastTest, OwnClaimWithDifferentAddressIsConflict)
+TEST_F(FastPath, OwnClaimWithDifferentAddressIsConflict)
 {
     EXPECT_FALSE(is_new(alive(SELF, word(5, SL_ALIVE), 99)));
     EXPECT_FALSE(is_new(alive(SELF, word(4, SL_ALIVE), 99)));
@@ -135,11 +135,11 @@ TEST_F(FastTest, OwnClaimWithDifferentAddressIsConflict)
     EXPECT_TRUE(is_new(alive(SELF, word(5, SL_ALIVE), Identity("x", v4(99), v6(1)))));
 }
 
-TEST_F(FastTest, NewRecordsAreCopiedBeforeReplyOverwritesThem)
+TEST_F(FastPath, NewRecordsAreCopiedBeforeReplyOverwritesThem)
 {
     std::vector<Bytes> rumors(5, accuse(B, word(2, SL_SUSPECT), A));
     publish(rumors);
-    Bytes fresh = alive(STRANGER, word(0, SL_ALIVE), 60), dead = accuse(B, word(2, SL_DEAD), A);
+    Bytes fresh = alive(NON_MEMBER, word(0, SL_ALIVE), 60), dead = accuse(B, word(2, SL_DEAD), A);
     ASSERT_EQ(run(ping() + alive(A, word(1, SL_ALIVE), 1) + pad(7) + fresh + dead),
               SL_VERDICT_REPLY);
     EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 5u);
@@ -151,7 +151,7 @@ TEST_F(FastTest, NewRecordsAreCopiedBeforeReplyOverwritesThem)
     EXPECT_EQ(counters.records_stale, 1u);
 }
 
-TEST_F(FastTest, RecordsBeyondStepLimitAreCountedAsDrops)
+TEST_F(FastPath, RecordsBeyondEngineBatchLimitAreDroppedAndCounted)
 {
     Bytes f = gossip();
     for (uint32_t i = 0; i < SL_STEP_RECORDS_MAX + 3; i++)
@@ -164,13 +164,13 @@ TEST_F(FastTest, RecordsBeyondStepLimitAreCountedAsDrops)
     EXPECT_EQ(counters.drops[SL_DROP_TOO_MANY_RECORDS], 3u);
 }
 
-TEST_F(FastTest, OversizedFrameDoesNotOverflowEngineInput)
+TEST_F(FastPath, OversizedFrameDoesNotOverflowEngineInput)
 {
     Identity long_one("long", 60);
     std::string zone(SL_ZONE_BYTES_MAX, 'z');
     long_one.it.zone = zone.data();
     long_one.it.zone_bytes = SL_ZONE_BYTES_MAX;
-    Bytes claim = alive(STRANGER, word(0, SL_ALIVE), long_one), f = gossip();
+    Bytes claim = alive(NON_MEMBER, word(0, SL_ALIVE), long_one), f = gossip();
     for (int i = 0; i < 20; i++)
         f = f + claim;
     run(f);
@@ -178,9 +178,9 @@ TEST_F(FastTest, OversizedFrameDoesNotOverflowEngineInput)
     EXPECT_EQ(counters.drops[SL_DROP_TOO_MANY_RECORDS], 20 - FRAME_LIMIT / claim.size());
 }
 
-TEST_F(FastTest, SamplesLargerThanEngineInputAreIgnored)
+TEST_F(FastPath, SamplesLargerThanEngineInputAreIgnored)
 {
-    fast.stores[SL_STORE_SOFT] = sl_view_get_store(view);
+    fast.stores[SL_STORE_KV] = sl_view_get_store(view);
     Bytes unread_summary(SL_SUMMARY_BYTES, 0xff);
     sl_be32_store(unread_summary.data(), SL_RECORD_SUMMARY << 24 | SL_SUMMARY_BYTES);
     const Bytes head = gossip() + unread_summary;
@@ -193,9 +193,9 @@ TEST_F(FastTest, SamplesLargerThanEngineInputAreIgnored)
     }
 }
 
-TEST_F(FastTest, MalformedRecordDropsFrameWithoutSideEffects)
+TEST_F(FastPath, MalformedRecordDropsFrameWithoutSideEffects)
 {
-    Bytes bad_name = alive(STRANGER, word(0, SL_ALIVE), 60);
+    Bytes bad_name = alive(NON_MEMBER, word(0, SL_ALIVE), 60);
     bad_name.back() = '\n';
     for (const Bytes &bad : {Bytes{1, 0, 0, 3}, Bytes{9, 0, 0, 4}, Bytes{0}, bad_name}) {
         uint64_t stale = counters.records_stale;
@@ -207,7 +207,7 @@ TEST_F(FastTest, MalformedRecordDropsFrameWithoutSideEffects)
     EXPECT_EQ(lane.counter, 0u);
 }
 
-TEST_F(FastTest, ZoneReportsPrecedeUpdatesInEngineInput)
+TEST_F(FastPath, ZoneReportsArePassedToEngineBeforeMemberRecords)
 {
     EXPECT_EQ(run(gossip() + zone_report(7) + zone_report(8) + accuse(B, word(2, SL_SUSPECT), A)),
               SL_VERDICT_DONE);
@@ -222,7 +222,7 @@ TEST_F(FastTest, ZoneReportsPrecedeUpdatesInEngineInput)
     EXPECT_EQ(engine_records().size(), 1u);
 }
 
-TEST_F(FastTest, PingWithZoneReportIsAckedAndReachesEngine)
+TEST_F(FastPath, PingWithZoneReportIsAckedAndReachesEngine)
 {
     EXPECT_EQ(run(ping() + zone_report(7)), SL_VERDICT_REPLY);
     EXPECT_TRUE(io.to_engine);
@@ -230,7 +230,7 @@ TEST_F(FastTest, PingWithZoneReportIsAckedAndReachesEngine)
     EXPECT_EQ(input->record_count, 0u);
 }
 
-TEST_F(FastTest, ReportOfKnownUnreachableZoneIsFiltered)
+TEST_F(FastPath, ReportOfKnownUnreachableZoneIsFiltered)
 {
     fast.unreachable_zones[3] = 7;
     EXPECT_EQ(run(gossip() + zone_report(7)), SL_VERDICT_DONE);
@@ -240,7 +240,7 @@ TEST_F(FastTest, ReportOfKnownUnreachableZoneIsFiltered)
     EXPECT_EQ(input->records_bytes, SL_RECORD_ZONE_REPORT_BYTES);
 }
 
-TEST_F(FastTest, ZoneReportsPerFrameAreLimited)
+TEST_F(FastPath, ZoneReportsPerFrameAreLimited)
 {
     Bytes frame = gossip();
     for (uint64_t zone = 1; zone <= 2 * SL_ZONE_REPORTS_MAX; zone++)
@@ -251,8 +251,8 @@ TEST_F(FastTest, ZoneReportsPerFrameAreLimited)
 
 // A member table that exceeds the CPU caches, with many entries displaced from their home cache
 // line.
-struct FarTable : FastTest {
-    FarTable()
+struct FastPathLargeTable : FastPath {
+    FastPathLargeTable()
     {
         max_members = 60000;
         load_percent = 85;
@@ -260,7 +260,7 @@ struct FarTable : FastTest {
 
     void SetUp() override
     {
-        FastTest::SetUp();
+        FastPath::SetUp();
         ASSERT_TRUE(sl_view_exceeds_cache(view));
         for (uint32_t i = 10; i < max_members - 10; i++)
             add(id(i), word(3, SL_ALIVE), i);
@@ -272,7 +272,7 @@ struct FarTable : FastTest {
     }
 };
 
-TEST_F(FarTable, FiltersEveryStaleRecord)
+TEST_F(FastPathLargeTable, FiltersEveryStaleRecord)
 {
     for (uint32_t first = 10; first + 35 < max_members - 10; first += 35) {
         Bytes frame = gossip();
@@ -284,7 +284,7 @@ TEST_F(FarTable, FiltersEveryStaleRecord)
     }
 }
 
-TEST_F(FarTable, DetectsOwnAddressConflictWhenOwnEntryIsDisplacedInHashTable)
+TEST_F(FastPathLargeTable, DetectsOwnAddressConflictWhenOwnEntryIsDisplacedInHashTable)
 {
     uint32_t mine = 10;
     for (uint64_t held; sl_view_word_or_prefetch(view, id(mine), &held);)
@@ -294,7 +294,7 @@ TEST_F(FarTable, DetectsOwnAddressConflictWhenOwnEntryIsDisplacedInHashTable)
     EXPECT_TRUE(is_new(alive(id(mine), word(1, SL_ALIVE), 98)));
 }
 
-TEST_F(FarTable, TrailingMalformedRecordDropsFrame)
+TEST_F(FastPathLargeTable, TrailingMalformedRecordDropsFrame)
 {
     Bytes bad = accuse(id(50), word(3, SL_DEAD), B);
     memset(bad.data() + 20, 0, 8); // no accuser

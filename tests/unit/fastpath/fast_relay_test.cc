@@ -7,7 +7,7 @@ namespace
 
 using namespace fast_test;
 
-TEST_F(FastTest, PingReqIsRelayedAsPingAndReachesEngine)
+TEST_F(FastPath, PingReqIsRelayedAsPingAndReachesEngine)
 {
     ASSERT_EQ(run(probe(SL_FRAME_PING_REQ, A, B, A, word(2, SL_SUSPECT)) +
                   accuse(B, word(0, SL_SUSPECT), A)),
@@ -27,7 +27,7 @@ TEST_F(FastTest, PingReqIsRelayedAsPingAndReachesEngine)
     EXPECT_EQ(counters.relays, 1u);
 }
 
-TEST_F(FastTest, PingReqForUnvalidatedTargetIsDeferredToEngine)
+TEST_F(FastPath, PingReqForUnvalidatedTargetIsDeferredToEngine)
 {
     adds_validated = false;
     add(0xc000, word(0, SL_ALIVE), 4);
@@ -36,30 +36,30 @@ TEST_F(FastTest, PingReqForUnvalidatedTargetIsDeferredToEngine)
     EXPECT_EQ(counters.relays, 0u);
 }
 
-TEST_F(FastTest, PingReqForSelfIsAcked)
+TEST_F(FastPath, PingReqForSelfIsAcked)
 {
     EXPECT_EQ(run(probe(SL_FRAME_PING_REQ, A, SELF, A)), SL_VERDICT_REPLY);
     EXPECT_EQ(out_header().type, SL_FRAME_ACK);
 }
 
-TEST_F(FastTest, PingReqIsRelayedToDeadButNotLeftOrUnknownTarget)
+TEST_F(FastPath, PingReqIsRelayedToDeadButNotLeftOrUnknownTarget)
 {
     raise(B, word(2, SL_DEAD));
     EXPECT_EQ(run(probe(SL_FRAME_PING_REQ, A, B, A)), SL_VERDICT_RELAY);
     raise(B, word(2, SL_LEFT));
     expect_drop(probe(SL_FRAME_PING_REQ, A, B, A), SL_DROP_TARGET_UNKNOWN);
-    expect_drop(probe(SL_FRAME_PING_REQ, A, STRANGER, A), SL_DROP_TARGET_UNKNOWN);
+    expect_drop(probe(SL_FRAME_PING_REQ, A, NON_MEMBER, A), SL_DROP_TARGET_UNKNOWN);
 }
 
-TEST_F(FastTest, PingReqRequiresValidatedSender)
+TEST_F(FastPath, PingReqRequiresValidatedSender)
 {
-    expect_drop(probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER), SL_DROP_SENDER_UNVALIDATED);
-    expect_drop(probe(SL_FRAME_PING_REQ, A, B, STRANGER), SL_DROP_WIRE_FIELD);
+    expect_drop(probe(SL_FRAME_PING_REQ, NON_MEMBER, B, NON_MEMBER), SL_DROP_SENDER_UNVALIDATED);
+    expect_drop(probe(SL_FRAME_PING_REQ, A, B, NON_MEMBER), SL_DROP_WIRE_FIELD);
     from = v4(50);
     expect_drop(probe(SL_FRAME_PING_REQ, A, B, A), SL_DROP_SENDER_UNVALIDATED);
 }
 
-TEST_F(FastTest, RelayWithoutCommonAddressFamilyIsDropped)
+TEST_F(FastPath, RelayWithoutCommonAddressFamilyIsDropped)
 {
     Identity six("six", sl_endpoint{}, v6(4));
     add(0xc000, word(0, SL_ALIVE), six);
@@ -69,7 +69,7 @@ TEST_F(FastTest, RelayWithoutCommonAddressFamilyIsDropped)
     EXPECT_TRUE(sl_endpoint_equal(&io.to, &six.it.v6));
 }
 
-TEST_F(FastTest, AckForSelfIsUrgentForEngine)
+TEST_F(FastPath, AckForSelfIsUrgentForEngine)
 {
     EXPECT_EQ(run(probe(SL_FRAME_ACK, A, A, SELF, word(1, SL_ALIVE))), SL_VERDICT_DONE);
     EXPECT_TRUE(io.to_engine && input->urgent);
@@ -78,7 +78,7 @@ TEST_F(FastTest, AckForSelfIsUrgentForEngine)
     EXPECT_EQ(input->received_ns, now);
 }
 
-TEST_F(FastTest, AckForOtherProberIsRelayed)
+TEST_F(FastPath, AckForOtherProberIsRelayed)
 {
     ASSERT_EQ(run(probe(SL_FRAME_ACK, A, A, B, word(1, SL_ALIVE))), SL_VERDICT_RELAY);
     sl_endpoint to = v4(2);
@@ -91,14 +91,14 @@ TEST_F(FastTest, AckForOtherProberIsRelayed)
     EXPECT_FALSE(io.to_engine);
 }
 
-TEST_F(FastTest, AckIsRelayedOnceAndOnlyFromKnownMembers)
+TEST_F(FastPath, AckIsRelayedOnceAndOnlyFromKnownMembers)
 {
     expect_drop(probe(SL_FRAME_ACK, A, B, B), SL_DROP_TARGET_MISMATCH);
-    expect_drop(probe(SL_FRAME_ACK, STRANGER, STRANGER, B), SL_DROP_SENDER_UNVALIDATED);
-    expect_drop(probe(SL_FRAME_ACK, A, A, STRANGER), SL_DROP_TARGET_UNKNOWN);
+    expect_drop(probe(SL_FRAME_ACK, NON_MEMBER, NON_MEMBER, B), SL_DROP_SENDER_UNVALIDATED);
+    expect_drop(probe(SL_FRAME_ACK, A, A, NON_MEMBER), SL_DROP_TARGET_UNKNOWN);
 }
 
-TEST_F(FastTest, NackForOtherProberIsDropped)
+TEST_F(FastPath, NackForOtherProberIsDropped)
 {
     EXPECT_EQ(run(probe(SL_FRAME_NACK, A, B, SELF)), SL_VERDICT_DONE);
     EXPECT_TRUE(io.to_engine && input->urgent);

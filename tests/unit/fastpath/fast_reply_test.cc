@@ -8,7 +8,7 @@ namespace
 
 using namespace fast_test;
 
-TEST_F(FastTest, PingIsRewrittenToAckInPlace)
+TEST_F(FastPath, PingIsRewrittenToAckInPlace)
 {
     auto *own = sl_view_summary_mutable(view);
     own->authority_revision = 12;
@@ -36,12 +36,12 @@ TEST_F(FastTest, PingIsRewrittenToAckInPlace)
     EXPECT_EQ(out_header().counter, 2u);
 }
 
-TEST_F(FastTest, PingForAnotherTargetIsDropped)
+TEST_F(FastPath, PingForAnotherTargetIsDropped)
 {
     expect_drop(probe(SL_FRAME_PING, A, B, A), SL_DROP_TARGET_MISMATCH);
 }
 
-TEST_F(FastTest, AccusingPingIsUrgentForEngine)
+TEST_F(FastPath, PingThatSuspectsThisNodeIsPassedToEngineAsUrgent)
 {
     ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, A, word(5, SL_SUSPECT))), SL_VERDICT_REPLY);
     EXPECT_TRUE(io.to_engine);
@@ -52,7 +52,7 @@ TEST_F(FastTest, AccusingPingIsUrgentForEngine)
     EXPECT_FALSE(io.to_engine);
 }
 
-TEST_F(FastTest, ValidatedPeerReceivesEachRumorBlockOnce)
+TEST_F(FastPath, ValidatedPeerReceivesEachRumorBlockOnce)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
     run(ping());
@@ -67,7 +67,7 @@ TEST_F(FastTest, ValidatedPeerReceivesEachRumorBlockOnce)
 
 // A short ACK survives a path that drops large frames. Also, this node's rumors may include false
 // deaths that it declared while isolated.
-TEST_F(FastTest, AckToAccusingPingCarriesNoRumors)
+TEST_F(FastPath, AckToAccusingPingCarriesNoRumors)
 {
     publish({accuse(B, word(2, SL_DEAD), SELF)});
     for (sl_status status : {SL_SUSPECT, SL_DEAD, SL_LEFT}) {
@@ -75,34 +75,35 @@ TEST_F(FastTest, AckToAccusingPingCarriesNoRumors)
         EXPECT_EQ(io.length_bytes, PROBE_BYTES);
     }
     run(probe(SL_FRAME_PING, A, SELF, A, word(4, SL_DEAD)));
-    EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 1u) << "an earlier life's death is no matter";
+    EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 1u)
+        << "accusations of an earlier generation are ignored";
 }
 
-TEST_F(FastTest, AckToRelayedPingCarriesNoRumors)
+TEST_F(FastPath, AckToRelayedPingCarriesNoRumors)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
     ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, B)), SL_VERDICT_REPLY);
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
     run(ping());
-    EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 1u) << "the helper's own questions bring them";
+    EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 1u) << "the helper's own PINGs do get rumors";
 }
 
-TEST_F(FastTest, AckToUnvalidatedSenderIsNoLargerThanPing)
+TEST_F(FastPath, AckToUnvalidatedSenderIsNoLargerThanPing)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A), accuse(A, word(2, SL_SUSPECT), B)});
     from = v4(50);
     run(ping()); /* known ID, spoofed from another address */
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
-    run(ping(STRANGER));
+    run(ping(NON_MEMBER));
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
-    run(ping(STRANGER) + pad(SL_RECORD_ACCUSATION_BYTES + 20));
+    run(ping(NON_MEMBER) + pad(SL_RECORD_ACCUSATION_BYTES + 20));
     EXPECT_EQ(io.length_bytes, PROBE_BYTES + SL_RECORD_ACCUSATION_BYTES);
     from = v4(1);
     run(ping()); /* The spoofed PINGs did not consume the real peer's rumor block. */
     EXPECT_EQ(io.length_bytes, PROBE_BYTES + 2 * SL_RECORD_ACCUSATION_BYTES);
 }
 
-TEST_F(FastTest, PiggybackIsRateLimited)
+TEST_F(FastPath, PiggybackIsRateLimited)
 {
     fast.piggyback_bytes_per_second = 2 * SL_RECORD_LEFT_BYTES;
     uint32_t with_rumors = 0;
@@ -117,7 +118,7 @@ TEST_F(FastTest, PiggybackIsRateLimited)
     EXPECT_GT(io.length_bytes, PROBE_BYTES);
 }
 
-TEST_F(FastTest, PiggybackFitsWholeRecordsIntoPmtuAndBuffer)
+TEST_F(FastPath, PiggybackFitsWholeRecordsIntoPmtuAndBuffer)
 {
     std::vector<Bytes> all(30, accuse(B, word(2, SL_SUSPECT), A));
     publish(all);
@@ -138,7 +139,7 @@ TEST_F(FastTest, PiggybackFitsWholeRecordsIntoPmtuAndBuffer)
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
 }
 
-TEST_F(FastTest, PullReturnsEachRumorBlockOncePerPeer)
+TEST_F(FastPath, PullReturnsEachRumorBlockOncePerPeer)
 {
     EXPECT_EQ(run(pull()), SL_VERDICT_DONE) << "nothing is new";
     publish({accuse(B, word(2, SL_SUSPECT), A)});
@@ -152,7 +153,7 @@ TEST_F(FastTest, PullReturnsEachRumorBlockOncePerPeer)
     EXPECT_EQ(io.length_bytes, PROBE_BYTES) << "and not again behind an ACK";
 }
 
-TEST_F(FastTest, RecordsInPullReachEngine)
+TEST_F(FastPath, RecordsInPullReachEngine)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
     ASSERT_EQ(run(pull() + left(B, word(3, SL_LEFT))), SL_VERDICT_REPLY);
@@ -160,11 +161,11 @@ TEST_F(FastTest, RecordsInPullReachEngine)
     EXPECT_EQ(engine_records()[0].type, SL_RECORD_LEFT);
 }
 
-TEST_F(FastTest, ReplyToUnvalidatedPullIsNoLargerThanRequest)
+TEST_F(FastPath, ReplyToUnvalidatedPullIsNoLargerThanRequest)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
-    EXPECT_EQ(run(pull(STRANGER)), SL_VERDICT_DONE);
-    EXPECT_EQ(run(pull(STRANGER) + pad(SL_RECORD_ACCUSATION_BYTES)), SL_VERDICT_REPLY);
+    EXPECT_EQ(run(pull(NON_MEMBER)), SL_VERDICT_DONE);
+    EXPECT_EQ(run(pull(NON_MEMBER) + pad(SL_RECORD_ACCUSATION_BYTES)), SL_VERDICT_REPLY);
     EXPECT_EQ(io.length_bytes, SL_HEADER_BYTES + SL_RECORD_ACCUSATION_BYTES);
 }
 

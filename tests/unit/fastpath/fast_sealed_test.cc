@@ -10,13 +10,13 @@ namespace
 
 using namespace fast_test;
 
-struct SealedFast : FastTest {
+struct FastPathEncrypted : FastPath {
     seal_test::Node self{SELF, GENERATION, 77, 3};
     seal_test::Node peer{A, GENERATION, 1, 0};
 
     void SetUp() override
     {
-        FastTest::SetUp();
+        FastPath::SetUp();
         lane.seal = &self.seal;
     }
 
@@ -60,7 +60,7 @@ struct SealedFast : FastTest {
     }
 };
 
-TEST_F(SealedFast, SealedPingGetsSealedAck)
+TEST_F(FastPathEncrypted, SealedPingGetsSealedAck)
 {
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     const Bytes ack = open_reply();
@@ -68,13 +68,13 @@ TEST_F(SealedFast, SealedPingGetsSealedAck)
     EXPECT_EQ(sl_be64_load(&ack[SL_HEADER_BYTES]), SELF);
 }
 
-TEST_F(SealedFast, DropsPlaintextFrame)
+TEST_F(FastPathEncrypted, DropsPlaintextFrame)
 {
     EXPECT_EQ(run(ping()), SL_VERDICT_DROP);
     EXPECT_EQ(counters.drops[SL_DROP_UNENCRYPTED], 1u);
 }
 
-TEST_F(SealedFast, DropsFrameThatFailsToDecrypt)
+TEST_F(FastPathEncrypted, DropsFrameThatFailsToDecrypt)
 {
     seal_test::Node stranger{A, GENERATION, 2, 0};
     stranger.ring.keys[0] = seal_test::group_key(2);
@@ -90,7 +90,7 @@ TEST_F(SealedFast, DropsFrameThatFailsToDecrypt)
     EXPECT_EQ(lane.refused[SL_DROP_KEY_UNKNOWN].key_id, stranger.ring.keys[0].id);
 }
 
-TEST_F(SealedFast, UnknownKeyFramesDoNotConsumeOldCounterQuota)
+TEST_F(FastPathEncrypted, FloodWithUnknownKeyDoesNotSuppressRepliesToStaleCounters)
 {
     seal_test::Node stranger{B, GENERATION, 2, 0};
     stranger.ring.keys[0] = seal_test::group_key(2);
@@ -105,7 +105,7 @@ TEST_F(SealedFast, UnknownKeyFramesDoNotConsumeOldCounterQuota)
 }
 
 /* Simulates A being restored from a VM snapshot. */
-TEST_F(SealedFast, CounterRollbackGetsOldCounterReply)
+TEST_F(FastPathEncrypted, CounterRollbackGetsOldCounterReply)
 {
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     const uint64_t before = peer.seal.counter;
@@ -123,7 +123,7 @@ TEST_F(SealedFast, CounterRollbackGetsOldCounterReply)
 }
 
 /* An attacker can replay a captured frame with a spoofed source address. */
-TEST_F(SealedFast, RepliesToReplaysAreRateLimited)
+TEST_F(FastPathEncrypted, RepliesToReplaysAreRateLimited)
 {
     const Bytes frame = sealed_by(peer, ping());
     ASSERT_EQ(run(frame), SL_VERDICT_REPLY);
@@ -134,7 +134,7 @@ TEST_F(SealedFast, RepliesToReplaysAreRateLimited)
     EXPECT_EQ(counters.drops[SL_DROP_REPLAYED], 10000u);
 }
 
-TEST_F(SealedFast, RepliesToReplaysRespectBandwidthLimit)
+TEST_F(FastPathEncrypted, RepliesToReplaysRespectBandwidthLimit)
 {
     const Bytes frame = sealed_by(peer, ping());
     ASSERT_EQ(run(frame), SL_VERDICT_REPLY);
@@ -146,14 +146,14 @@ TEST_F(SealedFast, RepliesToReplaysRespectBandwidthLimit)
     EXPECT_LE(bytes, fast.bandwidth_limit / 8);
 }
 
-TEST_F(SealedFast, NodeWithoutKeysDropsSealedFrame)
+TEST_F(FastPathEncrypted, NodeWithoutKeysDropsSealedFrame)
 {
     lane.seal = nullptr;
     EXPECT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_DROP);
     EXPECT_EQ(counters.drops[SL_DROP_KEY_UNKNOWN], 1u);
 }
 
-TEST_F(SealedFast, OldCounterReplyLetsPeerRecoverFromClockRollback)
+TEST_F(FastPathEncrypted, OldCounterReplyLetsPeerRecoverFromClockRollback)
 {
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     seal_test::Node rolled_back(A, GENERATION - 500, 2);
@@ -181,7 +181,7 @@ TEST_F(SealedFast, OldCounterReplyLetsPeerRecoverFromClockRollback)
 }
 
 /* An attacker can replay such a frame with a spoofed source address. */
-TEST_F(SealedFast, RepliesToOldKeyEpochAreRateLimited)
+TEST_F(FastPathEncrypted, RepliesToOldKeyEpochAreRateLimited)
 {
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     seal_test::Node rolled_back(A, GENERATION - 500, 2);
@@ -198,7 +198,7 @@ TEST_F(SealedFast, RepliesToOldKeyEpochAreRateLimited)
     }
 }
 
-TEST_F(SealedFast, ReplayedFrameDoesNotSuppressOldCounterReplies)
+TEST_F(FastPathEncrypted, ReplayedFrameDoesNotSuppressOldCounterReplies)
 {
     const Bytes recorded = sealed_by(peer, ping()), reused = sealed_by(peer, ping());
     ASSERT_EQ(run(recorded), SL_VERDICT_REPLY);
@@ -213,7 +213,7 @@ TEST_F(SealedFast, ReplayedFrameDoesNotSuppressOldCounterReplies)
 }
 
 /* Decrypting a frame costs more than dropping it. */
-TEST_F(SealedFast, DecryptionOfOldKeyEpochIsRateLimited)
+TEST_F(FastPathEncrypted, DecryptionOfOldKeyEpochIsRateLimited)
 {
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     seal_test::Node rolled_back(A, GENERATION - 500, 2);
@@ -233,7 +233,7 @@ TEST_F(SealedFast, DecryptionOfOldKeyEpochIsRateLimited)
     EXPECT_EQ(counters.drops[SL_DROP_AUTH_FAILED], 1u);
 }
 
-TEST_F(SealedFast, RateLimitedSenderIsDroppedBeforeDecryption)
+TEST_F(FastPathEncrypted, RateLimitedSenderIsDroppedBeforeDecryption)
 {
     fast.bandwidth_limit = 20000;
     for (int i = 0; i < 100; i++)
@@ -247,7 +247,7 @@ TEST_F(SealedFast, RateLimitedSenderIsDroppedBeforeDecryption)
 }
 
 /* The reply would be larger than the request, allowing amplification. */
-TEST_F(SealedFast, ShortGossipFromOldKeyEpochGetsNoReply)
+TEST_F(FastPathEncrypted, ShortGossipFromOldKeyEpochGetsNoReply)
 {
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     seal_test::Node rolled_back(A, GENERATION - 500, 2);
@@ -257,7 +257,7 @@ TEST_F(SealedFast, ShortGossipFromOldKeyEpochGetsNoReply)
     EXPECT_EQ(counters.drops[SL_DROP_OLD_KEY_EPOCH], 1u);
 }
 
-TEST_F(SealedFast, OldCounterReplyAdvancesOwnCounter)
+TEST_F(FastPathEncrypted, OldCounterReplyAdvancesOwnCounter)
 {
     fast.word_max = sl_word(GENERATION + 1000, 0, SL_ALIVE);
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
@@ -281,7 +281,7 @@ TEST_F(SealedFast, OldCounterReplyAdvancesOwnCounter)
  * An attacker with the group key pushes this node's counter into the far future, and then forges an
  * even later key epoch in its name.
  */
-TEST_F(SealedFast, CounterResetsToCurrentTimeIfItCannotAdvance)
+TEST_F(FastPathEncrypted, TxCounterResetsToCurrentTimeIfPeerReportsCounterNearLimit)
 {
     const uint64_t now_s = SL_GENERATION_EPOCH_S + 1000, latest = now_s + SL_GENERATION_AHEAD_S;
     fast.word_max = sl_word_max_acceptable(now_s);
@@ -295,7 +295,7 @@ TEST_F(SealedFast, CounterResetsToCurrentTimeIfItCannotAdvance)
 }
 
 /* Peers also send OLD_COUNTER when an attacker replays this node's frames to them. */
-TEST_F(SealedFast, IgnoresOldCounterReplyNotAheadOfOwnCounter)
+TEST_F(FastPathEncrypted, IgnoresOldCounterReplyNotAheadOfOwnCounter)
 {
     for (int i = 0; i < 3; i++)
         ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
@@ -307,7 +307,7 @@ TEST_F(SealedFast, IgnoresOldCounterReplyNotAheadOfOwnCounter)
     EXPECT_EQ(self.shared.epoch.count_from, GENERATION);
 }
 
-TEST_F(SealedFast, RecognizesOwnFramesAcrossKeyEpochs)
+TEST_F(FastPathEncrypted, RecognizesOwnFramesAcrossKeyEpochs)
 {
     auto own = [&] {
         Bytes frame = ping();
@@ -323,7 +323,7 @@ TEST_F(SealedFast, RecognizesOwnFramesAcrossKeyEpochs)
 }
 
 /* A frame sealed with the group key can be redirected to any member. */
-TEST_F(SealedFast, IgnoresOldCounterReplyForAnotherMember)
+TEST_F(FastPathEncrypted, IgnoresOldCounterReplyForAnotherMember)
 {
     fast.word_max = sl_word(GENERATION + 1000, 0, SL_ALIVE);
     EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION + 499, 0, B))), SL_VERDICT_DROP);
@@ -331,7 +331,7 @@ TEST_F(SealedFast, IgnoresOldCounterReplyForAnotherMember)
     EXPECT_EQ(self.shared.epoch.count_from, GENERATION);
 }
 
-TEST_F(SealedFast, NodeWithoutKeysDropsOldCounterReply)
+TEST_F(FastPathEncrypted, NodeWithoutKeysDropsOldCounterReply)
 {
     lane.seal = nullptr;
     EXPECT_EQ(run(old_counter(GENERATION)), SL_VERDICT_DROP);
@@ -339,7 +339,7 @@ TEST_F(SealedFast, NodeWithoutKeysDropsOldCounterReply)
 }
 
 /* The summary is encrypted, so it must be parsed after the frame is opened. */
-TEST_F(SealedFast, ViewSummaryIsEncryptedAndReachesEngine)
+TEST_F(FastPathEncrypted, ViewSummaryIsEncryptedAndReachesEngine)
 {
     Bytes plain = probe(SL_FRAME_NACK, A, B, SELF, 0);
     sl_header h = header(SL_FRAME_NACK, A);
@@ -357,7 +357,7 @@ TEST_F(SealedFast, ViewSummaryIsEncryptedAndReachesEngine)
     EXPECT_EQ(input->header.authority_revision, h.authority_revision);
 }
 
-TEST_F(SealedFast, DroppedFramesDoNotAffectRestOfBurst)
+TEST_F(FastPathEncrypted, DroppedFramesDoNotAffectRestOfBurst)
 {
     std::vector<Bytes> bytes = {sealed_by(peer, ping()), ping(), sealed_by(peer, ping())};
     bytes.push_back(bytes[0]);
@@ -374,7 +374,7 @@ TEST_F(SealedFast, DroppedFramesDoNotAffectRestOfBurst)
         frames[i].io = &ios[i];
     }
     auto count = (uint32_t)frames.size();
-    sl_fast_admit(&fast, &lane, frames.data(), count);
+    sl_fast_admit_burst(&fast, &lane, frames.data(), count);
     sl_fast_decrypt_burst(&fast, &lane, now, frames.data(), count);
     for (sl_frame &frame : frames)
         sl_fast_act_on_frame(&fast, &lane, now, &frame, input);

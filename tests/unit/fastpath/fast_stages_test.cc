@@ -8,7 +8,7 @@ namespace
 
 using namespace fast_test;
 
-struct Burst : FastTest {
+struct FastPathBurst : FastPath {
     std::vector<Bytes> bytes;
     std::vector<sl_frame_io> ios;
     std::vector<sl_frame> frames;
@@ -26,7 +26,7 @@ struct Burst : FastTest {
             ios[i].from = from;
             frames[i].io = &ios[i];
         }
-        sl_fast_admit(&fast, &lane, frames.data(), (uint32_t)frames.size());
+        sl_fast_admit_burst(&fast, &lane, frames.data(), (uint32_t)frames.size());
         sl_fast_decrypt_burst(&fast, &lane, now, frames.data(), (uint32_t)frames.size());
     }
 
@@ -52,7 +52,7 @@ struct Burst : FastTest {
     }
 };
 
-TEST_F(Burst, DroppedFrameDoesNotAffectOthers)
+TEST_F(FastPathBurst, DroppedFrameDoesNotAffectOthers)
 {
     const Bytes version = ping_with_byte(0, 9), flagged = ping_with_byte(2, 1),
                 cluster = ping_with_byte(7, (uint8_t)~ping()[7]), truncated(3),
@@ -73,7 +73,7 @@ TEST_F(Burst, DroppedFrameDoesNotAffectOthers)
     EXPECT_EQ(counters.charged_bytes, 3 * 2 * PROBE_BYTES) << "garbage is charged to nobody";
 }
 
-TEST_F(Burst, TransmittedFramesHaveConsecutiveCounters)
+TEST_F(FastPathBurst, TransmittedFramesHaveConsecutiveCounters)
 {
     admit({ping(), gossip(), ping_with_byte(0, 9), ping(), probe(SL_FRAME_PING_REQ, A, B, A),
            ping()});
@@ -88,10 +88,10 @@ TEST_F(Burst, TransmittedFramesHaveConsecutiveCounters)
 }
 
 /* The sender is not in the view, so a second lookup would classify it as unvalidated. */
-TEST_F(Burst, SenderLookupIsReusedByLaterStages)
+TEST_F(FastPathBurst, SenderLookupIsReusedByLaterStages)
 {
-    const Bytes request = probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER),
-                ack = probe(SL_FRAME_ACK, STRANGER, STRANGER, B);
+    const Bytes request = probe(SL_FRAME_PING_REQ, NON_MEMBER, B, NON_MEMBER),
+                ack = probe(SL_FRAME_ACK, NON_MEMBER, NON_MEMBER, B);
     admit({request, ack, request, ack});
     for (size_t i : {0, 1})
         frames[i].sender = {SL_SENDER_VALIDATED, 7, word(1, SL_ALIVE)};
@@ -103,7 +103,7 @@ TEST_F(Burst, SenderLookupIsReusedByLaterStages)
     EXPECT_EQ(counters.drops[SL_DROP_SENDER_UNVALIDATED], 2u);
 }
 
-TEST_F(Burst, SenderIsLookedUpOnlyWhenNeeded)
+TEST_F(FastPathBurst, SenderIsLookedUpOnlyWhenNeeded)
 {
     admit({ping(), probe(SL_FRAME_PING_REQ, A, B, A)});
     act();

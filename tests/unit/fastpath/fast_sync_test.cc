@@ -11,7 +11,7 @@ namespace
 
 using namespace fast_test;
 
-TEST_F(FastTest, SyncAlwaysReachesTheEngine)
+TEST_F(FastPath, SyncAlwaysReachesTheEngine)
 {
     EXPECT_EQ(run(sync(SL_FRAME_SYNC, A, 1, 9, 5)), SL_VERDICT_DONE);
     EXPECT_TRUE(io.to_engine);
@@ -22,15 +22,15 @@ TEST_F(FastTest, SyncAlwaysReachesTheEngine)
     EXPECT_FALSE(io.to_engine);
 }
 
-TEST_F(FastTest, SyncRequestIsAnsweredFromTheView)
+TEST_F(FastPath, SyncReplyIsBuiltFromMemberTable)
 {
     raise(B, word(2, SL_SUSPECT));
     add(0xd000, word(0, SL_DEAD), 4);
     add(0xe000, word(0, SL_LEFT), 5);
-    Bytes claim = alive(STRANGER, word(0, SL_ALIVE), 60);
+    Bytes claim = alive(NON_MEMBER, word(0, SL_ALIVE), 60);
     ASSERT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0) + claim), SL_VERDICT_REPLY);
     ASSERT_EQ(engine_records().size(), 1u);
-    EXPECT_EQ(engine_records()[0].id, STRANGER);
+    EXPECT_EQ(engine_records()[0].id, NON_MEMBER);
     EXPECT_EQ(out_header().type, SL_FRAME_SYNC);
     EXPECT_EQ(out_header().sender_id, SELF);
     EXPECT_EQ(out_header().probe, 4242u);
@@ -52,7 +52,7 @@ TEST_F(FastTest, SyncRequestIsAnsweredFromTheView)
     EXPECT_EQ(counters.syncs_answered, 1u);
 }
 
-TEST_F(FastTest, SyncReplyRespectsRequestedSize)
+TEST_F(FastPath, SyncReplyRespectsRequestedSize)
 {
     for (uint64_t i = 0; i < 40; i++)
         add(0xd000 + i, word(0, SL_ALIVE), 4);
@@ -68,7 +68,7 @@ TEST_F(FastTest, SyncReplyRespectsRequestedSize)
     }
 }
 
-TEST_F(FastTest, SyncReplyFitsBuffer)
+TEST_F(FastPath, SyncReplyFitsBuffer)
 {
     for (uint64_t i = 0; i < 40; i++)
         add(0xd000 + i, word(0, SL_ALIVE), 4);
@@ -79,7 +79,7 @@ TEST_F(FastTest, SyncReplyFitsBuffer)
     EXPECT_GT(io.length_bytes, capacity / 2);
 }
 
-TEST_F(FastTest, PrefetchDoesNotReadPastTruncatedFrame)
+TEST_F(FastPath, PrefetchDoesNotReadPastTruncatedFrame)
 {
     Bytes whole = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0) + alive(B, word(2, SL_ALIVE), 2);
     for (size_t length = 0; length <= whole.size(); length++) {
@@ -90,7 +90,7 @@ TEST_F(FastTest, PrefetchDoesNotReadPastTruncatedFrame)
     EXPECT_EQ(run(whole), SL_VERDICT_REPLY);
 }
 
-TEST_F(FastTest, SyncWithoutDifferencesGetsEmptyReply)
+TEST_F(FastPath, SyncWithoutDifferencesGetsEmptyReply)
 {
     ASSERT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 1, 0xaaaa, 77)), SL_VERDICT_REPLY);
     EXPECT_EQ(io.length_bytes, SYNC_BYTES);
@@ -98,7 +98,7 @@ TEST_F(FastTest, SyncWithoutDifferencesGetsEmptyReply)
     EXPECT_EQ(out_sync().last_id, 0xaaaau);
 }
 
-TEST_F(FastTest, ItemListGetsMissingRecordsAndWantList)
+TEST_F(FastPath, SyncReplySendsRecordsPeerLacksAndRequestsUnknownOnes)
 {
     const uint64_t salt = 77;
     Bytes items(SL_DIGEST_HEAD_BYTES + 8);
@@ -117,11 +117,11 @@ TEST_F(FastTest, ItemListGetsMissingRecordsAndWantList)
     ASSERT_TRUE(sl_digest_next(&cursor, &want));
     EXPECT_EQ(want.type, SL_RECORD_WANT);
     ASSERT_EQ(want.count, 1u);
-    EXPECT_EQ(sl_digest_at(&want, 0), 0xdeadbeefu);
+    EXPECT_EQ(sl_digest_get_hash(&want, 0), 0xdeadbeefu);
 }
 
 // The peer sends the wanted records immediately, and this node cannot throttle them.
-TEST_F(FastTest, RecordsRequestedFromUnvalidatedSenderAreChargedToBudgetInAdvance)
+TEST_F(FastPath, RecordsRequestedFromUnvalidatedSenderAreChargedToBudgetInAdvance)
 {
     constexpr uint32_t kListed = 100;
     Bytes items(SL_DIGEST_HEAD_BYTES + 4 * kListed);
@@ -130,26 +130,26 @@ TEST_F(FastTest, RecordsRequestedFromUnvalidatedSenderAreChargedToBudgetInAdvanc
     head.count = head.live_count = kListed;
     sl_digest_write(items.data(), (uint32_t)items.size(), &head);
     from = v4(200);
-    Bytes request = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 77) + items;
+    Bytes request = sync(SL_FRAME_SYNC_REQUEST, NON_MEMBER, 0, UINT64_MAX, 77) + items;
     ASSERT_EQ(run(request), SL_VERDICT_REPLY);
     EXPECT_GE(sl_meter_sum(&lane.unvalidated_syncs, now), io.length_bytes + 2 * 4 * kListed / 2);
 }
 
-TEST_F(FastTest, DigestsFollowNewRecordsInEngineInput)
+TEST_F(FastPath, SyncDigestsArePassedToEngineAfterNewRecords)
 {
     Bytes want(SL_DIGEST_HEAD_BYTES + 4);
     sl_digest head{};
     head.type = SL_RECORD_WANT;
     head.count = 1;
     ASSERT_EQ(sl_digest_write(want.data(), (uint32_t)want.size(), &head), want.size());
-    Bytes claim = alive(STRANGER, word(0, SL_ALIVE), 60);
+    Bytes claim = alive(NON_MEMBER, word(0, SL_ALIVE), 60);
     ASSERT_EQ(run(sync(SL_FRAME_SYNC, A, 1, 9, 5) + want + pad(20) + claim), SL_VERDICT_DONE);
     EXPECT_EQ(input->record_count, 1u);
     ASSERT_EQ(input->records_bytes, claim.size() + want.size());
     EXPECT_EQ(memcmp(input->records + claim.size(), want.data(), want.size()), 0);
 }
 
-TEST_F(FastTest, DigestsBeyondFrameLimitAreOmitted)
+TEST_F(FastPath, DigestsBeyondFrameLimitAreOmitted)
 {
     Bytes digests(SL_DIGEST_HEAD_BYTES + 4 * 128, 0xee);
     sl_digest head{};
@@ -163,18 +163,18 @@ TEST_F(FastTest, DigestsBeyondFrameLimitAreOmitted)
     ASSERT_EQ(run(f), SL_VERDICT_DONE);
     EXPECT_EQ(input->records_bytes, FRAME_LIMIT / digests.size() * digests.size());
     /* New records count against the same limit. */
-    Bytes claim = alive(STRANGER, word(0, SL_ALIVE), 60);
+    Bytes claim = alive(NON_MEMBER, word(0, SL_ALIVE), 60);
     ASSERT_EQ(run(f + claim), SL_VERDICT_DONE);
     EXPECT_EQ(input->record_count, 1u);
     EXPECT_LE(input->records_bytes, FRAME_LIMIT);
 }
 
-TEST_F(FastTest, SyncReplyToUnvalidatedSenderIsNoLargerThanRequest)
+TEST_F(FastPath, SyncReplyToUnvalidatedSenderIsNoLargerThanRequest)
 {
     from = v4(50);
-    expect_drop(sync(SL_FRAME_SYNC_REQUEST, STRANGER, 1, UINT64_MAX, 0),
+    expect_drop(sync(SL_FRAME_SYNC_REQUEST, NON_MEMBER, 1, UINT64_MAX, 0),
                 SL_DROP_AMPLIFICATION_LIMIT);
-    Bytes f = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 1, UINT64_MAX, 0) + pad(50);
+    Bytes f = sync(SL_FRAME_SYNC_REQUEST, NON_MEMBER, 1, UINT64_MAX, 0) + pad(50);
     ASSERT_EQ(run(f), SL_VERDICT_REPLY);
     EXPECT_LE(io.length_bytes, f.size());
     EXPECT_EQ(out_records(SL_FRAME_SYNC).size(), 1u);
@@ -185,13 +185,13 @@ TEST_F(FastTest, SyncReplyToUnvalidatedSenderIsNoLargerThanRequest)
     head.bits = 8;
     head.count = 256;
     ASSERT_NE(sl_digest_write(digests.data(), (uint32_t)digests.size(), &head), 0u);
-    f = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 1, UINT64_MAX, 1) + digests;
+    f = sync(SL_FRAME_SYNC_REQUEST, NON_MEMBER, 1, UINT64_MAX, 1) + digests;
     ASSERT_EQ(run(f), SL_VERDICT_REPLY);
     EXPECT_LE(io.length_bytes, f.size());
 }
 
 /* Pulls the whole view in frames, as a joiner does, and compares it with a model. */
-TEST_F(FastTest, PullingRangeByRangeYieldsEveryMemberOnce)
+TEST_F(FastPath, PullingRangeByRangeYieldsEveryMemberOnce)
 {
     std::mt19937_64 random(7);
     std::map<uint64_t, uint64_t> model = {
@@ -231,27 +231,27 @@ TEST_F(FastTest, PullingRangeByRangeYieldsEveryMemberOnce)
 }
 
 // The view stands in for another kind of store.
-TEST_F(FastTest, StateRequestRequiresValidatedMember)
+TEST_F(FastPath, StateRequestRequiresValidatedMember)
 {
-    fast.stores[SL_STORE_SOFT] = sl_view_get_store(view);
+    fast.stores[SL_STORE_KV] = sl_view_get_store(view);
     auto request = [&](uint64_t sender, uint8_t kind) {
         Bytes f = sync(SL_FRAME_STATE_REQUEST, sender, 0, UINT64_MAX, 77);
         f[SL_HEADER_BYTES + SL_SYNC_BODY_BYTES - 4] = kind;
         return f;
     };
-    ASSERT_EQ(run(request(A, SL_STORE_SOFT)), SL_VERDICT_REPLY);
+    ASSERT_EQ(run(request(A, SL_STORE_KV)), SL_VERDICT_REPLY);
     EXPECT_EQ(out_header().type, SL_FRAME_STATE);
-    EXPECT_EQ(out_sync().kind, SL_STORE_SOFT);
+    EXPECT_EQ(out_sync().kind, SL_STORE_KV);
     EXPECT_EQ(out_sync().live_count, 3u);
     expect_drop(request(A, SL_STORE_EVENTS), SL_DROP_STATE_REQUEST_REJECTED);
     expect_drop(request(A, 255), SL_DROP_STATE_REQUEST_REJECTED);
     from = v4(50);
-    expect_drop(request(STRANGER, SL_STORE_SOFT), SL_DROP_STATE_REQUEST_REJECTED);
+    expect_drop(request(NON_MEMBER, SL_STORE_KV), SL_DROP_STATE_REQUEST_REJECTED);
     adds_validated = false;
     add(0xd000, word(0, SL_ALIVE), 4);
     from = v4(4);
-    ASSERT_EQ(run(request(0xd000, SL_STORE_SOFT)), SL_VERDICT_DONE);
-    EXPECT_TRUE(io.to_engine) << "which has the member prove itself";
+    ASSERT_EQ(run(request(0xd000, SL_STORE_KV)), SL_VERDICT_DONE);
+    EXPECT_TRUE(io.to_engine) << "the engine starts address validation";
 }
 
 } // namespace

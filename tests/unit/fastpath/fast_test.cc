@@ -8,7 +8,7 @@ namespace
 
 using namespace fast_test;
 
-TEST_F(FastTest, EachHeaderErrorHasItsOwnDropCounter)
+TEST_F(FastPath, EachHeaderErrorHasItsOwnDropCounter)
 {
     Bytes f = ping();
     expect_drop(Bytes(f.begin(), f.end() - 1), SL_DROP_WIRE_TRUNCATED);
@@ -24,7 +24,7 @@ TEST_F(FastTest, EachHeaderErrorHasItsOwnDropCounter)
     expect_drop(probe(SL_FRAME_PING, 0, SELF, A), SL_DROP_WIRE_FIELD);
 }
 
-TEST_F(FastTest, FrameFromAnotherClusterIsDropped)
+TEST_F(FastPath, FrameFromAnotherClusterIsDropped)
 {
     Bytes f(SL_HEADER_BYTES);
     sl_header h = header(SL_FRAME_GOSSIP, A);
@@ -34,7 +34,7 @@ TEST_F(FastTest, FrameFromAnotherClusterIsDropped)
     EXPECT_EQ(counters.rx_frames[SL_CLASS_MEMBERSHIP], 0u);
 }
 
-TEST_F(FastTest, FramesAndBytesAreCountedByClassInBothDirections)
+TEST_F(FastPath, FramesAndBytesAreCountedByClassInBothDirections)
 {
     run(ping() + pad(10));
     run(gossip());
@@ -51,7 +51,7 @@ TEST_F(FastTest, FramesAndBytesAreCountedByClassInBothDirections)
 
 /* ---- frames with this node's ID ---- */
 
-TEST_F(FastTest, LoopedBackFrameIsDropped)
+TEST_F(FastPath, LoopedBackFrameIsDropped)
 {
     fast.boot_salt = header(SL_FRAME_PING, SELF).boot_salt;
     from = fast.self_v4;
@@ -63,14 +63,14 @@ TEST_F(FastTest, LoopedBackFrameIsDropped)
 }
 
 // A cloned host differs only in its boot salt. Its records must not reach the engine.
-TEST_F(FastTest, OwnAddressWithDifferentBootSaltIsDuplicateNode)
+TEST_F(FastPath, OwnAddressWithDifferentBootSaltIsDuplicateNode)
 {
     from = fast.self_v4;
     expect_drop(gossip(SELF) + accuse(A, word(1, SL_DEAD), B), SL_DROP_DUPLICATE_NODE);
     EXPECT_FALSE(io.to_engine);
 }
 
-TEST_F(FastTest, PingWithOwnIdFromAnotherPortIsAcked)
+TEST_F(FastPath, PingWithOwnIdFromAnotherPortIsAcked)
 {
     from = fast.self_v4;
     from.port++;
@@ -78,7 +78,7 @@ TEST_F(FastTest, PingWithOwnIdFromAnotherPortIsAcked)
     EXPECT_TRUE(io.to_engine);
 }
 
-TEST_F(FastTest, OwnIdFromAForeignAddressIsAConflict)
+TEST_F(FastPath, OwnIdFromAForeignAddressIsAConflict)
 {
     from = v4(50);
     EXPECT_EQ(run(gossip(SELF)), SL_VERDICT_DONE);
@@ -92,7 +92,7 @@ TEST_F(FastTest, OwnIdFromAForeignAddressIsAConflict)
     EXPECT_TRUE(io.to_engine && input->urgent);
 }
 
-TEST_F(FastTest, ConflictProbeIsAckedAndReachesEngine)
+TEST_F(FastPath, ConflictProbeIsAckedAndReachesEngine)
 {
     from = v4(50);
     EXPECT_EQ(run(ping(SELF)), SL_VERDICT_REPLY);
@@ -104,7 +104,7 @@ TEST_F(FastTest, ConflictProbeIsAckedAndReachesEngine)
 
 /* ---- settled views ---- */
 
-TEST_F(FastTest, ViewMismatchReachesEngineAtMostTenTimesPerSecond)
+TEST_F(FastPath, ViewMismatchReachesEngineAtMostTenTimesPerSecond)
 {
     auto *own = sl_view_summary_mutable(view);
     own->unsettled = 0;
@@ -139,15 +139,15 @@ TEST_F(FastTest, ViewMismatchReachesEngineAtMostTenTimesPerSecond)
 
 /* ---- hostile frames ---- */
 
-TEST_F(FastTest, TruncatedFramesCauseNoOverreadOrAmplification)
+TEST_F(FastPath, TruncatedFramesCauseNoOverreadOrAmplification)
 {
     publish(std::vector<Bytes>(20, accuse(B, word(2, SL_SUSPECT), A)));
-    Bytes tail = alive(STRANGER, word(0, SL_ALIVE), 60) + accuse(A, word(1, SL_SUSPECT), B) +
+    Bytes tail = alive(NON_MEMBER, word(0, SL_ALIVE), 60) + accuse(A, word(1, SL_SUSPECT), B) +
                  left(B, word(4, SL_LEFT)) + pad(6);
     from = v4(50);
-    for (const Bytes &whole : {ping(STRANGER) + tail, probe(SL_FRAME_PING_REQ, A, B, A) + tail,
+    for (const Bytes &whole : {ping(NON_MEMBER) + tail, probe(SL_FRAME_PING_REQ, A, B, A) + tail,
                                probe(SL_FRAME_ACK, A, A, B) + tail, gossip() + tail,
-                               sync(SL_FRAME_SYNC_REQUEST, STRANGER, 1, UINT64_MAX, 3) + tail,
+                               sync(SL_FRAME_SYNC_REQUEST, NON_MEMBER, 1, UINT64_MAX, 3) + tail,
                                sync(SL_FRAME_SYNC, A, 1, UINT64_MAX, 3) + tail}) {
         for (size_t length = 0; length <= whole.size(); length++) {
             Bytes f(whole.begin(), whole.begin() + (ptrdiff_t)length);
@@ -163,7 +163,7 @@ TEST_F(FastTest, TruncatedFramesCauseNoOverreadOrAmplification)
     }
 }
 
-TEST_F(FastTest, CorruptedFramesCauseNoAmplificationOrInvalidInput)
+TEST_F(FastPath, CorruptedFramesCauseNoAmplificationOrInvalidInput)
 {
     std::mt19937 random(3);
     publish(std::vector<Bytes>(20, accuse(B, word(2, SL_SUSPECT), A)));

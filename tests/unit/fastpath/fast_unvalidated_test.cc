@@ -10,12 +10,12 @@ using namespace fast_test;
 
 constexpr uint32_t BANDWIDTH_LIMIT = 50000; // bytes per second, as in the wan profile
 
-class UnvalidatedSenders : public FastTest
+class UnvalidatedSenders : public FastPath
 {
   protected:
     void SetUp() override
     {
-        FastTest::SetUp();
+        FastPath::SetUp();
         fast.bandwidth_limit = BANDWIDTH_LIMIT;
     }
 
@@ -30,7 +30,7 @@ class UnvalidatedSenders : public FastTest
         uint32_t bytes = 0;
         from = v4(200);
         for (uint32_t i = 0; i < count; i++)
-            bytes += run(ping(STRANGER + i)) == SL_VERDICT_REPLY ? io.length_bytes : 0;
+            bytes += run(ping(NON_MEMBER + i)) == SL_VERDICT_REPLY ? io.length_bytes : 0;
         from = v4(1);
         return bytes;
     }
@@ -77,7 +77,7 @@ TEST_F(UnvalidatedSenders, PingFloodDoesNotBlockJoiners)
 {
     ping_flood(12500);
     from = v4(201);
-    EXPECT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, STRANGER, STRANGER, STRANGER, 0) + pad(472)),
+    EXPECT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, NON_MEMBER, NON_MEMBER, NON_MEMBER, 0) + pad(472)),
               SL_VERDICT_REPLY);
 }
 
@@ -86,7 +86,7 @@ TEST_F(UnvalidatedSenders, SyncRepliesAreLimitedToShareOfBandwidth)
     uint32_t bytes = 0;
     from = v4(200);
     for (int i = 0; i < 500; i++) {
-        Bytes request = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 0) + pad(472);
+        Bytes request = sync(SL_FRAME_SYNC_REQUEST, NON_MEMBER, 0, UINT64_MAX, 0) + pad(472);
         /* A reply can be as large as its request. */
         bytes += run(request) == SL_VERDICT_REPLY ? (uint32_t)request.size() : 0;
     }
@@ -94,9 +94,9 @@ TEST_F(UnvalidatedSenders, SyncRepliesAreLimitedToShareOfBandwidth)
     EXPECT_LE(bytes, BANDWIDTH_LIMIT * 3 / 16);
 }
 
-TEST_F(UnvalidatedSenders, SyncTrafficNotChargedToBudgetIsAddedToServedBytes)
+TEST_F(UnvalidatedSenders, SyncTrafficOutsideBandwidthBudgetIsCountedSeparately)
 {
-    Bytes request = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 0) + pad(472);
+    Bytes request = sync(SL_FRAME_SYNC_REQUEST, NON_MEMBER, 0, UINT64_MAX, 0) + pad(472);
     from = v4(200);
     ASSERT_EQ(run(request), SL_VERDICT_REPLY);
     EXPECT_EQ(counters.served_bytes, 0u) << "it is charged";
@@ -109,23 +109,23 @@ TEST_F(UnvalidatedSenders, SyncTrafficNotChargedToBudgetIsAddedToServedBytes)
 }
 
 // Hundreds of joiners gossip to the few members that have answered them.
-TEST_F(UnvalidatedSenders, GossipFromUnvalidatedMemberIsAddedToServedBytes)
+TEST_F(UnvalidatedSenders, GossipFromKnownMemberDuringFloodIsCountedInServedBytes)
 {
     ping_flood(12500);
     const uint64_t before = counters.served_bytes;
     from = v4(200);
-    run(gossip(STRANGER));
+    run(gossip(NON_MEMBER));
     EXPECT_EQ(counters.served_bytes, before) << "no member has sent it";
-    add_unvalidated(STRANGER, 200);
-    ASSERT_EQ(run(gossip(STRANGER)), SL_VERDICT_DONE);
-    EXPECT_EQ(counters.served_bytes - before, gossip(STRANGER).size());
-    run(probe(SL_FRAME_NACK, STRANGER, A, SELF));
-    EXPECT_EQ(counters.served_bytes - before, gossip(STRANGER).size()) << "only gossip counts";
+    add_unvalidated(NON_MEMBER, 200);
+    ASSERT_EQ(run(gossip(NON_MEMBER)), SL_VERDICT_DONE);
+    EXPECT_EQ(counters.served_bytes - before, gossip(NON_MEMBER).size());
+    run(probe(SL_FRAME_NACK, NON_MEMBER, A, SELF));
+    EXPECT_EQ(counters.served_bytes - before, gossip(NON_MEMBER).size()) << "only gossip counts";
 }
 
-TEST_F(UnvalidatedSenders, EngineInputReportsBytesNotChargedToBudget)
+TEST_F(UnvalidatedSenders, EngineIsToldHowManyBytesBypassedBandwidthBudget)
 {
-    Bytes reply = sync(SL_FRAME_SYNC, STRANGER, 0, UINT64_MAX, 7);
+    Bytes reply = sync(SL_FRAME_SYNC, NON_MEMBER, 0, UINT64_MAX, 7);
     from = v4(200);
     ASSERT_EQ(run(reply), SL_VERDICT_DONE);
     EXPECT_EQ(input->uncharged_bytes, 0u);
@@ -158,11 +158,11 @@ TEST_F(UnvalidatedSenders, FloodSlowsButDoesNotStopMemberSyncs)
 TEST_F(UnvalidatedSenders, GossipDoesNotValidateAddress)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A), accuse(A, word(2, SL_SUSPECT), B)});
-    add_unvalidated(STRANGER, 50);
-    run(ping(STRANGER));
+    add_unvalidated(NON_MEMBER, 50);
+    run(ping(NON_MEMBER));
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
-    EXPECT_EQ(run(pull(STRANGER)), SL_VERDICT_DONE);
-    Bytes request = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 0);
+    EXPECT_EQ(run(pull(NON_MEMBER)), SL_VERDICT_DONE);
+    Bytes request = sync(SL_FRAME_SYNC_REQUEST, NON_MEMBER, 0, UINT64_MAX, 0);
     if (run(request) == SL_VERDICT_REPLY) {
         EXPECT_LE(io.length_bytes, request.size());
     }
@@ -171,21 +171,21 @@ TEST_F(UnvalidatedSenders, GossipDoesNotValidateAddress)
 TEST_F(UnvalidatedSenders, ValidatedAddressIsExemptFromAmplificationLimit)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
-    add_unvalidated(STRANGER, 50);
-    sl_view_mark_validated(view, sl_view_find(view, STRANGER, nullptr));
-    run(ping(STRANGER));
+    add_unvalidated(NON_MEMBER, 50);
+    sl_view_mark_validated(view, sl_view_find(view, NON_MEMBER, nullptr));
+    run(ping(NON_MEMBER));
     EXPECT_GT(io.length_bytes, PROBE_BYTES);
     from = v4(51);
     publish({accuse(B, word(2, SL_SUSPECT), A)});
-    run(ping(STRANGER));
+    run(ping(NON_MEMBER));
     EXPECT_EQ(io.length_bytes, PROBE_BYTES) << "from another address";
 }
 
-TEST_F(UnvalidatedSenders, PingReqMustBePadded)
+TEST_F(UnvalidatedSenders, PingReqIsRelayedOnlyIfPadded)
 {
-    add_unvalidated(STRANGER, 50);
-    expect_drop(probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER), SL_DROP_SENDER_UNVALIDATED);
-    Bytes padded = probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER) +
+    add_unvalidated(NON_MEMBER, 50);
+    expect_drop(probe(SL_FRAME_PING_REQ, NON_MEMBER, B, NON_MEMBER), SL_DROP_SENDER_UNVALIDATED);
+    Bytes padded = probe(SL_FRAME_PING_REQ, NON_MEMBER, B, NON_MEMBER) +
                    pad(SL_PING_REQ_PADDED_BYTES - PROBE_BYTES);
     EXPECT_EQ(run(padded), SL_VERDICT_RELAY);
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);

@@ -8,7 +8,7 @@
 namespace
 {
 
-class Reflection : public ::testing::Test
+class ReflectionAttack : public ::testing::Test
 {
   protected:
     // Counts the frames of one type that go to the attacker's address.
@@ -27,13 +27,13 @@ class Reflection : public ::testing::Test
     size_t frames = 0, bytes = 0;
 };
 
-TEST_F(Reflection, RequestsTriggeredByHaveRecordsDoNotAmplify)
+TEST_F(ReflectionAttack, AdvertisingUnknownItemsCausesNoTrafficAmplification)
 {
     ClusterNode &node = cluster.start(1, {});
     std::vector<std::vector<uint8_t>> records;
     size_t sent_bytes = SL_HEADER_BYTES;
     for (uint32_t i = 1; i <= 20; i++) {
-        const sl_haves haves = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {{i * 0x01010101u, 1}}};
+        const sl_haves haves = {SL_RECORD_HAVE, SL_STORE_KV, 1, {{i * 0x01010101u, 1}}};
         records.emplace_back(SL_HAVES_HEAD + SL_HAVE_BYTES);
         sent_bytes += sl_haves_write(records.back().data(), SL_HAVES_HEAD + SL_HAVE_BYTES, &haves);
     }
@@ -44,7 +44,7 @@ TEST_F(Reflection, RequestsTriggeredByHaveRecordsDoNotAmplify)
     EXPECT_LE(bytes, sent_bytes);
 }
 
-TEST_F(Reflection, RepliesToAccusationFloodRespectBandwidthLimit)
+TEST_F(ReflectionAttack, RepliesToAccusationFloodRespectBandwidthLimit)
 {
     ClusterNode &node = cluster.start(1, {});
     attacker.introduce(node);
@@ -60,7 +60,7 @@ TEST_F(Reflection, RepliesToAccusationFloodRespectBandwidthLimit)
     EXPECT_LE(bytes, sl_budget_current_limit(node.engine));
 }
 
-TEST_F(Reflection, ReplayedClaimsTriggerOneSyncRequestPerSecond)
+TEST_F(ReflectionAttack, ReplayedClaimsTriggerOneSyncRequestPerSecond)
 {
     ClusterNode &node = cluster.start(1, {});
     attacker.word = sl_word(10, 0, SL_ALIVE);
@@ -72,7 +72,7 @@ TEST_F(Reflection, ReplayedClaimsTriggerOneSyncRequestPerSecond)
     EXPECT_EQ(frames, 2u);
 }
 
-TEST_F(Reflection, SyncSessionIgnoresSpoofedSourceAddress)
+TEST_F(ReflectionAttack, SyncSessionIgnoresSpoofedSourceAddress)
 {
     form(cluster, 2);
     ClusterNode &node = cluster.node(1);
@@ -106,7 +106,7 @@ uint64_t Invert(uint64_t z)
     return z ^ z >> 30 ^ z >> 60;
 }
 
-TEST_F(Reflection, SyncSaltIsNotPredictableFromPreviousSalt)
+TEST_F(ReflectionAttack, SyncSaltIsNotPredictableFromPreviousSalt)
 {
     sl_prng known = {12345};
     const uint64_t output = sl_prng_next(&known);

@@ -46,7 +46,7 @@ TEST_F(SigningWatch, AdviceFollowsRolloutProgress)
     EXPECT_NE(advice_after(20, 0).find("security.signing = on"), std::string::npos);
 }
 
-TEST_F(SigningWatch, EndsAtDeadlineDespiteUnsignedMembers)
+TEST_F(SigningWatch, PermissiveModeEndsAtDeadlineDespiteUnsignedMembers)
 {
     EXPECT_NE(advice_after(0, 1), "");
     EXPECT_TRUE(lasts_);

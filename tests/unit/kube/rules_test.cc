@@ -11,7 +11,7 @@ namespace
 {
 
 using Outcomes = std::vector<sl_kube_outcome>;
-constexpr int SECOND = 4; // rounds
+constexpr int SECOND = 4; // controller rounds per second
 
 class KubeRules : public testing::Test
 {
@@ -21,12 +21,12 @@ class KubeRules : public testing::Test
         Outcomes outcomes;
         for (int i = 0; i < rounds; i++) {
             sl_kube_evidence seen = world_;
-            if (sl_kube_case_wants_probe(&case_, now_ns_))
+            if (sl_kube_incident_needs_probe(&case_, now_ns_))
                 probes_++;
             else
                 seen.probe = SL_KUBE_NOT_PROBED;
             now_ns_ += SL_KUBE_ROUND_NS;
-            const sl_kube_outcome outcome = sl_kube_case_step(&case_, &seen, now_ns_);
+            const sl_kube_outcome outcome = sl_kube_incident_advance(&case_, &seen, now_ns_);
             if (outcome != SL_KUBE_NO_OUTCOME)
                 outcomes.push_back(outcome);
             writes_ += case_.may_write;
@@ -45,7 +45,7 @@ class KubeRules : public testing::Test
     }
     bool is_recent() const
     {
-        return sl_kube_case_is_recent(&case_, &world_, now_ns_);
+        return sl_kube_incident_is_recent(&case_, &world_, now_ns_);
     }
     void leave(sl_kube_probe kubelet)
     {
@@ -67,12 +67,12 @@ class KubeRules : public testing::Test
                                .reference_responded = true,
                                .live = 2,
                                .recent = 1};
-    sl_kube_case case_ = {};
+    sl_kube_incident case_ = {};
     uint64_t now_ns_ = 100 * SL_SECOND_NS;
     int writes_ = 0, probes_ = 0;
 };
 
-TEST_F(KubeRules, ADeathIsConfirmedByTheThirdUnansweredProbe)
+TEST_F(KubeRules, DeathIsConfirmedByTheThirdUnansweredProbe)
 {
     confirm();
     EXPECT_EQ(probes_, 3);
@@ -139,7 +139,7 @@ TEST_F(KubeRules, MoreThanOneThirdDownIsMassFailure)
     expect_objection(SL_KUBE_MASS_FAILURE);
 }
 
-TEST_F(KubeRules, ASilentMemberCountsAsRecentFailureForAMinute)
+TEST_F(KubeRules, SilentMemberCountsAsRecentFailureForAMinute)
 {
     EXPECT_TRUE(is_recent());
     run(60 * SECOND);
@@ -164,7 +164,7 @@ TEST_F(KubeRules, ApiWritesStopOnceKubeletReplies)
     EXPECT_EQ(run(100 * SECOND), Outcomes{});
 }
 
-TEST_F(KubeRules, CooldownSeparatesConfirmations)
+TEST_F(KubeRules, SecondDeathOfMemberIsConfirmedOnlyAfterCooldown)
 {
     confirm();
     live_for_a_round();
@@ -228,7 +228,7 @@ int requests_at(sl_kube_limit *limit, uint64_t now_ns)
     return count;
 }
 
-TEST(KubeLimit, PauseFollowsRetryAfterWithinBounds)
+TEST(KubeApiRateLimit, PauseFollowsRetryAfterWithinBounds)
 {
     for (const auto &[retry_after_s, pause_s] :
          {std::pair<uint64_t, uint64_t>{0, 1}, {7, 7}, {UINT64_MAX, 300}}) {
@@ -240,7 +240,7 @@ TEST(KubeLimit, PauseFollowsRetryAfterWithinBounds)
     }
 }
 
-TEST(KubeLimit, RejectsRequestsAfterRoundEnds)
+TEST(KubeApiRateLimit, RejectsRequestsAfterRoundEnds)
 {
     sl_kube_limit limit = {};
     EXPECT_TRUE(sl_kube_limit_try_acquire(&limit, SL_KUBE_ROUND_NS - 1));

@@ -116,9 +116,9 @@ TEST_F(Alarms, OverflowIsLoggedWithoutEviction)
 TEST_F(Alarms, NodeHasNoLinkOnlyIfBothPlanesAreDown)
 {
     sl_alarms_raise(&t_, SL_ALARM_LINK_DOWN, "b", 0, "plug it", "no link");
-    EXPECT_FALSE(sl_alarms_has_no_link(&t_));
+    EXPECT_FALSE(sl_alarms_all_links_down(&t_));
     sl_alarms_raise(&t_, SL_ALARM_LINK_DOWN, "a", 0, "plug it", "no link");
-    EXPECT_TRUE(sl_alarms_has_no_link(&t_));
+    EXPECT_TRUE(sl_alarms_all_links_down(&t_));
 }
 
 } // namespace

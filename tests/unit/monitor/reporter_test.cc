@@ -209,7 +209,7 @@ TEST_F(Reporter, ClusterMismatchRaisesAlarm)
 }
 
 /* The operator needs one stable address to investigate, even if many nodes are misconfigured. */
-TEST_F(Reporter, AlarmKeepsFirstRejectedSenderForOneMinute)
+TEST_F(Reporter, AlarmTextNamesSameRejectedSenderForOneMinute)
 {
     const uint8_t first[4] = {10, 0, 0, 8}, second[4] = {10, 0, 0, 9};
     uint64_t &refused = fake_.next_stats.counters.drops[SL_DROP_KEY_UNKNOWN];
@@ -389,7 +389,7 @@ TEST_F(Reporter, IsolatedAlarmLastsUntilPeerReturns)
               Lines{"error starlingd: isolated: no other member responds to this node; check this "
                     "node's switch, VLAN, and firewall, and that the other members are running"});
     EXPECT_TRUE(r_.all_peers_dead);
-    fake_.members.pop_back(); // the dead are forgotten
+    fake_.members.pop_back(); // the dead member is reaped
     EXPECT_TRUE(poll_at(15 * S).empty());
     EXPECT_TRUE(r_.all_peers_dead);
     fake_.add_member("other", SL_SUSPECT);

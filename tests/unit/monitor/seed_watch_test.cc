@@ -71,7 +71,7 @@ TEST_F(SeedWatch, ReportsUnresponsiveSeedWithAddress)
 TEST_F(SeedWatch, ReportsSeedThatLoopsBack)
 {
     add_address(v4(10, 0, 0, 9));
-    watch_.gets_own_frames = true;
+    watch_.receives_own_frames = true;
     EXPECT_EQ(reason(), "'s' points back to this node, which is receiving its own packets");
     add_address(v4(10, 0, 0, 8));
     poll_watch(SL_PHASE_JOINING, 9 * S);
@@ -90,7 +90,7 @@ TEST_F(SeedWatch, LocalFaultsSuppressSeedAlarms)
         EXPECT_EQ(alarms_.count, 1u);
         sl_alarms_clear(&alarms_, kind, "");
         poll_watch(SL_PHASE_JOINING, ns);
-        EXPECT_EQ(alarms_.count, 0u) << "patience begins anew";
+        EXPECT_EQ(alarms_.count, 0u) << "the timeout restarts";
     }
     poll_watch(SL_PHASE_JOINING, ns + SL_SEED_WATCH_TIMEOUT_NS);
     EXPECT_TRUE(sl_alarms_is_active(&alarms_, SL_ALARM_NOT_JOINED));
@@ -161,7 +161,7 @@ TEST_F(SeedWatch, SeedInAnotherNetworkNeedsAGateway)
     EXPECT_STREQ(alarms_.list[1].shown.text, "'s' is not responding at 10.0.9.9:7947");
 }
 
-TEST_F(SeedWatch, OneUsableAddressIsEnough)
+TEST_F(SeedWatch, LoopbackAddressIsNotReportedIfSeedAlsoHasUsableAddress)
 {
     add_address(v4(127, 0, 1, 1));
     add_address(v4(10, 0, 0, 9));
@@ -219,7 +219,7 @@ TEST_F(SeedWatch, BootstrappedNodeReportsUnresponsiveSeeds)
     EXPECT_EQ(alarms_.count, 0u);
 }
 
-TEST_F(SeedWatch, OwnAddressIsIgnoredAfterJoinOrWithOtherSeeds)
+TEST_F(SeedWatch, SelfAsSeedRaisesNoAlarmAfterJoinOrIfOtherSeedsExist)
 {
     add_address(v4(10, 0, 0, 1));
     watch_.has_no_known_peers = true;

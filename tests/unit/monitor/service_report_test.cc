@@ -13,10 +13,10 @@ namespace
 
 constexpr uint64_t S = 1000000000;
 
-class ServiceReport : public CapturedLog
+class SystemdStatus : public CapturedLog
 {
   protected:
-    ServiceReport()
+    SystemdStatus()
     {
         fake_.plain_stats = true;
         fake_.next_stats.worker_count = 2;
@@ -46,7 +46,7 @@ class ServiceReport : public CapturedLog
     struct sl_service_report r_;
 };
 
-TEST_F(ServiceReport, ANodeIsReadyWhenItHasJoined)
+TEST_F(SystemdStatus, NodeIsReadyWhenItHasJoined)
 {
     fake_.phase = SL_PHASE_JOINING;
     EXPECT_EQ(poll_at(100 * S), "STATUS=cluster 'test': joining; members: 1 of 1 up, 0 dead");
@@ -58,14 +58,14 @@ TEST_F(ServiceReport, ANodeIsReadyWhenItHasJoined)
     EXPECT_EQ(poll_at(102 * S), "");
 }
 
-TEST_F(ServiceReport, RevokedMembersAreNotCountedAsAlive)
+TEST_F(SystemdStatus, RevokedMembersAreNotCountedAsAlive)
 {
     fake_.add_member("revoked", SL_ALIVE);
     fake_.members.back().revoked = true;
     EXPECT_NE(poll_at(100 * S).find("members: 1 of 1 up"), std::string::npos);
 }
 
-TEST_F(ServiceReport, UnjoinedNodeIsReadyAfterTimeout)
+TEST_F(SystemdStatus, UnjoinedNodeIsReadyAfterTimeout)
 {
     fake_.phase = SL_PHASE_JOINING;
     poll_at(100 * S);
@@ -74,13 +74,13 @@ TEST_F(ServiceReport, UnjoinedNodeIsReadyAfterTimeout)
               "READY=1\nSTATUS=cluster 'test': ");
 }
 
-TEST_F(ServiceReport, ANodeThatLeavesIsNeverReady)
+TEST_F(SystemdStatus, NodeThatLeavesIsNeverReady)
 {
     fake_.phase = SL_PHASE_LEAVING;
     EXPECT_EQ(poll_at(100 * S + 2 * SL_SERVICE_READY_TIMEOUT_NS).substr(0, 7), "STATUS=");
 }
 
-TEST_F(ServiceReport, TheStatusHasTheFirstAlarmAndNoLineBreak)
+TEST_F(SystemdStatus, StatusShowsFirstAlarmOnOneLine)
 {
     struct sl_alarm alarm = {};
     snprintf(alarm.text, sizeof(alarm.text), "nobody in zone 'a\nb' answers");
@@ -91,7 +91,7 @@ TEST_F(ServiceReport, TheStatusHasTheFirstAlarmAndNoLineBreak)
     EXPECT_NE(poll_at(101 * S).find("; 2 alarms, the first: nobody"), std::string::npos);
 }
 
-TEST_F(ServiceReport, StalledWorkerStopsWatchdogKeepalives)
+TEST_F(SystemdStatus, StalledWorkerStopsWatchdogKeepalives)
 {
     poll_at(100 * S);
     poll();
@@ -110,7 +110,7 @@ TEST_F(ServiceReport, StalledWorkerStopsWatchdogKeepalives)
     EXPECT_EQ(poll_at(112 * S), "WATCHDOG=1");
 }
 
-TEST_F(ServiceReport, SendsNoKeepalivesWithoutWatchdog)
+TEST_F(SystemdStatus, SendsNoKeepalivesWithoutWatchdog)
 {
     unsetenv("WATCHDOG_USEC");
     open();
@@ -119,7 +119,7 @@ TEST_F(ServiceReport, SendsNoKeepalivesWithoutWatchdog)
     EXPECT_EQ(poll_at(110 * S), "");
 }
 
-TEST_F(ServiceReport, RetriesWhenManagerQueueIsFull)
+TEST_F(SystemdStatus, RetriesWhenManagerQueueIsFull)
 {
     // Returns the messages that come once the queue is read again.
     auto later = [&](uint64_t ns) {
@@ -143,7 +143,7 @@ TEST_F(ServiceReport, RetriesWhenManagerQueueIsFull)
     EXPECT_EQ(poll_at(100 * S + 3), "");
 }
 
-TEST_F(ServiceReport, ReloadIsReportedOnlyAfterReady)
+TEST_F(SystemdStatus, ReloadIsReportedOnlyAfterReady)
 {
     fake_.phase = SL_PHASE_JOINING;
     poll_at(100 * S);

@@ -79,7 +79,7 @@ TEST(SetupInfo, ReportsFirstMismatchPerSetting)
               (Names{"", "b", "b"}));
 }
 
-TEST(SetupInfo, ProfileMismatchHidesDerivedSettings)
+TEST(SetupInfo, ProfileMismatchIsReportedWithoutSettingsDerivedFromIt)
 {
     EXPECT_EQ(find_mismatches({encode_field(make_setup_info("wan"))}), (Names{"a", "", ""}));
 }

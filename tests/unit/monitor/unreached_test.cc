@@ -6,10 +6,10 @@ namespace
 {
 
 // A node whose inbound probes are blocked, as behind NAT.
-class UnreachedReporter : public Reporter
+class InboundBlockedReporter : public Reporter
 {
   protected:
-    UnreachedReporter()
+    InboundBlockedReporter()
     {
         fake_.add_member("me", SL_ALIVE);
         poll_at(11 * S);
@@ -22,7 +22,7 @@ class UnreachedReporter : public Reporter
     struct sl_node_stats &stats_ = fake_.next_stats;
 };
 
-TEST_F(UnreachedReporter, AlarmIsLoggedOnceAndClearsWhenProbeArrives)
+TEST_F(InboundBlockedReporter, AlarmIsLoggedOnceAndClearsWhenProbeArrives)
 {
     event(SL_EVENT_SELF_SUSPECTED, "me");
     lines();

@@ -33,12 +33,12 @@ class Credentials : public ::testing::Test
         const uint8_t seed[SL_PRIVATE_KEY_BYTES] = {2};
         sl_ed25519_key_from_seed(&authority_, seed);
         public_.kind = SL_CREDENTIAL_AUTHORITY;
-        memcpy(public_.key, sl_ed25519_public(&authority_), sizeof(public_.key));
+        memcpy(public_.key, sl_ed25519_public_key(&authority_), sizeof(public_.key));
         certificate_.kind = SL_CREDENTIAL_CERTIFICATE;
         strcpy(certificate_.cluster, "murmuration");
         strcpy(certificate_.name, "kestrel of the north");
         strcpy(certificate_.zone, "default");
-        memcpy(certificate_.key, sl_ed25519_public(&own), sizeof(certificate_.key));
+        memcpy(certificate_.key, sl_ed25519_public_key(&own), sizeof(certificate_.key));
         certificate_.certificate.from_s = kNow - 10;
         certificate_.certificate.until_s = kNow + 10;
         sl_credential_sign(&certificate_, &authority_);
@@ -46,7 +46,7 @@ class Credentials : public ::testing::Test
         strcpy(config_.name, "kestrel of the north");
     }
 
-    // Saves the files and loads them as a node does. Returns the reason why it refuses, or "".
+    // Saves the credential files and loads them as a node does. Returns the error message, or "".
     std::string load_error(uint64_t now_s = kNow)
     {
         std::string key = dir_.file("key"), authority = dir_.file("ca"), cert = dir_.file("cert");
@@ -106,7 +106,7 @@ TEST_F(Credentials, RejectsMissingOrDuplicateLines)
     }
 }
 
-TEST_F(Credentials, ALaterVersionIsRefused)
+TEST_F(Credentials, LaterVersionIsRefused)
 {
     std::string text = print(own_);
     text.replace(text.find(" 1\n"), 3, " 2\n");
@@ -114,7 +114,8 @@ TEST_F(Credentials, ALaterVersionIsRefused)
     char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
     EXPECT_EQ(sl_credential_parse(text.data(), text.size(), &read, errbuf, sizeof(errbuf)),
               -EBADMSG);
-    EXPECT_EQ(std::string(errbuf).find("00000"), std::string::npos) << "a key in a message";
+    EXPECT_EQ(std::string(errbuf).find("00000"), std::string::npos)
+        << "the error message leaks the key";
 }
 
 TEST_F(Credentials, LoadsValidCredentials)

@@ -103,7 +103,7 @@ TEST_F(KeyFile, DirectoryOrEmptyFileGetsSpecificError)
 TEST_F(KeyFile, IsCreatedOnceWithARandomKey)
 {
     std::string a = dir_.file("a"), b = dir_.file("b");
-    sl_group_key first, second;
+    sl_cluster_key first, second;
     ASSERT_EQ(sl_key_file_create(a.c_str(), SL_SUITE_AES_256_GCM, &first), 0);
     ASSERT_EQ(sl_key_file_create(b.c_str(), SL_SUITE_AES_256_GCM, &second), 0);
     EXPECT_NE(memcmp(first.secret, second.secret, sizeof(first.secret)), 0);
@@ -156,10 +156,10 @@ TEST_F(KeyFile, ReplaceKeepsOwnerAndModeAndRejectsSymlink)
     EXPECT_EQ(sl_key_file_replace(link.c_str(), &saved), -ELOOP);
 }
 
-class KeyFollower : public KeyFile
+class KeyFileWatcher : public KeyFile
 {
   protected:
-    KeyFollower()
+    KeyFileWatcher()
     {
         follower_.open = [](void *path) {
             const int fd = open(static_cast<std::string *>(path)->c_str(), O_RDONLY);
@@ -176,15 +176,15 @@ class KeyFollower : public KeyFile
     int poll_after(uint64_t later_ms)
     {
         now_ns_ += later_ms * 1000000;
-        return sl_key_follower_poll(&follower_, now_ns_, &ring_, errbuf_);
+        return sl_key_file_watcher_poll(&follower_, now_ns_, &ring_, errbuf_);
     }
 
     std::string path_ = dir_.file("keys");
     uint64_t now_ns_ = 1000000000;
-    sl_key_follower follower_ = {};
+    sl_key_file_watcher follower_ = {};
 };
 
-TEST_F(KeyFollower, ReturnsAFileOnlyOnceItHasBeenUnchangedForHalfASecond)
+TEST_F(KeyFileWatcher, ReturnsAFileOnlyOnceItHasBeenUnchangedForHalfASecond)
 {
     write(line('2')); // the first half of a slow copy, and a valid file
     EXPECT_EQ(poll_after(0), -EINPROGRESS);
@@ -201,7 +201,7 @@ TEST_F(KeyFollower, ReturnsAFileOnlyOnceItHasBeenUnchangedForHalfASecond)
     EXPECT_EQ(ring_.keys[0].secret[0], 0x11);
 }
 
-TEST_F(KeyFollower, ReportsOnlyPersistentErrors)
+TEST_F(KeyFileWatcher, ReportsOnlyPersistentErrors)
 {
     EXPECT_EQ(poll_after(0), -EINPROGRESS);
     EXPECT_EQ(poll_after(500), -ENOENT);

@@ -126,7 +126,7 @@ TEST_F(LogEvent, SuppressedLineCountIsAField)
     sl_log_set_output_format(SL_LOG_JSON);
     for (uint64_t i = 0; i < 4; i++)
         sl_log_rate_limited_line(&rate, 1 + i, SL_LOG_ERROR, &event, "x");
-    sl_log_rate_finish(&rate);
+    sl_log_rate_force_flush(&rate);
     SL_LOG(SL_LOG_ERROR, "plain");
     std::vector<std::string> output = lines();
     ASSERT_EQ(output.size(), 3u);

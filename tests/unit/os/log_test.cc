@@ -82,7 +82,7 @@ TEST(Log, TruncatedLineEndsWithNewline)
     EXPECT_EQ(line.back(), '\n');
 }
 
-// stderr is a pipe of the test's own.
+// Redirects stderr to a pipe that the test reads.
 class LogPipe : public ::testing::Test
 {
   protected:
@@ -220,7 +220,7 @@ TEST_F(LogRate, SingleDelayedLineHasNoSummary)
 {
     sl_log_rate_limited_line(&rate_, S, SL_LOG_ERROR, &event_, "one");
     sl_log_rate_limited_line(&rate_, S + 1, SL_LOG_ERROR, &event_, "two");
-    sl_log_rate_finish(&rate_);
+    sl_log_rate_force_flush(&rate_);
     EXPECT_EQ(lines(), (std::vector<std::string>{"error starlingd: one", "error starlingd: two"}));
 }
 

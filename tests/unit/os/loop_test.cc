@@ -14,14 +14,14 @@
 namespace
 {
 
-class Loop : public testing::Test
+class EventLoop : public testing::Test
 {
   protected:
-    Loop()
+    EventLoop()
     {
         EXPECT_EQ(sl_loop_open(&loop_), 0);
     }
-    ~Loop() override
+    ~EventLoop() override
     {
         sl_loop_close(&loop_);
     }
@@ -30,7 +30,7 @@ class Loop : public testing::Test
         struct sl_source source;
         int number;
         std::function<void(short)> act;
-        Loop *test;
+        EventLoop *test;
     };
 
     TestSource *add(int number, int fd = -1, uint64_t due_ns = UINT64_MAX,
@@ -72,7 +72,7 @@ class Loop : public testing::Test
     Numbers ran_, closed_;
 };
 
-TEST_F(Loop, ReadyDescriptorRunsSourceWithRevents)
+TEST_F(EventLoop, ReadyDescriptorRunsSourceWithRevents)
 {
     int ends[2];
     ASSERT_EQ(pipe(ends), 0);
@@ -93,7 +93,7 @@ TEST_F(Loop, ReadyDescriptorRunsSourceWithRevents)
     close(ends[0]);
 }
 
-TEST_F(Loop, ADeadlineEndsTheWaitAndRunsOnlyItsSource)
+TEST_F(EventLoop, DeadlineEndsTheWaitAndRunsOnlyItsSource)
 {
     uint64_t soon = sl_loop_now_ns() + 2000000;
     add(1, -1, soon)->act = [&](short ready) {
@@ -106,7 +106,7 @@ TEST_F(Loop, ADeadlineEndsTheWaitAndRunsOnlyItsSource)
     EXPECT_EQ(run_once(), Numbers{});
 }
 
-TEST_F(Loop, CallbackMayAddAndRemoveSources)
+TEST_F(EventLoop, CallbackMayAddAndRemoveSources)
 {
     TestSource *second = nullptr;
     add(1, -1, 0)->act = [&](short) {
@@ -122,7 +122,7 @@ TEST_F(Loop, CallbackMayAddAndRemoveSources)
     EXPECT_EQ(run_once(), (Numbers{1, 3, 4}));
 }
 
-TEST_F(Loop, WakeupFromOtherThreadRunsSubscribers)
+TEST_F(EventLoop, WakeupFromOtherThreadRunsSubscribers)
 {
     add(1, -1, UINT64_MAX, true);
     add(2);
@@ -135,7 +135,7 @@ TEST_F(Loop, WakeupFromOtherThreadRunsSubscribers)
     }
 }
 
-TEST_F(Loop, WakeupsAreCoalescedWithoutLoss)
+TEST_F(EventLoop, WakeupsAreCoalescedWithoutLoss)
 {
     int published = 0, seen = 0, calls = 0;
     struct {
@@ -158,7 +158,7 @@ TEST_F(Loop, WakeupsAreCoalescedWithoutLoss)
     EXPECT_EQ(seen, 100);
     for (int i = 0; i < 100; i++, published++)
         sl_wake_signal(&loop_.wake);
-    EXPECT_EQ(calls, 1) << "the loop looks by itself for a while";
+    EXPECT_EQ(calls, 1) << "the loop polls without wakeups for a while";
     EXPECT_EQ(run_once(-1), Numbers{1});
     EXPECT_EQ(seen, 200);
     EXPECT_EQ(run_once(), Numbers{});
@@ -167,7 +167,7 @@ TEST_F(Loop, WakeupsAreCoalescedWithoutLoss)
     EXPECT_EQ(run_once(-1), Numbers{1});
 }
 
-TEST_F(Loop, FullTableRejectsSourceUntilSlotIsFreed)
+TEST_F(EventLoop, FullTableRejectsSourceUntilSlotIsFreed)
 {
     for (int i = 0; i < SL_LOOP_SOURCES_MAX; i++)
         add(i);
@@ -178,7 +178,7 @@ TEST_F(Loop, FullTableRejectsSourceUntilSlotIsFreed)
     add(1000);
 }
 
-TEST_F(Loop, ClosesSourcesInReverseOrder)
+TEST_F(EventLoop, ClosesSourcesInReverseOrder)
 {
     add(1);
     sl_loop_remove(&loop_, &add(2)->source);

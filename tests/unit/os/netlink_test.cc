@@ -46,7 +46,7 @@ class Netlink : public ::testing::Test
     sl_netlink_request message_;
 };
 
-TEST_F(Netlink, AnInterruptedDumpIsRepeated)
+TEST_F(Netlink, InterruptedDumpIsRepeated)
 {
     put(make_done(NLM_F_DUMP_INTR));
     put(make_newaddr(ADDRESS));

@@ -5,7 +5,7 @@
 
 #include "lib/gossip/engine/engine_state.h"
 
-TEST(WireNumber, IsNeverZeroAndItsLowBitsAreItsIndex)
+TEST(RequestNumber, IsNonzeroAndEncodesSlotIndexInLowBits)
 {
     sl_random numbers = {{1, 0}, 0};
     for (int i = 0; i < 1000; i++) {
@@ -17,7 +17,7 @@ TEST(WireNumber, IsNeverZeroAndItsLowBitsAreItsIndex)
     }
 }
 
-TEST(WireNumber, HasNoConstantStride)
+TEST(RequestNumber, ConsecutiveNumbersDifferByVaryingAmounts)
 {
     sl_random numbers = {{1, 0}, 0};
     std::set<uint32_t> steps;

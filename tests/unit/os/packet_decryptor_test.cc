@@ -20,7 +20,7 @@ using Bytes = std::vector<uint8_t>;
 const std::string KEY =
     "AES-128-GCM 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n";
 
-// A packet with that frame.
+// Reads a captured packet from the fuzz corpus.
 Bytes packet(const std::string &name)
 {
     std::ifstream file(SL_SOURCE_ROOT "/tests/fuzz/corpus/captured/" + name, std::ios::binary);

@@ -29,7 +29,7 @@ class SocketFile : public testing::Test
         return fd;
     }
 
-    /* Returns the function's result; `errbuf_` has the reason. */
+    /* Removes a stale socket file. On failure, `errbuf_` holds the error message. */
     int clear()
     {
         return sl_socket_file_remove_stale(path_.c_str(), errbuf_);

@@ -8,7 +8,7 @@ namespace
 
 using namespace view_test;
 
-TEST(Cold, IdentityRoundTrips)
+TEST(ColdRecord, IdentityRoundTrips)
 {
     const uint8_t six[16] = {0x20, 1, 0xd, 0xb8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 9};
     for (int families = 0; families < 4; families++) {
@@ -94,7 +94,7 @@ void churn_pool(uint32_t max_bytes, uint32_t pool_bytes)
     EXPECT_EQ(pool.unused_from, 1u);
 }
 
-TEST(Cold, PoolHasNoOverlapsOrLeaks)
+TEST(ColdRecord, PoolHasNoOverlapsOrLeaks)
 {
     churn_pool(424, 60000);
     churn_pool(1160, 160000);

@@ -9,10 +9,10 @@ using namespace view_test;
 namespace
 {
 
-class Compare : public testing::Test
+class SyncComparison : public testing::Test
 {
   protected:
-    Compare()
+    SyncComparison()
     {
         uint32_t slot;
         EXPECT_EQ(view.add(7, alive(3), &slot, "seven"), 0);
@@ -28,21 +28,21 @@ class Compare : public testing::Test
     sl_compare c{};
 };
 
-TEST_F(Compare, RecordThatDoesNotFitIsNotCounted)
+TEST_F(SyncComparison, RecordThatDoesNotFitInFrameIsNotCountedAsWritten)
 {
     ASSERT_TRUE(sl_compare_write_record(&c, &member, sizeof(out)));
     EXPECT_EQ(c.written, 1u);
     EXPECT_FALSE(c.is_truncated);
     uint32_t length = c.length_bytes;
     EXPECT_FALSE(sl_compare_write_record(&c, &member, 2 * length - 1));
-    EXPECT_EQ(c.written, 1u) << "the next frame of the turn begins with it";
+    EXPECT_EQ(c.written, 1u) << "the record is left for the next frame";
     EXPECT_EQ(c.length_bytes, length);
     EXPECT_TRUE(c.is_truncated);
     EXPECT_FALSE(sl_compare_write_record(&c, &member, length)) << "nor where no byte is left";
     EXPECT_EQ(c.written, 1u);
 }
 
-TEST_F(Compare, SkipsRecordsSentInEarlierFrame)
+TEST_F(SyncComparison, SkipsRecordsSentInEarlierFrame)
 {
     c.skip = 1;
     EXPECT_TRUE(sl_compare_write_record(&c, &member, sizeof(out)));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Members whose frames are refused before they are parsed. */
+/* The deny list of members whose frames are dropped before parsing. */
 #include <set>
 
 #include "tests/unit/fastpath/fast_fixture.h"
@@ -11,13 +11,13 @@ using namespace fast_test;
 
 constexpr uint32_t CAPACITY = 64;
 
-struct Denied : FastTest {
+struct DenyList : FastPath {
     std::vector<uint64_t> memory = std::vector<uint64_t>(1024);
     sl_denied denied{};
 
     void SetUp() override
     {
-        FastTest::SetUp();
+        FastPath::SetUp();
         sl_arena arena{(uint8_t *)(((uintptr_t)memory.data() + 63) & ~(uintptr_t)63),
                        memory.size() * 8 - 64, 0};
         ASSERT_TRUE(sl_denied_create(&denied, &arena, CAPACITY));
@@ -25,7 +25,7 @@ struct Denied : FastTest {
     }
 };
 
-TEST_F(Denied, DropsFramesOfDeniedMembersOnly)
+TEST_F(DenyList, DropsFramesOfDeniedMembersOnly)
 {
     EXPECT_EQ(run(ping(A)), SL_VERDICT_REPLY);
     ASSERT_TRUE(sl_denied_set(&denied, A, true));
@@ -38,7 +38,7 @@ TEST_F(Denied, DropsFramesOfDeniedMembersOnly)
 }
 
 /* Add and remove colliding IDs in random order. */
-TEST_F(Denied, MatchesReferenceSet)
+TEST_F(DenyList, MatchesReferenceSet)
 {
     std::set<uint64_t> expected;
     uint64_t random = 1;
@@ -55,12 +55,12 @@ TEST_F(Denied, MatchesReferenceSet)
         ASSERT_EQ(denied.count, expected.size());
         for (uint64_t high = 0; high < 16; high++)
             for (uint64_t low = 1; low <= 7; low++)
-                ASSERT_EQ(sl_denied_has(&denied, high << 32 | low),
+                ASSERT_EQ(sl_denied_contains_id(&denied, high << 32 | low),
                           expected.count(high << 32 | low) != 0);
     }
 }
 
-TEST_F(Denied, ChurnLeaksNoSlots)
+TEST_F(DenyList, ChurnLeaksNoSlots)
 {
     for (uint64_t id = 1; id <= 100 * CAPACITY; id++) {
         ASSERT_TRUE(sl_denied_set(&denied, id * 0x9e3779b97f4a7c15ull, true));
@@ -70,12 +70,12 @@ TEST_F(Denied, ChurnLeaksNoSlots)
         EXPECT_EQ(denied.ids[slot], 0u);
 }
 
-TEST_F(Denied, RejectsIdsBeyondCapacity)
+TEST_F(DenyList, RejectsIdsBeyondCapacity)
 {
     for (uint64_t id = 1; id <= CAPACITY; id++)
         ASSERT_TRUE(sl_denied_set(&denied, id, true));
     EXPECT_FALSE(sl_denied_set(&denied, CAPACITY + 1, true));
-    EXPECT_FALSE(sl_denied_has(&denied, CAPACITY + 1));
+    EXPECT_FALSE(sl_denied_contains_id(&denied, CAPACITY + 1));
     EXPECT_TRUE(sl_denied_set(&denied, 1, true)) << "it is there already";
     ASSERT_TRUE(sl_denied_set(&denied, 1, false));
     EXPECT_TRUE(sl_denied_set(&denied, CAPACITY + 1, true));

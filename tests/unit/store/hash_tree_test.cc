@@ -39,7 +39,7 @@ TEST(HashTree, UsesOneBucketPer64Members)
     EXPECT_LE(Tree(16384).arena.used_bytes, 2304u + SL_ARENA_RED_ZONE_BYTES);
 }
 
-TEST(HashTree, EveryLevelSumsWhatItsBucketsHold)
+TEST(HashTree, BucketHashIsSumOfItsItemHashesAtEveryDepth)
 {
     for (uint32_t max_members : {2u, 2048u, 16384u, 100000u, 300000u}) {
         Tree t(max_members);

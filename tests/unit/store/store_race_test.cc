@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* One writer that recycles cells, two readers, real grace periods. Made for TSan. */
+/* TSan test: one writer reuses hash table cells while two readers run under RCU. */
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -119,7 +119,7 @@ struct Race {
 
 void run(Race &race)
 {
-    rcu_race::Writer writer; /* ends before the store's memory does */
+    rcu_race::Writer writer; /* destroyed before the store's memory */
     std::vector<Findings> found(kReaders);
     std::vector<std::thread> readers;
     for (uint32_t r = 0; r < kReaders; r++)

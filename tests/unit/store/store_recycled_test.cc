@@ -9,7 +9,7 @@ namespace
 using blob_store::Blobs;
 using view_test::Host;
 
-/* Mean number of lines that a search reads for an id that is not there. */
+/* Returns the mean number of cache lines read by a lookup miss. */
 double mean_search(const sl_store &store)
 {
     double lines = 0;
@@ -71,7 +71,7 @@ struct Model {
     }
 };
 
-TEST(StoreRecycled, MatchesReferenceMapAfterHundredRoundsOfReplacingItems)
+TEST(StoreCellReuse, MatchesReferenceMapAfterHundredRoundsOfReplacingItems)
 {
     Model model;
     for (uint32_t i = 0; i < Model::kItems; i++)
@@ -89,7 +89,7 @@ TEST(StoreRecycled, MatchesReferenceMapAfterHundredRoundsOfReplacingItems)
     RecordProperty("lines", std::to_string(fresh) + " " + std::to_string(late));
 }
 
-TEST(StoreRecycled, CellIsReusedOnlyAfterRcuGracePeriod)
+TEST(StoreCellReuse, CellIsReusedOnlyAfterRcuGracePeriod)
 {
     Host host;
     Blobs blobs(8, 95, view_test::retire, &host);
@@ -111,7 +111,7 @@ TEST(StoreRecycled, CellIsReusedOnlyAfterRcuGracePeriod)
     EXPECT_EQ(add_at_same_home(10), cell);
 }
 
-TEST(StoreRecycled, SparseTableIsReadAcrossItsGaps)
+TEST(StoreCellReuse, RangeScanOfSparseTableReturnsAllItemsInOrder)
 {
     Host host;
     Blobs blobs(20000, 50, view_test::retire, &host);
@@ -128,7 +128,7 @@ TEST(StoreRecycled, SparseTableIsReadAcrossItsGaps)
     EXPECT_FALSE(sl_store_range_next(&range, &item));
 }
 
-TEST(StoreRecycled, IdsThatMarkVacantCellsAreRefused)
+TEST(StoreCellReuse, RejectsIdsReservedForVacantCells)
 {
     Host host;
     Blobs blobs(16, 50, view_test::retire, &host);
@@ -138,7 +138,7 @@ TEST(StoreRecycled, IdsThatMarkVacantCellsAreRefused)
 }
 
 /* More items share one home line than the range iterator can buffer. */
-TEST(StoreRecycled, CollidingItemsAreIteratedInOrder)
+TEST(StoreCellReuse, CollidingItemsAreIteratedInOrder)
 {
     Host host;
     Blobs blobs(400, 50, view_test::retire, &host);
@@ -154,7 +154,7 @@ TEST(StoreRecycled, CollidingItemsAreIteratedInOrder)
     EXPECT_FALSE(sl_store_range_next(&range, &item));
 }
 
-TEST(StoreRecycled, ClusteredIdsAreStoredAndHashedCorrectly)
+TEST(StoreCellReuse, ClusteredIdsAreStoredAndHashedCorrectly)
 {
     Model model;
     for (uint32_t i = 0; i < Model::kItems; i++)

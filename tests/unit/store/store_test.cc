@@ -14,8 +14,10 @@ namespace
 
 using view_test::Host;
 
-/* A counter's word is its count, doubled; an odd word means that it is gone. Its cold record is a
-   label. */
+/*
+ * The test items are counters. The state word is count * 2, with the low bit set after deletion.
+ * The cold record holds a label.
+ */
 struct Label {
     uint64_t id;
     uint32_t pool;
@@ -80,13 +82,13 @@ class Counters
             write(cold, id, label);
             sl_store_cold_replace(&store, slot, cold);
             sl_store_advance_word(&store, slot, word);
-            sl_ages_touch(&ages, slot, rounds * kRoundNs);
+            sl_ages_record_change(&ages, slot, rounds * kRoundNs);
         } else if (slot == SL_SLOT_NONE && word % 2 == 0) {
             sl_store_reservation reservation;
             ASSERT_EQ(sl_store_reserve(&store, id, sizeof(Label) + label.size(), &reservation), 0);
             write(reservation.cold, id, label);
             sl_store_add(&store, &reservation, id, word);
-            sl_ages_touch(&ages, reservation.slot, rounds * kRoundNs);
+            sl_ages_record_change(&ages, reservation.slot, rounds * kRoundNs);
         }
     }
 
@@ -198,7 +200,7 @@ void change(Counters *a, Counters *b, uint64_t round, sl_prng *prng)
     }
 }
 
-TEST(Store, CustomKindConvergesUnderConcurrentChanges)
+TEST(Store, TwoStoresWithCustomItemTypeConvergeWhileBothChange)
 {
     Counters a(2048), b(2048);
     sl_prng prng = {17};

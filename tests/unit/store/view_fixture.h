@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A view in memory of exactly its own size, and the host that it needs. */
+/* A membership view in an exact-size heap block, with stub host callbacks. */
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -15,7 +15,7 @@
 namespace view_test
 {
 
-/* A host whose grace periods end when the test says so, or at once. */
+/* A host whose RCU grace periods end on request, or immediately if `at_once` is set. */
 struct Host {
     bool at_once = false;
     uint32_t retire_calls = 0;
@@ -70,7 +70,7 @@ inline sl_view_config make_config(Host *host, uint32_t max_members, uint32_t loa
     return config;
 }
 
-/* A view in memory of exactly the size that the dry run counted. */
+/* A view in a heap block of exactly the size computed by the arena's sizing pass. */
 struct View {
     sl_arena arena = sl_arena_for_sizing();
     std::unique_ptr<uint8_t, decltype(&free)> memory{nullptr, free};

@@ -23,7 +23,7 @@ struct Model {
     std::map<uint64_t, Member> members;
     std::map<int, uint32_t> refusals;
     sl_prng prng;
-    uint64_t salt; /* ids are drawn from few, so that tombstones are met again */
+    uint64_t salt; /* IDs come from a small set, so that deleted ones recur */
 
     Model(const sl_view_config &config, uint64_t seed) : view(config), prng{seed}, salt(seed)
     {

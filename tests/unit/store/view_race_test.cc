@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* One writer, several readers, real grace periods. Made for TSan. */
+/* TSan test: one writer changes the view while several readers run under RCU. */
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -16,8 +16,8 @@ namespace
 {
 
 const uint32_t READERS = 3;
-const uint32_t KNOWN = 200;     /* never forgotten */
-const uint32_t TRANSIENT = 400; /* come and go */
+const uint32_t KNOWN = 200;     /* members that are never reaped */
+const uint32_t TRANSIENT = 400; /* members that are repeatedly added and reaped */
 const uint32_t REAPED = 2000;   /* ends the race, after cells have been reused several times */
 const uint32_t STEPS_MAX = 20000000;
 
@@ -29,7 +29,7 @@ uint64_t make_id(uint32_t n)
     return sl_prng_next(&prng) | 1;
 }
 
-/* A text that shows whether all its bytes were written together, and for which member. */
+/* A per-member text pattern that lets readers detect torn or mismatched records. */
 struct Pattern {
     char text[SL_ZONE_BYTES_MAX];
     sl_identity identity{};
@@ -59,7 +59,7 @@ bool is_torn(const sl_cold *cold, uint32_t n)
 }
 
 struct Findings {
-    uint64_t lookups = 0, missed = 0, backwards = 0, torn = 0, strangers = 0, ranges_short = 0;
+    uint64_t lookups = 0, missed = 0, backwards = 0, torn = 0, wrong_items = 0, ranges_short = 0;
 };
 
 struct Race {
@@ -112,7 +112,7 @@ struct Race {
         uint64_t before = 0;
         sl_view_range_begin(&range, view, 0, UINT64_MAX);
         while (sl_view_range_next(&range, &item)) {
-            found->strangers += item.id <= before || item.cold->id != item.id;
+            found->wrong_items += item.id <= before || item.cold->id != item.id;
             before = item.id;
             uint32_t n = item.cold->name_bytes - 1u; /* the remainder gives the candidates */
             for (; n < KNOWN && make_id(n) != item.id; n += SL_NAME_BYTES_MAX)
@@ -168,7 +168,7 @@ struct Race {
                 sl_view_reclaim(view, 16);
                 quiescent_state();
             }
-            if (step % 32 == 0) /* few cores: let readers look in between */
+            if (step % 32 == 0) /* let readers run on hosts with few CPUs */
                 std::this_thread::yield();
         }
     }
@@ -195,7 +195,7 @@ struct Race {
 TEST(ViewRace, ReadersSeeNoMissingMemberStaleWordOrTornRecord)
 {
     Race race;
-    rcu_race::Writer writer; /* ends before the view's memory does */
+    rcu_race::Writer writer; /* destroyed before the view's memory */
     race.add_known();
     std::vector<Findings> found(READERS);
     std::vector<std::thread> readers;
@@ -216,7 +216,7 @@ TEST(ViewRace, ReadersSeeNoMissingMemberStaleWordOrTornRecord)
         EXPECT_EQ(f.missed, 0u);
         EXPECT_EQ(f.backwards, 0u);
         EXPECT_EQ(f.torn, 0u);
-        EXPECT_EQ(f.strangers, 0u);
+        EXPECT_EQ(f.wrong_items, 0u);
         EXPECT_EQ(f.ranges_short, 0u);
     }
 }

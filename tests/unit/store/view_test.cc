@@ -75,7 +75,7 @@ TEST(View, ReportsPendingReclaimAfterReap)
     EXPECT_TRUE(sl_view_has_pending_reclaim(view.v));
 }
 
-TEST(View, UnknownIdAndIdZeroHaveWordZeroAndNoSlot)
+TEST(View, LookupOfUnknownOrZeroIdFindsNothing)
 {
     Host host;
     View view(make_config(&host, 16));

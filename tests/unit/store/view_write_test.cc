@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Records that a view writes of its members. */
+/* Encoding a view's members as wire records. */
 #include "lib/wire/record.h"
 #include "tests/unit/store/view_fixture.h"
 
@@ -26,7 +26,7 @@ Identity make_identity(uint32_t name_bytes, uint32_t zone_bytes, bool has_v4, bo
     return identity;
 }
 
-/* The record that the view writes for this id, into exactly `capacity` bytes. */
+/* Encodes the member's record into a buffer of exactly `capacity` bytes. */
 std::vector<uint8_t> written(const View &view, uint64_t id, uint32_t capacity, uint64_t *last_id)
 {
     std::vector<uint8_t> out(capacity);
@@ -47,7 +47,7 @@ void check_claim(const Identity &identity)
     EXPECT_EQ(written(view, kId, length, &last_id), expected);
     EXPECT_EQ(last_id, kId);
     EXPECT_TRUE(written(view, kId, length - 1, &last_id).empty());
-    EXPECT_EQ(last_id, kId - 1) << "a member without room is not covered";
+    EXPECT_EQ(last_id, kId - 1) << "the range excludes a member that does not fit";
 }
 
 TEST(View, WritesClaimIdenticalToOriginal)
@@ -61,7 +61,7 @@ TEST(View, WritesClaimIdenticalToOriginal)
     }
 }
 
-TEST(View, WritesClaimsFromColdRecordsThatViewsShare)
+TEST(View, EncodesAliveRecordFromSharedColdRecord)
 {
     Host host;
     sl_view_config config = make_config(&host, 10);

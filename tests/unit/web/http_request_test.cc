@@ -61,7 +61,7 @@ TEST(HttpListen, RejectsMalformedAddress)
         EXPECT_EQ(sl_http_listen(address, &is_local, errbuf), -EINVAL) << address;
 }
 
-// A manifest writes "[$(POD_IP)]:7980" without knowing the family.
+// A Kubernetes manifest uses "[$(POD_IP)]:7980" for both IPv4 and IPv6.
 TEST(HttpListen, AcceptsBracketedIpv4Address)
 {
     char errbuf[SL_SOCKET_FILE_ERRBUF_SIZE];

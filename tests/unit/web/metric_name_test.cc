@@ -49,7 +49,7 @@ TEST(MetricName, LabeledMetricsAreNamedAfterTheirGroup)
     EXPECT_EQ(family("workers.busy_ns", "ns", "worker"), "starling_worker_busy_seconds");
 }
 
-// A new row in the list of metrics needs no code for Prometheus, but a name that fits.
+// New metrics are exported to Prometheus automatically, so every name must be valid there.
 TEST(MetricName, AllNamesAreValidAndUnique)
 {
     auto stats = std::make_unique<struct sl_node_stats>();
@@ -59,7 +59,7 @@ TEST(MetricName, AllNamesAreValidAndUnique)
         stats.get(),
         [](void *context, const struct sl_metric *metric) {
             struct sl_control_metric m;
-            json_auto_t *json = sl_metric_json(metric);
+            json_auto_t *json = sl_metric_to_json(metric);
             sl_metric_from_json(json, &m);
             std::string name = sl_metric_name(&m).family;
             auto [at, is_new] =

@@ -30,7 +30,7 @@ bool make_fork_fail()
 }
 
 // Callers kill a reader whose PID is nonzero, and kill(-1) signals every process.
-TEST(HttpReader, HasNoPidAfterForkFails)
+TEST(HttpReader, FailedForkReturnsEagainAndLeavesPidUnset)
 {
     std::thread([] {
         if (!make_fork_fail())

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// starling-web as a process at a UNIX socket, with a fake node, and a client of it.
+// Runs starling-web on a UNIX socket against a fake node, and provides an HTTP client.
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -116,7 +116,7 @@ class Web : public Cli
     }
     void TearDown() override
     {
-        if (web_ == 0) /* it did not start; 0 would mean this test's whole process group */
+        if (web_ == 0) /* never started; PID 0 would signal the whole process group */
             return;
         kill(web_, SIGTERM);
         waitpid(web_, nullptr, 0);

@@ -39,7 +39,7 @@ TEST_F(Web, UnresponsiveListsOnlySuspectAndDead)
     EXPECT_EQ(text_of(json_array_get(members, 1), "name"), "late");
 }
 
-TEST_F(Web, ANodeThatIsItsOnlySeedIsReady)
+TEST_F(Web, NodeThatIsItsOnlySeedIsReady)
 {
     fake_.add_member("n1", SL_ALIVE);
     fake_.add_seed("pods", SL_NODE_SEED_SKIPPED, 0);
@@ -47,7 +47,7 @@ TEST_F(Web, ANodeThatIsItsOnlySeedIsReady)
     EXPECT_EQ(Client(at_).get("/v1/ready"), 200);
 }
 
-TEST_F(Web, ANodeThatHasMetTooFewOfItsSeedsIsNotReady)
+TEST_F(Web, NodeIsNotReadyUntilItKnowsEnoughOfItsSeeds)
 {
     fake_.add_member("n1", SL_ALIVE);
     fake_.add_member("n2", SL_ALIVE);
@@ -58,7 +58,7 @@ TEST_F(Web, ANodeThatHasMetTooFewOfItsSeedsIsNotReady)
     EXPECT_NE(client.body.find("check that the key"), std::string::npos) << client.body;
 }
 
-TEST_F(Web, ANodeStaysReadyWhenTheOthersDie)
+TEST_F(Web, NodeStaysReadyWhenTheOthersDie)
 {
     fake_.add_member("n1", SL_ALIVE);
     fake_.add_member("n2", SL_DEAD);
@@ -67,7 +67,7 @@ TEST_F(Web, ANodeStaysReadyWhenTheOthersDie)
     EXPECT_EQ(Client(at_).get("/v1/ready"), 200);
 }
 
-TEST_F(Web, AJoiningNodeIsNotReady)
+TEST_F(Web, JoiningNodeIsNotReady)
 {
     fake_.add_member("n1", SL_ALIVE);
     fake_.phase = SL_PHASE_JOINING;
@@ -135,7 +135,7 @@ TEST_F(Web, HeadResponseHasNoBody)
 }
 
 // Every ClientHello has a line feed: 10 is the number of the extension "supported groups".
-TEST_F(Web, AClientThatSpeaksTlsIsRefusedAtOnce)
+TEST_F(Web, ClientThatSpeaksTlsIsRefusedAtOnce)
 {
     Client client(at_);
     client.send(std::string("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\x00\x0a", 13));
@@ -237,7 +237,7 @@ class WebEventStream : public Web
     {
         fake_.add_event(SL_EVENT_MEMBER_DEAD, name);
     }
-    // An event's id and its data.
+    // Returns the ID and data of the next server-sent event.
     static std::pair<std::string, std::string> next(Client &client)
     {
         std::string id = client.read_to("\n"), data = client.read_to("\n\n");
@@ -367,7 +367,7 @@ TEST_F(WebEventStream, EvictedClientsFreeTheirConnections)
     EXPECT_EQ(idle.get("/v1/info"), 200);
 }
 
-TEST_F(WebEventStream, TheStreamEndsWithTheDaemon)
+TEST_F(WebEventStream, StreamEndsWithTheDaemon)
 {
     add("n1");
     serve();

@@ -55,7 +55,7 @@ std::vector<sl_bucket> read(const Bytes &bytes, int *records = nullptr)
     return found;
 }
 
-TEST(Buckets, RoundTrips)
+TEST(SyncBucketRecord, RoundTrips)
 {
     int records = 0;
     std::vector<sl_bucket> got = read(written(all), &records);
@@ -69,14 +69,14 @@ TEST(Buckets, RoundTrips)
     EXPECT_EQ(records, kRecords);
 }
 
-TEST(Buckets, BucketThatDoesNotFitIsOmitted)
+TEST(SyncBucketRecord, BucketThatDoesNotFitIsOmitted)
 {
     size_t whole = written(all).size();
     for (uint32_t capacity = 0; capacity < whole; capacity++)
         EXPECT_LT(read(written(all, capacity)).size(), all.size());
 }
 
-TEST(Buckets, TruncatedRecordIsIgnored)
+TEST(SyncBucketRecord, TruncatedRecordIsIgnored)
 {
     for (const sl_bucket &b : all) {
         Bytes bytes = written({b});
@@ -85,7 +85,7 @@ TEST(Buckets, TruncatedRecordIsIgnored)
     }
 }
 
-TEST(Buckets, InvalidBucketEndsItsRecord)
+TEST(SyncBucketRecord, InvalidBucketEndsItsRecord)
 {
     struct {
         size_t at;

@@ -33,7 +33,7 @@ Bytes written(const sl_digest &d)
     return out;
 }
 
-// How many records are read out of these bytes.
+// Returns the number of records that can be decoded from `bytes`.
 int count_records(const Bytes &bytes, sl_digest *last = nullptr)
 {
     sl_digest d{};
@@ -56,7 +56,7 @@ const std::vector<sl_digest> all = {
     make(SL_RECORD_DIFFERS, 0, 8, 0, 256),
 };
 
-TEST(Digest, RoundTrips)
+TEST(SyncDigestRecord, RoundTrips)
 {
     for (const sl_digest &d : all) {
         sl_digest got{};
@@ -70,7 +70,7 @@ TEST(Digest, RoundTrips)
     }
 }
 
-TEST(Digest, SkipsOtherRecordTypes)
+TEST(SyncDigestRecord, SkipsOtherRecordTypes)
 {
     Bytes frame(20, 0xee);
     sl_record_write_pad(frame.data(), 20);
@@ -83,7 +83,7 @@ TEST(Digest, SkipsOtherRecordTypes)
     EXPECT_EQ(count_records(frame), 4);
 }
 
-TEST(Digest, InvalidRecordIsSkipped)
+TEST(SyncDigestRecord, InvalidRecordIsSkipped)
 {
     struct {
         int record, at;
@@ -103,7 +103,7 @@ TEST(Digest, InvalidRecordIsSkipped)
     }
 }
 
-TEST(Digest, InvalidLengthIsRejected)
+TEST(SyncDigestRecord, InvalidLengthIsRejected)
 {
     for (const sl_digest &d : all) {
         Bytes bytes = written(d);
@@ -121,10 +121,10 @@ TEST(Digest, InvalidLengthIsRejected)
     }
     Bytes longer(SL_DIGEST_HEAD_BYTES + 4 * (SL_DIGEST_HASHES_MAX + 1));
     sl_be32_store(longer.data(), (uint32_t)SL_RECORD_WANT << 24 | (uint32_t)longer.size());
-    EXPECT_EQ(count_records(longer), 0) << "more hashes than one answer looks through";
+    EXPECT_EQ(count_records(longer), 0) << "more hashes than one reply can process";
 }
 
-TEST(Digest, NewSaltResolvesHashCollision)
+TEST(SyncDigestRecord, NewSaltResolvesHashCollision)
 {
     const uint64_t a = 0x123456789abcdef0ull, salt = 0x9e3779b97f4a7c15ull;
     const uint64_t b = a + 2; // hidden below the 32 bits where the salt is small

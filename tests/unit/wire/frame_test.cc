@@ -118,7 +118,7 @@ TEST(Frame, BodiesRoundTrip)
     EXPECT_EQ(sync.live_count, 2u);
 }
 
-TEST(Frame, StampChangesLaneAndCounterAndNothingElse)
+TEST(Frame, SettingCounterChangesOnlyLaneAndCounterFields)
 {
     Vectors v;
     Bytes frame = v.ping();
@@ -199,7 +199,7 @@ TEST(Frame, RejectsZeroTargetOrProberId)
     }
 }
 
-TEST(Frame, TargetStateWordMustBeRefutable)
+TEST(Frame, RejectsPingWithTargetIncarnationOutOfRange)
 {
     Bytes ping = Vectors().ping();
     EXPECT_EQ(verdict(with_word(ping, 0)), SL_WIRE_OK) << "not known";
@@ -212,7 +212,7 @@ TEST(Frame, TargetStateWordMustBeRefutable)
     EXPECT_EQ(verdict(with_word(ping, sl_word_with_status(top, SL_DEAD))), SL_WIRE_FIELD_BAD);
 }
 
-TEST(Frame, AckCarriesAClaim)
+TEST(Frame, AckStatusMustBeAliveOrLeft)
 {
     Bytes ack = Vectors().ack();
     EXPECT_EQ(verdict(with_word(ack, sl_word(5, 0, SL_ALIVE))), SL_WIRE_OK);

@@ -38,7 +38,7 @@ TEST(Record, MinimalClaimIs33Bytes)
     EXPECT_EQ(decode(alive(i)), one);
 }
 
-TEST(Record, TheLongestClaimFillsItsStatedBound)
+TEST(Record, LongestAliveRecordMatchesMaximumSizeConstant)
 {
     struct sl_identity i = Vectors().identity();
     std::string name(SL_NAME_BYTES_MAX, 'n'), zone(SL_ZONE_BYTES_MAX, 'z');

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// Records, and the results of decoders.
+// Helpers for building wire records and checking decoder results.
 #include <gtest/gtest.h>
 
 #include <memory>

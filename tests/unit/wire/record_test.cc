@@ -48,7 +48,7 @@ TEST(Record, EveryTypeRoundTrips)
     EXPECT_EQ(r.error, SL_WIRE_OK);
 }
 
-TEST(Record, StringsAreReadInPlace)
+TEST(Record, DecodedStringsPointIntoInputBuffer)
 {
     Reader r(Vectors().records());
     ASSERT_TRUE(r.next());
@@ -157,7 +157,7 @@ TEST(Record, AllTypesButRemovedMayBeSigned)
     }
 }
 
-TEST(Record, ASignedAliveHasItsKeyAndMaybeACertificate)
+TEST(Record, SignedAliveRequiresPublicKeyAndAllowsOptionalCertificate)
 {
     const size_t bytes = alive(Vectors().identity()).size();
     for (size_t tail = 0; tail <= SL_TAIL_BYTES_MAX + 1; tail++) {
@@ -200,7 +200,7 @@ TEST(Record, DecoderStopsAtFirstInvalidRecord)
     }
 }
 
-TEST(Record, PrefixDecoderConsumesWholeRecord)
+TEST(Record, DecodingOnlyPrefixAdvancesCursorPastWholeRecord)
 {
     Reader r(Bytes{200, 0, 0, 4} + alive_named("kestrel") + left());
     const uint8_t *before = r.cursor.at;
@@ -313,7 +313,7 @@ Bytes zone_report(uint64_t zone_id)
     return out;
 }
 
-TEST(Record, OnlyLeadingZoneReportsAreRead)
+TEST(Record, ZoneReportsAfterOtherRecordsAreIgnored)
 {
     Bytes left(SL_RECORD_LEFT_BYTES);
     sl_record_write_left(left.data(), SL_RECORD_LEFT_BYTES, 5, sl_word(7, 0, SL_LEFT));
@@ -341,7 +341,7 @@ TEST(Record, MalformedZoneReportIsIgnored)
     }
 }
 
-TEST(Record, WritersWriteAllOrNothing)
+TEST(Record, EncodersLeaveUndersizedBufferUntouched)
 {
     struct sl_identity i = Vectors().identity();
     uint32_t full = sl_record_alive_bytes(&i);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The vectors of lib/wire/WIRE.md that are derived from keys, or signed. tests/peer writes them. */
+/*
+ * Checks the key derivation and signature vectors in lib/wire/WIRE.md, which tests/peer generates.
+ */
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 
@@ -50,7 +52,7 @@ Bytes to_be_bytes(uint64_t number, size_t count = 8)
 
 Bytes public_key_bytes(const sl_private_key &key)
 {
-    return Bytes(sl_ed25519_public(&key), sl_ed25519_public(&key) + SL_PUBLIC_KEY_BYTES);
+    return Bytes(sl_ed25519_public_key(&key), sl_ed25519_public_key(&key) + SL_PUBLIC_KEY_BYTES);
 }
 
 struct WireSpec : ::testing::Test, Vectors {
@@ -65,9 +67,9 @@ struct WireSpec : ::testing::Test, Vectors {
         sl_ed25519_key_from_seed(&authority, counting(0x80).data());
     }
 
-    static struct sl_group_key group(int suite)
+    static struct sl_cluster_key group(int suite)
     {
-        return sl_group_key_from_secret((sl_suite)suite, counting(0).data());
+        return sl_cluster_key_from_secret((sl_suite)suite, counting(0).data());
     }
 
     Bytes sealed(int suite, Bytes frame) const
@@ -111,7 +113,7 @@ struct WireSpec : ::testing::Test, Vectors {
 
 TEST_F(WireSpec, ClusterKeyDerivationMatchesVectors)
 {
-    /* A library whose prepared key is the raw one. */
+    /* A stub AEAD backend whose expanded key is the raw key. */
     static const sl_aead_backend raw = {
         "raw",
         SL_AEAD_KEY_BYTES_MAX,
@@ -123,7 +125,7 @@ TEST_F(WireSpec, ClusterKeyDerivationMatchesVectors)
         nullptr,
         nullptr};
     for (int suite = SL_SUITE_NONE + 1; suite < SL_SUITE_COUNT; suite++) {
-        const struct sl_group_key key = group(suite);
+        const struct sl_cluster_key key = group(suite);
         const std::string number = std::to_string(suite);
         Bytes derived(20), frame_key(sl_suite_key_bytes((sl_suite)suite));
         sl_be64_store(&derived[0], key.check[0]);
@@ -172,9 +174,13 @@ TEST_F(WireSpec, PairSecretMatchesVector)
     uint32_t slot;
     ASSERT_EQ(sl_view_add(view, merlin, merlin_alive, &claim, &slot), 0);
     seal_test::Pairs pairs(kestrel);
-    sl_pairing pairing = {
-        &pairs.all, view, sl_ed25519_key_exchange, &kestrel_key, sl_ed25519_public(&kestrel_key),
-        slot,       0};
+    sl_pairing pairing = {&pairs.all,
+                          view,
+                          sl_ed25519_key_exchange,
+                          &kestrel_key,
+                          sl_ed25519_public_key(&kestrel_key),
+                          slot,
+                          0};
     ASSERT_TRUE(sl_pairing_derive_next(&pairing, true));
     ASSERT_TRUE(sl_pairs_read_or_request_secret(&pairs.all, merlin, secret.data()));
     EXPECT_EQ(secret, read_table_row("secret of kestrel and merlin"));
@@ -186,7 +192,7 @@ TEST_F(WireSpec, SignedClaimsMatchVectors)
     strcpy(c.cluster, "murmuration");
     strcpy(c.name, "kestrel");
     strcpy(c.zone, "default");
-    memcpy(c.key, sl_ed25519_public(&kestrel_key), sizeof(c.key));
+    memcpy(c.key, sl_ed25519_public_key(&kestrel_key), sizeof(c.key));
     c.certificate.from_s = START_S;
     c.certificate.until_s = START_S + 365 * 86400;
     sl_credential_sign(&c, &authority);
@@ -274,9 +280,9 @@ TEST_F(WireSpec, LeaseRecordsMatchVectors)
     sl_group_bits first = {};
     sl_group_bits_add(&first, 0);
     const sl_ask ask = {merlin, 0x1122334455667788, 3, 2, 1000, merlin + hobby, first, groups};
-    EXPECT_EQ(written(sl_ask_write(out.data(), &ask)), read_spec_vector("ask"));
+    EXPECT_EQ(written(sl_ask_record_write(out.data(), &ask)), read_spec_vector("ask"));
     const sl_grant grant = {ask.instance_id, 3, 2, 0, 1, {}, {{hobby, 400, first}}, 0, {}, {}, {}};
-    EXPECT_EQ(written(sl_grant_write(out.data(), &grant)), read_spec_vector("grant"));
+    EXPECT_EQ(written(sl_grant_record_write(out.data(), &grant)), read_spec_vector("grant"));
     const sl_handover handover = {hobby, SL_HANDOVER_REQUEST, groups};
     EXPECT_EQ(written(sl_handover_write(out.data(), &handover)), read_spec_vector("handover"));
 }

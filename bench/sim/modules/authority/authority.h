@@ -30,7 +30,7 @@ struct sim_policy {
     struct sl_items_cold *cold;
 };
 
-/* A node that reads the store. */
+/* A relay node, which reads policy records from the authority's store. */
 struct sim_reader {
     uint32_t node, start_count;
     uint64_t ready_ns;     /* time at which its connection to the store is established */
@@ -41,7 +41,7 @@ struct sim_reader {
 struct sim_authority {
     struct sim_policy *policies; /* in commit order */
     uint32_t count, capacity;
-    uint64_t hash;           /* store hash of a node that is up to date */
+    uint64_t hash;           /* policy store hash of a node that has all records */
     uint64_t *lost_until_ns; /* end of each node's store outage */
     /* For each node, until when peers may reject its frames. SIM_ENDLESS while it is revoked. */
     uint64_t *refused_until_ns;
@@ -53,16 +53,16 @@ struct sim_authority {
 /* The authority's public key, for struct sl_config. */
 extern const struct sl_authority_keys sim_authority_keys;
 
-/* Exits if out of memory. */
+/* Set up the simulated authority, if the scenario has one. Exit if out of memory. */
 void sim_authority_create(struct sim_world *world);
 void sim_authority_destroy(struct sim_authority *authority);
 
 /* Commit a record that revokes or allows `member`, unless the store already has that state. */
-void sim_authority_commit(struct sim_world *world, uint32_t member, bool is_revoked);
-/* Keeps `node` from reaching the store until `until_ns`. */
+void sim_authority_commit_policy(struct sim_world *world, uint32_t member, bool is_revoked);
+/* Make the authority's store unreachable for `node` until `until_ns`. */
 void sim_authority_start_outage(struct sim_world *world, uint32_t node, uint64_t until_ns);
-/* Rolls the store back by `back_ns`. */
-void sim_authority_restore(struct sim_world *world, uint64_t back_ns);
+/* Roll back the authority's store, dropping the records committed in the last `back_ns`. */
+void sim_authority_roll_back_store(struct sim_world *world, uint64_t back_ns);
 /* Callback with which sim_authority_run() steps a relay's engine after each command. */
 typedef void (*sim_step_fn)(struct sim_node *node, const struct sl_input *input);
 void sim_authority_run(struct sim_world *world, sim_step_fn step);
@@ -71,9 +71,12 @@ void sim_authority_run(struct sim_world *world, sim_step_fn step);
 bool sim_is_revoked(const struct sim_world *world, uint32_t member);
 /* Return whether `member` is revoked, or was allowed again too recently for all nodes to know. */
 bool sim_is_recently_revoked(const struct sim_world *world, uint32_t member);
-/* Return whether the authority has ever allowed `member` again. */
+/* Return true if the authority has ever committed a record that lifts a revocation of `member`. */
 bool sim_was_unrevoked(const struct sim_world *world, uint32_t member);
-/* The policy store's part of the shared-record callbacks; see sim_items_callbacks(). */
+/*
+ * Look up a committed policy record, and check a node's change to one. The callbacks from
+ * sim_items_callbacks() call these for policy records.
+ */
 const struct sl_items_cold *sim_policy_find(const struct sim_world *world, uint64_t id,
                                             uint64_t word);
 void sim_policy_on_change(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word);

@@ -15,17 +15,17 @@
 /* ---- tolerances and helpers ---- */
 
 /* Allowance for tick rounding and scheduling delay. */
-#define SLACK_NS             2000000u
+#define SLACK_NS               2000000u
 /* Allow for 1% of clock drift. */
-#define DRIFT_SHARE          100
+#define DRIFT_DIVISOR          100
 /*
  * Maximum number of times that a fast neighbor's timeout restarts while this node cannot send
  * (lib/modules/fastprobe/verdict.c).
  */
-#define TIMEOUT_RESTARTS_MAX 16
+#define TIMEOUT_RESTARTS_MAX   16
 /* Timeout for the first reply from a fast neighbor. */
-#define FIRST_NS             SL_SECOND_NS
-#define NS_OF_SLOW           (1000ull * SL_BFD_SLOW_US)
+#define FIRST_REPLY_TIMEOUT_NS SL_SECOND_NS
+#define SLOW_TX_INTERVAL_NS    (1000ull * SL_BFD_SLOW_US)
 
 static uint64_t min_u64(uint64_t a, uint64_t b)
 {
@@ -37,15 +37,16 @@ static uint64_t max_u64(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-static struct sim_bfd_side *peer_side(const struct sim_world *w, const struct sim_bfd_side *side)
+static struct sim_bfd_side *peer_endpoint(const struct sim_world *world,
+                                          const struct sim_bfd_side *side)
 {
-    return &w->sessions.sides[(side - w->sessions.sides) ^ 1];
+    return &world->sessions.sides[(side - world->sessions.sides) ^ 1];
 }
 
-static const struct sim_path *inbound_path(const struct sim_world *w,
+static const struct sim_path *inbound_path(const struct sim_world *world,
                                            const struct sim_bfd_side *side)
 {
-    return sim_path_between_nodes(&w->network.segments, side->other, side->node);
+    return sim_path_between_nodes(&world->network.segments, side->other, side->node);
 }
 
 /*
@@ -62,24 +63,25 @@ static uint64_t tolerated_pause_ns(const struct sim_bfd_side *side)
 
 /* ---- faults ---- */
 
-static uint64_t clogged_since_ns(const struct sim_world *w, const struct sim_node *node)
+static uint64_t link_outage_start_ns(const struct sim_world *world, const struct sim_node *node)
 {
-    bool is_clogged = w->now_ns >= node->clog_from_ns && w->now_ns < node->clog_until_ns;
+    bool is_clogged = world->now_ns >= node->clog_from_ns && world->now_ns < node->clog_until_ns;
     return is_clogged ? node->clog_from_ns : SIM_NEVER;
 }
 
-/* Return the time since which packets cannot reach this side, or SIM_NEVER if they can. */
-static uint64_t unreachable_since_ns(const struct sim_world *w, const struct sim_bfd_side *side)
+/* Return the time since which packets cannot reach this BFD endpoint, or SIM_NEVER if they can. */
+static uint64_t unreachable_since_ns(const struct sim_world *world, const struct sim_bfd_side *side)
 {
-    const struct sim_node *other = &w->nodes[side->other];
-    const struct sim_path *path = inbound_path(w, side);
-    uint64_t since_ns =
-        min_u64(clogged_since_ns(w, other), clogged_since_ns(w, &w->nodes[side->node]));
+    const struct sim_node *other = &world->nodes[side->other];
+    const struct sim_path *path = inbound_path(world, side);
+    uint64_t since_ns = min_u64(link_outage_start_ns(world, other),
+                                link_outage_start_ns(world, &world->nodes[side->node]));
     if (path->is_partitioned)
         since_ns = min_u64(since_ns, path->partition_ns);
     if (other->state == SIM_NODE_DOWN)
         since_ns = min_u64(since_ns, other->down_ns);
-    if (other->state == SIM_NODE_PAUSED && w->now_ns - other->paused_ns > tolerated_pause_ns(side))
+    if (other->state == SIM_NODE_PAUSED &&
+        world->now_ns - other->paused_ns > tolerated_pause_ns(side))
         since_ns = min_u64(since_ns, other->paused_ns);
     return since_ns;
 }
@@ -101,124 +103,134 @@ static uint64_t healthy_since_ns(const struct sim_node *node, uint64_t max_pause
     return max_u64(since_ns, max_u64(node->clog_until_ns, starved_until_ns(node)));
 }
 
-/* When the last fault of the session's path and nodes has ended, or will end. */
-static uint64_t fault_free_since_ns(const struct sim_world *w, const struct sim_bfd_side *side)
+/* Return when the last fault on the session's paths or nodes ended, or will end. */
+static uint64_t fault_free_since_ns(const struct sim_world *world, const struct sim_bfd_side *side)
 {
-    uint64_t nodes_ns = max_u64(healthy_since_ns(&w->nodes[side->node], tolerated_pause_ns(side)),
-                                healthy_since_ns(&w->nodes[side->other], tolerated_pause_ns(side)));
-    return max_u64(nodes_ns, max_u64(inbound_path(w, side)->healed_ns,
-                                     inbound_path(w, peer_side(w, side))->healed_ns));
+    uint64_t nodes_ns =
+        max_u64(healthy_since_ns(&world->nodes[side->node], tolerated_pause_ns(side)),
+                healthy_since_ns(&world->nodes[side->other], tolerated_pause_ns(side)));
+    return max_u64(nodes_ns, max_u64(inbound_path(world, side)->healed_ns,
+                                     inbound_path(world, peer_endpoint(world, side))->healed_ns));
 }
 
-static uint64_t fault_since_ns(const struct sim_world *w, const struct sim_bfd_side *side)
+static uint64_t fault_since_ns(const struct sim_world *world, const struct sim_bfd_side *side)
 {
-    return min_u64(unreachable_since_ns(w, side), unreachable_since_ns(w, peer_side(w, side)));
+    return min_u64(unreachable_since_ns(world, side),
+                   unreachable_since_ns(world, peer_endpoint(world, side)));
 }
 
-/* ---- changes ---- */
+/* ---- session state changes ---- */
 
-static struct sim_timed_condition make_timed_condition(const struct sim_world *w,
+static struct sim_timed_condition make_timed_condition(const struct sim_world *world,
                                                        const struct sim_bfd_side *side,
                                                        uint64_t lasted_ns, uint64_t bound_ns)
 {
-    return (struct sim_timed_condition){sim_world_elapsed_ns(w), side->node, side->other, lasted_ns,
-                                        bound_ns};
+    return (struct sim_timed_condition){sim_world_elapsed_ns(world), side->node, side->other,
+                                        lasted_ns, bound_ns};
 }
 
-/* Returns how long the side has received nothing, without the time that its own node was paused. */
-static uint64_t silent_ns(const struct sim_world *w, const struct sim_bfd_side *side)
+/* Return how long the BFD endpoint has received nothing, excluding most of its own node's pause. */
+static uint64_t rx_silence_ns(const struct sim_world *world, const struct sim_bfd_side *side)
 {
-    const struct sim_node *node = &w->nodes[side->node];
-    uint64_t silent_ns = w->now_ns - side->last_rx_ns;
+    const struct sim_node *node = &world->nodes[side->node];
+    uint64_t rx_silence_ns = world->now_ns - side->last_rx_ns;
     if (node->resumed_ns <= side->last_rx_ns)
-        return silent_ns;
+        return rx_silence_ns;
     /*
      * A node notices a pause only from its next timer deadline, so up to one interval of the pause
      * still counts as silence.
      */
     uint64_t stalled_ns = node->resumed_ns - max_u64(node->paused_ns, side->last_rx_ns);
-    return silent_ns - stalled_ns + min_u64(stalled_ns, side->params->interval_ns);
+    return rx_silence_ns - stalled_ns + min_u64(stalled_ns, side->params->interval_ns);
 }
 
-/* Counts a false alarm if the side timed out although its path was good. */
-static void check_false_timeout(struct sim_world *w, const struct sim_bfd_side *side)
+/*
+ * Count a BFD timeout as a false positive unless a recent fault explains it. If lost or late
+ * packets do not explain it either, also record an invariant violation.
+ */
+static void check_false_timeout(struct sim_world *world, const struct sim_bfd_side *side)
 {
     bool by_gossip = sim_bfd_follows_gossip(side);
-    uint64_t echo_ns =
-        by_gossip ? sim_fault_aftermath_ns(w) : side->detection_ns + 2 * side->delay_ns;
-    if (w->now_ns < fault_free_since_ns(w, side) + echo_ns ||
-        (!by_gossip && !peer_side(w, side)->is_up))
+    uint64_t aftermath_ns =
+        by_gossip ? sim_fault_aftermath_ns(world) : side->detection_ns + 2 * side->delay_ns;
+    if (world->now_ns < fault_free_since_ns(world, side) + aftermath_ns ||
+        (!by_gossip && !peer_endpoint(world, side)->is_up))
         return;
-    if (w->nodes[side->other].has_left || sim_is_revoked(w, side->other))
+    if (world->nodes[side->other].has_left || sim_is_revoked(world, side->other))
         return;
-    sim_metric_add(w, SIM_METRIC_sessions_false_down, 1);
-    uint64_t calm_ns = w->now_ns - max_u64(side->lost_ns, side->late_ns);
-    if (!by_gossip && calm_ns > side->detection_ns + side->params->interval_ns + echo_ns)
-        sim_check_bfd_pause(&w->invariants, sim_world_elapsed_ns(w), side->node, side->other);
+    sim_metric_add(world, SIM_METRIC_sessions_false_down, 1);
+    uint64_t fault_free_ns = world->now_ns - max_u64(side->lost_ns, side->late_ns);
+    if (!by_gossip && fault_free_ns > side->detection_ns + side->params->interval_ns + aftermath_ns)
+        sim_record_bfd_pause_violation(&world->invariants, sim_world_elapsed_ns(world), side->node,
+                                       side->other);
 }
 
-static void handle_session_down(struct sim_world *w, struct sim_bfd_side *side, bool is_timeout)
+static void handle_session_down(struct sim_world *world, struct sim_bfd_side *side, bool is_timeout)
 {
-    uint64_t fault_ns = fault_since_ns(w, side);
+    uint64_t fault_ns = fault_since_ns(world, side);
     if (is_timeout && !sim_bfd_follows_gossip(side)) {
-        struct sim_timed_condition silence = make_timed_condition(
-            w, side, silent_ns(w, side), side->detection_ns - side->detection_ns / DRIFT_SHARE);
-        sim_check_bfd_early_timeout(&w->invariants, &silence);
+        struct sim_timed_condition silence =
+            make_timed_condition(world, side, rx_silence_ns(world, side),
+                                 side->detection_ns - side->detection_ns / DRIFT_DIVISOR);
+        sim_check_bfd_early_timeout(&world->invariants, &silence);
     }
     if (fault_ns != SIM_NEVER)
-        sim_times_add(&w->sessions.down, w->now_ns - fault_ns);
+        sim_times_add(&world->sessions.down, world->now_ns - fault_ns);
     else if (is_timeout)
-        check_false_timeout(w, side);
+        check_false_timeout(world, side);
 }
 
 /*
  * Record that a session endpoint went up or down. `is_timeout` is true if it went down because its
  * detection time expired.
  */
-static void record_state_change(struct sim_world *w, struct sim_bfd_side *side, bool is_up,
+static void record_state_change(struct sim_world *world, struct sim_bfd_side *side, bool is_up,
                                 bool is_timeout)
 {
     if (side->is_up == is_up)
         return;
     side->is_up = is_up;
     if (!is_up)
-        handle_session_down(w, side, is_timeout);
-    else if (side->changed_ns != 0 && fault_free_since_ns(w, side) <= w->now_ns)
-        sim_times_add(&w->sessions.up,
-                      w->now_ns - max_u64(side->changed_ns, fault_free_since_ns(w, side)));
-    side->changed_ns = w->now_ns;
+        handle_session_down(world, side, is_timeout);
+    else if (side->changed_ns != 0 && fault_free_since_ns(world, side) <= world->now_ns)
+        sim_times_add(&world->sessions.up,
+                      world->now_ns - max_u64(side->changed_ns, fault_free_since_ns(world, side)));
+    side->changed_ns = world->now_ns;
 }
 
 /* ---- invariants ---- */
 
-/* Return how long a side may stay up without receiving, or SIM_NEVER if there is no bound. */
-static uint64_t max_silence_ns(const struct sim_world *w, const struct sim_bfd_side *side)
+/*
+ * Return how long a BFD endpoint may stay up without receiving, or SIM_NEVER if there is no bound.
+ */
+static uint64_t max_silence_ns(const struct sim_world *world, const struct sim_bfd_side *side)
 {
     const struct sl_fastprobe_config *fastprobe =
-        sim_find_fastprobe_config(w->scenario, side->node);
-    uint64_t id = w->directory.entries[side->other].id;
+        sim_find_fastprobe_config(world->scenario, side->node);
+    uint64_t id = world->directory.entries[side->other].id;
     if (!sim_bfd_follows_gossip(side))
-        return side->detection_ns + side->detection_ns / DRIFT_SHARE + SLACK_NS;
-    enum sl_fastprobe_state state = sl_fastprobe_state(w->nodes[side->node].engine, id);
+        return side->detection_ns + side->detection_ns / DRIFT_DIVISOR + SLACK_NS;
+    enum sl_fastprobe_state state = sl_fastprobe_state(world->nodes[side->node].engine, id);
     if (fastprobe == NULL || state == SL_FASTPROBE_NONE)
         return SIM_NEVER;
     uint64_t window_ns = (fastprobe->multiplier + 1) * fastprobe->interval_ns;
-    return (1 + TIMEOUT_RESTARTS_MAX) * (state == SL_FASTPROBE_STARTING ? FIRST_NS : window_ns) +
+    return (1 + TIMEOUT_RESTARTS_MAX) *
+               (state == SL_FASTPROBE_STARTING ? FIRST_REPLY_TIMEOUT_NS : window_ns) +
            SLACK_NS;
 }
 
-static void check_up_session(struct sim_world *w, const struct sim_bfd_side *side)
+static void check_up_session(struct sim_world *world, const struct sim_bfd_side *side)
 {
-    const struct sim_node *node = &w->nodes[side->node];
+    const struct sim_node *node = &world->nodes[side->node];
     uint64_t from_ns = max_u64(node->started_ns, max_u64(node->resumed_ns, starved_until_ns(node)));
     uint64_t last_rx_ns =
-        sim_bfd_follows_gossip(side) ? unreachable_since_ns(w, side) : side->last_rx_ns;
+        sim_bfd_follows_gossip(side) ? unreachable_since_ns(world, side) : side->last_rx_ns;
     from_ns = max_u64(from_ns, max_u64(last_rx_ns, side->changed_ns));
-    if (from_ns >= w->now_ns)
+    if (from_ns >= world->now_ns)
         return;
-    struct sim_timed_condition deafness =
-        make_timed_condition(w, side, w->now_ns - from_ns, max_silence_ns(w, side));
-    sim_check_bfd_late_timeout(&w->invariants, &deafness);
+    struct sim_timed_condition rx_silence =
+        make_timed_condition(world, side, world->now_ns - from_ns, max_silence_ns(world, side));
+    sim_check_bfd_late_timeout(&world->invariants, &rx_silence);
 }
 
 /*
@@ -226,12 +238,12 @@ static void check_up_session(struct sim_world *w, const struct sim_bfd_side *sid
  * partial handshake may have to time out first. With authentication, a restarted peer is rejected
  * for up to two more detection times (RFC 5880, 6.8.1, bfd.AuthSeqKnown).
  */
-static uint64_t recovery_deadline_ns(const struct sim_world *w, const struct sim_bfd_side *side)
+static uint64_t recovery_deadline_ns(const struct sim_world *world, const struct sim_bfd_side *side)
 {
-    uint64_t slow_ns = max_u64(NS_OF_SLOW, side->params->interval_ns);
-    uint64_t path_ns =
-        inbound_path(w, side)->delay_ns + inbound_path(w, peer_side(w, side))->delay_ns;
-    uint32_t detections = w->scenario->is_sealed ? 3 : 1;
+    uint64_t slow_ns = max_u64(SLOW_TX_INTERVAL_NS, side->params->interval_ns);
+    uint64_t path_ns = inbound_path(world, side)->delay_ns +
+                       inbound_path(world, peer_endpoint(world, side))->delay_ns;
+    uint32_t detections = world->scenario->is_sealed ? 3 : 1;
     return (3 + detections * side->params->multiplier) * slow_ns + 3 * path_ns;
 }
 
@@ -239,138 +251,145 @@ static uint64_t recovery_deadline_ns(const struct sim_world *w, const struct sim
  * Check that a session whose state comes from gossip does not stay down. Allow time for the views
  * to converge and for a fast neighbor's longest backoff.
  */
-static void check_gossip_recovery(struct sim_world *w, const struct sim_bfd_side *side)
+static void check_gossip_recovery(struct sim_world *world, const struct sim_bfd_side *side)
 {
-    uint64_t calm_ns =
-        sim_world_elapsed_ns(w) - min_u64(w->watch.last_action_ns, sim_world_elapsed_ns(w));
+    uint64_t fault_free_ns = sim_world_elapsed_ns(world) -
+                             min_u64(world->watch.last_action_ns, sim_world_elapsed_ns(world));
     struct sim_timed_condition wait =
-        make_timed_condition(w, side, calm_ns, sim_settle_ns(w->scenario) + SIM_HOLD_DOWN_NS_MAX);
-    if (sim_path_is_healthy(&w->network, side->node, side->other) &&
-        !sim_is_revoked(w, side->node) && !sim_is_revoked(w, side->other))
-        sim_check_bfd_recovery(&w->invariants, &wait);
+        make_timed_condition(world, side, fault_free_ns,
+                             sim_convergence_deadline_ns(world->scenario) + SIM_HOLD_DOWN_NS_MAX);
+    if (sim_path_is_healthy(&world->network, side->node, side->other) &&
+        !sim_is_revoked(world, side->node) && !sim_is_revoked(world, side->other))
+        sim_check_bfd_recovery(&world->invariants, &wait);
 }
 
-static void check_down_session(struct sim_world *w, const struct sim_bfd_side *side)
+static void check_down_session(struct sim_world *world, const struct sim_bfd_side *side)
 {
-    uint64_t lost_ns = max_u64(side->lost_ns, peer_side(w, side)->lost_ns);
-    uint64_t from_ns = max_u64(side->changed_ns, max_u64(fault_free_since_ns(w, side), lost_ns));
-    if (from_ns >= w->now_ns || fault_since_ns(w, side) != SIM_NEVER)
+    uint64_t lost_ns = max_u64(side->lost_ns, peer_endpoint(world, side)->lost_ns);
+    uint64_t from_ns =
+        max_u64(side->changed_ns, max_u64(fault_free_since_ns(world, side), lost_ns));
+    if (from_ns >= world->now_ns || fault_since_ns(world, side) != SIM_NEVER)
         return;
     if (sim_bfd_follows_gossip(side)) {
-        check_gossip_recovery(w, side);
+        check_gossip_recovery(world, side);
         return;
     }
-    struct sim_timed_condition wait =
-        make_timed_condition(w, side, w->now_ns - from_ns, recovery_deadline_ns(w, side));
-    sim_check_bfd_recovery(&w->invariants, &wait);
+    struct sim_timed_condition wait = make_timed_condition(world, side, world->now_ns - from_ns,
+                                                           recovery_deadline_ns(world, side));
+    sim_check_bfd_recovery(&world->invariants, &wait);
 }
 
-void sim_bfd_check_invariants(struct sim_world *w)
+void sim_bfd_check_invariants(struct sim_world *world)
 {
-    for (uint32_t i = 0; i < w->sessions.count; i++) {
-        const struct sim_bfd_side *side = &w->sessions.sides[i];
-        if (w->nodes[side->node].state != SIM_NODE_UP)
+    for (uint32_t i = 0; i < world->sessions.count; i++) {
+        const struct sim_bfd_side *side = &world->sessions.sides[i];
+        if (world->nodes[side->node].state != SIM_NODE_UP)
             continue;
         if (side->is_up)
-            check_up_session(w, side);
+            check_up_session(world, side);
         else
-            check_down_session(w, side);
+            check_down_session(world, side);
     }
 }
 
 /* ---- metrics ---- */
 
-void sim_bfd_set_metrics(struct sim_world *w)
+void sim_bfd_set_metrics(struct sim_world *world)
 {
-    struct sim_sessions *s = &w->sessions;
-    uint64_t *values = w->metrics.values;
-    for (uint32_t i = 0; i < s->count; i++)
-        values[SIM_METRIC_sessions_up] += s->sides[i].is_up;
-    values[SIM_METRIC_session_down_p50] = sim_times_percentile(&s->down, 50);
-    values[SIM_METRIC_session_down_p99] = sim_times_percentile(&s->down, 99);
-    values[SIM_METRIC_session_down_max] = sim_times_percentile(&s->down, 100);
-    values[SIM_METRIC_session_up_p50] = sim_times_percentile(&s->up, 50);
-    values[SIM_METRIC_session_up_max] = sim_times_percentile(&s->up, 100);
+    struct sim_sessions *sessions = &world->sessions;
+    uint64_t *values = world->metrics.values;
+    for (uint32_t i = 0; i < sessions->count; i++)
+        values[SIM_METRIC_sessions_up] += sessions->sides[i].is_up;
+    values[SIM_METRIC_session_down_p50] = sim_times_percentile(&sessions->down, 50);
+    values[SIM_METRIC_session_down_p99] = sim_times_percentile(&sessions->down, 99);
+    values[SIM_METRIC_session_down_max] = sim_times_percentile(&sessions->down, 100);
+    values[SIM_METRIC_session_up_p50] = sim_times_percentile(&sessions->up, 50);
+    values[SIM_METRIC_session_up_max] = sim_times_percentile(&sessions->up, 100);
 }
 
 /* ---- session setup ---- */
 
-/* A discriminator combines the node's start count with the index of the side. */
+/*
+ * A BFD discriminator holds the node's start count above this bit, and the endpoint index + 1
+ * below.
+ */
 #define GENERATION_SHIFT 20
 
-static struct sim_speaker *node_speaker(const struct sim_node *node)
+static struct sim_speaker *node_bfd_speaker(const struct sim_node *node)
 {
     struct sim_speaker *all = node->world->sessions.speakers;
     return all == NULL ? NULL : &all[node->number];
 }
 
-static void add_side(struct sim_sessions *s, const struct sim_bfd *params, uint32_t node,
-                     uint32_t other)
+static void add_session_endpoint(struct sim_sessions *sessions, const struct sim_bfd *params,
+                                 uint32_t node, uint32_t other)
 {
-    struct sim_speaker *speaker = &s->speakers[node];
-    s->sides[s->count] = (struct sim_bfd_side){
+    struct sim_speaker *speaker = &sessions->speakers[node];
+    sessions->sides[sessions->count] = (struct sim_bfd_side){
         .params = params, .node = node, .other = other, .next = speaker->first};
-    speaker->first = s->count++;
+    speaker->first = sessions->count++;
 }
 
 static bool have_session(const struct sim_bfd *params, uint32_t a, uint32_t b)
 {
-    return (sim_pick_has_node(&params->selector, a) && sim_pick_has_node(&params->peers, b)) ||
-           (sim_pick_has_node(&params->selector, b) && sim_pick_has_node(&params->peers, a));
+    return (sim_selector_has_node(&params->selector, a) &&
+            sim_selector_has_node(&params->peers, b)) ||
+           (sim_selector_has_node(&params->selector, b) &&
+            sim_selector_has_node(&params->peers, a));
 }
 
 /* Return the first `bfd` statement that covers both nodes, or NULL. */
-static const struct sim_bfd *find_session_params(const struct sim_scenario *s, uint32_t a,
+static const struct sim_bfd *find_session_params(const struct sim_scenario *scenario, uint32_t a,
                                                  uint32_t b)
 {
-    for (uint32_t i = 0; i < s->bfd_count; i++) {
-        if (have_session(&s->bfd[i], a, b))
-            return &s->bfd[i];
+    for (uint32_t i = 0; i < scenario->bfd_count; i++) {
+        if (have_session(&scenario->bfd[i], a, b))
+            return &scenario->bfd[i];
     }
     return NULL;
 }
 
-static uint32_t enumerate_sessions(const struct sim_scenario *s, struct sim_sessions *out)
+static uint32_t enumerate_sessions(const struct sim_scenario *scenario, struct sim_sessions *out)
 {
     uint32_t count = 0;
-    for (uint32_t a = 0; a < s->node_count; a++) {
-        for (uint32_t b = a + 1; b < s->node_count; b++) {
-            const struct sim_bfd *params = find_session_params(s, a, b);
+    for (uint32_t a = 0; a < scenario->node_count; a++) {
+        for (uint32_t b = a + 1; b < scenario->node_count; b++) {
+            const struct sim_bfd *params = find_session_params(scenario, a, b);
             count += params != NULL;
             if (params == NULL || out == NULL)
                 continue;
-            add_side(out, params, a, b);
-            add_side(out, params, b, a);
+            add_session_endpoint(out, params, a, b);
+            add_session_endpoint(out, params, b, a);
         }
     }
     return count;
 }
 
-bool sim_bfd_create(struct sim_world *w)
+bool sim_bfd_create(struct sim_world *world)
 {
-    const struct sim_scenario *scenario = w->scenario;
-    struct sim_sessions *s = &w->sessions;
+    const struct sim_scenario *scenario = world->scenario;
+    struct sim_sessions *sessions = &world->sessions;
     if (scenario->bfd_count == 0)
         return true;
-    s->sides = calloc(2ull * enumerate_sessions(scenario, NULL), sizeof(*s->sides));
-    s->speakers = calloc(scenario->node_count, sizeof(*s->speakers));
-    if (s->sides == NULL || s->speakers == NULL)
+    sessions->sides = calloc(2ull * enumerate_sessions(scenario, NULL), sizeof(*sessions->sides));
+    sessions->speakers = calloc(scenario->node_count, sizeof(*sessions->speakers));
+    if (sessions->sides == NULL || sessions->speakers == NULL)
         return false;
     for (uint32_t i = 0; i < scenario->node_count; i++) {
-        s->speakers[i].first = SIM_SIDE_NONE;
-        s->speakers[i].wake = (struct sim_timer){.kind = SIM_TIMER_BFD, .owner = i};
+        sessions->speakers[i].first = SIM_SIDE_NONE;
+        sessions->speakers[i].wake = (struct sim_timer){.kind = SIM_TIMER_BFD, .owner = i};
     }
-    enumerate_sessions(scenario, s);
+    enumerate_sessions(scenario, sessions);
     return true;
 }
 
-void sim_bfd_destroy(struct sim_world *w)
+void sim_bfd_destroy(struct sim_world *world)
 {
-    struct sim_sessions *s = &w->sessions;
-    sim_times_destroy(&s->down);
-    sim_times_destroy(&s->up);
-    free(s->sides);
-    free(s->speakers);
+    struct sim_sessions *sessions = &world->sessions;
+    sim_times_destroy(&sessions->down);
+    sim_times_destroy(&sessions->up);
+    free(sessions->sides);
+    free(sessions->speakers);
 }
 
 /* ---- host callbacks ---- */
@@ -384,34 +403,36 @@ static bool alloc_packet(void *context, struct sl_buffer *buffer)
 }
 
 /* Record whether a packet will be lost or late. An increase in path delay also makes it late. */
-static void record_loss_or_delay(const struct sim_world *w, struct sim_bfd_side *to,
-                                 const struct sim_delivery *fate)
+static void record_loss_or_delay(const struct sim_world *world, struct sim_bfd_side *to,
+                                 const struct sim_delivery *delivery)
 {
-    uint64_t usual_ns = sim_path_between_nodes(&w->network.segments, to->other, to->node)->delay_ns;
+    uint64_t usual_ns =
+        sim_path_between_nodes(&world->network.segments, to->other, to->node)->delay_ns;
     uint64_t before_ns = to->delay_ns != 0 && to->delay_ns < usual_ns ? to->delay_ns : usual_ns;
-    if (fate->copies == 0)
-        to->lost_ns = w->now_ns;
-    else if (fate->delay_ns[0] > before_ns + to->params->interval_ns / SIM_BFD_SLACK_DIVISOR)
-        to->late_ns = w->now_ns;
+    if (delivery->copies == 0)
+        to->lost_ns = world->now_ns;
+    else if (delivery->delay_ns[0] > before_ns + to->params->interval_ns / SIM_BFD_SLACK_DIVISOR)
+        to->late_ns = world->now_ns;
     to->delay_ns = usual_ns;
 }
 
-/* The interface number identifies the sending side; the receiver is the session's other side. */
+/* Send a BFD packet. The interface number identifies the sending endpoint, and thus its peer. */
 static void send_packet(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                         const struct sl_bfd_path *path, uint16_t source_port)
 {
     struct sim_node *node = context;
-    struct sim_world *w = node->world;
+    struct sim_world *world = node->world;
     uint32_t to = (path->interface - 1) ^ 1;
     (void)source_port;
-    struct sim_delivery fate = sim_world_send_bfd(w, node->number, to, buffer->bytes, length_bytes);
-    record_loss_or_delay(w, &w->sessions.sides[to], &fate);
+    struct sim_delivery delivery =
+        sim_world_send_bfd(world, node->number, to, buffer->bytes, length_bytes);
+    record_loss_or_delay(world, &world->sessions.sides[to], &delivery);
 }
 
 static void on_state_change(void *context, const struct sl_bfd_status *status)
 {
-    struct sim_world *w = ((struct sim_node *)context)->world;
-    record_state_change(w, &w->sessions.sides[status->slot], status->state == SL_BFD_UP,
+    struct sim_world *world = ((struct sim_node *)context)->world;
+    record_state_change(world, &world->sessions.sides[status->slot], status->state == SL_BFD_UP,
                         status->diagnostic == SL_BFD_DIAGNOSTIC_EXPIRED);
 }
 
@@ -441,13 +462,13 @@ static uint32_t count_packet_sessions(const struct sim_node *node)
 {
     const struct sim_bfd_side *sides = node->world->sessions.sides;
     uint32_t count = 0;
-    for (uint32_t at = node_speaker(node)->first; at != SIM_SIDE_NONE; at = sides[at].next)
+    for (uint32_t at = node_bfd_speaker(node)->first; at != SIM_SIDE_NONE; at = sides[at].next)
         count += !sim_bfd_follows_gossip(&sides[at]);
     return count;
 }
 
-static struct sl_bfd_sessions *create_table(struct sim_node *node, struct sim_speaker *speaker,
-                                            uint32_t count)
+static struct sl_bfd_sessions *create_session_table(struct sim_node *node,
+                                                    struct sim_speaker *speaker, uint32_t count)
 {
     const struct sl_bfd_host host = {.context = node,
                                      .alloc_buffer = alloc_packet,
@@ -463,12 +484,12 @@ static struct sl_bfd_sessions *create_table(struct sim_node *node, struct sim_sp
 bool sim_bfd_start(struct sim_node *node)
 {
     const struct sim_bfd_side *sides = node->world->sessions.sides;
-    struct sim_speaker *speaker = node_speaker(node);
+    struct sim_speaker *speaker = node_bfd_speaker(node);
     uint32_t count = speaker == NULL ? 0 : count_packet_sessions(node);
     node->has_events = true;
     if (count == 0)
         return true;
-    speaker->table = create_table(node, speaker, count);
+    speaker->table = create_session_table(node, speaker, count);
     if (speaker->table == NULL)
         return false;
     for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = sides[at].next) {
@@ -483,17 +504,17 @@ bool sim_bfd_start(struct sim_node *node)
 
 void sim_bfd_pause(struct sim_node *node)
 {
-    if (node_speaker(node) != NULL)
-        sim_wheel_cancel(&node_speaker(node)->wake);
+    if (node_bfd_speaker(node) != NULL)
+        sim_wheel_cancel_timer(&node_bfd_speaker(node)->wake);
 }
 
 void sim_bfd_stop(struct sim_node *node)
 {
-    struct sim_speaker *speaker = node_speaker(node);
+    struct sim_speaker *speaker = node_bfd_speaker(node);
     struct sim_bfd_side *sides = node->world->sessions.sides;
     if (speaker == NULL)
         return;
-    sim_wheel_cancel(&speaker->wake);
+    sim_wheel_cancel_timer(&speaker->wake);
     free(speaker->memory);
     speaker->memory = speaker->table = NULL;
     for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = sides[at].next)
@@ -507,9 +528,9 @@ static void arm_timer(struct sim_node *node, struct sim_speaker *speaker)
     uint64_t due_ns = sl_bfd_deadline_ns(speaker->table);
     if (due_ns == UINT64_MAX)
         return;
-    uint64_t tick = sim_tick_at(sim_node_to_world_ns(node, due_ns));
+    uint64_t tick = sim_ns_to_tick(sim_node_to_world_ns(node, due_ns));
     if (!sim_timer_is_armed(&speaker->wake) || tick < speaker->wake.tick)
-        sim_wheel_set(&node->world->wheel, &speaker->wake, tick);
+        sim_wheel_arm_timer(&node->world->wheel, &speaker->wake, tick);
 }
 
 /*
@@ -518,7 +539,7 @@ static void arm_timer(struct sim_node *node, struct sim_speaker *speaker)
  */
 void sim_bfd_run_timers(struct sim_node *node)
 {
-    struct sim_speaker *speaker = node_speaker(node);
+    struct sim_speaker *speaker = node_bfd_speaker(node);
     uint64_t now_ns = sim_node_now_ns(node), due_ns;
     if (speaker == NULL || speaker->table == NULL || node->state != SIM_NODE_UP)
         return;
@@ -553,51 +574,52 @@ static void detect_reordering(struct sim_bfd_side *side, const struct sim_packet
 
 void sim_bfd_receive(struct sim_node *node, const struct sim_packet *packet)
 {
-    struct sim_world *w = node->world;
-    struct sim_speaker *speaker = node_speaker(node);
-    struct sim_bfd_side *side = &w->sessions.sides[packet->side];
+    struct sim_world *world = node->world;
+    struct sim_speaker *speaker = node_bfd_speaker(node);
+    struct sim_bfd_side *side = &world->sessions.sides[packet->side];
     struct sl_bfd_path path = {.interface = packet->side + 1};
     struct sl_bfd_packet parsed;
     struct sl_endpoint from = sim_make_endpoint(packet->from, 0);
     bool was_up = side->is_up;
-    w->trace = sim_trace_mix(w->trace, w->now_ns ^ (uint64_t)node->number << 40);
-    w->trace = sim_trace_mix_bytes(w->trace, packet->bytes, packet->length_bytes);
+    world->trace = sim_trace_mix(world->trace, world->now_ns ^ (uint64_t)node->number << 40);
+    world->trace = sim_trace_mix_bytes(world->trace, packet->bytes, packet->length_bytes);
     memcpy(path.remote, from.ip, sizeof(path.remote));
-    detect_reordering(side, packet, w->now_ns);
+    detect_reordering(side, packet, world->now_ns);
     if (sl_bfd_receive(speaker->table, packet->bytes, packet->length_bytes, &path,
                        SL_BFD_TTL_DIRECT, sim_node_now_ns(node)) != SL_BFD_ACCEPTED) {
-        side->late_ns = w->now_ns;
+        side->late_ns = world->now_ns;
         return;
     }
     SL_ASSERT(sl_bfd_packet_read(packet->bytes, packet->length_bytes, &parsed) == SL_BFD_ACCEPTED);
-    record_rx(side, &parsed, w->now_ns);
-    sim_check_bfd_follows_peer(&w->invariants, sim_world_elapsed_ns(w), side->node, side->other,
+    record_rx(side, &parsed, world->now_ns);
+    sim_check_bfd_follows_peer(&world->invariants, sim_world_elapsed_ns(world), side->node,
+                               side->other,
                                parsed.state >= SL_BFD_INIT ? !was_up || side->is_up : !side->is_up);
     arm_timer(node, speaker);
 }
 
-void sim_bfd_record_drop(struct sim_world *w, const struct sim_packet *packet)
+void sim_bfd_record_drop(struct sim_world *world, const struct sim_packet *packet)
 {
-    w->sessions.sides[packet->side].lost_ns = w->now_ns;
+    world->sessions.sides[packet->side].lost_ns = world->now_ns;
 }
 
 void sim_bfd_refresh_from_gossip(struct sim_node *node)
 {
-    struct sim_world *w = node->world;
-    const struct sim_speaker *speaker = node_speaker(node);
+    struct sim_world *world = node->world;
+    const struct sim_speaker *speaker = node_bfd_speaker(node);
     node->has_events = false;
     if (speaker == NULL || node->state != SIM_NODE_UP)
         return;
-    for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = w->sessions.sides[at].next) {
-        struct sim_bfd_side *side = &w->sessions.sides[at];
-        uint64_t id = w->directory.entries[side->other].id;
+    for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = world->sessions.sides[at].next) {
+        struct sim_bfd_side *side = &world->sessions.sides[at];
+        uint64_t id = world->directory.entries[side->other].id;
         if (sim_bfd_follows_gossip(side))
-            record_state_change(w, side, sl_engine_member_is_up(node->engine, id), true);
+            record_state_change(world, side, sl_engine_member_is_up(node->engine, id), true);
     }
 }
 
-void sim_bfd_refresh_all(struct sim_world *w)
+void sim_bfd_refresh_all(struct sim_world *world)
 {
-    for (uint32_t i = 0; w->sessions.speakers != NULL && i < w->scenario->node_count; i++)
-        sim_bfd_refresh_from_gossip(&w->nodes[i]);
+    for (uint32_t i = 0; world->sessions.speakers != NULL && i < world->scenario->node_count; i++)
+        sim_bfd_refresh_from_gossip(&world->nodes[i]);
 }

@@ -4,7 +4,7 @@
  * Simulated BFD sessions (RFC 5880). Each side either runs lib/modules/bfd/ or follows its peer's
  * gossip status. State changes are checked against the injected faults.
  */
-#include "bench/sim/base/watch.h"
+#include "bench/sim/base/measurements.h"
 #include "bench/sim/language/scenario.h"
 #include "bench/sim/network/packet.h"
 #include "lib/modules/bfd/sessions.h"
@@ -33,7 +33,7 @@ struct sim_bfd_side {
     uint64_t delay_ns;     /* inbound path delay when the last packet was sent */
 };
 
-/* A node's sessions. */
+/* The BFD sessions of one node. */
 struct sim_speaker {
     /* NULL if the node is stopped or has no session that exchanges BFD packets. */
     struct sl_bfd_sessions *table;
@@ -44,7 +44,7 @@ struct sim_speaker {
 
 struct sim_sessions {
     struct sim_bfd_side *sides;   /* entries 2i and 2i + 1 form one session */
-    uint32_t count;               /* number of sides */
+    uint32_t count;               /* number of session endpoints */
     struct sim_speaker *speakers; /* indexed by node; NULL without sessions */
     struct sim_times down;        /* latency from a fault to session down */
     struct sim_times up;          /* latency from the end of all faults to session up */
@@ -78,7 +78,7 @@ void sim_bfd_refresh_all(struct sim_world *world);
 
 /* Check the BFD invariants for all sessions. */
 void sim_bfd_check_invariants(struct sim_world *world);
-/* Sets the metrics, at the end of a run. */
+/* Compute the BFD metrics at the end of a run. */
 void sim_bfd_set_metrics(struct sim_world *world);
 
 __END_DECLS

@@ -8,9 +8,9 @@
 #include "bench/sim/world/world.h"
 
 /* A node still counts as paused for this long after it resumes, while its replies are in flight. */
-#define AWAKE_NS 10000000u
+#define RESUME_GRACE_NS 10000000u
 
-/* A neighbor may pause for multiplier - 1 intervals without being reported down. */
+/* Return how long a fast-probe neighbor may pause without being reported down. */
 static uint64_t tolerated_pause_ns(const struct sim_node *viewer)
 {
     const struct sl_fastprobe_config *fastprobe =
@@ -18,16 +18,16 @@ static uint64_t tolerated_pause_ns(const struct sim_node *viewer)
     return (fastprobe->multiplier - 1) * fastprobe->interval_ns;
 }
 
-/* ---- back-off ---- */
+/* ---- flap damping ---- */
 
 /* Each flap doubles the hold-down time, up to 10 s. Each minute of uptime halves it again. */
-#define CALM_NS 59000000000ull /* just under a minute, to allow for clock drift */
+#define BACKOFF_DECAY_NS 59000000000ull /* just under a minute, to allow for clock drift */
 
-static struct sim_flaps *get_flap_state(struct sim_world *w, const struct sim_node *viewer,
+static struct sim_flaps *get_flap_state(struct sim_world *world, const struct sim_node *viewer,
                                         const struct sim_node *member)
 {
-    struct sim_flaps ***all = &w->fastprobe.flaps, **own;
-    uint32_t count = w->scenario->node_count;
+    struct sim_flaps ***all = &world->fastprobe.flaps, **own;
+    uint32_t count = world->scenario->node_count;
     if (*all == NULL)
         *all = calloc(count, sizeof(**all));
     own = *all == NULL ? NULL : &(*all)[viewer->number];
@@ -41,81 +41,86 @@ static struct sim_flaps *get_flap_state(struct sim_world *w, const struct sim_no
     return flaps;
 }
 
-static void start_hold_down(struct sim_world *w, const struct sim_node *viewer, struct sim_flaps *f)
+static void start_hold_down(struct sim_world *world, const struct sim_node *viewer,
+                            struct sim_flaps *flaps)
 {
     const struct sl_fastprobe_config *fastprobe =
-        sim_find_fastprobe_config(w->scenario, viewer->number);
-    uint64_t calm = f->up_ns == 0 ? 0 : (w->now_ns - f->up_ns) / CALM_NS;
-    f->doublings -= calm < f->doublings ? (uint32_t)calm : f->doublings;
-    f->held_ns = fastprobe->multiplier * fastprobe->interval_ns << f->doublings;
-    f->held_ns = f->held_ns < SIM_HOLD_DOWN_NS_MAX ? f->held_ns : SIM_HOLD_DOWN_NS_MAX;
-    f->doublings += f->held_ns < SIM_HOLD_DOWN_NS_MAX;
-    f->down_ns = w->now_ns;
+        sim_find_fastprobe_config(world->scenario, viewer->number);
+    uint64_t decay_steps =
+        flaps->up_ns == 0 ? 0 : (world->now_ns - flaps->up_ns) / BACKOFF_DECAY_NS;
+    flaps->doublings -= decay_steps < flaps->doublings ? (uint32_t)decay_steps : flaps->doublings;
+    flaps->held_ns = fastprobe->multiplier * fastprobe->interval_ns << flaps->doublings;
+    flaps->held_ns = flaps->held_ns < SIM_HOLD_DOWN_NS_MAX ? flaps->held_ns : SIM_HOLD_DOWN_NS_MAX;
+    flaps->doublings += flaps->held_ns < SIM_HOLD_DOWN_NS_MAX;
+    flaps->down_ns = world->now_ns;
 }
 
-static void handle_neighbor_up(struct sim_world *w, const struct sim_node *viewer,
+static void handle_neighbor_up(struct sim_world *world, const struct sim_node *viewer,
                                const struct sim_node *member)
 {
-    struct sim_flaps *f = get_flap_state(w, viewer, member);
+    struct sim_flaps *flaps = get_flap_state(world, viewer, member);
     struct sim_timed_condition absence = {
-        .at_ns = sim_world_elapsed_ns(w),
+        .at_ns = sim_world_elapsed_ns(world),
         .node = viewer->number,
         .other = member->number,
-        .lasted_ns = w->now_ns - f->down_ns,
-        .bound_ns = f->held_ns - f->held_ns / 100,
+        .lasted_ns = world->now_ns - flaps->down_ns,
+        .bound_ns = flaps->held_ns - flaps->held_ns / 100,
     };
-    f->up_ns = w->now_ns;
-    sim_check_back_off(&w->invariants, &absence);
+    flaps->up_ns = world->now_ns;
+    sim_check_flap_backoff(&world->invariants, &absence);
 }
 
-void sim_fastprobe_reset_flaps(struct sim_world *w, const struct sim_node *viewer,
+void sim_fastprobe_reset_flaps(struct sim_world *world, const struct sim_node *viewer,
                                const struct sim_node *member)
 {
-    if (w->fastprobe.flaps != NULL)
-        *get_flap_state(w, viewer, member) = (struct sim_flaps){.start_count = viewer->start_count};
+    if (world->fastprobe.flaps != NULL)
+        *get_flap_state(world, viewer, member) =
+            (struct sim_flaps){.start_count = viewer->start_count};
 }
 
-/* ---- reports ---- */
+/* ---- neighbor events ---- */
 
-static void handle_neighbor_down(struct sim_world *w, const struct sim_node *viewer,
+static void handle_neighbor_down(struct sim_world *world, const struct sim_node *viewer,
                                  const struct sim_node *member)
 {
     if (member->state == SIM_NODE_DOWN) {
-        sim_times_add(&w->fastprobe.down, w->now_ns - member->down_ns);
+        sim_times_add(&world->fastprobe.down, world->now_ns - member->down_ns);
         return;
     }
-    bool pauses = member->state == SIM_NODE_PAUSED || w->now_ns - member->resumed_ns < AWAKE_NS;
-    bool is_exempt = pauses && w->now_ns - member->paused_ns > tolerated_pause_ns(viewer);
-    sim_metric_add(w, SIM_METRIC_neighbors_false_down, !is_exempt && !member->has_left);
+    bool pauses =
+        member->state == SIM_NODE_PAUSED || world->now_ns - member->resumed_ns < RESUME_GRACE_NS;
+    bool is_exempt = pauses && world->now_ns - member->paused_ns > tolerated_pause_ns(viewer);
+    sim_metric_add(world, SIM_METRIC_neighbors_false_down, !is_exempt && !member->has_left);
 }
 
-void sim_fastprobe_event(struct sim_world *w, const struct sim_node *viewer,
-                         const struct sim_node *member, const struct sl_event *event)
+void sim_fastprobe_handle_event(struct sim_world *world, const struct sim_node *viewer,
+                                const struct sim_node *member, const struct sl_event *event)
 {
     if (event->type == SL_EVENT_NEIGHBOR_UP) {
-        handle_neighbor_up(w, viewer, member);
+        handle_neighbor_up(world, viewer, member);
     } else if (event->type == SL_EVENT_NEIGHBOR_DOWN) {
-        start_hold_down(w, viewer, get_flap_state(w, viewer, member));
-        handle_neighbor_down(w, viewer, member);
+        start_hold_down(world, viewer, get_flap_state(world, viewer, member));
+        handle_neighbor_down(world, viewer, member);
     } else if (event->type == SL_EVENT_NEIGHBOR_DEGRADED) {
-        sim_metric_add(w, SIM_METRIC_neighbors_degraded, 1);
-        sim_times_add(&w->fastprobe.degraded, sim_world_elapsed_ns(w) - w->watch.last_action_ns);
+        sim_metric_add(world, SIM_METRIC_neighbors_degraded, 1);
+        sim_times_add(&world->fastprobe.degraded,
+                      sim_world_elapsed_ns(world) - world->watch.last_action_ns);
     }
 }
 
-static void set_percentile_metric(struct sim_world *w, enum sim_metric metric,
+static void set_percentile_metric(struct sim_world *world, enum sim_metric metric,
                                   struct sim_times *times, uint32_t percentile)
 {
-    w->metrics.values[metric] = sim_times_percentile(times, percentile);
+    world->metrics.values[metric] = sim_times_percentile(times, percentile);
 }
 
-void sim_fastprobe_finish(struct sim_world *w)
+void sim_fastprobe_set_metrics(struct sim_world *world)
 {
-    set_percentile_metric(w, SIM_METRIC_neighbor_down_p50, &w->fastprobe.down, 50);
-    set_percentile_metric(w, SIM_METRIC_neighbor_down_p99, &w->fastprobe.down, 99);
-    set_percentile_metric(w, SIM_METRIC_neighbor_down_max, &w->fastprobe.down, 100);
-    set_percentile_metric(w, SIM_METRIC_neighbor_degraded_p50, &w->fastprobe.degraded, 50);
-    set_percentile_metric(w, SIM_METRIC_neighbor_degraded_p99, &w->fastprobe.degraded, 99);
+    set_percentile_metric(world, SIM_METRIC_neighbor_down_p50, &world->fastprobe.down, 50);
+    set_percentile_metric(world, SIM_METRIC_neighbor_down_p99, &world->fastprobe.down, 99);
+    set_percentile_metric(world, SIM_METRIC_neighbor_down_max, &world->fastprobe.down, 100);
+    set_percentile_metric(world, SIM_METRIC_neighbor_degraded_p50, &world->fastprobe.degraded, 50);
+    set_percentile_metric(world, SIM_METRIC_neighbor_degraded_p99, &world->fastprobe.degraded, 99);
 }
 
 void sim_fastprobe_destroy(struct sim_fastprobe_oracle *fastprobe, uint32_t node_count)

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Compares nodes' reports about their fast neighbors (lib/modules/fastprobe/fast_neighbors.h)
- * with the truth. */
+/*
+ * Checks the events that nodes report about their fast-probe neighbors (lib/modules/fastprobe/)
+ * against the simulator's ground truth.
+ */
 #include <stdint.h>
 
-#include "bench/sim/base/watch.h"
+#include "bench/sim/base/measurements.h"
 #include "lib/api/macros.h"
 
 __BEGIN_DECLS
@@ -24,19 +26,21 @@ struct sim_flaps {
 };
 
 struct sim_fastprobe_oracle {
-    struct sim_times down;     /* from a crash until a node reported its neighbor down */
-    struct sim_times degraded; /* from the last action until a node reported a degraded path */
+    /* Time from a crash until a node reported its neighbor down. */
+    struct sim_times down;
+    /* Time from the last scenario action until a node reported a degraded path. */
+    struct sim_times degraded;
     /* Flap history, indexed by observing node and then by neighbor. It is allocated on demand. */
     struct sim_flaps **flaps;
 };
 
-void sim_fastprobe_event(struct sim_world *world, const struct sim_node *viewer,
-                         const struct sim_node *member, const struct sl_event *event);
+void sim_fastprobe_handle_event(struct sim_world *world, const struct sim_node *viewer,
+                                const struct sim_node *member, const struct sl_event *event);
 /* Reset the flap history that node `viewer` has for a member, when it sees that member leave. */
 void sim_fastprobe_reset_flaps(struct sim_world *world, const struct sim_node *viewer,
                                const struct sim_node *member);
-/* Sets the metrics, at the end of a run. */
-void sim_fastprobe_finish(struct sim_world *world);
+/* Compute the fast probe metrics at the end of a run. */
+void sim_fastprobe_set_metrics(struct sim_world *world);
 void sim_fastprobe_destroy(struct sim_fastprobe_oracle *fastprobe, uint32_t node_count);
 
 __END_DECLS

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "bench/sim/base/watch.h"
+#include "bench/sim/base/measurements.h"
 #include "lib/modules/lease/ownership.h"
 
 __BEGIN_DECLS
@@ -19,7 +19,7 @@ struct sim_world;
 
 struct sim_leases {
     struct sim_ownership *config; /* NULL unless the node has started as a candidate or voter */
-    uint32_t list;                /* index of its voter list; preserved across restarts */
+    uint32_t list;                /* index of the node's voter list; survives restarts */
     uint32_t starts;
     uint32_t reload_list;     /* index of the list that a pending reload proposes */
     uint64_t reload_until_ns; /* timeout of the pending reload, or 0 if there is none */
@@ -29,20 +29,20 @@ struct sim_leases {
 };
 
 /* Build the failover configuration for a starting node. Return NULL if it needs none. */
-const struct sl_ownership_config *sim_leases_config(struct sim_node *node);
+const struct sl_ownership_config *sim_leases_build_config(struct sim_node *node);
 /* If this plaintext frame carries lease records, count its bytes and return true. */
 bool sim_leases_count_frame(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes,
                             bool is_received);
 /* Add the node's lease statistics to the run's metrics. */
 void sim_leases_collect_stats(struct sim_node *node);
-/* After a freeze, exempt leases that were requested earlier from the single-owner invariant. */
+/* After a VM freeze, exempt leases that were requested earlier from the single-owner invariant. */
 void sim_leases_exempt_after_freeze(struct sim_node *node);
 
 /*
  * Set the node's health check result for all groups. After this command or one of those below, the
  * caller must step the node.
  */
-void sim_leases_set_healthy(struct sim_node *node, bool is_fit);
+void sim_leases_set_healthy(struct sim_node *node, bool is_healthy);
 /* Make `node` request a handover of every group to node `to`. */
 void sim_leases_handover(struct sim_node *node, uint32_t to);
 /* Propose the next voter list. The engine may reject it. */
@@ -60,13 +60,13 @@ void sim_leases_poll_reload(struct sim_node *node);
 struct sim_fence {
     uint64_t until_ns; /* deadline on the node's own clock */
     /*
-     * After a crash, assume the worst: the fence is open for the safety check (SIGKILL), but closed
-     * when measuring downtime (power loss).
+     * The node has crashed. Assume the worst: it serves the VIP until the deadline when checking
+     * for two owners (SIGKILL), but stops at once when measuring downtime (power loss).
      */
     bool is_crashed;
 };
 
-struct sim_served {
+struct sim_group_ownership {
     struct sim_fence fences[SL_OWNER_CANDIDATES_MAX];
     uint64_t seen_ns;   /* simulator time of the last update to the fields below */
     uint64_t served_ns; /* last time at which the group had an owner, or 0 */
@@ -75,18 +75,18 @@ struct sim_served {
 };
 
 struct sim_fences {
-    struct sim_served groups[SL_OWNER_GROUPS_MAX];
+    struct sim_group_ownership groups[SL_OWNER_GROUPS_MAX];
     struct sim_times gaps;
 };
 
 /* Update the ownership statistics. Call this before changing a node's clock or state. */
-void sim_fences_advance(struct sim_world *world);
-/* Record a fence deadline, given on the node's own clock. */
+void sim_fences_update_stats(struct sim_world *world);
+/* Record until when the node may serve the group's VIP. `until_ns` is on the node's own clock. */
 void sim_fences_set_deadline(struct sim_node *node, uint32_t group, uint64_t until_ns);
-void sim_fences_crash(struct sim_node *node);
+void sim_fences_on_node_stop(struct sim_node *node);
 /* Return true if the node currently serves any group. */
 bool sim_fences_is_owner(const struct sim_node *node);
-/* Sets the metrics, at the end of a run. */
-void sim_fences_finish(struct sim_world *world);
+/* Compute the failover metrics at the end of a run. */
+void sim_fences_set_metrics(struct sim_world *world);
 
 __END_DECLS

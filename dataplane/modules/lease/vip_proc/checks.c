@@ -6,9 +6,9 @@
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 /*
- * Hysteresis between candidates, which ping at different times. A standby considers the address
- * down from its first lost ping until it gets this many replies. The owner needs at least this many
- * losses. An outage that affects both therefore does not cause a failover.
+ * Hysteresis that prevents a failover when the tracked address is down for all nodes, which ping it
+ * at different times. A standby considers the address down from its first lost ping until it gets
+ * this many replies. The VIP's owner does so only after at least this many lost pings.
  */
 #define HYSTERESIS_PINGS 3
 
@@ -19,62 +19,65 @@ static bool is_same_check(const struct sl_vip_proc_check *a, const struct sl_vip
     return sl_ip_equal(&a->gateway, &b->gateway) && a->link == b->link;
 }
 
-struct sl_vip_proc_check *sl_vip_proc_checks_add(struct sl_vip_proc_child *p,
-                                                 const struct sl_vip_proc_group *g,
-                                                 const struct sl_endpoint *gateway)
+struct sl_vip_proc_check *sl_vip_proc_add_tracked_ip(struct sl_vip_proc_child *proc,
+                                                     const struct sl_vip_proc_group *g,
+                                                     const struct sl_endpoint *gateway)
 {
-    struct sl_vip_proc_check *c = &p->checks[p->check_count];
-    *c = (struct sl_vip_proc_check){.gateway = *gateway,
-                                    .link = sl_ip_is_link_local(gateway->ip) ? g->links[0] : NULL,
-                                    .replies_needed = 1,
-                                    .interval_ns = g->options->track_interval_ns,
-                                    .failures = g->options->track_fall,
-                                    .failures_max = g->options->track_fall};
-    for (uint32_t i = 0; i < p->check_count; i++) {
-        if (is_same_check(&p->checks[i], c))
-            return &p->checks[i];
+    struct sl_vip_proc_check *check = &proc->checks[proc->check_count];
+    *check =
+        (struct sl_vip_proc_check){.gateway = *gateway,
+                                   .link = sl_ip_is_link_local(gateway->ip) ? g->links[0] : NULL,
+                                   .replies_needed = 1,
+                                   .interval_ns = g->options->track_interval_ns,
+                                   .failures = g->options->track_fall,
+                                   .failures_max = g->options->track_fall};
+    for (uint32_t i = 0; i < proc->check_count; i++) {
+        if (is_same_check(&proc->checks[i], check))
+            return &proc->checks[i];
     }
-    sl_ping_open(&c->ping);
-    p->check_count++;
-    return c;
+    sl_ping_open(&check->ping);
+    proc->check_count++;
+    return check;
 }
 
-uint32_t sl_vip_proc_checks_fds(const struct sl_vip_proc_child *p, struct pollfd *fds)
+uint32_t sl_vip_proc_get_ping_fds(const struct sl_vip_proc_child *proc, struct pollfd *fds)
 {
     uint32_t count = 0;
-    for (const struct sl_vip_proc_check *c = p->checks; c < p->checks + p->check_count; c++) {
-        if (c->is_pending)
-            fds[count++] = (struct pollfd){.fd = sl_endpoint_is_v4(&c->gateway) ? c->ping.v4_fd
-                                                                                : c->ping.v6_fd,
-                                           .events = POLLIN};
+    for (const struct sl_vip_proc_check *check = proc->checks;
+         check < proc->checks + proc->check_count; check++) {
+        if (check->is_pending)
+            fds[count++] = (struct pollfd){
+                .fd = sl_endpoint_is_v4(&check->gateway) ? check->ping.v4_fd : check->ping.v6_fd,
+                .events = POLLIN};
     }
     return count;
 }
 
-bool sl_vip_proc_is_check_failing(const struct sl_vip_proc_check *c, bool is_owner)
+bool sl_vip_proc_is_tracked_ip_down(const struct sl_vip_proc_check *check, bool is_owner)
 {
-    return is_owner ? c->failures >= c->failures_max && c->failures >= HYSTERESIS_PINGS
-                    : c->replies_needed > 0;
+    return is_owner ? check->failures >= check->failures_max && check->failures >= HYSTERESIS_PINGS
+                    : check->replies_needed > 0;
 }
 
-void sl_vip_proc_checks_poll(struct sl_vip_proc_child *p)
+void sl_vip_proc_poll_tracked_ips(struct sl_vip_proc_child *proc)
 {
-    for (struct sl_vip_proc_check *c = p->checks; c < p->checks + p->check_count; c++) {
-        if (c->is_pending && sl_ping_has_reply(&c->ping, &c->gateway, p->now_ns)) {
-            c->is_pending = false;
-            c->failures = 0;
-            c->replies_needed -= c->replies_needed > 0;
+    for (struct sl_vip_proc_check *check = proc->checks; check < proc->checks + proc->check_count;
+         check++) {
+        if (check->is_pending && sl_ping_has_reply(&check->ping, &check->gateway, proc->now_ns)) {
+            check->is_pending = false;
+            check->failures = 0;
+            check->replies_needed -= check->replies_needed > 0;
         }
-        if (c->is_pending && p->now_ns >= c->due_ns) {
-            c->failures += c->failures < UINT32_MAX;
-            c->replies_needed = HYSTERESIS_PINGS;
+        if (check->is_pending && proc->now_ns >= check->due_ns) {
+            check->failures += check->failures < UINT32_MAX;
+            check->replies_needed = HYSTERESIS_PINGS;
         }
-        if (p->now_ns >= c->due_ns) {
-            c->is_pending = true;
-            c->due_ns = p->now_ns + c->interval_ns;
-            c->ping.link = c->link != NULL ? c->link->info.index : 0;
-            sl_ping_send(&c->ping, &c->gateway, p->now_ns);
+        if (proc->now_ns >= check->due_ns) {
+            check->is_pending = true;
+            check->due_ns = proc->now_ns + check->interval_ns;
+            check->ping.link = check->link != NULL ? check->link->info.index : 0;
+            sl_ping_send(&check->ping, &check->gateway, proc->now_ns);
         }
-        sl_vip_proc_wake_at(p, c->due_ns);
+        sl_vip_proc_schedule_wakeup(proc, check->due_ns);
     }
 }

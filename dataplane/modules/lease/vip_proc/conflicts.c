@@ -39,21 +39,22 @@ static bool attach_reply_filter(int listener, bool is_v6, const uint8_t *ip)
     return setsockopt(listener, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)) == 0;
 }
 
-int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *p)
+int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *proc)
 {
     const int min_bytes = 0;
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
-        for (uint32_t i = 0; i < p->options->ownership.group_count; i++) {
-            const struct sl_options_group *o = &p->options->groups[i];
-            const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
-            if (!f->set || !sl_group_is_fenced(o) || !sl_vip_proc_is_candidate(p->options, i))
+        for (uint32_t i = 0; i < proc->options->ownership.group_count; i++) {
+            const struct sl_options_group *o = &proc->options->groups[i];
+            const struct sl_options_family *family = is_v6 ? &o->v6 : &o->v4;
+            if (!family->set || !sl_group_is_fenced(o) ||
+                !sl_vip_proc_is_candidate(proc->options, i))
                 continue;
             const int fd =
                 socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, htons(is_v6 ? ETH_P_IPV6 : ETH_P_ARP));
-            if (fd < 0 || !attach_reply_filter(fd, is_v6, f->address))
+            if (fd < 0 || !attach_reply_filter(fd, is_v6, family->address))
                 return -errno;
             setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &min_bytes, sizeof(min_bytes));
-            p->search.listeners[is_v6] = fd;
+            proc->search.listeners[is_v6] = fd;
             break;
         }
     }
@@ -61,14 +62,14 @@ int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *p)
 }
 
 /* Linux replies to ARP on every interface attached to the same switch, so ignore local MACs. */
-static bool is_local_mac(const struct sl_vip_proc_child *p, const uint8_t *mac)
+static bool is_local_mac(const struct sl_vip_proc_child *proc, const uint8_t *mac)
 {
     struct if_nameindex *all = if_nameindex();
     bool found = false;
     for (const struct if_nameindex *one = all; one != NULL && one->if_index != 0; one++) {
         struct sl_vip_link link = {.index = 0};
         strncpy(link.name, one->if_name, sizeof(link.name) - 1);
-        sl_vip_link_refresh(&link, p->netlink);
+        sl_vip_link_refresh(&link, proc->netlink);
         found |= memcmp(link.mac, mac, ETH_ALEN) == 0;
     }
     if (all != NULL)
@@ -77,56 +78,57 @@ static bool is_local_mac(const struct sl_vip_proc_child *p, const uint8_t *mac)
 }
 
 /* Drain a listener. Return the MAC address of another host that replied on `link`, or 0. */
-static uint64_t drain_replies(const struct sl_vip_proc_child *p, bool is_v6, uint32_t link)
+static uint64_t drain_replies(const struct sl_vip_proc_child *proc, bool is_v6, uint32_t link)
 {
     uint64_t mac = 0;
     for (int i = 0; i < REPLIES_MAX; i++) {
         struct sockaddr_ll from;
         socklen_t bytes = sizeof(from);
-        if (recvfrom(p->search.listeners[is_v6], &mac, 0, MSG_DONTWAIT, (struct sockaddr *)&from,
+        if (recvfrom(proc->search.listeners[is_v6], &mac, 0, MSG_DONTWAIT, (struct sockaddr *)&from,
                      &bytes) < 0)
             break;
-        if (mac == 0 && from.sll_ifindex == (int)link && !is_local_mac(p, from.sll_addr))
+        if (mac == 0 && from.sll_ifindex == (int)link && !is_local_mac(proc, from.sll_addr))
             memcpy(&mac, from.sll_addr, ETH_ALEN);
     }
     return mac;
 }
 
-static void send_probes(struct sl_vip_proc_child *p, const struct sl_vip_proc_group *g)
+static void send_duplicate_vip_probes(struct sl_vip_proc_child *proc,
+                                      const struct sl_vip_proc_group *g)
 {
     const bool can_probe = g->serves && g->link_count > 0 && g->links[0]->info.is_ethernet;
-    p->search.acquisition = can_probe ? g->acquisitions : 0;
+    proc->search.acquisition = can_probe ? g->acquisitions : 0;
     for (int is_v6 = 0; is_v6 < 2 && can_probe; is_v6++) {
-        const struct sl_options_family *f = is_v6 ? &g->options->v6 : &g->options->v4;
-        if (!f->set)
+        const struct sl_options_family *family = is_v6 ? &g->options->v6 : &g->options->v4;
+        if (!family->set)
             continue;
-        if (!attach_reply_filter(p->search.listeners[is_v6], is_v6, f->address))
-            p->search.acquisition = 0;
-        drain_replies(p, is_v6, 0);
-        sl_vip_link_probe_duplicate(&g->links[0]->info, p->announcer, is_v6, f->address);
+        if (!attach_reply_filter(proc->search.listeners[is_v6], is_v6, family->address))
+            proc->search.acquisition = 0;
+        drain_replies(proc, is_v6, 0);
+        sl_vip_link_probe_duplicate(&g->links[0]->info, proc->announcer, is_v6, family->address);
     }
 }
 
-void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *p)
+void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *proc)
 {
-    const uint32_t count = p->options->ownership.group_count;
-    const struct sl_vip_proc_group *g = &p->groups[p->search.group];
-    if (p->now_ns >= p->search.due_ns) {
+    const uint32_t count = proc->options->ownership.group_count;
+    const struct sl_vip_proc_group *g = &proc->groups[proc->search.group];
+    if (proc->now_ns >= proc->search.due_ns) {
         /*
          * Count replies as conflicts only if this node has held the lease since it sent the probe.
          * Otherwise they may come from a legitimate owner.
          */
-        const bool same_lease =
-            g->serves && p->search.acquisition != 0 && p->search.acquisition == g->acquisitions;
+        const bool same_lease = g->serves && proc->search.acquisition != 0 &&
+                                proc->search.acquisition == g->acquisitions;
         uint64_t mac = 0;
         if (same_lease && g->options->v4.set)
-            mac = drain_replies(p, false, g->links[0]->info.index);
+            mac = drain_replies(proc, false, g->links[0]->info.index);
         if (same_lease && g->options->v6.set && mac == 0)
-            mac = drain_replies(p, true, g->links[0]->info.index);
-        __atomic_store_n(&p->node.mailbox->conflicts[p->search.group], mac, __ATOMIC_RELAXED);
-        p->search.group = (p->search.group + 1) % count;
-        p->search.due_ns = p->now_ns + SL_VIP_PROC_PROBE_NS / count;
-        send_probes(p, &p->groups[p->search.group]);
+            mac = drain_replies(proc, true, g->links[0]->info.index);
+        __atomic_store_n(&proc->node.mailbox->conflicts[proc->search.group], mac, __ATOMIC_RELAXED);
+        proc->search.group = (proc->search.group + 1) % count;
+        proc->search.due_ns = proc->now_ns + SL_VIP_PROC_PROBE_NS / count;
+        send_duplicate_vip_probes(proc, &proc->groups[proc->search.group]);
     }
-    sl_vip_proc_wake_at(p, p->search.due_ns);
+    sl_vip_proc_schedule_wakeup(proc, proc->search.due_ns);
 }

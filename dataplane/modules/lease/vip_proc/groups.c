@@ -42,72 +42,72 @@ static const uint32_t ANNOUNCE_MS[] = {2, 10, 100, 1000, 4000};
 /* ---- Startup ---- */
 
 /* Reject a VIP that the host already uses, because the fence would block it. */
-static int reject_existing_address(const struct sl_vip_proc_child *p, uint32_t group,
+static int reject_existing_address(const struct sl_vip_proc_child *proc, uint32_t group,
                                    const uint8_t ip[16])
 {
     char name[IF_NAMESIZE] = "?";
-    const int link = sl_address_find_foreign(p->netlink, ip);
+    const int link = sl_address_find_foreign(proc->netlink, ip);
     if (link < 0)
         SL_LOG(SL_LOG_ERROR,
                "[vip %s]: cannot list this host's addresses: %s; restart the node when `ip monitor "
                "address` shows that the addresses have stopped changing",
-               p->options->leases[group].name, strerror(-link));
+               proc->options->leases[group].name, strerror(-link));
     if (link <= 0)
         return link;
     if_indextoname((unsigned)link, name);
     SL_LOG(SL_LOG_ERROR,
            "[vip %s]: interface %s already has the VIP, and this node did not add it; choose an "
            "unused address, or set manage_address = no if another program manages it",
-           p->options->leases[group].name, name);
+           proc->options->leases[group].name, name);
     return -EEXIST;
 }
 
-static int add_vips_to_fence(const struct sl_vip_proc_child *p, uint32_t group)
+static int add_vips_to_fence(const struct sl_vip_proc_child *proc, uint32_t group)
 {
-    const struct sl_vip_proc_group *g = &p->groups[group];
+    const struct sl_vip_proc_group *g = &proc->groups[group];
     struct sl_link_address addresses[2];
     const uint32_t count = sl_vip_proc_group_addresses(g, addresses);
     for (uint32_t i = 0; i < count; i++) {
-        int error = g->options->assign ? reject_existing_address(p, group, addresses[i].ip) : 0;
+        int error = g->options->assign ? reject_existing_address(proc, group, addresses[i].ip) : 0;
         if (error != 0)
             return error;
-        error = sl_fence_add_address(&p->fence, addresses[i].ip, group);
+        error = sl_fence_add_address(&proc->fence, addresses[i].ip, group);
         if (error != 0)
             return sl_vip_proc_log_fence_error(error);
     }
     return 0;
 }
 
-static void init_group(struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
+static void init_group(struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g)
 {
     const struct sl_options_group *o = g->options;
     for (uint32_t i = 0; o->interface[0] != '\0' && i <= o->uplinks.count; i++)
         g->links[g->link_count++] = sl_vip_proc_links_add(
-            p, i == 0 ? o->interface : o->uplinks.names[i - 1], sl_group_is_fenced(o));
+            proc, i == 0 ? o->interface : o->uplinks.names[i - 1], sl_group_is_fenced(o));
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
-        const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
-        const struct sl_endpoint gateway = sl_options_make_endpoint(f->gateway, is_v6);
-        if (f->has_gateway)
-            g->checks[g->check_count++] = sl_vip_proc_checks_add(p, g, &gateway);
+        const struct sl_options_family *family = is_v6 ? &o->v6 : &o->v4;
+        const struct sl_endpoint gateway = sl_options_make_endpoint(family->gateway, is_v6);
+        if (family->has_gateway)
+            g->checks[g->check_count++] = sl_vip_proc_add_tracked_ip(proc, g, &gateway);
     }
 }
 
-int sl_vip_proc_groups_open(struct sl_vip_proc_child *p)
+int sl_vip_proc_groups_open(struct sl_vip_proc_child *proc)
 {
     int error = 0;
-    for (uint32_t i = 0; i < p->options->ownership.group_count && error == 0; i++) {
-        if (!sl_vip_proc_has_group(p->options, i))
+    for (uint32_t i = 0; i < proc->options->ownership.group_count && error == 0; i++) {
+        if (!sl_vip_proc_manages_group(proc->options, i))
             continue;
-        p->groups[i].options = &p->options->groups[i];
-        init_group(p, &p->groups[i]);
-        error = add_vips_to_fence(p, i);
+        proc->groups[i].options = &proc->options->groups[i];
+        init_group(proc, &proc->groups[i]);
+        error = add_vips_to_fence(proc, i);
     }
     return error;
 }
 
 /* ---- serving ---- */
 
-static int open_file(const struct sl_vip_proc_group *g, int flags)
+static int open_state_file(const struct sl_vip_proc_group *g, int flags)
 {
     /* Override the systemd unit's umask, which would make the file unreadable to other users. */
     const mode_t mask = umask(022);
@@ -122,7 +122,7 @@ static int write_state_file(const struct sl_vip_proc_group *g)
     struct stat file;
     if (g->options->file[0] == '\0')
         return 0;
-    const int fd = open_file(g, O_WRONLY | O_CREAT);
+    const int fd = open_state_file(g, O_WRONLY | O_CREAT);
     if (fd < 0)
         return fd;
     errno = EMLINK; /* reject hard links, which could point to one of root's files */
@@ -140,7 +140,7 @@ static int write_state_file(const struct sl_vip_proc_group *g)
 static int repair_state_file(const struct sl_vip_proc_group *g)
 {
     char text[4] = "";
-    const int fd = open_file(g, O_RDONLY);
+    const int fd = open_state_file(g, O_RDONLY);
     if (fd >= 0) {
         (void)!read(fd, text, sizeof(text) - 1);
         close(fd);
@@ -148,32 +148,32 @@ static int repair_state_file(const struct sl_vip_proc_group *g)
     return strcmp(text, g->serves ? "1\n" : "0\n") == 0 ? 0 : write_state_file(g);
 }
 
-static void record_error(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g,
+static void record_error(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g,
                          enum sl_vip_proc_problem problem, int error)
 {
     if (error >= 0)
         return;
     g->problem = problem;
     g->error = -error;
-    g->held_ns = p->now_ns + ERROR_HOLD_NS;
+    g->held_ns = proc->now_ns + ERROR_HOLD_NS;
 }
 
 /*
  * Add or renew the VIPs if this node owns the group, or remove them otherwise. Return true if one
  * was added.
  */
-static bool set_addresses(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
+static bool add_or_remove_vips(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[2];
     const uint32_t count = g->options->assign ? sl_vip_proc_group_addresses(g, addresses) : 0;
     bool is_added = false;
     for (uint32_t i = 0; i < count && addresses[i].link != 0; i++) {
         const int result =
-            (g->serves ? sl_address_add : sl_address_remove)(p->netlink, &addresses[i]);
-        record_error(p, g, SL_VIP_PROC_ADDRESS_REFUSED, result);
+            (g->serves ? sl_address_add : sl_address_remove)(proc->netlink, &addresses[i]);
+        record_error(proc, g, SL_VIP_PROC_ADDRESS_REFUSED, result);
         is_added |= result > 0;
     }
-    g->renew_ns = p->now_ns + (g->options->assign ? RENEW_NS : ASSIGN_POLL_NS);
+    g->renew_ns = proc->now_ns + (g->options->assign ? RENEW_NS : ASSIGN_POLL_NS);
     return is_added;
 }
 
@@ -181,32 +181,33 @@ static bool set_addresses(const struct sl_vip_proc_child *p, struct sl_vip_proc_
  * With manage_address = no, verify that an external program has added the VIPs. A VIP that
  * disappears gets a short grace period, in case that program is reloading.
  */
-static void check_external_addresses(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
+static void check_external_addresses(const struct sl_vip_proc_child *proc,
+                                     struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[2];
     const uint32_t count = sl_vip_proc_group_addresses(g, addresses);
     bool is_missing = false;
     for (uint32_t i = 0; i < count; i++)
-        is_missing |= sl_address_find_foreign(p->netlink, addresses[i].ip) == 0;
+        is_missing |= sl_address_find_foreign(proc->netlink, addresses[i].ip) == 0;
     if (!is_missing) {
         g->missed_ns = g->doublings = 0;
     } else if (g->missed_ns == 0) {
-        g->missed_ns = p->now_ns + SL_VIP_PROC_TICK_NS;
-    } else if (p->now_ns >= g->missed_ns && p->now_ns >= g->unassigned_ns) {
-        g->unassigned_ns = p->now_ns + (ASSIGN_NS << g->doublings);
+        g->missed_ns = proc->now_ns + SL_VIP_PROC_TICK_NS;
+    } else if (proc->now_ns >= g->missed_ns && proc->now_ns >= g->unassigned_ns) {
+        g->unassigned_ns = proc->now_ns + (ASSIGN_NS << g->doublings);
         g->doublings += g->doublings < ASSIGN_DOUBLINGS_MAX;
     }
     /* If the VIPs are present, wait for a netlink notification instead of polling. */
-    g->renew_ns = is_missing ? p->now_ns + ASSIGN_POLL_NS : UINT64_MAX;
+    g->renew_ns = is_missing ? proc->now_ns + ASSIGN_POLL_NS : UINT64_MAX;
 }
 
-static void announce_vips(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
+static void announce_vips(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[2];
     const uint32_t count = g->options->assign ? sl_vip_proc_group_addresses(g, addresses) : 0;
     for (uint32_t i = 0; i < count; i++)
-        sl_vip_link_announce(&g->links[0]->info, p->announcer, addresses[i].ip);
-    g->announce_ns = p->now_ns + ANNOUNCE_MS[g->announcements] * 1000000ull;
+        sl_vip_link_announce(&g->links[0]->info, proc->announcer, addresses[i].ip);
+    g->announce_ns = proc->now_ns + ANNOUNCE_MS[g->announcements] * 1000000ull;
     g->announcements += g->announcements + 1 < ANNOUNCE_PAUSES;
 }
 
@@ -214,39 +215,40 @@ static void announce_vips(const struct sl_vip_proc_child *p, struct sl_vip_proc_
  * Remove any existing copy of the IPv6 VIP. One added manually while another node owned it has
  * failed DAD, and stays unusable even if it is replaced.
  */
-static void remove_existing_ipv6_vip(const struct sl_vip_proc_child *p,
+static void remove_existing_ipv6_vip(const struct sl_vip_proc_child *proc,
                                      const struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[2];
     const uint32_t count =
         g->options->assign && g->options->v6.set ? sl_vip_proc_group_addresses(g, addresses) : 0;
     if (count > 0)
-        (void)sl_address_remove(p->netlink, &addresses[count - 1]);
+        (void)sl_address_remove(proc->netlink, &addresses[count - 1]);
 }
 
-static void set_serving(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g, bool serves)
+static void set_group_serving(const struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g,
+                              bool serves)
 {
     if (serves && !g->serves)
-        remove_existing_ipv6_vip(p, g);
+        remove_existing_ipv6_vip(proc, g);
     g->serves = serves;
-    g->missed_ns = p->now_ns + (ASSIGN_NS << g->doublings);
+    g->missed_ns = proc->now_ns + (ASSIGN_NS << g->doublings);
     g->announcements = 0;
-    set_addresses(p, g);
+    add_or_remove_vips(proc, g);
     if (serves)
-        announce_vips(p, g);
-    record_error(p, g, SL_VIP_PROC_FILE_REFUSED, write_state_file(g));
+        announce_vips(proc, g);
+    record_error(proc, g, SL_VIP_PROC_FILE_REFUSED, write_state_file(g));
 }
 
-int sl_vip_proc_groups_start(struct sl_vip_proc_child *p)
+int sl_vip_proc_groups_start(struct sl_vip_proc_child *proc)
 {
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
-        struct sl_vip_proc_group *g = &p->groups[i];
+        struct sl_vip_proc_group *g = &proc->groups[i];
         if (g->options != NULL)
-            set_serving(p, g, false);
+            set_group_serving(proc, g, false);
         if (g->problem != SL_VIP_PROC_FILE_REFUSED)
             continue;
         SL_LOG(SL_LOG_ERROR, "[vip %s] state_file: cannot write %s: %s; choose a file in /run",
-               p->options->leases[i].name, g->options->file,
+               proc->options->leases[i].name, g->options->file,
                g->error == ELOOP ? "another user controls a symbolic link in the path"
                                  : strerror(g->error));
         return -g->error;
@@ -254,25 +256,26 @@ int sl_vip_proc_groups_start(struct sl_vip_proc_child *p)
     return 0;
 }
 
-static void refresh_vips(struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
+static void refresh_vips(struct sl_vip_proc_child *proc, struct sl_vip_proc_group *g)
 {
-    if (p->now_ns >= g->renew_ns && !g->options->assign)
-        check_external_addresses(p, g);
-    else if (p->now_ns >= g->renew_ns && set_addresses(p, g))
-        __atomic_fetch_add(&p->node.mailbox->restorations[g - p->groups], 1, __ATOMIC_RELAXED);
-    if (p->now_ns >= g->announce_ns)
-        announce_vips(p, g);
-    sl_vip_proc_wake_at(p, g->renew_ns);
-    sl_vip_proc_wake_at(p, g->announce_ns);
+    if (proc->now_ns >= g->renew_ns && !g->options->assign)
+        check_external_addresses(proc, g);
+    else if (proc->now_ns >= g->renew_ns && add_or_remove_vips(proc, g))
+        __atomic_fetch_add(&proc->node.mailbox->restorations[g - proc->groups], 1,
+                           __ATOMIC_RELAXED);
+    if (proc->now_ns >= g->announce_ns)
+        announce_vips(proc, g);
+    sl_vip_proc_schedule_wakeup(proc, g->renew_ns);
+    sl_vip_proc_schedule_wakeup(proc, g->announce_ns);
 }
 
 /*
  * Return the group's lease deadline. Reset one that is too far ahead to be valid, or the fence
  * would later accept it and let the VIP's traffic through.
  */
-static uint64_t read_deadline(const struct sl_vip_proc_child *p, uint32_t group)
+static uint64_t read_lease_deadline(const struct sl_vip_proc_child *proc, uint32_t group)
 {
-    uint64_t *shared = &p->node.until_ns[group];
+    uint64_t *shared = &proc->node.until_ns[group];
     uint64_t until_ns = __atomic_load_n(shared, __ATOMIC_SEQ_CST);
     if (until_ns < sl_time_ns(CLOCK_BOOTTIME) + SL_FENCE_AHEAD_NS)
         return until_ns;
@@ -280,31 +283,31 @@ static uint64_t read_deadline(const struct sl_vip_proc_child *p, uint32_t group)
     return 0;
 }
 
-uint32_t sl_vip_proc_groups_poll(struct sl_vip_proc_child *p, bool may_add)
+uint32_t sl_vip_proc_groups_poll(struct sl_vip_proc_child *proc, bool may_add)
 {
     uint32_t served = 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
-        struct sl_vip_proc_group *g = &p->groups[i];
+        struct sl_vip_proc_group *g = &proc->groups[i];
         if (g->options == NULL)
             continue;
-        const uint64_t until_ns = read_deadline(p, i);
-        const bool serves = until_ns > p->now_ns && (may_add || g->serves) &&
-                            sl_vip_proc_group_state(p, g).problem <= SL_VIP_PROC_FENCE_NOT_FIRST;
+        const uint64_t until_ns = read_lease_deadline(proc, i);
+        const bool serves = until_ns > proc->now_ns && (may_add || g->serves) &&
+                            sl_vip_proc_group_state(proc, g).problem <= SL_VIP_PROC_FENCE_NOT_FIRST;
         /*
          * Announce every new acquisition, because another node may have owned the group between
          * polls.
          */
-        const uint64_t openings =
-            __atomic_load_n(&p->node.mailbox->acquisitions[i], __ATOMIC_ACQUIRE);
-        if (serves != g->serves || (serves && may_add && openings != g->acquisitions))
-            set_serving(p, g, serves);
-        g->acquisitions = openings;
+        const uint64_t acquisition_count =
+            __atomic_load_n(&proc->node.mailbox->acquisitions[i], __ATOMIC_ACQUIRE);
+        if (serves != g->serves || (serves && may_add && acquisition_count != g->acquisitions))
+            set_group_serving(proc, g, serves);
+        g->acquisitions = acquisition_count;
         if (serves && may_add)
-            refresh_vips(p, g);
+            refresh_vips(proc, g);
         if (may_add)
-            record_error(p, g, SL_VIP_PROC_FILE_REFUSED, repair_state_file(g));
+            record_error(proc, g, SL_VIP_PROC_FILE_REFUSED, repair_state_file(g));
         if (serves)
-            sl_vip_proc_wake_at(p, until_ns);
+            sl_vip_proc_schedule_wakeup(proc, until_ns);
         served += serves;
     }
     return served;
@@ -320,11 +323,11 @@ static bool has_carrier(const struct sl_vip_proc_group *g)
     return has_uplink && (g->link_count == 0 || g->links[0]->info.has_carrier);
 }
 
-union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *p,
+union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *proc,
                                                 const struct sl_vip_proc_group *g)
 {
     union sl_vip_proc_state state = {.word = 0};
-    if (p->now_ns < g->held_ns) {
+    if (proc->now_ns < g->held_ns) {
         state.problem = (uint8_t)g->problem;
         state.error = (uint16_t)g->error;
     }
@@ -337,13 +340,13 @@ union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *
     }
     if (state.problem > SL_VIP_PROC_FENCE_NOT_FIRST)
         state.blockers |= 1u << SL_OWNER_NO_FENCE;
-    if (p->now_ns < g->unassigned_ns)
+    if (proc->now_ns < g->unassigned_ns)
         state.blockers |= 1u << SL_OWNER_NOT_ASSIGNED;
     if (!has_carrier(g))
         state.blockers |= 1u << SL_OWNER_NO_CARRIER;
     for (uint32_t i = 0; i < g->check_count; i++) {
-        const struct sl_vip_proc_check *c = g->checks[i];
-        if (sl_vip_proc_is_check_failing(c, g->serves))
+        const struct sl_vip_proc_check *check = g->checks[i];
+        if (sl_vip_proc_is_tracked_ip_down(check, g->serves))
             state.blockers |= 1u << SL_OWNER_NO_GATEWAY;
     }
     return state;

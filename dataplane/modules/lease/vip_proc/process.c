@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Startup, main loop, and shutdown of the VIP process. */
+/*
+ * Startup, main loop, and shutdown of the VIP process. Shutdown signals stay blocked, because this
+ * process must outlive the daemon.
+ */
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 #include <errno.h>
@@ -14,86 +17,91 @@
 #include "ports/os/netlink.h"
 #include "ports/os/process.h"
 
-/* Shutdown signals stay blocked, because this process must outlive the daemon. */
-static int open_descriptors(struct sl_vip_proc_child *p, int deadlines)
+/*
+ * Open the netlink sockets. If the node needs a fence, also open the socket for ARP and ND
+ * announcements and load the fence's BPF program.
+ */
+static int open_descriptors(struct sl_vip_proc_child *proc, int deadlines)
 {
-    p->netlink = sl_netlink_open(0);
-    p->events = sl_netlink_open(RTMGRP_LINK | RTMGRP_TC | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
-    if (p->netlink < 0 || p->events < 0)
-        return p->netlink < 0 ? p->netlink : p->events;
+    proc->netlink = sl_netlink_open(0);
+    proc->events =
+        sl_netlink_open(RTMGRP_LINK | RTMGRP_TC | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
+    if (proc->netlink < 0 || proc->events < 0)
+        return proc->netlink < 0 ? proc->netlink : proc->events;
     if (deadlines < 0)
         return 0;
-    p->announcer = sl_vip_link_open_announce_socket();
-    return p->announcer < 0 ? p->announcer : sl_fence_load(&p->fence, deadlines);
+    proc->announcer = sl_vip_link_open_announce_socket();
+    return proc->announcer < 0 ? proc->announcer : sl_fence_load(&proc->fence, deadlines);
 }
 
-static void drop_capabilities(const struct sl_vip_proc_child *p)
+static void drop_capabilities(const struct sl_vip_proc_child *proc)
 {
-    uint64_t needed = sl_vip_proc_has_fence(p->options) ? SL_CAN(NET_ADMIN) : 0;
+    uint64_t needed = sl_vip_proc_needs_fence(proc->options) ? SL_CAP_BIT(NET_ADMIN) : 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
-        const struct sl_options_group *o = p->groups[i].options;
+        const struct sl_options_group *o = proc->groups[i].options;
         if (o != NULL && o->file[0] != '\0')
-            needed |= SL_CAN(DAC_OVERRIDE);
+            needed |= SL_CAP_BIT(DAC_OVERRIDE);
     }
     (void)sl_privilege_drop_except(needed);
 }
 
-static void start_iteration(struct sl_vip_proc_child *p)
+static void start_iteration(struct sl_vip_proc_child *proc)
 {
-    p->now_ns = sl_time_ns(CLOCK_BOOTTIME);
-    p->next_ns = p->now_ns + SL_VIP_PROC_TICK_NS;
+    proc->now_ns = sl_time_ns(CLOCK_BOOTTIME);
+    proc->next_ns = proc->now_ns + SL_VIP_PROC_TICK_NS;
 }
 
-static bool is_group_ready(const struct sl_vip_proc_child *p, const struct sl_vip_proc_group *g)
+static bool is_group_ready(const struct sl_vip_proc_child *proc, const struct sl_vip_proc_group *g)
 {
     return g->serves && (g->options->assign || g->missed_ns == 0) &&
-           (sl_vip_proc_group_state(p, g).blockers & ~(1u << SL_OWNER_NO_GATEWAY)) == 0;
+           (sl_vip_proc_group_state(proc, g).blockers & ~(1u << SL_OWNER_NO_GATEWAY)) == 0;
 }
 
 /*
  * Write the heartbeat and each group's state to the memory shared with the daemon. Return true if a
  * group's state has changed.
  */
-static bool publish_state(const struct sl_vip_proc_child *p)
+static bool publish_state(const struct sl_vip_proc_child *proc)
 {
-    struct sl_vip_proc_mailbox *mailbox = p->node.mailbox;
+    struct sl_vip_proc_mailbox *mailbox = proc->node.mailbox;
     bool has_changed = false;
     __atomic_store_n(&mailbox->alive_ns, sl_time_ns(CLOCK_MONOTONIC), __ATOMIC_RELAXED);
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
-        if (p->groups[i].options == NULL)
+        if (proc->groups[i].options == NULL)
             continue;
-        const struct sl_vip_proc_group *g = &p->groups[i];
+        const struct sl_vip_proc_group *g = &proc->groups[i];
         bool lacks_gateway = false;
         for (uint32_t n = 0; n < g->check_count; n++)
-            lacks_gateway |= sl_vip_proc_is_check_failing(g->checks[n], true);
+            lacks_gateway |= sl_vip_proc_is_tracked_ip_down(g->checks[n], true);
         __atomic_store_n(&mailbox->lacks_gateway[i], lacks_gateway, __ATOMIC_RELAXED);
-        __atomic_store_n(&mailbox->confirmed[i], is_group_ready(p, g) ? g->acquisitions : 0,
+        __atomic_store_n(&mailbox->confirmed[i], is_group_ready(proc, g) ? g->acquisitions : 0,
                          __ATOMIC_RELEASE);
-        const uint64_t word = sl_vip_proc_group_state(p, g).word;
+        const uint64_t word = sl_vip_proc_group_state(proc, g).word;
         has_changed |=
             __atomic_exchange_n(&mailbox->groups[i].word, word, __ATOMIC_RELEASE) != word;
     }
     return has_changed;
 }
 
-static int init_process(struct sl_vip_proc_child *p, int deadlines)
+static int init_process(struct sl_vip_proc_child *proc, int deadlines)
 {
-    int error = open_descriptors(p, deadlines);
+    int error = open_descriptors(proc, deadlines);
     if (error == 0)
-        error = sl_vip_proc_conflicts_open(p);
+        error = sl_vip_proc_conflicts_open(proc);
     if (error != 0)
         return sl_vip_proc_log_fence_error(error);
-    start_iteration(p);
-    error = sl_vip_proc_groups_open(p);
+    start_iteration(proc);
+    error = sl_vip_proc_groups_open(proc);
     if (error == 0)
-        error = sl_vip_proc_links_start(p);
-    return error != 0 ? error : sl_vip_proc_groups_start(p);
+        error = sl_vip_proc_links_start(proc);
+    return error != 0 ? error : sl_vip_proc_groups_start(proc);
 }
 
-static void sleep_until_next(const struct sl_vip_proc_child *p, struct pollfd *fds, uint32_t count)
+static void wait_for_event_or_deadline(const struct sl_vip_proc_child *proc, struct pollfd *fds,
+                                       uint32_t count)
 {
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
-    const uint64_t left_ns = p->next_ns > now_ns ? p->next_ns - now_ns : 0;
+    const uint64_t left_ns = proc->next_ns > now_ns ? proc->next_ns - now_ns : 0;
     const struct timespec left = {(time_t)(left_ns / SL_SECOND_NS), (long)(left_ns % SL_SECOND_NS)};
     ppoll(fds, count, &left, NULL);
 }
@@ -102,20 +110,20 @@ static void sleep_until_next(const struct sl_vip_proc_child *p, struct pollfd *f
  * Apply the leases until the daemon exits. Check for its exit at the start of each iteration,
  * because a restarted daemon may already have installed a new fence.
  */
-static void run_main_loop(struct sl_vip_proc_child *p)
+static void run_main_loop(struct sl_vip_proc_child *proc)
 {
-    struct pollfd fds[2 + SL_VIP_PROC_CHECKS_MAX] = {{p->node.socket, POLLIN, 0},
-                                                     {p->events, POLLIN, 0}};
-    while (sl_vip_proc_drain_wakeups(&p->node)) {
-        start_iteration(p);
-        sl_vip_proc_links_read_events(p);
-        sl_vip_proc_links_poll(p);
-        sl_vip_proc_groups_poll(p, true);
-        sl_vip_proc_checks_poll(p);
-        sl_vip_proc_conflicts_poll(p);
-        if (publish_state(p))
-            sl_vip_proc_wake_peer(&p->node);
-        sleep_until_next(p, fds, 2 + sl_vip_proc_checks_fds(p, fds + 2));
+    struct pollfd fds[2 + SL_VIP_PROC_CHECKS_MAX] = {{proc->node.socket, POLLIN, 0},
+                                                     {proc->events, POLLIN, 0}};
+    while (sl_vip_proc_drain_wakeups(&proc->node)) {
+        start_iteration(proc);
+        sl_vip_proc_links_read_events(proc);
+        sl_vip_proc_links_poll(proc);
+        sl_vip_proc_groups_poll(proc, true);
+        sl_vip_proc_poll_tracked_ips(proc);
+        sl_vip_proc_conflicts_poll(proc);
+        if (publish_state(proc))
+            sl_vip_proc_wake_peer(&proc->node);
+        wait_for_event_or_deadline(proc, fds, 2 + sl_vip_proc_get_ping_fds(proc, fds + 2));
     }
 }
 
@@ -123,47 +131,47 @@ static void run_main_loop(struct sl_vip_proc_child *p)
  * Keep the fence after a crash, or if another program manages a VIP. Otherwise remove it, so that
  * it does not block an address added manually while no node is running.
  */
-static bool may_remove_fence(const struct sl_vip_proc_child *p)
+static bool may_remove_fence(const struct sl_vip_proc_child *proc)
 {
-    bool may = __atomic_load_n(&p->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0;
+    bool is_removable = __atomic_load_n(&proc->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++)
-        may &= p->groups[i].options == NULL || p->groups[i].options->assign;
-    return may && sl_vip_proc_has_fence(p->options);
+        is_removable &= proc->groups[i].options == NULL || proc->groups[i].options->assign;
+    return is_removable && sl_vip_proc_needs_fence(proc->options);
 }
 
 /*
  * After a crash, keep the VIPs until their leases expire, since no other node can take over sooner.
  */
-static void clean_up_after_daemon(struct sl_vip_proc_child *p)
+static void clean_up_after_daemon(struct sl_vip_proc_child *proc)
 {
-    for (start_iteration(p); sl_vip_proc_groups_poll(p, false) > 0; start_iteration(p))
-        sleep_until_next(p, NULL, 0);
-    if (may_remove_fence(p))
+    for (start_iteration(proc); sl_vip_proc_groups_poll(proc, false) > 0; start_iteration(proc))
+        wait_for_event_or_deadline(proc, NULL, 0);
+    if (may_remove_fence(proc))
         sl_fence_remove_vips_and_filters(NULL, 0);
     /*
      * Restore the interface settings only once all VIPs are gone. With promote_secondaries off,
      * removing a leftover primary VIP would also delete the host's addresses in that subnet.
      */
-    if (__atomic_load_n(&p->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0 &&
-        sl_vip_proc_has_fence(p->options) && sl_address_remove_all(p->netlink) == 0)
-        sl_vip_proc_links_restore(p);
+    if (__atomic_load_n(&proc->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0 &&
+        sl_vip_proc_needs_fence(proc->options) && sl_address_remove_all(proc->netlink) == 0)
+        sl_vip_proc_links_restore(proc);
 }
 
 void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *options,
                      int deadlines)
 {
-    static struct sl_vip_proc_child p; /* too large for the stack */
-    p.node = *node;
-    p.options = options;
-    p.fence.mark = sl_vip_proc_fence_mark(options);
+    static struct sl_vip_proc_child proc; /* too large for the stack */
+    proc.node = *node;
+    proc.options = options;
+    proc.fence.mark = sl_vip_proc_fence_mark(options);
     sl_process_close_other_fds(node->socket, deadlines);
     prctl(PR_SET_NAME, "starling-vip");
-    if (init_process(&p, deadlines) != 0)
+    if (init_process(&proc, deadlines) != 0)
         _exit(1);
-    drop_capabilities(&p);
-    publish_state(&p);
-    sl_vip_proc_wake_peer(&p.node);
-    run_main_loop(&p);
-    clean_up_after_daemon(&p);
+    drop_capabilities(&proc);
+    publish_state(&proc);
+    sl_vip_proc_wake_peer(&proc.node);
+    run_main_loop(&proc);
+    clean_up_after_daemon(&proc);
     _exit(0);
 }

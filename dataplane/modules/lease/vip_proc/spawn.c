@@ -15,7 +15,7 @@ static bool needs_vip_proc(const struct sl_options *o)
 {
     bool needed = false;
     for (uint32_t i = 0; i < o->ownership.group_count; i++)
-        needed |= sl_vip_proc_has_group(o, i);
+        needed |= sl_vip_proc_manages_group(o, i);
     return needed;
 }
 
@@ -54,7 +54,7 @@ static void *map_shared(int fd, size_t bytes)
 }
 
 /* The child sends a byte once the fence is installed. On failure, it logs the error and exits. */
-static int fork_process(struct sl_vip_proc *m, const struct sl_options *o, int deadlines)
+static int fork_process(struct sl_vip_proc *proc, const struct sl_options *o, int deadlines)
 {
     int ends[2];
     char byte;
@@ -62,29 +62,29 @@ static int fork_process(struct sl_vip_proc *m, const struct sl_options *o, int d
         return log_errno("socketpair");
     const pid_t child = fork();
     if (child == 0) {
-        m->socket = ends[1];
-        sl_vip_proc_run(m, o, deadlines);
+        proc->socket = ends[1];
+        sl_vip_proc_run(proc, o, deadlines);
     }
     int error = child < 0 ? log_errno("fork") : 0;
     close(ends[1]);
-    m->socket = ends[0];
-    return error != 0 || recv(m->socket, &byte, 1, 0) == 1 ? error : -ECHILD;
+    proc->socket = ends[0];
+    return error != 0 || recv(proc->socket, &byte, 1, 0) == 1 ? error : -ECHILD;
 }
 
-int sl_vip_proc_start(struct sl_vip_proc *m, const struct sl_options *o)
+int sl_vip_proc_start(struct sl_vip_proc *proc, const struct sl_options *o)
 {
-    const bool has_fence = sl_vip_proc_has_fence(o);
-    *m = (struct sl_vip_proc){.socket = -1};
+    const bool has_fence = sl_vip_proc_needs_fence(o);
+    *proc = (struct sl_vip_proc){.socket = -1};
     if (has_fence && check_time_namespace() != 0)
         return -EINVAL;
     const int deadlines = has_fence ? sl_fence_create_deadline_map() : -1;
     if (has_fence && deadlines < 0)
         return sl_vip_proc_log_fence_error(deadlines);
-    m->until_ns = map_shared(deadlines, SL_FENCE_BYTES);
-    m->mailbox = map_shared(-1, sizeof(*m->mailbox));
-    int error = m->until_ns == NULL || m->mailbox == NULL ? log_errno("mmap") : 0;
+    proc->until_ns = map_shared(deadlines, SL_FENCE_BYTES);
+    proc->mailbox = map_shared(-1, sizeof(*proc->mailbox));
+    int error = proc->until_ns == NULL || proc->mailbox == NULL ? log_errno("mmap") : 0;
     if (error == 0 && needs_vip_proc(o))
-        error = fork_process(m, o, deadlines);
+        error = fork_process(proc, o, deadlines);
     if (has_fence)
         close(deadlines);
     return error;

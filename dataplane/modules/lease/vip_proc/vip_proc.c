@@ -32,14 +32,14 @@ bool sl_vip_group_has_candidate(const struct sl_owner_group *g, const char *name
     return false;
 }
 
-bool sl_vip_proc_has_group(const struct sl_options *o, uint32_t group)
+bool sl_vip_proc_manages_group(const struct sl_options *o, uint32_t group)
 {
     const struct sl_options_group *g = &o->groups[group];
     return sl_vip_proc_is_candidate(o, group) && (g->interface[0] != '\0' || g->file[0] != '\0' ||
                                                   g->v4.has_gateway || g->v6.has_gateway);
 }
 
-bool sl_vip_proc_has_fence(const struct sl_options *o)
+bool sl_vip_proc_needs_fence(const struct sl_options *o)
 {
     bool has = false;
     for (uint32_t i = 0; i < o->ownership.group_count; i++)
@@ -59,12 +59,12 @@ uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
 {
     uint32_t count = 0;
     for (int is_v6 = 0; is_v6 < 2 && g->link_count > 0; is_v6++) {
-        const struct sl_options_family *f = is_v6 ? &g->options->v6 : &g->options->v4;
-        const struct sl_endpoint at = sl_options_make_endpoint(f->address, is_v6);
-        out[count] = (struct sl_link_address){.prefix_bits = f->prefix_bits,
+        const struct sl_options_family *family = is_v6 ? &g->options->v6 : &g->options->v4;
+        const struct sl_endpoint at = sl_options_make_endpoint(family->address, is_v6);
+        out[count] = (struct sl_link_address){.prefix_bits = family->prefix_bits,
                                               .link = g->links[0]->info.index};
         memcpy(out[count].ip, at.ip, sizeof(at.ip));
-        count += f->set;
+        count += family->set;
     }
     return count;
 }
@@ -79,55 +79,56 @@ int sl_vip_proc_log_fence_error(int error)
 }
 
 /* Ignore EAGAIN, because a full socket already has a wakeup pending. */
-void sl_vip_proc_wake_peer(const struct sl_vip_proc *m)
+void sl_vip_proc_wake_peer(const struct sl_vip_proc *proc)
 {
-    if (m->socket >= 0)
-        (void)send(m->socket, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (proc->socket >= 0)
+        (void)send(proc->socket, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 /*
  * Read the clock after storing the deadline. That way, if the VIP process saw the old deadline
  * expire, this function also sees it as expired and counts a new acquisition.
  */
-bool sl_vip_proc_set_deadline(const struct sl_vip_proc *m, uint32_t group, uint64_t until_ns)
+bool sl_vip_proc_set_deadline(const struct sl_vip_proc *proc, uint32_t group, uint64_t until_ns)
 {
-    const uint64_t before_ns = __atomic_exchange_n(&m->until_ns[group], until_ns, __ATOMIC_SEQ_CST);
+    const uint64_t before_ns =
+        __atomic_exchange_n(&proc->until_ns[group], until_ns, __ATOMIC_SEQ_CST);
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     const bool is_acquired = before_ns <= now_ns && until_ns > now_ns;
     if (is_acquired)
-        __atomic_fetch_add(&m->mailbox->acquisitions[group], 1, __ATOMIC_RELEASE);
+        __atomic_fetch_add(&proc->mailbox->acquisitions[group], 1, __ATOMIC_RELEASE);
     if (is_acquired || until_ns < before_ns)
-        sl_vip_proc_wake_peer(m);
+        sl_vip_proc_wake_peer(proc);
     return is_acquired;
 }
 
-bool sl_vip_proc_is_acquisition_confirmed(const struct sl_vip_proc *m, uint32_t group)
+bool sl_vip_proc_is_acquisition_confirmed(const struct sl_vip_proc *proc, uint32_t group)
 {
-    const uint64_t confirmed = __atomic_load_n(&m->mailbox->confirmed[group], __ATOMIC_ACQUIRE);
+    const uint64_t confirmed = __atomic_load_n(&proc->mailbox->confirmed[group], __ATOMIC_ACQUIRE);
     return confirmed != 0 &&
-           confirmed == __atomic_load_n(&m->mailbox->acquisitions[group], __ATOMIC_RELAXED);
+           confirmed == __atomic_load_n(&proc->mailbox->acquisitions[group], __ATOMIC_RELAXED);
 }
 
-bool sl_vip_proc_drain_wakeups(const struct sl_vip_proc *m)
+bool sl_vip_proc_drain_wakeups(const struct sl_vip_proc *proc)
 {
     char bytes[256];
     ssize_t got;
-    while ((got = recv(m->socket, bytes, sizeof(bytes), MSG_DONTWAIT)) > 0)
+    while ((got = recv(proc->socket, bytes, sizeof(bytes), MSG_DONTWAIT)) > 0)
         continue;
     return got < 0 && (errno == EAGAIN || errno == EINTR);
 }
 
-void sl_vip_proc_stop(struct sl_vip_proc *m)
+void sl_vip_proc_stop(struct sl_vip_proc *proc)
 {
-    struct pollfd ended = {.fd = m->socket, .events = POLLIN};
-    if (m->socket < 0)
+    struct pollfd ended = {.fd = proc->socket, .events = POLLIN};
+    if (proc->socket < 0)
         return;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++)
-        __atomic_store_n(&m->until_ns[i], 0, __ATOMIC_SEQ_CST);
-    __atomic_store_n(&m->mailbox->is_ending, 1, __ATOMIC_RELEASE);
-    shutdown(m->socket, SHUT_WR);
-    while (poll(&ended, 1, STOP_MS) > 0 && sl_vip_proc_drain_wakeups(m))
+        __atomic_store_n(&proc->until_ns[i], 0, __ATOMIC_SEQ_CST);
+    __atomic_store_n(&proc->mailbox->is_ending, 1, __ATOMIC_RELEASE);
+    shutdown(proc->socket, SHUT_WR);
+    while (poll(&ended, 1, STOP_MS) > 0 && sl_vip_proc_drain_wakeups(proc))
         continue;
-    close(m->socket);
-    m->socket = -1;
+    close(proc->socket);
+    proc->socket = -1;
 }

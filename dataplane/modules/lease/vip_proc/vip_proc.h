@@ -80,10 +80,10 @@ bool sl_vip_group_has_candidate(const struct sl_owner_group *group, const char *
 bool sl_vip_proc_is_candidate(const struct sl_options *options, uint32_t group);
 
 /* Return true if the group needs the VIP process on this node. */
-bool sl_vip_proc_has_group(const struct sl_options *options, uint32_t group);
+bool sl_vip_proc_manages_group(const struct sl_options *options, uint32_t group);
 
 /* Return true if any group needs the fence. */
-bool sl_vip_proc_has_fence(const struct sl_options *options);
+bool sl_vip_proc_needs_fence(const struct sl_options *options);
 
 /* Return the mark that identifies this node's fence across restarts. */
 uint32_t sl_vip_proc_fence_mark(const struct sl_options *options);

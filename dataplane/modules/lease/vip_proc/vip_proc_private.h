@@ -27,7 +27,7 @@ struct sl_vip_proc_link {
      * Interface index on which this process added the clsact qdisc or enabled promote_secondaries,
      * or 0 if it did not. Used to undo the change at exit.
      */
-    uint32_t added_qdisc_on, enabled_promotion_on;
+    uint32_t added_qdisc_ifindex, enabled_promotion_ifindex;
     enum sl_vip_proc_problem problem;
     int error;
     uint64_t held_ns; /* the problem is reported at least until this time */
@@ -84,10 +84,10 @@ struct sl_vip_proc_child {
     struct sl_vip_proc_group groups[SL_OWNER_GROUPS_MAX];
 };
 
-static inline void sl_vip_proc_wake_at(struct sl_vip_proc_child *p, uint64_t at_ns)
+static inline void sl_vip_proc_schedule_wakeup(struct sl_vip_proc_child *proc, uint64_t at_ns)
 {
-    if (at_ns < p->next_ns)
-        p->next_ns = at_ns;
+    if (at_ns < proc->next_ns)
+        proc->next_ns = at_ns;
 }
 
 /* vip_proc.c */
@@ -102,46 +102,46 @@ void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *op
                      int deadlines) __attribute__((noreturn));
 
 /* links.c */
-struct sl_vip_proc_link *sl_vip_proc_links_add(struct sl_vip_proc_child *p, const char *name,
+struct sl_vip_proc_link *sl_vip_proc_links_add(struct sl_vip_proc_child *proc, const char *name,
                                                bool needs_fence);
 /*
  * Attach the fence to all existing links, and clean up after a previous run. Return 0, or log the
  * error and return -errno.
  */
-int sl_vip_proc_links_start(struct sl_vip_proc_child *p);
-void sl_vip_proc_links_read_events(struct sl_vip_proc_child *p);
-void sl_vip_proc_links_poll(struct sl_vip_proc_child *p);
-/** Undo the changes that @p p made to interface settings. The VIPs must have been removed. */
-void sl_vip_proc_links_restore(const struct sl_vip_proc_child *p);
+int sl_vip_proc_links_start(struct sl_vip_proc_child *proc);
+void sl_vip_proc_links_read_events(struct sl_vip_proc_child *proc);
+void sl_vip_proc_links_poll(struct sl_vip_proc_child *proc);
+/** Undo the changes that @p proc made to interface settings. The VIPs must have been removed. */
+void sl_vip_proc_links_restore(const struct sl_vip_proc_child *proc);
 
 /* checks.c */
-struct sl_vip_proc_check *sl_vip_proc_checks_add(struct sl_vip_proc_child *p,
-                                                 const struct sl_vip_proc_group *group,
-                                                 const struct sl_endpoint *gateway);
+struct sl_vip_proc_check *sl_vip_proc_add_tracked_ip(struct sl_vip_proc_child *proc,
+                                                     const struct sl_vip_proc_group *group,
+                                                     const struct sl_endpoint *gateway);
 /* Fill `fds` with the sockets that have a ping outstanding, and return their number. */
-uint32_t sl_vip_proc_checks_fds(const struct sl_vip_proc_child *p, struct pollfd *fds);
-void sl_vip_proc_checks_poll(struct sl_vip_proc_child *p);
-bool sl_vip_proc_is_check_failing(const struct sl_vip_proc_check *check, bool is_owner);
+uint32_t sl_vip_proc_get_ping_fds(const struct sl_vip_proc_child *proc, struct pollfd *fds);
+void sl_vip_proc_poll_tracked_ips(struct sl_vip_proc_child *proc);
+bool sl_vip_proc_is_tracked_ip_down(const struct sl_vip_proc_check *check, bool is_owner);
 
 /* conflicts.c */
-int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *p); /* 0 or -errno */
-void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *p);
+int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *proc); /* 0 or -errno */
+void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *proc);
 
 /* groups.c */
 /*
  * Initialize the groups and add their VIPs to the fence. Return 0, or log the error and return
  * -errno.
  */
-int sl_vip_proc_groups_open(struct sl_vip_proc_child *p);
+int sl_vip_proc_groups_open(struct sl_vip_proc_child *proc);
 /*
  * Remove leftover VIPs and initialize the state files. Return 0, or log the error and return
  * -errno.
  */
-int sl_vip_proc_groups_start(struct sl_vip_proc_child *p);
+int sl_vip_proc_groups_start(struct sl_vip_proc_child *proc);
 /*
  * Update the VIPs and state files from the lease deadlines. Unless `may_add` is set, only release
  * groups. Return the number of groups still served.
  */
-uint32_t sl_vip_proc_groups_poll(struct sl_vip_proc_child *p, bool may_add);
-union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *p,
+uint32_t sl_vip_proc_groups_poll(struct sl_vip_proc_child *proc, bool may_add);
+union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *proc,
                                                 const struct sl_vip_proc_group *group);

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "lib/api/kv_state.h"
 #include "lib/api/limits.h"
 #include "lib/api/macros.h"
-#include "lib/api/soft_state.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"
 #include "ports/cli/item.h"
@@ -26,9 +26,9 @@ struct query {
     uint64_t wait_ns;
 };
 
-static void parse_option(const struct sl_cli *cli, int letter, struct query *query)
+static void parse_option(const struct sl_cli *cli, int opt, struct query *query)
 {
-    if (letter == 'w') {
+    if (opt == 'w') {
         query->wait_ns = sl_cli_parse_duration(cli, "--wait", optarg, SL_AGGREGATE_REQUEST_TTL_NS);
         return;
     }
@@ -43,9 +43,9 @@ static const struct option options[] = {
 static struct query parse_arguments(struct sl_cli *cli, int argc, char **argv)
 {
     struct query query = {.zone = "", .wait_ns = WAIT_NS};
-    int letter;
-    while ((letter = sl_cli_next_option(cli, argc, argv)) != -1)
-        parse_option(cli, letter, &query);
+    int opt;
+    while ((opt = sl_cli_next_option(cli, argc, argv)) != -1)
+        parse_option(cli, opt, &query);
     if (optind == argc)
         sl_cli_usage(cli, "missing key");
     if (argc - optind > 1)
@@ -69,8 +69,9 @@ static int collect_samples(struct sl_cli *cli, const struct query *query, json_t
     for (uint64_t at_ns = 0; code == SL_CLI_OK; at_ns += POLL_INTERVAL_NS) {
         json_decref(*out);
         code = sl_cli_request(cli, "aggregate", json_incref(wanted), out);
-        samples = sl_json_number(*out, "samples");
-        if ((samples != 0 && samples == sl_json_number(*out, "members")) || at_ns >= query->wait_ns)
+        samples = sl_json_get_u64(*out, "samples");
+        if ((samples != 0 && samples == sl_json_get_u64(*out, "members")) ||
+            at_ns >= query->wait_ns)
             break;
         nanosleep(&pause, NULL);
     }
@@ -81,8 +82,8 @@ static int collect_samples(struct sl_cli *cli, const struct query *query, json_t
 }
 
 /*
- * No sample had a value. Use the local key-value state to tell whether the key is missing or is not
- * an integer.
+ * Explain why no sample had a value: use the local key-value store to tell whether the key is
+ * missing or is not an integer.
  */
 static int explain_empty_result(struct sl_cli *cli, const char *key)
 {
@@ -93,9 +94,9 @@ static int explain_empty_result(struct sl_cli *cli, const char *key)
     int code = sl_cli_request_list(cli, "list", sl_item_build_filter(cli, NULL, key), &items);
     for (size_t i = 0; i < json_array_size(items); i++) {
         const json_t *item = json_array_get(items, i);
-        bool counts = !sl_json_flag(item, "orphan") && sl_json_field_equals(item, "key", key);
-        has_number |= counts && sl_json_field_equals(item, "type", "number");
-        text = counts ? item : text;
+        bool is_match = !sl_json_get_bool(item, "orphan") && sl_json_field_equals(item, "key", key);
+        has_number |= is_match && sl_json_field_equals(item, "type", "number");
+        text = is_match ? item : text;
     }
     if (code == SL_CLI_OK && !has_number && text == NULL)
         code =
@@ -112,9 +113,9 @@ static int explain_empty_result(struct sl_cli *cli, const char *key)
     return code;
 }
 
-static double get_double(const json_t *a, const char *name)
+static double get_double(const json_t *result, const char *name)
 {
-    return json_number_value(json_object_get(a, name));
+    return json_number_value(json_object_get(result, name));
 }
 
 static void print_estimate(const char *name, double value, double error)
@@ -125,23 +126,23 @@ static void print_estimate(const char *name, double value, double error)
     putchar('\n');
 }
 
-static void print_aggregate(const json_t *a)
+static void print_aggregate(const json_t *result)
 {
     static const struct {
         const char *name;
         uint32_t percent;
     } rows[] = {{"min", 0}, {"p50", 50}, {"p90", 90}, {"p99", 99}, {"max", 100}};
-    printf("%" PRIu64 " live members, %" PRIu64 " sampled\n", sl_json_number(a, "members"),
-           sl_json_number(a, "samples"));
-    print_estimate("count", get_double(a, "count"), get_double(a, "count_error"));
-    if (get_double(a, "count") == 0)
+    printf("%" PRIu64 " live members, %" PRIu64 " sampled\n", sl_json_get_u64(result, "members"),
+           sl_json_get_u64(result, "samples"));
+    print_estimate("count", get_double(result, "count"), get_double(result, "count_error"));
+    if (get_double(result, "count") == 0)
         return;
-    print_estimate("sum", get_double(a, "sum"), get_double(a, "sum_error"));
-    print_estimate("mean", get_double(a, "mean"), get_double(a, "mean_error"));
+    print_estimate("sum", get_double(result, "sum"), get_double(result, "sum_error"));
+    print_estimate("mean", get_double(result, "mean"), get_double(result, "mean_error"));
     for (size_t i = 0; i < SL_COUNT_OF(rows); i++)
-        printf(
-            "  %-8s %lld\n", rows[i].name,
-            json_integer_value(json_array_get(json_object_get(a, "percentiles"), rows[i].percent)));
+        printf("  %-8s %lld\n", rows[i].name,
+               json_integer_value(
+                   json_array_get(json_object_get(result, "percentiles"), rows[i].percent)));
 }
 
 static int run_aggregate(struct sl_cli *cli, int argc, char **argv)

@@ -14,29 +14,29 @@
 
 /* ---- options ---- */
 
-bool sl_authority_parse_option(const struct sl_cli *cli, int letter, struct sl_authority_args *w)
+bool sl_authority_parse_option(const struct sl_cli *cli, int opt, struct sl_authority_args *args)
 {
     const struct {
-        int letter;
+        int opt;
         char *field;
         size_t bytes;
     } fields[] = {
-        {'S', w->store.url, sizeof(w->store.url)},
-        {'N', w->store.cluster, sizeof(w->store.cluster)},
-        {'p', w->store.prefix, sizeof(w->store.prefix)},
-        {'A', w->store.ca, sizeof(w->store.ca)},
-        {'C', w->store.certificate, sizeof(w->store.certificate)},
-        {'k', w->store.key, sizeof(w->store.key)},
-        {'u', w->store.user, sizeof(w->store.user)},
-        {'P', w->store.password_file, sizeof(w->store.password_file)},
+        {'S', args->store.url, sizeof(args->store.url)},
+        {'N', args->store.cluster, sizeof(args->store.cluster)},
+        {'p', args->store.prefix, sizeof(args->store.prefix)},
+        {'A', args->store.ca, sizeof(args->store.ca)},
+        {'C', args->store.certificate, sizeof(args->store.certificate)},
+        {'k', args->store.key, sizeof(args->store.key)},
+        {'u', args->store.user, sizeof(args->store.user)},
+        {'P', args->store.password_file, sizeof(args->store.password_file)},
     };
-    if (letter == 'a')
-        w->authority = optarg;
-    if (letter == 'S' && !sl_store_is_valid(optarg))
+    if (opt == 'a')
+        args->authority = optarg;
+    if (opt == 'S' && !sl_store_url_is_valid(optarg))
         sl_cli_usage(cli, "invalid --store '%.80s': expected file:/PATH or https://HOST:PORT[,...]",
                      optarg);
     for (size_t i = 0; i < SL_COUNT_OF(fields); i++) {
-        if (letter != fields[i].letter)
+        if (opt != fields[i].opt)
             continue;
         if (optarg[0] == '\0' || strlen(optarg) >= fields[i].bytes)
             sl_cli_usage(cli, "invalid value '%.80s': expected 1 to %zu bytes", optarg,
@@ -44,12 +44,12 @@ bool sl_authority_parse_option(const struct sl_cli *cli, int letter, struct sl_a
         strcpy(fields[i].field, optarg);
         return true;
     }
-    return letter == 'a';
+    return opt == 'a';
 }
 
 /* ---- Defaults from the local node ---- */
 
-static void set_default(char *field, const char *known)
+static void set_if_empty(char *field, const char *known)
 {
     if (field[0] == '\0')
         strcpy(field, known);
@@ -69,12 +69,12 @@ static int apply_store_defaults(const struct sl_cli *cli, struct sl_authority_st
             cli, SL_CLI_REFUSED,
             "--store is required for a file store or with --user, because the node is not trusted "
             "to supply the store's location; pass the value of authority.store");
-    set_default(store->cluster, known->cluster);
-    set_default(store->prefix, known->prefix);
-    set_default(store->prefix, SL_ETCD_PREFIX);
-    set_default(store->url, known->url);
+    set_if_empty(store->cluster, known->cluster);
+    set_if_empty(store->prefix, known->prefix);
+    set_if_empty(store->prefix, SL_ETCD_PREFIX);
+    set_if_empty(store->url, known->url);
     if (strcmp(store->url, known->url) == 0)
-        set_default(store->ca, known->ca);
+        set_if_empty(store->ca, known->ca);
     return SL_CLI_OK;
 }
 
@@ -86,7 +86,7 @@ const char *sl_authority_describe_error(int error)
 
 static void parse_public_key(const json_t *json, const char *name, uint8_t out[SL_PUBLIC_KEY_BYTES])
 {
-    const char *digits = sl_json_text(json, name);
+    const char *digits = sl_json_get_text(json, name);
     if (!sl_hex_decode(digits, strlen(digits), out, SL_PUBLIC_KEY_BYTES))
         memset(out, 0, SL_PUBLIC_KEY_BYTES);
 }
@@ -100,8 +100,8 @@ static void parse_authority_reply(const json_t *json, struct sl_node_authority *
     SL_JSON_COPY(node->store.ca, json, "ca");
     parse_public_key(json, "authority", node->store.authority.first);
     parse_public_key(json, "second_authority", node->store.authority.second);
-    node->status.revision = sl_json_number(json, "revision");
-    node->status.bytes_max = (uint32_t)sl_json_number(json, "max_record_bytes");
+    node->status.revision = sl_json_get_u64(json, "revision");
+    node->status.bytes_max = (uint32_t)sl_json_get_u64(json, "max_record_bytes");
 }
 
 /*
@@ -109,17 +109,17 @@ static void parse_authority_reply(const json_t *json, struct sl_node_authority *
  * store and the cluster.
  */
 static int fetch_node_defaults(struct sl_cli *cli, const struct sl_authority_args *args,
-                               struct sl_cli_writer *w)
+                               struct sl_cli_writer *writer)
 {
     json_auto_t *reply = NULL;
     int error = sl_control_client_open(&cli->client, cli->socket, cli->timeout_ms);
     if (error == 0)
         error = sl_control_transact(&cli->client, "authority", NULL, NULL, &reply);
     sl_control_client_close(&cli->client);
-    w->has_node = error == 0 && cli->client.refusal == 0;
-    if (w->has_node)
-        parse_authority_reply(reply, &w->node);
-    if (w->has_node || (args->store.url[0] != '\0' && args->store.cluster[0] != '\0'))
+    writer->has_node = error == 0 && cli->client.refusal == 0;
+    if (writer->has_node)
+        parse_authority_reply(reply, &writer->node);
+    if (writer->has_node || (args->store.url[0] != '\0' && args->store.cluster[0] != '\0'))
         return SL_CLI_OK;
     if (error == -ENOENT || error == -ECONNREFUSED)
         return sl_cli_fail(cli, SL_CLI_UNREACHABLE,
@@ -151,81 +151,81 @@ static int load_key(const struct sl_cli *cli, const char *path, struct sl_privat
     return SL_CLI_OK;
 }
 
-static int check_key(const struct sl_cli *cli, const struct sl_cli_writer *w)
+static int check_authority_key(const struct sl_cli *cli, const struct sl_cli_writer *writer)
 {
-    const struct sl_authority_keys *known = &w->node.store.authority;
+    const struct sl_authority_keys *known = &writer->node.store.authority;
     if (!sl_public_key_is_set(known->first) ||
-        sl_authority_has_key(known, sl_ed25519_public(&w->key)) ||
-        strcmp(w->node.store.cluster, w->args->store.cluster) != 0)
+        sl_authority_has_key(known, sl_ed25519_public_key(&writer->key)) ||
+        strcmp(writer->node.store.cluster, writer->args->store.cluster) != 0)
         return SL_CLI_OK;
     return sl_cli_fail(cli, SL_CLI_REFUSED,
                        "%s is not the authority key of cluster '%s'; use the private key that "
                        "matches security.authority_key_file",
-                       w->args->authority, w->node.store.cluster);
+                       writer->args->authority, writer->node.store.cluster);
 }
 
 /* ---- the writer ---- */
 
-bool sl_cli_writer_uses_node(const struct sl_cli_writer *w)
+bool sl_cli_writer_uses_node_store(const struct sl_cli_writer *writer)
 {
-    const struct sl_authority_store *store = &w->args->store;
-    return w->has_node && strcmp(store->url, w->node.store.url) == 0 &&
-           strcmp(store->cluster, w->node.store.cluster) == 0 &&
-           strcmp(store->prefix, w->node.store.prefix) == 0;
+    const struct sl_authority_store *store = &writer->args->store;
+    return writer->has_node && strcmp(store->url, writer->node.store.url) == 0 &&
+           strcmp(store->cluster, writer->node.store.cluster) == 0 &&
+           strcmp(store->prefix, writer->node.store.prefix) == 0;
 }
 
-int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_authority_args *args,
-                       bool signs)
+int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *writer,
+                       struct sl_authority_args *args, bool signs)
 {
     struct sl_authority_store *store = &args->store;
-    *w = (struct sl_cli_writer){.args = args};
-    int code = signs ? load_key(cli, args->authority, &w->key) : SL_CLI_OK;
+    *writer = (struct sl_cli_writer){.args = args};
+    int code = signs ? load_key(cli, args->authority, &writer->key) : SL_CLI_OK;
     if (code == SL_CLI_OK)
-        code = fetch_node_defaults(cli, args, w);
+        code = fetch_node_defaults(cli, args, writer);
     if (code == SL_CLI_OK)
-        code = apply_store_defaults(cli, store, &w->node.store);
+        code = apply_store_defaults(cli, store, &writer->node.store);
     if (code != SL_CLI_OK)
         return code;
-    store->authority = w->node.store.authority;
-    if (signs && !sl_authority_has_key(&store->authority, sl_ed25519_public(&w->key))) {
+    store->authority = writer->node.store.authority;
+    if (signs && !sl_authority_has_key(&store->authority, sl_ed25519_public_key(&writer->key))) {
         memset(&store->authority, 0, sizeof(store->authority));
-        memcpy(store->authority.first, sl_ed25519_public(&w->key), SL_PUBLIC_KEY_BYTES);
+        memcpy(store->authority.first, sl_ed25519_public_key(&writer->key), SL_PUBLIC_KEY_BYTES);
     }
     code = sl_authority_check_store(cli, store);
     if (code == SL_CLI_OK && signs)
-        code = check_key(cli, w);
-    w->writer = (struct sl_writer){
+        code = check_authority_key(cli, writer);
+    writer->writer = (struct sl_writer){
         .store = store,
-        .authority = signs ? &w->key : NULL,
-        /* Use the node's revision, which is signed, unlike those that members report. */
-        .known_revision = w->node.status.revision,
+        .authority = signs ? &writer->key : NULL,
+        /* Use the node's own revision, because the revisions that peers report are unsigned. */
+        .known_revision = writer->node.status.revision,
         .timeout_ms = cli->timeout_ms,
-        .is_right_key = sl_cli_writer_uses_node(w),
+        .is_key_verified = sl_cli_writer_uses_node_store(writer),
     };
     return code;
 }
 
-void sl_cli_writer_close(struct sl_cli_writer *w)
+void sl_cli_writer_close(struct sl_cli_writer *writer)
 {
-    explicit_bzero(&w->key, sizeof(w->key));
+    explicit_bzero(&writer->key, sizeof(writer->key));
 }
 
 /* Members reject a record that does not fit in a frame, so check before it is signed and stored. */
-static bool exceeds_record_limit(const struct sl_cli_writer *w, const struct sl_policy *policy)
+static bool exceeds_record_limit(const struct sl_cli_writer *writer, const struct sl_policy *policy)
 {
     size_t bytes = SL_STATE_HEAD_BYTES + SL_POLICY_HEAD_BYTES + SL_STATE_TAIL_BYTES +
                    (size_t)policy->key_bytes + policy->value_bytes;
-    return w->node.status.bytes_max != 0 && bytes > w->node.status.bytes_max;
+    return writer->node.status.bytes_max != 0 && bytes > writer->node.status.bytes_max;
 }
 
-int sl_cli_writer_put_policy(const struct sl_cli *cli, struct sl_cli_writer *w,
+int sl_cli_writer_put_policy(const struct sl_cli *cli, struct sl_cli_writer *writer,
                              struct sl_policy *policy)
 {
-    if (exceeds_record_limit(w, policy))
+    if (exceeds_record_limit(writer, policy))
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "the policy record does not fit in one packet; shorten its value, or "
                            "raise protocol.max_udp_payload on every node");
-    if (sl_writer_put_policy(&w->writer, policy) != 0)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", w->writer.errbuf);
+    if (sl_writer_put_policy(&writer->writer, policy) != 0)
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", writer->writer.errbuf);
     return SL_CLI_OK;
 }

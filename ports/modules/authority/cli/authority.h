@@ -36,8 +36,7 @@ struct sl_authority_args {
 };
 
 /* Parse one of SL_AUTHORITY_OPTIONS. Return false for any other option. */
-bool sl_authority_parse_option(const struct sl_cli *cli, int letter,
-                               struct sl_authority_args *args);
+bool sl_authority_parse_option(const struct sl_cli *cli, int opt, struct sl_authority_args *args);
 
 /* Error text callback for struct sl_cli_command. Explains that no authority is configured. */
 const char *sl_authority_describe_error(int error);
@@ -60,7 +59,7 @@ int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *writer,
 void sl_cli_writer_close(struct sl_cli_writer *writer);
 
 /* Returns whether the store is the one that the node reads, for the node's own cluster. */
-bool sl_cli_writer_uses_node(const struct sl_cli_writer *writer);
+bool sl_cli_writer_uses_node_store(const struct sl_cli_writer *writer);
 
 /*
  * Check that the store options are complete and their files are readable. Return SL_CLI_OK or an

@@ -48,12 +48,12 @@ static int fetch_policies(struct sl_cli *cli, struct policies *policies)
 
 /* ---- list ---- */
 
-static bool is_unset(const struct sl_policy *policy)
+static bool is_policy_unset(const struct sl_policy *policy)
 {
     return policy->operation == SL_POLICY_SET && policy->until_s == SL_POLICY_UNSET_S;
 }
 
-static bool is_expired(const struct sl_policy *policy)
+static bool is_policy_expired(const struct sl_policy *policy)
 {
     return policy->until_s != 0 && (time_t)policy->until_s <= time(NULL);
 }
@@ -62,9 +62,9 @@ static void add_expiry_cell(struct sl_cli_table *table, const struct sl_policy *
 {
     char text[SL_TIME_TEXT_BYTES] = "";
     if (policy->until_s != 0)
-        sl_text_time(text, (uint64_t)policy->until_s * SL_SECOND_NS);
-    /* Shows the time to the minute. */
-    sl_cli_table_add(table, NULL, "%.16s%s", text, is_expired(policy) ? ", expired" : "");
+        sl_text_format_time(text, (uint64_t)policy->until_s * SL_SECOND_NS);
+    /* Truncate the timestamp to minutes. */
+    sl_cli_table_add(table, NULL, "%.16s%s", text, is_policy_expired(policy) ? ", expired" : "");
 }
 
 static void add_row(struct sl_cli_table *table, const struct sl_policy *policy)
@@ -82,7 +82,8 @@ static int print_json(const struct sl_cli *cli, const struct policies *policies)
     json_t *list = json_array();
     for (size_t i = 0; i < policies->count; i++) {
         json_t *policy = sl_policy_to_json(&policies->all[i]);
-        json_object_set_new(policy, "is_expired", json_boolean(is_expired(&policies->all[i])));
+        json_object_set_new(policy, "is_expired",
+                            json_boolean(is_policy_expired(&policies->all[i])));
         json_array_append_new(list, policy);
     }
     return sl_cli_print_json(cli, json_pack("{s:o}", "records", list), JSON_INDENT(2));
@@ -96,7 +97,7 @@ static int print_table(const struct sl_cli *cli, const struct policies *policies
     if (table == NULL)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
     for (size_t i = 0; i < policies->count; i++) {
-        if (!is_unset(&policies->all[i]))
+        if (!is_policy_unset(&policies->all[i]))
             add_row(table, &policies->all[i]);
     }
     sl_cli_table_print(table);
@@ -222,7 +223,8 @@ static int sign_with_new_key(const struct sl_cli *cli, struct sl_writer *writer,
         return sl_cli_print_json(cli, json_pack("{s:I}", "records", (json_int_t)policies->count),
                                  0);
     printf("The key %04x now signs all %zu policy records in %s.\n",
-           sl_signer_id(sl_ed25519_public(writer->authority)), policies->count, writer->store->url);
+           sl_signer_id(sl_ed25519_public_key(writer->authority)), policies->count,
+           writer->store->url);
     return SL_CLI_OK;
 }
 
@@ -230,14 +232,15 @@ static int run_sign(struct sl_cli *cli, struct sl_authority_args *args, char **w
 {
     struct policies policies = {0};
     struct sl_cli_writer writer;
-    struct sl_credential both;
+    struct sl_credential authority_keys;
     char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
-    if (sl_credential_load(words[0], SL_CREDENTIAL_AUTHORITY, &both, errbuf, sizeof(errbuf)) != 0)
+    if (sl_credential_load(words[0], SL_CREDENTIAL_AUTHORITY, &authority_keys, errbuf,
+                           sizeof(errbuf)) != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
     int code = sl_cli_writer_open(cli, &writer, args, true);
-    args->store.authority = sl_credential_authority(&both);
+    args->store.authority = sl_credential_authority(&authority_keys);
     if (code == SL_CLI_OK &&
-        !sl_authority_has_key(&args->store.authority, sl_ed25519_public(&writer.key)))
+        !sl_authority_has_key(&args->store.authority, sl_ed25519_public_key(&writer.key)))
         code = sl_cli_fail(cli, SL_CLI_REFUSED,
                            "%s lacks the public key of %s; append the matching .pub file", words[0],
                            args->authority);
@@ -255,7 +258,7 @@ static int run_sign(struct sl_cli *cli, struct sl_authority_args *args, char **w
 static const struct {
     const char *name;
     int arguments;
-    int (*run)(struct sl_cli *cli, struct sl_authority_args *wish, char **arguments);
+    int (*run)(struct sl_cli *cli, struct sl_authority_args *args, char **arguments);
 } actions[] = {{"list", 0, run_list},
                {"set", 2, run_set},
                {"unset", 1, run_unset},
@@ -270,10 +273,10 @@ static const struct option options[] = {SL_AUTHORITY_OPTIONS, SL_CLI_OPTIONS};
 static int run_policy(struct sl_cli *cli, int argc, char **argv)
 {
     static struct sl_authority_args args;
-    int letter;
+    int opt;
     size_t i = 0;
-    while ((letter = sl_cli_next_option(cli, argc, argv)) != -1)
-        sl_authority_parse_option(cli, letter, &args);
+    while ((opt = sl_cli_next_option(cli, argc, argv)) != -1)
+        sl_authority_parse_option(cli, opt, &args);
     if (optind == argc)
         return run_list(cli, &args, NULL);
     while (i < ACTION_COUNT && strcmp(argv[optind], actions[i].name) != 0)
@@ -288,7 +291,7 @@ static int run_policy(struct sl_cli *cli, int argc, char **argv)
     return actions[i].run(cli, &args, argv + optind + 1);
 }
 
-static const char *action_name_at(size_t i)
+static const char *action_name_by_index(size_t i)
 {
     return i < ACTION_COUNT ? actions[i].name : NULL;
 }
@@ -311,7 +314,7 @@ const struct sl_cli_command sl_cli_policy = {
     .examples = "  starling policy set limit 12 --authority ca.key\n",
     .refusal = sl_authority_describe_error,
     .options = options,
-    .complete = action_name_at,
+    .complete = action_name_by_index,
     .run = run_policy,
 };
 

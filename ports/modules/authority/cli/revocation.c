@@ -3,7 +3,8 @@
 
 #include <stdio.h>
 
-void sl_revocation_text(char out[SL_REVOCATION_TEXT_BYTES], const struct sl_node_info *info)
+void sl_revocation_format_status(char out[SL_REVOCATION_TEXT_BYTES],
+                                 const struct sl_node_info *info)
 {
     char since[sizeof(info->revocation_reason) + 50] = "";
     const char *reason = info->revocation_reason;

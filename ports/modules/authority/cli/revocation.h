@@ -8,4 +8,5 @@
 #define SL_REVOCATION_TEXT_BYTES 512
 
 /* Format the revision, reason, and remedy of the revocation. info->self.revoked must be set. */
-void sl_revocation_text(char out[SL_REVOCATION_TEXT_BYTES], const struct sl_node_info *info);
+void sl_revocation_format_status(char out[SL_REVOCATION_TEXT_BYTES],
+                                 const struct sl_node_info *info);

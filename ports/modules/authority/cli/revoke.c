@@ -56,14 +56,14 @@ static const struct option options[] = {{"until", required_argument, NULL, 'U'},
 static const char *parse_arguments(struct sl_cli *cli, int argc, char **argv,
                                    struct revoke_args *revoke_args)
 {
-    int letter;
-    while ((letter = sl_cli_next_option(cli, argc, argv)) != -1) {
-        if (letter == 'r')
+    int opt;
+    while ((opt = sl_cli_next_option(cli, argc, argv)) != -1) {
+        if (opt == 'r')
             parse_reason(cli, optarg, &revoke_args->policy);
-        else if (letter == 'U')
+        else if (opt == 'U')
             revoke_args->policy.until_s = parse_expiry(cli, optarg);
         else
-            sl_authority_parse_option(cli, letter, &revoke_args->authority);
+            sl_authority_parse_option(cli, opt, &revoke_args->authority);
     }
     if (optind == argc)
         sl_cli_usage(cli, "missing member name");
@@ -81,57 +81,57 @@ static bool has_surrounding_space(const char *name)
  * Refuse to revoke the node that reads the file store. Members drop all packets from a revoked
  * node, so the record that lifts its revocation could never reach them.
  */
-static int reject_self_revocation(const struct sl_cli *cli, const struct sl_cli_writer *w,
+static int reject_self_revocation(const struct sl_cli *cli, const struct sl_cli_writer *writer,
                                   const char *name)
 {
     return sl_cli_fail(
         cli, SL_CLI_REFUSED,
         "only this node reads %s, so revoking '%s' could never be undone; run this command on "
         "another member that has a copy of the file (authority.store), or use another --store",
-        w->args->store.url, name);
+        writer->args->store.url, name);
 }
 
 /*
  * Look up the member and reject likely mistakes. Set *member to NULL if no node of this cluster is
  * available.
  */
-static int check_member(struct sl_cli *cli, const struct sl_cli_writer *w, const char *name,
-                        uint8_t operation, struct sl_member_match **member)
+static int check_member(struct sl_cli *cli, const struct sl_cli_writer *writer, const char *name,
+                        uint8_t operation, struct sl_member_name_lookup **member)
 {
-    bool is_file = sl_store_file_path_from_url(w->args->store.url) != NULL;
+    bool is_file = sl_store_file_path_from_url(writer->args->store.url) != NULL;
     int code = SL_CLI_OK;
-    if (!w->has_node || strcmp(w->node.store.cluster, w->args->store.cluster) != 0)
+    if (!writer->has_node || strcmp(writer->node.store.cluster, writer->args->store.cluster) != 0)
         *member = NULL;
     else
-        code = sl_member_match(cli, name, *member);
+        code = sl_member_name_lookup(cli, name, *member);
     if (code != SL_CLI_OK)
         return code;
     if (has_surrounding_space(name) && (*member == NULL || !(*member)->is_known))
         sl_cli_usage(cli, "'%.80s' has a leading or trailing space and matches no known member",
                      name);
     if (operation == SL_POLICY_REVOKE && is_file && *member != NULL && (*member)->is_self &&
-        sl_cli_writer_uses_node(w))
-        return reject_self_revocation(cli, w, name);
+        sl_cli_writer_uses_node_store(writer))
+        return reject_self_revocation(cli, writer, name);
     return SL_CLI_OK;
 }
 
-static int write_member_policy(struct sl_cli *cli, struct sl_cli_writer *w, const char *name,
+static int write_member_policy(struct sl_cli *cli, struct sl_cli_writer *writer, const char *name,
                                struct sl_policy *policy)
 {
-    const struct sl_cluster cluster = sl_cluster_from_name(w->args->store.cluster);
-    struct sl_member_match match, *member = &match;
+    const struct sl_cluster cluster = sl_cluster_from_name(writer->args->store.cluster);
+    struct sl_member_name_lookup match, *member = &match;
     char clean[SL_TEXT_CLEAN_BYTES], done[SL_TEXT_CLEAN_BYTES + 40];
     if (!sl_policy_set_member_key(policy, &cluster, name, strlen(name)))
         sl_cli_usage(cli, "invalid member name '%.80s'", name);
-    int code = check_member(cli, w, name, policy->operation, &member);
+    int code = check_member(cli, writer, name, policy->operation, &member);
     if (code == SL_CLI_OK)
-        code = sl_cli_writer_put_policy(cli, w, policy);
+        code = sl_cli_writer_put_policy(cli, writer, policy);
     if (code != SL_CLI_OK)
         return code;
     sl_text_sanitize(clean, sizeof(clean), name);
     snprintf(done, sizeof(done), "Member '%s' is %s", clean,
              policy->operation == SL_POLICY_REVOKE ? "revoked" : "no longer revoked");
-    return sl_cli_print_policy_result(cli, w, policy, done, member);
+    return sl_cli_print_policy_result(cli, writer, policy, done, member);
 }
 
 static int run_member_policy(struct sl_cli *cli, int argc, char **argv,

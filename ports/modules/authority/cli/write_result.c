@@ -8,7 +8,7 @@
 #include "ports/modules/authority/policy_file.h"
 
 static int print_json(const struct sl_cli *cli, const struct sl_writer *writer,
-                      const struct sl_policy *policy, const struct sl_member_match *member)
+                      const struct sl_policy *policy, const struct sl_member_name_lookup *member)
 {
     bool has_replaced = writer->replaced < SL_POLICY_OPERATIONS;
     /*
@@ -28,7 +28,7 @@ static int print_json(const struct sl_cli *cli, const struct sl_writer *writer,
     return sl_cli_print_json(cli, object, 0);
 }
 
-static void warn_unknown_member(const struct sl_member_match *member)
+static void warn_unknown_member(const struct sl_member_name_lookup *member)
 {
     char clean[SL_TEXT_CLEAN_BYTES];
     sl_text_sanitize(clean, sizeof(clean), member->closest);
@@ -38,23 +38,23 @@ static void warn_unknown_member(const struct sl_member_match *member)
         puts("Warning: no known member has this name; check `starling members`.");
 }
 
-int sl_cli_print_policy_result(const struct sl_cli *cli, const struct sl_cli_writer *w,
+int sl_cli_print_policy_result(const struct sl_cli *cli, const struct sl_cli_writer *writer,
                                const struct sl_policy *policy, const char *done,
-                               const struct sl_member_match *member)
+                               const struct sl_member_name_lookup *member)
 {
-    const struct sl_authority_store *store = &w->args->store;
+    const struct sl_authority_store *store = &writer->args->store;
     char cluster[SL_TEXT_CLEAN_BYTES];
     if (cli->json)
-        return print_json(cli, &w->writer, policy, member);
+        return print_json(cli, &writer->writer, policy, member);
     printf("%s (revision %llu of %s).\n", done, (unsigned long long)policy->revision, store->url);
     if (member != NULL)
         warn_unknown_member(member);
-    if (policy->operation == SL_POLICY_ALLOW && w->writer.replaced != SL_POLICY_REVOKE)
+    if (policy->operation == SL_POLICY_ALLOW && writer->writer.replaced != SL_POLICY_REVOKE)
         puts("The member was not revoked in this store.");
-    if (policy->until_s == SL_POLICY_UNSET_S && w->writer.replaced == SL_POLICY_OPERATIONS)
+    if (policy->until_s == SL_POLICY_UNSET_S && writer->writer.replaced == SL_POLICY_OPERATIONS)
         puts("The key had no value in this store; `starling policy` lists all keys.");
     sl_text_sanitize(cluster, sizeof(cluster), store->cluster);
-    if (w->writer.is_first)
+    if (writer->writer.is_first)
         printf(
             "This is the first policy record for cluster '%s' in this store. If you expected "
             "others, check --store, --cluster, and --prefix, or run `starling policy restore`.\n",

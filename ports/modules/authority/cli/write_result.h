@@ -10,4 +10,4 @@
  */
 int sl_cli_print_policy_result(const struct sl_cli *cli, const struct sl_cli_writer *writer,
                                const struct sl_policy *policy, const char *done,
-                               const struct sl_member_match *member);
+                               const struct sl_member_name_lookup *member);

@@ -15,26 +15,27 @@ static const char *describe_error(int error)
     return error == EOPNOTSUPP ? "BFD is not configured; set bfd.peers or bfd.frr_socket" : NULL;
 }
 
-static void add_row(struct sl_cli_table *table, const json_t *b)
+static void add_row(struct sl_cli_table *table, const json_t *session)
 {
-    const uint64_t detection_us = sl_json_number(b, "detection_us");
+    const uint64_t detection_us = sl_json_get_u64(session, "detection_us");
     char age[32], detection[32] = "";
-    sl_text_duration(age, sizeof(age), sl_json_number(b, "state_ns"));
+    sl_text_format_duration(age, sizeof(age), sl_json_get_u64(session, "state_ns"));
     if (detection_us != 0)
-        sl_text_duration(detection, sizeof(detection), detection_us * 1000);
-    sl_cli_table_add_field(table, b, "peer");
-    sl_cli_table_add(
-        table,
-        sl_text_ansi_color(sl_json_field_equals(b, "state", "up") ? SL_TEXT_GREEN : SL_TEXT_RED),
-        "%s", sl_json_text(b, "state"));
+        sl_text_format_duration(detection, sizeof(detection), detection_us * 1000);
+    sl_cli_table_add_field(table, session, "peer");
+    sl_cli_table_add(table,
+                     sl_text_ansi_color(sl_json_field_equals(session, "state", "up") ? SL_TEXT_GREEN
+                                                                                     : SL_TEXT_RED),
+                     "%s", sl_json_get_text(session, "state"));
     sl_cli_table_add(table, NULL, "%s", age);
-    sl_cli_table_add_field(table, b, "reason");
+    sl_cli_table_add_field(table, session, "reason");
     sl_cli_table_add(table, NULL, "%s", detection);
-    sl_cli_table_add_field(table, b, "ups");
-    sl_cli_table_add_field(table, b, "downs");
-    sl_cli_table_add(table, NULL, "%s",
-                     sl_json_number(b, "echo_us") != 0 ? "echo" : sl_json_text(b, "provider"));
-    sl_cli_table_add_field(table, b, "client");
+    sl_cli_table_add_field(table, session, "ups");
+    sl_cli_table_add_field(table, session, "downs");
+    sl_cli_table_add(
+        table, NULL, "%s",
+        sl_json_get_u64(session, "echo_us") != 0 ? "echo" : sl_json_get_text(session, "provider"));
+    sl_cli_table_add_field(table, session, "client");
 }
 
 static int show_peers(struct sl_cli *cli)

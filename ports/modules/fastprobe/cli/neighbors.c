@@ -13,17 +13,18 @@ static const char *describe_error(int error)
                                : NULL;
 }
 
-static void add_row(struct sl_cli_table *table, const json_t *n)
+static void add_row(struct sl_cli_table *table, const json_t *neighbor)
 {
-    sl_cli_table_add_field(table, n, "name");
-    sl_cli_table_add_field(table, n, "state");
-    sl_cli_table_add(table, NULL, "%.1f ms", (double)sl_json_number(n, "interval_ns") / 1e6);
-    if (sl_json_has_field(n, "rtt_ns"))
-        sl_cli_table_add(table, NULL, "%.3f ms", (double)sl_json_number(n, "rtt_ns") / 1e6);
+    sl_cli_table_add_field(table, neighbor, "name");
+    sl_cli_table_add_field(table, neighbor, "state");
+    sl_cli_table_add(table, NULL, "%.1f ms",
+                     (double)sl_json_get_u64(neighbor, "interval_ns") / 1e6);
+    if (sl_json_has_field(neighbor, "rtt_ns"))
+        sl_cli_table_add(table, NULL, "%.3f ms", (double)sl_json_get_u64(neighbor, "rtt_ns") / 1e6);
     else
         sl_cli_table_add(table, NULL, "-");
-    sl_cli_table_add(table, NULL, "%.2f %%", (double)sl_json_number(n, "loss_ppm") / 1e4);
-    sl_cli_table_add_field(table, n, "flaps");
+    sl_cli_table_add(table, NULL, "%.2f %%", (double)sl_json_get_u64(neighbor, "loss_ppm") / 1e4);
+    sl_cli_table_add_field(table, neighbor, "flaps");
 }
 
 static int run_neighbors(struct sl_cli *cli, int argc, char **argv)

@@ -45,26 +45,26 @@ static void add_candidates(struct sl_cli_table *table, const json_t *names)
     sl_cli_table_add(table, NULL, "%s", text);
 }
 
-static void add_row(struct sl_cli_table *table, const json_t *o)
+static void add_row(struct sl_cli_table *table, const json_t *group)
 {
-    const char *v4 = sl_json_text(o, "address4"), *v6 = sl_json_text(o, "address6");
-    const bool has_owner = sl_json_has_field(o, "owner");
+    const char *v4 = sl_json_get_text(group, "address4"), *v6 = sl_json_get_text(group, "address6");
+    const bool has_owner = sl_json_has_field(group, "owner");
     char age[32], left[32] = "-";
-    sl_text_duration(age, sizeof(age), sl_json_number(o, "uptime_ns"));
-    if (sl_json_number(o, "lease_remaining_ns") != 0)
-        sl_text_duration(left, sizeof(left), sl_json_number(o, "lease_remaining_ns"));
-    sl_cli_table_add_field(table, o, "group");
+    sl_text_format_duration(age, sizeof(age), sl_json_get_u64(group, "uptime_ns"));
+    if (sl_json_get_u64(group, "lease_remaining_ns") != 0)
+        sl_text_format_duration(left, sizeof(left), sl_json_get_u64(group, "lease_remaining_ns"));
+    sl_cli_table_add_field(table, group, "group");
     sl_cli_table_add(table, NULL, "%s%s%s", v4, v4[0] && v6[0] ? " " : "",
                      v4[0] || v6[0] ? v6 : "-");
     sl_cli_table_add(table, sl_text_ansi_color(has_owner ? SL_TEXT_GREEN : SL_TEXT_RED), "%s",
-                     has_owner ? sl_json_text(o, "owner") : "-");
+                     has_owner ? sl_json_get_text(group, "owner") : "-");
     sl_cli_table_add(table, NULL, "%s", age);
     sl_cli_table_add(table, NULL, "%s", left);
-    sl_cli_table_add(table, NULL, "%" PRIu64 "/%" PRIu64, sl_json_number(o, "votes"),
-                     sl_json_number(o, "voters"));
-    sl_cli_table_add(table, NULL, "%s%s", sl_json_flag(o, "active") ? "active: " : "",
-                     sl_json_text(o, "reason"));
-    add_candidates(table, json_object_get(o, "candidates"));
+    sl_cli_table_add(table, NULL, "%" PRIu64 "/%" PRIu64, sl_json_get_u64(group, "votes"),
+                     sl_json_get_u64(group, "voters"));
+    sl_cli_table_add(table, NULL, "%s%s", sl_json_get_bool(group, "active") ? "active: " : "",
+                     sl_json_get_text(group, "reason"));
+    add_candidates(table, json_object_get(group, "candidates"));
 }
 
 static int show_groups(struct sl_cli *cli)
@@ -81,7 +81,7 @@ static int show_groups(struct sl_cli *cli)
 
 /* ---- Moving a VIP ---- */
 
-static bool has_moved(const json_t *groups, const char *group, const char *to)
+static bool has_vip_moved(const json_t *groups, const char *group, const char *to)
 {
     for (size_t i = 0; i < json_array_size(groups); i++) {
         if (sl_json_field_equals(json_array_get(groups, i), "group", group))
@@ -90,13 +90,13 @@ static bool has_moved(const json_t *groups, const char *group, const char *to)
     return false;
 }
 
-static int await_move(struct sl_cli *cli, const char *group, const char *to)
+static int await_vip_move(struct sl_cli *cli, const char *group, const char *to)
 {
     const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + cli->timeout_ms * 1000000ull;
     for (;; poll(NULL, 0, POLL_INTERVAL_MS)) {
         json_auto_t *groups = NULL;
         const int code = sl_cli_request_list(cli, "vip", NULL, &groups);
-        if (code != SL_CLI_OK || has_moved(groups, group, to))
+        if (code != SL_CLI_OK || has_vip_moved(groups, group, to))
             return code;
         if (sl_time_ns(CLOCK_MONOTONIC) > end_ns)
             return sl_cli_fail(
@@ -115,7 +115,7 @@ static int move_group(struct sl_cli *cli, const char *group, const char *to)
         json_pack("{s:o, s:o}", "group", sl_json_from_text(group), "to", sl_json_from_text(to)),
         NULL);
     if (code == SL_CLI_OK)
-        code = await_move(cli, group, to);
+        code = await_vip_move(cli, group, to);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
@@ -160,7 +160,7 @@ static int run_vip(struct sl_cli *cli, int argc, char **argv)
     return show_groups(cli);
 }
 
-static const char *action_name_at(size_t number)
+static const char *action_name_by_index(size_t number)
 {
     static const char *const words[] = {"move", "remove-fence", NULL};
     return words[number];
@@ -179,7 +179,7 @@ const struct sl_cli_command sl_cli_vip = {
     .examples = "  starling vip\n"
                 "  starling vip move web node2\n",
     .refusal = describe_error,
-    .complete = action_name_at,
+    .complete = action_name_by_index,
     .run = run_vip,
 };
 

@@ -24,7 +24,7 @@
 #include "ports/os/netlink.h"
 
 #define OUR_PROTOCOL 83 /* IFA_PROTO value that marks Starling's addresses; the kernel uses 0-3 */
-#define OURS_MAX     256
+#define VIPS_MAX     256
 
 static void init_address_request(struct sl_netlink_request *request, uint16_t type, uint16_t flags,
                                  const struct sl_link_address *a, bool *is_v4)
@@ -153,34 +153,39 @@ struct search {
     /* If set, match a VIP that is the primary address of this subnet. */
     const struct sl_link_address *subnet;
     uint32_t count;
-    struct sl_link_address found[OURS_MAX];
+    struct sl_link_address found[VIPS_MAX];
 };
 
-static bool is_in_network(const struct kernel_address *one, const struct sl_link_address *of)
+static bool is_in_subnet(const struct kernel_address *entry, const struct sl_link_address *subnet)
 {
-    const uint64_t difference = sl_be32_load(one->address.ip + 12) ^ sl_be32_load(of->ip + 12);
-    return one->is_v4 && one->address.link == of->link &&
-           one->address.prefix_bits == of->prefix_bits && difference >> (32 - of->prefix_bits) == 0;
+    const uint64_t difference =
+        sl_be32_load(entry->address.ip + 12) ^ sl_be32_load(subnet->ip + 12);
+    return entry->is_v4 && entry->address.link == subnet->link &&
+           entry->address.prefix_bits == subnet->prefix_bits &&
+           difference >> (32 - subnet->prefix_bits) == 0;
 }
 
 static void collect_address(void *context, const struct nlmsghdr *message)
 {
-    struct search *s = context;
-    struct kernel_address one;
-    if (s->count == OURS_MAX || !parse_address(message, &one))
+    struct search *search = context;
+    struct kernel_address entry;
+    if (search->count == VIPS_MAX || !parse_address(message, &entry))
         return;
-    if (s->ip != NULL
-            ? !one.is_short_lived && memcmp(one.address.ip, s->ip, sizeof(one.address.ip)) == 0
-            : one.is_ours &&
-                  (s->subnet == NULL || (!one.is_secondary && is_in_network(&one, s->subnet))))
-        s->found[s->count++] = one.address;
+    if (search->ip != NULL
+            ? !entry.is_short_lived &&
+                  memcmp(entry.address.ip, search->ip, sizeof(entry.address.ip)) == 0
+            : entry.is_ours && (search->subnet == NULL ||
+                                (!entry.is_secondary && is_in_subnet(&entry, search->subnet))))
+        search->found[search->count++] = entry.address;
 }
 
-static int dump_addresses(int netlink, struct search *s)
+static int dump_addresses(int netlink, struct search *search)
 {
-    const int error = sl_netlink_list_addresses(netlink, AF_INET, collect_address, s, &s->count);
+    const int error =
+        sl_netlink_list_addresses(netlink, AF_INET, collect_address, search, &search->count);
     return error != 0 ? error
-                      : sl_netlink_list_addresses(netlink, AF_INET6, collect_address, s, &s->count);
+                      : sl_netlink_list_addresses(netlink, AF_INET6, collect_address, search,
+                                                  &search->count);
 }
 
 bool sl_address_is_foreign_secondary(const struct nlmsghdr *message,
@@ -188,20 +193,20 @@ bool sl_address_is_foreign_secondary(const struct nlmsghdr *message,
 {
     struct kernel_address other;
     return parse_address(message, &other) && other.is_secondary && !other.is_short_lived &&
-           is_in_network(&other, ours);
+           is_in_subnet(&other, ours);
 }
 
 /*
  * Remove VIPs in a loop, because each removal promotes the next address, which may also be a VIP.
  */
-bool sl_address_yield_primary(int netlink, const struct sl_link_address *ours)
+bool sl_address_remove_primary_vips(int netlink, const struct sl_link_address *ours)
 {
     uint32_t removed = 0;
-    for (; removed < OURS_MAX; removed++) {
-        struct search s = {.subnet = ours};
-        if (dump_addresses(netlink, &s) != 0 || s.count == 0 ||
+    for (; removed < VIPS_MAX; removed++) {
+        struct search search = {.subnet = ours};
+        if (dump_addresses(netlink, &search) != 0 || search.count == 0 ||
             sl_address_set_promote_secondaries(netlink, ours->link, true) != 0 ||
-            sl_address_remove(netlink, &s.found[0]) != 0)
+            sl_address_remove(netlink, &search.found[0]) != 0)
             break;
     }
     return removed > 0;
@@ -209,34 +214,34 @@ bool sl_address_yield_primary(int netlink, const struct sl_link_address *ours)
 
 int sl_address_find_foreign(int netlink, const uint8_t ip[16])
 {
-    struct search s = {.ip = ip};
-    const int error = dump_addresses(netlink, &s);
-    return s.count > 0 ? (int)s.found[0].link : error;
+    struct search search = {.ip = ip};
+    const int error = dump_addresses(netlink, &search);
+    return search.count > 0 ? (int)search.found[0].link : error;
 }
 
 int sl_address_remove_all(int netlink)
 {
-    struct search s = {.ip = NULL};
-    const int unread = dump_addresses(netlink, &s);
+    struct search search = {.ip = NULL};
+    const int dump_error = dump_addresses(netlink, &search);
     int error = 0;
-    for (uint32_t i = 0; i < s.count && error == 0; i++)
-        error = sl_address_remove(netlink, &s.found[i]);
-    return error != 0 ? error : unread;
+    for (uint32_t i = 0; i < search.count && error == 0; i++)
+        error = sl_address_remove(netlink, &search.found[i]);
+    return error != 0 ? error : dump_error;
 }
 
-/* ---- interfaces ---- */
+/* ---- Interfaces ---- */
 
-void sl_vip_link_refresh(struct sl_vip_link *l, int fd)
+void sl_vip_link_refresh(struct sl_vip_link *link, int fd)
 {
     struct ifreq request;
     memset(&request, 0, sizeof(request));
-    memcpy(request.ifr_name, l->name, sizeof(l->name));
-    l->index = ioctl(fd, SIOCGIFINDEX, &request) == 0 ? (uint32_t)request.ifr_ifindex : 0;
-    l->has_carrier = ioctl(fd, SIOCGIFFLAGS, &request) == 0 && (request.ifr_flags & IFF_RUNNING);
+    memcpy(request.ifr_name, link->name, sizeof(link->name));
+    link->index = ioctl(fd, SIOCGIFINDEX, &request) == 0 ? (uint32_t)request.ifr_ifindex : 0;
+    link->has_carrier = ioctl(fd, SIOCGIFFLAGS, &request) == 0 && (request.ifr_flags & IFF_RUNNING);
     const bool has_kind = ioctl(fd, SIOCGIFHWADDR, &request) == 0;
-    l->is_ethernet = has_kind && request.ifr_hwaddr.sa_family == ARPHRD_ETHER;
-    l->is_loopback = has_kind && request.ifr_hwaddr.sa_family == ARPHRD_LOOPBACK;
-    memcpy(l->mac, request.ifr_hwaddr.sa_data, sizeof(l->mac));
+    link->is_ethernet = has_kind && request.ifr_hwaddr.sa_family == ARPHRD_ETHER;
+    link->is_loopback = has_kind && request.ifr_hwaddr.sa_family == ARPHRD_LOOPBACK;
+    memcpy(link->mac, request.ifr_hwaddr.sa_data, sizeof(link->mac));
 }
 
 int sl_vip_link_open_announce_socket(void)
@@ -246,37 +251,37 @@ int sl_vip_link_open_announce_socket(void)
     return fd >= 0 ? fd : -errno;
 }
 
-static void send_frame(const struct sl_vip_link *l, int fd, uint16_t protocol,
+static void send_frame(const struct sl_vip_link *link, int fd, uint16_t protocol,
                        const uint8_t mac[ETH_ALEN], const void *packet, size_t bytes)
 {
     struct sockaddr_ll to = {.sll_family = AF_PACKET,
                              .sll_protocol = htons(protocol),
-                             .sll_ifindex = (int)l->index,
+                             .sll_ifindex = (int)link->index,
                              .sll_halen = ETH_ALEN};
     memcpy(to.sll_addr, mac, ETH_ALEN);
     (void)sendto(fd, packet, bytes, 0, (const struct sockaddr *)&to, sizeof(to));
 }
 
-static void send_arp(const struct sl_vip_link *l, int fd, const uint8_t from[4],
+static void send_arp(const struct sl_vip_link *link, int fd, const uint8_t from[4],
                      const uint8_t ip[4])
 {
     static const uint8_t broadcast[ETH_ALEN] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
     struct ether_arp arp = {
         .ea_hdr = {htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, 4, htons(ARPOP_REQUEST)}};
-    memcpy(arp.arp_sha, l->mac, ETH_ALEN);
+    memcpy(arp.arp_sha, link->mac, ETH_ALEN);
     memcpy(arp.arp_spa, from, 4);
     memcpy(arp.arp_tpa, ip, 4);
-    send_frame(l, fd, ETH_P_ARP, broadcast, &arp, sizeof(arp));
+    send_frame(link, fd, ETH_P_ARP, broadcast, &arp, sizeof(arp));
 }
 
 /*
  * Return true if the interface forwards IPv6. Its neighbor advertisements then need the router
  * flag, or hosts stop using it as a default router (RFC 4861, 7.2.5).
  */
-static bool is_router(const struct sl_vip_link *l)
+static bool is_router(const struct sl_vip_link *link)
 {
     char path[64], value = '0';
-    snprintf(path, sizeof(path), "/proc/sys/net/ipv6/conf/%s/forwarding", l->name);
+    snprintf(path, sizeof(path), "/proc/sys/net/ipv6/conf/%s/forwarding", link->name);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return false;
@@ -304,7 +309,7 @@ static uint16_t icmpv6_checksum(const struct advertisement *a)
 }
 
 /* Send a neighbor solicitation or advertisement (same layout) to the multicast address `to`. */
-static void send_nd_message(const struct sl_vip_link *l, int fd, uint8_t type,
+static void send_nd_message(const struct sl_vip_link *link, int fd, uint8_t type,
                             const uint8_t from[16], const uint8_t to[16], const uint8_t ip[16])
 {
     const uint8_t to_mac[ETH_ALEN] = {0x33, 0x33, to[12], to[13], to[14], to[15]};
@@ -320,40 +325,40 @@ static void send_nd_message(const struct sl_vip_link *l, int fd, uint8_t type,
     a.message.nd_na_type = type;
     if (!is_solicitation)
         a.message.nd_na_flags_reserved =
-            ND_NA_FLAG_OVERRIDE | (is_router(l) ? ND_NA_FLAG_ROUTER : 0);
+            ND_NA_FLAG_OVERRIDE | (is_router(link) ? ND_NA_FLAG_ROUTER : 0);
     memcpy(&a.message.nd_na_target, ip, 16);
-    memcpy(a.mac, l->mac, ETH_ALEN);
+    memcpy(a.mac, link->mac, ETH_ALEN);
     a.message.nd_na_cksum = icmpv6_checksum(&a);
-    send_frame(l, fd, ETH_P_IPV6, to_mac, &a, sizeof(a));
+    send_frame(link, fd, ETH_P_IPV6, to_mac, &a, sizeof(a));
 }
 
-void sl_vip_link_announce(const struct sl_vip_link *l, int announcer, const uint8_t ip[16])
+void sl_vip_link_announce(const struct sl_vip_link *link, int packet_fd, const uint8_t ip[16])
 {
     static const uint8_t all_nodes[16] = {0xff, 0x02, [15] = 1};
     const struct sl_endpoint at = sl_endpoint_v6(ip, 0);
-    if (!l->is_ethernet)
+    if (!link->is_ethernet)
         return;
     if (sl_endpoint_is_v4(&at))
-        send_arp(l, announcer, ip + sizeof(SL_V4_PREFIX), ip + sizeof(SL_V4_PREFIX));
+        send_arp(link, packet_fd, ip + sizeof(SL_V4_PREFIX), ip + sizeof(SL_V4_PREFIX));
     else
-        send_nd_message(l, announcer, ND_NEIGHBOR_ADVERT, ip, all_nodes, ip);
+        send_nd_message(link, packet_fd, ND_NEIGHBOR_ADVERT, ip, all_nodes, ip);
 }
 
 /*
- * For IPv6, use a link-local source. With the unspecified address, the reply would be multicast and
- * would redirect all hosts to the responder.
+ * Probe for a duplicate of the VIP. For IPv6, use a link-local source address, because a reply to
+ * the unspecified address is multicast and would redirect all hosts to the responder.
  */
-void sl_vip_link_probe_duplicate(const struct sl_vip_link *l, int announcer, bool is_v6,
+void sl_vip_link_probe_duplicate(const struct sl_vip_link *link, int packet_fd, bool is_v6,
                                  const uint8_t *ip)
 {
     /* An ARP probe has an all-zero sender IP address (RFC 5227, 2.1.1). */
     static const uint8_t unspecified[4] = {0};
     if (!is_v6) {
-        send_arp(l, announcer, unspecified, ip);
+        send_arp(link, packet_fd, unspecified, ip);
         return;
     }
     const uint8_t solicited[16] = {0xff, 0x02, [11] = 1, 0xff, ip[13], ip[14], ip[15]};
     uint8_t from[16] = {0xfe, 0x80};
-    memcpy(from + sizeof(from) - ETH_ALEN, l->mac, ETH_ALEN);
-    send_nd_message(l, announcer, ND_NEIGHBOR_SOLICIT, from, solicited, ip);
+    memcpy(from + sizeof(from) - ETH_ALEN, link->mac, ETH_ALEN);
+    send_nd_message(link, packet_fd, ND_NEIGHBOR_SOLICIT, from, solicited, ip);
 }

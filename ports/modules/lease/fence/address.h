@@ -48,7 +48,7 @@ bool sl_address_is_foreign_secondary(const struct nlmsghdr *message,
  * outgoing connections use that address as their source. Return true if any were removed; the
  * caller must add them back. Dumps all of the host's addresses, and requires Linux 5.18.
  */
-bool sl_address_yield_primary(int netlink, const struct sl_link_address *ours);
+bool sl_address_remove_primary_vips(int netlink, const struct sl_link_address *ours);
 
 /*
  * Find an interface on which another program has configured `ip`, as shown by a lifetime longer
@@ -62,7 +62,7 @@ int sl_address_find_foreign(int netlink, const uint8_t ip[16]);
  */
 int sl_address_remove_all(int netlink);
 
-/* ---- interfaces ---- */
+/* ---- Interfaces ---- */
 
 /* State of a kernel interface that carries VIPs. */
 struct sl_vip_link {
@@ -83,10 +83,10 @@ int sl_vip_link_open_announce_socket(void);
  * Send a gratuitous ARP request (RFC 5227, 3) or an unsolicited neighbor advertisement (RFC 4861,
  * 7.2.6), if the interface is Ethernet. The fence drops it if the lease has expired.
  */
-void sl_vip_link_announce(const struct sl_vip_link *link, int announcer, const uint8_t ip[16]);
+void sl_vip_link_announce(const struct sl_vip_link *link, int packet_fd, const uint8_t ip[16]);
 
 /* Probe for another host that uses `ip` (4 or 16 bytes). Any reply is unicast to this interface. */
-void sl_vip_link_probe_duplicate(const struct sl_vip_link *link, int announcer, bool is_v6,
+void sl_vip_link_probe_duplicate(const struct sl_vip_link *link, int packet_fd, bool is_v6,
                                  const uint8_t *ip);
 
 __END_DECLS

@@ -21,42 +21,42 @@
 #include "ports/modules/lease/fence/address.h"
 #include "ports/os/netlink.h"
 
-/* ---- programs ---- */
+/* ---- Programs ---- */
 
 /* BPF_TCX_INGRESS and BPF_TCX_EGRESS, which older headers lack. */
 static const uint32_t TCX_HOOKS[SL_FENCE_DIRECTIONS] = {46, 47};
 
 /* Zero the whole union, because bpf(2) rejects a request whose unused bytes are not zero. */
-static union bpf_attr *zero_attr(union bpf_attr *a)
+static union bpf_attr *zero_attr(union bpf_attr *attr)
 {
-    return memset(a, 0, sizeof(*a));
+    return memset(attr, 0, sizeof(*attr));
 }
 
-static int sys_bpf(enum bpf_cmd command, union bpf_attr *a)
+static int sys_bpf(enum bpf_cmd command, union bpf_attr *attr)
 {
-    long result = syscall(SYS_bpf, command, a, sizeof(*a));
+    long result = syscall(SYS_bpf, command, attr, sizeof(*attr));
     return result < 0 ? -errno : (int)result;
 }
 
 int sl_fence_create_deadline_map(void)
 {
-    union bpf_attr a;
-    zero_attr(&a)->map_type = BPF_MAP_TYPE_ARRAY;
-    a.key_size = sizeof(uint32_t);
-    a.value_size = sizeof(uint64_t);
-    a.max_entries = SL_FENCE_DEADLINES;
-    a.map_flags = BPF_F_MMAPABLE;
-    return sys_bpf(BPF_MAP_CREATE, &a);
+    union bpf_attr attr;
+    zero_attr(&attr)->map_type = BPF_MAP_TYPE_ARRAY;
+    attr.key_size = sizeof(uint32_t);
+    attr.value_size = sizeof(uint64_t);
+    attr.max_entries = SL_FENCE_DEADLINES;
+    attr.map_flags = BPF_F_MMAPABLE;
+    return sys_bpf(BPF_MAP_CREATE, &attr);
 }
 
 static int create_address_map(void)
 {
-    union bpf_attr a;
-    zero_attr(&a)->map_type = BPF_MAP_TYPE_HASH;
-    a.key_size = 16;
-    a.value_size = sizeof(uint32_t);
-    a.max_entries = 2 * SL_FENCE_DEADLINES; /* each lease can have an IPv4 and an IPv6 VIP */
-    return sys_bpf(BPF_MAP_CREATE, &a);
+    union bpf_attr attr;
+    zero_attr(&attr)->map_type = BPF_MAP_TYPE_HASH;
+    attr.key_size = 16;
+    attr.value_size = sizeof(uint32_t);
+    attr.max_entries = 2 * SL_FENCE_DEADLINES; /* each lease can have an IPv4 and an IPv6 VIP */
+    return sys_bpf(BPF_MAP_CREATE, &attr);
 }
 
 #define OP(c, d, s, o, i)                                                   \
@@ -92,9 +92,9 @@ static void resolve_jumps(struct bpf_insn *code, int count)
  * learns the new owner's MAC address. The host's own ARP replies for an expired VIP are dropped on
  * egress.
  */
-static int load_program(int addresses, int deadlines, bool is_out)
+static int load_program(int addresses, int deadlines, bool is_egress)
 {
-    const int ip4 = ETH_HLEN + (is_out ? 12 : 16), ip6 = ETH_HLEN + (is_out ? 8 : 24);
+    const int ip4 = ETH_HLEN + (is_egress ? 12 : 16), ip6 = ETH_HLEN + (is_egress ? 8 : 24);
     const int arp_sender = ETH_HLEN + 14;
     struct bpf_insn code[] = {
         COPY(6, 1), LOAD(BPF_W, 7, 6, offsetof(struct __sk_buff, protocol)),
@@ -105,7 +105,7 @@ static int load_program(int addresses, int deadlines, bool is_out)
          * length.
          */
         COPY(3, 10), ADD(3, -4), SET(4, 4), SET(2, ip4), JUMP_IF(BPF_JEQ, 7, htons(ETH_P_IP), READ),
-        SET(2, arp_sender), JUMP_IF(BPF_JEQ, 7, htons(ETH_P_ARP), is_out ? READ : PASS),
+        SET(2, arp_sender), JUMP_IF(BPF_JEQ, 7, htons(ETH_P_ARP), is_egress ? READ : PASS),
         JUMP_IF(BPF_JNE, 7, htons(ETH_P_IPV6), PASS), SET(2, ip6), ADD(3, -12),
         SET(4, 16), [READ_AT] = COPY(1, 6), CALL(skb_load_bytes), JUMP_IF(BPF_JNE, 0, 0, PASS),
         MAP(1, addresses), COPY(2, 10), ADD(2, -16), CALL(map_lookup_elem),
@@ -115,72 +115,73 @@ static int load_program(int addresses, int deadlines, bool is_out)
         SUBTRACT(7, 0), SHIFT_RIGHT(7, 32), JUMP_IF(BPF_JEQ, 7, 0, PASS), RETURN(TC_ACT_SHOT),
         RETURN(TC_ACT_UNSPEC), /* PASS: later filters see the frame */
     };
-    union bpf_attr a;
-    zero_attr(&a)->prog_type = BPF_PROG_TYPE_SCHED_CLS;
-    a.insns = (uintptr_t)code;
-    a.insn_cnt = SL_COUNT_OF(code);
-    a.license = (uintptr_t) "BSD";
-    memcpy(a.prog_name, SL_FENCE_NAME, sizeof(SL_FENCE_NAME));
-    resolve_jumps(code, (int)a.insn_cnt);
-    return sys_bpf(BPF_PROG_LOAD, &a);
+    union bpf_attr attr;
+    zero_attr(&attr)->prog_type = BPF_PROG_TYPE_SCHED_CLS;
+    attr.insns = (uintptr_t)code;
+    attr.insn_cnt = SL_COUNT_OF(code);
+    attr.license = (uintptr_t) "BSD";
+    memcpy(attr.prog_name, SL_FENCE_NAME, sizeof(SL_FENCE_NAME));
+    resolve_jumps(code, (int)attr.insn_cnt);
+    return sys_bpf(BPF_PROG_LOAD, &attr);
 }
 
 static int get_program_id(int program, uint32_t *id)
 {
     struct bpf_prog_info info;
-    union bpf_attr a;
+    union bpf_attr attr;
     memset(&info, 0, sizeof(info));
-    zero_attr(&a)->info.bpf_fd = (uint32_t)program;
-    a.info.info_len = sizeof(info);
-    a.info.info = (uintptr_t)&info;
-    int error = sys_bpf(BPF_OBJ_GET_INFO_BY_FD, &a);
+    zero_attr(&attr)->info.bpf_fd = (uint32_t)program;
+    attr.info.info_len = sizeof(info);
+    attr.info.info = (uintptr_t)&info;
+    int error = sys_bpf(BPF_OBJ_GET_INFO_BY_FD, &attr);
     *id = info.id;
     return error;
 }
 
-int sl_fence_load(struct sl_fence *g, int deadlines)
+int sl_fence_load(struct sl_fence *fence, int deadlines)
 {
-    g->addresses = create_address_map();
-    int error = g->addresses < 0 ? g->addresses : 0;
+    fence->addresses = create_address_map();
+    int error = fence->addresses < 0 ? fence->addresses : 0;
     for (int direction = 0; direction < SL_FENCE_DIRECTIONS && error == 0; direction++) {
-        g->programs[direction] = load_program(g->addresses, deadlines, direction == SL_FENCE_OUT);
-        error = g->programs[direction] < 0
-                    ? g->programs[direction]
-                    : get_program_id(g->programs[direction], &g->program_ids[direction]);
+        fence->programs[direction] =
+            load_program(fence->addresses, deadlines, direction == SL_FENCE_OUT);
+        error = fence->programs[direction] < 0
+                    ? fence->programs[direction]
+                    : get_program_id(fence->programs[direction], &fence->program_ids[direction]);
     }
     return error;
 }
 
-int sl_fence_add_address(const struct sl_fence *g, const uint8_t ip[16], uint32_t index)
+int sl_fence_add_address(const struct sl_fence *fence, const uint8_t ip[16], uint32_t index)
 {
-    union bpf_attr a;
-    zero_attr(&a)->map_fd = (uint32_t)g->addresses;
-    a.key = (uintptr_t)ip;
-    a.value = (uintptr_t)&index;
-    return sys_bpf(BPF_MAP_UPDATE_ELEM, &a);
+    union bpf_attr attr;
+    zero_attr(&attr)->map_fd = (uint32_t)fence->addresses;
+    attr.key = (uintptr_t)ip;
+    attr.value = (uintptr_t)&index;
+    return sys_bpf(BPF_MAP_UPDATE_ELEM, &attr);
 }
 
 /* Counts the programs on the interface's tcx hook (Linux 6.6), which run before all filters. */
 static uint32_t count_tcx_programs(uint32_t link, enum sl_fence_direction direction)
 {
-    union bpf_attr a;
-    zero_attr(&a)->query.target_fd = link;
-    a.query.attach_type = TCX_HOOKS[direction];
-    return sys_bpf(BPF_PROG_QUERY, &a) == 0 ? a.query.prog_cnt : 0;
+    union bpf_attr attr;
+    zero_attr(&attr)->query.target_fd = link;
+    attr.query.attach_type = TCX_HOOKS[direction];
+    return sys_bpf(BPF_PROG_QUERY, &attr) == 0 ? attr.query.prog_cnt : 0;
 }
 
-/* ---- filters ---- */
+/* ---- Filters ---- */
 
 /*
  * Default tc priority of the fence. Smaller numbers stay free for programs that hardcode them; if
  * such a filter appears, the fence is reattached ahead of it.
  */
-#define USUAL_PRIORITY 100u
-#define PRIORITIES     65536u
+#define DEFAULT_PRIORITY 100u
+#define PRIORITIES       65536u
 /* Base of the fence's tc filter handles. It is high because other programs count theirs from 1. */
-#define FIRST_HANDLE   0x53000000u
-#define MARK_AT        4 /* bit offset of sl_fence.mark in a tc filter handle */
-#define FENCES_MAX     8
+#define FIRST_HANDLE     0x53000000u
+#define MARK_SHIFT       4 /* bit offset of sl_fence.mark in a tc filter handle */
+#define FENCES_MAX       8
 
 struct fence_filter {
     uint32_t priority, handle, program_id;
@@ -199,15 +200,15 @@ struct filter_dump {
      * The first filter of another program is an all-protocol BPF filter, so the fence can share its
      * priority.
      */
-    bool may_join;
+    bool can_share_priority;
     uint32_t count;
     struct fence_filter fences[FENCES_MAX];
 };
 
-static struct tcmsg make_tcmsg(const struct filter_dump *s, uint32_t priority, uint32_t handle)
+static struct tcmsg make_tcmsg(const struct filter_dump *dump, uint32_t priority, uint32_t handle)
 {
-    const uint32_t hook = s->direction == SL_FENCE_OUT ? TC_H_MIN_EGRESS : TC_H_MIN_INGRESS;
-    return (struct tcmsg){.tcm_ifindex = (int)s->link,
+    const uint32_t hook = dump->direction == SL_FENCE_OUT ? TC_H_MIN_EGRESS : TC_H_MIN_INGRESS;
+    return (struct tcmsg){.tcm_ifindex = (int)dump->link,
                           .tcm_handle = handle,
                           .tcm_parent = TC_H_MAKE(TC_H_CLSACT, hook),
                           .tcm_info = priority != 0 ? priority << 16 | htons(ETH_P_ALL) : 0};
@@ -221,76 +222,76 @@ static bool attribute_equals(const struct nlattr *a, const char *text)
 
 static void collect_filter(void *context, const struct nlmsghdr *message)
 {
-    struct filter_dump *s = context;
+    struct filter_dump *dump = context;
     const struct tcmsg *t = mnl_nlmsg_get_payload(message);
     const struct nlattr *options = sl_netlink_find_attr(message, sizeof(*t), TCA_OPTIONS);
     uint32_t chain = 0;
-    s->has_filters = true;
+    dump->has_filters = true;
     sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*t), TCA_CHAIN), &chain,
                          sizeof(chain));
     if (mnl_nlmsg_get_payload_len(message) < sizeof(*t) || chain != 0)
         return;
     const bool is_bpf =
         attribute_equals(sl_netlink_find_attr(message, sizeof(*t), TCA_KIND), "bpf");
-    struct fence_filter one = {t->tcm_info >> 16, t->tcm_handle, 0, s->foreign == 0};
-    s->used[one.priority / 8] |= (uint8_t)(1u << one.priority % 8);
+    struct fence_filter entry = {t->tcm_info >> 16, t->tcm_handle, 0, dump->foreign == 0};
+    dump->used[entry.priority / 8] |= (uint8_t)(1u << entry.priority % 8);
     /* Skip the entry with handle 0, which describes the priority itself rather than a filter. */
-    if (is_bpf && one.handle == 0)
+    if (is_bpf && entry.handle == 0)
         return;
     if (is_bpf && attribute_equals(sl_netlink_find_nested(options, TCA_BPF_NAME), SL_FENCE_NAME)) {
-        sl_netlink_copy_attr(sl_netlink_find_nested(options, TCA_BPF_ID), &one.program_id,
-                             sizeof(one.program_id));
-        if (s->count < FENCES_MAX)
-            s->fences[s->count++] = one;
-    } else if (s->foreign == 0) {
-        s->foreign = one.priority;
-        s->may_join = is_bpf && TC_H_MIN(t->tcm_info) == htons(ETH_P_ALL);
+        sl_netlink_copy_attr(sl_netlink_find_nested(options, TCA_BPF_ID), &entry.program_id,
+                             sizeof(entry.program_id));
+        if (dump->count < FENCES_MAX)
+            dump->fences[dump->count++] = entry;
+    } else if (dump->foreign == 0) {
+        dump->foreign = entry.priority;
+        dump->can_share_priority = is_bpf && TC_H_MIN(t->tcm_info) == htons(ETH_P_ALL);
     }
 }
 
-static int dump_filters(struct filter_dump *s, int netlink, uint32_t link, int direction)
+static int dump_filters(struct filter_dump *dump, int netlink, uint32_t link, int direction)
 {
     struct sl_netlink_request request;
-    *s = (struct filter_dump){
+    *dump = (struct filter_dump){
         .netlink = netlink, .link = link, .direction = (enum sl_fence_direction)direction};
-    const struct tcmsg all = make_tcmsg(s, 0, 0);
+    const struct tcmsg all = make_tcmsg(dump, 0, 0);
     sl_netlink_init_request(&request, RTM_GETTFILTER, NLM_F_DUMP, &all, sizeof(all));
-    return sl_netlink_transact(netlink, &request, collect_filter, s);
+    return sl_netlink_transact(netlink, &request, collect_filter, dump);
 }
 
-static const struct fence_filter *find_fence(const struct filter_dump *s,
+static const struct fence_filter *find_fence(const struct filter_dump *dump,
                                              const struct sl_fence *fence)
 {
-    for (uint32_t i = 0; i < s->count; i++) {
-        if (fence == NULL || s->fences[i].program_id == fence->program_ids[s->direction])
-            return &s->fences[i];
+    for (uint32_t i = 0; i < dump->count; i++) {
+        if (fence == NULL || dump->fences[i].program_id == fence->program_ids[dump->direction])
+            return &dump->fences[i];
     }
     return NULL;
 }
 
-static bool is_priority_free(const struct filter_dump *s, uint32_t priority)
+static bool is_priority_free(const struct filter_dump *dump, uint32_t priority)
 {
-    return (s->used[priority / 8] & 1u << priority % 8) == 0;
+    return (dump->used[priority / 8] & 1u << priority % 8) == 0;
 }
 
 /* Return a priority that runs before all foreign filters, or 0 if there is none. */
-static uint32_t find_leading_priority(const struct filter_dump *s)
+static uint32_t find_priority_before_other_filters(const struct filter_dump *dump)
 {
-    uint32_t priority =
-        s->foreign == 0 || s->foreign > USUAL_PRIORITY ? USUAL_PRIORITY : s->foreign - 1;
-    while (priority > 0 && !is_priority_free(s, priority))
+    uint32_t priority = dump->foreign == 0 || dump->foreign > DEFAULT_PRIORITY ? DEFAULT_PRIORITY
+                                                                               : dump->foreign - 1;
+    while (priority > 0 && !is_priority_free(dump, priority))
         priority--;
-    for (uint32_t i = 0; i < s->count && priority == 0; i++) {
-        if (s->fences[i].is_first) /* share the priority of an older fence */
-            priority = s->fences[i].priority;
+    for (uint32_t i = 0; i < dump->count && priority == 0; i++) {
+        if (dump->fences[i].is_first) /* share the priority of an older fence */
+            priority = dump->fences[i].priority;
     }
-    return priority == 0 && s->may_join ? s->foreign : priority;
+    return priority == 0 && dump->can_share_priority ? dump->foreign : priority;
 }
 
-static uint32_t find_free_priority(const struct filter_dump *s)
+static uint32_t find_free_priority(const struct filter_dump *dump)
 {
     uint32_t priority = 1;
-    while (priority < PRIORITIES - 1 && !is_priority_free(s, priority))
+    while (priority < PRIORITIES - 1 && !is_priority_free(dump, priority))
         priority++;
     return priority;
 }
@@ -310,9 +311,9 @@ static int change_qdisc(int netlink, uint32_t link, uint16_t type, uint16_t flag
  * Create the clsact qdisc if it is missing. This fails if the interface has the older `ingress`
  * qdisc, which has no egress hook.
  */
-static int ensure_clsact(const struct filter_dump *s)
+static int ensure_clsact(const struct filter_dump *dump)
 {
-    return change_qdisc(s->netlink, s->link, RTM_NEWQDISC, NLM_F_CREATE);
+    return change_qdisc(dump->netlink, dump->link, RTM_NEWQDISC, NLM_F_CREATE);
 }
 
 bool sl_filter_create_qdisc(int netlink, uint32_t link)
@@ -322,71 +323,73 @@ bool sl_filter_create_qdisc(int netlink, uint32_t link)
 
 void sl_filter_remove_empty_qdisc(int netlink, uint32_t link)
 {
-    struct filter_dump s;
+    struct filter_dump dump;
     for (int direction = 0; direction < SL_FENCE_DIRECTIONS; direction++) {
-        if (dump_filters(&s, netlink, link, direction) != 0 || s.has_filters)
+        if (dump_filters(&dump, netlink, link, direction) != 0 || dump.has_filters)
             return;
     }
     (void)change_qdisc(netlink, link, RTM_DELQDISC, 0);
 }
 
-static int add_filter(const struct filter_dump *s, const struct sl_fence *fence, uint32_t priority)
+static int add_filter(const struct filter_dump *dump, const struct sl_fence *fence,
+                      uint32_t priority)
 {
     int error = -EEXIST;
     for (uint32_t i = 0; i <= FENCES_MAX && error == -EEXIST; i++) {
         struct sl_netlink_request request;
         const struct tcmsg header =
-            make_tcmsg(s, priority, FIRST_HANDLE + (fence->mark << MARK_AT) + i);
+            make_tcmsg(dump, priority, FIRST_HANDLE + (fence->mark << MARK_SHIFT) + i);
         struct nlmsghdr *m = sl_netlink_init_request(
             &request, RTM_NEWTFILTER, NLM_F_CREATE | NLM_F_EXCL, &header, sizeof(header));
         mnl_attr_put_strz(m, TCA_KIND, "bpf");
         struct nlattr *options = mnl_attr_nest_start(m, TCA_OPTIONS);
-        mnl_attr_put_u32(m, TCA_BPF_FD, (uint32_t)fence->programs[s->direction]);
+        mnl_attr_put_u32(m, TCA_BPF_FD, (uint32_t)fence->programs[dump->direction]);
         mnl_attr_put_strz(m, TCA_BPF_NAME, SL_FENCE_NAME);
         mnl_attr_put_u32(m, TCA_BPF_FLAGS, TCA_BPF_FLAG_ACT_DIRECT);
         mnl_attr_nest_end(m, options);
-        error = sl_netlink_transact(s->netlink, &request, NULL, NULL);
+        error = sl_netlink_transact(dump->netlink, &request, NULL, NULL);
     }
     return error;
 }
 
 /* Remove all dumped fences except `kept`. */
-static int remove_other_fences(const struct filter_dump *s, const struct fence_filter *kept)
+static int remove_other_fences(const struct filter_dump *dump, const struct fence_filter *kept)
 {
     int error = 0;
-    for (uint32_t i = 0; i < s->count && error == 0; i++) {
+    for (uint32_t i = 0; i < dump->count && error == 0; i++) {
         struct sl_netlink_request request;
-        const struct tcmsg header = make_tcmsg(s, s->fences[i].priority, s->fences[i].handle);
-        if (&s->fences[i] == kept)
+        const struct tcmsg header =
+            make_tcmsg(dump, dump->fences[i].priority, dump->fences[i].handle);
+        if (&dump->fences[i] == kept)
             continue;
         struct nlmsghdr *m =
             sl_netlink_init_request(&request, RTM_DELTFILTER, 0, &header, sizeof(header));
         mnl_attr_put_strz(m, TCA_KIND, "bpf");
-        error = sl_netlink_transact(s->netlink, &request, NULL, NULL);
+        error = sl_netlink_transact(dump->netlink, &request, NULL, NULL);
     }
     return error;
 }
 
-static int attach_direction(const struct filter_dump *s, const struct sl_fence *fence)
+static int attach_fence_filter(const struct filter_dump *dump, const struct sl_fence *fence)
 {
-    const struct fence_filter *own = find_fence(s, fence);
-    const uint32_t ahead = find_leading_priority(s);
+    const struct fence_filter *own = find_fence(dump, fence);
+    const uint32_t ahead = find_priority_before_other_filters(dump);
     if (own != NULL && (own->is_first || ahead == 0))
-        return remove_other_fences(s, own);
-    int error = ensure_clsact(s);
+        return remove_other_fences(dump, own);
+    int error = ensure_clsact(dump);
     if (error == 0)
-        error = add_filter(s, fence, ahead != 0 ? ahead : find_free_priority(s));
-    return error != 0 ? error : remove_other_fences(s, NULL);
+        error = add_filter(dump, fence, ahead != 0 ? ahead : find_free_priority(dump));
+    return error != 0 ? error : remove_other_fences(dump, NULL);
 }
 
-int sl_filter_attach(int netlink, uint32_t link, const struct sl_fence *fence)
+int sl_filter_attach_fence(int netlink, uint32_t link, const struct sl_fence *fence)
 {
-    struct filter_dump s;
+    struct filter_dump dump;
     int error = 0;
     for (int direction = 0; direction < SL_FENCE_DIRECTIONS && error == 0; direction++) {
-        error = dump_filters(&s, netlink, link, direction);
+        error = dump_filters(&dump, netlink, link, direction);
         if (error == 0)
-            error = attach_direction(&s, fence);
+            error = attach_fence_filter(&dump, fence);
     }
     return error;
 }
@@ -394,15 +397,15 @@ int sl_filter_attach(int netlink, uint32_t link, const struct sl_fence *fence)
 /* Removes all fences from the interface. Returns the number of filters, or -errno. */
 static int detach_fences(int netlink, uint32_t link)
 {
-    struct filter_dump s;
+    struct filter_dump dump;
     int count = 0;
     for (int direction = 0; direction < SL_FENCE_DIRECTIONS; direction++) {
-        int error = dump_filters(&s, netlink, link, direction);
+        int error = dump_filters(&dump, netlink, link, direction);
         if (error == 0)
-            error = remove_other_fences(&s, NULL);
+            error = remove_other_fences(&dump, NULL);
         if (error != 0)
             return error;
-        count += (int)s.count;
+        count += (int)dump.count;
     }
     return count;
 }
@@ -411,15 +414,15 @@ struct sl_filter_position sl_filter_find_fence_position(int netlink, uint32_t li
                                                         const struct sl_fence *fence)
 {
     struct sl_filter_position position = {.state = SL_FILTER_FIRST};
-    struct filter_dump s;
+    struct filter_dump dump;
     for (int direction = 0; direction < SL_FENCE_DIRECTIONS; direction++) {
         const struct fence_filter *own =
-            dump_filters(&s, netlink, link, direction) == 0 ? find_fence(&s, fence) : NULL;
+            dump_filters(&dump, netlink, link, direction) == 0 ? find_fence(&dump, fence) : NULL;
         if (own == NULL)
             return (struct sl_filter_position){.state = SL_FILTER_MISSING};
-        if (!own->is_first || count_tcx_programs(link, s.direction) > 0)
+        if (!own->is_first || count_tcx_programs(link, dump.direction) > 0)
             position.state = SL_FILTER_BEHIND;
-        position.mark = own->handle >> MARK_AT & SL_FENCE_MARKS;
+        position.mark = own->handle >> MARK_SHIFT & SL_FENCE_MARKS;
         if (direction == SL_FENCE_IN)
             position.priority = own->priority;
     }
@@ -437,16 +440,16 @@ static bool contains_ifindex(uint32_t link, const uint32_t *links, uint32_t coun
     return false;
 }
 
-static int detach_all(int netlink, const uint32_t *kept, uint32_t kept_count)
+static int detach_fences_from_interfaces(int netlink, const uint32_t *kept, uint32_t kept_count)
 {
     struct if_nameindex *all = if_nameindex();
     int count = 0;
     if (all == NULL)
         return -errno;
-    for (const struct if_nameindex *one = all; one->if_index != 0 && count >= 0; one++) {
-        if (contains_ifindex(one->if_index, kept, kept_count))
+    for (const struct if_nameindex *entry = all; entry->if_index != 0 && count >= 0; entry++) {
+        if (contains_ifindex(entry->if_index, kept, kept_count))
             continue;
-        int filters = detach_fences(netlink, one->if_index);
+        int filters = detach_fences(netlink, entry->if_index);
         count = filters < 0 ? filters : count + (filters > 0);
     }
     if_freenameindex(all);
@@ -457,17 +460,17 @@ bool sl_fence_is_attached_with_mark(uint32_t mark)
 {
     struct if_nameindex *all = if_nameindex();
     const int netlink = all != NULL ? sl_netlink_open(0) : -1;
-    bool has = false;
-    for (const struct if_nameindex *one = all; netlink >= 0 && one->if_index != 0; one++) {
+    bool found = false;
+    for (const struct if_nameindex *entry = all; netlink >= 0 && entry->if_index != 0; entry++) {
         const struct sl_filter_position position =
-            sl_filter_find_fence_position(netlink, one->if_index, NULL);
-        has |= position.state != SL_FILTER_MISSING && position.mark == mark;
+            sl_filter_find_fence_position(netlink, entry->if_index, NULL);
+        found |= position.state != SL_FILTER_MISSING && position.mark == mark;
     }
     if (netlink >= 0)
         close(netlink);
     if (all != NULL)
         if_freenameindex(all);
-    return has;
+    return found;
 }
 
 int sl_fence_remove_vips_and_filters(const uint32_t *kept, uint32_t kept_count)
@@ -477,7 +480,7 @@ int sl_fence_remove_vips_and_filters(const uint32_t *kept, uint32_t kept_count)
         return netlink;
     int result = sl_address_remove_all(netlink);
     if (result == 0)
-        result = detach_all(netlink, kept, kept_count);
+        result = detach_fences_from_interfaces(netlink, kept, kept_count);
     close(netlink);
     return result;
 }

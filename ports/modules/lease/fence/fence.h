@@ -17,7 +17,7 @@
 
 __BEGIN_DECLS
 
-/* ---- programs ---- */
+/* ---- Programs ---- */
 
 #define SL_FENCE_NAME      "starling_fence" /* program name shown by `tc filter show` */
 #define SL_FENCE_DEADLINES 128u
@@ -42,7 +42,7 @@ struct sl_fence {
 int sl_fence_create_deadline_map(void);
 
 /*
- * Load the ingress and egress programs for sl_filter_attach(). Return 0 or -errno. Their
+ * Load the ingress and egress programs for sl_filter_attach_fence(). Return 0 or -errno. Their
  * descriptors stay open until the process exits.
  */
 int sl_fence_load(struct sl_fence *fence, int deadlines);
@@ -50,7 +50,7 @@ int sl_fence_load(struct sl_fence *fence, int deadlines);
 /* Bind an address to the deadline at `index`. Return 0 or -errno. */
 int sl_fence_add_address(const struct sl_fence *fence, const uint8_t ip[16], uint32_t index);
 
-/* ---- filters ---- */
+/* ---- Filters ---- */
 
 enum sl_filter_state {
     SL_FILTER_MISSING,
@@ -75,7 +75,7 @@ struct sl_filter_position sl_filter_find_fence_position(int netlink, uint32_t li
  * Attach the fence ahead of other filters if possible. Older fences are removed afterward, so the
  * interface is never unprotected. Return 0 or -errno.
  */
-int sl_filter_attach(int netlink, uint32_t link, const struct sl_fence *fence);
+int sl_filter_attach_fence(int netlink, uint32_t link, const struct sl_fence *fence);
 
 /** Add the clsact qdisc to @p link. Returns true only if this call created it. */
 bool sl_filter_create_qdisc(int netlink, uint32_t link);
@@ -85,7 +85,7 @@ void sl_filter_remove_empty_qdisc(int netlink, uint32_t link);
 
 /* ---- Cleanup after a stopped node; check sl_address_lock_is_fence_held() first ---- */
 
-/* Whether an interface has a fence with this mark (struct sl_fence). */
+/* Return true if any interface has a fence installed by the node that `mark` identifies. */
 bool sl_fence_is_attached_with_mark(uint32_t mark);
 
 /*

@@ -83,7 +83,7 @@ class BfdMgr : public testing::Test
         sl_node_bfd all[4];
         uint64_t after = 0;
         sl_bfd_mgr_poll(&mgr);
-        uint32_t count = sl_bfd_mgr_list(&mgr, &after, all, 4);
+        uint32_t count = sl_bfd_mgr_list_sessions(&mgr, &after, all, 4);
         for (uint32_t i = 0; i < count; i++) {
             if (all[i].remote.ip[15] == host)
                 return all[i];
@@ -173,7 +173,7 @@ TEST_F(BfdMgr, SessionGoesDownAfterDelayOnceNoMemberAdvertisesItsAddress)
 }
 
 /* This node's tag names the other's address, perhaps by mistake. */
-TEST_F(BfdMgr, GossipAddressTakesPrecedenceOverTag)
+TEST_F(BfdMgr, MemberWithPeerAddressTakesPrecedenceOverMemberWithBfdTag)
 {
     sl_engine *engine = node->runtime.loop.engine;
     uint64_t now_ns = sl_clock_now(&node->runtime.clock);
@@ -186,7 +186,7 @@ TEST_F(BfdMgr, GossipAddressTakesPrecedenceOverTag)
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
     EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
     mgr.providers.gossip.search_ns = 0;
-    EXPECT_EQ(session(9).state, SL_BFD_DOWN) << "a claim does not bring a dead neighbor to life";
+    EXPECT_EQ(session(9).state, SL_BFD_DOWN) << "a tag must not override a dead member";
     EXPECT_EQ(event(), "");
     auto *view = const_cast<sl_view *>(sl_engine_view(engine));
     sl_view_mark_removed(view, sl_view_find(view, 9, nullptr), sl_word(1700000000, 1, SL_LEFT));
@@ -212,7 +212,7 @@ TEST_F(BfdMgr, GossipStateChangeProducesEvent)
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m9 9 ");
     EXPECT_EQ(session(9).state, SL_BFD_UP);
-    EXPECT_EQ(event(), "") << "it is no news";
+    EXPECT_EQ(event(), "") << "the state has not changed";
     set_status(9, SL_DEAD);
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
     EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
@@ -264,10 +264,10 @@ TEST_F(BfdMgr, ReloadPreservesRetainedSessions)
     EXPECT_FALSE(session(9).by_gossip);
     EXPECT_TRUE(session(4).by_gossip);
     EXPECT_FALSE(session(4).is_bfdd);
-    EXPECT_TRUE(session(3).by_gossip) << "bfdd's sessions may have another judge as well";
+    EXPECT_TRUE(session(3).by_gossip) << "the reload also applies to bfdd's sessions";
     sl_node_bfd all[4];
     after = 0;
-    EXPECT_EQ(sl_bfd_mgr_list(&mgr, &after, all, 4), 3u) << "10.0.0.2 is gone";
+    EXPECT_EQ(sl_bfd_mgr_list_sessions(&mgr, &after, all, 4), 3u) << "10.0.0.2 is gone";
     add_member(3, SL_ALIVE);
     mgr.providers.gossip.search_ns = 0;
     EXPECT_EQ(session(3).state, SL_BFD_UP);
@@ -278,7 +278,7 @@ TEST_F(BfdMgr, LinkDownBringsGossipBackedSessionDown)
     add_member(9, SL_ALIVE);
     mgr.providers.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
-    node->runtime.port.trusts_kernel = true;
+    node->runtime.port.uses_kernel_link_state = true;
     node->runtime.port.kernel_link = SL_LINK_DOWN;
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
 }

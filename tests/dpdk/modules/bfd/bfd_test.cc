@@ -144,7 +144,7 @@ TEST_F(BfdSpeaker, EchoDetectsFailureBeforeControlPackets)
 }
 
 /* bfdd hands over all sessions again when its configuration changes. */
-TEST_F(BfdSpeaker, RepeatedRequestKeepsCounters)
+TEST_F(BfdSpeaker, RequestingExistingSessionAgainKeepsUpAndDownCounters)
 {
     establish();
     run(160, false);

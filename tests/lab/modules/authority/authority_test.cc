@@ -134,7 +134,7 @@ TEST_F(Policies, RevocationsSurviveLossOfStoreData)
     etcd.reset();
     std::filesystem::remove_all(data);
     etcd = start_etcd("sw", url, {});
-    EXPECT_TRUE(await("a relay misses the facts", [&] {
+    EXPECT_TRUE(await("a relay reports missing policy records", [&] {
         return std::any_of(cluster.begin(), cluster.end(), [](const auto &node) {
             return node->run_cli({"info"})->out().find("`starling policy restore`") !=
                    std::string::npos;
@@ -177,7 +177,7 @@ TEST_F(Policies, NodeReconnectsToEtcdByHostName)
 TEST_F(Policies, FileStoreOnOneMemberReachesAllMembers)
 {
     const std::string path = data + "/facts.json";
-    run({"mkdir", "-m", "700", data}); /* which the node's user may not enter */
+    run({"mkdir", "-m", "700", data}); /* inaccessible to the daemon's user */
     build(3);
     Cluster cluster;
     for (int i = 1; i <= 3; i++) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* starlingd as a BFD speaker of its own, and as the data plane of FRR's bfdd on a router. */
+/* Tests starlingd as a standalone BFD speaker and as the data plane of FRR's bfdd. */
 #include <signal.h>
 
 #include <filesystem>
@@ -86,12 +86,12 @@ TEST_F(BfdNode, SessionComesUpWithDefaultLinuxOffloads)
     becomes(node, "up");
 }
 
-class BfdNodeByBird : public RouterTest<Bird>
+class BfdNodeWithBird : public RouterTest<Bird>
 {
 };
 
-/* FRR has no authentication. */
-TEST_F(BfdNodeByBird, SessionComesUpWithSha1Authentication)
+/* Uses BIRD, because FRR does not support BFD authentication. */
+TEST_F(BfdNodeWithBird, SessionComesUpWithSha1Authentication)
 {
     const std::string file = run_dir() + "/bfd.password";
     std::ofstream(file) << "starling\n";
@@ -162,7 +162,7 @@ TEST_F(BfdNode, DuplicateSessionInOtherVrfStaysDown)
     EXPECT_NE(all.find("Status: down"), std::string::npos) << all;
 }
 
-TEST_F(BfdNode, SessionOnBridgeComesUpWithSuggestedDevice)
+TEST_F(BfdNode, SessionOnBridgeComesUpWithDeviceSuggestedInLog)
 {
     net().bash("ip -n ${LAB}1 address flush dev eth0\n"
                "ip -n ${LAB}1 link add lan0 type bridge stp_state 0 forward_delay 0\n"
@@ -264,7 +264,7 @@ TEST_F(BfdRouter, PartitionWithdrawsKernelRoute)
     has_routes();
 }
 
-/* But bgpd withdraws the route for a moment, as it does without Starling. */
+/* bgpd still withdraws the route briefly, as it does without Starling. */
 TEST_F(BfdRouter, BfddRestartDoesNotFlapPeerSession)
 {
     first->restart_bfdd();
@@ -283,8 +283,10 @@ TEST_F(BfdRouter, NodeRestartWithinDetectionTimeKeepsRoutes)
         return second->show("bfd peers").find("Detect-multiplier: 200") != std::string::npos;
     }));
     for (int signal : {SIGKILL, SIGTERM}) {
-        /* After a second without a node, bfdd itself sends Down. A busy machine may take longer
-         * than that, and then has another try. */
+        /*
+         * bfdd sends Down after one second without its data plane. Retry if a loaded host makes the
+         * restart take longer than that.
+         */
         ASSERT_TRUE(await("a restart that is unnoticed, or takes less than a second", [&] {
             const int downs = first->downs() + second->downs();
             const bool was_quick = restart(signal) < std::chrono::milliseconds(900);
@@ -296,7 +298,7 @@ TEST_F(BfdRouter, NodeRestartWithinDetectionTimeKeepsRoutes)
 }
 
 /* No BFD packets are sent: a session is up while the peer is a live member. */
-class BfdByGossip : public BfdNode
+class GossipBackedBfd : public BfdNode
 {
   protected:
     void SetUp() override
@@ -320,7 +322,7 @@ class BfdByGossip : public BfdNode
     std::vector<std::unique_ptr<Node>> nodes;
 };
 
-TEST_F(BfdByGossip, RouteFollowsMemberLiveness)
+TEST_F(GossipBackedBfd, RouteFollowsMemberLiveness)
 {
     auto has_route = [&] { return routers[0]->has_route(); };
     becomes(*nodes[0], "up");

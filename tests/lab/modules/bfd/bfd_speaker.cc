@@ -28,7 +28,7 @@ void require(bool good, const char *what)
         give_up(std::string(what) + ": " + strerror(errno));
 }
 
-/* A socket belongs for ever to the namespace in which it was made. */
+/* Opens a socket in another network namespace. A socket stays in its original namespace. */
 int socket_in(const std::string &name_of_namespace, int family)
 {
     int made = -1;
@@ -144,7 +144,7 @@ void BfdSpeaker::open(bool is_v6)
     require(sl_loop_add(&loop, &in.source) == 0, "loop");
 }
 
-/* Sessions of these tests name no local address or interface, so the packet's are not needed. */
+/* Ignores the packet's destination address and interface: test sessions bind to neither. */
 void BfdSpeaker::read(const Socket &from)
 {
     uint8_t bytes[256], control[256];
@@ -184,7 +184,7 @@ void BfdSpeaker::send(const uint8_t *bytes, size_t length, const sl_bfd_path &pa
     v6.sin6_port = v4.sin_port = htons(PORT);
     memcpy(&v6.sin6_addr, to.ip, 16);
     memcpy(&v4.sin_addr, to.ip + 12, 4);
-    /* Lost where nobody listens yet, like any packet. */
+    /* Send errors count as packet loss: the peer may not be listening yet. */
     (void)sendto(senders[is_v6], bytes, length, 0,
                  is_v6 ? reinterpret_cast<sockaddr *>(&v6) : reinterpret_cast<sockaddr *>(&v4),
                  is_v6 ? sizeof(v6) : sizeof(v4));
@@ -201,7 +201,7 @@ void BfdSpeaker::run()
             if (sl_bfd_deadline_ns(table) <= now())
                 sl_bfd_run_timers(table, now());
         }
-        usleep(500); /* as a core that sleeps when it has nothing to do */
+        usleep(500); /* like an idle lcore */
     }
 }
 

@@ -42,7 +42,7 @@ class BfdSpeaker
     {
         return status(discriminator).state == state;
     }
-    /* How many sessions are up, and how often any went down. */
+    /* Return the number of sessions that are up, and the total number of down transitions. */
     size_t up();
     size_t downs();
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* lib/modules/bfd against the BFD of FRR and BIRD, over IPv4 and IPv6. Node 1 is ours. */
+/* Interoperability of lib/modules/bfd (on node 1) with FRR and BIRD, over IPv4 and IPv6. */
 #include <algorithm>
 
 #include "tests/lab/modules/bfd/bfd_speaker.h"

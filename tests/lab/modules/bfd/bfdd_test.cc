@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* FRR's bfdd with our data plane (ports/modules/bfd/) on node 2; node 1 is a neighbor that knows
- * nothing of it. */
+/*
+ * Node 2 runs FRR's bfdd with Starling's data plane (ports/modules/bfd/). Node 1 is an ordinary BFD
+ * peer.
+ */
 #include "tests/lab/modules/bfd/bfd_speaker.h"
 #include "tests/lab/modules/bfd/router.h"
 
@@ -8,7 +10,7 @@ namespace lab
 {
 namespace
 {
-class DataPlane : public RouterTest<Bfdd>
+class BfddDataPlane : public RouterTest<Bfdd>
 {
   protected:
     void SetUp() override
@@ -46,10 +48,10 @@ class DataPlane : public RouterTest<Bfdd>
         " detect-multiplier 20\n transmit-interval 50\n receive-interval 50\n!\n";
 
     std::unique_ptr<BfdSpeaker> neighbor, ours;
-    std::unique_ptr<Bfdd> bfdd; /* ends first */
+    std::unique_ptr<Bfdd> bfdd; /* destroyed first */
 };
 
-TEST_F(DataPlane, BfddShowsOffloadedSessionState)
+TEST_F(BfddDataPlane, BfddShowsOffloadedSessionState)
 {
     start();
     await_status("up");
@@ -67,7 +69,7 @@ TEST_F(DataPlane, BfddShowsOffloadedSessionState)
     await_status("up");
 }
 
-TEST_F(DataPlane, SessionsCanBeChangedAndRemovedAtRunTime)
+TEST_F(BfddDataPlane, SessionsCanBeChangedAndRemovedAtRunTime)
 {
     start();
     await_status("up");
@@ -82,7 +84,7 @@ TEST_F(DataPlane, SessionsCanBeChangedAndRemovedAtRunTime)
     EXPECT_TRUE(neighbor->is(SL_BFD_UP, 2));
 }
 
-TEST_F(DataPlane, BfddShowsOffloadedCounters)
+TEST_F(BfddDataPlane, BfddShowsOffloadedCounters)
 {
     start();
     await_status("up");
@@ -93,7 +95,7 @@ TEST_F(DataPlane, BfddShowsOffloadedCounters)
     await_status("up");
 }
 
-TEST_F(DataPlane, BfddRestartDoesNotFlapSessions)
+TEST_F(BfddDataPlane, BfddRestartDoesNotFlapSessions)
 {
     start();
     await_status("up");
@@ -105,7 +107,7 @@ TEST_F(DataPlane, BfddRestartDoesNotFlapSessions)
 }
 
 /* bfdd loses the messages that do not fit into its buffer. */
-TEST_F(DataPlane, AllSessionsOfLargeConfigAreOffloaded)
+TEST_F(BfddDataPlane, AllSessionsOfLargeConfigAreOffloaded)
 {
     std::string peers = PEERS;
     for (int i = 1; i <= 198; i++)

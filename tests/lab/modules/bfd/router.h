@@ -12,7 +12,7 @@
 
 namespace lab
 {
-/* Gives each node 10.9.0.N and fd09::N: here the kernels have addresses, unlike in other labs. */
+/* Assigns 10.9.0.N and fd09::N to the kernel interface of each host N. */
 void give_addresses(const Lab &lab);
 
 /*
@@ -35,7 +35,7 @@ template <typename Daemon> class RouterTest : public LabTest
 class Bfdd
 {
   public:
-    /* neighbors: as in its configuration, below `bfd`. */
+    /* `neighbors` is the text of the `bfd` section of bfdd's configuration. */
     Bfdd(const Lab &lab, const std::string &node, const std::string &neighbors,
          bool has_data_plane = false);
     ~Bfdd();
@@ -62,9 +62,10 @@ class Bfdd
     std::unique_ptr<Process> process;
 };
 
-/* zebra, bfdd and bgpd of a router N, whose kernel has 10.9.0.N, in the namespace of node N. It has
- * a session with router `neighbor`, to which it announces 10.20N.0.0/16, and which must send a BFD
- * packet each 50 ms. */
+/*
+ * Runs zebra, bfdd, and bgpd in namespace N, at 10.9.0.N. The router announces 10.20N.0.0/16 to
+ * router `neighbor` and expects a BFD packet from it every 50 ms.
+ */
 class Frr
 {
   public:
@@ -72,7 +73,7 @@ class Frr
     ~Frr();
 
     void restart_bfdd();
-    /* Changes the session's settings by a command of bfdd's profiles. */
+    /* Applies a configuration command to the session's BFD profile. */
     void change_session(const std::string &command);
     std::string show(const std::string &command) const;
     std::string data_plane() const

@@ -85,7 +85,7 @@ TEST_F(HealthChecks, ProcessExitIsReportedWithoutPolling)
 {
     Process service({"setpriv", "--reuid=1", "sleep", "600"});
     std::ofstream(file) << service.pid();
-    /* As under the shipped unit, with ProtectProc=invisible. */
+    /* Mimic the packaged systemd unit, which sets ProtectProc=invisible. */
     start("[check web]\ninterval = 1h\nfall = 100\npid_file = " + file,
           {"unshare", "-m", "sh", "-c",
            "mount -t proc -o hidepid=invisible proc /proc && exec \"$@\"", "sh"});

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-/* Fast neighbors of real nodes. `scripts/demo --fast-probe` shows how soon a crash is known. */
+/* Fast probing between real nodes. `scripts/demo --fast-probe` measures the detection time. */
 #include "tests/lab/fixture/node.h"
 
 namespace lab
@@ -10,7 +10,7 @@ const Flags FAST_PROBE_N2 = {"--protocol.max_pause=500ms", "--fast_probe.members
                              "--protocol.bandwidth_limit=10MB",
                              "--protocol.join_bandwidth_limit=10MB"};
 
-class Neighbors : public LabTest
+class FastProbeNeighbors : public LabTest
 {
   protected:
     static bool is_shown(const Node &node, const std::string &state)
@@ -19,7 +19,7 @@ class Neighbors : public LabTest
     }
 };
 
-TEST_F(Neighbors, CrashAndRecoveryAreReported)
+TEST_F(FastProbeNeighbors, CrashAndRecoveryAreReported)
 {
     build(3);
     Cluster cluster = start_cluster(net(), 3, FAST_PROBE_N2);

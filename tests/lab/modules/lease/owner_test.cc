@@ -20,7 +20,7 @@ const std::string GROUP = "[failover]\nvoters = n1, n2, n3\nlease_duration = 1s\
 const std::string CHECK = "checks = c\n[check c]\nscope = vip\ncommand = ";
 constexpr int CLIENT = 4;
 
-class Owners : public LabTest
+class VipFailover : public LabTest
 {
   protected:
     void prepare() override
@@ -130,7 +130,7 @@ class Owners : public LabTest
     std::string group = GROUP, second_port; /* for the next node */
 };
 
-TEST_F(Owners, FenceBlocksVipOfHungNode)
+TEST_F(VipFailover, FenceBlocksVipOfHungNode)
 {
     /* Another program's filter, at the usual priority and handle, accepts every packet. */
     on(1, "tc qdisc add dev eth0 clsact");
@@ -155,9 +155,9 @@ TEST_F(Owners, FenceBlocksVipOfHungNode)
     kill(vip_proc, SIGKILL);
 }
 
-TEST_F(Owners, OwnerHandsOverOnBlockerAndOnShutdown)
+TEST_F(VipFailover, OwnerHandsOverVipWhenIneligibleAndOnShutdown)
 {
-    const mode_t mask = umask(077); /* as in the unit */
+    const mode_t mask = umask(077); /* as in the systemd unit */
     start("udp", "interface = eth0\nstate_file = @.owner\n" + CHECK +
                      "test ! -e @.sick\n"
                      "interval = 300ms\nfall = 2\n");
@@ -193,7 +193,7 @@ TEST_F(Owners, OwnerHandsOverOnBlockerAndOnShutdown)
     EXPECT_EQ(cluster[1]->process().wait_exit(), 1);
 }
 
-TEST_F(Owners, CandidateRaisesAlarmsUntilBlockersClear)
+TEST_F(VipFailover, CandidateRaisesAlarmsWhileItCannotAcquireVip)
 {
     net().bash("mkdir \"$RUN/n1.state\"");
     add_node("udp", "interface = eth0\nstate_file = @.state/owner\n");
@@ -214,7 +214,7 @@ TEST_F(Owners, CandidateRaisesAlarmsUntilBlockersClear)
     net().bash("rm -r \"$RUN/n1.state\"");
 }
 
-TEST_F(Owners, OwnerRestoresVipAfterInterfaceChanges)
+TEST_F(VipFailover, OwnerRestoresVipAfterInterfaceChanges)
 {
     on(1, "sysctl -qw net.ipv4.conf.{all,eth0}.promote_secondaries=0");
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
@@ -247,7 +247,7 @@ TEST_F(Owners, OwnerRestoresVipAfterInterfaceChanges)
     }));
 }
 
-TEST_F(Owners, SameVipUnderTwoGroupNamesHasOneOwner)
+TEST_F(VipFailover, SameVipUnderTwoGroupNamesHasOneOwner)
 {
     add_node("udp", "interface = eth0\n");
     group = "[failover]\nvoters = n1, n2, n3\nlease_duration = 1s\n"
@@ -270,7 +270,7 @@ TEST_F(Owners, SameVipUnderTwoGroupNamesHasOneOwner)
         << doctor->out();
 }
 
-TEST_F(Owners, DpdkPortRepliesForItsVips)
+TEST_F(VipFailover, DpdkPortRepliesForItsVips)
 {
     ASSERT_NO_FATAL_FAILURE(start("af_packet", ""));
     EXPECT_TRUE(moves_to(2));
@@ -283,7 +283,7 @@ TEST_F(Owners, DpdkPortRepliesForItsVips)
     EXPECT_TRUE(corrects_the_client(1));
 }
 
-TEST_F(Owners, FenceDoesNotBlockHostAddressAndIsRemovedWithGroup)
+TEST_F(VipFailover, FenceDoesNotBlockHostAddressAndIsRemovedWithGroup)
 {
     on(1, "ip address add 10.77.0.100/16 dev eth0");
     add_node("udp", "interface = eth0\n");
@@ -305,7 +305,7 @@ TEST_F(Owners, FenceDoesNotBlockHostAddressAndIsRemovedWithGroup)
     EXPECT_NE(filters(1).find("starling_fence"), std::string::npos);
     on(1, "env PATH=\"$(dirname " SL_CLI_PROGRAM "):$PATH\" sh " SL_SOURCE_ROOT
           "/scripts/debian/starling.prerm remove");
-    EXPECT_EQ(filters(1), "") << "the package takes the fence along";
+    EXPECT_EQ(filters(1), "") << "removing the package removes the fence";
     node.start();
     ASSERT_TRUE(node.await_output({"--json", "vip"}, "\"candidates\""));
     node.crash();
@@ -323,7 +323,7 @@ TEST_F(Owners, FenceDoesNotBlockHostAddressAndIsRemovedWithGroup)
 const std::string GROUP_WITHOUT_ADDRESS =
     "[failover]\nvoters = n1, n2, n3\nlease_duration = 1s\n[vip g]\ncandidates = n1\n";
 
-TEST_F(Owners, StateFileSurvivesSecondDaemonAndIsRepaired)
+TEST_F(VipFailover, StateFileSurvivesSecondDaemonAndIsRepaired)
 {
     group = GROUP_WITHOUT_ADDRESS;
     for (int i = 0; i < 3; i++)
@@ -342,7 +342,7 @@ TEST_F(Owners, StateFileSurvivesSecondDaemonAndIsRepaired)
     }
 }
 
-TEST_F(Owners, StateFileRejectsLinksControlledByOtherUsers)
+TEST_F(VipFailover, StateFileRejectsLinksControlledByOtherUsers)
 {
     group = GROUP_WITHOUT_ADDRESS;
     add_node("udp", "state_file = @.tree/service/vip/state\n" + CHECK + "true\n", {"--help"});
@@ -367,7 +367,7 @@ TEST_F(Owners, StateFileRejectsLinksControlledByOtherUsers)
     EXPECT_EQ(status_of(vip_proc_of(node), "CapPrm"), "0000000000000002");
 }
 
-TEST_F(Owners, FenceIsRefusedWithBoottimeOffset)
+TEST_F(VipFailover, StartupFailsInTimeNamespaceWithBoottimeOffset)
 {
     if (Process({"unshare", "--time", "true"}).wait_exit() != 0)
         GTEST_SKIP() << "this kernel has no time namespaces";
@@ -378,7 +378,7 @@ TEST_F(Owners, FenceIsRefusedWithBoottimeOffset)
     EXPECT_TRUE(cluster[0]->logs("is up on"));
 }
 
-TEST_F(Owners, ForgedDeadlineDoesNotOpenFenceOrSetStateFile)
+TEST_F(VipFailover, ForgedLeaseDeadlineNeitherUnblocksVipNorSetsStateFile)
 {
     if (SL_SANITIZED)
         GTEST_SKIP() << "a sanitizer must be the first library that is loaded";
@@ -397,7 +397,7 @@ TEST_F(Owners, ForgedDeadlineDoesNotOpenFenceOrSetStateFile)
     EXPECT_TRUE(await_state_file("0"));
 }
 
-TEST_F(Owners, GroupWithoutOwnerRaisesAlarmOnAllNodes)
+TEST_F(VipFailover, GroupWithoutOwnerRaisesAlarmOnAllNodes)
 {
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n" + CHECK + "test ! -e @.sick\n"));
     Process doctor(net().inside("1", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, "doctor"}));
@@ -414,7 +414,7 @@ TEST_F(Owners, GroupWithoutOwnerRaisesAlarmOnAllNodes)
         EXPECT_TRUE(node->await_alarm_cleared("no-owner"));
 }
 
-TEST_F(Owners, DuplicateVipAlarmNamesOtherHost)
+TEST_F(VipFailover, DuplicateVipAlarmNamesOtherHost)
 {
     group = "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\ncandidates = n1\naddress = "
             "10.77.0.100/24\naddress6 = fd77::100/64\n";
@@ -429,7 +429,7 @@ TEST_F(Owners, DuplicateVipAlarmNamesOtherHost)
     EXPECT_TRUE(cluster[0]->await_alarm_cleared("duplicate-vip"));
 }
 
-TEST_F(Owners, OwnerHandsOverIfUnmanagedVipIsRemoved)
+TEST_F(VipFailover, OwnerHandsOverIfUnmanagedVipIsRemoved)
 {
     for (int host : {1, 2}) {
         on(host, "ip address add 10.77.0.100/32 dev eth0");
@@ -446,7 +446,7 @@ TEST_F(Owners, OwnerHandsOverIfUnmanagedVipIsRemoved)
     EXPECT_TRUE(cluster[0]->await_output({"vip"}, "standby"));
 }
 
-TEST_F(Owners, OwnerHandsOverIfPlaneOfVipFails)
+TEST_F(VipFailover, OwnerHandsOverIfPlaneOfVipFails)
 {
     net().bash("lab_second_plane");
     second_port = "udp";
@@ -456,7 +456,7 @@ TEST_F(Owners, OwnerHandsOverIfPlaneOfVipFails)
     EXPECT_TRUE(cluster[0]->await_output({"vip"}, "no-plane"));
 }
 
-TEST_F(Owners, VoterIsNotReadyUntilItCanVote)
+TEST_F(VipFailover, VoterIsNotReadyUntilItCanVote)
 {
     const std::string path = run_dir() + "/manager";
     const ServiceManager manager(path);
@@ -472,7 +472,7 @@ TEST_F(Owners, VoterIsNotReadyUntilItCanVote)
     EXPECT_GE(cluster[1]->uptime_ns(), 4000000000);
 }
 
-TEST_F(Owners, CandidateIsNotReadyUntilFirstCheckResult)
+TEST_F(VipFailover, CandidateIsNotReadyUntilFirstCheckResult)
 {
     add_node("udp", "interface = eth0\n" + CHECK + "sleep 12; exit 1\ntimeout = 20s\n");
     EXPECT_TRUE(await("n1 is ready", [&] {
@@ -481,7 +481,7 @@ TEST_F(Owners, CandidateIsNotReadyUntilFirstCheckResult)
     EXPECT_GE(cluster[0]->uptime_ns(), 6000000000);
 }
 
-TEST_F(Owners, DrainOfLastEligibleCandidateRequiresForce)
+TEST_F(VipFailover, DrainOfLastEligibleCandidateRequiresForce)
 {
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
     ASSERT_TRUE(
@@ -493,7 +493,7 @@ TEST_F(Owners, DrainOfLastEligibleCandidateRequiresForce)
     EXPECT_TRUE(cluster[1]->await_output({"vip"}, "not-serving"));
 }
 
-TEST_F(Owners, DrainFailsIfTheStandbyDoesNotAddTheAddress)
+TEST_F(VipFailover, DrainFailsIfTheStandbyDoesNotAddTheAddress)
 {
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
     const pid_t vip_proc = vip_proc_of(*cluster[1]);
@@ -503,7 +503,7 @@ TEST_F(Owners, DrainFailsIfTheStandbyDoesNotAddTheAddress)
     kill(vip_proc, SIGCONT);
 }
 
-TEST_F(Owners, ShutdownWaitsForReleaseHook)
+TEST_F(VipFailover, ShutdownWaitsForReleaseHook)
 {
     const std::string hook = run_dir() + "/hook";
     std::ofstream(hook) << "#!/bin/sh\n[ $STARLING_EVENT = vip-released ] || exit 0\n"
@@ -522,7 +522,7 @@ TEST_F(Owners, ShutdownWaitsForReleaseHook)
     net().bash("rm " + hook + "*");
 }
 
-TEST_F(Owners, GroupFollowsEachListedCheckAndTheNodeWideChecks)
+TEST_F(VipFailover, VipMovesIfGroupOrNodeWideHealthCheckFails)
 {
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\nchecks = a, b\n"
                                          "[check a]\nscope = vip\ncommand = true\n"
@@ -541,7 +541,7 @@ TEST_F(Owners, GroupFollowsEachListedCheckAndTheNodeWideChecks)
     EXPECT_TRUE(serves(1));
 }
 
-TEST_F(Owners, TrackIpFailureMovesVipOnlyToHealthyCandidate)
+TEST_F(VipFailover, TrackIpFailureMovesVipOnlyToHealthyCandidate)
 {
     for (const std::string gateway : {"10.77.0.51", "10.77.0.52", "10.77.0.53"})
         add_node("udp", "interface = eth0\ntrack_interval = 300ms\ntrack_ip = " + gateway + "\n");
@@ -553,7 +553,7 @@ TEST_F(Owners, TrackIpFailureMovesVipOnlyToHealthyCandidate)
     EXPECT_TRUE(serves(standby));
 }
 
-TEST_F(Owners, MismatchAlarmListsDifferingOptions)
+TEST_F(VipFailover, MismatchAlarmListsDifferingOptions)
 {
     std::string many;
     for (int i = 0; i < 88; i++)
@@ -577,7 +577,7 @@ TEST_F(Owners, MismatchAlarmListsDifferingOptions)
     EXPECT_TRUE(cluster[0]->await_alarm_cleared("failover-mismatch"));
 }
 
-TEST_F(Owners, VipIsNotSelectedAsNodeAddress)
+TEST_F(VipFailover, VipIsNotSelectedAsNodeAddress)
 {
     on(1, "ip address add fd77::100/64 dev eth0 nodad"); /* the host's only global IPv6 address */
     add_node("udp", "interface = eth0\nmanage_address = no\n",

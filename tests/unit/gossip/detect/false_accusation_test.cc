@@ -71,7 +71,7 @@ TEST_F(FalseAccusation, RepeatedAccusationsRaiseVictimGenerationOnlyOnce)
     EXPECT_TRUE(is_up("n2"));
 }
 
-TEST_F(FalseAccusation, CannotExhaustRefutationCounter)
+TEST_F(FalseAccusation, MemberCanStillRefuteAfterAccusationsAtMaximumRefutationCount)
 {
     const uint64_t first = generation();
     for (int i = 0; i < 5; i++) {

@@ -215,7 +215,7 @@ TEST_F(Forgeries, DeathWithFarFutureIncarnationOnlyTriggersProbe)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
 }
 
-TEST_F(Forgeries, OnlyAckEncryptedWithPairKeyProvesThatPeerHasIt)
+TEST_F(Forgeries, PeerIsKnownToHavePairKeyOnlyAfterUsingItInAck)
 {
     const uint32_t slot = sl_view_find(sl_engine_view(engine(1)), id_of("n2"), nullptr);
     sl_input late = {};

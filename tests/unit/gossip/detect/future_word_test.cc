@@ -5,10 +5,10 @@
 namespace
 {
 
-class FutureWord : public SignedCluster, public ::testing::WithParamInterface<bool>
+class FutureIncarnation : public SignedCluster, public ::testing::WithParamInterface<bool>
 {
   protected:
-    FutureWord()
+    FutureIncarnation()
     {
         if (!GetParam())
             cluster.keys = [](int) { return nullptr; };
@@ -36,14 +36,14 @@ class FutureWord : public SignedCluster, public ::testing::WithParamInterface<bo
     }
 };
 
-TEST_P(FutureWord, AccusationWithFarFutureIncarnationDoesNotKillMember)
+TEST_P(FutureIncarnation, AccusationWithFarFutureIncarnationDoesNotKillMember)
 {
     for (sl_status status : {SL_SUSPECT, SL_DEAD, SL_LEFT})
         accuse({1, 3, 4}, status,
                [&] { ASSERT_TRUE(all_peers_see(cluster, "n2", SL_ALIVE)) << status; });
 }
 
-TEST_P(FutureWord, RefutationOfFarFutureAccusationIsAcceptedByPeers)
+TEST_P(FutureIncarnation, RefutationOfFarFutureAccusationIsAcceptedByPeers)
 {
     accuse({2}, SL_DEAD, [&] {
         ASSERT_EQ(cluster.node(1).word_of("n2"), cluster.node(2).word())
@@ -52,7 +52,7 @@ TEST_P(FutureWord, RefutationOfFarFutureAccusationIsAcceptedByPeers)
 }
 
 // A forged claim has already pushed the member's own word close to the maximum.
-TEST_P(FutureWord, MemberNearMaximumIncarnationCanStillRefute)
+TEST_P(FutureIncarnation, MemberNearMaximumIncarnationCanStillRefute)
 {
     if (GetParam())
         return; // signing prevents forged claims
@@ -67,7 +67,7 @@ TEST_P(FutureWord, MemberNearMaximumIncarnationCanStillRefute)
 }
 
 // Without signing, anyone could have claimed such a word in the member's name.
-TEST_P(FutureWord, FarFutureIncarnationInPingIsRefutedOnlyWithoutSigning)
+TEST_P(FutureIncarnation, FarFutureIncarnationInPingIsRefutedOnlyWithoutSigning)
 {
     Puppet adversary(cluster, 9, "liar");
     const uint64_t before = cluster.node(2).word();
@@ -80,11 +80,11 @@ TEST_P(FutureWord, FarFutureIncarnationInPingIsRefutedOnlyWithoutSigning)
     adversary.probe_frame(
         cluster.node(2), SL_FRAME_PING, 2,
         {cluster.node(2).id_of("n2"), adversary.id_of("liar"), sl_word_refute(before)});
-    EXPECT_GT(cluster.node(2).word(), before) << "an earlier life may have claimed it";
+    EXPECT_GT(cluster.node(2).word(), before) << "an earlier generation may have used it";
 }
 
 // The member has refuted a forged claim that was close to the maximum word.
-TEST_P(FutureWord, ForgedFarFutureIncarnationDelaysRejoinByUnderFiveSeconds)
+TEST_P(FutureIncarnation, ForgedFarFutureIncarnationDelaysRejoinByUnderFiveSeconds)
 {
     if (GetParam())
         return; // signing prevents forged claims
@@ -111,7 +111,7 @@ TEST_P(FutureWord, ForgedFarFutureIncarnationDelaysRejoinByUnderFiveSeconds)
 }
 
 // Each new generation raises an event on every member.
-TEST_P(FutureWord, UnsignedAccusationsForceAtMostOneNewGeneration)
+TEST_P(FutureIncarnation, UnsignedAccusationsForceAtMostOneNewGeneration)
 {
     if (!GetParam())
         return; // without signing, any holder of the group key can forge a generation
@@ -129,7 +129,7 @@ TEST_P(FutureWord, UnsignedAccusationsForceAtMostOneNewGeneration)
     EXPECT_LE(sl_word_generation(cluster.node(2).word()), first_generation + 1);
 }
 
-INSTANTIATE_TEST_SUITE_P(Both, FutureWord, ::testing::Bool(), [](const auto &info) {
+INSTANTIATE_TEST_SUITE_P(Both, FutureIncarnation, ::testing::Bool(), [](const auto &info) {
     return std::string(info.param ? "Signed" : "Unsigned");
 });
 

@@ -108,7 +108,7 @@ TEST_F(IndirectProbes, DirectPathRetestsAreRateLimited)
     m.received.clear();
     helpers[0].received.clear();
     sl_indirect_reprobe(&engine());
-    node().step(nullptr); // the cluster learns the probe's deadline
+    node().step(nullptr); // schedules the probe's timer
     ASSERT_TRUE(cluster.run_until([&] { return PingReqCount(helpers[0]) == 1; }, kS));
     helpers[0].probe_frame(node(), SL_FRAME_ACK, FirstPingNumber(), Body());
     ASSERT_TRUE(IsIndirect(cluster, 1, "m"));
@@ -140,7 +140,7 @@ TEST_F(IndirectProbes, UnansweredPingsCountAsLossOnlyOnceDirectPathIsKnownToWork
     ProbeDirectly();
     ProbeByHelper();
     EXPECT_EQ(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m"))->lost, 0u)
-        << "the path may be cut";
+        << "the path may be down";
     ProbeDirectly();
     EXPECT_EQ(node().stats().path_loss_permille, 90u) << "each of three tries weighs 1/32";
 }

@@ -71,7 +71,8 @@ class MassFailure : public SingleEngine
     void kill(uint32_t count)
     {
         for (uint32_t i = kMembers / 4 * 3; i < kMembers / 4 * 3 + count; i++) {
-            sl_merge_word(e, slot_of(i), sl_word_with_status(kWord, SL_DEAD), id_of(1), SL_RUMOR);
+            sl_merge_state_word(e, slot_of(i), sl_word_with_status(kWord, SL_DEAD), id_of(1),
+                                SL_RUMOR);
         }
     }
 
@@ -92,7 +93,7 @@ TEST_F(MassFailure, ProbesPreferUnaccusedMembers)
     EXPECT_NEAR(probed_suspect_percent(400), 50, 10);
     set_failure_rate(4);
     EXPECT_NEAR(probed_suspect_percent(400), 20, 8)
-        << "one accuser is enough in three turns of four";
+        << "members with one accuser are skipped 75% of the time";
 }
 
 TEST_F(MassFailure, MemberWithTwoAccusersIsNotProbed)

@@ -13,7 +13,7 @@ namespace
 {
 constexpr int kAdversary = 3, kVictim = 99;
 
-class MovedAdversary : public testing::Test
+class AdversaryAddressChange : public testing::Test
 {
   protected:
     // Intercepts the adversary's next frame of this type. An ACK must be addressed to n1.
@@ -57,7 +57,7 @@ class MovedAdversary : public testing::Test
     bool is_held_now = false;
 };
 
-TEST_F(MovedAdversary, DelayedNackDoesNotValidateNewAddress)
+TEST_F(AdversaryAddressChange, DelayedNackDoesNotValidateNewAddress)
 {
     form(cluster, 5);
     cluster.run(10 * kS);
@@ -67,7 +67,7 @@ TEST_F(MovedAdversary, DelayedNackDoesNotValidateNewAddress)
     EXPECT_FALSE(IsValidated());
 }
 
-TEST_F(MovedAdversary, DelayedFastProbeAckDoesNotValidateNewAddress)
+TEST_F(AdversaryAddressChange, DelayedFastProbeAckDoesNotValidateNewAddress)
 {
     sl_fastprobe_config fastprobe = {};
     fastprobe.interval_ns = 10 * kMs;

@@ -132,8 +132,8 @@ TEST(NameConflict, NodeDeclaredDeadGivesUpNameToReplacement)
     }
 }
 
-// A cloned appliance: name and address are the same, and each refutes the other's word with a
-// greater one.
+// A cloned appliance has the same name and address, so each node refutes the other's claim with a
+// higher incarnation.
 TEST(NameConflict, NodeStopsRefutingCloneWithSameNameAndAddress)
 {
     Cluster cluster;
@@ -178,7 +178,7 @@ TEST(NameConflict, OccasionalAliveRecordsWithOwnAddressAreRefutedWithoutConflict
     EXPECT_EQ(node.count_events(SL_EVENT_NAME_CONFLICT), 0u);
 }
 
-// A replacement starts while the old holder still serves.
+// A replacement starts while the original node with that name is still running.
 TEST(NameConflict, JoinerWaitsUntilNameIsFree)
 {
     for (bool crashes : {false, true}) {

@@ -89,7 +89,7 @@ TEST_F(PlaneState, ProbesPreferPossiblyFailedPlaneUntilReplyArrivesOnIt)
     Form(3);
     sl_planes *planes = engine()->planes;
     planes->probe_plane = 1;
-    planes->all[1].is_doubted = true;
+    planes->all[1].is_failure_suspected = true;
     EXPECT_EQ(sl_planes_next_probe_plane(planes), 1u);
     RecordReplies({2});
     EXPECT_EQ(sl_planes_next_probe_plane(planes), 0u);
@@ -176,7 +176,7 @@ TEST_F(PlaneState, PathToResponsiveMemberStaysUpWhilePlaneIsDown)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_PLANE_DOWN), 1u);
 }
 
-TEST_F(PlaneState, EightTimeoutsInFailedPlaneMarkRecoveredPathsDownAgain)
+TEST_F(PlaneState, RecoveredPathGoesDownAgainAfterEightMoreTimeoutsInItsPlane)
 {
     Form(15);
     DropRepliesFrom(2, 5);

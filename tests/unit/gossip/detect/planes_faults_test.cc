@@ -6,9 +6,9 @@ using namespace planes_test;
 
 namespace
 {
-using SomePlanes = Planes;
+using MixedPlaneCluster = Planes;
 
-TEST_F(SomePlanes, PlaneStaysUpWhileSinglePlaneMembersReply)
+TEST_F(MixedPlaneCluster, PlaneStaysUpWhileSinglePlaneMembersReply)
 {
     has_two_planes = [](int number) { return number <= 2; };
     Form(4);
@@ -21,7 +21,7 @@ TEST_F(SomePlanes, PlaneStaysUpWhileSinglePlaneMembersReply)
     EXPECT_EQ(Path(1, 3, 0), SL_PATH_UP);
 }
 
-TEST_F(SomePlanes, SecondPlaneIsDownIfNoMemberRepliesOnIt)
+TEST_F(MixedPlaneCluster, SecondPlaneIsDownIfNoMemberRepliesOnIt)
 {
     has_two_planes = [](int number) { return number <= 2; };
     Form(4);
@@ -31,7 +31,7 @@ TEST_F(SomePlanes, SecondPlaneIsDownIfNoMemberRepliesOnIt)
     EXPECT_EQ(Events(SL_EVENT_PATH_DOWN), 0u);
 }
 
-TEST_F(SomePlanes, PathDownIsReportedIfOnlyTwoOfManyMembersHaveSecondPlane)
+TEST_F(MixedPlaneCluster, PathDownIsReportedIfOnlyTwoOfManyMembersHaveSecondPlane)
 {
     has_two_planes = [](int number) { return number <= 2; };
     Form(19);

@@ -7,7 +7,7 @@ using namespace planes_test;
 
 namespace
 {
-class PlanesHelper : public Planes
+class DualPlaneProbeHelper : public Planes
 {
   protected:
     void SetUp() override
@@ -28,13 +28,13 @@ class PlanesHelper : public Planes
     }
 };
 
-TEST_F(PlanesHelper, RelaysPingOnSecondPlaneOnlyIfRequesterIsValidated)
+TEST_F(DualPlaneProbeHelper, RelaysPingOnSecondPlaneOnlyIfRequesterIsValidated)
 {
     EXPECT_EQ(PingsForRequest(), 1u);
     EXPECT_EQ(PingsForRequest(Cluster::address_of(kVictim)), 0u);
 }
 
-TEST_F(PlanesHelper, SendsNoPingToUnvalidatedTargetAddress)
+TEST_F(DualPlaneProbeHelper, SendsNoPingToUnvalidatedTargetAddress)
 {
     ClusterNode &n3 = cluster.node(3);
     sl_engine_addresses addresses = {};
@@ -45,14 +45,14 @@ TEST_F(PlanesHelper, SendsNoPingToUnvalidatedTargetAddress)
     EXPECT_EQ(PingsForRequest(), 0u);
 }
 
-TEST_F(PlanesHelper, SendsNoPingOnAPathThatIsDown)
+TEST_F(DualPlaneProbeHelper, SendsNoPingOnAPathThatIsDown)
 {
     cluster.plane_reachable = [](int, int to, int plane) { return plane == 0 || to != 3; };
     ASSERT_TRUE(cluster.run_until([&] { return Path(1, 3, 1) == SL_PATH_DOWN; }, 30 * kS));
     EXPECT_EQ(PingsForRequest(), 0u);
 }
 
-TEST_F(PlanesHelper, IncomingFrameOnFailedPathTriggersRetest)
+TEST_F(DualPlaneProbeHelper, IncomingFrameOnFailedPathTriggersRetest)
 {
     cluster.plane_reachable = [](int, int to, int plane) { return plane == 1 || to != 2; };
     ASSERT_TRUE(cluster.run_until([&] { return Path(1, 2, 0) == SL_PATH_DOWN; }, 30 * kS));
@@ -67,7 +67,7 @@ TEST_F(PlanesHelper, IncomingFrameOnFailedPathTriggersRetest)
     EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
 }
 
-TEST_F(PlanesHelper, SendsNoPingOnSecondPlaneAtBandwidthLimit)
+TEST_F(DualPlaneProbeHelper, SendsNoPingOnSecondPlaneAtBandwidthLimit)
 {
     const uint64_t cap = sl_budget_current_limit(engine());
     uint64_t requests = 0;

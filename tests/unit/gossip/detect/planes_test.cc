@@ -9,7 +9,7 @@ using namespace planes_test;
 
 namespace
 {
-TEST(SecondField, RoundTripsAndRejectsInvalidAddresses)
+TEST(SecondPlaneAddressField, RoundTripsAndRejectsInvalidAddresses)
 {
     char fields[SL_FIELDS_BYTES_MAX] = {SL_FIELD_NOT_SERVING, 0};
     const uint8_t ip6[16] = {0xfd, 1}, group[4] = {224, 0, 0, 1};
@@ -74,7 +74,7 @@ TEST_F(Planes, ClusterRetestsFailedLinkAtThreeTimesNormalProbeRate)
     EXPECT_NEAR(frames, 3 * 5 * 20, 45);
 }
 
-class PlanesProbe : public Planes
+class DualPlaneProbe : public Planes
 {
   protected:
     // Makes node 1 probe an unreachable node 2. Returns the number of PINGs sent in `duration_ns`.
@@ -100,13 +100,13 @@ class PlanesProbe : public Planes
     }
 };
 
-TEST_F(PlanesProbe, UsesOnePlaneFirstThenBoth)
+TEST_F(DualPlaneProbe, UsesOnePlaneFirstThenBoth)
 {
     Form(4);
     EXPECT_EQ(Pings(SL_PROBE_ROUND, 110 * kMs), 1 + 2);
 }
 
-TEST_F(PlanesProbe, MovesTrafficToWorkingPlane)
+TEST_F(DualPlaneProbe, MovesTrafficToWorkingPlane)
 {
     Form(8);
     for (int failed_plane : {0, 1}) {
@@ -123,13 +123,13 @@ TEST_F(PlanesProbe, MovesTrafficToWorkingPlane)
     }
 }
 
-TEST_F(PlanesProbe, FinalProbeUsesBothPlanesImmediately)
+TEST_F(DualPlaneProbe, FinalProbeUsesBothPlanesImmediately)
 {
     Form(4);
     EXPECT_EQ(Pings(SL_PROBE_FINAL, kMs), 2);
 }
 
-TEST_F(PlanesProbe, SingleTryUsesBothPlanesImmediately)
+TEST_F(DualPlaneProbe, ProbeWithoutRetriesPingsBothPlanesAtOnce)
 {
     cluster.configure = [both = cluster.configure](sl_config &c) {
         both(c);
@@ -139,14 +139,14 @@ TEST_F(PlanesProbe, SingleTryUsesBothPlanesImmediately)
     EXPECT_EQ(Pings(SL_PROBE_ROUND, kMs), 2);
 }
 
-TEST_F(PlanesProbe, CrashedMemberIsSuspectedWithinProbeWindow)
+TEST_F(DualPlaneProbe, CrashedMemberIsSuspectedWithinProbeWindow)
 {
     Form(2);
     Pings(SL_PROBE_ROUND, sl_probe_window_ns(engine(), Slot(2), SL_PROBE_ROUND) + kMs);
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_SUSPECT);
 }
 
-TEST_F(PlanesProbe, UnvalidatedPathDoesNotDelaySuspicionIfLocalPlaneIsUp)
+TEST_F(DualPlaneProbe, UnvalidatedPathDoesNotDelaySuspicionIfLocalPlaneIsUp)
 {
     Form(6);
     sl_engine_addresses addresses = {};
@@ -162,7 +162,7 @@ TEST_F(PlanesProbe, UnvalidatedPathDoesNotDelaySuspicionIfLocalPlaneIsUp)
 }
 
 // The first PING on plane b is lost, and an unvalidated address gets only one per second.
-TEST_F(PlanesProbe, MemberIsNotSuspectedIfOnlyItsUnvalidatedPathWorks)
+TEST_F(DualPlaneProbe, MemberIsNotSuspectedIfOnlyItsUnvalidatedPathWorks)
 {
     cluster.plane_reachable = [](int, int, int plane) { return plane == 0; };
     form(cluster, 2);
@@ -205,7 +205,7 @@ TEST_F(Planes, MembersWithoutACommonPlaneAreReachedThroughHelpers)
     EXPECT_GT(cluster.node(2).stats().probes_indirect, 0u);
 }
 
-// The helpers have not yet found out which plane each of the two lacks.
+// The indirect probe helpers do not yet know which plane each of the two nodes has lost.
 TEST_F(Planes, LossOfDifferentPlanesCausesNoSuspicion)
 {
     Form(24);

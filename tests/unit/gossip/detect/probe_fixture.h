@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// One engine with periodic probing disabled. Puppets play the target "m" and three helpers.
+// One engine with periodic probing disabled. Scripted peers (puppets) act as the probe target "m"
+// and three indirect probe helpers.
 #include "tests/unit/puppet.h"
 
 extern "C" {
@@ -30,7 +31,7 @@ class ProbeFixture : public ::testing::Test
             AddValidated(h);
     }
 
-    // Starts with an m that has never answered, so that PINGs to it are rate-limited.
+    // Starts without validating the address of target m, so that PINGs to it are rate-limited.
     void StartUnvalidated()
     {
         cluster.start(1, {1});

@@ -2,9 +2,9 @@
 // Which replies complete a probe. Modeled on the endpoint tests of al8n/memberlist.
 #include "tests/unit/gossip/detect/probe_fixture.h"
 
-using Al8nProbe = ProbeFixture;
+using ProbeEdgeCases = ProbeFixture;
 
-TEST_F(Al8nProbe, ForgedAckFromAWrongSourceIsRejected)
+TEST_F(ProbeEdgeCases, ForgedAckFromAWrongSourceIsRejected)
 {
     Start();
     helpers[0].nacks = true;
@@ -17,7 +17,7 @@ TEST_F(Al8nProbe, ForgedAckFromAWrongSourceIsRejected)
     EXPECT_TRUE(cluster.run_until([&] { return Suspected(); }, 2 * kS));
 }
 
-TEST_F(Al8nProbe, RelayedAckIsAcceptedOnlyFromChosenHelper)
+TEST_F(ProbeEdgeCases, RelayedAckIsAcceptedOnlyFromChosenHelper)
 {
     helper_count = 1;
     Start();
@@ -32,7 +32,7 @@ TEST_F(Al8nProbe, RelayedAckIsAcceptedOnlyFromChosenHelper)
         if (PingReqCount(h) == 0)
             h.probe_frame(node(), SL_FRAME_ACK, FirstPingNumber(), Body());
     }
-    EXPECT_NE(engine().detect->probes_used, 0u) << "still asking";
+    EXPECT_NE(engine().detect->probes_used, 0u) << "the probe is still active";
     for (Puppet &h : helpers) {
         if (PingReqCount(h) == 1)
             h.probe_frame(node(), SL_FRAME_ACK, FirstPingNumber(), Body());
@@ -41,7 +41,7 @@ TEST_F(Al8nProbe, RelayedAckIsAcceptedOnlyFromChosenHelper)
     EXPECT_EQ(node().stats().probes_indirect, 1u);
 }
 
-TEST_F(Al8nProbe, RepeatedNacksFromOneHelperCountOnceForLocalHealth)
+TEST_F(ProbeEdgeCases, RepeatedNacksFromOneHelperCountOnceForLocalHealth)
 {
     Start();
     helpers[0].nacks = true;
@@ -53,7 +53,7 @@ TEST_F(Al8nProbe, RepeatedNacksFromOneHelperCountOnceForLocalHealth)
     EXPECT_EQ(engine().health.score, 2u);
 }
 
-TEST_F(Al8nProbe, UnsolicitedOrLateNackIsIgnored)
+TEST_F(ProbeEdgeCases, UnsolicitedOrLateNackIsIgnored)
 {
     helper_count = 1;
     Start();
@@ -73,7 +73,7 @@ TEST_F(Al8nProbe, UnsolicitedOrLateNackIsIgnored)
     EXPECT_EQ(engine().health.score, 1u);
 }
 
-TEST_F(Al8nProbe, AllowsOneProbePerMemberAndPurpose)
+TEST_F(ProbeEdgeCases, AllowsOneProbePerMemberAndPurpose)
 {
     Start();
     Probe();
@@ -84,19 +84,19 @@ TEST_F(Al8nProbe, AllowsOneProbePerMemberAndPurpose)
     EXPECT_FALSE(sl_probe_start(&engine(), slot, SL_PROBE_FINAL, word));
 }
 
-TEST_F(Al8nProbe, AckWithDifferentViewHashDoesNotCountAsConvergence)
+TEST_F(ProbeEdgeCases, AckWithDifferentViewHashDoesNotCountAsConvergence)
 {
     Start();
     ASSERT_TRUE(engine().member->settle.awaiting_agreement) << "members were met";
-    uint64_t agreed = sl_histogram_total(sl_engine_convergence(&engine()));
+    uint64_t agreed = sl_histogram_total(sl_engine_convergence_histogram(&engine()));
     m.acks = true;
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return engine().detect->probes_used == 0; }, 2 * kS));
     EXPECT_TRUE(engine().member->settle.awaiting_agreement);
-    EXPECT_EQ(sl_histogram_total(sl_engine_convergence(&engine())), agreed);
+    EXPECT_EQ(sl_histogram_total(sl_engine_convergence_histogram(&engine())), agreed);
 }
 
-TEST_F(Al8nProbe, HelpersNeverShareAddressWithEachOtherTargetOrSelf)
+TEST_F(ProbeEdgeCases, HelpersNeverShareAddressWithEachOtherTargetOrSelf)
 {
     helper_count = 16;
     Start();
@@ -118,7 +118,7 @@ TEST_F(Al8nProbe, HelpersNeverShareAddressWithEachOtherTargetOrSelf)
     EXPECT_EQ(engine().counters.drops[SL_DROP_FROM_SELF], 0u);
 }
 
-TEST_F(Al8nProbe, LateTickDoesNotExtendTheProbeWindow)
+TEST_F(ProbeEdgeCases, LateTickDoesNotExtendTheProbeWindow)
 {
     Start();
     helpers[0].nacks = true;
@@ -134,7 +134,7 @@ TEST_F(Al8nProbe, LateTickDoesNotExtendTheProbeWindow)
     EXPECT_LE(cluster.now() - from, window + tick);
 }
 
-TEST_F(Al8nProbe, LateDirectAckBeforeProbeDeadlineCompletesProbe)
+TEST_F(ProbeEdgeCases, LateDirectAckBeforeProbeDeadlineCompletesProbe)
 {
     Start();
     Probe();
@@ -147,7 +147,7 @@ TEST_F(Al8nProbe, LateDirectAckBeforeProbeDeadlineCompletesProbe)
     EXPECT_GT(node().stats().path_rtt_ns, 400 * kMs) << "of the try that was answered";
 }
 
-TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatRefuted)
+TEST_F(ProbeEdgeCases, ExpiredProbeDoesNotSuspectATargetThatRefuted)
 {
     Start();
     helpers[0].nacks = true;
@@ -160,7 +160,7 @@ TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatRefuted)
     EXPECT_EQ(node().count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatWasReaddressed)
+TEST_F(ProbeEdgeCases, ExpiredProbeDoesNotSuspectATargetThatWasReaddressed)
 {
     Start();
     helpers[0].nacks = true;
@@ -174,7 +174,7 @@ TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatWasReaddressed)
 
 // A peer knows a later incarnation of m. This node learns of it, and of the new address, during the
 // probe.
-TEST_F(Al8nProbe, FailedVerificationProbeDoesNotSuspectTargetThatChangedAddress)
+TEST_F(ProbeEdgeCases, FailedVerificationProbeDoesNotSuspectTargetThatChangedAddress)
 {
     Start();
     helpers[0].nacks = true;
@@ -189,7 +189,7 @@ TEST_F(Al8nProbe, FailedVerificationProbeDoesNotSuspectTargetThatChangedAddress)
     EXPECT_EQ(node().count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatCameBack)
+TEST_F(ProbeEdgeCases, ExpiredProbeDoesNotSuspectATargetThatCameBack)
 {
     Start();
     helpers[0].nacks = true;
@@ -203,7 +203,7 @@ TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatCameBack)
     EXPECT_EQ(node().count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-TEST(Al8nSuspicion, SubMillisecondProbeIntervalDoesNotGiveZeroSuspicionTime)
+TEST(SuspicionEdgeCases, SubMillisecondProbeIntervalDoesNotGiveZeroSuspicionTime)
 {
     sl_config c;
     ASSERT_EQ(sl_profile_load(&c, "fast"), 0);
@@ -234,7 +234,7 @@ TEST_F(Probes, FailedProbeIgnoresReapedMember)
     m.gossip(node(), {m.left("m", sl_word_with_status(m.word, SL_LEFT))});
     auto forgotten = [&] { return SlotOf("m") == SL_SLOT_NONE; };
     ASSERT_TRUE(cluster.run_until(forgotten, Window()));
-    ASSERT_NE(engine().detect->probes_used, 0u) << "still asking";
+    ASSERT_NE(engine().detect->probes_used, 0u) << "the probe is still active";
     cluster.run(5 * kS);
     EXPECT_EQ(node().stats().probes_failed, 1u);
     EXPECT_EQ(node().count_events(SL_EVENT_MEMBER_SUSPECT), 0u);

@@ -23,7 +23,7 @@ class ReplyAuth : public SignedCluster
         input.header.sender_id = id_of(name);
         input.header.lane = lane;
         input.header.probe = probe;
-        input.used_group_key = is_by_group;
+        input.used_cluster_key = is_by_group;
         return sl_reply_auth_accept(engine(), slot_of(name), &input);
     }
 
@@ -61,7 +61,7 @@ TEST_F(ReplyAuth, ClusterKeyAckIsRejectedOncePeerHasUsedPairKey)
     EXPECT_EQ(drops(1, SL_DROP_PAIR_KEY_REQUIRED), 1u);
 }
 
-TEST_F(ReplyAuth, AckWithHasPairKeyFlagIsAcceptedForOneMinute)
+TEST_F(ReplyAuth, AckEchoingHasPairKeyFlagIsAcceptedOnlyInFirstMinute)
 {
     form(cluster, 3);
     EXPECT_TRUE(accepts_ack("n2", false, SL_LANE_PAIR, SL_PROBE_HAS_PAIR_KEY));

@@ -115,7 +115,7 @@ TEST_F(Stall, NodeDeclaredDeadRestartsItsActiveProbes)
     uint32_t probe = FirstPingNumber() / SL_TRIES_MAX;
     m.received.clear();
     AccuseLocalNode(SL_SUSPECT);
-    EXPECT_EQ(node().stats().stalls, 0u) << "that is no news of having been away";
+    EXPECT_EQ(node().stats().stalls, 0u) << "this must not count as a stall";
     AccuseLocalNode(SL_DEAD);
     EXPECT_EQ(node().stats().stalls, 1u);
     cluster.run(250 * kMs);

@@ -31,7 +31,7 @@ TEST(SuspicionTimeout, IsMinimumWithoutPossibleConfirmers)
 }
 
 // An engine suspects a member and puppets confirm it. The timeouts are those of memberlist.
-class Dogpile : public ProbeFixture
+class SuspicionConfirmations : public ProbeFixture
 {
   protected:
     // The cluster has n nodes: this one, m, and n - 2 that answer and send NACKs. Returns the time
@@ -67,11 +67,11 @@ class Dogpile : public ProbeFixture
         return cluster.now() - from;
     }
 
-    uint32_t k = 3; // suspicion multiplier 5, less two
+    uint32_t k = 3; // suspicion multiplier (5) minus 2
     std::vector<std::unique_ptr<Puppet>> others;
 };
 
-TEST_F(Dogpile, SuspectAndDeadEventsNameAccuser)
+TEST_F(SuspicionConfirmations, SuspectAndDeadEventsNameAccuser)
 {
     Run(4, 0);
     size_t event_count = 0;
@@ -90,7 +90,7 @@ class Accusers : public ProbeFixture, public ::testing::WithParamInterface<int>
 {
 };
 
-TEST_F(Dogpile, NodeAddsOwnAccusationIfManyMembersAreSuspected)
+TEST_F(SuspicionConfirmations, NodeAddsOwnAccusationIfManyMembersAreSuspected)
 {
     Start();
     engine().config.suspicion_confirmations = 3;
@@ -123,38 +123,41 @@ TEST_P(Accusers, NodeAddsNoAccusationToFullyConfirmedSuspicion)
 
 INSTANTIATE_TEST_SUITE_P(Suspicion, Accusers, ::testing::Values(0, 3, 4));
 
-struct DogpileCase {
+struct ConfirmationCase {
     int n, confirmations;
     uint64_t expected_ms;
 };
 
-class DogpileTable : public Dogpile, public ::testing::WithParamInterface<DogpileCase>
+class SuspicionConfirmationTable : public SuspicionConfirmations,
+                                   public ::testing::WithParamInterface<ConfirmationCase>
 {
 };
 
 // memberlist: TestMemberList_ProbeNode_Suspect_Dogpile, within its 25 ms
-TEST_P(DogpileTable, MatchesMemberlistTimeouts)
+TEST_P(SuspicionConfirmationTable, MatchesMemberlistTimeouts)
 {
     uint64_t took = Run(GetParam().n, GetParam().confirmations);
     EXPECT_NEAR((double)took / kMs, (double)GetParam().expected_ms, 25.0);
 }
 
-INSTANTIATE_TEST_SUITE_P(Memberlist, DogpileTable,
-                         ::testing::Values(DogpileCase{2, 0, 500}, DogpileCase{3, 0, 500},
-                                           DogpileCase{4, 0, 500}, DogpileCase{5, 0, 1000},
-                                           DogpileCase{6, 0, 1000}, DogpileCase{6, 1, 750},
-                                           DogpileCase{6, 2, 604}, DogpileCase{6, 3, 500},
-                                           DogpileCase{6, 4, 500}));
+INSTANTIATE_TEST_SUITE_P(Memberlist, SuspicionConfirmationTable,
+                         ::testing::Values(ConfirmationCase{2, 0, 500}, ConfirmationCase{3, 0, 500},
+                                           ConfirmationCase{4, 0, 500},
+                                           ConfirmationCase{5, 0, 1000},
+                                           ConfirmationCase{6, 0, 1000},
+                                           ConfirmationCase{6, 1, 750}, ConfirmationCase{6, 2, 604},
+                                           ConfirmationCase{6, 3, 500},
+                                           ConfirmationCase{6, 4, 500}));
 
 // memberlist: TestSuspicion_Timer_ZeroK
-TEST_F(Dogpile, ZeroRequiredConfirmationsUsesMinimumTimeout)
+TEST_F(SuspicionConfirmations, ZeroRequiredConfirmationsUsesMinimumTimeout)
 {
     k = 0;
     EXPECT_NEAR((double)Run(6, 0) / kMs, 500.0, 25.0);
 }
 
 // memberlist: TestSuspicion_Timer_Immediate. Here "at once" is the final probe.
-TEST_F(Dogpile, FinalProbeStartsAtOnceIfConfirmationsMoveDeadlineIntoPast)
+TEST_F(SuspicionConfirmations, FinalProbeStartsAtOnceIfConfirmationsMoveDeadlineIntoPast)
 {
     Start();
     for (Puppet &h : helpers)

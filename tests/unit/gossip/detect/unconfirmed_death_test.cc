@@ -98,7 +98,7 @@ TEST_F(UnconfirmedDeath, IsAppliedImmediatelyAfterLongSuspicion)
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(UnconfirmedDeath, IsDelayedAfterRecentSuspicionBySameAccuser)
+TEST_F(UnconfirmedDeath, WaitsForSuspicionTimeoutIfSuspectAndDeadComeFromSameAccuser)
 {
     Accuse(helpers[0], SL_SUSPECT);
     cluster.run(node().config.dissemination_ns);
@@ -159,7 +159,7 @@ TEST_F(UnconfirmedDeath, AccusationIsInvalidatedWhenAccuserLeavesAndRejoins)
     cluster.run(node().config.suspicion_min_ns + kMs);
     EXPECT_TRUE(Suspected());
     Accuse(helpers[0], SL_DEAD);
-    EXPECT_EQ(node().status_of("m"), SL_DEAD) << "now it knows better";
+    EXPECT_EQ(node().status_of("m"), SL_DEAD) << "an accusation made after the rejoin is valid";
 }
 
 TEST_F(UnconfirmedDeath, UnresponsiveMemberDiesEvenIfAccuserLeft)

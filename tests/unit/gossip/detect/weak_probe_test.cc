@@ -8,7 +8,7 @@ namespace
 {
 
 // By default the helpers send no NACKs, as if they did not know m.
-class WeakProbe : public ProbeFixture
+class ProbeEvidence : public ProbeFixture
 {
   protected:
     // Returns the number of PINGs that m gets from a probe until it is dead.
@@ -38,13 +38,13 @@ class WeakProbe : public ProbeFixture
     bool has_second_accuser = false;
 };
 
-TEST_F(WeakProbe, SoleAccuserWithoutHelpersPingsSixTimesBeforeDeclaringDeath)
+TEST_F(ProbeEvidence, SoleAccuserWithoutHelpersPingsSixTimesBeforeDeclaringDeath)
 {
     StartUnvalidated();
     EXPECT_EQ(PingsUntilDead(), 6u);
 }
 
-TEST_F(WeakProbe, DeathNeedsOnlyThreePingsIfHelpersAlsoProbed)
+TEST_F(ProbeEvidence, DeathNeedsOnlyThreePingsIfHelpersAlsoProbed)
 {
     StartUnvalidated();
     for (Puppet &h : helpers)
@@ -52,41 +52,41 @@ TEST_F(WeakProbe, DeathNeedsOnlyThreePingsIfHelpersAlsoProbed)
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
-TEST_F(WeakProbe, DeathNeedsOnlyThreePingsWithSecondAccuser)
+TEST_F(ProbeEvidence, DeathNeedsOnlyThreePingsWithSecondAccuser)
 {
     StartUnvalidated();
     has_second_accuser = true;
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
-TEST_F(WeakProbe, DeathNeedsOnlyThreePingsIfPeerAlsoReportsIt)
+TEST_F(ProbeEvidence, DeathNeedsOnlyThreePingsIfPeerAlsoReportsIt)
 {
     StartUnvalidated();
     EXPECT_EQ(PingsUntilDead(SL_DEAD), 3u);
 }
 
-TEST_F(WeakProbe, DeathNeedsTwiceAsManyPingsOnLossyPath)
+TEST_F(ProbeEvidence, DeathNeedsTwiceAsManyPingsOnLossyPath)
 {
     StartUnvalidated();
     sl_round_trip_update_loss(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(SL_DEAD), 6u);
 }
 
-TEST_F(WeakProbe, SoleAccuserOnLossyPathPingsTwelveTimesBeforeDeclaringDeath)
+TEST_F(ProbeEvidence, SoleAccuserOnLossyPathPingsTwelveTimesBeforeDeclaringDeath)
 {
     StartUnvalidated();
     sl_round_trip_update_loss(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(), 12u);
 }
 
-TEST_F(WeakProbe, PingsPerProbeNeverExceedMaximum)
+TEST_F(ProbeEvidence, PingsPerProbeNeverExceedMaximum)
 {
     StartUnvalidated();
     engine().config.probe_tries = SL_TRIES_MAX / 2 + 1;
     EXPECT_EQ(PingsUntilDead(), (size_t)SL_TRIES_MAX);
 }
 
-TEST_F(WeakProbe, SuspicionNeedsOnlyThreePingsOnLossyPath)
+TEST_F(ProbeEvidence, SuspicionNeedsOnlyThreePingsOnLossyPath)
 {
     StartUnvalidated();
     sl_round_trip_update_loss(sl_probe_zone_rtt_estimator(&engine(), SlotOf("m")), 100, 0);
@@ -99,7 +99,7 @@ TEST_F(WeakProbe, SuspicionNeedsOnlyThreePingsOnLossyPath)
     EXPECT_EQ(Pings(), 3u);
 }
 
-TEST_F(WeakProbe, ReconnectProbeSendsOnePing)
+TEST_F(ProbeEvidence, ReconnectProbeSendsOnePing)
 {
     StartUnvalidated();
     ASSERT_TRUE(sl_probe_start(&engine(), SlotOf("m"), SL_PROBE_RECONNECT, m.word));
@@ -108,7 +108,7 @@ TEST_F(WeakProbe, ReconnectProbeSendsOnePing)
     EXPECT_EQ(Pings(), 1u);
 }
 
-TEST_F(WeakProbe, SuspicionIsUnconfirmedUntilPeerReportsMemberGone)
+TEST_F(ProbeEvidence, SuspicionIsUnconfirmedUntilPeerReportsMemberGone)
 {
     StartUnvalidated();
     const uint32_t slot = SlotOf("m");
@@ -121,27 +121,27 @@ TEST_F(WeakProbe, SuspicionIsUnconfirmedUntilPeerReportsMemberGone)
     EXPECT_FALSE(sl_suspicion_is_unconfirmed(&engine(), slot)) << "a later probe changes nothing";
 }
 
-TEST_F(WeakProbe, FinalProbeSendsNoExtraPingsIfProbeTableIsNearlyFull)
+TEST_F(ProbeEvidence, FinalProbeSendsNoExtraPingsIfProbeTableIsNearlyFull)
 {
     StartUnvalidated();
     engine().detect->probes_used = UINT64_MAX << 16; // the final probe is the 49th of 64
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
-TEST_F(WeakProbe, FinalProbeSendsExtraPingsIfQuarterOfProbeTableIsFree)
+TEST_F(ProbeEvidence, FinalProbeSendsExtraPingsIfQuarterOfProbeTableIsFree)
 {
     StartUnvalidated();
     engine().detect->probes_used = UINT64_MAX << 17;
     EXPECT_EQ(PingsUntilDead(), 6u);
 }
 
-TEST_F(WeakProbe, FinalProbeSendsNoExtraPingsToValidatedAddress)
+TEST_F(ProbeEvidence, FinalProbeSendsNoExtraPingsToValidatedAddress)
 {
     Start();
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
-TEST_F(WeakProbe, JoiningNodeSendsExtraPingsToValidatedMember)
+TEST_F(ProbeEvidence, JoiningNodeSendsExtraPingsToValidatedMember)
 {
     cluster.start(1, {99});
     AddValidated(m);
@@ -152,7 +152,7 @@ TEST_F(WeakProbe, JoiningNodeSendsExtraPingsToValidatedMember)
 
 using AckedFinalProbe = ProbeFixture;
 
-TEST_F(AckedFinalProbe, DoesNotMakeTheProberAnAccuser)
+TEST_F(AckedFinalProbe, ProbingNodeDoesNotAccuseSuspectThatReplied)
 {
     Start();
     helpers[0].gossip(node(),

@@ -20,10 +20,10 @@ inline char zone_at(int number)
     return (char)('a' + number / 100);
 }
 
-class ZoneRule : public ::testing::Test
+class ZoneReachability : public ::testing::Test
 {
   protected:
-    ZoneRule() : cluster("lan", 7)
+    ZoneReachability() : cluster("lan", 7)
     {
         cluster.configure = [this](sl_config &c) { configure(c); };
     }
@@ -141,7 +141,7 @@ class ZoneRule : public ::testing::Test
     }
 
     Cluster cluster;
-    int without_helpers = 0; // the number of a node that asks no helpers
+    int without_helpers = 0; // node that has indirect probes disabled
     int passive = 0;         // the number of a node that probes only on request
     bool named = true;
     uint64_t zone_timeout_ns = 300 * kS;

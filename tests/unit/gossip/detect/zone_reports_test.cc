@@ -8,7 +8,7 @@ namespace
 
 using namespace zone_test;
 
-TEST_F(ZoneRule, PartitionBridgedByThirdZoneIsNotReported)
+TEST_F(ZoneReachability, PartitionBridgedByThirdZoneIsNotReported)
 {
     form(10, 10, 10);
     cluster.reachable = [](int from, int to) {
@@ -20,7 +20,7 @@ TEST_F(ZoneRule, PartitionBridgedByThirdZoneIsNotReported)
     EXPECT_EQ(events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-TEST_F(ZoneRule, ZoneBecomesReachableThroughThirdZone)
+TEST_F(ZoneReachability, ZoneBecomesReachableThroughThirdZone)
 {
     form(10, 10, 10);
     partition("a");
@@ -34,7 +34,7 @@ TEST_F(ZoneRule, ZoneBecomesReachableThroughThirdZone)
     EXPECT_EQ(events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST_F(ZoneRule, OneWayPartitionCausesNoDeaths)
+TEST_F(ZoneReachability, OneWayPartitionCausesNoDeaths)
 {
     form(10, 10, 10);
     cluster.reachable = [](int from, int to) { return inside("a", to) || !inside("a", from); };
@@ -46,7 +46,7 @@ TEST_F(ZoneRule, OneWayPartitionCausesNoDeaths)
     EXPECT_EQ(events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST_F(ZoneRule, OneWayPartitionOfTwoZonesCausesNoDeaths)
+TEST_F(ZoneReachability, OneWayPartitionOfTwoZonesCausesNoDeaths)
 {
     form(10, 10, 0);
     for (const char *silent : {"a", "b"}) {
@@ -60,7 +60,7 @@ TEST_F(ZoneRule, OneWayPartitionOfTwoZonesCausesNoDeaths)
     }
 }
 
-TEST_F(ZoneRule, SingleIsolatedNodeDeclaresNoZoneUnreachable)
+TEST_F(ZoneReachability, SingleIsolatedNodeDeclaresNoZoneUnreachable)
 {
     without_helpers = 101;
     zone_timeout_ns = 20 * kS;
@@ -75,7 +75,7 @@ TEST_F(ZoneRule, SingleIsolatedNodeDeclaresNoZoneUnreachable)
     EXPECT_EQ(cluster.node(101).count_events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST_F(ZoneRule, DeathReportedFromInsideZoneIsAppliedImmediately)
+TEST_F(ZoneReachability, DeathReportedFromInsideZoneIsAppliedImmediately)
 {
     form(10, 10, 10);
     partition("a");
@@ -88,7 +88,7 @@ TEST_F(ZoneRule, DeathReportedFromInsideZoneIsAppliedImmediately)
     EXPECT_EQ(cluster.node(101).status_of("n3"), SL_DEAD);
 }
 
-TEST_F(ZoneRule, UnreachableZoneReportMakesReceiverProbeTheZone)
+TEST_F(ZoneReachability, UnreachableZoneReportMakesReceiverProbeTheZone)
 {
     passive = 101; // probes only on request
     form(10, 10, 10);
@@ -102,13 +102,13 @@ TEST_F(ZoneRule, UnreachableZoneReportMakesReceiverProbeTheZone)
     }
     EXPECT_EQ(cluster.node(101).stats().probes, before + 3);
     sender.gossip(cluster.node(101), {zone_report_of("a")});
-    EXPECT_EQ(cluster.node(101).stats().probes, before + 3) << "one look is enough";
+    EXPECT_EQ(cluster.node(101).stats().probes, before + 3) << "the zone is checked only once";
     cluster.run(kS);
     EXPECT_EQ(cluster.node(101).stats().zone_suspicions, 1u);
 }
 
 // A report is attributed to the frame's sender, which any holder of the group key can forge.
-TEST_F(ZoneRule, ZoneReportWithoutPairKeyIsIgnoredIfPairKeysAreInUse)
+TEST_F(ZoneReachability, ZoneReportWithoutPairKeyIsIgnoredIfPairKeysAreInUse)
 {
     passive = 101;
     form(10, 10, 10);
@@ -123,11 +123,11 @@ TEST_F(ZoneRule, ZoneReportWithoutPairKeyIsIgnoredIfPairKeysAreInUse)
     sl_engine *e = cluster.node(101).engine;
     const uint32_t zone =
         sl_zones_get_index(&e->zones, sl_view_find(e->view, sender.id_of("n1"), nullptr));
-    EXPECT_EQ(sl_zone_count_reports(e, sl_zone_get_watch(e, zone)), 0u);
+    EXPECT_EQ(sl_zone_count_reports(e, sl_zone_get_detector_state(e, zone)), 0u);
 }
 
 // All nodes get the same report at the same time.
-TEST_F(ZoneRule, ZoneChecksTriggeredByReportAreJittered)
+TEST_F(ZoneReachability, ZoneChecksTriggeredByReportAreJittered)
 {
     form(20, 20, 10);
     partition("c");
@@ -139,7 +139,7 @@ TEST_F(ZoneRule, ZoneChecksTriggeredByReportAreJittered)
     }
 }
 
-TEST_F(ZoneRule, ReportsWithInvalidZoneOrSenderAreIgnored)
+TEST_F(ZoneReachability, ReportsWithInvalidZoneOrSenderAreIgnored)
 {
     passive = 101;
     form(10, 10, 10);
@@ -151,7 +151,7 @@ TEST_F(ZoneRule, ReportsWithInvalidZoneOrSenderAreIgnored)
     EXPECT_EQ(cluster.node(101).stats().probes, before);
 }
 
-TEST_F(ZoneRule, UnreachableZoneReportsExpire)
+TEST_F(ZoneReachability, UnreachableZoneReportsExpire)
 {
     passive = 101;
     form(10, 10, 10);
@@ -173,7 +173,7 @@ TEST_F(ZoneRule, UnreachableZoneReportsExpire)
     EXPECT_TRUE(finds_unreachable_with_reports_of_age(2 * kS));
 }
 
-TEST_F(ZoneRule, ReportsDoNotOverrideSuccessfulProbes)
+TEST_F(ZoneReachability, ReportsDoNotOverrideSuccessfulProbes)
 {
     form(10, 10, 10);
     for (int i = 0; i < 50; i++) {

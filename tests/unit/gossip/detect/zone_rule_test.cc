@@ -8,7 +8,7 @@ namespace
 
 using namespace zone_test;
 
-TEST_F(ZoneRule, PartitionMarksZonesUnreachableWithoutDeaths)
+TEST_F(ZoneReachability, PartitionMarksZonesUnreachableWithoutDeaths)
 {
     form(10, 10, 10);
     partition("a");
@@ -27,7 +27,7 @@ TEST_F(ZoneRule, PartitionMarksZonesUnreachableWithoutDeaths)
     EXPECT_TRUE(all_find("bc", 'c', false));
 }
 
-TEST_F(ZoneRule, ZoneProbeDoesNotStartForMissingOrAlreadyProbedMember)
+TEST_F(ZoneReachability, ZoneProbeDoesNotStartForMissingOrAlreadyProbedMember)
 {
     form(8, 8, 0);
     sl_engine *e = cluster.node(1).engine;
@@ -39,7 +39,7 @@ TEST_F(ZoneRule, ZoneProbeDoesNotStartForMissingOrAlreadyProbedMember)
     EXPECT_FALSE(sl_zone_probe(e, zone, slot)) << "it is being probed";
 }
 
-TEST_F(ZoneRule, ZoneIsReachableSoonAfterHeal)
+TEST_F(ZoneReachability, ZoneIsReachableSoonAfterHeal)
 {
     form(10, 10, 10);
     partition("a");
@@ -61,7 +61,7 @@ TEST_F(ZoneRule, ZoneIsReachableSoonAfterHeal)
     EXPECT_EQ(cluster.node(1).stats().zones_unreachable, 0u);
 }
 
-TEST_F(ZoneRule, EventsNameTheZone)
+TEST_F(ZoneReachability, EventsNameTheZone)
 {
     form(10, 10, 10);
     partition("b");
@@ -79,7 +79,7 @@ TEST_F(ZoneRule, EventsNameTheZone)
     EXPECT_EQ(seen, 1u);
 }
 
-TEST_F(ZoneRule, EachSideOfPartitionDetectsLocalDeaths)
+TEST_F(ZoneReachability, EachSideOfPartitionDetectsLocalDeaths)
 {
     form(10, 10, 10);
     partition("a");
@@ -100,7 +100,7 @@ TEST_F(ZoneRule, EachSideOfPartitionDetectsLocalDeaths)
         20 * kS));
 }
 
-TEST_F(ZoneRule, CrashInReachableZoneIsDetectedWithoutDelay)
+TEST_F(ZoneReachability, CrashInReachableZoneIsDetectedWithoutDelay)
 {
     uint64_t took_ns[2];
     for (bool with_names : {true, false}) {
@@ -117,7 +117,7 @@ TEST_F(ZoneRule, CrashInReachableZoneIsDetectedWithoutDelay)
     EXPECT_LE(took_ns[true], took_ns[false] + kS);
 }
 
-TEST_F(ZoneRule, ChecksOfReachableZoneAreRateLimited)
+TEST_F(ZoneReachability, ChecksOfReachableZoneAreRateLimited)
 {
     form(10, 10, 10);
     sl_engine *e = cluster.node(1).engine;
@@ -136,13 +136,13 @@ TEST_F(ZoneRule, ChecksOfReachableZoneAreRateLimited)
     EXPECT_EQ(check(), 3u);
 }
 
-TEST_F(ZoneRule, FailedReconnectProbeTriggersNoZoneCheck)
+TEST_F(ZoneReachability, FailedReconnectProbeTriggersNoZoneCheck)
 {
     passive = 1;
     form(10, 10, 0);
     sl_engine *e = cluster.node(1).engine;
     const uint32_t slot = sl_view_find(e->view, cluster.node(1).id_of("n105"), nullptr);
-    const sl_zone_watch *watch = sl_zone_get_watch(e, sl_zones_get_index(&e->zones, slot));
+    const sl_zone_watch *watch = sl_zone_get_detector_state(e, sl_zones_get_index(&e->zones, slot));
     sl_view_mark_validated(e->view, slot);
     cluster.reachable = [](int from, int to) { return !(from == 105 && to == 1); };
     cluster.node(1).step(nullptr);
@@ -152,7 +152,7 @@ TEST_F(ZoneRule, FailedReconnectProbeTriggersNoZoneCheck)
     EXPECT_EQ(watch->checked_ns, 0u);
 }
 
-TEST_F(ZoneRule, ZoneChecksRotateThroughMembers)
+TEST_F(ZoneReachability, ZoneChecksRotateThroughMembers)
 {
     passive = 1;
     form(10, 10, 0);
@@ -177,7 +177,7 @@ TEST_F(ZoneRule, ZoneChecksRotateThroughMembers)
 }
 
 // They are the most likely to be alive if most of the zone has died.
-TEST_F(ZoneRule, ZoneCheckPrefersMembersThatRepliedMostRecently)
+TEST_F(ZoneReachability, ZoneCheckPrefersMembersThatRepliedMostRecently)
 {
     passive = 1;
     form(10, 10, 0);
@@ -200,7 +200,7 @@ TEST_F(ZoneRule, ZoneCheckPrefersMembersThatRepliedMostRecently)
     }
 }
 
-TEST_F(ZoneRule, DoesNotApplyToZoneBelowEightMembers)
+TEST_F(ZoneReachability, DoesNotApplyToZoneBelowEightMembers)
 {
     form(7, 10, 10);
     for (int number : zone('a', 7))
@@ -216,7 +216,7 @@ TEST_F(ZoneRule, DoesNotApplyToZoneBelowEightMembers)
     EXPECT_EQ(events(SL_EVENT_ZONE_UNREACHABLE), 0u);
 }
 
-TEST_F(ZoneRule, DoesNotApplyToUnnamedZone)
+TEST_F(ZoneReachability, DoesNotApplyToUnnamedZone)
 {
     named = false;
     form(10, 10, 10);
@@ -230,7 +230,7 @@ TEST_F(ZoneRule, DoesNotApplyToUnnamedZone)
     EXPECT_EQ(cluster.node(101).stats().zone_suspicions, 0u);
 }
 
-TEST_F(ZoneRule, FailedZoneIsDeclaredDeadOnlyAfterTimeout)
+TEST_F(ZoneReachability, FailedZoneIsDeclaredDeadOnlyAfterTimeout)
 {
     zone_timeout_ns = 20 * kS;
     form(10, 10, 10);
@@ -254,7 +254,7 @@ TEST_F(ZoneRule, FailedZoneIsDeclaredDeadOnlyAfterTimeout)
     EXPECT_TRUE(all_find("bc", 'a', false));
 }
 
-TEST_F(ZoneRule, LateJoinerLearnsFromPeersThatZoneIsDead)
+TEST_F(ZoneReachability, LateJoinerLearnsFromPeersThatZoneIsDead)
 {
     zone_timeout_ns = 30 * kS;
     form(10, 10, 10);
@@ -268,7 +268,7 @@ TEST_F(ZoneRule, LateJoinerLearnsFromPeersThatZoneIsDead)
     EXPECT_TRUE(cluster.converged());
 }
 
-TEST_F(ZoneRule, ZoneDeclaredDeadRejoinsAfterPartitionHeals)
+TEST_F(ZoneReachability, ZoneDeclaredDeadRejoinsAfterPartitionHeals)
 {
     zone_timeout_ns = 15 * kS;
     form(10, 10, 10);
@@ -280,7 +280,7 @@ TEST_F(ZoneRule, ZoneDeclaredDeadRejoinsAfterPartitionHeals)
     ASSERT_TRUE(cluster.run_until([this] { return cluster.converged(); }, 120 * kS));
 }
 
-TEST_F(ZoneRule, SuspectIsNotDeclaredDeadWhileItsZoneIsUnreachable)
+TEST_F(ZoneReachability, SuspectIsNotDeclaredDeadWhileItsZoneIsUnreachable)
 {
     form(10, 10, 10);
     // A member of zone a is suspected while its zone still answers; then the whole zone is
@@ -297,7 +297,7 @@ TEST_F(ZoneRule, SuspectIsNotDeclaredDeadWhileItsZoneIsUnreachable)
     EXPECT_EQ(events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST_F(ZoneRule, ZoneCheckBudgetsMorePingsOnLossyPath)
+TEST_F(ZoneReachability, ZoneCheckBudgetsMorePingsOnLossyPath)
 {
     form(10, 10, 10);
     sl_engine *e = cluster.node(1).engine;
@@ -308,7 +308,7 @@ TEST_F(ZoneRule, ZoneCheckBudgetsMorePingsOnLossyPath)
     EXPECT_GT(sl_probe_canary_ping_count(e, zone_b), e->config.probe_tries + SL_CANARY_HELPERS);
 }
 
-TEST_F(ZoneRule, SuspicionsRestartAfterHeal)
+TEST_F(ZoneReachability, SuspicionsRestartAfterHeal)
 {
     form(10, 10, 10);
     partition("a");
@@ -332,7 +332,7 @@ TEST_F(ZoneRule, SuspicionsRestartAfterHeal)
     EXPECT_GE(suspected_since(first, "n3"), healed_ns);
 }
 
-TEST_F(ZoneRule, DeathsDuringPartitionAreDetectedAfterHeal)
+TEST_F(ZoneReachability, DeathsDuringPartitionAreDetectedAfterHeal)
 {
     form(10, 10, 10);
     partition("a");
@@ -349,7 +349,7 @@ TEST_F(ZoneRule, DeathsDuringPartitionAreDetectedAfterHeal)
     EXPECT_TRUE(all_see_status("bc", "n10", SL_ALIVE));
 }
 
-TEST_F(ZoneRule, SoleSurvivorDeclaresZoneUnreachableWithoutPeerReports)
+TEST_F(ZoneReachability, SoleSurvivorDeclaresZoneUnreachableWithoutPeerReports)
 {
     zone_timeout_ns = 20 * kS;
     form(10, 1, 0);
@@ -359,7 +359,7 @@ TEST_F(ZoneRule, SoleSurvivorDeclaresZoneUnreachableWithoutPeerReports)
     ASSERT_TRUE(cluster.run_until([this] { return cluster.node(101).live_count() == 1; }, 40 * kS));
 }
 
-TEST_F(ZoneRule, LocalStallDoesNotCountTowardZoneTimeout)
+TEST_F(ZoneReachability, LocalStallDoesNotCountTowardZoneTimeout)
 {
     zone_timeout_ns = 30 * kS;
     form(10, 10, 10);
@@ -376,7 +376,7 @@ TEST_F(ZoneRule, LocalStallDoesNotCountTowardZoneTimeout)
     EXPECT_EQ(cluster.node(101).count_events(SL_EVENT_MEMBER_DEAD, "n1"), 0u);
 }
 
-TEST_F(ZoneRule, WorksWithMoreThanThousandZones)
+TEST_F(ZoneReachability, WorksWithMoreThanThousandZones)
 {
     unused_zones = 1100;
     form(8, 8, 8);

@@ -35,7 +35,7 @@ class CommandRing : public testing::Test
         CommandRing *test = static_cast<CommandRing *>(context);
         test->results_.emplace_back(token, result);
         if (test->resubmit_count_-- > 0) {
-            EXPECT_EQ(test->submit(result), 0) << "its place is free by now";
+            EXPECT_EQ(test->submit(result), 0) << "the slot is free again";
         }
     }
 

@@ -7,7 +7,7 @@
 namespace
 {
 
-TEST(Engine, TwoNodesMeetThroughOneSeed)
+TEST(Engine, TwoNodesFormClusterThroughOneSeed)
 {
     Cluster cluster;
     form(cluster, 2);
@@ -15,7 +15,7 @@ TEST(Engine, TwoNodesMeetThroughOneSeed)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_ALIVE, "n2"), 1u);
 }
 
-TEST(Engine, SelfJoinedEventHasCurrentButNoPreviousStateWord)
+TEST(Engine, SelfJoinedEventHasCurrentStateAndNoPreviousState)
 {
     Cluster cluster;
     form(cluster, 2);
@@ -421,7 +421,7 @@ TEST(Engine, MillionMembersWithShortNamesReserve176BytesEach)
 TEST(Engine, SmallClusterWorksWithLargeMaxMembers)
 {
     Cluster cluster("fast");
-    cluster.configure = [](sl_config &c) { c.max_members = SL_MEMBERS_MANY + 1; };
+    cluster.configure = [](sl_config &c) { c.max_members = SL_LARGE_TABLE_MEMBERS + 1; };
     form(cluster, 8);
     cluster.kill(3);
     cluster.run(60 * kS);
@@ -441,7 +441,7 @@ TEST(Engine, IdleNodeSendsAtMostOneKilobytePerSecond)
     EXPECT_LE((cluster.node(7).sent_bytes - before) / 60, 1000u); // half of 2 KB/s for TX + RX
 }
 
-TEST(Engine, SameSeedReplaysTheSameRun)
+TEST(Engine, SameRandomSeedProducesIdenticalRun)
 {
     auto trace = [](uint64_t seed) {
         Cluster cluster("fast", seed);
@@ -466,11 +466,11 @@ TEST(Engine, SameSeedReplaysTheSameRun)
 TEST(Engine, LargeTableFitsLongNamesZonesAndFields)
 {
     Cluster cluster("lan");
-    cluster.configure = [](sl_config &c) { c.max_members = SL_MEMBERS_MANY + 1; };
+    cluster.configure = [](sl_config &c) { c.max_members = SL_LARGE_TABLE_MEMBERS + 1; };
     cluster.start(1, {});
     sl_engine *e = cluster.node(1).engine;
     const char fields[40] = {99, 38};
-    for (uint32_t i = 0, slot; i < SL_MEMBERS_MANY; i++) {
+    for (uint32_t i = 0, slot; i < SL_LARGE_TABLE_MEMBERS; i++) {
         char name[64], zone[64];
         sl_identity identity = {e->config.v4, {}, name, zone, fields, 0, 0, sizeof(fields), {}};
         identity.name_bytes = (uint8_t)sprintf(name, "ip-10-0-%07u.ec2.internal", i);

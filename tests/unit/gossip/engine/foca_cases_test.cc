@@ -6,10 +6,10 @@
 namespace
 {
 
-class FocaMember : public ::testing::Test
+class FocaSwimMember : public ::testing::Test
 {
   protected:
-    FocaMember() : cluster("lan"), m(cluster, 50, "m"), other(cluster, 51, "other")
+    FocaSwimMember() : cluster("lan"), m(cluster, 50, "m"), other(cluster, 51, "other")
     {
         cluster.start(1, {1});
         m.word = Held(SL_ALIVE);
@@ -47,7 +47,7 @@ class FocaMember : public ::testing::Test
     Puppet m, other;
 };
 
-TEST_F(FocaMember, AliveIsOverriddenByNewerAliveOrEqualSuspectOrDead)
+TEST_F(FocaSwimMember, AliveIsOverriddenByNewerAliveOrEqualSuspectOrDead)
 {
     EXPECT_EQ(ApplyUpdate(At(4, SL_SUSPECT)), Held(SL_ALIVE));
     EXPECT_EQ(ApplyUpdate(At(5, SL_ALIVE)), Held(SL_ALIVE));
@@ -56,7 +56,7 @@ TEST_F(FocaMember, AliveIsOverriddenByNewerAliveOrEqualSuspectOrDead)
     EXPECT_EQ(ApplyUpdate(At(6, SL_DEAD)), At(6, SL_DEAD));
 }
 
-TEST_F(FocaMember, SuspectIsOverriddenByNewerIncarnationNotEqualAlive)
+TEST_F(FocaSwimMember, SuspectIsOverriddenByNewerIncarnationNotEqualAlive)
 {
     ASSERT_EQ(ApplyUpdate(At(5, SL_SUSPECT)), Held(SL_SUSPECT));
     EXPECT_EQ(ApplyUpdate(At(5, SL_ALIVE)), Held(SL_SUSPECT));
@@ -64,9 +64,9 @@ TEST_F(FocaMember, SuspectIsOverriddenByNewerIncarnationNotEqualAlive)
     EXPECT_EQ(ApplyUpdate(At(7, SL_ALIVE)), At(7, SL_ALIVE));
 }
 
-// Unlike foca, where Down is for good, a member that was wrongly declared dead comes back by itself
-// with a higher incarnation; an equal or lower one never brings it back.
-TEST_F(FocaMember, DeadIsOverriddenOnlyByHigherIncarnation)
+// In foca, Down is permanent. In Starling, a member that was wrongly declared dead recovers with a
+// higher incarnation, but never with an equal or lower one.
+TEST_F(FocaSwimMember, DeadIsOverriddenOnlyByHigherIncarnation)
 {
     ASSERT_EQ(ApplyUpdate(At(5, SL_DEAD)), Held(SL_DEAD));
     EXPECT_EQ(ApplyUpdate(At(5, SL_ALIVE)), Held(SL_DEAD));
@@ -75,7 +75,7 @@ TEST_F(FocaMember, DeadIsOverriddenOnlyByHigherIncarnation)
     EXPECT_EQ(ApplyUpdate(At(6, SL_ALIVE)), At(6, SL_ALIVE));
 }
 
-TEST_F(FocaMember, AckWithAWrongNumberIsIgnored)
+TEST_F(FocaSwimMember, AckWithAWrongNumberIsIgnored)
 {
     auto pinged = [&] { return !m.received.empty() && m.received.back().type == SL_FRAME_PING; };
     ASSERT_TRUE(cluster.run_until(pinged, 5 * kS));
@@ -84,7 +84,7 @@ TEST_F(FocaMember, AckWithAWrongNumberIsIgnored)
     EXPECT_TRUE(cluster.run_until([&] { return node().status_of("m") == SL_SUSPECT; }, 5 * kS));
 }
 
-TEST_F(FocaMember, StaleSuspicionOfSelfIsIgnored)
+TEST_F(FocaSwimMember, StaleSuspicionOfSelfIsIgnored)
 {
     other.gossip(node(),
                  {m.accusation("n1", sl_word_with_status(node().word(), SL_SUSPECT), "other")});
@@ -94,11 +94,11 @@ TEST_F(FocaMember, StaleSuspicionOfSelfIsIgnored)
     EXPECT_EQ(node().word(), raised);
 }
 
-TEST_F(FocaMember, NewerAliveFromSuspectClearsSuspicion)
+TEST_F(FocaSwimMember, NewerAliveFromSuspectClearsSuspicion)
 {
     ASSERT_EQ(ApplyUpdate(At(5, SL_SUSPECT)), Held(SL_SUSPECT));
     m.acks = true;
-    // The probe contains the word that the node holds for it; it answers with a claim of its own.
+    // The PING carries this node's state word for the member, which then refutes it.
     auto probed = [&] { return m.received.size() > 1; };
     ASSERT_TRUE(cluster.run_until(probed, 5 * kS));
     m.word = At(6, SL_ALIVE);
@@ -106,8 +106,8 @@ TEST_F(FocaMember, NewerAliveFromSuspectClearsSuspicion)
     EXPECT_EQ(node().word_of("m"), At(6, SL_ALIVE));
 }
 
-// foca's TurnUndead: the probes that wait in its queue carry the suspicion.
-TEST(Foca, MemberDeclaredDeadDuringPauseRecoversOnResume)
+// foca's TurnUndead case. The paused member learns of the suspicion from its queued PINGs.
+TEST(FocaSwim, MemberDeclaredDeadDuringPauseRecoversOnResume)
 {
     Cluster cluster("lan");
     form(cluster, 6);
@@ -120,7 +120,7 @@ TEST(Foca, MemberDeclaredDeadDuringPauseRecoversOnResume)
                                   c.dissemination_ns + c.probe_period_ns));
 }
 
-TEST_F(FocaMember, NodeSendsNothingAfterLeaving)
+TEST_F(FocaSwimMember, NodeSendsNothingAfterLeaving)
 {
     m.acks = true;
     sl_engine_leave(node().engine, cluster.now());

@@ -42,7 +42,7 @@ TEST_F(HostileInput, OversizedInputIsRejectedAndCounted)
     uint64_t before = drops;
     in->records_bytes = (uint16_t)limit;
     node().step(in);
-    EXPECT_EQ(drops, before) << "as much as a frame holds is taken";
+    EXPECT_EQ(drops, before) << "an input of the maximum frame size is accepted";
     for (uint32_t bytes : {limit + 1, 0xffffu}) {
         before = drops;
         sl_record_write_pad(in->records, bytes);

@@ -5,8 +5,8 @@
 #include <regex>
 #include <set>
 
+#include "lib/api/kv_state.h"
 #include "lib/api/service.h"
-#include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
 #include "lib/api/user_event.h"
 #include "lib/gossip/feed/watch.h"
@@ -52,14 +52,14 @@ Outcome offer_tags(uint64_t bytes)
 {
     Cluster cluster;
     ClusterNode &n = cluster.start(1, {1});
-    struct sl_soft_write write = {};
+    struct sl_kv_write write = {};
     write.key_bytes = 5;
     write.value_bytes = (uint16_t)(bytes - 2);
     memcpy(write.bytes, "tag/k", 5);
     memset(write.bytes + 5, 'v', write.value_bytes);
-    EXPECT_EQ(sl_soft_set(n.engine, cluster.now(), &write, sizeof(write)), 0);
+    EXPECT_EQ(sl_kv_set(n.engine, cluster.now(), &write, sizeof(write)), 0);
     char text[SL_TAGS_BYTES_MAX + 1];
-    bool fits = sl_tags_read(sl_engine_soft_store(n.engine), sl_engine_self_id(n.engine), 0, text);
+    bool fits = sl_tags_read(sl_engine_kv_store(n.engine), sl_engine_self_id(n.engine), 0, text);
     return {fits ? strlen(text) : SL_TAGS_BYTES_MAX, !fits};
 }
 
@@ -208,16 +208,16 @@ Outcome offer_write(uint64_t key_bytes, uint64_t value_bytes, uint64_t ttl_ns, u
 {
     Cluster cluster;
     ClusterNode &n = cluster.start(1, {1});
-    struct sl_soft_write w = {};
+    struct sl_kv_write w = {};
     w.ttl_ns = ttl_ns;
     w.key_bytes = (uint8_t)key_bytes;
     w.value_bytes = (uint16_t)value_bytes;
     memset(w.bytes, 'x', sizeof(w.bytes));
-    int error = sl_soft_set(n.engine, cluster.now(), &w, sizeof(w));
+    int error = sl_kv_set(n.engine, cluster.now(), &w, sizeof(w));
     EXPECT_TRUE(error == 0 || error == -EINVAL);
-    sl_soft_item item = {};
-    bool held = sl_soft_get(sl_engine_soft_store(n.engine), sl_engine_self_id(n.engine), w.bytes,
-                            key_bytes, cluster.now(), &item);
+    sl_kv_item item = {};
+    bool held = sl_kv_get(sl_engine_kv_store(n.engine), sl_engine_self_id(n.engine), w.bytes,
+                          key_bytes, cluster.now(), &item);
     EXPECT_EQ(held, error == 0);
     EXPECT_EQ(item.value_bytes, held ? value_bytes : 0);
     return {held ? offered : bound, error != 0};
@@ -262,7 +262,7 @@ Outcome offer_watches(uint64_t count)
 
 // ---- per-frame and per-step limits
 
-struct Fast : fast_test::FastTest {
+struct Fast : fast_test::FastPath {
     Fast()
     {
         SetUp();
@@ -345,8 +345,8 @@ const Bound bounds[] = {
      [](uint64_t n) { return offer_write(n, 1, 0, n, SL_KEY_BYTES_MAX); }},
     {"SL_VALUE_BYTES_MAX", SL_VALUE_BYTES_MAX,
      [](uint64_t n) { return offer_write(1, n, 0, n, SL_VALUE_BYTES_MAX); }},
-    {"SL_SOFT_TTL_NS_MAX", SL_SOFT_TTL_NS_MAX,
-     [](uint64_t n) { return offer_write(1, 1, n, n, SL_SOFT_TTL_NS_MAX); }},
+    {"SL_KV_TTL_NS_MAX", SL_KV_TTL_NS_MAX,
+     [](uint64_t n) { return offer_write(1, 1, n, n, SL_KV_TTL_NS_MAX); }},
     {"SL_USER_EVENT_BYTES_MAX", SL_USER_EVENT_BYTES_MAX, offer_user_event},
     {"SL_MAINTENANCE_NS_MAX", SL_MAINTENANCE_NS_MAX, offer_maintenance},
     {"SL_WATCHES_MAX", SL_WATCHES_MAX, offer_watches},
@@ -387,35 +387,34 @@ TEST_P(Limits, ValueBeyondLimitIsRejectedAndReported)
 INSTANTIATE_TEST_SUITE_P(Each, Limits, ::testing::ValuesIn(bounds),
                          [](const auto &info) { return std::string(info.param.name); });
 
-// Limits without a row above: defaults, which bound nothing, and bounds that have a test of their
-// own.
+// Constants that the table above omits: defaults, and limits that have a dedicated test.
 const std::set<std::string> elsewhere = {
     "SL_UDP_PORT",
     "SL_FRAME_BYTES",
     "SL_MEMBERS_DEFAULT",
-    "SL_MEMBERS_MANY",
-    "SL_STEP_RETURNS_MAX",         // Maintenance.StepFreesBoundedNumberOfRetiredRecords
+    "SL_LARGE_TABLE_MEMBERS",
+    "SL_STEP_RECLAIM_MAX",         // EngineHousekeeping.StepFreesBoundedNumberOfRetiredRecords
     "SL_CELL_PROBE_MAX",           // View.CollidingMembersOverflowAndAreListedInOrder
     "SL_WORKERS_MAX",              // Options.RejectsTooManyWorkers
-    "SL_OWNER_REQUESTERS_MAX",     // Owner.FullVoterIgnoresNewRequestersUntilVotesExpire
-    "SL_OWNER_VOTES_MAX",          // Owner.FullVoterIgnoresNewRequestersUntilVotesExpire
-    "SL_FASTPROBE_MAX",            // Options.AListOfNeighborsIsBounded
-    "SL_FASTPROBE_TAG_BYTES_MAX",  // Options.AListOfNeighborsIsBounded
+    "SL_OWNER_REQUESTERS_MAX",     // VipLease.FullVoterIgnoresNewRequestersUntilVotesExpire
+    "SL_OWNER_VOTES_MAX",          // VipLease.FullVoterIgnoresNewRequestersUntilVotesExpire
+    "SL_FASTPROBE_MAX",            // Options.RejectsTooManyFastProbeMembers
+    "SL_FASTPROBE_TAG_BYTES_MAX",  // Options.RejectsTooManyFastProbeMembers
     "SL_UNVALIDATED_SHARE",        // Admission.UnvalidatedSenderFillsLimitedShareOfTable
     "SL_PROVISIONAL_SHARE",        // Admission.ValidatedSenderHasLargerButLimitedShare
-    "SL_NEWCOMERS_FEW",            // Admission.AdmitsAtMostQuarterOfTablePerSecond
+    "SL_NEWCOMERS_LIMIT_MIN",      // Admission.AdmitsAtMostQuarterOfTablePerSecond
     "SL_NEWCOMERS_SHARE",          // Admission.AdmitsAtMostQuarterOfTablePerSecond
-    "SL_PROVISIONAL_FEW",          // Admission.SmallTableStillAdmitsAFewProvisionalMembers
-    "SL_TRANSITIVE_SHARE",         // Transitives.UseBoundedShareOfBandwidth
+    "SL_PROVISIONAL_LIMIT_MIN",    // Admission.SmallTableStillAdmitsAFewProvisionalMembers
+    "SL_TRANSITIVE_SHARE",         // TransitiveRecords.UseBoundedShareOfBandwidth
     "SL_RUMOR_BLOCK_BYTES",        // SingleEngine.RumorBlockIsFilledToSizeLimit
     "SL_USER_EVENT_RETENTION_NS",  // UserEvents.AreDeliveredAfterPartitionShorterThanRetention
     "SL_AGGREGATES_MAX",           // Aggregate.NumberOfKeysIsBounded
     "SL_AGGREGATE_KEY_BYTES_MAX",  // Aggregate.NumberOfKeysIsBounded
     "SL_AGGREGATE_REQUEST_TTL_NS", // Aggregate.SamplesAreSentOnlyWhileRequested
-    "SL_SAMPLES_MAX",              // Samples.FullSetEvictsOldest
+    "SL_SAMPLES_MAX",              // AggregateSamples.FullSetEvictsOldest
 };
 
-TEST(LimitsPage, EveryBoundHasATest)
+TEST(LimitsHeader, EveryDefinedLimitHasATest)
 {
     std::set<std::string> tested = elsewhere;
     for (const Bound &b : bounds)

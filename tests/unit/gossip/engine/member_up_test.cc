@@ -47,7 +47,7 @@ void announce(Cluster &cluster, int number, sl_service service, uint64_t for_ns)
 }
 
 // Checks n3 as seen by its peers and by itself, which must agree.
-class MemberUpByService : public testing::Test
+class MemberUpWithServiceState : public testing::Test
 {
   protected:
     void SetUp() override
@@ -62,7 +62,7 @@ class MemberUpByService : public testing::Test
     Cluster cluster;
 };
 
-class MemberUpByChecks : public MemberUpByService
+class MemberUpWithHealthChecks : public MemberUpWithServiceState
 {
   protected:
     void set_failed_checks(const std::string &names)
@@ -84,7 +84,7 @@ class MemberUpByChecks : public MemberUpByService
     }
 };
 
-TEST_F(MemberUpByChecks, MembersAndJoinersSeeWhichChecksFail)
+TEST_F(MemberUpWithHealthChecks, MembersAndJoinersSeeWhichChecksFail)
 {
     set_failed_checks("web,db");
     cluster.run(2 * kS);
@@ -96,7 +96,7 @@ TEST_F(MemberUpByChecks, MembersAndJoinersSeeWhichChecksFail)
     EXPECT_TRUE(cluster.run_until([&] { return n3_is_up(1) && n3_is_up(4); }, 2 * kS));
 }
 
-TEST_F(MemberUpByChecks, NodeWithoutKvStoreDistinguishesUnhealthyFromDrainingPeer)
+TEST_F(MemberUpWithHealthChecks, NodeWithoutKvStoreDistinguishesUnhealthyFromDrainingPeer)
 {
     cluster.configure = [](sl_config &config) { config.kv_max_keys = 0; };
     cluster.start(4, {1});
@@ -108,7 +108,7 @@ TEST_F(MemberUpByChecks, NodeWithoutKvStoreDistinguishesUnhealthyFromDrainingPee
     EXPECT_EQ(seen_by(4), "draining:");
 }
 
-TEST_F(MemberUpByChecks, ChecksAndDrainDoNotCancelEachOther)
+TEST_F(MemberUpWithHealthChecks, ChecksAndDrainDoNotCancelEachOther)
 {
     announce(cluster, 3, SL_SERVICE_DRAINING, 0);
     set_failed_checks("web");
@@ -122,7 +122,7 @@ TEST_F(MemberUpByChecks, ChecksAndDrainDoNotCancelEachOther)
     EXPECT_EQ(seen_by(1), "unhealthy:web");
 }
 
-TEST_F(MemberUpByChecks, MemberWithFailedCheckBecomesUnhealthyWhenMaintenanceExpires)
+TEST_F(MemberUpWithHealthChecks, MemberWithFailedCheckBecomesUnhealthyWhenMaintenanceExpires)
 {
     announce(cluster, 3, SL_SERVICE_MAINTENANCE, 20 * kS);
     cluster.run(15 * kS);
@@ -133,7 +133,7 @@ TEST_F(MemberUpByChecks, MemberWithFailedCheckBecomesUnhealthyWhenMaintenanceExp
     EXPECT_EQ(seen_by(1), "unhealthy:web");
 }
 
-TEST_F(MemberUpByChecks, UnhealthyMemberThatCrashesIsDeclaredDead)
+TEST_F(MemberUpWithHealthChecks, UnhealthyMemberThatCrashesIsDeclaredDead)
 {
     set_failed_checks("web");
     cluster.run(2 * kS);
@@ -144,7 +144,7 @@ TEST_F(MemberUpByChecks, UnhealthyMemberThatCrashesIsDeclaredDead)
         sl_engine_member_is_unhealthy(cluster.node(1).engine, cluster.node(1).id_of("n3")));
 }
 
-TEST_F(MemberUpByService, DrainingMemberIsDownUntilItResumes)
+TEST_F(MemberUpWithServiceState, DrainingMemberIsDownUntilItResumes)
 {
     ASSERT_TRUE(n3_is_up(1));
     announce(cluster, 3, SL_SERVICE_DRAINING, 0);
@@ -154,7 +154,7 @@ TEST_F(MemberUpByService, DrainingMemberIsDownUntilItResumes)
     EXPECT_TRUE(cluster.run_until([&] { return n3_is_up(1) && n3_is_up(3); }, 2 * kS));
 }
 
-TEST_F(MemberUpByService, MemberIsDownUntilMaintenanceExpires)
+TEST_F(MemberUpWithServiceState, MemberIsDownUntilMaintenanceExpires)
 {
     announce(cluster, 3, SL_SERVICE_MAINTENANCE, 20 * kS);
     EXPECT_TRUE(cluster.run_until([&] { return !n3_is_up(1) && !n3_is_up(3); }, 2 * kS));
@@ -164,7 +164,7 @@ TEST_F(MemberUpByService, MemberIsDownUntilMaintenanceExpires)
 }
 
 /* A node that drained announces that again at its next start, as starlingd does. */
-TEST_F(MemberUpByService, DrainingMemberStaysDownAcrossRestart)
+TEST_F(MemberUpWithServiceState, DrainingMemberStaysDownAcrossRestart)
 {
     for (bool is_crash : {true, false}) {
         announce(cluster, 3, SL_SERVICE_DRAINING, 0);
@@ -184,7 +184,7 @@ TEST_F(MemberUpByService, DrainingMemberStaysDownAcrossRestart)
 }
 
 /* Peers have no keys from its previous run, as if they had reaped it or restarted. */
-TEST_F(MemberUpByService, MemberThatStartsDrainedIsDownUntilItResumes)
+TEST_F(MemberUpWithServiceState, MemberThatStartsDrainedIsDownUntilItResumes)
 {
     auto is_up = [&](int at) {
         return sl_engine_member_is_up(cluster.node(at).engine, cluster.node(at).id_of("n4"));
@@ -197,7 +197,7 @@ TEST_F(MemberUpByService, MemberThatStartsDrainedIsDownUntilItResumes)
     EXPECT_TRUE(cluster.run_until([&] { return is_up(1) && is_up(2) && is_up(3); }, 2 * kS));
 }
 
-TEST_F(MemberUpByService, JoinerSeesMemberUpIfItsMaintenanceAlreadyExpired)
+TEST_F(MemberUpWithServiceState, JoinerSeesMemberUpIfItsMaintenanceAlreadyExpired)
 {
     cluster.start(4, {1});
     announce(cluster, 4, SL_SERVICE_MAINTENANCE, 2 * kS);
@@ -207,7 +207,7 @@ TEST_F(MemberUpByService, JoinerSeesMemberUpIfItsMaintenanceAlreadyExpired)
     EXPECT_TRUE(sl_engine_member_is_up(late.engine, late.id_of("n4")));
 }
 
-TEST_F(MemberUpByService, JoinerNeverSeesDrainingMemberUp)
+TEST_F(MemberUpWithServiceState, JoinerNeverSeesDrainingMemberUp)
 {
     announce(cluster, 3, SL_SERVICE_DRAINING, 0);
     cluster.run(2 * kS);
@@ -225,7 +225,7 @@ TEST_F(MemberUpByService, JoinerNeverSeesDrainingMemberUp)
     EXPECT_GT(sl_engine_view_version(node.engine), generation);
 }
 
-TEST_F(MemberUpByService, CrashedMemberStaysDownAfterMaintenanceExpires)
+TEST_F(MemberUpWithServiceState, CrashedMemberStaysDownAfterMaintenanceExpires)
 {
     announce(cluster, 3, SL_SERVICE_MAINTENANCE, 20 * kS);
     ASSERT_TRUE(cluster.run_until([&] { return !n3_is_up(1) && !n3_is_up(2); }, 2 * kS));

@@ -6,7 +6,7 @@
 namespace
 {
 
-// One node, and a member "m" that a puppet plays.
+// One real node and a scripted member named "m".
 class MemberlistState : public ::testing::Test
 {
   protected:
@@ -267,7 +267,7 @@ TEST(MemberlistMembers, DifferentClusterNamesDoNotMerge)
     EXPECT_EQ(cluster.node(2).live_count(), 1u);
 }
 
-TEST(MemberlistInteg, SixteenNodesConverge)
+TEST(MemberlistIntegration, SixteenNodesConverge)
 {
     Cluster cluster("fast");
     for (int i = 1; i <= 16; i++)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Behavior covered by Tarantool's SWIM tests (test/unit/swim.c), applied to this engine. See
 // tests/CASES.md for the full list.
-#include "lib/api/soft_state.h"
+#include "lib/api/kv_state.h"
 #include "lib/api/tags.h"
 #include "lib/gossip/items/items_state.h"
 #include "tests/unit/puppet.h"
@@ -25,7 +25,7 @@ TEST(TarantoolSwim, ChainOfSeedsBecomesAFullMesh)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 10 * kS));
 }
 
-TEST(TarantoolSwim, BasicFailureDetectionHonorsTimeoutsAndRecovers)
+TEST(TarantoolSwim, PartitionedMemberIsDeclaredDeadAfterTimeoutsAndRecovers)
 {
     Cluster cluster("lan");
     form(cluster, 3);
@@ -61,7 +61,7 @@ TEST(TarantoolSwim, BasicGossipDisseminatesSuspicion)
     EXPECT_LE(cluster.now() - seen, 2 * cluster.node(1).config.probe_period_ns);
 }
 
-TEST(TarantoolSwim, ProbeOfAnAddressMakesBothKnowEachOther)
+TEST(TarantoolSwim, JoiningByAddressMergesTwoStandaloneNodes)
 {
     Cluster cluster;
     cluster.start(1, {1});
@@ -167,7 +167,7 @@ void set_tags(ClusterNode &node, const std::string &tags)
 std::string tags_of(ClusterNode &viewer, const Puppet &hash, const std::string &name)
 {
     char text[SL_TAGS_BYTES_MAX + 1];
-    (void)sl_tags_read(sl_engine_soft_store(viewer.engine), hash.id_of(name), viewer.cluster.now(),
+    (void)sl_tags_read(sl_engine_kv_store(viewer.engine), hash.id_of(name), viewer.cluster.now(),
                        text);
     return text;
 }
@@ -193,7 +193,7 @@ TEST(TarantoolSwim, PayloadUpdateSurvivesLostRumor)
     ASSERT_TRUE(cluster.run_until([&] { return all_hold(cluster, hash, "n1", "v=1"); }, 2 * kS));
     EXPECT_LE(cluster.now() - from, 3 * cluster.node(1).config.gossip_interval_ns);
     // All frames are lost until the rumor has used up its sends; repair then delivers the update.
-    const sl_rumors &rumors = sl_items_get_store(cluster.node(1).engine, SL_STORE_SOFT)->rumors;
+    const sl_rumors &rumors = sl_items_get_store(cluster.node(1).engine, SL_STORE_KV)->rumors;
     cluster.reachable = [](int, int) { return false; };
     set_tags(cluster.node(1), "v=2");
     ASSERT_TRUE(cluster.run_until([&] { return sl_rumors_count(&rumors) == 0; }, 5 * kS));

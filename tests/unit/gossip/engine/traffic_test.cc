@@ -10,10 +10,10 @@ namespace
 {
 
 // The parameter enables signing.
-class Traffic : public SignedCluster, public testing::WithParamInterface<bool>
+class TrafficEligibility : public SignedCluster, public testing::WithParamInterface<bool>
 {
   protected:
-    Traffic()
+    TrafficEligibility()
     {
         if (!GetParam())
             cluster.keys = [](int) { return nullptr; };
@@ -78,7 +78,7 @@ class Traffic : public SignedCluster, public testing::WithParamInterface<bool>
     }
 };
 
-TEST_P(Traffic, JoinerNeverSeesDrainedMembersUpWhileSyncingLargeKvStore)
+TEST_P(TrafficEligibility, JoinerNeverSeesDrainedMembersUpWhileSyncingLargeKvStore)
 {
     form(cluster, 4);
     for (int i = 0; i < 1200; i++)
@@ -96,7 +96,7 @@ TEST_P(Traffic, JoinerNeverSeesDrainedMembersUpWhileSyncingLargeKvStore)
     }
 }
 
-TEST_P(Traffic, NodeWithoutKvStoreLearnsMaintenanceFromAliveRecord)
+TEST_P(TrafficEligibility, NodeWithoutKvStoreLearnsMaintenanceFromAliveRecord)
 {
     form(cluster, 3);
     announce(3, SL_SERVICE_MAINTENANCE, 3600 * kS);
@@ -110,7 +110,7 @@ TEST_P(Traffic, NodeWithoutKvStoreLearnsMaintenanceFromAliveRecord)
     EXPECT_EQ(joiner.count_events(SL_EVENT_MEMBER_SUSPECT, "n3"), 0u);
 }
 
-TEST_P(Traffic, TagChangeCausesNoExtraUpOrDownEvent)
+TEST_P(TrafficEligibility, TagChangeCausesNoExtraUpOrDownEvent)
 {
     form(cluster, 3);
     cluster.start(4, {1});
@@ -124,7 +124,7 @@ TEST_P(Traffic, TagChangeCausesNoExtraUpOrDownEvent)
     EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_MEMBER_DOWN, "n4"), 1u);
 }
 
-TEST_P(Traffic, IndirectlyReachableMemberRaisesDownEvent)
+TEST_P(TrafficEligibility, IndirectlyReachableMemberRaisesDownEvent)
 {
     form(cluster, 4);
     cluster.run(3 * kS);
@@ -133,7 +133,7 @@ TEST_P(Traffic, IndirectlyReachableMemberRaisesDownEvent)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DOWN, "n2"), 1u);
 }
 
-TEST_P(Traffic, DeadMemberReturnsWithCurrentTags)
+TEST_P(TrafficEligibility, DeadMemberReturnsWithCurrentTags)
 {
     form(cluster, 5);
     for (auto [tags, role] : {std::pair{"role=replica", "replica"}, {"app=db", "-"}, {"", "-"}}) {
@@ -146,7 +146,7 @@ TEST_P(Traffic, DeadMemberReturnsWithCurrentTags)
     }
 }
 
-TEST_P(Traffic, TagDeletionIsNotDelayedByKeyBacklog)
+TEST_P(TrafficEligibility, TagDeletionIsNotDelayedByKeyBacklog)
 {
     form(cluster, 4);
     tag(4, "role=primary");
@@ -159,7 +159,7 @@ TEST_P(Traffic, TagDeletionIsNotDelayedByKeyBacklog)
     EXPECT_EQ(role_at_return(4), "-");
 }
 
-TEST_P(Traffic, RefutedSuspicionDuringTagChangeKeepsMemberUp)
+TEST_P(TrafficEligibility, RefutedSuspicionDuringTagChangeKeepsMemberUp)
 {
     form(cluster, 3);
     sl_engine *viewer = cluster.node(1).engine;
@@ -174,7 +174,7 @@ TEST_P(Traffic, RefutedSuspicionDuringTagChangeKeepsMemberUp)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DOWN, "n3"), 0u);
 }
 
-TEST_P(Traffic, MemberOfUnreachableZoneReturnsWithCurrentTags)
+TEST_P(TrafficEligibility, MemberOfUnreachableZoneReturnsWithCurrentTags)
 {
     cluster.configure = [](sl_config &c) { strcpy(c.zone, c.v4.ip[15] <= 8 ? "a" : "b"); };
     form(cluster, 16);
@@ -187,7 +187,7 @@ TEST_P(Traffic, MemberOfUnreachableZoneReturnsWithCurrentTags)
     EXPECT_EQ(role_at_return(16), "replica");
 }
 
-TEST_P(Traffic, EventFromMemberThatLeftDuringPartitionIsDelivered)
+TEST_P(TrafficEligibility, EventFromMemberThatLeftDuringPartitionIsDelivered)
 {
     form(cluster, 3);
     partition(3, 3);
@@ -205,7 +205,7 @@ TEST_P(Traffic, EventFromMemberThatLeftDuringPartitionIsDelivered)
 }
 
 // The sender of the events dies before node 4 joins.
-TEST_P(Traffic, EventsOfDeadSenderCauseBoundedRepairTraffic)
+TEST_P(TrafficEligibility, EventsOfDeadSenderCauseBoundedRepairTraffic)
 {
     form(cluster, 3);
     send_events(3, 100);
@@ -216,6 +216,6 @@ TEST_P(Traffic, EventsOfDeadSenderCauseBoundedRepairTraffic)
     EXPECT_LT(bytes_per_second_to(4), 20000u);
 }
 
-INSTANTIATE_TEST_SUITE_P(Signed, Traffic, testing::Bool());
+INSTANTIATE_TEST_SUITE_P(Signed, TrafficEligibility, testing::Bool());
 
 } // namespace

@@ -26,7 +26,7 @@ std::string message(size_t i)
     return std::string(1 + i * 37 % SL_BROADCAST_MESSAGE_BYTES_MAX, (char)('a' + i % 26));
 }
 
-TEST(Broadcast, EverySubscriberGetsEveryMessageIntact)
+TEST(BroadcastRing, EverySubscriberGetsEveryMessageIntact)
 {
     RingMemory memory(8);
     std::vector<struct sl_event_cursor> cursors(100);
@@ -41,7 +41,7 @@ TEST(Broadcast, EverySubscriberGetsEveryMessageIntact)
     }
 }
 
-TEST(Broadcast, SlowReaderResumesAtOldestAndCountsLosses)
+TEST(BroadcastRing, SlowReaderResumesAtOldestAndCountsLosses)
 {
     RingMemory memory(8);
     struct sl_event_cursor cursor = {};
@@ -58,7 +58,7 @@ TEST(Broadcast, SlowReaderResumesAtOldestAndCountsLosses)
     EXPECT_EQ(cursor.sequence, 101u);
 }
 
-TEST(Broadcast, CursorResumesAfterItsSequence)
+TEST(BroadcastRing, CursorResumesAfterItsSequence)
 {
     RingMemory memory(8);
     for (const char *text : {"1", "2", "3"})
@@ -72,7 +72,7 @@ TEST(Broadcast, CursorResumesAfterItsSequence)
     EXPECT_EQ(read(memory.ring, &cursor), "");
 }
 
-TEST(Broadcast, SequenceTracksNewestMessage)
+TEST(BroadcastRing, SequenceTracksNewestMessage)
 {
     RingMemory memory(8);
     EXPECT_EQ(sl_broadcast_sequence(memory.ring), 0u);
@@ -82,7 +82,7 @@ TEST(Broadcast, SequenceTracksNewestMessage)
     }
 }
 
-TEST(Broadcast, SleepingReadersAreWokenOnce)
+TEST(BroadcastRing, SleepingReadersAreWokenOnce)
 {
     int calls = 0;
     struct sl_wake wake = {1, [](void *context) { ++*static_cast<int *>(context); }, &calls};
@@ -119,7 +119,7 @@ class Cold
     alignas(8) uint8_t memory_[SL_COLD_BYTES_MAX];
 };
 
-class Feed : public testing::Test
+class EventFeed : public testing::Test
 {
   protected:
     std::vector<sl_feed_event> read_all()
@@ -134,7 +134,7 @@ class Feed : public testing::Test
     FeedMemory memory_;
 };
 
-TEST_F(Feed, EventRoundTrips)
+TEST_F(EventFeed, EventRoundTrips)
 {
     const std::string longest(SL_NAME_BYTES_MAX, 'n');
     const uint8_t address[4] = {10, 0, 0, 9};
@@ -163,7 +163,7 @@ TEST_F(Feed, EventRoundTrips)
     EXPECT_STREQ(all[0].accuser, "accuser");
 }
 
-TEST_F(Feed, ZoneEventCarriesZoneName)
+TEST_F(EventFeed, ZoneEventCarriesZoneName)
 {
     Cold member("n1", "east");
     sl_event event = {};
@@ -181,7 +181,7 @@ TEST_F(Feed, ZoneEventCarriesZoneName)
         EXPECT_STREQ(all[i].name, "east") << i;
 }
 
-TEST_F(Feed, MessageFloodOverwritesNoOtherEvent)
+TEST_F(EventFeed, MessageFloodOverwritesNoOtherEvent)
 {
     FeedMemory memory(9);
     sl_event event = {};
@@ -209,7 +209,7 @@ TEST_F(Feed, MessageFloodOverwritesNoOtherEvent)
     }
 }
 
-TEST_F(Feed, Retains4096EventsWithLongestNames)
+TEST_F(EventFeed, Retains4096EventsWithLongestNames)
 {
     Cold member(std::string(SL_NAME_BYTES_MAX, 'n')), accuser(std::string(SL_NAME_BYTES_MAX, 'w'));
     sl_event event = {};

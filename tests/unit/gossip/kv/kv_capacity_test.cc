@@ -70,8 +70,8 @@ TEST_F(KvCapacity, QuotaCountersStayValidIfKeysArriveDuringEviction)
     sl_engine *originator = cluster.node(3).engine, *reader = cluster.node(1).engine;
     for (int i = 0; i < 99; i++) {
         uint8_t record[SL_FRAME_BYTES];
-        sl_soft_write w = write("key" + std::to_string(i), "");
-        ASSERT_EQ(sl_soft_delete(originator, cluster.now(), &w, sizeof(w)), 0);
+        sl_kv_write w = write("key" + std::to_string(i), "");
+        ASSERT_EQ(sl_kv_delete(originator, cluster.now(), &w, sizeof(w)), 0);
         uint64_t id = sl_item_id(&originator->cluster, originator->self_id, w.bytes, w.key_bytes);
         uint32_t slot = sl_store_find(&kv_items(3)->store, id, nullptr);
         uint32_t bytes =
@@ -179,7 +179,7 @@ TEST_F(KvCapacity, ManifestCanBeRepublishedWhileTombstonesAreBeingPurged)
         ASSERT_FALSE(sl_manifest_sweep(engine, kv_items(1), &items));
         sl_manifest_republish_all(engine, kv_items(1));
         cluster.run(5 * kS);
-        EXPECT_EQ(kv_items(1)->store.totals.item_count, 1u) << "only the floor";
+        EXPECT_EQ(kv_items(1)->store.totals.item_count, 1u) << "only the manifest remains";
     }
 }
 
@@ -199,7 +199,7 @@ TEST_F(KvCapacity, KeysOfEarlierGenerationsDoNotConsumeQuota)
     }
 }
 
-// Shorter values that are newer would fill each frame.
+// Newer, smaller values could otherwise fill every frame.
 TEST_F(KvCapacity, LargeValueIsNotStarvedBySmallOnes)
 {
     cluster.configure = [](sl_config &c) { c.max_rumors = 4096; };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
 // A small cluster with helpers to write and read key-value state.
-#include "lib/api/soft_state.h"
+#include "lib/api/kv_state.h"
 #include "lib/gossip/items/items_state.h"
 #include "tests/unit/cluster.h"
 
@@ -14,10 +14,10 @@ class KvCluster : public ::testing::Test
 
     Cluster cluster;
 
-    static struct sl_soft_write write(const std::string &key, const std::string &value,
-                                      uint64_t ttl_ns = 0)
+    static struct sl_kv_write write(const std::string &key, const std::string &value,
+                                    uint64_t ttl_ns = 0)
     {
-        struct sl_soft_write w = {};
+        struct sl_kv_write w = {};
         w.ttl_ns = ttl_ns;
         w.key_bytes = (uint8_t)key.size();
         w.value_bytes = (uint16_t)value.size();
@@ -27,24 +27,24 @@ class KvCluster : public ::testing::Test
     }
     int set(int number, const std::string &key, const std::string &value, uint64_t ttl_ns = 0)
     {
-        struct sl_soft_write w = write(key, value, ttl_ns);
-        int error = sl_soft_set(cluster.node(number).engine, cluster.now(), &w, sizeof(w));
+        struct sl_kv_write w = write(key, value, ttl_ns);
+        int error = sl_kv_set(cluster.node(number).engine, cluster.now(), &w, sizeof(w));
         cluster.node(number).step(nullptr);
         return error;
     }
     int del(int number, const std::string &key)
     {
-        struct sl_soft_write w = write(key, "");
-        int error = sl_soft_delete(cluster.node(number).engine, cluster.now(), &w, sizeof(w));
+        struct sl_kv_write w = write(key, "");
+        int error = sl_kv_delete(cluster.node(number).engine, cluster.now(), &w, sizeof(w));
         cluster.node(number).step(nullptr);
         return error;
     }
     // Returns the value as seen by node `reader`, or "-" if the key is absent.
     std::string get(int reader, int originator, const std::string &key)
     {
-        sl_soft_item item;
-        if (!sl_soft_get(sl_engine_soft_store(cluster.node(reader).engine), id_of(originator),
-                         key.data(), key.size(), cluster.now(), &item))
+        sl_kv_item item;
+        if (!sl_kv_get(sl_engine_kv_store(cluster.node(reader).engine), id_of(originator),
+                       key.data(), key.size(), cluster.now(), &item))
             return "-";
         std::string value((const char *)item.value, item.value_bytes);
         return item.is_orphan ? value + " (orphan)" : value;
@@ -63,7 +63,7 @@ class KvCluster : public ::testing::Test
     }
     struct sl_items *kv_items(int number)
     {
-        return sl_items_get_store(cluster.node(number).engine, SL_STORE_SOFT);
+        return sl_items_get_store(cluster.node(number).engine, SL_STORE_KV);
     }
     bool stores_are_equal()
     {

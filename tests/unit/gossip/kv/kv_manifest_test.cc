@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A manifest purges deleted keys and leaves live keys untouched.
-#include "lib/api/soft_state.h"
+#include "lib/api/kv_state.h"
 #include "lib/gossip/feed/watch.h"
 #include "tests/unit/gossip/kv/kv_fixture.h"
 
-class Manifests : public KvCluster
+class KvManifests : public KvCluster
 {
   protected:
     void SetUp() override
@@ -25,7 +25,7 @@ class Manifests : public KvCluster
         for (int i = 0; i < count; i++)
             ASSERT_EQ(del(1, key(prefix, i)), 0) << i;
     }
-    int count_held(int reader, const char *prefix, int count)
+    int count_stored_keys(int reader, const char *prefix, int count)
     {
         int held = 0;
         for (int i = 0; i < count; i++)
@@ -34,9 +34,9 @@ class Manifests : public KvCluster
     }
     uint64_t word_at(int reader, const std::string &name)
     {
-        const sl_soft *soft = sl_engine_soft_store(cluster.node(reader).engine);
+        const sl_kv *kv = sl_engine_kv_store(cluster.node(reader).engine);
         return sl_table_word(&kv_items(reader)->store.table,
-                             sl_soft_item_id(soft, id_of(1), name.data(), name.size()));
+                             sl_kv_item_id(kv, id_of(1), name.data(), name.size()));
     }
     uint32_t items(int number)
     {
@@ -49,7 +49,7 @@ class Manifests : public KvCluster
     }
 };
 
-TEST_F(Manifests, PurgingDeletedKeysDoesNotDisturbLiveKeys)
+TEST_F(KvManifests, PurgingDeletedKeysDoesNotDisturbLiveKeys)
 {
     set_many("route", 300, std::string(200, 'r'));
     ASSERT_TRUE(settle());
@@ -59,14 +59,14 @@ TEST_F(Manifests, PurgingDeletedKeysDoesNotDisturbLiveKeys)
     delete_many("session", 400);
     for (int i = 0; i < 500; i++) {
         cluster.run(20 * kMs);
-        ASSERT_EQ(count_held(2, "route", 300), 300) << "after " << i * 20 << " ms";
+        ASSERT_EQ(count_stored_keys(2, "route", 300), 300) << "after " << i * 20 << " ms";
     }
     ASSERT_TRUE(settle());
     EXPECT_EQ(word_at(2, "route7"), before);
-    EXPECT_EQ(items(2), 300u + 8) << "the routes, and a floor of eight parts";
+    EXPECT_EQ(items(2), 300u + 8) << "the routes and eight manifest parts";
 }
 
-TEST_F(Manifests, NodeThatMissedDeletionsPurgesOnlyDeletedKeys)
+TEST_F(KvManifests, NodeThatMissedDeletionsPurgesOnlyDeletedKeys)
 {
     set_many("route", 200);
     set_many("session", 250);
@@ -75,13 +75,14 @@ TEST_F(Manifests, NodeThatMissedDeletionsPurgesOnlyDeletedKeys)
     delete_many("session", 250);
     ASSERT_TRUE(cluster.run_until([&] { return items(2) == 200 + 8; }, 60 * kS));
     heal();
-    ASSERT_TRUE(cluster.run_until([&] { return count_held(3, "session", 250) == 0; }, 60 * kS));
-    EXPECT_EQ(count_held(3, "route", 200), 200);
+    ASSERT_TRUE(
+        cluster.run_until([&] { return count_stored_keys(3, "session", 250) == 0; }, 60 * kS));
+    EXPECT_EQ(count_stored_keys(3, "route", 200), 200);
     ASSERT_TRUE(settle());
-    EXPECT_EQ(count_held(2, "session", 250), 0);
+    EXPECT_EQ(count_stored_keys(2, "session", 250), 0);
 }
 
-TEST_F(Manifests, ShrinkingManifestRemovesItsSurplusParts)
+TEST_F(KvManifests, ShrinkingManifestRemovesItsSurplusParts)
 {
     set_many("route", 200);
     set_many("session", 250);
@@ -92,7 +93,7 @@ TEST_F(Manifests, ShrinkingManifestRemovesItsSurplusParts)
     EXPECT_TRUE(cluster.run_until([&] { return items(2) == 1 && items(1) == 1; }, 60 * kS));
 }
 
-TEST_F(Manifests, PartsDoNotCountAgainstKeyQuota)
+TEST_F(KvManifests, PartsDoNotCountAgainstKeyQuota)
 {
     cluster.configure = [](sl_config &c) { c.kv_max_member_keys = 100; };
     for (int i = 1; i <= 3; i++)
@@ -109,17 +110,16 @@ TEST_F(Manifests, PartsDoNotCountAgainstKeyQuota)
     set_many("more", 50);
     EXPECT_EQ(set(1, "one-too-many", "v"), -EDQUOT);
     ASSERT_TRUE(settle());
-    EXPECT_EQ(count_held(2, "more", 50), 50);
+    EXPECT_EQ(count_stored_keys(2, "more", 50), 50);
 }
 
-TEST_F(Manifests, KeysThatDoNotFitInManifestPartAreNotPurged)
+TEST_F(KvManifests, KeysThatDoNotFitInManifestPartAreNotPurged)
 {
     std::vector<std::string> crowded;
-    const sl_soft *soft = sl_engine_soft_store(cluster.node(1).engine);
+    const sl_kv *kv = sl_engine_kv_store(cluster.node(1).engine);
     for (int i = 0; crowded.size() < SL_MANIFEST_MARKS_MAX + 10; i++) {
         const std::string name = key("route", i);
-        if (sl_manifest_index_for_id(sl_soft_item_id(soft, id_of(1), name.data(), name.size()),
-                                     2) == 3)
+        if (sl_manifest_index_for_id(sl_kv_item_id(kv, id_of(1), name.data(), name.size()), 2) == 3)
             crowded.push_back(name);
     }
     for (const std::string &name : crowded)
@@ -132,7 +132,7 @@ TEST_F(Manifests, KeysThatDoNotFitInManifestPartAreNotPurged)
         EXPECT_TRUE(all_read(1, name, "v")) << name;
 }
 
-TEST_F(Manifests, FullStoreAcceptsOnlyOneManifestPartFromMemberWithoutKeys)
+TEST_F(KvManifests, FullStoreAcceptsOnlyOneManifestPartFromMemberWithoutKeys)
 {
     cluster.configure = [](sl_config &c) { c.kv_max_keys = c.kv_max_member_keys = 400; };
     for (int i = 1; i <= 3; i++)
@@ -157,7 +157,7 @@ TEST_F(Manifests, FullStoreAcceptsOnlyOneManifestPartFromMemberWithoutKeys)
     EXPECT_EQ(items(2), 400u + 1);
 }
 
-TEST_F(Manifests, RewritingSameValueDoesNotNotifyWatcher)
+TEST_F(KvManifests, RewritingSameValueDoesNotNotifyWatcher)
 {
     std::vector<uint64_t> ring(sl_broadcast_bytes(SL_WATCH_BITS) / 8 + 1);
     sl_watch watch = {};

@@ -6,7 +6,7 @@
 #include "lib/gossip/member/member_state.h"
 #include "tests/unit/gossip/kv/kv_fixture.h"
 
-class Pending : public KvCluster
+class PendingTags : public KvCluster
 {
   protected:
     void SetUp() override
@@ -53,7 +53,7 @@ class Pending : public KvCluster
     }
 };
 
-TEST_F(Pending, NewMemberIsUpOnlyAfterAllTagsArrive)
+TEST_F(PendingTags, NewMemberIsUpOnlyAfterAllTagsArrive)
 {
     start(4, "role=web\nrack=7");
     ASSERT_TRUE(cluster.run_until([&] { return is_up(2, 4); }, 2 * kS));
@@ -61,7 +61,7 @@ TEST_F(Pending, NewMemberIsUpOnlyAfterAllTagsArrive)
     EXPECT_EQ(get(2, 4, "tag/rack"), "7");
 }
 
-TEST_F(Pending, MemberStopsBeingPendingAsSoonAsItsTagArrives)
+TEST_F(PendingTags, MemberStopsBeingPendingAsSoonAsItsTagArrives)
 {
     start(4, "role=web");
     cluster.run(3 * kS);
@@ -71,7 +71,7 @@ TEST_F(Pending, MemberStopsBeingPendingAsSoonAsItsTagArrives)
     EXPECT_FALSE(sl_engine_tags_pending(engine(5), slot));
 }
 
-TEST_F(Pending, JoinerDoesNotWaitForDeletedTag)
+TEST_F(PendingTags, JoinerDoesNotWaitForDeletedTag)
 {
     start(4, "role=web");
     cluster.run(3 * kS);
@@ -85,7 +85,7 @@ TEST_F(Pending, JoinerDoesNotWaitForDeletedTag)
     EXPECT_TRUE(is_up(5, 4));
 }
 
-TEST_F(Pending, RestartedMemberIsUpOnlyAfterItsNewTagsArrive)
+TEST_F(PendingTags, RestartedMemberIsUpOnlyAfterItsNewTagsArrive)
 {
     start(4, "role=web");
     cluster.run(3 * kS);
@@ -103,7 +103,7 @@ TEST_F(Pending, RestartedMemberIsUpOnlyAfterItsNewTagsArrive)
     EXPECT_EQ(get(2, 4, "tag/role"), "cache");
 }
 
-TEST_F(Pending, JoinerFetchesTagsBeforeOtherKeys)
+TEST_F(PendingTags, JoinerFetchesTagsBeforeOtherKeys)
 {
     for (int i = 4; i <= 8; i++)
         start(i, "role=web");
@@ -115,7 +115,7 @@ TEST_F(Pending, JoinerFetchesTagsBeforeOtherKeys)
     EXPECT_LT(kv_items(9)->store.totals.item_count, 3000u);
 }
 
-TEST_F(Pending, MissingTagDelaysJoinerUntilTimeout)
+TEST_F(PendingTags, MissingTagDelaysJoinerUntilTimeout)
 {
     claim_missing_tag(3);
     cluster.run(2 * kS);
@@ -130,7 +130,7 @@ TEST_F(Pending, MissingTagDelaysJoinerUntilTimeout)
     EXPECT_TRUE(is_up(4, 2));
 }
 
-TEST_F(Pending, MemberWhoseTagsAlreadyTimedOutDoesNotDelayJoin)
+TEST_F(PendingTags, MemberWhoseTagsAlreadyTimedOutDoesNotDelayJoin)
 {
     claim_missing_tag(3);
     cluster.run(2 * kS);
@@ -145,7 +145,7 @@ TEST_F(Pending, MemberWhoseTagsAlreadyTimedOutDoesNotDelayJoin)
     EXPECT_TRUE(cluster.run_until([&] { return is_ready(4); }, 5 * kS));
 }
 
-TEST_F(Pending, TagLargerThanPmtuDoesNotBlockMember)
+TEST_F(PendingTags, TagLargerThanPmtuDoesNotBlockMember)
 {
     ASSERT_EQ(set(1, "tag/long", std::string(900, 'x')), 0);
     cluster.run(3 * kS);
@@ -154,7 +154,7 @@ TEST_F(Pending, TagLargerThanPmtuDoesNotBlockMember)
     EXPECT_TRUE(cluster.run_until([&] { return is_up(4, 1); }, 4 * kS));
 }
 
-TEST_F(Pending, ClaimListsAllTagsAfterFullReplacement)
+TEST_F(PendingTags, AliveRecordListsAllTagsAfterEveryTagIsReplaced)
 {
     std::string before, after;
     for (int i = 0; i < SL_TAGS_NAMED_MAX; i++) {
@@ -172,22 +172,22 @@ TEST_F(Pending, ClaimListsAllTagsAfterFullReplacement)
     EXPECT_EQ(sl_identity_tag_info(&claimed).count, (uint32_t)SL_TAGS_NAMED_MAX);
 }
 
-TEST_F(Pending, JoinerDoesNotWaitForTagWhoseTombstoneWasPurged)
+TEST_F(PendingTags, JoinerDoesNotWaitForTagWhoseTombstoneWasPurged)
 {
     start(4, "role=web\nrack=7");
     cluster.run(2 * kS);
     ASSERT_EQ(del(4, "tag/role"), 0);
-    for (int i = 0; i < SL_MANIFEST_GONE_MIN; i++) {
+    for (int i = 0; i < SL_MANIFEST_TOMBSTONES_MIN; i++) {
         ASSERT_EQ(set(4, "key" + std::to_string(i), "v"), 0);
         ASSERT_EQ(del(4, "key" + std::to_string(i)), 0);
     }
     cluster.run(5 * kS);
-    ASSERT_EQ(kv_items(1)->store.totals.item_count, 2u) << "a tag and the floor";
+    ASSERT_EQ(kv_items(1)->store.totals.item_count, 2u) << "one tag and the manifest";
     start(5, "");
     EXPECT_TRUE(cluster.run_until([&] { return is_up(5, 4); }, 2 * kS));
 }
 
-TEST_F(Pending, FullStoreAcceptsTagsOfNewMember)
+TEST_F(PendingTags, FullStoreAcceptsTagsOfNewMember)
 {
     cluster.configure = [](sl_config &c) { c.kv_max_keys = c.kv_max_member_keys = 100; };
     for (int i = 1; i <= 3; i++)
@@ -199,7 +199,7 @@ TEST_F(Pending, FullStoreAcceptsTagsOfNewMember)
     EXPECT_TRUE(cluster.run_until([&] { return is_up(2, 4); }, 3 * kS));
 }
 
-TEST_F(Pending, OnlyChangedTagValueCountsAsChange)
+TEST_F(PendingTags, OnlyChangedTagValueCountsAsChange)
 {
     start(4, "role=web");
     cluster.run(2 * kS);
@@ -214,7 +214,7 @@ TEST_F(Pending, OnlyChangedTagValueCountsAsChange)
     EXPECT_EQ(cluster.node(4).word(), sl_word_refute(word)) << "one new claim";
 }
 
-TEST_F(Pending, MemberAwaitingTagsDoesNotMarkWholeViewAsChanged)
+TEST_F(PendingTags, MemberAwaitingTagsDoesNotMarkWholeViewAsChanged)
 {
     static sl_slices slices;
     cluster.run(3 * kS);

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "lib/api/engine.h"
+#include "lib/api/kv_state.h"
 #include "lib/api/profile.h"
-#include "lib/api/soft_state.h"
 #include "lib/base/hash.h"
 #include "tests/unit/arena_memory.h"
 #include "tests/unit/quiet_host.h"
@@ -22,8 +22,10 @@ namespace
 const uint32_t READERS = 2, KEYS = 40, ROUNDS = 30000;
 const uint64_t MS = 1000000;
 
-/* A value is one character, repeated to a length that follows from the key and that character, so a
- * torn read shows. */
+/*
+ * Each value repeats one character, and its length is derived from that character and the key, so
+ * that readers can detect torn reads.
+ */
 size_t length_of(uint32_t key, uint8_t c)
 {
     return 1 + (key * 31 + c * 7u) % 200;
@@ -51,22 +53,22 @@ class KvRace : public ::testing::Test
     /* Sets or deletes a random key. */
     void write(uint32_t round)
     {
-        sl_soft_write w = {};
+        sl_kv_write w = {};
         uint32_t key = round * 7919 % KEYS;
         uint8_t c = (uint8_t)('a' + round % 26);
         w.key_bytes = (uint8_t)snprintf(w.bytes, sizeof(w.bytes), "key%u", key);
         if (round % 11 == 0) {
-            (void)sl_soft_delete(engine, now, &w, sizeof(w));
+            (void)sl_kv_delete(engine, now, &w, sizeof(w));
             return;
         }
         w.ttl_ns = round % 3 == 0 ? 50 * MS : 0;
         w.value_bytes = (uint16_t)length_of(key, c);
         memset(w.bytes + w.key_bytes, c, w.value_bytes);
-        int error = sl_soft_set(engine, now, &w, sizeof(w));
+        int error = sl_kv_set(engine, now, &w, sizeof(w));
         written += error == 0;
     }
 
-    static bool is_intact(const sl_soft_item &item, uint32_t key)
+    static bool is_intact(const sl_kv_item &item, uint32_t key)
     {
         for (uint32_t i = 1; i < item.value_bytes; i++) {
             if (item.value[i] != item.value[0])
@@ -79,21 +81,21 @@ class KvRace : public ::testing::Test
     {
         rcu_race::Reader reader;
         std::vector<uint64_t> versions(KEYS, 0);
-        const sl_soft *soft = sl_engine_soft_store(engine);
-        auto items = std::make_unique<sl_soft_item[]>(KEYS);
+        const sl_kv *kv = sl_engine_kv_store(engine);
+        auto items = std::make_unique<sl_kv_item[]>(KEYS);
         ready++;
         for (uint32_t i = 0; !ended.load(std::memory_order_relaxed); i++) {
             uint32_t key = i % KEYS;
             std::string name = "key" + std::to_string(key);
-            sl_soft_item &item = items[0];
-            if (sl_soft_get(soft, sl_engine_self_id(engine), name.data(), name.size(), 0, &item)) {
+            sl_kv_item &item = items[0];
+            if (sl_kv_get(kv, sl_engine_self_id(engine), name.data(), name.size(), 0, &item)) {
                 found++;
                 torn += !is_intact(item, key) || name != item.key;
                 regressions += item.version < versions[key];
                 versions[key] = item.version;
             }
-            sl_soft_query all = {};
-            uint32_t count = i % 64 == 0 ? sl_soft_list(soft, &all, 0, items.get(), KEYS) : 0;
+            sl_kv_query all = {};
+            uint32_t count = i % 64 == 0 ? sl_kv_list(kv, &all, 0, items.get(), KEYS) : 0;
             for (uint32_t k = 0; k < count; k++)
                 torn += !is_intact(items[k], (uint32_t)atoi(items[k].key + 3));
             rcu_race::quiescent_state();

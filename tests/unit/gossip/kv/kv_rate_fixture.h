@@ -43,21 +43,21 @@ class KvRate : public KvCluster
     {
         sl_engine *e = cluster.node(originator).engine;
         const uint64_t id = sl_item_id(&e->cluster, e->self_id, key.data(), key.size());
-        sl_haves haves = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {}};
+        sl_haves haves = {SL_RECORD_HAVE, SL_STORE_KV, 1, {}};
         haves.all[0] = sl_have_from_item(id, sl_table_word(&kv_items(originator)->store.table, id));
         return haves;
     }
     // Writes a value without gossiping it.
     void set_silently(int originator, const std::string &key, const std::string &value)
     {
-        const sl_soft_write w = write(key, value);
-        ASSERT_EQ(sl_soft_set(cluster.node(originator).engine, cluster.now(), &w, sizeof(w)), 0);
+        const sl_kv_write w = write(key, value);
+        ASSERT_EQ(sl_kv_set(cluster.node(originator).engine, cluster.now(), &w, sizeof(w)), 0);
         sl_rumors_remove_class(&kv_items(originator)->rumors, SL_CLASS_BULK);
     }
     // Sends node `to` a HAVE from node `from` that lists nonexistent items.
     void advertise_fake_items(int from, int to, uint32_t first)
     {
-        sl_haves haves = {SL_RECORD_HAVE, SL_STORE_SOFT, SL_HAVES_MAX, {}};
+        sl_haves haves = {SL_RECORD_HAVE, SL_STORE_KV, SL_HAVES_MAX, {}};
         for (uint32_t i = 0; i < SL_HAVES_MAX; i++)
             haves.all[i] = {first + i, 1};
         advertise(from, to, haves);

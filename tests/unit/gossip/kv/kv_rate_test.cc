@@ -4,7 +4,7 @@
 
 namespace
 {
-TEST_F(KvRate, EveryUpdateIsSentToRingSuccessor)
+TEST_F(KvRate, EveryUpdateIsSentToNextMemberInIdRing)
 {
     form_validated(12);
     for (int originator = 1; originator <= 12; originator++) {
@@ -90,9 +90,9 @@ TEST_F(KvRate, LastUpdateOfCrashedMemberReachesAllSurvivors)
                  cluster.now() + 5 * kS);
     cluster.run(15 * kS);
     for (auto &[number, node] : cluster.nodes) {
-        sl_soft_item item;
-        EXPECT_TRUE(sl_soft_get(sl_engine_soft_store(node->engine), owner_id, "load", 4,
-                                cluster.now(), &item))
+        sl_kv_item item;
+        EXPECT_TRUE(
+            sl_kv_get(sl_engine_kv_store(node->engine), owner_id, "load", 4, cluster.now(), &item))
             << number;
     }
 }
@@ -222,7 +222,7 @@ TEST_F(KvRate, ThrottledLocalUpdatesDoNotBlockForwarding)
     EXPECT_FALSE(add(capacity + 2, SL_CLASS_BULK, SL_SENDS_DELAYED));
 }
 
-TEST(Delays, EstimatesP99OfRecentSamples)
+TEST(PropagationDelays, EstimatesP99OfRecentSamples)
 {
     sl_delays delays = {};
     EXPECT_EQ(sl_delays_p99_ns(&delays), 0u);
@@ -258,7 +258,7 @@ TEST_F(KvRate, LargeValuesAreFetchedInOneRoundTripIfBandwidthIsUnlimited)
     cluster.configure = [](sl_config &c) { c.bandwidth_limit = SL_BANDWIDTH_UNLIMITED; };
     form_validated(2);
     fill(1);
-    sl_haves haves = {SL_RECORD_HAVE, SL_STORE_SOFT, 0, {}};
+    sl_haves haves = {SL_RECORD_HAVE, SL_STORE_KV, 0, {}};
     while (haves.count < SL_HAVES_MAX) {
         const std::string key = "key" + std::to_string(haves.count);
         set_silently(1, key, std::string(1000, 'v'));

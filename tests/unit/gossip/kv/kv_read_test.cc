@@ -11,14 +11,14 @@ class KvRead : public KvCluster
 {
   protected:
     // Returns the keys that match the query, fetched `page` at a time.
-    std::multiset<std::string> list(int reader, sl_soft_query query, uint32_t page)
+    std::multiset<std::string> list(int reader, sl_kv_query query, uint32_t page)
     {
         std::multiset<std::string> keys;
-        std::vector<sl_soft_item> items(page);
+        std::vector<sl_kv_item> items(page);
         uint32_t count;
         do {
-            count = sl_soft_list(sl_engine_soft_store(cluster.node(reader).engine), &query,
-                                 cluster.now(), items.data(), page);
+            count = sl_kv_list(sl_engine_kv_store(cluster.node(reader).engine), &query,
+                               cluster.now(), items.data(), page);
             for (uint32_t i = 0; i < count; i++) {
                 EXPECT_GT(items[i].id, query.after_id);
                 query.after_id = items[i].id;
@@ -27,9 +27,9 @@ class KvRead : public KvCluster
         } while (count == page);
         return keys;
     }
-    sl_soft_query make_query(int originator, const std::string &prefix = "")
+    sl_kv_query make_query(int originator, const std::string &prefix = "")
     {
-        sl_soft_query query = {};
+        sl_kv_query query = {};
         query.originator_id = id_of(originator);
         query.prefix_bytes = (uint8_t)prefix.size();
         memcpy(query.prefix, prefix.data(), prefix.size());
@@ -72,13 +72,11 @@ TEST_F(KvRead, GetsKeyById)
     form(cluster, 2);
     set(2, "load", "17");
     ASSERT_TRUE(cluster.run_until([&] { return get(1, 2, "load") == "17"; }, 5 * kS));
-    const sl_soft *soft = sl_engine_soft_store(cluster.node(1).engine);
-    sl_soft_item item;
-    ASSERT_TRUE(
-        sl_soft_get_by_id(soft, sl_soft_item_id(soft, id_of(2), "load", 4), cluster.now(), &item));
+    const sl_kv *kv = sl_engine_kv_store(cluster.node(1).engine);
+    sl_kv_item item;
+    ASSERT_TRUE(sl_kv_get_by_id(kv, sl_kv_item_id(kv, id_of(2), "load", 4), cluster.now(), &item));
     EXPECT_STREQ(item.key, "load");
-    EXPECT_FALSE(
-        sl_soft_get_by_id(soft, sl_soft_item_id(soft, id_of(1), "load", 4), cluster.now(), &item));
+    EXPECT_FALSE(sl_kv_get_by_id(kv, sl_kv_item_id(kv, id_of(1), "load", 4), cluster.now(), &item));
 }
 
 // Node 1 has a lower per-member quota than the originator.

@@ -82,7 +82,7 @@ TEST_F(KvRepair, KeyDeletedDuringPartitionStaysDeleted)
         del(3, "session" + std::to_string(i));
     }
     cluster.run(20 * kS);
-    EXPECT_LT(kv_items(3)->store.totals.item_count, 100u) << "deleted keys take room for ever";
+    EXPECT_LT(kv_items(3)->store.totals.item_count, 100u) << "tombstones were not purged";
     EXPECT_EQ(get(7, 3, "gone"), "1 (orphan)");
     heal();
     bool returned = false;

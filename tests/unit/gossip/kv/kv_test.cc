@@ -114,9 +114,9 @@ TEST_F(Kv, VersionsFollowHostWallClock)
         sl_engine_set_wall_clock(cluster.node(1).engine, cluster.now(), &zero_us, sizeof(zero_us)),
         0);
     set(1, "load", "1");
-    sl_soft_item item;
-    ASSERT_TRUE(sl_soft_get(sl_engine_soft_store(cluster.node(1).engine), id_of(1), "load", 4,
-                            cluster.now(), &item));
+    sl_kv_item item;
+    ASSERT_TRUE(sl_kv_get(sl_engine_kv_store(cluster.node(1).engine), id_of(1), "load", 4,
+                          cluster.now(), &item));
     EXPECT_EQ(item.version, zero_us + cluster.now() / 1000);
 }
 
@@ -141,8 +141,8 @@ TEST_F(Kv, ValueLearnedBySyncIsGossipedOnlyIfRecentlyWritten)
     form(cluster, 2);
     cluster.reachable = [](int, int) { return false; };
     sl_engine *from = cluster.node(1).engine, *to = cluster.node(2).engine;
-    sl_items *held = sl_items_get_store(from, SL_STORE_SOFT),
-             *lacks = sl_items_get_store(to, SL_STORE_SOFT);
+    sl_items *held = sl_items_get_store(from, SL_STORE_KV),
+             *lacks = sl_items_get_store(to, SL_STORE_KV);
     auto sends_after = [&](const char *key, uint64_t age_ns) {
         uint8_t record[SL_FRAME_BYTES];
         set(1, key, "17");
@@ -152,7 +152,7 @@ TEST_F(Kv, ValueLearnedBySyncIsGossipedOnlyIfRecentlyWritten)
         uint32_t bytes = sl_items_encode_slot(from, held, slot, record, sizeof(record));
         EXPECT_GT(bytes, 0u);
         sl_items_merge(to, record, bytes, {false, true});
-        uint32_t entry = sl_rumors_walk(&lacks->rumors, SL_CLASS_STATE, SL_ENTRY_NONE);
+        uint32_t entry = sl_rumors_next_in_class(&lacks->rumors, SL_CLASS_STATE, SL_ENTRY_NONE);
         EXPECT_NE(entry, SL_ENTRY_NONE);
         uint32_t sends = lacks->rumors.all[entry].sends;
         sl_rumors_remove(&lacks->rumors, sl_rumor_item(&lacks->rumors, entry));

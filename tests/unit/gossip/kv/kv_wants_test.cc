@@ -164,7 +164,7 @@ TEST_F(KvRate, ItemAdvertisedTwiceIsRequestedAgainOnlyIfVersionChanged)
     form_validated(3);
     int wants = 0;
     cluster.tap = [&](const ClusterPacket &p) { wants += begins_with(p, SL_RECORD_WANT_ITEMS); };
-    sl_haves haves = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {{17, 1}}};
+    sl_haves haves = {SL_RECORD_HAVE, SL_STORE_KV, 1, {{17, 1}}};
     advertise(1, 2, haves);
     advertise(3, 2, haves);
     EXPECT_EQ(wants, 1);
@@ -222,7 +222,7 @@ TEST_F(KvRate, ItemRequestsResumeOnceUnresponsiveMemberReplies)
 }
 
 // The version in a HAVE is truncated and wraps every 71 minutes.
-TEST_F(KvRate, TruncatedVersionStillRevealsUpdateOfHourOldKey)
+TEST_F(KvRate, UpdateOfHourOldKeyIsDetectedFrom16BitVersion)
 {
     form(cluster, 2);
     set(1, "load", "1");

@@ -25,7 +25,7 @@ const uint64_t kMs = 1000000, kS = 1000 * kMs;
 const uint32_t kMembers = 20000, kZones = 10;
 
 // A node that knows many members, which send nothing unless a test makes them.
-class Maintenance : public ::testing::Test
+class EngineHousekeeping : public ::testing::Test
 {
   protected:
     void create(uint32_t members)
@@ -63,7 +63,7 @@ class Maintenance : public ::testing::Test
     {
         uint32_t steps = 1;
         while (step().more) {
-            EXPECT_LE(records, (uint64_t)SL_STEP_RETURNS_MAX);
+            EXPECT_LE(records, (uint64_t)SL_STEP_RECLAIM_MAX);
             steps++;
         }
         return steps;
@@ -133,11 +133,11 @@ class Maintenance : public ::testing::Test
 
     static void event(void *context, const sl_event *event)
     {
-        static_cast<Maintenance *>(context)->events[event->type]++;
+        static_cast<EngineHousekeeping *>(context)->events[event->type]++;
     }
     static void retire(void *context, sl_retire_ticket *ticket)
     {
-        static_cast<Maintenance *>(context)->tickets_.push_back(ticket);
+        static_cast<EngineHousekeeping *>(context)->tickets_.push_back(ticket);
     }
 
     sl_config config_;
@@ -146,7 +146,7 @@ class Maintenance : public ::testing::Test
     std::string name_, zone_;
 };
 
-TEST_F(Maintenance, StepFreesBoundedNumberOfRetiredRecords)
+TEST_F(EngineHousekeeping, StepFreesBoundedNumberOfRetiredRecords)
 {
     create(kMembers);
     for (uint32_t i = 0; i < kMembers; i++)
@@ -155,11 +155,11 @@ TEST_F(Maintenance, StepFreesBoundedNumberOfRetiredRecords)
     end_grace_period(); // covers the first retired record
     step_until_idle();
     end_grace_period(); // covers the remaining records
-    EXPECT_GE(step_until_idle(), (kMembers - 1) / SL_STEP_RETURNS_MAX);
+    EXPECT_GE(step_until_idle(), (kMembers - 1) / SL_STEP_RECLAIM_MAX);
     EXPECT_EQ(sl_view_get_store(e->view)->retired.returned_count, kMembers);
 }
 
-TEST_F(Maintenance, StepReapsBoundedNumberOfMembers)
+TEST_F(EngineHousekeeping, StepReapsBoundedNumberOfMembers)
 {
     create(kMembers);
     for (uint32_t i = 0; i < kMembers; i++)
@@ -176,7 +176,7 @@ TEST_F(Maintenance, StepReapsBoundedNumberOfMembers)
     EXPECT_EQ(reaped, kMembers);
 }
 
-TEST_F(Maintenance, StepDeclaresBoundedNumberOfZoneMembersDead)
+TEST_F(EngineHousekeeping, StepDeclaresBoundedNumberOfZoneMembersDead)
 {
     create(kMembers);
     uint32_t live = e->peers.count;

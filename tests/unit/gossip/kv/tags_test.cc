@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "lib/gossip/kv/soft.h"
+#include "lib/gossip/kv/kv.h"
 #include "tests/unit/gossip/kv/kv_fixture.h"
 
 namespace
@@ -25,7 +25,7 @@ class Tags : public KvCluster
     std::string read(int reader, int originator)
     {
         char text[SL_TAGS_BYTES_MAX + 1];
-        bool is_whole = sl_tags_read(sl_engine_soft_store(cluster.node(reader).engine),
+        bool is_whole = sl_tags_read(sl_engine_kv_store(cluster.node(reader).engine),
                                      id_of(originator), cluster.now(), text);
         return text + std::string(is_whole ? "" : " (cut)");
     }
@@ -48,9 +48,9 @@ TEST_F(Tags, ReadingTagsDoesNotScanKeysWrittenAfterThem)
     const sl_originator &self = kv_items(1)->originators[engine->self_slot];
     const auto count_visits = [&] {
         int visits = 0;
-        sl_soft_for_each(
-            sl_engine_soft_store(engine), id_of(1), SL_SOFT_TAGS, cluster.now(),
-            [](void *count, const sl_soft_item *) { ++*static_cast<int *>(count); }, &visits);
+        sl_kv_for_each(
+            sl_engine_kv_store(engine), id_of(1), SL_KV_TAGS, cluster.now(),
+            [](void *count, const sl_kv_item *) { ++*static_cast<int *>(count); }, &visits);
         return visits;
     };
     set(1, "tag/a", "1");
@@ -176,10 +176,10 @@ TEST_F(Tags, ManyTagsAreSortedByKey)
 TEST_F(Tags, NumbersAndNewlinesRenderAsOneLine)
 {
     cluster.start(1, {});
-    struct sl_soft_write number = write("tag/rack", "");
+    struct sl_kv_write number = write("tag/rack", "");
     number.type = SL_VALUE_NUMBER;
     number.number = -7;
-    ASSERT_EQ(sl_soft_set(cluster.node(1).engine, cluster.now(), &number, sizeof(number)), 0);
+    ASSERT_EQ(sl_kv_set(cluster.node(1).engine, cluster.now(), &number, sizeof(number)), 0);
     set(1, "tag/note", std::string("a\nrole=b\0c", 10));
     set(1, "tag/", "no key");
     EXPECT_EQ(read(1, 1), "note=a?role=b?c\nrack=-7");

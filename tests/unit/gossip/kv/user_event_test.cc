@@ -146,7 +146,7 @@ TEST_F(UserEvents, AllAcceptedConcurrentEventsAreDelivered)
     EXPECT_TRUE(cluster.run_until([&] { return all_have(accepted); }, 60 * kS));
 }
 
-// The figures of docs/state-and-events.md.
+// Checks the limits given in docs/state-and-events.md.
 TEST_F(UserEvents, SenderStopsAtTheDocumentedLimits)
 {
     form(cluster, 6);
@@ -274,7 +274,7 @@ TEST_F(UserEvents, TtlSentToPeersNeverExceedsRetentionTime)
     EXPECT_EQ(count, 2u);
 }
 
-// Events that waited in its queues carry the lifetime that they had when they were sent.
+// Events queued during the stall still carry the TTL that they had when they were sent.
 TEST_F(UserEvents, LongStallDoesNotResurrectExpiredEvents)
 {
     form(cluster, 5);

@@ -101,10 +101,10 @@ TEST_F(Admission, MembersFromUnsolicitedSyncAreProvisional)
 
 TEST_F(Admission, SmallTableStillAdmitsAFewProvisionalMembers)
 {
-    max_members = SL_PROVISIONAL_FEW + 4;
+    max_members = SL_PROVISIONAL_LIMIT_MIN + 4;
     start();
     gossip_fake_members(stranger, 0, 200);
-    EXPECT_EQ(node->live_count(), 1u + SL_PROVISIONAL_FEW);
+    EXPECT_EQ(node->live_count(), 1u + SL_PROVISIONAL_LIMIT_MIN);
 }
 
 TEST_F(Admission, UnvalidatedSenderCanFillOnlyPartOfMemberRecordPool)
@@ -178,7 +178,7 @@ TEST_F(Admission, RestartedNodeAdmitsExistingMemberAfterItReplies)
     EXPECT_TRUE(cluster.run_until([&] { return again.live_count() == 2; }, 10 * kS));
 }
 
-TEST_F(Admission, ZoneChangeUpdatesRecordAccounting)
+TEST_F(Admission, ShorterZoneNamesFreeRecordSpaceForMoreMembers)
 {
     member_record_bytes = 64;
     start();
@@ -246,7 +246,7 @@ TEST(AdmissionBySync, SolicitedSyncMayFillTable)
     EXPECT_EQ(sl_engine_counters(e)->drops[SL_DROP_PROVISIONAL_LIMIT], 0u);
 }
 
-TEST(AdmissionOfMany, JoinSucceedsDespiteThousandsOfFakeMembers)
+TEST(AdmissionFlood, JoinSucceedsDespiteThousandsOfFakeMembers)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) { c.max_members = 16384; };

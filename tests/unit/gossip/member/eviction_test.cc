@@ -35,7 +35,7 @@ class Eviction : public ::testing::Test
                                                 : puppet.accusation(name_of(i), word, "m1")});
     }
 
-    // Seven members besides the node. Probes have not yet shown which of them never answer.
+    // Adds seven members, without giving probes time to find the unresponsive ones.
     void fill()
     {
         for (int i = 1; i <= 7; i++)
@@ -85,7 +85,7 @@ TEST_F(Eviction, EvictsOneMemberPerJoiner)
     puppet.gossip(*node, {puppet.alive(name_of(7), puppet.word, 107)});
     ASSERT_TRUE(is_known(7));
     ASSERT_TRUE(join_until_admitted(8));
-    EXPECT_FALSE(is_known(7)) << "known by second-hand reports alone";
+    EXPECT_FALSE(is_known(7)) << "the member was only provisional";
     gossip_departure(3, SL_LEFT);
     cluster.run(kS); // let the rumor finish
     ASSERT_TRUE(join_until_admitted(9));

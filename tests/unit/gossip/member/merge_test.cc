@@ -98,7 +98,7 @@ void feed(ClusterNode &node, const std::vector<Update> &history, std::mt19937_64
     }
 }
 
-TEST(Merge, IsCommutativeAndIdempotent)
+TEST(RecordMerge, IsCommutativeAndIdempotent)
 {
     std::mt19937_64 random(11);
     for (int trial = 0; trial < 200; trial++) {
@@ -131,7 +131,7 @@ TEST(Merge, IsCommutativeAndIdempotent)
     }
 }
 
-TEST(Merge, AccusationOrLeaveDoesNotAddMember)
+TEST(RecordMerge, AccusationOrLeaveDoesNotAddMember)
 {
     Cluster cluster;
     std::mt19937_64 random(1);
@@ -151,7 +151,7 @@ TEST(Merge, AccusationOrLeaveDoesNotAddMember)
 }
 
 // A case that memberlist gets wrong: evidence of a death at a higher incarnation must be kept.
-TEST(Merge, StaleAliveDoesNotResurrect)
+TEST(RecordMerge, StaleAliveDoesNotResurrect)
 {
     Cluster cluster;
     std::mt19937_64 random(1);
@@ -170,7 +170,7 @@ TEST(Merge, StaleAliveDoesNotResurrect)
     EXPECT_EQ(node.status_of("m0"), SL_DEAD);
 }
 
-TEST(Merge, ClaimWithMismatchedNameAndIdIsRejected)
+TEST(RecordMerge, ClaimWithMismatchedNameAndIdIsRejected)
 {
     Cluster cluster;
     std::mt19937_64 random(1);
@@ -187,9 +187,9 @@ TEST(Merge, ClaimWithMismatchedNameAndIdIsRejected)
 // word, and refuted up to one minute below it.
 constexpr uint64_t kMinute = 60ull << (SL_REFUTATION_BITS + 2);
 
-// One forged record must not lock a member out: it can refute every word that others accept with
-// one that they accept.
-TEST(Merge, EveryAcceptedStateWordIsRefutable)
+// A forged accusation must not lock a member out. For every incarnation that peers accept in an
+// accusation, they must also accept the refutation.
+TEST(RecordMerge, MemberCanRefuteAnyIncarnationThatPeersAccept)
 {
     const uint64_t beyond = sl_word(SL_GENERATION_MAX, SL_REFUTATION_MAX - 1, SL_ALIVE);
     const std::pair<sl_record_type, sl_status> types[] = {{SL_RECORD_ALIVE, SL_ALIVE},
@@ -224,7 +224,7 @@ TEST(Merge, EveryAcceptedStateWordIsRefutable)
         }
 }
 
-TEST(Merge, RefutesOnlyIfPeersWouldAcceptRefutation)
+TEST(RecordMerge, RefutesOnlyIfPeersWouldAcceptRefutation)
 {
     Cluster cluster;
     ClusterNode &node = cluster.start(1, {});
@@ -236,7 +236,7 @@ TEST(Merge, RefutesOnlyIfPeersWouldAcceptRefutation)
     EXPECT_GT(node.word(), max_word);
 }
 
-TEST(Merge, AccusationAtTheHighestGenerationIsStillRefuted)
+TEST(RecordMerge, AccusationAtTheHighestGenerationIsStillRefuted)
 {
     for (uint64_t wall_s : {(uint64_t)1000000, (uint64_t)SL_GENERATION_MAX - 1000}) {
         SCOPED_TRACE(wall_s);
@@ -257,7 +257,7 @@ TEST(Merge, AccusationAtTheHighestGenerationIsStillRefuted)
 }
 
 // Otherwise these suspicions would last until the regular probe cycle reaches each member.
-TEST(Merge, SuspectsThatDoNotFitInSuspicionTableGetExtraProbes)
+TEST(RecordMerge, SuspectsThatDoNotFitInSuspicionTableGetExtraProbes)
 {
     constexpr int kNodes = 30, kSuspects = 9;
     Cluster cluster;
@@ -292,7 +292,7 @@ TEST(Merge, SuspectsThatDoNotFitInSuspicionTableGetExtraProbes)
 }
 
 // The suspects reply but never refute, so the table stays full and m8 never gets an entry.
-TEST(Merge, ExtraProbesAreRateLimitedWhileSuspicionTableIsFull)
+TEST(RecordMerge, ExtraProbesAreRateLimitedWhileSuspicionTableIsFull)
 {
     constexpr int kPuppets = 10, kSeconds = 120;
     Cluster cluster;
@@ -326,7 +326,7 @@ TEST(Merge, ExtraProbesAreRateLimitedWhileSuspicionTableIsFull)
         << "all nodes would probe a new suspect at once";
 }
 
-TEST(Merge, FullSuspicionTableToleratesAccusationOfMemberThatLeft)
+TEST(RecordMerge, FullSuspicionTableToleratesAccusationOfMemberThatLeft)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &config) { config.max_suspicions = 4; };
@@ -351,7 +351,7 @@ TEST(Merge, FullSuspicionTableToleratesAccusationOfMemberThatLeft)
               sl_word_incarnation(sl_word(1009, 1, SL_DEAD)));
 }
 
-TEST(Merge, OversizedInputFromWorkerIsRejected)
+TEST(RecordMerge, OversizedInputFromWorkerIsRejected)
 {
     Cluster cluster;
     ClusterNode &node = cluster.start(1, {});

@@ -38,7 +38,7 @@ struct Receiver {
         r.text = text.data();
         std::vector<uint8_t> record(100);
         record.resize(sl_state_record_write(
-            record.data(), 100, kind == SL_STORE_SOFT ? SL_RECORD_STATE : SL_RECORD_EVENT, &r));
+            record.data(), 100, kind == SL_STORE_KV ? SL_RECORD_STATE : SL_RECORD_EVENT, &r));
         adversary.gossip(cluster.node(1), {record});
         return sl_items_get_store(cluster.node(1).engine, kind);
     }
@@ -56,7 +56,7 @@ bool accepts_generation(uint64_t at_s, uint64_t now_s)
 bool accepts_version(uint64_t at_s, uint64_t now_s)
 {
     Receiver r(now_s);
-    return r.receive_item(SL_STORE_SOFT, at_s * 1000000, "key", "")->store.totals.live_count == 1;
+    return r.receive_item(SL_STORE_KV, at_s * 1000000, "key", "")->store.totals.live_count == 1;
 }
 
 bool accepts_lamport_time(uint64_t at_s, uint64_t now_s)
@@ -67,7 +67,7 @@ bool accepts_lamport_time(uint64_t at_s, uint64_t now_s)
     return r.receive_item(SL_STORE_EVENTS, now_s * 1000000, key, "\1x")->lamport_time != 0;
 }
 
-struct Worker : fast_test::FastTest {
+struct Worker : fast_test::FastPath {
     void TestBody() override
     {
     }
@@ -92,7 +92,7 @@ bool accepts_counter(uint64_t at_s, uint64_t now_s)
     return Worker().acks_ping(at_s, now_s, 0);
 }
 
-bool accepts_pairwise_counter(uint64_t at_s, uint64_t now_s)
+bool accepts_pair_key_counter(uint64_t at_s, uint64_t now_s)
 {
     return Worker().acks_ping(at_s, now_s, fast_test::SELF);
 }
@@ -107,7 +107,7 @@ class MonotonicField : public testing::TestWithParam<Number>
 {
 };
 
-TEST_P(MonotonicField, UpperBoundAdvancesWithTime)
+TEST_P(MonotonicField, FarFutureValueIsRejectedUntilClockCatchesUp)
 {
     const uint64_t now_s = SL_GENERATION_EPOCH_S + 100000000,
                    bound_s = now_s + SL_GENERATION_AHEAD_S;
@@ -115,7 +115,7 @@ TEST_P(MonotonicField, UpperBoundAdvancesWithTime)
     EXPECT_TRUE(accepts(bound_s - 1, now_s));
     EXPECT_FALSE(accepts(bound_s + 2, now_s));
     EXPECT_FALSE(accepts(UINT32_MAX - 1, now_s));
-    EXPECT_TRUE(accepts(bound_s + 2, now_s + 3)) << "there is no room above the bound";
+    EXPECT_TRUE(accepts(bound_s + 2, now_s + 3)) << "the bound must advance with the clock";
 }
 
 INSTANTIATE_TEST_SUITE_P(All, MonotonicField,
@@ -123,7 +123,7 @@ INSTANTIATE_TEST_SUITE_P(All, MonotonicField,
                                          Number{"version", accepts_version},
                                          Number{"lamport_time", accepts_lamport_time},
                                          Number{"counter", accepts_counter},
-                                         Number{"counter_of_pair", accepts_pairwise_counter}),
+                                         Number{"counter_of_pair", accepts_pair_key_counter}),
                          [](const auto &number) { return number.param.name; });
 
 } // namespace

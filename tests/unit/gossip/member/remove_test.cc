@@ -25,7 +25,7 @@ bool all_have_it_removed(Cluster &cluster, const std::string &name)
     return all;
 }
 
-TEST(Remove, ReachesAllNodesAndNamesIssuer)
+TEST(RemoveMember, ReachesAllNodesAndNamesIssuer)
 {
     Cluster cluster;
     form(cluster, 4);
@@ -51,7 +51,7 @@ TEST(Remove, ReachesAllNodesAndNamesIssuer)
 }
 
 /* Such a member is never declared dead, so it could block key rotation for up to a day. */
-TEST(Remove, MemberInMaintenanceIsRemovedOnlyIfStopped)
+TEST(RemoveMember, MemberInMaintenanceIsRemovedOnlyIfStopped)
 {
     const sl_service_command maintenance = {3600 * kS, SL_SERVICE_MAINTENANCE, 0};
     Cluster cluster;
@@ -67,7 +67,7 @@ TEST(Remove, MemberInMaintenanceIsRemovedOnlyIfStopped)
     EXPECT_TRUE(cluster.run_until([&] { return all_have_it_removed(cluster, "n4"); }, 2 * kS));
 }
 
-TEST(Remove, ReturnsSpecificErrors)
+TEST(RemoveMember, RejectsSelfUnknownAndLiveMembersWithDistinctErrors)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -86,7 +86,7 @@ TEST(Remove, ReturnsSpecificErrors)
     EXPECT_EQ(node.status_of("n2"), SL_DEAD);
 }
 
-TEST(Remove, OverridesLeftStatus)
+TEST(RemoveMember, OverridesLeftStatus)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -103,7 +103,7 @@ TEST(Remove, OverridesLeftStatus)
     EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_MEMBER_REMOVED, "n3"), 1u);
 }
 
-TEST(Remove, IsIdempotent)
+TEST(RemoveMember, IsIdempotent)
 {
     Cluster cluster;
     form(cluster, 5);
@@ -119,7 +119,7 @@ TEST(Remove, IsIdempotent)
     }
 }
 
-TEST(Remove, RemovedMemberGetsNoReconnectsAndIsForgottenAfterRetention)
+TEST(RemoveMember, RemovedMemberGetsNoReconnectsAndIsForgottenAfterRetention)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) {
@@ -144,7 +144,7 @@ TEST(Remove, RemovedMemberGetsNoReconnectsAndIsForgottenAfterRetention)
     EXPECT_EQ(sl_view_summary(sl_engine_view(cluster.node(1).engine))->removed_count, 0u);
 }
 
-TEST(Remove, RemovedMemberCanRejoin)
+TEST(RemoveMember, RemovedMemberCanRejoin)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -160,12 +160,12 @@ TEST(Remove, RemovedMemberCanRejoin)
     ASSERT_EQ(sl_engine_leave(cluster.node(3).engine, cluster.now()), 0);
     cluster.node(3).step(nullptr);
     ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_LEFT); }, 5 * kS));
-    EXPECT_FALSE(cluster.node(1).is_removed("n3")) << "the mark was of its earlier life";
+    EXPECT_FALSE(cluster.node(1).is_removed("n3"))
+        << "the removal applied to the earlier generation";
 }
 
-// One side of a partition holds a member of the other side as dead, and an operator there removes
-// it.
-TEST(Remove, RemovalAcrossPartitionDoesNotDropLiveMember)
+// During a partition, an operator removes a member that appears dead but is on the other side.
+TEST(RemoveMember, RemovalAcrossPartitionDoesNotDropLiveMember)
 {
     Cluster cluster;
     form(cluster, 6);

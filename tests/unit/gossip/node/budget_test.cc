@@ -19,7 +19,7 @@ TEST_F(SingleEngine, RumorsUseAtMostQuarterOfBandwidth)
     uint64_t gossip_bytes =
         peak_bytes_per_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; });
     EXPECT_LE(gossip_bytes, config.bandwidth_limit / 4);
-    EXPECT_GT(gossip_bytes, config.bandwidth_limit / 5) << "and use it";
+    EXPECT_GT(gossip_bytes, config.bandwidth_limit / 5) << "rumors should use most of their share";
     uint64_t all = peak_bytes_per_second([](const Sent &s) { return s.type <= SL_FRAME_GOSSIP; });
     EXPECT_LE(all, config.bandwidth_limit / 4 + 100 * 96)
         << "PINGs carry rumors out of the same budget";
@@ -66,7 +66,7 @@ TEST_F(SingleEngine, RumorsPauseAtHalfOfBandwidthLimit)
         EXPECT_TRUE(s.records.empty());
         probes += s.type == SL_FRAME_PING;
     }
-    EXPECT_GE(probes, 2u) << "probes ask nobody";
+    EXPECT_GE(probes, 2u) << "probes are not throttled";
     EXPECT_GT(sl_engine_counters(e)->drops[SL_DROP_BANDWIDTH_LIMIT], 0u);
     sent.clear();
     run(kS);
@@ -90,7 +90,7 @@ TEST_F(SingleEngine, RefutationIsSentDespiteInboundFlood)
               config.bandwidth_limit / 8);
 }
 
-TEST_F(SingleEngine, UnvalidatedTrafficSlowsButDoesNotStopRepair)
+TEST_F(SingleEngine, TrafficFromUnvalidatedSendersSlowsButDoesNotStopAntiEntropy)
 {
     start();
     const uint32_t cap = config.bandwidth_limit;
@@ -162,7 +162,7 @@ TEST_F(SingleEngine, EighthOfBandwidthIsReservedForPings)
     EXPECT_FALSE(can_ping_at(eighth + 1));
 }
 
-TEST_F(SingleEngine, RepairUsesAtMostHalfOfBandwidth)
+TEST_F(SingleEngine, AntiEntropyUsesAtMostHalfOfBandwidth)
 {
     start();
     run(2 * kS);
@@ -209,13 +209,13 @@ TEST_F(SingleEngine, KvBandwidthShareIsPublishedToWorkers)
     const auto after_sending = [&](uint64_t bytes) {
         sl_budget_charge_kv(e, bytes);
         sl_budget_publish(e);
-        return e->fast.soft_sixteenths;
+        return e->fast.kv_sixteenths;
     };
     EXPECT_EQ(after_sending(config.bandwidth_limit / 16), 0u);
     EXPECT_EQ(after_sending(config.bandwidth_limit / 16), 4u) << "as much comes in";
     EXPECT_EQ(after_sending(config.bandwidth_limit), 7u);
     run(3 * kS);
-    EXPECT_EQ(e->fast.soft_sixteenths, 0u);
+    EXPECT_EQ(e->fast.kv_sixteenths, 0u);
 }
 
 TEST_F(SingleEngine, HelperCountDropsToOneNearBandwidthLimit)

@@ -3,7 +3,7 @@
 // cases of its state_test.go.
 #include "tests/unit/gossip/detect/probe_fixture.h"
 
-TEST(Health, FollowsMemberlistsAwarenessTable)
+TEST(LocalHealth, FollowsMemberlistsAwarenessTable)
 {
     const struct {
         int32_t delta;
@@ -17,7 +17,7 @@ TEST(Health, FollowsMemberlistsAwarenessTable)
     }
 }
 
-TEST(Health, ScoreScalesTimeoutsGivenEvidenceOfLocalFault)
+TEST(LocalHealth, ScoreScalesTimeoutsGivenEvidenceOfLocalFault)
 {
     for (uint32_t score : {0u, 3u, 7u}) {
         sl_health health = {};
@@ -28,7 +28,7 @@ TEST(Health, ScoreScalesTimeoutsGivenEvidenceOfLocalFault)
 }
 
 // Lifeguard's score alone cannot distinguish a fault of this node from the death of most others.
-TEST(Health, ScoreDoesNotScaleTimeoutsWithoutEvidenceOfLocalFault)
+TEST(LocalHealth, ScoreDoesNotScaleTimeoutsWithoutEvidenceOfLocalFault)
 {
     sl_health health = {};
     sl_health_adjust_score(&health, SL_HEALTH_MAX);
@@ -39,7 +39,7 @@ TEST(Health, ScoreDoesNotScaleTimeoutsWithoutEvidenceOfLocalFault)
     EXPECT_EQ(sl_health_scale_duration(&health, kS), kS);
 }
 
-TEST(Health, MassFailureIsAssumedIfQuarterOfProbesFailWithoutLocalFault)
+TEST(LocalHealth, MassFailureIsAssumedIfQuarterOfProbesFailWithoutLocalFault)
 {
     sl_health health = {};
     EXPECT_FALSE(sl_health_is_mass_failure(&health));
@@ -57,7 +57,7 @@ TEST(Health, MassFailureIsAssumedIfQuarterOfProbesFailWithoutLocalFault)
     EXPECT_FALSE(sl_health_is_mass_failure(&health));
 }
 
-TEST(Health, MassFailureIsForgottenAfterAboutTwentySuccessfulProbes)
+TEST(LocalHealth, MassFailureIsForgottenAfterAboutTwentySuccessfulProbes)
 {
     sl_health health = {};
     sl_health_record_probe(&health, false);
@@ -77,7 +77,7 @@ TEST(Health, MassFailureIsForgottenAfterAboutTwentySuccessfulProbes)
     EXPECT_FALSE(sl_health_had_mass_failure(&health));
 }
 
-TEST(Health, NodeProbesFasterWhenNearlyAllProbesFail)
+TEST(LocalHealth, NodeProbesFasterWhenNearlyAllProbesFail)
 {
     sl_health health = {};
     for (int i = 0; i < 10; i++)
@@ -90,17 +90,17 @@ TEST(Health, NodeProbesFasterWhenNearlyAllProbesFail)
     EXPECT_EQ(sl_health_probes_per_period(&health), 1u);
 }
 
-TEST(Health, PenaltyForFailedProbeIsNumberOfMissedNacksOrOneWithoutHelpers)
+TEST(LocalHealth, PenaltyForFailedProbeIsNumberOfMissedNacksOrOneWithoutHelpers)
 {
     EXPECT_EQ(sl_health_failure_penalty(0, 0), 1);
     EXPECT_EQ(sl_health_failure_penalty(3, 3), 0);
     EXPECT_EQ(sl_health_failure_penalty(3, 1), 2);
 }
 
-using HealthOfProbe = ProbeFixture;
+using LocalHealthProbing = ProbeFixture;
 
 // memberlist: TestMemberList_ProbeNode_Awareness_Degraded
-TEST_F(HealthOfProbe, DegradedHealthExtendsProbeTimeouts)
+TEST_F(LocalHealthProbing, DegradedHealthExtendsProbeTimeouts)
 {
     Start();
     for (Puppet &h : helpers)
@@ -117,7 +117,7 @@ TEST_F(HealthOfProbe, DegradedHealthExtendsProbeTimeouts)
 }
 
 // memberlist: TestMemberList_ProbeNode_Awareness_Improved
-TEST_F(HealthOfProbe, AckImprovesHealth)
+TEST_F(LocalHealthProbing, AckImprovesHealth)
 {
     Start();
     m.acks = true;
@@ -129,7 +129,7 @@ TEST_F(HealthOfProbe, AckImprovesHealth)
 }
 
 // memberlist: TestMemberList_ProbeNode_Awareness_MissedNack
-TEST_F(HealthOfProbe, MissedNackDegradesLocalHealth)
+TEST_F(LocalHealthProbing, MissedNackDegradesLocalHealth)
 {
     Start();
     helpers[0].nacks = helpers[1].nacks = true;
@@ -140,7 +140,7 @@ TEST_F(HealthOfProbe, MissedNackDegradesLocalHealth)
 }
 
 // memberlist: TestMemberList_ProbeNode_Awareness_OldProtocol
-TEST_F(HealthOfProbe, FailedProbeWithoutHelpersDegradesLocalHealthByOne)
+TEST_F(LocalHealthProbing, FailedProbeWithoutHelpersDegradesLocalHealthByOne)
 {
     helper_count = 0;
     Start();
@@ -150,7 +150,7 @@ TEST_F(HealthOfProbe, FailedProbeWithoutHelpersDegradesLocalHealthByOne)
 }
 
 // memberlist: TestMemberList_SuspectNode_Refute
-TEST_F(HealthOfProbe, HavingToRefuteAccusationDegradesLocalHealth)
+TEST_F(LocalHealthProbing, HavingToRefuteAccusationDegradesLocalHealth)
 {
     Start();
     uint64_t word = sl_word_with_status(node().word(), SL_SUSPECT);
@@ -159,7 +159,7 @@ TEST_F(HealthOfProbe, HavingToRefuteAccusationDegradesLocalHealth)
     EXPECT_EQ(engine().health.score, 1u);
 }
 
-TEST_F(HealthOfProbe, WronglyAccusingPeerIsEvidenceOfLocalFault)
+TEST_F(LocalHealthProbing, WronglyAccusingPeerIsEvidenceOfLocalFault)
 {
     Start();
     Probe();
@@ -169,7 +169,7 @@ TEST_F(HealthOfProbe, WronglyAccusingPeerIsEvidenceOfLocalFault)
     EXPECT_EQ(engine().health.contradicted, 1u);
 }
 
-TEST_F(HealthOfProbe, WrongAccusationByAnotherNodeIsNotEvidenceOfLocalFault)
+TEST_F(LocalHealthProbing, WrongAccusationByAnotherNodeIsNotEvidenceOfLocalFault)
 {
     Start();
     helpers[0].gossip(node(), {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "h2")});
@@ -178,7 +178,7 @@ TEST_F(HealthOfProbe, WrongAccusationByAnotherNodeIsNotEvidenceOfLocalFault)
     EXPECT_EQ(engine().health.contradicted, 0u);
 }
 
-TEST_F(HealthOfProbe, UnhealthyNodeProbesLessOften)
+TEST_F(LocalHealthProbing, UnhealthyNodeProbesLessOften)
 {
     Cluster pair("lan");
     pair.start(1, {1});

@@ -9,10 +9,10 @@
 #include "lib/store/view/view.h"
 #include "tests/unit/arena_memory.h"
 
-class Peers : public ::testing::Test
+class ProbeTargets : public ::testing::Test
 {
   protected:
-    Peers() : memory(1 << 16)
+    ProbeTargets() : memory(1 << 16)
     {
         sl_peers_create(&peers, memory.arena(), 1000);
     }
@@ -22,7 +22,7 @@ class Peers : public ::testing::Test
     sl_random prng = {{7, 0}, 0};
 };
 
-TEST_F(Peers, EachIsProbedOncePerCycle)
+TEST_F(ProbeTargets, EachIsProbedOncePerCycle)
 {
     for (uint32_t slot = 0; slot < 50; slot++)
         sl_peers_add(&peers, slot, &prng);
@@ -34,7 +34,7 @@ TEST_F(Peers, EachIsProbedOncePerCycle)
     }
 }
 
-TEST_F(Peers, RemovalMidCycleCausesNoSkipOrRepeat)
+TEST_F(ProbeTargets, RemovalMidCycleCausesNoSkipOrRepeat)
 {
     for (uint32_t slot = 0; slot < 60; slot++)
         sl_peers_add(&peers, slot, &prng);
@@ -57,7 +57,7 @@ TEST_F(Peers, RemovalMidCycleCausesNoSkipOrRepeat)
 
 // All nodes cycle through the members at about the same rate. If a returning member counted as not
 // yet probed, they would all probe it at the end of the cycle.
-TEST_F(Peers, ReturningMemberIsProbedWithoutBias)
+TEST_F(ProbeTargets, RepeatedlyReaddedMemberIsProbedAsOftenAsOthers)
 {
     const uint32_t members = 100, returning = 17;
     const int cycles = 2000;
@@ -79,7 +79,7 @@ TEST_F(Peers, ReturningMemberIsProbedWithoutBias)
     EXPECT_NEAR(probed_late, cycles / 10, cycles / 20);
 }
 
-TEST_F(Peers, EmptySetReturnsNoSlot)
+TEST_F(ProbeTargets, EmptySetReturnsNoSlot)
 {
     EXPECT_EQ(sl_peers_next(&peers, &prng), SL_SLOT_NONE);
     sl_peers_add(&peers, 3, &prng);
@@ -97,7 +97,7 @@ static double chi_squared(const std::map<uint32_t, int> &counts, double expected
     return sum;
 }
 
-TEST_F(Peers, RandomPicksAreDistinctUnbiasedAndHonorExclusion)
+TEST_F(ProbeTargets, RandomPicksAreDistinctUnbiasedAndHonorExclusion)
 {
     for (uint32_t members : {5u, 7u, 60u}) {
         while (peers.count < members)
@@ -117,7 +117,7 @@ TEST_F(Peers, RandomPicksAreDistinctUnbiasedAndHonorExclusion)
     }
 }
 
-TEST_F(Peers, PickReturnsAllIfFewerThanRequested)
+TEST_F(ProbeTargets, PickReturnsAllIfFewerThanRequested)
 {
     sl_peers_add(&peers, 4, &prng);
     sl_peers_add(&peers, 9, &prng);

@@ -79,7 +79,7 @@ TEST_F(Pmtu, SuspectedBlackHoleIsTestedByNextPing)
     Probe();
     cluster.run(10 * kMs);
     sl_pmtu_request_test(&engine(), 0);
-    EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u) << "one a while";
+    EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u) << "PMTU tests are rate-limited";
     EXPECT_EQ(Bytes(), MAX_BYTES);
 }
 
@@ -160,7 +160,7 @@ void long_zone(sl_config &c, const char *zone)
     memcpy(c.zone, zone, strlen(zone));
 }
 
-TEST(PathCluster, NodesWithLargeClaimsJoinThroughBlackHole)
+TEST(PmtuCluster, NodesWithLargeClaimsJoinThroughBlackHole)
 {
     Cluster cluster;
     cluster.mtu = [](int, int) { return 1000u; };
@@ -173,7 +173,7 @@ TEST(PathCluster, NodesWithLargeClaimsJoinThroughBlackHole)
 }
 
 // Node 5 still sends, so the others see its view hash and ask it for repairs.
-TEST(PathCluster, MemberThatReceivesNothingIsNotBlackHole)
+TEST(PmtuCluster, MemberThatReceivesNothingIsNotBlackHole)
 {
     Cluster cluster;
     for (int i = 1; i <= 7; i++)
@@ -186,7 +186,7 @@ TEST(PathCluster, MemberThatReceivesNothingIsNotBlackHole)
         EXPECT_EQ(node->stats().pmtu_black_holes, 0u) << "node " << number;
 }
 
-TEST(PathCluster, RandomLossIsNotReportedAsABlackHole)
+TEST(PmtuCluster, RandomLossIsNotReportedAsABlackHole)
 {
     Cluster cluster;
     for (int i = 1; i <= 5; i++)
@@ -215,7 +215,7 @@ uint8_t type_of(const ClusterPacket &packet)
 }
 
 // Nodes 1 to 10 in the east, 11 to 20 in the west, and between the two a path of 900 bytes.
-TEST(PathCluster, OnlyZoneBehindBlackHoleGetsSmallFrames)
+TEST(PmtuCluster, OnlyZoneBehindBlackHoleGetsSmallFrames)
 {
     constexpr uint32_t MTU = 900;
     Cluster cluster;

@@ -14,7 +14,7 @@ sl_endpoint make_endpoint(uint8_t i)
     return sl_endpoint_v4(ip, 7947);
 }
 
-class Responders : public ::testing::Test
+class RecentResponders : public ::testing::Test
 {
   protected:
     void record(uint64_t id, uint8_t host)
@@ -38,12 +38,12 @@ class Responders : public ::testing::Test
     sl_random prng = {{1, 0}, 0};
 };
 
-TEST_F(Responders, StartsEmpty)
+TEST_F(RecentResponders, StartsEmpty)
 {
     EXPECT_TRUE(known().empty());
 }
 
-TEST_F(Responders, KeepsOneEntryPerMemberWithLatestAddress)
+TEST_F(RecentResponders, KeepsOneEntryPerMemberWithLatestAddress)
 {
     record(7, 1);
     record(8, 2);
@@ -54,7 +54,7 @@ TEST_F(Responders, KeepsOneEntryPerMemberWithLatestAddress)
     EXPECT_TRUE(sl_endpoint_equal(&all.all[0].endpoint, &moved));
 }
 
-TEST_F(Responders, EvictsOldestWhenFull)
+TEST_F(RecentResponders, EvictsOldestWhenFull)
 {
     for (uint64_t id = 1; id <= SL_RESPONDERS_MAX + 1; id++)
         record(id, (uint8_t)id);

@@ -20,7 +20,7 @@ TEST_F(SingleEngine, SuspicionIsPushedForOneRound)
     EXPECT_LE(sl_engine_stats(e)->rumors_sent, config.gossip_fanout + 1u);
 }
 
-/* The claim is from a later version, and has more fields. */
+/* The claim comes from a newer Starling version and has additional fields. */
 TEST_F(SingleEngine, ForwardedClaimKeepsUnknownFields)
 {
     start();
@@ -164,7 +164,7 @@ TEST_F(SingleEngine, RumorBlockIsReusedOnlyAfterRcuGracePeriod)
         const auto *at = (const uint8_t *)b;
         return Bytes(at, at + sizeof(*b));
     };
-    for (uint32_t i = 1; i <= 3 * SL_BLOCKS; i++) {
+    for (uint32_t i = 1; i <= 3 * SL_RUMOR_BLOCKS; i++) {
         receive_updates(i, 1);
         run(2 * config.gossip_interval_ns);
         if (block() != nullptr)

@@ -25,7 +25,7 @@ class Rumors : public ::testing::Test
     {
         std::vector<uint32_t> slots;
         uint32_t entry = SL_ENTRY_NONE;
-        while ((entry = sl_rumors_walk(&rumors, traffic, entry)) != SL_ENTRY_NONE)
+        while ((entry = sl_rumors_next_in_class(&rumors, traffic, entry)) != SL_ENTRY_NONE)
             slots.push_back(sl_rumor_item(&rumors, entry));
         return slots;
     }
@@ -34,7 +34,7 @@ class Rumors : public ::testing::Test
     {
         std::vector<uint32_t> slots;
         uint32_t entry = SL_ENTRY_NONE;
-        while ((entry = sl_rumors_walk_pull_only(&rumors, entry)) != SL_ENTRY_NONE)
+        while ((entry = sl_rumors_next_pull_only(&rumors, entry)) != SL_ENTRY_NONE)
             slots.push_back(sl_rumor_item(&rumors, entry));
         return slots;
     }
@@ -85,7 +85,7 @@ TEST_F(Rumors, BecomesPullOnlyAtSendLimit)
     EXPECT_EQ(pull_only(), (std::vector<uint32_t>{2, 1})) << "latest first";
 }
 
-TEST_F(Rumors, RemovingAClassRemovesItsPullOnlyRumorsToo)
+TEST_F(Rumors, RemovingPriorityClassAlsoRemovesItsPullOnlyRumors)
 {
     for (uint32_t slot = 1; slot <= 6; slot++)
         add(slot, slot % 2 ? SL_CLASS_SUSPICION : SL_CLASS_MEMBERSHIP);

@@ -33,7 +33,7 @@ std::vector<Bytes> transitives_of(const Bytes &frame)
     return found;
 }
 
-class Transitives : public single_engine::SingleEngine
+class TransitiveRecords : public single_engine::SingleEngine
 {
   protected:
     void receive_transitive(const Bytes &record)
@@ -55,7 +55,7 @@ class Transitives : public single_engine::SingleEngine
     }
 };
 
-TEST_F(Transitives, AreForwardedUnchangedAndPiggybacked)
+TEST_F(TransitiveRecords, AreForwardedUnchangedAndPiggybacked)
 {
     start();
     Bytes record = transitive(kHighPriority, 7, 1);
@@ -67,7 +67,7 @@ TEST_F(Transitives, AreForwardedUnchangedAndPiggybacked)
     EXPECT_EQ(Bytes(block()->records, block()->records + block()->bytes), record);
 }
 
-TEST_F(Transitives, OnlyNewerRecordIsForwarded)
+TEST_F(TransitiveRecords, OnlyNewerRecordIsForwarded)
 {
     start();
     receive_transitive(transitive(kHighPriority, 7, 5));
@@ -86,7 +86,7 @@ TEST_F(Transitives, OnlyNewerRecordIsForwarded)
     EXPECT_EQ(transitives_of(round->bytes), (std::vector<Bytes>{later, other}));
 }
 
-TEST_F(Transitives, FloodDoesNotDelayMembershipUpdates)
+TEST_F(TransitiveRecords, FloodDoesNotDelayMembershipUpdates)
 {
     start();
     receive_flood(kHighPriority, SL_TRANSITIVES_MAX);
@@ -97,7 +97,7 @@ TEST_F(Transitives, FloodDoesNotDelayMembershipUpdates)
     EXPECT_TRUE(has_record(*round, id_of(1900), SL_RECORD_ALIVE));
 }
 
-TEST_F(Transitives, LowPriorityFloodDoesNotDelayHighPriority)
+TEST_F(TransitiveRecords, LowPriorityFloodDoesNotDelayHighPriority)
 {
     start();
     receive_flood(kLowPriority, SL_TRANSITIVES_MAX - 1);
@@ -116,7 +116,7 @@ TEST_F(Transitives, LowPriorityFloodDoesNotDelayHighPriority)
     EXPECT_EQ(transitives_of(*first)[0], urgent);
 }
 
-TEST_F(Transitives, AreNotStarvedByMembershipFlood)
+TEST_F(TransitiveRecords, AreNotStarvedByMembershipFlood)
 {
     start();
     receive_updates(1, 1500);
@@ -126,7 +126,7 @@ TEST_F(Transitives, AreNotStarvedByMembershipFlood)
     EXPECT_EQ(transitives_of(round->bytes).size(), 1u);
 }
 
-TEST_F(Transitives, UseBoundedShareOfBandwidth)
+TEST_F(TransitiveRecords, UseBoundedShareOfBandwidth)
 {
     start();
     for (uint64_t word = 1; word <= 20; word++) {
@@ -140,7 +140,7 @@ TEST_F(Transitives, UseBoundedShareOfBandwidth)
     EXPECT_LT(peak_bytes, 2 * share) << "headers and PINGs around them included";
 }
 
-TEST_F(Transitives, FullTableRejectsNewRecordsUntilOldOnesExpire)
+TEST_F(TransitiveRecords, FullTableRejectsNewRecordsUntilOldOnesExpire)
 {
     start();
     receive_flood(kHighPriority, SL_TRANSITIVES_MAX);
@@ -154,7 +154,7 @@ TEST_F(Transitives, FullTableRejectsNewRecordsUntilOldOnesExpire)
     EXPECT_EQ(refused(), 1u);
 }
 
-TEST_F(Transitives, DoNotEvictMembershipRumors)
+TEST_F(TransitiveRecords, DoNotEvictMembershipRumors)
 {
     config.max_rumors = 256;
     start();
@@ -168,7 +168,7 @@ TEST_F(Transitives, DoNotEvictMembershipRumors)
         EXPECT_TRUE(transitives_of(s.bytes).empty());
 }
 
-TEST(TransitivesInCluster, RecordReachesAllNodesAndThenExpires)
+TEST(TransitiveRecordsInCluster, RecordReachesAllNodesAndThenExpires)
 {
     Cluster cluster;
     cluster.loss_percent = 10;
@@ -191,7 +191,7 @@ TEST(TransitivesInCluster, RecordReachesAllNodesAndThenExpires)
     EXPECT_TRUE(cluster.run_until([&] { return held() == 0; }, 20 * kS));
     cluster.run(60 * kS);
     EXPECT_EQ(held(), 0u);
-    EXPECT_EQ(carried, 0u) << "the wave has ended for good";
+    EXPECT_EQ(carried, 0u) << "the record is no longer gossiped";
 }
 
 } // namespace

@@ -40,7 +40,7 @@ class HostilePeer : public KvCluster
     }
 };
 
-TEST_F(HostilePeer, FalseLiveCountDoesNotProlongSession)
+TEST_F(HostilePeer, InflatedMemberCountDoesNotProlongSyncSession)
 {
     sync_with_adversary([](sl_sync_body &body) { body.live_count = UINT32_MAX; });
     EXPECT_TRUE(ends_within(5 * kS));

@@ -69,8 +69,8 @@ void add_left_members(Cluster &cluster, int count)
         identity.zone = "";
         const sl_preload_member member = {node.id_of(name), sl_word(1000, 0, SL_ALIVE), &identity};
         ASSERT_EQ(sl_engine_preload(node.engine, &member, 1), 0);
-        sl_merge_word(node.engine, sl_view_find(node.engine->view, member.id, nullptr),
-                      sl_word_with_status(member.word, SL_LEFT), 0, SL_RUMOR);
+        sl_merge_state_word(node.engine, sl_view_find(node.engine->view, member.id, nullptr),
+                            sl_word_with_status(member.word, SL_LEFT), 0, SL_RUMOR);
     }
 }
 
@@ -291,7 +291,7 @@ TEST(Bootstrap, ConcurrentJoinersDoNotWaitForEachOther)
         3 * kS));
 }
 
-class JoinPick : public single_engine::SingleEngine
+class JoinSyncPeerSelection : public single_engine::SingleEngine
 {
   protected:
     void start_with_members(uint32_t count, bool joining)
@@ -319,26 +319,26 @@ class JoinPick : public single_engine::SingleEngine
     }
 };
 
-TEST_F(JoinPick, JoinerThatKnowsFewMembersSyncsFromSeeds)
+TEST_F(JoinSyncPeerSelection, JoinerThatKnowsFewMembersSyncsFromSeeds)
 {
     start_with_members(4, true);
     EXPECT_EQ(seeds_picked(), 100u);
 }
 
-TEST_F(JoinPick, JoinerAvoidsSeedsAfterTwoTimeouts)
+TEST_F(JoinSyncPeerSelection, JoinerAvoidsSeedsAfterTwoTimeouts)
 {
     start_with_members(4, true);
     EXPECT_EQ(seeds_picked(1), 100u);
     EXPECT_EQ(seeds_picked(2), 0u);
 }
 
-TEST_F(JoinPick, JoinerThatKnowsManyMembersDoesNotSyncFromSeeds)
+TEST_F(JoinSyncPeerSelection, JoinerThatKnowsManyMembersDoesNotSyncFromSeeds)
 {
     start_with_members(100, true);
     EXPECT_EQ(seeds_picked(), 0u);
 }
 
-TEST_F(JoinPick, JoinedNodeDoesNotSyncFromSeedsEvenInSmallCluster)
+TEST_F(JoinSyncPeerSelection, JoinedNodeDoesNotSyncFromSeedsEvenInSmallCluster)
 {
     start_with_members(4, false);
     EXPECT_EQ(seeds_picked(), 0u);

@@ -42,7 +42,7 @@ class StateSyncCost : public StateSync
     }
     void sync()
     {
-        sl_sync_state_start(engine(1), SL_STORE_SOFT);
+        sl_sync_state_start(engine(1), SL_STORE_KV);
         cluster.node(1).step(nullptr);
         ASSERT_TRUE(cluster.run_until([&] { return hash(1) == hash(2); }, 60 * kS));
     }
@@ -82,7 +82,8 @@ TEST_P(StateSyncCosts, OverheadPerDifferenceIsBounded)
     change(0, d.count, 4 * 1000, 0);
     change(d.count, d.items, 4 * 1000, 4 * 1000);
     sync();
-    // Marks have 16 bits, so among thousands of differences one may hide until the next salt.
+    // Digests are 16 bits, so with thousands of differences, a collision may hide one until the
+    // next session changes the salt.
     EXPECT_LE(sync_run(1)->sessions, d.count < 1000 ? 1u : 2u);
     EXPECT_LE(records, d.count + d.count / 50);
     EXPECT_LE(bytes, kInitialExchangeBytes + (uint64_t)d.count * (kRecordBytes + d.bytes_each));

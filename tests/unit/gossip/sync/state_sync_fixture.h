@@ -73,7 +73,7 @@ class Items
     std::unique_ptr<ArenaMemory> memory;
 };
 
-inline std::map<const sl_engine *, Items *> held_by;
+inline std::map<const sl_engine *, Items *> items_by_engine;
 
 // Merges the items in a frame, as the module for their kind would, then steps the engine.
 inline sl_step merge_and_step(sl_engine *e, uint64_t now_ns, const sl_input *input)
@@ -82,9 +82,9 @@ inline sl_step merge_and_step(sl_engine *e, uint64_t now_ns, const sl_input *inp
         const_cast<sl_input *>(input)->has_transitives = false;
         const uint8_t *at = input->records, *end = at + input->records_bytes;
         for (; end - at >= 4; at += sl_be16_load(at + 2)) {
-            if (*at == kType && held_by.count(e) != 0)
-                e->learned[SL_STORE_SOFT] +=
-                    held_by[e]->merge(sl_be64_load(at + 4), sl_be64_load(at + 12));
+            if (*at == kType && items_by_engine.count(e) != 0)
+                e->learned[SL_STORE_KV] +=
+                    items_by_engine[e]->merge(sl_be64_load(at + 4), sl_be64_load(at + 12));
         }
     }
     return sl_engine_step(e, now_ns, input);
@@ -100,8 +100,8 @@ class StateSync : public testing::Test
         for (int i = 1; i <= count; i++) {
             sl_engine *e = cluster.node(i).engine;
             items.push_back(std::make_unique<Items>(max_items));
-            held_by[e] = items.back().get();
-            e->stores[SL_STORE_SOFT] = e->fast.stores[SL_STORE_SOFT] = &items.back()->store;
+            items_by_engine[e] = items.back().get();
+            e->stores[SL_STORE_KV] = e->fast.stores[SL_STORE_KV] = &items.back()->store;
         }
         cluster.run(5 * kS); // let all nodes validate each other
         cluster.tap = [this](const ClusterPacket &p) {
@@ -115,7 +115,7 @@ class StateSync : public testing::Test
 
     void TearDown() override
     {
-        held_by.clear();
+        items_by_engine.clear();
     }
 
     sl_engine *engine(int number)
@@ -134,11 +134,11 @@ class StateSync : public testing::Test
         return items[number - 1]->store.totals.hash;
     }
 
-    // Node `at` receives another's hash as often as gossip would bring it.
+    // Delivers the store hash of node `from` to node `at` repeatedly, as gossip would.
     void receive_hash(int at, int from, uint64_t duration_ns, uint32_t unsettled = 0)
     {
         for (uint64_t i = 0; i < duration_ns / (100 * kMs); i++) {
-            sl_sync_check_store_hash(engine(at), SL_STORE_SOFT, sl_engine_self_id(engine(from)),
+            sl_sync_check_store_hash(engine(at), SL_STORE_KV, sl_engine_self_id(engine(from)),
                                      &cluster.node(from).endpoint, hash(from), unsettled);
             cluster.node(at).step(nullptr);
             cluster.run(100 * kMs);
@@ -147,7 +147,7 @@ class StateSync : public testing::Test
 
     sl_sync *sync_run(int number)
     {
-        return sl_sync_get_run(engine(number), SL_STORE_SOFT);
+        return sl_sync_get_run(engine(number), SL_STORE_KV);
     }
 
     Cluster cluster{"lan", 5};

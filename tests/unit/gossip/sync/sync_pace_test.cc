@@ -14,9 +14,9 @@ namespace
 uint32_t active_pulls(const sl_engine *e)
 {
     uint32_t count = 0;
-    for (const sl_pull &pull :
-         *(sl_pull(*)[SL_PULLS_MIN])sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls)
-        count += pull.kind != SL_PULL_FREE;
+    for (const sl_exchange &pull :
+         *(sl_exchange(*)[SL_EXCHANGES_MIN])sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls)
+        count += pull.kind != SL_EXCHANGE_FREE;
     return count;
 }
 
@@ -54,7 +54,7 @@ TEST(SyncPace, RequestWindowStartsAtOneAndGrowsWithEachReply)
         max_active = std::max(max_active, active_pulls(walk.e));
     };
     walk.cluster.run(1 * kS);
-    EXPECT_EQ(max_active, (uint32_t)SL_PULLS_MIN);
+    EXPECT_EQ(max_active, (uint32_t)SL_EXCHANGES_MIN);
 }
 
 TEST(SyncPace, OnlySolicitedRepliesAreChargedToSyncBudget)
@@ -65,9 +65,9 @@ TEST(SyncPace, OnlySolicitedRepliesAreChargedToSyncBudget)
     ASSERT_TRUE(sl_budget_allows_member_sync(e, 1));
     sl_input reply = {};
     reply.uncharged_bytes = sl_budget_current_limit(e);
-    reply.header.probe = sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls[0].number + SL_PULLS_MIN;
+    reply.header.probe = sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls[0].number + SL_EXCHANGES_MIN;
     sl_sync_handle_reply(e, &reply);
-    EXPECT_TRUE(sl_budget_allows_member_sync(e, 1)) << "nobody asked for it";
+    EXPECT_TRUE(sl_budget_allows_member_sync(e, 1)) << "unsolicited replies are not charged";
     reply.header.probe = sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls[0].number;
     sl_sync_handle_reply(e, &reply);
     EXPECT_FALSE(sl_budget_allows_member_sync(e, 1));
@@ -78,7 +78,8 @@ TEST(SyncPace, RequestsBackOffWithoutReplies)
     Walk walk(4000);
     walk.start_sync(true);
     ASSERT_TRUE(walk.cluster.run_until(
-        [&] { return sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->window == SL_PULLS_MIN; }, 1 * kS));
+        [&] { return sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->window == SL_EXCHANGES_MIN; },
+        1 * kS));
     walk.cluster.reachable = [](int, int) { return false; };
     walk.request_bytes.clear();
     walk.cluster.run(1 * kS);
@@ -94,18 +95,19 @@ TEST(SyncPace, LastIdRangeOfFullSyncIsRetriedQuickly)
     walk.start_sync(true);
     sl_engine *e = walk.cluster.node(1).engine;
     ASSERT_TRUE(walk.cluster.run_until(
-        [&] { return sl_sync_get_run(e, SL_STORE_MEMBERS)->window == SL_PULLS_MIN; }, 1 * kS));
+        [&] { return sl_sync_get_run(e, SL_STORE_MEMBERS)->window == SL_EXCHANGES_MIN; }, 1 * kS));
     walk.cluster.reachable = [](int, int) { return false; };
     walk.cluster.run(10 * kMs); // frames in flight have arrived
     sl_sync_get_run(e, SL_STORE_MEMBERS)->walk.active = false;
-    sl_pull *last = &sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls[0];
-    for (sl_pull &pull : *(sl_pull(*)[SL_PULLS_MIN])sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls) {
+    sl_exchange *last = &sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls[0];
+    for (sl_exchange &pull :
+         *(sl_exchange(*)[SL_EXCHANGES_MIN])sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls) {
         if (&pull != last)
             sl_sync_release_exchange(e, &pull);
     }
-    ASSERT_EQ(last->kind, SL_PULL_WALK);
+    ASSERT_EQ(last->kind, SL_EXCHANGE_WALK);
     uint32_t waits = 0;
-    for (int i = 0; i < 60000 && last->kind == SL_PULL_WALK && last->failures < 5; i++) {
+    for (int i = 0; i < 60000 && last->kind == SL_EXCHANGE_WALK && last->failures < 5; i++) {
         walk.cluster.run(kMs);
         if (!last->is_send_pending)
             continue;
@@ -167,7 +169,7 @@ TEST(SyncPace, UnansweredRequestsShrinkToMinimumFrame)
     EXPECT_EQ(walk.request_bytes.back(), (uint32_t)SL_FRAME_BYTES_MIN);
 }
 
-TEST(SyncPace, JoinerPadsRequests)
+TEST(SyncPace, JoiningNodePadsSyncRequestsToMinimumFrameSize)
 {
     Walk walk(4000);
     walk.start_sync(true);
@@ -242,7 +244,7 @@ void expect_about(uint64_t delay_ns, uint64_t expected_ns)
 }
 
 // Rumors that are still spreading will settle most differences.
-TEST(SyncPace, RepairWaitsTwiceAsLongUnderChurn)
+TEST(SyncPace, AntiEntropyWaitsTwiceAsLongUnderChurn)
 {
     expect_about(repair_delay_ns(0), kRepairDelay);
     expect_about(repair_delay_ns(1), 2 * kRepairDelay);
@@ -253,8 +255,8 @@ TEST(SyncPace, ReplyFromEarlierSessionIsIgnored)
     Walk walk(100);
     walk.cluster.reachable = [](int, int) { return false; };
     walk.start_sync(false);
-    const sl_pull &pull = sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->pulls[0];
-    ASSERT_NE(pull.kind, SL_PULL_FREE);
+    const sl_exchange &pull = sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->pulls[0];
+    ASSERT_NE(pull.kind, SL_EXCHANGE_FREE);
     sl_input late = {};
     late.header.type = SL_FRAME_SYNC;
     late.header.sender_id = walk.cluster.node(1).id_of("n2");
@@ -273,7 +275,7 @@ TEST(SyncPace, ReplyFromEarlierSessionIsIgnored)
     late.body.sync.salt = sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->salt;
     walk.cluster.node(1).step(&late);
     EXPECT_GT(sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->window, 1u)
-        << "the same of this session does";
+        << "a reply from the current session is accepted";
 }
 
 } // namespace

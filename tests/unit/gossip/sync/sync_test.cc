@@ -248,7 +248,7 @@ TEST(Sync, WorksAtMinimumAndMaximumFrameSize)
 }
 
 // A node does not reconnect to a seed that it knows as a member.
-TEST(Sync, SeedIdsAreLearnedFromClaims)
+TEST(Sync, JoiningNodeLearnsMemberIdOfEverySeed)
 {
     Cluster cluster("lan");
     form(cluster, 8);
@@ -258,8 +258,7 @@ TEST(Sync, SeedIdsAreLearnedFromClaims)
         EXPECT_NE(joiner.engine->sync->join.seed_ids[i], 0u) << i;
 }
 
-// A joiner becomes a member once others agree with its view, so not before it has all their
-// members.
+// A join completes only when the joiner's view matches that of its peers.
 TEST(Sync, JoinCompletesOnlyWithFullView)
 {
     Cluster cluster("lan", 3);

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "lib/api/soft_state.h"
+#include "lib/api/kv_state.h"
 #include "lib/wire/record.h"
 #include "tests/unit/cluster.h"
 
@@ -19,13 +19,13 @@ class Aggregate : public ::testing::Test
 
     void set(int number, int64_t value)
     {
-        sl_soft_write w = {};
+        sl_kv_write w = {};
         w.type = SL_VALUE_NUMBER;
         w.number = value;
         w.key_bytes = 4;
         memcpy(w.bytes, "load", 4);
         ClusterNode &n = cluster.node(number);
-        EXPECT_EQ(sl_soft_set(n.engine, cluster.now(), &w, sizeof(w)), 0);
+        EXPECT_EQ(sl_kv_set(n.engine, cluster.now(), &w, sizeof(w)), 0);
         n.step(nullptr);
     }
 
@@ -139,19 +139,19 @@ TEST_F(Aggregate, SamplesAreSentOnlyWhileRequested)
 }
 
 // User values are sent newest first, so they could starve the request.
-TEST_F(Aggregate, RequestPropagatesUnderWriteOverload)
+TEST_F(Aggregate, QueryReachesAllMembersDespiteKvWriteOverload)
 {
     form(cluster, 16);
     std::string long_value(900, 'x');
     auto overload = [&] {
         for (int i = 1; i <= 16; i++) {
-            sl_soft_write w = {};
+            sl_kv_write w = {};
             w.key_bytes = 5;
             w.value_bytes = (uint16_t)long_value.size();
             memcpy(w.bytes, "other", 5);
             memcpy(w.bytes + 5, long_value.data(), long_value.size());
             ClusterNode &n = cluster.node(i);
-            EXPECT_EQ(sl_soft_set(n.engine, cluster.now(), &w, sizeof(w)), 0);
+            EXPECT_EQ(sl_kv_set(n.engine, cluster.now(), &w, sizeof(w)), 0);
             n.step(nullptr);
         }
         cluster.run(20 * kMs);
@@ -217,7 +217,7 @@ TEST_F(Aggregate, NumberOfKeysIsBounded)
     EXPECT_EQ(request(1, ""), -EINVAL);
 }
 
-TEST_F(Aggregate, ReadOnlyClientsCannotUseLastKeySlot)
+TEST_F(Aggregate, LastAggregationSlotIsReservedForAdminClients)
 {
     form(cluster, 3);
     for (int i = 1; i < SL_AGGREGATES_MAX; i++)
@@ -237,11 +237,11 @@ TEST_F(Aggregate, RequestOfReadOnlyClientIsRenewedAfterHalfOfTtl)
     const auto version_after = [&](uint64_t wait_ns) {
         const std::string key = "starling/want/load";
         const sl_engine *engine = cluster.node(1).engine;
-        sl_soft_item item = {};
+        sl_kv_item item = {};
         cluster.run(wait_ns);
         EXPECT_EQ(request(1, "load", false), 0);
-        EXPECT_TRUE(sl_soft_get(sl_engine_soft_store(engine), sl_engine_self_id(engine), key.data(),
-                                key.size(), cluster.now(), &item));
+        EXPECT_TRUE(sl_kv_get(sl_engine_kv_store(engine), sl_engine_self_id(engine), key.data(),
+                              key.size(), cluster.now(), &item));
         return item.version;
     };
     const uint64_t first = version_after(kS);

@@ -72,12 +72,12 @@ TEST_F(CliAggregate, FailsWithoutSamples)
 TEST_F(CliAggregate, DistinguishesNonIntegerFromMissingKey)
 {
     fake_.aggregate.count = 0;
-    fake_.soft.change(FakeKv::item("me", "load", "0.75"));
-    fake_.soft.change(FakeKv::item("me", "load/1m", 3));
-    struct sl_soft_item orphan = FakeKv::item("other", "depth", 7);
+    fake_.kv.change(FakeKv::item("me", "load", "0.75"));
+    fake_.kv.change(FakeKv::item("me", "load/1m", 3));
+    struct sl_kv_item orphan = FakeKv::item("other", "depth", 7);
     orphan.is_orphan = true;
-    fake_.soft.change(orphan);
-    fake_.soft.change(FakeKv::item("me", "elsewhere", 7));
+    fake_.kv.change(orphan);
+    fake_.kv.change(FakeKv::item("me", "elsewhere", 7));
     serve();
     EXPECT_EQ(run({"kv", "aggregate", "load"}), 1);
     expect_one_line_of_error();

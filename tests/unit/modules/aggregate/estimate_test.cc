@@ -28,7 +28,7 @@ sl_aggregate estimate(uint32_t samples, uint32_t members)
     return out;
 }
 
-TEST(Estimate, FullSampleIsExact)
+TEST(AggregateEstimate, FullSampleIsExact)
 {
     sl_aggregate all = estimate(3, 3);
     EXPECT_EQ(all.count, 3);
@@ -37,8 +37,8 @@ TEST(Estimate, FullSampleIsExact)
     EXPECT_EQ(all.sum_error, 0);
 }
 
-// The members without a sample may have no such key.
-TEST(Estimate, PartialSampleOfEqualValuesHasNonzeroError)
+// Members that were not sampled might not have the key at all.
+TEST(AggregateEstimate, PartialSampleOfEqualValuesHasNonzeroError)
 {
     sl_aggregate one = estimate(1, 3), many = estimate(100, 1000);
     EXPECT_EQ(one.count_error, 2);

@@ -14,11 +14,11 @@
 namespace
 {
 
-sl_sample sample(uint32_t slot, int64_t value, uint32_t born_ms, uint32_t zone = 0)
+sl_sample sample(uint32_t slot, int64_t value, uint32_t sampled_ms, uint32_t zone = 0)
 {
     sl_sample s = {};
     s.value = value;
-    s.born_ms = born_ms;
+    s.sampled_ms = sampled_ms;
     s.slot = slot;
     s.sender_slot = slot;
     s.zone = zone;
@@ -26,12 +26,12 @@ sl_sample sample(uint32_t slot, int64_t value, uint32_t born_ms, uint32_t zone =
     return s;
 }
 
-class Samples : public ::testing::Test
+class AggregateSamples : public ::testing::Test
 {
   protected:
     std::unique_ptr<sl_samples> samples = std::make_unique<sl_samples>();
 
-    Samples()
+    AggregateSamples()
     {
         samples->zone_count = 1;
     }
@@ -54,7 +54,7 @@ class Samples : public ::testing::Test
     }
 };
 
-TEST_F(Samples, KeepsNewestSamplePerMember)
+TEST_F(AggregateSamples, KeepsNewestSamplePerMember)
 {
     put(sample(7, 10, 2000));
     put(sample(7, 20, 3000));
@@ -63,7 +63,7 @@ TEST_F(Samples, KeepsNewestSamplePerMember)
     EXPECT_EQ(samples->all[0].value, 20);
 }
 
-TEST_F(Samples, FullSetEvictsOldest)
+TEST_F(AggregateSamples, FullSetEvictsOldest)
 {
     for (uint32_t i = 0; i < SL_SAMPLES_MAX; i++)
         put(sample(i, i, 1000 + i));
@@ -74,21 +74,21 @@ TEST_F(Samples, FullSetEvictsOldest)
     EXPECT_EQ(samples->all[0].slot, 5000u);
 }
 
-TEST_F(Samples, DirectSampleOverridesRelayedSample)
+TEST_F(AggregateSamples, DirectSampleOverridesRelayedSample)
 {
     sl_sample forgery = sample(7, 1000000, 3000);
     forgery.sender_slot = 8;
     put(sample(7, 10, 2000));
     put(forgery);
     EXPECT_EQ(samples->all[0].value, 10);
-    forgery.born_ms = 9000; // the member itself has been silent since
+    forgery.sampled_ms = 9000; // the member itself has been silent since
     put(forgery);
     EXPECT_EQ(samples->all[0].value, 1000000);
     put(sample(7, 20, 9001));
     EXPECT_EQ(samples->all[0].value, 20);
 }
 
-TEST_F(Samples, RelayedSamplesPerSenderAreLimited)
+TEST_F(AggregateSamples, RelayedSamplesPerSenderAreLimited)
 {
     samples->zone_members[0] = 100;
     for (uint32_t i = 0; i < 100; i++) {
@@ -107,7 +107,7 @@ TEST_F(Samples, RelayedSamplesPerSenderAreLimited)
     EXPECT_EQ(estimate().percentiles[50], 5);
 }
 
-TEST_F(Samples, RelayQuotaAlsoLimitsOverwritingStoredSamples)
+TEST_F(AggregateSamples, OneRelayCanOverwriteOnlyFewStoredSamples)
 {
     samples->zone_members[0] = 100;
     for (uint32_t i = 0; i < 100; i++)
@@ -122,7 +122,7 @@ TEST_F(Samples, RelayQuotaAlsoLimitsOverwritingStoredSamples)
     EXPECT_EQ(forged, 6u);
 }
 
-TEST_F(Samples, OnlyDirectSamplesAreForwarded)
+TEST_F(AggregateSamples, OnlyDirectSamplesAreForwarded)
 {
     sl_sample relayed = sample(7, 10, 2000), youngest[2];
     relayed.sender_slot = 8;
@@ -132,17 +132,17 @@ TEST_F(Samples, OnlyDirectSamplesAreForwarded)
     EXPECT_EQ(youngest[0].slot, 8u);
 }
 
-TEST_F(Samples, NewestAreSortedAcrossClockWraparound)
+TEST_F(AggregateSamples, NewestAreSortedAcrossClockWraparound)
 {
     for (uint32_t i = 0; i < 100; i++)
         put(sample(i, i, (i * 37 % 100) - 50));
     sl_sample youngest[10];
     ASSERT_EQ(sl_samples_get_newest(samples.get(), youngest, 10), 10u);
     for (uint32_t i = 0; i < 10; i++)
-        EXPECT_EQ(youngest[i].born_ms, 49 - i);
+        EXPECT_EQ(youngest[i].sampled_ms, 49 - i);
 }
 
-TEST_F(Samples, ExtremesExpireUnlessRenewed)
+TEST_F(AggregateSamples, ExpiredMaximumIsReplacedByNextHighestSample)
 {
     put_extreme(sample(1, 100, 1000));
     put_extreme(sample(2, 90, 3000));
@@ -153,7 +153,7 @@ TEST_F(Samples, ExtremesExpireUnlessRenewed)
     EXPECT_EQ(samples->maxima.all[0].value, 90);
 }
 
-TEST_F(Samples, MaximumIsReplacedWhenItsMemberReportsLowerValue)
+TEST_F(AggregateSamples, MaximumIsReplacedWhenItsMemberReportsLowerValue)
 {
     put_extreme(sample(1, 100, 1000));
     put_extreme(sample(2, 90, 1000));
@@ -162,7 +162,7 @@ TEST_F(Samples, MaximumIsReplacedWhenItsMemberReportsLowerValue)
     EXPECT_EQ(samples->maxima.all[0].value, 90);
 }
 
-TEST_F(Samples, EstimatesAreExactIfAllMembersAreKnown)
+TEST_F(AggregateSamples, EstimatesAreExactIfAllMembersAreKnown)
 {
     for (uint32_t i = 1; i <= 100; i++)
         put(sample(i, i, 1000));
@@ -182,7 +182,7 @@ TEST_F(Samples, EstimatesAreExactIfAllMembersAreKnown)
 }
 
 // Right after the maximum expires, the only known extreme may be a small value.
-TEST_F(Samples, MinAndMaxEncloseAllSamples)
+TEST_F(AggregateSamples, MinAndMaxEncloseAllSamples)
 {
     for (uint32_t i = 1; i <= 100; i++)
         put(sample(i, i, 1000));
@@ -196,7 +196,7 @@ TEST_F(Samples, MinAndMaxEncloseAllSamples)
     EXPECT_EQ(estimate().percentiles[100], 500);
 }
 
-TEST_F(Samples, ErrorBoundsMatchObservedError)
+TEST_F(AggregateSamples, ErrorBoundsMatchObservedError)
 {
     sl_prng prng = {5};
     int outside = 0;
@@ -212,7 +212,7 @@ TEST_F(Samples, ErrorBoundsMatchObservedError)
     EXPECT_LT(outside, 12); // 4 are expected
 }
 
-TEST_F(Samples, OversampledZoneIsNotOverweighted)
+TEST_F(AggregateSamples, OversampledZoneIsNotOverweighted)
 {
     samples->zone_count = 2;
     samples->zone_members[0] = 1000;

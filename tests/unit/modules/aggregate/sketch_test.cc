@@ -70,7 +70,7 @@ TEST(Sketch, GossipReducesEstimationError)
     EXPECT_LT(rms(median_after), rms(median_before) / 3);
 }
 
-TEST(Sketch, ForgeryIsClampedToLocalErrorBounds)
+TEST(Sketch, ForgedSketchCannotMoveEstimateBeyondLocalErrorBounds)
 {
     sl_prng prng = {7};
     const sl_aggregate own = own_estimate(&prng, 300);

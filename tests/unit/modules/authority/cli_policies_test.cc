@@ -330,7 +330,7 @@ TEST_F(CliPolicies, RestoreWritesNodeRecordsToStore)
 }
 
 /* Key rotation: the node has records signed with the old key, and also accepts the new key. */
-class CliNewKey : public CliPolicies
+class CliAuthorityKeyRotation : public CliPolicies
 {
   protected:
     void SetUp() override
@@ -370,7 +370,7 @@ class CliNewKey : public CliPolicies
     std::string next_, both_;
 };
 
-TEST_F(CliNewKey, SigningAgainKeepsNewerStoreRecords)
+TEST_F(CliAuthorityKeyRotation, SigningWithNewKeyKeepsNewerRecordsInStore)
 {
     add_signed_policy("member/east", SL_POLICY_ALLOW, key_);
     add_signed_policy("member/west", SL_POLICY_REVOKE, key_);
@@ -388,7 +388,7 @@ TEST_F(CliNewKey, SigningAgainKeepsNewerStoreRecords)
             sl_signer_id(node().store.authority.second));
 }
 
-TEST_F(CliNewKey, ForgedRecordAbortsSigningAgain)
+TEST_F(CliAuthorityKeyRotation, SigningWithNewKeyAbortsOnForgedRecord)
 {
     add_signed_policy("member/east", SL_POLICY_REVOKE, key_);
     add_signed_policy("member/west", SL_POLICY_REVOKE, key_);

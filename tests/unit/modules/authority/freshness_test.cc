@@ -8,7 +8,7 @@
 namespace
 {
 
-class Freshness : public PoliciesCluster
+class PolicyFreshness : public PoliciesCluster
 {
   protected:
     void configure(uint32_t on_stale)
@@ -44,7 +44,7 @@ class Freshness : public PoliciesCluster
     }
 };
 
-TEST_F(Freshness, FollowsTheLastHeartbeatOfAnyMember)
+TEST_F(PolicyFreshness, DegradesThenGoesStaleWithoutHeartbeatsAndRecovers)
 {
     form(cluster, 10);
     EXPECT_TRUE(all_are(SL_STALE)) << "nobody has ever reached the store";
@@ -62,7 +62,7 @@ TEST_F(Freshness, FollowsTheLastHeartbeatOfAnyMember)
 }
 
 // The store responded, but this node is missing some of its records.
-TEST_F(Freshness, PartialReadDoesNotRefresh)
+TEST_F(PolicyFreshness, StaysStaleAfterIncompleteReadOfStore)
 {
     form(cluster, 1);
     const sl_authority_heartbeat partial = {5, false};
@@ -74,7 +74,7 @@ TEST_F(Freshness, PartialReadDoesNotRefresh)
     EXPECT_TRUE(all_are(SL_FRESH));
 }
 
-TEST_F(Freshness, OldHeartbeatDoesNotRefreshJoiner)
+TEST_F(PolicyFreshness, JoiningNodeDoesNotTreatOldHeartbeatAsFresh)
 {
     form(cluster, 3);
     run_with_readers({1}, 5);
@@ -85,7 +85,7 @@ TEST_F(Freshness, OldHeartbeatDoesNotRefreshJoiner)
     EXPECT_GE(status(4).heartbeat_age_ns, 39 * kS);
 }
 
-TEST_F(Freshness, IsPublishedAsReservedKey)
+TEST_F(PolicyFreshness, IsPublishedUnderReadOnlyKvKey)
 {
     form(cluster, 4);
     run_with_readers({1}, 5);
@@ -98,7 +98,7 @@ TEST_F(Freshness, IsPublishedAsReservedKey)
     EXPECT_EQ(set(4, "starling/freshness", "stale"), -EPERM);
 }
 
-TEST_F(Freshness, ThreeMembersReadTheStore)
+TEST_F(PolicyFreshness, ThreeMembersRelayStoreAndAreReplacedIfTheyDie)
 {
     form(cluster, 12);
     run_with_readers({1}, 20); // let relay selection settle
@@ -111,7 +111,7 @@ TEST_F(Freshness, ThreeMembersReadTheStore)
     EXPECT_EQ(relays(), SL_RELAYS_PER_ZONE);
 }
 
-TEST_F(Freshness, RevokedRelaysAreReplaced)
+TEST_F(PolicyFreshness, RevokedRelaysAreReplaced)
 {
     form(cluster, 12);
     run_with_readers({1}, 20);
@@ -131,7 +131,7 @@ TEST_F(Freshness, RevokedRelaysAreReplaced)
 }
 
 // A joiner knows no peers yet. After a power outage, thousands would read the store at once.
-TEST_F(Freshness, JoinerReadsStoreOnlyIfJoinIsSlow)
+TEST_F(PolicyFreshness, JoinerReadsStoreOnlyIfJoinIsSlow)
 {
     cluster.start(1, {2}); // the seed is not running
     cluster.run(9 * kS);
@@ -140,7 +140,7 @@ TEST_F(Freshness, JoinerReadsStoreOnlyIfJoinIsSlow)
     EXPECT_EQ(relays(), 1);
 }
 
-TEST_F(Freshness, RelaysRotateWhileStoreIsUnreachable)
+TEST_F(PolicyFreshness, RelaysRotateWhileStoreIsUnreachable)
 {
     form(cluster, 12);
     std::set<int> seen;
@@ -159,7 +159,7 @@ TEST_F(Freshness, RelaysRotateWhileStoreIsUnreachable)
     EXPECT_LE(max_relays, SL_RELAYS_PER_ZONE + 5u);
 }
 
-TEST_F(Freshness, OnlyRelaysPublishHeartbeats)
+TEST_F(PolicyFreshness, OnlyRelaysPublishHeartbeats)
 {
     form(cluster, 12);
     run_with_readers({1}, 5);
@@ -174,7 +174,7 @@ TEST_F(Freshness, OnlyRelaysPublishHeartbeats)
     EXPECT_LE(publishers, SL_RELAYS_PER_ZONE);
 }
 
-TEST_F(Freshness, GraceModeDrainsAfterGracePeriod)
+TEST_F(PolicyFreshness, StalePolicyDrainsNodeAfterGracePeriodInGraceMode)
 {
     configure(SL_STALE_GRACE);
     form(cluster, 3);
@@ -189,7 +189,7 @@ TEST_F(Freshness, GraceModeDrainsAfterGracePeriod)
     EXPECT_EQ(sl_service_get_state(cluster.node(3).engine, id_of(2)), SL_SERVICE_SERVING);
 }
 
-TEST_F(Freshness, RecoveryDoesNotUndoOperatorDrain)
+TEST_F(PolicyFreshness, RecoveryDoesNotUndoOperatorDrain)
 {
     configure(SL_STALE_GRACE);
     form(cluster, 2);
@@ -204,7 +204,7 @@ TEST_F(Freshness, RecoveryDoesNotUndoOperatorDrain)
     EXPECT_EQ(sl_service_get_state(e, id_of(2)), SL_SERVICE_DRAINING);
 }
 
-TEST_F(Freshness, DrainIsRetriedIfStoreIsFull)
+TEST_F(PolicyFreshness, DrainIsRetriedIfStoreIsFull)
 {
     configure(SL_STALE_GRACE);
     form(cluster, 2);
@@ -223,7 +223,7 @@ TEST_F(Freshness, DrainIsRetriedIfStoreIsFull)
     EXPECT_EQ(sl_service_get_state(cluster.node(1).engine, id_of(2)), SL_SERVICE_DRAINING);
 }
 
-TEST_F(Freshness, StalePolicyDrainsNodeInDrainModeButNotInServeMode)
+TEST_F(PolicyFreshness, StalePolicyDrainsNodeInDrainModeButNotInServeMode)
 {
     configure(SL_STALE_DRAIN);
     form(cluster, 2);
@@ -240,7 +240,7 @@ TEST_F(Freshness, StalePolicyDrainsNodeInDrainModeButNotInServeMode)
 }
 
 // A member's heartbeats from before its revocation stay known for a while.
-TEST_F(Freshness, HeartbeatOfRevokedMemberIsIgnored)
+TEST_F(PolicyFreshness, HeartbeatOfRevokedMemberIsIgnored)
 {
     form(cluster, 4);
     run_with_readers({2}, 5);
@@ -268,7 +268,7 @@ TEST_F(Freshness, HeartbeatOfRevokedMemberIsIgnored)
     EXPECT_EQ(status(1).freshness, SL_DEGRADED);
 }
 
-TEST_F(Freshness, ForgedRevisionDoesNotPropagate)
+TEST_F(PolicyFreshness, ForgedRevisionDoesNotPropagate)
 {
     form(cluster, 3);
     sl_view_summary_mutable(cluster.node(1).engine->view)->authority_revision = 1000; // forged

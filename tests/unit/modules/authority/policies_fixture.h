@@ -21,7 +21,7 @@ class PoliciesCluster : public KvCluster
     {
         EXPECT_TRUE(sl_ed25519_init());
         authority = key_of(200);
-        memcpy(public_keys.first, sl_ed25519_public(&authority), SL_PUBLIC_KEY_BYTES);
+        memcpy(public_keys.first, sl_ed25519_public_key(&authority), SL_PUBLIC_KEY_BYTES);
         cluster.configure = [this](sl_config &c) { c.authority = &public_keys; };
     }
 

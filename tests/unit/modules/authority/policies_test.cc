@@ -118,7 +118,7 @@ TEST_F(Policies, InvalidSignaturesAreRejected)
 TEST_F(Policies, SecondAuthorityKeyCanReplaceRecords)
 {
     const sl_private_key second = key_of(201);
-    memcpy(public_keys.second, sl_ed25519_public(&second), SL_PUBLIC_KEY_BYTES);
+    memcpy(public_keys.second, sl_ed25519_public_key(&second), SL_PUBLIC_KEY_BYTES);
     form(cluster, 2);
     send_gossip(1, 2, {record_of(policy(SL_POLICY_REVOKE, "member/n9", 7), authority)});
     cluster.run(kS);
@@ -145,7 +145,7 @@ TEST_F(Policies, RevocationsHaveReservedCapacity)
     EXPECT_EQ(status(1).revoked, 2u);
 }
 
-// They must not depend on anti-entropy, which is slower.
+// Large policy records must spread by gossip, because anti-entropy is slower.
 TEST_F(Policies, LargeRecordsAreGossiped)
 {
     form(cluster, 10);
@@ -167,7 +167,7 @@ TEST_F(Policies, RecordLearnedBySyncIsGossipedInFull)
     cluster.run(e->config.join_grace_ns + kS);
     sl_items_merge(e, record.data(), (uint32_t)record.size(), {true, true});
     const sl_rumors *rumors = &sl_items_get_store(e, SL_STORE_POLICIES)->rumors;
-    uint32_t entry = sl_rumors_walk(rumors, SL_CLASS_POLICY, SL_ENTRY_NONE);
+    uint32_t entry = sl_rumors_next_in_class(rumors, SL_CLASS_POLICY, SL_ENTRY_NONE);
     ASSERT_NE(entry, SL_ENTRY_NONE);
     EXPECT_EQ(rumors->all[entry].sends, 0u);
 }
@@ -223,7 +223,7 @@ TEST_F(Policies, TombstonesManifestsAndRecordsWithTtlAreRejected)
 }
 
 // A HAVE carries the low 16 bits of the revision, which counts seconds.
-TEST_F(Policies, TruncatedRevisionStillRevealsNewerRecord)
+TEST_F(Policies, NewerRecordIsDetectedFrom16BitRevision)
 {
     form(cluster, 1);
     const uint64_t held = 1800000000;

@@ -56,7 +56,7 @@ class Policy : public testing::Test
                   const sl_private_key &key) const
     {
         sl_authority_keys keys = {};
-        memcpy(keys.first, sl_ed25519_public(&key), sizeof(keys.first));
+        memcpy(keys.first, sl_ed25519_public_key(&key), sizeof(keys.first));
         return sl_policy_verify(&policy, &cluster, &keys);
     }
 
@@ -183,7 +183,7 @@ TEST_F(Policy, SupportsAllMemberNameLengths)
                                           SL_NAME_BYTES_MAX + 1));
 }
 
-TEST_F(Policy, IdKeyMustBeCanonical)
+TEST_F(Policy, MemberIdInKeyMustBeNonzeroAnd16LowercaseHexDigits)
 {
     for (const char *key : {"id/0123456789abcde", "id/0123456789abcdef0", "id/0123456789ABCDEF",
                             "id/0123456789abcde:", "id/0000000000000000"}) {

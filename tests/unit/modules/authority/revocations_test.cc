@@ -152,7 +152,7 @@ TEST_F(Revocations, PartitionedMemberLearnsOfReinstatement)
     cluster.run(10 * kS);
     partition(4, 4);
     EXPECT_EQ(allow(1, "n4", 8), 0);
-    cluster.run(60 * kS); // the others hold it dead
+    cluster.run(60 * kS); // peers declare it dead
     heal();
     EXPECT_TRUE(cluster.run_until([&] { return all_deny("n4", false); }, 120 * kS));
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 60 * kS));
@@ -195,7 +195,7 @@ TEST_F(Revocations, BlockMemberThatHasNotJoinedYet)
     EXPECT_EQ(cluster.node(2).word_of("n9"), 0u);
 }
 
-// No node can know whether it still runs, so an operator may remove it.
+// Peers cannot tell whether a revoked member is still running, so an operator may remove it.
 TEST_F(Revocations, RevokedMemberCanBeRemovedAndAllowedAgain)
 {
     form(cluster, 10);
@@ -215,7 +215,7 @@ TEST_F(Revocations, RevokedMemberCanBeRemovedAndAllowedAgain)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 120 * kS));
 }
 
-// Either may have been written by hand.
+// An operator may have revoked the member by name, by ID, or both.
 TEST_F(Revocations, ByNameAndByIdApplyIndependently)
 {
     form(cluster, 3);

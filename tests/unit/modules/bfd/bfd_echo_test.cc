@@ -137,7 +137,7 @@ TEST_F(BfdEchoes, ReflectionIsRateLimited)
 
 // ---- this side's echo packets
 
-TEST_F(BfdEchoes, AreSelfAddressedAndRespectPeerInterval) // 6.8.9
+TEST_F(BfdEchoes, AreSelfAddressedAndRespectPeerInterval) // RFC 5880, 6.8.9
 {
     start_sender();
     run_with_peer(1000);
@@ -162,11 +162,11 @@ TEST_F(BfdEchoes, AreNotSentIfDisabledOrLinkLocal)
     peer.required_min_echo_rx_us = PEER_ECHO_RX_US;
     start_reflector();
     run_with_peer(2000);
-    EXPECT_TRUE(echoes.empty()) << "not wanted here";
+    EXPECT_TRUE(echoes.empty()) << "echo is disabled locally";
     sl_bfd_remove_session(table, 1, now_ns);
     start_sender(0);
     run_with_peer(2000);
-    EXPECT_TRUE(echoes.empty()) << "not allowed there";
+    EXPECT_TRUE(echoes.empty()) << "the peer does not allow echo";
     sl_bfd_remove_session(table, 1, now_ns);
     auto link_local = config(10000, 0);
     memset(link_local.path.local, 0, 16);
@@ -180,7 +180,7 @@ TEST_F(BfdEchoes, AreNotSentIfDisabledOrLinkLocal)
     EXPECT_TRUE(echoes.empty());
 }
 
-TEST_F(BfdEchoes, TimeoutBringsSessionDown) // 6.8.5
+TEST_F(BfdEchoes, TimeoutBringsSessionDown) // RFC 5880, 6.8.5
 {
     start_sender();
     run_with_peer(500);

@@ -73,7 +73,8 @@ TEST_F(BfdMailbox, ReusedSlotDoesNotExposeOldReport)
 {
     struct sl_bfd_report report;
     set(7);
-    EXPECT_FALSE(sl_bfd_mailbox_read_report(mailbox, 7, &report)) << "nobody has taken it yet";
+    EXPECT_FALSE(sl_bfd_mailbox_read_report(mailbox, 7, &report))
+        << "the request has not been dequeued yet";
     accept_request();
     write(7, SL_BFD_DOWN, 5);
     EXPECT_EQ(next_changed(), 7u);

@@ -5,7 +5,7 @@
 #include "lib/base/bytes.h"
 #include "tests/unit/modules/bfd/bfd_fixture.h"
 
-// 6.2, and 6.8.6 for the state AdminDown.
+// RFC 5880, section 6.2, and section 6.8.6 for AdminDown.
 TEST_F(BfdSession, StateTransitionsMatchRfc)
 {
     const uint8_t A = SL_BFD_ADMIN_DOWN, D = SL_BFD_DOWN, I = SL_BFD_INIT, U = SL_BFD_UP;
@@ -27,7 +27,7 @@ TEST_F(BfdSession, StateTransitionsMatchRfc)
     }
 }
 
-TEST_F(BfdSession, StateChangeIsSentImmediately) // 6.8.7
+TEST_F(BfdSession, StateChangeIsSentImmediately) // RFC 5880, 6.8.7
 {
     set(bfd_config(1, 2, 1));
     receive_state(SL_BFD_DOWN);
@@ -54,7 +54,7 @@ TEST_F(BfdSession, RemoteParameterChangeIsReportedToHost)
     EXPECT_EQ(changes.back().remote.min_tx_us, 60000u);
 }
 
-TEST_F(BfdSession, GoesDownAfterTheDetectionTimeAndNoEarlier) // 6.8.4
+TEST_F(BfdSession, GoesDownAfterTheDetectionTimeAndNoEarlier) // RFC 5880, 6.8.4
 {
     peer.desired_min_tx_us = 70000; // more than what this side requires
     peer.detect_multiplier = 5;
@@ -70,7 +70,7 @@ TEST_F(BfdSession, GoesDownAfterTheDetectionTimeAndNoEarlier) // 6.8.4
     EXPECT_EQ(changes.back().state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdSession, TimeoutClearsRemoteStateWhileDown) // 6.8.1, 6.8.18
+TEST_F(BfdSession, TimeoutClearsRemoteStateWhileDown) // RFC 5880, 6.8.1, 6.8.18
 {
     set(bfd_config(1, 2, 1));
     peer.required_min_rx_us = 5000000;
@@ -94,7 +94,7 @@ TEST_F(BfdSession, PeerRestartIsDetectedImmediately)
     EXPECT_EQ(status().diagnostic, SL_BFD_DIAGNOSTIC_NEIGHBOR_DOWN);
 }
 
-TEST_F(BfdSession, AdminDownIsAdvertisedUntilReenabled) // 6.8.16
+TEST_F(BfdSession, AdminDownIsAdvertisedUntilReenabled) // RFC 5880, 6.8.16
 {
     bring_up();
     auto config = bfd_config(1, 2, 1);
@@ -125,7 +125,7 @@ TEST_F(BfdSession, RemovalSendsAdminDown)
     EXPECT_EQ(receive_state(SL_BFD_UP), SL_BFD_DROP_NO_SESSION);
 }
 
-TEST_F(BfdSession, PassiveSessionWaitsForPeer) // 6.1, 6.8.7
+TEST_F(BfdSession, PassiveSessionWaitsForPeer) // RFC 5880, 6.1, 6.8.7
 {
     auto config = bfd_config(1, 2, 1);
     config.is_passive = true;
@@ -162,7 +162,7 @@ TEST_F(BfdSession, WrongTtlOrPortIsDropped) // RFC 5881, 5; RFC 5883
     EXPECT_EQ(status(2).state, SL_BFD_INIT);
 }
 
-TEST_F(BfdSession, InitialPacketIsMatchedByAddressAndInterface) // 6.8.6
+TEST_F(BfdSession, InitialPacketIsMatchedByAddressAndInterface) // RFC 5880, 6.8.6
 {
     for (uint8_t i = 2; i <= 4; i++)
         set(bfd_config(1, i, i));
@@ -194,7 +194,7 @@ TEST_F(BfdSession, PacketToAnotherAddressIsDropped)
     EXPECT_EQ(status().state, SL_BFD_UP);
 }
 
-TEST_F(BfdSession, KeepsItsStateUnderANewDiscriminator) // 6.3
+TEST_F(BfdSession, KeepsItsStateUnderANewDiscriminator) // RFC 5880, 6.3
 {
     bring_up();
     set(bfd_config(1, 2, 1000));
@@ -221,7 +221,7 @@ TEST_F(BfdSession, ResumesAfterRestartUnnoticedByPeer)
     EXPECT_EQ(sent[0].packet.desired_min_tx_us, 50000u);
 }
 
-TEST_F(BfdSession, RequiresHandshakeAfterSendingDown)
+TEST_F(BfdSession, DownSessionIgnoresUpPacketWithoutHandshake)
 {
     ASSERT_EQ(set(bfd_config(1, 2, 1)), 0);
     run(BFD_SECOND);
@@ -243,7 +243,7 @@ TEST_F(BfdSession, RejectsInvalidConfig)
     }
 }
 
-TEST_F(BfdSession, EnforcesAuthentication) // 6.8.6
+TEST_F(BfdSession, EnforcesAuthentication) // RFC 5880, 6.8.6
 {
     auto config = bfd_config(1, 2, 1);
     set(config);
@@ -356,7 +356,7 @@ TEST_F(BfdSession, TransitionsAreReportedOnceWithDuration)
     EXPECT_EQ(transitions[1].lasted_ns, 2 * BFD_SECOND);
 }
 
-TEST_F(BfdSession, FilterTracksSessionLifetime)
+TEST_F(BfdSession, RxFilterIsUpdatedWhenSessionIsAddedChangedOrRemoved)
 {
     const uint8_t initial[SL_BFD_PACKET_BYTES] = {};
     uint8_t with_discriminator[SL_BFD_PACKET_BYTES] = {};
@@ -369,7 +369,7 @@ TEST_F(BfdSession, FilterTracksSessionLifetime)
     EXPECT_EQ(classify(2, with_discriminator), SL_BFD_SENDER_BY_DISCRIMINATOR);
     ASSERT_EQ(set(bfd_config(1, 2, 7)), 0);
     EXPECT_EQ(classify(2, with_discriminator), SL_BFD_SENDER_UNKNOWN)
-        << "it has another number now";
+        << "the discriminator has changed";
     with_discriminator[11] = 7;
     EXPECT_EQ(classify(2, with_discriminator), SL_BFD_SENDER_BY_DISCRIMINATOR);
     int passed = 0;

@@ -25,7 +25,7 @@ void expect_interval(const std::vector<BfdSent> &sent, size_t from, uint64_t int
 }
 } // namespace
 
-TEST_F(BfdSession, SendsOnceASecondUntilItIsUp) // 6.8.3
+TEST_F(BfdSession, SendsOnceASecondUntilItIsUp) // RFC 5880, 6.8.3
 {
     set(bfd_config(1, 2, 1));
     run(20 * BFD_SECOND);
@@ -36,7 +36,7 @@ TEST_F(BfdSession, SendsOnceASecondUntilItIsUp) // 6.8.3
     EXPECT_LT(sent[0].at_ns, 5 * BFD_SECOND + 350 * BFD_MS);
 }
 
-TEST_F(BfdSession, EachIntervalIsJittered) // 6.8.7
+TEST_F(BfdSession, EachIntervalIsJittered) // RFC 5880, 6.8.7
 {
     bring_up();
     keep_alive(10 * BFD_SECOND);
@@ -47,7 +47,7 @@ TEST_F(BfdSession, EachIntervalIsJittered) // 6.8.7
     EXPECT_GT(*std::max_element(all.begin(), all.end()), 44 * BFD_MS);
 }
 
-TEST_F(BfdSession, RespectsPeerRequiredMinRx) // 6.8.7
+TEST_F(BfdSession, RespectsPeerRequiredMinRx) // RFC 5880, 6.8.7
 {
     peer.required_min_rx_us = 200000;
     bring_up();
@@ -63,7 +63,7 @@ TEST_F(BfdSession, RespectsPeerRequiredMinRx) // 6.8.7
     expect_interval(sent, before, 100 * BFD_MS);
 }
 
-TEST_F(BfdSession, ZeroRequiredMinRxStopsPeriodicPackets) // 6.8.7
+TEST_F(BfdSession, ZeroRequiredMinRxStopsPeriodicPackets) // RFC 5880, 6.8.7
 {
     peer.required_min_rx_us = 0;
     bring_up();
@@ -76,7 +76,7 @@ TEST_F(BfdSession, ZeroRequiredMinRxStopsPeriodicPackets) // 6.8.7
     EXPECT_TRUE(sent.back().packet.final);
 }
 
-TEST_F(BfdSession, PollGetsImmediateFinalWithoutRescheduling) // 6.5, 6.8.7
+TEST_F(BfdSession, PollGetsImmediateFinalWithoutRescheduling) // RFC 5880, 6.5, 6.8.7
 {
     bring_up();
     complete_poll();
@@ -88,7 +88,7 @@ TEST_F(BfdSession, PollGetsImmediateFinalWithoutRescheduling) // 6.5, 6.8.7
     EXPECT_EQ(sl_bfd_deadline_ns(table), due_ns);
 }
 
-TEST_F(BfdSession, PollsUntilFinal) // 6.5, 6.8.3
+TEST_F(BfdSession, PollsUntilFinal) // RFC 5880, 6.5, 6.8.3
 {
     bring_up();
     size_t before = sent.size();
@@ -104,7 +104,7 @@ TEST_F(BfdSession, PollsUntilFinal) // 6.5, 6.8.3
                              [](const BfdSent &s) { return s.packet.poll; }));
 }
 
-TEST_F(BfdSession, LongerIntervalWaitsForTheFinal) // 6.8.3
+TEST_F(BfdSession, LongerIntervalWaitsForTheFinal) // RFC 5880, 6.8.3
 {
     bring_up();
     complete_poll();
@@ -122,7 +122,7 @@ TEST_F(BfdSession, LongerIntervalWaitsForTheFinal) // 6.8.3
     expect_interval(sent, before, 400 * BFD_MS);
 }
 
-TEST_F(BfdSession, ShorterDetectionTimeWaitsForTheFinal) // 6.8.3
+TEST_F(BfdSession, ShorterDetectionTimeWaitsForTheFinal) // RFC 5880, 6.8.3
 {
     auto config = bfd_config(1, 2, 1);
     config.min_rx_us = 300000;
@@ -139,7 +139,7 @@ TEST_F(BfdSession, ShorterDetectionTimeWaitsForTheFinal) // 6.8.3
     EXPECT_EQ(status().state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdSession, ChangeDuringPollStartsAnotherPoll) // 6.8.3
+TEST_F(BfdSession, ChangeDuringPollStartsAnotherPoll) // RFC 5880, 6.8.3
 {
     bring_up();
     complete_poll();
@@ -164,7 +164,7 @@ TEST_F(BfdSession, ChangeDuringPollStartsAnotherPoll) // 6.8.3
     expect_interval(sent, before, 400 * BFD_MS);
 }
 
-TEST_F(BfdSession, ChangeRightAfterAPollWaitsForAPacketWithoutFinal) // 6.8.3
+TEST_F(BfdSession, ChangeRightAfterAPollWaitsForAPacketWithoutFinal) // RFC 5880, 6.8.3
 {
     bring_up();
     peer.final = true;
@@ -180,7 +180,7 @@ TEST_F(BfdSession, ChangeRightAfterAPollWaitsForAPacketWithoutFinal) // 6.8.3
     EXPECT_TRUE(sent.back().packet.poll);
 }
 
-TEST_F(BfdSession, RemoteDemandModeStopsPeriodicPackets) // 6.6, 6.8.7
+TEST_F(BfdSession, RemoteDemandModeStopsPeriodicPackets) // RFC 5880, 6.6, 6.8.7
 {
     bring_up();
     complete_poll();
@@ -253,7 +253,7 @@ TEST_F(BfdSession, ReportedStallExtendsDetectionTime)
     EXPECT_EQ(status().state, SL_BFD_DOWN);
 }
 
-// Otherwise they would add up, and a silent neighbor would be found late.
+// Otherwise small timer delays would accumulate and postpone failure detection.
 TEST_F(BfdSession, SlightlyLateTimersAreNotTreatedAsStall)
 {
     bring_up();

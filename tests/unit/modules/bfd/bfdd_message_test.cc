@@ -193,7 +193,7 @@ TEST_F(BfddRegistry, RestartedBfddReusesRetainedSlots)
     EXPECT_EQ(registry->unlinked, SL_BFD_REGISTRY_MAX - 2u);
 }
 
-// In another VRF the same addresses are another neighbor, and bfdd does not say which is meant.
+// The same addresses in another VRF are a different peer, but bfdd does not send the VRF.
 TEST_F(BfddRegistry, DuplicatePeerIsRejected)
 {
     ASSERT_EQ(add(1, 5, &a), 0);

@@ -263,8 +263,8 @@ TEST_F(Bfdd, ReconnectsAfterProtocolError)
     EXPECT_EQ(receive_message(fd)[32], SL_BFD_UP);
 }
 
-// bfdd moves its sessions from a link that ends to another one, and does not notify BGP.
-TEST_F(Bfdd, SpareConnectionOutlivesNode)
+// When a connection closes, bfdd moves its sessions to another one without notifying BGP.
+TEST_F(Bfdd, SpareConnectionToBfddStaysOpenAfterNodeStops)
 {
     int first = accept_link();
     set(first, 5);
@@ -275,10 +275,10 @@ TEST_F(Bfdd, SpareConnectionOutlivesNode)
     EXPECT_EQ(sl_loop_open(&loop), 0);
     EXPECT_EQ(receive_message(first), Bytes());
     set(newest, 5);
-    EXPECT_EQ(receive_message(newest), Bytes()) << "its own software needs the sessions now";
+    EXPECT_EQ(receive_message(newest), Bytes()) << "bfdd must take over the sessions";
 }
 
-// A bfdd that refuses data planes does this.
+// Simulates a bfdd that rejects data plane connections.
 TEST_F(Bfdd, ReconnectsAtMostOncePerSecond)
 {
     accept_link();
@@ -337,7 +337,7 @@ TEST_F(Bfdd, AcceptsThousandsOfSessionsAcrossConnections)
     const uint32_t kSessions = 4000;
     for (uint32_t next = 1; next <= kSessions;) {
         int fd = accept_link();
-        for (uint32_t i = 0; i < SL_BFDD_LINK_FILL && next <= kSessions; i++) {
+        for (uint32_t i = 0; i < SL_BFDD_SESSIONS_PER_LINK && next <= kSessions; i++) {
             Bytes body = session(next);
             sl_be32_store(&body[20], next++); // each has a neighbor of its own
             send_message(fd, message(1, SL_BFDD_SESSION_SET, 0, body));
@@ -369,8 +369,8 @@ TEST_F(Bfdd, MissingSessionsAreLoggedOnce)
     EXPECT_EQ(log().find(warning), log().rfind(warning));
 }
 
-// Otherwise bfdd's own software would take over, and report the sessions as down to the neighbors.
-TEST_F(Bfdd, SessionsMoveToSpareConnection)
+// Otherwise bfdd would fall back to its built-in BFD and signal Down to the peers.
+TEST_F(Bfdd, SessionsMoveToSpareConnectionWhenFirstCloses)
 {
     int first = accept_link();
     provider.states[1] = SL_BFD_UP;
@@ -381,10 +381,10 @@ TEST_F(Bfdd, SessionsMoveToSpareConnection)
     links.erase(links.begin());
     set(spare, 1, 1);
     EXPECT_EQ(receive_message(spare)[11], 1);
-    accept_link(); // is the next spare
+    accept_link(); // the new spare connection
 }
 
-// BGP still holds it up, as it was before the restart.
+// BGP still considers the session up from before the restart.
 TEST_F(Bfdd, InitialDownReportIsDelayed)
 {
     int fd = accept_link();
@@ -394,7 +394,7 @@ TEST_F(Bfdd, InitialDownReportIsDelayed)
     uint64_t begun_ns = sl_loop_now_ns();
     sl_wake_signal(&loop.wake);
     EXPECT_EQ(receive_message(fd)[32], SL_BFD_DOWN);
-    EXPECT_GE(sl_loop_now_ns() - begun_ns, SL_BFD_DOWN_HELD_NS - 1000000000);
+    EXPECT_GE(sl_loop_now_ns() - begun_ns, SL_BFD_DOWN_REPORT_DELAY_NS - 1000000000);
 }
 
 TEST_F(Bfdd, ResendsStatesAfterDisconnect) // queued updates may be lost

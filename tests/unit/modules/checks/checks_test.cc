@@ -33,7 +33,7 @@ TEST_F(Options, InvalidCheckIsRejectedWithItsName)
         EXPECT_EQ(complaint("[check x]\n" + keys + "\n").substr(0, message.size()), message);
 }
 
-class CheckVerdict : public testing::Test
+class HealthCheckVerdict : public testing::Test
 {
   protected:
     // Record one result per second, and return the verdict after each. '+' is a pass.
@@ -50,7 +50,7 @@ class CheckVerdict : public testing::Test
     uint64_t now_ns = 0;
 };
 
-TEST_F(CheckVerdict, RiseAndFallCountConsecutiveResults)
+TEST_F(HealthCheckVerdict, RiseAndFallCountConsecutiveResults)
 {
     config.rise = 2;
     config.fall = 3;
@@ -59,7 +59,7 @@ TEST_F(CheckVerdict, RiseAndFallCountConsecutiveResults)
     EXPECT_EQ(play("-"), "-") << "an exit bypasses fall";
 }
 
-TEST_F(CheckVerdict, CrashLoopIsDampedUntilTheServiceIsStable)
+TEST_F(HealthCheckVerdict, CrashLoopIsDampedUntilTheServiceIsStable)
 {
     config.rise = config.fall = 1;
     int recoveries = 0;

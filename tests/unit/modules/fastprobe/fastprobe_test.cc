@@ -4,7 +4,7 @@
 #include <set>
 
 extern "C" {
-#include "lib/api/soft_state.h"
+#include "lib/api/kv_state.h"
 #include "lib/api/tags.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
 }
@@ -362,12 +362,12 @@ TEST_F(Fastprobe, ExpiredTagRemovesNeighbor)
     strcpy(fastprobe_.tag, "role=router");
     Form();
     const std::string text = "tag/rolerouter";
-    sl_soft_write w = {};
+    sl_kv_write w = {};
     w.ttl_ns = 5 * kS;
     w.key_bytes = 8;
     w.value_bytes = 6;
     memcpy(w.bytes, text.data(), text.size());
-    ASSERT_EQ(sl_soft_set(cluster.node(2).engine, cluster.now(), &w, sizeof(w)), 0);
+    ASSERT_EQ(sl_kv_set(cluster.node(2).engine, cluster.now(), &w, sizeof(w)), 0);
     cluster.node(2).step(nullptr);
     RunUntilState("n2", SL_FASTPROBE_UP);
     RunUntilState("n2", SL_FASTPROBE_NONE);

@@ -11,7 +11,7 @@ namespace
 constexpr uint64_t kMs = 1000000;
 
 // Feeds the path quality estimator one PING every 10 ms.
-class Quality : public ::testing::Test
+class PathQuality : public ::testing::Test
 {
   protected:
     void Ping(bool acked, uint64_t took_ns = 100000)
@@ -34,7 +34,7 @@ class Quality : public ::testing::Test
     int losses = 0;
 };
 
-TEST_F(Quality, TwoLossesWithinAThirdOfASecondMakeAPathLossy)
+TEST_F(PathQuality, TwoLossesWithinAThirdOfASecondMakeAPathLossy)
 {
     Pings(10);
     Ping(false);
@@ -48,7 +48,7 @@ TEST_F(Quality, TwoLossesWithinAThirdOfASecondMakeAPathLossy)
     EXPECT_TRUE(q.is_lossy);
 }
 
-TEST_F(Quality, LossesFarApartAreNotReported)
+TEST_F(PathQuality, LossesFarApartAreNotReported)
 {
     for (int i = 0; i < 20; i++) {
         Ping(false);
@@ -58,7 +58,7 @@ TEST_F(Quality, LossesFarApartAreNotReported)
     EXPECT_FALSE(q.is_lossy);
 }
 
-TEST_F(Quality, ConsecutiveLossesCountAsPause)
+TEST_F(PathQuality, ConsecutiveMissedAcksAreNotCountedAsPacketLoss)
 {
     for (int i = 0; i < 20; i++) {
         Pings(5);
@@ -69,7 +69,7 @@ TEST_F(Quality, ConsecutiveLossesCountAsPause)
     EXPECT_EQ(q.lost, 0u);
 }
 
-TEST_F(Quality, LossyStateClearsAfterThirtySeconds)
+TEST_F(PathQuality, LossyStateClearsAfterThirtySeconds)
 {
     Pings(2);
     Ping(false);
@@ -83,7 +83,7 @@ TEST_F(Quality, LossyStateClearsAfterThirtySeconds)
     EXPECT_FALSE(q.is_lossy);
 }
 
-TEST_F(Quality, LateAcksAreNotLosses)
+TEST_F(PathQuality, LateAcksAreNotLosses)
 {
     for (int round = 0; round < 10; round++) {
         uint64_t first = q.sent;
@@ -94,7 +94,7 @@ TEST_F(Quality, LateAcksAreNotLosses)
     }
 }
 
-TEST_F(Quality, MeasuresLossRate)
+TEST_F(PathQuality, MeasuresLossRate)
 {
     for (int i = 0; i < 100; i++) {
         Ping(false);
@@ -103,7 +103,7 @@ TEST_F(Quality, MeasuresLossRate)
     EXPECT_NEAR((double)q.lost / (1 << 24), 0.01, 0.003);
 }
 
-TEST_F(Quality, DoubledRttMarksPathSlow)
+TEST_F(PathQuality, DoubledRttMarksPathSlow)
 {
     Pings(100, 300000);
     EXPECT_FALSE(q.is_slow);
@@ -115,7 +115,7 @@ TEST_F(Quality, DoubledRttMarksPathSlow)
     EXPECT_FALSE(q.is_slow);
 }
 
-TEST_F(Quality, OccasionalSlowAckDoesNotMarkPathSlow)
+TEST_F(PathQuality, OccasionalSlowAckDoesNotMarkPathSlow)
 {
     for (int i = 0; i < 50; i++) {
         Pings(3);
@@ -124,7 +124,7 @@ TEST_F(Quality, OccasionalSlowAckDoesNotMarkPathSlow)
     EXPECT_FALSE(q.is_slow);
 }
 
-TEST_F(Quality, SkippedPingsAreNotLosses)
+TEST_F(PathQuality, SkippedPingsAreNotLosses)
 {
     Pings(5);
     Ping(false);

@@ -11,10 +11,10 @@
 __BEGIN_DECLS
 
 /** Pass a command to the engine without waiting for it. Return 0 or a negative errno value. */
-typedef int (*sl_traffic_submit_fn)(void *context, const struct sl_command *command);
+typedef int (*sl_up_set_submit_fn)(void *context, const struct sl_command *command);
 
 /** Recount the members, and have the engine raise an up-set-changed event if one is due. */
-void sl_up_set_event_poll(struct sl_inspection *inspection, sl_traffic_submit_fn submit,
+void sl_up_set_event_poll(struct sl_inspection *inspection, sl_up_set_submit_fn submit,
                           void *context);
 
 __END_DECLS

@@ -7,7 +7,7 @@
 namespace
 {
 
-TEST(Al8nEndpoint, IndirectProbesBypassOneWayFailure)
+TEST(RustMemberlistCases, IndirectProbesBypassOneWayFailure)
 {
     Cluster cluster("lan");
     form(cluster, 6);
@@ -18,7 +18,7 @@ TEST(Al8nEndpoint, IndirectProbesBypassOneWayFailure)
     EXPECT_GT(cluster.node(1).stats().probes_indirect, 0u);
 }
 
-TEST(Al8nEndpoint, TruncatedFrameIsNotMergedIntoView)
+TEST(RustMemberlistCases, TruncatedFrameIsNotMergedIntoView)
 {
     Cluster cluster("lan");
     cluster.start(1, {1});
@@ -29,7 +29,7 @@ TEST(Al8nEndpoint, TruncatedFrameIsNotMergedIntoView)
     EXPECT_EQ(cluster.node(1).word_of("m"), 0u);
 }
 
-TEST(Al8nEndpoint, TrailingJunkDropsTheFrame)
+TEST(RustMemberlistCases, TrailingJunkDropsTheFrame)
 {
     Cluster cluster("lan");
     cluster.start(1, {1});
@@ -38,7 +38,7 @@ TEST(Al8nEndpoint, TrailingJunkDropsTheFrame)
     EXPECT_EQ(cluster.node(1).word_of("m"), 0u);
 }
 
-TEST(Al8nEndpoint, MembersBeyondLimitAreRejectedAndCounted)
+TEST(RustMemberlistCases, MembersBeyondLimitAreRejectedAndCounted)
 {
     Cluster cluster("lan");
     cluster.configure = [](sl_config &c) { c.max_members = 3; };
@@ -50,7 +50,7 @@ TEST(Al8nEndpoint, MembersBeyondLimitAreRejectedAndCounted)
     EXPECT_EQ(sl_engine_counters(cluster.node(1).engine)->drops[SL_DROP_MEMBER_LIMIT], 3u);
 }
 
-TEST(Al8nEndpoint, AliveAtSameIncarnationDoesNotOverrideLeft)
+TEST(RustMemberlistCases, AliveAtSameIncarnationDoesNotOverrideLeft)
 {
     Cluster cluster("lan");
     cluster.start(1, {1});
@@ -61,7 +61,7 @@ TEST(Al8nEndpoint, AliveAtSameIncarnationDoesNotOverrideLeft)
     EXPECT_EQ(cluster.node(1).status_of("m"), SL_LEFT);
 }
 
-TEST(Al8nEndpoint, RejectsIrrefutableIncarnation)
+TEST(RustMemberlistCases, RejectsIncarnationTooHighToRefute)
 {
     Cluster cluster("lan");
     cluster.start(1, {1});
@@ -70,7 +70,7 @@ TEST(Al8nEndpoint, RejectsIrrefutableIncarnation)
     EXPECT_EQ(cluster.node(1).word_of("m"), 0u);
 }
 
-TEST(Al8nEndpoint, DelayedAliveFromBeforePartitionDoesNotReviveDeadMember)
+TEST(RustMemberlistCases, DelayedAliveFromBeforePartitionDoesNotReviveDeadMember)
 {
     Cluster cluster("lan");
     form(cluster, 4);
@@ -83,7 +83,7 @@ TEST(Al8nEndpoint, DelayedAliveFromBeforePartitionDoesNotReviveDeadMember)
     EXPECT_EQ(cluster.node(1).status_of("n4"), SL_DEAD);
 }
 
-TEST(Al8nInvariants, RunningNodeNeverMarksItselfDeadOrLeft)
+TEST(RustMemberlistInvariants, RunningNodeNeverMarksItselfDeadOrLeft)
 {
     Cluster cluster("fast", 11);
     cluster.loss_percent = 30;
@@ -103,7 +103,7 @@ TEST(Al8nInvariants, RunningNodeNeverMarksItselfDeadOrLeft)
 }
 
 // Not from an upstream suite: stalls of 1, 5 and 50 probe periods.
-TEST(Al8nEndpoint, LocalStallCausesNoAccusation)
+TEST(RustMemberlistCases, LocalStallCausesNoAccusation)
 {
     for (uint64_t periods : {1, 5, 50}) {
         Cluster cluster("lan");
@@ -121,7 +121,7 @@ TEST(Al8nEndpoint, LocalStallCausesNoAccusation)
 }
 
 // All nodes restart at once without their incarnations, while one old peer survives.
-TEST(Al8nEndpoint, ClusterConvergesAfterAllButOneNodeRestart)
+TEST(RustMemberlistCases, ClusterConvergesAfterAllButOneNodeRestart)
 {
     Cluster cluster("fast");
     form(cluster, 8);

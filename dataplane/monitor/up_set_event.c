@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "dataplane/monitor/traffic_event.h"
+#include "dataplane/monitor/up_set_event.h"
 
 #include <stdio.h>
 
@@ -25,34 +25,35 @@ static int emit_up_set_event(struct sl_engine *engine, uint64_t now_ns, const vo
     (void)engine;
     (void)now_ns;
     (void)bytes;
-    sl_engine_host_notify(notice->host, &event);
+    sl_engine_host_emit_event(notice->host, &event);
     return 0;
 }
 
-void sl_up_set_event_poll(struct sl_inspection *n, sl_traffic_submit_fn submit, void *context)
+void sl_up_set_event_poll(struct sl_inspection *inspection, sl_up_set_submit_fn submit,
+                          void *context)
 {
-    const struct sl_engine_reader reader = sl_inspection_engine_reader(n);
-    struct sl_runtime *runtime = n->runtime;
-    struct sl_census *c = &n->census;
+    const struct sl_engine_reader reader = sl_inspection_engine_reader(inspection);
+    struct sl_runtime *runtime = inspection->runtime;
+    struct sl_census *census = &inspection->census;
     const struct sl_engine *engine = runtime->loop.engine;
     const uint64_t now_ns = sl_clock_now(&runtime->clock);
     const uint32_t link_ups = __atomic_load_n(&runtime->loop.watch.link_ups, __ATOMIC_RELAXED);
-    sl_census_update(c, &reader);
+    sl_census_update(census, &reader);
     /*
-     * Raise the event only as a full member, because the set of up members grows continuously
-     * during a join.
+     * Raise the event only after the join has finished, because the set of up members grows
+     * continuously until then.
      */
-    if (c->phase != SL_PHASE_MEMBER)
+    if (census->phase != SL_PHASE_MEMBER)
         return;
-    const struct notice notice = {&runtime->host, sl_engine_self_id(engine),
-                                  c->by_status[SL_STATUS_ALIVE] + c->by_status[SL_STATUS_SUSPECT],
-                                  0};
+    const struct notice notice = {
+        &runtime->host, sl_engine_self_id(engine),
+        census->by_status[SL_STATUS_ALIVE] + census->by_status[SL_STATUS_SUSPECT], 0};
     const struct sl_command command = {
         .run = emit_up_set_event, .arguments = &notice, .bytes = sizeof(notice)};
-    if ((!c->has_changed && link_ups == n->link_ups) || now_ns < n->traffic_due_ns ||
-        submit(context, &command) != 0)
+    if ((!census->has_changed && link_ups == inspection->link_ups) ||
+        now_ns < inspection->traffic_due_ns || submit(context, &command) != 0)
         return;
-    c->has_changed = false;
-    n->link_ups = link_ups;
-    n->traffic_due_ns = now_ns + MIN_INTERVAL_NS;
+    census->has_changed = false;
+    inspection->link_ups = link_ups;
+    inspection->traffic_due_ns = now_ns + MIN_INTERVAL_NS;
 }

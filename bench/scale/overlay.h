@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Time-shares one memory region among many nodes. Each node stores only the 32-byte pieces in which
+ * Time-shares one memory region among many nodes. Each node stores only the 32-byte blocks in which
  * it differs from a base image: about 12 KB instead of several megabytes.
  *
  * Writes are tracked by compiling lib/ with KASAN instrumentation, which calls a hook before each
@@ -11,22 +11,22 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct pieces {
-    struct piece *all;
+struct overlay {
+    struct block *all;
     uint32_t count, capacity;
 };
 
-/* Returns zeroed memory that is never freed, or exits. */
-void *pieces_map(size_t bytes);
+/* Map zeroed memory that is never freed. Exit on failure. */
+void *overlay_map_zeroed(size_t bytes);
 
 /* Allocate the shared region. Call this only once. */
-uint8_t *pieces_create(size_t bytes);
+uint8_t *overlay_create_region(size_t bytes);
 
 /* Make the current contents of the region the base image. No node may be loaded. */
-void pieces_set_base(void);
+void overlay_set_base_image(void);
 
 /* Load a node's memory into the region. */
-void pieces_load(struct pieces *node);
+void overlay_load_node(struct overlay *node);
 
 /* Save the node's changes to the first `kept_bytes`, and restore the base image. */
-void pieces_save(size_t kept_bytes);
+void overlay_save_node(size_t kept_bytes);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Each member writes its own keys, and can read and watch those of all members. */
-#include "lib/gossip/kv/soft.h"
+#include "lib/gossip/kv/kv.h"
 
 #include <errno.h>
 #include <string.h>
@@ -16,7 +16,7 @@
 
 /* Fill in everything except the value bytes. Safe on any thread. */
 static void copy_metadata(const struct sl_items_cold *cold, uint64_t word, uint64_t now_ns,
-                          struct sl_soft_item *out)
+                          struct sl_kv_item *out)
 {
     out->id = cold->id;
     out->originator_id = cold->originator_id;
@@ -38,9 +38,9 @@ static void notify_watches(const struct sl_engine *e, const struct sl_items_chan
         [SL_ITEMS_SET] = SL_NODE_CHANGE_SET,
         [SL_ITEMS_DELETE] = SL_NODE_CHANGE_DELETED,
         [SL_ITEMS_EXPIRE] = SL_NODE_CHANGE_EXPIRED,
-        [SL_ITEMS_ERASE] = SL_NODE_CHANGE_FORGOTTEN,
+        [SL_ITEMS_ERASE] = SL_NODE_CHANGE_REAPED,
     };
-    struct sl_soft_item item;
+    struct sl_kv_item item;
     copy_metadata(change->cold, change->word, e->now_ns, &item);
     if (change->type != SL_ITEMS_SET)
         item.value_bytes = 0;
@@ -68,10 +68,10 @@ static bool is_tag_key(const char *key, uint32_t key_bytes)
 }
 
 /* Dispatch a change to the service and tag code, the modules, and the subscribers. */
-static void handle_item_change(struct sl_engine *e, struct sl_items *o,
+static void handle_item_change(struct sl_engine *e, struct sl_items *items,
                                const struct sl_items_change *change)
 {
-    (void)o;
+    (void)items;
     const struct sl_items_cold *cold = change->cold;
     const bool is_tag = is_tag_key(cold->text, cold->key_bytes);
     if (sl_service_is_key(cold->text, cold->key_bytes))
@@ -106,13 +106,13 @@ static void handle_item_change(struct sl_engine *e, struct sl_items *o,
 static const struct sl_histogram_config age_histogram = {
     .lowest = 1000000, .highest = 3600000000000, .decimal_digits = 1};
 
-const struct sl_histogram *sl_engine_state_age(const struct sl_engine *e)
+const struct sl_histogram *sl_engine_kv_age_histogram(const struct sl_engine *e)
 {
-    const struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
-    return o == NULL ? NULL : o->age_ns;
+    const struct sl_items *items = sl_items_get_store(e, SL_STORE_KV);
+    return items == NULL ? NULL : items->age_ns;
 }
 
-static bool is_heartbeat(const char *key, uint32_t key_bytes)
+static bool is_heartbeat_key(const char *key, uint32_t key_bytes)
 {
     static const char heartbeat[] = SL_RESERVED_PREFIX "heartbeat";
     return key_bytes == sizeof(heartbeat) - 1 && memcmp(key, heartbeat, key_bytes) == 0;
@@ -126,59 +126,61 @@ static bool is_urgent(const char *key, uint32_t key_bytes)
 {
     return sl_service_is_key(key, key_bytes) ||
            sl_key_has_prefix(key, key_bytes, SL_RESERVED_PREFIX "want/") ||
-           is_heartbeat(key, key_bytes);
+           is_heartbeat_key(key, key_bytes);
 }
 
-static bool is_reserved(const char *key, uint32_t key_bytes)
+static bool is_reserved_key(const char *key, uint32_t key_bytes)
 {
     return sl_key_has_prefix(key, key_bytes, SL_RESERVED_PREFIX);
 }
 
 static bool is_valid_key(const char *key, uint32_t key_bytes, uint64_t ttl_ns)
 {
-    return ttl_ns <= SL_SOFT_TTL_NS_MAX && sl_name_is_valid(key, key_bytes);
+    return ttl_ns <= SL_KV_TTL_NS_MAX && sl_name_is_valid(key, key_bytes);
 }
 
-static bool is_within_limits(const struct sl_state_record *r)
+static bool is_within_limits(const struct sl_state_record *record)
 {
-    return is_valid_key(r->text, r->key_bytes, r->left_ms * 1000000ull) &&
-           (!sl_service_is_key(r->text, r->key_bytes) || sl_service_is_valid_record(r));
+    return is_valid_key(record->text, record->key_bytes, record->left_ms * 1000000ull) &&
+           (!sl_service_is_key(record->text, record->key_bytes) ||
+            sl_service_is_valid_record(record));
 }
 
-bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
-                    const struct sl_items_shared *shared)
+bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena, const struct sl_items_shared *shared)
 {
-    const struct sl_config *c = &e->config;
+    const struct sl_config *node_config = &e->config;
     const struct sl_items_config config = {
-        .kind = SL_STORE_SOFT,
+        .kind = SL_STORE_KV,
         .record_type = SL_RECORD_STATE,
-        .max_items = c->kv_max_keys,
-        .max_items_each = c->kv_max_member_keys,
-        .bytes = c->kv_max_bytes,
-        .bytes_each = c->kv_max_member_bytes,
+        .max_items = node_config->kv_max_keys,
+        .max_items_per_originator = node_config->kv_max_member_keys,
+        .bytes = node_config->kv_max_bytes,
+        .bytes_per_originator = node_config->kv_max_member_bytes,
         .spare_bytes = SPARE_BYTES,
-        .max_rumors = c->max_rumors,
+        .max_rumors = node_config->max_rumors,
         .changed = handle_item_change,
-        .digest_of = sl_pending_tag_digest,
+        .compute_digest = sl_pending_tag_digest,
         .is_within_limits = is_within_limits,
         .is_tag = is_tag_key,
         .is_urgent = is_urgent, /* user writes must not starve these keys */
         /*
          * Accept authority heartbeats even if the certificate of the member that publishes them has
-         * expired. Without them, all nodes would drain.
+         * expired. Without them, the policy would become stale on all nodes, which may then stop
+         * serving.
          */
-        .ignores_cert_expiry = is_heartbeat,
-        .urgent_items = URGENT_ITEMS + c->kv_max_keys / URGENT_SHARE,
+        .ignores_cert_expiry = is_heartbeat_key,
+        .urgent_items = URGENT_ITEMS + node_config->kv_max_keys / URGENT_SHARE,
         .shared = shared,
     };
-    e->services = sl_arena_alloc(arena, c->max_members, sizeof(*e->services));
-    if (c->kv_max_keys != 0)
-        e->pending.states = sl_arena_alloc(arena, c->max_members, sizeof(*e->pending.states));
+    e->services = sl_arena_alloc(arena, node_config->max_members, sizeof(*e->services));
+    if (node_config->kv_max_keys != 0)
+        e->pending.states =
+            sl_arena_alloc(arena, node_config->max_members, sizeof(*e->pending.states));
     bool ok = sl_items_create(e, arena, &config);
     if (config.max_items != 0 && shared == NULL) {
         struct sl_histogram *ages = sl_histogram_create(arena, &age_histogram);
         if (ok)
-            sl_items_get_store(e, SL_STORE_SOFT)->age_ns = ages;
+            sl_items_get_store(e, SL_STORE_KV)->age_ns = ages;
     }
     return ok && e->services != NULL;
 }
@@ -189,42 +191,42 @@ static int check_phase(const struct sl_engine *e)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
-    return sl_items_get_store(e, SL_STORE_SOFT) == NULL ? -EOPNOTSUPP : 0;
+    return sl_items_get_store(e, SL_STORE_KV) == NULL ? -EOPNOTSUPP : 0;
 }
 
-int sl_soft_validate_write(const struct sl_soft_write *write, uint32_t bytes)
+int sl_kv_validate_write(const struct sl_kv_write *write, uint32_t bytes)
 {
-    const uint32_t head = offsetof(struct sl_soft_write, bytes);
+    const uint32_t head = offsetof(struct sl_kv_write, bytes);
     if (bytes < head || bytes < head + write->key_bytes + (uint32_t)write->value_bytes ||
         write->value_bytes > SL_VALUE_BYTES_MAX || write->type > SL_VALUE_NUMBER ||
         !is_valid_key(write->bytes, write->key_bytes, write->ttl_ns))
         return -EINVAL;
-    return is_reserved(write->bytes, write->key_bytes) ? -EPERM : 0;
+    return is_reserved_key(write->bytes, write->key_bytes) ? -EPERM : 0;
 }
 
-static int validate_command(const struct sl_engine *e, const struct sl_soft_write *write,
+static int validate_command(const struct sl_engine *e, const struct sl_kv_write *write,
                             uint32_t bytes)
 {
     int error = check_phase(e);
-    return error != 0 ? error : sl_soft_validate_write(write, bytes);
+    return error != 0 ? error : sl_kv_validate_write(write, bytes);
 }
 
-int sl_soft_set(struct sl_engine *e, uint64_t now_ns, const void *write, uint32_t bytes)
+int sl_kv_set(struct sl_engine *e, uint64_t now_ns, const void *write, uint32_t bytes)
 {
     int error = validate_command(e, write, bytes);
-    return error != 0 ? error : sl_soft_write(e, now_ns, write);
+    return error != 0 ? error : sl_kv_write(e, now_ns, write);
 }
 
-int sl_soft_write(struct sl_engine *e, uint64_t now_ns, const struct sl_soft_write *write)
+int sl_kv_write(struct sl_engine *e, uint64_t now_ns, const struct sl_kv_write *write)
 {
-    struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
+    struct sl_items *items = sl_items_get_store(e, SL_STORE_KV);
     char text[SL_KEY_BYTES_MAX + 8];
     int error = check_phase(e);
     if (error)
         return error;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    struct sl_state_record r = {
+    struct sl_state_record record = {
         .id = sl_item_id(&e->cluster, e->self_id, write->bytes, write->key_bytes),
         .originator_id = e->self_id,
         .left_ms = (uint32_t)((write->ttl_ns + 999999) / 1000000),
@@ -234,50 +236,50 @@ int sl_soft_write(struct sl_engine *e, uint64_t now_ns, const struct sl_soft_wri
         .is_number = write->type == SL_VALUE_NUMBER,
         .text = write->bytes,
     };
-    if (r.is_number) {
+    if (record.is_number) {
         memcpy(text, write->bytes, write->key_bytes);
-        r.value_bytes =
+        record.value_bytes =
             (uint16_t)sl_number_write((uint8_t *)text + write->key_bytes, write->number);
-        r.text = text;
+        record.text = text;
     }
-    r.word = sl_items_next_version(e, o) << SL_ITEM_STATUS_BITS;
-    return sl_items_set_local(e, o, &r);
+    record.word = sl_items_next_version(e, items) << SL_ITEM_STATUS_BITS;
+    return sl_items_set_local(e, items, &record);
 }
 
-int sl_soft_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
+int sl_kv_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
-    const struct sl_soft_write *write = arguments;
-    struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
+    const struct sl_kv_write *write = arguments;
+    struct sl_items *items = sl_items_get_store(e, SL_STORE_KV);
     int error = validate_command(e, write, bytes);
     if (error)
         return error;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
     uint64_t id = sl_item_id(&e->cluster, e->self_id, write->bytes, write->key_bytes);
-    uint64_t word = sl_table_word(&o->store.table, id);
+    uint64_t word = sl_table_word(&items->store.table, id);
     if (word == 0 || word & SL_ITEM_DELETED)
         return -ENOENT;
-    const struct sl_state_record r = {
+    const struct sl_state_record record = {
         .id = id,
-        .word = sl_items_next_version(e, o) << SL_ITEM_STATUS_BITS | SL_ITEM_DELETED,
+        .word = sl_items_next_version(e, items) << SL_ITEM_STATUS_BITS | SL_ITEM_DELETED,
         .originator_id = e->self_id,
         .key_bytes = write->key_bytes,
         .text = write->bytes,
     };
-    sl_items_schedule_sweep(e, o); /* the sweep checks whether to collect tombstones */
-    return sl_items_set_local(e, o, &r);
+    sl_items_schedule_sweep(e, items); /* the sweep checks whether to collect tombstones */
+    return sl_items_set_local(e, items, &record);
 }
 
 /* ---- Lock-free reads, safe on any thread ---- */
 
-static const struct sl_items *get_item_store(const struct sl_soft *soft)
+static const struct sl_items *get_item_store(const struct sl_kv *kv)
 {
-    return (const struct sl_items *)(const void *)soft;
+    return (const struct sl_items *)(const void *)kv;
 }
 
-const struct sl_soft *sl_engine_soft_store(const struct sl_engine *e)
+const struct sl_kv *sl_engine_kv_store(const struct sl_engine *e)
 {
-    return (const struct sl_soft *)(const void *)e->stores[SL_STORE_SOFT];
+    return (const struct sl_kv *)(const void *)e->stores[SL_STORE_KV];
 }
 
 struct sl_watches *sl_engine_watches(struct sl_engine *e)
@@ -292,7 +294,7 @@ static bool is_expired(const struct sl_items_cold *cold, uint64_t now_ns)
 
 /* Return false if the item has expired. */
 static bool copy_item(const struct sl_items_cold *cold, uint64_t word, uint64_t now_ns,
-                      struct sl_soft_item *out)
+                      struct sl_kv_item *out)
 {
     if (is_expired(cold, now_ns))
         return false;
@@ -301,32 +303,30 @@ static bool copy_item(const struct sl_items_cold *cold, uint64_t word, uint64_t 
     return true;
 }
 
-uint64_t sl_soft_item_id(const struct sl_soft *soft, uint64_t originator_id, const char *key,
-                         size_t key_bytes)
+uint64_t sl_kv_item_id(const struct sl_kv *kv, uint64_t originator_id, const char *key,
+                       size_t key_bytes)
 {
-    return sl_item_id(&get_item_store(soft)->store.config.cluster, originator_id, key, key_bytes);
+    return sl_item_id(&get_item_store(kv)->store.config.cluster, originator_id, key, key_bytes);
 }
 
-bool sl_soft_get_by_id(const struct sl_soft *soft, uint64_t id, uint64_t now_ns,
-                       struct sl_soft_item *out)
+bool sl_kv_get_by_id(const struct sl_kv *kv, uint64_t id, uint64_t now_ns, struct sl_kv_item *out)
 {
     uint64_t word;
-    const struct sl_items_cold *cold = sl_items_find_cold_record(get_item_store(soft), id, &word);
+    const struct sl_items_cold *cold = sl_items_find_cold_record(get_item_store(kv), id, &word);
     return cold != NULL && cold->key_bytes > 0 && copy_item(cold, word, now_ns, out);
 }
 
-bool sl_soft_get(const struct sl_soft *soft, uint64_t originator_id, const char *key,
-                 size_t key_bytes, uint64_t now_ns, struct sl_soft_item *out)
+bool sl_kv_get(const struct sl_kv *kv, uint64_t originator_id, const char *key, size_t key_bytes,
+               uint64_t now_ns, struct sl_kv_item *out)
 {
     return key_bytes > 0 && key_bytes <= SL_KEY_BYTES_MAX &&
-           sl_soft_get_by_id(soft, sl_soft_item_id(soft, originator_id, key, key_bytes), now_ns,
-                             out);
+           sl_kv_get_by_id(kv, sl_kv_item_id(kv, originator_id, key, key_bytes), now_ns, out);
 }
 
 /* ---- lists ---- */
 
 /* Insert `id` into a sorted array of the `count` smallest IDs seen, and return its new length. */
-static uint32_t insert_sorted(struct sl_soft_item *out, uint32_t found, uint32_t count, uint64_t id)
+static uint32_t insert_sorted(struct sl_kv_item *out, uint32_t found, uint32_t count, uint64_t id)
 {
     uint32_t at = found < count ? found : count - 1;
     if (found == count && id > out[at].id)
@@ -342,77 +342,81 @@ static uint32_t insert_sorted(struct sl_soft_item *out, uint32_t found, uint32_t
  * reaped during the walk, the list may lead on to other reaped members' items. The query filters
  * those out by originator ID.
  */
-static uint32_t collect_originator_ids(const struct sl_items *o, const struct sl_soft_query *query,
-                                       uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
+static uint32_t collect_originator_ids(const struct sl_items *items,
+                                       const struct sl_kv_query *query, uint64_t now_ns,
+                                       struct sl_kv_item *out, uint32_t count)
 {
-    uint32_t originator_slot = sl_store_find(o->members, query->originator_id, NULL), found = 0;
+    uint32_t originator_slot = sl_store_find(items->members, query->originator_id, NULL), found = 0;
     if (originator_slot == SL_SLOT_NONE)
         return 0;
-    uint32_t next = __atomic_load_n(&o->originators[originator_slot].first, __ATOMIC_ACQUIRE);
-    for (; next != 0; next = __atomic_load_n(&o->next_by_originator[next - 1], __ATOMIC_ACQUIRE)) {
-        uint64_t word, id = sl_store_slot_id(&o->store, next - 1);
+    uint32_t next = __atomic_load_n(&items->originators[originator_slot].first, __ATOMIC_ACQUIRE);
+    for (; next != 0;
+         next = __atomic_load_n(&items->next_by_originator[next - 1], __ATOMIC_ACQUIRE)) {
+        uint64_t word, id = sl_store_slot_id(&items->store, next - 1);
         const struct sl_items_cold *cold =
-            id > query->after_id ? sl_items_find_cold_record(o, id, &word) : NULL;
+            id > query->after_id ? sl_items_find_cold_record(items, id, &word) : NULL;
         if (cold != NULL && !is_expired(cold, now_ns) &&
-            sl_soft_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
+            sl_kv_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
             found = insert_sorted(out, found, count, id);
     }
     return found;
 }
 
-static uint32_t list_by_originator(const struct sl_soft *soft, const struct sl_soft_query *query,
-                                   uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
+static uint32_t list_by_originator(const struct sl_kv *kv, const struct sl_kv_query *query,
+                                   uint64_t now_ns, struct sl_kv_item *out, uint32_t count)
 {
-    struct sl_soft_query rest = *query;
+    struct sl_kv_query rest = *query;
     uint32_t copied = 0, end = count;
     /* A short page signals the end of the list, so refill it if items were deleted concurrently. */
     while (copied < count && end == count) {
-        end = copied + collect_originator_ids(get_item_store(soft), &rest, now_ns, out + copied,
+        end = copied + collect_originator_ids(get_item_store(kv), &rest, now_ns, out + copied,
                                               count - copied);
         for (uint32_t i = copied; i < end; i++) {
             rest.after_id = out[i].id;
-            copied += sl_soft_get_by_id(soft, rest.after_id, now_ns, &out[copied]);
+            copied += sl_kv_get_by_id(kv, rest.after_id, now_ns, &out[copied]);
         }
     }
     return copied;
 }
 
-void sl_soft_for_each(const struct sl_soft *soft, uint64_t originator_id, enum sl_soft_scope scope,
-                      uint64_t now_ns,
-                      void (*visit)(void *context, const struct sl_soft_item *item), void *context)
+void sl_kv_for_each(const struct sl_kv *kv, uint64_t originator_id, enum sl_kv_scope scope,
+                    uint64_t now_ns, void (*visit)(void *context, const struct sl_kv_item *item),
+                    void *context)
 {
-    const struct sl_items *o = get_item_store(soft);
-    const uint32_t slot = o != NULL ? sl_store_find(o->members, originator_id, NULL) : SL_SLOT_NONE;
-    struct sl_soft_item item;
+    const struct sl_items *items = get_item_store(kv);
+    const uint32_t slot =
+        items != NULL ? sl_store_find(items->members, originator_id, NULL) : SL_SLOT_NONE;
+    struct sl_kv_item item;
     if (slot == SL_SLOT_NONE)
         return;
-    const struct sl_originator *originator = &o->originators[slot];
+    const struct sl_originator *originator = &items->originators[slot];
     uint32_t next = __atomic_load_n(
-        scope == SL_SOFT_TAGS ? &originator->tags_from : &originator->first, __ATOMIC_ACQUIRE);
-    for (; next != 0; next = __atomic_load_n(&o->next_by_originator[next - 1], __ATOMIC_ACQUIRE)) {
-        if (sl_soft_get_by_id(soft, sl_store_slot_id(&o->store, next - 1), now_ns, &item) &&
+        scope == SL_KV_TAGS ? &originator->tags_from : &originator->first, __ATOMIC_ACQUIRE);
+    for (; next != 0;
+         next = __atomic_load_n(&items->next_by_originator[next - 1], __ATOMIC_ACQUIRE)) {
+        if (sl_kv_get_by_id(kv, sl_store_slot_id(&items->store, next - 1), now_ns, &item) &&
             item.originator_id == originator_id)
             visit(context, &item);
     }
 }
 
-uint32_t sl_soft_list(const struct sl_soft *soft, const struct sl_soft_query *query,
-                      uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
+uint32_t sl_kv_list(const struct sl_kv *kv, const struct sl_kv_query *query, uint64_t now_ns,
+                    struct sl_kv_item *out, uint32_t count)
 {
-    const struct sl_items *o = get_item_store(soft);
+    const struct sl_items *items = get_item_store(kv);
     struct sl_store_range range;
     struct sl_item item;
     uint32_t found = 0;
     if (query->after_id == UINT64_MAX || count == 0)
         return 0;
     if (query->originator_id != 0)
-        return list_by_originator(soft, query, now_ns, out, count);
-    sl_store_range_begin(&range, &o->store, query->after_id + 1, UINT64_MAX);
+        return list_by_originator(kv, query, now_ns, out, count);
+    sl_store_range_begin(&range, &items->store, query->after_id + 1, UINT64_MAX);
     while (found < count && sl_store_range_next(&range, &item)) {
         uint64_t word;
-        const struct sl_items_cold *cold = sl_items_find_cold_record(o, item.id, &word);
+        const struct sl_items_cold *cold = sl_items_find_cold_record(items, item.id, &word);
         if (cold != NULL &&
-            sl_soft_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
+            sl_kv_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
             found += copy_item(cold, word, now_ns, &out[found]);
     }
     return found;

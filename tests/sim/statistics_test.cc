@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "bench/sim/base/watch.h"
+#include "bench/sim/base/measurements.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 namespace
 {
 
-TEST(SimFigures, PercentilesAreNearestRank)
+TEST(SimStatistics, PercentilesAreNearestRank)
 {
     std::vector<uint64_t> values = {5, 1, 4, 2, 3};
     EXPECT_EQ(sim_percentile(values.data(), 5, 50), 3u);
@@ -17,7 +17,7 @@ TEST(SimFigures, PercentilesAreNearestRank)
     EXPECT_EQ(sim_percentile(values.data(), 0, 50), SIM_NEVER);
 }
 
-class SimUpdate : public ::testing::Test
+class SimIncident : public ::testing::Test
 {
   protected:
     void SetUp() override
@@ -26,45 +26,45 @@ class SimUpdate : public ::testing::Test
         death.at_ns = 100;
         death.node = 9;
         uint32_t number = sim_record_incident(&watch, SIM_INCIDENT_CRASH, &death);
-        update = &watch.incidents[SIM_INCIDENT_CRASH].all[number];
-        sim_record_observation(update, 110, 0);
-        sim_record_observation(update, 120, 1);
-        sim_record_observation(update, 125, 1); // once more
-        sim_record_observation(update, 130, 2);
+        incident = &watch.incidents[SIM_INCIDENT_CRASH].all[number];
+        sim_record_observation(incident, 110, 0);
+        sim_record_observation(incident, 120, 1);
+        sim_record_observation(incident, 125, 1); // duplicate observation by node 1
+        sim_record_observation(incident, 130, 2);
     }
     void TearDown() override
     {
-        sim_watch_destroy(&watch);
+        sim_measurements_destroy(&watch);
     }
-    uint64_t latency(std::vector<uint8_t> counts, uint32_t total, uint32_t millionths)
+    uint64_t incident_latency(std::vector<uint8_t> counts, uint32_t total, uint32_t millionths)
     {
         std::vector<uint8_t> before = counts;
-        uint64_t found = sim_incident_latency(update, counts.data(), total, millionths);
+        uint64_t found = sim_incident_latency(incident, counts.data(), total, millionths);
         EXPECT_EQ(counts, before);
         return found;
     }
-    sim_watch watch = {};
-    sim_incident *update = nullptr;
+    sim_measurements watch = {};
+    sim_incident *incident = nullptr;
 };
 
-TEST_F(SimUpdate, LatencyIsTimeUntilRequiredShareOfNodesIsInformed)
+TEST_F(SimIncident, LatencyIsTimeUntilRequiredShareOfNodesIsInformed)
 {
-    EXPECT_EQ(latency({1, 1, 1}, 3, 330000), 10u);
-    EXPECT_EQ(latency({1, 1, 1}, 3, 660000), 20u);
-    EXPECT_EQ(latency({1, 1, 1}, 3, 1000000), 30u);
+    EXPECT_EQ(incident_latency({1, 1, 1}, 3, 330000), 10u);
+    EXPECT_EQ(incident_latency({1, 1, 1}, 3, 660000), 20u);
+    EXPECT_EQ(incident_latency({1, 1, 1}, 3, 1000000), 30u);
 }
 
-TEST_F(SimUpdate, LatencySkipsExcludedObservers)
+TEST_F(SimIncident, LatencySkipsExcludedObservers)
 {
-    EXPECT_EQ(latency({0, 1, 1}, 2, 500000), 20u);
+    EXPECT_EQ(incident_latency({0, 1, 1}, 2, 500000), 20u);
 }
 
-TEST_F(SimUpdate, LatencyIsInfiniteWithTooFewObservers)
+TEST_F(SimIncident, LatencyIsInfiniteWithTooFewObservers)
 {
-    EXPECT_EQ(latency({1, 1, 1, 1}, 4, 1000000), SIM_NEVER);
+    EXPECT_EQ(incident_latency({1, 1, 1, 1}, 4, 1000000), SIM_NEVER);
 }
 
-TEST_F(SimUpdate, ConvergenceTimeIsMeasuredFromTheLastAction)
+TEST_F(SimIncident, ConvergenceTimeIsMeasuredFromTheLastAction)
 {
     sim_samples_add(&watch.views, 100, 10, 10);
     sim_samples_add(&watch.views, 200, 8, 10);
@@ -74,9 +74,10 @@ TEST_F(SimUpdate, ConvergenceTimeIsMeasuredFromTheLastAction)
     EXPECT_EQ(sim_convergence_time_ns(&watch, &watch.views, 1000000), SIM_NEVER);
 }
 
-TEST_F(SimUpdate, FullConvergenceMustLastUntilEndOfRun)
+TEST_F(SimIncident, FullConvergenceMustLastUntilEndOfRun)
 {
-    const uint32_t right[] = {10, 10, 9, 10, 10}; // Equal at the heal, then briefly unequal.
+    // The views are converged at first, and then diverge for one sample.
+    const uint32_t right[] = {10, 10, 9, 10, 10};
     for (uint32_t i = 0; i < 5; i++)
         sim_samples_add(&watch.views, 100 * (i + 1), right[i], 10);
     watch.last_action_ns = 100;

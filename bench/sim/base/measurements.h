@@ -73,7 +73,7 @@ struct sim_incident_list {
     uint32_t count, capacity;
 };
 
-struct sim_watch {
+struct sim_measurements {
     struct sim_incident_list incidents[SIM_INCIDENT_KINDS];
     struct sim_start *starts;
     uint32_t start_count, start_capacity;
@@ -84,13 +84,13 @@ struct sim_watch {
 };
 
 /* These two functions return the index of the new entry. */
-uint32_t sim_record_incident(struct sim_watch *watch, enum sim_incident_kind kind,
+uint32_t sim_record_incident(struct sim_measurements *watch, enum sim_incident_kind kind,
                              const struct sim_incident *incident);
-uint32_t sim_record_node_start(struct sim_watch *watch, uint64_t at_ns, uint32_t node);
+uint32_t sim_record_node_start(struct sim_measurements *watch, uint64_t at_ns, uint32_t node);
 void sim_record_observation(struct sim_incident *incident, uint64_t at_ns, uint32_t viewer);
-void sim_incident_exclude_viewer(struct sim_incident *incident, uint32_t viewer);
+void sim_incident_exclude_observer(struct sim_incident *incident, uint32_t viewer);
 void sim_samples_add(struct sim_samples *samples, uint64_t at_ns, uint32_t right, uint32_t total);
-void sim_watch_destroy(struct sim_watch *watch);
+void sim_measurements_destroy(struct sim_measurements *watch);
 
 /*
  * Return the time until the given fraction of nodes had observed the incident, or SIM_NEVER.
@@ -101,14 +101,14 @@ uint64_t sim_incident_latency(const struct sim_incident *incident, uint8_t *coun
                               uint32_t millionths);
 
 /* Advance the time of the last action, from which convergence is measured. */
-void sim_record_action_time(struct sim_watch *watch, uint64_t at_ns);
+void sim_record_action_time(struct sim_measurements *watch, uint64_t at_ns);
 
 /*
  * Return the time from the last scenario action until the given fraction of nodes first converged,
  * or SIM_NEVER. For 100%, the nodes must also stay converged until the end of the run.
  */
-uint64_t sim_convergence_time_ns(const struct sim_watch *watch, const struct sim_samples *samples,
-                                 uint32_t millionths);
+uint64_t sim_convergence_time_ns(const struct sim_measurements *watch,
+                                 const struct sim_samples *samples, uint32_t millionths);
 
 /* Sort the values and return the nearest-rank percentile, or SIM_NEVER if there are none. */
 uint64_t sim_percentile(uint64_t *values, uint32_t count, uint32_t percentile);

@@ -24,13 +24,13 @@ namespace
 {
 using Bytes = std::vector<uint8_t>;
 
-class Stranger : public LabTest
+class NonMemberAttacker : public LabTest
 {
   protected:
-    /* Sealed nodes refuse all frames of a stranger. */
+    /* With encryption on, nodes would drop every frame from the non-member. */
     const Flags in_the_clear = {"--security.encryption=off"};
 
-    /* n1 and n2, and the kernel of the third namespace as the stranger, at 10.77.0.3. */
+    /* n1 and n2 are members. The non-member sends from 10.77.0.3, in the third namespace. */
     void prepare() override
     {
         build(3);
@@ -58,7 +58,7 @@ class Stranger : public LabTest
         return bytes;
     }
 
-    /* A socket belongs to the namespace that its thread was in. */
+    /* Sends from the non-member's network namespace. */
     void send(const Bytes &bytes, const std::string &to) const
     {
         std::thread([&] {
@@ -76,7 +76,7 @@ class Stranger : public LabTest
         }).join();
     }
 
-    void send_as_stranger(const Bytes &bytes, const std::string &to)
+    void send_as_non_member(const Bytes &bytes, const std::string &to)
     {
         net_name = net().name_of("3");
         send(bytes, to);
@@ -89,15 +89,15 @@ class Stranger : public LabTest
     sl_cluster cluster = sl_cluster_from_name("demo");
 };
 
-TEST_F(Stranger, ForgedLeaveWithHighestIncarnationIsRefuted)
+TEST_F(NonMemberAttacker, ForgedLeaveWithHighestIncarnationIsRefuted)
 {
     Bytes frame_left = frame(SL_FRAME_GOSSIP, "stranger"), record(SL_RECORD_LEFT_BYTES);
-    /* Others' records about a member are accepted up to two minutes below the greatest word. */
+    /* Accusations are accepted up to two minutes below the maximum acceptable state word. */
     uint64_t word =
         sl_word_with_status(sl_word_max_acceptable((uint64_t)time(nullptr) - 180), SL_LEFT);
     sl_record_write_left(record.data(), SL_RECORD_LEFT_BYTES, id_of("n2"), word);
     frame_left.insert(frame_left.end(), record.begin(), record.end());
-    send_as_stranger(frame_left, "10.77.0.1");
+    send_as_non_member(frame_left, "10.77.0.1");
     auto has_risen = [&] {
         return members[0]->status_of("n2") == "alive" &&
                members[0]->incarnation_of("n2").first >= (long long)sl_word_generation(word);
@@ -110,7 +110,7 @@ TEST_F(Stranger, ForgedLeaveWithHighestIncarnationIsRefuted)
     EXPECT_TRUE(formed(members)) << "and after a restart";
 }
 
-TEST_F(Stranger, ForgedNameClaimDoesNotStopMember)
+TEST_F(NonMemberAttacker, ForgedNameClaimDoesNotStopMember)
 {
     sl_identity identity = {};
     const uint8_t here[4] = {10, 77, 0, 3};
@@ -125,13 +125,13 @@ TEST_F(Stranger, ForgedNameClaimDoesNotStopMember)
     Bytes ack = frame(SL_FRAME_ACK, "n2");
     sl_probe_body body = {id_of("n2"), id_of("n2"), sl_word(1, 0, SL_ALIVE)};
     sl_probe_body_write(ack.data(), &body);
-    send_as_stranger(claim, "10.77.0.2");
-    send_as_stranger(ack, "10.77.0.2");
-    auto has_answered = [&] {
+    send_as_non_member(claim, "10.77.0.2");
+    send_as_non_member(ack, "10.77.0.2");
+    auto has_refuted = [&] {
         return members[0]->status_of("n2") == "alive" &&
                members[0]->incarnation_of("n2").first >= (long long)time(nullptr) + 500;
     };
-    EXPECT_TRUE(await("n2 keeps its name above the claim", has_answered));
+    EXPECT_TRUE(await("n2 refutes the forged claim", has_refuted));
     EXPECT_TRUE(formed(members));
 }
 } // namespace

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "bench/sim/base/watch.h"
+#include "bench/sim/base/measurements.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -7,34 +7,35 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/language/scenario.h"
 
-uint32_t sim_record_incident(struct sim_watch *w, enum sim_incident_kind kind,
+uint32_t sim_record_incident(struct sim_measurements *watch, enum sim_incident_kind kind,
                              const struct sim_incident *incident)
 {
-    struct sim_incident_list *list = &w->incidents[kind];
+    struct sim_incident_list *list = &watch->incidents[kind];
     list->all = sim_array_grow(list->all, list->count, &list->capacity, sizeof(*list->all));
     list->all[list->count] = *incident;
     return list->count++;
 }
 
-uint32_t sim_record_node_start(struct sim_watch *w, uint64_t at_ns, uint32_t node)
+uint32_t sim_record_node_start(struct sim_measurements *watch, uint64_t at_ns, uint32_t node)
 {
-    w->starts = sim_array_grow(w->starts, w->start_count, &w->start_capacity, sizeof(*w->starts));
-    w->starts[w->start_count] = (struct sim_start){at_ns, SIM_NEVER, node};
-    return w->start_count++;
+    watch->starts = sim_array_grow(watch->starts, watch->start_count, &watch->start_capacity,
+                                   sizeof(*watch->starts));
+    watch->starts[watch->start_count] = (struct sim_start){at_ns, SIM_NEVER, node};
+    return watch->start_count++;
 }
 
-void sim_record_observation(struct sim_incident *n, uint64_t at_ns, uint32_t viewer)
+void sim_record_observation(struct sim_incident *incident, uint64_t at_ns, uint32_t viewer)
 {
-    n->observations =
-        sim_array_grow(n->observations, n->count, &n->capacity, sizeof(*n->observations));
-    n->observations[n->count++] = (struct sim_observation){at_ns, viewer};
+    incident->observations = sim_array_grow(incident->observations, incident->count,
+                                            &incident->capacity, sizeof(*incident->observations));
+    incident->observations[incident->count++] = (struct sim_observation){at_ns, viewer};
 }
 
-void sim_incident_exclude_viewer(struct sim_incident *n, uint32_t viewer)
+void sim_incident_exclude_observer(struct sim_incident *incident, uint32_t viewer)
 {
-    n->excluded =
-        sim_array_grow(n->excluded, n->excluded_count, &n->excluded_capacity, sizeof(*n->excluded));
-    n->excluded[n->excluded_count++] = viewer;
+    incident->excluded = sim_array_grow(incident->excluded, incident->excluded_count,
+                                        &incident->excluded_capacity, sizeof(*incident->excluded));
+    incident->excluded[incident->excluded_count++] = viewer;
 }
 
 void sim_samples_add(struct sim_samples *s, uint64_t at_ns, uint32_t right, uint32_t total)
@@ -43,23 +44,23 @@ void sim_samples_add(struct sim_samples *s, uint64_t at_ns, uint32_t right, uint
     s->all[s->count++] = (struct sim_sample){at_ns, right, total};
 }
 
-void sim_watch_destroy(struct sim_watch *w)
+void sim_measurements_destroy(struct sim_measurements *watch)
 {
     for (int kind = 0; kind < SIM_INCIDENT_KINDS; kind++) {
-        for (uint32_t i = 0; i < w->incidents[kind].count; i++) {
-            free(w->incidents[kind].all[i].observations);
-            free(w->incidents[kind].all[i].excluded);
+        for (uint32_t i = 0; i < watch->incidents[kind].count; i++) {
+            free(watch->incidents[kind].all[i].observations);
+            free(watch->incidents[kind].all[i].excluded);
         }
-        free(w->incidents[kind].all);
+        free(watch->incidents[kind].all);
     }
-    free(w->starts);
-    free(w->views.all);
-    free(w->states.all);
-    free(w->policies.all);
-    memset(w, 0, sizeof(*w));
+    free(watch->starts);
+    free(watch->views.all);
+    free(watch->states.all);
+    free(watch->policies.all);
+    memset(watch, 0, sizeof(*watch));
 }
 
-uint64_t sim_incident_latency(const struct sim_incident *n, uint8_t *counts, uint32_t total,
+uint64_t sim_incident_latency(const struct sim_incident *incident, uint8_t *counts, uint32_t total,
                               uint32_t millionths)
 {
     uint64_t wanted = ((uint64_t)total * millionths + SIM_MILLION - 1) / SIM_MILLION;
@@ -67,39 +68,39 @@ uint64_t sim_incident_latency(const struct sim_incident *n, uint8_t *counts, uin
     uint32_t i = 0;
     if (wanted == 0)
         wanted = 1;
-    for (; i < n->count && latency_ns == SIM_NEVER; i++) {
-        uint8_t *state = &counts[n->observations[i].viewer];
+    for (; i < incident->count && latency_ns == SIM_NEVER; i++) {
+        uint8_t *state = &counts[incident->observations[i].viewer];
         if (*state != 1)
             continue;
         *state = 2; /* mark the observing node so that it is counted only once */
         if (++seen == wanted)
-            latency_ns = n->observations[i].at_ns - n->at_ns;
+            latency_ns = incident->observations[i].at_ns - incident->at_ns;
     }
     while (i-- > 0) {
-        uint8_t *state = &counts[n->observations[i].viewer];
+        uint8_t *state = &counts[incident->observations[i].viewer];
         if (*state == 2)
             *state = 1;
     }
     return latency_ns;
 }
 
-void sim_record_action_time(struct sim_watch *w, uint64_t at_ns)
+void sim_record_action_time(struct sim_measurements *watch, uint64_t at_ns)
 {
-    if (at_ns > w->last_action_ns)
-        w->last_action_ns = at_ns;
+    if (at_ns > watch->last_action_ns)
+        watch->last_action_ns = at_ns;
 }
 
-uint64_t sim_convergence_time_ns(const struct sim_watch *w, const struct sim_samples *samples,
-                                 uint32_t millionths)
+uint64_t sim_convergence_time_ns(const struct sim_measurements *watch,
+                                 const struct sim_samples *samples, uint32_t millionths)
 {
     uint64_t took_ns = SIM_NEVER;
     for (uint32_t i = 0; i < samples->count; i++) {
         const struct sim_sample *s = &samples->all[i];
         bool enough = (uint64_t)s->converged * SIM_MILLION >= (uint64_t)s->total * millionths;
-        if (s->at_ns < w->last_action_ns)
+        if (s->at_ns < watch->last_action_ns)
             continue;
         if (enough && took_ns == SIM_NEVER)
-            took_ns = s->at_ns - w->last_action_ns;
+            took_ns = s->at_ns - watch->last_action_ns;
         else if (!enough && millionths == SIM_MILLION)
             took_ns = SIM_NEVER;
     }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Key-value state (soft state). Each entry is written only by its originator and replicated to all
+ * Key-value (kv) state. Each entry is written only by its originator and replicated to all
  * members; the highest version wins. A dead member's entries are marked as orphans and remain
- * readable until the member is reaped.
+ * readable until the member is reaped or their space is needed.
  *
  * A version is the originator's Unix time in microseconds, adjusted to be strictly increasing.
  */
@@ -18,7 +18,7 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_histogram; /* lib/api/histogram.h */
 struct sl_watches;   /* lib/api/watches.h */
-struct sl_soft;      /* opaque local replica */
+struct sl_kv;        /* opaque local replica */
 
 enum sl_value_type {
     SL_VALUE_BYTES,
@@ -27,9 +27,9 @@ enum sl_value_type {
 
 /* ---- Writers: engine thread only ---- */
 
-/* Argument of sl_soft_set() and sl_soft_delete(). `bytes` holds the key and then the value. */
-struct sl_soft_write {
-    uint64_t ttl_ns;      /* rounded up to ms, at most SL_SOFT_TTL_NS_MAX; 0 never expires */
+/* Argument of sl_kv_set() and sl_kv_delete(). `bytes` holds the key and then the value. */
+struct sl_kv_write {
+    uint64_t ttl_ns;      /* rounded up to ms, at most SL_KV_TTL_NS_MAX; 0 never expires */
     int64_t number;       /* the value, if `type` is SL_VALUE_NUMBER */
     uint8_t type;         /* enum sl_value_type */
     uint8_t key_bytes;    /* 1..SL_KEY_BYTES_MAX; UTF-8 without control characters */
@@ -38,7 +38,7 @@ struct sl_soft_write {
 };
 
 /*
- * Engine commands: set or delete one of this node's keys. The argument is a struct sl_soft_write,
+ * Engine commands: set or delete one of this node's keys. The argument is a struct sl_kv_write,
  * which may be truncated after the value. Return 0 or:
  * - -EINVAL: The argument is malformed.
  * - -ENOENT: The key to delete does not exist.
@@ -46,19 +46,19 @@ struct sl_soft_write {
  * - -EDQUOT: The per-member key or byte limit is reached.
  * - -ENOSPC: The table is full.
  * - -EMSGSIZE: The entry does not fit in a frame.
- * - -EAGAIN: No space is available until a grace period ends.
+ * - -EAGAIN: No space is available until an RCU grace period ends.
  * - -EOPNOTSUPP: Key-value state is disabled.
  * - -ESHUTDOWN: The node is leaving or has left.
  */
-int sl_soft_set(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
-int sl_soft_delete(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
+int sl_kv_set(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
+int sl_kv_delete(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
 /* Validate a write without an engine. Return 0, -EINVAL, or -EPERM. */
-int sl_soft_validate_write(const struct sl_soft_write *write, uint32_t bytes);
+int sl_kv_validate_write(const struct sl_kv_write *write, uint32_t bytes);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 
 /* A copy of one key and its value. */
-struct sl_soft_item {
+struct sl_kv_item {
     uint64_t id; /* item ID, by which lists are sorted */
     uint64_t originator_id;
     uint64_t version; /* the originator's Unix time of the write, in microseconds */
@@ -76,29 +76,28 @@ struct sl_soft_item {
 };
 
 /* Return the key-value state, or NULL if it is disabled. */
-const struct sl_soft *sl_engine_soft_store(const struct sl_engine *engine);
+const struct sl_kv *sl_engine_kv_store(const struct sl_engine *engine);
 
 /*
  * Return the histogram of value ages on arrival by gossip, in ns, or NULL if key-value state is
  * disabled. Clock skew affects the ages.
  */
-const struct sl_histogram *sl_engine_state_age(const struct sl_engine *engine);
+const struct sl_histogram *sl_engine_kv_age_histogram(const struct sl_engine *engine);
 
 /* Return the subscriber table, for use with lib/gossip/feed/watch.h. */
 struct sl_watches *sl_engine_watches(struct sl_engine *engine);
 
 /* Copy a member's value. `now_ns` is engine time. Return false if there is no such value. */
-bool sl_soft_get(const struct sl_soft *soft, uint64_t originator_id, const char *key,
-                 size_t key_bytes, uint64_t now_ns, struct sl_soft_item *out);
+bool sl_kv_get(const struct sl_kv *kv, uint64_t originator_id, const char *key, size_t key_bytes,
+               uint64_t now_ns, struct sl_kv_item *out);
 
 /*
- * These two functions split sl_soft_get(), so that frequent readers can cache the item ID.
+ * These two functions split sl_kv_get(), so that frequent readers can cache the item ID.
  * Computing the ID takes a third of the time of a read. `key_bytes` must be 1 to SL_KEY_BYTES_MAX.
  */
-uint64_t sl_soft_item_id(const struct sl_soft *soft, uint64_t originator_id, const char *key,
-                         size_t key_bytes);
-bool sl_soft_get_by_id(const struct sl_soft *soft, uint64_t id, uint64_t now_ns,
-                       struct sl_soft_item *out);
+uint64_t sl_kv_item_id(const struct sl_kv *kv, uint64_t originator_id, const char *key,
+                       size_t key_bytes);
+bool sl_kv_get_by_id(const struct sl_kv *kv, uint64_t id, uint64_t now_ns, struct sl_kv_item *out);
 
 /*
  * Return how many of a member's key-value and event records were rejected for lack of capacity.
@@ -107,7 +106,7 @@ bool sl_soft_get_by_id(const struct sl_soft *soft, uint64_t id, uint64_t now_ns,
 uint32_t sl_engine_rejected_item_count(const struct sl_engine *engine, uint64_t originator_id);
 
 /* Item filter. A zeroed query matches all items. */
-struct sl_soft_query {
+struct sl_kv_query {
     uint64_t originator_id; /* 0 matches any originator */
     uint64_t after_id;      /* pagination cursor: the last ID of the previous page */
     uint8_t prefix_bytes;   /* only keys that begin with `prefix` */
@@ -119,7 +118,7 @@ struct sl_soft_query {
  * item that exists throughout appears on exactly one page. A query without an originator scans all
  * items.
  */
-uint32_t sl_soft_list(const struct sl_soft *soft, const struct sl_soft_query *query,
-                      uint64_t now_ns, struct sl_soft_item *out, uint32_t count);
+uint32_t sl_kv_list(const struct sl_kv *kv, const struct sl_kv_query *query, uint64_t now_ns,
+                    struct sl_kv_item *out, uint32_t count);
 
 __END_DECLS

@@ -11,7 +11,7 @@ namespace
 const std::string EXCLUSIVE = "--port.device=af_xdp:eth0",
                   SHARED = "--port.device=af_xdp:eth0,shared";
 
-class Share : public LabTest
+class SharedInterface : public LabTest
 {
   protected:
     /* The kernels have 10.77.0.101 and fd77::101, 10.77.0.102 and fd77::102, and so on. */
@@ -46,7 +46,7 @@ class Share : public LabTest
     }
 };
 
-TEST_F(Share, KernelAndNodeAddressesAreBothReachable)
+TEST_F(SharedInterface, KernelAndNodeAddressesAreBothReachable)
 {
     for (bool is_v6 : {false, true}) {
         Cluster cluster;
@@ -64,7 +64,7 @@ TEST_F(Share, KernelAndNodeAddressesAreBothReachable)
     }
 }
 
-TEST_F(Share, CleanExitAfterCrashRemovesXdpProgram)
+TEST_F(SharedInterface, CleanExitAfterCrashRemovesXdpProgram)
 {
     Node node(net(), 1);
     for (int i = 0; i < 2; i++) {
@@ -84,7 +84,7 @@ TEST_F(Share, CleanExitAfterCrashRemovesXdpProgram)
     }
 }
 
-TEST_F(Share, ExclusiveModeRejectsInterfaceWithHostAddress)
+TEST_F(SharedInterface, ExclusiveModeRejectsInterfaceWithHostAddress)
 {
     Node node(net(), 1);
     for (const std::string address : {"10.77.0.101", "fd77::101"}) {
@@ -98,7 +98,7 @@ TEST_F(Share, ExclusiveModeRejectsInterfaceWithHostAddress)
     EXPECT_TRUE(node.logs("is up"));
 }
 
-TEST_F(Share, AddressConflictIsDetected)
+TEST_F(SharedInterface, AddressConflictIsDetected)
 {
     for (const Flags &flags : {Flags{SHARED, "--port.address=10.77.0.1/24"}, over_ipv6(1)}) {
         Node first(net(), 1), second(net(), 2);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "bench/scale/pieces.h"
+#include "bench/scale/overlay.h"
 
 #include <err.h>
 #include <malloc.h>
@@ -7,21 +7,21 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#define PIECE_BYTES 32
+#define BLOCK_BYTES 32
 
-struct piece {
+struct block {
     uint32_t number;
-    uint8_t bytes[PIECE_BYTES];
+    uint8_t bytes[BLOCK_BYTES];
 };
 
 enum state { UNLISTED, LOADED, WRITTEN };
 
 static uint8_t *region, *base;
-static uint8_t *states; /* an enum state for each piece of the region */
+static uint8_t *states; /* an enum state for each 32-byte block of the region */
 static size_t region_bytes;
-static struct pieces *current; /* the loaded node, or NULL */
+static struct overlay *current; /* the loaded node, or NULL */
 
-void *pieces_map(size_t bytes)
+void *overlay_map_zeroed(size_t bytes)
 {
     void *at = mmap(NULL, bytes, PROT_READ | PROT_WRITE,
                     MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
@@ -30,26 +30,26 @@ void *pieces_map(size_t bytes)
     return at;
 }
 
-uint8_t *pieces_create(size_t bytes)
+uint8_t *overlay_create_region(size_t bytes)
 {
     /*
-     * Keep large freed blocks in the heap for reuse, because each new node briefly needs a long
-     * list of pieces.
+     * Keep large freed allocations in the heap for reuse, because each new node briefly needs a
+     * long list of modified blocks.
      */
     mallopt(M_MMAP_THRESHOLD, 1 << 24);
     mallopt(M_TRIM_THRESHOLD, 1 << 26);
     region_bytes = bytes;
-    states = pieces_map(bytes / PIECE_BYTES);
-    base = pieces_map(bytes);
-    return region = pieces_map(bytes);
+    states = overlay_map_zeroed(bytes / BLOCK_BYTES);
+    base = overlay_map_zeroed(bytes);
+    return region = overlay_map_zeroed(bytes);
 }
 
-void pieces_set_base(void)
+void overlay_set_base_image(void)
 {
     memcpy(base, region, region_bytes);
 }
 
-static void resize_list(struct pieces *node)
+static void resize_block_list(struct overlay *node)
 {
     node->capacity = node->count + node->count / 4 + 64;
     node->all = reallocarray(node->all, node->capacity, sizeof(node->all[0]));
@@ -57,32 +57,32 @@ static void resize_list(struct pieces *node)
         err(1, "a node's memory");
 }
 
-void pieces_load(struct pieces *node)
+void overlay_load_node(struct overlay *node)
 {
-    for (const struct piece *p = node->all; p < node->all + node->count; p++) {
-        memcpy(region + (size_t)p->number * PIECE_BYTES, p->bytes, PIECE_BYTES);
-        states[p->number] = LOADED;
+    for (const struct block *block = node->all; block < node->all + node->count; block++) {
+        memcpy(region + (size_t)block->number * BLOCK_BYTES, block->bytes, BLOCK_BYTES);
+        states[block->number] = LOADED;
     }
     current = node;
 }
 
-void pieces_save(size_t kept_bytes)
+void overlay_save_node(size_t kept_bytes)
 {
-    struct pieces *node = current;
+    struct overlay *node = current;
     current = NULL;
     for (uint32_t i = node->count; i-- > 0;) {
-        struct piece *p = &node->all[i];
-        const size_t number = p->number, at = number * PIECE_BYTES;
+        struct block *block = &node->all[i];
+        const size_t number = block->number, at = number * BLOCK_BYTES;
         if (states[number] == WRITTEN) {
-            memcpy(p->bytes, region + at, PIECE_BYTES);
-            if (at >= kept_bytes || memcmp(p->bytes, base + at, PIECE_BYTES) == 0)
-                *p = node->all[--node->count];
+            memcpy(block->bytes, region + at, BLOCK_BYTES);
+            if (at >= kept_bytes || memcmp(block->bytes, base + at, BLOCK_BYTES) == 0)
+                *block = node->all[--node->count];
         }
-        memcpy(region + at, base + at, PIECE_BYTES);
+        memcpy(region + at, base + at, BLOCK_BYTES);
         states[number] = UNLISTED;
     }
     if (node->capacity > 2 * node->count + 64)
-        resize_list(node);
+        resize_block_list(node);
 }
 
 static inline void mark_dirty(const void *address, size_t bytes)
@@ -90,10 +90,10 @@ static inline void mark_dirty(const void *address, size_t bytes)
     const size_t at = (uintptr_t)address - (uintptr_t)region;
     if (at >= region_bytes || current == NULL)
         return;
-    for (size_t number = at / PIECE_BYTES; number * PIECE_BYTES < at + bytes; number++) {
+    for (size_t number = at / BLOCK_BYTES; number * BLOCK_BYTES < at + bytes; number++) {
         if (states[number] == UNLISTED) {
             if (current->count == current->capacity)
-                resize_list(current);
+                resize_block_list(current);
             current->all[current->count++].number = (uint32_t)number;
         }
         states[number] = WRITTEN;
@@ -104,17 +104,17 @@ static inline void mark_dirty(const void *address, size_t bytes)
 
 #pragma GCC diagnostic ignored "-Wmissing-prototypes"
 
-#define BEFORE_STORE(bytes)                      \
+#define DEFINE_STORE_HOOK(bytes)                 \
     void __asan_store##bytes##_noabort(void *to) \
     {                                            \
         mark_dirty(to, bytes);                   \
     }
 
-BEFORE_STORE(1)
-BEFORE_STORE(2)
-BEFORE_STORE(4)
-BEFORE_STORE(8)
-BEFORE_STORE(16)
+DEFINE_STORE_HOOK(1)
+DEFINE_STORE_HOOK(2)
+DEFINE_STORE_HOOK(4)
+DEFINE_STORE_HOOK(8)
+DEFINE_STORE_HOOK(16)
 
 void __asan_storeN_noabort(void *to, size_t bytes)
 {
@@ -125,7 +125,7 @@ void __asan_handle_no_return(void)
 {
 }
 
-#define INSTEAD_OF(name, type)                              \
+#define DEFINE_WRAPPER(name, type)                          \
     void *__real_##name(void *to, type from, size_t bytes); \
     void *__wrap_##name(void *to, type from, size_t bytes)  \
     {                                                       \
@@ -133,6 +133,6 @@ void __asan_handle_no_return(void)
         return __real_##name(to, from, bytes);              \
     }
 
-INSTEAD_OF(memcpy, const void *)
-INSTEAD_OF(memmove, const void *)
-INSTEAD_OF(memset, int)
+DEFINE_WRAPPER(memcpy, const void *)
+DEFINE_WRAPPER(memmove, const void *)
+DEFINE_WRAPPER(memset, int)

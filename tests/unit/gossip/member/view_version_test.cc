@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The generation count, by which programs notice that the set of members that are up has changed.
+// The view version, by which programs notice that the set of members that are up has changed.
 #include <set>
 
 #include "lib/api/service.h"
@@ -10,11 +10,11 @@
 namespace
 {
 
-class Generation : public PoliciesCluster
+class ViewVersion : public PoliciesCluster
 {
   protected:
     // Runs the cluster and returns how often n1's set of up members changed. Checks that the
-    // generation count increased with every change.
+    // view version increased with every change.
     unsigned RunAndCountChanges(uint64_t duration_ns)
     {
         unsigned changes = 0;
@@ -46,7 +46,7 @@ class Generation : public PoliciesCluster
     }
 };
 
-TEST_F(Generation, IsStableWithoutChanges)
+TEST_F(ViewVersion, IsStableWithoutChanges)
 {
     form(cluster, 5);
     cluster.run(5 * kS);
@@ -55,7 +55,7 @@ TEST_F(Generation, IsStableWithoutChanges)
     EXPECT_EQ(before, sl_engine_view_version(cluster.node(1).engine));
 }
 
-TEST_F(Generation, RisesWhenAMemberDiesAndComesBack)
+TEST_F(ViewVersion, RisesWhenAMemberDiesAndComesBack)
 {
     form(cluster, 5);
     cluster.kill(5);
@@ -66,7 +66,7 @@ TEST_F(Generation, RisesWhenAMemberDiesAndComesBack)
 }
 
 // One member replaces the other, so the number of unreachable members stays the same.
-TEST_F(Generation, RisesWhenAnotherMemberIsReachedOnlyThroughHelpers)
+TEST_F(ViewVersion, RisesWhenAnotherMemberIsReachedOnlyThroughHelpers)
 {
     int blocked = 2;
     form(cluster, 5);
@@ -77,7 +77,7 @@ TEST_F(Generation, RisesWhenAnotherMemberIsReachedOnlyThroughHelpers)
     EXPECT_EQ((std::set<std::string>{"n2", "n4", "n5"}), UpMembers());
 }
 
-TEST_F(Generation, RisesWhenFastProbeNeighborFails)
+TEST_F(ViewVersion, RisesWhenFastProbeNeighborFails)
 {
     struct sl_fastprobe_config fastprobe = {};
     fastprobe.interval_ns = 10 * kMs;
@@ -95,7 +95,7 @@ TEST_F(Generation, RisesWhenFastProbeNeighborFails)
     EXPECT_EQ(1u, RunAndCountChanges(5 * kS));
 }
 
-TEST_F(Generation, RisesWhenAMemberIsRevokedAndAllowed)
+TEST_F(ViewVersion, RisesWhenAMemberIsRevokedAndAllowed)
 {
     form(cluster, 5);
     ASSERT_EQ(0, put(2, policy(SL_POLICY_REVOKE, "member/n4", 1)));
@@ -105,7 +105,7 @@ TEST_F(Generation, RisesWhenAMemberIsRevokedAndAllowed)
     EXPECT_EQ(4u, UpMembers().size());
 }
 
-TEST_F(Generation, RisesWhenMaintenanceStartsAndExpires)
+TEST_F(ViewVersion, RisesWhenMaintenanceStartsAndExpires)
 {
     form(cluster, 5);
     const sl_service_command command = {20 * kS, SL_SERVICE_MAINTENANCE, 0};
@@ -115,7 +115,7 @@ TEST_F(Generation, RisesWhenMaintenanceStartsAndExpires)
     EXPECT_EQ(1u, RunAndCountChanges(20 * kS));
 }
 
-TEST_F(Generation, RisesWithEveryDeathAndEveryReturn)
+TEST_F(ViewVersion, RisesWithEveryDeathAndEveryReturn)
 {
     cluster.configure = [](sl_config &) {}; // no authority, whose policy records would go stale
     form(cluster, 5);
@@ -128,7 +128,7 @@ TEST_F(Generation, RisesWithEveryDeathAndEveryReturn)
     }
 }
 
-TEST_F(Generation, RisesWhenZoneBecomesUnreachable)
+TEST_F(ViewVersion, RisesWhenZoneBecomesUnreachable)
 {
     cluster.configure = [](sl_config &c) {
         strcpy(c.zone, c.v4.ip[15] <= 3 ? "near" : "far");

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/*
+ * Key-value state (kv), built on the item store
+ * (lib/gossip/items/items.h). The API is in lib/api/kv_state.h. Writes run on the engine thread.
+ */
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+#include "lib/api/arena.h"
+#include "lib/api/kv_state.h"
+#include "lib/api/node_access.h"
+#include "lib/gossip/items/items.h"
+
+__BEGIN_DECLS
+
+struct sl_engine;
+
+/*
+ * Create the kv store, if it is enabled, and the per-member service states. Return false if the
+ * arena is too small or is only being sized.
+ */
+bool sl_kv_create(struct sl_engine *e, struct sl_arena *arena,
+                  const struct sl_items_shared *shared);
+
+/* Like sl_kv_set(), but without validation, so that it can write reserved keys. */
+int sl_kv_write(struct sl_engine *e, uint64_t now_ns, const struct sl_kv_write *write);
+
+enum sl_kv_scope {
+    SL_KV_ALL_KEYS,
+    SL_KV_TAGS, /* all tags, and any other keys that were added before the newest tag */
+};
+
+/**
+ * Visit each live item of one member, in a single pass and in no particular order. sl_kv_list()
+ * instead scans all of the member's items for every page. `kv` may be NULL. Any thread can call
+ * this inside a read-side critical section.
+ */
+void sl_kv_for_each(const struct sl_kv *kv, uint64_t originator_id, enum sl_kv_scope scope,
+                    uint64_t now_ns, void (*visit)(void *context, const struct sl_kv_item *item),
+                    void *context);
+
+/* Prefix of internal keys (wire/WIRE.md), which users cannot write. */
+#define SL_RESERVED_PREFIX "starling/"
+
+/* Return true if the key starts with `prefix` and is longer than it. */
+static inline bool sl_key_has_prefix(const char *key, uint32_t key_bytes, const char *prefix)
+{
+    return key_bytes > strlen(prefix) && memcmp(key, prefix, strlen(prefix)) == 0;
+}
+
+__END_DECLS
