@@ -39,6 +39,7 @@ packet_sources = files(
   'modules/bfd/mailbox.c',
   'modules/bfd/filter.c',
   'modules/bfd/packet.c',
+  'modules/bfd/restart.c',
   'modules/bfd/sessions.c',
   'modules/bfd/sessions_echo.c',
   'modules/lease/lane.c',

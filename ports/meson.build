@@ -34,6 +34,7 @@ ports_plain_sources = files(
   'modules/bfd/message.c',
   'modules/bfd/requests.c',
   'modules/bfd/registry.c',
+  'modules/bfd/restart_file.c',
   'modules/fastprobe/requests.c',
   'modules/lease/fence/address.c',
   'modules/lease/fence/fence.c',

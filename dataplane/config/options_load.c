@@ -169,7 +169,8 @@ static void print_option_list(FILE *out)
 static const char help[] =
     "Usage: starlingd [-c FILE] [--SECTION.OPTION=VALUE ...]\n\n"
     "Run a Starling node. SIGHUP reloads the configuration. SIGTERM or SIGINT makes the\n"
-    "node leave the cluster and exit.\n\n"
+    "node leave the cluster and exit. SIGUSR2 does the same, but keeps BFD sessions up\n"
+    "for a restart.\n\n"
     "  -c, --config FILE       Configuration file (default: " SL_OPTIONS_FILE ")\n"
     "  --SECTION.OPTION=VALUE  Override an option; omit SECTION if the name is unique\n"
     "  --check                 Validate the configuration and key files, then exit\n"

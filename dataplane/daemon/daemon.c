@@ -168,6 +168,14 @@ static void handle_explicit_leave(struct sl_daemon *d)
         sl_self_saver_forget_members(&d->self_saver);
 }
 
+void sl_daemon_plan_restart(struct sl_daemon *d)
+{
+    if (d->leave_until_ns != 0 || sl_node_phase(&d->runtime) >= SL_PHASE_LEAVING)
+        return;
+    SL_MODULES_WITH (sl_daemon_modules, plan_restart, m)
+        m->plan_restart();
+}
+
 void sl_daemon_leave(struct sl_daemon *d)
 {
     static const struct sl_log_event ending = {.id = SL_LOG_ID_STOPPING};
@@ -201,6 +209,14 @@ void sl_daemon_handle_child_exit(struct sl_daemon *d, const char *name)
     sl_daemon_leave(d);
 }
 
+static bool prepare_modules_for_exit(void)
+{
+    bool is_ready = true;
+    SL_MODULES_WITH (sl_daemon_modules, prepare_exit, m)
+        is_ready &= m->prepare_exit();
+    return is_ready;
+}
+
 void sl_daemon_check_shutdown(struct sl_daemon *d)
 {
     if (sl_broker_has_exited())
@@ -208,9 +224,9 @@ void sl_daemon_check_shutdown(struct sl_daemon *d)
     bool timed_out = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     const bool has_left = sl_node_phase(&d->runtime) == SL_PHASE_LEFT;
     handle_explicit_leave(d);
-    d->should_exit |=
-        d->stop_signal_count > 1 ||
-        ((has_left || timed_out) && !sl_hook_delays_shutdown(&d->hook, &d->node, sl_loop_now_ns()));
+    const bool is_done =
+        (has_left || timed_out) && !sl_hook_delays_shutdown(&d->hook, &d->node, sl_loop_now_ns());
+    d->should_exit |= d->stop_signal_count > 1 || (is_done && prepare_modules_for_exit());
     if (d->should_exit && timed_out && !has_left)
         SL_LOG(SL_LOG_WARNING,
                "the graceful leave timed out, so other members will declare this node dead");

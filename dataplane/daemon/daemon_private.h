@@ -28,7 +28,7 @@ struct sl_daemon {
     bool should_exit;
     bool has_seeds; /* the seeds have been passed to the joiner */
     int signals;
-    unsigned stop_signal_count;   /* number of SIGTERM and SIGINT signals received */
+    unsigned stop_signal_count;   /* number of shutdown signals received */
     uint64_t sent_wall_offset_us; /* wall-clock offset last sent to the engine */
     uint64_t leave_until_ns;      /* leave deadline, or 0 until sl_daemon_leave() is called */
     struct sl_reload reload;
@@ -65,6 +65,9 @@ uint64_t sl_daemon_realtime_ns(void);
  */
 int sl_daemon_join(struct sl_daemon *d);
 
+/* Tell the modules that a new process will follow, unless the node is already leaving. */
+void sl_daemon_plan_restart(struct sl_daemon *d);
+
 /* Start a graceful leave. The loop exits once it is gossiped, or after SL_DAEMON_LEAVE_MS. */
 void sl_daemon_leave(struct sl_daemon *d);
 
@@ -73,7 +76,7 @@ void sl_daemon_handle_child_exit(struct sl_daemon *d, const char *name);
 
 /*
  * Set should_exit after a second shutdown signal, or once the leave has completed or timed out and
- * the event hook no longer delays shutdown. Start a leave if the broker process has died.
+ * neither the event hook nor a module delays shutdown. Start a leave if the broker has died.
  */
 void sl_daemon_check_shutdown(struct sl_daemon *d);
 

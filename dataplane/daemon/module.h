@@ -73,8 +73,12 @@ struct sl_daemon_module {
     /* Apply reload->fresh, then call sl_reload_continue() exactly once, possibly asynchronously. */
     void (*reload)(struct sl_reload *reload);
 
+    /* Called if the coming shutdown is part of a planned restart. */
+    void (*plan_restart)(void);
     /* Called when the node starts to leave. */
     void (*leave)(void);
+    /* Polled after the node has left, while the workers still run. Return false to delay exit. */
+    bool (*prepare_exit)(void);
     /* Always called last, even if an earlier callback failed or was skipped. */
     void (*close)(void);
 };

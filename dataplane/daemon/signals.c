@@ -16,6 +16,7 @@ int sl_signals_open(void)
     sigaddset(&set, SIGTERM);
     sigaddset(&set, SIGINT);
     sigaddset(&set, SIGHUP);
+    sigaddset(&set, SIGUSR2);
     int error = pthread_sigmask(SIG_BLOCK, &set, NULL);
     if (error != 0)
         return -error;
@@ -32,6 +33,7 @@ struct sl_signals sl_signals_read(int fd)
             received.reloads++;
         else
             received.stops++;
+        received.restarts += info.ssi_signo == SIGUSR2;
     }
     return received;
 }

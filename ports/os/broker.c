@@ -10,13 +10,17 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "lib/base/assert.h"
+#include "ports/os/clocks.h"
 #include "ports/os/process.h"
 
 #define JOBS_MAX 24
 #define HOLD_MS  1000
+
+#define LINGER_POLL_MS 10 /* adds up to this much to a planned restart */
 
 static struct {
     struct {
@@ -31,6 +35,8 @@ static struct {
     bool has_exited;    /* a request found that the broker has exited; read by any thread */
     bool is_running;    /* this process is the broker */
     int held;
+    int linger_file; /* valid only if linger_ms is nonzero */
+    unsigned linger_ms;
 } broker = {.socket = -1, .held = -1};
 
 static pthread_mutex_t request_lock =
@@ -53,9 +59,8 @@ static void init_reply(struct reply *reply, int result)
                                      .msg_controllen = result > 0 ? sizeof(reply->control) : 0};
 }
 
-/* ---- Broker side ---- */
-
-static void send_result(int node, int result)
+/* Send `result`. A positive value is a descriptor, which is attached to the message. */
+static void send_result(int peer, int result, int flags)
 {
     struct reply reply;
     init_reply(&reply, result);
@@ -65,9 +70,42 @@ static void send_result(int node, int result)
             .cmsg_len = CMSG_LEN(sizeof(int)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
         memcpy(CMSG_DATA(header), &result, sizeof(int));
     }
-    (void)sendmsg(node, &reply.message, MSG_NOSIGNAL);
-    if (result > 0)
-        close(result);
+    (void)sendmsg(peer, &reply.message, MSG_NOSIGNAL | flags);
+}
+
+/* ---- Broker side ---- */
+
+/*
+ * Serve requests until the daemon closes its socket. A request is either a one-byte job index or a
+ * descriptor to keep open. Return true if there were any such descriptors.
+ */
+static bool serve_requests(int node)
+{
+    bool has_descriptors = false;
+    for (;;) {
+        struct reply request;
+        init_reply(&request, 1);
+        const ssize_t bytes = recvmsg(node, &request.message, MSG_CMSG_CLOEXEC);
+        if (bytes > 1) {
+            has_descriptors = true;
+            continue;
+        }
+        const uint8_t i = *(const uint8_t *)request.data.iov_base;
+        if (bytes != 1 || i >= broker.count)
+            return has_descriptors;
+        const int result = broker.jobs[i].run(broker.jobs[i].path, broker.jobs[i].context);
+        send_result(node, result, 0);
+        if (result > 0)
+            close(result);
+    }
+}
+
+static void wait_until_deleted(int fd, unsigned timeout_ms)
+{
+    const uint64_t until_ns = sl_time_ns(CLOCK_MONOTONIC) + timeout_ms * 1000000ull;
+    struct stat file;
+    while (sl_time_ns(CLOCK_MONOTONIC) < until_ns && fstat(fd, &file) == 0 && file.st_nlink > 0)
+        poll(NULL, 0, LINGER_POLL_MS);
 }
 
 /*
@@ -76,16 +114,18 @@ static void send_result(int node, int result)
  */
 static _Noreturn void broker_main(int node)
 {
-    uint8_t i;
     broker.is_running = true;
     sl_process_close_other_fds(node, -1);
     prctl(PR_SET_NAME, "starling-broker");
     prctl(PR_SET_DUMPABLE, 0);
     (void)sl_privilege_drop_except(SL_CAP_BIT(DAC_OVERRIDE) | SL_CAP_BIT(CHOWN));
-    while (recv(node, &i, 1, 0) == 1 && i < broker.count)
-        send_result(node, broker.jobs[i].run(broker.jobs[i].path, broker.jobs[i].context));
+    const bool has_descriptors = serve_requests(node);
     /* Close the standard descriptors now, so that programs reading the daemon's log see EOF. */
     close_range(STDIN_FILENO, STDERR_FILENO, 0);
+    if (has_descriptors) {
+        wait_until_deleted(broker.linger_file, broker.linger_ms);
+        sl_process_close_other_fds(node, broker.held);
+    }
     struct pollfd held = {.fd = broker.held, .events = POLLIN};
     if (held.fd >= 0)
         poll(&held, 1, HOLD_MS);
@@ -99,6 +139,14 @@ void sl_broker_hold_connection(int connection)
     if (broker.held >= 0)
         close(broker.held);
     broker.held = dup(connection);
+}
+
+void sl_broker_linger_until_deleted(int fd, unsigned timeout_ms)
+{
+    if (!broker.is_running || broker.linger_ms != 0)
+        return;
+    broker.linger_file = dup(fd);
+    broker.linger_ms = timeout_ms;
 }
 
 int sl_broker_open_file_job(const char *path, const void *unused)
@@ -184,6 +232,12 @@ int sl_broker_run_job(sl_broker_job job, const char *path, const void *context)
     const int result = request_job(find_job(job, path));
     pthread_mutex_unlock(&request_lock);
     return result;
+}
+
+void sl_broker_keep_open(int fd)
+{
+    if (broker.socket >= 0)
+        send_result(broker.socket, fd, MSG_DONTWAIT);
 }
 
 int sl_broker_open_readonly(const char *path)

@@ -3,7 +3,7 @@
 /*
  * Privilege separation. The broker is a child process that keeps the original user ID and opens
  * configured files and sockets for the sandboxed daemon. Its jobs are fixed before it forks. The
- * daemon sends only a job index, and receives a descriptor or an error.
+ * daemon requests a job only by its index, and receives a descriptor or an error.
  *
  * A process has at most one broker. Without one, as in the CLI and embedded nodes, jobs run in the
  * caller. Any thread may run a job; setup and teardown belong to the control thread.
@@ -63,5 +63,17 @@ int sl_broker_open_readonly(const char *path);
  * daemon exits or is killed, the broker holds it until the peer sends data, for up to one second.
  */
 void sl_broker_hold_connection(int connection);
+
+/*
+ * Pass a copy of a descriptor to the broker, which never uses it but keeps it open for as long as
+ * sl_broker_linger_until_deleted() allows. Does nothing if the broker is not available.
+ */
+void sl_broker_keep_open(int fd);
+
+/*
+ * Called by a job. After the daemon exits, the descriptors from sl_broker_keep_open() stay open
+ * until the open file `fd` is deleted, for up to `timeout_ms`.
+ */
+void sl_broker_linger_until_deleted(int fd, unsigned timeout_ms);
 
 __END_DECLS

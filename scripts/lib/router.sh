@@ -13,6 +13,17 @@ router_need() {
     [[ -x $ROUTER_PROGRAMS/bfdd ]] || die "FRR is not installed; run: apt-get install frr"
 }
 
+# await DESCRIPTION SECONDS COMMAND...: polls until COMMAND succeeds.
+await() {
+    local what=$1
+    local end=$((SECONDS + $2))
+    shift 2
+    until "$@"; do
+        [[ $SECONDS -lt $end ]] || die "timed out waiting until $what"
+        sleep 0.02
+    done
+}
+
 # router_run NODE DAEMON [OPTION...]: starts one FRR daemon in the node's namespace.
 router_run() {
     local node=$1 daemon=$2 directory=$RUN/frr$1
@@ -63,13 +74,15 @@ router_prepare_second() {
 END
 }
 
+# router_start NODE [plain]: starts FRR. With `plain`, bfdd runs its sessions itself instead of offloading them.
 router_start() {
     ROUTER_PIDS[$1]=
     router_run "$1" zebra
     # Before FRR 10, each bfdd needs its own control socket. Later versions reject the option.
-    local control=()
-    [[ $("$ROUTER_PROGRAMS/bfdd" --help) != *--bfdctl* ]] || control=(--bfdctl "$RUN/frr$1/control")
-    router_run "$1" bfdd "${control[@]}" --dplaneaddr "unix:$(router_data_plane "$1")"
+    local options=()
+    [[ $("$ROUTER_PROGRAMS/bfdd" --help) != *--bfdctl* ]] || options=(--bfdctl "$RUN/frr$1/control")
+    [[ ${2-} == plain ]] || options+=(--dplaneaddr "unix:$(router_data_plane "$1")")
+    router_run "$1" bfdd "${options[@]}"
     router_run "$1" bgpd
 }
 

@@ -21,6 +21,8 @@ assert "\nRestart=" not in text or "\nStartLimitIntervalSec=0\n" in text, "syste
 assert re.findall(r"^SupplementaryGroups=(.*)", text, re.M) == (["starling-read"] if program[1].endswith("-web") else []), \
     "another group may be allowed to change the node"
 assert "/kill" not in text, "systemctl would not learn that a reload failed"
+if program[1].endswith("/starlingd"):
+    assert {"RestartKillSignal=SIGUSR2", "KillMode=process"} <= set(text.splitlines()), "a restart would drop BFD sessions"
 with tempfile.TemporaryDirectory() as directory:
     unit = pathlib.Path(directory, pathlib.Path(sys.argv[1]).name)
     # Neither the programs nor the man pages need to be installed.

@@ -6,6 +6,7 @@ unit_sources = files(
   'modules/bfd/bfd_echo_test.cc',
   'modules/bfd/bfd_link_test.cc',
   'modules/bfd/bfd_packet_test.cc',
+  'modules/bfd/bfd_restart_test.cc',
   'modules/bfd/bfd_session_test.cc',
   'modules/bfd/bfd_timing_test.cc',
   'modules/bfd/bfdd_message_test.cc',

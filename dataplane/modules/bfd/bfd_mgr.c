@@ -299,8 +299,8 @@ static uint32_t plane_interface_id(const struct sl_bfd_mgr *mgr, uint32_t plane)
     return sl_options_has_plane_b(mgr->options) ? sl_net_bfd_plane_to_interface(plane) : 0;
 }
 
-/* Create or update the session for entry `i` of bfd.peers. */
-static int set_static_session(struct sl_bfd_mgr *mgr, uint32_t i)
+/* Return the session configuration for entry `i` of bfd.peers. */
+static struct sl_bfd_config peer_config(const struct sl_bfd_mgr *mgr, uint32_t i)
 {
     const struct sl_options_bfd *bfd = &mgr->options->bfd;
     struct sl_bfd_config config = static_session_config(bfd, bfd->peers.all[i].ip);
@@ -310,6 +310,29 @@ static int set_static_session(struct sl_bfd_mgr *mgr, uint32_t i)
     config.path.interface = plane_interface_id(mgr, plane);
     set_local_address(plane == 0 ? &mgr->runtime->net : mgr->runtime->host.ports[plane].net,
                       &config.path);
+    return config;
+}
+
+/*
+ * Keep a static session's discriminator across a restart, because the peer's packets still carry
+ * it. This reads the session table, so the workers must not be running yet.
+ */
+static uint32_t initial_discriminator(const struct sl_bfd_mgr *mgr, uint32_t i)
+{
+    const struct sl_bfd_path path = peer_config(mgr, i).path;
+    const struct sl_bfd_speaker *speaker = mgr->runtime->loop.bfd;
+    const struct sl_bfd_saved_session *saved =
+        speaker != NULL ? sl_bfd_find_saved_session(speaker->sessions, &path) : NULL;
+    /* A session that was shared with bfdd may have bfdd's discriminator, which bfdd will reuse. */
+    if (saved == NULL || !saved->is_static || is_static_session(mgr, saved->discriminator))
+        return new_discriminator(mgr);
+    return saved->discriminator;
+}
+
+/* Create or update the session for entry `i` of bfd.peers. */
+static int set_static_session(struct sl_bfd_mgr *mgr, uint32_t i)
+{
+    const struct sl_bfd_config config = peer_config(mgr, i);
     int error = sl_bfd_providers_set_session(&mgr->providers, &config);
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "cannot start BFD session %u: %s", i + 1, strerror(-error));
@@ -323,7 +346,7 @@ int sl_bfd_mgr_start(struct sl_bfd_mgr *mgr, struct sl_runtime *runtime)
     if (error == 0)
         error = sl_bfd_providers_start(&mgr->providers, runtime);
     for (uint32_t i = 0; i < mgr->options->bfd.peers.count && error == 0; i++) {
-        mgr->discriminators[i] = new_discriminator(mgr);
+        mgr->discriminators[i] = initial_discriminator(mgr, i);
         error = set_static_session(mgr, i);
     }
     return error;
@@ -461,6 +484,14 @@ void sl_bfd_mgr_shut_down_static_sessions(struct sl_bfd_mgr *mgr)
             /* Updating an existing session cannot run out of mailbox slots. */
             (void)sl_bfd_providers_set_session(&mgr->providers, &config);
     }
+}
+
+uint32_t sl_bfd_mgr_save(const struct sl_bfd_mgr *mgr, struct sl_bfd_saved_session *out)
+{
+    const uint32_t count = sl_bfd_save_sessions(mgr->runtime->bfd.sessions, out);
+    for (uint32_t i = 0; i < count; i++)
+        out[i].is_static = is_static_session(mgr, out[i].discriminator);
+    return count;
 }
 
 /* ---- Inspection ---- */

@@ -12,6 +12,7 @@
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/bfd/packet.h"
 #include "lib/modules/bfd/provider.h"
+#include "lib/modules/bfd/restart.h"
 #include "lib/modules/bfd/session.h"
 #include "ports/modules/bfd/bfdd.h"
 #include "ports/monitor/alarms.h"
@@ -76,6 +77,9 @@ void sl_bfd_mgr_poll(struct sl_bfd_mgr *mgr);
  * the node resumes them if it restarts in time, and otherwise bfdd takes them over.
  */
 void sl_bfd_mgr_shut_down_static_sessions(struct sl_bfd_mgr *mgr);
+
+/* Like sl_bfd_save_sessions(), but also set `is_static`. The workers must have stopped. */
+uint32_t sl_bfd_mgr_save(const struct sl_bfd_mgr *mgr, struct sl_bfd_saved_session *out);
 
 /* Copy up to `count` sessions and return their number. `*after` is a cursor that starts at 0. */
 uint32_t sl_bfd_mgr_list_sessions(const struct sl_bfd_mgr *mgr, uint64_t *after,

@@ -7,6 +7,7 @@
 #include "dataplane/config/option_value.h"
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/bfd/bfd_mgr.h"
+#include "dataplane/modules/bfd/bfd_restart.h"
 #include "lib/api/macros.h"
 #include "ports/os/broker.h"
 #include "ports/os/plain_text.h"
@@ -15,6 +16,7 @@
 #define ALARM_DELAY_NS (3 * SL_SECOND_NS)
 
 struct sl_bfd_mgr sl_daemon_bfd = {.bfdd_fd = -1};
+static struct sl_bfd_restart restart;
 
 static int check_password(struct sl_daemon *d)
 {
@@ -25,6 +27,7 @@ static void add_broker_jobs(const struct sl_daemon *d)
 {
     sl_broker_add_job(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, d->reload.argv);
     sl_broker_add_job(sl_bfdd_connect_job, d->options->bfd.bfdd, NULL);
+    sl_bfd_restart_init(&restart, d->options->control_socket);
 }
 
 static int open_module(struct sl_daemon *d)
@@ -58,6 +61,7 @@ static void register_accessors(struct sl_node_access *access)
 
 static int start_sessions(struct sl_daemon *d)
 {
+    sl_bfd_restart_load(&restart, &d->runtime);
     return sl_bfd_mgr_start(&sl_daemon_bfd, &d->runtime);
 }
 
@@ -96,10 +100,17 @@ static int serve_bfdd(struct sl_daemon *d)
     return sl_bfd_mgr_serve_bfdd(&sl_daemon_bfd, &d->loop);
 }
 
+static void save_sessions(struct sl_daemon *d)
+{
+    (void)d;
+    sl_bfd_restart_save(&restart, &sl_daemon_bfd);
+}
+
+/* Tasks close in reverse order, so save_sessions() runs while bfdd is still connected. */
 static const struct sl_task tasks[] = {
     {.open = start_sessions, .every_ms = 1000, .run_on_wake = true, .run = poll_sessions},
     {.open = serve_bfdd},
-    {.every_ms = 1000, .run = monitor_sessions},
+    {.every_ms = 1000, .run = monitor_sessions, .close = save_sessions},
 };
 
 static bool can_reload(const struct sl_reload *reload, const struct sl_option *option)
@@ -157,13 +168,25 @@ static void reload_options(struct sl_reload *reload)
     sl_reload_continue(reload);
 }
 
+static void plan_restart(void)
+{
+    sl_bfd_restart_begin(&restart);
+}
+
 static void shut_down_sessions(void)
 {
-    sl_bfd_mgr_shut_down_static_sessions(&sl_daemon_bfd);
+    if (!restart.is_planned)
+        sl_bfd_mgr_shut_down_static_sessions(&sl_daemon_bfd);
+}
+
+static bool prepare_exit(void)
+{
+    return sl_bfd_restart_negotiate(&restart);
 }
 
 static void close_module(void)
 {
+    sl_bfd_restart_close(&restart);
     sl_bfd_mgr_close(&sl_daemon_bfd);
 }
 
@@ -177,6 +200,8 @@ const struct sl_daemon_module sl_bfd_daemon_module = {
     .task_count = SL_COUNT_OF(tasks),
     .can_reload = can_reload,
     .reload = reload_options,
+    .plan_restart = plan_restart,
     .leave = shut_down_sessions,
+    .prepare_exit = prepare_exit,
     .close = close_module,
 };

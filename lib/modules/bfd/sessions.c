@@ -36,12 +36,13 @@ static bool send_control_packet(struct sl_bfd_sessions *table, struct sl_bfd_ses
     struct sl_buffer buffer;
     const struct sl_bfd_config *config = &session->config;
     bool is_signed = config->auth.type != SL_BFD_AUTH_NONE;
+    bool accepts_echo = !config->path.is_multihop && !sl_bfd_uses_restart_timers(table, session);
     const struct sl_bfd_packet packet = {
         .my_discriminator = session->status.discriminator,
         .your_discriminator = session->status.remote.discriminator,
         .desired_min_tx_us = session->desired_min_tx_us,
         .required_min_rx_us = session->required_min_rx_us,
-        .required_min_echo_rx_us = config->path.is_multihop ? 0 : config->min_echo_rx_us,
+        .required_min_echo_rx_us = accepts_echo ? config->min_echo_rx_us : 0,
         .state = session->status.state,
         .diagnostic = session->status.diagnostic,
         .detect_multiplier = config->detect_multiplier,
@@ -171,6 +172,8 @@ void sl_bfd_set_intervals(struct sl_bfd_sessions *table, struct sl_bfd_session *
     bool is_up = session->status.state == SL_BFD_UP;
     uint32_t tx_us =
         is_up ? session->config.min_tx_us : max_u32(session->config.min_tx_us, SL_BFD_SLOW_US);
+    if (sl_bfd_uses_restart_timers(table, session))
+        tx_us = max_u32(tx_us, SL_BFD_RESTART_US / session->config.detect_multiplier);
     bool has_echo = sl_bfd_schedule_echo(table, session, now_ns);
     uint32_t rx_us =
         has_echo ? max_u32(session->config.min_rx_us, SL_BFD_SLOW_US) : session->config.min_rx_us;
@@ -232,8 +235,8 @@ struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t 
     uint32_t heads = 1;
     while (heads < capacity)
         heads *= 2;
-    struct sl_bfd_sessions dry, *t = sl_arena_alloc(arena, 1, sizeof(*t));
-    struct sl_bfd_sessions *out = t != NULL ? t : &dry;
+    struct sl_bfd_sessions dry, *table = sl_arena_alloc(arena, 1, sizeof(*table));
+    struct sl_bfd_sessions *out = table != NULL ? table : &dry;
     sl_timers_create(&out->timers, arena, 3 * capacity);
     sl_slot_map_create(&out->by_discriminator, arena, capacity);
     sl_bfd_filter_create(&out->filter, arena, capacity);
@@ -241,13 +244,13 @@ struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t 
     out->all = sl_arena_alloc(arena, capacity, sizeof(out->all[0]));
     if (out->all == NULL)
         return NULL;
-    t->address_mask = heads - 1;
+    table->address_mask = heads - 1;
     for (uint32_t i = 0; i < heads; i++)
-        t->by_address[i] = SL_ENTRY_NONE;
-    t->host = *host;
-    t->random.key = secret;
-    t->filter.key = sl_random_key(&t->random);
-    return t;
+        table->by_address[i] = SL_ENTRY_NONE;
+    table->host = *host;
+    table->random.key = secret;
+    table->filter.key = sl_random_key(&table->random);
+    return table;
 }
 
 static uint32_t *address_bucket(const struct sl_bfd_sessions *table, const struct sl_bfd_path *path)
@@ -351,7 +354,9 @@ static struct sl_bfd_session *add_session(struct sl_bfd_sessions *table,
     struct sl_bfd_session *session = &table->all[slot];
     uint32_t *head = address_bucket(table, &config->path);
     *session = (struct sl_bfd_session){
-        .status = {.discriminator = config->discriminator, .state = SL_BFD_DOWN},
+        .status = {.discriminator = config->discriminator,
+                   .slot = config->slot,
+                   .state = SL_BFD_DOWN},
         .config = *config,
         .remote_state = SL_BFD_DOWN,
         .source_port = (uint16_t)(FIRST_PORT + slot),
@@ -369,6 +374,7 @@ static struct sl_bfd_session *add_session(struct sl_bfd_sessions *table,
     if (session->interval_us != 0)
         sl_timer_set(&table->timers, &session->send_timer,
                      now_ns + first_packet_delay_ns(table, config));
+    sl_bfd_resume_saved_session(table, session, now_ns);
     return session;
 }
 
@@ -513,6 +519,8 @@ static void check_detection_timeout(struct sl_bfd_sessions *table, struct sl_bfd
 {
     uint64_t end_ns =
         session->last_rx_ns + session->detection_ns + table->stalled_ns - session->stalled_ns;
+    if (sl_bfd_is_resuming(session))
+        end_ns = max_u64(end_ns, table->resume_until_ns);
     if (now_ns < end_ns) {
         sl_timer_set(&table->timers, &session->detect_timer, end_ns);
         return;
@@ -591,6 +599,8 @@ static bool is_authentic(struct sl_bfd_session *session, const uint8_t *bytes,
 {
     if (session->config.auth.type == SL_BFD_AUTH_NONE)
         return packet->auth_bytes == 0 && !may_be_spoofed(session, packet);
+    if (sl_bfd_is_resuming(session))
+        return sl_bfd_check_resumed_auth(session, bytes, packet);
     if (now_ns - session->last_rx_ns >= 2 * session->detection_ns)
         session->auth.received_known = false;
     return packet->auth_bytes != 0 &&
@@ -598,8 +608,8 @@ static bool is_authentic(struct sl_bfd_session *session, const uint8_t *bytes,
 }
 
 /*
- * If the peer is still Up after a local restart, skip to Init so that this packet completes the
- * handshake.
+ * If the peer is still Up after an unplanned restart, skip to Init so that this packet completes
+ * the handshake.
  */
 static void resume_after_restart(struct sl_bfd_session *session, const struct sl_bfd_packet *packet)
 {
@@ -653,7 +663,8 @@ static void update_and_reply(struct sl_bfd_sessions *table, struct sl_bfd_sessio
 {
     bool state_changed = run_state_machine(table, session, now_ns);
     if (!state_changed && remote_changed) {
-        sl_bfd_set_intervals(table, session, now_ns); /* the Echo interval may have changed */
+        /* The Echo interval may have changed, or a restart may have ended. */
+        sl_bfd_set_intervals(table, session, now_ns);
         table->host.changed(table->host.context, &session->status);
     } else if (!state_changed) {
         update_timers(table, session, now_ns);
@@ -680,13 +691,14 @@ enum sl_bfd_drop sl_bfd_receive(struct sl_bfd_sessions *table, const uint8_t *by
     if (!is_authentic(session, bytes, &packet, now_ns))
         return SL_BFD_DROP_AUTH;
     sl_bfd_advance_clock(table, now_ns);
+    bool was_resuming = sl_bfd_is_resuming(session);
     session->status.received.packets++;
     session->status.received.bytes += SL_BFD_PACKET_BYTES + packet.auth_bytes;
     session->last_rx_ns = now_ns;
     session->stalled_ns = table->stalled_ns;
     memcpy(session->learned_local, path->local, sizeof(session->learned_local));
     resume_after_restart(session, &packet);
-    bool remote_changed = update_remote_state(session, &packet);
+    bool remote_changed = update_remote_state(session, &packet) || was_resuming;
     update_poll_sequence(session, packet.final);
     if (session->status.state == SL_BFD_ADMIN_DOWN) {
         update_timers(table, session, now_ns);

@@ -26,7 +26,8 @@ static uint32_t negotiated_echo_us(const struct sl_bfd_sessions *table,
     const struct sl_bfd_path path = sl_bfd_tx_path(session);
     uint32_t own_us = session->config.echo_tx_us, other_us = session->status.remote.min_echo_rx_us;
     if (table->host.send_echo == NULL || path.is_multihop || session->status.state != SL_BFD_UP ||
-        own_us == 0 || other_us == 0 || sl_ip_is_link_local(path.local))
+        own_us == 0 || other_us == 0 || sl_ip_is_link_local(path.local) ||
+        sl_bfd_uses_restart_timers(table, session))
         return 0;
     return own_us > other_us ? own_us : other_us;
 }

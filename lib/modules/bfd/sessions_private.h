@@ -9,6 +9,7 @@
 #include "lib/base/random.h"
 #include "lib/base/slot_map.h"
 #include "lib/base/timers.h"
+#include "lib/modules/bfd/restart.h"
 #include "lib/modules/bfd/sessions.h"
 
 enum sl_bfd_timer { SL_BFD_TIMER_SEND, SL_BFD_TIMER_DETECT, SL_BFD_TIMER_ECHO };
@@ -68,7 +69,29 @@ struct sl_bfd_sessions {
     uint32_t address_mask;
     uint64_t stalled_ns; /* cumulative local stall time */
     uint64_t called_ns;  /* time of the last clock update */
+
+    bool is_restarting;                 /* sl_bfd_prepare_restart() was called */
+    struct sl_bfd_saved_session *saved; /* sessions from before a restart, not yet resumed */
+    uint32_t saved_count;
+    uint64_t resume_until_ns;
 };
+
+/* Return true if the session was resumed after a restart and still awaits its first packet. */
+static inline bool sl_bfd_is_resuming(const struct sl_bfd_session *session)
+{
+    return session->status.state == SL_BFD_UP && session->status.received.packets == 0;
+}
+
+/*
+ * Return true if the session uses a long TX interval, without Echo, for a restart. This lasts until
+ * the peer responds to the new process. The link may still be coming up, and sending at the full
+ * rate would move the authentication sequence number out of the peer's window.
+ */
+static inline bool sl_bfd_uses_restart_timers(const struct sl_bfd_sessions *table,
+                                              const struct sl_bfd_session *session)
+{
+    return table->is_restarting || sl_bfd_is_resuming(session);
+}
 
 static inline bool sl_bfd_has_wildcard_local(const struct sl_bfd_path *path)
 {
@@ -114,6 +137,17 @@ bool sl_bfd_schedule_echo(struct sl_bfd_sessions *table, struct sl_bfd_session *
 /* Handle the Echo timer: send the next echo, or bring the session down on timeout. */
 void sl_bfd_on_echo_timer(struct sl_bfd_sessions *table, struct sl_bfd_session *session,
                           uint64_t now_ns);
+
+/* Bring a new session Up if it was saved before a restart. */
+void sl_bfd_resume_saved_session(struct sl_bfd_sessions *table, struct sl_bfd_session *session,
+                                 uint64_t now_ns);
+
+/*
+ * Authenticate the first packet of a resumed session. The peer kept sending during the restart, so
+ * its sequence number may be beyond the usual window. Earlier numbers are still replays.
+ */
+bool sl_bfd_check_resumed_auth(struct sl_bfd_session *session, const uint8_t *bytes,
+                               const struct sl_bfd_packet *packet);
 
 /* Apply jitter to an interval and return it in ns. */
 uint64_t sl_bfd_jittered_ns(struct sl_bfd_sessions *table, uint32_t interval_us);

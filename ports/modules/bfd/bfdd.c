@@ -349,6 +349,12 @@ int sl_bfdd_connect(const char *path)
     return sl_broker_run_job(sl_bfdd_connect_job, path, NULL);
 }
 
+void sl_bfdd_keep_links_open(const struct sl_bfdd *bfdd)
+{
+    for (uint32_t i = 0; i < bfdd->count; i++)
+        sl_broker_keep_open(bfdd->links[i]->source.fd);
+}
+
 int sl_bfdd_open(struct sl_bfdd **out, struct sl_loop *loop, const char *path, int initial_fd,
                  const struct sl_bfd_provider *provider)
 {

@@ -46,4 +46,7 @@ int sl_bfdd_connect_job(const char *path, const void *unused);
 int sl_bfdd_open(struct sl_bfdd **bfdd, struct sl_loop *loop, const char *path, int initial_fd,
                  const struct sl_bfd_provider *provider);
 
+/* Pass all connections to the broker, so that bfdd does not notice when this process exits. */
+void sl_bfdd_keep_links_open(const struct sl_bfdd *bfdd);
+
 __END_DECLS

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <functional>
 
 #include "tests/lab/fixture/node.h"
 #include "tests/lab/modules/bfd/router.h"
@@ -17,7 +18,7 @@ class BfdNode : public RouterTest<Bfdd>
   protected:
     struct Peer {
         std::string state;
-        long long downs, echo_us;
+        long long downs, echo_us, detection_us;
     };
 
     /* Returns the node's only session. Its state is "" if there is none. */
@@ -29,9 +30,30 @@ class BfdNode : public RouterTest<Bfdd>
         const char *state = json_string_value(json_object_get(one, "state"));
         Peer found = {state != nullptr ? state : "",
                       json_integer_value(json_object_get(one, "downs")),
-                      json_integer_value(json_object_get(one, "echo_us"))};
+                      json_integer_value(json_object_get(one, "echo_us")),
+                      json_integer_value(json_object_get(one, "detection_us"))};
         json_decref(all);
         return found;
+    }
+    /*
+     * Performs a planned restart, and expects that `downs` does not change. A busy machine may use
+     * up most of the 5 s that a restart is allowed, and then has another try.
+     */
+    static void expect_hitless_restart(Node &node, const std::function<void()> &start_and_settle,
+                                       const std::function<long long()> &downs)
+    {
+        ASSERT_TRUE(await("a restart that is unnoticed, or finishes in time", [&] {
+            const long long before = downs();
+            const auto began = std::chrono::steady_clock::now();
+            node.process().signal(SIGUSR2);
+            EXPECT_EQ(node.process().wait_exit(), 0);
+            start_and_settle();
+            const bool was_quick =
+                std::chrono::steady_clock::now() - began < std::chrono::seconds(4);
+            const bool was_noticed = downs() != before;
+            EXPECT_FALSE(was_quick && was_noticed) << node.process().err();
+            return was_quick || !was_noticed;
+        }));
     }
     static void becomes(const Node &node, const std::string &state)
     {
@@ -84,6 +106,34 @@ TEST_F(BfdNode, SessionComesUpWithDefaultLinuxOffloads)
     Node node(net(), 1);
     node.start({"--bfd.peers=10.77.0.2", "--bfd.interval=50ms", "--bfd.multiplier=20"});
     becomes(node, "up");
+}
+
+TEST_F(BfdNode, PlannedRestartKeepsAuthenticatedStaticSessionUp)
+{
+    const std::string file = run_dir() + "/restart.password";
+    std::ofstream(file) << "starling\n";
+    Node node(net(), 1), other(net(), 2);
+    auto start = [&](Node &which, const std::string &address) {
+        which.start({"--bfd.peers=" + address, "--bfd.interval=100ms", "--bfd.multiplier=30",
+                     "--bfd.auth=meticulous_sha1", "--bfd.password_file=" + file});
+    };
+    auto start_and_settle = [&] {
+        start(node, "10.77.0.2");
+        becomes(node, "up");
+        EXPECT_TRUE(await("the peer uses the configured timers",
+                          [&] { return peer(other).detection_us == 3000000; }));
+        becomes(other, "up");
+    };
+    start(other, "10.77.0.1");
+    std::ofstream(node.socket + ".bfd") << "a damaged file from an earlier restart";
+    start_and_settle();
+    EXPECT_TRUE(node.logs("the file is incomplete or corrupt"));
+    expect_hitless_restart(node, start_and_settle, [&] { return peer(other).downs; });
+
+    node.process().signal(SIGTERM);
+    EXPECT_TRUE(other.await_output({"events"}, "neighbor-admin-down"));
+    EXPECT_FALSE(std::filesystem::exists(node.socket + ".bfd"));
+    std::filesystem::remove(file);
 }
 
 class BfdNodeWithBird : public RouterTest<Bird>
@@ -295,6 +345,39 @@ TEST_F(BfdRouter, NodeRestartWithinDetectionTimeKeepsRoutes)
             return was_quick || !was_noticed;
         }));
     }
+}
+
+/* The node stays away for longer than the detection time, and than bfdd waits for a data plane. */
+TEST_F(BfdRouter, PlannedRestartKeepsSessionUpOnBothRouters)
+{
+    auto start_and_settle = [&] {
+        node->start({"--bfd.frr_socket=" + first->data_plane()},
+                    {"sh", "-c", "sleep 1.2 && exec \"$@\"", "sh"});
+        becomes(*node, "up");
+        EXPECT_TRUE(await("both routers are up, with the configured timers", [&] {
+            const std::string remote = second->show("bfd peers");
+            return remote.find("Transmission interval: 50ms", remote.find("Remote timers")) !=
+                       std::string::npos &&
+                   first->show("bfd peers").find("Status: up") != std::string::npos;
+        }));
+    };
+    expect_hitless_restart(*node, start_and_settle,
+                           [&] { return first->downs() + second->downs(); });
+    has_routes();
+}
+
+TEST_F(BfdRouter, AbandonedRestartIsDetectedAndReleasesBfdd)
+{
+    node->process().signal(SIGUSR2);
+    EXPECT_EQ(node->process().wait_exit(), 0);
+    ASSERT_TRUE(await("the peer detects the failure", [&] { return second->downs() > 0; }));
+    ASSERT_TRUE(await("bfdd has no data plane", [&] {
+        return first->show("bfd distributed").find("File descriptor") == std::string::npos;
+    }));
+    start();
+    EXPECT_TRUE(node->logs("the restart took too long"));
+    becomes(*node, "up");
+    has_routes();
 }
 
 /* No BFD packets are sent: a session is up while the peer is a live member. */
