@@ -173,6 +173,8 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
         handle_input(e, input);
     if (e->evidence.keeps_signatures)
         sl_signing_begin_step(e);
+    if (e->member->has_pending_addresses)
+        sl_self_advertise_addresses(e);
 
     struct sl_timer *timer;
     uint32_t fired = 0;

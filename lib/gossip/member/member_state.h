@@ -18,6 +18,7 @@ struct sl_member_state {
     char fields[SL_FIELDS_BYTES_MAX]; /* storage for identity.fields */
     uint8_t service_field;            /* SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or 0 */
     bool is_unreachable;
+    bool has_pending_addresses; /* the view had no space for the record with the new addresses */
     struct sl_tag_info tags;
     uint64_t wall_s; /* Unix time at startup, at least SL_GENERATION_EPOCH_S */
     struct sl_recent_changes settle;

@@ -258,6 +258,12 @@ bool sl_self_advertise_tags(struct sl_engine *e, const struct sl_tag_info *info)
     return false;
 }
 
+void sl_self_advertise_addresses(struct sl_engine *e)
+{
+    e->member->has_pending_addresses =
+        e->phase < SL_PHASE_LEAVING && !advertise_fields(e, e->member->service_field);
+}
+
 int sl_engine_set_addresses(struct sl_engine *e, uint64_t now_ns, const void *addresses,
                             uint32_t bytes)
 {
@@ -266,6 +272,9 @@ int sl_engine_set_addresses(struct sl_engine *e, uint64_t now_ns, const void *ad
     if (bytes != sizeof(*to) || (!sl_endpoint_is_set(&to->v4) && !sl_endpoint_is_set(&to->v6)) ||
         sl_endpoint_is_set(&to->second) != (e->planes != NULL))
         return -EINVAL;
+    SL_ASSERT(now_ns >= e->now_ns);
+    e->now_ns = now_ns;
+    /* The port has already moved, so keep the new addresses even if they cannot be announced. */
     config->v4 = to->v4;
     config->v6 = to->v6;
     config->second = to->second;
@@ -273,11 +282,13 @@ int sl_engine_set_addresses(struct sl_engine *e, uint64_t now_ns, const void *ad
     config->bound_v6 = to->bound_v6;
     config->bound_second = to->bound_second;
     publish_addresses(e);
-    build_identity(e);
     /* Recheck which members are up, because this node's address families may have changed. */
     sl_engine_mark_member_dirty(e, SL_SLOT_NONE);
-    int error = sl_view_set_identity(e->view, e->self_slot, &e->member->identity);
-    return error ? error : sl_engine_announce(e, now_ns);
+    if (e->phase >= SL_PHASE_LEAVING)
+        return -ESHUTDOWN;
+    build_identity(e);
+    sl_self_advertise_addresses(e);
+    return e->member->has_pending_addresses ? -ENOBUFS : 0;
 }
 
 /* ---- Member records and sync requests ---- */

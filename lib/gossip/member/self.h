@@ -57,6 +57,11 @@ bool sl_self_advertise_keys(struct sl_engine *e, const struct sl_key_info *info)
  * record.
  */
 bool sl_self_advertise_tags(struct sl_engine *e, const struct sl_tag_info *info);
+/*
+ * Publish a new ALIVE record with this node's addresses. If there is no space for the record, set
+ * has_pending_addresses, so that the next engine step retries.
+ */
+void sl_self_advertise_addresses(struct sl_engine *e);
 void sl_self_disseminate(struct sl_engine *e);
 bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *endpoint);
 

@@ -254,4 +254,16 @@ TEST(StateRecord, SignedRecordRequiresCompleteSignature)
     EXPECT_FALSE(sl_state_record_read(record, SL_STATE_HEAD_BYTES, &read)) << "no such algorithm";
 }
 
+TEST_F(SignedClaims, AddressChangeNeverPublishesUnsignedClaim)
+{
+    form(cluster, 3);
+    sl_engine *e = cluster.node(2).engine;
+    sl_engine_addresses addresses = {};
+    addresses.v4 = Cluster::address_of(9);
+    ASSERT_EQ(sl_engine_set_addresses(e, cluster.now(), &addresses, sizeof(addresses)), 0);
+    const sl_cold *claim = sl_view_cold_record(e->view, e->self_slot);
+    EXPECT_EQ(claim->v4_ip[3], 9);
+    EXPECT_NE(sl_cold_public_key(claim), nullptr);
+}
+
 } // namespace

@@ -77,4 +77,22 @@ TEST_F(Validation, NoAmplificationToUnvalidatedAddress)
         << "a PING of its own at most";
 }
 
+TEST(AddressChange, IsAnnouncedOnceMemberRecordsAreAvailable)
+{
+    Cluster cluster;
+    form(cluster, 2);
+    ClusterNode &n2 = cluster.node(2);
+    sl_engine_addresses addresses = {};
+    addresses.v4 = n2.config.v4;
+    // No grace period ends in this loop, so the replaced records exhaust the pool.
+    int error = 0;
+    while (error == 0 && ++addresses.v4.port != 0)
+        error = sl_engine_set_addresses(n2.engine, cluster.now(), &addresses, sizeof(addresses));
+    ASSERT_EQ(error, -ENOBUFS);
+    cluster.run(2 * kS);
+    const sl_view *view = sl_engine_view(cluster.node(1).engine);
+    EXPECT_EQ(sl_view_cold_record(view, sl_view_find(view, n2.id_of("n2"), nullptr))->v4_port,
+              addresses.v4.port);
+}
+
 } // namespace
