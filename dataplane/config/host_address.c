@@ -68,6 +68,10 @@ static struct sl_address_choice select_address(const struct sl_options *o,
 static enum sl_own_state get_address_state(const struct sl_options *o, bool is_v6)
 {
     const struct sl_options_family *family = is_v6 ? &o->v6 : &o->v4;
+    struct sl_own_address own = {.set = true};
+    memcpy(own.ip, family->address, sizeof(own.ip));
+    if (o->auto_address && is_from_other_interface(o, is_v6, &own))
+        return SL_OWN_MISSING;
     return sl_own_address_state(o->port.device, is_v6, family->address);
 }
 

@@ -290,6 +290,18 @@ struct sl_own_address sl_own_address_on_same_interface(const struct sl_own_addre
     return find_nth_address(interface, is_v6, IFF_UP, 0);
 }
 
+static bool has_carrier(const char *interface, bool is_v6)
+{
+    struct ifreq request = {0};
+    const int fd = open_socket("", is_v6);
+    if (fd < 0)
+        return false;
+    snprintf(request.ifr_name, sizeof(request.ifr_name), "%s", interface);
+    const int rc = ioctl(fd, SIOCGIFFLAGS, &request);
+    close(fd);
+    return rc == 0 && (request.ifr_flags & IFF_RUNNING) != 0;
+}
+
 enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const uint8_t *ip)
 {
     struct sl_address_list list = sl_own_address_list(is_v6);
@@ -300,6 +312,9 @@ enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const 
                 list.all[i].interface.ifr_flags & IFF_RUNNING ? SL_OWN_USABLE : SL_OWN_NO_CARRIER;
     }
     free(list.all);
+    /* The address may be on another interface, such as lo, but packets must cross this one. */
+    if (state == SL_OWN_USABLE && interface[0] != '\0' && !has_carrier(interface, is_v6))
+        state = SL_OWN_NO_CARRIER;
     return can_bind(interface, is_v6, ip) ? state : SL_OWN_MISSING;
 }
 

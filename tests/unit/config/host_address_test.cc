@@ -237,4 +237,29 @@ TEST_F(AddressSearch, DropsIpv4OnlyIfItsProbesGetNoReply)
     EXPECT_EQ(try_next(), "fd77::3");
 }
 
+TEST_F(AddressSearch, BoundPortHasNoLinkWhileItsInterfaceIsDown)
+{
+    ip("address add 10.96.0.50/32 dev lo");
+    await_link();
+    strcpy(options_->port.device, "in");
+    options_->auto_address = false;
+    options_->v4.set = true;
+    inet_pton(AF_INET, "10.96.0.50", options_->v4.address);
+    EXPECT_TRUE(sl_host_address_has_link(options_.get()));
+    ip("link set in down");
+    EXPECT_FALSE(sl_host_address_has_link(options_.get()));
+}
+
+TEST_F(AddressSearch, ConfirmedAddressThatMovesToOtherPlaneIsAbandoned)
+{
+    strcpy(options_->port.device, "in");
+    strcpy(options_->second.port.text, "udp:out");
+    seeds({"10.77.0.1"});
+    ASSERT_EQ(select_address(), "10.77.0.3");
+    search_.is_confirmed[0] = true;
+    ip("address del 10.77.0.3/24 dev in\n address add 10.77.0.4/24 dev in\n"
+       "address add 10.77.0.3/24 dev out");
+    EXPECT_EQ(select_address(), "10.77.0.4");
+}
+
 } // namespace
