@@ -167,8 +167,9 @@ void sl_zone_handle_ping_timeout(struct sl_engine *e, uint32_t slot, uint64_t pr
 
 static void apply_deferred_accusation(struct sl_engine *e, const struct sl_zone_deferred *deferred)
 {
-    uint64_t current = sl_view_slot_word(e->view, deferred->slot);
-    if (!sl_word_is_live(current) ||
+    uint64_t current;
+    const uint32_t slot = sl_view_find(e->view, deferred->id, &current);
+    if (slot == SL_SLOT_NONE || !sl_word_is_live(current) ||
         sl_word_incarnation(current) != sl_word_incarnation(deferred->word))
         return;
     /*
@@ -176,9 +177,9 @@ static void apply_deferred_accusation(struct sl_engine *e, const struct sl_zone_
      * from the zone shows that this node is not isolated.
      */
     if (deferred->final)
-        sl_suspicion_handle_final_probe(e, deferred->slot, e->now_ns, false);
+        sl_suspicion_handle_final_probe(e, slot, e->now_ns, false);
     else
-        sl_suspicion_raise_local(e, deferred->slot, deferred->word);
+        sl_suspicion_raise_local(e, slot, deferred->word);
 }
 
 bool sl_zone_admit_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
@@ -193,7 +194,8 @@ bool sl_zone_admit_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
     if (watch->last_reply_ns >= probe_start_ns)
         return true;
     if (watch->deferred_count < SL_ZONE_DEFERRED_MAX)
-        watch->deferred[watch->deferred_count++] = (struct sl_zone_deferred){slot, word, final};
+        watch->deferred[watch->deferred_count++] =
+            (struct sl_zone_deferred){sl_view_slot_id(e->view, slot), word, final};
     sl_zone_probe_canaries(e, zone, slot);
     if (watch->probing == 0)
         watch->deferred_count = 0; /* no check is running, so drop the accusations */

@@ -51,7 +51,7 @@ struct sl_zone_report {
 
 /* An accusation that is deferred until probes show that the member's zone is reachable. */
 struct sl_zone_deferred {
-    uint32_t slot;
+    uint64_t id; /* not a slot, which another member may reuse before the check ends */
     uint64_t word;
     bool final; /* the accusation came from a final probe */
 };

@@ -391,4 +391,25 @@ TEST_F(ZoneReachability, WorksWithMoreThanThousandZones)
     EXPECT_EQ(cluster.node(1).status_of("n101"), SL_ALIVE);
 }
 
+TEST_F(ZoneReachability, DeferredAccusationSparesMemberThatReusesTheSlot)
+{
+    form(8, 10, 0);
+    ClusterNode &n1 = cluster.node(1);
+    sl_engine *e = n1.engine;
+    uint64_t word;
+    const uint32_t slot = sl_view_find(e->view, n1.id_of("n101"), &word);
+    cluster.reachable = [](int from, int to) { return from == 50 || to == 50; };
+    cluster.run(10 * kMs);
+    n1.step(nullptr);
+    ASSERT_FALSE(sl_zone_admit_accusation(e, slot, word, cluster.now(), false));
+    sl_retention_reap_member(e, slot);
+    n1.step(nullptr);
+    cluster.run(2 * cluster.grace_ns);
+    Puppet successor(cluster, 50, "n50");
+    successor.gossip(n1, {successor.alive("n50", word, 50)});
+    ASSERT_EQ(sl_view_find(e->view, n1.id_of("n50"), nullptr), slot);
+    sl_zone_handle_reply(e, sl_view_find(e->view, n1.id_of("n102"), nullptr));
+    EXPECT_EQ(n1.status_of("n50"), SL_ALIVE);
+}
+
 } // namespace
