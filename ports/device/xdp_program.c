@@ -15,13 +15,18 @@
 #include "lib/api/macros.h"
 #include "ports/os/netlink.h"
 
-/* The `ip link` keyword and netlink flag of each XDP attach mode, indexed by XDP_ATTACHED_*. */
+/*
+ * The `ip link` keyword, netlink flag, and program ID attribute of each XDP attach mode. An
+ * offloaded program can coexist with one in either other mode. It comes last, because opening or
+ * closing a port affects only the other program.
+ */
 static const struct mode {
     const char *keyword;
     uint32_t flag;
-} modes[] = {[XDP_ATTACHED_DRV] = {"xdp", XDP_FLAGS_DRV_MODE},
-             [XDP_ATTACHED_SKB] = {"xdpgeneric", XDP_FLAGS_SKB_MODE},
-             [XDP_ATTACHED_HW] = {"xdpoffload", XDP_FLAGS_HW_MODE}};
+    uint16_t id_attribute;
+} modes[] = {{"xdp", XDP_FLAGS_DRV_MODE, IFLA_XDP_DRV_PROG_ID},
+             {"xdpgeneric", XDP_FLAGS_SKB_MODE, IFLA_XDP_SKB_PROG_ID},
+             {"xdpoffload", XDP_FLAGS_HW_MODE, IFLA_XDP_HW_PROG_ID}};
 
 struct attached {
     char name[BPF_OBJ_NAME_LEN]; /* empty if there is no program or the query is denied */
@@ -48,14 +53,11 @@ static void parse_xdp_attributes(void *context, const struct nlmsghdr *message)
 {
     struct attached *program = context;
     const struct nlattr *xdp = sl_netlink_find_attr(message, sizeof(struct ifinfomsg), IFLA_XDP);
-    uint8_t mode = 0;
-    uint32_t id = 0;
-    sl_netlink_copy_attr(sl_netlink_find_nested(xdp, IFLA_XDP_ATTACHED), &mode, sizeof(mode));
-    sl_netlink_copy_attr(sl_netlink_find_nested(xdp, IFLA_XDP_PROG_ID), &id, sizeof(id));
-    if (id == 0 || mode >= SL_COUNT_OF(modes))
-        return;
-    program->mode = &modes[mode];
-    program->id = id;
+    for (size_t i = 0; i < SL_COUNT_OF(modes) && program->id == 0; i++) {
+        program->mode = &modes[i];
+        sl_netlink_copy_attr(sl_netlink_find_nested(xdp, program->mode->id_attribute), &program->id,
+                             sizeof(program->id));
+    }
 }
 
 static struct attached query_attached_program(unsigned index)

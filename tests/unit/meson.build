@@ -185,3 +185,7 @@ test('top', executable('top-tests', files('cli/top_test.cc'), dependencies: [dep
 
 test('resolver', executable('resolver-tests', files('dns/resolver_test.cc'), dependencies: [dep_ports_plain, gtest],
   kwargs: test_program), protocol: 'gtest', suite: ['unit', 'race'])
+
+test('xdp-program', executable('xdp-program-tests', files('device/xdp_program_test.cc'),
+    link_args: '-Wl,--wrap=sl_netlink_transact_once', dependencies: [dep_ports_plain, gtest], kwargs: test_program),
+  protocol: 'gtest', suite: 'unit')
