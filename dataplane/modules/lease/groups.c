@@ -239,11 +239,11 @@ static int find_or_create_group(struct sl_options *o, const char *section, char 
 static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry, char *errbuf,
                        size_t errbuf_size)
 {
-    if (entry->key == NULL)
-        return 0;
     const int group = find_or_create_group(o, entry->section, errbuf, errbuf_size);
     if (group < 0)
         return group;
+    if (entry->key == NULL)
+        return 0;
     const struct sl_rename *renamed = sl_renamed_option(SECTION_KIND, entry->key);
     if (renamed != NULL)
         return sl_option_format_error(errbuf, errbuf_size,
@@ -284,7 +284,7 @@ struct check {
 
 /*
  * Format the error "FILE:LINE: [vip NAME] key: message". For an unset option, use the group's first
- * line.
+ * line. Omit the line if the section is empty.
  */
 static int __attribute__((format(printf, 3, 4)))
 report_group_error(const struct check *c, const char *key, const char *format, ...)
@@ -301,9 +301,12 @@ report_group_error(const struct check *c, const char *key, const char *format, .
         if (lines[i] != 0 && (line == 0 || lines[i] < line))
             line = lines[i];
     }
-    return sl_option_format_error(c->errbuf, c->errbuf_size, "%s:%u: [vip %s] %s: %s",
-                                  c->options->file, line, c->options->leases[c->group].name, key,
-                                  message);
+    char position[16] = "";
+    if (line != 0)
+        snprintf(position, sizeof(position), ":%u", line);
+    return sl_option_format_error(c->errbuf, c->errbuf_size, "%s%s: [vip %s] %s: %s",
+                                  c->options->file, position, c->options->leases[c->group].name,
+                                  key, message);
 }
 
 static bool is_same_address(const struct sl_options_family *a, const struct sl_options_family *b)

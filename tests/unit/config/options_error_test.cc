@@ -89,6 +89,12 @@ TEST_F(Options, EachVipGroupHasOwnOptionsAndDefaults)
     EXPECT_FALSE(sl_groups_are_equal(before.get(), o_.get()));
 }
 
+TEST_F(Options, EmptyVipSectionIsRejected)
+{
+    const std::string message = "FILE: [vip x] candidates: list the members";
+    EXPECT_EQ(complaint(kVoters + "[vip x]\n").substr(0, message.size()), message);
+}
+
 TEST_F(Options, VipGroupErrorGivesNameAndLine)
 {
     const std::string group = kVoters + "[vip x]\ncandidates = a\n";
@@ -105,7 +111,7 @@ TEST_F(Options, VipGroupErrorGivesNameAndLine)
         {"[vip y]\nrequire_quorum = no", "FILE:13: [vip y] candidates: list the members"},
         {"[vip y]\ncandidates = a:b", "FILE:13: [vip y] candidates = a:b: expected NAME or"},
         {"[vip y]\ncandidates = a, a", "FILE:13: [vip y] candidates: group 'y' lists"},
-        {"[vip]\ncandidates = a", "FILE:13: [vip] a group needs a name"},
+        {"[vip]\ncandidates = a", "FILE:12: [vip] a group needs a name"},
         {"address = 10.0.0.9/24\n[vip y]\ncandidates = a\naddress = 10.0.0.9/8",
          "FILE:15: [vip y] address: group 'x' already uses this address"},
     };
@@ -121,7 +127,7 @@ TEST_F(Options, MoreThanNinetyGroupsAreRefused)
         groups += "[vip g" + std::to_string(i) + "]\ncandidates = a\n";
     EXPECT_EQ(load(kMinimalConfig + groups), 0) << last_error();
     EXPECT_EQ(complaint(groups + "[vip more]\ncandidates = a\n"),
-              "FILE:191: [vip more] a node can have at most 90 groups");
+              "FILE:190: [vip more] a node can have at most 90 groups");
 }
 
 TEST_F(Options, MissingOptionErrorSuggestsFix)
