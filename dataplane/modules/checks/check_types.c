@@ -186,7 +186,19 @@ static _Noreturn void run_http_check(const char *url)
     _exit(status < 200 || status >= 400);
 }
 
-void sl_check_exec(const struct sl_check_config *c, int output_fd)
+/*
+ * Make the kernel kill this process group when the pipe's write end is closed, even if that happens
+ * because the runner was killed. PR_SET_PDEATHSIG alone would spare the children of a shell. The
+ * descriptor must stay open across exec.
+ */
+static void kill_group_on_hangup(int fd)
+{
+    fcntl(fd, F_SETOWN, -getpid());
+    fcntl(fd, F_SETSIG, SIGKILL);
+    fcntl(fd, F_SETFL, O_ASYNC);
+}
+
+void sl_check_exec(const struct sl_check_config *c, int output_fd, int lifeline_fd)
 {
     sigset_t none;
     /*
@@ -201,7 +213,8 @@ void sl_check_exec(const struct sl_check_config *c, int output_fd)
     dup2(open("/dev/null", O_RDONLY), STDIN_FILENO);
     dup2(output_fd, STDOUT_FILENO);
     dup2(output_fd, STDERR_FILENO);
-    sl_process_close_other_fds(STDERR_FILENO, -1);
+    kill_group_on_hangup(lifeline_fd);
+    sl_process_close_other_fds(STDERR_FILENO, lifeline_fd);
     drop_privileges(c);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (c->tcp[0] != '\0')

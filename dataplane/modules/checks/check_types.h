@@ -29,6 +29,8 @@ int sl_check_open_pidfd(const char *path, struct sl_pid_file *file, const char *
 
 /**
  * Run a TCP, HTTP, or command check, and exit with status 0 on success. The caller must have forked
- * first, because this function takes over the calling process.
+ * first, because this function takes over the calling process. `lifeline_fd` is the read end of a
+ * pipe: closing its write end kills the check's process group.
  */
-__attribute__((noreturn)) void sl_check_exec(const struct sl_check_config *config, int output_fd);
+__attribute__((noreturn)) void sl_check_exec(const struct sl_check_config *config, int output_fd,
+                                             int lifeline_fd);

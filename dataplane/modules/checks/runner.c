@@ -27,9 +27,10 @@ struct check {
     struct sl_check_status status;
     struct sl_pid_file pid_file;
     uint64_t started_ns, due_ns;
-    pid_t child;   /* process that is running the check, or 0 */
-    int pidfd;     /* pidfd of `child` or of the PID file's process, or -1 */
-    int output_fd; /* pipe from the child, or -1 */
+    pid_t child;     /* process that is running the check, or 0 */
+    int pidfd;       /* pidfd of `child` or of the PID file's process, or -1 */
+    int output_fd;   /* pipe from the child, or -1 */
+    int lifeline_fd; /* pipe whose closing kills the child's process group, or -1 */
     uint32_t column;
     char line[120]; /* the child's last nonempty line of output */
 };
@@ -73,6 +74,7 @@ static void reset_check_run(struct check *c)
 {
     close_fd(&c->pidfd);
     close_fd(&c->output_fd);
+    close_fd(&c->lifeline_fd);
     c->child = 0;
 }
 
@@ -95,15 +97,16 @@ static void poll_pid_file_check(struct check *c, bool has_exited)
 
 static void spawn_check(struct check *c)
 {
-    int ends[2] = {-1, -1};
+    int ends[2] = {-1, -1}, lifeline[2] = {-1, -1};
     c->column = 0;
     c->line[0] = '\0';
     c->started_ns = runner.now_ns;
     c->due_ns = runner.now_ns + c->config.timeout_ns;
-    c->child = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
+    c->child = pipe2(ends, O_CLOEXEC) == 0 && pipe(lifeline) == 0 ? fork() : -1;
     if (c->child == 0)
-        sl_check_exec(&c->config, ends[1]);
+        sl_check_exec(&c->config, ends[1], lifeline[0]);
     c->output_fd = ends[0];
+    c->lifeline_fd = lifeline[1];
     c->pidfd = c->child > 0 ? (int)syscall(SYS_pidfd_open, c->child, 0) : -1;
     if (c->pidfd < 0 || fcntl(c->output_fd, F_SETFL, O_NONBLOCK) != 0) {
         record_result(c, false, "cannot start", strerror(errno));
@@ -111,6 +114,7 @@ static void spawn_check(struct check *c)
         reset_check_run(c);
     }
     close_fd(&ends[1]);
+    close_fd(&lifeline[0]);
 }
 
 /*
@@ -190,7 +194,8 @@ static void configure_checks(const struct sl_check_options *options, bool is_rel
 {
     static struct check next[SL_CHECKS_MAX];
     for (uint32_t i = 0; i < options->count; i++) {
-        next[i] = (struct check){.pidfd = -1, .output_fd = -1, .status.is_passing = is_reload};
+        next[i] = (struct check){
+            .pidfd = -1, .output_fd = -1, .lifeline_fd = -1, .status.is_passing = is_reload};
         memcpy(&next[i].config, &options->all[i], sizeof(next[i].config));
         strcpy(next[i].status.name, options->all[i].name);
         if (options->all[i].http[0] != '\0')

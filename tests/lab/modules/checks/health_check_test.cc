@@ -250,5 +250,21 @@ TEST_F(HealthChecks, ReloadAddsChangesAndRemovesChecks)
     EXPECT_TRUE(becomes("alive"));
     EXPECT_TRUE(node().await_alarm_cleared("check-failed"));
 }
+
+TEST_F(HealthChecks, PipelineDoesNotOutliveKilledRunner)
+{
+    start("[check a]\ntimeout = 1h\ncommand = sleep 600 | (touch " + file + " && cat)\n");
+    ASSERT_TRUE(await("the pipeline runs", [&] { return access(file.c_str(), F_OK) == 0; }));
+    /* TearDown() looks for leftover processes. */
+    kill(child_of(child_of(node().process().pid())), SIGKILL);
+}
+
+TEST_F(HealthChecks, ReloadReportsThatFirstCheckNeedsRestart)
+{
+    start("");
+    ASSERT_TRUE(becomes("alive"));
+    EXPECT_EQ(reload("[check a]\ncommand = true\n"),
+              "applied:         nothing\nneeds a restart: check.*\n");
+}
 } // namespace
 } // namespace lab
