@@ -82,25 +82,36 @@ static int measure_poll_mode_node(struct comparison *cmp)
     return 0;
 }
 
+static int report_failed_trial(enum system system)
+{
+    bench_progress_end();
+    fprintf(stderr,
+            "starling-bench: a %s trial failed; use an idle host or a longer --trial-time\n",
+            names[system]);
+    return -1;
+}
+
 static int measure_all_responders(struct comparison *cmp)
 {
     struct bench_peer_result result;
     bench_pin_to_server_cpu(&cmp->cpus);
     if (measure_poll_mode_node(cmp) != 0)
-        return -1;
+        return report_failed_trial(STARLING);
     bench_pin_to_client_cpus(&cmp->cpus);
     bench_progress("compare: %s", names[STARLING_UDP]);
     if (bench_node_peer_run(cmp->node, &cmp->ping, cmp->cpus.cpu, options.trial_ms, &result) != 0)
-        return -1;
+        return report_failed_trial(STARLING_UDP);
     record_trial(&cmp->rows[STARLING_UDP], result.acks_per_s, result.cpu_ns_per_ack);
     bench_progress("compare: a kernel socket");
     if (bench_kernel_peer_run(cmp->kernel, options.trial_ms, &result) != 0)
-        return -1;
+        return report_failed_trial(KERNEL);
     record_trial(&cmp->rows[KERNEL], result.acks_per_s, result.cpu_ns_per_ack);
+    if (cmp->memberlist == NULL)
+        return 0;
     bench_progress("compare: %s", names[MEMBERLIST]);
-    if (cmp->memberlist != NULL &&
-        bench_memberlist_peer_run(cmp->memberlist, options.trial_ms, &result) == 0)
-        record_trial(&cmp->rows[MEMBERLIST], result.acks_per_s, result.cpu_ns_per_ack);
+    if (bench_memberlist_peer_run(cmp->memberlist, options.trial_ms, &result) != 0)
+        return report_failed_trial(MEMBERLIST);
+    record_trial(&cmp->rows[MEMBERLIST], result.acks_per_s, result.cpu_ns_per_ack);
     return 0;
 }
 

@@ -189,6 +189,21 @@ TEST(Bench, CompareIncludesBaselineAndKernelSocket)
     EXPECT_EQ(has(run, "\"memberlist\":"), SL_BENCH_HAS_MEMBERLIST == 1) << run.output;
 }
 
+TEST(Bench, CompareFailsIfMemberlistDoesNotReply)
+{
+    /* The fake memberlist reports the discard port as its own, and no CPU time. */
+    const Outcome run = shell(R"sh((
+        dir=$(mktemp -d) && trap 'rm -r "$dir"' EXIT && mkdir -p "$dir/bench/rate" || exit 2
+        fake=$dir/bench/rate/starling-bench-memberlist
+        printf '#!/bin/sh\necho 9\nwhile read line; do echo 0; done\n' >"$fake"
+        chmod +x "$fake"
+        cp )sh" SL_BENCH_PROGRAM R"sh( "$dir"
+        "$dir/starling-bench" compare --no-huge --members 1000 --trial-time 20ms --repetitions 1
+    ))sh");
+    EXPECT_EQ(run.code, 1) << run.output;
+    EXPECT_TRUE(has(run, "trial failed")) << run.output;
+}
+
 TEST(Bench, HelpWorksAfterOtherOptions)
 {
     Outcome run = bench("packet --members 1000 --help");
