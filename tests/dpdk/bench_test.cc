@@ -204,6 +204,14 @@ TEST(Bench, CompareFailsIfMemberlistDoesNotReply)
     EXPECT_TRUE(has(run, "trial failed")) << run.output;
 }
 
+/* The benchmark asserts that each responder gets its senders in the requested order. */
+TEST(Bench, RandomOrderAlsoAppliesToUnencryptedNode)
+{
+    const Outcome run = bench("encrypted --random-order --repetitions 1" + QUICK);
+    EXPECT_EQ(run.code, 0) << run.output;
+    EXPECT_TRUE(has(run, "\"clear_mpps\":")) << run.output;
+}
+
 TEST(Bench, HelpWorksAfterOtherOptions)
 {
     Outcome run = bench("packet --members 1000 --help");
