@@ -119,7 +119,9 @@ json_t *sl_kube_request(struct sl_kube_client *client, const char *method, json_
     client->status = 0;
     if (result == CURLE_OK)
         curl_easy_getinfo(client->curl, CURLINFO_RESPONSE_CODE, &client->status);
-    if (client->status / 100 == 2)
+    const bool was_malformed = client->is_malformed;
+    client->is_malformed = client->status / 100 == 2 && response == NULL;
+    if (client->status / 100 == 2 && !client->is_malformed)
         return json_incref(response);
     if (client->status == 409) /* conflict: another replica wrote first, which is normal */
         return NULL;
@@ -130,12 +132,13 @@ json_t *sl_kube_request(struct sl_kube_client *client, const char *method, json_
     if (client->status == 429 || client->status >= 500)
         sl_kube_limit_pause(&client->limit, (uint64_t)retry_after_s, sl_loop_now_ns());
     __atomic_fetch_add(&client->failures, 1, __ATOMIC_RELAXED);
-    if (client->status != status_before)
+    const char *reason =
+        client->is_malformed ? "the response is not JSON" : sl_json_get_text(response, "message");
+    if (client->status != status_before || client->is_malformed != was_malformed)
         SL_LOG(SL_LOG_WARNING,
                "%s %s: status %ld (%s); if this persists, see FAILED REQUESTS in starling-kube(8)",
                method, url, client->status,
-               result != CURLE_OK ? curl_easy_strerror(result)
-                                  : sl_json_get_text(response, "message"));
+               result != CURLE_OK ? curl_easy_strerror(result) : reason);
     return NULL;
 }
 

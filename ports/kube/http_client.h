@@ -16,6 +16,7 @@ struct sl_kube_client {
     char token_path[PATH_MAX];  /* bearer token file; empty to send no token */
     struct sl_kube_limit limit; /* rate limiter for callers; paused on 429 and 5xx */
     long status;                /* HTTP status of the last request, or 0 if the transfer failed */
+    bool is_malformed;          /* the last response had a 2xx status but was not JSON */
     uint64_t failures;          /* failed requests; also read by the metrics thread */
 };
 
@@ -51,7 +52,7 @@ void sl_kube_client_set_server(struct sl_kube_client *client, const char *host, 
  * must free, or NULL if the transfer fails, the status is not 2xx, or the response is not JSON.
  *
  * Status 409, and 404 for a Node, are expected, so they are neither counted nor logged. Other
- * failed requests are counted, and logged if the status differs from the previous one.
+ * failed requests are counted, and logged unless the previous one failed in the same way.
  */
 json_t *sl_kube_request(struct sl_kube_client *client, const char *method, json_t *body,
                         const char *path_format, ...) __attribute__((format(printf, 4, 5)));

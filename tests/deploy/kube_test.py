@@ -56,14 +56,14 @@ class Servers(http.server.BaseHTTPRequestHandler):
     test = None
 
     def reply(self, value, status=200):
-        body = json.dumps(value).encode()
+        body = value if isinstance(value, bytes) else json.dumps(value).encode()
         self.wfile.write(f"HTTP/1.1 {status} -\r\nRetry-After: 2\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body)
 
     def do_GET(self):
         dead = [{"name": name, "status": self.test.status} for name in ("n3", "../secrets")]
         if self.path == "/v1/members/unresponsive":
             self.test.rounds.release()
-            self.reply({"members": dead if self.test.status == "dead" else []})
+            self.reply(self.test.raw_reply or {"members": dead if self.test.status == "dead" else []})
         elif self.path == "/v1/members/left":
             self.reply({"members": dead if self.test.status == "left" else []})
         elif self.path == "/v1/members":
@@ -92,6 +92,7 @@ class Servers(http.server.BaseHTTPRequestHandler):
 
 class Kube(unittest.TestCase):
     service_address = "127.0.0.1"
+    raw_reply = None
 
     def start(self, *options, dry_run=True, n3=IS_SILENT, status="dead", statuses=(), third_machines=()):
         options += ("--dry-run",) if dry_run else ()
@@ -175,6 +176,13 @@ class Kube(unittest.TestCase):
         self.assertEqual(repeated["path"], "/api/v1/namespaces/shop/pods/ready/status")
         self.assertEqual(repeated["body"]["metadata"], {"resourceVersion": "7"})
         self.assertEqual(event["body"]["involvedObject"]["name"], "n3")
+
+    def test_a_response_that_is_not_json_is_logged_once(self):
+        self.raw_reply = b"<html>"
+        process = self.start()
+        self.await_rounds(3)
+        process.kill()
+        self.assertEqual(process.stderr.read().count("the response is not JSON"), 1)
 
     def test_dry_run_writes_only_an_event(self):
         self.start()
