@@ -81,6 +81,17 @@ TEST_F(PolicyFile, ReportsBadRecordAndAcceptsOthers)
     EXPECT_EQ(reader.policies.size(), 2u);
 }
 
+TEST_F(PolicyFile, InvalidRecordsMustBeReissuedRatherThanRestored)
+{
+    Authority("file:" + path, 2).revoke("n1");
+    Follower reader(issuer.store);
+    ASSERT_TRUE(reader.await_alarm(SL_AUTHORITY_LOST, "store reports revision"));
+    EXPECT_NE(reader.alarms[SL_AUTHORITY_LOST].find("issue them again"), std::string::npos);
+    issuer.writer.is_key_verified = true;
+    issuer.revoke("n1");
+    EXPECT_TRUE(reader.await_alarm_cleared(SL_AUTHORITY_LOST));
+}
+
 TEST(PolicyJson, TextAndBinaryValuesRoundTrip)
 {
     Authority issuer("");

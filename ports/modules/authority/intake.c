@@ -191,7 +191,7 @@ void sl_intake_end_store_listing(struct sl_intake *in, uint64_t revision, uint32
         snprintf(text, sizeof(text),
                  "the policy store reports revision %" PRIu64
                  ", but the latest signed record has revision %" PRIu64
-                 ": records were deleted or the revision was altered",
+                 ": records are missing or invalid, or the revision was altered",
                  revision, in->max_revision);
     else if (revision < in->list_min_revision)
         snprintf(text, sizeof(text),
@@ -204,9 +204,14 @@ void sl_intake_end_store_listing(struct sl_intake *in, uint64_t revision, uint32
                  "the policy store has %" PRIu32 " signed records, but previously had %" PRIu32
                  ": records were deleted or replaced, or the store was reset",
                  count, in->list_min_count);
-    raise_alarm(in, SL_AUTHORITY_LOST, text,
-                "known policy records remain in effect; run `starling policy restore` to write "
-                "them back to the store");
+    raise_alarm(
+        in, SL_AUTHORITY_LOST, text,
+        in->list_has_bad
+            ? "run `starling policy restore` to write known records back to the store; invalid "
+              "records, such as revocations that Starling 0.9 signed, are not in effect, so issue "
+              "them again"
+            : "known policy records remain in effect; run `starling policy restore` to write "
+              "them back to the store");
 }
 
 void sl_intake_report_heartbeat(struct sl_intake *in, uint64_t revision, bool is_complete)
