@@ -37,6 +37,10 @@ enum sl_link sl_port_query_link(const struct sl_port *port)
     return up ? SL_LINK_UP : SL_LINK_DOWN;
 }
 
+/*
+ * ECMP sockets are excluded. They are polled so rarely that a light flood overflows them, and
+ * missed packets make the node report a stall, which delays failure detection.
+ */
 static struct sl_port_counts udp_counts(const struct sl_port *port)
 {
     struct sl_port_counts all = {.missed = port->missed_before_reopen};

@@ -174,7 +174,8 @@ const struct sl_cli_command sl_cli_aggregate = {
     .summary = "Show the sum, mean, and percentiles of a key across live members",
     .help = "Members exchange samples of the key for one minute. Only integers are included.\n"
             "Results are exact if every member is sampled, and otherwise have a 99% confidence\n"
-            "interval. JSON output includes every percentile.\n"
+            "interval. Samples can be a few seconds old. JSON output includes every\n"
+            "percentile.\n"
             "\n"
             "A cluster can sample 4 keys at a time, each up to 49 bytes long. Read-only users\n"
             "can start sampling up to 3 keys.\n"
