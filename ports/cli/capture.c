@@ -246,7 +246,7 @@ static int print_summary(const struct capture *capture)
         fprintf(stderr, "; %" PRIu64 " dropped by the capture", capture->lost);
     if (capture->undecrypted > 0)
         fprintf(stderr,
-                "; %" PRIu64 " not decrypted, because their key is not in %s or is a pairwise key "
+                "; %" PRIu64 " not decrypted, because their key is not in %s or is a pair key "
                 "between two members",
                 capture->undecrypted, capture->key_file);
     fputc('\n', stderr);
@@ -339,7 +339,7 @@ const struct sl_cli_command sl_cli_capture = {
     .summary = "Capture this node's packets in pcapng format",
     .help = "To decode the packets, Wireshark needs the starling.lua dissector, which it does\n"
             "not load when run as root. Probes between two members that both have signing keys\n"
-            "use pairwise keys and cannot be decrypted.\n\n"
+            "use pair keys and cannot be decrypted.\n\n"
             "Options:\n"
             "  -w, --output FILE    Write to a file (default: - for standard output).\n"
             "  --for DURATION       Stop after this time (default: run until interrupted).\n"

@@ -170,7 +170,7 @@ static size_t print_key(char *out, size_t size, const struct sl_cluster_key *key
 
 size_t sl_key_file_print(const struct sl_key_ring *ring, char text[SL_KEY_FILE_BYTES])
 {
-    strcpy(text, "# Keys of a Starling cluster. The first one seals frames; all are accepted.\n");
+    strcpy(text, "# Starling cluster keys. The first key encrypts packets; any key can decrypt.\n");
     size_t length = strlen(text);
     for (uint32_t i = 0; i < ring->count; i++)
         length += print_key(text + length, SL_KEY_FILE_BYTES - length, &ring->keys[i]);

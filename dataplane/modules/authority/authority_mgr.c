@@ -276,10 +276,9 @@ int sl_policy_saver_open(struct sl_policy_saver *saver, const char *path,
     int bad =
         saver->fd < 0 ? 0 : sl_saved_policies_read(saver->fd, mgr->store, on_cached_policy, mgr);
     if (bad > 0)
-        SL_LOG(
-            SL_LOG_WARNING,
-            "%s: ignored %d lines that are not policy records signed by this cluster's authority",
-            path, bad);
+        SL_LOG(SL_LOG_WARNING,
+               "%s: ignored %d line%s without a policy record signed by this cluster's authority",
+               path, bad, bad == 1 ? "" : "s");
     update_save_alarm(saver, saver->fd < 0 ? saver->fd : bad < 0 ? bad : 0);
     saver->disk = (struct sl_disk_thread){
         .job = write_cache_file, .context = saver, .wake = &mgr->loop->wake};

@@ -174,7 +174,7 @@ TEST_F(CliCapture, ReportsUndecryptedPackets)
     ASSERT_EQ(capture({"--decrypt=" + key_file}), 0) << err_;
     EXPECT_EQ(packets_in(read_file(file_)), fake_.packets);
     EXPECT_NE(err_.find("1 packets; 1 not decrypted, because their key is not in " + key_file +
-                        " or is a pairwise key"),
+                        " or is a pair key"),
               std::string::npos)
         << err_;
 }
