@@ -67,6 +67,7 @@ nav:
       - Events: reference/events.md
       - Alarms: reference/alarms.md
       - C API: reference/api.md
+      - Compatibility: compatibility.md
       - Glossary: glossary.md
       - Changelog: source/CHANGELOG.md
   - Internals:

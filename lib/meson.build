@@ -69,9 +69,8 @@ packet_sources = files(
   'wire/record_body.c',
   'wire/state_record.c',
 )
-# The callback tables that connect the engine's components. Tests replace this file.
-lib_tables = files('gossip/engine/upcalls.c')
-other_sources = lib_tables + files(
+other_sources = files(
+  'gossip/engine/upcalls.c',
   'crypto/sign/certified.c',
   'crypto/sign/check.c',
   'crypto/sign/credential.c',
@@ -194,6 +193,8 @@ if dep_ipsec_mb.found()
 endif
 dep_lib = [dep_libm, dep_sodium, dependency('nettle'), dep_ipsec_mb]
 lib_sources = packet_sources + other_sources
+# tests/later replaces these files with extended versions.
+lib_replaceable = files('fastpath/act.c', 'gossip/engine/upcalls.c', 'wire/identity.c')
 version_source = vcs_tag(command: [files('../scripts/version')], input: 'base/version.c.in', output: 'version.c')
 libsl_protocol = static_library('sl_protocol', lib_sources, version_source, include_directories: root_inc,
   dependencies: dep_lib)

@@ -31,13 +31,13 @@ STRICT_NICENESS = -10
 
 
 class Run:
-    def __init__(self, build, directory, seed, strict):
+    def __init__(self, build, directory, seed, strict, signing=True):
         self.strict = strict
         self.checker = Checker()
         self.history = History(directory / "history.jsonl", self.checker)
         voters = VOTER_SETS[seed % len(VOTER_SETS)]
         self.history.record("setup", seed=seed, strict=strict, voters=voters, unix_time=time.time())
-        lab = Lab(build, directory)
+        self.lab = lab = Lab(build, directory, signing)
         self.nodes = {name: Daemon(name, lab, self.history, voters) for name in DAEMONS}
         self.nodes[AGENT] = Agent(AGENT, lab, self.history)
         self.injector = Injector(lab, self.nodes, self.history)
@@ -82,6 +82,9 @@ class Run:
         recovered = self.start() and all(self.play_round(steps) for steps in rounds)
         if recovered and self.strict:
             self.check_diagnostics()
+        self.stop()
+
+    def stop(self):
         with self.injector.declared("shutdown", NODES):
             run_parallel(lambda node: node.stop(graceful=True), self.nodes.values())
         self.history.close()
@@ -119,23 +122,28 @@ def abort(error):
     os._exit(EXIT_HARNESS_ERROR)
 
 
-def main():
-    args = parse_arguments()
+def prepare_process(out, strict):
+    """Enter private namespaces, and return the directory for the history and logs."""
     if missing := missing_prerequisite():
         print(f"the chaos test needs {missing}")
-        return EXIT_SKIPPED
+        sys.exit(EXIT_SKIPPED)
     enter_namespaces()
     os.umask(0o022)
     threading.excepthook = lambda failure: abort(failure.exc_value)
     sys.excepthook = lambda _type, error, _traceback: abort(error)
-    directory = args.out or Path(tempfile.mkdtemp(prefix="starling-chaos-"))
+    directory = out or Path(tempfile.mkdtemp(prefix="starling-chaos-"))
     directory.mkdir(parents=True, exist_ok=True)
     print(f"history and logs: {directory}", flush=True)
-    strict = args.seed is not None or args.sabotage
     if strict:
         with contextlib.suppress(PermissionError):
             os.nice(STRICT_NICENESS)
+    return directory
 
+
+def main():
+    args = parse_arguments()
+    strict = args.seed is not None or args.sabotage
+    directory = prepare_process(args.out, strict)
     run = Run(args.build.resolve(), directory, args.seed or 0, strict)
     run.play(select_rounds(args))
     status = run.checker.report()

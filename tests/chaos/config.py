@@ -43,14 +43,15 @@ def daemon_config(node):
         "port": {"device": "udp:etha"},
         "port.b": {"device": "udp:ethb"},
         "join": {"seeds": ", ".join(address(seed, plane) for plane in PLANES for seed in SEEDS)},
-        "security": {"key_file": directory / "keys", "signing": "yes", "node_key_file": directory / "node.key",
-                     "authority_key_file": RUN / "ca.key.pub", "cert_file": directory / "node.cert"},
+        "security": {"key_file": directory / "keys", "authority_key_file": RUN / "ca.key.pub"},
         "authority": {"store": STORE, "cache_file": directory / "state/facts.saved"},
         "control": {"socket": directory / "sock"},
         "hook": {"program": directory / "hook", "events": node.hook_style},
         "log": {"level": "info"},
         "check service": {"pid_file": directory / "service.pid", "interval": "200ms"},
     }
+    if node.lab.signing:
+        sections["security"].update(signing="yes", node_key_file=directory / "node.key", cert_file=directory / "node.cert")
     if node.name == BFD_NODE:
         sections["port"] = {"device": "af_packet:etha", "address": f"{BFD_ADDRESS}/24"}
         sections["bfd"] = {"peers": address(ROUTER, "a")}

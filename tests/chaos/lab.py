@@ -85,7 +85,8 @@ def create_network():
 
 
 class Lab:
-    def __init__(self, build, log_directory):
+    def __init__(self, build, log_directory, signing):
+        self.signing = signing
         self.build = build
         self.log_directory = log_directory
         shell(f"mount -t tmpfs -o mode=755 none /run; mkdir {RUN}")

@@ -123,6 +123,7 @@ class Daemon(Node):
     def __init__(self, name, lab, history, voters):
         super().__init__(name, lab, history)
         self.voters = voters
+        self.program = lab.build / "starlingd"
         self.hook_style = "up-set" if host_number(name) % 2 else "members"
         (self.directory / "hook").write_text(hook_script(self))
         (self.directory / "hook").chmod(0o755)
@@ -141,7 +142,7 @@ class Daemon(Node):
             (self.directory / "conf.new").rename(self.directory / "conf")
 
     def spawn(self):
-        return self.lab.spawn(self.name, self.name, [self.lab.build / "starlingd", "--config", self.directory / "conf"],
+        return self.lab.spawn(self.name, self.name, [self.program, "--config", self.directory / "conf"],
                               env={**os.environ, "STATE_DIRECTORY": str(self.directory / "state")})
 
     def terminate(self):
@@ -217,10 +218,11 @@ class Agent(Node):
             "cluster": CLUSTER, "name": self.name, "zone": self.zone, "advertise": advertise,
             "seeds": [address(seed, "a") for seed in SEEDS],
             "key_file": str(self.directory / "keys"),
-            "node_key": (self.directory / "node.key").read_text(),
-            "certificate": (self.directory / "node.cert").read_text(),
             "authority": (RUN / "ca.key.pub").read_text(),
         }
+        if self.lab.signing:
+            options["node_key"] = (self.directory / "node.key").read_text()
+            options["certificate"] = (self.directory / "node.cert").read_text()
         print(json.dumps(options), file=process.stdin, flush=True)
         return process
 

@@ -28,8 +28,8 @@ TEST_F(Versions, OlderDaemonsForwardUnknownTransitiveRecords)
         await("n3 reads the note of n4", [&] { return cluster[2]->reported("updated", "n4"); }));
     EXPECT_TRUE(
         await("n4 reads the note of n3", [&] { return cluster[3]->reported("updated", "n3"); }));
-    EXPECT_TRUE(
-        await("n1 refuses an order", [&] { return cluster[0]->dropped("RECORD_MALFORMED") > 0; }));
+    EXPECT_EQ(cluster[0]->dropped("RECORD_MALFORMED"), 0);
+    EXPECT_EQ(cluster[0]->dropped("WIRE_TYPE"), 0);
     EXPECT_TRUE(all_live(cluster));
     for (const auto &node : cluster)
         for (const auto &other : cluster)

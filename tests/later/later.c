@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Simulates a future library version with three extra record types, which current nodes skip
- * (HINT), forward (NOTE), or reject (ORDER). Replaces lib/gossip/engine/upcalls.c.
+ * The engine of a synthetic next version. It has a new request, and three extra record types that
+ * current nodes skip (HINT), forward (NOTE), or reject (ORDER). Replaces
+ * lib/gossip/engine/upcalls.c.
  */
 #define sl_piggybacks piggybacks_of_this_version
+#define sl_modules    modules_of_this_version
 #include "lib/gossip/engine/upcalls.c"
 #undef sl_piggybacks
+#undef sl_modules
+
+struct later_state later_state;
 
 #define HINT_TYPE  190 /* older nodes skip it */
 #define HINT_BYTES 12
@@ -46,7 +51,8 @@ static uint32_t append_records(struct sl_engine *e, uint8_t *frame, uint32_t len
         return length_bytes;
     publish_note_record(e);
     length_bytes += write_hint(frame + length_bytes);
-    if (frame[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP && (e->now_ns >> 28 & 3) == 0)
+    if (later_state.ignores_abilities && frame[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP &&
+        (e->now_ns >> 28 & 3) == 0)
         length_bytes += write_order(e, frame + length_bytes);
     return length_bytes;
 }
@@ -70,24 +76,60 @@ void later_handle_order(struct sl_engine *e, const struct sl_member_source *sour
     (void)e, (void)source, (void)r;
 }
 
-static bool has_capability(const struct sl_engine *e, uint32_t slot)
+/* Return the claim of another member, or an empty claim if there is none. */
+static struct sl_identity peer_claim(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_identity claim = sl_cold_identity(sl_view_cold_record(e->view, slot));
-    const uint8_t *fields = (const uint8_t *)claim.fields;
-    for (uint32_t at = 0; at < claim.fields_bytes; at += 2u + fields[at + 1]) {
-        if (fields[at] == SL_FIELD_ABILITIES && fields[at + 1] > 0)
-            return (fields[at + 2] & SL_ABILITIES) != 0;
-    }
-    return false;
+    if (slot == SL_SLOT_NONE || slot == e->self_slot)
+        return (struct sl_identity){.fields_bytes = 0};
+    return sl_cold_identity(sl_view_cold_record(e->view, slot));
 }
 
-/* Report a NOTE as a member update if its originator advertises the capability. */
+/* Report a NOTE as a member update if its originator's claim has the new field. */
 void later_read_note(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes)
 {
-    uint32_t slot = sl_view_find(e->view, sl_be64_load(record + 4), NULL);
-    if (length_bytes == SL_RECORD_PREFIX_BYTES + 4 && slot != SL_SLOT_NONE &&
-        slot != e->self_slot && has_capability(e, slot)) {
+    const uint32_t slot = sl_view_find(e->view, sl_be64_load(record + 4), NULL);
+    const struct sl_identity claim = peer_claim(e, slot);
+    if (length_bytes == SL_RECORD_PREFIX_BYTES + 4 && later_claim_has_new_field(&claim)) {
         uint64_t word = sl_view_slot_word(e->view, slot);
+        __atomic_add_fetch(&later_state.notes, 1, __ATOMIC_RELAXED);
         sl_member_emit_event(e, SL_EVENT_MEMBER_UPDATED, slot, word, word, 0);
     }
 }
+
+static void send_to_source(struct sl_engine *e, const struct sl_input *input, uint8_t type)
+{
+    struct sl_buffer buffer;
+    uint32_t length_bytes;
+    if (!sl_engine_alloc_frame(e, type, 0, &buffer, &length_bytes))
+        return;
+    memset(buffer.bytes + SL_HEADER_BYTES, 0, length_bytes - SL_HEADER_BYTES);
+    sl_engine_send_to_member(e, &buffer, length_bytes, SL_CLASS_BULK, &input->from,
+                             input->header.sender_id);
+}
+
+/*
+ * Return whether the sender of an ACK can parse ECHO_REQUEST. The stored claim must have the ACK's
+ * state word, because an earlier claim may predate a rollback.
+ */
+static bool sender_supports_echo(const struct sl_engine *e, const struct sl_input *ack)
+{
+    const uint32_t slot = sl_view_find(e->view, ack->header.sender_id, NULL);
+    const struct sl_identity claim = peer_claim(e, slot);
+    return later_claim_has_ability(&claim) && ack->body.probe.target_id == ack->header.sender_id &&
+           ack->body.probe.target_word == sl_view_slot_word(e->view, slot);
+}
+
+/* Follow each successful probe with an ECHO_REQUEST, and reply to those of other members. */
+static void exchange_echoes(struct sl_engine *e, const struct sl_input *input)
+{
+    const uint8_t type = input->header.type;
+    if (type == SL_FRAME_ACK && (later_state.ignores_abilities || sender_supports_echo(e, input)))
+        send_to_source(e, input, LATER_FRAME_ECHO_REQUEST);
+    else if (type == LATER_FRAME_ECHO_REQUEST)
+        send_to_source(e, input, LATER_FRAME_ECHO);
+    else if (type == LATER_FRAME_ECHO)
+        __atomic_add_fetch(&later_state.echoes, 1, __ATOMIC_RELAXED);
+}
+
+static const struct sl_module echo_module = {.after_frame = exchange_echoes};
+const struct sl_module *const sl_modules[] = {SL_MODULES(MODULE)(&echo_module), NULL};

@@ -1,7 +1,7 @@
-# A simulated future version of the library, with extra record types, for mixed-version tests.
-later_sources = files('later.c')
+# A synthetic next version for mixed-version tests. Each source file includes and extends the one that it replaces.
+later_sources = files('later.c', 'claim.c', 'fastpath.c')
 foreach file : lib_sources
-  if file != lib_tables[0]
+  if file not in lib_replaceable
     later_sources += file
   endif
 endforeach
@@ -11,7 +11,7 @@ libstarling_later = static_library('starling-later', later_sources, version_sour
 starling_later = shared_module('starling-later-module', link_whole: libstarling_later,
   link_args: '-Wl,-Bsymbolic', dependencies: dep_lib, override_options: 'b_lundef=false')
 # link_whole resolves every symbol from the future version, so none comes from the current library.
-starlingd_later = executable('starlingd-later', starlingd_sources, link_whole: libstarling_later,
+starlingd_later = executable('starlingd-later', starlingd_sources, 'control.c', link_whole: libstarling_later,
   dependencies: dep_dataplane)
 
 configure_file(output: 'test_paths.h', configuration: configuration_data({

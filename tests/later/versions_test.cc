@@ -2,20 +2,19 @@
 // Nodes of this version and of a later one (later.c) in one cluster.
 #include <dlfcn.h>
 
+#include <set>
+
+#include "tests/later/later.h"
 #include "tests/later/test_paths.h"
-#include "tests/unit/cluster.h"
+#include "tests/unit/crypto/signed_fixture.h"
 
 namespace
 {
 
 constexpr int kOlder = 8, kAll = 12;
 
-bool is_later(int number)
-{
-    return number > kOlder;
-}
-
-class Versions : public ::testing::Test
+// The parameter selects whether members sign their claims.
+class Versions : public SignedCluster, public ::testing::WithParamInterface<bool>
 {
   protected:
     Versions()
@@ -27,9 +26,20 @@ class Versions : public ::testing::Test
             (decltype(&sl_engine_step))dlsym(library, "sl_engine_step"),
             (decltype(&sl_fast_process_frame))dlsym(library, "sl_fast_process_frame")};
         EXPECT_TRUE(later.step != nullptr && later.step != sl_engine_step);
-        cluster.version = [=](int number) { return is_later(number) ? later : ClusterVersion(); };
-        // The newer nodes cannot reach each other directly.
-        cluster.reachable = [](int from, int to) { return !is_later(from) || !is_later(to); };
+        cluster.version = [this, later](int number) {
+            return is_later(number) ? later : ClusterVersion();
+        };
+        state = (struct later_state *)dlsym(library, "later_state");
+        *state = {};
+        if (!GetParam())
+            cluster.keys = [](int) { return nullptr; };
+        for (int number = kOlder + 1; number <= kAll; number++)
+            upgraded.insert(number);
+    }
+
+    bool is_later(int number) const
+    {
+        return upgraded.count(number) != 0;
     }
 
     // Count the newer nodes whose NOTE record this node has received.
@@ -49,11 +59,29 @@ class Versions : public ::testing::Test
         return sum;
     }
 
-    Cluster cluster;
+    void expect_no_deaths() const
+    {
+        for (auto &[number, node] : cluster.nodes)
+            EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_DEAD), 0u) << number;
+    }
+
+    // Restart a node with the other version.
+    void switch_version(int number)
+    {
+        if (upgraded.erase(number) == 0)
+            upgraded.insert(number);
+        cluster.kill(number);
+        cluster.wall_s += 5;
+        cluster.start(number, {number == 1 ? 2 : 1});
+    }
+
+    std::set<int> upgraded;
+    struct later_state *state;
 };
 
-TEST_F(Versions, OlderNodesForwardUnknownTransitiveRecords)
+TEST_P(Versions, OlderNodesForwardUnknownRecordsAndClaimFields)
 {
+    cluster.reachable = [this](int from, int to) { return !is_later(from) || !is_later(to); };
     form(cluster, kAll);
     auto all_read = [&] {
         for (int number = kOlder + 1; number <= kAll; number++) {
@@ -67,15 +95,44 @@ TEST_F(Versions, OlderNodesForwardUnknownTransitiveRecords)
         EXPECT_EQ(notes_read(cluster.node(number)), 0u);
 }
 
-TEST_F(Versions, UnknownRecordTypesCauseNoFalseDeaths)
+TEST_P(Versions, UnknownRecordAndFrameTypesCauseNoFalseDeaths)
 {
+    state->ignores_abilities = true;
+    cluster.reachable = [this](int from, int to) { return !is_later(from) || !is_later(to); };
     form(cluster, kAll);
     cluster.run(60 * kS);
     EXPECT_TRUE(cluster.converged());
-    for (auto &[number, node] : cluster.nodes)
-        EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_DEAD), 0u) << number;
-    EXPECT_GT(refused(1, kOlder, SL_DROP_RECORD_MALFORMED), 0u) << "frames with an order";
-    EXPECT_EQ(refused(kOlder + 1, kAll, SL_DROP_RECORD_MALFORMED), 0u);
+    expect_no_deaths();
+    for (sl_drop reason : {SL_DROP_RECORD_MALFORMED, SL_DROP_WIRE_TYPE}) {
+        EXPECT_GT(refused(1, kOlder, reason), 0u) << reason;
+        EXPECT_EQ(refused(kOlder + 1, kAll, reason), 0u) << reason;
+    }
 }
+
+TEST_P(Versions, UpgradeAndRollbackSendNewRequestOnlyToCapableMembers)
+{
+    constexpr int kNodes = 6;
+    upgraded.clear();
+    form(cluster, kNodes);
+    for (int step = 0; step < 2 * kNodes; step++) {
+        SCOPED_TRACE(step);
+        switch_version(step % kNodes + 1);
+        ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 10 * kS));
+        state->echoes = 0;
+        for (int number = 1; number <= kNodes; number++)
+            ASSERT_EQ(set(number, "step", std::to_string(step)), 0);
+        cluster.run(5 * kS);
+        for (int reader = 1; reader <= kNodes; reader++) {
+            for (int writer = 1; writer <= kNodes; writer++)
+                EXPECT_EQ(get(reader, writer, "step"), std::to_string(step));
+        }
+        EXPECT_EQ(state->echoes > 0, upgraded.size() >= 2);
+        EXPECT_EQ(refused(1, kNodes, SL_DROP_WIRE_TYPE), 0u);
+        EXPECT_EQ(refused(1, kNodes, SL_DROP_RECORD_MALFORMED), 0u);
+        expect_no_deaths();
+    }
+}
+
+INSTANTIATE_TEST_SUITE_P(Signing, Versions, ::testing::Bool(), ::testing::PrintToStringParamName());
 
 } // namespace

@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Starts a node on loopback from the frozen files in files/, and lists the features that its clients see."""
+import contextlib
+import http.client
+import json
+import os
+import re
+import shutil
+import socket
+import subprocess
+import tempfile
+import time
+from pathlib import Path
+
+from features import HERE
+
+TIMEOUT_S = 60  # detects hangs only
+JSON_TYPES = {bool: "boolean", int: "integer", float: "number", str: "string", list: "array", dict: "object"}
+# The contents of these fields depend on the load and configuration of the host.
+VOLATILE_FIELDS = {"alarms", "problems", "title"}
+
+
+def free_port(kind):
+    with socket.socket(type=kind) as probe:
+        probe.bind(("127.0.0.1", 0))
+        return probe.getsockname()[1]
+
+
+def value_fields(path, value):
+    if value is not None:
+        yield f"{path}: {JSON_TYPES[type(value)]}"
+    if isinstance(value, dict):
+        for name, field in value.items():
+            yield from value_fields(f"{path}.{name}", type(field)() if name in VOLATILE_FIELDS else field)
+    elif isinstance(value, list):
+        for element in value:
+            yield from value_fields(f"{path}[]", element)
+
+
+class Node:
+    def __init__(self, build, stack, *options):
+        self.build, self.stack = build, stack
+        self.directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        self.socket = f"{self.directory}/control"
+        for file in (HERE / "files").iterdir():
+            shutil.copyfile(file, self.directory / file.name).chmod(0o600)
+        config = self.directory / "starlingd.conf"
+        config.write_text(config.read_text().replace("@DIRECTORY@", str(self.directory)))
+        options = [option.replace("@DIRECTORY@", str(self.directory)) for option in options]
+        self.daemon = self.spawn("starlingd", "--config", config, *options, f"--port.udp_port={free_port(socket.SOCK_DGRAM)}")
+        self.wait_for("its groups", lambda: self.items("vip"))
+        self.wait_for("its two policy records", lambda: len(self.items("policy")) == 2)
+
+    def spawn(self, program, *arguments):
+        environment = dict(os.environ, RUNTIME_DIRECTORY=self.directory, STATE_DIRECTORY=self.directory)
+        process = self.stack.enter_context(subprocess.Popen([self.build / program, *arguments], env=environment))
+        self.stack.callback(process.terminate)
+        return process
+
+    def wait_for(self, what, condition):
+        deadline = time.monotonic() + TIMEOUT_S
+        while self.daemon.poll() is None and time.monotonic() < deadline:
+            with contextlib.suppress(ConnectionError, FileNotFoundError):
+                if result := condition():
+                    return result
+            time.sleep(0.05)
+        raise AssertionError(f"the node that started from tests/compat/files did not report {what}: see its log above")
+
+    def exchange(self, request):
+        """Return the lines of the reply. A watch never ends, so return only its first line."""
+        with socket.socket(socket.AF_UNIX) as connection:
+            connection.connect(self.socket)
+            connection.settimeout(TIMEOUT_S)
+            connection.sendall(json.dumps(request).encode() + b"\n")
+            with connection.makefile() as stream:
+                lines = [json.loads(stream.readline())]
+                while "ok" not in lines[-1] and request["request"] != "watch":
+                    lines.append(json.loads(stream.readline()))
+        return lines
+
+    def items(self, name):
+        return self.exchange({"request": name})[:-1]
+
+    def control_features(self):
+        for text in (HERE / "requests.jsonl").read_text().splitlines():
+            request = json.loads(text)
+            name = request["request"]
+            # The daemon ignores unknown fields. It reads a field if a value of the wrong type changes the result.
+            errors = {field: self.exchange({**request, field: {}})[-1].get("error") for field in request if field != "request"}
+            lines = self.exchange(request)
+            yield from (f"{name} reads {field}" for field, error in errors.items() if error != lines[-1].get("error"))
+            yield f"{text} returns {lines[-1].get('error', 'ok')}"
+            for line in lines:
+                yield from value_fields(f"{name} {'status' if 'ok' in line else 'item'}", line)
+
+    def metrics(self):
+        """Return each metric's type and label names. A new label changes the result of existing queries."""
+        def scrape():
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S)) as connection:
+                connection.request("GET", "/metrics")
+                response = connection.getresponse()
+                return response.status == 200 and response.read().decode()
+
+        port = free_port(socket.SOCK_STREAM)
+        self.spawn("starling-web", "--socket", self.socket, "--listen", f"127.0.0.1:{port}")
+        text = self.wait_for("its metrics", scrape)
+        found = {}
+        for name, kind in re.findall(r"^# TYPE (\w+) (\w+)", text, re.M):
+            labels = re.findall(r'(\w+)="', "".join(re.findall(rf"^{name}{{.*", text, re.M)))
+            found[name] = f"{kind} {name}{{{','.join(sorted(set(labels)))}}}"
+        return found
