@@ -48,6 +48,18 @@ test("shows a death and its accuser when the event arrives", () =>
     await shows(page, "#stories", /recovered after/);
   }));
 
+test("replaces a cached problem list that predates a death", () =>
+  visit(new Cluster(10), async (page, cluster) => {
+    await shows(page, "#title", /All 10/);
+    cluster.verdict = { level: "warn", title: ["node-5 is not responding."], problems: [] };
+    cluster.change(4, "dead", 2);
+    await shows(page, "#title", /not responding/);
+    // Let the page finish the refreshes that the event and the new member counts trigger.
+    for (let i = 0; i < 3; i++) await page.waitForResponse((response) => response.url().endsWith("v1/info"));
+    cluster.verdict = null;
+    await shows(page, "#title", /^node-5 is dead\.$/);
+  }));
+
 test("keeps a death event that arrives before an older member list", () =>
   visit(new Cluster(10), async (page, cluster) => {
     await shows(page, "#title", /All 10/);

@@ -35,7 +35,6 @@ const list = new List(() => `members/changes?since=${members.revision}`);
 const problems = new List(() => "problems", VERDICT_PAUSE_MS, () => Math.min(members.byId.size, VERDICT_SIZE_MAX));
 let isFollowing = false;
 let verdict = null;
-let lastSummary = ""; // the counts and alarms at the last refresh of the problem list
 
 const details = new Details(byDomId("details"));
 const open = (member) => details.open(member, events);
@@ -94,9 +93,8 @@ function handleEvent(event) {
 }
 
 function handleInfo(info) {
-  const now = JSON.stringify([info.members, info.alarms]);
-  if (now !== lastSummary) problems.refresh();
-  lastSummary = now;
+  // Refreshing only on a change is not enough: starling-web may reply from a cache entry that predates the change.
+  problems.refresh();
   node.update(info);
   if (members.byId.size > 0 && !members.agreesWith(info.members)) list.refresh();
   frames.request();
