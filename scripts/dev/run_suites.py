@@ -34,6 +34,7 @@ LONG_SECONDS = 300  # a test with this time limit or more counts as long
 PROGRESS_SECONDS = 20  # interval between progress lines
 
 processes = set()  # running child processes
+cpu_seconds = collections.defaultdict(list)  # CPU time of each finished shard, by test name
 starting = threading.Lock()  # held until a new process is in `processes`
 
 
@@ -143,7 +144,9 @@ def run(test, arguments=(), variables=None):
                     cwd=test["workdir"]) as process:
         ended = await_exit(process, test["timeout"] * TIME_SCALE or None)
         os.killpg(process.pid, signal.SIGKILL)
-        code = process.wait()
+        _, status, usage = os.wait4(process.pid, 0)
+        code = process.returncode = os.waitstatus_to_exitcode(status)
+        cpu_seconds[test["name"]].append(usage.ru_utime + usage.ru_stime)
         output.seek(max(0, output.seek(0, os.SEEK_END) - SHOWN_BYTES))
         return code if ended else None, output.read()
 
@@ -224,25 +227,27 @@ class Runner:
         # Split long tests into more shards than CPUs, so that one slow shard does not dominate the run time.
         shards = PROCESSORS * (WAITING_PER_PROCESSOR if waits or test["timeout"] >= LONG_SECONDS else 1)
         calls = [(run_program,)] if test["protocol"] != "gtest" else [(run_shard, shard, shards) for shard in range(shards)]
-        ended, before = [], self.exclusive
+        started, ended, before = [], [], self.exclusive
 
         def call(function, *arguments):
             wait(before)
+            started.append(time.monotonic())
             with self.progress.track(test):
                 shard = function(test, *arguments)
             with self.reporting:
                 ended.append(shard)
                 if len(ended) == len(calls):
-                    self.report(test, ended)
+                    self.report(test, ended, time.monotonic() - started[0])
         futures = [pool.submit(call, *one) for one in calls]
         if test["priority"] > 1:
             self.exclusive = futures
         return futures
 
-    def report(self, test, shards):
+    def report(self, test, shards, seconds):
         cases = [case for shard, _ in shards for case in shard] or [("failed", test["name"], "ran no test case")]
         failed = [case for case in cases if case[0] == "failed"]
-        shown = [f"{self.label}: {test['name']}: {len(cases)} cases, {len(failed)} failed\n"]
+        shown = [f"{self.label}: {test['name']}: {len(cases)} cases, {len(failed)} failed "
+                 f"({seconds:.0f} s, {sum(cpu_seconds[test['name']]):.0f} s of CPU)\n"]
         shown += [output[-SHOWN_BYTES:].decode(errors="replace") for shard, output in shards
                   if any(case[0] == "failed" for case in shard)]
         self.progress.left -= 1
