@@ -79,7 +79,7 @@ static int parse_prefix(int family, const char *text, struct sl_options_family *
     const char *reason = family == AF_INET ? invalid_v4_reason(field->address, bits)
                                            : invalid_v6_reason(field->address);
     if (reason != NULL)
-        return sl_option_format_error(errbuf, errbuf_size, "this is %s", reason);
+        return sl_option_format_error(errbuf, errbuf_size, "%s", reason);
     field->prefix_bits = (uint8_t)bits;
     field->set = true;
     return 0;

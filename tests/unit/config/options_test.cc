@@ -43,7 +43,7 @@ TEST_F(Options, RejectsUnusableAddresses)
         {"--port.address=192.0.2.4/31", ""},
         {"--port.address=192.0.2.4/32", "no on-link neighbors"},
         {"--port.address6=::ffff:192.0.2.1/64", "IPv4-mapped"},
-        {"--port.address6=fe80::1/64", "link-local"},
+        {"--port.address6=fe80::1/64", "/64: this is a link-local"},
         {"--port.address6=::1/64", "unicast"},
         {"--port.address6=2001:db8::1/128", "no on-link neighbors"},
         {"--port.address6=2001:db8::1/64", ""},
