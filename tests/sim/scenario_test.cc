@@ -245,6 +245,8 @@ TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
     EXPECT_EQ(parse_error("run 5s\ncrash n1"),
               "f:2: unexpected word 'crash'; expected a 'nodes' or 'zone' statement first");
     EXPECT_EQ(parse_error("nodes many"), "f:1: invalid number 'many'; expected a number of nodes");
+    EXPECT_EQ(parse_error("zone a 3\nzone b 18446744073709551615"),
+              "f:2: invalid node count 18446744073709551615; expected 1 to 16384 nodes in total");
     EXPECT_EQ(parse_error("nodes 20000"),
               "f:1: invalid node count 20000; expected 1 to 16384 nodes in total");
     EXPECT_EQ(parse_error("nodes 3\nrun 60"), "f:2: invalid duration '60'; expected a whole number "

@@ -108,7 +108,7 @@ static bool add_zone(struct sim_parser *parser, struct sim_scenario *scenario, c
         return false;
     if (scenario->zone_count == SIM_ZONES_MAX)
         return sim_parse_error(parser, "too many zones, expected at most %d", SIM_ZONES_MAX);
-    if (count == 0 || scenario->node_count + count > SIM_NODES_MAX)
+    if (count == 0 || count > SIM_NODES_MAX - scenario->node_count)
         return sim_parse_error(parser, "invalid node count %llu; expected 1 to %d nodes in total",
                                (unsigned long long)count, SIM_NODES_MAX);
     if (!check_zone_name(parser, scenario, name))
