@@ -222,8 +222,12 @@ struct bench_kernel_peer *bench_kernel_peer_start(int cpu, const uint8_t *ping, 
     int error = open_server(peer, &port);
     if (error == 0)
         error = start_thread(serve_canned_reply, peer, cpu, &peer->thread, &peer->clock);
-    if (error == 0 && client_open(&peer->client, port, ping, ping_bytes) == 0)
-        return peer;
+    if (error == 0) {
+        if (client_open(&peer->client, port, ping, ping_bytes) == 0)
+            return peer;
+        bench_kernel_peer_stop(peer);
+        return NULL;
+    }
     fprintf(stderr, "starling-bench: cannot start a UDP server on 127.0.0.1: %s\n",
             strerror(-error));
     free(peer);

@@ -50,7 +50,7 @@ static const struct option keygen_options[] = {{"cipher", required_argument, NUL
 static int run_keygen(struct sl_cli *cli, int argc, char **argv)
 {
     enum sl_suite suite = SL_SUITE_AES_128_GCM;
-    struct sl_cluster_key key;
+    struct sl_cluster_key key = {0};
     char clean[SL_TEXT_CLEAN_BYTES], id[8];
     while (sl_cli_next_option(cli, argc, argv) != -1)
         suite = parse_suite(cli, optarg);

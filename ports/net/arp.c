@@ -57,7 +57,7 @@ struct sl_neighbor_msg sl_arp_parse(const struct sl_net *net, const struct rte_m
                                     const struct sl_net_l3 *l3)
 {
     const struct rte_arp_hdr *arp = rte_pktmbuf_mtod_offset(m, const struct rte_arp_hdr *, l3->at);
-    struct sl_neighbor_msg msg;
+    struct sl_neighbor_msg msg = {0};
     memcpy(msg.ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
     memcpy(msg.ip + sizeof(SL_V4_PREFIX), &arp->arp_data.arp_sip, 4);
     msg.mac = arp->arp_data.arp_sha;

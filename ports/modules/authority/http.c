@@ -4,6 +4,7 @@
 
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stddef.h>
@@ -327,7 +328,7 @@ static void set_tls_file(CURL *handle, CURLoption option, const char *path, int 
     const int fresh =
         needs_copy ? sl_broker_run_job(sl_http_copy_file_to_memfd_job, path, NULL) : -1;
     if (fresh > 0 && *copy != 0) {
-        dup2(fresh, *copy);
+        dup3(fresh, *copy, O_CLOEXEC);
         close(fresh);
     } else if (fresh > 0) {
         *copy = fresh;

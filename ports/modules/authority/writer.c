@@ -443,6 +443,8 @@ static int open_session(struct sl_writer *writer, void **context)
     if (error == 0)
         error = sl_http_open(&session->http, &session->loop, &identity);
     if (error != 0) {
+        if (session != NULL)
+            sl_loop_close(&session->loop);
         free(session);
         return set_writer_error(writer, -error, "%s",
                                 error == -ELIBACC ? "libcurl is missing; install libcurl4"
