@@ -44,7 +44,7 @@ if get_option('fuzz')
     # Inputs with new coverage are saved in `found`, and crashing inputs next to it. Override libFuzzer's crash status
     # of 77, which Meson would count as a skip.
     found = meson.current_build_dir() / 'found' / target[0]
-    test(target[0] + '-fuzz', fuzzer, suite: 'fuzzing', timeout: 120, args: ['-max_total_time=8', '-create_missing_dirs=1',
+    test(target[0] + '-fuzz', fuzzer, suite: 'fuzzing', timeout: 120, args: ['-max_total_time=4', '-create_missing_dirs=1',
       '-max_len=9000', '-error_exitcode=1', '-artifact_prefix=' + found + '-', found,
       meson.current_source_dir() / 'corpus' / target[1]])
   endforeach

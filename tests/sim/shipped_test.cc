@@ -27,19 +27,30 @@ TEST(SimNewcomers, DetectCrashAsFastAsExistingMembers)
     EXPECT_TRUE(ScenarioRun(read_scenario("newcomers"), 1).meets_expectations());
 }
 
-// Scenarios to skip, because a single run needs more than 20 s or 5 GB.
-const std::set<std::string> kSlow = {
-    "crash_wan",     "revoked_partition", "rounds_push_10000", "rounds_push_pull_10000",
-    "sick_few_fast", "sick_few_lan",      "state_partition",   "steady_10000"};
-
-// Scenarios from long/ to include. The others there are slow, or need all their seeds to pass.
-const char *const kIncludedLongScenarios[] = {"long/split_busy", "long/state_100_a_second",
-                                              "long/state_300_a_second"};
+// Scenarios that only `scripts/test --long` runs, because each needs about 10 s or more, or 5 GB.
+// Scenarios that the documentation cites run here if possible.
+const std::set<std::string> kSlow = {"aggregate_deaths",
+                                     "bfd_2000",
+                                     "cold_2000",
+                                     "crash_wan",
+                                     "dissemination_wan",
+                                     "dissemination_wan_lossy",
+                                     "events_storm",
+                                     "join_1000",
+                                     "owner_power_100",
+                                     "revoked_partition",
+                                     "rotation_1000",
+                                     "rounds_push_10000",
+                                     "rounds_push_pull_10000",
+                                     "sick_few_fast",
+                                     "sick_few_lan",
+                                     "state_partition",
+                                     "state_wan",
+                                     "steady_10000"};
 
 std::vector<std::string> list_quick_scenarios()
 {
-    std::vector<std::string> names(std::begin(kIncludedLongScenarios),
-                                   std::end(kIncludedLongScenarios));
+    std::vector<std::string> names;
     for (const auto &file : std::filesystem::directory_iterator(SL_SCENARIOS)) {
         if (file.path().extension() == ".scenario" && kSlow.count(file.path().stem()) == 0)
             names.push_back(file.path().stem());
@@ -58,8 +69,6 @@ TEST_P(SimShipped, MeetsExpectations)
 }
 
 INSTANTIATE_TEST_SUITE_P(Scenarios, SimShipped, testing::ValuesIn(list_quick_scenarios()),
-                         [](const auto &name) {
-                             return name.param.substr(name.param.find('/') + 1);
-                         });
+                         [](const auto &name) { return name.param; });
 
 } // namespace
