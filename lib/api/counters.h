@@ -55,8 +55,8 @@
     X(STATE_REQUEST_REJECTED, "state request rejected: no capacity or unvalidated sender")    \
     X(UNENCRYPTED, "unencrypted packet, but this node requires encryption")                   \
     X(KEY_UNKNOWN, "encrypted with an unknown key")                                           \
-    X(PAIR_KEY_UNKNOWN, "encrypted with an unknown pairwise key")                             \
-    X(PAIR_KEY_REQUIRED, "reply encrypted with the cluster key instead of the pairwise key")  \
+    X(PAIR_KEY_UNKNOWN, "encrypted with an unknown pair key")                                 \
+    X(PAIR_KEY_REQUIRED, "reply encrypted with the cluster key instead of the pair key")      \
     X(AUTH_FAILED, "authentication failed: packet is forged or corrupted")                    \
     X(REPLAYED, "packet is a replay or is older than the replay window")                      \
     X(OLD_KEY_EPOCH, "packet from an earlier key epoch of its sender")                        \

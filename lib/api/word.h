@@ -33,8 +33,8 @@ enum sl_status {
 #define SL_GENERATION_MAX  ((1ull << SL_GENERATION_BITS) - (1ull << 20))
 
 /*
- * Build a state word. The generation is the Unix time at startup, or the previous generation plus
- * one if the clock went backward.
+ * Build a state word. The generation starts as the Unix time at startup. A refutation can raise it,
+ * for example if a previous run's clock was ahead.
  */
 static inline uint64_t sl_word(uint64_t generation, uint32_t refutations, enum sl_status status)
 {

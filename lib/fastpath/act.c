@@ -349,8 +349,10 @@ static inline bool is_message(const struct sl_frame_ctx *ctx)
            ctx->io->bytes[SL_HEADER_BYTES] == SL_RECORD_MESSAGE;
 }
 
-/* A worker accepts this percentage of the message bandwidth limit from each sender. The margin
- * keeps a sender at its limit from losing messages that were delayed on the way. */
+/*
+ * Per-sender RX limit in each worker, as a percentage of the message bandwidth limit. It exceeds
+ * 100 because delayed messages can arrive in bursts.
+ */
 #define MESSAGE_SENDER_PERCENT 125
 
 static __attribute__((noinline)) enum sl_verdict handle_message(struct sl_frame_ctx *ctx)

@@ -46,7 +46,7 @@ bool sl_record_body_matches_identity(const struct sl_record_prefix *claim,
 {
     const uint8_t *at = claim->at + SL_RECORD_AT_VARIABLE;
     if (claim->length_bytes != sl_record_body_bytes(packed) ||
-        sl_be32_load(claim->at + SL_RECORD_AT_PORTS) != sl_record_body_ports(packed) ||
+        sl_be32_load(claim->at + SL_RECORD_AT_PORTS) != sl_record_pack_udp_ports(packed) ||
         sl_be32_load(claim->at + SL_RECORD_AT_LENGTHS) != sl_record_body_lengths(packed))
         return false;
     if (packed->v4_port != 0) {

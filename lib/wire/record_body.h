@@ -36,7 +36,7 @@ static inline uint32_t sl_record_body_bytes(const struct sl_packed_identity *pac
            (packed->v6_port != 0 ? 16u : 0u) + packed->name_bytes + packed->zone_bytes +
            packed->fields_bytes;
 }
-static inline uint32_t sl_record_body_ports(const struct sl_packed_identity *packed)
+static inline uint32_t sl_record_pack_udp_ports(const struct sl_packed_identity *packed)
 {
     return (uint32_t)packed->v4_port << 16 | packed->v6_port;
 }

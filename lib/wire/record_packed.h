@@ -32,7 +32,7 @@ static inline uint32_t sl_record_write_packed(uint8_t *out, uint32_t capacity, u
     uint32_t length = sl_record_body_bytes(packed);
     if (length > capacity)
         return 0;
-    sl_record_alive_head_write(out, length, id, word, sl_record_body_ports(packed),
+    sl_record_alive_head_write(out, length, id, word, sl_record_pack_udp_ports(packed),
                                sl_record_body_lengths(packed));
     uint8_t *at = out + SL_RECORD_AT_VARIABLE;
     if (packed->v4_port != 0) {

@@ -27,7 +27,8 @@ func copyToCString(buffer, text []byte) *C.char {
 // cString returns a C string in Go memory, for use as an argument.
 func cString(s string) *C.char { return copyToCString(make([]byte, len(s)+1), []byte(s)) }
 
-// cBytes returns a copy, because cgo rejects a slice of a struct that also contains pointers.
+// cBytes copies b, because b may point into a struct that holds Go pointers, which cgo refuses to
+// pass to C.
 func cBytes(b []byte) unsafe.Pointer { return unsafe.Pointer(&append(b[:len(b):len(b)], 0)[0]) }
 
 func goAddr(endpoint *C.struct_sl_endpoint) netip.AddrPort {

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# Tests installing, starting, upgrading, removing, and purging the packages in a clean Debian system. scripts/package
-# and scripts/release source it after fresh.sh.
+# Tests installing, starting, upgrading, removing, and purging the packages in a clean Debian system.
+# Source it after fresh.sh.
 . "$ROOT/scripts/lib/servers.sh"
 
 chroot_apt() { interruptibly fresh_run apt-get -q -y --no-install-recommends "$@" >"$FRESH.log" 2>&1 || die "apt-get $*: $(grep '^E:' "$FRESH.log")"; }

@@ -93,7 +93,7 @@ class Member(unittest.TestCase):
         return nodes, peer
 
     def expect_to_stay(self, nodes, peer):
-        """Checks that the peer stays alive. A node probes with the pairwise key only after accepting a reply under
+        """Checks that the peer stays alive. A node probes with the pair key only after accepting a reply under
         it."""
         before = peer.pings.copy()
         wait_for("each node has probed the peer", lambda: all(

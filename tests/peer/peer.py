@@ -36,7 +36,7 @@ class Peer:
         self.claims, self.words = {}, {}  # of the other members, by id
         self.newest = {}  # the greatest counter accepted, by sender and lane
         self.replies = {}  # replies to pending requests, by probe number
-        self.pings = collections.Counter()  # PINGs acknowledged, by (sender, used the pairwise key)
+        self.pings = collections.Counter()  # PINGs acknowledged, by (sender, used the pair key)
         self.refused = collections.Counter()  # frames and records, by reason
         self.watch = lambda frame, source: None
         self.changed = threading.Condition()  # guards all of the above

@@ -214,7 +214,7 @@ class Frame:
     HEAD = struct.Struct(">BBBBIQQQHHI")
 
     def write(self, key=None, pair_secret=None):
-        """Encodes the frame: unencrypted, with the group key, or with a pairwise key."""
+        """Encodes the frame: unencrypted, with the group key, or with a pair key."""
         lane_counter = (self.lane | (LANE_PAIR if pair_secret else 0)) << 56 | self.counter
         suite, key_id, check = (key.suite, key.id, key.check(self.sender, lane_counter)) if key else (0, 0, 0)
         head = self.HEAD.pack(1, self.type, self.flags, self.suite or suite, self.cluster, self.sender, self.salt,

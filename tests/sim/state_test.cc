@@ -10,7 +10,7 @@ namespace
 
 const char *const kQuiet = "nodes 5\nprofile wan\nrtt 20ms\nstart formed\nrun 10s\n";
 
-class StateLanguage : public ::testing::Test
+class ScenarioKvSyntax : public ::testing::Test
 {
   protected:
     int parse(const std::string &lines)
@@ -26,7 +26,7 @@ class StateLanguage : public ::testing::Test
     char errbuf[SIM_ERRBUF_SIZE] = "";
 };
 
-TEST_F(StateLanguage, ParsesKeyRangeSizeTtlAndCount)
+TEST_F(ScenarioKvSyntax, ParsesKeyRangeSizeTtlAndCount)
 {
     ASSERT_EQ(parse("at 1s every 1ms until 2s set n1 load*100 of 8 bytes for 3s 10 times"), 0)
         << errbuf;
@@ -39,7 +39,7 @@ TEST_F(StateLanguage, ParsesKeyRangeSizeTtlAndCount)
     EXPECT_EQ(action.times, 10u);
 }
 
-TEST_F(StateLanguage, AllocatesStateOnlyWhenUsed)
+TEST_F(ScenarioKvSyntax, AllocatesStateOnlyWhenUsed)
 {
     ASSERT_EQ(parse(""), 0) << errbuf;
     EXPECT_EQ(s->options.config.kv_max_keys, 0u);
@@ -51,7 +51,7 @@ TEST_F(StateLanguage, AllocatesStateOnlyWhenUsed)
     EXPECT_GT(s->options.config.max_events, 0u);
 }
 
-TEST_F(StateLanguage, RejectsInvalidLines)
+TEST_F(ScenarioKvSyntax, RejectsInvalidLines)
 {
     EXPECT_EQ(parse_error("at 1s set n1"), "f:6: unexpected end of line, expected a key, such as "
                                            "load, or load*100 for load0 to load99");

@@ -187,7 +187,7 @@ ClusterNode::ClusterNode(Cluster &parent, int number_, const sl_config &config_,
       buffer_(config_.frame_bytes), input_(sl_input_bytes(config_.frame_bytes)),
       version_(parent.version(number_)), started_ns_(parent.now()), wall_s_(wall_s), keys_(keys)
 {
-    sl_host host = {this, lend, send, event, retire, check, sign};
+    sl_host host = {this, alloc_frame, send, event, retire, check, sign};
     size_t bytes = sl_engine_arena_bytes(&config, nullptr);
     memory_ = aligned_alloc(SL_CACHE_LINE, bytes);
     memset(memory_, 0, bytes);
@@ -297,7 +297,7 @@ size_t ClusterNode::count_events(sl_event_type type, const std::string &name) co
     return count;
 }
 
-bool ClusterNode::lend(void *context, sl_buffer *buffer)
+bool ClusterNode::alloc_frame(void *context, sl_buffer *buffer)
 {
     auto *self = (ClusterNode *)context;
     *buffer = {self->buffer_.data(), (uint32_t)self->buffer_.size(), nullptr, 0};

@@ -177,7 +177,7 @@ class ClusterNode
     uint64_t sent_bytes = 0;
 
   private:
-    static bool lend(void *context, sl_buffer *buffer);
+    static bool alloc_frame(void *context, sl_buffer *buffer);
     static void send(void *context, sl_buffer *buffer, uint32_t length, sl_class traffic,
                      const sl_endpoint *to, uint32_t count, uint64_t to_id);
     static void event(void *context, const sl_event *event);

@@ -52,7 +52,7 @@ class SingleEngine : public ::testing::Test
 
     void create()
     {
-        sl_host host = {this, lend, send, event, retire, check, sign};
+        sl_host host = {this, alloc_frame, send, event, retire, check, sign};
         e = sl_engine_create(memory_.arena(), &config, nullptr, &host, {1, 0}, 1000, now);
         ASSERT_NE(e, nullptr);
     }
@@ -242,7 +242,7 @@ class SingleEngine : public ::testing::Test
     std::vector<Sent> sent;
 
   private:
-    static bool lend(void *context, sl_buffer *buffer)
+    static bool alloc_frame(void *context, sl_buffer *buffer)
     {
         auto *self = (SingleEngine *)context;
         *buffer = {self->lent_, sizeof(self->lent_), nullptr, 0};

@@ -48,7 +48,8 @@ struct sim_adversaries {
     uint64_t next_ns; /* engine time of the next transmission, or SIM_NEVER */
     uint64_t counter; /* TX counter for frames with a spoofed sender */
     struct sim_tap tap;
-    struct sim_recorded recorded[3][SIM_RECORDED_EACH]; /* indexed by topic */
+    struct sim_recorded recorded[3]
+                                [SIM_RECORDED_EACH]; /* membership, skippable, and state records */
 };
 
 /* Start an attack from `node`. It is ignored if SIM_ATTACKS_MAX attacks are already active. */

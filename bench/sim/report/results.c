@@ -140,7 +140,7 @@ void sim_world_finish(struct sim_world *world)
     sim_fastprobe_set_metrics(world);
     sim_planes_set_metrics(world);
     sim_bfd_set_metrics(world);
-    sim_fences_set_metrics(world);
+    sim_vip_compute_ownership_metrics(world);
     set_metric(world, SIM_METRIC_state_age_p50, kv_latency_percentile(world, &all, 50));
     set_metric(world, SIM_METRIC_state_age_p99, kv_latency_percentile(world, &all, 99));
     set_metric(world, SIM_METRIC_state_age_max, kv_latency_percentile(world, &all, 100));

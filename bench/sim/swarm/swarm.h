@@ -21,8 +21,8 @@ __BEGIN_DECLS
 #define SIM_DRAFT_TEXT_BYTES 8192
 
 /*
- * One action of a generated scenario (draft). To stay valid when minimization removes nodes,
- * actions avoid naming nodes beyond n4, except in adversary scenarios, whose size is fixed.
+ * One action of a generated scenario. Actions name only n1 to n4, because minimization may remove
+ * the other nodes. Adversary scenarios keep their size, so they may name any node.
  */
 struct sim_draft_event {
     uint64_t at_ms, every_ms, until_ms; /* every_ms is 0 for a one-time action */

@@ -325,7 +325,10 @@ static void check_out_of_service(struct sim_world *world, const struct sim_node 
     if (event->type == SL_EVENT_MEMBER_UP)
         sim_record_violation(&world->invariants, SIM_RULE_STAYS_AWAY, sim_world_elapsed_ns(world),
                              viewer->number, member->number);
-    /* Exempt a node in whose name accusations were forged, because those look like its own. */
+    /*
+     * A node must not suspect a member in maintenance. Skip this check if the accusation may have
+     * been forged with the node's ID.
+     */
     if (event->type == SL_EVENT_MEMBER_SUSPECT && away->service == SL_SERVICE_MAINTENANCE &&
         event->accuser_id == world->directory.entries[viewer->number].id && !viewer->has_forged)
         sim_record_violation(&world->invariants, SIM_RULE_EXEMPT, sim_world_elapsed_ns(world),

@@ -85,7 +85,10 @@ uint32_t sl_bfd_mgr_save(const struct sl_bfd_mgr *mgr, struct sl_bfd_saved_sessi
 uint32_t sl_bfd_mgr_list_sessions(const struct sl_bfd_mgr *mgr, uint64_t *after,
                                   struct sl_node_bfd *out, uint32_t count);
 
-/* Name of the option, and of the broker job, for the static sessions' password. */
+/*
+ * The option that names the password file for static sessions. It also identifies the broker job
+ * that opens the file.
+ */
 #define SL_BFD_PASSWORD_KEY "bfd.password_file"
 
 /* Broker job (ports/os/broker.h) that opens the password file. `arguments` is starlingd's argv. */

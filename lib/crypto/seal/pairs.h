@@ -2,7 +2,7 @@
 #pragma once
 /*
  * Cache of pair secrets: 32 bytes per peer, derived from both members' signing keys (WIRE.md,
- * "Pairwise keys"). They do not change with the key epoch. One writer thread derives them
+ * "Pair keys"). They do not change with the key epoch. One writer thread derives them
  * (lib/crypto/sign/pairing.h). Any lane may read them and request missing ones.
  */
 #include <stdbool.h>

@@ -75,14 +75,14 @@ bool sl_name_conflict_detect_duplicate(struct sl_engine *e, uint64_t word)
 /*
  * Supersede the ALIVE record of an unresponsive node with the same name. Limit the attempts, in
  * case that node is alive but unreachable. Attempts against a later generation are not counted in
- * this function, because sl_refute_claim() counts them.
+ * this function, because sl_refute_alive_from_other_run() counts them.
  */
 static void supersede_stale_claim(struct sl_engine *e, uint64_t word)
 {
     bool is_counted = sl_word_generation(word) > sl_word_generation(e->self_word);
     if (word >= e->self_word && !is_counted && sl_name_conflict_detect_duplicate(e, word))
         return;
-    sl_refute_claim(e, word);
+    sl_refute_alive_from_other_run(e, word);
 }
 
 /*
@@ -267,7 +267,7 @@ void sl_name_conflict_handle_ack(struct sl_engine *e, const struct sl_probe *pro
                                            replies < REPLIES_TO_YIELD ? HOLDER_PROBE_NS
                                                                       : HOLDER_SLOW_PROBE_NS);
     } else {
-        sl_refute_claim(e, probe->word);
+        sl_refute_alive_from_other_run(e, probe->word);
     }
     notify_conflict(e, replies == REPLIES_TO_YIELD ? SL_EVENT_NAME_IN_USE : SL_EVENT_NAME_CONFLICT,
                     &probe->endpoint, other_initial_word);

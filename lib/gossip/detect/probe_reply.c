@@ -137,8 +137,8 @@ static void apply_probe_success(struct sl_engine *e, const struct sl_probe *prob
         return;
     request_alive_record(e, probe, input->body.probe.target_word);
     /*
-     * A member that was considered DEAD and replies without the pair key has forgotten this node,
-     * so resend this node's ALIVE record.
+     * If a DEAD member replies with the cluster key instead of the pair key, it no longer has this
+     * node's ALIVE record. Resend it.
      */
     if (direct && input->used_cluster_key && sl_word_status(probe->word) == SL_DEAD)
         sl_self_send_claim(e, &probe->endpoint);

@@ -17,9 +17,9 @@
 #define PARTITION_PERIODS 3
 
 /*
- * How long one ALIVE record with SL_FIELD_UNREACHABLE protects its member from accusations, in
- * maximum suspicion timeouts (32 s for `lan`). A longer time saves renewals, but delays detection
- * if the member crashes.
+ * How long one ALIVE record with SL_FIELD_UNREACHABLE protects its member from accusations, as a
+ * multiple of suspicion_max_ns (20 x 1.6 s for `lan`). A longer time saves renewals, but delays
+ * detection if the member crashes.
  */
 #define EXEMPT_TIMEOUTS        20
 #define RENEWALS_PER_EXEMPTION 3

@@ -93,7 +93,7 @@ void sl_refute(struct sl_engine *e, uint64_t word)
         supersede_state_word(e, word);
 }
 
-void sl_refute_claim(struct sl_engine *e, uint64_t word)
+void sl_refute_alive_from_other_run(struct sl_engine *e, uint64_t word)
 {
     if (word >= e->self_word)
         supersede_state_word(e, word);

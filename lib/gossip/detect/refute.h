@@ -19,7 +19,7 @@ void sl_refute(struct sl_engine *e, uint64_t word);
  * Like sl_refute(), for an ALIVE record from another run of this node. An equal state word is also
  * superseded, because two runs that start in the same second share a generation.
  */
-void sl_refute_claim(struct sl_engine *e, uint64_t word);
+void sl_refute_alive_from_other_run(struct sl_engine *e, uint64_t word);
 /*
  * Return true if this node should react to a received state word about itself. With signing, words
  * whose refutation requires a new generation are rate-limited, so that an adversary cannot force

@@ -151,7 +151,7 @@ void sl_engine_report_peers_down(struct sl_engine *e, uint64_t now_ns)
     __atomic_store_n(&e->detect->others_down_ns, now_ns, __ATOMIC_RELAXED);
 }
 
-bool sl_stall_are_others_down(const struct sl_engine *e)
+bool sl_stall_were_peers_reported_down(const struct sl_engine *e)
 {
     return e->detect->others_down_ns > e->detect->last_rx_ns &&
            e->now_ns - e->detect->others_down_ns < e->config.suspicion_max_ns;
@@ -162,7 +162,7 @@ bool sl_engine_is_isolated(const struct sl_engine *e, uint64_t since_ns)
     /* With a single peer, silence does not show which side has failed. */
     return e->peers.count > 1 && e->detect->last_rx_ns < since_ns &&
            e->now_ns - e->detect->last_rx_ns < isolation_timeout_ns(e) &&
-           !sl_stall_are_others_down(e);
+           !sl_stall_were_peers_reported_down(e);
 }
 
 static void publish_isolated(struct sl_engine *e, bool is_isolated)
@@ -183,6 +183,7 @@ void sl_stall_check_isolation(struct sl_engine *e, uint64_t since_ns)
 {
     uint64_t last_rx_ns = e->detect->last_rx_ns;
     if (e->stats.isolated == 0 && e->phase == SL_PHASE_MEMBER && last_rx_ns < since_ns &&
-        e->now_ns - last_rx_ns >= e->config.suspicion_min_ns && !sl_stall_are_others_down(e))
+        e->now_ns - last_rx_ns >= e->config.suspicion_min_ns &&
+        !sl_stall_were_peers_reported_down(e))
         publish_isolated(e, true);
 }

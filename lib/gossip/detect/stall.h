@@ -14,14 +14,15 @@ void sl_engine_record_local_fault(struct sl_engine *e);
 void sl_engine_publish_path_stats(struct sl_engine *e);
 /*
  * Return true if nothing has been received since since_ns, which suggests that this node is
- * isolated. The result is false with fewer than two peers, or if sl_stall_are_others_down().
- * Isolation also times out, so that a sole survivor eventually declares its peers dead.
+ * isolated. The result is false with fewer than two peers, or if
+ * sl_stall_were_peers_reported_down(). Isolation also times out, so that a sole survivor eventually
+ * declares its peers dead.
  */
 bool sl_engine_is_isolated(const struct sl_engine *e, uint64_t since_ns);
 /*
  * Return true if sl_engine_report_peers_down() was called recently and no frame has arrived since.
  */
-bool sl_stall_are_others_down(const struct sl_engine *e);
+bool sl_stall_were_peers_reported_down(const struct sl_engine *e);
 /* Record that a frame arrived from another member, which ends any isolation. */
 void sl_stall_record_rx(struct sl_engine *e);
 /*

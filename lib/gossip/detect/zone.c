@@ -238,8 +238,8 @@ void sl_zone_handle_reply(struct sl_engine *e, uint32_t slot)
 #define SLOTS_PER_STEP     4096
 #define DEATHS_PER_STEP    32
 /*
- * Interval between batches of deaths in timed-out zones. A million members take about 30 seconds at
- * low CPU load.
+ * Pause between steps when declaring a timed-out zone's members dead. It keeps CPU use low; a
+ * million members take about 30 seconds.
  */
 #define DEATHS_INTERVAL_NS 1000000ull
 

@@ -63,7 +63,7 @@ struct sl_zone_watch {
     uint64_t silent_ns;        /* when the zone became silent */
     uint64_t next_probe_ns;    /* earliest time to probe the zone's reachability again */
     uint64_t holdoff_until_ns; /* earliest time at which a single report triggers a check */
-    uint64_t repaired_ns;      /* when a recovered zone gets traffic even if views differ */
+    uint64_t repaired_ns;      /* deadline for reporting a recovered zone as reachable */
     enum sl_zone_state state;
     uint32_t probing; /* number of active SL_PROBE_CANARY probes of this zone */
     uint32_t deferred_count;

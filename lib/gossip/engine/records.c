@@ -52,7 +52,7 @@ static void merge_record_about_self(struct sl_engine *e, const struct sl_member_
     if (record->type == SL_RECORD_ALIVE && sl_cert_expiry_is_superseded(e, e->self_slot, record)) {
         sl_engine_count_drop(e, SL_DROP_CERT_EXPIRED);
         if (is_from_unexpired_peer(e, source))
-            sl_refute_claim(e, record->word);
+            sl_refute_alive_from_other_run(e, record->word);
         return;
     }
     /*
@@ -67,7 +67,7 @@ static void merge_record_about_self(struct sl_engine *e, const struct sl_member_
     if (!is_own)
         sl_name_conflict_handle_claim(e, record);
     else if (record->type == SL_RECORD_ALIVE && !is_own_identity(e, record))
-        sl_refute_claim(e, record->word);
+        sl_refute_alive_from_other_run(e, record->word);
     else
         sl_refute(e, record->word);
 }

@@ -54,7 +54,7 @@ static void finish_scan(struct sl_engine *e, struct sl_signing_change *migration
     } else if (!migration->has_written_state) {
         migration->has_written_state = true;
         if (state != NULL)
-            sl_manifest_republish_all(e, state);
+            sl_manifest_republish_local_items(e, state);
     }
     migration->has_found = false;
     migration->next_slot = 0;

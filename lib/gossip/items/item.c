@@ -28,7 +28,8 @@ void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record
 
 static uint64_t local_word(const struct sl_items *items, uint32_t originator_slot, uint64_t word)
 {
-    return sl_items_local_word(items, word, sl_items_is_originator_live(items, originator_slot));
+    return sl_items_apply_hidden_flag(items, word,
+                                      sl_items_is_originator_live(items, originator_slot));
 }
 
 static void notify_change(struct sl_engine *e, struct sl_items *items,

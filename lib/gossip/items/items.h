@@ -323,8 +323,8 @@ static inline bool sl_items_is_originator_live(const struct sl_items *items,
  * SL_ITEM_HIDDEN, which excludes them from anti-entropy, because nodes reap them at different
  * times. Stores whose items all expire do not use the flag.
  */
-static inline uint64_t sl_items_local_word(const struct sl_items *items, uint64_t word,
-                                           bool is_originator_live)
+static inline uint64_t sl_items_apply_hidden_flag(const struct sl_items *items, uint64_t word,
+                                                  bool is_originator_live)
 {
     return is_originator_live || items->config.kept_ms != 0 ? word & ~(uint64_t)SL_ITEM_HIDDEN
                                                             : word | SL_ITEM_HIDDEN;

@@ -83,7 +83,7 @@ void sl_manifest_start_if_needed(struct sl_engine *e, struct sl_items *items)
         start_manifest(e, items);
 }
 
-void sl_manifest_republish_all(struct sl_engine *e, struct sl_items *items)
+void sl_manifest_republish_local_items(struct sl_engine *e, struct sl_items *items)
 {
     SL_ASSERT(items->config.kept_ms == 0);
     if (items->originators[e->self_slot].first == 0)

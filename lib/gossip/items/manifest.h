@@ -52,7 +52,7 @@ bool sl_manifest_invalidates_item(const struct sl_items *items, const struct sl_
 /* Start a new manifest if there are too many local tombstones. */
 void sl_manifest_start_if_needed(struct sl_engine *e, struct sl_items *items);
 /* Republish all local items, because peers may lack their signatures. */
-void sl_manifest_republish_all(struct sl_engine *e, struct sl_items *items);
+void sl_manifest_republish_local_items(struct sl_engine *e, struct sl_items *items);
 /*
  * Invalidate a received item that names this node as its originator but is not its current state,
  * by publishing a newer manifest.

@@ -214,7 +214,7 @@ static void sweep_item(struct sl_engine *e, struct sl_items *items, uint32_t slo
         sl_items_erase(e, items, slot);
         return;
     }
-    uint64_t wanted = sl_items_local_word(items, word, is_live);
+    uint64_t wanted = sl_items_apply_hidden_flag(items, word, is_live);
     if (wanted != word)
         sl_store_set_local_status(&items->store, slot, wanted);
     const struct sl_item_ref ref = {items->walk.originator_slot, slot, wanted};

@@ -193,7 +193,7 @@ void sl_sync_handle_reply(struct sl_engine *e, const struct sl_input *input)
     if (!matches_exchange(sync, input)) {
         if (body->kind != SL_STORE_MEMBERS)
             sl_sync_clear_mismatch(sync);
-        if (input->header.probe != 0) /* untracked requests use number 0 */
+        if (input->header.probe != 0) /* requests outside an exchange have number 0 */
             sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
         return;
     }

@@ -35,8 +35,8 @@ struct sl_writer {
 
 /*
  * Assign the next revision to a record, sign it, and store it under its key. Without a private key,
- * store it unchanged unless the store has a newer one. Return 0, or -errno with a message in
- * writer->errbuf.
+ * store it unchanged unless the store has the same or a newer revision. Return 0, or -errno with a
+ * message in writer->errbuf.
  */
 int sl_writer_put_policy(struct sl_writer *writer, struct sl_policy *policy);
 

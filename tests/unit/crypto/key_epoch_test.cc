@@ -80,7 +80,7 @@ TEST(KeyEpoch, IsNotRenewedIfCounterReportedByPeerShowsNoRollback)
     EXPECT_EQ(frame_salt(a.send()), salt);
 }
 
-/* An attacker who could choose the salt could cause nonce reuse under a pairwise key. */
+/* An attacker who could choose the salt could cause nonce reuse under a pair key. */
 TEST(KeyEpoch, NewSaltDependsOnNodeSecret)
 {
     Node a(10), guessed(10);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Frames sealed with a pairwise key: confidentiality, forgery, and replay. */
+/* Frames sealed with a pair key: confidentiality, forgery, and replay. */
 #include "lib/crypto/seal/envelope.h"
 #include <atomic>
 #include <thread>

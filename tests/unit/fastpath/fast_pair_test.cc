@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* When a worker seals its reply with the pairwise key, and when with the group key. */
+/* When a worker seals its reply with the pair key, and when with the group key. */
 #include "tests/unit/crypto/seal_fixture.h"
 #include "tests/unit/fastpath/fast_fixture.h"
 

@@ -168,7 +168,7 @@ TEST_F(SeedWatch, LoopbackAddressIsNotReportedIfSeedAlsoHasUsableAddress)
     EXPECT_EQ(reason(), "'s' is not responding at 10.0.0.9:7947");
 }
 
-TEST_F(SeedWatch, UsableAddressCountIncludesAddressesOmittedFromList)
+TEST_F(SeedWatch, CountsResolvedAddressesBeyondThoseStored)
 {
     add_address(v4(127, 0, 1, 1));
     add_address(v4(10, 0, 0, 1));

@@ -131,8 +131,8 @@ static uint64_t max_stored_revision(const struct sim_authority *authority)
 }
 
 /*
- * Return the revision for a new policy record: one above the highest in the authority's store and
- * on the first running node other than `member`, which stands in for the operator's node.
+ * Return one more than the highest revision in the store or on the operator's node. The operator
+ * uses the first running node other than `member`.
  */
 static uint64_t next_revision(const struct sim_world *world, uint32_t member)
 {

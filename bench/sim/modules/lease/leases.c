@@ -142,7 +142,7 @@ bool sim_fences_is_owner(const struct sim_node *node)
     return is_owner;
 }
 
-void sim_fences_set_metrics(struct sim_world *world)
+void sim_vip_compute_ownership_metrics(struct sim_world *world)
 {
     uint64_t *values = world->metrics.values;
     sim_fences_update_stats(world);

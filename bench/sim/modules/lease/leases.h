@@ -87,6 +87,6 @@ void sim_fences_on_node_stop(struct sim_node *node);
 /* Return true if the node currently serves any group. */
 bool sim_fences_is_owner(const struct sim_node *node);
 /* Compute the failover metrics at the end of a run. */
-void sim_fences_set_metrics(struct sim_world *world);
+void sim_vip_compute_ownership_metrics(struct sim_world *world);
 
 __END_DECLS

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// With pairwise keys, when a reply sealed with the group key is accepted. Any holder of that key
+// With pair keys, when a reply sealed with the group key is accepted. Any holder of that key
 // can forge such a reply.
 #include "lib/crypto/sign/pairing.h"
 #include "tests/unit/crypto/signed_fixture.h"

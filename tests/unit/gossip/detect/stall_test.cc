@@ -275,16 +275,17 @@ TEST(Isolated, PeersDownHintFromApplicationIsClearedByReplyOrTimeout)
     form(cluster, 6);
     ClusterNode &isolated = cluster.node(1);
     sl_engine_report_peers_down(isolated.engine, cluster.now());
-    EXPECT_TRUE(sl_stall_are_others_down(isolated.engine));
+    EXPECT_TRUE(sl_stall_were_peers_reported_down(isolated.engine));
     cluster.run(500 * kMs);
-    EXPECT_FALSE(sl_stall_are_others_down(isolated.engine)) << "one answered";
+    EXPECT_FALSE(sl_stall_were_peers_reported_down(isolated.engine)) << "one answered";
     cluster.reachable = [](int from, int to) { return from != 1 && to != 1; };
     cluster.run(500 * kMs);
     sl_engine_report_peers_down(isolated.engine, cluster.now());
     cluster.run(isolated.config.suspicion_max_ns / 2);
-    EXPECT_TRUE(sl_stall_are_others_down(isolated.engine));
+    EXPECT_TRUE(sl_stall_were_peers_reported_down(isolated.engine));
     cluster.run(isolated.config.suspicion_max_ns);
-    EXPECT_FALSE(sl_stall_are_others_down(isolated.engine)) << "the host said nothing more";
+    EXPECT_FALSE(sl_stall_were_peers_reported_down(isolated.engine))
+        << "the host said nothing more";
 }
 
 TEST(Isolated, IsolatedNodeDelaysDeclaringPeersDead)

@@ -175,9 +175,9 @@ TEST_F(KvCapacity, ManifestCanBeRepublishedWhileTombstonesAreBeingPurged)
         set(1, key, "x");
         del(1, key);
         uint32_t items = 100;
-        sl_manifest_republish_all(engine, kv_items(1));
+        sl_manifest_republish_local_items(engine, kv_items(1));
         ASSERT_FALSE(sl_manifest_sweep(engine, kv_items(1), &items));
-        sl_manifest_republish_all(engine, kv_items(1));
+        sl_manifest_republish_local_items(engine, kv_items(1));
         cluster.run(5 * kS);
         EXPECT_EQ(kv_items(1)->store.totals.item_count, 1u) << "only the manifest remains";
     }

@@ -57,7 +57,7 @@ class BfdHost
   public:
     explicit BfdHost(uint32_t capacity = 4, uint64_t seed = 1) : memory(bytes_for(capacity))
     {
-        sl_bfd_host host = {this, lend, send, send_echo, changed, on_transition};
+        sl_bfd_host host = {this, alloc_frame, send, send_echo, changed, on_transition};
         table = sl_bfd_sessions_create(memory.arena(), capacity, &host, {seed, 0});
         EXPECT_NE(table, nullptr);
     }
@@ -117,7 +117,7 @@ class BfdHost
         EXPECT_EQ(sl_bfd_sessions_create(&dry, capacity, &none, {1, 0}), nullptr);
         return dry.used_bytes;
     }
-    static bool lend(void *context, sl_buffer *buffer)
+    static bool alloc_frame(void *context, sl_buffer *buffer)
     {
         auto *self = static_cast<BfdHost *>(context);
         *buffer = {self->buffer, sizeof(self->buffer), nullptr, 0};
