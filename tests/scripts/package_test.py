@@ -5,6 +5,7 @@ import hashlib
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -118,6 +119,25 @@ class Package(unittest.TestCase):
             self.assertIn(step, steps)
         for step in ("2 starling keygen", "scripts/package"):
             self.assertNotIn(step, steps)
+
+
+class Upgrade(unittest.TestCase):
+    def overrides_during_restart(self, blocked):
+        """Runs postinst next to a daemon that blocks these signals, and returns the unit's drop-ins at the restart."""
+        with tempfile.TemporaryDirectory() as units, subprocess.Popen(
+                ["cat"], stdin=subprocess.PIPE, preexec_fn=lambda: signal.pthread_sigmask(signal.SIG_SETMASK, blocked)) as daemon:
+            script = (ROOT / "scripts/debian/starling.postinst").read_text().replace("/run/systemd/system", units)
+            script = script.replace("#DEBHELPER#", f"find {units} -name '*.conf' -exec cat {{}} +")
+            fakes = f"getent() {{ :; }}; groupadd() {{ :; }}; systemctl() {{ echo {daemon.pid}; }}\n"
+            overrides = subprocess.check_output(["sh", "-c", fakes + script, "postinst", "configure", "0.9.0~1"], text=True)
+            self.assertEqual([], os.listdir(units))
+            return overrides
+
+    def test_daemon_without_planned_restart_gets_sigterm(self):
+        self.assertIn("RestartKillSignal=SIGTERM", self.overrides_during_restart({signal.SIGTERM}))
+
+    def test_daemon_with_planned_restart_keeps_the_restart_signal(self):
+        self.assertEqual("", self.overrides_during_restart({signal.SIGTERM, signal.SIGUSR2}))
 
 
 unittest.main()
