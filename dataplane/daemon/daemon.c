@@ -168,17 +168,19 @@ static void handle_explicit_leave(struct sl_daemon *d)
         sl_self_saver_forget_members(&d->self_saver);
 }
 
+static const struct sl_log_event ending = {.id = SL_LOG_ID_STOPPING};
+
 void sl_daemon_plan_restart(struct sl_daemon *d)
 {
     if (d->leave_until_ns != 0 || sl_node_phase(&d->runtime) >= SL_PHASE_LEAVING)
         return;
+    sl_log_event_line(SL_LOG_NOTICE, &ending, "restart signal received: leaving the cluster");
     SL_MODULES_WITH (sl_daemon_modules, plan_restart, m)
         m->plan_restart();
 }
 
 void sl_daemon_leave(struct sl_daemon *d)
 {
-    static const struct sl_log_event ending = {.id = SL_LOG_ID_STOPPING};
     const struct sl_command leave = {.run = sl_command_leave};
     if (d->leave_until_ns != 0)
         return;

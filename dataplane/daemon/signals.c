@@ -31,9 +31,10 @@ struct sl_signals sl_signals_read(int fd)
     while (read(fd, &info, sizeof(info)) == (ssize_t)sizeof(info)) {
         if (info.ssi_signo == SIGHUP)
             received.reloads++;
+        else if (info.ssi_signo == SIGUSR2)
+            received.restarts++;
         else
             received.stops++;
-        received.restarts += info.ssi_signo == SIGUSR2;
     }
     return received;
 }

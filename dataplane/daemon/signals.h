@@ -9,7 +9,7 @@
 int sl_signals_open(void);
 
 struct sl_signals {
-    unsigned stops;    /* number of SIGTERM, SIGINT, and SIGUSR2 signals */
+    unsigned stops;    /* number of SIGTERM and SIGINT signals */
     unsigned restarts; /* number of SIGUSR2 signals, which announce that a new process follows */
     unsigned reloads;  /* number of SIGHUP signals */
 };

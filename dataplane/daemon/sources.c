@@ -68,9 +68,9 @@ static void handle_signals(struct sl_daemon *d)
     d->stop_signal_count += received.stops;
     if (received.reloads > 0)
         sl_reload(&d->reload);
-    if (received.restarts > 0)
+    if (received.restarts > 0 && received.stops == 0)
         sl_daemon_plan_restart(d);
-    if (received.stops > 0)
+    if (received.restarts > 0 || received.stops > 0)
         sl_daemon_leave(d);
 }
 

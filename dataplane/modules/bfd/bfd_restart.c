@@ -33,10 +33,11 @@ static int create_file_job(const char *path, const void *unused)
     return fd;
 }
 
-void sl_bfd_restart_init(struct sl_bfd_restart *restart, const char *control_socket)
+void sl_bfd_restart_init(struct sl_bfd_restart *restart, const struct sl_options *options)
 {
-    snprintf(restart->path, sizeof(restart->path), "%s.bfd", control_socket);
-    sl_broker_add_job(create_file_job, restart->path, NULL);
+    snprintf(restart->path, sizeof(restart->path), "%s.bfd", options->control_socket);
+    if (options->bfd.bfdd[0] != '\0' || options->bfd.peers.count > 0)
+        sl_broker_add_job(create_file_job, restart->path, NULL);
 }
 
 void sl_bfd_restart_close(struct sl_bfd_restart *restart)
@@ -80,13 +81,12 @@ static int read_file(struct sl_bfd_restart *restart, uint64_t now_ns)
 void sl_bfd_restart_load(struct sl_bfd_restart *restart, struct sl_runtime *runtime)
 {
     const uint64_t now_ns = sl_loop_now_ns();
+    struct stat file;
     restart->runtime = runtime;
-    if (access(restart->path, F_OK) != 0)
+    /* A canceled restart leaves an empty file. */
+    if (runtime->loop.bfd == NULL || stat(restart->path, &file) != 0 || file.st_size == 0)
         return;
     const int error = read_file(restart, now_ns);
-    unlink(restart->path);
-    if (runtime->loop.bfd == NULL)
-        return;
     if (error != 0) {
         SL_LOG(SL_LOG_WARNING, "cannot resume the BFD sessions in %s: %s; starting new sessions",
                restart->path, describe_error(error));
@@ -97,6 +97,14 @@ void sl_bfd_restart_load(struct sl_bfd_restart *restart, struct sl_runtime *runt
                             restart->restored.count, sl_clock_now(&runtime->clock) + remaining_ns);
     SL_LOG(SL_LOG_NOTICE, "resuming BFD sessions after a restart: %u saved, %u ms to spare",
            restart->restored.count, (unsigned)(remaining_ns / 1000000));
+}
+
+/* bfdd runs the sessions that fit on no connection itself, and sends Down within a second. */
+void sl_bfd_restart_take_over(const struct sl_bfd_restart *restart, struct sl_bfdd *bfdd)
+{
+    if (bfdd != NULL)
+        sl_bfdd_reserve_links(bfdd, restart->restored.count);
+    unlink(restart->path);
 }
 
 /* ---- The old process ---- */
@@ -117,6 +125,14 @@ void sl_bfd_restart_begin(struct sl_bfd_restart *restart)
     restart->is_planned = restart->fd >= 0;
     if (!restart->is_planned)
         log_save_error(restart, restart->fd);
+}
+
+void sl_bfd_restart_cancel(struct sl_bfd_restart *restart)
+{
+    SL_LOG(SL_LOG_NOTICE, "shutdown signal received: canceling the planned restart");
+    close(restart->fd);
+    restart->is_planned = false;
+    restart->announced_ns = 0;
 }
 
 /* Runs on the engine core. The argument is a pointer to the speaker. */

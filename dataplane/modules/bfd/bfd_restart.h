@@ -28,17 +28,23 @@ struct sl_bfd_restart {
     bool is_confirmed;     /* all peers have accepted the longer timers */
 };
 
-/* Register the broker job that creates the file. Call before the broker starts. */
-void sl_bfd_restart_init(struct sl_bfd_restart *restart, const char *control_socket);
+/* If BFD is configured, register the job that creates the file. Call before the broker starts. */
+void sl_bfd_restart_init(struct sl_bfd_restart *restart, const struct sl_options *options);
 
 /*
- * Restore the previous process's sessions, if any, and delete the file. An unusable file is logged
- * and ignored. Call after connecting to bfdd, and before the workers start.
+ * Restore the previous process's sessions, if any. An unusable file is logged and ignored. Call
+ * before the workers start.
  */
 void sl_bfd_restart_load(struct sl_bfd_restart *restart, struct sl_runtime *runtime);
 
+/* Connect to `bfdd`, which may be NULL, and delete the file. Call before entering the sandbox. */
+void sl_bfd_restart_take_over(const struct sl_bfd_restart *restart, struct sl_bfdd *bfdd);
+
 /* Turn the coming shutdown into a planned restart. On failure, log the error. */
 void sl_bfd_restart_begin(struct sl_bfd_restart *restart);
+
+/* Cancel a planned restart. The file stays empty, and the next process deletes it. */
+void sl_bfd_restart_cancel(struct sl_bfd_restart *restart);
 
 /* Negotiate the longer timers if a restart is planned. Call until it returns true. */
 bool sl_bfd_restart_negotiate(struct sl_bfd_restart *restart);

@@ -14,9 +14,12 @@
 
 /* How long a session must be down to raise an alarm. This allows for a new session's handshake. */
 #define ALARM_DELAY_NS (3 * SL_SECOND_NS)
+/* How long a stop waits for the engine core to send AdminDown. */
+#define ADMIN_DOWN_NS  SL_SECOND_NS
 
 struct sl_bfd_mgr sl_daemon_bfd = {.bfdd_fd = -1};
 static struct sl_bfd_restart restart;
+static uint64_t admin_down_until_ns;
 
 static int check_password(struct sl_daemon *d)
 {
@@ -27,7 +30,7 @@ static void add_broker_jobs(const struct sl_daemon *d)
 {
     sl_broker_add_job(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, d->reload.argv);
     sl_broker_add_job(sl_bfdd_connect_job, d->options->bfd.bfdd, NULL);
-    sl_bfd_restart_init(&restart, d->options->control_socket);
+    sl_bfd_restart_init(&restart, d->options);
 }
 
 static int open_module(struct sl_daemon *d)
@@ -97,7 +100,10 @@ static void monitor_sessions(struct sl_daemon *d)
 
 static int serve_bfdd(struct sl_daemon *d)
 {
-    return sl_bfd_mgr_serve_bfdd(&sl_daemon_bfd, &d->loop);
+    const int error = sl_bfd_mgr_serve_bfdd(&sl_daemon_bfd, &d->loop);
+    if (error == 0)
+        sl_bfd_restart_take_over(&restart, sl_daemon_bfd.bfdd);
+    return error;
 }
 
 static void save_sessions(struct sl_daemon *d)
@@ -106,10 +112,33 @@ static void save_sessions(struct sl_daemon *d)
     sl_bfd_restart_save(&restart, &sl_daemon_bfd);
 }
 
+static void shut_down_sessions(void)
+{
+    if (restart.is_planned)
+        return;
+    sl_bfd_mgr_shut_down_static_sessions(&sl_daemon_bfd);
+    admin_down_until_ns = sl_loop_now_ns() + ADMIN_DOWN_NS;
+}
+
+static int signals_fd(const struct sl_daemon *d)
+{
+    return d->signals;
+}
+
+/* Runs after the daemon has read its signals, and before it decides whether to exit. */
+static void cancel_restart_on_stop(struct sl_daemon *d)
+{
+    if (!restart.is_planned || d->stop_signal_count == 0)
+        return;
+    sl_bfd_restart_cancel(&restart);
+    shut_down_sessions();
+}
+
 /* Tasks close in reverse order, so save_sessions() runs while bfdd is still connected. */
 static const struct sl_task tasks[] = {
     {.open = start_sessions, .every_ms = 1000, .run_on_wake = true, .run = poll_sessions},
     {.open = serve_bfdd},
+    {.fd = signals_fd, .run = cancel_restart_on_stop},
     {.every_ms = 1000, .run = monitor_sessions, .close = save_sessions},
 };
 
@@ -173,14 +202,20 @@ static void plan_restart(void)
     sl_bfd_restart_begin(&restart);
 }
 
-static void shut_down_sessions(void)
+static bool is_any_static_session_up(void)
 {
-    if (!restart.is_planned)
-        sl_bfd_mgr_shut_down_static_sessions(&sl_daemon_bfd);
+    struct sl_node_bfd session;
+    for (uint64_t after = 0; list_sessions(NULL, &after, &session, 1) == 1;) {
+        if (!session.is_bfdd && session.state == SL_BFD_UP)
+            return true;
+    }
+    return false;
 }
 
 static bool prepare_exit(void)
 {
+    if (sl_loop_now_ns() < admin_down_until_ns && is_any_static_session_up())
+        return false;
     return sl_bfd_restart_negotiate(&restart);
 }
 

@@ -349,6 +349,13 @@ int sl_bfdd_connect(const char *path)
     return sl_broker_run_job(sl_bfdd_connect_job, path, NULL);
 }
 
+void sl_bfdd_reserve_links(struct sl_bfdd *bfdd, uint32_t sessions)
+{
+    while (bfdd->count * SL_BFDD_SESSIONS_PER_LINK < sessions && bfdd->count < SL_BFDD_LINKS_MAX &&
+           !bfdd->has_connect_error)
+        log_connect_result(bfdd, add_link(bfdd));
+}
+
 void sl_bfdd_keep_links_open(const struct sl_bfdd *bfdd)
 {
     for (uint32_t i = 0; i < bfdd->count; i++)

@@ -46,6 +46,9 @@ int sl_bfdd_connect_job(const char *path, const void *unused);
 int sl_bfdd_open(struct sl_bfdd **bfdd, struct sl_loop *loop, const char *path, int initial_fd,
                  const struct sl_bfd_provider *provider);
 
+/* Open enough connections for bfdd to hand over `sessions` at once. Errors are logged. */
+void sl_bfdd_reserve_links(struct sl_bfdd *bfdd, uint32_t sessions);
+
 /* Pass all connections to the broker, so that bfdd does not notice when this process exits. */
 void sl_bfdd_keep_links_open(const struct sl_bfdd *bfdd);
 

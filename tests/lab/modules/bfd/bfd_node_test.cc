@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Tests starlingd as a standalone BFD speaker and as the data plane of FRR's bfdd. */
 #include <signal.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
 #include <functional>
 
+#include "ports/modules/bfd/bfdd.h"
 #include "tests/lab/fixture/node.h"
 #include "tests/lab/modules/bfd/router.h"
 
@@ -134,6 +139,106 @@ TEST_F(BfdNode, PlannedRestartKeepsAuthenticatedStaticSessionUp)
     EXPECT_TRUE(other.await_output({"events"}, "neighbor-admin-down"));
     EXPECT_FALSE(std::filesystem::exists(node.socket + ".bfd"));
     std::filesystem::remove(file);
+}
+
+/* The peer is frozen and never confirms the longer timers, which delays the node's exit. */
+TEST_F(BfdNode, StopDuringPlannedRestartSendsAdminDown)
+{
+    Node node(net(), 1), other(net(), 2);
+    const Flags flags = {"--bfd.peers=10.77.0.2", "--bfd.interval=100ms", "--bfd.multiplier=200"};
+    other.start({"--bfd.peers=10.77.0.1", "--bfd.interval=100ms", "--bfd.multiplier=200"});
+    const std::string file = node.socket + ".bfd";
+    ASSERT_TRUE(await("a stop that arrives before the node gives up on its peer", [&] {
+        node.start(flags);
+        becomes(node, "up");
+        becomes(other, "up");
+        other.process().signal(SIGSTOP);
+        const auto began = std::chrono::steady_clock::now();
+        node.process().signal(SIGUSR2);
+        EXPECT_TRUE(await("the restart is planned", [&] { return std::filesystem::exists(file); }));
+        node.process().signal(SIGTERM);
+        const bool was_in_time =
+            std::chrono::steady_clock::now() - began < std::chrono::milliseconds(900);
+        EXPECT_EQ(node.process().wait_exit(), 0);
+        other.process().signal(SIGCONT);
+        return was_in_time;
+    }));
+    ASSERT_TRUE(other.await_output({"events"}, "neighbor-admin-down"));
+
+    node.start(flags);
+    becomes(node, "up");
+    EXPECT_EQ(node.process().err().find("resum"), std::string::npos) << node.process().err();
+}
+
+/* Deleting the file ends the old connections. bfdd sends Down for sessions that fit no new one. */
+TEST_F(BfdNode, PlannedRestartOpensEnoughConnectionsBeforeTakingOver)
+{
+    const int sessions = SL_BFDD_SESSIONS_PER_LINK + 1;
+    std::string near, far, addresses = "address add 10.77.0.9/24 dev eth0\n";
+    for (int i = 0; i < sessions; i++) {
+        const std::string address = "10.9.0." + std::to_string(20 + i);
+        const std::string timers = "\n  detect-multiplier 200\n exit\n";
+        near += " peer " + address + " multihop local-address 10.9.0.1" + timers;
+        far += " peer 10.9.0.1 multihop local-address " + address + timers;
+        addresses += "address add " + address + "/24 dev eth0\n";
+    }
+    net().bash("ip -n ${LAB}2 -batch - <<<'" + addresses + "'");
+    Bfdd own(net(), "1", near, true), other(net(), "2", far);
+    Node node(net(), 1);
+    const Flags flags = {"--bfd.frr_socket=" + own.data_plane(), "--port.gateway=10.77.0.9"};
+    node.start(flags);
+    bool has_second_link = false;
+    ASSERT_TRUE(await("a restart that resumes all sessions", [&] {
+        const std::string peers = own.show("bfd peers");
+        if (peers.find("Status: up") == std::string::npos ||
+            peers.find("Status: down") != std::string::npos || !node.logs("bfdd: connected"))
+            return false;
+        node.process().signal(SIGUSR2);
+        EXPECT_EQ(node.process().wait_exit(), 0);
+        node.start(flags);
+        EXPECT_TRUE(await("the node takes over",
+                          [&] { return !std::filesystem::exists(node.socket + ".bfd"); }));
+        has_second_link =
+            std::filesystem::is_symlink("/proc/" + std::to_string(node.process().pid()) + "/fd/" +
+                                        std::to_string(SL_BFDD_DESCRIPTOR - 1));
+        EXPECT_TRUE(node.logs("is up on"));
+        return node.process().err().find(std::to_string(sessions) + " saved") != std::string::npos;
+    })) << own.show("bfd peers brief");
+    EXPECT_TRUE(has_second_link);
+}
+
+/* Acts as a compromised daemon: requests every job from its broker. Returns the number served. */
+int request_all_broker_jobs(pid_t daemon)
+{
+    const int process = (int)syscall(SYS_pidfd_open, daemon, 0);
+    uint8_t job = 0;
+    for (int number = 0; number < 64 && job == 0; number++) {
+        const int fd = (int)syscall(SYS_pidfd_getfd, process, number, 0);
+        int type = 0, result;
+        socklen_t bytes = sizeof(type);
+        getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &bytes);
+        while (type == SOCK_SEQPACKET && send(fd, &job, 1, MSG_NOSIGNAL) == 1 &&
+               recv(fd, &result, sizeof(result), 0) > 0)
+            job++;
+        close(fd);
+    }
+    close(process);
+    return job;
+}
+
+TEST_F(BfdNode, BrokerCreatesNoRestartFileWithoutBfd)
+{
+    Node node(net(), 1);
+    node.start();
+    ASSERT_TRUE(node.logs("is up on"));
+    node.process().signal(SIGSTOP);
+    siginfo_t stopped;
+    ASSERT_EQ(waitid(P_PID, (id_t)node.process().pid(), &stopped, WSTOPPED), 0);
+    const int jobs = request_all_broker_jobs(node.process().pid());
+    node.crash();
+    if (jobs == 0)
+        GTEST_SKIP() << "needs pidfd_getfd() and CAP_SYS_PTRACE";
+    EXPECT_FALSE(std::filesystem::remove(node.socket + ".bfd"));
 }
 
 class BfdNodeWithBird : public RouterTest<Bird>
