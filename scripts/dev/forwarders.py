@@ -21,14 +21,14 @@ CHANGES = {
     "skeleton": {"basicfwd.c": [
         ("before", FIRST_STATIC, GUEST),
         ("before", r"^\tfor \(;;\) \{\n", '\tguest_open(rte_mempool_lookup("MBUF_POOL"), 0);\n'),
-        ("after", r"^\tfor \(;;\) \{\n", "\t\tguest_turn();\n"),
+        ("after", r"^\tfor \(;;\) \{\n", "\t\tguest_poll();\n"),
         ("instead", r"const (?=uint16_t nb_rx)", ""),
         ("after", r"rte_eth_rx_burst\([^;]*;\n", "\t\t\tnb_rx = guest_rx(port, bufs, nb_rx);\n"),
     ]},
     "l2fwd": {"main.c": [
         ("before", FIRST_STATIC, GUEST),
         ("before", r"^\twhile \(!force_quit\) \{\n", "\tguest_open(l2fwd_pktmbuf_pool, 0);\n"),
-        ("after", r"^\twhile \(!force_quit\) \{\n", "\t\tguest_turn();\n"),
+        ("after", r"^\twhile \(!force_quit\) \{\n", "\t\tguest_poll();\n"),
         ("after", r"rte_eth_rx_burst\([^;]*;\n", "\t\t\tnb_rx = guest_rx(portid, pkts_burst, nb_rx);\n"),
         ("after", r"^\twhile \(!force_quit\) \{\n(?s:.*?)^\t\}\n", "\tguest_close();\n"),
     ]},

@@ -140,6 +140,11 @@ class Installed(unittest.TestCase):
         self.start(picker, "second", "127.74.3.2", "127.74.3.1")
         self.await_line(first, "^next job: to member 0, where [0-9]+ wait")
 
+    def test_guest_example_compiles_and_has_the_functions_that_forwarders_call(self):
+        names = set(re.findall(r"(guest_\w+)\(", (ROOT / "scripts/dev/forwarders.py").read_text()))
+        run("gcc", *WARNINGS, *self.flags("--cflags", package="starling-dpdk"), "-fsyntax-only", "-include", EXAMPLES / "guest.h",
+            "-xc", "-", input=f"void *functions[] = {{{', '.join(names)}}};")
+
     def test_header_version_matches_release(self):
         parts = re.findall(r"#define SL_VERSION_\w+ +(\d+)", (self.headers / "version.h").read_text())
         self.assertEqual([".".join(parts)], self.flags("--modversion"))

@@ -20,8 +20,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define GUEST_BURST 32
-#under full load, poll the node once in this many iterations
+#define GUEST_BURST  32
+#define GUEST_ROUNDS 64 /* under full load, poll the node once in this many iterations */
 
 static struct {
     struct sl_dpdk *dpdk; /* NULL if startup failed, which makes all calls no-ops */
