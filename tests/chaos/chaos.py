@@ -19,8 +19,8 @@ from history import History
 from lab import TIMEOUT_S, Lab, enter_namespaces, missing_prerequisite, run_parallel, wait_until
 from nodes import Agent, Daemon
 from observers import start_observers
-from plan import FIXED_PLAN, Step, format_round, parse_plan, random_plan
-from topology import AGENT, DAEMONS, NODES, SEEDS, VOTER_SETS
+from plan import FIXED_PLAN, Step, format_round, parse_plan, random_plan, soak_plan
+from topology import AGENT, DAEMONS, NODES, SEEDS, SOAK_NODE, VOTER_SETS
 from workload import Workload
 
 EXIT_HARNESS_ERROR = 2
@@ -77,9 +77,11 @@ class Run:
         for name in DAEMONS:
             self.nodes[name].record("doctor", output=self.nodes[name].cli("doctor").stdout)
 
-    def play(self, rounds):
+    def play(self, rounds, soak=False):
         """Stop at the first round from which the cluster does not recover, because later ones would only repeat that."""
         recovered = self.start() and all(self.play_round(steps) for steps in rounds)
+        if recovered and soak:
+            self.nodes[SOAK_NODE].record("soak")
         if recovered and self.strict:
             self.check_diagnostics()
         self.stop()
@@ -96,10 +98,14 @@ def parse_arguments():
     parser.add_argument("--seed", type=int, help="run random faults instead of the fixed plan, and enforce the timing rules")
     parser.add_argument("--seconds", type=int, default=300, help="how long to start new random rounds (default: 300)")
     parser.add_argument("--max-faults", type=int, default=4, help="maximum number of faults per random round (default: 4)")
+    parser.add_argument("--soak", action="store_true",
+                        help=f"with --seed: never restart {SOAK_NODE}, and check that its memory and descriptors level off")
     parser.add_argument("--plan", help="run these rounds: 'START SECONDS FAULT ARGUMENT...; ... / ...'")
     parser.add_argument("--sabotage", action="store_true", help="damage the cluster, and pass only if the checker notices")
     parser.add_argument("--out", type=Path, help="where to keep the history and logs (default: keep them only on failure)")
     args = parser.parse_args()
+    if args.soak and args.seed is None:
+        parser.error("--soak requires --seed")
     try:
         args.rounds = parse_plan(args.plan or FIXED_PLAN)
     except ValueError as error:
@@ -113,7 +119,8 @@ def select_rounds(args):
     if args.plan or args.seed is None:
         return args.rounds
     deadline = time.monotonic() + args.seconds
-    return itertools.takewhile(lambda _: time.monotonic() < deadline, random_plan(args.seed, args.max_faults))
+    plan = soak_plan if args.soak else random_plan
+    return itertools.takewhile(lambda _: time.monotonic() < deadline, plan(args.seed, args.max_faults))
 
 
 def abort(error):
@@ -145,7 +152,7 @@ def main():
     strict = args.seed is not None or args.sabotage
     directory = prepare_process(args.out, strict)
     run = Run(args.build.resolve(), directory, args.seed or 0, strict)
-    run.play(select_rounds(args))
+    run.play(select_rounds(args), args.soak)
     status = run.checker.report()
     if args.sabotage:
         missed = SABOTAGE_VIOLATIONS - run.checker.failed_rules()

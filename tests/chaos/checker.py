@@ -8,7 +8,7 @@ import sys
 from typing import NamedTuple
 
 from model import Model
-from rules import RULES
+from rules import MAX_LATE_GROWTH, RULES
 
 STALL_EFFECT_S = 10  # how long a stall of the machine excuses violations of timing rules
 STALL_RECORD_DELAY_S = 1  # the effect of a stall can be recorded before the stall itself
@@ -56,6 +56,11 @@ class Checker:
             case "verdict":
                 self.add(self.convergence_failures())
                 self.unconverged.clear()
+            case "soak":
+                for resource in MAX_LATE_GROWTH:
+                    medians = self.model.processes[record["node"]].usage_by_third(resource)
+                    self.log(f"median {resource} of {record['node']} in each third of the run: {medians}")
+                self.add(found)
             case _:
                 self.add(found)
 

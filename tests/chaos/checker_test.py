@@ -34,6 +34,10 @@ def fault(name, nodes=(), links=()):
     return record("fault", id=1, name=name, nodes=nodes, links=links)
 
 
+def soak(rss_kb=(1000, 1000, 1000), fds=(10, 10, 10)):
+    return [*(record("usage", rss_kb=size, fds=count) for size, count in zip(rss_kb, fds)), record("soak")]
+
+
 def snapshot(node="n3", **defects):
     healthy = {"up": NODES, "hook_up": NODES, "incarnations": {}, "paths_down": [], "keys": {}, "alarms": {}, "policy": {},
                "freshness": "fresh", "owners": dict.fromkeys(VIPS, "n3"), "bfd": ["up"]}
@@ -68,6 +72,8 @@ DEFECTS = {
     "delivered_as_addressed": [event("message", payload="1:n2:n4:")],
     "values_monotonic": [watch("present", value="2:"), watch("set", value="1:")],
     "no_leak": [record("usage", rss_kb=1000, fds=10), record("usage", rss_kb=1000, fds=30)],
+    "never_restarted": [record("stop"), record("start"), *soak()],
+    "usage_levels_off": soak(rss_kb=[1000, 1300, 1600]),
     "healthy_stays_up": [event("down")],
     "healthy_comes_up": [record("start"), LATER],
     "excluded_is_down": [record("exclude", reason="unreachable"), LATER],
@@ -127,6 +133,13 @@ class CheckerTest(unittest.TestCase):
         stall = record("stall", seconds=1)
         self.assertEqual(failed_rules([event("down"), stall, *DEFECTS["one_owner"]]), {"one_owner"})
         self.assertTrue(failed_rules([stall, event("down", t=120)]))
+
+    def test_soak_allows_only_early_growth(self):
+        self.assertFalse(failed_rules(soak(rss_kb=[1000, 3000, 3100], fds=[10, 15, 15])))
+        self.assertEqual(failed_rules(soak(fds=[10, 12, 14])), {"usage_levels_off"})
+
+    def test_soak_without_samples_fails(self):
+        self.assertEqual(failed_rules([record("soak")]), {"usage_levels_off"})
 
     def test_late_convergence_passes(self):
         self.assertFalse(failed_rules([snapshot(up=[]), snapshot()]))

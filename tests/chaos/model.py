@@ -2,6 +2,7 @@
 """The state that follows from a history: what was done to the cluster, and what each process has reported."""
 import math
 import re
+import statistics
 from dataclasses import dataclass, field
 
 from topology import AGENT, NODES, PLANES
@@ -33,7 +34,15 @@ class Process:
     written: dict = field(default_factory=dict)  # key -> possible values, with None for a deleted key
     watched: dict = field(default_factory=dict)
     newest_serial: dict = field(default_factory=dict)
-    first_usage: dict = None
+    usage: list = field(default_factory=list)  # one record after startup, and one after each round
+
+    def usage_by_third(self, resource):
+        """Return the median of each third of the samples, or nothing if there are too few."""
+        values = [record[resource] for record in self.usage]
+        count = len(values)
+        if count < 3:
+            return []
+        return [statistics.median_low(values[third * count // 3:(third + 1) * count // 3]) for third in range(3)]
 
 
 class Model:
@@ -41,6 +50,7 @@ class Model:
         self.now = 0
         self.voters = []
         self.processes = {node: Process() for node in NODES}
+        self.ever_stopped = set()
         self.faults = {}
         self.excluded = {}  # (node, reason) -> since when it must not get traffic
         self.vips = {}  # name -> the latest record
@@ -88,6 +98,7 @@ class Model:
             self.excluded.pop((node, "drained"), None)
 
     def on_stop(self, record):
+        self.ever_stopped.add(record["node"])
         self.excluded[record["node"], "stopped"] = self.now
 
     def on_exclude(self, record):
@@ -106,8 +117,7 @@ class Model:
             self.policy.pop(record["key"], None)
 
     def on_usage(self, record):
-        process = self.processes[record["node"]]
-        process.first_usage = process.first_usage or record
+        self.processes[record["node"]].usage.append(record)
 
     def on_operation(self, record):
         node, request = record["node"], record["request"]

@@ -4,7 +4,7 @@ import random
 from typing import NamedTuple
 
 from faults import FAULTS
-from topology import NODES
+from topology import NODES, SOAK_NODE
 
 DURATIONS_S = [0.3, 1, 2, 3, 5, 8, 12, 20]
 MAX_START_S = 6
@@ -63,3 +63,14 @@ def random_plan(seed, max_faults):
     while True:
         focus = rng.sample(NODES, rng.choice([2, 4, len(NODES)]))
         yield sorted(random_step(rng, focus) for _ in range(rng.randint(1, max_faults)))
+
+
+def restarts_soak_node(step):
+    if step.fault == "blackout":
+        return SOAK_NODE not in step.arguments
+    return step.fault in ("kill", "power_off", "stop", "crash_loop") and SOAK_NODE in step.arguments
+
+
+def soak_plan(seed, max_faults):
+    """Yield the rounds of the random plan in which SOAK_NODE keeps running."""
+    return (steps for steps in random_plan(seed, max_faults) if not any(map(restarts_soak_node, steps)))

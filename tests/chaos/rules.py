@@ -12,6 +12,8 @@ TTL_TOLERANCE_S = 0.25
 MAX_BYTES_PER_S = 150_000
 MAX_RSS_GROWTH_KB = 8192
 MAX_FD_GROWTH = 10
+# Allowed growth from the second to the last third of a soak run. In a run of an hour, these are 20 minutes apart.
+MAX_LATE_GROWTH = {"rss_kb": 256, "fds": 1}
 
 HARMLESS_TO_VIPS = {"rotate_key", "kill_etcd", "fill_disk", "move_vips"}
 # No fault gives a reason for these alarms.
@@ -108,10 +110,27 @@ def values_monotonic(model, record):
 
 @rule("usage")
 def no_leak(model, usage):
-    first = model.processes[usage["node"]].first_usage or usage
+    first = next(iter(model.processes[usage["node"]].usage), usage)
     for resource, limit in ("rss_kb", MAX_RSS_GROWTH_KB), ("fds", MAX_FD_GROWTH):
         if usage[resource] > first[resource] + limit:
             yield f"{resource} of {usage['node']} grew from {first[resource]} to {usage[resource]}"
+
+
+@rule("soak")
+def never_restarted(model, record):
+    if record["node"] in model.ever_stopped:
+        yield f"{record['node']} was restarted, which would hide a leak"
+
+
+@rule("soak")
+def usage_levels_off(model, record):
+    """The first third is ignored, because preallocated memory becomes resident only as it is used."""
+    for resource, limit in MAX_LATE_GROWTH.items():
+        medians = model.processes[record["node"]].usage_by_third(resource)
+        if not medians:
+            yield f"{record['node']} has too few samples of {resource}; increase --seconds"
+        elif medians[2] > medians[1] + limit:
+            yield f"{resource} of {record['node']} is still growing: {medians}"
 
 
 # Timing: these hold at all times, provided that every process gets the CPU when it needs it.

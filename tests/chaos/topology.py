@@ -8,6 +8,7 @@ AGENT = "e7"  # embeds libstarling, and uses plane a only
 NODES = DAEMONS + [AGENT]
 SEEDS = ["n1", "n2"]
 BFD_NODE = "n6"  # uses af_packet on plane a, and takes no part in VIP failover
+SOAK_NODE = "n3"  # never restarted with --soak; it is a voter, and a candidate for both VIPs
 ROUTER = "r254"  # runs etcd, FRR and the client of the VIPs
 SWITCH = "switch"
 PLANES = {"a": "192.0.2", "b": "198.51.100"}
