@@ -5,6 +5,9 @@ project('starling', ['c', 'cpp'],
   default_options: ['c_std=gnu11', 'cpp_std=gnu++17', 'warning_level=2',
     'buildtype=release', 'b_ndebug=false'])
 
+# The libraries omit a suffix such as -rc1 from their version. The major version is their soname version.
+library_version = meson.project_version().split('-')[0]
+
 cc = meson.get_compiler('c')
 fs = import('fs')
 add_project_arguments('-Wconversion', '-Wshadow', '-Wmissing-prototypes', '-Wstrict-prototypes', '-Wvla',

@@ -21,7 +21,7 @@ exported = files('exported.map')
 # A DNS lookup thread may outlive its agent, so dlclose() must not unmap the library.
 libstarling = shared_library('starling', link_whole: [libsl_embed, libsl_agent], link_with: libsl_ports_base, dependencies: dep_lib,
   link_args: '-Wl,-z,nodelete,--version-script=' + meson.current_source_dir() / 'exported.map', link_depends: exported,
-  version: meson.project_version(), soversion: '0', install: true, install_tag: 'library')
+  version: library_version, install: true, install_tag: 'library')
 make_archive = [files('archive.sh'), find_program('ld'), find_program('objcopy'), find_program('ar')]
 libstarling_static = custom_target('libstarling.a', input: [exported, libsl_embed, libsl_agent, libsl_ports_base, libsl_protocol],
   output: 'libstarling.a',
@@ -36,8 +36,10 @@ meson.override_dependency('starling', get_option('default_library') != 'static' 
 # the archive, where --as-needed drops it. cgo rejects --push-state.
 pkgconfig = import('pkgconfig')
 pkgconfig.generate(name: 'starling-shared', description: 'Internal to starling.pc; use that package instead',
+  version: library_version,
   libraries: '-L${libdir} -lstarling')
 pkgconfig.generate(name: 'starling', description: 'Cluster membership and failure detection inside a program',
+  version: library_version,
   requires: 'starling-shared', requires_private: ['libsodium', 'nettle'],
   libraries_private: ['-L${libdir}', '-l:libstarling.a', '-Wl,--as-needed', '-pthread', '-lm'] +
     (dep_ipsec_mb.found() ? ['-lIPSec_MB'] : []))

@@ -117,7 +117,7 @@ check_dependency_count() {
 # shellcheck disable=SC2016  # expanded by the inner shell
 test_library() {
     local packages
-    mapfile -t packages < <(cd "$FRESH" && printf '/%s\n' root/libstarling{0,-dev}_*.deb)
+    mapfile -t packages < <(cd "$FRESH" && printf '/%s\n' root/libstarling{[0-9]*,-dev}_*.deb)
     check_dependency_count libstarling-dev 15 "${packages[@]}"
     chroot_apt install "${packages[@]}" gcc libc6-dev pkgconf
     cp -r "$ROOT/scripts/examples/embed" "$FRESH/root/"

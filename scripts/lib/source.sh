@@ -3,6 +3,9 @@
 # Exports the source tree for packages and releases. Source this after common.sh.
 . "$ROOT/scripts/addresses.conf"
 
+# debian_version VERSION: converts 1.2.0-rc1 to 1.2.0~rc1, which dpkg sorts before 1.2.0.
+debian_version() { tr - '~' <<<"$1"; }
+
 # source_checksums DIRECTORY: lists every file with its SHA-256. After upgrading uPlot with npm, write this to uplot.sha256.
 source_checksums() (
     cd "$1" && find . ! -type d -print0 | LC_ALL=C sort -z | xargs -0 sha256sum

@@ -237,7 +237,7 @@ TEST_F(Remedy, MatchingOptionsClearConfigMismatch)
     EXPECT_TRUE(first->await_alarm_cleared("config-mismatch"));
     EXPECT_TRUE(first->await_output(
         {"members", "--json", "--name", "n2"},
-        "\"" + std::string(sl_build_version, strcspn(sl_build_version, "~+")) + "\""));
+        "\"" + std::string(sl_build_version, strcspn(sl_build_version, "-~+")) + "\""));
 }
 
 TEST_F(Remedy, LoweringMaxUdpPayloadClearsPmtuReduced)

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Tests source export, version numbers, and release preconditions, with fake Debian tools."""
 import hashlib
+import json
 import os
 import pathlib
 import shutil
@@ -11,7 +12,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TOOLS = {"dpkg-query": "", "lintian": "", "dpkg-buildpackage": 'find . -type f >"$OUT/files"; cat debian/changelog >"$OUT/changelog"; touch ../starling.deb ../starling.changes'}
+TOOLS = {"dpkg-query": "", "lintian": "", "dpkg-buildpackage": 'find . -type f >"$OUT/files"; cat debian/changelog >"$OUT/changelog"; touch ../starling.deb ../starling.changes ../starling.buildinfo'}
 
 
 class Package(unittest.TestCase):
@@ -32,10 +33,10 @@ class Package(unittest.TestCase):
             (self.out / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
             (self.out / "bin" / name).chmod(0o755)
 
-    def package(self):
+    def package(self, **environment):
         """Runs scripts/package and returns the names of the exported source files."""
         done = subprocess.run([self.root / "scripts/package"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
-                              env={**os.environ, "OUT": str(self.out), "PATH": f"{self.out}/bin:{os.environ['PATH']}"})
+                              env={**os.environ, **environment, "OUT": str(self.out), "PATH": f"{self.out}/bin:{os.environ['PATH']}"})
         self.assertEqual(0, done.returncode, done.stdout)
         self.assertRegex((self.out / "changelog").read_text(), r"\n -- .+ <.+>  \w{3}, \d+ \w{3} \d{4} \d\d:\d\d:\d\d [+-]\d{4}\n")
         return (self.out / "files").read_text().splitlines()
@@ -79,7 +80,8 @@ class Package(unittest.TestCase):
 
     def test_builds_between_releases_carry_their_commit_and_their_packages_sort_in_order(self):
         versions = []
-        for release, is_tagged in (("1.2.0", False), ("1.2.0", False), ("1.2.0", True), ("1.2.0", False), ("1.2.1", False)):
+        for release, is_tagged in (("1.2.0", False), ("1.2.0", False), ("1.2.0-rc1", False), ("1.2.0-rc1", True), ("1.2.0-rc1", False),
+                                   ("1.2.0-rc2", True), ("1.2.0", False), ("1.2.0", True), ("1.2.0", False), ("1.2.1", False)):
             self.commit(release)
             if is_tagged:
                 self.git("tag", f"v{release}")
@@ -96,12 +98,38 @@ class Package(unittest.TestCase):
         self.assertIn("./.version", self.package())
         self.assertIn("(1.2.0-1+", (self.out / "changelog").read_text())
 
+    def test_changelog_does_not_depend_on_time_zone(self):
+        self.package(TZ="UTC")
+        first = (self.out / "changelog").read_text()
+        self.package(TZ="UTC-14")
+        self.assertEqual(first, (self.out / "changelog").read_text())
+
+    def test_library_packages_are_named_after_major_version(self):
+        major = self.output("scripts/version", "--release").split(".")[0]
+        for name in (f"libstarling{major}", f"libstarling-dpdk{major}"):
+            self.assertIn(f"Package: {name}\n", (ROOT / "scripts/debian/control").read_text())
+            self.assertTrue((ROOT / f"scripts/debian/{name}.install").exists())
+
+    def test_sbom_lists_package_with_dependencies_and_bundled_code(self):
+        (self.out / "deb/DEBIAN").mkdir(parents=True)
+        (self.out / "deb/DEBIAN/control").write_text("Package: starling\nVersion: 1.2.0~rc1-1\nArchitecture: all\nMaintainer: a\n"
+                                                     "Description: a\nDepends: libc6 (>= 2.34), dpkg\n")
+        deb = self.out / "starling.deb"
+        self.output("dpkg-deb", "--nocheck", "--build", self.out / "deb", deb)
+        sbom = json.loads(self.output(ROOT / "scripts/dev/sbom", deb))
+        components = {item["name"]: item for item in sbom["components"]}
+        self.assertIn({"ref": "starling", "dependsOn": ["dpkg", "libc6", "uplot"]}, sbom["dependencies"])
+        self.assertEqual(hashlib.sha256(deb.read_bytes()).hexdigest(), components["starling"]["hashes"][0]["content"])
+        self.assertRegex(components["libc6"]["purl"], r"^pkg:deb/\w+/libc6@2\..*&upstream=glibc$")
+
     def refusal(self):
         done = subprocess.run([self.root / "scripts/release", "no such key"], capture_output=True, text=True, check=False)
         self.assertEqual(1, done.returncode)
         return done.stderr
 
     def test_release_rejects_source_that_does_not_match_version(self):
+        self.commit("77.0.0~rc1")
+        self.assertIn("invalid version", self.refusal())
         self.commit("77.0.0")
         self.assertIn("no section '## 77.0.0'", self.refusal())
         self.git("tag", "v77.0.1")

@@ -57,7 +57,7 @@ TEST(SetupInfo, EncodingMatchesSpec)
     EXPECT_EQ(field.substr(0, 2), "\6\6");
     EXPECT_EQ(std::to_string(field[2]) + "." + std::to_string(field[3]) + "." +
                   std::to_string(field[4]),
-              std::string(sl_build_version, strcspn(sl_build_version, "~+")));
+              std::string(sl_build_version, strcspn(sl_build_version, "-~+")));
     EXPECT_EQ(field.substr(5), std::string({2, char(1 + 2 * kS % 251), char(1 + 1232 % 251)}));
 }
 
