@@ -12,6 +12,8 @@ jobs:
       # Install git first, so that the checkout is a real repository.
       - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
       - uses: actions/checkout@v4
+      # The checkout belongs to the runner's user, and the container runs as root.
+      - run: git config --global --add safe.directory '*'
       - run: .ci/run
   aarch64:
     runs-on: ubuntu-latest

@@ -1,4 +1,4 @@
-# Builds and publishes a release for each tag such as v1.2.0. See CONTRIBUTING.md for the one-time setup.
+# Builds and publishes a release for each tag such as v1.2.0 or v1.2.0-rc1. See CONTRIBUTING.md for the one-time setup.
 name: release
 on:
   push:
@@ -22,9 +22,18 @@ jobs:
       - run: scripts/dev/try-release
       - uses: actions/upload-artifact@v4
         with: { name: release, path: packages/release }
+  reproducible:
+    runs-on: ubuntu-latest
+    container: { image: "debian:12" }
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
+      - uses: actions/checkout@v4
+        with: { fetch-depth: 0, persist-credentials: false }
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: scripts/test --long reproducible
   # Only this job sees the signing key. It is unprivileged, builds nothing, and waits for the environment's reviewers.
   publish:
-    needs: [check, build]
+    needs: [check, build, reproducible]
     environment: release
     permissions:
       contents: write
@@ -47,6 +56,7 @@ jobs:
       - name: Publish its files
         env:
           GH_TOKEN: ${{ github.token }}
+          PRERELEASE: ${{ contains(github.ref_name, '-rc') }}
         run: |
           find packages/release -maxdepth 1 -type f -exec gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" \
-            --title "Starling ${GITHUB_REF_NAME#v}" --notes-file packages/release/NOTES.md {} +
+            --prerelease="$PRERELEASE" --title "Starling ${GITHUB_REF_NAME#v}" --notes-file packages/release/NOTES.md {} +

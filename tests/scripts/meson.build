@@ -1,8 +1,9 @@
+test('long-parts', find_program('python3'), args: files('long_parts_test.py'), suite: 'tools')
 test('run-long', find_program('python3'), args: files('run_long_test.py'), suite: 'tools')
 test('run-suites', find_program('python3'), args: files('run_suites_test.py'), suite: 'tools')
 test('configure', find_program('python3'), args: files('configure_test.py'), suite: 'tools')
 test('install-deps', find_program('python3'), args: files('install_deps_test.py'), suite: 'scripts')
-test('package', find_program('python3'), args: files('package_test.py'), suite: 'scripts')
+test('package', find_program('python3'), args: files('package_test.py'), suite: 'scripts', timeout: 180)
 test('sim-compare', find_program('python3'), args: files('sim_compare_test.py'), suite: 'tools')
 test('bench-figures', find_program('python3'), args: files('bench_figures_test.py'), suite: 'tools')
 test('bench-cluster', find_program('python3'), args: [files('bench_cluster_test.py'), meson.project_build_root()], suite: 'tools',

@@ -1,0 +1,34 @@
+# Runs the parts of `scripts/test --long` every week. The Kubernetes part is omitted, because it needs cgroups v1.
+name: long
+on:
+  schedule:
+    - cron: "17 2 * * 6"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  part:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [compile, chaos, soak, restart, upgrade, release, reproducible, pci, forwarders, aarch64, debian13, sid, fuzz, scenarios]
+    runs-on: ubuntu-latest
+    # Privileged, because the tests create namespaces and chroots.
+    container: { image: "debian:12", options: "--privileged --init" }
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
+      - uses: actions/checkout@v4
+        with: { fetch-depth: 0, persist-credentials: false }
+      - run: git config --global --add safe.directory '*'
+      # Three of the largest simulations fit into the runner's 16 GB of memory.
+      - run: scripts/test --long ${{ matrix.part }} --jobs 3
+      - if: ${{ !cancelled() }}
+        run: sed 's/^/    /' build/long/results.txt >>"$GITHUB_STEP_SUMMARY"
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.part }}
+          path: |
+            build/long
+            packages/**/*.deb
+            /tmp/starling-chaos-*
