@@ -53,7 +53,10 @@ def reply_network_unreachable():
 class Servers(http.server.BaseHTTPRequestHandler):
     """Both the API server and starling-web. n3 is dead, and has one pod that is ready and one that is not."""
     protocol_version = "HTTP/1.1"
-    test = None
+
+    @property
+    def test(self):
+        return self.server.test
 
     def reply(self, value, status=200):
         body = value if isinstance(value, bytes) else json.dumps(value).encode()
@@ -94,11 +97,21 @@ class Kube(unittest.TestCase):
     service_address = "127.0.0.1"
     raw_reply = None
 
+    def setUp(self):
+        """Starts servers that finish with the test, so that a request in flight cannot affect the next one."""
+        for port in 443, 80:
+            server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", port), Servers))
+            server.test, server.daemon_threads = self, False
+            if port == 443:
+                server.socket = tls.wrap_socket(server.socket, server_side=True)
+            threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05}).start()
+            self.addCleanup(server.shutdown)
+
     def start(self, *options, dry_run=True, n3=IS_SILENT, status="dead", statuses=(), third_machines=()):
         options += ("--dry-run",) if dry_run else ()
         self.status = status
         self.third_machines, self.rounds = iter(third_machines), threading.Semaphore(0)
-        Servers.test, self.n3, self.statuses, self.writes = self, n3, list(statuses), queue.Queue()
+        self.n3, self.statuses, self.writes = n3, list(statuses), queue.Queue()
         (account / "token").write_text("first")
         environment = {"KUBERNETES_SERVICE_HOST": "127.0.0.1", "KUBERNETES_SERVICE_PORT": "443", "POD_NAMESPACE": "own"}
         process = self.enterContext(subprocess.Popen([KUBE, "--node=n1", f"--service-account-dir={account}", *options], env=environment,
@@ -247,8 +260,4 @@ with tempfile.TemporaryDirectory() as temporary:
                    cwd=account, check=True, capture_output=True)
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(account / "ca.crt", account / "key")
-    api, node = (http.server.ThreadingHTTPServer(("127.0.0.1", port), Servers) for port in (443, 80))
-    api.socket = tls.wrap_socket(api.socket, server_side=True)
-    for server in api, node:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
     unittest.main()
