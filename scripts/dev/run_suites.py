@@ -191,8 +191,14 @@ def run_program(test):
     """Returns (cases, output) of a test that is one case."""
     code, output = run(test)
     result = {0: "passed", 77: "skipped"}.get(code, "failed")
-    reason = output.decode(errors="replace").strip().splitlines()[-1:] if result == "skipped" else []
-    return [(result, test["name"], "".join(reason) or ("" if result == "passed" else describe_exit(code)))], output
+    lines = output.decode(errors="replace").strip().splitlines()
+    reason = ""
+    if result == "skipped":
+        reason = lines[-1] if lines else describe_exit(code)
+    elif result == "failed":
+        # Include the unittest verdicts, because CI systems often keep only the final summary.
+        reason = "; ".join([describe_exit(code), *(line for line in lines if line.startswith(("FAIL:", "ERROR:")))])
+    return [(result, test["name"], reason)], output
 
 
 def run_shard(test, shard, shards):
