@@ -217,6 +217,23 @@ static json_t *build_set_request(const struct set_args *set_args, const char *ke
  */
 #define WRITE_WINDOW 128
 
+/* Longest valid input line: a key, a separator, a value, and a newline. */
+#define LINE_BYTES_MAX (SL_KEY_BYTES_MAX + 1 + SL_VALUE_BYTES_MAX + 1)
+
+/*
+ * Read a line, which may contain NUL bytes, and return its length. An overlong line is cut off one
+ * byte past the limit. Returns 0 at the end of the input or on an error.
+ */
+static size_t read_line(char line[LINE_BYTES_MAX + 2])
+{
+    size_t bytes = 0;
+    int c = 0;
+    while (c != '\n' && bytes <= LINE_BYTES_MAX && (c = getchar_unlocked()) != EOF)
+        line[bytes++] = (char)c;
+    line[bytes] = '\0';
+    return ferror(stdin) ? 0 : bytes;
+}
+
 /* Parse "KEY VALUE". Returns NULL if the line is invalid. */
 static json_t *parse_line(const struct set_args *set_args, char *line, size_t bytes)
 {
@@ -249,12 +266,11 @@ static int await_set_replies(struct sl_cli *cli, size_t *confirmed, size_t count
 static int set_from_stdin(struct sl_cli *cli, const struct set_args *set_args)
 {
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
-    char *line = NULL;
-    size_t capacity = 0, sent = 0, confirmed = 0;
-    ssize_t bytes = 0;
+    char line[LINE_BYTES_MAX + 2];
+    size_t bytes = 0, sent = 0, confirmed = 0;
     int code = SL_CLI_OK;
-    while (code == SL_CLI_OK && (bytes = getline(&line, &capacity, stdin)) > 0) {
-        json_t *write = parse_line(set_args, line, (size_t)bytes);
+    while (code == SL_CLI_OK && (bytes = read_line(line)) > 0) {
+        json_t *write = parse_line(set_args, line, bytes);
         if (write == NULL)
             break;
         code = sl_cli_send(cli, "set", write);
@@ -267,7 +283,6 @@ static int set_from_stdin(struct sl_cli *cli, const struct set_args *set_args)
             code = await_set_replies(cli, &confirmed, sent);
     }
     const int read_error = errno;
-    free(line);
     if (code == SL_CLI_OK)
         code = await_set_replies(cli, &confirmed, sent);
     if (code != SL_CLI_OK)
@@ -275,8 +290,9 @@ static int set_from_stdin(struct sl_cli *cli, const struct set_args *set_args)
     if (bytes > 0)
         return sl_cli_fail(
             cli, SL_CLI_USAGE,
-            "line %zu: expected a key of 1 to %d bytes, a space, and a value of up to %d bytes",
-            sent + 1, SL_KEY_BYTES_MAX, SL_VALUE_BYTES_MAX);
+            "line %zu%s: expected a key of 1 to %d bytes, a space, and a value of up to %d bytes",
+            sent + 1, bytes > LINE_BYTES_MAX ? " is too long" : "", SL_KEY_BYTES_MAX,
+            SL_VALUE_BYTES_MAX);
     if (!feof(stdin))
         return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot read standard input: %s",
                            strerror(read_error));

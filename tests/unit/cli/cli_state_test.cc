@@ -157,9 +157,12 @@ class CliKvStdin : public CliKv
         server_.reset();
         dup2(before, STDIN_FILENO);
         close(before);
+        bytes_read_ = lseek(input, 0, SEEK_CUR);
         close(input);
         return code;
     }
+
+    off_t bytes_read_ = 0;
 };
 
 TEST_F(CliKvStdin, SetsOneKeyPerLine)
@@ -180,6 +183,16 @@ TEST_F(CliKvStdin, StopsAtMalformedLine)
     EXPECT_EQ(set_from("a 1\nb\nc 3\n"), 2);
     EXPECT_NE(err_.find("line 2: expected a key"), std::string::npos) << err_;
     EXPECT_EQ(fake_.kv.writes.size(), 1u);
+}
+
+TEST_F(CliKvStdin, StopsReadingAtOverlongLine)
+{
+    const std::string longest =
+        std::string(SL_KEY_BYTES_MAX, 'k') + " " + std::string(SL_VALUE_BYTES_MAX, 'v');
+    EXPECT_EQ(set_from(longest + "\n" + longest + std::string(4 << 20, 'v')), 2);
+    EXPECT_NE(err_.find("line 2 is too long: expected a key"), std::string::npos) << err_;
+    EXPECT_EQ(fake_.kv.writes.size(), 1u);
+    EXPECT_LT(bytes_read_, 4 << 20);
 }
 
 TEST_F(CliKvStdin, ReportsFirstRefusedLine)
