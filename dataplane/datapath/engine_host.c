@@ -152,13 +152,14 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
         return;
     }
     struct rte_mbuf *copy = copy_frame_for_ecmp(host, buffer, length_bytes, to, to_id);
-    sl_lane_seal_frame(host->lane, buffer->bytes, length_bytes, to_id);
+    sl_lane_seal_frame(host->lane, buffer->bytes, length_bytes, to_id, to->plane);
     m->data_len = (uint16_t)length_bytes;
     m->pkt_len = length_bytes;
     host_send_copies(host, m, to, to_count);
     if (copy == NULL)
         return;
-    sl_lane_seal_frame(host->lane, rte_pktmbuf_mtod(copy, uint8_t *), length_bytes, to_id);
+    sl_lane_seal_frame(host->lane, rte_pktmbuf_mtod(copy, uint8_t *), length_bytes, to_id,
+                       to->plane);
     sl_counter_add(&host->counters->charged_bytes, length_bytes);
     sl_engine_host_send(host, copy, to, buffer->flow);
 }

@@ -392,6 +392,7 @@ static int create_lane_cipher(struct sl_runtime *r, unsigned index,
 {
     struct sl_seal sizing_only;
     struct sl_arena arena = sl_arena_for_sizing();
+    c->sealing->has_two_planes = sl_endpoint_is_set(&c->config->second);
     sl_arena_alloc(&arena, 1, sizeof(struct sl_seal));
     (void)sl_seal_create(&sizing_only, &arena, c->sealing, c->config->max_members, 0);
     int rc = sl_secret_memory_alloc(&r->secrets[index], arena.used_bytes);

@@ -58,7 +58,8 @@
     X(PAIR_KEY_UNKNOWN, "encrypted with an unknown pair key")                                 \
     X(PAIR_KEY_REQUIRED, "reply encrypted with the cluster key instead of the pair key")      \
     X(AUTH_FAILED, "authentication failed: packet is forged or corrupted")                    \
-    X(REPLAYED, "packet is a replay or is older than the replay window")                      \
+    X(REPLAYED, "packet is a duplicate or a replay")                                          \
+    X(TOO_LATE, "packet is older than the replay window")                                     \
     X(OLD_KEY_EPOCH, "packet from an earlier key epoch of its sender")                        \
     X(CLAIM_UNSIGNED, "claim not signed by the member that it describes")                     \
     X(SIGNING_KEY_MISMATCH, "claim not signed with the member's known key")                   \

@@ -32,7 +32,8 @@ struct sl_host {
     /*
      * Seal the frame once, send it to each endpoint in `to`, and free the buffer. The host fills in
      * the header's lane and counter. A nonzero `to_id` names the only recipient, so that the host
-     * can encrypt with their pair key if both nodes have signing keys.
+     * can encrypt with their pair key if both nodes have signing keys. All endpoints are in the
+     * same plane.
      */
     void (*send)(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                  enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,

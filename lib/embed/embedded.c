@@ -41,14 +41,14 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
     (void)traffic;
     if (has_copy)
         memcpy(copy, buffer->bytes, length_bytes);
-    sl_lane_seal_frame(&node->own->lane, buffer->bytes, length_bytes, to_id);
+    sl_lane_seal_frame(&node->own->lane, buffer->bytes, length_bytes, to_id, to->plane);
     for (uint32_t i = 0; i < to_count; i++)
         options->send(options->context, buffer->bytes, length_bytes, &to[i]);
     if (options->free_frame != NULL)
         options->free_frame(options->context, buffer->bytes);
     if (!has_copy)
         return;
-    sl_lane_seal_frame(&node->own->lane, copy, length_bytes, to_id);
+    sl_lane_seal_frame(&node->own->lane, copy, length_bytes, to_id, to->plane);
     node->own->spare_bytes += length_bytes;
     options->send_ecmp(options->context, copy, length_bytes, to,
                        (buffer->flow - 1) % SL_ECMP_PORTS);

@@ -80,15 +80,15 @@ struct sl_lane {
 
 /*
  * Stamp an engine frame with the lane's counter and encrypt it if enabled. See sl_host.send for
- * `to_id`.
+ * `to_id`. `plane` is the plane in which the frame will be sent.
  */
 static inline void sl_lane_seal_frame(struct sl_lane *lane, uint8_t *frame, uint32_t length_bytes,
-                                      uint64_t to_id)
+                                      uint64_t to_id, uint16_t plane)
 {
     if (lane->seal == NULL)
         sl_header_set_counter(frame, lane->id, ++lane->counter);
     else
-        sl_seal_encrypt(lane->seal, frame, length_bytes, to_id);
+        sl_seal_encrypt(lane->seal, frame, length_bytes, to_id, plane);
 }
 
 /* Return the boot salt that this node currently puts in its frame headers. */

@@ -45,7 +45,7 @@ static void reply_old_counter(const struct sl_fast *fast, struct sl_lane *lane, 
     const uint32_t bytes = sl_frame_records_offset(SL_FRAME_OLD_COUNTER);
     const uint8_t type = frame->header.type;
     const uint64_t sender_id = frame->header.sender_id;
-    const uint8_t lane_id = frame->header.lane & (uint8_t)~SL_LANE_PAIR;
+    const uint8_t lane_id = frame->header.lane & SL_LANE_NUMBER_MASK;
     bool reply_fits =
         type == SL_FRAME_PING || type == SL_FRAME_ACK || type == SL_FRAME_SYNC_REQUEST;
     /*
@@ -146,7 +146,8 @@ static void open_batch(const struct sl_fast *fast, struct sl_lane *lane, uint64_
             sl_frame_drop(lane, batch[i], refused);
             if (refused == SL_DROP_KEY_UNKNOWN)
                 sl_sealed_count_unknown_key(fast, lane, batch[i]);
-            if (refused == SL_DROP_OLD_KEY_EPOCH || refused == SL_DROP_REPLAYED)
+            if (refused == SL_DROP_OLD_KEY_EPOCH || refused == SL_DROP_REPLAYED ||
+                refused == SL_DROP_TOO_LATE)
                 reply_old_counter(fast, lane, now_ns, batch[i], sealed[i].newest);
         } else if (__builtin_expect(batch[i]->header.type == SL_FRAME_OLD_COUNTER, 0)) {
             handle_old_counter(fast, lane, batch[i]->io->bytes);
@@ -224,8 +225,10 @@ static void seal_batch(struct sl_lane *lane, struct sl_frame *frames, uint32_t c
         struct sl_frame *f = &frames[i];
         if (!sl_frame_needs_tx(f))
             continue;
+        const struct sl_endpoint *to = f->verdict == SL_VERDICT_RELAY ? &f->io->to : &f->io->from;
         sealed[batch_count].frame = f->io->bytes;
         sealed[batch_count].length_bytes = f->io->length_bytes;
+        sealed[batch_count].plane = to->plane != 0;
         sealed[batch_count++].to_id = has_pairs ? select_pair_key_peer(lane, f) : 0;
     }
     sl_seal_encrypt_burst(lane->seal, sealed, batch_count);

@@ -70,6 +70,12 @@ enum sl_frame_type {
 /* Flag in the lane field: the frame is sealed with a pair key. */
 #define SL_LANE_PAIR          0x80
 /*
+ * Flag in the lane field: the frame was sealed for plane b. It gives each plane its own replay
+ * window, so that one plane can lag behind the other.
+ */
+#define SL_LANE_PLANE_B       0x40
+#define SL_LANE_NUMBER_MASK   0x3f
+/*
  * Flag in the probe number of a PING under the cluster key: the sender also has the pair key, so
  * the ACK may use either. The ACK echoes it. In a PING_REQ, it tells the helper to set the flag.
  */
@@ -88,7 +94,7 @@ struct sl_header {
     /* Random value that identifies the sender's key epoch (lib/crypto/seal/key_epoch.h). */
     uint64_t boot_salt;
     uint16_t key_id;  /* cluster key ID, or 0 if the frame is not encrypted */
-    uint8_t lane;     /* the sender's lane number, ORed with the SL_LANE_PAIR flag */
+    uint8_t lane;     /* the sender's lane number, ORed with SL_LANE_PAIR and SL_LANE_PLANE_B */
     uint64_t counter; /* 56-bit per-lane sequence number; never 0 */
     uint32_t probe;   /* probe or sync session number, echoed in replies; 0 if unused */
     /* The remaining fields summarize the sender's view, and are encrypted in a sealed frame. */

@@ -67,6 +67,8 @@ __BEGIN_DECLS
       "Incoming packets are encrypted with a key that this node does not have.")                   \
     X(AUTH_FAILED, "auth-failed", WARNING,                                                         \
       "Incoming packets fail authentication because they are forged or corrupted.")                \
+    X(LATE_PACKETS, "late-packets", WARNING,                                                       \
+      "Incoming packets are dropped because they are older than the replay window.")               \
     X(GRO_ENABLED, "gro-enabled", WARNING,                                                         \
       "Generic receive offload (GRO) is coalescing packets before they reach the node.")           \
     X(XDP_BYPASSED, "xdp-bypassed", ERROR, "Packets are not reaching the AF_XDP port.")            \

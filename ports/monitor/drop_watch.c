@@ -101,6 +101,11 @@ static const struct rule rules[SL_DROP_COUNT] = {
          "dropping forged or corrupted packets that fail authentication",
          "find the sending program on the source host (`ss -uapn`) and stop it; if there is none, "
          "a device on the path is corrupting packets or another host is using the source address"},
+    /* A replay of an old packet looks the same as a late original, so the advice covers both. */
+    [SL_DROP_TOO_LATE] = {SL_ALARM_LATE_PACKETS, false, "",
+                          "dropping packets that are older than the replay window",
+                          "look for a path that delays some of the sender's packets, or lower the "
+                          "sender's packet rate; another host may also be replaying old packets"},
     [SL_DROP_CLAIM_UNSIGNED] = {SL_ALARM_SIGNING_INCOMPLETE, false, "others",
                                 "this node cannot join because it requires signatures and the "
                                 "responding members do not sign",

@@ -467,7 +467,7 @@ static void send_forgery(uint32_t to, uint64_t which)
     f.plane = run.mode & PLANES && choice & 8;
     if (run.mode & SEALED)
         sl_seal_encrypt(&adversary->sealing->seal, f.bytes, f.length_bytes,
-                        choice & 48 ? id_of(to) : 0);
+                        choice & 48 ? id_of(to) : 0, 0);
     deliver(f);
 }
 

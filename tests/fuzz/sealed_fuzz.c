@@ -83,7 +83,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     SL_ASSERT(run(node, &merlins, data, (uint32_t)size) == SL_VERDICT_DROP);
     memcpy(frame, data, size);
     peers.seal.ring_number = 0; /* the sender may differ, so derive the key again */
-    sl_seal_encrypt(&peers.seal, frame, (uint32_t)size, 0);
+    sl_seal_encrypt(&peers.seal, frame, (uint32_t)size, 0, 0);
     (void)run(node, &merlins, frame, (uint32_t)size);
     SL_ASSERT(run(node, &merlins, frame, (uint32_t)size) == SL_VERDICT_DROP); /* a replay */
     return 0;

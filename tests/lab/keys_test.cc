@@ -226,7 +226,7 @@ class Outsider
         sl_header_write(frame.data(), &header);
         sl_probe_body_write(frame.data(), &body);
         frame.insert(frame.end(), rest.begin(), rest.end());
-        sl_seal_encrypt(&self.seal, frame.data(), (uint32_t)frame.size(), 0);
+        sl_seal_encrypt(&self.seal, frame.data(), (uint32_t)frame.size(), 0, 0);
         socket.send(frame.data(), frame.size(), endpoint_of(number));
     }
 

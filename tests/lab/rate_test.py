@@ -153,7 +153,7 @@ class Rate(unittest.TestCase):
                                port=f"memif:{self.path}/memif")
         self.assert_replies(result)
         self.assertEqual(sorted(self.statuses()), ["alive"] + 999 * ["left"])
-        self.assertEqual([drop for drop in self.stats()["drops"] if drop["count"] > 0 and "REPLAYED" in drop["reason"]], [])
+        self.assertEqual([drop for drop in self.stats()["drops"] if drop["count"] > 0 and drop["reason"] in ("REPLAYED", "TOO_LATE")], [])
 
     def test_memif_secret_is_enforced_and_not_printed(self):
         port = f"memif:{self.path}/memif"

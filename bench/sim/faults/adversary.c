@@ -209,7 +209,7 @@ static void send_forgery(struct sim_forgery *forgery)
     const uint64_t to_id = world->directory.entries[forgery->to].id;
     if (forgery->sender == adversary->number && forgery->attack->topic != SIM_ABOUT_COUNTERS) {
         sl_lane_seal_frame(adversary->lane, forgery->frame, forgery->length_bytes,
-                           sim_forgery_chance(forgery, 70) ? to_id : 0);
+                           sim_forgery_chance(forgery, 70) ? to_id : 0, to.plane);
     } else {
         const struct sim_envelope envelope = choose_envelope(forgery);
         sim_sealing_seal_forged_frame(adversary, &envelope, forgery->frame, forgery->length_bytes,

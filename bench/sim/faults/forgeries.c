@@ -73,7 +73,7 @@ static void send_forged_record(struct sim_world *world, struct sim_node *member,
         return;
     }
     struct sl_endpoint endpoint = sim_node_endpoint(&world->nodes[to]);
-    sl_lane_seal_frame(sender->lane, world->tx_buffer, length, 0);
+    sl_lane_seal_frame(sender->lane, world->tx_buffer, length, 0, 0);
     sender->has_forged = true;
     sim_world_send_unmetered(world, action->from, &endpoint, world->tx_buffer, length);
 }
@@ -188,7 +188,7 @@ static void send_forgery_round(struct sim_world *world, const struct sim_adversa
         length += write_forgery(world, adversary, victim, world->tx_buffer + length,
                                 config->frame_bytes - length);
     }
-    sl_lane_seal_frame(node->lane, world->tx_buffer, length, 0);
+    sl_lane_seal_frame(node->lane, world->tx_buffer, length, 0, 0);
     for (uint32_t i = 0; i < config->gossip_fanout; i++) {
         uint32_t selector = sl_prng_below(&world->forgeries.prng, world->scenario->node_count);
         struct sl_endpoint to = sim_node_endpoint(&world->nodes[selector]);

@@ -122,6 +122,7 @@ int sim_sealing_start(struct sim_node *node, uint64_t wall_s)
         return 0;
     sealing->node = (struct sl_seal_node){
         .aeads = aeads, .ring = &sealing->ring, .epoch = sl_key_epoch_initial(wall_s)};
+    sealing->node.has_two_planes = sim_selector_has_node(&scenario->planes, node->number);
     install_initial_key(&sealing->ring);
     struct sl_arena arena = sl_arena_for_sizing();
     create_seal_state(node, &arena);

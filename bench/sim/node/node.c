@@ -54,7 +54,7 @@ static void send_ecmp_copy(struct sim_node *node, const struct sl_buffer *buffer
 {
     _Alignas(8) uint8_t copy[SL_ECMP_COPY_BYTES_MAX];
     memcpy(copy, buffer->bytes, length_bytes);
-    sl_lane_seal_frame(node->lane, copy, length_bytes, to_id);
+    sl_lane_seal_frame(node->lane, copy, length_bytes, to_id, to->plane);
     node->world->flow = (buffer->flow - 1) % SL_ECMP_PORTS + 1;
     node->ecmp_bytes += length_bytes;
     sim_world_send(node->world, node->number, to, copy, length_bytes);
@@ -74,7 +74,7 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
     if (node->world->scenario->has_ecmp_ports &&
         sl_ecmp_should_copy(sl_engine_view(node->engine), buffer, length_bytes, to, to_id))
         send_ecmp_copy(node, buffer, length_bytes, to, to_id);
-    sl_lane_seal_frame(node->lane, buffer->bytes, length_bytes, to_id);
+    sl_lane_seal_frame(node->lane, buffer->bytes, length_bytes, to_id, to->plane);
     node->sent += to_count;
     node->world->flow = 0;
     if (is_lease) { /* lease traffic is exempt from the bandwidth limit */
@@ -371,7 +371,8 @@ void sim_node_collect_stats(struct sim_node *node)
                    drops[SL_DROP_UNENCRYPTED] + drops[SL_DROP_KEY_UNKNOWN] +
                        drops[SL_DROP_PAIR_KEY_UNKNOWN] + drops[SL_DROP_AUTH_FAILED]);
     sim_metric_add(world, SIM_METRIC_replays_refused,
-                   drops[SL_DROP_REPLAYED] + drops[SL_DROP_OLD_KEY_EPOCH]);
+                   drops[SL_DROP_REPLAYED] + drops[SL_DROP_TOO_LATE] +
+                       drops[SL_DROP_OLD_KEY_EPOCH]);
     sim_leases_collect_stats(node);
     world->state_bytes += counters->tx_bytes[SL_CLASS_STATE];
     world->node_ns += world->now_ns - node->started_ns;

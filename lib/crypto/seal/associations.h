@@ -6,6 +6,9 @@
  * may have the same name by mistake. Only an authenticated frame creates an association, so
  * outsiders cannot fill the table.
  *
+ * The lane includes the header's plane flag, which is authenticated. The plane on which a frame
+ * arrives plays no part, so a replay on the other plane meets the same window.
+ *
  * Implausibly high counters are rejected. Any holder of the cluster key can impersonate a member,
  * and a maximal counter would make all of that member's later frames look like replays.
  *
@@ -67,7 +70,7 @@ struct sl_derived_key {
  */
 struct sl_associations {
     struct sl_association *entries;
-    /* Cache of each entry's unexpanded key. NULL unless max_members > SL_PREPARED_KEYS_MAX. */
+    /* Cache of each entry's unexpanded key. NULL unless max_paths > SL_PREPARED_KEYS_MAX. */
     struct sl_derived_key *derived;
     /* Incremented to invalidate all of `derived`. It is unrelated to the senders' key epochs. */
     uint32_t key_epoch;
@@ -83,12 +86,12 @@ struct sl_associations {
 };
 
 /*
- * Create a table with two associations per member. `prepared_bytes` is the size of an expanded key.
- * Most of the memory is not touched until frames arrive. Returns false during a sizing dry run or
- * if the arena is too small.
+ * Create a table with two associations per path (one member in one plane). `prepared_bytes` is the
+ * size of an expanded key. Most of the memory is not touched until frames arrive. Returns false
+ * during a sizing dry run or if the arena is too small.
  */
 bool sl_associations_create(struct sl_associations *table, struct sl_arena *arena,
-                            uint32_t max_members, uint32_t prepared_bytes);
+                            uint32_t max_paths, uint32_t prepared_bytes);
 
 static inline struct sl_aead_key *sl_association_key(const struct sl_associations *table,
                                                      const struct sl_association *sa)

@@ -47,6 +47,7 @@ static bool create_lane(struct sl_key_store *store, struct sl_arena *arena,
                               config->max_members);
         store->node.pairs = &store->pairs;
     }
+    store->node.has_two_planes = sl_endpoint_is_set(&config->second);
     return sl_seal_create(&store->seal, arena, &store->node, config->max_members, 0);
 }
 

@@ -3,9 +3,12 @@
 
 #include <string.h>
 
+#include "lib/api/limits.h"
 #include "lib/base/assert.h"
 #include "lib/crypto/seal/envelope.h"
 #include "lib/wire/record_prefix.h"
+
+_Static_assert(SL_WORKERS_MAX <= SL_LANE_NUMBER_MASK + 1, "overlapping flags would repeat nonces");
 
 bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal_node *node,
                     uint32_t max_members, uint8_t lane)
@@ -21,9 +24,10 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
     seal->trial_key = sl_arena_alloc(arena, 1, prepared_bytes);
     seal->trial_raw = sl_arena_alloc(arena, 1, SL_AEAD_KEY_BYTES_MAX);
     seal->old_quotas = sl_arena_alloc(arena, SL_OLD_QUOTAS, sizeof(*seal->old_quotas));
-    bool ok = sl_associations_create(&seal->rx_sas, arena, max_members, prepared_bytes);
+    const uint32_t max_paths = node->has_two_planes ? 2 * max_members : max_members;
+    bool ok = sl_associations_create(&seal->rx_sas, arena, max_paths, prepared_bytes);
     if (node->pairs != NULL) {
-        (void)sl_associations_create(&seal->pair_rx_sas, arena, max_members, prepared_bytes);
+        (void)sl_associations_create(&seal->pair_rx_sas, arena, max_paths, prepared_bytes);
         ok = sl_pair_keys_create(&seal->pair_keys, arena, max_members, prepared_bytes);
     }
     if (!ok)
@@ -68,6 +72,11 @@ static uint64_t update_tx_key(struct sl_seal *seal, const struct sl_key_ring *ri
     return counter;
 }
 
+static inline uint8_t plane_flag(const struct sl_sealed *frame)
+{
+    return (uint8_t)(frame->plane * SL_LANE_PLANE_B);
+}
+
 /*
  * Write the headers and set up the AEAD operations for frames under the cluster key. Loop
  * invariants are copied to locals because stores to a frame could alias them.
@@ -86,7 +95,7 @@ static inline void prepare_tx_ops(const struct sl_seal *seal,
     for (uint32_t i = 0; i < count; i++) {
         uint8_t *frame = frames[i].frame;
         sl_envelope_init_op(&ops[i], tx_key, frame, frames[i].length_bytes);
-        sl_envelope_write_header(frame, &used, boot_salt, lane, ++counter);
+        sl_envelope_write_header(frame, &used, boot_salt, lane | plane_flag(&frames[i]), ++counter);
     }
 }
 
@@ -164,7 +173,8 @@ static uint32_t prepare_pair_key_tx_ops(struct sl_seal *seal,
         sl_envelope_init_op(&ops[i], pair != NULL ? pair : seal->tx_key, frame->frame,
                             frame->length_bytes);
         sl_envelope_write_header(frame->frame, cluster_key, seal->boot_salt,
-                                 seal->lane | (pair != NULL ? SL_LANE_PAIR : 0), ++counter);
+                                 seal->lane | plane_flag(frame) | (pair != NULL ? SL_LANE_PAIR : 0),
+                                 ++counter);
     }
     return sealed;
 }
@@ -188,9 +198,11 @@ void sl_seal_encrypt_burst(struct sl_seal *seal, struct sl_sealed *frames, uint3
     sl_aead_seal_burst(&seal->node->aeads[cluster_key->suite], ops + sealed, count - sealed);
 }
 
-void sl_seal_encrypt(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes, uint64_t to_id)
+void sl_seal_encrypt(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes, uint64_t to_id,
+                     uint16_t plane)
 {
-    struct sl_sealed sealed = {.frame = frame, .length_bytes = length_bytes, .to_id = to_id};
+    struct sl_sealed sealed = {
+        .frame = frame, .length_bytes = length_bytes, .to_id = to_id, .plane = plane != 0};
     sl_seal_encrypt_burst(seal, &sealed, 1);
 }
 
@@ -224,6 +236,15 @@ static inline bool uses_pair_key(const struct sl_sealed *frame)
     return (frame->header->lane & SL_LANE_PAIR) != 0;
 }
 
+/* Return the drop reason for a frame that failed the replay check. */
+static enum sl_drop replay_drop_reason(const struct sl_association *sa,
+                                       const struct sl_sealed *frame)
+{
+    return frame->header->counter + SL_REPLAY_FRAMES <= (uint64_t)sa->accepted.newest
+               ? SL_DROP_TOO_LATE
+               : SL_DROP_REPLAYED;
+}
+
 static inline enum sl_drop update_replay_window(const struct candidate *candidate,
                                                 struct sl_association *sa)
 {
@@ -239,7 +260,7 @@ static inline enum sl_drop update_replay_window(const struct candidate *candidat
      * burst.
      */
     frame->newest = 0;
-    return SL_DROP_REPLAYED;
+    return replay_drop_reason(sa, frame);
 }
 
 static bool try_decrypt(const struct sl_aead *aead, const struct sl_aead_key *key,
@@ -400,13 +421,12 @@ static __attribute__((noinline)) enum sl_drop open_replayed(struct sl_seal *seal
                                                             const struct candidate *candidate)
 {
     candidate->frame->newest = 0;
-    if (!charge_old_counter_budget(seal, candidate->frame->header))
-        return SL_DROP_REPLAYED;
-    if (derive_trial_key(seal, candidate) &&
+    if (charge_old_counter_budget(seal, candidate->frame->header) &&
+        derive_trial_key(seal, candidate) &&
         try_decrypt(&seal->node->aeads[candidate->group->suite], seal->trial_key, candidate->frame))
         candidate->frame->newest =
             sl_associations_max_counter(candidate->sas, candidate->frame->header);
-    return SL_DROP_REPLAYED;
+    return replay_drop_reason(candidate->association, candidate->frame);
 }
 
 /* Run the checks that need no decryption. Returns SL_DROP_COUNT if they pass. */

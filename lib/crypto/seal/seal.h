@@ -47,6 +47,7 @@ struct sl_seal_node {
     uint64_t wall_zero_us;
     struct sl_seal *lanes;     /* list of all lanes' states; constant once the lanes run */
     struct sl_pairs *pairs;    /* NULL if signing is off; set before creating lanes */
+    bool has_two_planes;       /* doubles the replay tables; set before creating lanes */
     struct sl_hash_key secret; /* random and constant; makes salts unpredictable */
     /*
      * Rate limit for restarting the TX counters from the current time after they were pushed far
@@ -128,9 +129,10 @@ struct sl_sealed {
     enum sl_drop drop_reason;
     const struct sl_header *header; /* RX: the parsed header */
     uint64_t to_id;                 /* TX: peer whose pair key to use, or 0 for the cluster key */
+    uint8_t plane;                  /* TX: the plane in which the frame is sent, 0 or 1 */
     /*
-     * For SL_DROP_OLD_KEY_EPOCH and SL_DROP_REPLAYED: the counter that the sender must exceed, or 0
-     * if no OLD_COUNTER should be sent, as for an unauthenticated frame.
+     * For SL_DROP_OLD_KEY_EPOCH, SL_DROP_REPLAYED, and SL_DROP_TOO_LATE: the counter that the
+     * sender must exceed, or 0 if no OLD_COUNTER should be sent, as for an unauthenticated frame.
      */
     uint64_t newest;
 };
@@ -164,8 +166,9 @@ static inline void sl_seal_refresh_pairs(struct sl_seal *seal)
  */
 void sl_seal_encrypt_burst(struct sl_seal *seal, struct sl_sealed *frames, uint32_t count);
 
-/* Encrypt a single frame. See struct sl_sealed for `to_id`. */
-void sl_seal_encrypt(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes, uint64_t to_id);
+/* Encrypt a single frame. See struct sl_sealed for `to_id` and `plane`. */
+void sl_seal_encrypt(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes, uint64_t to_id,
+                     uint16_t plane);
 
 /*
  * Return whether this lane's cache shows that the peer has used the pair key in the key epoch

@@ -49,10 +49,46 @@ static void send_metered(struct sl_engine *e, struct sl_buffer *buffer, uint32_t
     e->host.send(e->host.context, buffer, length_bytes, traffic, to, to_count, to_id);
 }
 
+/* Count the leading endpoints that are in the plane of the first one. */
+static uint32_t count_same_plane(const struct sl_endpoint *to, uint32_t to_count)
+{
+    uint32_t count = 1;
+    while (count < to_count && to[count].plane == to[0].plane)
+        count++;
+    return count;
+}
+
+/*
+ * Send a separate copy to each run of endpoints in one plane, because a frame is sealed for its
+ * plane. The cleartext is saved on the stack: hosts encrypt in place and may have only one buffer.
+ */
+static __attribute__((noinline)) void send_per_plane(struct sl_engine *e, struct sl_buffer *buffer,
+                                                     uint32_t length_bytes, enum sl_class traffic,
+                                                     const struct sl_endpoint *to,
+                                                     uint32_t to_count)
+{
+    uint8_t cleartext[SL_FRAME_BYTES_MAX];
+    SL_ASSERT(length_bytes <= sizeof(cleartext));
+    memcpy(cleartext, buffer->bytes, length_bytes);
+    for (;;) {
+        const uint32_t count = count_same_plane(to, to_count);
+        send_metered(e, buffer, length_bytes, traffic, to, count, 0);
+        to += count;
+        to_count -= count;
+        if (to_count == 0 || !e->host.alloc_buffer(e->host.context, buffer))
+            return;
+        buffer->flow = 0;
+        memcpy(buffer->bytes, cleartext, length_bytes);
+    }
+}
+
 void sl_engine_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                     enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count)
 {
-    send_metered(e, buffer, length_bytes, traffic, to, to_count, 0);
+    if (count_same_plane(to, to_count) < to_count)
+        send_per_plane(e, buffer, length_bytes, traffic, to, to_count);
+    else
+        send_metered(e, buffer, length_bytes, traffic, to, to_count, 0);
 }
 
 void sl_engine_send_to_member(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,

@@ -84,7 +84,7 @@ TEST_F(FutureTxCounter, MemberRecoversFromSmallForgedJumpOfItsCounter)
     ASSERT_EQ(send_forged(member.salt, last_counter(NOW + 1000)), SL_DROP_COUNT);
     ASSERT_EQ(send_forged(2, last_counter(LATEST)), SL_DROP_COUNT);
     uint64_t newest = 0;
-    ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_REPLAYED);
+    ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_TOO_LATE);
     ASSERT_EQ(sl_key_number_from_counter(newest), NOW + 1000);
     sl_key_epoch_handle_old_counter(&member.shared, newest, sl_key_number_from_counter(newest) + 1,
                                     1);

@@ -41,7 +41,7 @@ TEST(KeyEpoch, RolledBackSenderRecoversAfterOldCounterReply)
     for (int i = 0; i < 2000; i++)
         ASSERT_EQ(b.receive(before.send()), SL_DROP_COUNT);
     uint64_t newest = 0;
-    ASSERT_EQ(b.receive(restored.send(), nullptr, &newest), SL_DROP_REPLAYED);
+    ASSERT_EQ(b.receive(restored.send(), nullptr, &newest), SL_DROP_TOO_LATE);
     ASSERT_EQ(newest, before.seal.counter);
     deliver_nack(restored, b, newest);
     EXPECT_EQ(b.receive(restored.send()), SL_DROP_COUNT);
@@ -161,7 +161,7 @@ void seal_many(Node &a, uint64_t count, std::vector<uint64_t> &used)
     uint8_t frame[SL_HEADER_BYTES + 24] = {};
     for (uint64_t i = 0; i < count; i++) {
         sl_header_write(frame, &header);
-        sl_seal_encrypt(&a.seal, frame, sizeof(frame), 0);
+        sl_seal_encrypt(&a.seal, frame, sizeof(frame), 0, 0);
         used.push_back(sl_hash(&key, frame + 4, SL_HEADER_PROBE_AT - 4));
     }
 }

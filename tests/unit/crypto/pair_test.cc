@@ -148,7 +148,7 @@ TEST_F(PairKeys, ClusterKeyCannotForgeOrBlockPairKeyFrames)
     ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     EXPECT_EQ(b.receive(forged(SL_LANE_PAIR, later)), SL_DROP_AUTH_FAILED);
     ASSERT_EQ(b.receive(forged(0, later)), SL_DROP_COUNT) << "a cluster key frame";
-    EXPECT_EQ(b.receive(a.send()), SL_DROP_REPLAYED);
+    EXPECT_EQ(b.receive(a.send()), SL_DROP_TOO_LATE);
     EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
 }
 

@@ -90,7 +90,7 @@ struct Node {
         sl_header h = header();
         sl_header_write(frame.data(), &h);
         frame.insert(frame.end(), text.begin(), text.end());
-        sl_seal_encrypt(&seal, frame.data(), (uint32_t)frame.size(), member_id);
+        sl_seal_encrypt(&seal, frame.data(), (uint32_t)frame.size(), member_id, 0);
         return frame;
     }
 

@@ -160,11 +160,11 @@ TEST(FrameEncryption, AcceptsLateFramesWithinTheWindow)
     for (uint32_t i = 0; i <= SL_REPLAY_FRAMES; i++)
         sent.push_back(a.send());
     ASSERT_EQ(b.receive(sent.back()), SL_DROP_COUNT);
-    EXPECT_EQ(b.receive(sent[0]), SL_DROP_REPLAYED) << "too late";
+    EXPECT_EQ(b.receive(sent[0]), SL_DROP_TOO_LATE);
     for (uint32_t i = SL_REPLAY_FRAMES - 1; i > 0; i--)
         ASSERT_EQ(b.receive(sent[i]), SL_DROP_COUNT) << i;
     for (uint32_t i = 0; i <= SL_REPLAY_FRAMES; i++)
-        ASSERT_EQ(b.receive(sent[i]), SL_DROP_REPLAYED) << i;
+        ASSERT_EQ(b.receive(sent[i]), i == 0 ? SL_DROP_TOO_LATE : SL_DROP_REPLAYED) << i;
 }
 
 /* The reference implementation remembers every counter that it has seen. */

@@ -118,7 +118,7 @@ struct SealedFrame : ::testing::Test {
     /* Seal a frame for `member_id`, or with the group key if it is 0. */
     Bytes seal(Bytes frame, uint64_t member_id = 0)
     {
-        sl_seal_encrypt(&node.seal, frame.data(), (uint32_t)frame.size(), member_id);
+        sl_seal_encrypt(&node.seal, frame.data(), (uint32_t)frame.size(), member_id, 0);
         return frame;
     }
 

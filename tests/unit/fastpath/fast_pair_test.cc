@@ -24,7 +24,7 @@ struct FastPathPairKeys : FastPath {
 
     static Bytes sealed(seal_test::Node &from, Bytes frame, uint64_t to_id)
     {
-        sl_seal_encrypt(&from.seal, frame.data(), (uint32_t)frame.size(), to_id);
+        sl_seal_encrypt(&from.seal, frame.data(), (uint32_t)frame.size(), to_id, 0);
         return frame;
     }
 

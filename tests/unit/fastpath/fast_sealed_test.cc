@@ -22,7 +22,7 @@ struct FastPathEncrypted : FastPath {
 
     static Bytes sealed_by(seal_test::Node &node, Bytes frame)
     {
-        sl_seal_encrypt(&node.seal, frame.data(), (uint32_t)frame.size(), 0);
+        sl_seal_encrypt(&node.seal, frame.data(), (uint32_t)frame.size(), 0, 0);
         return frame;
     }
 
@@ -120,6 +120,27 @@ TEST_F(FastPathEncrypted, CounterRollbackGetsOldCounterReply)
     const Bytes reply = open_reply();
     EXPECT_EQ(reply[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
     EXPECT_EQ(sl_be64_load(&reply[AT_OLD_COUNTER]), last_counter);
+}
+
+TEST_F(FastPathEncrypted, RollbackBeyondWindowInSecondPlaneIsReportedWithoutPlaneFlag)
+{
+    Bytes old = ping(), recent = ping();
+    sl_seal_encrypt(&peer.seal, old.data(), (uint32_t)old.size(), 0, 1);
+    peer.seal.counter += SL_REPLAY_FRAMES;
+    sl_seal_encrypt(&peer.seal, recent.data(), (uint32_t)recent.size(), 0, 1);
+    ASSERT_EQ(run(recent), SL_VERDICT_REPLY);
+    ASSERT_EQ(run(old), SL_VERDICT_REPLY);
+    EXPECT_EQ(counters.drops[SL_DROP_TOO_LATE], 1u);
+    EXPECT_EQ(sl_be64_load(&open_reply()[AT_OLD_COUNTER]), peer.seal.counter);
+}
+
+TEST_F(FastPathEncrypted, ReplayWithChangedPlaneFlagFailsAuthentication)
+{
+    Bytes frame = sealed_by(peer, ping());
+    ASSERT_EQ(run(frame), SL_VERDICT_REPLY);
+    sl_envelope_write_header(frame.data(), &peer.ring.keys[0], peer.seal.boot_salt, SL_LANE_PLANE_B,
+                             peer.seal.counter);
+    expect_drop(frame, SL_DROP_AUTH_FAILED);
 }
 
 /* An attacker can replay a captured frame with a spoofed source address. */

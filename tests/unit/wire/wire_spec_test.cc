@@ -76,7 +76,7 @@ struct WireSpec : ::testing::Test, Vectors {
     {
         seal_test::Node node(kestrel, START_S, 0, 2);
         node.ring.keys[0] = group(suite);
-        sl_seal_encrypt(&node.seal, frame.data(), (uint32_t)frame.size(), 0);
+        sl_seal_encrypt(&node.seal, frame.data(), (uint32_t)frame.size(), 0, 0);
         return frame;
     }
 

@@ -82,7 +82,7 @@ struct Worker : fast_test::FastPath {
         self.share(A, 1);
         sender.share(SELF, 1);
         auto frame = ping();
-        sl_seal_encrypt(&sender.seal, frame.data(), (uint32_t)frame.size(), to_id);
+        sl_seal_encrypt(&sender.seal, frame.data(), (uint32_t)frame.size(), to_id, 0);
         return run(frame) == SL_VERDICT_REPLY;
     }
 };
