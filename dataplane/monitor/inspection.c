@@ -279,6 +279,7 @@ void sl_inspection_fill_stats(const struct sl_inspection *inspection, struct sl_
         stats->times[SL_HISTOGRAM_PACKET_LATENCY] = sl_metrics_summarize_histogram(latency_ns);
     }
     free(latency_ns);
+    stats->counters.drops[SL_DROP_MESSAGE_UNREAD] = sl_feed_unread(r->feed);
     for (uint32_t i = 0; i < r->host.port_count; i++)
         stats->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED] +=
             sl_neighbors_unresolved_drops(r->host.ports[i].neighbors);
@@ -306,6 +307,12 @@ static int next_event(void *context, struct sl_event_cursor *cursor, struct sl_f
     return 1;
 }
 
+static void count_unread(void *context, uint64_t messages)
+{
+    const struct sl_inspection *inspection = context;
+    sl_feed_count_unread(inspection->runtime->feed, messages);
+}
+
 struct sl_node_access sl_inspection_accessors(struct sl_inspection *inspection)
 {
     struct sl_node_access access = {
@@ -316,6 +323,7 @@ struct sl_node_access sl_inspection_accessors(struct sl_inspection *inspection)
         .search = search_members,
         .changes = get_changed_slices,
         .event = next_event,
+        .count_unread = count_unread,
     };
     sl_inspection_add_kv_state_ops(&access);
     sl_inspection_add_capture_ops(&access);

@@ -84,6 +84,7 @@
     X(LEASE_REJECTED, "lease packet rejected: unknown or unvalidated sender, or no capacity") \
     X(MESSAGE_REJECTED, "direct message rejected: unknown sender or wrong recipient")         \
     X(MESSAGE_RATE, "direct message dropped: bandwidth limit exceeded")                       \
+    X(MESSAGE_UNREAD, "direct message dropped: a subscriber read too slowly")                 \
     X(LEFT_CLUSTER, "this node left the cluster and has no seeds")                            \
     X(PING_REDUNDANT, "queued PING skipped: this node already replied to its sender")
 

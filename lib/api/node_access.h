@@ -311,6 +311,8 @@ struct sl_node_access {
     uint64_t (*changes)(void *context, uint64_t since, bool slices[SL_SLICES]);
     /* Copy the next event and advance the cursor. Return 1, or 0 if there is none. */
     int (*event)(void *context, struct sl_event_cursor *cursor, struct sl_feed_event *out);
+    /* Count messages that a subscriber lost because it read too slowly. May be NULL. */
+    void (*count_unread)(void *context, uint64_t messages);
     /*
      * Join through seeds given as HOST[:PORT], which are resolved off the packet path. Return
      * -EINVAL if one is malformed or there are too many.

@@ -153,6 +153,7 @@ void sl_node_read_stats(const struct sl_node *node, const struct sl_engine *engi
         sl_metrics_add(&stats->counters, &node->own->counters, sizeof(stats->counters));
     else
         node->add_counters(node, &stats->counters);
+    stats->counters.drops[SL_DROP_MESSAGE_UNREAD] = sl_feed_unread(node->feed);
     if (node->sealing != NULL)
         stats->keys = sl_key_store_stats(node->sealing);
 }

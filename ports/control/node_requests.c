@@ -503,6 +503,26 @@ static void skip_message_backlog(struct sl_call *call)
     }
 }
 
+static uint64_t newest_event_sequence(const struct sl_node_access *node)
+{
+    struct sl_node_info info = {0};
+    return node->info != NULL && node->info(node->context, &info) == 0 ? info.last_event : 0;
+}
+
+/*
+ * Count the messages that were overwritten or skipped before the event with this sequence number.
+ * call->after starts at the newest event when the client subscribes, because a gap in the history
+ * is not a loss. Clients that may not read payloads lose nothing, and must not raise an alarm.
+ */
+static void count_unread_messages(struct sl_call *call, uint64_t sequence)
+{
+    if (!call->is_stream || !call->is_admin || sequence <= call->after)
+        return;
+    if (sequence > call->after + 1 && call->node->count_unread != NULL)
+        call->node->count_unread(call->node->context, sequence - call->after - 1);
+    call->after = sequence;
+}
+
 static int handle_events(struct sl_call *call)
 {
     json_int_t after = 0;
@@ -511,8 +531,11 @@ static int handle_events(struct sl_call *call)
     call->is_stream = follows;
     if (error != 0)
         return error;
-    if (call->is_first)
+    if (call->is_first) {
+        const uint64_t newest = follows ? newest_event_sequence(call->node) : 0;
         call->cursor.sequence = (uint64_t)after;
+        call->after = newest > (uint64_t)after ? newest : (uint64_t)after;
+    }
     if (follows && call->is_lagging)
         skip_message_backlog(call);
     for (int i = 0; i < SL_CALL_ITEMS; i++) {
@@ -529,6 +552,7 @@ static int handle_events(struct sl_call *call)
         call->has_event = true;
         if (event.type == SL_EVENT_MESSAGE && event.sequence < call->skip_messages_before)
             continue;
+        count_unread_messages(call, event.sequence);
         json_t *line = sl_event_to_json(&event, sl_control_instance_id());
         if (!call->is_admin)
             sl_event_json_redact(line);

@@ -46,7 +46,7 @@ __BEGIN_DECLS
     X(TAGS_MISSING, "tags-missing", WARNING,                                                       \
       "Live members receive no traffic because their tags have not arrived.")                      \
     X(MESSAGES_DROPPED, "messages-dropped", WARNING,                                               \
-      "Incoming messages exceed the message bandwidth limit.")                                     \
+      "Incoming messages exceed the message bandwidth limit or are read too slowly.")              \
     X(STATE_THROTTLED, "state-throttled", WARNING,                                                 \
       "Members are updating keys faster than the bandwidth limit allows.")                         \
     X(STATE_FULL, "state-full", WARNING,                                                           \

@@ -141,6 +141,11 @@ static const struct rule rules[SL_DROP_COUNT] = {
                               "received messages exceed the bandwidth limit and are dropped",
                               "send fewer messages to this node, or raise its "
                               "protocol.message_bandwidth_limit and restart it"},
+    [SL_DROP_MESSAGE_UNREAD] =
+        {SL_ALARM_MESSAGES_DROPPED, false, "unread",
+         "received messages are dropped because a subscriber reads them too slowly",
+         "speed up the application, hook, or `starling events --follow` command that reads this "
+         "node's events, or send fewer messages to this node"},
     [SL_DROP_BANDWIDTH_LIMIT] =
         {SL_ALARM_BANDWIDTH_LIMITED, false, "", "packets are being delayed by the bandwidth limit",
          "find the busiest traffic class with `starling stats`; if this persists, raise "

@@ -195,6 +195,31 @@ TEST_F(NodeAlarms, DroppedMessagesRaiseAlarmUntilSendersSlowDown)
     EXPECT_TRUE(Becomes(a, "messages-dropped", false));
 }
 
+TEST_F(NodeAlarms, UnreadMessagesRaiseAlarmUntilReaderKeepsUp)
+{
+    const char payload[400] = {};
+    auto event = Sized<sl_node_event>();
+    const auto send_then_read = [&](int count) {
+        for (int i = 0; i < count; i++) {
+            sl_node_send(b.node, network.now_ns, sl_node_member_id(b.node, "a"), payload,
+                         sizeof(payload), 0);
+            network.Run(2);
+        }
+        while (sl_node_next_event(a.node, &event) == 0) {
+        }
+        sl_node_alarms(a.node, nullptr, 0); /* the first call starts the monitor */
+        network.Run(2000);
+        return AlarmText(a.node, "messages-dropped");
+    };
+    a.options.event = nullptr;
+    a.Start();
+    b.Start({&a});
+    network.Run(2000);
+    EXPECT_NE(send_then_read(1000).find("too slowly"), std::string::npos);
+    EXPECT_TRUE(Becomes(a, "messages-dropped", false));
+    EXPECT_EQ(send_then_read(100), "");
+}
+
 TEST_F(NodeAlarms, UndersizedPoolRaisesAlarmUntilRecreatedLarger)
 {
     sl_pool_options options = {};

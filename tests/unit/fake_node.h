@@ -57,6 +57,7 @@ class FakeNode
         node_.event = [](void *c, struct sl_event_cursor *cursor, struct sl_feed_event *out) {
             return self(c)->read_event(cursor, out);
         };
+        node_.count_unread = [](void *c, uint64_t messages) { self(c)->unread += messages; };
         node_.join = [](void *c, const char *const *seeds, uint32_t count) {
             return self(c)->join(seeds, count);
         };
@@ -247,6 +248,7 @@ class FakeNode
     std::vector<struct sl_node_seed> seed_states;
     std::string tags = "unset";
     size_t event_capacity = 4096;
+    uint64_t unread = 0;
     struct sl_node_stats next_stats = {};
     bool plain_stats = false; // return next_stats without the synthetic values
     uint64_t stats_reads = 0;

@@ -52,6 +52,16 @@ uint64_t sl_feed_sequence(const struct sl_feed *feed)
     return __atomic_load_n(&feed->sequence, __ATOMIC_ACQUIRE);
 }
 
+void sl_feed_count_unread(struct sl_feed *feed, uint64_t messages)
+{
+    __atomic_fetch_add(&feed->unread, messages, __ATOMIC_RELAXED);
+}
+
+uint64_t sl_feed_unread(const struct sl_feed *feed)
+{
+    return __atomic_load_n(&feed->unread, __ATOMIC_RELAXED);
+}
+
 static void put_name(struct packed *entry, const char *name, size_t bytes)
 {
     entry->name_bytes = (uint8_t)bytes;
@@ -208,12 +218,14 @@ bool sl_feed_read_ring(const struct sl_broadcast *ring, struct sl_event_cursor *
     return true;
 }
 
-bool sl_feed_read(const struct sl_feed *feed, struct sl_feed_reader *reader,
-                  struct sl_feed_event *out)
+bool sl_feed_read(struct sl_feed *feed, struct sl_feed_reader *reader, struct sl_feed_event *out)
 {
-    if (!sl_feed_read_ring(feed->events, &reader->events, out) &&
-        !sl_feed_read_ring(feed->messages, &reader->messages, out))
-        return false;
+    if (!sl_feed_read_ring(feed->events, &reader->events, out)) {
+        if (!sl_feed_read_ring(feed->messages, &reader->messages, out))
+            return false;
+        if (reader->messages.lost > 0)
+            sl_feed_count_unread(feed, reader->messages.lost);
+    }
     out->sequence = reader->events.sequence + reader->messages.sequence;
     return true;
 }

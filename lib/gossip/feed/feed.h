@@ -27,6 +27,7 @@ struct sl_feed {
     struct sl_wake *wake; /* signaled after each entry; may be NULL */
     uint64_t sequence;    /* number of the newest entry; any thread may read it */
     uint64_t last_event;  /* sequence number of the newest entry of `events`; engine only */
+    uint64_t unread;      /* messages lost, summed over all subscribers; any thread adds to it */
 };
 
 /** Return the size of a feed whose rings have 2^event_bits and 2^message_bits words. */
@@ -38,6 +39,12 @@ struct sl_feed *sl_feed_init(void *memory, unsigned event_bits, unsigned message
 
 /** Return the sequence number of the newest event or message, or 0. Any thread. */
 uint64_t sl_feed_sequence(const struct sl_feed *feed);
+
+/** Count messages that a subscriber lost because it read too slowly. Any thread. */
+void sl_feed_count_unread(struct sl_feed *feed, uint64_t messages);
+
+/** Return the total of sl_feed_count_unread(). Any thread. */
+uint64_t sl_feed_unread(const struct sl_feed *feed);
 
 /* Append an event with a CLOCK_REALTIME timestamp. Engine thread only. */
 void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t time_ns);
@@ -66,11 +73,11 @@ struct sl_feed_reader {
  * Read the oldest unread event that is not a message, or else the oldest unread message.
  *
  * Events are numbered in the order of delivery. The numbers have a gap if any were overwritten.
+ * Overwritten messages are counted as unread.
  *
  * @return
  *   False if there is nothing to read.
  */
-bool sl_feed_read(const struct sl_feed *feed, struct sl_feed_reader *reader,
-                  struct sl_feed_event *out);
+bool sl_feed_read(struct sl_feed *feed, struct sl_feed_reader *reader, struct sl_feed_event *out);
 
 __END_DECLS

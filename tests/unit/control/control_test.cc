@@ -346,8 +346,20 @@ TEST_F(Control, MessageBacklogIsSkippedToDeliverMembershipEventToSlowClient)
         return count;
     };
     EXPECT_EQ(count_messages_before(SL_EVENT_USER, true), kMessages);
-    EXPECT_LT(count_messages_before(SL_EVENT_MEMBER_DEAD, true), kMessages / 2);
+    const unsigned delivered = count_messages_before(SL_EVENT_MEMBER_DEAD, true);
+    EXPECT_LT(delivered, kMessages / 2);
     EXPECT_EQ(count_messages_before(SL_EVENT_MEMBER_DEAD, false), kMessages);
+    EXPECT_EQ(fake_.unread, kMessages - delivered);
+}
+
+TEST_F(Control, GapBeforeSubscriptionIsNotCountedAsUnread)
+{
+    fake_.skip_event();
+    fake_.add_event(SL_EVENT_MESSAGE, "sender");
+    const int fd = connect_client();
+    send_request(fd, "events", FOLLOW);
+    EXPECT_EQ(read_reply(fd).text("type"), "message");
+    EXPECT_EQ(fake_.unread, 0u);
 }
 
 TEST_F(Control, LingeringSocketsSentByScmRightsDoNotBlockNewClients)
