@@ -58,6 +58,7 @@ packet_sources = files(
   'store/view/cold.c',
   'store/view/denied.c',
   'store/view/key_log.c',
+  'store/view/outdated.c',
   'store/view/paths.c',
   'store/view/view.c',
   'wire/buckets.c',

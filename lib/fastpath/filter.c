@@ -3,6 +3,7 @@
 #include "lib/fastpath/frame_ctx_private.h"
 #include "lib/modules/aggregate/sample_record.h"
 #include "lib/store/diff/have_filter.h"
+#include "lib/store/view/outdated.h"
 #include "lib/wire/record_body.h"
 #include "lib/wire/state_record.h"
 
@@ -185,7 +186,7 @@ static bool is_own_id_at_other_address(const struct sl_fast *fast,
 
 /*
  * Return true if an ALIVE record in an anti-entropy frame differs from the stored one. The caller
- * has checked that their state words are equal.
+ * has checked that their incarnations are equal.
  */
 static bool is_conflicting_claim(const struct sl_frame_ctx *ctx,
                                  const struct sl_record_prefix *record)
@@ -260,6 +261,16 @@ static bool supplies_missing_signature(const struct sl_fast *fast,
     return cold != NULL && cold->tail_bytes == 0;
 }
 
+/* Return true if the ALIVE record is current and the stored one of that incarnation is not. */
+static bool supplies_current_claim(const struct sl_view *view, const struct sl_record_prefix *claim,
+                                   uint64_t stored)
+{
+    if (claim->word == stored || claim->at[SL_RECORD_AT_HAS_LEFT] & SL_RECORD_MARK_OUTDATED)
+        return false;
+    const uint32_t slot = sl_view_find(view, claim->id, NULL);
+    return slot != SL_SLOT_NONE && sl_view_is_claim_outdated(view, slot, stored);
+}
+
 static bool is_new_record(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record,
                           uint64_t stored)
 {
@@ -270,7 +281,8 @@ static bool is_new_record(struct sl_frame_ctx *ctx, const struct sl_record_prefi
     if (record->word > stored)
         return true;
     if (record->type == SL_RECORD_ALIVE)
-        return supplies_missing_signature(ctx->fast, record) || is_conflicting_claim(ctx, record);
+        return supplies_missing_signature(ctx->fast, record) || is_conflicting_claim(ctx, record) ||
+               supplies_current_claim(ctx->fast->view, record, stored);
     if (record->type == SL_RECORD_REMOVED)
         return !is_removed(ctx->fast->view, record->id);
     return is_new_confirmation(ctx, record);
@@ -401,6 +413,18 @@ static inline uint32_t record_types_new_at_equal_word(const struct sl_frame_ctx 
 }
 
 /*
+ * Like is_stale_record(). Where ALIVE records are checked for conflicts, only their incarnation
+ * counts, so that the check includes suspected and dead members.
+ */
+static inline bool is_stale_unsigned_record(uint32_t new_if_equal, uint8_t type, uint64_t word,
+                                            uint64_t stored)
+{
+    if (__builtin_expect(new_if_equal & 1u << SL_RECORD_ALIVE, 0) && type == SL_RECORD_ALIVE)
+        return sl_word_incarnation(word) < sl_word_incarnation(stored);
+    return is_stale_record(new_if_equal, type, word, stored);
+}
+
+/*
  * Filter the records whose member lookup was postponed for a prefetch. Return false if one is
  * malformed.
  */
@@ -409,8 +433,8 @@ static bool filter_deferred_records(struct sl_frame_ctx *ctx,
 {
     for (uint32_t i = 0; i < count; i++) {
         uint64_t stored = sl_view_word(ctx->fast->view, deferred[i].id);
-        if (is_stale_record(record_types_new_at_equal_word(ctx), deferred[i].type, deferred[i].word,
-                            stored) &&
+        if (is_stale_unsigned_record(record_types_new_at_equal_word(ctx), deferred[i].type,
+                                     deferred[i].word, stored) &&
             deferred[i].id != ctx->fast->self_id)
             ctx->stale_count++;
         else if (!filter_record(ctx, &deferred[i], stored))
@@ -445,8 +469,8 @@ filter_member_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor,
             deferred[deferred_count++] = (struct sl_record_prefix){at, id, word, length, type};
             continue;
         }
-        if (__builtin_expect(is_stale_record(new_if_equal, type, word, stored) && id != self_id,
-                             1)) {
+        if (__builtin_expect(
+                is_stale_unsigned_record(new_if_equal, type, word, stored) && id != self_id, 1)) {
             stale_count++;
             continue;
         }

@@ -153,9 +153,9 @@ static uint32_t unvalidated_load_bytes(struct sl_frame_ctx *ctx)
 /*
  * Write the records in the requested ID range and return their length.
  *
- * A request for a single other member with a nonzero probe number means that the requester does not
- * know that member. If the member is dead, also append its name and addresses. The frequent
- * requests about known dead members have probe number 0, so their replies stay short.
+ * A request for a single other member with a nonzero probe number also asks for its claim if it is
+ * dead. With signing enforced, the frequent requests about known dead members have probe number 0,
+ * so their replies stay short.
  */
 static uint32_t write_records_in_range(const struct sl_frame_ctx *ctx, uint8_t *out,
                                        uint32_t capacity, struct sl_sync_body *body)

@@ -42,9 +42,9 @@ bool sl_record_next(struct sl_record_cursor *cursor, struct sl_record *out,
     out->accuser_id = sl_record_accuser_id(&prefix);
     if (prefix.type == SL_RECORD_ALIVE)
         out->identity = sl_record_body_identity(&prefix);
-    if (prefix.type == SL_RECORD_ALIVE && prefix.at[SL_RECORD_AT_HAS_LEFT] == SL_RECORD_MARK_LEFT)
+    if (prefix.type == SL_RECORD_ALIVE && prefix.at[SL_RECORD_AT_HAS_LEFT] & SL_RECORD_MARK_LEFT)
         out->word = out->identity.signed_last.word = sl_word_with_status(prefix.word, SL_LEFT);
-    if (prefix.type == SL_RECORD_ALIVE && prefix.at[SL_RECORD_AT_HAS_LEFT] == SL_RECORD_MARK_DEAD)
+    if (prefix.type == SL_RECORD_ALIVE && prefix.at[SL_RECORD_AT_HAS_LEFT] & SL_RECORD_MARK_DEAD)
         out->word = sl_word_with_status(prefix.word, SL_DEAD);
     cursor->at += prefix.length_bytes;
     if (sl_record_is_signed(prefix.at))

@@ -27,13 +27,18 @@ static bool is_valid_tail_length(const struct sl_record_prefix *claim, uint32_t 
                                           : bytes == 0;
 }
 
+static bool is_valid_mark(const uint8_t *claim)
+{
+    const uint8_t allowed_flags = sl_record_is_signed(claim) ? 0 : SL_RECORD_MARK_OUTDATED;
+    return (claim[SL_RECORD_AT_HAS_LEFT] & ~allowed_flags) <= SL_RECORD_MARK_DEAD;
+}
+
 bool sl_record_body_is_valid(const struct sl_record_prefix *record)
 {
     if (record->type == SL_RECORD_ALIVE) {
         struct sl_packed_identity packed = parse_packed_identity(record);
         return is_valid_tail_length(record, record->length_bytes - sl_record_body_bytes(&packed)) &&
-               record->at[SL_RECORD_AT_HAS_LEFT] <= SL_RECORD_MARK_DEAD &&
-               sl_packed_identity_is_valid(&packed);
+               is_valid_mark(record->at) && sl_packed_identity_is_valid(&packed);
     }
     if (!sl_record_is_accusation(record->type))
         return true;

@@ -21,10 +21,13 @@
 
 /*
  * Values of the byte at SL_RECORD_AT_HAS_LEFT when an ALIVE record only supplies the identity of a
- * member that has left or died. The byte is 0 for a live member.
+ * member that has left or died. The value is 0 for a live member.
  */
-#define SL_RECORD_MARK_LEFT   1
-#define SL_RECORD_MARK_DEAD   2
+#define SL_RECORD_MARK_LEFT     1
+#define SL_RECORD_MARK_DEAD     2
+/* Flag in the same byte: the contents are from an earlier incarnation than the state word. */
+#define SL_RECORD_MARK_OUTDATED 4
+
 #define SL_RECORD_AT_VARIABLE 28 /* in an ALIVE: addresses, strings and fields */
 
 /* The header of every record: type, flags, and length. */

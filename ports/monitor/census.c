@@ -10,6 +10,7 @@
 #include "lib/api/tags.h"
 #include "lib/base/mix.h"
 #include "lib/gossip/detect/indirect.h"
+#include "lib/store/view/outdated.h"
 #include "ports/os/clocks.h"
 
 _Static_assert(SL_STATUS_COUNT == SL_NODE_STATUSES, "a count for each status");
@@ -40,7 +41,8 @@ enum sl_member_status sl_census_member_status(const struct sl_engine *engine,
     default:
         if (sl_engine_member_is_unhealthy(engine, member->id))
             return SL_STATUS_UNHEALTHY;
-        if (sl_engine_tags_pending(engine, member->slot))
+        if (sl_engine_tags_pending(engine, member->slot) ||
+            sl_view_is_claim_outdated(sl_engine_view(engine), member->slot, member->word))
             return SL_STATUS_PENDING;
         /*
          * While this node is joining, no member counts as up, so report the gossiped status instead

@@ -71,6 +71,7 @@ unit_sources = files(
   'gossip/engine/traffic_test.cc',
   'gossip/engine/memberlist_cases_test.cc',
   'gossip/member/merge_test.cc',
+  'gossip/member/outdated_claim_test.cc',
   'base/meter_test.cc',
   'base/metrics_test.cc',
   'gossip/detect/name_conflict_race_test.cc',

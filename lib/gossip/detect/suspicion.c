@@ -238,6 +238,18 @@ void sl_suspicion_handle_accusation(struct sl_engine *e, uint32_t slot, uint64_t
         rearm_timer(e, suspicion, slot);
 }
 
+void sl_suspicion_handle_outdated_claim(struct sl_engine *e, const struct sl_member_source *source,
+                                        const struct sl_record *record)
+{
+    const uint32_t slot = sl_merge_outdated_claim(e, source, record);
+    if (slot == SL_SLOT_NONE)
+        return;
+    SL_STAT(e, suspicions_received);
+    struct sl_suspicion *suspicion = alloc_suspicion(e, slot, sl_view_slot_word(e->view, slot));
+    if (suspicion != NULL)
+        rearm_timer(e, suspicion, slot);
+}
+
 bool sl_suspicion_defer_dead(struct sl_engine *e, uint32_t slot, uint64_t word,
                              struct sl_accuser accuser, bool from_accuser, bool *is_new)
 {
@@ -320,7 +332,8 @@ void sl_suspicion_raise_local(struct sl_engine *e, uint32_t slot, uint64_t probe
 
 void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
-    (void)previous;
+    if (word == previous) /* a replaced claim is not a refutation */
+        return;
     struct sl_suspicion *suspicion =
         e->detect->suspicion_map.count > 0 ? sl_suspicion_find(e, slot) : NULL;
     if (suspicion == NULL)

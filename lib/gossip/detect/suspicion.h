@@ -55,6 +55,9 @@ bool sl_suspicion_is_unconfirmed(const struct sl_engine *e, uint32_t slot);
 void sl_suspicion_raise_local(struct sl_engine *e, uint32_t slot, uint64_t probed_word);
 void sl_suspicion_handle_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
                                     struct sl_accuser accuser);
+/* Merge a suspect's outdated claim. The sender only relays the suspicion, and is not an accuser. */
+void sl_suspicion_handle_outdated_claim(struct sl_engine *e, const struct sl_member_source *source,
+                                        const struct sl_record *record);
 /*
  * Handle a DEAD record about a live member. Return false if the caller must apply it now, and true
  * if it is pending or was discarded. Set *is_new if it started a new suspicion.

@@ -5,6 +5,7 @@
 #include "lib/api/service.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
+#include "lib/store/view/outdated.h"
 
 static bool is_in_reachable_zone(const struct sl_engine *e, const struct sl_cold *cold)
 {
@@ -113,9 +114,20 @@ static inline bool is_member_usable(const struct sl_engine *e, uint64_t id, uint
            (are_all_members_reachable(e) || is_member_reachable(e, id, slot));
 }
 
+/*
+ * A member does not come up with an outdated claim. If it is already up, it stays up, so that a
+ * false suspicion cannot take it out of rotation.
+ */
+static inline bool awaits_claim(const struct sl_engine *e, uint32_t slot, uint64_t word)
+{
+    return sl_word_status(word) == SL_SUSPECT && sl_view_is_claim_outdated(e->view, slot, word) &&
+           !__atomic_load_n(&e->up.is_up[slot], __ATOMIC_RELAXED);
+}
+
 static inline bool is_up(const struct sl_engine *e, uint64_t id, uint32_t slot, uint64_t word)
 {
-    return load_service_state(e, slot) == SL_SERVICE_SERVING && is_member_usable(e, id, slot, word);
+    return !awaits_claim(e, slot, word) && load_service_state(e, slot) == SL_SERVICE_SERVING &&
+           is_member_usable(e, id, slot, word);
 }
 
 bool sl_engine_member_is_unhealthy(const struct sl_engine *e, uint64_t id)
@@ -143,7 +155,7 @@ static void emit_up_down_event_if_changed(struct sl_engine *e, uint32_t slot, bo
     if (e->up.is_up[slot] == is_up_now)
         return;
     const uint64_t word = sl_view_slot_word(e->view, slot);
-    e->up.is_up[slot] = is_up_now;
+    __atomic_store_n(&e->up.is_up[slot], is_up_now, __ATOMIC_RELAXED);
     sl_member_emit_event(e, is_up_now ? SL_EVENT_MEMBER_UP : SL_EVENT_MEMBER_DOWN, slot, word, word,
                          0);
 }

@@ -159,10 +159,14 @@ static bool merge_record(struct sl_engine *e, const struct sl_member_source *sou
         __atomic_store_n(&e->detect->reachability.has_signing_peers, true, __ATOMIC_RELAXED);
     if (!e->evidence.keeps_signatures)
         strip_signature(&record);
+    const bool is_outdated = record.type == SL_RECORD_ALIVE &&
+                             prefix->at[SL_RECORD_AT_HAS_LEFT] & SL_RECORD_MARK_OUTDATED;
     if (record.type == SL_RECORD_ALIVE && !sl_word_is_live(record.word))
-        sl_merge_tombstone(e, source, &record);
+        sl_merge_tombstone(e, source, &record, is_outdated);
     else if (record.id == e->self_id)
         merge_record_about_self(e, source, &record);
+    else if (is_outdated)
+        sl_suspicion_handle_outdated_claim(e, source, &record);
     else if (!sl_record_is_accusation(record.type) ||
              !sl_cert_expiry_rejects_member(e, record.accuser_id))
         merge_by_type[record.type](e, source, &record);

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Merge rule: the greater state word wins. ALIVE records with equal state words are ordered by
- * wins_tie_break().
+ * wins_tie_break(), and the claims of a member that is not ALIVE by merge_late_claim().
  */
 #include <errno.h>
 
 #include "lib/api/macros.h"
 #include "lib/gossip/member/member_state.h"
 #include "lib/store/view/cold_claim.h"
+#include "lib/store/view/outdated.h"
 #include "lib/wire/record_prefix.h"
 
 /*
@@ -218,8 +219,8 @@ static void add_member(struct sl_engine *e, const struct sl_member_source *sourc
     handle_member_alive(e, slot, record->word, 0, sl_merge_rumor_mode(source));
 }
 
-void sl_merge_tombstone(struct sl_engine *e, const struct sl_member_source *source,
-                        const struct sl_record *record)
+static void add_tombstone(struct sl_engine *e, const struct sl_member_source *source,
+                          const struct sl_record *record, bool is_outdated)
 {
     /*
      * Accept a DEAD tombstone only once the view is complete, and only for the requested member. No
@@ -229,11 +230,10 @@ void sl_merge_tombstone(struct sl_engine *e, const struct sl_member_source *sour
     const bool is_dead = sl_word_status(record->word) == SL_DEAD;
     if (is_dead && (e->phase != SL_PHASE_MEMBER || record->id != e->member->admission.requested_id))
         return;
-    uint32_t slot = sl_view_find(e->view, record->id, NULL);
-    if (slot != SL_SLOT_NONE || !source->is_solicited ||
-        record->word > sl_self_max_accusation_word(e) ||
-        !sl_merge_id_matches_name(e, record, slot) || !sl_admission_add(e, source, record, &slot))
+    uint32_t slot;
+    if (!source->is_solicited || !sl_admission_add(e, source, record, &slot))
         return;
+    sl_view_set_claim_outdated(e->view, slot, is_outdated);
     e->member->gone_count++;
     sl_ages_record_change(&e->member->ages, slot, e->now_ns - e->started_ns);
     sl_member_call_observers(e, slot, record->word, 0);
@@ -272,6 +272,8 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
      */
     if (cold == NULL || cold->tail_bytes != 0)
         return false;
+    if (claim->word < stored && sl_view_is_claim_outdated(e->view, slot, stored))
+        return false;
     struct sl_packed_identity identity = sl_cold_packed_identity(cold);
     if (!sl_record_body_matches_identity(claim, &identity))
         return false;
@@ -303,6 +305,85 @@ static void report_replaced_claim(struct sl_engine *e, uint32_t slot, uint64_t w
     sl_member_emit_event(e, SL_EVENT_MEMBER_UPDATED, slot, word, word, 0);
 }
 
+/*
+ * Merge an unsigned claim for an incarnation that is already SUSPECT, DEAD, or LEFT. A current
+ * claim beats an outdated one, and otherwise the greater content hash wins. The state word is
+ * unchanged.
+ */
+static void merge_late_claim(struct sl_engine *e, uint32_t slot, const struct sl_record *record,
+                             bool is_outdated)
+{
+    const uint64_t stored = sl_view_slot_word(e->view, slot);
+    const struct sl_cold *cold = sl_view_cold_record(e->view, slot);
+    if (sl_word_incarnation(record->word) != sl_word_incarnation(stored) ||
+        record->signature != NULL || cold->tail_bytes != 0)
+        return;
+    const bool was_outdated = sl_view_is_claim_outdated(e->view, slot, stored);
+    if (is_outdated != was_outdated ? is_outdated : !wins_tie_break(e, slot, record))
+        return;
+    const bool has_changed = !sl_cold_equal(cold, &record->identity);
+    const int error = sl_merge_set_identity(e, slot, &record->identity);
+    if (error) {
+        sl_admission_report_full(e, error);
+        return;
+    }
+    if (has_changed && sl_word_is_live(stored))
+        report_replaced_claim(e, slot, stored);
+    else
+        sl_member_call_observers(e, slot, stored, stored);
+    /* This comes last, so that the member is not up before the observers have seen the claim. */
+    sl_view_set_claim_outdated(e->view, slot, is_outdated);
+}
+
+void sl_merge_tombstone(struct sl_engine *e, const struct sl_member_source *source,
+                        const struct sl_record *record, bool is_outdated)
+{
+    uint64_t stored;
+    const uint32_t slot = sl_view_find(e->view, record->id, &stored);
+    if (sl_word_is_live(stored) || slot == e->self_slot ||
+        (record->word > stored && record->word > sl_self_max_accusation_word(e)) ||
+        !sl_merge_id_matches_name(e, record, slot))
+        return;
+    if (slot == SL_SLOT_NONE) {
+        add_tombstone(e, source, record, is_outdated);
+        return;
+    }
+    /* Nodes can agree on a dead member's claim only if they agree on its incarnation. */
+    if (record->word > stored && sl_word_status(record->word) == SL_DEAD &&
+        sl_word_status(stored) == SL_DEAD && !e->evidence.keeps_signatures)
+        sl_merge_state_word(e, slot, record->word, source->input->header.sender_id, SL_RUMOR_NONE);
+    merge_late_claim(e, slot, record, is_outdated);
+}
+
+uint32_t sl_merge_outdated_claim(struct sl_engine *e, const struct sl_member_source *source,
+                                 const struct sl_record *record)
+{
+    const uint64_t sender_id = source->input->header.sender_id;
+    struct sl_record suspect = *record;
+    suspect.word = sl_word_with_status(record->word, SL_SUSPECT);
+    uint64_t stored;
+    uint32_t slot = sl_view_find(e->view, record->id, &stored);
+    if (record->word <= stored || suspect.word > sl_self_max_accusation_word(e) ||
+        !sl_merge_id_matches_name(e, record, slot))
+        return SL_SLOT_NONE;
+    if (slot != SL_SLOT_NONE) {
+        if (sl_signing_is_future_incarnation(e, stored, suspect.word))
+            return SL_SLOT_NONE;
+        /* Keep the stored contents, because the sender's may be even older. */
+        sl_merge_state_word(e, slot, suspect.word, sender_id, SL_RUMOR_NONE);
+        return slot;
+    }
+    if (!sl_admission_add(e, source, &suspect, &slot))
+        return SL_SLOT_NONE;
+    sl_view_set_claim_outdated(e->view, slot, true);
+    sl_ages_record_change(&e->member->ages, slot, e->now_ns - e->started_ns);
+    sl_recent_changes_record(e);
+    sl_member_call_observers(e, slot, suspect.word, 0);
+    sl_engine_add_peer(e, slot);
+    sl_member_emit_event(e, SL_EVENT_MEMBER_SUSPECT, slot, suspect.word, 0, sender_id);
+    return slot;
+}
+
 void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
                     const struct sl_record *record)
 {
@@ -316,9 +397,12 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
         add_member(e, source, record);
         return;
     }
+    if (record->word < stored) {
+        merge_late_claim(e, slot, record, false);
+        return;
+    }
     const bool is_tie = record->word == stored;
-    if (record->word < stored || (is_tie && !wins_tie_break(e, slot, record)) ||
-        !sl_signing_accepts_key(e, slot, record))
+    if ((is_tie && !wins_tie_break(e, slot, record)) || !sl_signing_accepts_key(e, slot, record))
         return;
     const bool is_conflict =
         is_tie && !sl_cold_equal(sl_view_cold_record(e->view, slot), &record->identity);

@@ -49,9 +49,18 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
 /* Merge a fully parsed ALIVE record about another member. */
 void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
                     const struct sl_record *record);
-/* Adds an unknown LEFT or DEAD member (sl_record_write_departed()), if this node requested it. */
+/*
+ * Merge the claim of a LEFT or DEAD member (sl_record_write_departed()). An unknown member is added
+ * only if this node requested it.
+ */
 void sl_merge_tombstone(struct sl_engine *e, const struct sl_member_source *source,
-                        const struct sl_record *record);
+                        const struct sl_record *record, bool is_outdated);
+/*
+ * Merge the outdated claim of a member that the sender suspects (lib/store/view/outdated.h). Return
+ * the member's slot if it has become SUSPECT, or else SL_SLOT_NONE.
+ */
+uint32_t sl_merge_outdated_claim(struct sl_engine *e, const struct sl_member_source *source,
+                                 const struct sl_record *record);
 /* Replace a member's stored name, zone, addresses, and extension fields. Return 0 or -ENOBUFS. */
 int sl_merge_set_identity(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity);
 /*

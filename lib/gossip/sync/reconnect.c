@@ -33,6 +33,7 @@ static uint32_t slots_per_round(struct sl_engine *e)
 /*
  * Request a dead member's record from a random peer, in case it left or was removed while this node
  * was partitioned. Anti-entropy would not deliver that, because it compares only live members.
+ * Unsigned claims can conflict, so request the claim too, which takes a nonzero request number.
  */
 static void refresh_tombstone(struct sl_engine *e, uint64_t dead_id)
 {
@@ -46,8 +47,12 @@ static void refresh_tombstone(struct sl_engine *e, uint64_t dead_id)
         sl_select_replace_unvalidated(e, SL_SLOT_NONE, &slot, 1) == 0)
         return;
     const struct sl_endpoint endpoint = sl_engine_member_endpoint(e, slot);
+    const uint32_t number =
+        e->evidence.is_signed
+            ? 0
+            : sl_admission_request_cookie(e, sl_view_slot_id(e->view, slot), &endpoint);
     if (sl_endpoint_is_set(&endpoint))
-        (void)sl_request_range(e, &endpoint, dead_id, dead_id, 0, false, pad_bytes);
+        (void)sl_request_range(e, &endpoint, dead_id, dead_id, number, false, pad_bytes);
 }
 
 /* Continue the scan. Each round probes at most one dead member. */

@@ -135,7 +135,7 @@ static bool matches_exchange(const struct sl_sync *sync, const struct sl_input *
            body->first_id == exchange->first_id;
 }
 
-/* Return true if the frame replies to sl_admission_request_claim(). */
+/* Return true if the frame replies to a request for one member's claim. */
 static bool is_claim_reply(const struct sl_engine *e, const struct sl_input *input)
 {
     return input->header.probe ==

@@ -6,7 +6,9 @@
 
 #include "lib/base/assert.h"
 #include "lib/store/view/cold_claim.h"
+#include "lib/store/view/outdated.h"
 #include "lib/store/view/view_private.h"
+#include "lib/wire/record_prefix.h"
 
 /* ---- Lookups (lock-free, any thread) ---- */
 
@@ -76,6 +78,20 @@ bool sl_view_range_next(struct sl_view_range *range, struct sl_view_item *out)
 
 /* ---- Encoding members as wire records ---- */
 
+/*
+ * Mark the ALIVE record that was written from `cold` if it is outdated. A signed record needs no
+ * mark, because it keeps the state word that was signed.
+ */
+static void mark_if_outdated(const struct sl_view *view, uint32_t slot, uint64_t word,
+                             const struct sl_cold *cold, uint8_t *record, uint32_t bytes)
+{
+    if (sl_word_status(word) == SL_ALIVE || bytes == 0 || cold->tail_bytes != 0)
+        return;
+    /* The engine may have replaced the claim and cleared the flag since `cold` was read. */
+    if (sl_view_is_claim_outdated(view, slot, word) || cold != sl_view_cold_record(view, slot))
+        record[SL_RECORD_AT_HAS_LEFT] |= SL_RECORD_MARK_OUTDATED;
+}
+
 static uint32_t write_tombstone(const struct sl_view *view, const struct sl_item *item,
                                 uint64_t self_id, uint8_t *out, uint32_t capacity)
 {
@@ -94,7 +110,9 @@ static inline uint32_t write_member(const struct sl_view *view, const struct sl_
         return write_tombstone(view, item, self_id, out, capacity);
     const struct sl_cold *cold =
         item->cold != NULL ? item->cold : sl_view_cold_record(view, item->slot);
-    return sl_cold_write_claim(cold, out, capacity, item->id, item->word);
+    const uint32_t bytes = sl_cold_write_claim(cold, out, capacity, item->id, item->word);
+    mark_if_outdated(view, item->slot, item->word, cold, out, bytes);
+    return bytes;
 }
 
 /* Encode a member for anti-entropy (sl_kind.write). A suspected member is written as ALIVE. */
@@ -128,9 +146,12 @@ static bool is_withheld_from_sync(const struct sl_store *store, const struct sl_
 static uint32_t write_departed_identity(const struct sl_view *view, const struct sl_item *item,
                                         uint8_t *out, uint32_t capacity)
 {
-    const struct sl_identity identity =
-        sl_cold_identity(item->cold != NULL ? item->cold : sl_view_cold_record(view, item->slot));
-    return sl_record_write_departed(out, capacity, item->id, item->word, &identity);
+    const struct sl_cold *cold =
+        item->cold != NULL ? item->cold : sl_view_cold_record(view, item->slot);
+    const struct sl_identity identity = sl_cold_identity(cold);
+    const uint32_t bytes = sl_record_write_departed(out, capacity, item->id, item->word, &identity);
+    mark_if_outdated(view, item->slot, item->word, cold, out, bytes);
+    return bytes;
 }
 
 uint32_t sl_view_write_dead_claim(const struct sl_view *view, uint64_t id, uint8_t *out,
@@ -151,7 +172,9 @@ uint32_t sl_view_write_dead_claim(const struct sl_view *view, uint64_t id, uint8
     uint64_t word = last->tail_bytes != 0 ? last->word : sl_word_with_status(item.word, SL_ALIVE);
     if (sl_word_is_live(word))
         word = sl_word_with_status(word, SL_DEAD);
-    return sl_record_write_departed(out, capacity, id, word, &identity);
+    const uint32_t bytes = sl_record_write_departed(out, capacity, id, word, &identity);
+    mark_if_outdated(view, item.slot, item.word, item.cold, out, bytes);
+    return bytes;
 }
 
 uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint64_t *last_id,
@@ -227,9 +250,10 @@ struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_conf
         v->validated_in[plane] =
             sl_arena_alloc(arrays, (config->max_members + 63) / 64, sizeof(*v->validated));
     v->removed = sl_arena_alloc(arrays, (config->max_members + 63) / 64, sizeof(*v->removed));
+    v->outdated = sl_arena_alloc(arrays, (config->max_members + 63) / 64, sizeof(*v->outdated));
     v->shared_cold = config->shared_cold;
     v->shared_cold_host = config->shared_cold_host;
-    return ok && v->validated != NULL && v->removed != NULL ? view : NULL;
+    return ok && v->validated != NULL && v->removed != NULL && v->outdated != NULL ? view : NULL;
 }
 
 /* Copy the store's hash and member counts into the summary that workers read. */
@@ -274,6 +298,10 @@ static void adjust_status_count(struct sl_view *view, uint64_t word, uint32_t ch
 
 static void advance_word(struct sl_view *view, uint32_t slot, uint64_t stored, uint64_t word)
 {
+    if (sl_word_status(word) != SL_ALIVE)
+        sl_view_set_claim_outdated(view, slot,
+                                   sl_word_incarnation(word) != sl_word_incarnation(stored) ||
+                                       sl_view_is_claim_outdated(view, slot, stored));
     sl_store_advance_word(&view->store, slot, word);
     if (sl_word_status(stored) != sl_word_status(word)) {
         adjust_status_count(view, stored, UINT32_MAX);
@@ -463,6 +491,7 @@ void sl_view_erase(struct sl_view *view, uint32_t slot)
     adjust_removed_count(view, is_removed(view, slot, word), false);
     set_bit(view->removed, slot, false);
     sl_store_erase(&view->store, slot);
+    sl_view_set_claim_outdated(view, slot, false);
     adjust_status_count(view, word, UINT32_MAX);
     publish_totals(view);
 }

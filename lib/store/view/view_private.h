@@ -18,6 +18,7 @@ struct sl_view {
     sl_cold_find_fn shared_cold; /* constant; NULL if the store has its own cold records */
     void *shared_cold_host;
     struct sl_key_log key_log;
+    uint64_t *outdated; /* bitmap by slot (outdated.h); meaningless for ALIVE members */
 };
 
 __END_DECLS

@@ -77,7 +77,7 @@ TEST(Record, RejectsWrongInnerClaimLengths)
     Bytes good = alive(Vectors().identity());
     for (size_t at : {24, 25, 26, 27})
         for (int value = 0; value < 256; value++)
-            if (value != good[at] && !(at == 27 && value <= 2)) { // the marks for left and dead
+            if (value != good[at] && !(at == 27 && (value & ~4) <= 2)) { // left, dead, outdated
                 Bytes changed = good;
                 changed[at] = static_cast<uint8_t>(value);
                 EXPECT_EQ(decode(changed), bad) << "byte " << at << " = " << value;
