@@ -86,10 +86,12 @@ cluster_prepare() {
 
 # Replaces cluster_prepare where namespaces are unavailable: all nodes use UDP sockets on 127.0.0.1.
 cluster_prepare_loopback() {
+    local reservation
     RUN=$(mktemp -d "/tmp/starling-$PROGRAM.XXXXXX")
     export RUNTIME_DIRECTORY=$RUN STATE_DIRECTORY=$RUN
     huge=no
-    mapfile -t -O 1 NODE_LOOPBACK_PORTS < <(observe free_ports "$nodes")
+    exec {reservation}< <(observe ports "$nodes" &) # detached, or `wait` would block on it
+    mapfile -t -O 1 -n "$nodes" -u "$reservation" NODE_LOOPBACK_PORTS
 }
 
 cluster_formed() {

@@ -11,14 +11,19 @@
   observe.py slowest TYPES                         read one such list per line, and print the slowest node's
                                                    times as one JSON object of minimum, median, maximum
   observe.py bench                                 print the benchmark's JSON object, read from stdin, as text
+  observe.py ports COUNT                           print COUNT ports, and reserve them until the pipe is closed
 """
 import json
 import os
+import select
+import signal
 import statistics
 import subprocess
 import sys
 import time
-from socket import SOCK_DGRAM, socket as Socket
+
+sys.dont_write_bytecode = True
+from reserved_port import reserve_port
 
 WAIT_SECONDS = 20
 POLL_SECONDS = 0.03
@@ -45,11 +50,13 @@ def formed(starling, count, *sockets):
         wait_until(f"{socket} sees {count} members ALIVE", lambda: alive(socket) == int(count))
 
 
-def free_ports(count):
-    sockets = [Socket(type=SOCK_DGRAM) for _ in range(int(count))]
-    for socket in sockets:
-        socket.bind(("127.0.0.1", 0))
-        print(socket.getsockname()[1])
+def ports(count):
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # the nodes keep their ports while they shut down
+    for _ in range(int(count)):
+        print(reserve_port(), flush=True)
+    reader = select.poll()
+    reader.register(sys.stdout, select.POLLERR)
+    reader.poll()
 
 
 def incarnation(starling, name, socket):
@@ -115,4 +122,4 @@ def bench():
 
 
 {"formed": formed, "incarnation": incarnation, "times": times, "table": table, "spread": spread,
- "slowest": slowest, "bench": bench, "free_ports": free_ports}[sys.argv[1]](*sys.argv[2:])
+ "slowest": slowest, "bench": bench, "ports": ports}[sys.argv[1]](*sys.argv[2:])

@@ -5,11 +5,15 @@ import http.client
 import os
 import re
 import shlex
-import socket
 import subprocess
+import sys
 import tempfile
 import time
 from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from lib.reserved_port import reserve_port
 
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ["STARLING_BUILD"])
@@ -52,19 +56,13 @@ def commands():
         yield f"## {program}\n\n```text\n{run(program, '--help')}```"
 
 
-def free_port(kind):
-    with socket.socket(type=kind) as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
-
-
 def scrape():
     """Returns /metrics of a temporary node on loopback, because only the exporter knows the final names and labels."""
-    port = free_port(socket.SOCK_STREAM)
+    port = reserve_port()
     with tempfile.TemporaryDirectory() as directory, contextlib.ExitStack() as stack:
         control = f"{directory}/control"
         daemon = [BUILD / "starlingd", "--config", Path(__file__).with_name("node.conf"), f"--control.socket={control}",
-                  f"--port.udp_port={free_port(socket.SOCK_DGRAM)}"]
+                  f"--port.udp_port={reserve_port()}"]
         exporter = [BUILD / "starling-web", "--socket", control, "--listen", f"127.0.0.1:{port}"]
         environment = {**os.environ, "RUNTIME_DIRECTORY": directory, "STATE_DIRECTORY": directory}
         processes = []

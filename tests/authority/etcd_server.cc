@@ -1,43 +1,24 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tests/authority/etcd_server.h"
 
-#include <arpa/inet.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 
 #include "ports/control/json.h"
 #include "ports/modules/authority/etcd_call.h"
 #include "tests/unit/give_up.h"
+#include "tests/unit/reserved_port.h"
 
 namespace authority
 {
 bool has_etcd()
 {
     return std::system("command -v etcd >/dev/null") == 0;
-}
-
-std::vector<int> free_ports(int count)
-{
-    std::vector<int> ports, fds;
-    for (int i = 0; i < count; i++) {
-        sockaddr_in at = {};
-        socklen_t bytes = sizeof(at);
-        at.sin_family = AF_INET;
-        at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-        fds.push_back(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-        if (bind(fds.back(), (sockaddr *)&at, sizeof(at)) != 0 ||
-            getsockname(fds.back(), (sockaddr *)&at, &bytes) != 0)
-            give_up("no free port");
-        ports.push_back(ntohs(at.sin_port));
-    }
-    for (int fd : fds)
-        close(fd);
-    return ports;
 }
 
 TempDirectory::TempDirectory()
@@ -60,6 +41,22 @@ EtcdServer::EtcdServer(std::string name_, std::string data_, int client, int pee
     : name(std::move(name_)), data(std::move(data_)), client_port(client), peer_port(peer),
       cluster(std::move(cluster_)), scheme(std::move(scheme_)), flags(std::move(flags_))
 {
+}
+
+EtcdServer::~EtcdServer()
+{
+    if (process && testing::Test::HasFailure())
+        std::cerr << describe();
+}
+
+std::string EtcdServer::describe()
+{
+    const std::string server = "etcd " + name + " at " + url();
+    if (!process)
+        return server + " is stopped";
+    const int code = process->wait_exit(0);
+    return server + (code < 0 ? " is running" : " exited with " + std::to_string(code)) +
+           "; its log:\n" + process->out() + process->err();
 }
 
 void EtcdServer::start()
@@ -89,7 +86,8 @@ void EtcdServer::kill()
 
 Etcd::Etcd(int count, const Process::Command &flags, const std::string &scheme)
 {
-    std::vector<int> ports = free_ports(2 * count);
+    std::vector<int> ports(2 * count);
+    std::generate(ports.begin(), ports.end(), reserve_port);
     std::string cluster;
     for (int i = 0; i < count; i++)
         cluster += (i > 0 ? "," : "") + ("e" + std::to_string(i)) +
@@ -123,7 +121,7 @@ void Etcd::await_ready(size_t i)
     auto end = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     while (call("/v3/kv/range", R"({"key":"YQ=="})", i).empty()) {
         if (!server(i).is_running() || std::chrono::steady_clock::now() > end)
-            give_up("etcd does not serve");
+            give_up("etcd does not serve: " + server(i).describe());
         poll(nullptr, 0, 20);
     }
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Real etcd servers on free loopback ports, in a directory that is removed with them. */
+/* Real etcd servers on reserved loopback ports, in a directory that is removed with them. */
 #include <gtest/gtest.h>
 #include <jansson.h>
 
@@ -19,9 +19,6 @@ using lab::Process;
 /* Return true if etcd is installed. Tests that need it are skipped otherwise. */
 bool has_etcd();
 
-/* Returns loopback ports that were free. */
-std::vector<int> free_ports(int count);
-
 /* A temporary directory, removed with its contents. */
 class TempDirectory
 {
@@ -39,10 +36,13 @@ class EtcdServer
     /* `flags` override the defaults; `scheme` is http or https. */
     EtcdServer(std::string name, std::string data, int client_port, int peer_port,
                std::string cluster, Process::Command flags = {}, std::string scheme = "http");
+    ~EtcdServer();
 
     void start();
     /* Kill the server to simulate a crash. */
     void kill();
+    /* Return the state and log of the process, for a failure report. */
+    std::string describe();
     void signal(int number)
     {
         process->signal(number);

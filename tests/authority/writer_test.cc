@@ -258,7 +258,7 @@ TEST(PolicyWriterErrors, MessageStatesCause)
     std::string path = directory.path + "/facts.json";
     std::ofstream(path) << "{";
     for (const auto &[url, reason] : std::vector<std::pair<std::string, std::string>>{
-             {"http://127.0.0.1:" + std::to_string(free_ports(1)[0]), "connect to server"},
+             {"http://127.0.0.1:1", "connect to server"},
              {"file:/nowhere/facts.json", "/nowhere: No such file"},
              {"file:" + path, "is damaged: it is not JSON"}}) {
         Authority issuer(url);

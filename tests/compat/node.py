@@ -8,22 +8,20 @@ import re
 import shutil
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 from pathlib import Path
 
 from features import HERE
 
+sys.path.insert(0, str(HERE.parents[1] / "scripts"))
+from lib.reserved_port import reserve_port
+
 TIMEOUT_S = 60  # detects hangs only
 JSON_TYPES = {bool: "boolean", int: "integer", float: "number", str: "string", list: "array", dict: "object"}
 # The contents of these fields depend on the load and configuration of the host.
 VOLATILE_FIELDS = {"alarms", "problems", "title"}
-
-
-def free_port(kind):
-    with socket.socket(type=kind) as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def value_fields(path, value):
@@ -47,7 +45,7 @@ class Node:
         config = self.directory / "starlingd.conf"
         config.write_text(config.read_text().replace("@DIRECTORY@", str(self.directory)))
         options = [option.replace("@DIRECTORY@", str(self.directory)) for option in options]
-        self.daemon = self.spawn("starlingd", "--config", config, *options, f"--port.udp_port={free_port(socket.SOCK_DGRAM)}")
+        self.daemon = self.spawn("starlingd", "--config", config, *options, f"--port.udp_port={reserve_port()}")
         self.wait_for("its groups", lambda: self.items("vip"))
         self.wait_for("its two policy records", lambda: len(self.items("policy")) == 2)
 
@@ -101,7 +99,7 @@ class Node:
                 response = connection.getresponse()
                 return response.status == 200 and response.read().decode()
 
-        port = free_port(socket.SOCK_STREAM)
+        port = reserve_port()
         self.spawn("starling-web", "--socket", self.socket, "--listen", f"127.0.0.1:{port}")
         text = self.wait_for("its metrics", scrape)
         found = {}

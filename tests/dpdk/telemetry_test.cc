@@ -26,9 +26,9 @@ class Telemetry : public testing::Test
     Telemetry()
     {
         char program[] = "test", no_huge[] = "--no-huge", no_conf[] = "--no-shconf",
-             no_pci[] = "--no-pci", memory[] = "-m64", cores[] = "--lcores=0@0",
-             prefix[] = "--file-prefix=starling-telemetry-test";
-        char *arguments[] = {program, no_huge, no_conf, no_pci, memory, cores, prefix};
+             no_pci[] = "--no-pci", memory[] = "-m64", cores[] = "--lcores=0@0";
+        std::string prefix = "--file-prefix=starling-telemetry-test-" + std::to_string(getpid());
+        char *arguments[] = {program, no_huge, no_conf, no_pci, memory, cores, prefix.data()};
         atexit([] { rmdir(rte_eal_get_runtime_dir()); }); // after DPDK has removed its socket
         EXPECT_GE(rte_eal_init(7, arguments), 0);
         EXPECT_EQ(sl_loop_open(&loop_), 0);

@@ -19,6 +19,7 @@
 #include "tests/embed/active_alarms.h"
 #include "tests/embed/credentials.h"
 #include "tests/embed/pools.h"
+#include "tests/unit/reserved_port.h"
 #include "tests/unit/temp_dir.h"
 
 namespace
@@ -129,7 +130,7 @@ TEST(Agent, FindsItsIpv6AddressByTheRouteToItsSeed)
 TEST(Agent, AdvertisesAddressAndRecognizesItselfAsSeed)
 {
     Agent a("a");
-    const std::string local = "127.74.8.1:" + std::to_string(10000 + getpid() % 20000);
+    const std::string local = "127.74.8.1:" + std::to_string(reserve_port());
     a.options.listen = local.c_str();
     a.options.advertise = "127.74.8.2:1234";
     ASSERT_EQ(a.Start(local), 0) << a.errbuf;
@@ -141,7 +142,7 @@ TEST(Agent, AdvertisesAddressAndRecognizesItselfAsSeed)
 TEST(Agent, SeedWaitsForDnsBeforeBootstrapping)
 {
     Agent a("a");
-    const std::string local = "127.74.8.3:" + std::to_string(10000 + getpid() % 20000);
+    const std::string local = "127.74.8.3:" + std::to_string(reserve_port());
     const char *seeds[] = {local.c_str(), "no..name", nullptr};
     a.options.listen = local.c_str();
     a.options.seeds = seeds;

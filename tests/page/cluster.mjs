@@ -43,6 +43,7 @@ export class Cluster {
   verdict = null; // overrides the v1/problems response
   events = [];
   state = [];
+  #isOffline = false;
   #followers = new Set();
   #streams = new EventEmitter(); // "change" when one begins or ends
   #lists = new EventEmitter(); // "asked", with a function that sends the list
@@ -64,7 +65,7 @@ export class Cluster {
   }
 
   /** Serves the given HTML file and returns its URL. */
-  async start(page, port = 0) {
+  async start(page) {
     this.server = createServer((request, response) => {
       const what = request.url.slice(1).split("?")[0];
       if (what === "") {
@@ -77,8 +78,15 @@ export class Cluster {
       const send = (other = text) => response.end(other);
       if (what !== "v1/members/changes" || !this.#lists.emit("asked", send)) send();
     });
-    await new Promise((done) => this.server.listen(port, "127.0.0.1", done));
+    this.server.on("connection", (socket) => this.#isOffline && socket.destroy());
+    await new Promise((done) => this.server.listen(0, "127.0.0.1", done));
     return `http://127.0.0.1:${this.server.address().port}/`;
+  }
+
+  /** Drops all connections while offline. It keeps listening, so that no other test can take the port. */
+  setOffline(isOffline) {
+    this.#isOffline = isOffline;
+    if (isOffline) this.server.closeAllConnections();
   }
 
   stop() {

@@ -163,13 +163,13 @@ test("filters members, in the map too", () =>
   }));
 
 test("keeps its data while disconnected, and reconnects", () =>
-  visit(new Cluster(10), async (page, cluster, address) => {
+  visit(new Cluster(10), async (page, cluster) => {
     await shows(page, "#found", /^10 of 10/);
-    await cluster.stop();
+    cluster.setOffline(true);
     await shows(page, "#lost", /^Disconnected: starling-web is not responding\. Showing data from .*Retrying\.$/);
     await shows(page, "#found", /^10 of 10/);
     cluster.change(3, "left");
-    await cluster.start(file, new URL(address).port);
+    cluster.setOffline(false);
     await page.waitForSelector("#lost[hidden]");
     await shows(page, "#legend", /1 left/);
   }));

@@ -9,12 +9,11 @@
 
 #include "ports/net/net.h"
 #include "tests/dpdk/eal_environment.h"
+#include "tests/unit/reserved_port.h"
 
 namespace
 {
-constexpr uint16_t PORT = 27947; /* an unused port */
-
-/* Two loopback sockets on adjacent UDP ports. The parameter selects IPv6. */
+/* Two loopback sockets. The parameter selects IPv6. */
 class UdpSocket : public testing::TestWithParam<bool>
 {
   protected:
@@ -22,7 +21,7 @@ class UdpSocket : public testing::TestWithParam<bool>
     {
         for (int i = 0; i < 2; i++) {
             net[i].mac = {{2, 0, 0, 0, 0, (uint8_t)i}};
-            net[i].udp_port = (uint16_t)(PORT + i);
+            net[i].udp_port = reserve_port();
             net[i].udp_ports = 1;
             net[i].hop_limit = 64;
             net[i].rx_checksum = net[i].tx_checksum_ipv4 = net[i].tx_checksum_udp = true;
@@ -51,8 +50,8 @@ class UdpSocket : public testing::TestWithParam<bool>
     rte_mbuf *packet(const std::vector<uint8_t> &payload)
     {
         rte_mbuf *m = pool.allocate(payload);
-        sl_endpoint to = GetParam() ? sl_endpoint_v6(net[1].v6.address, PORT + 1)
-                                    : sl_endpoint_v4(net[1].v4.address, PORT + 1);
+        sl_endpoint to = GetParam() ? sl_endpoint_v6(net[1].v6.address, net[1].udp_port)
+                                    : sl_endpoint_v4(net[1].v4.address, net[1].udp_port);
         sl_net_encapsulate(&net[0], m, &to, &net[1].mac, 0);
         return m;
     }
@@ -92,7 +91,7 @@ TEST_P(UdpSocket, DeliversDatagramAsEthernetFrame)
     EXPECT_EQ(sl_net_classify(&net[1], got[0], &rx), SL_NET_GOSSIP);
     *source = rx.from.ip[GetParam() ? 0 : 12] = own;
     EXPECT_EQ(std::vector<uint8_t>(rx.payload, rx.payload + rx.payload_bytes), frame);
-    EXPECT_EQ(rx.from.port, PORT);
+    EXPECT_EQ(rx.from.port, net[0].udp_port);
     EXPECT_EQ(sl_udp_socket_counts(socket[1]).received, 1u);
 
     /* The reply reuses the mbuf. */
@@ -144,7 +143,7 @@ TEST_P(UdpSocket, SkipsPacketRejectedByKernel)
 TEST_P(UdpSocket, IcmpErrorDoesNotKeepSocketReadable)
 {
     rte_mbuf *sent[3] = {packet({1}), packet({2}), packet({3})};
-    uint16_t closed = rte_cpu_to_be_16(PORT + 2);
+    uint16_t closed = htons(reserve_port());
     size_t at = sizeof(rte_ether_hdr) + (GetParam() ? 40 : 20) + 2;
     memcpy(rte_pktmbuf_mtod_offset(sent[0], uint8_t *, at), &closed, sizeof(closed));
     EXPECT_EQ(sl_udp_socket_send(socket[0], sent, 3), 3);
@@ -179,7 +178,7 @@ unsigned send_to_silent_hosts(MbufPool &pool, unsigned count)
         return 0;
     for (unsigned i = 0; i < count; i++) {
         const uint8_t silent[4] = {10, 77, 0, (uint8_t)(2 + i % 2)};
-        const sl_endpoint to = sl_endpoint_v4(silent, PORT);
+        const sl_endpoint to = sl_endpoint_v4(silent, 9);
         rte_mbuf *m = pool.allocate(std::vector<uint8_t>(1200, 7));
         sl_net_encapsulate(&net, m, &to, &net.mac, 0);
         accepted += sl_udp_socket_send(socket, &m, 1);
@@ -212,7 +211,7 @@ TEST(UdpSockets, SecondBindToSamePortFails)
     config.v4.set = true;
     config.v4.ip[0] = 127;
     config.v4.ip[3] = 1;
-    config.port = PORT;
+    config.port = reserve_port();
     config.pool = pool.get();
     ASSERT_EQ(sl_udp_socket_open(&first, &config), 0);
     EXPECT_EQ(sl_udp_socket_open(&second, &config), -EADDRINUSE);
