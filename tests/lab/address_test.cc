@@ -8,6 +8,9 @@ namespace lab
 {
 namespace
 {
+/* With the fast profile, even a short scheduling delay adds a suspicion to the events. */
+const Flags LONG_PROBES = {"--cluster.profile=wan", LONG_MAX_PAUSE};
+
 class Address : public LabTest
 {
   protected:
@@ -48,13 +51,13 @@ TEST_F(Address, ConflictMakesLaterNodeWaitAndBothReportIt)
         cluster[1]->process().signal(SIGTERM);
         EXPECT_TRUE(await("n3 has the address, and joins",
                           [&] { return cluster[0]->status_of("n3") == "alive"; }));
-        EXPECT_TRUE(has_logged(duplicate, "cleared (address-conflict)"));
+        EXPECT_TRUE(duplicate.logs("cleared (address-conflict)"));
     }
 }
 /* A daemon started by hand beside the running service: both get all frames, under one MAC. */
 TEST_F(Address, SecondDaemonOnSameHostAndAddressExits)
 {
-    Cluster cluster = start_cluster(net(), 2);
+    Cluster cluster = start_cluster(net(), 2, LONG_PROBES);
     ASSERT_TRUE(formed(cluster));
     auto changes = cluster[0]->events_about("n2");
     Node twin(net(), 3);
@@ -66,8 +69,7 @@ TEST_F(Address, SecondDaemonOnSameHostAndAddressExits)
     twin.expect_nothing_left();
     EXPECT_TRUE(await("n2 logs it",
                       [&] { return has_logged(*cluster[1], "tried to use this node's address"); }));
-    EXPECT_NE(cluster[1]->run_cli({"events", "--json"})->out().find("address-conflict"),
-              std::string::npos);
+    EXPECT_TRUE(cluster[1]->await_output({"events", "--json"}, "address-conflict"));
     EXPECT_TRUE(formed(cluster));
     EXPECT_EQ(cluster[0]->events_about("n2"), changes) << "nobody else learns of it";
 }
@@ -76,7 +78,7 @@ TEST_F(Address, SecondDaemonOnSameHostAndAddressExits)
 TEST_F(Address, DuplicateMacKeepsFirstNodeAndBothReportIt)
 {
     net().bash("ip -n ${LAB}3 link set eth0 address $(lab_mac 0 2)");
-    Cluster cluster = start_cluster(net(), 2);
+    Cluster cluster = start_cluster(net(), 2, LONG_PROBES);
     ASSERT_TRUE(formed(cluster));
     ASSERT_TRUE(await("its own questions for the address are long past",
                       [&] { return cluster[1]->uptime_ns() > 1000000000; }));
@@ -87,6 +89,7 @@ TEST_F(Address, DuplicateMacKeepsFirstNodeAndBothReportIt)
         await("the clone logs it", [&] { return has_logged(clone, "a clone of the other"); }));
     EXPECT_TRUE(
         await("n2 logs it", [&] { return has_logged(*cluster[1], "a clone of the other"); }));
+    EXPECT_TRUE(cluster[1]->await_event("address-conflict", "02:53:4c:00:00:02"));
     auto told = cluster[1]->events_about("02:53:4c:00:00:02");
     EXPECT_EQ(told, std::vector<std::string>{"address-conflict"});
     EXPECT_TRUE(formed(cluster));
@@ -104,7 +107,9 @@ TEST_F(Address, NodeBehindNatIsReachedAtAdvertisedAddress)
     Cluster cluster;
     for (int number : {1, 2, 3}) {
         cluster.push_back(std::make_unique<Node>(net(), number));
-        cluster.back()->start(number == 2 ? Flags{"--port.advertise=10.77.0.2:17947"} : Flags{});
+        cluster.back()->start(number == 2
+                                  ? Flags{"--port.advertise=10.77.0.2:17947", LONG_MAX_PAUSE}
+                                  : Flags{LONG_MAX_PAUSE});
     }
     ASSERT_TRUE(formed(cluster));
     EXPECT_EQ(cluster[0]->members()["n2"].address, "10.77.0.2:17947");

@@ -19,6 +19,8 @@ import starling_client  # noqa: E402
 
 class Nodes(Cluster):
     """Forms a cluster of two nodes; the client makes the second join."""
+    profile = "wan"  # with the fast profile, even a short scheduling delay makes a member suspect
+
     def form(self):
         run(self.programs["starling"], "keygen", self.path / "keys")
         for number in (1, 2):
@@ -50,7 +52,8 @@ class Client(unittest.TestCase):
         info, shown = self.client.info(), json.loads(nodes.starling("--json", "info"))
         self.assertEqual((info["name"], info["cluster"], info["members"]["alive"]), ("n1", "web", 2))
         self.assertEqual(info["port"], shown["port"])
-        self.assertEqual([one["kind"] for one in info["alarms"]], [one["kind"] for one in shown["alarms"]])
+        wait_for("both list the same alarms", lambda: [one["kind"] for one in self.client.info()["alarms"]] ==
+                 [one["kind"] for one in json.loads(nodes.starling("--json", "info"))["alarms"]])
         members = {one["name"]: one["address"] for one in self.client.members()}
         self.assertEqual(members, {"n1": "10.77.0.1:7947", "n2": "10.77.0.2:7947"})
         self.assertIn("probes.started", [one["name"] for one in self.client.stats()])

@@ -62,7 +62,7 @@ TEST_F(ControlSocket, IsReadOnlyForUsersOutsideAdminGroup)
     EXPECT_EQ(leaves.wait_exit(), 1);
     Process allowed = as_nobody(*node, "4711", {"kv", "set", "load", "1"});
     EXPECT_EQ(allowed.wait_exit(), 0) << allowed.err();
-    EXPECT_NE(node->process().err().find("leave by uid 65534"), std::string::npos);
+    EXPECT_TRUE(node->logs("leave by uid 65534"));
     node->process().signal(SIGTERM);
     node->expect_clean_exit();
     std::filesystem::remove(run_dir() + "/starling");

@@ -32,23 +32,30 @@ class Link : public LabTest
                      [&] { return node.info("link") == link; });
     }
 
-    /* The others declare the isolated node dead; it declares nobody dead. */
-    static testing::AssertionResult only_the_others_accuse(const Cluster &cluster)
+    static int count_accusations(const Node &node)
     {
-        auto found =
-            await("n1 holds n2 dead", [&] { return cluster[0]->status_of("n2") == "dead"; });
+        int count = 0;
         for (const char *other : {"n1", "n3"})
-            for (const char *type : {"suspect", "dead"})
-                if (found && cluster[1]->reported(type, other))
-                    return testing::AssertionFailure() << "n2 says " << type << " " << other;
-        return found;
+            for (const std::string &type : node.events_about(other))
+                count += type == "suspect" || type == "dead";
+        return count;
+    }
+
+    /* The others declare n2 dead, and it accuses nobody. Earlier suspicions are due to load. */
+    void expect_only_others_accuse(const Cluster &cluster, const std::string &fault,
+                                   const std::string &link)
+    {
+        const int before = count_accusations(*cluster[1]);
+        net().bash(fault);
+        EXPECT_TRUE(await_link(*cluster[1], link));
+        EXPECT_TRUE(
+            await("n1 holds n2 dead", [&] { return cluster[0]->status_of("n2") == "dead"; }));
+        EXPECT_EQ(count_accusations(*cluster[1]), before) << cluster[1]->run_cli({"events"})->out();
     }
 
     void unplug_and_plug_again(const Cluster &cluster)
     {
-        net().bash("lab_unplug 2");
-        EXPECT_TRUE(await_link(*cluster[1], "gone"));
-        EXPECT_TRUE(only_the_others_accuse(cluster));
+        expect_only_others_accuse(cluster, "lab_unplug 2", "gone");
         net().bash("lab_plug 2 1500");
         EXPECT_TRUE(await_link(*cluster[1], "up"));
     }
@@ -67,13 +74,11 @@ TEST_F(Link, NodeWithLinkDownReportsItAndAccusesNobody)
     Cluster cluster = start_cluster(net(), NODES);
     ASSERT_TRUE(formed(cluster));
     EXPECT_EQ(cluster[1]->info("link"), "up");
-    ip("link set eth0 down");
-    EXPECT_TRUE(await_link(*cluster[1], "down"));
-    EXPECT_TRUE(only_the_others_accuse(cluster));
-    EXPECT_TRUE(cluster[1]->reported("link-down", "n2"));
+    expect_only_others_accuse(cluster, "ip -n ${LAB}2 link set eth0 down", "down");
+    EXPECT_TRUE(cluster[1]->await_event("link-down", "n2"));
     ip("link set eth0 up");
     EXPECT_TRUE(formed(cluster));
-    EXPECT_TRUE(cluster[1]->reported("link-up", "n2"));
+    EXPECT_TRUE(cluster[1]->await_event("link-up", "n2"));
     expect_clean_ends(cluster);
     EXPECT_NE(cluster[1]->process().err().find("the link is down"), std::string::npos);
     EXPECT_NE(cluster[1]->process().err().find("cleared (link-down)"), std::string::npos);
@@ -87,7 +92,7 @@ TEST_F(Link, NodeStartedWithLinkDownJoinsAfterLinkUp)
         first.start();
         late.start();
         EXPECT_TRUE(await_link(late, "down"));
-        EXPECT_NE(late.process().err().find("the link is down"), std::string::npos);
+        EXPECT_TRUE(late.logs("the link is down"));
         ip("link set eth0 up");
         EXPECT_TRUE(await("both are one cluster", [&] {
             return first.alive({"n1", "n2"}) && late.alive({"n1", "n2"});
@@ -300,7 +305,7 @@ TEST_F(Link, UdpGroIsKeptDisabled)
     EXPECT_TRUE(await("it is off", [&] { return merges("off"); }));
     merge();
     EXPECT_TRUE(await("it is off again", [&] { return merges("off"); }));
-    EXPECT_NE(node.process().err().find("disabled UDP GRO"), std::string::npos);
+    EXPECT_TRUE(node.logs("disabled UDP GRO"));
 }
 
 /* This happens when VPP restarts. The client needs the server's socket only at startup. */

@@ -71,7 +71,7 @@ TEST_F(HostNetwork, NodeWaitsForAddressAndFollowsChanges)
     address(2, "add 10.77.0.22/24");
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.22"));
     EXPECT_TRUE(late.await_alarm_cleared("link-down"));
-    EXPECT_TRUE(late.alive({"n1", "n2"}));
+    EXPECT_TRUE(await("n2 sees both alive", [&] { return late.alive({"n1", "n2"}); }));
 }
 
 /* The sandboxed node must still be able to bind a privileged port. */

@@ -18,10 +18,10 @@ const Flags RELAXED_TIMING = {"--protocol.max_pause=500ms"};
 class Membership : public LabTest
 {
   protected:
-    Cluster start_five_nodes()
+    Cluster start_five_nodes(const Flags &flags = RELAXED_TIMING)
     {
         build(5);
-        Cluster cluster = start_cluster(net(), 5, RELAXED_TIMING);
+        Cluster cluster = start_cluster(net(), 5, flags);
         EXPECT_TRUE(formed(cluster));
         return cluster;
     }
@@ -70,6 +70,7 @@ TEST_F(Membership, CrashedNodeIsDeclaredDeadAndRejoinsWithHigherIncarnation)
             continue;
         EXPECT_TRUE(await(node->name + " says dead",
                           [&] { return node->status_of(victim.name) == "dead"; }));
+        EXPECT_TRUE(node->await_event("dead", victim.name));
         auto types = node->events_about(victim.name);
         size_t suspect = find_index(types, "suspect"), dead = find_index(types, "dead");
         suspecting += suspect < dead;
@@ -114,7 +115,7 @@ TEST_F(Membership, RemovedNodeDisappearsEverywhereAndCanRejoin)
 
 TEST_F(Membership, LeavingNodeIsNeverDeclaredDead)
 {
-    Cluster cluster = start_five_nodes();
+    Cluster cluster = start_five_nodes({LONG_MAX_PAUSE});
     Node &leaver = *cluster[4];
     auto leave = leaver.run_cli({"leave"});
     EXPECT_EQ(leave->wait_exit(), 0) << leave->err();
@@ -199,10 +200,10 @@ INSTANTIATE_TEST_SUITE_P(Of, NetworkPartition,
 
 TEST_F(Membership, ShortPausesCauseNoDeaths)
 {
-    Cluster cluster = start_five_nodes();
+    Cluster cluster = start_five_nodes({LONG_MAX_PAUSE});
     for (const auto &node : cluster) {
         node->process().signal(SIGSTOP);
-        poll(nullptr, 0, 150);
+        poll(nullptr, 0, 900);
         node->process().signal(SIGCONT);
     }
     EXPECT_TRUE(formed(cluster));
@@ -232,7 +233,7 @@ TEST_F(Membership, PausedNodeRefutesSuspicion)
 TEST_F(Membership, NodeWithDuplicateNameWaitsUntilFirstStops)
 {
     build(3);
-    Cluster cluster = start_cluster(net(), 2, RELAXED_TIMING);
+    Cluster cluster = start_cluster(net(), 2, {LONG_MAX_PAUSE});
     ASSERT_TRUE(formed(cluster));
     long long started = cluster[0]->incarnation_of("n1").first;
     Node later(net(), 3);

@@ -164,6 +164,7 @@ TEST_F(Planes, NodeStartsWithOneAddressAndAddsOtherLater)
     for (auto &node : cluster)
         node->start(flags);
     ASSERT_TRUE(all_live(cluster));
+    EXPECT_TRUE(n3.await_alarm("link-down"));
     EXPECT_NE(n3.alarm("link-down").find("does not yet have a routable address"),
               std::string::npos);
     net().bash("lab_plug 2 1500; ip -n \"${LAB}2\" address add 10.77.0.2/24 dev eth0;"

@@ -275,7 +275,7 @@ TEST_F(Port, FallsBackToNormalPagesIfHugePagesRunOut)
     Node node(net(), 1);
     node.start({"--eal.hugepages=auto"}, without);
     EXPECT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << node.process().err();
-    EXPECT_NE(node.process().err().find("packet memory is in ordinary pages"), std::string::npos);
+    EXPECT_TRUE(node.logs("packet memory is in ordinary pages"));
     node.process().signal(SIGTERM);
     node.expect_clean_exit();
 }

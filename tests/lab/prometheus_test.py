@@ -46,8 +46,8 @@ class Prometheus(unittest.TestCase):
         wait_for("a scrape", lambda: query('up{job="starling"} == 1'))
         families = set(re.findall(r"^# TYPE (\S+) (?:counter|gauge)$", get("/metrics")[2], re.M))
         self.assertGreater(len(families), 50)
-        known = {one["metric"]["__name__"] for one in query('{job="starling"}')}
-        self.assertEqual(families - known, set())
+        # The first scrape can precede metrics that the node exports later.
+        wait_for("every metric is ingested", lambda: families <= {one["metric"]["__name__"] for one in query('{job="starling"}')})
 
     def test_alerts_refer_to_existing_metrics(self):
         """An alert on a missing metric would never fire, so check that its input exists."""

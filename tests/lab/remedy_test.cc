@@ -297,8 +297,11 @@ TEST_F(Remedy, HigherMessageLimitStopsDrops)
     }));
     restart({node.get()}, {"--protocol.message_bandwidth_limit=none"});
     ASSERT_TRUE(joins());
-    send_burst('b');
-    EXPECT_TRUE(node->await_output({"events", "--user"}, "bbbb"));
+    /* Messages are not retransmitted, and n1 may not have learned of the restart yet. */
+    EXPECT_TRUE(await("a burst arrives", [&] {
+        send_burst('b');
+        return node->run_cli({"events", "--user"})->out().find("bbbb") != std::string::npos;
+    }));
     EXPECT_EQ(node->dropped("MESSAGE_RATE"), 0);
 }
 

@@ -97,7 +97,7 @@ TEST_F(Sigterm, StopsNodeDuringDnsLookup)
 
 TEST_F(Sigterm, MakesMemberLeaveGracefully)
 {
-    Cluster cluster = start_cluster(net(), 2);
+    Cluster cluster = start_cluster(net(), 2, {LONG_MAX_PAUSE});
     ASSERT_TRUE(formed(cluster));
     terminate_cleanly(*cluster[1]);
     EXPECT_TRUE(await("n1 says left", [&] { return cluster[0]->status_of("n2") == "left"; }));

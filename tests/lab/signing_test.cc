@@ -28,8 +28,8 @@ class Signing : public LabTest
     }
     static Flags signing_flags(const std::string &signing, const std::string &name)
     {
-        Flags flags = {"--cluster.profile=lan", "--protocol.max_pause=500ms",
-                       "--security.signing=" + signing};
+        Flags flags = SLOW_PROBES;
+        flags.push_back("--security.signing=" + signing);
         if (signing != "no")
             flags.push_back("--security.node_key_file=" + key_path(name));
         return flags;

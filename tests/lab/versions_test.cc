@@ -21,7 +21,7 @@ TEST_F(Versions, OlderDaemonsForwardUnknownTransitiveRecords)
         cluster.push_back(std::make_unique<Node>(net(), number));
         if (number > 2)
             cluster.back()->program = SL_LATER_PROGRAM;
-        cluster.back()->start({"--protocol.max_pause=500ms"});
+        cluster.back()->start({LONG_MAX_PAUSE});
     }
     ASSERT_TRUE(all_live(cluster));
     EXPECT_TRUE(

@@ -50,6 +50,8 @@ def enter_namespace():
 
 
 class Cluster:
+    profile = "fast"
+
     def __init__(self, starlingd, starling, web):
         self.programs = {"starlingd": starlingd, "starling": starling, "starling-web": web}
         self.directory = tempfile.TemporaryDirectory(prefix="starling-web-")
@@ -95,7 +97,7 @@ class Cluster:
         keys = self.path / f"n{number}.keys"
         keys.write_bytes((self.path / "keys").read_bytes())
         keys.chmod(0o600)
-        self.start("starlingd", f"--node.name=n{number}", "--cluster.name=web", "--cluster.profile=fast",
+        self.start("starlingd", f"--node.name=n{number}", "--cluster.name=web", f"--cluster.profile={self.profile}",
                    f"--port.device=af_packet:eth{number}", f"--port.address=10.77.0.{number}/24", f"--security.key_file={keys}",
                    f"--control.socket={self.path}/n{number}.sock", "--eal.hugepages=no", "--eal.memory=64MiB",
                    f"--authority.cache_file={self.path}/n{number}.facts", "--protocol.max_pause=200ms", *options, name=f"n{number}")

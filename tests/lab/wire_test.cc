@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
 #include <fstream>
 
 #include "tests/lab/fixture/node.h"
@@ -59,6 +60,9 @@ TEST_F(Wire, PacketsFitMtuAndHaveValidChecksums)
     EXPECT_TRUE(await("n1 says dead", [&] { return cluster[0]->status_of("n4") == "dead"; }));
     cluster[3]->start();
     EXPECT_TRUE(formed(cluster));
+    /* tcpdump discards the packets that it has not read when it is interrupted. */
+    EXPECT_TRUE(await("tcpdump has written packets",
+                      [&] { return std::filesystem::file_size(file) > 32 * 1500; }));
     cluster.clear();
     capture.signal(SIGINT);
     EXPECT_EQ(capture.wait_exit(), 0) << capture.err();
@@ -81,12 +85,13 @@ TEST_F(Wire, NodeRepliesToIcmpEcho)
     net().bash("ip netns exec ${LAB}2 sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0\n"
                "ip -n ${LAB}2 address add 10.77.0.200/24 dev eth0\n"
                "ip -n ${LAB}2 address add fd77::200/64 dev eth0 nodad");
+    /* After its first reply, ping ignores -W and waits only two RTTs, so send one request each. */
     for (const char *address : {"10.77.0.1", "fd77::1"})
-        for (const char *bytes : {"56", "1400"}) {
-            Process ping(net().inside(
-                "2", {"ping", "-n", "-c", "3", "-i", "0.02", "-W", "10", "-s", bytes, address}));
+        for (const char *bytes : {"56", "56", "56", "1400", "1400", "1400"}) {
+            Process ping(
+                net().inside("2", {"ping", "-n", "-c", "1", "-W", "10", "-s", bytes, address}));
             EXPECT_EQ(ping.wait_exit(), 0) << ping.out() << ping.err();
-            EXPECT_NE(ping.out().find("3 received"), std::string::npos) << ping.out();
+            EXPECT_NE(ping.out().find("1 received"), std::string::npos) << ping.out();
         }
 }
 

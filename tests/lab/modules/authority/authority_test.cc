@@ -91,6 +91,7 @@ TEST_F(Policies, RevocationInEtcdIsEnforcedUntilUndone)
                 "--authority.client_key_file=" + private_key});
     Cluster cluster = start_cluster(net(), 5, all);
     EXPECT_TRUE(formed(cluster));
+    ASSERT_TRUE(cluster[0]->await_output({"authority"}, "fresh: ")) << etcd->err();
     /*
      * Run in the switch's namespace, which can reach etcd. The control socket works from any
      * namespace.
@@ -122,6 +123,7 @@ TEST_F(Policies, RevocationsSurviveLossOfStoreData)
     auto etcd = start_etcd("sw", url, {});
     Cluster cluster = start_cluster(net(), 4, flags(url));
     EXPECT_TRUE(formed(cluster));
+    ASSERT_TRUE(cluster[0]->await_output({"authority"}, "fresh: ")) << etcd->err();
     /* Write directly to the store, without a node. */
     auto revokes = [&](const std::string &name) {
         Process writer(net().inside("sw", {SL_CLI_PROGRAM, "--socket", "/nowhere", "revoke", name,

@@ -84,7 +84,7 @@ TEST_P(BfdNeighbor, ConfiguredSessionFollowsConnectivity)
     node.start({"--bfd.peers=" + other, "--bfd.interval=50ms", "--bfd.multiplier=20",
                 "--port.address6=fd77::1/64", "--workers.count=1"});
     becomes(node, "up");
-    EXPECT_EQ(bfdd.field("Status"), "up");
+    EXPECT_TRUE(await("bfdd is up", [&] { return bfdd.field("Status") == "up"; }));
     net().bash("lab_partition 1");
     becomes(node, "down");
     net().bash("lab_partition");

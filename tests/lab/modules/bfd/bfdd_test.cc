@@ -55,7 +55,7 @@ TEST_F(BfddDataPlane, BfddShowsOffloadedSessionState)
 {
     start();
     await_status("up");
-    EXPECT_EQ(neighbor->up(), 2u);
+    EXPECT_TRUE(await("the neighbor is up", [&] { return neighbor->up() == 2; }));
     std::string all = bfdd->show("bfd peers");
     EXPECT_NE(all.find("Remote ID: 1\n"), std::string::npos) << all;
     net().bash("lab_partition 1");

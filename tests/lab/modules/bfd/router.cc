@@ -3,7 +3,9 @@
 
 #include <grp.h>
 #include <pwd.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -25,6 +27,17 @@ std::string make_directory(const Lab &lab, const std::string &node, const char *
     std::string made = run_dir() + "/" + kind + "-" + lab.name_of(node);
     fs::create_directories(made);
     return made;
+}
+
+/* A socket's file appears before the daemon calls listen(). */
+bool is_listening(const std::string &path)
+{
+    sockaddr_un address = {AF_UNIX, {}};
+    path.copy(address.sun_path, sizeof(address.sun_path) - 1);
+    const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const bool is_connected = connect(fd, (sockaddr *)&address, sizeof(address)) == 0;
+    close(fd);
+    return is_connected;
 }
 
 /* Gives each bfdd its own control socket. FRR 10 removed the socket and rejects the option. */
@@ -86,7 +99,7 @@ void Bfdd::restart()
     process.reset();
     fs::remove(directory + "/bfdd.vty");
     process = std::make_unique<Process>(command);
-    EXPECT_TRUE(await("bfdd answers", [&] { return fs::exists(directory + "/bfdd.vty"); }))
+    EXPECT_TRUE(await("bfdd answers", [&] { return is_listening(directory + "/bfdd.vty"); }))
         << process->out() << process->err();
 }
 
@@ -168,7 +181,7 @@ std::unique_ptr<Process> Frr::start(const std::string &daemon,
     command.insert(command.end(), options.begin(), options.end());
     fs::remove(vty);
     auto process = std::make_unique<Process>(lab.inside(node, command));
-    EXPECT_TRUE(await(daemon + " answers", [&] { return fs::exists(vty); }))
+    EXPECT_TRUE(await(daemon + " answers", [&] { return is_listening(vty); }))
         << process->out() << process->err();
     return process;
 }
@@ -241,7 +254,7 @@ void Bird::restart()
     process.reset();
     fs::remove(directory + "/control");
     process = std::make_unique<Process>(command);
-    EXPECT_TRUE(await("bird answers", [&] { return fs::exists(directory + "/control"); }))
+    EXPECT_TRUE(await("bird answers", [&] { return is_listening(directory + "/control"); }))
         << process->err();
 }
 

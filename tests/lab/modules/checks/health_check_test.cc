@@ -86,13 +86,13 @@ TEST_F(HealthChecks, ProcessExitIsReportedWithoutPolling)
     Process service({"setpriv", "--reuid=1", "sleep", "600"});
     std::ofstream(file) << service.pid();
     /* Mimic the packaged systemd unit, which sets ProtectProc=invisible. */
-    start("[check web]\ninterval = 1h\nfall = 100\npid_file = " + file,
+    start("[check web]\ninterval = 1h\ntimeout = 1m\nfall = 100\npid_file = " + file,
           {"unshare", "-m", "sh", "-c",
            "mount -t proc -o hidepid=invisible proc /proc && exec \"$@\"", "sh"});
     ASSERT_TRUE(becomes("alive"));
     service.signal(SIGKILL);
     EXPECT_TRUE(becomes("unhealthy"));
-    EXPECT_TRUE(cluster[0]->reported("down", "n2"));
+    EXPECT_TRUE(cluster[0]->await_event("down", "n2"));
     EXPECT_TRUE(cluster[0]->await_output({"members"}, "web"));
     EXPECT_TRUE(shows("No such process"));
     EXPECT_TRUE(has_metric("failing\": 1\\b"));

@@ -28,7 +28,7 @@ TEST_F(FastProbeNeighbors, CrashAndRecoveryAreReported)
     EXPECT_TRUE(await("n2 is up", [&] { return is_shown(viewer, "up"); }));
     victim.crash();
     EXPECT_TRUE(await("n2 is down", [&] { return is_shown(viewer, "down"); }));
-    EXPECT_TRUE(viewer.reported("neighbor-down", "n2"));
+    EXPECT_TRUE(viewer.await_event("neighbor-down", "n2"));
     EXPECT_TRUE(await("n2 is dead", [&] { return viewer.status_of("n2") == "dead"; }));
     victim.start(FAST_PROBE_N2);
     EXPECT_TRUE(await("n2 is up again", [&] { return is_shown(viewer, "up"); }));
