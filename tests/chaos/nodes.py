@@ -124,6 +124,7 @@ class Daemon(Node):
         super().__init__(name, lab, history)
         self.voters = voters
         self.program = lab.build / "starlingd"
+        self.stop_signal = signal.SIGTERM
         self.hook_style = "up-set" if host_number(name) % 2 else "members"
         (self.directory / "hook").write_text(hook_script(self))
         (self.directory / "hook").chmod(0o755)
@@ -146,7 +147,7 @@ class Daemon(Node):
                               env={**os.environ, "STATE_DIRECTORY": str(self.directory / "state")})
 
     def terminate(self):
-        self.process.terminate()
+        self.process.send_signal(self.stop_signal)
 
     def reply_lines(self, request, timeout_s, **fields):
         """Yield the lines of a reply until it is complete or the connection fails."""

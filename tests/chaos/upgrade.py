@@ -6,7 +6,6 @@ import contextlib
 import itertools
 import json
 import os
-import re
 import shutil
 import signal
 import sys
@@ -14,11 +13,10 @@ import time
 from pathlib import Path
 
 from chaos import STRICT_CONVERGENCE_S, Run, prepare_process
-from lab import wait_until
+from lab import shell, wait_until
 from topology import DAEMONS, ROUTER, VIPS
 
 MAX_VIP_GAP_S = 0.1
-PING_INTERVAL_S = 0.005
 LOAD_S = 2  # how long the workload runs before and after each restart
 UNREADABLE = ("WIRE_", "RECORD_MALFORMED")  # prefixes of the drop reasons for packets that a node cannot parse
 
@@ -40,8 +38,9 @@ class Upgrade:
         with self.run.workload.running():
             time.sleep(LOAD_S)
             self.check_drops(node)
+            node.stop_signal = signal.SIGUSR2  # a planned restart, as in a package upgrade
             with self.run.injector.stopped("stop", node.name, graceful=True):
-                node.program = program
+                node.program, node.stop_signal = program, signal.SIGTERM
             self.run.injector.retry(node.name, "health --check", lambda: node.cli("health --check").returncode == 0)
             time.sleep(LOAD_S)
         return self.run.converge(STRICT_CONVERGENCE_S)
@@ -60,16 +59,30 @@ class Upgrade:
     @contextlib.contextmanager
     def vip_client(self, name):
         """Ping as an ordinary client, so that the gap includes the time to update its ARP cache."""
-        began = time.time()
-        ping = self.run.lab.spawn(ROUTER, name, ["ping", "-nD", "-i", str(PING_INTERVAL_S), VIPS[name].address])
+        log = self.directory / f"{name}.log"
+        log.write_text("")
+        client = self.run.lab.spawn(ROUTER, name, [sys.executable, "-B", Path(__file__).with_name("vip_client.py"),
+                                                   VIPS[name].address])
+        if not wait_until(log.read_text):
+            raise RuntimeError(f"{name} does not reply to pings")
         yield
-        ended = time.time()
-        ping.send_signal(signal.SIGINT)
-        ping.wait()
-        replies = re.findall(r"^\[([\d.]+)\] \d+ bytes", (self.directory / f"{name}.log").read_text(), re.M)
-        times = [stamp for stamp in map(float, replies) if stamp > began] or [began]
+        ended = time.monotonic()
+        client.kill()
+        client.wait()
+        times = map(float, log.read_text().split())
         gap_s = max(after - before for before, after in itertools.pairwise([*times, ended]))
         self.expect(gap_s <= MAX_VIP_GAP_S, f"the longest gap between replies from {name} was {1000 * gap_s:.0f} ms")
+
+    @contextlib.contextmanager
+    def bfd_peer(self):
+        """Ask the router, because a node cannot see its session fail while it restarts."""
+        def count_downs():
+            return json.loads(shell("vtysh -d bfdd -c 'show bfd peers counters json'").stdout)[0]["session-down"]
+
+        before = count_downs()
+        yield
+        downs = count_downs() - before
+        self.expect(downs == 0, f"the router's BFD session went down {downs} times")
 
     def roll(self, new_program):
         daemons = [self.run.nodes[name] for name in DAEMONS]
@@ -83,7 +96,7 @@ class Upgrade:
 
     def play(self, new_program):
         if self.run.start():
-            with self.vip_client("vipa"), self.vip_client("vipb"):
+            with self.vip_client("vipa"), self.vip_client("vipb"), self.bfd_peer():
                 self.roll(new_program)
         self.run.stop()
         with open(self.directory / "history.jsonl") as history:
