@@ -102,7 +102,8 @@ def parse_arguments():
                         help=f"with --seed: never restart {SOAK_NODE}, and check that its memory and descriptors level off")
     parser.add_argument("--plan", help="run these rounds: 'START SECONDS FAULT ARGUMENT...; ... / ...'")
     parser.add_argument("--sabotage", action="store_true", help="damage the cluster, and pass only if the checker notices")
-    parser.add_argument("--out", type=Path, help="where to keep the history and logs (default: keep them only on failure)")
+    parser.add_argument("--out", type=Path,
+                        help="where to keep the history and logs (default: keep them only on failure or with --soak)")
     args = parser.parse_args()
     if args.soak and args.seed is None:
         parser.error("--soak requires --seed")
@@ -158,7 +159,7 @@ def main():
         missed = SABOTAGE_VIOLATIONS - run.checker.failed_rules()
         print(f"the checker missed the sabotage: {sorted(missed)}" if missed else "the checker detected the sabotage")
         status = 1 if missed else 0
-    if status == 0 and not args.out:
+    if status == 0 and not args.out and not args.soak:
         shutil.rmtree(directory)
     return status
 

@@ -57,7 +57,7 @@ class Checker:
                 self.add(self.convergence_failures())
                 self.unconverged.clear()
             case "soak":
-                for resource in MAX_LATE_GROWTH:
+                for resource in "rss_kb", *MAX_LATE_GROWTH:
                     medians = self.model.processes[record["node"]].usage_by_third(resource)
                     self.log(f"median {resource} of {record['node']} in each third of the run: {medians}")
                 self.add(found)

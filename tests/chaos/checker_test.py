@@ -34,8 +34,9 @@ def fault(name, nodes=(), links=()):
     return record("fault", id=1, name=name, nodes=nodes, links=links)
 
 
-def soak(rss_kb=(1000, 1000, 1000), fds=(10, 10, 10)):
-    return [*(record("usage", rss_kb=size, fds=count) for size, count in zip(rss_kb, fds)), record("soak")]
+def soak(data_kb=(1000, 1000, 1000), rss_kb=(100, 100, 100), fds=(10, 10, 10)):
+    samples = zip(data_kb, rss_kb, fds)
+    return [*(record("usage", data_kb=data, rss_kb=rss, fds=count) for data, rss, count in samples), record("soak")]
 
 
 def snapshot(node="n3", **defects):
@@ -73,7 +74,7 @@ DEFECTS = {
     "values_monotonic": [watch("present", value="2:"), watch("set", value="1:")],
     "no_leak": [record("usage", rss_kb=1000, fds=10), record("usage", rss_kb=1000, fds=30)],
     "never_restarted": [record("stop"), record("start"), *soak()],
-    "usage_levels_off": soak(rss_kb=[1000, 1300, 1600]),
+    "usage_levels_off": soak(data_kb=[1000, 1300, 1600]),
     "healthy_stays_up": [event("down")],
     "healthy_comes_up": [record("start"), LATER],
     "excluded_is_down": [record("exclude", reason="unreachable"), LATER],
@@ -135,8 +136,11 @@ class CheckerTest(unittest.TestCase):
         self.assertTrue(failed_rules([stall, event("down", t=120)]))
 
     def test_soak_allows_only_early_growth(self):
-        self.assertFalse(failed_rules(soak(rss_kb=[1000, 3000, 3100], fds=[10, 15, 15])))
+        self.assertFalse(failed_rules(soak(data_kb=[1000, 3000, 3100], fds=[10, 15, 15])))
         self.assertEqual(failed_rules(soak(fds=[10, 12, 14])), {"usage_levels_off"})
+
+    def test_soak_allows_first_use_of_preallocated_memory(self):
+        self.assertFalse(failed_rules(soak(rss_kb=[100, 500, 900])))
 
     def test_soak_without_samples_fails(self):
         self.assertEqual(failed_rules([record("soak")]), {"usage_levels_off"})

@@ -14,10 +14,18 @@ from pathlib import Path
 
 from config import daemon_config, hook_script
 from lab import RUN, TIMEOUT_S, shell, start_thread, wait_until
-from topology import CLUSTER, SEEDS, address, host_number
+from topology import CLUSTER, SEEDS, SOAK_NODE, address, host_number
 
 STREAM_FIELDS = ["type", "name", "sequence", "payload", "status", "accuser_name", "group", "cause", "plane",
                  "member", "key", "value", "change"]
+LARGE_MAPPING_KB = 128
+
+
+def large_mappings(smaps):
+    """Return the total and resident size of each large writable mapping, by its address and name."""
+    found = re.findall(r"^(\w+)-\w+ rw(?:\S+ +){4}(.*)\nSize: +(\d+)(?s:.*?)\nRss: +(\d+)", smaps, re.M)
+    return {f"{start} {name}".strip(): [int(size), int(rss)] for start, name, size, rss in found
+            if int(size) >= LARGE_MAPPING_KB}
 
 
 class Node:
@@ -104,8 +112,11 @@ class Node:
     def record_usage(self):
         proc = Path(f"/proc/{self.process.pid}")
         with contextlib.suppress(OSError):
-            if rss := re.search(r"RssAnon:\s*(\d+)", (proc / "status").read_text()):
-                self.record("usage", rss_kb=int(rss[1]), fds=len(os.listdir(proc / "fd")))
+            if sizes := dict(re.findall(r"(RssAnon|VmData):\s*(\d+)", (proc / "status").read_text())):
+                self.record("usage", rss_kb=int(sizes["RssAnon"]), data_kb=int(sizes["VmData"]),
+                            fds=len(os.listdir(proc / "fd")))
+            if self.name == SOAK_NODE:
+                self.record("mappings", size_and_rss_kb=large_mappings((proc / "smaps").read_text()))
 
     def snapshot(self):
         members = self.items("members")

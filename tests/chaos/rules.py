@@ -13,7 +13,8 @@ MAX_BYTES_PER_S = 150_000
 MAX_RSS_GROWTH_KB = 8192
 MAX_FD_GROWTH = 10
 # Allowed growth from the second to the last third of a soak run. In a run of an hour, these are 20 minutes apart.
-MAX_LATE_GROWTH = {"rss_kb": 256, "fds": 1}
+# malloc() extends the heap by about 132 KiB at a time, so the memory limit allows for one such step.
+MAX_LATE_GROWTH = {"data_kb": 256, "fds": 1}
 
 HARMLESS_TO_VIPS = {"rotate_key", "kill_etcd", "fill_disk", "move_vips"}
 # No fault gives a reason for these alarms.
@@ -124,7 +125,7 @@ def never_restarted(model, record):
 
 @rule("soak")
 def usage_levels_off(model, record):
-    """The first third is ignored, because preallocated memory becomes resident only as it is used."""
+    """Check allocated rather than resident memory, which grows until each preallocated ring has wrapped around."""
     for resource, limit in MAX_LATE_GROWTH.items():
         medians = model.processes[record["node"]].usage_by_third(resource)
         if not medians:
