@@ -3,12 +3,14 @@
 """Enforces docs/compatibility.md. Usage: compat_test.py BUILD [--record] [unittest options]. See README.md."""
 import contextlib
 import shutil
+import signal
 import sys
+import time
 import unittest
 from pathlib import Path
 
 import features
-from node import Node
+from node import TIMEOUT_S, Node
 
 BUILD = Path(sys.argv.pop(1)).resolve()
 RECORD = "--record" in sys.argv
@@ -71,6 +73,19 @@ class Compatibility(unittest.TestCase):
         saved = (node.directory / "compat.node1.saved").read_text()
         self.assertRegex(saved, r"(?m)^service maintenance 60 \d+$")
         self.assertRegex(saved, r"(?m)^member 127\.0\.0\.1:9$")
+
+    def test_sigusr2_saves_bfd_state_where_the_next_release_reads_it(self):
+        """A unit test of BfdRestart compares the records with the same frozen file."""
+        node = self.start_node("--port.device=ring", "--port.address=192.0.2.1/24", "--bfd.peers=192.0.2.2")
+        path = node.directory / "control.bfd"
+        self.assertFalse(path.exists(), "deleting the file is what releases the previous daemon's broker")
+        signaled_ns = time.monotonic_ns()
+        node.daemon.send_signal(signal.SIGUSR2)
+        self.assertEqual(node.daemon.wait(TIMEOUT_S), 0)
+        saved = path.read_bytes()
+        self.assertEqual(saved[:8], (features.HERE / "files/control.bfd").read_bytes()[:8])
+        deadline_ns = int.from_bytes(saved[8:16], "big")
+        self.assertIn(deadline_ns - 5 * 10**9, range(signaled_ns, time.monotonic_ns()))
 
 
 unittest.main(argv=[word for word in sys.argv if word != "--record"])

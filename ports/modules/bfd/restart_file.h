@@ -2,7 +2,7 @@
 #pragma once
 /*
  * The file that carries BFD sessions across a planned restart. An upgrade or a downgrade reads the
- * file of another release, so a change to its format drops the sessions once.
+ * file of another release, so its format is frozen (docs/compatibility.md).
  */
 #include "lib/modules/bfd/restart.h"
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Planned restarts: timer negotiation, session resumption, and the file that connects the two.
+#include <arpa/inet.h>
+#include <fcntl.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -8,6 +10,7 @@
 
 #include "ports/modules/bfd/restart_file.h"
 #include "tests/unit/modules/bfd/bfd_fixture.h"
+#include "tests/unit/test_paths.h"
 
 namespace
 {
@@ -241,5 +244,48 @@ TEST_F(BfdRestart, FileWithChangedOrMissingBytesIsRejected)
         ASSERT_EQ(pwrite(fd, bytes, static_cast<size_t>(size), 0), size);
     }
     EXPECT_EQ(read_file(), 0);
+}
+
+// The sessions in tests/compat/files/control.bfd. Each flag is set in a different one.
+sl_bfd_saved_session frozen_session(uint32_t index)
+{
+    sl_bfd_saved_session session = {};
+    inet_pton(AF_INET6, index < 2 ? "::ffff:192.0.2.1" : "2001:db8::1", session.path.local);
+    inet_pton(AF_INET6, index < 2 ? "::ffff:192.0.2.2" : "2001:db8::2", session.path.remote);
+    session.path.interface = 7 + index;
+    session.path.is_multihop = index == 0;
+    session.discriminator = 0x01020304 + index;
+    session.is_static = index == 1;
+    session.rx_us = 100000;
+    session.source_port = 49153;
+    session.remote.discriminator = 0x11121314;
+    session.remote.min_tx_us = 200000;
+    session.remote.min_rx_us = 300000;
+    session.remote.detect_multiplier = 3;
+    session.remote.control_plane_independent = index == 2;
+    session.auth = {0x21222324, 0x31323334, index == 3};
+    return session;
+}
+
+std::string contents_of(int fd)
+{
+    char bytes[1024];
+    const ssize_t size = pread(fd, bytes, sizeof(bytes), 0);
+    return {bytes, size > 0 ? static_cast<size_t>(size) : 0};
+}
+
+TEST_F(BfdRestart, FileOfFirstReleaseIsWrittenAndReadUnchanged)
+{
+    const int frozen = open(SL_SOURCE_ROOT "/tests/compat/files/control.bfd", O_RDONLY);
+    const std::string expected = contents_of(frozen);
+    EXPECT_EQ(sl_bfd_restart_file_read(frozen, 0, &restored), 0);
+    close(frozen);
+    sl_bfd_saved_session sessions[] = {frozen_session(0), frozen_session(1), frozen_session(2),
+                                       frozen_session(3)};
+    // The first state verifies the writer, which then shows that the reader restored every field.
+    for (const auto &state : {sl_bfd_restart_state{WINDOW_NS, 4, sessions}, restored}) {
+        EXPECT_EQ(sl_bfd_restart_file_write(fd, &state), 0);
+        EXPECT_EQ(contents_of(fd), expected);
+    }
 }
 } // namespace
