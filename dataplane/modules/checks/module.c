@@ -19,9 +19,13 @@
 
 /*
  * Heartbeats that the check runner may miss before all checks fail. They are counted in timer ticks
- * rather than elapsed time, so that a pause of the whole host does not fail checks.
+ * rather than elapsed time, so that a pause of the whole host does not fail checks. A stalled
+ * runner is no evidence against the services, so it gets as long as systemd's watchdog gives the
+ * daemon. Its exit is detected immediately.
  */
-#define MISSED_HEARTBEATS_MAX 4
+#define MISSED_HEARTBEATS_MAX 10
+/* How long an alarm lasts unless a heartbeat renews it. */
+#define ALARM_NS              (4 * SL_SECOND_NS)
 /* Maximum number of failed-check alarms, which leaves space in the alarm table for other kinds. */
 #define ALARMS_MAX            8
 #define VALIDATE_JOB          "check.*"
@@ -111,16 +115,26 @@ static void add_broker_jobs(const struct sl_daemon *d)
     sl_broker_add_job(validate_checks_in_broker, VALIDATE_JOB, &d->reload);
 }
 
+/* List the checks until the runner first reports them, so that they fail if it never does. */
+static void init_report(const struct sl_check_options *checks, bool is_passing)
+{
+    report.count = (int32_t)checks->count;
+    for (uint32_t i = 0; i < checks->count; i++) {
+        report.checks[i] = (struct sl_check_status){.is_passing = is_passing,
+                                                    .is_vip_only = checks->all[i].is_vip_only};
+        strcpy(report.checks[i].name, checks->all[i].name);
+    }
+    missed_heartbeats = 0;
+    source.due_ns = 0;
+}
+
 static int start_runner(struct sl_daemon *d)
 {
     const struct sl_check_options *checks = &d->options->checks;
-    if (checks->count == 0)
+    /* Without a configuration file, no reload can add a check. */
+    if (checks->count == 0 && d->options->file[0] == '\0')
         return 0;
-    report.count = (int32_t)checks->count;
-    for (uint32_t i = 0; i < checks->count; i++) {
-        strcpy(report.checks[i].name, checks->all[i].name);
-        report.checks[i].is_vip_only = checks->all[i].is_vip_only;
-    }
+    init_report(checks, false);
     source.fd = sl_check_runner_start(checks, d->reload.argc, d->reload.argv);
     if (source.fd >= 0)
         return 0;
@@ -181,8 +195,7 @@ static void update_alarms(struct sl_alarms *alarms)
         if (c->is_passing)
             sl_alarms_clear(alarms, SL_ALARM_CHECK_FAILED, c->name);
         else if (c->output[0] != '\0' && raised++ < ALARMS_MAX)
-            sl_alarms_raise(alarms, SL_ALARM_CHECK_FAILED, c->name,
-                            MISSED_HEARTBEATS_MAX * SL_SECOND_NS,
+            sl_alarms_raise(alarms, SL_ALARM_CHECK_FAILED, c->name, ALARM_NS,
                             "fix the service or the check; see CHECKS in starlingd(8)",
                             "check '%s' failed: %s", c->name, c->output);
     }
@@ -206,8 +219,9 @@ static void poll_runner(struct sl_source *s, short ready)
         receive_report();
     else if (s->fd >= 0 && ++missed_heartbeats >= MISSED_HEARTBEATS_MAX)
         fail_all_checks("the check runner is not responding");
-    s->due_ns = sl_loop_now_ns() + SL_CHECK_HEARTBEAT_MS * 1000000ull;
-    announce_failed_checks(d); /* if the command ring is full, the next run retries */
+    /* If the command ring is full, the next run retries. */
+    const bool is_idle = announce_failed_checks(d) == 0 && report.count == 0;
+    s->due_ns = is_idle ? UINT64_MAX : sl_loop_now_ns() + SL_CHECK_HEARTBEAT_MS * 1000000ull;
     update_alarms(&d->reporter.alarms);
     update_stats(&d->context.stats);
     if (subscriber != NULL)
@@ -278,20 +292,21 @@ static bool accepts_reload(struct sl_reload *reload)
     return reload->result.error[0] == '\0';
 }
 
-/*
- * Tell the check runner to reload. A daemon that started without checks needs a restart instead,
- * because it has no runner and its sandbox forbids starting one.
- */
+/* Tell the check runner to reload, unless there are no checks before or after. */
 static void reload_checks(struct sl_reload *reload)
 {
     struct sl_check_options *checks = &reload->options->checks;
-    const bool is_applied = source.fd >= 0 && !removes_check_used_by_group(reload) &&
+    const bool has_checks =
+        checks->count > 0 || report.count > 0 || reload->fresh->checks.count > 0;
+    const bool is_applied = has_checks && source.fd >= 0 && !removes_check_used_by_group(reload) &&
                             send(source.fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
     if (have_checks_changed(reload))
         sl_reload_append_option(is_applied ? reload->result.applied : reload->result.waiting,
                                 "check", "*");
     if (is_applied)
         memcpy(checks, &reload->fresh->checks, sizeof(*checks));
+    if (is_applied && report.count == 0)
+        init_report(checks, true);
     sl_reload_continue(reload);
 }
 

@@ -100,11 +100,12 @@ static void spawn_check(struct check *c)
     int ends[2] = {-1, -1}, lifeline[2] = {-1, -1};
     c->column = 0;
     c->line[0] = '\0';
-    c->started_ns = runner.now_ns;
-    c->due_ns = runner.now_ns + c->config.timeout_ns;
     c->child = pipe2(ends, O_CLOEXEC) == 0 && pipe(lifeline) == 0 ? fork() : -1;
     if (c->child == 0)
         sl_check_exec(&c->config, ends[1], lifeline[0]);
+    /* fork() can block on a loaded host, which must not count toward the timeout. */
+    c->started_ns = sl_loop_now_ns();
+    c->due_ns = c->started_ns + c->config.timeout_ns;
     c->output_fd = ends[0];
     c->lifeline_fd = lifeline[1];
     c->pidfd = c->child > 0 ? (int)syscall(SYS_pidfd_open, c->child, 0) : -1;
@@ -238,7 +239,8 @@ static void send_report(void)
     }
     send(runner.socket, &report, offsetof(struct sl_check_report, checks[runner.count]),
          MSG_NOSIGNAL);
-    runner.report_due_ns = runner.now_ns + SL_CHECK_HEARTBEAT_MS * MS_NS;
+    runner.report_due_ns =
+        runner.count > 0 ? runner.now_ns + SL_CHECK_HEARTBEAT_MS * MS_NS : UINT64_MAX;
 }
 
 /* Wait for one round of events and handle it. Return true if the daemon's socket is readable. */
@@ -251,8 +253,8 @@ static bool poll_checks(void)
         fds[2 + 2 * i] = (struct pollfd){runner.checks[i].output_fd, POLLIN, 0};
         due_ns = MIN(due_ns, runner.checks[i].due_ns);
     }
-    const uint64_t wait_ns = due_ns - MIN(due_ns, runner.now_ns);
-    poll(fds, 1 + 2 * runner.count, (int)howmany(wait_ns, MS_NS));
+    const uint64_t now_ns = sl_loop_now_ns(), wait_ns = due_ns - MIN(due_ns, now_ns);
+    poll(fds, 1 + 2 * runner.count, due_ns == UINT64_MAX ? -1 : (int)howmany(wait_ns, MS_NS));
     runner.now_ns = sl_loop_now_ns();
     reap_children();
     for (uint32_t i = 0; i < runner.count; i++) {
@@ -266,16 +268,22 @@ static bool poll_checks(void)
     return fds[0].revents != 0;
 }
 
-static _Noreturn void runner_main(const struct sl_check_options *options)
+/* Wait for a reload request. Return false if the daemon has exited. */
+static bool receive_request(void)
 {
     char request;
+    return TEMP_FAILURE_RETRY(recv(runner.socket, &request, 1, 0)) == 1;
+}
+
+static _Noreturn void runner_main(const struct sl_check_options *options, bool is_reload)
+{
     if (options == NULL)
         _exit(1);
-    configure_checks(options, false);
+    configure_checks(options, is_reload);
     for (;;) {
         if (!poll_checks())
             continue;
-        if (recv(runner.socket, &request, 1, 0) != 1)
+        if (!receive_request())
             break;
         if ((options = read_options()) != NULL)
             configure_checks(options, true);
@@ -300,13 +308,18 @@ static _Noreturn void supervise_runner(const struct sl_check_options *options)
     prctl(PR_SET_DUMPABLE, 0);
     (void)sl_privilege_drop_keep_permitted(SL_CAP_BIT(DAC_OVERRIDE) | SL_CAP_BIT(KILL),
                                            SL_CHECK_CAPABILITIES);
+    /* Without checks, sleep until a reload adds one. */
+    bool is_reload = options->count == 0;
+    if (is_reload && !receive_request())
+        _exit(0);
     do {
         if (fork() == 0)
-            runner_main(options != NULL ? options : read_options());
+            runner_main(options == NULL || is_reload ? read_options() : options, is_reload);
         wait(NULL);
         send(runner.socket, &died, sizeof(died), MSG_NOSIGNAL);
         /* Make the next runner reread the configuration, which a reload may have changed. */
         options = NULL;
+        is_reload = false;
     } while (poll(&hangup, 1, RESTART_DELAY_MS) <= 0);
     _exit(0);
 }

@@ -6,6 +6,9 @@
  * It sends an array of struct sl_check_status as one message, after every change and as a
  * heartbeat. The daemon can only ask for a reload, by sending a byte. The runner then reads the
  * configuration file itself, so a compromised daemon cannot choose what it runs.
+ *
+ * The supervisor exists even without checks, because the sandboxed daemon cannot fork it later.
+ * There are no heartbeats while there are no checks.
  */
 #include "dataplane/config/options.h"
 

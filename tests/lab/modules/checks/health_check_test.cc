@@ -6,6 +6,7 @@
 #include <regex>
 
 #include "tests/lab/fixture/node.h"
+#include "tests/lab/test_paths.h"
 #include "tests/unit/service_manager.h"
 
 namespace lab
@@ -199,11 +200,14 @@ TEST_F(HealthChecks, BackgroundProcessDoesNotOutliveItsCommand)
 
 TEST_F(HealthChecks, HungOrDeadRunnerFailsTheChecks)
 {
-    start("[check a]\ncommand = true\n");
+    const auto began = std::chrono::steady_clock::now();
+    start("[check a]\ntimeout = 1m\ncommand = true\n");
     ASSERT_TRUE(becomes("alive"));
     const pid_t supervisor = child_of(node().process().pid());
     kill(child_of(supervisor), SIGSTOP);
     EXPECT_TRUE(becomes("unhealthy"));
+    EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::seconds(10))
+        << "a shorter stall must be tolerated";
     kill(child_of(supervisor), SIGKILL);
     ASSERT_TRUE(becomes("alive"));
     const pid_t runner = child_of(supervisor);
@@ -211,6 +215,15 @@ TEST_F(HealthChecks, HungOrDeadRunnerFailsTheChecks)
     kill(runner, SIGKILL);
     EXPECT_TRUE(becomes("unhealthy"));
     EXPECT_TRUE(shows("restart starlingd"));
+}
+
+TEST_F(HealthChecks, SlowForkDoesNotCountTowardTimeout)
+{
+    if (SL_SANITIZED)
+        GTEST_SKIP() << "a sanitizer must be the first library to load";
+    start("[check a]\nrise = 1\ntimeout = 1s\ncommand = echo started && sleep 0.1\n",
+          {"env", "LD_PRELOAD=" SL_SLOW_FORK_LIBRARY});
+    EXPECT_TRUE(becomes("alive"));
 }
 
 TEST_F(HealthChecks, FailedChecksAreJsonArray)
@@ -259,12 +272,45 @@ TEST_F(HealthChecks, PipelineDoesNotOutliveKilledRunner)
     kill(child_of(child_of(node().process().pid())), SIGKILL);
 }
 
-TEST_F(HealthChecks, ReloadReportsThatFirstCheckNeedsRestart)
+TEST_F(HealthChecks, ReloadAddsFirstCheckWithoutInterruption)
 {
     start("");
     ASSERT_TRUE(becomes("alive"));
-    EXPECT_EQ(reload("[check a]\ncommand = true\n"),
-              "applied:         nothing\nneeds a restart: check.*\n");
+    ASSERT_EQ(reload("[check a]\nuser = nobody\ntimeout = 1m\ncommand = true\n"
+                     "[check b]\ntimeout = 1m\ncommand = touch " +
+                     file + " && sleep 600\n"),
+              "applied:         check.*\n");
+    EXPECT_TRUE(await("the check runs", [&] { return access(file.c_str(), F_OK) == 0; }));
+    EXPECT_TRUE(has_metric("failing\": 0\\b"));
+    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+    reload("[check c]\ncommand = false\n");
+    EXPECT_TRUE(becomes("unhealthy"));
+}
+
+TEST_F(HealthChecks, SupervisorSleepsWhileThereAreNoChecks)
+{
+    start("");
+    ASSERT_TRUE(becomes("alive"));
+    const std::string supervisor = std::to_string(child_of(node().process().pid()));
+    auto switches = [&] { return run({"grep", "ctxt", "/proc/" + supervisor + "/status"}); };
+    EXPECT_TRUE(await("it sleeps through a reload and a heartbeat interval", [&] {
+        const std::string before = switches();
+        reload("");
+        poll(nullptr, 0, 1100);
+        return switches() == before;
+    }));
+    EXPECT_EQ(Process({"pgrep", "-P", supervisor}).wait_exit(), 1);
+}
+
+TEST_F(HealthChecks, FirstCheckFailsIfRunnerNeverStarts)
+{
+    start("");
+    ASSERT_TRUE(becomes("alive"));
+    const pid_t supervisor = child_of(node().process().pid());
+    kill(supervisor, SIGSTOP);
+    reload("[check a]\ncommand = true\n");
+    kill(supervisor, SIGKILL);
+    EXPECT_TRUE(becomes("unhealthy"));
 }
 } // namespace
 } // namespace lab
