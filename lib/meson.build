@@ -48,6 +48,7 @@ packet_sources = files(
   'store/diff/compare_buckets.c',
   'store/diff/have_filter.c',
   'store/table/ages.c',
+  'store/table/capacity.c',
   'store/table/cold_pool.c',
   'store/table/hash_tree.c',
   'store/table/occupancy.c',

@@ -24,9 +24,8 @@ struct sl_kv;
 
 /*
  * Engine command: replace all of this node's tags with those in `text`. The cost is linear in this
- * node's keys. Return 0, -EINVAL for a malformed line, or an error of sl_kv_set(). The syntax and
- * this node's quota are checked before any change. A later error, such as -EAGAIN, may leave a
- * partial update; retry to complete it.
+ * node's keys. Return 0, -EINVAL for a malformed line or a value longer than SL_TAGS_BYTES_MAX, or
+ * an error of sl_kv_set(). After an error, the tags are unchanged.
  */
 int sl_tags_replace(struct sl_engine *engine, uint64_t now_ns, const void *text, uint32_t bytes);
 

@@ -4,6 +4,7 @@
 #include "lib/api/macros.h"
 #include "lib/crypto/sign/check.h"
 #include "lib/gossip/items/items_state.h"
+#include "lib/store/table/capacity.h"
 
 /* ---- Quotas ---- */
 
@@ -74,18 +75,25 @@ static bool is_low_usage_originator(const struct sl_items *items,
  * Return true if the record fits within the store's item and byte limits. Capacity beyond them is a
  * reserve, of which may_use_reserve permits an extra 1/SL_LIGHT_USER_SHARE of each limit.
  */
-static bool is_within_store_quota(const struct sl_items *item_store,
-                                  const struct sl_state_record *record, uint64_t stored,
-                                  uint32_t before_bytes, bool may_use_reserve)
+static bool is_within_store_quota(const struct sl_items *item_store, uint64_t used_items,
+                                  uint64_t used_bytes, const struct sl_state_record *record,
+                                  uint64_t stored, uint32_t before_bytes, bool may_use_reserve)
 {
     const uint64_t more = may_use_reserve ? SL_LIGHT_USER_SHARE : UINT64_MAX;
-    uint64_t items = item_store->store.totals.item_count + (stored == 0);
-    uint64_t text_bytes =
-        item_store->text_bytes - before_bytes + record->key_bytes + record->value_bytes;
+    uint64_t items = used_items + (stored == 0);
+    uint64_t text_bytes = used_bytes - before_bytes + record->key_bytes + record->value_bytes;
     bool grows = stored == 0 || (uint32_t)record->key_bytes + record->value_bytes > before_bytes;
     return !grows || (items <= item_store->config.max_items + item_store->config.max_items / more &&
                       text_bytes + items * sizeof(struct sl_items_cold) <=
                           item_store->config.bytes + item_store->config.bytes / more);
+}
+
+/* Start freeing space. Return SL_ITEMS_TRY_AGAIN if that may succeed, or else `result`. */
+static enum sl_items_result handle_full_store(struct sl_engine *e, struct sl_items *items,
+                                              enum sl_items_result result)
+{
+    sl_eviction_start(e, items);
+    return sl_originators_any_sweep_pending(items) ? SL_ITEMS_TRY_AGAIN : result;
 }
 
 enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_items *items,
@@ -118,19 +126,68 @@ enum sl_items_result sl_items_put_within_quota(struct sl_engine *e, struct sl_it
                             e->pending.states[ref->originator_slot] != SL_PENDING_NOT;
     if (is_urgent(items, originator, record) ||
         is_within_store_quota(
-            items, record, ref->stored_word, before_bytes,
+            items, items->store.totals.item_count, items->text_bytes, record, ref->stored_word,
+            before_bytes,
             is_pending ||
                 is_low_usage_originator(items, originator, record, ref->stored_word, before_bytes)))
         result = sl_items_insert_or_replace(e, items, ref, record, before);
-    if (result != SL_ITEMS_STORED) {
-        sl_eviction_start(e, items);
-        return sl_originators_any_sweep_pending(items) ? SL_ITEMS_TRY_AGAIN : result;
-    }
+    if (result != SL_ITEMS_STORED)
+        return handle_full_store(e, items, result);
     if (record->has_ttl && !is_renewed)
         sl_expiry_remove(items, ref->slot);
     if (record->has_ttl)
         sl_expiry_add(e, items, ref->slot, record->left_ms);
     return SL_ITEMS_STORED;
+}
+
+/* ---- Planning several local writes ---- */
+
+struct sl_items_plan sl_items_plan_start(const struct sl_engine *e, const struct sl_items *items)
+{
+    return (struct sl_items_plan){.self = items->originators[e->self_slot],
+                                  .item_count = items->store.totals.item_count,
+                                  .text_bytes = items->text_bytes};
+}
+
+enum sl_items_result sl_items_plan_add(struct sl_engine *e, struct sl_items *items,
+                                       struct sl_items_plan *plan,
+                                       const struct sl_state_record *record)
+{
+    uint64_t stored;
+    const uint32_t slot = sl_store_find(&items->store, record->id, &stored);
+    const struct sl_items_cold *before =
+        slot == SL_SLOT_NONE ? NULL : sl_items_cold(items, slot, record->id, stored);
+    if (before != NULL && before->originator_id != record->originator_id)
+        return SL_ITEMS_ID_CONFLICT;
+    const uint32_t before_bytes = sl_items_text_bytes(before, stored);
+    if (!is_within_originator_quota(items, &plan->self, record, stored, before_bytes))
+        return SL_ITEMS_OVER_QUOTA;
+    const bool may_use_reserve =
+        is_low_usage_originator(items, &plan->self, record, stored, before_bytes);
+    if (!is_within_store_quota(items, plan->item_count, plan->text_bytes, record, stored,
+                               before_bytes, may_use_reserve))
+        return handle_full_store(e, items, SL_ITEMS_FULL);
+    const uint32_t after_bytes = (uint32_t)record->key_bytes + record->value_bytes;
+    plan->self.item_count += stored == 0;
+    plan->self.live_count += sl_items_is_present(record->word) - sl_items_is_present(stored);
+    plan->self.bytes += after_bytes - before_bytes;
+    plan->item_count += stored == 0;
+    plan->text_bytes += (uint64_t)after_bytes - before_bytes;
+    plan->record_count++;
+    if (sl_items_cold_bytes_needed(record) > plan->max_cold_bytes)
+        plan->max_cold_bytes = sl_items_cold_bytes_needed(record);
+    return SL_ITEMS_STORED;
+}
+
+enum sl_items_result sl_items_plan_check_memory(struct sl_engine *e, struct sl_items *items,
+                                                const struct sl_items_plan *plan)
+{
+    struct sl_store *store = &items->store;
+    const size_t tail_bytes = items->keeps_signatures ? SL_STATE_TAIL_BYTES : 0;
+    if (sl_store_has_free_slots(store, (uint32_t)plan->item_count - store->totals.item_count) &&
+        sl_store_has_free_records(store, plan->record_count, plan->max_cold_bytes + tail_bytes))
+        return SL_ITEMS_STORED;
+    return handle_full_store(e, items, SL_ITEMS_TRY_AGAIN);
 }
 
 /* ---- Merging one record ---- */

@@ -72,7 +72,7 @@ enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *item
     return store_and_gossip(e, items, &ref, &record);
 }
 
-static int result_to_errno(enum sl_items_result result)
+int sl_items_result_to_errno(enum sl_items_result result)
 {
     static const int errors[] = {
         [SL_ITEMS_STORED] = 0,           [SL_ITEMS_ID_CONFLICT] = -EINVAL,
@@ -87,7 +87,7 @@ int sl_items_set_local(struct sl_engine *e, struct sl_items *items,
 {
     if (!sl_items_fits_frame(e, record, items->keeps_signatures))
         return -EMSGSIZE;
-    return result_to_errno(sl_items_publish(e, items, record));
+    return sl_items_result_to_errno(sl_items_publish(e, items, record));
 }
 
 int sl_items_inject(struct sl_engine *e, struct sl_items *items,
@@ -98,6 +98,6 @@ int sl_items_inject(struct sl_engine *e, struct sl_items *items,
     if (record->word <= ref.stored_word)
         return 0;
     return sl_items_fits_frame(e, record, true)
-               ? result_to_errno(store_and_gossip(e, items, &ref, record))
+               ? sl_items_result_to_errno(store_and_gossip(e, items, &ref, record))
                : -EMSGSIZE;
 }

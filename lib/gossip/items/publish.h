@@ -22,6 +22,8 @@ enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *item
  */
 int sl_items_set_local(struct sl_engine *e, struct sl_items *items,
                        const struct sl_state_record *record);
+/* Convert a result to a return value of sl_items_set_local(). */
+int sl_items_result_to_errno(enum sl_items_result result);
 /* Store and gossip a signed policy record unless it is known. Returns the same as
  * sl_items_set_local(). */
 int sl_items_inject(struct sl_engine *e, struct sl_items *items,

@@ -24,7 +24,7 @@ static int parse_next_tag(struct lines *text, struct sl_kv_write *out)
     end = end != NULL ? end : text->end;
     const char *equals = memchr(line, '=', (size_t)(end - line));
     if (equals == NULL || equals - line > SL_TAG_KEY_BYTES_MAX ||
-        !sl_name_is_valid(line, (size_t)(equals - line)) || end - equals > SL_VALUE_BYTES_MAX)
+        !sl_name_is_valid(line, (size_t)(equals - line)) || end - equals - 1 > SL_TAGS_BYTES_MAX)
         return -EINVAL;
     out->ttl_ns = 0;
     out->type = SL_VALUE_BYTES;
@@ -36,15 +36,15 @@ static int parse_next_tag(struct lines *text, struct sl_kv_write *out)
     return 1;
 }
 
-/* Return true if the local tag already has this value. Set *slot to its slot or SL_SLOT_NONE. */
+/* Return true if the local tag already has this value. */
 static bool is_tag_current(const struct sl_engine *e, const struct sl_items *items,
-                           const struct sl_kv_write *tag, uint32_t *slot)
+                           const struct sl_kv_write *tag)
 {
     uint64_t id = sl_item_id(&e->cluster, e->self_id, tag->bytes, tag->key_bytes), word;
-    *slot = sl_store_find(&items->store, id, &word);
-    if (*slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
+    const uint32_t slot = sl_store_find(&items->store, id, &word);
+    if (slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
         return false;
-    const struct sl_items_cold *cold = sl_items_cold(items, *slot, id, word);
+    const struct sl_items_cold *cold = sl_items_cold(items, slot, id, word);
     return !cold->has_ttl && !cold->is_number && cold->value_bytes == tag->value_bytes &&
            memcmp(cold->text, tag->bytes, (size_t)tag->key_bytes + tag->value_bytes) == 0;
 }
@@ -62,57 +62,60 @@ static bool had_tag(const struct lines *before, const struct sl_kv_write *tag)
     return false;
 }
 
-/* Check the syntax, and that the new tags fit before any old ones are deleted. */
-static int validate_tags(const struct sl_engine *e, const struct sl_items *item_store,
-                         struct lines text, const struct lines *before)
-{
-    const struct sl_originator *originator = &item_store->originators[e->self_slot];
-    uint32_t items = 0, bytes = 0, slot;
-    struct sl_kv_write tag;
-    int more;
-    while ((more = parse_next_tag(&text, &tag)) > 0) {
-        if (had_tag(before, &tag) || is_tag_current(e, item_store, &tag, &slot))
-            continue;
-        items +=
-            slot == SL_SLOT_NONE || sl_store_slot_word(&item_store->store, slot) & SL_ITEM_DELETED;
-        bytes += (uint32_t)tag.key_bytes + tag.value_bytes;
-    }
-    if (more < 0)
-        return more;
-    if (items > 0 && item_store->store.totals.item_count + items > item_store->config.max_items)
-        return -ENOSPC;
-    bool is_within_quota =
-        originator->live_count + items <= item_store->config.max_items_per_originator &&
-        (uint64_t)originator->bytes + bytes <= item_store->config.bytes_per_originator;
-    return bytes == 0 || is_within_quota ? 0 : -EDQUOT;
-}
-
-static int write_tags(struct sl_engine *e, const struct sl_items *items, struct lines text,
-                      const struct lines *before)
-{
-    struct sl_kv_write tag;
-    uint32_t slot;
-    int error = 0;
-    while (error == 0 && parse_next_tag(&text, &tag) > 0) {
-        if (!had_tag(before, &tag) && !is_tag_current(e, items, &tag, &slot))
-            error = sl_kv_write(e, e->now_ns, &tag);
-    }
-    return error;
-}
-
-static bool has_key(struct lines text, const struct sl_items_cold *cold)
+static bool has_key(struct lines text, const char *key, uint32_t key_bytes)
 {
     struct sl_kv_write tag;
     while (parse_next_tag(&text, &tag) > 0) {
-        if (tag.key_bytes == cold->key_bytes && memcmp(tag.bytes, cold->text, tag.key_bytes) == 0)
+        if (tag.key_bytes == key_bytes && memcmp(tag.bytes, key, key_bytes) == 0)
             return true;
     }
     return false;
 }
 
+static int check_syntax(struct lines text)
+{
+    struct sl_kv_write tag;
+    int more;
+    while ((more = parse_next_tag(&text, &tag)) > 0)
+        continue;
+    return more;
+}
+
+/* Write or delete a tag or, if `plan` is not NULL, only add the change to the plan. */
+static int change_tag(struct sl_engine *e, struct sl_items *items, const struct sl_kv_write *tag,
+                      bool is_deletion, struct sl_items_plan *plan)
+{
+    if (plan == NULL)
+        return is_deletion ? sl_kv_delete(e, e->now_ns, tag, sizeof(*tag))
+                           : sl_kv_write(e, e->now_ns, tag);
+    const struct sl_state_record record = {
+        .id = sl_item_id(&e->cluster, e->self_id, tag->bytes, tag->key_bytes),
+        .word = 1u << SL_ITEM_STATUS_BITS | (is_deletion ? SL_ITEM_DELETED : 0),
+        .originator_id = e->self_id,
+        .key_bytes = tag->key_bytes,
+        .value_bytes = tag->value_bytes,
+        .text = tag->bytes,
+    };
+    return sl_items_result_to_errno(sl_items_plan_add(e, items, plan, &record));
+}
+
+/* Write the tags that have changed. If a key is repeated, only its last line counts. */
+static int write_tags(struct sl_engine *e, struct sl_items *items, struct lines text,
+                      const struct lines *before, struct sl_items_plan *plan)
+{
+    struct sl_kv_write tag;
+    int error = 0;
+    while (error == 0 && parse_next_tag(&text, &tag) > 0) {
+        if (!has_key(text, tag.bytes, tag.key_bytes) && !had_tag(before, &tag) &&
+            !is_tag_current(e, items, &tag))
+            error = change_tag(e, items, &tag, false, plan);
+    }
+    return error;
+}
+
 /* Delete local tags that are not in `text`. If `before` is given, delete only tags listed there. */
-static int delete_obsolete_tags(struct sl_engine *e, const struct sl_items *items,
-                                struct lines text, const struct lines *before)
+static int delete_obsolete_tags(struct sl_engine *e, struct sl_items *items, struct lines text,
+                                const struct lines *before, struct sl_items_plan *plan)
 {
     int error = 0;
     uint32_t next = items->originators[e->self_slot].first; /* slot + 1 */
@@ -121,31 +124,43 @@ static int delete_obsolete_tags(struct sl_engine *e, const struct sl_items *item
         uint64_t word = sl_store_slot_word(&items->store, next - 1);
         const struct sl_items_cold *cold = sl_items_cold(items, next - 1, id, word);
         if (word & SL_ITEM_DELETED || cold->key_bytes <= SL_TAG_PREFIX_BYTES ||
-            memcmp(cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) != 0 || has_key(text, cold) ||
-            (before != NULL && !has_key(*before, cold)))
+            memcmp(cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) != 0 ||
+            has_key(text, cold->text, cold->key_bytes) ||
+            (before != NULL && !has_key(*before, cold->text, cold->key_bytes)))
             continue;
         struct sl_kv_write tag = {.key_bytes = cold->key_bytes};
         memcpy(tag.bytes, cold->text, cold->key_bytes);
-        error = sl_kv_delete(e, e->now_ns, &tag, sizeof(tag));
+        error = change_tag(e, items, &tag, true, plan);
     }
     return error;
+}
+
+static int change_tags(struct sl_engine *e, struct sl_items *items, struct lines text,
+                       const struct lines *before, struct sl_items_plan *plan)
+{
+    const int error = write_tags(e, items, text, before, plan);
+    return error != 0 ? error : delete_obsolete_tags(e, items, text, before, plan);
 }
 
 /* Apply the difference from `before` to `lines`, or replace all tags if `before` is NULL. */
 static int apply_tags(struct sl_engine *e, uint64_t now_ns, struct lines lines,
                       const struct lines *before)
 {
-    const struct sl_items *items = sl_items_get_store(e, SL_STORE_KV);
+    struct sl_items *items = sl_items_get_store(e, SL_STORE_KV);
     if (e->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
     if (items == NULL)
         return -EOPNOTSUPP;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    int error = validate_tags(e, items, lines, before);
+    /* Readers see each write at once, so it cannot be undone. Do a dry run first. */
+    struct sl_items_plan plan = sl_items_plan_start(e, items);
+    int error = check_syntax(lines);
     if (error == 0)
-        error = write_tags(e, items, lines, before);
-    return error != 0 ? error : delete_obsolete_tags(e, items, lines, before);
+        error = change_tags(e, items, lines, before, &plan);
+    if (error == 0)
+        error = sl_items_result_to_errno(sl_items_plan_check_memory(e, items, &plan));
+    return error != 0 ? error : change_tags(e, items, lines, before, NULL);
 }
 
 int sl_tags_replace(struct sl_engine *e, uint64_t now_ns, const void *text, uint32_t bytes)

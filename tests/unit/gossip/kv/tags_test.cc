@@ -133,10 +133,54 @@ TEST_F(Tags, ExceedingQuotaChangesNothing)
     ASSERT_EQ(replace(1, "a=1\nb=2"), 0);
     EXPECT_EQ(replace(1, "a=2\nc=1\nd=1"), -EDQUOT) << "keys of one member";
     EXPECT_EQ(replace(1, "a=2\nb=" + std::string(200, 'x')), -EDQUOT) << "bytes";
-    EXPECT_EQ(replace(1, "a=2\nc=1\nd=1\ne=1"), -ENOSPC) << "keys of all members";
     EXPECT_EQ(read(1, 1), "a=1\nb=2");
     EXPECT_EQ(replace(1, "a=2\nc=1"), 0);
     EXPECT_EQ(read(1, 1), "a=2\nc=1");
+    ASSERT_EQ(replace(1, "a=2\nd=1"), 0);
+    EXPECT_EQ(replace(1, "a=3\ne=1"), -ENOSPC) << "keys of all members, with tombstones";
+    EXPECT_EQ(read(1, 1), "a=2\nd=1");
+}
+
+TEST_F(Tags, ExceedingStoreBytesChangesNothing)
+{
+    cluster.configure = [](sl_config &c) {
+        c.kv_max_keys = c.kv_max_member_keys = 32;
+        c.kv_max_bytes = c.kv_max_member_bytes = 2048;
+    };
+    cluster.start(1, {});
+    ASSERT_EQ(replace(1, "a=1\nb=2"), 0);
+    for (int i = 0; set(1, "k" + std::to_string(i), std::string(100, 'x')) == 0;)
+        i++;
+    EXPECT_EQ(replace(1, "a=2\nc=" + std::string(200, 'x')), -ENOSPC);
+    EXPECT_EQ(read(1, 1), "a=1\nb=2");
+    EXPECT_EQ(replace(1, "a=3"), 0) << "needs no more space";
+}
+
+TEST_F(Tags, ExhaustedRecordPoolChangesNothing)
+{
+    cluster.configure = [](sl_config &c) {
+        c.kv_max_keys = c.kv_max_member_keys = 32;
+        c.kv_max_bytes = c.kv_max_member_bytes = 2048;
+    };
+    cluster.start(1, {});
+    ASSERT_EQ(replace(1, "a=1\nb=2\nc=3"), 0);
+    // Time stands still, so replaced records are not freed. Leave space for one or two more.
+    const sl_cold_pool &pool = kv_items(1)->store.pool;
+    while ((pool.unit_count - pool.unused_from) * SL_COLD_UNIT_BYTES >= 100)
+        ASSERT_EQ(set(1, "k", "v"), 0);
+    EXPECT_EQ(replace(1, "a=2"), -EAGAIN);
+    EXPECT_EQ(read(1, 1), "a=1\nb=2\nc=3");
+    cluster.run(kS);
+    EXPECT_EQ(replace(1, "a=2"), 0);
+    EXPECT_EQ(read(1, 1), "a=2");
+}
+
+TEST_F(Tags, LastLineOfRepeatedKeyWins)
+{
+    cluster.start(1, {});
+    ASSERT_EQ(replace(1, "a=1"), 0);
+    ASSERT_EQ(replace(1, "a=2\nb=1\na=1\nb=2"), 0);
+    EXPECT_EQ(read(1, 1), "a=1\nb=2");
 }
 
 TEST_F(Tags, ReplaceFailsWithoutKvOrWhileLeaving)
