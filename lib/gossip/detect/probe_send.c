@@ -144,6 +144,19 @@ static uint32_t pick_helpers(struct sl_engine *e, const struct sl_probe *probe, 
     return sl_select_replace_unvalidated(e, probe->slot, slots, picked);
 }
 
+/*
+ * Alternate between the planes, because one may have failed so recently that this node has not
+ * noticed. The plane of the first PING is the more likely one, so start with the other.
+ */
+static struct sl_endpoint next_helper_address(const struct sl_engine *e,
+                                              const struct sl_probe *probe, uint32_t slot)
+{
+    if (e->planes == NULL || !sl_view_is_validated(e->view, slot))
+        return sl_engine_member_endpoint(e, slot);
+    return sl_paths_choose(&e->fast, slot, sl_view_cold_record(e->view, slot),
+                           (probe->endpoint.plane + 1u + probe->helper_count) % SL_PLANES, false);
+}
+
 /* Add helpers with distinct IDs and addresses, excluding this node's and the target's address. */
 static uint32_t add_helpers(struct sl_engine *e, struct sl_probe *probe, uint32_t wanted,
                             struct sl_endpoint *to, uint64_t *slowest_ns)
@@ -155,7 +168,7 @@ static uint32_t add_helpers(struct sl_engine *e, struct sl_probe *probe, uint32_
         uint64_t id = sl_view_slot_id(e->view, slots[i]);
         uint32_t zone = sl_zones_get_index(&e->zones, slots[i]);
         uint64_t timeout_ns = sl_round_trip_timeout_ns(&e->detect->round_trips[zone]);
-        struct sl_endpoint endpoint = sl_engine_member_endpoint(e, slots[i]);
+        struct sl_endpoint endpoint = next_helper_address(e, probe, slots[i]);
         if (!sl_endpoint_is_set(&endpoint) || sl_self_has_endpoint(e, &endpoint) ||
             sl_probe_helper_index(probe, id) != SL_HELPERS_MAX ||
             is_address_used(probe, to, count, &endpoint))

@@ -95,6 +95,24 @@ TEST_F(PlaneState, ProbesPreferPossiblyFailedPlaneUntilReplyArrivesOnIt)
     EXPECT_EQ(sl_planes_next_probe_plane(planes), 0u);
 }
 
+TEST_F(PlaneState, HelpersAreAskedInBothPlanesBeforePlaneFailureIsDetected)
+{
+    Form(8);
+    cluster.run(10 * kS);
+    for (int number = 2; number <= 8; number++)
+        sl_planes_set_member_preference(engine()->planes, Slot(number), 0);
+    // Without any reply, node 1 cannot tell which plane has failed.
+    cluster.plane_reachable = [](int, int to, int) { return to != 1; };
+    int requests[2] = {0, 0};
+    cluster.tap = [&](const ClusterPacket &p) {
+        requests[p.to.plane] += p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING_REQ &&
+                                sl_be64_load(&p.bytes[SL_HEADER_SENDER_AT]) == engine()->self_id;
+    };
+    ASSERT_TRUE(cluster.run_until([&] { return requests[0] + requests[1] >= 3; }, 5 * kS));
+    EXPECT_GT(requests[0], 0);
+    EXPECT_GT(requests[1], 0);
+}
+
 TEST_F(PlaneState, FailedPathIsForgottenWhenMemberDiesOrDropsAddress)
 {
     Form(6);
