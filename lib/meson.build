@@ -122,6 +122,7 @@ other_sources = files(
   'gossip/items/publish.c',
   'gossip/items/items.c',
   'gossip/items/originators.c',
+  'gossip/items/orphans.c',
   'gossip/items/pace.c',
   'gossip/items/wants.c',
   'gossip/items/ring.c',

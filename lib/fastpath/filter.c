@@ -134,8 +134,8 @@ static const uint8_t *filter_item_run(struct sl_frame_ctx *ctx, const uint8_t *a
         uint64_t word = sl_be64_load(at + SL_RECORD_AT_WORD);
         const uint64_t stored = store != NULL ? sl_table_word(&store->table, id) : 0;
         /*
-         * Anti-entropy skips items written by a member that is now dead (SL_ITEM_HIDDEN), so check
-         * those items for conflicting contents in gossip frames too.
+         * The items of a member that is now dead (SL_ITEM_HIDDEN) are repaired with gossip frames,
+         * so check them for conflicting contents in those frames too.
          */
         const bool may_conflict = checks_content || (stored & SL_ITEM_HIDDEN) != 0;
         if (store == NULL ||

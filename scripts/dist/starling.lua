@@ -131,6 +131,9 @@ field("policy.until", "uint32", "Valid until (s)")
 field("transitive", "uint64", "Transitive record", base.HEX)
 field("transitive.word", "uint64", "Word", base.HEX)
 field("summary.changes", "uint24", "Changes in the last second")
+field("summary.salt", "uint8", "Salt")
+field("summary.fingerprint", "uint16", "Fingerprint of the keys", base.HEX)
+field("summary.originator", "uint64", "Departed member", base.HEX)
 field("summary.hash", "uint64", "Sum of hashes", base.HEX)
 field("have", "uint32", "Item (upper half)", base.HEX)
 field("have.time", "uint16", "Version timestamp (65 ms units)")
@@ -347,6 +350,12 @@ end
 
 local function dissect_summary(r)
     local store = r:add_uint("store", 1)
+    if store == 0 then
+        r:add("summary.salt", 1)
+        r:add("summary.fingerprint", 2)
+        r:add("summary.originator", 8)
+        return "keys of a departed member"
+    end
     r:add("summary.changes", 3)
     r:add("summary.hash", 8)
     return STORES[store]

@@ -60,6 +60,7 @@ unit_sources = files(
   'base/histogram_test.cc',
   'gossip/sync/content_conflict_test.cc',
   'gossip/sync/join_test.cc',
+  'gossip/sync/orphans_test.cc',
   'gossip/sync/hostile_peer_test.cc',
   'crypto/key_info_test.cc',
   'gossip/detect/future_word_test.cc',

@@ -34,6 +34,7 @@ static void compare_store_summary(struct sl_engine *e, const struct sl_input *in
 {
     struct sl_summary summary;
     struct sl_items *items;
+    sl_orphans_handle_summary(e, input);
     if (sl_summary_read(input->records, input->records + input->records_bytes, &summary) &&
         summary.kind > SL_STORE_MEMBERS && summary.kind < SL_STORE_KINDS &&
         (items = sl_items_get_store(e, (enum sl_store_kind)summary.kind)) != NULL)

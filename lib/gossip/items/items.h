@@ -19,6 +19,7 @@
 #include "lib/gossip/items/cold.h"
 #include "lib/gossip/items/delays.h"
 #include "lib/gossip/items/manifest.h"
+#include "lib/gossip/items/orphans.h"
 #include "lib/gossip/items/pace.h"
 #include "lib/gossip/items/ring.h"
 #include "lib/gossip/items/wants.h"
@@ -122,7 +123,7 @@ struct sl_originator {
     uint32_t bytes;      /* bytes of keys and values */
     uint32_t digest;     /* sum of config.compute_digest() over the live items */
     uint32_t refused;    /* rejected records; any thread may read this */
-    bool is_evicted;     /* the sweep will remove the items, unless the originator is live again */
+    bool is_evicted;     /* the items are removed and ignored until the originator is live again */
     bool needs_regossip; /* the originator has departed, and its items await a final gossip */
     bool was_quiet;      /* the originator had no recent updates when it died or left */
     /*
@@ -180,6 +181,7 @@ struct sl_items {
     uint32_t due_count;
     struct sl_originators_walk walk;
     struct sl_gone_originators gone;
+    struct sl_orphans orphans;
     struct sl_eviction eviction;
     uint32_t detached_head; /* reaped members' items to erase: slot + 1, or 0 */
 
@@ -320,8 +322,8 @@ static inline bool sl_items_is_originator_live(const struct sl_items *items,
 
 /*
  * Return the item's state word as it is stored locally. Items of departed originators get
- * SL_ITEM_HIDDEN, which excludes them from anti-entropy, because nodes reap them at different
- * times. Stores whose items all expire do not use the flag.
+ * SL_ITEM_HIDDEN, which excludes them from the store's hash, because nodes reap them at different
+ * times (see orphans.h). Stores whose items all expire do not use the flag.
  */
 static inline uint64_t sl_items_apply_hidden_flag(const struct sl_items *items, uint64_t word,
                                                   bool is_originator_live)

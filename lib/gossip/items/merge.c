@@ -394,6 +394,9 @@ static void merge_item(struct sl_engine *e, const struct incoming *in, bool is_r
         sl_engine_count_drop(e, SL_DROP_MEMBER_UNKNOWN);
         return;
     }
+    /* With even one item of an evicted originator, anti-entropy would restore all the others. */
+    if (in->o->originators[in->originator_slot].is_evicted)
+        return;
     struct sl_item_ref ref = sl_items_find(in->o, record->id, in->originator_slot, in->slot);
     const bool is_new = ref.stored_word == 0;
     /* Ignore an unknown item that has expired but that the sender has not removed yet. */

@@ -162,6 +162,8 @@ void sl_originators_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
             detach_items(e, items, slot);
             continue;
         }
+        if (sl_word_is_live(word) && items->originators[slot].is_evicted)
+            items->originators[slot].is_evicted = false;
         sl_originators_schedule_sweep(e, items, slot);
         if (kind == SL_STORE_KV && !sl_word_is_live(word))
             record_departure(e, items, slot);
@@ -230,7 +232,6 @@ static void sweep_originator(struct sl_engine *e, struct sl_items *items, uint32
         uint32_t next = walk->previous == 0 ? items->originators[walk->originator_slot].first
                                             : items->next_by_originator[walk->previous - 1];
         if (next == 0) {
-            items->originators[walk->originator_slot].is_evicted = false;
             walk->originator_slot = SL_SLOT_NONE;
             return;
         }

@@ -5,8 +5,7 @@
  * an incremental sweep removes its items or updates their SL_ITEM_HIDDEN flag. Engine thread only.
  *
  * A dead member's keys stay readable until it is reaped, unless their space is needed.
- * SL_ITEM_HIDDEN excludes them from anti-entropy, which therefore restores evicted keys only if the
- * member returns.
+ * Evicted keys are restored only if the member returns.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -29,8 +28,8 @@ bool sl_originators_is_sweep_pending(const struct sl_items *items, uint32_t orig
 void sl_originators_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 /*
  * Gossip the keys of recently departed originators once more or, under load, announce only their
- * last updates. Anti-entropy ignores these items, so partial deliveries and conflicts would
- * otherwise persist. Call this every round.
+ * last updates. Anti-entropy for these items (orphans.h) is slow, and skips nodes that have none
+ * of them. Call this every round.
  */
 void sl_originators_regossip_departed(struct sl_engine *e, struct sl_items *items);
 /*

@@ -373,6 +373,7 @@ static bool send_frame(struct sl_engine *e, struct sl_items *items,
     struct sl_packer packer;
     if (!alloc_frame(e, items, &buffer, &packer))
         return false;
+    sl_orphans_replace_summary(e, items, buffer.bytes + packer.length_bytes - SL_SUMMARY_BYTES);
     uint32_t piggyback_bytes =
         with_piggyback ? write_piggyback(e, items, buffer.bytes, packer.length_bytes, peers) : 0;
     packer.length_bytes += piggyback_bytes;
@@ -488,6 +489,7 @@ void sl_rounds_run(struct sl_engine *e, struct sl_items *items)
     if (e->phase >= SL_PHASE_LEFT)
         return;
     sl_originators_regossip_departed(e, items);
+    sl_orphans_run_round(e, items);
     sl_updates_release_batch(e, items);
     if (items->has_local_updates)
         send_initial_burst(e, items);
