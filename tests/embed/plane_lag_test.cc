@@ -107,6 +107,36 @@ TEST_P(PlaneLag, ReorderingWithinPlaneRaisesAlarmUntilItStops)
     EXPECT_EQ(AlarmText(At(2).node, "late-packets"), "");
 }
 
+/* After the restart, node 2 has validated node 1 but has no window for the plane that is down. */
+TEST_P(PlaneLag, ReplayFromUnusedPlaneDoesNotResurrectMember)
+{
+    FormWithTwoPlanes(3);
+    network.is_plane_down[0] = true;
+    network.Run(5000);
+    network.filter = [&](const sl_endpoint &to, const Frame &frame) {
+        if (to.plane == 1)
+            backlog.push_back(frame);
+        return true;
+    };
+    Start(3, {1});
+    ASSERT_EQ(sl_node_join(At(3).node, network.now_ns, &At(1).options.second, 1), 0);
+    ASSERT_TRUE(MergesWithin(20000));
+    network.Run(5000);
+    network.filter = nullptr;
+
+    std::swap(network.is_plane_down[0], network.is_plane_down[1]);
+    for (int number : {1, 2, 3})
+        At(number).Kill();
+    network.Run(5000);
+    Form(2, {1});
+    for (const Frame &frame : backlog) {
+        Deliver(frame, 0);
+        Deliver(frame, 1);
+        network.Run(10);
+    }
+    EXPECT_EQ(At(2).Count(SL_EVENT_MEMBER_UP, "n3"), 0u);
+}
+
 /* Covers replies, relayed probes, and gossip whose destinations are in different planes. */
 TEST_P(PlaneLag, PlanesNeverShareLane)
 {

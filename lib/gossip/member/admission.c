@@ -43,6 +43,17 @@ static enum trust classify_source(const struct sl_engine *e, const struct sl_mem
 }
 
 /*
+ * Return true if the sender is validated in the plane that the frame was sealed for. A reply in one
+ * plane does not advance the other's replay window.
+ */
+static bool is_validated_in_sealed_plane(const struct sl_engine *e, const struct sl_input *input)
+{
+    const bool is_for_plane_b = (input->header.lane & SL_LANE_PLANE_B) != 0;
+    return (input->header.suite == 0 || is_for_plane_b == (input->from.plane != 0)) &&
+           sl_engine_is_source_validated(e, input);
+}
+
+/*
  * Return false if the ALIVE record may be a replay. A restart loses the replay windows and
  * tombstones, so replayed frames could resurrect old members. A record is fresh if it was requested
  * or its generation is no older than this node's. It is also fresh if its sender is validated,
@@ -53,7 +64,7 @@ static bool is_claim_fresh(const struct sl_engine *e, const struct sl_member_sou
 {
     return e->phase != SL_PHASE_MEMBER || source->is_solicited ||
            sl_word_generation(record->word) >= sl_word_generation(e->self_word) ||
-           sl_engine_is_source_validated(e, source->input);
+           is_validated_in_sealed_plane(e, source->input);
 }
 
 uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id,
