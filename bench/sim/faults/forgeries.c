@@ -45,6 +45,8 @@ static uint32_t write_record(struct sim_world *world, struct sim_node *member,
     uint32_t capacity = world->scenario->options.config.frame_bytes - at;
     uint64_t word = make_forged_state_word(member, action);
     member->forged = sl_word_merge(member->forged, word);
+    if (action->status == SL_ALIVE)
+        member->forged_alive = sl_word_merge(member->forged_alive, word);
     if (action->status == SL_ALIVE || action->status == SL_LEFT)
         return at + sim_signer_forge_claim(world,
                                            action->from == SIM_FROM_OUTSIDER ? 0 : action->from,
@@ -159,6 +161,7 @@ static uint32_t write_forgery(struct sim_world *world, const struct sim_adversar
     if (adversary->forgery_mode == SIM_FORGING && kind % 2 == 0) {
         uint64_t word = sl_word_refute(victim->word);
         victim->forged = sl_word_merge(victim->forged, word);
+        victim->forged_alive = sl_word_merge(victim->forged_alive, word);
         if (world->signer.credentials != NULL && (kind & 2) != 0)
             word = sl_word_with_status(word, SL_LEFT);
         return sim_signer_forge_claim(world, adversary->node, number, word, out, capacity_bytes);

@@ -174,6 +174,7 @@ uint32_t sim_signer_invent_member(struct sim_world *world, uint32_t adversary, u
     struct sl_identity identity = sl_cold_identity(entry->cold);
     uint64_t word = sl_word(SIM_WALL_S, 0, SL_ALIVE);
     world->nodes[invented].forged = sl_word_merge(world->nodes[invented].forged, word);
+    world->nodes[invented].forged_alive = sl_word_merge(world->nodes[invented].forged_alive, word);
     if (world->signer.credentials == NULL)
         return sl_record_write_alive(out, capacity_bytes, entry->id, word, &identity);
     struct sl_credentials shown = world->signer.credentials[invented];

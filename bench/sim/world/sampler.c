@@ -54,7 +54,7 @@ static bool has_tags(const struct sim_node *viewer, const struct sim_node *membe
 static bool has_forged_claim(const struct sim_node *member)
 {
     return !member->world->scenario->signs_claims &&
-           sl_word_generation(member->forged) == sl_word_generation(member->word);
+           sl_word_generation(member->forged_alive) == sl_word_generation(member->word);
 }
 
 static void check_member_up(struct sim_world *world, const struct sim_node *viewer,
