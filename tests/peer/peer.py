@@ -82,6 +82,8 @@ class Peer:
         member, word = struct.unpack_from(">QQ", record, 4)
         if member == self.id:
             self.refute(word)
+        elif record[0] == Record.ALIVE and record[wire.MARK_AT]:
+            self.merge_marked_claim(record, member, word)
         elif record[0] == Record.ALIVE and self.supersedes(record, member, word):
             self.merge_claim(wire.Claim.read(record))
         elif member in self.words and word > self.words[member]:
@@ -92,10 +94,31 @@ class Peer:
                 wire.verify_record(self.cluster, author.public, record)
             self.words[member] = word
 
+    def merge_marked_claim(self, record, member, word):
+        """Treats an outdated claim as a suspicion. This peer never requests the claims of departed members."""
+        if record[wire.MARK_AT] != wire.MARK_OUTDATED or record[1] or self.node_key or word <= self.words.get(member, 0):
+            return
+        if member not in self.claims:
+            self.merge_claim(wire.Claim.read(record))
+        self.words[member] = word | Status.SUSPECT
+
+    def is_outdated(self, member):
+        claim = self.claims[member]
+        return claim.record[wire.MARK_AT] == wire.MARK_OUTDATED or claim.word < self.words[member] & ~3
+
+    def relayed_claim(self, member):
+        record = bytearray(self.claims[member].record)
+        if self.is_outdated(member) and not record[1]:
+            struct.pack_into(">Q", record, 12, self.words[member] & ~3)
+            record[wire.MARK_AT] = wire.MARK_OUTDATED
+        return bytes(record)
+
     def supersedes(self, claim, member, word):
-        """The greater word wins, and the greater content hash breaks a tie."""
-        if word != self.words.get(member):
+        """The greater incarnation wins, then a current claim, and then the greater content hash."""
+        if word != self.words.get(member, 0) & ~3:
             return word > self.words.get(member, 0)
+        if self.is_outdated(member):
+            return True
         return self.cluster.content_hash(claim) > self.cluster.content_hash(self.claims[member].record)
 
     def merge_claim(self, claim):
@@ -105,7 +128,7 @@ class Peer:
             claim.verify(self.cluster, self.authorities, time.time())
             if not self.authorities and self.claims.get(claim.id, claim).public != claim.public:
                 raise wire.Refused("not the first key seen")
-        self.claims[claim.id], self.words[claim.id] = claim, claim.word
+        self.claims[claim.id], self.words[claim.id] = claim, max(claim.word, self.words.get(claim.id, 0))
 
     def refute(self, word):
         if word > self.word:
@@ -218,7 +241,7 @@ class Peer:
         """Replies without comparing digests. This peer validates no addresses, so the reply is no larger than the
         request."""
         first, last, salt, _, _ = wire.SYNC_BODY.unpack_from(frame.text)
-        claims = {member: self.claims[member].record for member in self.live().keys() - {self.id}} | {self.id: self.claim()}
+        claims = {member: self.relayed_claim(member) for member in self.live().keys() - {self.id}} | {self.id: self.claim()}
         records = b""
         for member in sorted(member for member in claims if first <= member <= last and salt == 0):
             if wire.HEADER_BYTES + wire.SYNC_BODY.size + len(records) + len(claims[member]) > length:

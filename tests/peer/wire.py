@@ -17,6 +17,7 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDFExpand
 PORT = 7947
 FRAME_BYTES, HEADER_BYTES, SIGNATURE_BYTES, CERTIFICATE_BYTES = 1232, 72, 64, 77
 ALL_BITS = 2**64 - 1
+MARK_AT, MARK_OUTDATED = 27, 4  # the departure mark of an ALIVE
 LANE_PAIR, PROBE_EITHER, JOINING = 0x80, 1 << 31, 1 << 23
 ED25519 = 1
 
@@ -101,7 +102,7 @@ class Cluster:
         if data[0] == Record.ALIVE:
             v4_port, v6_port, *lengths = struct.unpack_from(">HHBBB", data, 20)
             end = 28 + (4 if v4_port else 0) + (16 if v6_port else 0) + sum(lengths)
-            return self.hash(Domain.CLAIM_CONTENT, data[20:end])
+            return self.hash(Domain.CLAIM_CONTENT, data[20:MARK_AT] + b"\0" + data[MARK_AT + 1:end])
         start, end = 34 if data[29] & 0x40 else 30, -4 - SIGNATURE_BYTES if data[1] else None
         return self.hash(Domain.ITEM_CONTENT, data[20:28] + data[29:30] + data[start:end])
 

@@ -71,6 +71,18 @@ class Dissector(unittest.TestCase):
         removed = decode(GOLDEN[0], "starling.member.status", only="starling.record == 5")
         self.assertEqual(removed, [[["3"]]])
 
+    def test_claim_shows_departure_mark_and_outdated_flag(self):
+        whole = bytearray(GOLDEN[0].read_bytes())
+        members = decode(GOLDEN[0], "starling.member", only="starling.record == 1")[0][0]
+        ids = b"|".join(re.escape(int(member, 16).to_bytes(8, "big")) for member in members)
+        claim = re.search(b"\x01[\x00\x01]..(" + ids + b")", whole, re.S)
+        whole[claim.start() + 27] = 6
+        with tempfile.TemporaryDirectory() as directory:
+            capture = pathlib.Path(directory, "marked.pcap")
+            capture.write_bytes(whole)
+            marked = decode(capture, only="starling.member.departure == 2 && starling.member.outdated == 1")
+        self.assertEqual(len(marked), 1)
+
     def test_response_links_to_request_with_response_time(self):
         replies = decode(GOLDEN[1], "starling.response_to", "starling.response_time", only="starling.type == 2")
         self.assertGreater(len(replies), 0)

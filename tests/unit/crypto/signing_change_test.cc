@@ -3,6 +3,8 @@
 #include <cstdlib>
 
 #include "lib/api/user_event.h"
+#include "lib/gossip/member/member_state.h"
+#include "lib/wire/record_prefix.h"
 #include "tests/unit/crypto/signed_fixture.h"
 
 namespace
@@ -113,6 +115,35 @@ TEST_F(SigningRules, PermissiveModeRejectsBadSignature)
     EXPECT_EQ(cluster.node(1).word_of("n2"), held);
     other.gossip(cluster.node(1), {other.alive("n2", raised, 2)});
     EXPECT_EQ(cluster.node(1).word_of("n2"), raised);
+}
+
+TEST_F(SigningRules, MarkedClaimDoesNotAffectSignedMember)
+{
+    const uint64_t first = sl_word(1000, 0, SL_ALIVE);
+    Puppet other(cluster, 9, "n9");
+    for (SigningMode mode : {PERMISSIVE, ON}) {
+        modes[mode] = mode;
+        ClusterNode &node = cluster.start(mode, {});
+        other.gossip(node, {claim("n8", first, 8, 8)});
+        const sl_view *view = sl_engine_view(node.engine);
+        const uint32_t slot = sl_view_find(view, node.id_of("n8"), nullptr);
+        ASSERT_NE(slot, SL_SLOT_NONE);
+        const sl_cold *cold = sl_view_cold_record(view, slot);
+        const uint64_t next = sl_word_refute(first);
+        for (uint64_t stored : {first, sl_word_with_status(first, SL_DEAD)}) {
+            if (stored != first)
+                sl_merge_state_word(node.engine, slot, stored, node.id_of("n9"), SL_RUMOR_NONE);
+            for (Bytes record : {other.alive("n8", first, 7), other.alive("n8", next, 7),
+                                 claim("n8", next, 8, 8)}) {
+                for (uint8_t mark = 1; mark < 8; mark++) {
+                    record[SL_RECORD_AT_HAS_LEFT] = mark;
+                    other.sync(node, 0, {record});
+                    ASSERT_EQ(node.word_of("n8"), stored) << mode << ", mark " << +mark;
+                    ASSERT_EQ(sl_view_cold_record(view, slot), cold) << mode << ", mark " << +mark;
+                }
+            }
+        }
+    }
 }
 
 // The signature cannot be checked if the originator's claim came through members that do not sign.
