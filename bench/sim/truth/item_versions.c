@@ -356,12 +356,32 @@ static void check_item_change(const struct sim_node *node, const struct sim_item
     sim_check_item_change(&world->invariants, &item_change);
 }
 
+/*
+ * Return true if an earlier run of the originator published a manifest with a higher version, which
+ * happens only if its clock was set back. Peers cannot tell that such a manifest is obsolete.
+ */
+static bool is_below_obsolete_manifest(const struct sim_world *world,
+                                       const struct sim_node *originator, uint64_t word)
+{
+    const struct sim_items *items = &world->items;
+    const struct sim_item *manifest =
+        item_find(items, world->directory.entries[originator->number].id);
+    if (manifest == NULL)
+        return false;
+    for (uint32_t i = manifest->latest; i != SIM_VERSION_NONE; i = items->versions[i].earlier) {
+        if (world->start_ns + items->versions[i].at_ns < originator->started_ns)
+            return items->versions[i].word > word;
+    }
+    return false;
+}
+
 /* Return true if the running originator wrote this version and the key has stayed live since. */
 static bool is_version_still_valid(const struct sim_world *world, const struct sim_item *item,
                                    uint64_t word)
 {
     const struct sim_node *originator = &world->nodes[item->originator];
-    if (originator->state == SIM_NODE_DOWN || sim_node_with_same_name(originator) != NULL)
+    if (originator->state == SIM_NODE_DOWN || sim_node_with_same_name(originator) != NULL ||
+        is_below_obsolete_manifest(world, originator, word))
         return false;
     for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = world->items.versions[i].earlier) {
         const struct sim_version *ver = &world->items.versions[i];
