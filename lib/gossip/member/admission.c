@@ -56,8 +56,9 @@ static bool is_validated_in_sealed_plane(const struct sl_engine *e, const struct
 /*
  * Return false if the ALIVE record may be a replay. A restart loses the replay windows and
  * tombstones, so replayed frames could resurrect old members. A record is fresh if it was requested
- * or its generation is no older than this node's. It is also fresh if its sender is validated,
- * because that sender's older frames are then rejected. The check applies only in the member phase.
+ * or its generation is no older than this node's. A validated sender's record also passes, although
+ * validation rules out only some replays (see SECURITY.md), because requesting each such record
+ * would slow down joins. The check applies only in the member phase.
  */
 static bool is_claim_fresh(const struct sl_engine *e, const struct sl_member_source *source,
                            const struct sl_record *record)
