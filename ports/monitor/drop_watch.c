@@ -70,6 +70,9 @@ static enum sl_log_level drop_log_level(enum sl_drop reason, uint64_t count)
     }
 }
 
+/* Polls that a join gets to find a peer before unsigned records are blamed for its failure. */
+#define UNSIGNED_DELAY_POLLS 2
+
 /* The alarm for a drop reason. */
 struct rule {
     enum sl_alarm_kind kind;
@@ -223,9 +226,7 @@ static void raise_alarm(struct sl_drop_watch *watch, struct sl_alarms *alarms, e
     const struct rule *rule = is_encryption_off ? &unencrypted_rule : &rules[reason];
     char sender[SENDER_BYTES];
     format_sender(sender, &watch->senders[reason]);
-    /* A few unsigned ALIVE records are normal, so report them only if this node has no peers. */
-    if (is_explained_by_other_alarm(alarms, reason) ||
-        (reason == SL_DROP_CLAIM_UNSIGNED && !watch->has_no_peers))
+    if (is_explained_by_other_alarm(alarms, reason))
         return;
     if (reason == SL_DROP_BANDWIDTH_LIMIT) {
         watch->rate_limit_history |= watch->last_poll_ns >= watch->grace_until_ns;
@@ -242,6 +243,22 @@ static void raise_alarm(struct sl_drop_watch *watch, struct sl_alarms *alarms, e
         sl_alarms_raise(alarms, rule->kind, rule->subject,
                         reason == SL_DROP_BANDWIDTH_LIMIT ? LOSS_ALARM_TTL_NS : watch->alarm_ttl_ns,
                         rule->advice, "%s%s", rule->text, sender);
+}
+
+/*
+ * A few unsigned records are normal, even during a join, so report them only if this node still has
+ * no peers UNSIGNED_DELAY_POLLS later.
+ */
+static void update_signing_alarm(struct sl_drop_watch *watch, struct sl_alarms *alarms)
+{
+    const enum sl_drop reason = SL_DROP_CLAIM_UNSIGNED;
+    watch->unsigned_history = (uint8_t)(watch->unsigned_history << 1 | watch->grew[reason]);
+    if (!watch->has_no_peers) {
+        watch->unsigned_history = 0;
+        sl_alarms_clear(alarms, rules[reason].kind, rules[reason].subject);
+    } else if (watch->unsigned_history & 1u << UNSIGNED_DELAY_POLLS) {
+        raise_alarm(watch, alarms, reason, false);
+    }
 }
 
 static void log_drops(struct sl_drop_watch *watch, enum sl_drop reason, uint64_t count,
@@ -287,11 +304,13 @@ void sl_drop_watch_poll(struct sl_drop_watch *watch, struct sl_alarms *alarms,
         bool grew = drops[i] != watch->seen[i];
         if (grew) {
             record_sender(watch, reason, now_ns);
-            raise_alarm(watch, alarms, reason, watch->grew[i]);
+            if (reason != SL_DROP_CLAIM_UNSIGNED)
+                raise_alarm(watch, alarms, reason, watch->grew[i]);
         }
         watch->grew[i] = grew;
         watch->seen[i] = drops[i];
         if (drops[i] != watch->logged[i] && now_ns >= watch->due_ns[i])
             log_drops(watch, reason, drops[i], now_ns);
     }
+    update_signing_alarm(watch, alarms);
 }

@@ -22,9 +22,10 @@ struct sl_drop_sender {
 
 struct sl_drop_watch {
     const struct sl_node_access *node; /* used to identify senders; may be NULL */
-    uint64_t alarm_ttl_ns; /* how long an alarm stays active after the last rejected frame */
-    bool is_unencrypted;   /* set by the caller if encryption is off */
-    bool has_no_peers;     /* set by the caller if no other member is live */
+    uint64_t alarm_ttl_ns;    /* how long an alarm stays active after the last rejected frame */
+    bool is_unencrypted;      /* set by the caller if encryption is off */
+    bool has_no_peers;        /* set by the caller if no other member is live */
+    uint8_t unsigned_history; /* one bit per recent poll that found unsigned records and no peer */
     uint64_t last_poll_ns;
     uint64_t grace_until_ns;    /* ignore bandwidth limit drops until then, after a stall or join */
     uint8_t rate_limit_history; /* one bit per recent poll that found unexplained bandwidth limit

@@ -19,6 +19,10 @@ class KeyWatch : public CapturedLog
     void drop(enum sl_drop reason)
     {
         drops_[reason]++;
+        poll();
+    }
+    void poll()
+    {
         now_ns_ += S;
         sl_alarms_tick(&t_, now_ns_, TODAY + now_ns_);
         sl_drop_watch_poll(&d_, &t_, drops_, now_ns_);
@@ -66,7 +70,22 @@ TEST_F(KeyWatch, UnsignedClaimsRaiseAlarmOnlyWithoutPeers)
     EXPECT_FALSE(sl_alarms_is_active(&t_, SL_ALARM_SIGNING_INCOMPLETE));
     d_.has_no_peers = true;
     drop(SL_DROP_CLAIM_UNSIGNED);
+    poll();
+    poll();
     EXPECT_TRUE(sl_alarms_is_active(&t_, SL_ALARM_SIGNING_INCOMPLETE));
+    d_.has_no_peers = false;
+    poll();
+    EXPECT_FALSE(sl_alarms_is_active(&t_, SL_ALARM_SIGNING_INCOMPLETE));
+}
+
+TEST_F(KeyWatch, UnsignedClaimDuringSuccessfulJoinRaisesNoAlarm)
+{
+    drops_[SL_DROP_CLAIM_UNSIGNED]++;
+    for (bool has_no_peers : {true, true, false, true}) {
+        d_.has_no_peers = has_no_peers;
+        poll();
+        EXPECT_FALSE(sl_alarms_is_active(&t_, SL_ALARM_SIGNING_INCOMPLETE));
+    }
 }
 
 TEST_F(KeyWatch, UnencryptedNodeIsAdvisedToEnableEncryption)
