@@ -30,9 +30,9 @@ extern "C" {
 #endif
 
 /** Major version of these headers. */
-#define SL_VERSION_MAJOR 0
+#define SL_VERSION_MAJOR 1
 /** Minor version of these headers. */
-#define SL_VERSION_MINOR 9
+#define SL_VERSION_MINOR 0
 /** Patch level of these headers. */
 #define SL_VERSION_PATCH 0
 
