@@ -43,29 +43,20 @@ static enum trust classify_source(const struct sl_engine *e, const struct sl_mem
 }
 
 /*
- * Return true if the sender is validated in the plane that the frame was sealed for. A reply in one
- * plane does not advance the other's replay window.
- */
-static bool is_validated_in_sealed_plane(const struct sl_engine *e, const struct sl_input *input)
-{
-    const bool is_for_plane_b = (input->header.lane & SL_LANE_PLANE_B) != 0;
-    return (input->header.suite == 0 || is_for_plane_b == (input->from.plane != 0)) &&
-           sl_engine_is_source_validated(e, input);
-}
-
-/*
  * Return false if the ALIVE record may be a replay. A restart loses the replay windows and
  * tombstones, so replayed frames could resurrect old members. A record is fresh if it was requested
- * or its generation is no older than this node's. A validated sender's record also passes, although
- * validation rules out only some replays (see SECURITY.md), because requesting each such record
- * would slow down joins. The check applies only in the member phase.
+ * or its generation is no older than this node's. A validated sender proves nothing: its reply
+ * advanced only one of its replay windows, and even that one still accepts earlier frames. The
+ * check applies only in the member phase.
  */
 static bool is_claim_fresh(const struct sl_engine *e, const struct sl_member_source *source,
                            const struct sl_record *record)
 {
+    const struct sl_input *input = source->input;
     return e->phase != SL_PHASE_MEMBER || source->is_solicited ||
            sl_word_generation(record->word) >= sl_word_generation(e->self_word) ||
-           is_validated_in_sealed_plane(e, source->input);
+           (input->header.type == SL_FRAME_SYNC &&
+            input->header.probe == sl_admission_request_cookie(e, record->id, &input->from));
 }
 
 uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id,
@@ -93,6 +84,23 @@ void sl_admission_request_claim(struct sl_engine *e, const struct sl_input *inpu
     (void)sl_request_range(e, &input->from, id, id,
                            sl_admission_request_cookie(e, input->header.sender_id, &input->from),
                            true, SL_CLAIM_REQUEST_BYTES);
+}
+
+/*
+ * Ask the sender to repeat a claim that may be a replay. The cookie names the claim's member, so
+ * the reply is fresh but remains subject to the limits on gossip. An unvalidated sender is asked
+ * for its own claim instead, which validates it.
+ */
+static void request_fresh_claim(struct sl_engine *e, const struct sl_input *input,
+                                const struct sl_record *record)
+{
+    const uint32_t reply_bytes = SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + record->length_bytes;
+    if (!sl_engine_is_source_validated(e, input))
+        sl_admission_request_claim(e, input, input->header.sender_id);
+    else if (sl_budget_allows_member_sync(e, 2 * reply_bytes))
+        (void)sl_request_range(e, &input->from, record->id, record->id,
+                               sl_admission_request_cookie(e, record->id, &input->from), false,
+                               reply_bytes);
 }
 
 static bool is_within_provisional_quota(const struct sl_engine *e, enum trust trust,
@@ -181,12 +189,8 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
 {
     enum trust trust = classify_source(e, source, record);
     if (!is_claim_fresh(e, source, record)) {
-        /*
-         * Request the sender's own record. The reply validates the sender, so that its later gossip
-         * is accepted.
-         */
         sl_engine_count_drop(e, SL_DROP_POSSIBLE_REPLAY);
-        sl_admission_request_claim(e, source->input, source->input->header.sender_id);
+        request_fresh_claim(e, source->input, record);
         return false;
     }
     if (trust != DIRECT &&

@@ -190,6 +190,9 @@ void sl_sync_handle_reply(struct sl_engine *e, const struct sl_input *input)
         sl_member_validate_address(e, input->header.sender_id, &input->from);
         return;
     }
+    /* The peer has repeated another member's claim on request (member/admission.c). */
+    if (input->header.probe == sl_admission_request_cookie(e, body->first_id, &input->from))
+        return;
     if (!matches_exchange(sync, input)) {
         if (body->kind != SL_STORE_MEMBERS)
             sl_sync_clear_mismatch(sync);

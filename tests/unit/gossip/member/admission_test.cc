@@ -3,6 +3,7 @@
 // and unresponsive ones are evicted.
 #include <deque>
 
+#include "lib/gossip/member/admission.h"
 #include "tests/unit/gossip/sync/sync_pair.h"
 #include "tests/unit/puppet.h"
 
@@ -165,6 +166,28 @@ TEST_F(Admission, ReplayedFrameDoesNotResurrectMember)
     EXPECT_EQ(node->live_count(), 1u);
     cluster.run(5 * kS);
     EXPECT_EQ(node->live_count(), 1u);
+}
+
+TEST_F(Admission, OlderMemberIsProvisionalOnceSenderRepeatsClaimOnRequest)
+{
+    stranger.acks = true;
+    const sl_view *view = sl_engine_view(start().engine);
+    stranger.introduce(*node);
+    cluster.run(2 * kS);
+    const auto claim = stranger.alive("old", sl_word(10, 0, SL_ALIVE), 1000);
+    stranger.received.clear();
+    stranger.gossip(*node, {claim});
+    cluster.run(kMs);
+    EXPECT_EQ(node->word_of("old"), 0u);
+    for (const sl_header &header : stranger.received) {
+        if (header.type == SL_FRAME_SYNC_REQUEST)
+            stranger.sync(*node, header.probe,
+                          {claim, stranger.alive("other", sl_word(10, 0, SL_ALIVE), 1001)});
+    }
+    ASSERT_NE(node->word_of("old"), 0u);
+    EXPECT_TRUE(
+        sl_admission_is_provisional(node->engine, sl_view_find(view, node->id_of("old"), nullptr)));
+    EXPECT_EQ(node->word_of("other"), 0u);
 }
 
 TEST_F(Admission, RestartedNodeAdmitsExistingMemberAfterItReplies)
