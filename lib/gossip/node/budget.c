@@ -307,12 +307,31 @@ bool sl_budget_allows_message_probe(struct sl_engine *e, uint64_t bytes)
            bytes <= available_bytes(e, MESSAGES);
 }
 
+/* Completed meter intervals whose PINGs count as in flight, for a round trip of 100-150 ms. */
+#define IN_FLIGHT_INTERVALS 2
+
+/*
+ * Estimate the bytes of the ACKs that recent PINGs will draw. ACKs carry rumors, and a burst of
+ * PINGs is over before the first ACK adds to the load.
+ */
+static uint64_t expected_ack_bytes(struct sl_engine *e)
+{
+    struct sl_meter *pings = &e->ping_meter;
+    sl_meter_advance(pings, e->now_ns);
+    const uint64_t current = pings->interval_number + SL_METER_INTERVALS;
+    uint64_t bytes = pings->sum - pings->completed_sum;
+    for (uint32_t age = 1; age <= IN_FLIGHT_INTERVALS; age++)
+        bytes += pings->intervals[(current - age) % SL_METER_INTERVALS];
+    return bytes * SL_SMALL_FRAME_BYTES / (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES);
+}
+
 bool sl_budget_allows_ping(struct sl_engine *e)
 {
     uint64_t cap = sl_budget_current_limit(e);
     uint64_t needed = sl_meter_sum(&e->ping_meter, e->now_ns) + SL_SMALL_FRAME_BYTES;
     return needed <= share_to_bytes(cap, rules[PINGS].reserved) ||
-           (needed <= share_to_bytes(cap, rules[PINGS].share) && available_bytes(e, PINGS) > 0);
+           (needed <= share_to_bytes(cap, rules[PINGS].share) &&
+            available_bytes(e, PINGS) > expected_ack_bytes(e));
 }
 
 bool sl_budget_allows_reply(struct sl_engine *e, enum sl_class traffic)

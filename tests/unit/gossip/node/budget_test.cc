@@ -162,6 +162,24 @@ TEST_F(SingleEngine, EighthOfBandwidthIsReservedForPings)
     EXPECT_FALSE(can_ping_at(eighth + 1));
 }
 
+TEST_F(SingleEngine, BurstOfPingsLeavesRoomForAcks)
+{
+    start();
+    run(2 * kS);
+    sl_meter_add(&e->ping_meter, now, config.bandwidth_limit / 8);
+    sl_engine_charge_traffic(e, now, config.bandwidth_limit / 2, 0);
+    e->now_ns = now += 200 * kMs;
+    uint32_t pings = 0;
+    for (; sl_budget_allows_ping(e); pings++)
+        sl_meter_add(&e->ping_meter, now, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES);
+    EXPECT_GT(pings, 0u);
+    EXPECT_LE(pings * SL_SMALL_FRAME_BYTES, config.bandwidth_limit / 4 + SL_SMALL_FRAME_BYTES);
+    e->now_ns = now += 100 * kMs;
+    EXPECT_FALSE(sl_budget_allows_ping(e));
+    e->now_ns = now += 100 * kMs;
+    EXPECT_TRUE(sl_budget_allows_ping(e)) << "ACKs that never came no longer count";
+}
+
 TEST_F(SingleEngine, AntiEntropyUsesAtMostHalfOfBandwidth)
 {
     start();
