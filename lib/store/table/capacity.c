@@ -3,8 +3,10 @@
 
 #include <string.h>
 
-/* The pool splits a free block only if this much remains (UNITS_MIN in cold_pool.c). */
-#define REMAINDER_BYTES (4 * SL_COLD_UNIT_BYTES)
+#include "lib/store/table/cold_block.h"
+
+/* The pool splits a free block only if this much remains. */
+#define REMAINDER_BYTES (SL_COLD_UNITS_MIN * SL_COLD_UNIT_BYTES)
 
 /* A trial allocation. It starts like any cold record. */
 struct placeholder {

@@ -4,11 +4,10 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
+#include "lib/store/table/cold_block.h"
 
-/* Minimum block size, in 8-byte units. It fits a free block's header and its trailing size. */
-#define UNITS_MIN 4
-
-_Static_assert(SL_COLD_UNITS_MAX + UNITS_MIN < SL_COLD_SIZE_WORDS * 64, "each list has a bit");
+_Static_assert(SL_COLD_UNITS_MAX + SL_COLD_UNITS_MIN < SL_COLD_SIZE_WORDS * 64,
+               "each list has a bit");
 
 /*
  * Header of a free block. Freeing coalesces neighbors, so a free block never borders another one or
@@ -25,7 +24,7 @@ struct hole {
 static uint32_t bytes_to_units(size_t bytes)
 {
     uint32_t count = (uint32_t)((bytes + SL_COLD_UNIT_BYTES - 1) / SL_COLD_UNIT_BYTES);
-    return count > UNITS_MIN ? count : UNITS_MIN;
+    return count > SL_COLD_UNITS_MIN ? count : SL_COLD_UNITS_MIN;
 }
 
 bool sl_cold_pool_create(struct sl_cold_pool *pool, struct sl_arena *arena, uint64_t bytes,
@@ -34,7 +33,7 @@ bool sl_cold_pool_create(struct sl_cold_pool *pool, struct sl_arena *arena, uint
     memset(pool, 0, sizeof(*pool));
     uint64_t count = 1 + (bytes + SL_COLD_UNIT_BYTES - 1) / SL_COLD_UNIT_BYTES;
     SL_ASSERT(count < SL_COLD_PREV_FREE && bytes_to_units(max_record_bytes) <= SL_COLD_UNITS_MAX);
-    pool->large = bytes_to_units(max_record_bytes) + UNITS_MIN;
+    pool->large = bytes_to_units(max_record_bytes) + SL_COLD_UNITS_MIN;
     pool->holes = sl_arena_alloc(arena, pool->large + 1, sizeof(*pool->holes));
     pool->region = sl_arena_alloc(arena, count, sizeof(*pool->region));
     pool->unit_count = (uint32_t)count;
@@ -81,14 +80,14 @@ static void remove_free_block(struct sl_cold_pool *pool, uint32_t reference)
 }
 
 /*
- * Find a free block of exactly `size` units, or else the smallest that leaves at least UNITS_MIN
- * when split. Return its offset, or 0 if there is none.
+ * Find a free block of exactly `size` units, or else the smallest that leaves at least
+ * SL_COLD_UNITS_MIN when split. Return its offset, or 0 if there is none.
  */
 static uint32_t find_free_block(const struct sl_cold_pool *pool, uint32_t size)
 {
     if (pool->holes[size] != 0)
         return pool->holes[size];
-    uint32_t larger = size + UNITS_MIN;
+    uint32_t larger = size + SL_COLD_UNITS_MIN;
     uint64_t from = UINT64_MAX << larger % 64;
     for (uint32_t i = larger / 64; i < SL_COLD_SIZE_WORDS; i++, from = UINT64_MAX) {
         uint64_t sizes = pool->sizes[i] & from;
@@ -101,7 +100,7 @@ static uint32_t find_free_block(const struct sl_cold_pool *pool, uint32_t size)
 uint32_t sl_cold_pool_alloc(struct sl_cold_pool *pool, size_t bytes)
 {
     uint32_t size = bytes_to_units(bytes);
-    SL_ASSERT(size + UNITS_MIN <= pool->large);
+    SL_ASSERT(size + SL_COLD_UNITS_MIN <= pool->large);
     uint32_t reference = find_free_block(pool, size);
     if (reference != 0) {
         uint32_t rest = get_free_block(pool, reference)->size - size;
