@@ -401,6 +401,9 @@ static int exec_resync_handler(const struct sl_cli *cli, const char *program, bo
 /* Maximum number of messages queued for the handler. On overflow, the oldest is dropped. */
 #define MESSAGES_MAX 1024
 
+/* During a flood, report dropped messages in batches, so that the requests do not delay events. */
+#define DROPS_PER_REPORT 256
+
 struct events {
     struct sl_cli *cli;
     const char *program;          /* handler to run for each event, or NULL to print events */
@@ -415,8 +418,9 @@ struct events {
     uint64_t done_ns;    /* latest deadline in the reorder buffer */
     uint64_t rerun_ns;   /* when to retry a failed handler, or 0 if no retry is pending */
     struct reorder_buffer order;
-    json_t *up_set_event; /* undelivered "up-set-changed" event, or NULL */
-    json_t *messages;     /* array of deferred messages; NULL if messages are not deferred */
+    json_t *up_set_event;      /* undelivered "up-set-changed" event, or NULL */
+    json_t *messages;          /* array of deferred messages; NULL if messages are not deferred */
+    uint32_t unreported_drops; /* messages dropped from that array since the last report */
 };
 
 /* Buffer an event until wait_ns after the daemon received it. Returns false if out of memory. */
@@ -541,13 +545,32 @@ static bool skip_event_if_backlogged(struct events *ctx, const json_t *event)
     return skips;
 }
 
+/* Tell the node about dropped messages, so that it raises the messages-dropped alarm. */
+static void report_dropped_messages(struct events *ctx)
+{
+    json_auto_t *reply = NULL;
+    if (ctx->unreported_drops == 0)
+        return;
+    json_t *arguments = json_pack("{s:I}", "messages", (json_int_t)ctx->unreported_drops);
+    (void)request_on_new_connection(ctx->cli, "count-unread", arguments, &reply);
+    ctx->unreported_drops = 0;
+}
+
+static void count_dropped_message(struct events *ctx)
+{
+    ctx->missed++;
+    if (++ctx->unreported_drops == DROPS_PER_REPORT)
+        report_dropped_messages(ctx);
+}
+
 static void defer_message(struct events *ctx, json_t *message)
 {
     if (json_array_size(ctx->messages) == MESSAGES_MAX) {
         json_array_remove(ctx->messages, 0);
-        ctx->missed++;
+        count_dropped_message(ctx);
     }
-    ctx->missed += json_array_append(ctx->messages, message) != 0;
+    if (json_array_append(ctx->messages, message) != 0)
+        count_dropped_message(ctx);
 }
 
 /*
@@ -558,6 +581,7 @@ static void deliver_deferred_messages(struct events *ctx)
 {
     while (json_array_size(ctx->messages) > 0 && !sl_cli_wait_for_reply(ctx->cli, 0) &&
            fetch_newest_sequence(ctx->cli) <= ctx->last) {
+        report_dropped_messages(ctx);
         run_handler(ctx, json_array_get(ctx->messages, 0));
         json_array_remove(ctx->messages, 0);
     }

@@ -509,6 +509,13 @@ static uint64_t newest_event_sequence(const struct sl_node_access *node)
     return node->info != NULL && node->info(node->context, &info) == 0 ? info.last_event : 0;
 }
 
+/* Clients that may not read payloads lose nothing, and must not raise an alarm. */
+static void count_unread(const struct sl_call *call, uint64_t messages)
+{
+    if (call->is_admin && call->node->count_unread != NULL)
+        call->node->count_unread(call->node->context, messages);
+}
+
 /*
  * Count the messages that were overwritten or skipped before the event with this sequence number.
  * call->after starts at the newest event when the client subscribes, because a gap in the history
@@ -561,6 +568,22 @@ static int handle_events(struct sl_call *call)
     return SL_CALL_MORE;
 }
 
+/*
+ * Count messages that a subscriber dropped from its own queue. This request does not set
+ * needs_admin, because logging every call would flood the log.
+ */
+static int handle_count_unread(struct sl_call *call)
+{
+    json_int_t messages;
+    const int error = sl_call_unpack_arguments(call, "{s:I}", "messages", &messages);
+    if (error != 0)
+        return error;
+    if (messages < 0 || messages > UINT32_MAX)
+        return -EINVAL;
+    count_unread(call, (uint64_t)messages);
+    return 0;
+}
+
 static int handle_capture(struct sl_call *call)
 {
     const struct sl_node_access *node = call->node;
@@ -595,6 +618,7 @@ const struct sl_request sl_node_requests[] = {
     {"problems", .run = sl_problems_handle_request},
     {"keyring", .run = handle_keyring},
     {"events", .run = handle_events},
+    {"count-unread", .run = handle_count_unread},
     {"set-service", .needs_admin = true, .run = handle_set_service},
     {"reload", .needs_admin = true, .run = handle_reload},
     {"join", .needs_admin = true, .run = handle_join},

@@ -150,6 +150,22 @@ TEST_F(CliExec, MembershipEventsRunBeforePendingMessages)
     finish();
 }
 
+TEST_F(CliExec, MessagesDroppedFromHookQueueAreCountedAsUnread)
+{
+    const std::string log = dir_.file("log");
+    for (int i = 0; i < 1024 + 300; i++)
+        fake_.add_event(SL_EVENT_MESSAGE, "n3");
+    serve();
+    start({"--socket", path_, "events", "--follow", "--exec",
+           write_hook("[ $STARLING_EVENT = message ] || exit 0; echo $STARLING_MISSED >" + log +
+                      "; sleep 1000")});
+    await_lines(log, "300\n");
+    kill(pid_, SIGTERM);
+    finish();
+    server_.reset();
+    EXPECT_EQ(fake_.unread, 300u);
+}
+
 TEST_F(CliExec, HookSkipsPastEventsIfOnlyNewOnesAreRequested)
 {
     const std::string log = dir_.file("log");

@@ -204,6 +204,15 @@ int status_for_reader(const struct sl_node_access *node, const std::string &requ
     return got > 0 ? Reply(line).status : 0;
 }
 
+TEST_F(Control, CountUnreadIgnoresReadOnlyClientsAndRejectsNegativeCounts)
+{
+    const int fd = connect_client();
+    EXPECT_EQ(status_for_reader(fake_.node(), request("count-unread", R"("messages": 5)")), 0);
+    EXPECT_EQ(request_status(fd, "count-unread", R"("messages": -1)"), EINVAL);
+    EXPECT_EQ(request_status(fd, "count-unread", R"("messages": 3)"), 0);
+    EXPECT_EQ(fake_.unread, 3u);
+}
+
 TEST_F(Control, WritesByReadOnlyClientAreDeniedAndLogged)
 {
     testing::internal::CaptureStderr();
