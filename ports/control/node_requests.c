@@ -518,15 +518,15 @@ static void count_unread(const struct sl_call *call, uint64_t messages)
 
 /*
  * Count the messages that were overwritten or skipped before the event with this sequence number.
- * call->after starts at the newest event when the client subscribes, because a gap in the history
- * is not a loss. Clients that may not read payloads lose nothing, and must not raise an alarm.
+ * call->after starts at the newest event, because a gap in the history is not a loss. If the client
+ * resumes a subscription, it starts at the last event that the client received.
  */
 static void count_unread_messages(struct sl_call *call, uint64_t sequence)
 {
-    if (!call->is_stream || !call->is_admin || sequence <= call->after)
+    if (sequence <= call->after)
         return;
-    if (sequence > call->after + 1 && call->node->count_unread != NULL)
-        call->node->count_unread(call->node->context, sequence - call->after - 1);
+    if (sequence > call->after + 1)
+        count_unread(call, sequence - call->after - 1);
     call->after = sequence;
 }
 
@@ -539,7 +539,8 @@ static int handle_events(struct sl_call *call)
     if (error != 0)
         return error;
     if (call->is_first) {
-        const uint64_t newest = follows ? newest_event_sequence(call->node) : 0;
+        const bool is_resuming = follows && after > 0;
+        const uint64_t newest = is_resuming ? 0 : newest_event_sequence(call->node);
         call->cursor.sequence = (uint64_t)after;
         call->after = newest > (uint64_t)after ? newest : (uint64_t)after;
     }
@@ -555,6 +556,8 @@ static int handle_events(struct sl_call *call)
         if (call->has_event && call->cursor.lost > 0)
             /* Events were lost, so stop sending. The session then disconnects the slow client. */
             break;
+        if (call->cursor.lost > 0 && call->after < event.sequence)
+            call->after = event.sequence - 1; /* this gap may not contain any messages */
         call->cursor.lost = 0;
         call->has_event = true;
         if (event.type == SL_EVENT_MESSAGE && event.sequence < call->skip_messages_before)

@@ -362,6 +362,32 @@ TEST_F(Control, GapBeforeSubscriptionIsNotCountedAsUnread)
     EXPECT_EQ(fake_.unread, 0u);
 }
 
+TEST_F(Control, MessagesLostWhileReadingHistoryOrResumingAreCountedAsUnread)
+{
+    // Events 1 to 10 are gone. Of the messages that follow, only 20 and 50 remain. The fake node
+    // reports 41 as its newest event, so 42 to 50 arrive during the request.
+    const_cast<sl_node_access *>(fake_.node())->event = [](void *, sl_event_cursor *cursor,
+                                                           sl_feed_event *out) {
+        if (cursor->sequence == 50)
+            return 0;
+        cursor->lost = cursor->sequence < 10 ? 19 - cursor->sequence : 0;
+        out->sequence = cursor->sequence = cursor->sequence < 20 ? 20 : 50;
+        out->type = SL_EVENT_MESSAGE;
+        return 1;
+    };
+    const auto count_unread = [&](const std::string &fields) {
+        const int fd = connect_client();
+        fake_.unread = 0;
+        send_request(fd, "events", fields);
+        for (int i = 0; i < 2; i++)
+            EXPECT_EQ(read_reply(fd).text("type"), "message");
+        return fake_.unread;
+    };
+    EXPECT_EQ(count_unread(R"("after": 15)"), 8u);
+    EXPECT_EQ(count_unread(R"("after": 15, "follow": true)"), 4u + 29);
+    EXPECT_EQ(count_unread(R"("after": 5, "follow": true)"), 29u);
+}
+
 TEST_F(Control, LingeringSocketsSentByScmRightsDoNotBlockNewClients)
 {
     const int pass_rights = 83, yes = 1; // as before Linux 6.16
