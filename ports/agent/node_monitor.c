@@ -171,3 +171,11 @@ int sl_node_alarms(struct sl_node *node, struct sl_node_alarm *out, unsigned cou
     }
     return total;
 }
+
+int sl_node_count_unread(struct sl_node *node, unsigned messages)
+{
+    if (sl_node_engine(node) == NULL)
+        return -EBADF;
+    sl_feed_count_unread(node->feed, messages);
+    return 0;
+}

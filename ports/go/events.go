@@ -66,7 +66,7 @@ type Message struct {
 func (n *Node) Events() <-chan Event { return n.events }
 
 // Messages returns the channel of incoming messages, which is closed with the node. While 4,096 are
-// queued, new ones are dropped and counted; see [Node.Counters].
+// queued, new ones are dropped, which raises the alarm "messages-dropped"; see [Node.Alarms].
 func (n *Node) Messages() <-chan Message { return n.messages }
 
 // Send sends one unacknowledged datagram to a member. It can be lost, reordered, or duplicated.
@@ -116,6 +116,7 @@ func (n *Node) queueMessage(message Message) {
 	case n.messages <- message:
 	default:
 		n.droppedMessages.Add(1)
+		C.sl_node_count_unread(n.node, 1)
 	}
 }
 

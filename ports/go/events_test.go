@@ -69,10 +69,20 @@ func TestSlowReaderGetsOccasionalLostEvents(t *testing.T) {
 	}
 }
 
-func TestUnreadMessagesAreDroppedAndCounted(t *testing.T) {
-	n := Node{messages: make(chan Message, 100)}
-	for i := 0; i < 130; i++ {
+func TestUnreadMessagesAreCountedAndRaiseAlarm(t *testing.T) {
+	t.Parallel()
+	n := start(t, Config{Name: "a"})
+	for i := 0; i < queueSize+30; i++ {
 		n.queueMessage(Message{})
 	}
 	wantEqual(t, n.Counters()["go.messages_dropped"], 30)
+	wantEqual(t, n.Counters()["drops.count/MESSAGE_UNREAD"], 30)
+	eventually(func() bool {
+		for _, alarm := range n.Alarms() {
+			if alarm.Name == "messages-dropped" {
+				return true
+			}
+		}
+		return false
+	})
 }
