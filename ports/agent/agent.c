@@ -191,6 +191,7 @@ static void run_housekeeping(struct sl_source *source, short ready)
     const uint64_t now_ns = sl_loop_now_ns();
     source->due_ns = now_ns + SL_KEY_FILE_POLL_MS * MS_NS;
     (void)sl_node_set_unix_time(agent->node, now_ns, sl_time_ns(CLOCK_REALTIME));
+    sl_agent_udp_count_drops(agent);
     sl_agent_run_periodic_checks(agent);
 }
 

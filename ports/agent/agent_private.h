@@ -87,6 +87,8 @@ int sl_agent_udp_open(struct sl_agent *agent, const struct sl_agent_options *opt
 void sl_agent_udp_send(void *agent, const void *frame, size_t bytes, const struct sl_endpoint *to);
 /* Read a burst of datagrams from the socket and pass them to the node. */
 void sl_agent_udp_receive(struct sl_agent *agent);
+/* Count the datagrams that the kernel dropped from the socket as RX_MISSED. */
+void sl_agent_udp_count_drops(struct sl_agent *agent);
 
 /* ---- Watch.c ---- */
 

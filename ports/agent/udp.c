@@ -4,6 +4,7 @@
  * from its advertised address.
  */
 #include <errno.h>
+#include <linux/sock_diag.h>
 #include <unistd.h>
 
 #include "lib/starling/socket.h"
@@ -109,4 +110,14 @@ void sl_agent_udp_receive(struct sl_agent *agent)
         if (sl_loop_now_ns() >= end_ns)
             return;
     }
+}
+
+void sl_agent_udp_count_drops(struct sl_agent *agent)
+{
+    uint64_t *missed = &agent->node->own->counters.drops[SL_DROP_RX_MISSED];
+    uint32_t memory[SK_MEMINFO_VARS] = {0};
+    socklen_t bytes = sizeof(memory);
+    /* Add the difference, because the kernel's 32-bit counter wraps. */
+    if (getsockopt(agent->socket.fd, SOL_SOCKET, SO_MEMINFO, memory, &bytes) == 0)
+        sl_counter_add(missed, memory[SK_MEMINFO_DROPS] - (uint32_t)*missed);
 }

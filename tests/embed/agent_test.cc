@@ -613,4 +613,25 @@ TEST(Agent, RepeatedStartAndStopDoesNotLeak)
         std::this_thread::yield();
 }
 
+TEST(Agent, SocketOverflowRaisesOverloadAlarm)
+{
+    Agent a("a");
+    ASSERT_EQ(a.Start(), 0) << a.errbuf;
+    sockaddr_in address = {};
+    auto *any = reinterpret_cast<sockaddr *>(&address);
+    int fd = -1;
+    while (address.sin_family != AF_INET || ntohs(address.sin_port) != a.Claimed().port) {
+        socklen_t bytes = sizeof(address);
+        getsockname(++fd, any, &bytes);
+    }
+    const int smallest = 0;
+    ASSERT_EQ(setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &smallest, sizeof(smallest)), 0);
+    const char junk[4096] = {};
+    for (; AlarmText(a.Node(), "overload").empty(); usleep(10000)) {
+        for (int i = 0; i < 64; i++)
+            sendto(fd, junk, sizeof(junk), 0, any, sizeof(address));
+    }
+    EXPECT_NE(AlarmText(a.Node(), "overload").find("receive ring"), std::string::npos);
+}
+
 } // namespace
