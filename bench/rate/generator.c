@@ -454,9 +454,10 @@ int bench_generator_join_members(struct bench_generator *gen)
     const struct bench_target *target = &gen->target;
     const uint32_t count = gen->members.count;
     bool is_done = !target->is_in_use;
-    /* Use the node's own generation, because it could mistake an older one for a replay. */
+    /* The node treats an old generation, or one from before its start, as a possible replay. */
+    const uint64_t generation = RTE_MAX(sl_word_generation(target->word), (uint64_t)time(NULL)) + 1;
     for (uint32_t i = 0; !target->is_echo && i < count; i++)
-        gen->members.words[i] = sl_word(sl_word_generation(target->word), 1, SL_ALIVE);
+        gen->members.words[i] = sl_word(generation, 1, SL_ALIVE);
     gen->senders.gap = 1; /* keep the TX counter from running ahead of the clock */
     /* Stop for a signal only between batches, so that no emulated member is left alive. */
     for (uint32_t first = 1; is_done && !is_interrupted && !target->is_echo && first < count;

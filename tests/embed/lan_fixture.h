@@ -24,6 +24,7 @@ class LanCluster : public testing::TestWithParam<bool>
         }
         Credentials credentials;
         bool has_left = false; /* as in the daemon's saved state */
+        uint32_t clock_lag_s = 0;
     };
 
     Node &At(int number)
@@ -46,7 +47,7 @@ class LanCluster : public testing::TestWithParam<bool>
         char errbuf[SL_ERRBUF_SIZE] = "";
         host.Kill();
         host.events.clear();
-        host.options.unix_time_ns = kEpochS * kSecondNs + network.now_ns;
+        host.options.unix_time_ns = (kEpochS - host.clock_lag_s) * kSecondNs + network.now_ns;
         ASSERT_EQ(0, sl_node_create(&host.options, network.now_ns, &host.node, errbuf)) << errbuf;
         if (host.has_left) {
             ASSERT_EQ(0, sl_engine_disable_rejoin(host.node->engine, network.now_ns, nullptr, 0));

@@ -43,18 +43,30 @@ static enum trust classify_source(const struct sl_engine *e, const struct sl_mem
 }
 
 /*
- * Return false if the ALIVE record may be a replay. A restart loses the replay windows and
- * tombstones, so replayed frames could resurrect old members. A record is fresh if it was requested
- * or its generation is no older than this node's. A validated sender proves nothing: its reply
- * advanced only one of its replay windows, and even that one still accepts earlier frames. The
- * check applies only in the member phase.
+ * Return true if the member started so recently that this node would hold its tombstone had it
+ * departed. This uses the current wall clock, which may have been corrected since the node started.
+ */
+static bool is_generation_recent(const struct sl_engine *e, uint64_t word)
+{
+    uint64_t span_ns = e->now_ns - e->started_ns;
+    if (span_ns > e->config.dead_retention_ns)
+        span_ns = e->config.dead_retention_ns;
+    if (span_ns > e->config.left_retention_ns)
+        span_ns = e->config.left_retention_ns;
+    return sl_word_generation(word) >= (e->wall_us + (e->now_ns - span_ns) / 1000) / 1000000;
+}
+
+/*
+ * Return false if the ALIVE record may be a replay that would resurrect a departed member. A
+ * validated sender proves nothing: its reply advanced only one of its replay windows, and even that
+ * one still accepts earlier frames. Recent generations need no request, because requesting every
+ * claim would double the duration of a mass join.
  */
 static bool is_claim_fresh(const struct sl_engine *e, const struct sl_member_source *source,
                            const struct sl_record *record)
 {
     const struct sl_input *input = source->input;
-    return e->phase != SL_PHASE_MEMBER || source->is_solicited ||
-           sl_word_generation(record->word) >= sl_word_generation(e->self_word) ||
+    return source->is_solicited || is_generation_recent(e, record->word) ||
            (input->header.type == SL_FRAME_SYNC &&
             input->header.probe == sl_admission_request_cookie(e, record->id, &input->from));
 }
