@@ -5,6 +5,7 @@
 #include "lib/api/certificates.h"
 #include "lib/api/message.h"
 #include "lib/gossip/detect/detect_state.h"
+#include "lib/gossip/member/admission.h"
 #include "lib/gossip/member/self.h"
 #include "lib/gossip/member/signing.h"
 #include "lib/modules/aggregate/aggregate.h"
@@ -79,9 +80,10 @@ class CertificateExpiry : public VipLease, public testing::WithParamInterface<sl
         thief.Kill();
         Isolate(e);
         Restart(e);
-        InjectRecord(e, thief, claim, bytes);
-        Run(300);
         const uint64_t id = c.node->engine->self_id;
+        InjectRecord(e, thief, claim, bytes, false,
+                     sl_admission_request_cookie(e.node->engine, id, &thief.endpoint));
+        Run(300);
         ASSERT_TRUE(sl_engine_id_is_cert_expired(e.node->engine, id));
         network.blocked_links.clear();
         EXPECT_TRUE(network.Until([&] { return e.Sees(c) && c.Sees(e); }, 5000));

@@ -4,6 +4,7 @@
 
 #include "lib/api/service.h"
 #include "lib/gossip/node/core.h"
+#include "lib/gossip/sync/sync_state.h"
 #include "lib/modules/authority/policy.h"
 #include "lib/modules/authority/policy_api.h"
 #include "lib/wire/frame.h"
@@ -213,7 +214,8 @@ TEST_P(ClusterMerge, NodeWithDeadSeedsJoinsThroughTheOnlySurvivor)
         /* The restarted node learns of the members from gossip, but its queries are lost. */
         network.filter = [&](const sl_endpoint &to, const auto &frame) {
             return !sl_endpoint_equal(&to, &At(12).endpoint) ||
-                   frame[SL_HEADER_TYPE_AT] != SL_FRAME_SYNC;
+                   sl_be32_load(&frame[SL_HEADER_PROBE_AT]) !=
+                       At(12).node->engine->sync->join.query_number;
         };
         Start(12, {1});
         for (int number = 2; number <= 11; number++)

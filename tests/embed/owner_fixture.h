@@ -178,13 +178,14 @@ class VipLease : public testing::Test
         return sl_group_id_from_config(&a.node->engine->cluster, &group);
     }
 
-    /* Inject a record into the engine of `to` as if `from` had sent it. */
+    /* Inject a record from `from` into the engine of `to`, as gossip or as a sync reply. */
     void InjectRecord(Member &to, const Member &from, const uint8_t *record, uint32_t bytes,
-                      bool is_by_group = false)
+                      bool is_by_group = false, uint32_t sync_number = 0)
     {
         std::vector<uint64_t> storage(sl_input_bytes(SL_FRAME_BYTES) / 8 + 1);
         sl_input *input = reinterpret_cast<sl_input *>(storage.data());
-        input->header.type = SL_FRAME_GOSSIP;
+        input->header.type = sync_number != 0 ? SL_FRAME_SYNC : SL_FRAME_GOSSIP;
+        input->header.probe = sync_number;
         input->header.sender_id = sl_node_member_id(to.node, from.name.c_str());
         input->from = from.endpoint;
         input->used_cluster_key = is_by_group;
