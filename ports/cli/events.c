@@ -641,9 +641,10 @@ static int receive_events(struct events *ctx, bool follow)
 {
     json_auto_t *event = NULL;
     bool more = true;
-    int code =
-        sl_cli_send(ctx->cli, "events",
-                    json_pack("{s:I, s:b}", "after", (json_int_t)ctx->last, "follow", follow));
+    const bool wants_messages = !ctx->no_users && !ctx->only_up_set;
+    int code = sl_cli_send(ctx->cli, "events",
+                           json_pack("{s:I, s:b, s:b}", "after", (json_int_t)ctx->last, "follow",
+                                     follow, "count_unread", wants_messages));
     while (code == SL_CLI_OK && more) {
         if (follow)
             code = reorder_buffer_print_expired(&ctx->order, ctx->cli, sl_time_ns(CLOCK_MONOTONIC));

@@ -533,8 +533,9 @@ static void count_unread_messages(struct sl_call *call, uint64_t sequence)
 static int handle_events(struct sl_call *call)
 {
     json_int_t after = 0;
-    int follows = 0;
-    int error = sl_call_unpack_arguments(call, "{s?I, s?b}", "after", &after, "follow", &follows);
+    int follows = 0, counts_unread = 1;
+    int error = sl_call_unpack_arguments(call, "{s?I, s?b, s?b}", "after", &after, "follow",
+                                         &follows, "count_unread", &counts_unread);
     call->is_stream = follows;
     if (error != 0)
         return error;
@@ -562,7 +563,8 @@ static int handle_events(struct sl_call *call)
         call->has_event = true;
         if (event.type == SL_EVENT_MESSAGE && event.sequence < call->skip_messages_before)
             continue;
-        count_unread_messages(call, event.sequence);
+        if (counts_unread)
+            count_unread_messages(call, event.sequence);
         json_t *line = sl_event_to_json(&event, sl_control_instance_id());
         if (!call->is_admin)
             sl_event_json_redact(line);

@@ -166,6 +166,27 @@ TEST_F(CliExec, MessagesDroppedFromHookQueueAreCountedAsUnread)
     EXPECT_EQ(fake_.unread, 300u);
 }
 
+TEST_F(CliExec, LostMessagesAreCountedOnlyIfHookReceivesMessages)
+{
+    // The fake node reports 41 as its newest event, so 42 to 49 are lost during the request.
+    const_cast<sl_node_access *>(fake_.node())->event = [](void *, sl_event_cursor *cursor,
+                                                           sl_feed_event *out) {
+        if (cursor->sequence == 50)
+            return 0;
+        out->sequence = cursor->sequence = 50;
+        out->type = SL_EVENT_MESSAGE;
+        return 1;
+    };
+    for (const std::string filter : {"--members", "--up-set", "--user"}) {
+        fake_.unread = 0;
+        serve();
+        start({"--socket", path_, "events", filter, "--exec", write_hook("true")});
+        finish();
+        server_.reset();
+        EXPECT_EQ(fake_.unread, filter == "--user" ? 8u : 0u) << filter;
+    }
+}
+
 TEST_F(CliExec, HookSkipsPastEventsIfOnlyNewOnesAreRequested)
 {
     const std::string log = dir_.file("log");
