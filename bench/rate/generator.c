@@ -454,8 +454,9 @@ int bench_generator_join_members(struct bench_generator *gen)
     const struct bench_target *target = &gen->target;
     const uint32_t count = gen->members.count;
     bool is_done = !target->is_in_use;
-    /* The node treats an old generation, or one from before its start, as a possible replay. */
-    const uint64_t generation = RTE_MAX(sl_word_generation(target->word), (uint64_t)time(NULL)) + 1;
+    /* The node treats an old generation as a possible replay. Add a day to allow for clock skew. */
+    const uint64_t generation =
+        RTE_MAX(sl_word_generation(target->word), (uint64_t)time(NULL)) + 86400;
     for (uint32_t i = 0; !target->is_echo && i < count; i++)
         gen->members.words[i] = sl_word(generation, 1, SL_ALIVE);
     gen->senders.gap = 1; /* keep the TX counter from running ahead of the clock */

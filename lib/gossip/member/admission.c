@@ -43,16 +43,19 @@ static enum trust classify_source(const struct sl_engine *e, const struct sl_mem
 }
 
 /*
- * Return true if the member started so recently that this node would hold its tombstone had it
- * departed. This uses the current wall clock, which may have been corrected since the node started.
+ * How long after a member's start its claim is admitted without a request. This must cover a mass
+ * join and ordinary clock skew, but also bounds the age of a replay that can succeed.
+ */
+#define RECENT_START_NS (120 * SL_SECOND_NS)
+
+/*
+ * Return true if the member started recently, and not before this node. This uses the current wall
+ * clock, which may have been corrected since the node started.
  */
 static bool is_generation_recent(const struct sl_engine *e, uint64_t word)
 {
-    uint64_t span_ns = e->now_ns - e->started_ns;
-    if (span_ns > e->config.dead_retention_ns)
-        span_ns = e->config.dead_retention_ns;
-    if (span_ns > e->config.left_retention_ns)
-        span_ns = e->config.left_retention_ns;
+    const uint64_t uptime_ns = e->now_ns - e->started_ns;
+    const uint64_t span_ns = uptime_ns < RECENT_START_NS ? uptime_ns : RECENT_START_NS;
     return sl_word_generation(word) >= (e->wall_us + (e->now_ns - span_ns) / 1000) / 1000000;
 }
 
