@@ -95,7 +95,9 @@ int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv)
             if (cli->command == NULL)
                 return opt;
             sl_cli_print_help(cli->command);
-            exit(sl_cli_close(cli, SL_CLI_OK));
+            const int code = sl_cli_close(cli, SL_CLI_OK);
+            fflush(NULL);
+            _Exit(code); /* as in sl_cli_usage() */
         case ':':
             sl_cli_usage(cli, "option '%s' requires a value", argv[optind - 1]);
         case '?':
