@@ -12,6 +12,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "tests/lab/fixture/config_race.h"
 #include "tests/lab/fixture/inside.h"
 
 namespace lab
@@ -195,6 +196,20 @@ TEST_F(Sandbox, ReloadReadsRootOnlyFiles)
     configure("auth = sha1\npassword_file = " + root_only_dir + "/password\n");
     EXPECT_NE(reload().find("bfd.password_file"), std::string::npos);
     EXPECT_EQ(node->run_cli({"reload"})->wait_exit(), 0);
+}
+
+TEST_F(Sandbox, FileReplacedDuringReloadKeepsBfdPassword)
+{
+    configure("[bfd]\npeers = 10.77.0.9\nauth = sha1\n");
+    const std::string prefix = run({"cat", node->config}) + "password_file = " + root_only_dir;
+    std::ofstream(root_only_dir + "/a") << "first\n";
+    std::ofstream(root_only_dir + "/b") << "second\n";
+    std::ofstream(node->config) << prefix << "/a\n";
+    ASSERT_TRUE(starts({"--port.device=af_packet:eth0", "--port.address=10.77.0.8/24"}));
+    EXPECT_NE(reload_while_replacing(*node, prefix + "/a\n", prefix + "/b\n").find("cannot read"),
+              std::string::npos);
+    std::ofstream(node->config) << prefix << "/a\n";
+    EXPECT_EQ(reload(), "applied:         nothing\n");
 }
 
 TEST_F(Sandbox, ReloadRotatesBfdPasswordOnlyIfReadable)

@@ -91,7 +91,10 @@ uint32_t sl_bfd_mgr_list_sessions(const struct sl_bfd_mgr *mgr, uint64_t *after,
  */
 #define SL_BFD_PASSWORD_KEY "bfd.password_file"
 
-/* Broker job (ports/os/broker.h) that opens the password file. `arguments` is starlingd's argv. */
+/*
+ * Broker job (ports/os/broker.h) that returns a pipe with the path and first bytes of the password
+ * file. `arguments` is starlingd's argv.
+ */
 int sl_bfd_password_open(const char *key, const void *arguments);
 
 /*
