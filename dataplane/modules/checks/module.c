@@ -1,20 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Health checks in starlingd: turns the runner's reports into announcements and alarms. */
 #include <errno.h>
-#include <fcntl.h>
-#include <pwd.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
+#include <sys/socket.h>
 
-#include "dataplane/config/option_value.h"
 #include "dataplane/config/options_load.h"
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/checks/results.h"
 #include "dataplane/modules/checks/runner.h"
 #include "lib/api/macros.h"
-#include "ports/modules/authority/http.h"
-#include "ports/os/broker.h"
 #include "ports/os/plain_text.h"
 
 /*
@@ -28,7 +22,6 @@
 #define ALARM_NS              (4 * SL_SECOND_NS)
 /* Maximum number of failed-check alarms, which leaves space in the alarm table for other kinds. */
 #define ALARMS_MAX            8
-#define VALIDATE_JOB          "check.*"
 
 static struct sl_source source = {.fd = -1, .events = POLLIN};
 static struct sl_check_report report;
@@ -53,66 +46,13 @@ void sl_checks_subscribe(struct sl_source *s)
     subscriber = s;
 }
 
-static int validate_prerequisites(const struct sl_check_options *checks, char *errbuf, size_t size)
-{
-    for (const struct sl_check_config *c = checks->all; c < checks->all + checks->count; c++) {
-        if (c->user[0] != '\0' && getpwnam(c->user) == NULL)
-            return sl_option_format_error(
-                errbuf, size, "[check %s]: no user '%s'; create it with useradd --system", c->name,
-                c->user);
-        if (c->http[0] != '\0' && !sl_http_load_libcurl())
-            return sl_option_format_error(errbuf, size,
-                                          "[check %s]: cannot load libcurl; install it", c->name);
-    }
-    return 0;
-}
-
 static int validate_checks(struct sl_daemon *d)
 {
     char errbuf[SL_OPTIONS_ERRBUF_SIZE];
-    const int rc = validate_prerequisites(&d->options->checks, errbuf, sizeof(errbuf));
+    const int rc = sl_check_validate_prerequisites(&d->options->checks, errbuf, sizeof(errbuf));
     if (rc != 0)
         SL_LOG(SL_LOG_ERROR, "%s", errbuf);
     return rc;
-}
-
-static _Noreturn void write_validation_result(const struct sl_reload *reload, int fd)
-{
-    static struct sl_options fresh; /* too large for the stack */
-    char errbuf[SL_OPTIONS_ERRBUF_SIZE] = "";
-    if (sl_options_load(&fresh, reload->argc, reload->argv, stderr, errbuf, sizeof(errbuf)) ==
-            SL_OPTIONS_RUN &&
-        validate_prerequisites(&fresh.checks, errbuf, sizeof(errbuf)) == 0)
-        errbuf[0] = '\0';
-    _exit(write(fd, errbuf, strlen(errbuf) + 1) < 0);
-}
-
-/*
- * Validate the new health checks in the privileged broker, because the sandboxed daemon cannot look
- * up users or load libraries. Fork to keep those libraries out of the broker. Return a pipe with
- * the error message, which may be empty.
- */
-static int validate_checks_in_broker(const char *name, const void *reload)
-{
-    int ends[2];
-    (void)name;
-    if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
-        return -errno;
-    const pid_t child = fork();
-    if (child == 0)
-        write_validation_result(reload, ends[1]);
-    const int rc = child < 0 ? -errno : ends[0];
-    close(ends[1]);
-    if (child < 0)
-        close(ends[0]);
-    else
-        waitpid(child, NULL, 0);
-    return rc;
-}
-
-static void add_broker_jobs(const struct sl_daemon *d)
-{
-    sl_broker_add_job(validate_checks_in_broker, VALIDATE_JOB, &d->reload);
 }
 
 /* List the checks until the runner first reports them, so that they fail if it never does. */
@@ -280,27 +220,18 @@ static bool have_checks_changed(const struct sl_reload *reload)
 
 static bool accepts_reload(struct sl_reload *reload)
 {
-    if (!have_checks_changed(reload))
-        return true;
-    const int fd = sl_broker_run_job(validate_checks_in_broker, VALIDATE_JOB, reload);
-    if (fd < 0 || read(fd, reload->result.error, sizeof(reload->result.error)) <= 0)
-        snprintf(reload->result.error, sizeof(reload->result.error),
-                 "cannot validate the health checks: %s; reload again, or restart starlingd",
-                 strerror(fd < 0 ? -fd : EIO));
-    if (fd >= 0)
-        close(fd);
-    return reload->result.error[0] == '\0';
+    return !have_checks_changed(reload) || source.fd < 0 ||
+           sl_check_runner_prepare(&reload->fresh->checks, reload->result.error,
+                                   sizeof(reload->result.error)) == 0;
 }
 
-/* Tell the check runner to reload, unless there are no checks before or after. */
 static void reload_checks(struct sl_reload *reload)
 {
     struct sl_check_options *checks = &reload->options->checks;
-    const bool has_checks =
-        checks->count > 0 || report.count > 0 || reload->fresh->checks.count > 0;
-    const bool is_applied = has_checks && source.fd >= 0 && !removes_check_used_by_group(reload) &&
-                            send(source.fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
-    if (have_checks_changed(reload))
+    const bool has_changed = have_checks_changed(reload);
+    const bool is_applied = has_changed && source.fd >= 0 && !removes_check_used_by_group(reload) &&
+                            sl_check_runner_commit();
+    if (has_changed)
         sl_reload_append_option(is_applied ? reload->result.applied : reload->result.waiting,
                                 "check", "*");
     if (is_applied)
@@ -314,7 +245,6 @@ static const struct sl_task tasks[] = {{.open = start_monitoring}};
 
 const struct sl_daemon_module sl_checks_daemon_module = {
     .check = validate_checks,
-    .add_jobs = add_broker_jobs,
     .prepare = start_runner,
     .tasks = tasks,
     .task_count = SL_COUNT_OF(tasks),

@@ -4,8 +4,11 @@
  * The check runner, a process outside the daemon's sandbox. A supervisor restarts it if it dies.
  *
  * It sends an array of struct sl_check_status as one message, after every change and as a
- * heartbeat. The daemon can only ask for a reload, by sending a byte. The runner then reads the
- * configuration file itself, so a compromised daemon cannot choose what it runs.
+ * heartbeat.
+ *
+ * A reload is a two-phase commit. The supervisor first reads the configuration file itself, so a
+ * compromised daemon cannot choose what runs. The daemon commits only if both have read the same
+ * checks. Runners get the committed checks from the supervisor, and never read the file.
  *
  * The supervisor exists even without checks, because the sandboxed daemon cannot fork it later.
  * There are no heartbeats while there are no checks.
@@ -28,3 +31,16 @@ struct sl_check_report {
 
 /** Fork the runner, before the daemon has threads or keys. Return a socket to it, or -errno. */
 int sl_check_runner_start(const struct sl_check_options *checks, int argc, char *const argv[]);
+
+/**
+ * Make the supervisor read and validate the checks in the configuration file. Block for up to two
+ * seconds. Return 0 if they equal `expected`, or -EINVAL with a message in `errbuf`.
+ */
+int sl_check_runner_prepare(const struct sl_check_options *expected, char *errbuf, size_t size);
+
+/** Apply the prepared checks. Return false if the supervisor has exited. */
+bool sl_check_runner_commit(void);
+
+/** Check that the users and libraries exist. Return 0, or -EINVAL with a message in `errbuf`. */
+int sl_check_validate_prerequisites(const struct sl_check_options *checks, char *errbuf,
+                                    size_t size);

@@ -5,6 +5,7 @@
 #include <fstream>
 #include <regex>
 
+#include "tests/lab/fixture/config_race.h"
 #include "tests/lab/fixture/node.h"
 #include "tests/lab/test_paths.h"
 #include "tests/unit/service_manager.h"
@@ -57,6 +58,16 @@ class HealthChecks : public LabTest
     testing::AssertionResult shows(const std::string &output)
     {
         return node().await_output({"info"}, output);
+    }
+    /* Returns a passing check whose runs marker_appears() detects. */
+    std::string marker_check()
+    {
+        return "[check marker]\ntimeout = 1m\ncommand = touch " + file + "\n";
+    }
+    testing::AssertionResult marker_appears()
+    {
+        unlink(file.c_str());
+        return await("the check runs", [&] { return access(file.c_str(), F_OK) == 0; });
     }
     bool has_metric(const std::string &name_and_value)
     {
@@ -302,15 +313,79 @@ TEST_F(HealthChecks, SupervisorSleepsWhileThereAreNoChecks)
     EXPECT_EQ(Process({"pgrep", "-P", supervisor}).wait_exit(), 1);
 }
 
-TEST_F(HealthChecks, FirstCheckFailsIfRunnerNeverStarts)
+TEST_F(HealthChecks, FirstCheckNeedsRestartIfSupervisorIsDead)
+{
+    start("");
+    ASSERT_TRUE(becomes("alive"));
+    kill(child_of(node().process().pid()), SIGKILL);
+    EXPECT_NE(reload(marker_check()).find("restart"), std::string::npos);
+    EXPECT_TRUE(has_metric("failing\": 0\\b"));
+}
+
+TEST_F(HealthChecks, RunnerKeepsItsChecksIfSupervisorIsDead)
+{
+    start(marker_check());
+    ASSERT_TRUE(becomes("alive"));
+    kill(child_of(node().process().pid()), SIGKILL);
+    EXPECT_NE(reload("").find("restart starlingd"), std::string::npos);
+    EXPECT_TRUE(marker_appears());
+    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+}
+
+TEST_F(HealthChecks, FileCorruptedBeforeSupervisorReadsFirstCheckFailsTheReload)
 {
     start("");
     ASSERT_TRUE(becomes("alive"));
     const pid_t supervisor = child_of(node().process().pid());
     kill(supervisor, SIGSTOP);
-    reload("[check a]\ncommand = true\n");
-    kill(supervisor, SIGKILL);
-    EXPECT_TRUE(becomes("unhealthy"));
+    EXPECT_NE(reload("[check a]\ncommand = true\n").find("reload again"), std::string::npos);
+    std::ofstream(node().config) << "corrupt\n";
+    kill(supervisor, SIGCONT);
+    EXPECT_EQ(reload(marker_check()), "applied:         check.*\n") << "ignore the late reply";
+    EXPECT_TRUE(marker_appears());
+    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+}
+
+TEST_F(HealthChecks, FirstCheckSurvivesCorruptedFileAndRunnerRestart)
+{
+    start("");
+    ASSERT_TRUE(becomes("alive"));
+    ASSERT_EQ(reload(marker_check()), "applied:         check.*\n");
+    std::ofstream(node().config) << "corrupt\n";
+    ASSERT_TRUE(marker_appears());
+    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+    kill(child_of(child_of(node().process().pid())), SIGKILL);
+    ASSERT_TRUE(cluster[0]->await_event("down", "n2"));
+    ASSERT_TRUE(becomes("alive"));
+    EXPECT_TRUE(marker_appears());
+}
+
+TEST_F(HealthChecks, StalledRunnerAppliesReloadAfterFileIsRemoved)
+{
+    start("[check a]\ntimeout = 1m\ncommand = true\n");
+    ASSERT_TRUE(becomes("alive"));
+    const pid_t runner = child_of(child_of(node().process().pid()));
+    kill(runner, SIGSTOP);
+    EXPECT_EQ(reload(marker_check()), "applied:         check.*\n");
+    unlink(node().config.c_str());
+    kill(runner, SIGCONT);
+    EXPECT_TRUE(marker_appears());
+}
+
+TEST_F(HealthChecks, FileReplacedDuringReloadChangesNothing)
+{
+    start(marker_check());
+    ASSERT_TRUE(becomes("alive"));
+    const std::string failing = base_config + "[check a]\ncommand = false\n";
+    EXPECT_EQ(reload_while_replacing(node(), base_config + marker_check(), failing),
+              "applied:         nothing\n");
+    ASSERT_NE(reload_while_replacing(node(), base_config, failing).find("changed during"),
+              std::string::npos);
+    EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+    kill(child_of(child_of(node().process().pid())), SIGKILL);
+    ASSERT_TRUE(cluster[0]->await_event("down", "n2"));
+    EXPECT_TRUE(becomes("alive")) << "the next runner must not use the rejected checks";
+    EXPECT_TRUE(marker_appears());
 }
 } // namespace
 } // namespace lab
