@@ -131,11 +131,13 @@ TEST_F(HealthChecks, NodeWithStalePidFileIsNeverUpEvenAcrossRestart)
     run({"touch", "-d", "1 minute ago", file});
     start("[check web]\npid_file = " + file, booted_at("now"));
     ASSERT_TRUE(becomes("unhealthy"));
-    /* A restart within the same second keeps the generation, and refutes instead. */
-    const Incarnation before = cluster[0]->incarnation_of("n2");
+    /* Two runs that start in the same second can have the same claim, which hides the restart. */
+    const auto generation = [&] { return cluster[0]->incarnation_of("n2").first; };
+    const long long before = generation();
+    ASSERT_TRUE(await("the next second begins", [&] { return time(nullptr) > before; }));
     node().crash();
     node().start(SLOW_PROBES, booted_at("now"));
-    EXPECT_TRUE(await("n2 is back", [&] { return cluster[0]->incarnation_of("n2") > before; }));
+    EXPECT_TRUE(await("n2 is back", [&] { return generation() > before; }));
     EXPECT_TRUE(shows("newer than the file"));
     EXPECT_FALSE(cluster[0]->reported("up", "n2"));
     run({"touch", file});

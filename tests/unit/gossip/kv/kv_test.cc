@@ -74,6 +74,22 @@ TEST_F(Kv, RestartDiscardsEarlierKeys)
         [&] { return all_read(3, "load", "1") && all_read(3, "zone", "-"); }, 60 * kS));
 }
 
+// Both runs have the same claim, so peers cannot rely on the state word to discard the keys.
+TEST_F(Kv, RestartInSameSecondDiscardsEarlierKeys)
+{
+    form(cluster, 5);
+    set(3, "load", "17");
+    set(3, "zone", "a");
+    ASSERT_TRUE(cluster.run_until([&] { return all_read(3, "zone", "a"); }, 10 * kS));
+    const uint64_t before = cluster.node(3).word();
+    cluster.kill(3);
+    cluster.start(3, {1});
+    EXPECT_EQ(set(3, "load", "1"), 0);
+    EXPECT_TRUE(cluster.run_until(
+        [&] { return all_read(3, "load", "1") && all_read(3, "zone", "-"); }, 10 * kS));
+    EXPECT_EQ(cluster.node(1).word_of("n3"), before);
+}
+
 // A host without an RTC boots in 1970 and may never synchronize its clock.
 TEST_F(Kv, ReplicatesWithMemberWhoseClockIsIn1970)
 {
