@@ -24,8 +24,9 @@ void sl_key_epoch_mgr_poll(struct sl_key_epoch_mgr *mgr, struct sl_seal_node *no
     /* Detect a new key epoch by its salt, because workers can also start one. */
     const uint32_t salt = sl_key_epoch_load(node).salt;
     if (salt != mgr->salt)
-        SL_LOG(SL_LOG_NOTICE, "this host's clock or packet counters jumped, possibly because a VM "
-                              "snapshot was restored; the node now encrypts with new keys");
+        SL_LOG(SL_LOG_NOTICE, "this host's clock or packet counters jumped, possibly because the "
+                              "node started twice within a second or a VM snapshot was restored; "
+                              "the node now encrypts with new keys");
     mgr->salt = salt;
 }
 
