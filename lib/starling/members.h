@@ -20,7 +20,7 @@ struct sl_member {
     size_t size_bytes;
     /** Member ID; see sl_node_member_id(). */
     uint64_t id;
-    /** Identifies one run of the member. It increases when the member restarts. */
+    /** Identifies one run of the member. Increases on restart, unless in the same second. */
     uint64_t generation;
     /** A value of #sl_liveness. */
     uint32_t status;
