@@ -370,7 +370,8 @@ static void run_tick(struct emulator *emu)
     while (bytes < SL_FRAME_BYTES_MIN &&
            (emu->first_reported > emu->first_crashed || emu->restarts > 0))
         bytes += write_update(emu, frame + bytes, SL_FRAME_BYTES - bytes);
-    if (bytes > write_header(emu, frame, sender, SL_FRAME_GOSSIP, 0))
+    const uint32_t timestamp_s = (uint32_t)(sl_time_ns(CLOCK_REALTIME) / SL_SECOND_NS);
+    if (bytes > write_header(emu, frame, sender, SL_FRAME_GOSSIP, timestamp_s))
         send_from_member(emu, sender, frame, bytes);
 }
 

@@ -406,7 +406,9 @@ static void send_join(struct bench_generator *gen, uint32_t number)
     struct rte_mbuf *m = alloc_mbuf(gen);
     identity.v4 = (struct sl_endpoint){0};
     *(sl_endpoint_is_v4(&gen->config.from) ? &identity.v4 : &identity.v6) = gen->config.from;
-    uint8_t *records = write_frame_header(gen, m, SL_FRAME_GOSSIP, number, 0) + SL_HEADER_BYTES;
+    const uint32_t timestamp_s = (uint32_t)(sl_time_ns(CLOCK_REALTIME) / SL_SECOND_NS);
+    uint8_t *records =
+        write_frame_header(gen, m, SL_FRAME_GOSSIP, number, timestamp_s) + SL_HEADER_BYTES;
     const uint32_t bytes = sl_record_write_alive(records, SL_FRAME_BYTES, gen->members.ids[number],
                                                  gen->members.words[number], &identity);
     seal_and_encapsulate(gen, m, number, CONTROL_SENDER, SL_HEADER_BYTES + bytes);

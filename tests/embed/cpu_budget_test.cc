@@ -53,6 +53,7 @@ class CpuBudget : public VipLease
         header.type = type;
         header.cluster_id = engine->cluster.id;
         header.sender_id = sender_id;
+        header.probe = sl_frame_is_gossip(type) ? sl_engine_timestamp_s(engine) : 0;
         header.unsettled = 1;
         sl_header_write(frame, &header);
         sl_header_set_counter(frame, 0, 1);

@@ -185,7 +185,8 @@ class VipLease : public testing::Test
         std::vector<uint64_t> storage(sl_input_bytes(SL_FRAME_BYTES) / 8 + 1);
         sl_input *input = reinterpret_cast<sl_input *>(storage.data());
         input->header.type = sync_number != 0 ? SL_FRAME_SYNC : SL_FRAME_GOSSIP;
-        input->header.probe = sync_number;
+        input->header.probe =
+            sync_number != 0 ? sync_number : sl_engine_timestamp_s(to.node->engine);
         input->header.sender_id = sl_node_member_id(to.node, from.name.c_str());
         input->from = from.endpoint;
         input->used_cluster_key = is_by_group;

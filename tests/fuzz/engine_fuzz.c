@@ -9,6 +9,7 @@
 #include "lib/api/tags.h"
 #include "lib/base/assert.h"
 #include "lib/base/hash.h"
+#include "lib/gossip/node/core.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record.h"
 #include "tests/fuzz/fuzz.h"
@@ -139,6 +140,8 @@ static void receive_input(struct run *r)
     input->header.type =
         (uint8_t)(SL_FRAME_PING + consume(r, 1) % (SL_FRAME_PULL - SL_FRAME_PING + 1));
     input->header.probe = (uint32_t)consume(r, 3);
+    if (sl_frame_is_gossip(input->header.type)) /* half of the timestamps are current */
+        input->header.probe = sl_engine_timestamp_s(r->engine) - input->header.probe % 8;
     input->header.sender_id = consume_id(r);
     input->header.view_hash = consume(r, 2);
     input->header.unsettled = (uint16_t)consume(r, 1);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "tests/unit/puppet.h"
 
+#include "lib/gossip/node/core.h"
+
 Puppet::Puppet(Cluster &cluster, int number_, const std::string &name_)
     : name(name_), number(number_), endpoint(Cluster::address_of(number_)), cluster_(cluster),
       hash_(sl_cluster_from_name("test"))
@@ -75,12 +77,16 @@ void Puppet::deliver(ClusterNode &to, std::vector<uint8_t> frame,
 
 void Puppet::gossip(ClusterNode &to, const std::vector<std::vector<uint8_t>> &records)
 {
-    deliver(to, make_frame(SL_FRAME_GOSSIP, 0), records);
+    deliver(to, make_frame(SL_FRAME_GOSSIP, sl_engine_timestamp_s(to.engine)), records);
 }
 
 void Puppet::sync(ClusterNode &to, uint32_t probe, const std::vector<std::vector<uint8_t>> &records)
 {
-    deliver(to, make_frame(SL_FRAME_SYNC, probe), records);
+    std::vector<uint8_t> frame = make_frame(SL_FRAME_SYNC, probe);
+    sl_sync_body body = {};
+    body.salt = (uint64_t)sl_engine_timestamp_s(to.engine) << 32;
+    sl_sync_body_write(frame.data(), &body);
+    deliver(to, std::move(frame), records);
 }
 
 void Puppet::probe_frame(ClusterNode &to, sl_frame_type type, uint32_t probe,

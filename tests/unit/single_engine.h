@@ -119,6 +119,7 @@ class SingleEngine : public ::testing::Test
         memset(input_.data(), 0, sizeof(*input));
         input->received_ns = now;
         input->header.type = (uint8_t)type;
+        input->header.probe = sl_frame_is_gossip(type) ? sl_engine_timestamp_s(e) : 0;
         input->header.sender_id = id_of(kMembers);
         input->header.unsettled = 1;
         input->from = address(kMembers);

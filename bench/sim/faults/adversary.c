@@ -244,9 +244,10 @@ static void send_unsolicited_forgery(struct sim_world *world, const struct sim_a
                          ? sim_forgery_pick_member(&forgery)
                          : attack->node;
     const uint32_t type = 1 + sim_forgery_pick_bit(&forgery, attack->frame_types, SL_FRAME_STATE);
+    const uint32_t probe = (uint32_t)sim_forgery_fuzz_value(
+        &forgery, sim_forgery_rand_below(&forgery, 1u << 30), UINT32_MAX);
     write_header(&forgery, (uint8_t)type,
-                 (uint32_t)sim_forgery_fuzz_value(
-                     &forgery, sim_forgery_rand_below(&forgery, 1u << 30), UINT32_MAX));
+                 sl_frame_is_gossip((uint8_t)type) ? (uint32_t)sim_world_unix_s(world) : probe);
     write_body(&forgery);
     if (attack->topic == SIM_ABOUT_COUNTERS && type == SL_FRAME_NACK)
         write_old_counter(&forgery);

@@ -90,7 +90,7 @@ uint64_t sim_forgery_fuzz_member_id(struct sim_forgery *forgery, uint32_t node)
 
 uint64_t sim_forgery_unix_time_s(const struct sim_forgery *forgery)
 {
-    return SIM_WALL_S + sim_world_elapsed_ns(forgery->world) / SL_SECOND_NS;
+    return sim_world_unix_s(forgery->world);
 }
 
 /*

@@ -19,6 +19,7 @@ static uint32_t write_gossip_header(struct sim_world *world, uint64_t sender_id,
         .cluster_id = world->directory.cluster.id,
         .sender_id = sender_id,
         .boot_salt = boot_salt,
+        .probe = (uint32_t)sim_world_unix_s(world),
         .unsettled = 1,
     };
     sl_header_write(world->tx_buffer, &header);

@@ -270,8 +270,7 @@ int sim_node_start(struct sim_node *node)
     struct sim_world *world = node->world;
     struct sl_endpoint seeds[SL_SEEDS_MAX];
     uint64_t ids[SL_SEEDS_MAX];
-    int64_t wall_s =
-        (int64_t)(SIM_WALL_S + sim_world_elapsed_ns(world) / SL_SECOND_NS + 1) + node->clock_s;
+    int64_t wall_s = (int64_t)(sim_world_unix_s(world) + 1) + node->clock_s;
     sim_joins_start_timing(node);
     sim_node_apply_address_change(node);
     struct sl_config config;
@@ -315,14 +314,14 @@ int sim_node_start_preloaded(struct sim_node *node, const struct sim_node *model
     uint64_t ids[SL_SEEDS_MAX];
     sim_build_node_config(node->world->scenario, node->number, &config);
     config.join_grace_ns = 0; /* a preloaded node does not join, so it needs no grace period */
-    /*
-     * Backdate the node's start by a day. With signing or an adversary, backdate it by only a
-     * second, because signed TTLs and forged boundary values need accurate wall clocks.
-     */
-    const bool has_right_clock = config.credentials != NULL || node->world->scenario->has_adversary;
-    int error = create_engine(node, &config, SIM_WALL_S - (has_right_clock ? 1 : 86400));
+    /* Backdate the node's start by a day, or by a second with signing or an adversary. */
+    const bool is_recent = config.credentials != NULL || node->world->scenario->has_adversary;
+    int error = create_engine(node, &config, SIM_WALL_S - (is_recent ? 1 : 86400));
     if (error)
         return error;
+    const uint64_t now_ns = sim_node_now_ns(node);
+    const uint64_t zero_us = (SIM_WALL_S - 1) * 1000000 - now_ns / 1000;
+    (void)sl_engine_set_wall_clock(node->engine, now_ns, &zero_us, sizeof(zero_us));
     node->joined_ns = node->started_ns;
     node->join_limit_until_ns = 0;
     struct sim_memory *memory = &node->world->memory;

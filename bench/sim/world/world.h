@@ -127,6 +127,11 @@ static inline uint64_t sim_world_elapsed_ns(const struct sim_world *world)
     return world->now_ns - world->start_ns;
 }
 
+static inline uint64_t sim_world_unix_s(const struct sim_world *world)
+{
+    return SIM_WALL_S + sim_world_elapsed_ns(world) / SL_SECOND_NS;
+}
+
 /*
  * Return true if an adversary that sends arbitrary frames can create accepted records for this
  * member: for itself, for any member if signing is off, and for unused names if keys are not

@@ -55,7 +55,8 @@ static void request_alive_record(struct sl_engine *e, const struct sl_probe *pro
     if (is_newer && should_fetch &&
         sl_view_is_validated_in_plane(e->view, probe->slot, probe->endpoint.plane) &&
         sl_endpoint_is_set(&probe->endpoint))
-        sl_request_range(e, &probe->endpoint, probe->target_id, probe->target_id, 0, true,
+        sl_request_range(e, &probe->endpoint, probe->target_id, probe->target_id,
+                         sl_admission_request_cookie(e, probe->target_id, &probe->endpoint), true,
                          SL_CLAIM_REQUEST_BYTES);
 }
 

@@ -151,6 +151,8 @@ static bool merge_record(struct sl_engine *e, const struct sl_member_source *sou
         sl_engine_count_drop(e, SL_DROP_CLAIM_UNSIGNED);
         return true;
     }
+    if (sl_admission_rejects_revival(e, source, prefix))
+        return true;
     if (prefix->id != e->self_id && sl_merge_known_claim(e, source, prefix))
         return true;
     if (!sl_record_next(&cursor, &record, &error))

@@ -5,6 +5,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/gossip/member/member_state.h"
+#include "lib/wire/record_prefix.h"
 
 void sl_admission_create(struct sl_admission *admission, struct sl_arena *arena,
                          uint32_t max_members, uint64_t cold_bytes)
@@ -42,11 +43,32 @@ static enum trust classify_source(const struct sl_engine *e, const struct sl_mem
     return sl_engine_is_source_validated(e, source->input) ? MEMBER : UNVALIDATED;
 }
 
+/* ---- Replay protection ---- */
+
 /*
- * How long after a member's start its claim is admitted without a request. This must cover a mass
- * join and ordinary clock skew, but also bounds the age of a replay that can succeed.
+ * Maximum difference between a frame's timestamp and this node's clock. It covers transit
+ * time and ordinary clock skew, and bounds the age of a replay that can succeed.
  */
+#define TIMESTAMP_TOLERANCE_S 3
+
+/* Request cookies change at this interval, and stay valid for one more. */
+#define COOKIE_PERIOD_NS (4 * SL_SECOND_NS)
+
+/* How long after a member's start a timestamp suffices to add it. This must cover a mass join. */
 #define RECENT_START_NS (120 * SL_SECOND_NS)
+
+/* Gossip carries its send time, and sync frames the start time of their session. */
+static bool has_current_timestamp(const struct sl_engine *e, const struct sl_input *input)
+{
+    const uint8_t type = input->header.type;
+    const bool is_sync = type == SL_FRAME_SYNC_REQUEST || type == SL_FRAME_SYNC;
+    if (!is_sync && !sl_frame_is_gossip(type))
+        return false;
+    const uint32_t timestamp_s =
+        is_sync ? (uint32_t)(input->body.sync.salt >> 32) : input->header.probe;
+    const uint32_t oldest_s = sl_engine_timestamp_s(e) - TIMESTAMP_TOLERANCE_S;
+    return timestamp_s - oldest_s <= 2 * TIMESTAMP_TOLERANCE_S;
+}
 
 /*
  * Return true if the member started recently, and not before this node. This uses the current wall
@@ -59,64 +81,103 @@ static bool is_generation_recent(const struct sl_engine *e, uint64_t word)
     return sl_word_generation(word) >= (e->wall_us + (e->now_ns - span_ns) / 1000) / 1000000;
 }
 
-/*
- * Return false if the ALIVE record may be a replay that would resurrect a departed member. A
- * validated sender proves nothing: its reply advanced only one of its replay windows, and even that
- * one still accepts earlier frames. Recent generations need no request, because requesting every
- * claim would double the duration of a mass join.
- */
-static bool is_claim_fresh(const struct sl_engine *e, const struct sl_member_source *source,
-                           const struct sl_record *record)
+static uint32_t compute_cookie(const struct sl_engine *e, uint64_t id, const struct sl_endpoint *at,
+                               uint64_t period)
 {
-    const struct sl_input *input = source->input;
-    return source->is_solicited || is_generation_recent(e, record->word) ||
-           (input->header.type == SL_FRAME_SYNC &&
-            input->header.probe == sl_admission_request_cookie(e, record->id, &input->from));
+    const uint64_t peer[] = {id, sl_be64_load(at->ip), sl_be64_load(at->ip + 8), period};
+    return (uint32_t)sl_hash(&e->member->admission.secret, peer, sizeof(peer)) | 1;
 }
 
 uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id,
                                      const struct sl_endpoint *at)
 {
-    const uint64_t peer[] = {id, sl_be64_load(at->ip), sl_be64_load(at->ip + 8)};
-    return (uint32_t)sl_hash(&e->member->admission.secret, peer, sizeof(peer)) | 1;
+    return compute_cookie(e, id, at, e->now_ns / COOKIE_PERIOD_NS);
+}
+
+bool sl_admission_has_cookie(const struct sl_engine *e, const struct sl_input *input, uint64_t id)
+{
+    const uint64_t period = e->now_ns / COOKIE_PERIOD_NS;
+    return input->header.type == SL_FRAME_SYNC &&
+           (input->header.probe == compute_cookie(e, id, &input->from, period) ||
+            input->header.probe == compute_cookie(e, id, &input->from, period - 1));
 }
 
 /*
- * Minimum interval between requests for ALIVE records, which replayed frames could direct at any
- * address. Each request also consumes a token of that address (gossip/node/addr_limiter.h).
+ * Rate limit for requests for ALIVE records. Replayed frames could direct them at any address, and
+ * the stale frames that queue up during a stall would trigger many at once.
  */
 #define REQUEST_INTERVAL_NS 10000000ull
+#define REQUEST_BURST       8
+
+/*
+ * Only validated senders get bursts, for frames with several claims. A request to any other address
+ * also consumes one of its tokens (gossip/node/addr_limiter.h).
+ */
+static bool admit_request(struct sl_engine *e, const struct sl_endpoint *to, bool is_validated)
+{
+    uint64_t *next_ns = &e->member->admission.next_request_ns;
+    const uint64_t slack_ns = is_validated ? (REQUEST_BURST - 1) * REQUEST_INTERVAL_NS : 0;
+    if (*next_ns > e->now_ns + slack_ns ||
+        (!is_validated && !sl_addr_limiter_admit_ping(&e->addr_limiter, to, e->now_ns, false)))
+        return false;
+    *next_ns = (*next_ns > e->now_ns ? *next_ns : e->now_ns) + REQUEST_INTERVAL_NS;
+    return true;
+}
 
 void sl_admission_request_claim(struct sl_engine *e, const struct sl_input *input, uint64_t id)
 {
-    struct sl_admission *admission = &e->member->admission;
-    if ((admission->requested_ns != 0 &&
-         e->now_ns - admission->requested_ns < REQUEST_INTERVAL_NS) ||
-        !sl_addr_limiter_admit_ping(&e->addr_limiter, &input->from, e->now_ns, false))
+    if (!admit_request(e, &input->from, false))
         return;
-    admission->requested_ns = e->now_ns;
-    admission->requested_id = id;
+    e->member->admission.requested_id = id;
     (void)sl_request_range(e, &input->from, id, id,
                            sl_admission_request_cookie(e, input->header.sender_id, &input->from),
                            true, SL_CLAIM_REQUEST_BYTES);
 }
 
 /*
- * Ask the sender to repeat a claim that may be a replay. The cookie names the claim's member, so
- * the reply is fresh but remains subject to the limits on gossip. An unvalidated sender is asked
- * for its own claim instead, which validates it.
+ * Ask the sender to repeat a claim that may be a replay. The cookie names the claim's member, so a
+ * reply about another member is fresh but remains subject to the limits on gossip. The reply also
+ * validates the sender.
  */
-static void request_fresh_claim(struct sl_engine *e, const struct sl_input *input,
-                                const struct sl_record *record)
+static void request_fresh_claim(struct sl_engine *e, const struct sl_input *input, uint64_t id,
+                                uint32_t record_bytes)
 {
-    const uint32_t reply_bytes = SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + record->length_bytes;
-    if (!sl_engine_is_source_validated(e, input))
-        sl_admission_request_claim(e, input, input->header.sender_id);
-    else if (sl_budget_allows_member_sync(e, 2 * reply_bytes))
-        (void)sl_request_range(e, &input->from, record->id, record->id,
-                               sl_admission_request_cookie(e, record->id, &input->from), false,
+    const uint32_t reply_bytes = SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + record_bytes;
+    const bool is_validated = sl_engine_is_source_validated(e, input);
+    if (sl_budget_allows_member_sync(e, 2 * reply_bytes) &&
+        admit_request(e, &input->from, is_validated))
+        (void)sl_request_range(e, &input->from, id, id,
+                               sl_admission_request_cookie(e, id, &input->from), !is_validated,
                                reply_bytes);
 }
+
+/*
+ * Return true if this node requested the record about member `id`, and otherwise request it. A
+ * validated sender proves nothing: its reply advanced only one of its replay windows, and even that
+ * one still accepts earlier frames.
+ */
+static bool confirm_record(struct sl_engine *e, const struct sl_member_source *source, uint64_t id,
+                           uint32_t record_bytes)
+{
+    if (source->is_solicited || sl_admission_has_cookie(e, source->input, id))
+        return true;
+    sl_engine_count_drop(e, SL_DROP_POSSIBLE_REPLAY);
+    request_fresh_claim(e, source->input, id, record_bytes);
+    return false;
+}
+
+bool sl_admission_rejects_revival(struct sl_engine *e, const struct sl_member_source *source,
+                                  const struct sl_record_prefix *record)
+{
+    if (e->member->gone_count == 0 || !sl_word_is_live(record->word) || record->id == e->self_id ||
+        has_current_timestamp(e, source->input))
+        return false;
+    const uint64_t stored = sl_view_word(e->view, record->id);
+    return stored != 0 && !sl_word_is_live(stored) && record->word > stored &&
+           !confirm_record(e, source, record->id, record->length_bytes);
+}
+
+/* ---- Quotas ---- */
 
 static bool is_within_provisional_quota(const struct sl_engine *e, enum trust trust,
                                         uint64_t cold_bytes)
@@ -203,11 +264,14 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
                       const struct sl_record *record, uint32_t *slot)
 {
     enum trust trust = classify_source(e, source, record);
-    if (!is_claim_fresh(e, source, record)) {
-        sl_engine_count_drop(e, SL_DROP_POSSIBLE_REPLAY);
-        request_fresh_claim(e, source->input, record);
+    /*
+     * Confirming every claim would double the duration of a mass join. Also check the generation,
+     * in case the sender's clock is ahead.
+     */
+    const bool is_fresh =
+        has_current_timestamp(e, source->input) && is_generation_recent(e, record->word);
+    if (!is_fresh && !confirm_record(e, source, record->id, record->length_bytes))
         return false;
-    }
     if (trust != DIRECT &&
         !is_within_provisional_quota(e, trust, sl_cold_bytes(&record->identity))) {
         sl_engine_count_drop(e, SL_DROP_PROVISIONAL_LIMIT);

@@ -9,6 +9,9 @@
  * limited in table slots, cold record memory, and arrival rate. Anti-entropy later delivers real
  * members that were rejected.
  *
+ * A replayed frame must not resurrect a departed member. A record that adds or revives a member
+ * therefore needs a current timestamp, or must be the reply to a recent request.
+ *
  * A full table evicts LEFT and DEAD members first, then provisional ones. As a last resort, members
  * that never replied are probed and evicted if they stay silent. Engine thread only.
  */
@@ -25,6 +28,7 @@ struct sl_engine;
 struct sl_input;
 struct sl_member_source;
 struct sl_record;
+struct sl_record_prefix;
 
 struct sl_admission {
     uint64_t *provisional; /* bitmap, indexed by slot */
@@ -37,7 +41,7 @@ struct sl_admission {
     uint32_t newcomers;        /* members added from gossip in the current window */
     bool needs_eviction;       /* no space for a self-announced or requested member */
     struct sl_hash_key secret; /* random key for sl_admission_request_cookie() */
-    uint64_t requested_ns;     /* time of the last request for an ALIVE record, or 0 */
+    uint64_t next_request_ns;  /* when the next request is due under the rate limit */
     uint64_t requested_id;     /* the member whose ALIVE record was requested last */
 };
 
@@ -49,11 +53,19 @@ void sl_admission_create(struct sl_admission *admission, struct sl_arena *arena,
 bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source,
                       const struct sl_record *record, uint32_t *slot);
 /*
+ * Return true if the record would revive a DEAD or LEFT member but may be a replay. In that case,
+ * count a drop and ask the sender to confirm the record.
+ */
+bool sl_admission_rejects_revival(struct sl_engine *e, const struct sl_member_source *source,
+                                  const struct sl_record_prefix *record);
+/*
  * Return the request number to use when asking a peer for an ALIVE record: a keyed hash of the
- * peer's ID and address.
+ * peer's ID and address, and of the time.
  */
 uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id,
                                      const struct sl_endpoint *at);
+/* Return true if the frame is a reply that echoes an unexpired request cookie for `id`. */
+bool sl_admission_has_cookie(const struct sl_engine *e, const struct sl_input *input, uint64_t id);
 /*
  * Count an ALIVE record that did not fit. If the member table is full, also emit a rate-limited
  * event.

@@ -28,7 +28,7 @@ bool sl_engine_alloc_frame(struct sl_engine *e, enum sl_frame_type type, uint32_
         .cluster_id = e->cluster.id,
         .sender_id = e->self_id,
         .boot_salt = e->fast.boot_salt,
-        .probe = probe,
+        .probe = sl_frame_is_gossip((uint8_t)type) ? sl_engine_timestamp_s(e) : probe,
         .unsettled = summary->unsettled,
         .view_hash = summary->view_hash,
         .authority_revision = summary->authority_revision,

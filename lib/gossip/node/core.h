@@ -176,7 +176,8 @@ void sl_engine_mark_member_dirty(struct sl_engine *e, uint32_t slot);
 
 /*
  * Allocate a buffer, write the frame header, and set *length_bytes to the offset of the first
- * record. Return false if no buffer is available or a revoked node may not send this type.
+ * record. Return false if no buffer is available or a revoked node may not send this type. GOSSIP
+ * and PULL frames get a timestamp instead of `probe`.
  */
 bool sl_engine_alloc_frame(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
                            struct sl_buffer *buffer, uint32_t *length_bytes);
@@ -231,6 +232,12 @@ uint32_t sl_engine_intern_zone(struct sl_engine *e, const char *zone, uint8_t zo
 static inline uint64_t sl_engine_wall_us(const struct sl_engine *e)
 {
     return e->wall_us + e->now_ns / 1000;
+}
+
+/* Return the timestamp for outgoing frames: Unix time modulo 2^32. */
+static inline uint32_t sl_engine_timestamp_s(const struct sl_engine *e)
+{
+    return (uint32_t)(sl_engine_wall_us(e) / 1000000);
 }
 /** Return an upper bound on how long a stall has delayed the current frame, or 0 without one. */
 static inline uint64_t sl_engine_max_queue_delay_ns(const struct sl_engine *e)

@@ -138,15 +138,18 @@ static bool matches_exchange(const struct sl_sync *sync, const struct sl_input *
 /* Return true if the frame replies to a request for one member's claim. */
 static bool is_claim_reply(const struct sl_engine *e, const struct sl_input *input)
 {
-    return input->header.probe ==
-           sl_admission_request_cookie(e, input->header.sender_id, &input->from);
+    return sl_admission_has_cookie(e, input, input->header.sender_id);
+}
+
+static bool is_join_reply(const struct sl_engine *e, const struct sl_input *input)
+{
+    return e->phase == SL_PHASE_JOINING && input->header.probe != 0 &&
+           input->header.probe == e->sync->join.query_number;
 }
 
 bool sl_sync_is_solicited(const struct sl_engine *e, const struct sl_input *input)
 {
-    bool is_join_reply =
-        input->header.probe != 0 && input->header.probe == e->sync->join.query_number;
-    return is_join_reply || is_claim_reply(e, input) ||
+    return is_join_reply(e, input) || is_claim_reply(e, input) ||
            matches_exchange(sl_sync_get_run(e, SL_STORE_MEMBERS), input);
 }
 
@@ -155,8 +158,7 @@ bool sl_sync_is_reply(const struct sl_engine *e, const struct sl_input *input)
     const struct sl_header *header = &input->header;
     if (header->type != SL_FRAME_SYNC && header->type != SL_FRAME_STATE)
         return false;
-    if (e->phase == SL_PHASE_JOINING && header->probe != 0 &&
-        header->probe == e->sync->join.query_number)
+    if (is_join_reply(e, input))
         return true;
     const uint8_t kind = input->body.sync.kind;
     return kind < SL_STORE_KINDS &&
@@ -186,13 +188,11 @@ void sl_sync_handle_reply(struct sl_engine *e, const struct sl_input *input)
     /* Charge a reply to this node's request to the budget, even if its exchange has ended. */
     if (exchange->number == input->header.probe)
         sl_budget_charge_reply(e, input);
-    if (is_claim_reply(e, input)) {
+    /* A cookie names the peer, or the member whose claim it repeats (member/admission.c). */
+    if (is_claim_reply(e, input) || sl_admission_has_cookie(e, input, body->first_id)) {
         sl_member_validate_address(e, input->header.sender_id, &input->from);
         return;
     }
-    /* The peer has repeated another member's claim on request (member/admission.c). */
-    if (input->header.probe == sl_admission_request_cookie(e, body->first_id, &input->from))
-        return;
     if (!matches_exchange(sync, input)) {
         if (body->kind != SL_STORE_MEMBERS)
             sl_sync_clear_mismatch(sync);

@@ -17,6 +17,7 @@
 #include "lib/api/word.h"
 #include "lib/base/hash.h"
 #include "lib/fastpath/lane.h"
+#include "lib/gossip/node/core.h"
 #include "lib/store/view/published.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record.h"
@@ -89,6 +90,7 @@ class EngineRace : public ::testing::Test
         std::vector<uint64_t> bytes(sl_input_bytes(SL_FRAME_BYTES) / 8 + 1);
         auto *input = reinterpret_cast<sl_input *>(bytes.data());
         input->header.type = SL_FRAME_GOSSIP;
+        input->header.probe = sl_engine_timestamp_s(engine);
         input->header.sender_id = id_of(1 + n % MEMBERS);
         input->header.unsettled = 1;
         input->from = address_of(1 + n % MEMBERS);

@@ -87,6 +87,7 @@ void feed(ClusterNode &node, const std::vector<Update> &history, std::mt19937_64
         std::vector<uint8_t> memory(sl_input_bytes(SL_FRAME_BYTES));
         sl_input *input = (sl_input *)memory.data();
         input->header.type = SL_FRAME_GOSSIP;
+        input->header.probe = sl_engine_timestamp_s(node.engine);
         input->header.sender_id = 1;
         input->header.unsettled = 1;
         for (size_t i = 0; i < batch; i++, at++) {
