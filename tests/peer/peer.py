@@ -152,7 +152,7 @@ class Peer:
     def broadcast(self, records):
         with self.changed:
             for member in self.live().keys() - {self.id}:
-                self.send(self.claims[member].address, self.frame(Type.GOSSIP, records))
+                self.send(self.claims[member].address, self.frame(Type.GOSSIP, records, probe=int(time.time())))
 
     def request(self, address, kind, text, to=None):
         """Retransmits a request until a reply arrives, and returns the reply."""

@@ -93,6 +93,8 @@ class WorkerPipeline : public Worker
         auto *at = rte_pktmbuf_mtod(m, uint8_t *);
         ASSERT_EQ(sl_header_read(at, m->data_len, &header), SL_WIRE_OK);
         header.sender_id = h.id;
+        if (header.type == SL_FRAME_GOSSIP)
+            header.probe = sl_engine_timestamp_s(node.runtime.engine);
         sl_header_write(at, &header);
         sl_net_encapsulate(&h.net, m, &self, &node.net.mac, 0);
         inject(m);
