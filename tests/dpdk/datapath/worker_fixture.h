@@ -8,6 +8,7 @@
 #include <functional>
 
 #include "dataplane/datapath/worker.h"
+#include "lib/gossip/node/core.h"
 #include "lib/wire/record.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/test_node.h"
@@ -53,7 +54,8 @@ class Worker : public testing::Test
         header.sender_id = PEER;
         header.boot_salt = 1;
         header.counter = ++counter;
-        header.probe = 77;
+        header.probe =
+            sl_frame_is_gossip(type) ? sl_engine_timestamp_s(node.runtime.loop.engine) : 77;
         uint32_t bytes = sl_frame_records_offset((uint8_t)type);
         auto *at = (uint8_t *)rte_pktmbuf_append(m, (uint16_t)bytes);
         sl_header_write(at, &header);

@@ -93,8 +93,6 @@ class WorkerPipeline : public Worker
         auto *at = rte_pktmbuf_mtod(m, uint8_t *);
         ASSERT_EQ(sl_header_read(at, m->data_len, &header), SL_WIRE_OK);
         header.sender_id = h.id;
-        if (header.type == SL_FRAME_GOSSIP)
-            header.probe = sl_engine_timestamp_s(node.runtime.engine);
         sl_header_write(at, &header);
         sl_net_encapsulate(&h.net, m, &self, &node.net.mac, 0);
         inject(m);
@@ -240,7 +238,7 @@ TEST_F(WorkerPipeline, PingIsAckedAndItsRecordsReachEngine)
     step_engine();
     EXPECT_EQ(sl_engine_self_word(engine()),
               sl_word_refute(sl_word_with_status(before, SL_SUSPECT)));
-    EXPECT_NE(sl_view_word(sl_engine_view(engine()), newcomer.id), 0u);
+    EXPECT_EQ(engine()->counters.drops[SL_DROP_POSSIBLE_REPLAY], 1u) << "a PING has no timestamp";
     drain();
 }
 
