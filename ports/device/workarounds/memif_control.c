@@ -4,7 +4,7 @@
  *
  * - If memif_listener_handler() cannot send HELLO, it frees the channel but leaves its callback
  *   registered (DPDK 22.11 to at least 26.07).
- * - An aborted handshake leaks the descriptors that the client has sent (verified on 22.11 only).
+ * - An aborted handshake leaks the descriptors that the client has sent (22.11 to at least 24.11).
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -20,10 +20,10 @@
 #include "ports/device/workarounds/memif_guard.h"
 
 /*
- * Close leaked descriptors only on DPDK 22.x. A later memif driver may close them itself, and a
+ * Close leaked descriptors only up to DPDK 24.11. A later memif driver may close them itself, and a
  * double close is worse than a leak.
  */
-#define DRIVER_LEAKS_FDS (RTE_VER_YEAR == 22)
+#define DRIVER_LEAKS_FDS (RTE_VER_YEAR <= 24)
 
 enum { MESSAGE_CONNECT = 6, MESSAGE_DISCONNECT = 8 }; /* memif message types (first byte) */
 
