@@ -143,6 +143,8 @@ class Peer:
             self.counter += 1
             usual = {"cluster": self.cluster.id, "sender": self.id, "salt": self.salt, "counter": self.counter,
                      "view_hash": self.view_hash(), "unsettled": 0 if self.has_joined else wire.JOINING}
+            if kind in (Type.GOSSIP, Type.PULL):
+                usual["probe"] = int(time.time())
             return wire.Frame(kind, text=text, **usual | header)
 
     def send(self, address, frame, to=None):
@@ -152,7 +154,7 @@ class Peer:
     def broadcast(self, records):
         with self.changed:
             for member in self.live().keys() - {self.id}:
-                self.send(self.claims[member].address, self.frame(Type.GOSSIP, records, probe=int(time.time())))
+                self.send(self.claims[member].address, self.frame(Type.GOSSIP, records))
 
     def request(self, address, kind, text, to=None):
         """Retransmits a request until a reply arrives, and returns the reply."""
