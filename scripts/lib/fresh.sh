@@ -27,11 +27,13 @@ fresh_make() {
 }
 
 # fresh_run COMMAND...: runs a command in the chroot. Its processes, mounts, and network namespaces are removed on exit.
+# The directory becomes the root mount, because the kernel refuses user namespaces in an ordinary chroot.
 # shellcheck disable=SC2016  # expanded by the inner shell
 fresh_run() {
     unshare --mount --pid --fork --kill-child sh -c 'root=$1 && shift
         mount --bind "$root" "$root" && mount -t proc proc "$root/proc" && mount --rbind /dev "$root/dev" && mount --rbind /sys "$root/sys" && mount -t tmpfs run "$root/run" &&
-        exec env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin TERM=dumb DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8 chroot "$root" "$@"' \
+        cd "$root" && mount --move . / &&
+        exec env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin TERM=dumb DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8 chroot . "$@"' \
         - "$FRESH" "$@"
 }
 
