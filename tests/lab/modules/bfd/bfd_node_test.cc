@@ -326,9 +326,14 @@ TEST_F(BfdNode, SessionOnBridgeComesUpWithDeviceSuggestedInLog)
                "ip netns exec ${LAB}1 ethtool -K lan0 tx off >/dev/null\n"
                "ip -n ${LAB}1 address add 10.9.0.1/24 dev lan0");
     Frr first(net(), 1, 2, true), second(net(), 2, 1);
+    first.configure({"router bgp 65001", "no neighbor 10.9.0.2 bfd"});
     Node node(net(), 1);
     node.start({"--bfd.frr_socket=" + first.data_plane()});
-    EXPECT_TRUE(await("the bridge is named", [&] {
+    /* FRR 10 omits the interface of a session that is older than the data plane connection. */
+    ASSERT_TRUE(node.logs("bfdd: connected"));
+    first.configure(
+        {"bfd", "peer 10.9.0.2 local-address 10.9.0.1 interface lan0", "profile quick"});
+    ASSERT_TRUE(await("the bridge is named", [&] {
         return node.process().err().find("set port.device = af_packet:lan0") != std::string::npos;
     }));
     node.crash();

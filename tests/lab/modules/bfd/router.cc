@@ -192,10 +192,17 @@ void Frr::restart_bfdd()
     bfdd = start("bfdd", bfdd_options);
 }
 
+void Frr::configure(const std::vector<std::string> &lines)
+{
+    Process::Command command = {"vtysh", "--vty_socket", directory, "-c", "configure"};
+    for (const std::string &line : lines)
+        command.insert(command.end(), {"-c", line});
+    run(command);
+}
+
 void Frr::change_session(const std::string &change)
 {
-    run({"vtysh", "--vty_socket", directory, "-c", "configure", "-c", "bfd", "-c", "profile quick",
-         "-c", change});
+    configure({"bfd", "profile quick", change});
 }
 
 std::string Frr::show(const std::string &what) const

@@ -73,6 +73,7 @@ class Frr
     ~Frr();
 
     void restart_bfdd();
+    void configure(const std::vector<std::string> &lines);
     /* Applies a configuration command to the session's BFD profile. */
     void change_session(const std::string &command);
     std::string show(const std::string &command) const;
