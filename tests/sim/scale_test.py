@@ -55,8 +55,10 @@ class NodeInEmulatedCluster(unittest.TestCase):
             run.logged("joined")
             bulk = next(row for row in json.loads(run.starling("stats", "--json"))["classes"] if row["class"] == "bulk")
         real = bulk["rx_bytes"] + bulk["tx_bytes"]  # emulated members have longer ALIVE records
+        # The joiner is the busiest node, and finishes within a second.
         self.assertTrue(simulator_meets_expectations("start formed n1-n999", "run 2s", "at 100ms join n1000",
-                                        f"expect sync_bytes <= {real}B", f"expect sync_bytes >= {real * 2 // 3}B"), real)
+                                                     f"expect bytes_per_node_1s <= {real}B",
+                                                     f"expect bytes_per_node_1s >= {real * 2 // 3}B"), real)
 
     def test_a_node_gets_racks_and_tags_and_follows_crashes(self):
         with Crowd(BUILD, 10000, ["--zones=1200", "--tag-bytes=32"]) as run:
