@@ -474,8 +474,9 @@ int bench_generator_join_members(struct bench_generator *gen)
         warnx("%s has other members; use --records 0, which adds no emulated members",
               target->name);
     else if (!is_done)
-        warnx("%s did not accept %u emulated members: its protocol.max_members is too low, or it "
-              "accepts only signed claims; use fewer --members, or --records 0",
+        warnx("%s did not accept %u emulated members: its protocol.max_members is too low, its "
+              "clock differs from this host's by over 3 s, or it accepts only signed claims; use "
+              "fewer --members, or --records 0",
               target->name, count);
     return is_done && !is_interrupted ? 0 : -1;
 }
