@@ -28,6 +28,8 @@ static struct sl_check_report report;
 static char announced[SL_FAILED_CHECKS_SIZE];
 static uint32_t missed_heartbeats;
 static struct sl_source *subscriber;
+/* While set, the running checks are unknown, so a reload commits even unchanged checks. */
+static bool is_commit_unconfirmed;
 
 const char *sl_checks_first_failing(const struct sl_check_list *list)
 {
@@ -214,8 +216,8 @@ static bool removes_check_used_by_group(const struct sl_reload *reload)
 
 static bool have_checks_changed(const struct sl_reload *reload)
 {
-    return memcmp(reload->options->checks.all, reload->fresh->checks.all,
-                  sizeof(reload->fresh->checks.all)) != 0;
+    return is_commit_unconfirmed || memcmp(reload->options->checks.all, reload->fresh->checks.all,
+                                           sizeof(reload->fresh->checks.all)) != 0;
 }
 
 static bool accepts_reload(struct sl_reload *reload)
@@ -225,19 +227,33 @@ static bool accepts_reload(struct sl_reload *reload)
                                    sizeof(reload->result.error)) == 0;
 }
 
-static void reload_checks(struct sl_reload *reload)
+static void commit_checks(struct sl_reload *reload)
 {
     struct sl_check_options *checks = &reload->options->checks;
-    const bool has_changed = have_checks_changed(reload);
-    const bool is_applied = has_changed && source.fd >= 0 && !removes_check_used_by_group(reload) &&
-                            sl_check_runner_commit();
-    if (has_changed)
-        sl_reload_append_option(is_applied ? reload->result.applied : reload->result.waiting,
-                                "check", "*");
-    if (is_applied)
-        memcpy(checks, &reload->fresh->checks, sizeof(*checks));
-    if (is_applied && report.count == 0)
+    const int rc = sl_check_runner_commit();
+    is_commit_unconfirmed = rc != 0;
+    if (rc != 0) {
+        snprintf(reload->result.error, sizeof(reload->result.error),
+                 "cannot confirm that the new health checks were applied: %s; reload again, or "
+                 "restart starlingd",
+                 strerror(-rc));
+        SL_LOG(SL_LOG_WARNING, "reload: %s", reload->result.error);
+        return;
+    }
+    sl_reload_append_option(reload->result.applied, "check", "*");
+    memcpy(checks, &reload->fresh->checks, sizeof(*checks));
+    if (report.count == 0)
         init_report(checks, true);
+}
+
+static void reload_checks(struct sl_reload *reload)
+{
+    if (have_checks_changed(reload)) {
+        if (source.fd >= 0 && !removes_check_used_by_group(reload))
+            commit_checks(reload);
+        else
+            sl_reload_append_option(reload->result.waiting, "check", "*");
+    }
     sl_reload_continue(reload);
 }
 

@@ -25,7 +25,7 @@
 /* A request to the supervisor is a uint64_t: this value, or the ID of a reload to prepare. */
 #define COMMIT_REQUEST   0
 
-struct prepare_reply {
+struct supervisor_reply {
     uint64_t id, checks_hash;
     char error[SL_OPTIONS_ERRBUF_SIZE]; /* empty if the checks are valid */
 };
@@ -351,7 +351,7 @@ static uint64_t hash_checks(const struct sl_check_options *checks)
 static const struct sl_check_options *prepare_checks(uint64_t id)
 {
     static struct sl_options fresh; /* too large for the stack */
-    struct prepare_reply reply = {.id = id};
+    struct supervisor_reply reply = {.id = id};
     const bool is_loaded = sl_options_load(&fresh, runner.argc, runner.argv, stderr, reply.error,
                                            sizeof(reply.error)) == SL_OPTIONS_RUN;
     /* Fork to keep the libraries that validation loads out of the supervisor. */
@@ -359,7 +359,7 @@ static const struct sl_check_options *prepare_checks(uint64_t id)
     if (child == 0) {
         if (is_loaded &&
             sl_check_validate_prerequisites(&fresh.checks, reply.error, sizeof(reply.error)) == 0)
-            reply = (struct prepare_reply){.id = id, .checks_hash = hash_checks(&fresh.checks)};
+            reply = (struct supervisor_reply){.id = id, .checks_hash = hash_checks(&fresh.checks)};
         _exit(send(runner.control_fd, &reply, sizeof(reply), MSG_NOSIGNAL) < 0);
     }
     if (child > 0)
@@ -383,6 +383,9 @@ static void serve_request(struct sl_check_options *committed)
         memcpy(committed, prepared, sizeof(*committed));
         if (runner.update_fd >= 0)
             transfer_checks(committed, true);
+        /* Confirm only now, because the runner can read queued checks even if this process dies. */
+        const struct supervisor_reply reply = {.id = COMMIT_REQUEST};
+        send(runner.control_fd, &reply, sizeof(reply), MSG_NOSIGNAL);
     }
 }
 
@@ -456,7 +459,7 @@ static bool send_request(uint64_t request)
 }
 
 /* Wait for the reply to `id`, skipping late replies to earlier requests. Return 0 or -errno. */
-static int receive_reply(uint64_t id, struct prepare_reply *reply)
+static int receive_reply(uint64_t id, struct supervisor_reply *reply)
 {
     const uint64_t due_ns = sl_loop_now_ns() + SL_BROKER_TIMEOUT_MS * MS_NS;
     struct pollfd ready = {.fd = runner.control_fd, .events = POLLIN};
@@ -473,7 +476,7 @@ static int receive_reply(uint64_t id, struct prepare_reply *reply)
 int sl_check_runner_prepare(const struct sl_check_options *expected, char *errbuf, size_t size)
 {
     static uint64_t id;
-    struct prepare_reply reply = {0};
+    struct supervisor_reply reply = {0};
     const int rc = send_request(++id) ? receive_reply(id, &reply) : -errno;
     if (rc != 0)
         return sl_option_format_error(
@@ -488,7 +491,9 @@ int sl_check_runner_prepare(const struct sl_check_options *expected, char *errbu
     return 0;
 }
 
-bool sl_check_runner_commit(void)
+int sl_check_runner_commit(void)
 {
-    return send_request(COMMIT_REQUEST);
+    struct supervisor_reply reply;
+    /* The prepare phase has consumed any late reply to an earlier commit. */
+    return send_request(COMMIT_REQUEST) ? receive_reply(COMMIT_REQUEST, &reply) : -errno;
 }

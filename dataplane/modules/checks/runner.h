@@ -38,8 +38,11 @@ int sl_check_runner_start(const struct sl_check_options *checks, int argc, char 
  */
 int sl_check_runner_prepare(const struct sl_check_options *expected, char *errbuf, size_t size);
 
-/** Apply the prepared checks. Return false if the supervisor has exited. */
-bool sl_check_runner_commit(void);
+/**
+ * Apply the prepared checks. Block for up to two seconds. Return 0 if the supervisor confirms, or
+ * -errno, in which case either the old or the new checks may run.
+ */
+int sl_check_runner_commit(void);
 
 /** Check that the users and libraries exist. Return 0, or -EINVAL with a message in `errbuf`. */
 int sl_check_validate_prerequisites(const struct sl_check_options *checks, char *errbuf,

@@ -88,6 +88,12 @@ class HealthChecks : public LabTest
     {
         return std::stoi(run({"pgrep", "-P", std::to_string(parent), "starling-check"}));
     }
+    static testing::AssertionResult stops(pid_t pid)
+    {
+        return await("the process stops", [&] {
+            return run({"ps", "-o", "state=", "-p", std::to_string(pid)})[0] == 'T';
+        });
+    }
 
     Cluster cluster;
     std::string base_config, file;
@@ -332,6 +338,39 @@ TEST_F(HealthChecks, RunnerKeepsItsChecksIfSupervisorIsDead)
     EXPECT_NE(reload("").find("restart starlingd"), std::string::npos);
     EXPECT_TRUE(marker_appears());
     EXPECT_FALSE(cluster[0]->reported("down", "n2"));
+}
+
+TEST_F(HealthChecks, SupervisorKilledDuringCommitFailsTheReload)
+{
+    if (SL_SANITIZED)
+        GTEST_SKIP() << "a sanitizer must be the first library to load";
+    start(marker_check(), {"env", "LD_PRELOAD=" SL_STOP_AT_COMMIT_LIBRARY});
+    ASSERT_TRUE(becomes("alive"));
+    const pid_t supervisor = child_of(node().process().pid());
+    std::ofstream(node().config) << base_config;
+    const auto reply = node().spawn_cli({"reload"});
+    EXPECT_TRUE(stops(supervisor));
+    kill(supervisor, SIGKILL);
+    EXPECT_NE(reply->wait_exit(), 0) << reply->out();
+    EXPECT_NE(reply->err().find("cannot confirm"), std::string::npos) << reply->err();
+    EXPECT_NE(reload("").find("restart starlingd"), std::string::npos);
+    EXPECT_TRUE(marker_appears());
+}
+
+TEST_F(HealthChecks, ReloadRestoresOldChecksAfterLateCommit)
+{
+    if (SL_SANITIZED)
+        GTEST_SKIP() << "a sanitizer must be the first library to load";
+    start(marker_check(), {"env", "LD_PRELOAD=" SL_STOP_AT_COMMIT_LIBRARY});
+    ASSERT_TRUE(becomes("alive"));
+    const pid_t supervisor = child_of(node().process().pid());
+    EXPECT_NE(reload("[check a]\ncommand = false\n").find("cannot confirm"), std::string::npos);
+    EXPECT_TRUE(stops(supervisor));
+    kill(supervisor, SIGCONT);
+    ASSERT_TRUE(becomes("unhealthy"));
+    ASSERT_EQ(reload(marker_check()), "applied:         check.*\n");
+    EXPECT_TRUE(becomes("alive"));
+    EXPECT_EQ(reload(marker_check()), "applied:         nothing\n");
 }
 
 TEST_F(HealthChecks, FileCorruptedBeforeSupervisorReadsFirstCheckFailsTheReload)
