@@ -30,8 +30,8 @@ class Compatibility(unittest.TestCase):
         self.assertFalse(names - descriptions.keys(), "docs/compatibility.md lists these names, but they do not exist")
         self.check(heading.lower(), (descriptions[name] for name in names))
 
-    def start_node(self, *options):
-        return Node(BUILD, self.enterContext(contextlib.ExitStack()), *options)
+    def start_node(self, *options, saved_state=None):
+        return Node(BUILD, self.enterContext(contextlib.ExitStack()), *options, saved_state=saved_state)
 
     def test_wire_vectors_and_type_numbers_are_kept(self):
         self.check("wire", features.wire())
@@ -73,6 +73,15 @@ class Compatibility(unittest.TestCase):
         saved = (node.directory / "compat.node1.saved").read_text()
         self.assertRegex(saved, r"(?m)^service maintenance 60 \d+$")
         self.assertRegex(saved, r"(?m)^member 127\.0\.0\.1:9$")
+
+    def test_saved_departures_are_read_and_written_back(self):
+        for line in "left", "members none":
+            with self.subTest(line):
+                node = self.start_node(saved_state=f"service serving\n{line}\n")
+                node.exchange({"request": "set-service", "service": "draining", "force": True})
+                saved = (node.directory / "compat.node1.saved").read_text().splitlines()
+                self.assertIn("service draining", saved)
+                self.assertIn(line, saved)
 
     def test_sigusr2_saves_bfd_state_where_the_next_release_reads_it(self):
         """A unit test of BfdRestart compares the records with the same frozen file."""

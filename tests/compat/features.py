@@ -92,7 +92,7 @@ def schema_fields(path, schema, schemas):
 def json_schemas():
     """These include the fields that a single node never reports. lab/web_test.py checks real replies against them."""
     schemas = json.loads(read("ports/web/openapi.json"))["components"]["schemas"]
-    for name in "Member", "Event", "Info", "Problems", "Bfd", "Neighbors":
+    for name in "Member", "Event", "Info", "Problems", "Bfd", "Neighbors", "Owners", "Authority", "Facts", "State":
         yield from schema_fields(name, schemas[name], schemas)
 
 

@@ -36,12 +36,14 @@ def value_fields(path, value):
 
 
 class Node:
-    def __init__(self, build, stack, *options):
+    def __init__(self, build, stack, *options, saved_state=None):
         self.build, self.stack = build, stack
         self.directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.socket = f"{self.directory}/control"
         for file in (HERE / "files").iterdir():
             shutil.copyfile(file, self.directory / file.name).chmod(0o600)
+        if saved_state:
+            (self.directory / "compat.node1.saved").write_text(saved_state)
         config = self.directory / "starlingd.conf"
         config.write_text(config.read_text().replace("@DIRECTORY@", str(self.directory)))
         options = [option.replace("@DIRECTORY@", str(self.directory)) for option in options]
