@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# Exports the source tree for packages and releases. Source this after common.sh.
+# Exports the source tree and the public key for packages and releases. Source this after common.sh.
 . "$ROOT/scripts/addresses.conf"
 
 # debian_version VERSION: converts 1.2.0-rc1 to 1.2.0~rc1, which dpkg sorts before 1.2.0.
@@ -27,4 +27,13 @@ source_export() {
     source_checksums "$1/$uplot" | diff "$1/ports/web/page/uplot.sha256" - >&2 ||
         die "$uplot does not match ports/web/page/uplot.sha256; run 'npm ci' in ports/web/page"
     echo "$2" >"$1/.version"
+}
+
+# export_signing_key KEY: prints the public key with which gpg signs for KEY. Exporting by name would include every key
+# whose name contains KEY, and apt would trust them all.
+export_signing_key() {
+    local fingerprint
+    fingerprint=$(gpg --quiet --local-user "$1" --armor --detach-sign --status-fd 3 3>&1 </dev/null >/dev/null |
+        awk '$2 == "SIG_CREATED" { print $8; exit }')
+    gpg --armor --export "${fingerprint:?}"
 }

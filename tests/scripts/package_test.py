@@ -122,6 +122,15 @@ class Package(unittest.TestCase):
         self.assertEqual(hashlib.sha256(deb.read_bytes()).hexdigest(), components["starling"]["hashes"][0]["content"])
         self.assertRegex(components["libc6"]["purl"], r"^pkg:deb/\w+/libc6@2\..*&upstream=glibc$")
 
+    @unittest.skipUnless(shutil.which("gpg") and shutil.which("gpg-agent"), "GnuPG is not installed")
+    def test_key_with_similar_name_is_not_exported_with_signing_key(self):
+        script = """ROOT=$1; . "$ROOT/scripts/lib/source.sh"; export GNUPGHOME=$2; trap 'gpgconf --kill all' EXIT
+            gpg --quiet --batch --passphrase '' --quick-generate-key not-release@example.org ed25519 sign never
+            rm "$GNUPGHOME"/private-keys-v1.d/*
+            gpg --quiet --batch --passphrase '' --quick-generate-key release@example.org ed25519 sign never
+            export_signing_key release@example.org | gpg --quiet --show-keys --with-colons | grep ^uid | cut -d: -f10"""
+        self.assertEqual("release@example.org", self.output("bash", "-euo", "pipefail", "-c", script, "-", ROOT, self.out))
+
     def refusal(self):
         done = subprocess.run([self.root / "scripts/release", "no such key"], capture_output=True, text=True, check=False)
         self.assertEqual(1, done.returncode)
