@@ -1,4 +1,5 @@
 unit_sources = files(
+  'gossip/detect/reachability_test.cc',
   'gossip/detect/reply_auth_test.cc',
   'gossip/member/admission_test.cc',
   'fastpath/reflection_test.cc',

@@ -116,7 +116,7 @@ static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *sta
     state->polled_acks = acks;
     if (state->polls_without_ack >= PARTITION_PERIODS && !e->member->is_unreachable)
         state->acks = acks;
-    if (acks == state->acks)
+    if (acks == state->acks || state->silent_since_ns == 0)
         state->silent_since_ns = e->now_ns;
     /* Until the join completes, peers may still probe the address of the previous generation. */
     if (e->phase == SL_PHASE_JOINING)
@@ -161,11 +161,13 @@ void sl_reachability_poll(struct sl_engine *e)
         return;
     /*
      * A node without peers counts as reachable locally, but leaves its ALIVE record unchanged for
-     * peers that return.
+     * peers that return. Nobody can probe it, so the time alone does not count as silence.
      */
     const bool has_peers = e->peers.count > 0;
     if (has_peers)
         update_unreachable_field(e, &e->detect->reachability);
+    else if (!e->member->is_unreachable)
+        e->detect->reachability.silent_since_ns = 0;
     const bool is_unreachable =
         (has_peers && e->member->is_unreachable) || is_key_rejected(e, &e->detect->reachability);
     set_unreachable(e, e->self_slot, is_unreachable);

@@ -28,7 +28,7 @@ struct sl_reachability {
 
     /* This node's counters when it was last known to be reachable. */
     uint64_t pings, acks, refutations;
-    uint64_t silent_since_ns; /* start of the current period with ACKs but no incoming PINGs */
+    uint64_t silent_since_ns; /* start of the period with ACKs but no incoming PINGs, or 0 */
     uint64_t claimed_ns;      /* when SL_FIELD_UNREACHABLE was last added, renewed, or removed */
     uint64_t polled_acks;     /* the ACK counter at the previous poll */
     uint64_t pings_at_join;   /* the PING counter at the last poll before the join completed */
