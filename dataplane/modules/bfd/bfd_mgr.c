@@ -22,6 +22,8 @@
 
 /* ---- Rejected sessions ---- */
 
+#define AMBIGUOUS_INTERFACE UINT32_MAX /* replaces the ifindex if several links match a session */
+
 /*
  * Select the plane for a bfdd session by its interface, or else by the subnet of its remote or
  * local address.
@@ -50,6 +52,8 @@ static int check_port_serves_path(const struct sl_options *o, uint32_t first,
     const struct sl_options_family *v4 = is_second ? &o->second.v4 : &o->v4;
     const struct sl_options_family *v6 = is_second ? &o->second.v6 : &o->v6;
     const uint32_t own = is_second ? if_nametoindex(port->device) : first;
+    if (path->interface == AMBIGUOUS_INTERFACE)
+        return -ENODEV;
     if (sl_options_has_plane_b(o) && port->kind == SL_PORT_UDP)
         return -ENODEV;
     if (sl_endpoint_is_v4(&remote) ? !v4->set : !v6->set)
@@ -152,7 +156,14 @@ void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *refusals,
     int used = snprintf(peer, sizeof(peer), "%s", sl_endpoint_text(&remote).text);
     if (others > 0)
         snprintf(peer + used, sizeof(peer) - (size_t)used, " (and %u more)", others);
-    if (check_port_serves_path(options, own, first) == -ENODEV)
+    if (first->interface == AMBIGUOUS_INTERFACE)
+        sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
+                        "disable and re-enable BFD for this peer in FRR; to prevent this, give "
+                        "the session a local address that only one interface has",
+                        "bfdd peer %s has no BFD session because bfdd did not name its interface, "
+                        "and several interfaces match",
+                        peer);
+    else if (check_port_serves_path(options, own, first) == -ENODEV)
         report_wrong_interface(options, first->interface, peer, alarms);
     else
         sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
@@ -275,6 +286,7 @@ int sl_bfd_mgr_open(struct sl_bfd_mgr *mgr, const struct sl_options *options, st
 void sl_bfd_mgr_close(struct sl_bfd_mgr *mgr)
 {
     sl_bfd_providers_close(&mgr->providers);
+    free(mgr->interfaces.all);
     explicit_bzero(&mgr->auth, sizeof(mgr->auth));
     if (mgr->bfdd_fd >= 0)
         close(mgr->bfdd_fd);
@@ -439,16 +451,33 @@ void sl_bfd_mgr_reload(struct sl_bfd_mgr *mgr, struct sl_options_bfd *running,
 
 /* ---- bfdd sessions ---- */
 
+/* Return the ifindex that bfdd omitted, AMBIGUOUS_INTERFACE, or 0 to select the plane by subnet. */
+static uint32_t recover_interface(struct sl_bfd_mgr *mgr, const struct sl_bfd_path *path)
+{
+    const bool is_link_local = sl_ip_is_link_local(path->remote);
+    /* A port reaches its own subnet even if the kernel uses another interface for it. */
+    if (!is_link_local && sl_options_is_poll_mode_neighbor(mgr->options, path->remote))
+        return 0;
+    const struct sl_bfd_candidates found =
+        sl_bfd_interfaces_find(&mgr->interfaces, mgr->options, path);
+    if ((found.port[0] != 0) + (found.port[1] != 0) + (found.other != 0) > 1)
+        return is_link_local ? AMBIGUOUS_INTERFACE : 0;
+    return found.port[0] | found.port[1] | found.other; /* at most one is set */
+}
+
 static int set_session(void *context, const struct sl_bfd_config *request)
 {
     struct sl_bfd_mgr *mgr = context;
     struct sl_bfd_config config = *request;
     if (is_static_session(mgr, request->discriminator))
         return -EEXIST;
-    int error = admit_or_refuse_session(&mgr->refusals, mgr->options, request);
+    if (config.path.interface == 0 && !config.path.is_multihop &&
+        !sl_bfd_providers_uses_gossip(&mgr->providers, config.path.remote))
+        config.path.interface = recover_interface(mgr, &request->path);
+    int error = admit_or_refuse_session(&mgr->refusals, mgr->options, &config);
     if (error != 0)
         return error;
-    config.path.interface = plane_interface_id(mgr, select_plane(mgr->options, &request->path));
+    config.path.interface = plane_interface_id(mgr, select_plane(mgr->options, &config.path));
     return sl_bfd_providers_set_session(&mgr->providers, &config);
 }
 

@@ -8,6 +8,7 @@
 
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
+#include "dataplane/modules/bfd/bfd_interfaces.h"
 #include "dataplane/modules/bfd/bfd_providers.h"
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/bfd/packet.h"
@@ -44,6 +45,7 @@ struct sl_bfd_mgr {
     int bfdd_fd;                     /* socket to bfdd until sl_bfd_mgr_serve_bfdd(), or negative */
     struct sl_bfd_auth auth;         /* authentication settings of the static sessions */
     uint32_t discriminators[SL_PREFIXES_MAX]; /* discriminators of the static sessions */
+    struct sl_bfd_interfaces interfaces;
 };
 
 /* starlingd's instance, defined in module.c. */

@@ -5,7 +5,10 @@
  */
 #include "dataplane/modules/bfd/bfd_mgr.h"
 
+#include <fcntl.h>
 #include <net/if.h>
+#include <sys/mount.h>
+#include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
 #include <memory>
@@ -13,6 +16,7 @@
 #include "lib/api/tags.h"
 #include "lib/gossip/engine/preload.h"
 #include "lib/gossip/node/core.h"
+#include "ports/modules/bfd/bfd.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/test_node.h"
 
@@ -35,6 +39,7 @@ class BfdMgr : public testing::Test
         add(options.bfd.peers, "10.0.0.2 10.0.0.9");
         add(options.bfd.by_gossip, "10.0.0.8/30");
         EXPECT_EQ(sl_bfd_mgr_open(&mgr, &options, &wake), 0);
+        mgr.interfaces.expires_ns = UINT64_MAX; /* ignore the host's addresses */
         ports = std::make_unique<CrossedPorts>(pool.get(), 1);
         node = std::make_unique<TestNode>("keeper", ports->port[0], pool.get(), 1);
         EXPECT_EQ(sl_bfd_mgr_start(&mgr, &node->runtime), 0);
@@ -334,5 +339,144 @@ TEST_F(BfdMgr, BfddGetsGossipStateImmediately)
     EXPECT_EQ(status.state, SL_BFD_UP);
     mgr.bfdd_ops.remove(mgr.bfdd_ops.context, 77);
     EXPECT_FALSE(mgr.bfdd_ops.status(mgr.bfdd_ops.context, 77, &status));
+}
+
+/* Planes a and b are on eth1 and eth2, and no port serves eth3. */
+class BfdWithoutIfindex : public BfdMgr
+{
+  protected:
+    void SetUp() override
+    {
+        if (unshare(CLONE_NEWNET | CLONE_NEWNS) != 0)
+            GTEST_SKIP() << "a network namespace needs root";
+        ASSERT_EQ(mount("", "/", "", MS_REC | MS_PRIVATE, nullptr), 0);
+        if (mount("sysfs", "/sys", "sysfs", 0, nullptr) != 0)
+            GTEST_SKIP() << "cannot mount sysfs";
+        for (const std::string n : {"1", "2", "3"}) {
+            ip("link add eth" + n + " up type veth");
+            ip("address add fe80::" + n + "/64 dev eth" + n);
+            ip("address add 10." + n + ".0.1/24 dev eth" + n);
+        }
+        strcpy(options.port.device, "eth1");
+        strcpy(options.second.port.device, "eth2");
+        strcpy(options.second.port.text, "af_packet:eth2");
+        options.port.kind = options.second.port.kind = SL_PORT_AF_PACKET;
+        options.v4.prefix_bits = options.v6.prefix_bits = 24;
+        options.v6.set = true;
+        options.second.v4 = options.v4;
+        options.second.v6 = options.v6;
+        mgr.interfaces.expires_ns = 0;
+    }
+    ~BfdWithoutIfindex() override
+    {
+        (void)setns(home[0], CLONE_NEWNET);
+        if (setns(home[1], CLONE_NEWNS) == 0) { /* this resets the root and working directories */
+            EXPECT_TRUE(fchdir(home[2]) == 0 && chroot(".") == 0 && fchdir(home[3]) == 0);
+        }
+        for (int fd : home)
+            close(fd);
+    }
+
+    static void ip(const std::string &lines)
+    {
+        ASSERT_EQ(system(("echo '" + lines + "' | ip -batch -").c_str()), 0);
+    }
+
+    /* Requests a session for "PEER [LOCAL]", and returns its plane or the text of the alarm. */
+    std::string request(const char *addresses)
+    {
+        sl_prefixes list = {};
+        add(list, addresses);
+        memcpy(config.path.remote, list.all[0].ip, 16);
+        memcpy(config.path.local, list.all[1].ip, 16);
+        config.min_tx_us = config.min_rx_us = 50000;
+        config.detect_multiplier = 3;
+        mgr.bfdd_ops.remove(mgr.bfdd_ops.context, config.discriminator++);
+        if (mgr.bfdd_ops.set(mgr.bfdd_ops.context, &config) != 0) {
+            auto alarms = std::make_unique<sl_alarms>();
+            sl_bfd_report_refused_sessions(&mgr.refusals, &options, alarms.get());
+            return alarms->list[0].shown.text;
+        }
+        sl_bfd_config found = {};
+        uint64_t after = 0;
+        while (sl_bfd_providers_next_session(&mgr.providers, &after, &found) &&
+               found.discriminator != config.discriminator)
+            continue;
+        return found.path.interface == sl_net_bfd_plane_to_interface(1) ? "b" : "a";
+    }
+    bool is_rejected(const char *addresses, const char *reason)
+    {
+        return request(addresses).find(reason) != std::string::npos;
+    }
+
+    sl_bfd_config config = {};
+    const int home[4] = {open("/proc/self/ns/net", O_RDONLY), open("/proc/self/ns/mnt", O_RDONLY),
+                         open("/", O_PATH), open(".", O_PATH)};
+};
+
+TEST_F(BfdWithoutIfindex, LocalAddressOrPeerSubnetSelectsInterface)
+{
+    EXPECT_EQ(request("fe80::9 fe80::1"), "a");
+    EXPECT_EQ(request("fe80::9 fe80::2"), "b");
+    EXPECT_EQ(request("10.2.0.9"), "b");
+    EXPECT_EQ(request("10.8.0.9 10.2.0.1"), "b");
+    EXPECT_TRUE(is_rejected("fe80::9 fe80::3", "not on the interface"));
+    EXPECT_TRUE(is_rejected("10.3.0.9", "not on the interface"));
+}
+
+TEST_F(BfdWithoutIfindex, AmbiguousPeerIsRejectedUntilBfddNamesInterface)
+{
+    ip("address add fe80::2/64 dev eth3");
+    EXPECT_TRUE(is_rejected("fe80::9", "several interfaces"));
+    EXPECT_TRUE(is_rejected("fe80::9 fe80::2", "several interfaces"));
+    config.path.interface = if_nametoindex("eth2");
+    EXPECT_EQ(request("fe80::9 fe80::2"), "b");
+}
+
+TEST_F(BfdWithoutIfindex, OnlyInterfaceWithLinkLocalAddressIsSelected)
+{
+    ip("address flush dev eth1\n address flush dev eth3");
+    EXPECT_EQ(request("fe80::9"), "b");
+}
+
+TEST_F(BfdWithoutIfindex, PortWithoutKernelInterfaceAcceptsEveryPeer)
+{
+    options.second.port = {};
+    strcpy(options.port.device, "0000:01:00.0");
+    EXPECT_EQ(request("fe80::9"), "a");
+    EXPECT_EQ(request("10.3.0.9"), "a");
+}
+
+TEST_F(BfdWithoutIfindex, AddressOnOtherInterfaceDoesNotRejectReachablePeer)
+{
+    ip("address add 10.7.0.1/32 dev lo\n address add 10.0.0.5/24 dev eth3\n"
+       "address add 11.0.0.5/24 dev eth3");
+    options.v4.address[0] = 11;
+    EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "a") << "local address on loopback";
+    EXPECT_EQ(request("10.1.0.9 10.3.0.1"), "a") << "borrowed local address";
+    EXPECT_EQ(request("11.0.0.9"), "a") << "in the port's subnet";
+    EXPECT_EQ(request("10.0.0.10"), "a") << "gossip-backed";
+    config.path.is_multihop = true;
+    EXPECT_EQ(request("10.8.0.9 10.3.0.1"), "a");
+}
+
+/* A macvlan stands in for a VLAN, which not every kernel supports. */
+TEST_F(BfdWithoutIfindex, StackedInterfaceBelongsToItsPort)
+{
+    ip("link add br0 up type bridge\n link set eth2 master br0\n"
+       "link add top link br0 up type macvlan\n"
+       "address add 10.4.0.1/24 dev br0\n address add fe80::2/64 dev br0\n"
+       "address add 10.5.0.1/24 dev top\n address add fe80::5/64 dev top");
+    EXPECT_EQ(request("10.4.0.9"), "b");
+    EXPECT_EQ(request("10.5.0.9"), "b");
+    EXPECT_EQ(request("fe80::9 fe80::2"), "b");
+    EXPECT_TRUE(is_rejected("fe80::9 fe80::5", "not on the interface"));
+}
+
+TEST_F(BfdWithoutIfindex, BridgePortWithSameAddressIsNotAmbiguous)
+{
+    ip("link add br0 up type bridge\n link set eth3 master br0\n address add fe80::3/64 dev br0");
+    strcpy(options.second.port.device, "br0");
+    EXPECT_EQ(request("fe80::9 fe80::3"), "b");
 }
 } // namespace

@@ -341,6 +341,34 @@ TEST_F(BfdNode, SessionOnBridgeComesUpWithDeviceSuggestedInLog)
     becomes(node, "up");
 }
 
+/* Even FRR 10.3 names the interface when it moves a session from one connection to another. */
+TEST_F(BfdNode, AmbiguousLinkLocalSessionSurvivesPlannedRestart)
+{
+    net().bash("ip -n ${LAB}1 link add eth9 up type veth\n"
+               "ip netns exec ${LAB}1 sysctl -qw net.ipv6.conf.eth9.disable_ipv6=0\n"
+               "ip -n ${LAB}1 address add fe80::1/64 dev eth9 nodad\n"
+               "ip -n ${LAB}1 address add fe80::1/64 dev eth0 nodad\n"
+               "ip -n ${LAB}2 address add fe80::2/64 dev eth0 nodad");
+    Frr first(net(), 1, 2, true), second(net(), 2, 1);
+    first.configure({"router bgp 65001", "no neighbor 10.9.0.2 bfd"});
+    Node node(net(), 1);
+    auto start = [&] {
+        node.start({"--bfd.frr_socket=" + first.data_plane(), "--port.address6=fd77::1/64"});
+    };
+    start();
+    ASSERT_TRUE(node.logs("bfdd: connected"));
+    first.configure({"bfd", "peer fe80::2 local-address fe80::1 interface eth0", "profile quick"});
+    second.configure({"bfd", "peer fe80::1 local-address fe80::2 interface eth0", "profile quick"});
+    becomes(node, "up");
+    node.process().signal(SIGUSR2);
+    ASSERT_EQ(node.process().wait_exit(), 0);
+    start();
+    ASSERT_TRUE(node.logs("bfdd: connected"));
+    if (node.process().err().find("cannot resume") != std::string::npos)
+        GTEST_SKIP() << "the restart took too long";
+    becomes(node, "up");
+}
+
 /* Router 1 offloads its BFD sessions to starlingd. Router 2 is plain FRR. */
 class BfdRouter : public BfdNode
 {
