@@ -19,10 +19,13 @@ struct sl_compare sl_sync_init_compare(const struct sl_engine *e, const struct s
 uint32_t sl_sync_alloc_request(struct sl_engine *e, const struct sl_sync *sync,
                                const struct sl_exchange *exchange, struct sl_buffer *buffer,
                                bool with_claim);
-/* Change a request into the exchange's final frame, which carries records and gets no reply. */
-void sl_sync_mark_final_frame(struct sl_engine *e, const struct sl_sync *sync,
-                              const struct sl_exchange *exchange, uint8_t *frame,
-                              uint32_t length_bytes);
+/*
+ * Send a frame from sl_sync_alloc_request() that continues an exchange: either another request,
+ * padded like the first, or the final frame, which only carries records.
+ */
+void sl_sync_send_follow_up(struct sl_engine *e, const struct sl_sync *sync,
+                            const struct sl_exchange *exchange, struct sl_buffer *buffer,
+                            uint32_t length_bytes, bool expects_reply);
 /*
  * Pick a peer for a request that has timed out `timeouts` times. Membership syncs prefer non-seeds,
  * except on a joiner that knows few members or whose view has stopped changing. Return false if no

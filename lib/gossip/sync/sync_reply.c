@@ -60,9 +60,7 @@ static bool send_response_frame(struct sl_engine *e, const struct sl_sync *sync,
     compare->skip = skip;
     sl_compare_build_reply(compare, input->records, input->records_bytes);
     length += compare->length_bytes;
-    if (compare->request_bytes == 0)
-        sl_sync_mark_final_frame(e, sync, exchange, buffer.bytes, length);
-    sl_engine_send(e, &buffer, length, SL_CLASS_BULK, &exchange->to, 1);
+    sl_sync_send_follow_up(e, sync, exchange, &buffer, length, compare->request_bytes != 0);
     return true;
 }
 

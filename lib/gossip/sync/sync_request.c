@@ -173,13 +173,18 @@ uint32_t sl_sync_alloc_request(struct sl_engine *e, const struct sl_sync *sync,
     return sl_request_alloc(e, buffer, exchange->number, &body, with_claim);
 }
 
-void sl_sync_mark_final_frame(struct sl_engine *e, const struct sl_sync *sync,
-                              const struct sl_exchange *exchange, uint8_t *frame,
-                              uint32_t length_bytes)
+void sl_sync_send_follow_up(struct sl_engine *e, const struct sl_sync *sync,
+                            const struct sl_exchange *exchange, struct sl_buffer *buffer,
+                            uint32_t length_bytes, bool expects_reply)
 {
-    frame[SL_HEADER_TYPE_AT] = (uint8_t)sync->subject->reply_type;
+    if (expects_reply) {
+        (void)sl_request_send(e, buffer, length_bytes, padded_bytes(sync, exchange), &exchange->to);
+        return;
+    }
+    buffer->bytes[SL_HEADER_TYPE_AT] = (uint8_t)sync->subject->reply_type;
     if (length_bytes > SL_FRAME_BYTES_MIN)
         sl_pmtu_request_test(e, exchange->zone);
+    sl_engine_send(e, buffer, length_bytes, SL_CLASS_BULK, &exchange->to, 1);
 }
 
 void sl_sync_send_request(struct sl_engine *e, struct sl_sync *sync, struct sl_exchange *exchange)

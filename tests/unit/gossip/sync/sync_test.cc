@@ -3,6 +3,8 @@
 #include "tests/unit/gossip/sync/sync_pair.h"
 #include "tests/unit/puppet.h"
 
+#include "lib/store/view/view_private.h"
+
 namespace
 {
 
@@ -69,6 +71,23 @@ TEST(Sync, SmallViewsSyncWithinOneKilobyte)
         pair.preload(1 + i % 2, i);
     ASSERT_TRUE(pair.sync());
     EXPECT_LE(pair.bytes, 1000u);
+}
+
+// Such a peer limits every reply to the size of its request, and a WANT is smaller than a record.
+TEST(Sync, MemberIsFetchedFromPeerThatHasNotValidatedThisNode)
+{
+    for (int members : {10, 200, 5000}) {
+        Pair pair;
+        pair.preload_both(0, members);
+        pair.preload(2, members);
+        ClusterNode &node = pair.cluster.node(1);
+        sl_view *peer_view = pair.cluster.node(2).engine->view;
+        const uint32_t slot = sl_view_find(peer_view, node.id_of("n1"), nullptr);
+        peer_view->validated[slot / 64] &= ~(1ull << slot % 64);
+        node.engine->validated_ns = UINT64_MAX;
+        EXPECT_TRUE(pair.sync()) << members;
+        EXPECT_EQ(node.stats().syncs_started, 1u) << members;
+    }
 }
 
 TEST(Sync, LeavePropagatesInBothDirections)
