@@ -167,7 +167,6 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(sessions_false_down)   \
     X(failovers)             \
     X(leases_expired)        \
-    X(events_sent)           \
     X(events_missed)         \
     X(events_twice)          \
     X(violations)
