@@ -93,6 +93,7 @@ struct sim_node {
     uint32_t start;          /* index of its last entry in watch.starts */
     uint64_t forged;         /* highest state word that an adversary forged for it */
     uint64_t forged_alive;   /* the same, for ALIVE records only */
+    uint64_t forged_dead;    /* highest forged DEAD word that a node has accepted */
     bool has_forged;
     bool is_adversary; /* the node sends arbitrary frames, so most checks skip it */
     bool was_full;     /* its member table has overflowed since it started */

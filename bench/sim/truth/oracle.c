@@ -221,6 +221,18 @@ static bool is_previous_generation(const struct sim_world *world, const struct s
             sim_generation_is_reused(&world->history, member->number, sl_word_generation(word)));
 }
 
+/*
+ * A tombstone that raises a dead member's incarnation names its sender as the accuser, even if it
+ * originated from an adversary. The member's original death has been classified separately.
+ */
+static bool is_forged_death(const struct sim_world *world, const struct sim_node *member,
+                            const struct sl_event *event, uint32_t accuser)
+{
+    return event->accuser_id == sim_non_member_id(&world->directory) ||
+           world->nodes[accuser].has_forged ||
+           (event->word <= member->forged_dead && sl_word_status(event->previous_word) == SL_DEAD);
+}
+
 static void handle_member_dead(struct sim_world *world, const struct sim_node *viewer,
                                struct sim_node *member, const struct sl_event *event)
 {
@@ -238,8 +250,8 @@ static void handle_member_dead(struct sim_world *world, const struct sim_node *v
         accuser = viewer->number;
     bool known = event->word <= member->partition_word;
     sim_tallies_on_false_death(world, viewer, member);
-    if (event->accuser_id == sim_non_member_id(&world->directory) ||
-        world->nodes[accuser].has_forged) {
+    if (is_forged_death(world, member, event, accuser)) {
+        member->forged_dead = sl_word_merge(member->forged_dead, event->word);
         count_death(world, viewer, member, SIM_METRIC_forged_dead);
     } else if (known || are_partitioned(world, accuser, member->number) ||
                are_partitioned(world, viewer->number, member->number)) {
