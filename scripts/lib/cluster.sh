@@ -64,7 +64,7 @@ install_and_build() {
 choose_memory() {
     local free_kib
     free_kib=$(awk '/^HugePages_Free/ { free = $2 } /^Hugepagesize/ { size = $2 } END { print free * size }' /proc/meminfo)
-    huge=yes
+    huge=auto # another process may take the pages before the nodes start
     if [[ $free_kib -lt $((nodes * NODE_MEMORY_MB * 1024)) ]]; then
         huge=no
         say "too few free hugepages for $nodes nodes of $NODE_MEMORY_MB MB: they run with --no-huge"
