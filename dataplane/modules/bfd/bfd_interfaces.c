@@ -97,7 +97,7 @@ struct sl_bfd_candidates sl_bfd_interfaces_find(struct sl_bfd_interfaces *cache,
                                                 const struct sl_bfd_path *path)
 {
     struct sl_bfd_candidates found = {0};
-    uint32_t best = 1;
+    uint32_t best = 0;
     const bool is_stale = sl_loop_now_ns() >= cache->expires_ns;
     if (is_stale) {
         cache->count = 0;
@@ -107,12 +107,14 @@ struct sl_bfd_candidates sl_bfd_interfaces_find(struct sl_bfd_interfaces *cache,
     for (uint32_t i = 0; i < cache->count; i++) {
         struct sl_bfd_kernel_address *address = &cache->all[i];
         const uint32_t rank = rank_address(&address->subnet, path);
-        if (rank < best)
+        if (rank == 0 || rank < best)
             continue;
         if (!address->is_classified)
             classify_address(address, options);
         if (rank > best)
             found = address->link;
+        else if (memcmp(address->subnet.ip, path->local, sizeof(path->local)) == 0)
+            found.shares_local_address = true;
         best = rank;
         found.port[0] |= address->link.port[0];
         found.port[1] |= address->link.port[1];

@@ -433,6 +433,27 @@ TEST_F(BfdWithoutIfindex, AmbiguousPeerIsRejectedUntilBfddNamesInterface)
     EXPECT_EQ(request("fe80::9 fe80::2"), "b");
 }
 
+TEST_F(BfdWithoutIfindex, PeerOnUnnumberedLinksWithSameLocalAddressIsRejected)
+{
+    ip("address add 10.7.0.1/32 dev eth1\n address add 10.7.0.1/32 dev eth2\n"
+       "address add 10.7.0.2/32 dev eth1\n address add 10.7.0.2/32 dev eth3\n"
+       "address add 10.1.0.3/24 dev eth3");
+    EXPECT_TRUE(is_rejected("10.8.0.9 10.7.0.1", "several interfaces"));
+    EXPECT_TRUE(is_rejected("10.8.0.9 10.7.0.2", "several interfaces"));
+    EXPECT_EQ(request("10.2.0.9 10.7.0.1"), "b") << "the peer's subnet decides";
+    EXPECT_EQ(request("10.1.0.9"), "a") << "two interfaces in one subnet";
+    config.path.interface = if_nametoindex("eth2");
+    EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "b");
+}
+
+TEST_F(BfdWithoutIfindex, GossipBackedSessionUsesPlaneOfItsInterface)
+{
+    add(options.bfd.by_gossip, "fe80::/64 10.2.0.0/24");
+    EXPECT_EQ(request("fe80::9 fe80::2"), "b");
+    EXPECT_EQ(request("10.2.0.9"), "b");
+    EXPECT_EQ(request("fe80::9"), "a") << "several interfaces match";
+}
+
 TEST_F(BfdWithoutIfindex, OnlyInterfaceWithLinkLocalAddressIsSelected)
 {
     ip("address flush dev eth1\n address flush dev eth3");
