@@ -83,13 +83,14 @@ static void classify_address(struct sl_bfd_kernel_address *address, const struct
 /*
  * Return how well `own` matches, or 0. For a link-local peer, the local address decides. Otherwise
  * the longest prefix comes first, because the local address may be borrowed from another interface.
+ * Every address ranks at least 1, because an unnumbered peer can be on any link.
  */
 static uint32_t rank_address(const struct sl_prefix *own, const struct sl_bfd_path *path)
 {
     const bool is_local = memcmp(own->ip, path->local, sizeof(own->ip)) == 0;
     if (sl_ip_is_link_local(path->remote))
         return is_local ? 2 : sl_ip_is_link_local(own->ip);
-    return (sl_prefix_contains(own, path->remote) ? 2u * own->bits : 0) + is_local;
+    return 1 + (sl_prefix_contains(own, path->remote) ? 2u * own->bits : 0) + is_local;
 }
 
 struct sl_bfd_candidates sl_bfd_interfaces_find(struct sl_bfd_interfaces *cache,
@@ -97,7 +98,7 @@ struct sl_bfd_candidates sl_bfd_interfaces_find(struct sl_bfd_interfaces *cache,
                                                 const struct sl_bfd_path *path)
 {
     struct sl_bfd_candidates found = {0};
-    uint32_t best = 0;
+    uint32_t best = 1;
     const bool is_stale = sl_loop_now_ns() >= cache->expires_ns;
     if (is_stale) {
         cache->count = 0;
@@ -107,14 +108,12 @@ struct sl_bfd_candidates sl_bfd_interfaces_find(struct sl_bfd_interfaces *cache,
     for (uint32_t i = 0; i < cache->count; i++) {
         struct sl_bfd_kernel_address *address = &cache->all[i];
         const uint32_t rank = rank_address(&address->subnet, path);
-        if (rank == 0 || rank < best)
+        if (rank < best)
             continue;
         if (!address->is_classified)
             classify_address(address, options);
         if (rank > best)
             found = address->link;
-        else if (memcmp(address->subnet.ip, path->local, sizeof(path->local)) == 0)
-            found.shares_local_address = true;
         best = rank;
         found.port[0] |= address->link.port[0];
         found.port[1] |= address->link.port[1];

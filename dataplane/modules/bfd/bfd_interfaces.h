@@ -20,7 +20,6 @@ struct sl_bfd_interfaces {
 struct sl_bfd_candidates {
     uint32_t port[2]; /* each plane's port, which also stands for the interfaces that it carries */
     uint32_t other;   /* one of the remaining interfaces */
-    bool shares_local_address; /* several of them have the session's local address */
 };
 
 struct sl_bfd_candidates sl_bfd_interfaces_find(struct sl_bfd_interfaces *cache,

@@ -461,7 +461,7 @@ static uint32_t recover_interface(struct sl_bfd_mgr *mgr, const struct sl_bfd_pa
     const struct sl_bfd_candidates found =
         sl_bfd_interfaces_find(&mgr->interfaces, mgr->options, path);
     if ((found.port[0] != 0) + (found.port[1] != 0) + (found.other != 0) > 1)
-        return is_link_local || found.shares_local_address ? AMBIGUOUS_INTERFACE : 0;
+        return AMBIGUOUS_INTERFACE;
     return found.port[0] | found.port[1] | found.other; /* at most one is set */
 }
 
@@ -471,14 +471,8 @@ static int set_session(void *context, const struct sl_bfd_config *request)
     struct sl_bfd_config config = *request;
     if (is_static_session(mgr, request->discriminator))
         return -EEXIST;
-    if (config.path.interface == 0 && !config.path.is_multihop) {
+    if (config.path.interface == 0 && !config.path.is_multihop)
         config.path.interface = recover_interface(mgr, &request->path);
-        /* A gossip-backed session sends no packets, so its interface only selects the plane. */
-        if (sl_bfd_providers_uses_gossip(&mgr->providers, config.path.remote) &&
-            check_port_serves_path(mgr->options, if_nametoindex(mgr->options->port.device),
-                                   &config.path) != 0)
-            config.path.interface = 0;
-    }
     int error = admit_or_refuse_session(&mgr->refusals, mgr->options, &config);
     if (error != 0)
         return error;

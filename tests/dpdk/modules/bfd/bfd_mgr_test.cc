@@ -441,17 +441,28 @@ TEST_F(BfdWithoutIfindex, PeerOnUnnumberedLinksWithSameLocalAddressIsRejected)
     EXPECT_TRUE(is_rejected("10.8.0.9 10.7.0.1", "several interfaces"));
     EXPECT_TRUE(is_rejected("10.8.0.9 10.7.0.2", "several interfaces"));
     EXPECT_EQ(request("10.2.0.9 10.7.0.1"), "b") << "the peer's subnet decides";
-    EXPECT_EQ(request("10.1.0.9"), "a") << "two interfaces in one subnet";
+    EXPECT_TRUE(is_rejected("10.1.0.9", "several interfaces")) << "two interfaces in one subnet";
     config.path.interface = if_nametoindex("eth2");
     EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "b");
 }
 
 TEST_F(BfdWithoutIfindex, GossipBackedSessionUsesPlaneOfItsInterface)
 {
-    add(options.bfd.by_gossip, "fe80::/64 10.2.0.0/24");
+    add(options.bfd.by_gossip, "fe80::/64 10.2.0.0/15");
     EXPECT_EQ(request("fe80::9 fe80::2"), "b");
     EXPECT_EQ(request("10.2.0.9"), "b");
-    EXPECT_EQ(request("fe80::9"), "a") << "several interfaces match";
+    EXPECT_TRUE(is_rejected("fe80::9", "several interfaces"));
+    EXPECT_TRUE(is_rejected("10.3.0.9", "not on the interface"));
+}
+
+TEST_F(BfdWithoutIfindex, PeerOutsideAllSubnetsIsAcceptedOnlyIfHostHasOneLink)
+{
+    ip("address add 10.7.0.1/32 dev lo");
+    EXPECT_TRUE(is_rejected("10.8.0.9", "several interfaces"));
+    EXPECT_TRUE(is_rejected("10.8.0.9 10.7.0.1", "several interfaces"));
+    ip("link delete eth1\n link delete eth3");
+    mgr.interfaces.expires_ns = 0;
+    EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "b");
 }
 
 TEST_F(BfdWithoutIfindex, OnlyInterfaceWithLinkLocalAddressIsSelected)
@@ -470,13 +481,10 @@ TEST_F(BfdWithoutIfindex, PortWithoutKernelInterfaceAcceptsEveryPeer)
 
 TEST_F(BfdWithoutIfindex, AddressOnOtherInterfaceDoesNotRejectReachablePeer)
 {
-    ip("address add 10.7.0.1/32 dev lo\n address add 10.0.0.5/24 dev eth3\n"
-       "address add 11.0.0.5/24 dev eth3");
+    ip("address add 11.0.0.5/24 dev eth3");
     options.v4.address[0] = 11;
-    EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "a") << "local address on loopback";
     EXPECT_EQ(request("10.1.0.9 10.3.0.1"), "a") << "borrowed local address";
     EXPECT_EQ(request("11.0.0.9"), "a") << "in the port's subnet";
-    EXPECT_EQ(request("10.0.0.10"), "a") << "gossip-backed";
     config.path.is_multihop = true;
     EXPECT_EQ(request("10.8.0.9 10.3.0.1"), "a");
 }
