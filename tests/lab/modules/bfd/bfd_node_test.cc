@@ -382,8 +382,9 @@ class BfdRouter : public BfdNode
         second = std::make_unique<Frr>(net(), 2, 1);
         node = std::make_unique<Node>(net(), 1);
         start();
-        becomes(*node, "up");
         has_routes();
+        /* Check this last, because FRR 10 may recreate the peer's session while BGP connects. */
+        becomes(*node, "up");
     }
 
     void start()
@@ -424,6 +425,7 @@ TEST_F(BfdRouter, EchoWorksInBothDirections)
         net().bash("ip netns exec ${LAB}" + std::to_string(router) +
                    " sysctl -qw net.ipv4.ip_forward=" + std::to_string(does));
     };
+    const auto downs_before = peer(*node).downs;
     forward(1, false);
     forward(2, true);
     first->change_session("echo-mode");
@@ -433,7 +435,7 @@ TEST_F(BfdRouter, EchoWorksInBothDirections)
             return router->counted("Echo packet input") > 10;
         })) << router->show("bfd peers counters");
     EXPECT_NE(peer(*node).echo_us, 0);
-    EXPECT_EQ(peer(*node).downs, 0);
+    EXPECT_EQ(peer(*node).downs, downs_before);
     EXPECT_EQ(second->downs(), 0);
     forward(2, false);
     EXPECT_TRUE(await("no more come back", [&] {
