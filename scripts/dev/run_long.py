@@ -203,7 +203,7 @@ def execute_all(works, runner, jobs):
 
 def main():
     parser = argparse.ArgumentParser(prog="scripts/test --long scenarios", description=__doc__.splitlines()[0])
-    parser.add_argument("--jobs", type=int, default=1, help="parallel runs (default: 1); a run with 10,000 nodes needs up to 4 GiB")
+    parser.add_argument("--jobs", type=int, default=1, help="parallel runs (default: 1); a run with 10,000 nodes needs up to 20 GB")
     parser.add_argument("--only", nargs="+", default=[], metavar="NAME", help="scenarios to run (default: all)")
     parser.add_argument("--out", type=Path, default=ROOT / "build" / "long", help="output directory (default: build/long)")
     parser.add_argument("--scenarios", type=Path, default=ROOT / "bench" / "sim" / "scenarios", help=argparse.SUPPRESS)
