@@ -83,7 +83,7 @@ static void classify_address(struct sl_bfd_kernel_address *address, const struct
 /*
  * Return how well `own` matches, or 0. For a link-local peer, the local address decides. Otherwise
  * the longest prefix comes first, because the local address may be borrowed from another interface.
- * Every address ranks at least 1, because an unnumbered peer can be on any link.
+ * Every address then ranks at least 1, because an unnumbered peer can be on any link.
  */
 static uint32_t rank_address(const struct sl_prefix *own, const struct sl_bfd_path *path)
 {
