@@ -318,10 +318,20 @@ static bool is_on_plane_a(const struct sl_options *o, const uint8_t ip[16])
     return o->port.kind != SL_PORT_UDP && is_on_link(&o->v4, &o->v6, ip);
 }
 
-bool sl_options_is_on_plane_b(const struct sl_options *o, const uint8_t ip[16])
+static bool is_on_link_of_plane_b(const struct sl_options *o, const uint8_t ip[16])
 {
     return sl_options_has_plane_b(o) && o->second.port.kind != SL_PORT_UDP &&
-           !is_on_plane_a(o, ip) && is_on_link(&o->second.v4, &o->second.v6, ip);
+           is_on_link(&o->second.v4, &o->second.v6, ip);
+}
+
+bool sl_options_is_on_plane_b(const struct sl_options *o, const uint8_t ip[16])
+{
+    return !is_on_plane_a(o, ip) && is_on_link_of_plane_b(o, ip);
+}
+
+bool sl_options_is_in_one_port_subnet(const struct sl_options *o, const uint8_t ip[16])
+{
+    return !sl_ip_is_link_local(ip) && is_on_plane_a(o, ip) != is_on_link_of_plane_b(o, ip);
 }
 
 bool sl_options_is_poll_mode_neighbor(const struct sl_options *o, const uint8_t ip[16])

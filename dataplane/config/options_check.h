@@ -51,4 +51,7 @@ int sl_option_report_invalid(const struct sl_option_check *check, const char *se
 /* Return true if `ip` is an on-link neighbor of a poll-mode port. */
 bool sl_options_is_poll_mode_neighbor(const struct sl_options *options, const uint8_t ip[16]);
 
+/* Return true if `ip` is in the subnet of exactly one poll-mode port, and is not link-local. */
+bool sl_options_is_in_one_port_subnet(const struct sl_options *options, const uint8_t ip[16]);
+
 __END_DECLS

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/modules/bfd/bfd_interfaces.h"
 
-#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "ports/os/loop.h"
 #include "ports/os/own_address.h"
@@ -39,23 +39,11 @@ static void load_addresses(struct sl_bfd_interfaces *cache, bool is_v6)
     free(list.all);
 }
 
-static bool has_sysfs_entry(const char *interface, const char *pattern, const char *suffix)
+static bool has_sysfs_entry(const char *interface, const char *directory, const char *name)
 {
     char path[256];
-    glob_t found = {0};
-    snprintf(path, sizeof(path), "/sys/class/net/%s/%s%s", interface, pattern, suffix);
-    const bool exists = glob(path, GLOB_NOSORT, NULL, &found) == 0;
-    globfree(&found);
-    return exists;
-}
-
-/* A VLAN does not count for link-local peers, because each VLAN can reuse the same addresses. */
-static bool port_carries(const char *device, const char *name, bool is_link_local)
-{
-    if (is_link_local)
-        return has_sysfs_entry(name, "brif/", device);
-    return has_sysfs_entry(name, "lower_", device) ||
-           has_sysfs_entry(name, "lower_*/lower_", device);
+    snprintf(path, sizeof(path), "/sys/class/net/%s/%s/%s", interface, directory, name);
+    return access(path, F_OK) == 0;
 }
 
 static void classify_address(struct sl_bfd_kernel_address *address, const struct sl_options *o)
@@ -72,8 +60,9 @@ static void classify_address(struct sl_bfd_kernel_address *address, const struct
     /* A bridge port keeps its link-local address, but its neighbors are on the bridge. */
     if (if_indextoname(address->index, name) == NULL || has_sysfs_entry(name, "brport", ""))
         return;
+    /* A bridge is on the same link as its ports, whereas a VLAN is a separate link. */
     for (int i = 0; i < 2; i++) {
-        if (port_carries(devices[i], name, sl_ip_is_link_local(address->subnet.ip)))
+        if (has_sysfs_entry(name, "brif", devices[i]))
             link->port[i] = ports[i];
     }
     if (link->port[0] == 0 && link->port[1] == 0)

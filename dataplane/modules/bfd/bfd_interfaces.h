@@ -18,7 +18,7 @@ struct sl_bfd_interfaces {
 
 /* The interfaces that match a session equally well. Each field is an ifindex, or 0 if none does. */
 struct sl_bfd_candidates {
-    uint32_t port[2]; /* each plane's port, which also stands for the interfaces that it carries */
+    uint32_t port[2]; /* each plane's port, which also stands for a bridge above it */
     uint32_t other;   /* one of the remaining interfaces */
 };
 

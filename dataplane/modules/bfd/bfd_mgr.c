@@ -36,7 +36,8 @@ static uint32_t select_plane(const struct sl_options *o, const struct sl_bfd_pat
         return 1;
     if (path->interface != 0 && path->interface == if_nametoindex(o->port.device))
         return 0;
-    return sl_options_is_on_plane_b(o, path->remote) || sl_options_is_on_plane_b(o, path->local);
+    const bool is_neighbor = sl_options_is_in_one_port_subnet(o, path->remote);
+    return sl_options_is_on_plane_b(o, is_neighbor ? path->remote : path->local);
 }
 
 /*
@@ -58,6 +59,9 @@ static int check_port_serves_path(const struct sl_options *o, uint32_t first,
         return -ENODEV;
     if (sl_endpoint_is_v4(&remote) ? !v4->set : !v6->set)
         return -EAFNOSUPPORT;
+    /* Without a kernel interface, only the subnet shows that the peer is on the port's link. */
+    if (own == 0 && port->kind != SL_PORT_UDP && !path->is_multihop)
+        return sl_options_is_in_one_port_subnet(o, path->remote) ? 0 : -ENETUNREACH;
     return own != 0 && path->interface != 0 && own != path->interface ? -ENODEV : 0;
 }
 
@@ -81,7 +85,8 @@ static void forget_refused_session(struct sl_bfd_refusals *refusals, uint32_t di
 
 /*
  * Check whether a port can serve the session, and update the list of rejections. Return 0, -ENODEV
- * if it is on another interface, or -EAFNOSUPPORT if the node has no address in its family.
+ * if it is on another interface, -ENETUNREACH if it may be on another link, or -EAFNOSUPPORT if the
+ * node has no address in its family.
  */
 static int admit_or_refuse_session(struct sl_bfd_refusals *refusals,
                                    const struct sl_options *options,
@@ -156,6 +161,7 @@ void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *refusals,
     int used = snprintf(peer, sizeof(peer), "%s", sl_endpoint_text(&remote).text);
     if (others > 0)
         snprintf(peer + used, sizeof(peer) - (size_t)used, " (and %u more)", others);
+    const int error = check_port_serves_path(options, own, first);
     if (first->interface == AMBIGUOUS_INTERFACE)
         sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
                         "disable and re-enable BFD for this peer in FRR; to prevent this, give "
@@ -163,8 +169,14 @@ void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *refusals,
                         "bfdd peer %s has no BFD session because bfdd did not name its interface, "
                         "and several interfaces match",
                         peer);
-    else if (check_port_serves_path(options, own, first) == -ENODEV)
+    else if (error == -ENODEV)
         report_wrong_interface(options, first->interface, peer, alarms);
+    else if (error == -ENETUNREACH)
+        sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
+                        "use a peer address in the subnet of exactly one port, or use af_packet",
+                        "bfdd peer %s has no BFD session because it is outside the subnet that "
+                        "identifies a port without a kernel interface",
+                        peer);
     else
         sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
                         "set port.address or port.address6, and restart starlingd",
@@ -454,9 +466,8 @@ void sl_bfd_mgr_reload(struct sl_bfd_mgr *mgr, struct sl_options_bfd *running,
 /* Return the ifindex that bfdd omitted, AMBIGUOUS_INTERFACE, or 0 to select the plane by subnet. */
 static uint32_t recover_interface(struct sl_bfd_mgr *mgr, const struct sl_bfd_path *path)
 {
-    const bool is_link_local = sl_ip_is_link_local(path->remote);
     /* A port reaches its own subnet even if the kernel uses another interface for it. */
-    if (!is_link_local && sl_options_is_poll_mode_neighbor(mgr->options, path->remote))
+    if (sl_options_is_in_one_port_subnet(mgr->options, path->remote))
         return 0;
     const struct sl_bfd_candidates found =
         sl_bfd_interfaces_find(&mgr->interfaces, mgr->options, path);

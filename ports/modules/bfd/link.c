@@ -67,8 +67,8 @@ static const char *describe_error(int error)
     case -ENOSPC:
         return "too many sessions";
     case -EADDRINUSE:
-        return "another session has the same addresses; bfdd does not report VRFs, so if that "
-               "session is in another VRF, disable BFD for one of them";
+        return "another session has the same addresses, possibly on another interface or in "
+               "another VRF; disable BFD for one of them";
     default:
         return strerror(-error);
     }

@@ -471,12 +471,37 @@ TEST_F(BfdWithoutIfindex, OnlyInterfaceWithLinkLocalAddressIsSelected)
     EXPECT_EQ(request("fe80::9"), "b");
 }
 
-TEST_F(BfdWithoutIfindex, PortWithoutKernelInterfaceAcceptsEveryPeer)
+TEST_F(BfdWithoutIfindex, PortWithoutKernelInterfaceServesOnlyItsSubnet)
 {
     options.second.port = {};
+    options.port.kind = SL_PORT_PCI;
     strcpy(options.port.device, "0000:01:00.0");
-    EXPECT_EQ(request("fe80::9"), "a");
+    options.v4.address[0] = 11;
+    for (const uint32_t interface : {0u, if_nametoindex("eth3")}) {
+        config.path.interface = interface;
+        EXPECT_EQ(request("11.0.0.9"), "a");
+        EXPECT_TRUE(is_rejected("fe80::9", "outside the subnet"));
+        EXPECT_TRUE(is_rejected("10.3.0.9", "outside the subnet"));
+    }
+    config.path.is_multihop = true;
     EXPECT_EQ(request("10.3.0.9"), "a");
+}
+
+TEST_F(BfdWithoutIfindex, PeerSubnetTakesPrecedenceOverLocalAddressOfOtherPlane)
+{
+    options.v4.address[0] = 11;
+    options.second.v4.address[0] = 12;
+    EXPECT_EQ(request("11.0.0.9 12.0.0.1"), "a");
+    EXPECT_EQ(request("12.0.0.9 11.0.0.1"), "b");
+}
+
+TEST_F(BfdWithoutIfindex, SubnetOfBothPortsDoesNotSelectPlane)
+{
+    ip("address add 11.0.0.1/24 dev eth1\n address add 11.0.0.2/24 dev eth2");
+    options.v4.address[0] = options.second.v4.address[0] = 11;
+    EXPECT_EQ(request("11.0.0.9 11.0.0.1"), "a");
+    EXPECT_EQ(request("11.0.0.9 11.0.0.2"), "b");
+    EXPECT_TRUE(is_rejected("11.0.0.9", "several interfaces"));
 }
 
 TEST_F(BfdWithoutIfindex, AddressOnOtherInterfaceDoesNotRejectReachablePeer)
@@ -490,14 +515,14 @@ TEST_F(BfdWithoutIfindex, AddressOnOtherInterfaceDoesNotRejectReachablePeer)
 }
 
 /* A macvlan stands in for a VLAN, which not every kernel supports. */
-TEST_F(BfdWithoutIfindex, StackedInterfaceBelongsToItsPort)
+TEST_F(BfdWithoutIfindex, BridgeBelongsToItsPortButVlanDoesNot)
 {
     ip("link add br0 up type bridge\n link set eth2 master br0\n"
        "link add top link br0 up type macvlan\n"
        "address add 10.4.0.1/24 dev br0\n address add fe80::2/64 dev br0\n"
        "address add 10.5.0.1/24 dev top\n address add fe80::5/64 dev top");
     EXPECT_EQ(request("10.4.0.9"), "b");
-    EXPECT_EQ(request("10.5.0.9"), "b");
+    EXPECT_TRUE(is_rejected("10.5.0.9", "not on the interface"));
     EXPECT_EQ(request("fe80::9 fe80::2"), "b");
     EXPECT_TRUE(is_rejected("fe80::9 fe80::5", "not on the interface"));
 }
