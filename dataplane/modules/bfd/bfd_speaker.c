@@ -423,6 +423,7 @@ static enum sl_bfd_drop receive_packet(struct sl_bfd_speaker *speaker,
         .from = sl_endpoint_v6(rx->path.remote, rx->echo_port),
         .to = sl_endpoint_v6(rx->path.local, SL_BFD_PORT_ECHO),
         .ttl = rx->ttl,
+        .interface = rx->path.interface,
     };
     return sl_bfd_receive_echo(speaker->sessions, rx->payload, rx->payload_bytes, &head,
                                speaker->now_ns);

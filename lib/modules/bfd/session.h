@@ -86,7 +86,7 @@ struct sl_bfd_status {
 struct sl_bfd_echo_head {
     struct sl_endpoint from, to;
     uint8_t ttl;
-    uint32_t interface; /* egress interface; used only for TX */
+    uint32_t interface; /* ingress or egress interface */
 };
 
 /* A transition into or out of the Up state. */

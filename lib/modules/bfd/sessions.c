@@ -303,13 +303,14 @@ static struct sl_bfd_session *find_by_packet_path(const struct sl_bfd_sessions *
 
 static bool is_single_hop_peer(const struct sl_bfd_path *own, const struct sl_bfd_path *path)
 {
-    return !own->is_multihop && memcmp(own->remote, path->remote, sizeof(own->remote)) == 0;
+    return !own->is_multihop && memcmp(own->remote, path->remote, sizeof(own->remote)) == 0 &&
+           (own->interface == 0 || own->interface == path->interface);
 }
 
 struct sl_bfd_session *sl_bfd_find_neighbor(const struct sl_bfd_sessions *table,
-                                            const uint8_t remote[16])
+                                            const uint8_t remote[16], uint32_t interface)
 {
-    struct sl_bfd_path path = {.is_multihop = false};
+    struct sl_bfd_path path = {.interface = interface};
     memcpy(path.remote, remote, sizeof(path.remote));
     return find_by_address(table, &path, is_single_hop_peer);
 }

@@ -161,10 +161,10 @@ static bool admit_peer_echo(struct sl_bfd_session *session, uint64_t now_ns)
 static struct sl_bfd_session *find_sender(const struct sl_bfd_sessions *table,
                                           struct sl_bfd_echo_head *head)
 {
-    struct sl_bfd_session *session = sl_bfd_find_neighbor(table, head->to.ip);
+    struct sl_bfd_session *session = sl_bfd_find_neighbor(table, head->to.ip, head->interface);
     if (session != NULL)
         return session;
-    session = sl_bfd_find_neighbor(table, head->from.ip);
+    session = sl_bfd_find_neighbor(table, head->from.ip, head->interface);
     if (session == NULL || !sl_bfd_matches_local_address(&session->config.path, head->to.ip))
         return NULL;
     const struct sl_endpoint from = head->from;

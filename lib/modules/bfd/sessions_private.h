@@ -106,9 +106,9 @@ static inline bool sl_bfd_matches_local_address(const struct sl_bfd_path *own,
     return sl_bfd_has_wildcard_local(own) || memcmp(own->local, address, sizeof(own->local)) == 0;
 }
 
-/* Return the single-hop session with this peer, or NULL. */
+/* Return the single-hop session with this peer on this interface, or NULL. */
 struct sl_bfd_session *sl_bfd_find_neighbor(const struct sl_bfd_sessions *table,
-                                            const uint8_t remote[16]);
+                                            const uint8_t remote[16], uint32_t interface);
 
 /* Change state, update the intervals, and notify the host. The caller sends the packet. */
 void sl_bfd_set_state(struct sl_bfd_sessions *table, struct sl_bfd_session *session,

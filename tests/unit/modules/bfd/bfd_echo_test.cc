@@ -21,7 +21,8 @@ class BfdEchoes : public BfdSession
     static sl_bfd_echo_head head(uint8_t from, uint8_t to, uint8_t ttl = SL_BFD_TTL_DIRECT)
     {
         return {sl_endpoint_v6(bfd_path(from, to).local, 50000),
-                sl_endpoint_v6(bfd_path(from, to).remote, SL_BFD_PORT_ECHO), ttl, 0};
+                sl_endpoint_v6(bfd_path(from, to).remote, SL_BFD_PORT_ECHO), ttl,
+                bfd_path(from, to).interface};
     }
 
     // Brings up a session that reflects an echo packet every 10 ms but sends none.
@@ -86,6 +87,22 @@ TEST_F(BfdEchoes, EchoAddressedToThisHostIsReflected)
     EXPECT_TRUE(sl_endpoint_equal(&echoes[0].head.from, &request.to));
     EXPECT_TRUE(sl_endpoint_equal(&echoes[0].head.to, &request.from));
     EXPECT_EQ(echoes[0].head.ttl, 254);
+}
+
+TEST_F(BfdEchoes, PeerWithSameAddressOnTwoLinksGetsEchoOnIngressLink)
+{
+    for (uint32_t interface : {1, 2}) {
+        auto session = config(0, 10000);
+        session.discriminator = session.path.interface = interface;
+        session.slot = interface - 1;
+        set(session);
+    }
+    for (uint32_t interface : {1, 2}) {
+        auto received = head(2, 2);
+        received.interface = interface;
+        ASSERT_EQ(receive_echo(PAYLOAD, received), SL_BFD_ACCEPTED);
+        EXPECT_EQ(echoes.back().head.interface, interface);
+    }
 }
 
 TEST_F(BfdEchoes, InvalidEchoIsNotReflected)
