@@ -38,6 +38,8 @@ static inline const char *sl_plane_name(uint32_t plane)
  */
 enum sl_path_state sl_engine_member_path_state(const struct sl_engine *engine, uint64_t id,
                                                uint32_t plane);
+/* Return true if both nodes have this plane and its path is not down. Callable as above. */
+bool sl_engine_has_usable_path(const struct sl_engine *engine, uint64_t id, uint32_t plane);
 /*
  * Return the member's current destination address, or an unset endpoint. Callable from any thread
  * that may read the view.

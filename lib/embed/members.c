@@ -26,19 +26,10 @@ bool sl_node_is_up(const struct sl_node *node, uint64_t id)
     return sl_engine_member_is_up(engine, id);
 }
 
-static bool has_usable_path(const struct sl_engine *engine, uint64_t id, unsigned plane)
-{
-    const enum sl_path_state state = sl_engine_member_path_state(engine, id, plane);
-    /* If neither plane has path state, as on a single-plane node, report only plane a as usable. */
-    if (state == SL_PATH_NONE)
-        return plane == 0 && sl_engine_member_path_state(engine, id, 1) == SL_PATH_NONE;
-    return state != SL_PATH_DOWN;
-}
-
 bool sl_node_is_up_in_plane(const struct sl_node *node, uint64_t id, unsigned plane)
 {
     SL_NODE_LOCK(node);
-    return sl_node_is_up(node, id) && has_usable_path(sl_node_engine(node), id, plane);
+    return sl_node_is_up(node, id) && sl_engine_has_usable_path(sl_node_engine(node), id, plane);
 }
 
 bool sl_node_is_revoked(const struct sl_node *node, uint64_t id)
@@ -80,7 +71,7 @@ static void fill_member(const struct sl_engine *engine, uint64_t id, uint64_t wo
     if (sl_is_placeholder_address(&out->v4, id))
         promote_second_address(out);
     for (unsigned plane = 0; plane < SL_PLANES; plane++)
-        out->is_up_in[plane] = out->is_up && has_usable_path(engine, id, plane);
+        out->is_up_in[plane] = out->is_up && sl_engine_has_usable_path(engine, id, plane);
     out->is_revoked = sl_engine_is_revoked(engine, id);
     out->is_self = id == sl_engine_self_id(engine);
 }

@@ -14,6 +14,9 @@
 
 #define TAG_BATCH 16
 
+/* Where a member lists an address. */
+enum address_source { FROM_PLANE_A, FROM_PLANE_B, FROM_TAG };
+
 int sl_bfd_gossip_open(struct sl_bfd_gossip *gossip, struct sl_bfd_mailbox *mailbox,
                        uint32_t capacity, struct sl_runtime *runtime)
 {
@@ -144,14 +147,18 @@ static bool may_bind_by_tag(const struct sl_bfd_gossip *gossip,
  * member's gossip address.
  */
 static void bind_sessions(struct sl_bfd_gossip *gossip, const uint8_t ip[16], uint64_t member_id,
-                          bool is_from_tag)
+                          enum address_source source)
 {
     for (uint32_t i = find_session_lower_bound(gossip, ip); i < gossip->count; i++) {
         struct sl_bfd_gossip_session *session = &gossip->all[gossip->order[i]];
         if (memcmp(session->remote, ip, 16) != 0)
             return;
-        if (is_from_tag && !may_bind_by_tag(gossip, session, member_id))
+        if (source == FROM_TAG && !may_bind_by_tag(gossip, session, member_id))
             continue;
+        if (source != FROM_TAG)
+            session->remote_plane = source == FROM_PLANE_B;
+        else if (session->claimed_ns != gossip->searched_ns) /* not also a gossip address */
+            session->remote_plane = session->plane;
         session->member_id = member_id;
         session->claimed_ns = gossip->searched_ns;
     }
@@ -167,12 +174,12 @@ static void bind_by_gossip_address(struct sl_bfd_gossip *gossip, const struct sl
         if (!sl_word_is_live(item.word))
             continue;
         if (sl_endpoint_is_set(&identity.v4))
-            bind_sessions(gossip, identity.v4.ip, item.id, false);
+            bind_sessions(gossip, identity.v4.ip, item.id, FROM_PLANE_A);
         if (sl_endpoint_is_set(&identity.v6))
-            bind_sessions(gossip, identity.v6.ip, item.id, false);
+            bind_sessions(gossip, identity.v6.ip, item.id, FROM_PLANE_A);
         const struct sl_endpoint second = sl_cold_second_endpoint(item.cold);
         if (sl_endpoint_is_set(&second))
-            bind_sessions(gossip, second.ip, item.id, false);
+            bind_sessions(gossip, second.ip, item.id, FROM_PLANE_B);
     }
 }
 
@@ -191,7 +198,7 @@ static void bind_by_tag(struct sl_bfd_gossip *gossip, const struct sl_kv_item *i
             at = sl_endpoint_v4(v4, 0);
         else if (inet_pton(AF_INET6, one, at.ip) != 1)
             continue;
-        bind_sessions(gossip, at.ip, item->originator_id, true);
+        bind_sessions(gossip, at.ip, item->originator_id, FROM_TAG);
     }
 }
 
@@ -267,6 +274,15 @@ static bool has_joined(const struct sl_engine *engine)
     return __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED) >= SL_PHASE_MEMBER;
 }
 
+static bool is_peer_reachable(const struct sl_engine *engine,
+                              const struct sl_bfd_gossip_session *session)
+{
+    const uint64_t id = session->member_id;
+    return sl_engine_member_is_up(engine, id) &&
+           sl_engine_has_usable_path(engine, id, session->plane) &&
+           sl_engine_member_path_state(engine, id, session->remote_plane) != SL_PATH_DOWN;
+}
+
 static void evaluate_session(struct sl_bfd_gossip *gossip, uint32_t slot, bool has_link,
                              uint64_t now_ns)
 {
@@ -276,9 +292,7 @@ static void evaluate_session(struct sl_bfd_gossip *gossip, uint32_t slot, bool h
         status.state = SL_BFD_ADMIN_DOWN;
         status.diagnostic = SL_BFD_DIAGNOSTIC_ADMIN_DOWN;
     } else if (has_link && has_joined(gossip->runtime->loop.engine) &&
-               sl_engine_member_is_up(gossip->runtime->loop.engine, session->member_id) &&
-               sl_engine_member_path_state(gossip->runtime->loop.engine, session->member_id,
-                                           session->plane) != SL_PATH_DOWN) {
+               is_peer_reachable(gossip->runtime->loop.engine, session)) {
         status.state = SL_BFD_UP;
     } else {
         status.state = SL_BFD_DOWN;

@@ -28,11 +28,12 @@ __BEGIN_DECLS
 struct sl_bfd_gossip_session {
     uint32_t discriminator; /* 0 if the slot is unused */
     uint8_t remote[16];
-    uint16_t port;       /* the neighbor's BFD port */
-    uint16_t plane;      /* the session is down if the member's path on this plane is down */
-    uint64_t member_id;  /* member that the session tracks, or 0 */
-    uint64_t claimed_ns; /* when the member was last seen to advertise the address `remote` */
-    uint8_t state;       /* enum sl_bfd_state last written to the mailbox */
+    uint16_t port;         /* the neighbor's BFD port */
+    uint16_t plane;        /* the session is down if the member's path on this plane is down */
+    uint16_t remote_plane; /* plane of `remote`; can differ if the planes share a subnet */
+    uint64_t member_id;    /* member that the session tracks, or 0 */
+    uint64_t claimed_ns;   /* when the member was last seen to advertise the address `remote` */
+    uint8_t state;         /* enum sl_bfd_state last written to the mailbox */
     bool is_admin_down;
     bool was_up;         /* state reported by the last event */
     uint64_t changed_ns; /* time of the latest event, or of the session's start */

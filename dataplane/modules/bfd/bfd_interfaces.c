@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/modules/bfd/bfd_interfaces.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "dataplane/config/options_check.h"
 #include "ports/os/loop.h"
 #include "ports/os/own_address.h"
 
@@ -15,9 +17,47 @@
 struct sl_bfd_kernel_address {
     struct sl_prefix subnet; /* includes the host bits */
     uint32_t index;
-    bool is_classified; /* `link` is set on first use, because that reads sysfs */
-    struct sl_bfd_candidates link;
+    bool is_classified; /* `is_bridge_port` is set on first use, because that reads sysfs */
+    bool is_bridge_port;
 };
+
+/* A plane's port, with its settings for the peer's address family. */
+struct port {
+    uint32_t index; /* ifindex, or a unique placeholder if no kernel interface is on the link */
+    bool is_poll_mode;
+    const struct sl_options_family *family;
+};
+
+struct best_match {
+    uint32_t rank, index;
+    bool is_tied;
+};
+
+static bool is_v4_path(const struct sl_bfd_path *path)
+{
+    const struct sl_endpoint remote = sl_bfd_remote_endpoint(path);
+    return sl_endpoint_is_v4(&remote);
+}
+
+static struct port describe_port(const struct sl_options *o, uint32_t plane, bool is_v4)
+{
+    const struct sl_port_spec *spec = plane == 0 ? &o->port : &o->second.port;
+    const struct sl_options_family *v4 = plane == 0 ? &o->v4 : &o->second.v4;
+    const struct sl_options_family *v6 = plane == 0 ? &o->v6 : &o->second.v6;
+    const bool is_tagged = (plane == 0 ? o->vlan : o->second.vlan) != 0;
+    const uint32_t index = is_tagged ? 0 : if_nametoindex(spec->device);
+    return (struct port){.index = index != 0 ? index : UINT32_MAX - plane,
+                         .is_poll_mode = spec->kind != SL_PORT_UDP,
+                         .family = is_v4 ? v4 : v6};
+}
+
+static struct sl_prefix make_subnet(const uint8_t *ip, uint8_t bits, bool is_v6)
+{
+    const struct sl_endpoint v4 = sl_endpoint_v4(ip, 0);
+    struct sl_prefix subnet = {.bits = (uint8_t)(bits + (is_v6 ? 0 : 96))};
+    memcpy(subnet.ip, is_v6 ? ip : v4.ip, sizeof(subnet.ip));
+    return subnet;
+}
 
 static void load_addresses(struct sl_bfd_interfaces *cache, bool is_v6)
 {
@@ -30,43 +70,23 @@ static void load_addresses(struct sl_bfd_interfaces *cache, bool is_v6)
         const int kind = one->interface.ifr_flags & (IFF_LOOPBACK | IFF_NOARP | IFF_POINTOPOINT);
         if (kind == IFF_LOOPBACK || kind == IFF_NOARP)
             continue; /* loopback, dummy, and VRF devices have no neighbors */
-        const struct sl_endpoint v4 = sl_endpoint_v4(one->address.ip, 0);
-        struct sl_bfd_kernel_address *out = &cache->all[cache->count++];
-        *out = (struct sl_bfd_kernel_address){.index = one->about.ifa_index};
-        out->subnet.bits = (uint8_t)(one->about.ifa_prefixlen + (is_v6 ? 0 : 96));
-        memcpy(out->subnet.ip, is_v6 ? one->address.ip : v4.ip, sizeof(out->subnet.ip));
+        cache->all[cache->count++] = (struct sl_bfd_kernel_address){
+            .subnet = make_subnet(one->address.ip, one->about.ifa_prefixlen, is_v6),
+            .index = one->about.ifa_index,
+        };
     }
     free(list.all);
 }
 
-static bool has_sysfs_entry(const char *interface, const char *directory, const char *name)
+static bool is_on_bridge_port(struct sl_bfd_kernel_address *address)
 {
-    char path[256];
-    snprintf(path, sizeof(path), "/sys/class/net/%s/%s/%s", interface, directory, name);
-    return access(path, F_OK) == 0;
-}
-
-static void classify_address(struct sl_bfd_kernel_address *address, const struct sl_options *o)
-{
-    const char *const devices[] = {o->port.device, o->second.port.device};
-    const uint32_t ports[] = {if_nametoindex(devices[0]), if_nametoindex(devices[1])};
-    struct sl_bfd_candidates *link = &address->link;
-    char name[IF_NAMESIZE];
+    char name[IF_NAMESIZE], path[64];
+    if (!address->is_classified && if_indextoname(address->index, name) != NULL) {
+        snprintf(path, sizeof(path), "/sys/class/net/%s/brport", name);
+        address->is_bridge_port = access(path, F_OK) == 0;
+    }
     address->is_classified = true;
-    if (address->index == ports[0] || address->index == ports[1]) {
-        link->port[address->index == ports[1]] = address->index;
-        return;
-    }
-    /* A bridge port keeps its link-local address, but its neighbors are on the bridge. */
-    if (if_indextoname(address->index, name) == NULL || has_sysfs_entry(name, "brport", ""))
-        return;
-    /* A bridge is on the same link as its ports, whereas a VLAN is a separate link. */
-    for (int i = 0; i < 2; i++) {
-        if (has_sysfs_entry(name, "brif", devices[i]))
-            link->port[i] = ports[i];
-    }
-    if (link->port[0] == 0 && link->port[1] == 0)
-        link->other = address->index;
+    return address->is_bridge_port;
 }
 
 /*
@@ -82,12 +102,28 @@ static uint32_t rank_address(const struct sl_prefix *own, const struct sl_bfd_pa
     return 1 + (sl_prefix_contains(own, path->remote) ? 2u * own->bits : 0) + is_local;
 }
 
-struct sl_bfd_candidates sl_bfd_interfaces_find(struct sl_bfd_interfaces *cache,
-                                                const struct sl_options *options,
-                                                const struct sl_bfd_path *path)
+static void add_match(struct best_match *best, uint32_t rank, uint32_t index)
 {
-    struct sl_bfd_candidates found = {0};
-    uint32_t best = 1;
+    if (rank > best->rank)
+        *best = (struct best_match){.rank = rank, .index = index};
+    else if (rank == best->rank && index != best->index)
+        best->is_tied = true;
+}
+
+/* A port is always a candidate, because its interface may be missing or have no address yet. */
+static void match_port(struct best_match *best, const struct port *port,
+                       const struct sl_bfd_path *path)
+{
+    const struct sl_options_family *own = port->family;
+    const struct sl_prefix subnet = make_subnet(own->address, own->prefix_bits, !is_v4_path(path));
+    add_match(best, 1, port->index);
+    if (own->set && port->is_poll_mode)
+        add_match(best, rank_address(&subnet, path), port->index);
+}
+
+static void match_kernel_addresses(struct best_match *best, struct sl_bfd_interfaces *cache,
+                                   const struct sl_bfd_path *path)
+{
     const bool is_stale = sl_loop_now_ns() >= cache->expires_ns;
     if (is_stale) {
         cache->count = 0;
@@ -97,19 +133,45 @@ struct sl_bfd_candidates sl_bfd_interfaces_find(struct sl_bfd_interfaces *cache,
     for (uint32_t i = 0; i < cache->count; i++) {
         struct sl_bfd_kernel_address *address = &cache->all[i];
         const uint32_t rank = rank_address(&address->subnet, path);
-        if (rank < best)
-            continue;
-        if (!address->is_classified)
-            classify_address(address, options);
-        if (rank > best)
-            found = address->link;
-        best = rank;
-        found.port[0] |= address->link.port[0];
-        found.port[1] |= address->link.port[1];
-        if (found.other == 0)
-            found.other = address->link.other;
+        /* A bridge port keeps its link-local address, but its neighbors are on the bridge. */
+        if (rank >= best->rank && !is_on_bridge_port(address))
+            add_match(best, rank, address->index);
     }
     if (is_stale)
         cache->expires_ns = sl_loop_now_ns() + CACHE_NS;
-    return found;
+}
+
+static uint32_t select_multihop_plane(const struct sl_options *o, const struct port ports[2],
+                                      const struct sl_bfd_path *path)
+{
+    if (sl_options_is_in_one_port_subnet(o, path->remote))
+        return sl_options_is_on_plane_b(o, path->remote);
+    if (sl_options_is_in_one_port_subnet(o, path->local))
+        return sl_options_is_on_plane_b(o, path->local);
+    return !ports[0].family->has_gateway && ports[1].family->has_gateway;
+}
+
+int sl_bfd_select_plane(struct sl_bfd_interfaces *cache, const struct sl_options *options,
+                        struct sl_bfd_path *path)
+{
+    const uint32_t plane_count = sl_options_has_plane_b(options) ? 2 : 1;
+    const struct port ports[] = {describe_port(options, 0, is_v4_path(path)),
+                                 describe_port(options, 1, is_v4_path(path))};
+    if (path->interface == 0 && !path->is_multihop) {
+        struct best_match best = {0};
+        for (uint32_t i = 0; i < plane_count; i++)
+            match_port(&best, &ports[i], path);
+        match_kernel_addresses(&best, cache, path);
+        if (best.is_tied)
+            return -ENOTUNIQ;
+        path->interface = best.index;
+    }
+    uint32_t index = path->interface;
+    if (index == 0)
+        index = ports[select_multihop_plane(options, ports, path)].index;
+    for (uint32_t i = 0; i < plane_count; i++) {
+        if (ports[i].index == index && ports[i].is_poll_mode)
+            return ports[i].family->set ? (int)i : -EAFNOSUPPORT;
+    }
+    return -ENODEV;
 }

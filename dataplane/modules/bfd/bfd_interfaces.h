@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Finds the interface of a single-hop session from the kernel's addresses. Since FRR 10.3, bfdd
- * sends neither the ifindex nor the name for a session that is older than the connection.
+ * Selects the plane for a session of bfdd. A single-hop session monitors one link, so it runs only
+ * on the port that is attached to its interface.
  */
 #include "dataplane/config/options.h"
 #include "lib/modules/bfd/session.h"
@@ -16,14 +16,16 @@ struct sl_bfd_interfaces {
     uint64_t expires_ns;
 };
 
-/* The interfaces that match a session equally well. Each field is an ifindex, or 0 if none does. */
-struct sl_bfd_candidates {
-    uint32_t port[2]; /* each plane's port, which also stands for a bridge above it */
-    uint32_t other;   /* one of the remaining interfaces */
-};
-
-struct sl_bfd_candidates sl_bfd_interfaces_find(struct sl_bfd_interfaces *cache,
-                                                const struct sl_options *options,
-                                                const struct sl_bfd_path *path);
+/*
+ * Return the plane that serves `path`, or one of:
+ *   -ENOTUNIQ      several interfaces match
+ *   -ENODEV        no poll-mode port is on the interface
+ *   -EAFNOSUPPORT  the port has no address in the peer's family
+ *
+ * Since FRR 10.3, bfdd omits the interface of a session that is older than the connection. For a
+ * single-hop session, `path->interface` is then filled in from the addresses.
+ */
+int sl_bfd_select_plane(struct sl_bfd_interfaces *cache, const struct sl_options *options,
+                        struct sl_bfd_path *path);
 
 __END_DECLS

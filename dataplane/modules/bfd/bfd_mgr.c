@@ -22,49 +22,6 @@
 
 /* ---- Rejected sessions ---- */
 
-#define AMBIGUOUS_INTERFACE UINT32_MAX /* replaces the ifindex if several links match a session */
-
-/*
- * Select the plane for a bfdd session by its interface, or else by the subnet of its remote or
- * local address.
- */
-static uint32_t select_plane(const struct sl_options *o, const struct sl_bfd_path *path)
-{
-    if (!sl_options_has_plane_b(o))
-        return 0;
-    if (path->interface != 0 && path->interface == if_nametoindex(o->second.port.device))
-        return 1;
-    if (path->interface != 0 && path->interface == if_nametoindex(o->port.device))
-        return 0;
-    const bool is_neighbor = sl_options_is_in_one_port_subnet(o, path->remote);
-    return sl_options_is_on_plane_b(o, is_neighbor ? path->remote : path->local);
-}
-
-/*
- * Check that the port of the session's plane can serve `path`. `first` is the ifindex of plane a's
- * port, or 0 if it has no kernel interface.
- */
-static int check_port_serves_path(const struct sl_options *o, uint32_t first,
-                                  const struct sl_bfd_path *path)
-{
-    const struct sl_endpoint remote = sl_bfd_remote_endpoint(path);
-    const bool is_second = select_plane(o, path) != 0;
-    const struct sl_port_spec *port = is_second ? &o->second.port : &o->port;
-    const struct sl_options_family *v4 = is_second ? &o->second.v4 : &o->v4;
-    const struct sl_options_family *v6 = is_second ? &o->second.v6 : &o->v6;
-    const uint32_t own = is_second ? if_nametoindex(port->device) : first;
-    if (path->interface == AMBIGUOUS_INTERFACE)
-        return -ENODEV;
-    if (sl_options_has_plane_b(o) && port->kind == SL_PORT_UDP)
-        return -ENODEV;
-    if (sl_endpoint_is_v4(&remote) ? !v4->set : !v6->set)
-        return -EAFNOSUPPORT;
-    /* Without a kernel interface, only the subnet shows that the peer is on the port's link. */
-    if (own == 0 && port->kind != SL_PORT_UDP && !path->is_multihop)
-        return sl_options_is_in_one_port_subnet(o, path->remote) ? 0 : -ENETUNREACH;
-    return own != 0 && path->interface != 0 && own != path->interface ? -ENODEV : 0;
-}
-
 static uint32_t find_refused_session(const struct sl_bfd_refusals *refusals, uint32_t discriminator)
 {
     uint32_t i = 0;
@@ -83,25 +40,14 @@ static void forget_refused_session(struct sl_bfd_refusals *refusals, uint32_t di
             (refusals->count - at) * sizeof(refusals->all[0]));
 }
 
-/*
- * Check whether a port can serve the session, and update the list of rejections. Return 0, -ENODEV
- * if it is on another interface, -ENETUNREACH if it may be on another link, or -EAFNOSUPPORT if the
- * node has no address in its family.
- */
-static int admit_or_refuse_session(struct sl_bfd_refusals *refusals,
-                                   const struct sl_options *options,
-                                   const struct sl_bfd_config *request)
+static void record_refused_session(struct sl_bfd_refusals *refusals,
+                                   const struct sl_bfd_config *request, int error)
 {
-    int error =
-        check_port_serves_path(options, if_nametoindex(options->port.device), &request->path);
-    uint32_t at = find_refused_session(refusals, request->discriminator);
-    if (error == 0) {
-        forget_refused_session(refusals, request->discriminator);
-    } else if (at < SL_BFD_REFUSALS_MAX) {
-        refusals->count += at == refusals->count;
-        refusals->all[at] = *request;
-    }
-    return error;
+    const uint32_t at = find_refused_session(refusals, request->discriminator);
+    if (at == SL_BFD_REFUSALS_MAX)
+        return;
+    refusals->count += at == refusals->count;
+    refusals->all[at] = (struct sl_bfd_refusal){request->discriminator, request->path, error};
 }
 
 /*
@@ -117,66 +63,70 @@ static bool find_upper_interface(const char *device, uint32_t index, char name[I
     return access(path, F_OK) == 0;
 }
 
-/* `peer` is the first rejected peer's address, followed by the number of others. */
-static void report_wrong_interface(const struct sl_options *options, uint32_t interface,
-                                   const char *peer, struct sl_alarms *alarms)
+/* Raise the alarm and return true if `interface` is another link on the device of this plane. */
+static bool report_related_interface(const struct sl_options *o, uint32_t plane, uint32_t interface,
+                                     const char *peer, struct sl_alarms *alarms)
 {
+    const struct sl_port_spec *port = plane == 0 ? &o->port : &o->second.port;
+    const uint32_t vlan = plane == 0 ? o->vlan : o->second.vlan;
+    const char *section = plane == 0 ? "port" : "port.b";
     char upper[IF_NAMESIZE], advice[128];
-    if (!find_upper_interface(options->port.device, interface, upper)) {
+    if (vlan != 0 && interface == if_nametoindex(port->device)) {
+        snprintf(advice, sizeof(advice), "set %s.vlan = 0, and restart starlingd", section);
         sl_alarms_raise(
-            alarms, SL_ALARM_BFD_REJECTED, "", 0,
-            "disable BFD for this peer, or start bfdd without --dplaneaddr",
-            "bfdd peer %s has no BFD session because it is not on the interface of %s %s", peer,
-            sl_options_has_plane_b(options) ? "a poll-mode port, such as" : "port",
-            options->port.kind == SL_PORT_UDP && sl_options_has_plane_b(options)
-                ? options->second.port.text
-                : options->port.text);
-        return;
+            alarms, SL_ALARM_BFD_REJECTED, "", 0, advice,
+            "bfdd peer %s has no BFD session because it is untagged, but port %s uses VLAN %u",
+            peer, port->text, vlan);
+        return true;
     }
-    snprintf(advice, sizeof(advice), "set port.device = af_packet:%s%s, and restart starlingd",
-             upper, options->vlan != 0 ? " and port.vlan = 0" : "");
+    if (!find_upper_interface(port->device, interface, upper))
+        return false;
+    snprintf(advice, sizeof(advice), "set %s.device = af_packet:%s%s, and restart starlingd",
+             section, upper, vlan != 0 ? " and vlan = 0" : "");
     sl_alarms_raise(
         alarms, SL_ALARM_BFD_REJECTED, "", 0, advice,
         "bfdd peer %s has no BFD session because it is on %s, an interface stacked on port %s",
-        peer, upper, options->port.text);
+        peer, upper, port->text);
+    return true;
+}
+
+/* `peer` is the first rejected peer's address, followed by the number of others. */
+static void report_wrong_interface(const struct sl_options *o, uint32_t interface, const char *peer,
+                                   struct sl_alarms *alarms)
+{
+    const bool has_plane_b = sl_options_has_plane_b(o);
+    if (report_related_interface(o, 0, interface, peer, alarms) ||
+        (has_plane_b && report_related_interface(o, 1, interface, peer, alarms)))
+        return;
+    sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
+                    "disable BFD for this peer, or start bfdd without --dplaneaddr",
+                    "bfdd peer %s has no BFD session because it is not on the interface of %s %s",
+                    peer, has_plane_b ? "a poll-mode port, such as" : "port",
+                    o->port.kind == SL_PORT_UDP ? o->second.port.text : o->port.text);
 }
 
 void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *refusals,
                                     const struct sl_options *options, struct sl_alarms *alarms)
 {
-    const struct sl_bfd_path *first = NULL;
-    uint32_t others = 0, own = refusals->count > 0 ? if_nametoindex(options->port.device) : 0;
+    const struct sl_bfd_refusal *first = &refusals->all[0];
     char peer[96];
-    for (uint32_t i = 0; i < refusals->count; i++) {
-        bool is_refused = check_port_serves_path(options, own, &refusals->all[i].path) != 0;
-        others += is_refused && first != NULL;
-        if (is_refused && first == NULL)
-            first = &refusals->all[i].path;
-    }
-    if (first == NULL) {
+    if (refusals->count == 0) {
         sl_alarms_clear(alarms, SL_ALARM_BFD_REJECTED, "");
         return;
     }
-    const struct sl_endpoint remote = sl_bfd_remote_endpoint(first);
+    const struct sl_endpoint remote = sl_bfd_remote_endpoint(&first->path);
     int used = snprintf(peer, sizeof(peer), "%s", sl_endpoint_text(&remote).text);
-    if (others > 0)
-        snprintf(peer + used, sizeof(peer) - (size_t)used, " (and %u more)", others);
-    const int error = check_port_serves_path(options, own, first);
-    if (first->interface == AMBIGUOUS_INTERFACE)
+    if (refusals->count > 1)
+        snprintf(peer + used, sizeof(peer) - (size_t)used, " (and %u more)", refusals->count - 1);
+    if (first->error == -ENOTUNIQ)
         sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
                         "disable and re-enable BFD for this peer in FRR; to prevent this, give "
                         "the session a local address that only one interface has",
                         "bfdd peer %s has no BFD session because bfdd did not name its interface, "
                         "and several interfaces match",
                         peer);
-    else if (error == -ENODEV)
-        report_wrong_interface(options, first->interface, peer, alarms);
-    else if (error == -ENETUNREACH)
-        sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
-                        "use a peer address in the subnet of exactly one port, or use af_packet",
-                        "bfdd peer %s has no BFD session because it is outside the subnet that "
-                        "identifies a port without a kernel interface",
-                        peer);
+    else if (first->error == -ENODEV)
+        report_wrong_interface(options, first->path.interface, peer, alarms);
     else
         sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
                         "set port.address or port.address6, and restart starlingd",
@@ -463,31 +413,19 @@ void sl_bfd_mgr_reload(struct sl_bfd_mgr *mgr, struct sl_options_bfd *running,
 
 /* ---- bfdd sessions ---- */
 
-/* Return the ifindex that bfdd omitted, AMBIGUOUS_INTERFACE, or 0 to select the plane by subnet. */
-static uint32_t recover_interface(struct sl_bfd_mgr *mgr, const struct sl_bfd_path *path)
-{
-    /* A port reaches its own subnet even if the kernel uses another interface for it. */
-    if (sl_options_is_in_one_port_subnet(mgr->options, path->remote))
-        return 0;
-    const struct sl_bfd_candidates found =
-        sl_bfd_interfaces_find(&mgr->interfaces, mgr->options, path);
-    if ((found.port[0] != 0) + (found.port[1] != 0) + (found.other != 0) > 1)
-        return AMBIGUOUS_INTERFACE;
-    return found.port[0] | found.port[1] | found.other; /* at most one is set */
-}
-
 static int set_session(void *context, const struct sl_bfd_config *request)
 {
     struct sl_bfd_mgr *mgr = context;
     struct sl_bfd_config config = *request;
     if (is_static_session(mgr, request->discriminator))
         return -EEXIST;
-    if (config.path.interface == 0 && !config.path.is_multihop)
-        config.path.interface = recover_interface(mgr, &request->path);
-    int error = admit_or_refuse_session(&mgr->refusals, mgr->options, &config);
-    if (error != 0)
-        return error;
-    config.path.interface = plane_interface_id(mgr, select_plane(mgr->options, &config.path));
+    const int plane = sl_bfd_select_plane(&mgr->interfaces, mgr->options, &config.path);
+    if (plane < 0) {
+        record_refused_session(&mgr->refusals, &config, plane);
+        return plane;
+    }
+    forget_refused_session(&mgr->refusals, config.discriminator);
+    config.path.interface = plane_interface_id(mgr, (uint32_t)plane);
     return sl_bfd_providers_set_session(&mgr->providers, &config);
 }
 

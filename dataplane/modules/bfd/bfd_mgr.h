@@ -22,16 +22,22 @@ __BEGIN_DECLS
 
 #define SL_BFD_REFUSALS_MAX 64 /* maximum number of rejected bfdd sessions that are tracked */
 
+struct sl_bfd_refusal {
+    uint32_t discriminator;
+    struct sl_bfd_path path;
+    int error; /* from sl_bfd_select_plane() */
+};
+
 /*
  * Sessions requested by bfdd that this node's ports cannot serve. bfdd delegates every session to
  * its data plane, so nothing runs these. They raise an alarm until bfdd removes them.
  */
 struct sl_bfd_refusals {
     uint32_t count;
-    struct sl_bfd_config all[SL_BFD_REFUSALS_MAX]; /* the oldest first */
+    struct sl_bfd_refusal all[SL_BFD_REFUSALS_MAX]; /* the oldest first */
 };
 
-/* Raise or clear the alarm. Call once per second, because interface indexes can change. */
+/* Raise or clear the alarm. */
 void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *refusals,
                                     const struct sl_options *options, struct sl_alarms *alarms);
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "dataplane/config/option_value.h"
+#include "dataplane/config/options_check.h"
 #include "dataplane/daemon/daemon_private.h"
 #include "dataplane/modules/bfd/bfd_mgr.h"
 #include "dataplane/modules/bfd/bfd_restart.h"
@@ -142,11 +143,24 @@ static const struct sl_task tasks[] = {
     {.every_ms = 1000, .run = monitor_sessions, .close = save_sessions},
 };
 
+/* The new peers were validated against the new ports, which take effect only after a restart. */
+static bool can_reload_peers(const struct sl_reload *reload)
+{
+    const struct sl_prefixes *peers = &reload->fresh->bfd.peers;
+    for (uint32_t i = 0; i < peers->count; i++) {
+        if (!sl_options_is_poll_mode_neighbor(reload->options, peers->all[i].ip))
+            return false;
+    }
+    return true;
+}
+
 static bool can_reload(const struct sl_reload *reload, const struct sl_option *option)
 {
-    (void)reload;
-    return is_bfd_enabled() && strcmp(option->section, "bfd") == 0 &&
-           strcmp(option->key, "frr_socket") != 0;
+    if (!is_bfd_enabled() || strcmp(option->section, "bfd") != 0)
+        return false;
+    if (strcmp(option->key, "peers") == 0)
+        return can_reload_peers(reload);
+    return strcmp(option->key, "frr_socket") != 0;
 }
 
 /*
@@ -192,8 +206,12 @@ static bool reload_password(struct sl_reload *reload)
 
 static void reload_options(struct sl_reload *reload)
 {
-    if (is_bfd_enabled() && list_applied_options(reload, reload_password(reload)))
-        sl_bfd_mgr_reload(&sl_daemon_bfd, &reload->options->bfd, &reload->fresh->bfd);
+    if (is_bfd_enabled() && list_applied_options(reload, reload_password(reload))) {
+        struct sl_options_bfd fresh = reload->fresh->bfd;
+        if (!can_reload_peers(reload))
+            fresh.peers = reload->options->bfd.peers;
+        sl_bfd_mgr_reload(&sl_daemon_bfd, &reload->options->bfd, &fresh);
+    }
     sl_reload_continue(reload);
 }
 

@@ -252,6 +252,15 @@ enum sl_path_state sl_engine_member_path_state(const struct sl_engine *e, uint64
                : SL_PATH_UNKNOWN;
 }
 
+bool sl_engine_has_usable_path(const struct sl_engine *e, uint64_t id, uint32_t plane)
+{
+    const enum sl_path_state state = sl_engine_member_path_state(e, id, plane);
+    /* If neither plane has path state, as on a single-plane node, report only plane a as usable. */
+    if (state == SL_PATH_NONE)
+        return plane == 0 && sl_engine_member_path_state(e, id, 1) == SL_PATH_NONE;
+    return state != SL_PATH_DOWN;
+}
+
 struct sl_endpoint sl_engine_member_endpoint_by_id(const struct sl_engine *e, uint64_t id)
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);

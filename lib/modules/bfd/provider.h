@@ -12,8 +12,8 @@
 struct sl_bfd_provider {
     void *context;
     /*
-     * Like sl_bfd_add_or_update_session(). May also return -ENODEV or -EAFNOSUPPORT if the peer is
-     * unreachable; the provider reports those errors to the operator itself.
+     * Like sl_bfd_add_or_update_session(). May also return -ENODEV, -ENOTUNIQ, or -EAFNOSUPPORT if
+     * the peer is unreachable; the provider reports those errors to the operator itself.
      */
     int (*set)(void *context, const struct sl_bfd_config *config);
     /* Remove a session. Unknown discriminators are ignored. */

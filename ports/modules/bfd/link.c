@@ -106,8 +106,8 @@ static void add_or_update_session(struct sl_bfdd_link *link, const struct sl_bfd
     /* Remove the displaced session only after set(), so that the new one can inherit its state. */
     if (replaced != 0)
         provider->remove(provider->context, replaced);
-    /* Do not log -ENODEV and -EAFNOSUPPORT, because the provider reports them itself. */
-    if (error != 0 && error != -ENODEV && error != -EAFNOSUPPORT)
+    /* The provider raises an alarm for a session that no port can serve. */
+    if (error != 0 && error != -ENODEV && error != -ENOTUNIQ && error != -EAFNOSUPPORT)
         log_rejected_session(link, config, error);
     if (provider->status(provider->context, config->discriminator, &status))
         sl_bfdd_link_send_state(link, &status);

@@ -33,6 +33,7 @@ class BfdMgr : public testing::Test
         urcu_qsbr_register_thread();
         urcu_qsbr_thread_offline();
         snprintf(options.port.device, sizeof(options.port.device), "lo");
+        options.port.kind = SL_PORT_AF_PACKET;
         options.v4.set = true;
         options.bfd.interval_ns = 50000000;
         options.bfd.multiplier = 3;
@@ -363,6 +364,7 @@ class BfdWithoutIfindex : public BfdMgr
         options.port.kind = options.second.port.kind = SL_PORT_AF_PACKET;
         options.v4.prefix_bits = options.v6.prefix_bits = 24;
         options.v6.set = true;
+        options.v6.address[0] = 0xfd;
         options.second.v4 = options.v4;
         options.second.v6 = options.v6;
         mgr.interfaces.expires_ns = 0;
@@ -460,31 +462,59 @@ TEST_F(BfdWithoutIfindex, PeerOutsideAllSubnetsIsAcceptedOnlyIfHostHasOneLink)
     ip("address add 10.7.0.1/32 dev lo");
     EXPECT_TRUE(is_rejected("10.8.0.9", "several interfaces"));
     EXPECT_TRUE(is_rejected("10.8.0.9 10.7.0.1", "several interfaces"));
-    ip("link delete eth1\n link delete eth3");
+    ip("link delete eth2\n link delete eth3");
     mgr.interfaces.expires_ns = 0;
-    EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "b");
+    EXPECT_TRUE(is_rejected("10.8.0.9", "several interfaces")) << "plane b may return";
+    options.second.port = {};
+    EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "a");
+    ip("link delete eth1");
+    mgr.interfaces.expires_ns = 0;
+    EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "a") << "the session waits for the interface";
 }
 
 TEST_F(BfdWithoutIfindex, OnlyInterfaceWithLinkLocalAddressIsSelected)
 {
-    ip("address flush dev eth1\n address flush dev eth3");
-    EXPECT_EQ(request("fe80::9"), "b");
+    ip("address flush dev eth2\n address flush dev eth3");
+    options.second.port = {};
+    EXPECT_EQ(request("fe80::9"), "a");
 }
 
-TEST_F(BfdWithoutIfindex, PortWithoutKernelInterfaceServesOnlyItsSubnet)
+TEST_F(BfdWithoutIfindex, PciPortDoesNotServeKernelInterfaces)
 {
     options.second.port = {};
     options.port.kind = SL_PORT_PCI;
     strcpy(options.port.device, "0000:01:00.0");
     options.v4.address[0] = 11;
-    for (const uint32_t interface : {0u, if_nametoindex("eth3")}) {
-        config.path.interface = interface;
-        EXPECT_EQ(request("11.0.0.9"), "a");
-        EXPECT_TRUE(is_rejected("fe80::9", "outside the subnet"));
-        EXPECT_TRUE(is_rejected("10.3.0.9", "outside the subnet"));
-    }
+    EXPECT_EQ(request("11.0.0.9"), "a");
+    EXPECT_TRUE(is_rejected("fe80::9", "several interfaces"));
+    EXPECT_TRUE(is_rejected("10.3.0.9", "not on the interface"));
+    config.path.interface = if_nametoindex("eth3");
+    EXPECT_TRUE(is_rejected("11.0.0.9", "not on the interface"));
+}
+
+TEST_F(BfdWithoutIfindex, TaggedPortDoesNotServeUntaggedPeer)
+{
+    options.vlan = 7;
+    EXPECT_TRUE(is_rejected("10.1.0.9", "VLAN 7"));
+}
+
+TEST_F(BfdWithoutIfindex, BetterMatchTakesPrecedenceOverPortSubnet)
+{
+    options.second.v4.address[0] = 10;
+    options.second.v4.prefix_bits = 8;
+    options.port.kind = SL_PORT_UDP;
+    EXPECT_EQ(request("10.8.0.9"), "b");
+    EXPECT_TRUE(is_rejected("10.3.0.9", "not on the interface"));
+    EXPECT_TRUE(is_rejected("10.1.0.9 10.1.0.1", "not on the interface"));
+}
+
+TEST_F(BfdWithoutIfindex, MultihopSessionUsesPlaneWithGateway)
+{
     config.path.is_multihop = true;
-    EXPECT_EQ(request("10.3.0.9"), "a");
+    options.second.v4.has_gateway = true;
+    EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "b");
+    options.v4.has_gateway = true;
+    EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "a");
 }
 
 TEST_F(BfdWithoutIfindex, PeerSubnetTakesPrecedenceOverLocalAddressOfOtherPlane)
@@ -506,7 +536,7 @@ TEST_F(BfdWithoutIfindex, SubnetOfBothPortsDoesNotSelectPlane)
 
 TEST_F(BfdWithoutIfindex, AddressOnOtherInterfaceDoesNotRejectReachablePeer)
 {
-    ip("address add 11.0.0.5/24 dev eth3");
+    ip("address add 11.0.0.5/16 dev eth3");
     options.v4.address[0] = 11;
     EXPECT_EQ(request("10.1.0.9 10.3.0.1"), "a") << "borrowed local address";
     EXPECT_EQ(request("11.0.0.9"), "a") << "in the port's subnet";
@@ -515,15 +545,15 @@ TEST_F(BfdWithoutIfindex, AddressOnOtherInterfaceDoesNotRejectReachablePeer)
 }
 
 /* A macvlan stands in for a VLAN, which not every kernel supports. */
-TEST_F(BfdWithoutIfindex, BridgeBelongsToItsPortButVlanDoesNot)
+TEST_F(BfdWithoutIfindex, StackedInterfaceIsNotItsPort)
 {
     ip("link add br0 up type bridge\n link set eth2 master br0\n"
        "link add top link br0 up type macvlan\n"
        "address add 10.4.0.1/24 dev br0\n address add fe80::2/64 dev br0\n"
        "address add 10.5.0.1/24 dev top\n address add fe80::5/64 dev top");
-    EXPECT_EQ(request("10.4.0.9"), "b");
+    EXPECT_TRUE(is_rejected("10.4.0.9", "stacked on port af_packet:eth2"));
     EXPECT_TRUE(is_rejected("10.5.0.9", "not on the interface"));
-    EXPECT_EQ(request("fe80::9 fe80::2"), "b");
+    EXPECT_TRUE(is_rejected("fe80::9 fe80::2", "stacked on"));
     EXPECT_TRUE(is_rejected("fe80::9 fe80::5", "not on the interface"));
 }
 

@@ -317,6 +317,46 @@ TEST_F(BfdNode, DuplicateSessionInOtherVrfStaysDown)
     EXPECT_NE(all.find("Status: down"), std::string::npos) << all;
 }
 
+TEST_F(BfdNode, GossipBackedSessionIsDownOnPlaneThatPeerLacks)
+{
+    net().bash("lab_second_plane");
+    Node node(net(), 1, "af_packet", "af_packet"), other(net(), 2);
+    node.start({"--bfd.peers=10.77.0.9,10.79.0.9", "--bfd.gossip_peers=10.0.0.0/8"});
+    other.start({"--node.tags=bfd=10.77.0.9+10.79.0.9"});
+    ASSERT_TRUE(node.await_output({"bfd", "peers"}, " up "));
+    const std::string sessions = node.run_cli({"bfd", "peers"})->out();
+    EXPECT_NE(sessions.find(" down "), std::string::npos) << sessions;
+}
+
+TEST_F(BfdNode, GossipBackedSessionInSharedSubnetNeedsPlaneOfPeerAddress)
+{
+    net().bash("lab_second_plane");
+    Node node(net(), 1, "af_packet", "af_packet"), other(net(), 2, "af_packet", "af_packet");
+    node.start(
+        {"--port.address=10.77.0.1/8", "--bfd.peers=10.79.0.2", "--bfd.gossip_peers=10.79.0.2"});
+    other.start();
+    becomes(node, "up");
+    net().bash("lab_plane b 2 disabled");
+    becomes(node, "down");
+}
+
+TEST_F(BfdNode, ReloadDefersPeersOfPortThatNeedsRestart)
+{
+    net().bash("lab_second_plane");
+    Node node(net(), 1);
+    std::ofstream(node.config, std::ios::app) << "[bfd]\npeers = 10.77.0.2\n";
+    node.start();
+    becomes(node, "down");
+    net().bash("sed -i '/^peers/s/77/79/' " + node.config);
+    std::ofstream(node.config, std::ios::app)
+        << "multiplier = 5\n[port.b]\ndevice = af_packet:eth1\naddress = 10.79.0.1/24\n";
+    auto reload = node.run_cli({"reload"});
+    const std::string result = reload->out() + reload->err();
+    EXPECT_NE(result.find("bfd.peers"), std::string::npos) << result;
+    const std::string sessions = node.run_cli({"bfd", "peers"})->out();
+    EXPECT_NE(sessions.find("10.77.0.2"), std::string::npos) << sessions;
+}
+
 TEST_F(BfdNode, SessionOnBridgeComesUpWithDeviceSuggestedInLog)
 {
     net().bash("ip -n ${LAB}1 address flush dev eth0\n"
