@@ -99,7 +99,8 @@ static void report_wrong_interface(const struct sl_options *o, uint32_t interfac
         (has_plane_b && report_related_interface(o, 1, interface, peer, alarms)))
         return;
     sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
-                    "disable BFD for this peer, or start bfdd without --dplaneaddr",
+                    "put a port on the peer's interface, disable BFD for this peer, or start bfdd "
+                    "without --dplaneaddr",
                     "bfdd peer %s has no BFD session because it is not on the interface of %s %s",
                     peer, has_plane_b ? "a poll-mode port, such as" : "port",
                     o->port.kind == SL_PORT_UDP ? o->second.port.text : o->port.text);

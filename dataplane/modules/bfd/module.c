@@ -158,7 +158,7 @@ static bool can_reload(const struct sl_reload *reload, const struct sl_option *o
 {
     if (!is_bfd_enabled() || strcmp(option->section, "bfd") != 0)
         return false;
-    if (strcmp(option->key, "peers") == 0)
+    if (strcmp(option->key, "peers") == 0 || strcmp(option->key, "gossip_peers") == 0)
         return can_reload_peers(reload);
     return strcmp(option->key, "frr_socket") != 0;
 }
@@ -208,8 +208,10 @@ static void reload_options(struct sl_reload *reload)
 {
     if (is_bfd_enabled() && list_applied_options(reload, reload_password(reload))) {
         struct sl_options_bfd fresh = reload->fresh->bfd;
-        if (!can_reload_peers(reload))
+        if (!can_reload_peers(reload)) {
             fresh.peers = reload->options->bfd.peers;
+            fresh.by_gossip = reload->options->bfd.by_gossip;
+        }
         sl_bfd_mgr_reload(&sl_daemon_bfd, &reload->options->bfd, &fresh);
     }
     sl_reload_continue(reload);

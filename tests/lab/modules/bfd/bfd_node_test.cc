@@ -340,6 +340,18 @@ TEST_F(BfdNode, GossipBackedSessionInSharedSubnetNeedsPlaneOfPeerAddress)
     becomes(node, "down");
 }
 
+TEST_F(BfdNode, GossipBackedSessionIsDownForAddressOnPlaneThatNodeLacks)
+{
+    net().bash("lab_second_plane");
+    Node node(net(), 1), other(net(), 2, "af_packet", "af_packet");
+    node.start({"--port.address=10.77.0.1/8", "--bfd.peers=10.77.0.2,10.79.0.2",
+                "--bfd.gossip_peers=10.0.0.0/8"});
+    other.start();
+    ASSERT_TRUE(node.await_output({"bfd", "peers"}, " up "));
+    const std::string sessions = node.run_cli({"bfd", "peers"})->out();
+    EXPECT_NE(sessions.find(" down "), std::string::npos) << sessions;
+}
+
 TEST_F(BfdNode, ReloadDefersPeersOfPortThatNeedsRestart)
 {
     net().bash("lab_second_plane");
@@ -349,12 +361,14 @@ TEST_F(BfdNode, ReloadDefersPeersOfPortThatNeedsRestart)
     becomes(node, "down");
     net().bash("sed -i '/^peers/s/77/79/' " + node.config);
     std::ofstream(node.config, std::ios::app)
-        << "multiplier = 5\n[port.b]\ndevice = af_packet:eth1\naddress = 10.79.0.1/24\n";
+        << "multiplier = 5\ngossip_peers = 10.0.0.0/8\n"
+           "[port.b]\ndevice = af_packet:eth1\naddress = 10.79.0.1/24\n";
     auto reload = node.run_cli({"reload"});
     const std::string result = reload->out() + reload->err();
     EXPECT_NE(result.find("bfd.peers"), std::string::npos) << result;
     const std::string sessions = node.run_cli({"bfd", "peers"})->out();
     EXPECT_NE(sessions.find("10.77.0.2"), std::string::npos) << sessions;
+    EXPECT_NE(sessions.find("packets"), std::string::npos) << sessions;
 }
 
 TEST_F(BfdNode, SessionOnBridgeComesUpWithDeviceSuggestedInLog)
