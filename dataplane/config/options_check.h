@@ -48,8 +48,8 @@ int sl_option_report_invalid(const struct sl_option_check *check, const char *se
                              const char *key, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* Return true if `ip` is an on-link neighbor of a poll-mode port. */
-bool sl_options_is_poll_mode_neighbor(const struct sl_options *options, const uint8_t ip[16]);
+/* Return a bitmask of the planes on which `ip` is an on-link neighbor of a poll-mode port. */
+uint32_t sl_options_neighbor_planes(const struct sl_options *options, const uint8_t ip[16]);
 
 /* Return true if `ip` is in the subnet of exactly one poll-mode port, and is not link-local. */
 bool sl_options_is_in_one_port_subnet(const struct sl_options *options, const uint8_t ip[16]);

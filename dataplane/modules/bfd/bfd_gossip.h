@@ -30,7 +30,7 @@ struct sl_bfd_gossip_session {
     uint8_t remote[16];
     uint16_t port;         /* the neighbor's BFD port */
     uint16_t plane;        /* the session is down if the member's path on this plane is down */
-    uint16_t remote_plane; /* plane of `remote`; can differ if the planes share a subnet */
+    uint16_t remote_plane; /* plane of `remote`; can differ if multihop or in a shared subnet */
     uint64_t member_id;    /* member that the session tracks, or 0 */
     uint64_t claimed_ns;   /* when the member was last seen to advertise the address `remote` */
     uint8_t state;         /* enum sl_bfd_state last written to the mailbox */

@@ -56,6 +56,29 @@ static bool is_bfd_interval(uint64_t ns)
     return ns >= BFD_INTERVAL_MIN_NS && ns <= BFD_INTERVAL_MAX_NS;
 }
 
+static int check_peers(const struct sl_option_check *c)
+{
+    const struct sl_options_bfd *bfd = &c->options->bfd;
+    for (uint32_t i = 0; i < bfd->peers.count; i++) {
+        const struct sl_prefix *peer = &bfd->peers.all[i];
+        const uint32_t planes = sl_options_neighbor_planes(c->options, peer->ip);
+        if (peer->bits != 128 || planes == 0)
+            return sl_option_report_invalid(
+                c, "bfd", "peers",
+                "entry %u is not the address of a directly connected peer; use "
+                "FRR's bfdd for multihop sessions",
+                i + 1);
+        /* On the wrong plane, BFD packets get no reply, but gossip would report the session up. */
+        if (__builtin_popcount(planes) > 1 && sl_prefixes_contain(&bfd->by_gossip, peer->ip))
+            return sl_option_report_invalid(
+                c, "bfd", "peers",
+                "entry %u matches both planes, so gossip cannot tell which link to monitor; "
+                "exclude it from gossip_peers, or use an address in a subnet of only one plane",
+                i + 1);
+    }
+    return 0;
+}
+
 static int check_options(const struct sl_option_check *c)
 {
     const struct sl_options *o = c->options;
@@ -73,15 +96,6 @@ static int check_options(const struct sl_option_check *c)
             "FRR's sessions use the kernel's address, whose packets a shared "
             "device does not receive; set port.device = af_packet:%s",
             o->port.is_shared ? o->port.device : o->second.port.device);
-    for (uint32_t i = 0; i < bfd->peers.count; i++) {
-        if (bfd->peers.all[i].bits != 128 ||
-            !sl_options_is_poll_mode_neighbor(o, bfd->peers.all[i].ip))
-            return sl_option_report_invalid(
-                c, "bfd", "peers",
-                "entry %u is not the address of a directly connected peer; use "
-                "FRR's bfdd for multihop sessions",
-                i + 1);
-    }
     if (!is_bfd_interval(bfd->interval_ns))
         return sl_option_report_invalid(c, "bfd", "interval", "must be between 1ms and 60s");
     if (bfd->echo_interval_ns != 0 && !is_bfd_interval(bfd->echo_interval_ns))
@@ -89,7 +103,7 @@ static int check_options(const struct sl_option_check *c)
                                         "must be 0 or between 1ms and 60s");
     if (bfd->auth != 0 && bfd->password_file[0] == '\0')
         return sl_option_report_invalid(c, "bfd", "auth", "authentication requires password_file");
-    return 0;
+    return check_peers(c);
 }
 
 const struct sl_config_module sl_bfd_config_module = {

@@ -148,7 +148,8 @@ static bool can_reload_peers(const struct sl_reload *reload)
 {
     const struct sl_prefixes *peers = &reload->fresh->bfd.peers;
     for (uint32_t i = 0; i < peers->count; i++) {
-        if (!sl_options_is_poll_mode_neighbor(reload->options, peers->all[i].ip))
+        if (sl_options_neighbor_planes(reload->options, peers->all[i].ip) !=
+            sl_options_neighbor_planes(reload->fresh, peers->all[i].ip))
             return false;
     }
     return true;

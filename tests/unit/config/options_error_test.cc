@@ -231,6 +231,16 @@ TEST_F(Options, RejectsInvalidBfdPeersAndIntervals)
                   "FILE:9: [bfd] echo_interval: must be 0 or between 1ms and 60s");
 }
 
+TEST_F(Options, RejectsGossipBackedBfdPeerThatMatchesBothPlanes)
+{
+    const std::string config = std::string(kMinimalConfig) +
+                               "[port.b]\ndevice = af_packet:eth9\naddress = 10.0.0.3/16\n"
+                               "[bfd]\npeers = 10.0.1.9, 10.0.0.9\n";
+    EXPECT_EQ(load(config + "gossip_peers = 10.0.1.9\n"), 0) << errbuf_;
+    EXPECT_EQ(load(config + "gossip_peers = 10.0.0.0/16\n"), -EINVAL);
+    EXPECT_NE(last_error().find("entry 2 matches both planes"), std::string::npos) << errbuf_;
+}
+
 TEST_F(Options, InvalidFlagErrorNamesFlag)
 {
     EXPECT_EQ(load(kMinimalConfig, {"--protocol.max_pase=1s"}), -EINVAL);

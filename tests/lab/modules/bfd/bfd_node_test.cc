@@ -328,12 +328,13 @@ TEST_F(BfdNode, GossipBackedSessionIsDownOnPlaneThatPeerLacks)
     EXPECT_NE(sessions.find(" down "), std::string::npos) << sessions;
 }
 
-TEST_F(BfdNode, GossipBackedSessionInSharedSubnetNeedsPlaneOfPeerAddress)
+TEST_F(BfdNode, GossipBackedMultihopSessionNeedsPlaneOfPeerAddress)
 {
     net().bash("lab_second_plane");
     Node node(net(), 1, "af_packet", "af_packet"), other(net(), 2, "af_packet", "af_packet");
-    node.start(
-        {"--port.address=10.77.0.1/8", "--bfd.peers=10.79.0.2", "--bfd.gossip_peers=10.79.0.2"});
+    Bfdd bfdd(net(), "1", "peer 10.79.0.2 multihop local-address 10.9.0.1", true);
+    node.start({"--port.address=10.77.0.1/8", "--bfd.frr_socket=" + bfdd.data_plane(),
+                "--bfd.gossip_peers=10.79.0.2"});
     other.start();
     becomes(node, "up");
     net().bash("lab_plane b 2 disabled");
@@ -369,6 +370,24 @@ TEST_F(BfdNode, ReloadDefersPeersOfPortThatNeedsRestart)
     const std::string sessions = node.run_cli({"bfd", "peers"})->out();
     EXPECT_NE(sessions.find("10.77.0.2"), std::string::npos) << sessions;
     EXPECT_NE(sessions.find("packets"), std::string::npos) << sessions;
+}
+
+TEST_F(BfdNode, ReloadDefersPeerThatMovesToOtherPlaneOnRestart)
+{
+    net().bash("lab_second_plane");
+    Node node(net(), 1);
+    std::ofstream(node.config, std::ios::app) << "[bfd]\npeers = 10.77.0.2\n";
+    net().bash("sed -i s,/24,/8, " + node.config);
+    node.start();
+    becomes(node, "down");
+    net().bash("sed -i 's,/8$,/24,; /^peers/s/77/79/' " + node.config);
+    std::ofstream(node.config, std::ios::app)
+        << "[port.b]\ndevice = af_packet:eth1\naddress = 10.79.0.1/24\n";
+    auto reload = node.run_cli({"reload"});
+    const std::string result = reload->out() + reload->err();
+    EXPECT_NE(result.find("bfd.peers"), std::string::npos) << result;
+    const std::string sessions = node.run_cli({"bfd", "peers"})->out();
+    EXPECT_NE(sessions.find("10.77.0.2"), std::string::npos) << sessions;
 }
 
 TEST_F(BfdNode, SessionOnBridgeComesUpWithDeviceSuggestedInLog)
