@@ -334,9 +334,32 @@ bool sl_options_is_in_one_port_subnet(const struct sl_options *o, const uint8_t 
     return !sl_ip_is_link_local(ip) && is_on_plane_a(o, ip) != is_on_link_of_plane_b(o, ip);
 }
 
-uint32_t sl_options_neighbor_planes(const struct sl_options *o, const uint8_t ip[16])
+static uint32_t poll_mode_planes(const struct sl_options *o, const uint8_t ip[16])
 {
     return (uint32_t)is_on_plane_a(o, ip) | (uint32_t)is_on_link_of_plane_b(o, ip) << 1;
+}
+
+static struct sl_endpoint local_endpoint(const struct sl_config *config, uint32_t plane, bool is_v4)
+{
+    if (plane == 1)
+        return sl_endpoint_is_set(&config->bound_second) ? config->bound_second : config->second;
+    if (is_v4)
+        return sl_endpoint_is_set(&config->bound_v4) ? config->bound_v4 : config->v4;
+    return sl_endpoint_is_set(&config->bound_v6) ? config->bound_v6 : config->v6;
+}
+
+uint32_t sl_options_neighbor_planes(const struct sl_options *o, const uint8_t ip[16])
+{
+    const uint32_t planes = poll_mode_planes(o, ip);
+    const bool has_udp = o->port.kind == SL_PORT_UDP || o->second.port.kind == SL_PORT_UDP;
+    if (planes == 0 || !sl_options_has_plane_b(o) || !has_udp)
+        return planes;
+    /* A udp port need not configure a subnet, so look for its address in the other one. */
+    const uint32_t udp_plane = o->port.kind == SL_PORT_UDP ? 0 : 1;
+    const struct sl_endpoint peer = sl_endpoint_v6(ip, 0);
+    const struct sl_endpoint own = local_endpoint(&o->config, udp_plane, sl_endpoint_is_v4(&peer));
+    const bool is_shared = sl_ip_is_link_local(ip) || poll_mode_planes(o, own.ip) != 0;
+    return is_shared ? planes | 1u << udp_plane : planes;
 }
 
 /* ---- other sections ---- */

@@ -48,7 +48,7 @@ int sl_option_report_invalid(const struct sl_option_check *check, const char *se
                              const char *key, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* Return a bitmask of the planes on which `ip` is an on-link neighbor of a poll-mode port. */
+/* Return a bitmask of the planes that `ip` may be on, or 0 if no poll-mode port has it on-link. */
 uint32_t sl_options_neighbor_planes(const struct sl_options *options, const uint8_t ip[16]);
 
 /* Return true if `ip` is in the subnet of exactly one poll-mode port, and is not link-local. */

@@ -278,15 +278,9 @@ static bool is_peer_reachable(const struct sl_engine *engine,
                               const struct sl_bfd_gossip_session *session)
 {
     const uint64_t id = session->member_id;
-    if (!sl_engine_member_is_up(engine, id))
-        return false;
-    if (session->remote_plane != session->plane &&
-        !sl_engine_has_usable_path(engine, id, session->remote_plane))
-        return false;
-    /* A multihop session is not tied to a link, so the peer need not have its plane. */
-    if (session->port == SL_BFD_PORT_MULTIHOP)
-        return sl_engine_member_path_state(engine, id, session->plane) != SL_PATH_DOWN;
-    return sl_engine_has_usable_path(engine, id, session->plane);
+    return sl_engine_member_is_up(engine, id) &&
+           sl_engine_has_usable_path(engine, id, session->plane) &&
+           sl_engine_has_usable_path(engine, id, session->remote_plane);
 }
 
 static void evaluate_session(struct sl_bfd_gossip *gossip, uint32_t slot, bool has_link,

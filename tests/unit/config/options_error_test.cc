@@ -241,6 +241,19 @@ TEST_F(Options, RejectsGossipBackedBfdPeerThatMatchesBothPlanes)
     EXPECT_NE(last_error().find("entry 2 matches both planes"), std::string::npos) << errbuf_;
 }
 
+TEST_F(Options, RejectsGossipBackedBfdPeerInSubnetSharedWithUdpPlane)
+{
+    for (const auto &[polled, udp] : {std::pair{"[port]", "[port.b]"}, {"[port.b]", "[port]"}}) {
+        const std::string config =
+            std::string("[cluster]\nname = c\n[bfd]\npeers = 10.0.0.9\ngossip_peers = 10.0.0.9\n") +
+            polled + "\ndevice = af_packet:eth0\naddress = 10.0.0.2/24\n" + udp +
+            "\ndevice = udp\n";
+        EXPECT_EQ(load(config + "address = 10.0.1.3/24\n"), 0) << errbuf_;
+        EXPECT_EQ(load(config + "address = 10.0.0.3/24\n"), -EINVAL);
+        EXPECT_NE(last_error().find("matches both planes"), std::string::npos) << errbuf_;
+    }
+}
+
 TEST_F(Options, InvalidFlagErrorNamesFlag)
 {
     EXPECT_EQ(load(kMinimalConfig, {"--protocol.max_pase=1s"}), -EINVAL);

@@ -328,6 +328,20 @@ TEST_F(BfdNode, GossipBackedSessionIsDownOnPlaneThatPeerLacks)
     EXPECT_NE(sessions.find(" down "), std::string::npos) << sessions;
 }
 
+TEST_F(BfdNode, GossipBackedMultihopSessionIsDownOnPlaneThatPeerLacks)
+{
+    net().bash("lab_second_plane");
+    Node node(net(), 1, "af_packet", "af_packet"), other(net(), 2);
+    const std::string multihop = " multihop local-address 10.9.0.1";
+    Bfdd bfdd(net(), "1", "peer 10.77.0.9" + multihop + "\n!\npeer 10.79.0.9" + multihop, true);
+    node.start({"--bfd.frr_socket=" + bfdd.data_plane(), "--bfd.gossip_peers=10.0.0.0/8"});
+    ASSERT_TRUE(node.await_output({"bfd", "peers"}, "10.79.0.9"));
+    other.start({"--node.tags=bfd=10.77.0.9+10.79.0.9"});
+    ASSERT_TRUE(node.await_output({"bfd", "peers"}, " up "));
+    const std::string sessions = node.run_cli({"bfd", "peers"})->out();
+    EXPECT_NE(sessions.find(" down "), std::string::npos) << sessions;
+}
+
 TEST_F(BfdNode, GossipBackedMultihopSessionNeedsPlaneOfPeerAddress)
 {
     net().bash("lab_second_plane");
