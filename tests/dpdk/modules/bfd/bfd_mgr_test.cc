@@ -517,12 +517,15 @@ TEST_F(BfdWithoutIfindex, MultihopSessionUsesPlaneWithGateway)
     EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "a");
 }
 
-TEST_F(BfdWithoutIfindex, GossipBackedMultihopSessionIsUpForSinglePlanePeer)
+TEST_F(BfdWithoutIfindex, GossipBackedMultihopSessionToSinglePlanePeerIsUpOnlyOnPlaneA)
 {
     add_member(10, SL_ALIVE);
     config.path.is_multihop = true;
     options.second.v4.has_gateway = true;
     ASSERT_EQ(request("10.0.0.10 10.7.0.1"), "b");
+    EXPECT_EQ(session(10).state, SL_BFD_DOWN);
+    options.v4.has_gateway = true;
+    ASSERT_EQ(request("10.0.0.10 10.7.0.1"), "a");
     EXPECT_EQ(session(10).state, SL_BFD_UP);
 }
 
