@@ -334,32 +334,31 @@ bool sl_options_is_in_one_port_subnet(const struct sl_options *o, const uint8_t 
     return !sl_ip_is_link_local(ip) && is_on_plane_a(o, ip) != is_on_link_of_plane_b(o, ip);
 }
 
-static uint32_t poll_mode_planes(const struct sl_options *o, const uint8_t ip[16])
+uint32_t sl_options_neighbor_planes(const struct sl_options *o, const uint8_t ip[16])
 {
     return (uint32_t)is_on_plane_a(o, ip) | (uint32_t)is_on_link_of_plane_b(o, ip) << 1;
 }
 
-static struct sl_endpoint local_endpoint(const struct sl_config *config, uint32_t plane, bool is_v4)
+bool sl_options_is_neighbor_ambiguous(const struct sl_options *o, const uint8_t ip[16])
 {
-    if (plane == 1)
-        return sl_endpoint_is_set(&config->bound_second) ? config->bound_second : config->second;
-    if (is_v4)
-        return sl_endpoint_is_set(&config->bound_v4) ? config->bound_v4 : config->v4;
-    return sl_endpoint_is_set(&config->bound_v6) ? config->bound_v6 : config->v6;
-}
+    if (!sl_options_has_plane_b(o))
+        return false;
+    const bool is_other_a = sl_options_is_on_plane_b(o, ip);
+    const struct sl_options_family *v4 = is_other_a ? &o->v4 : &o->second.v4;
+    const struct sl_options_family *v6 = is_other_a ? &o->v6 : &o->second.v6;
+    if (sl_ip_is_link_local(ip) || is_on_link(v4, v6, ip))
+        return true;
+    if ((is_other_a ? o->port.kind : o->second.port.kind) != SL_PORT_UDP)
+        return false;
 
-uint32_t sl_options_neighbor_planes(const struct sl_options *o, const uint8_t ip[16])
-{
-    const uint32_t planes = poll_mode_planes(o, ip);
-    const bool has_udp = o->port.kind == SL_PORT_UDP || o->second.port.kind == SL_PORT_UDP;
-    if (planes == 0 || !sl_options_has_plane_b(o) || !has_udp)
-        return planes;
-    /* A udp port need not configure a subnet, so look for its address in the other one. */
-    const uint32_t udp_plane = o->port.kind == SL_PORT_UDP ? 0 : 1;
+    /* Unless its address is configured, a udp port can move to any subnet at runtime. */
     const struct sl_endpoint peer = sl_endpoint_v6(ip, 0);
-    const struct sl_endpoint own = local_endpoint(&o->config, udp_plane, sl_endpoint_is_v4(&peer));
-    const bool is_shared = sl_ip_is_link_local(ip) || poll_mode_planes(o, own.ip) != 0;
-    return is_shared ? planes | 1u << udp_plane : planes;
+    const struct sl_options_family *other = sl_endpoint_is_v4(&peer) ? v4 : v6;
+    if (!other->set || (is_other_a && o->auto_address))
+        return true;
+    /* Its prefix length may be narrower than the kernel's, so also check the address itself. */
+    const struct sl_endpoint address = sl_options_make_endpoint(other->address, other == v6);
+    return sl_options_neighbor_planes(o, address.ip) != 0;
 }
 
 /* ---- other sections ---- */

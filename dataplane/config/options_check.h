@@ -48,8 +48,14 @@ int sl_option_report_invalid(const struct sl_option_check *check, const char *se
                              const char *key, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* Return a bitmask of the planes that `ip` may be on, or 0 if no poll-mode port has it on-link. */
+/* Return a bitmask of the planes whose poll-mode port has `ip` on-link. */
 uint32_t sl_options_neighbor_planes(const struct sl_options *options, const uint8_t ip[16]);
+
+/*
+ * Return true if `ip`, a neighbor of one poll-mode port, could also be on the other plane. The
+ * result depends only on the configuration, not on the host's current addresses.
+ */
+bool sl_options_is_neighbor_ambiguous(const struct sl_options *options, const uint8_t ip[16]);
 
 /* Return true if `ip` is in the subnet of exactly one poll-mode port, and is not link-local. */
 bool sl_options_is_in_one_port_subnet(const struct sl_options *options, const uint8_t ip[16]);

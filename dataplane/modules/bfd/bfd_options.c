@@ -61,19 +61,20 @@ static int check_peers(const struct sl_option_check *c)
     const struct sl_options_bfd *bfd = &c->options->bfd;
     for (uint32_t i = 0; i < bfd->peers.count; i++) {
         const struct sl_prefix *peer = &bfd->peers.all[i];
-        const uint32_t planes = sl_options_neighbor_planes(c->options, peer->ip);
-        if (peer->bits != 128 || planes == 0)
+        if (peer->bits != 128 || sl_options_neighbor_planes(c->options, peer->ip) == 0)
             return sl_option_report_invalid(
                 c, "bfd", "peers",
                 "entry %u is not the address of a directly connected peer; use "
                 "FRR's bfdd for multihop sessions",
                 i + 1);
         /* On the wrong plane, BFD packets get no reply, but gossip would report the session up. */
-        if (__builtin_popcount(planes) > 1 && sl_prefixes_contain(&bfd->by_gossip, peer->ip))
+        if (sl_prefixes_contain(&bfd->by_gossip, peer->ip) &&
+            sl_options_is_neighbor_ambiguous(c->options, peer->ip))
             return sl_option_report_invalid(
                 c, "bfd", "peers",
                 "entry %u matches both planes, so gossip cannot tell which link to monitor; "
-                "exclude it from gossip_peers, or use an address in a subnet of only one plane",
+                "exclude it from gossip_peers, or use an address in a subnet of only one plane "
+                "(a udp port needs address or address6 to define its subnet)",
                 i + 1);
     }
     return 0;

@@ -148,8 +148,12 @@ static bool can_reload_peers(const struct sl_reload *reload)
 {
     const struct sl_prefixes *peers = &reload->fresh->bfd.peers;
     for (uint32_t i = 0; i < peers->count; i++) {
-        if (sl_options_neighbor_planes(reload->options, peers->all[i].ip) !=
-            sl_options_neighbor_planes(reload->fresh, peers->all[i].ip))
+        const uint8_t *ip = peers->all[i].ip;
+        if (sl_options_neighbor_planes(reload->options, ip) !=
+            sl_options_neighbor_planes(reload->fresh, ip))
+            return false;
+        if (sl_prefixes_contain(&reload->fresh->bfd.by_gossip, ip) &&
+            sl_options_is_neighbor_ambiguous(reload->options, ip))
             return false;
     }
     return true;

@@ -254,6 +254,34 @@ TEST_F(Options, RejectsGossipBackedBfdPeerInSubnetSharedWithUdpPlane)
     }
 }
 
+TEST_F(Options, AcceptsGossipBackedBfdPeerOnlyIfConfigurationRulesOutOtherPlane)
+{
+    const std::tuple<std::string, std::string, bool> cases[] = {
+        {"10.0.0.9", "udp:lo", false},
+        {"10.0.0.9", "udp:missing0", false},
+        {"10.0.0.9", "udp\naddress = 10.0.1.3/16", false},
+        {"10.0.0.9", "udp\naddress = 10.0.0.3/32\nadvertise = 192.0.2.1", false},
+        {"10.0.0.9", "udp:lo\naddress = 10.0.1.3/24", true},
+        {"fd00::9", "udp\naddress = 10.0.1.3/24", false},
+        {"fd00::9", "udp\naddress = 10.0.1.3/24\naddress6 = fd00::3/64", false},
+        {"fd00::9", "udp\naddress = 10.0.0.3/24\naddress6 = fd01::3/64", true},
+        {"fd00::9", "af_packet:eth1\naddress = 10.0.1.3/24", true},
+        {"fe80::9", "udp\naddress6 = fd01::3/64", false},
+        {"fe80::9", "af_packet:eth1\naddress = 10.0.1.3/24", false},
+    };
+    for (const auto &[own, other] : {std::pair{"[port]", "[port.b]"}, {"[port.b]", "[port]"}}) {
+        for (const auto &[peer, device, is_valid] : cases) {
+            const std::string config =
+                std::string("[cluster]\nname = c\n") + own +
+                "\ndevice = af_packet:eth0\naddress = 10.0.0.2/24\naddress6 = fd00::2/64\n" +
+                other + "\ndevice = " + device + "\n[bfd]\npeers = " + peer + "\n";
+            SCOPED_TRACE(config);
+            EXPECT_EQ(load(config), 0) << errbuf_;
+            EXPECT_EQ(load(config + "gossip_peers = " + peer + "\n"), is_valid ? 0 : -EINVAL);
+        }
+    }
+}
+
 TEST_F(Options, InvalidFlagErrorNamesFlag)
 {
     EXPECT_EQ(load(kMinimalConfig, {"--protocol.max_pase=1s"}), -EINVAL);

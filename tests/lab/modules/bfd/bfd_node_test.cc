@@ -325,7 +325,7 @@ TEST_F(BfdNode, GossipBackedSessionIsDownOnPlaneThatPeerLacks)
     other.start({"--node.tags=bfd=10.77.0.9+10.79.0.9"});
     ASSERT_TRUE(node.await_output({"bfd", "peers"}, " up "));
     const std::string sessions = node.run_cli({"bfd", "peers"})->out();
-    EXPECT_NE(sessions.find(" down "), std::string::npos) << sessions;
+    EXPECT_NE(sessions.find("10.79.0.9:3784  down "), std::string::npos) << sessions;
 }
 
 TEST_F(BfdNode, GossipBackedMultihopSessionIsDownOnPlaneThatPeerLacks)
@@ -339,7 +339,7 @@ TEST_F(BfdNode, GossipBackedMultihopSessionIsDownOnPlaneThatPeerLacks)
     other.start({"--node.tags=bfd=10.77.0.9+10.79.0.9"});
     ASSERT_TRUE(node.await_output({"bfd", "peers"}, " up "));
     const std::string sessions = node.run_cli({"bfd", "peers"})->out();
-    EXPECT_NE(sessions.find(" down "), std::string::npos) << sessions;
+    EXPECT_NE(sessions.find("10.79.0.9:4784  down "), std::string::npos) << sessions;
 }
 
 TEST_F(BfdNode, GossipBackedMultihopSessionNeedsPlaneOfPeerAddress)
@@ -402,6 +402,24 @@ TEST_F(BfdNode, ReloadDefersPeerThatMovesToOtherPlaneOnRestart)
     EXPECT_NE(result.find("bfd.peers"), std::string::npos) << result;
     const std::string sessions = node.run_cli({"bfd", "peers"})->out();
     EXPECT_NE(sessions.find("10.77.0.2"), std::string::npos) << sessions;
+}
+
+TEST_F(BfdNode, ReloadDefersGossipPeerUntilUdpPlaneHasConfiguredAddress)
+{
+    net().bash("lab_second_plane");
+    Node node(net(), 1);
+    net().bash("ip -n ${LAB}1 address add 10.79.0.1/24 dev eth1");
+    std::ofstream(node.config, std::ios::app)
+        << "[bfd]\npeers = 10.77.0.2\n[port.b]\ndevice = udp:eth1\n";
+    node.start();
+    becomes(node, "down");
+    net().bash("sed -i -e '/^peers/a gossip_peers = 10.77.0.2' -e '$a address = 10.79.0.1/24' " +
+               node.config);
+    auto reload = node.run_cli({"reload"});
+    const std::string result = reload->out() + reload->err();
+    EXPECT_NE(result.find("bfd.gossip_peers"), std::string::npos) << result;
+    const std::string sessions = node.run_cli({"bfd", "peers"})->out();
+    EXPECT_NE(sessions.find("packets"), std::string::npos) << sessions;
 }
 
 TEST_F(BfdNode, SessionOnBridgeComesUpWithDeviceSuggestedInLog)
