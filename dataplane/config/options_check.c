@@ -329,11 +329,6 @@ bool sl_options_is_on_plane_b(const struct sl_options *o, const uint8_t ip[16])
     return !is_on_plane_a(o, ip) && is_on_link_of_plane_b(o, ip);
 }
 
-bool sl_options_is_in_one_port_subnet(const struct sl_options *o, const uint8_t ip[16])
-{
-    return !sl_ip_is_link_local(ip) && is_on_plane_a(o, ip) != is_on_link_of_plane_b(o, ip);
-}
-
 uint32_t sl_options_neighbor_planes(const struct sl_options *o, const uint8_t ip[16])
 {
     return (uint32_t)is_on_plane_a(o, ip) | (uint32_t)is_on_link_of_plane_b(o, ip) << 1;

@@ -57,7 +57,4 @@ uint32_t sl_options_neighbor_planes(const struct sl_options *options, const uint
  */
 bool sl_options_is_neighbor_ambiguous(const struct sl_options *options, const uint8_t ip[16]);
 
-/* Return true if `ip` is in the subnet of exactly one poll-mode port, and is not link-local. */
-bool sl_options_is_in_one_port_subnet(const struct sl_options *options, const uint8_t ip[16]);
-
 __END_DECLS

@@ -64,7 +64,7 @@ static int check_peers(const struct sl_option_check *c)
         if (peer->bits != 128 || sl_options_neighbor_planes(c->options, peer->ip) == 0)
             return sl_option_report_invalid(
                 c, "bfd", "peers",
-                "entry %u is not the address of a directly connected peer; use "
+                "entry %u is not the address of a directly connected peer on a poll-mode port; use "
                 "FRR's bfdd for multihop sessions",
                 i + 1);
         /* On the wrong plane, BFD packets get no reply, but gossip would report the session up. */
@@ -74,7 +74,8 @@ static int check_peers(const struct sl_option_check *c)
                 c, "bfd", "peers",
                 "entry %u matches both planes, so gossip cannot tell which link to monitor; "
                 "exclude it from gossip_peers, or use an address in a subnet of only one plane "
-                "(a udp port needs address or address6 to define its subnet)",
+                "(a udp port must configure an address in each family that gossip or the peer "
+                "uses)",
                 i + 1);
     }
     return 0;

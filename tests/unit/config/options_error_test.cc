@@ -220,8 +220,9 @@ TEST_F(Options, ConflictingOptionsAreReportedWithLine)
 
 TEST_F(Options, RejectsInvalidBfdPeersAndIntervals)
 {
-    const std::string refused = "FILE:9: [bfd] peers: entry 2 is not the address of a directly "
-                                "connected peer; use FRR's bfdd for multihop sessions";
+    const std::string refused =
+        "FILE:9: [bfd] peers: entry 2 is not the address of a directly "
+        "connected peer on a poll-mode port; use FRR's bfdd for multihop sessions";
     for (const char *other : {"10.0.1.9", "10.0.0.0/24", "10.0.0.2", "fe80::9"})
         EXPECT_EQ(complaint(std::string("[bfd]\npeers = 10.0.0.9 ") + other + "\n"), refused);
     EXPECT_EQ(complaint("[bfd]\ninterval = 61s\n"),

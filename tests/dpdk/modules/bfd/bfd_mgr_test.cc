@@ -517,6 +517,36 @@ TEST_F(BfdWithoutIfindex, MultihopSessionUsesPlaneWithGateway)
     EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "a");
 }
 
+TEST_F(BfdWithoutIfindex, MultihopSessionInSubnetOfUdpPlaneIsRejected)
+{
+    config.path.is_multihop = true;
+    options.second.port.kind = SL_PORT_UDP;
+    options.second.v4 = {};
+    options.second.v6.address[1] = 2;
+    EXPECT_TRUE(is_rejected("fd02::9 fd07::1", "not on the interface"));
+    EXPECT_TRUE(is_rejected("10.2.0.9 10.7.0.1", "not on the interface"));
+    EXPECT_TRUE(is_rejected("10.8.0.9 10.2.0.1", "not on the interface"));
+    EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "a");
+}
+
+TEST_F(BfdWithoutIfindex, MultihopSessionMatchesKernelSubnetsOfPort)
+{
+    config.path.is_multihop = true;
+    EXPECT_EQ(request("10.2.0.9 10.7.0.1"), "b");
+    EXPECT_EQ(request("10.8.0.9 10.2.0.1"), "b");
+    ip("address add 10.7.0.1/32 dev eth2");
+    mgr.interfaces.expires_ns = 0;
+    EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "a") << "a borrowed address defines no subnet";
+}
+
+TEST_F(BfdWithoutIfindex, MultihopSessionPrefersLongestPrefix)
+{
+    config.path.is_multihop = true;
+    options.v4.address[0] = 10;
+    options.v4.prefix_bits = 8;
+    EXPECT_EQ(request("10.2.0.9 10.7.0.1"), "b");
+}
+
 TEST_F(BfdWithoutIfindex, GossipBackedMultihopSessionToSinglePlanePeerIsUpOnlyOnPlaneA)
 {
     add_member(10, SL_ALIVE);

@@ -347,8 +347,9 @@ TEST_F(BfdNode, GossipBackedMultihopSessionNeedsPlaneOfPeerAddress)
     net().bash("lab_second_plane");
     Node node(net(), 1, "af_packet", "af_packet"), other(net(), 2, "af_packet", "af_packet");
     Bfdd bfdd(net(), "1", "peer 10.79.0.2 multihop local-address 10.9.0.1", true);
-    node.start({"--port.address=10.77.0.1/8", "--bfd.frr_socket=" + bfdd.data_plane(),
-                "--bfd.gossip_peers=10.79.0.2"});
+    /* Both planes match equally well, so the session is on plane a. */
+    node.start({"--port.address=10.77.0.1/8", "--port.b.address=10.79.0.1/8",
+                "--bfd.frr_socket=" + bfdd.data_plane(), "--bfd.gossip_peers=10.79.0.2"});
     other.start();
     becomes(node, "up");
     net().bash("lab_plane b 2 disabled");
