@@ -48,7 +48,7 @@ class Compatibility(unittest.TestCase):
         self.check("options", features.options(BUILD / "starlingd"))
 
     def test_control_requests_and_fields_are_kept(self):
-        self.check("control", [*self.start_node().control_features(), *features.json_schemas()])
+        self.check("control", [*self.start_node().control_features(), *features.json_schemas(), *features.control_names()])
 
     def test_stable_metrics_keep_their_types_and_labels(self):
         self.check_subset("Metrics", self.start_node().metrics())

@@ -101,6 +101,16 @@ def table_names(header, macro):
     return re.findall(r'X\(\w+,\s+"([^"]+)"', table)
 
 
+def control_names():
+    """Names that have no schema, and that an idle single node never reports."""
+    yield from (f"histogram name can be {name}" for name in table_names("lib/api/metrics.h", "SL_HISTOGRAMS"))
+    for prefix, file, pattern in (
+            ("histogram item has", "node_requests.c", r'json_pack\([^;]*"up_to_ns"[^;]*'),
+            ("watch item.change can be", "state_requests.c", r'types\[\] = [^;]*|send_change\(call, "\w+"')):
+        source = "".join(re.findall(pattern, read(f"ports/control/{file}")))
+        yield from (f"{prefix} {name}" for name in re.findall(r'"(\w+)"', source))
+
+
 def documented_names(heading):
     """Return the names that a section of the policy declares stable."""
     section = read("docs/compatibility.md").split(f"\n### {heading}\n")[1].split("\n#")[0]
