@@ -125,6 +125,12 @@ static void match_port(struct best_match *best, const struct port *port,
 static void match_kernel_addresses(struct best_match *best, struct sl_bfd_interfaces *cache,
                                    const struct sl_bfd_path *path)
 {
+    const bool is_stale = sl_loop_now_ns() >= cache->expires_ns;
+    if (is_stale) {
+        cache->count = 0;
+        load_addresses(cache, false);
+        load_addresses(cache, true);
+    }
     for (uint32_t i = 0; i < cache->count; i++) {
         struct sl_bfd_kernel_address *address = &cache->all[i];
         const uint32_t rank = rank_address(&address->subnet, path);
@@ -132,40 +138,33 @@ static void match_kernel_addresses(struct best_match *best, struct sl_bfd_interf
         if (rank >= best->rank && !is_on_bridge_port(address))
             add_match(best, rank, address->index);
     }
+    if (is_stale)
+        cache->expires_ns = sl_loop_now_ns() + CACHE_NS;
 }
 
-/* Return the length of the port's longest prefix that contains `ip`, or 0. */
-static uint32_t longest_prefix(const struct sl_bfd_interfaces *cache, const struct port *port,
-                               const uint8_t ip[16], bool is_v6)
+/* Return the length of the port's configured prefix if it contains `ip`, or else 0. */
+static uint32_t matching_bits(const struct port *port, const uint8_t ip[16], bool is_v6)
 {
     const struct sl_options_family *own = port->family;
-    const struct sl_prefix configured = make_subnet(own->address, own->prefix_bits, is_v6);
+    const struct sl_prefix subnet = make_subnet(own->address, own->prefix_bits, is_v6);
     const bool has_prefix = own->set && own->prefix_bits != 0; /* automatic addresses have none */
-    uint32_t bits = has_prefix && sl_prefix_contains(&configured, ip) ? configured.bits : 0;
-    for (uint32_t i = 0; i < cache->count; i++) {
-        const struct sl_prefix *subnet = &cache->all[i].subnet;
-        /* Skip host prefixes, because an unnumbered interface borrows the loopback's address. */
-        if (cache->all[i].index == port->index && subnet->bits > bits && subnet->bits < 128 &&
-            sl_prefix_contains(subnet, ip))
-            bits = subnet->bits;
-    }
-    return bits;
+    return has_prefix && sl_prefix_contains(&subnet, ip) ? subnet.bits : 0;
 }
 
-static uint32_t select_multihop_plane(const struct sl_bfd_interfaces *cache,
-                                      const struct port ports[2], const struct sl_bfd_path *path)
+/* Ignore the kernel's addresses, because they can disappear while a link is down. */
+static uint32_t select_multihop_plane(const struct port ports[2], const struct sl_bfd_path *path)
 {
     const uint8_t *const ips[] = {path->remote, path->local};
     for (size_t i = 0; i < SL_COUNT_OF(ips); i++) {
-        const uint32_t bits_a = longest_prefix(cache, &ports[0], ips[i], !is_v4_path(path));
-        const uint32_t bits_b = longest_prefix(cache, &ports[1], ips[i], !is_v4_path(path));
+        const uint32_t bits_a = matching_bits(&ports[0], ips[i], !is_v4_path(path));
+        const uint32_t bits_b = matching_bits(&ports[1], ips[i], !is_v4_path(path));
         if (bits_a != bits_b)
             return bits_b > bits_a;
     }
     return !ports[0].family->has_gateway && ports[1].family->has_gateway;
 }
 
-static int select_plane(struct sl_bfd_interfaces *cache, const struct sl_options *options,
+int sl_bfd_select_plane(struct sl_bfd_interfaces *cache, const struct sl_options *options,
                         struct sl_bfd_path *path)
 {
     const uint32_t plane_count = sl_options_has_plane_b(options) ? 2 : 1;
@@ -182,26 +181,10 @@ static int select_plane(struct sl_bfd_interfaces *cache, const struct sl_options
     }
     uint32_t index = path->interface;
     if (index == 0)
-        index = ports[select_multihop_plane(cache, ports, path)].index;
+        index = ports[select_multihop_plane(ports, path)].index;
     for (uint32_t i = 0; i < plane_count; i++) {
         if (ports[i].index == index && ports[i].is_poll_mode)
             return ports[i].family->set ? (int)i : -EAFNOSUPPORT;
     }
     return -ENODEV;
-}
-
-int sl_bfd_select_plane(struct sl_bfd_interfaces *cache, const struct sl_options *options,
-                        struct sl_bfd_path *path)
-{
-    const bool needs_refresh = path->interface == 0 && sl_loop_now_ns() >= cache->expires_ns;
-    if (needs_refresh) {
-        cache->count = 0;
-        load_addresses(cache, false);
-        load_addresses(cache, true);
-    }
-    const int plane = select_plane(cache, options, path);
-    /* Start the interval last, because the first lookup can be slow with many interfaces. */
-    if (needs_refresh)
-        cache->expires_ns = sl_loop_now_ns() + CACHE_NS;
-    return plane;
 }

@@ -129,11 +129,12 @@ void sl_bfd_report_refused_sessions(const struct sl_bfd_refusals *refusals,
     else if (first->error == -ENODEV)
         report_wrong_interface(options, first->path.interface, peer, alarms);
     else
-        sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
-                        "set port.address or port.address6, and restart starlingd",
-                        "bfdd peer %s has no BFD session because this node has no address in the "
-                        "peer's address family",
-                        peer);
+        sl_alarms_raise(
+            alarms, SL_ALARM_BFD_REJECTED, "", 0,
+            "set address or address6 for the port on the peer's link, and restart starlingd",
+            "bfdd peer %s has no BFD session because its port has no address in the "
+            "peer's address family",
+            peer);
 }
 
 /* ---- the password ---- */
@@ -243,7 +244,7 @@ int sl_bfd_mgr_open(struct sl_bfd_mgr *mgr, const struct sl_options *options, st
     *mgr = (struct sl_bfd_mgr){.options = options, .bfdd_fd = -1};
     if (has_bfdd)
         mgr->bfdd_fd = sl_bfdd_connect(options->bfd.bfdd);
-    return sl_bfd_providers_open(&mgr->providers, &options->bfd.by_gossip, capacity, wake);
+    return sl_bfd_providers_open(&mgr->providers, options, capacity, wake);
 }
 
 void sl_bfd_mgr_close(struct sl_bfd_mgr *mgr)
@@ -518,7 +519,7 @@ static struct sl_node_bfd describe_session(const struct sl_bfd_mgr *mgr,
         report = (struct sl_bfd_report){.status = {.state = SL_BFD_DOWN}};
     struct sl_node_bfd out =
         sl_inspection_describe_bfd_session(config, &report, sl_clock_now(&mgr->runtime->clock));
-    out.by_gossip = sl_bfd_providers_uses_gossip(&mgr->providers, config->path.remote);
+    out.by_gossip = sl_bfd_providers_uses_gossip(&mgr->providers, &config->path);
     out.has_no_member =
         out.by_gossip && !sl_bfd_gossip_has_member(&mgr->providers.gossip, config->slot);
     out.is_bfdd = !is_static_session(mgr, config->discriminator);

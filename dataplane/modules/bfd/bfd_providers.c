@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "dataplane/config/options_check.h"
 #include "ports/os/allocate.h"
 #include "ports/os/log.h"
 
@@ -22,10 +23,10 @@ static struct sl_bfd_mailbox *make_mailbox(uint32_t capacity, struct sl_wake *wa
     return sl_bfd_mailbox_create(&arena, capacity, wake);
 }
 
-int sl_bfd_providers_open(struct sl_bfd_providers *providers, const struct sl_prefixes *by_gossip,
+int sl_bfd_providers_open(struct sl_bfd_providers *providers, const struct sl_options *options,
                           uint32_t capacity, struct sl_wake *wake)
 {
-    *providers = (struct sl_bfd_providers){.by_gossip = by_gossip, .capacity = capacity};
+    *providers = (struct sl_bfd_providers){.options = options, .capacity = capacity};
     if (capacity == 0)
         return 0;
     providers->packets = make_mailbox(capacity, wake, &providers->memory[0]);
@@ -49,10 +50,22 @@ void sl_bfd_providers_close(struct sl_bfd_providers *providers)
     free(providers->memory[1]);
 }
 
-bool sl_bfd_providers_uses_gossip(const struct sl_bfd_providers *providers,
-                                  const uint8_t remote[16])
+/* A multihop session has no interface, so only a configured subnet can identify its plane. */
+static bool is_plane_known(const struct sl_options *o, const struct sl_bfd_path *path)
 {
-    return sl_prefixes_contain(providers->by_gossip, remote);
+    if (!path->is_multihop || !sl_options_has_plane_b(o))
+        return true;
+    const uint8_t *ip =
+        sl_options_neighbor_planes(o, path->remote) != 0 ? path->remote : path->local;
+    return sl_options_neighbor_planes(o, ip) != 0 && !sl_options_is_neighbor_ambiguous(o, ip);
+}
+
+/* On a guessed plane, gossip could report an unreachable address as up. BFD packets cannot. */
+bool sl_bfd_providers_uses_gossip(const struct sl_bfd_providers *providers,
+                                  const struct sl_bfd_path *path)
+{
+    return sl_prefixes_contain(&providers->options->bfd.by_gossip, path->remote) &&
+           is_plane_known(providers->options, path);
 }
 
 /*
@@ -62,7 +75,7 @@ bool sl_bfd_providers_uses_gossip(const struct sl_bfd_providers *providers,
 int sl_bfd_providers_set_session(struct sl_bfd_providers *providers,
                                  const struct sl_bfd_config *config)
 {
-    bool by_gossip = sl_bfd_providers_uses_gossip(providers, config->path.remote);
+    bool by_gossip = sl_bfd_providers_uses_gossip(providers, &config->path);
     sl_bfd_mailbox_remove_session(by_gossip ? providers->packets : providers->members,
                                   config->discriminator);
     providers->is_due = true;

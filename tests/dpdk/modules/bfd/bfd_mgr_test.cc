@@ -5,6 +5,7 @@
  */
 #include "dataplane/modules/bfd/bfd_mgr.h"
 
+#include <arpa/inet.h>
 #include <fcntl.h>
 #include <net/if.h>
 #include <sys/mount.h>
@@ -517,11 +518,22 @@ TEST_F(BfdWithoutIfindex, MultihopSessionUsesPlaneWithGateway)
     EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "a");
 }
 
-TEST_F(BfdWithoutIfindex, MultihopSessionInSubnetOfUdpPlaneIsRejected)
+/* The ports are configured in 10.1.0.0/24 and 10.2.0.0/24. */
+class BfdMultihop : public BfdWithoutIfindex
 {
-    config.path.is_multihop = true;
+  protected:
+    void SetUp() override
+    {
+        BfdWithoutIfindex::SetUp();
+        config.path.is_multihop = true;
+        inet_pton(AF_INET, "10.1.0.101", options.v4.address);
+        inet_pton(AF_INET, "10.2.0.101", options.second.v4.address);
+    }
+};
+
+TEST_F(BfdMultihop, SessionInSubnetOfUdpPlaneIsRejected)
+{
     options.second.port.kind = SL_PORT_UDP;
-    options.second.v4 = {};
     options.second.v6.address[1] = 2;
     EXPECT_TRUE(is_rejected("fd02::9 fd07::1", "not on the interface"));
     EXPECT_TRUE(is_rejected("10.2.0.9 10.7.0.1", "not on the interface"));
@@ -529,33 +541,41 @@ TEST_F(BfdWithoutIfindex, MultihopSessionInSubnetOfUdpPlaneIsRejected)
     EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "a");
 }
 
-TEST_F(BfdWithoutIfindex, MultihopSessionMatchesKernelSubnetsOfPort)
+TEST_F(BfdMultihop, KernelAddressesDoNotAffectPlane)
 {
-    config.path.is_multihop = true;
-    EXPECT_EQ(request("10.2.0.9 10.7.0.1"), "b");
-    EXPECT_EQ(request("10.8.0.9 10.2.0.1"), "b");
-    ip("address add 10.7.0.1/32 dev eth2");
-    mgr.interfaces.expires_ns = 0;
-    EXPECT_EQ(request("10.8.0.9 10.7.0.1"), "a") << "a borrowed address defines no subnet";
+    ip("address add 10.200.0.1/8 dev eth2");
+    EXPECT_EQ(request("10.8.0.9 10.1.0.1"), "a");
 }
 
-TEST_F(BfdWithoutIfindex, MultihopSessionPrefersLongestPrefix)
+TEST_F(BfdMultihop, LongestPrefixSelectsPlane)
 {
-    config.path.is_multihop = true;
-    options.v4.address[0] = 10;
     options.v4.prefix_bits = 8;
     EXPECT_EQ(request("10.2.0.9 10.7.0.1"), "b");
 }
 
-TEST_F(BfdWithoutIfindex, GossipBackedMultihopSessionToSinglePlanePeerIsUpOnlyOnPlaneA)
+TEST_F(BfdMultihop, GossipPeerUsesPacketsUnlessSubnetIdentifiesPlane)
+{
+    const auto uses_gossip = [&](const char *addresses) {
+        EXPECT_EQ(request(addresses), "a");
+        return session(10).by_gossip;
+    };
+    EXPECT_TRUE(uses_gossip("10.0.0.10 10.1.0.1"));
+    EXPECT_FALSE(uses_gossip("10.0.0.10 10.7.0.1")) << "no subnet matches";
+    options.second.v4 = options.v4;
+    EXPECT_FALSE(uses_gossip("10.0.0.10 10.1.0.1")) << "both subnets match";
+    options.second.v4 = {};
+    options.second.port.kind = SL_PORT_UDP;
+    EXPECT_FALSE(uses_gossip("10.0.0.10 10.1.0.1")) << "plane b's subnet is unknown";
+    options.second = {};
+    EXPECT_TRUE(uses_gossip("10.0.0.10 10.7.0.1")) << "there is only one plane";
+}
+
+TEST_F(BfdMultihop, GossipBackedSessionToSinglePlanePeerIsUpOnlyOnPlaneA)
 {
     add_member(10, SL_ALIVE);
-    config.path.is_multihop = true;
-    options.second.v4.has_gateway = true;
-    ASSERT_EQ(request("10.0.0.10 10.7.0.1"), "b");
+    ASSERT_EQ(request("10.0.0.10 10.2.0.1"), "b");
     EXPECT_EQ(session(10).state, SL_BFD_DOWN);
-    options.v4.has_gateway = true;
-    ASSERT_EQ(request("10.0.0.10 10.7.0.1"), "a");
+    ASSERT_EQ(request("10.0.0.10 10.1.0.1"), "a");
     EXPECT_EQ(session(10).state, SL_BFD_UP);
 }
 

@@ -346,9 +346,9 @@ TEST_F(BfdNode, GossipBackedMultihopSessionNeedsPlaneOfPeerAddress)
 {
     net().bash("lab_second_plane");
     Node node(net(), 1, "af_packet", "af_packet"), other(net(), 2, "af_packet", "af_packet");
-    Bfdd bfdd(net(), "1", "peer 10.79.0.2 multihop local-address 10.9.0.1", true);
-    /* Both planes match equally well, so the session is on plane a. */
-    node.start({"--port.address=10.77.0.1/8", "--port.b.address=10.79.0.1/8",
+    Bfdd bfdd(net(), "1", "peer 10.79.0.2 multihop local-address 10.77.0.101", true);
+    /* Neither subnet contains the peer, so the local address selects plane a. */
+    node.start({"--port.b.address=10.79.0.1/32", "--port.b.gateway=10.79.0.2",
                 "--bfd.frr_socket=" + bfdd.data_plane(), "--bfd.gossip_peers=10.79.0.2"});
     other.start();
     becomes(node, "up");
