@@ -40,16 +40,22 @@ static bool is_v4_path(const struct sl_bfd_path *path)
     return sl_endpoint_is_v4(&remote);
 }
 
+static const struct sl_options_family *plane_family(const struct sl_options *o, uint32_t plane,
+                                                    bool is_v4)
+{
+    if (plane == 0)
+        return is_v4 ? &o->v4 : &o->v6;
+    return is_v4 ? &o->second.v4 : &o->second.v6;
+}
+
 static struct port describe_port(const struct sl_options *o, uint32_t plane, bool is_v4)
 {
     const struct sl_port_spec *spec = plane == 0 ? &o->port : &o->second.port;
-    const struct sl_options_family *v4 = plane == 0 ? &o->v4 : &o->second.v4;
-    const struct sl_options_family *v6 = plane == 0 ? &o->v6 : &o->second.v6;
     const bool is_tagged = (plane == 0 ? o->vlan : o->second.vlan) != 0;
     const uint32_t index = is_tagged ? 0 : if_nametoindex(spec->device);
     return (struct port){.index = index != 0 ? index : UINT32_MAX - plane,
                          .is_poll_mode = spec->kind != SL_PORT_UDP,
-                         .family = is_v4 ? v4 : v6};
+                         .family = plane_family(o, plane, is_v4)};
 }
 
 static struct sl_prefix make_subnet(const uint8_t *ip, uint8_t bits, bool is_v6)
@@ -143,9 +149,8 @@ static void match_kernel_addresses(struct best_match *best, struct sl_bfd_interf
 }
 
 /* Return the length of the port's configured prefix if it contains `ip`, or else 0. */
-static uint32_t matching_bits(const struct port *port, const uint8_t ip[16], bool is_v6)
+static uint32_t matching_bits(const struct sl_options_family *own, const uint8_t ip[16], bool is_v6)
 {
-    const struct sl_options_family *own = port->family;
     const struct sl_prefix subnet = make_subnet(own->address, own->prefix_bits, is_v6);
     const bool has_prefix = own->set && own->prefix_bits != 0; /* automatic addresses have none */
     return has_prefix && sl_prefix_contains(&subnet, ip) ? subnet.bits : 0;
@@ -156,8 +161,8 @@ static uint32_t select_multihop_plane(const struct port ports[2], const struct s
 {
     const uint8_t *const ips[] = {path->remote, path->local};
     for (size_t i = 0; i < SL_COUNT_OF(ips); i++) {
-        const uint32_t bits_a = matching_bits(&ports[0], ips[i], !is_v4_path(path));
-        const uint32_t bits_b = matching_bits(&ports[1], ips[i], !is_v4_path(path));
+        const uint32_t bits_a = matching_bits(ports[0].family, ips[i], !is_v4_path(path));
+        const uint32_t bits_b = matching_bits(ports[1].family, ips[i], !is_v4_path(path));
         if (bits_a != bits_b)
             return bits_b > bits_a;
     }
@@ -187,4 +192,19 @@ int sl_bfd_select_plane(struct sl_bfd_interfaces *cache, const struct sl_options
             return ports[i].family->set ? (int)i : -EAFNOSUPPORT;
     }
     return -ENODEV;
+}
+
+bool sl_bfd_is_plane_known(const struct sl_options *options, const struct sl_bfd_path *path)
+{
+    if (!path->is_multihop || !sl_options_has_plane_b(options))
+        return true;
+    const bool is_on_link = sl_options_neighbor_planes(options, path->remote) != 0;
+    const uint8_t *ip = is_on_link ? path->remote : path->local;
+    if (sl_options_neighbor_planes(options, ip) == 0 ||
+        sl_options_is_neighbor_ambiguous(options, ip))
+        return false;
+    /* With a local address on the other plane, the two directions use different links. */
+    const uint32_t other_plane = sl_options_is_on_plane_b(options, ip) ? 0 : 1;
+    const struct sl_options_family *other = plane_family(options, other_plane, is_v4_path(path));
+    return matching_bits(other, path->local, !is_v4_path(path)) == 0;
 }

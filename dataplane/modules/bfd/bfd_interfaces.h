@@ -28,4 +28,7 @@ struct sl_bfd_interfaces {
 int sl_bfd_select_plane(struct sl_bfd_interfaces *cache, const struct sl_options *options,
                         struct sl_bfd_path *path);
 
+/* Return false for a multihop path, unless the configured subnets place it on exactly one plane. */
+bool sl_bfd_is_plane_known(const struct sl_options *options, const struct sl_bfd_path *path);
+
 __END_DECLS

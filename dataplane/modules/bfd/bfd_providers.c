@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dataplane/config/options_check.h"
+#include "dataplane/modules/bfd/bfd_interfaces.h"
 #include "ports/os/allocate.h"
 #include "ports/os/log.h"
 
@@ -50,22 +50,12 @@ void sl_bfd_providers_close(struct sl_bfd_providers *providers)
     free(providers->memory[1]);
 }
 
-/* A multihop session has no interface, so only a configured subnet can identify its plane. */
-static bool is_plane_known(const struct sl_options *o, const struct sl_bfd_path *path)
-{
-    if (!path->is_multihop || !sl_options_has_plane_b(o))
-        return true;
-    const uint8_t *ip =
-        sl_options_neighbor_planes(o, path->remote) != 0 ? path->remote : path->local;
-    return sl_options_neighbor_planes(o, ip) != 0 && !sl_options_is_neighbor_ambiguous(o, ip);
-}
-
 /* On a guessed plane, gossip could report an unreachable address as up. BFD packets cannot. */
 bool sl_bfd_providers_uses_gossip(const struct sl_bfd_providers *providers,
                                   const struct sl_bfd_path *path)
 {
     return sl_prefixes_contain(&providers->options->bfd.by_gossip, path->remote) &&
-           is_plane_known(providers->options, path);
+           sl_bfd_is_plane_known(providers->options, path);
 }
 
 /*

@@ -570,6 +570,20 @@ TEST_F(BfdMultihop, GossipPeerUsesPacketsUnlessSubnetIdentifiesPlane)
     EXPECT_TRUE(uses_gossip("10.0.0.10 10.7.0.1")) << "there is only one plane";
 }
 
+TEST_F(BfdMultihop, GossipPeerUsesPacketsIfAddressesAreOnDifferentPlanes)
+{
+    options.v4.address[1] = 0;
+    for (const auto kind : {SL_PORT_AF_PACKET, SL_PORT_UDP}) {
+        options.second.port.kind = kind;
+        ASSERT_EQ(request("10.0.0.10 10.0.0.1"), "a");
+        EXPECT_TRUE(session(10).by_gossip);
+        for (const char *addresses : {"10.0.0.10 10.2.0.1", "10.0.0.10 10.2.0.101"}) {
+            ASSERT_EQ(request(addresses), "a");
+            EXPECT_FALSE(session(10).by_gossip) << addresses;
+        }
+    }
+}
+
 TEST_F(BfdMultihop, GossipBackedSessionToSinglePlanePeerIsUpOnlyOnPlaneA)
 {
     add_member(10, SL_ALIVE);
