@@ -257,10 +257,13 @@ class Rate(unittest.TestCase):
         self.generate(*SLOW, "--records", 4, status=1)
         self.assertEqual(self.statuses(), ["alive"])
 
-    def test_search_can_exceed_initial_rate(self):
+    def test_search_gets_replies_and_probes_above_initial_rate(self):
+        """The rate that it finds depends on the host, so the RateSearch test checks that with a modeled link."""
         self.start(more="[protocol]\nbandwidth_limit = none")
         result = self.generate(*SLOW, "--search", "--trial-time", "100ms", "--records", 0)
-        self.assertGreater(result["search"]["pdr_pps"], 2 * 200)
+        offered, replied = zip(*result["search"]["load"])
+        self.assertGreater(max(offered), result["answered_per_s"])
+        self.assertGreater(max(replied), 0)
 
     def test_full_member_table_is_reported_and_synthetic_members_are_cleaned_up(self):
         self.start(more="[protocol]\nmax_members = 64")
