@@ -84,7 +84,16 @@ test_demo() {
     on_server 1 'systemctl stop demo && ! pgrep -u nobody && ! ls -d /tmp/starling-demo.*'
 }
 
+# Checks that an upgrade restarts the node, but only once its configuration is valid.
 # shellcheck disable=SC2016  # the server's shell expands it
+test_upgrade() {
+    local run='systemctl show -P InvocationID starlingd'
+    on_server 1 "$run >old-run && echo 'unknown = 1' >>/etc/starling/starlingd.conf"
+    on_server 1 "! dpkg -i starling_*.deb && $run | cmp - old-run && starling health --check"
+    on_server 1 'sed -i \$d /etc/starling/starlingd.conf && dpkg --configure starling'
+    on_server 1 "! $run | cmp - old-run"
+}
+
 test_servers() {
     servers_make
     run_readme_steps
@@ -97,7 +106,7 @@ test_servers() {
     server_boot 1
     eventually server_run 1 'starling members --up | grep server2'
     eventually ip netns exec "${SERVER}1" sh -c 'curl -sf --noproxy "*" 127.0.0.1:7980 | grep -c uPlot'
-    on_server 1 'run() { systemctl show -P InvocationID starlingd; }; old=$(run); dpkg -i starling_*.deb; [[ $(run) != "$old" ]]'
+    test_upgrade
     eventually server_run 1 'starling members --up | grep server2'
     on_server 1 'apt purge starling && ! pgrep starling'
     eventually server_run 2 'starling members --status left | grep server1'

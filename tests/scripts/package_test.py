@@ -159,22 +159,41 @@ class Package(unittest.TestCase):
 
 
 class Upgrade(unittest.TestCase):
-    def overrides_during_restart(self, blocked):
-        """Runs postinst next to a daemon that blocks these signals, and returns the unit's drop-ins at the restart."""
-        with tempfile.TemporaryDirectory() as units, subprocess.Popen(
-                ["cat"], stdin=subprocess.PIPE, preexec_fn=lambda: signal.pthread_sigmask(signal.SIG_SETMASK, blocked)) as daemon:
-            script = (ROOT / "scripts/debian/starling.postinst").read_text().replace("/run/systemd/system", units)
-            script = script.replace("#DEBHELPER#", f"find {units} -name '*.conf' -exec cat {{}} +")
-            fakes = f"getent() {{ :; }}; groupadd() {{ :; }}; systemctl() {{ echo {daemon.pid}; }}\n"
-            overrides = subprocess.check_output(["sh", "-c", fakes + script, "postinst", "configure", "0.9.0~1"], text=True)
-            self.assertEqual([], os.listdir(units))
-            return overrides
+    def run_postinst(self, blocked=(signal.SIGUSR2,), check="exit 0", is_running=True):
+        """Runs postinst next to a daemon that blocks these signals. `check` is the body of the new starlingd.
+
+        In place of the restart, the script prints "restart" and the unit's drop-ins.
+        """
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in ("units", "old"):
+            (root / name).mkdir()
+        (root / "old/starlingd").symlink_to("/bin/cat")
+        (root / "starlingd").write_text(f"#!/bin/sh\n{check}\n")
+        (root / "starlingd").chmod(0o755)
+        script = (ROOT / "scripts/debian/starling.postinst").read_text().replace("/run/systemd/system", f"{root}/units")
+        script = script.replace("#DEBHELPER#", f"echo restart; find {root}/units -name '*.conf' -exec cat {{}} +")
+        with subprocess.Popen([root / "old/starlingd", "-", "my file"], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL,
+                              preexec_fn=lambda: signal.pthread_sigmask(signal.SIG_SETMASK, blocked)) as daemon:
+            pid = daemon.pid if is_running else 0
+            fakes = f"PATH={root}:$PATH; getent() {{ :; }}; groupadd() {{ :; }}; systemctl() {{ echo {pid}; }}\n"
+            result = subprocess.run(["sh", "-c", fakes + script, "postinst", "configure", "0.9.0~1"], text=True, capture_output=True)
+        self.assertEqual([], os.listdir(root / "units"))
+        self.assertEqual(result.returncode == 0, "restart" in result.stdout)
+        return result
 
     def test_daemon_without_planned_restart_gets_sigterm(self):
-        self.assertIn("RestartKillSignal=SIGTERM", self.overrides_during_restart({signal.SIGTERM}))
+        self.assertIn("RestartKillSignal=SIGTERM", self.run_postinst(blocked={signal.SIGTERM}).stdout)
 
     def test_daemon_with_planned_restart_keeps_the_restart_signal(self):
-        self.assertEqual("", self.overrides_during_restart({signal.SIGTERM, signal.SIGUSR2}))
+        self.assertEqual("restart\n", self.run_postinst().stdout)
+
+    def test_daemon_keeps_running_if_new_release_rejects_its_options(self):
+        result = self.run_postinst(blocked={signal.SIGTERM}, check='printf "<%s>" "$@" >&2; exit 2')
+        self.assertEqual(1, result.returncode)
+        self.assertIn("<--check><-><my file>", result.stderr)
+
+    def test_configuration_of_stopped_daemon_does_not_block_upgrade(self):
+        self.assertEqual(0, self.run_postinst(check="exit 2", is_running=False).returncode)
 
 
 unittest.main()
