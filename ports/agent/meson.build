@@ -19,7 +19,7 @@ libsl_ports_base = static_library('sl_ports_base', files(
     '../monitor/setup_watch.c',
     '../monitor/signing_mgr.c',
     '../monitor/signing_watch.c',
-    '../monitor/swap_watch.c',
+    '../monitor/plane_watch.c',
     '../os/disk_thread.c',
     '../os/key_file.c',
     '../os/log.c',

@@ -9,7 +9,7 @@
 #include "lib/api/macros.h"
 #include "lib/api/word.h"
 #include "ports/monitor/event_line.h"
-#include "ports/monitor/swap_watch.h"
+#include "ports/monitor/plane_watch.h"
 
 /* The logs-dropped alarm clears after this long without a dropped message. */
 #define LOG_LOST_NS (10 * SL_SECOND_NS)
@@ -282,7 +282,7 @@ static void report_counters(struct sl_reporter *reporter, uint64_t now_ns)
         sl_drop_watch_poll(&reporter->drops, &reporter->alarms, stats.counters.drops, now_ns);
         check_state_throttling(reporter, stats.engine.state_throttle_delay_ns);
         report_reachability(reporter, &stats, &info.self);
-        sl_plane_swap_watch_poll(&reporter->alarms, reporter->node, &info.self);
+        sl_plane_watch_poll(&reporter->alarms, reporter->node, &info.self);
     }
     if (!sl_log_report_dropped() || lost != reporter->log_lost)
         sl_alarms_raise(&reporter->alarms, SL_ALARM_LOGS_DROPPED, "", LOG_LOST_NS,

@@ -229,6 +229,30 @@ TEST_F(Planes, SwappedPortsRaiseAlarm)
     EXPECT_EQ(n3.alarm("planes-swapped"), "");
 }
 
+TEST_F(Planes, PlaneWithoutCommonAddressFamilyRaisesAlarm)
+{
+    for (int i = 0; i < 3; i++)
+        add("udp", "udp").start(relaxed_timing);
+    ASSERT_TRUE(formed(cluster));
+    Node &n3 = *cluster[2];
+    net().bash("for i in 0 1; do"
+               " ip netns exec \"${LAB}3\" sysctl -qw net.ipv6.conf.eth$i.disable_ipv6=0;"
+               " ip -n \"${LAB}3\" address add fd0$i::3/64 dev eth$i nodad; done");
+    for (const auto &[section, address] :
+         std::map<std::string, std::string>{{"port", "fd00::3/64"}, {"port.b", "fd01::3/64"}}) {
+        n3.crash();
+        n3.start({relaxed_timing[0],
+                  "--" + section + ".address=", "--" + section + ".address6=" + address});
+        ASSERT_TRUE(n3.await_alarm("config-mismatch"));
+        EXPECT_NE(n3.alarm("config-mismatch").find("[" + section + "]"), std::string::npos);
+        EXPECT_EQ(cluster[0]->alarm("config-mismatch"), "");
+    }
+    n3.crash();
+    n3.start(relaxed_timing);
+    EXPECT_TRUE(formed(cluster));
+    EXPECT_EQ(n3.alarm("config-mismatch"), "");
+}
+
 TEST_F(Planes, SharedSubnetWarnsUntilSysctlsAreSet)
 {
     Node &n1 = add("udp", "udp");

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The planes-swapped alarm. */
-#include "ports/monitor/swap_watch.h"
+#include "ports/monitor/plane_watch.h"
 
 #include "lib/base/common_bits.h"
+#include "lib/wire/placeholder.h"
 #include "ports/os/plain_text.h"
 
 #define SAMPLE_SIZE 8 /* number of members whose addresses are compared with this node's */
@@ -36,15 +36,11 @@ static bool are_planes_swapped(const struct sl_member_info *m, const struct sl_m
            plane_b_matches_plane_a(m, self) && plane_b_matches_plane_a(self, m);
 }
 
-void sl_plane_swap_watch_poll(struct sl_alarms *alarms, const struct sl_node_access *node,
-                              const struct sl_member_info *self)
+static void update_swap_alarm(struct sl_alarms *alarms, const struct sl_member_info *self,
+                              const struct sl_member_info *all, int count)
 {
-    struct sl_member_info all[SAMPLE_SIZE];
     const struct sl_member_info *swapped = NULL;
     int swapped_margin = 0; /* count of swapped members minus count of unswapped members */
-    if (!sl_endpoint_is_set(&self->second))
-        return;
-    const int count = node->members(node->context, 0, all, SAMPLE_SIZE);
     for (const struct sl_member_info *m = all; m < all + count; m++) {
         if (m->self || !sl_endpoint_is_set(&m->second))
             continue;
@@ -61,4 +57,43 @@ void sl_plane_swap_watch_poll(struct sl_alarms *alarms, const struct sl_node_acc
                         "plane a subnet of member '%s', whose plane b address is %s",
                         sl_endpoint_text(&self->second).text, swapped->name,
                         sl_endpoint_text(&swapped->second).text);
+}
+
+/*
+ * Without a common address family there is no path to probe, so nothing else would report that the
+ * node lacks redundancy. A placeholder is always IPv4, and link-down already covers it.
+ */
+static void update_family_alarm(struct sl_alarms *alarms, const struct sl_member_info *self,
+                                const struct sl_member_info *all, int count, uint32_t plane)
+{
+    const char *section = plane == 0 ? "port" : "port.b";
+    const struct sl_member_info *mismatched = NULL;
+    int margin = 0; /* count of members without a path minus count of members with one */
+    for (const struct sl_member_info *m = all; m < all + count; m++) {
+        if (m->self || !sl_endpoint_is_set(&m->second) || !sl_word_is_live(m->word))
+            continue;
+        mismatched = m->paths[plane] == SL_PATH_NONE ? m : mismatched;
+        margin += mismatched == m ? 1 : -1;
+    }
+    if (margin <= 0 || sl_is_placeholder_address(plane == 0 ? &self->v4 : &self->second, self->id))
+        sl_alarms_clear(alarms, SL_ALARM_CONFIG_MISMATCH, section);
+    else
+        sl_alarms_raise(alarms, SL_ALARM_CONFIG_MISMATCH, section, 0,
+                        "set `address` or `address6` in that section on the node that differs "
+                        "from the others, and restart that node",
+                        "member '%s' and this node have no address family in common in [%s], so "
+                        "they cannot use plane %s",
+                        mismatched->name, section, sl_plane_name(plane));
+}
+
+void sl_plane_watch_poll(struct sl_alarms *alarms, const struct sl_node_access *node,
+                         const struct sl_member_info *self)
+{
+    struct sl_member_info all[SAMPLE_SIZE];
+    if (!sl_endpoint_is_set(&self->second))
+        return;
+    const int count = node->members(node->context, 0, all, SAMPLE_SIZE);
+    update_swap_alarm(alarms, self, all, count);
+    for (uint32_t plane = 0; plane < SL_PLANES; plane++)
+        update_family_alarm(alarms, self, all, count, plane);
 }
