@@ -16,7 +16,7 @@ struct sl_engine;
 
 enum sl_path_state {
     SL_PATH_NONE,    /* single-plane node, unknown member, or no usable address on this plane */
-    SL_PATH_UNKNOWN, /* no reply on this plane yet */
+    SL_PATH_UNKNOWN, /* no reply on this plane since the member joined or returned */
     SL_PATH_UP,
     SL_PATH_DOWN, /* the member is unresponsive or gone, or the plane is down */
 };
@@ -40,6 +40,20 @@ enum sl_path_state sl_engine_member_path_state(const struct sl_engine *engine, u
                                                uint32_t plane);
 /* Return true if both nodes have this plane and its path is not down. Callable as above. */
 bool sl_engine_has_usable_path(const struct sl_engine *engine, uint64_t id, uint32_t plane);
+/*
+ * Return true if the path to a live member has neither replied nor failed since the member joined
+ * or returned. Callable as above.
+ */
+bool sl_engine_is_path_untested(const struct sl_engine *engine, uint64_t id, uint32_t plane);
+/* Return true if any member has ever replied on this plane. Requires two planes. Any thread. */
+bool sl_engine_has_plane_replied(const struct sl_engine *engine, uint32_t plane);
+/*
+ * Command (command.h) that probes members with untested paths ahead of their turn. Its argument is
+ * an array of member IDs. Members are skipped while probes or bandwidth are short, so repeat the
+ * command until their paths are tested.
+ */
+int sl_command_test_paths(struct sl_engine *engine, uint64_t now_ns, const void *ids,
+                          uint32_t bytes);
 /*
  * Return the member's current destination address, or an unset endpoint. Callable from any thread
  * that may read the view.

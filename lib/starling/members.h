@@ -88,7 +88,7 @@ bool sl_node_is_up(const struct sl_node *node, uint64_t id);
  * Check whether a member should receive traffic in one plane.
  *
  * With fast probes, a path failure is detected within a few probe intervals. Otherwise, it is
- * detected when the member is next probed.
+ * detected when the member is next probed. A path counts as working until its first probe.
  *
  * @param node
  *   Node handle.

@@ -366,12 +366,21 @@ void sl_path_tests_start(struct sl_engine *e, uint32_t slot, uint32_t plane,
     advance_path_test(e, test);
 }
 
-/* Skip a path that is known to be down, because the periodic retests cover it. */
+/*
+ * Skip a path that is known to be down, because the periodic retests cover it. If the plane is
+ * down because of a single path, ping a member that has returned, whose reply would disprove that.
+ */
 void sl_path_tests_start_validation(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
-    if (!sl_view_is_validated_in_plane(e->view, slot, plane) &&
-        !sl_paths_is_down(&e->planes->paths, slot, plane))
-        sl_path_tests_start(e, slot, plane, SL_TEST_VERIFY);
+    const struct sl_paths *paths = &e->planes->paths;
+    const bool is_stale = sl_planes_is_stale(e->planes, slot, plane);
+    if (!sl_paths_is_down(paths, slot, plane)) {
+        if (is_stale || !sl_view_is_validated_in_plane(e->view, slot, plane))
+            sl_path_tests_start(e, slot, plane, SL_TEST_VERIFY);
+    } else if (is_stale && e->planes->all[plane].unreported <= 1 &&
+               sl_paths_fail_count(paths, slot, plane) == 0) {
+        sl_path_tests_start(e, slot, plane, SL_TEST_RETRY);
+    }
 }
 
 void sl_path_tests_continue_probe(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at,

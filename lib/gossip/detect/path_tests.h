@@ -66,8 +66,8 @@ bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_
 void sl_path_tests_start(struct sl_engine *e, uint32_t slot, uint32_t plane,
                          enum sl_path_test_kind kind);
 /*
- * Test this path if it is unvalidated and not known to be down. Call this after a reply in the
- * other plane.
+ * Test this path if it is unvalidated or stale, and not known to be down. Call this after a reply
+ * in the other plane.
  */
 void sl_path_tests_start_validation(struct sl_engine *e, uint32_t slot, uint32_t plane);
 /*

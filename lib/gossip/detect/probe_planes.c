@@ -7,6 +7,8 @@
  * second, which other traffic may consume.
  */
 #define OTHER_PLANE_TIMEOUT_NS 4000000000ull
+/* On-demand probes leave most probe entries to failure detection. */
+#define ON_DEMAND_PROBES_MAX   (SL_PROBES_MAX / 4)
 
 struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot)
 {
@@ -80,4 +82,35 @@ void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *pr
     else
         sl_path_tests_start_validation(
             e, probe->slot, via_other_plane ? probe->endpoint.plane : probe->other.at.plane);
+}
+
+/*
+ * Use a probe rather than a path test, which could mistake a crash for a path failure. The reply in
+ * one plane starts the test of the other.
+ */
+static void probe_untested_paths(struct sl_engine *e, uint64_t id)
+{
+    uint64_t word;
+    const uint32_t slot = sl_view_find(e->view, id, &word);
+    bool is_untested = false;
+    for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
+        if (!sl_engine_is_path_untested(e, id, plane))
+            continue;
+        sl_planes_mark_stale(e->planes, slot, plane); /* so that the reply wakes the caller */
+        is_untested = true;
+    }
+    if (!is_untested)
+        sl_engine_mark_changed(e, id); /* the result arrived after the caller looked */
+    else if (__builtin_popcountll(e->detect->probes_used) < ON_DEMAND_PROBES_MAX &&
+             sl_budget_allows_ping(e))
+        (void)sl_probe_start(e, slot, SL_PROBE_ROUND, word);
+}
+
+int sl_command_test_paths(struct sl_engine *e, uint64_t now_ns, const void *ids, uint32_t bytes)
+{
+    const uint64_t *id = ids;
+    e->now_ns = now_ns;
+    for (uint32_t i = 0; i < bytes / sizeof(*id) && e->phase == SL_PHASE_MEMBER; i++)
+        probe_untested_paths(e, id[i]);
+    return 0;
 }

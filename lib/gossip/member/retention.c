@@ -23,6 +23,8 @@ void sl_retention_reap_member(struct sl_engine *e, uint32_t slot)
         e->member->gone_count--;
     }
     (void)sl_admission_clear_provisional(e, slot);
+    for (uint32_t plane = 0; e->planes != NULL && plane < SL_PLANES; plane++)
+        sl_planes_clear_stale(e, slot, plane);
     sl_view_erase(e->view, slot);
 }
 

@@ -28,9 +28,11 @@ void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_are
     if (!sl_endpoint_is_set(&e->config.second))
         return;
     uint8_t *of_slot = sl_arena_alloc(arrays, e->config.max_members, sizeof(*of_slot));
+    void *until_reply = sl_arena_alloc(arrays, e->config.max_members, SL_PLANES);
     struct sl_planes *planes = sl_arena_alloc(arena, 1, sizeof(*planes));
-    if (planes == NULL || of_slot == NULL) /* the arena is only being sized, or is too small */
-        return;
+    if (planes == NULL || of_slot == NULL || until_reply == NULL)
+        return; /* the arena is only being sized, or is too small */
+    planes->until_reply = until_reply;
     planes->paths.by_slot = of_slot;
     e->planes = planes;
 }
@@ -83,8 +85,30 @@ static void set_fail_count(struct sl_engine *e, uint32_t slot, uint32_t plane, u
     sl_engine_mark_changed(e, sl_view_slot_id(e->view, slot));
 }
 
+bool sl_planes_is_stale(const struct sl_planes *planes, uint32_t slot, uint32_t plane)
+{
+    return __atomic_load_n(&planes->until_reply[slot][plane], __ATOMIC_RELAXED) != SL_PATH_NONE;
+}
+
+void sl_planes_mark_stale(struct sl_planes *planes, uint32_t slot, uint32_t plane)
+{
+    uint8_t *state = &planes->until_reply[slot][plane];
+    const bool has_failed =
+        *state == SL_PATH_DOWN || sl_paths_fail_count(&planes->paths, slot, plane) != 0;
+    __atomic_store_n(state, has_failed ? SL_PATH_DOWN : SL_PATH_UNKNOWN, __ATOMIC_RELAXED);
+}
+
+void sl_planes_clear_stale(struct sl_engine *e, uint32_t slot, uint32_t plane)
+{
+    if (!sl_planes_is_stale(e->planes, slot, plane))
+        return;
+    __atomic_store_n(&e->planes->until_reply[slot][plane], SL_PATH_NONE, __ATOMIC_RELAXED);
+    sl_engine_mark_changed(e, sl_view_slot_id(e->view, slot));
+}
+
 void sl_planes_reset_path(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
+    sl_planes_mark_stale(e->planes, slot, plane);
     set_fail_count(e, slot, plane, 0);
 }
 
@@ -136,24 +160,27 @@ void sl_planes_record_reply(struct sl_engine *e, uint32_t slot, uint32_t plane)
     struct sl_paths *paths = &e->planes->paths;
     struct sl_plane *plane_info = &e->planes->all[plane];
     __atomic_store_n(&paths->last, (uint8_t)plane, __ATOMIC_RELAXED);
-    plane_info->last_reply_ns = e->now_ns;
+    __atomic_store_n(&plane_info->last_reply_ns, e->now_ns, __ATOMIC_RELAXED);
     plane_info->is_failure_suspected = false;
     plane_info->recent <<= 1;
     if (slot != SL_SLOT_NONE) {
         const bool was_reported =
             sl_paths_fail_count(paths, slot, plane) == SL_PATH_FAILURES_REPORTED;
         set_fail_count(e, slot, plane, 0);
+        sl_planes_clear_stale(e, slot, plane);
         sl_planes_set_member_preference(e->planes, slot, plane);
         if (was_reported)
             emit_path_event(e, SL_EVENT_PATH_UP, slot, plane);
     }
     /*
      * Mark the plane up only once half of its failed paths have cleared. Replies on other paths do
-     * not prove recovery.
+     * not prove recovery, unless only one path has failed.
      */
     const enum sl_plane_state state = sl_paths_state(paths, plane);
     if ((state == SL_PLANE_SILENT || state == SL_PLANE_PARTIAL) &&
-        2 * plane_info->unreported <= plane_info->unreported_peak && !is_majority_down(e, plane))
+        (plane_info->unreported == 1 ||
+         2 * plane_info->unreported <= plane_info->unreported_peak) &&
+        !is_majority_down(e, plane))
         set_plane_state(e, plane, SL_PLANE_UP);
 }
 
@@ -172,6 +199,12 @@ static bool has_plane_failed(const struct sl_engine *e, uint32_t plane)
     const struct sl_plane *plane_info = &e->planes->all[plane];
     if (sl_paths_state(&e->planes->paths, plane) == SL_PLANE_PARTIAL)
         return (~plane_info->recent & ((1u << PARTIAL_DOWN_THRESHOLD) - 1)) == 0;
+    /*
+     * Another member has replied since the only failed path failed, so the fault is not local. That
+     * remains true if departures make this path the majority.
+     */
+    if (plane_info->unreported + plane_info->reported == 1 && (plane_info->recent & 1) == 0)
+        return false;
     return (__builtin_popcount(plane_info->recent & ((1u << HISTORY_LEN) - 1)) >= DOWN_THRESHOLD &&
             plane_info->unreported >= DOWN_THRESHOLD) ||
            is_majority_down(e, plane);
@@ -247,9 +280,12 @@ enum sl_path_state sl_engine_member_path_state(const struct sl_engine *e, uint64
         return SL_PATH_NONE;
     if (!sl_word_is_live(word) || sl_paths_is_down(paths, slot, plane))
         return SL_PATH_DOWN;
-    return id == e->self_id || sl_view_is_validated_in_plane(e->view, slot, plane)
-               ? SL_PATH_UP
-               : SL_PATH_UNKNOWN;
+    if (id == e->self_id)
+        return SL_PATH_UP;
+    const uint8_t stale = __atomic_load_n(&e->planes->until_reply[slot][plane], __ATOMIC_RELAXED);
+    if (stale != SL_PATH_NONE)
+        return (enum sl_path_state)stale;
+    return sl_view_is_validated_in_plane(e->view, slot, plane) ? SL_PATH_UP : SL_PATH_UNKNOWN;
 }
 
 bool sl_engine_has_usable_path(const struct sl_engine *e, uint64_t id, uint32_t plane)
@@ -259,6 +295,23 @@ bool sl_engine_has_usable_path(const struct sl_engine *e, uint64_t id, uint32_t 
     if (state == SL_PATH_NONE)
         return plane == 0 && sl_engine_member_path_state(e, id, 1) == SL_PATH_NONE;
     return state != SL_PATH_DOWN;
+}
+
+bool sl_engine_is_path_untested(const struct sl_engine *e, uint64_t id, uint32_t plane)
+{
+    const enum sl_path_state state = sl_engine_member_path_state(e, id, plane);
+    if (state != SL_PATH_DOWN)
+        return state == SL_PATH_UNKNOWN;
+    uint64_t word;
+    const uint32_t slot = sl_view_find(e->view, id, &word);
+    return slot != SL_SLOT_NONE && sl_word_is_live(word) &&
+           sl_planes_is_stale(e->planes, slot, plane) &&
+           !sl_paths_is_down(&e->planes->paths, slot, plane);
+}
+
+bool sl_engine_has_plane_replied(const struct sl_engine *e, uint32_t plane)
+{
+    return __atomic_load_n(&e->planes->all[plane].last_reply_ns, __ATOMIC_RELAXED) != 0;
 }
 
 struct sl_endpoint sl_engine_member_endpoint_by_id(const struct sl_engine *e, uint64_t id)

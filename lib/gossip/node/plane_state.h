@@ -30,6 +30,11 @@ struct sl_plane {
 struct sl_planes {
     struct sl_paths paths;
     struct sl_plane all[SL_PLANES];
+    /*
+     * Per slot and plane, the enum sl_path_state to report instead of SL_PATH_UP until the next
+     * reply, or SL_PATH_NONE. Other threads read it with relaxed atomic loads.
+     */
+    uint8_t (*until_reply)[SL_PLANES];
     uint32_t probe_plane; /* plane in which the latest probe started */
 };
 
@@ -50,7 +55,13 @@ void sl_planes_mark_partially_up(struct sl_engine *e, uint32_t plane);
 void sl_planes_set_member_preference(struct sl_planes *planes, uint32_t slot, uint32_t plane);
 /* Record a failed test of the path to a live member. */
 void sl_planes_record_failure(struct sl_engine *e, uint32_t slot, uint32_t plane);
-/* Reset a path's failure count, because the member or its address is gone. */
+/* Stop reporting a path as up until its next reply, which then counts as a member change. */
+void sl_planes_mark_stale(struct sl_planes *planes, uint32_t slot, uint32_t plane);
+/* Undo sl_planes_mark_stale(), because the path has replied or its slot is about to be freed. */
+void sl_planes_clear_stale(struct sl_engine *e, uint32_t slot, uint32_t plane);
+/* Return true if the path has had no reply since sl_planes_mark_stale(). Safe on any thread. */
+bool sl_planes_is_stale(const struct sl_planes *planes, uint32_t slot, uint32_t plane);
+/* Reset a path's failure count and mark it stale, because the member or its address is gone. */
 void sl_planes_reset_path(struct sl_engine *e, uint32_t slot, uint32_t plane);
 /*
  * Record a link state change. After link up, the plane stays down until replies show that it has

@@ -35,6 +35,22 @@ class PlaneState : public Planes
             sl_path_tests_start(engine(), Slot(number), 1, SL_TEST_VERIFY);
         cluster.node(1).step(nullptr);
     }
+    // Both return once node 1 has noticed the change.
+    void Kill(int number)
+    {
+        cluster.kill(number);
+        ASSERT_TRUE(cluster.run_until([&] { return !IsLive(number); }, 60 * kS));
+    }
+    void Restart(int number)
+    {
+        cluster.wall_s += 100;
+        cluster.start(number, {1});
+        ASSERT_TRUE(cluster.run_until([&] { return IsLive(number); }, 10 * kS));
+    }
+    bool IsLive(int number)
+    {
+        return sl_word_is_live(sl_view_slot_word(sl_engine_view(engine()), Slot(number)));
+    }
     uint64_t FailedPaths()
     {
         return cluster.node(1).stats().paths_b_down;
@@ -128,6 +144,78 @@ TEST_F(PlaneState, FailedPathIsForgottenWhenMemberDiesOrDropsAddress)
     cluster.start(6, {1});
     cluster.run(15 * kS);
     EXPECT_EQ(cluster.node(1).stats().paths_b_down, 0u);
+}
+
+TEST_F(PlaneState, StaysUpIfOnlyMemberWithKnownFailedPathRemains)
+{
+    Form(3);
+    DropRepliesFrom(3, 3);
+    cluster.run(3 * kS);
+    cluster.kill(2);
+    EXPECT_FALSE(cluster.run_until([&] { return IsDown(); }, 30 * kS));
+    EXPECT_EQ(Path(1, 3, 1), SL_PATH_DOWN);
+}
+
+TEST_F(PlaneState, GoesDownIfOnlySeveralMembersWithFailedPathsRemain)
+{
+    Form(5);
+    DropRepliesFrom(4, 5);
+    cluster.run(10 * kS);
+    ASSERT_FALSE(IsDown());
+    cluster.kill(2);
+    cluster.kill(3);
+    EXPECT_TRUE(cluster.run_until([&] { return IsDown(); }, 60 * kS));
+}
+
+TEST_F(PlaneState, RecoversAsSoonAsReturningMemberDisprovesFailure)
+{
+    Form(3);
+    Kill(2);
+    DropRepliesFrom(3, 3);
+    ASSERT_TRUE(cluster.run_until([&] { return IsDown(); }, 5 * kS));
+    Restart(2);
+    EXPECT_TRUE(cluster.run_until([&] { return !IsDown(); }, kS));
+}
+
+TEST_F(PlaneState, PathThatFailedWhileMemberWasGoneIsNeverUp)
+{
+    Form(6);
+    Kill(2);
+    DropRepliesFrom(2, 2);
+    Restart(2);
+    EXPECT_FALSE(cluster.run_until([&] { return Path(1, 2, 1) == SL_PATH_UP; }, 5 * kS));
+    EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
+    EXPECT_EQ(Path(1, 2, 1), SL_PATH_DOWN);
+}
+
+TEST_F(PlaneState, FailedPathStaysUnusableAcrossRestartUntilItIsRepaired)
+{
+    const auto is_usable = [&] { return sl_engine_has_usable_path(engine(), Id(2), 1); };
+    Form(6);
+    DropRepliesFrom(2, 2);
+    cluster.run(10 * kS);
+    Kill(2);
+    Restart(2);
+    EXPECT_FALSE(cluster.run_until(is_usable, 5 * kS));
+    Kill(2);
+    DropRepliesFrom(0, 0);
+    Restart(2);
+    EXPECT_TRUE(cluster.run_until(is_usable, 3 * kS));
+}
+
+TEST_F(PlaneState, UntestedPathsAreProbedOnRequest)
+{
+    Form(16);
+    const uint64_t ids[] = {Id(2), Id(3), Id(kVictim)};
+    for (int number : {2, 3})
+        for (uint32_t plane : {0, 1})
+            sl_planes_mark_stale(engine()->planes, Slot(number), plane);
+    ASSERT_EQ(sl_command_test_paths(engine(), cluster.now(), ids, sizeof(ids)), 0);
+    cluster.node(1).step(nullptr);
+    cluster.run(20 * kMs);
+    for (int number : {2, 3})
+        for (uint32_t plane : {0, 1})
+            EXPECT_EQ(Path(1, number, plane), SL_PATH_UP);
 }
 
 TEST_F(PlaneState, OneRecoveredPathTriggersRetestOfOthers)
