@@ -12,7 +12,11 @@
 #include "lib/api/tags.h"
 #include "ports/modules/bfd/bfd.h"
 
-#define TAG_BATCH 16
+#define TAG_BATCH        16
+/* Members per path test request. Their replies trigger the next poll, which paces the requests. */
+#define TEST_BATCH       16
+/* Interval between requests for one session, which is the rate limit of an unvalidated address. */
+#define TEST_INTERVAL_NS SL_SECOND_NS
 
 /* Where a member lists an address. */
 enum address_source { FROM_PLANE_A, FROM_PLANE_B, FROM_TAG };
@@ -274,11 +278,39 @@ static bool has_joined(const struct sl_engine *engine)
     return __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED) >= SL_PHASE_MEMBER;
 }
 
+static bool has_untested_path(const struct sl_engine *engine,
+                              const struct sl_bfd_gossip_session *session)
+{
+    return sl_engine_is_path_untested(engine, session->member_id, session->plane) ||
+           sl_engine_is_path_untested(engine, session->member_id, session->remote_plane);
+}
+
+/* Request probes for the sessions that wait for one. Routine probes could take minutes. */
+static void request_path_tests(struct sl_bfd_gossip *gossip, uint64_t now_ns)
+{
+    const struct sl_engine *engine = gossip->runtime->loop.engine;
+    uint64_t ids[TEST_BATCH];
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < gossip->count && count < TEST_BATCH; i++) {
+        gossip->test_cursor = (gossip->test_cursor + 1) % gossip->count;
+        struct sl_bfd_gossip_session *session = &gossip->all[gossip->order[gossip->test_cursor]];
+        if (session->state != SL_BFD_DOWN || now_ns < session->next_test_ns ||
+            !has_untested_path(engine, session))
+            continue;
+        session->next_test_ns = now_ns + TEST_INTERVAL_NS;
+        ids[count++] = session->member_id;
+    }
+    const struct sl_command command = {
+        .run = sl_command_test_paths, .arguments = ids, .bytes = count * sizeof(ids[0])};
+    if (count > 0)
+        (void)sl_command_submit(&gossip->runtime->commands, &command);
+}
+
 static bool is_peer_reachable(const struct sl_engine *engine,
                               const struct sl_bfd_gossip_session *session)
 {
     const uint64_t id = session->member_id;
-    return sl_engine_member_is_up(engine, id) &&
+    return sl_engine_member_is_up(engine, id) && !has_untested_path(engine, session) &&
            sl_engine_has_usable_path(engine, id, session->plane) &&
            sl_engine_has_usable_path(engine, id, session->remote_plane);
 }
@@ -322,6 +354,8 @@ void sl_bfd_gossip_poll(struct sl_bfd_gossip *gossip)
     refresh_bindings(gossip, now_ns);
     for (uint32_t i = 0; i < gossip->count; i++)
         evaluate_session(gossip, gossip->order[i], has_link, now_ns);
+    if (has_joined(gossip->runtime->loop.engine))
+        request_path_tests(gossip, now_ns);
     urcu_qsbr_thread_offline();
     sl_bfd_notices_send(&gossip->notices, &gossip->runtime->commands);
 }

@@ -3,7 +3,7 @@
 /*
  * BFD provider that derives session state from gossip instead of BFD packets, which avoids a full
  * mesh of BFD traffic. A session is up while its peer is an up member, the path on the session's
- * plane is not down, and this node has joined and has a link.
+ * plane has replied, and this node has joined and has a link.
  *
  * A peer address is matched against each member's gossip addresses and its `bfd` tag; the tag lists
  * kernel addresses, which routing protocols use. The control thread is on both ends of the mailbox.
@@ -33,6 +33,7 @@ struct sl_bfd_gossip_session {
     uint16_t remote_plane; /* plane of `remote`; can differ if multihop or in a shared subnet */
     uint64_t member_id;    /* member that the session tracks, or 0 */
     uint64_t claimed_ns;   /* when the member was last seen to advertise the address `remote` */
+    uint64_t next_test_ns; /* earliest time to request another test of the member's paths */
     uint8_t state;         /* enum sl_bfd_state last written to the mailbox */
     bool is_admin_down;
     bool was_up;         /* state reported by the last event */
@@ -46,7 +47,8 @@ struct sl_bfd_gossip {
     struct sl_bfd_gossip_session *all; /* indexed by mailbox slot */
     uint32_t *order;                   /* slots in use, sorted by remote address */
     uint32_t count;
-    uint64_t search_ns; /* time of the next scan that matches addresses to members */
+    uint32_t test_cursor; /* index in `order` where the last search for untested paths ended */
+    uint64_t search_ns;   /* time of the next scan that matches addresses to members */
     uint64_t searched_ns;
 };
 

@@ -328,6 +328,28 @@ TEST_F(BfdNode, GossipBackedSessionIsDownOnPlaneThatPeerLacks)
     EXPECT_NE(sessions.find("10.79.0.9:3784  down "), std::string::npos) << sessions;
 }
 
+TEST_F(BfdNode, GossipBackedSessionNeverComesUpOnPathThatFailedDuringRestart)
+{
+    net().bash("lab_second_plane");
+    Node node(net(), 1, "af_packet", "af_packet"), other(net(), 2, "af_packet", "af_packet");
+    Flags flags = SLOW_PROBES;
+    flags.insert(flags.end(), {"--bfd.peers=10.77.0.2,10.79.0.2", "--bfd.gossip_peers=10.0.0.0/8"});
+    node.start(flags);
+    other.start(SLOW_PROBES);
+    ASSERT_TRUE(node.await_output({"bfd", "peers"}, "10.79.0.2:3784  up "));
+    other.process().signal(SIGTERM);
+    other.expect_clean_exit();
+    ASSERT_TRUE(node.await_event("bfd-down", "n2"));
+    net().bash("lab_plane b 2 disabled");
+    other.start(SLOW_PROBES);
+    ASSERT_TRUE(node.await_output({"bfd", "peers"}, "10.77.0.2:3784  up "));
+    ASSERT_TRUE(node.await_alarm("plane-down"));
+    const std::string events = node.run_cli({"events"})->out();
+    EXPECT_EQ(events.find("10.79.0.2:3784", events.rfind(" alive ")), std::string::npos) << events;
+    net().bash("lab_plane b 2 forwarding");
+    EXPECT_TRUE(node.await_output({"bfd", "peers"}, "10.79.0.2:3784  up "));
+}
+
 TEST_F(BfdNode, GossipBackedMultihopSessionIsDownOnPlaneThatPeerLacks)
 {
     net().bash("lab_second_plane");
