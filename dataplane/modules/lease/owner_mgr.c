@@ -11,6 +11,7 @@
 #include "dataplane/modules/lease/vip_proc/spawn.h"
 #include "dataplane/platform/host_info.h"
 #include "lib/api/macros.h"
+#include "lib/api/planes.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/net/mld.h"
 #include "ports/os/clocks.h"
@@ -26,6 +27,11 @@
 #define PLANE_RECOVERY_NS     3000000000ull
 /* Maximum skew between nodes in detecting a plane failure. */
 #define PLANE_FAILURE_SKEW_NS 900000000ull
+/*
+ * Time after startup within which a plane either gets a reply or is found to be down. If neither
+ * happens, no other member is on that plane.
+ */
+#define PLANE_TEST_NS         15000000000ull
 /* Maximum commands in flight, which leaves space in the ring for others, such as a leave. */
 #define COMMANDS_MAX          16
 
@@ -128,11 +134,9 @@ static bool is_in_subnet(const struct sl_options_family *a, const struct sl_opti
  * else by the VIP's subnet.
  */
 static bool is_link_on_failed_plane(const struct sl_owner_mgr *mgr,
-                                    const struct sl_options_group *g, const char *link)
+                                    const struct sl_options_group *g, const char *link,
+                                    const bool is_down[SL_PLANES])
 {
-    const struct sl_engine_stats *stats = sl_engine_stats(mgr->runtime->loop.engine);
-    const bool is_down[SL_PLANES] = {__atomic_load_n(&stats->plane_a_down, __ATOMIC_RELAXED),
-                                     __atomic_load_n(&stats->plane_b_down, __ATOMIC_RELAXED)};
     if (link[0] == '\0')
         return sl_group_has_address(g) && is_down[0];
     for (uint32_t i = 0; i < SL_PLANES; i++) {
@@ -147,9 +151,28 @@ static bool is_link_on_failed_plane(const struct sl_owner_mgr *mgr,
 }
 
 /*
+ * Return true if the group's interface, or each of its uplinks, is on a plane that is down. With
+ * `needs_reply`, a plane on which no member has replied yet also counts as down.
+ */
+static bool lacks_plane(const struct sl_owner_mgr *mgr, const struct sl_options_group *g,
+                        bool needs_reply)
+{
+    const struct sl_engine *engine = mgr->runtime->loop.engine;
+    const struct sl_engine_stats *stats = sl_engine_stats(engine);
+    bool is_down[SL_PLANES] = {__atomic_load_n(&stats->plane_a_down, __ATOMIC_RELAXED),
+                               __atomic_load_n(&stats->plane_b_down, __ATOMIC_RELAXED)};
+    for (uint32_t i = 0; needs_reply && i < SL_PLANES; i++)
+        is_down[i] |= !sl_engine_has_plane_replied(engine, i);
+    bool lacks_uplink = g->uplinks.count > 0;
+    for (uint32_t i = 0; i < g->uplinks.count; i++)
+        lacks_uplink &= is_link_on_failed_plane(mgr, g, g->uplinks.names[i], is_down);
+    return lacks_uplink || is_link_on_failed_plane(mgr, g, g->interface, is_down);
+}
+
+/*
  * Return the SL_OWNER_NO_PLANE bit if the group's plane is down, or else 0. A standby sets the bit
  * earlier and clears it later than the owner, so that an outage that affects both does not cause a
- * failover.
+ * failover. After startup, a standby also sets the bit until a reply shows that the plane works.
  */
 static uint32_t plane_down_blocker_bit(struct sl_owner_mgr *mgr, uint32_t group)
 {
@@ -163,17 +186,17 @@ static uint32_t plane_down_blocker_bit(struct sl_owner_mgr *mgr, uint32_t group)
         return 0;
     const uint64_t now_ns = read_clock(mgr);
     const bool serves = __atomic_load_n(&mgr->vip_proc.until_ns[group], __ATOMIC_ACQUIRE) > now_ns;
-    bool plane_failed = g->uplinks.count > 0;
-    for (uint32_t i = 0; i < g->uplinks.count; i++)
-        plane_failed &= is_link_on_failed_plane(mgr, g, g->uplinks.names[i]);
-    plane_failed |= is_link_on_failed_plane(mgr, g, g->interface);
+    const bool plane_failed = lacks_plane(mgr, g, false);
+    mgr->is_plane_untested[group] = !serves && !plane_failed &&
+                                    now_ns < mgr->started_ns + PLANE_TEST_NS &&
+                                    lacks_plane(mgr, g, true);
     if (plane_failed)
         mgr->plane_down_until_ns[group] = now_ns + PLANE_RECOVERY_NS;
     else
         mgr->plane_up_until_ns[group] = now_ns + PLANE_FAILURE_SKEW_NS;
     const bool is_down =
         serves ? now_ns >= mgr->plane_up_until_ns[group] : now_ns < mgr->plane_down_until_ns[group];
-    return is_down ? 1u << SL_OWNER_NO_PLANE : 0;
+    return is_down || mgr->is_plane_untested[group] ? 1u << SL_OWNER_NO_PLANE : 0;
 }
 
 static void finish_command(void *context, uint64_t token, int result)
@@ -420,6 +443,13 @@ void sl_owner_mgr_fill_info(const struct sl_owner_mgr *mgr, struct sl_node_info 
     /* Do not overwrite info->waits_for while it describes the progress of the join. */
     if (info->phase == SL_PHASE_JOINING)
         return;
+    /* Without any reply, this is the first node, and there is no member to test the plane with. */
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sl_engine *engine = mgr->runtime->loop.engine;
+        if (mgr->is_plane_untested[i] &&
+            (sl_engine_has_plane_replied(engine, 0) || sl_engine_has_plane_replied(engine, 1)))
+            strcpy(info->waits_for, "no member has replied on the plane of a VIP yet");
+    }
     if (is_voter(mgr) && sl_time_ns(CLOCK_BOOTTIME) < mgr->started_ns + SL_OWNER_LEASE_NS_MAX)
         strcpy(info->waits_for, "it cannot vote until 4 s after startup");
 }

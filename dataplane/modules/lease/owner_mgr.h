@@ -35,6 +35,8 @@ struct sl_owner_mgr {
     uint64_t plane_down_until_ns[SL_OWNER_GROUPS_MAX];
     /* Per group, the time until which the VIP's owner still treats a failed plane as up. */
     uint64_t plane_up_until_ns[SL_OWNER_GROUPS_MAX];
+    /* Per group, whether this standby still waits for the first reply on the VIP's plane. */
+    bool is_plane_untested[SL_OWNER_GROUPS_MAX];
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* VIP restorations already reported */
     struct sl_vip_responder served;
     struct { /* gratuitous ARP and ND schedule; private to the engine core */
@@ -68,7 +70,7 @@ int sl_owner_mgr_move_group(const struct sl_owner_mgr *mgr, const struct sl_node
 
 /*
  * Set info->needed_for if a group prevents this node from draining, and info->waits_for if the node
- * is a voter that cannot vote yet.
+ * is a voter that cannot vote yet, or a candidate that has not tested a VIP's plane.
  */
 void sl_owner_mgr_fill_info(const struct sl_owner_mgr *mgr, struct sl_node_info *info);
 

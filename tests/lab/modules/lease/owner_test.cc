@@ -456,6 +456,23 @@ TEST_F(VipFailover, OwnerHandsOverIfPlaneOfVipFails)
     EXPECT_TRUE(cluster[0]->await_output({"vip"}, "no-plane"));
 }
 
+TEST_F(VipFailover, StartingCandidateDoesNotPreemptOnFailedPlane)
+{
+    net().bash("lab_second_plane; lab_plane a 2 disabled");
+    second_port = "udp";
+    group = "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\npreempt_delay = 1s\n"
+            "candidates = n1:1, n2:2\naddress = 10.77.0.100/24\naddress6 = fd77::100/64\n";
+    for (int i = 0; i < 3; i++)
+        add_node("udp", "interface = eth0\n", SLOW_PROBES);
+    cluster[1]->crash();
+    ASSERT_TRUE(serves(1));
+    cluster[1]->start(SLOW_PROBES);
+    ASSERT_TRUE(cluster[1]->await_alarm("plane-down"));
+    EXPECT_EQ(cluster[1]->run_cli({"events"})->out().find("vip-acquired"), std::string::npos);
+    net().bash("lab_plane a 2 forwarding");
+    EXPECT_TRUE(serves(2));
+}
+
 TEST_F(VipFailover, VoterIsNotReadyUntilItCanVote)
 {
     const std::string path = run_dir() + "/manager";
