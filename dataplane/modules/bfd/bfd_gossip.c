@@ -285,7 +285,7 @@ static bool has_untested_path(const struct sl_engine *engine,
            sl_engine_is_path_untested(engine, session->member_id, session->remote_plane);
 }
 
-/* Request probes for the sessions that wait for one. Routine probes could take minutes. */
+/* Request probes for the sessions' untested paths. Routine probes could take minutes. */
 static void request_path_tests(struct sl_bfd_gossip *gossip, uint64_t now_ns)
 {
     const struct sl_engine *engine = gossip->runtime->loop.engine;
@@ -294,8 +294,7 @@ static void request_path_tests(struct sl_bfd_gossip *gossip, uint64_t now_ns)
     for (uint32_t i = 0; i < gossip->count && count < TEST_BATCH; i++) {
         gossip->test_cursor = (gossip->test_cursor + 1) % gossip->count;
         struct sl_bfd_gossip_session *session = &gossip->all[gossip->order[gossip->test_cursor]];
-        if (session->state != SL_BFD_DOWN || now_ns < session->next_test_ns ||
-            !has_untested_path(engine, session))
+        if (now_ns < session->next_test_ns || !has_untested_path(engine, session))
             continue;
         session->next_test_ns = now_ns + TEST_INTERVAL_NS;
         ids[count++] = session->member_id;
@@ -306,11 +305,16 @@ static void request_path_tests(struct sl_bfd_gossip *gossip, uint64_t now_ns)
         (void)sl_command_submit(&gossip->runtime->commands, &command);
 }
 
+/*
+ * An untested path keeps a session down, but does not take it down. A change of the member's gossip
+ * address also makes a path untested, and must not withdraw routes.
+ */
 static bool is_peer_reachable(const struct sl_engine *engine,
                               const struct sl_bfd_gossip_session *session)
 {
     const uint64_t id = session->member_id;
-    return sl_engine_member_is_up(engine, id) && !has_untested_path(engine, session) &&
+    return sl_engine_member_is_up(engine, id) &&
+           (session->was_up || !has_untested_path(engine, session)) &&
            sl_engine_has_usable_path(engine, id, session->plane) &&
            sl_engine_has_usable_path(engine, id, session->remote_plane);
 }

@@ -350,6 +350,20 @@ TEST_F(BfdNode, GossipBackedSessionNeverComesUpOnPathThatFailedDuringRestart)
     EXPECT_TRUE(node.await_output({"bfd", "peers"}, "10.79.0.2:3784  up "));
 }
 
+TEST_F(BfdNode, GossipBackedSessionStaysUpIfPeerChangesGossipAddress)
+{
+    net().bash("lab_second_plane");
+    Node node(net(), 1, "af_packet", "af_packet"), other(net(), 2, "udp", "udp");
+    node.start(
+        {SLOW_PROBES[0], SLOW_PROBES[1], "--bfd.peers=10.79.0.9", "--bfd.gossip_peers=10.79.0.9"});
+    other.start({SLOW_PROBES[0], SLOW_PROBES[1], "--port.b.address=", "--node.tags=bfd=10.79.0.9"});
+    becomes(node, "up");
+    net().bash("ip -n \"${LAB}2\" address add 10.79.0.22/25 dev eth1;"
+               "ip -n \"${LAB}2\" address del 10.79.0.2/24 dev eth1");
+    ASSERT_TRUE(node.await_output({"members", "--paths"}, "10.79.0.22:7947 up"));
+    EXPECT_FALSE(node.reported("bfd-down", "n2"));
+}
+
 TEST_F(BfdNode, GossipBackedMultihopSessionIsDownOnPlaneThatPeerLacks)
 {
     net().bash("lab_second_plane");
