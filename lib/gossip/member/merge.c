@@ -150,6 +150,11 @@ static void advance_state_word(struct sl_engine *e, uint32_t slot, uint64_t word
     uint64_t previous = sl_view_slot_word(e->view, slot);
     bool removed = sl_word_status(word) == SL_LEFT && accuser_id != 0;
     SL_ASSERT(slot != e->self_slot && (removed ? word >= previous : word > previous));
+    /* Do this before the word is published, so that readers never trust the old path states. */
+    if (is_gone(previous) || sl_word_generation(previous) != sl_word_generation(word)) {
+        for (uint32_t plane = 0; e->planes != NULL && plane < SL_PLANES; plane++)
+            sl_planes_mark_stale(e->planes, slot, plane);
+    }
     if (removed)
         sl_view_mark_removed(e->view, slot, word);
     else

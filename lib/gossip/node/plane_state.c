@@ -248,8 +248,10 @@ void sl_planes_record_failure(struct sl_engine *e, uint32_t slot, uint32_t plane
     }
     if (sl_paths_is_plane_down(&e->planes->paths, plane))
         return;
+    /* If the latest result is a reply, a departure tipped the majority and some paths work. */
     if (has_plane_failed(e, plane))
-        set_plane_state(e, plane, SL_PLANE_SILENT);
+        set_plane_state(e, plane,
+                        (plane_info->recent & 1) != 0 ? SL_PLANE_SILENT : SL_PLANE_PARTIAL);
     else if (fail_count != 0)
         record_repeated_failure(e, slot, plane, fail_count);
 }

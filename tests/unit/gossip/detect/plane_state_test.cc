@@ -188,6 +188,40 @@ TEST_F(PlaneState, PathThatFailedWhileMemberWasGoneIsNeverUp)
     EXPECT_EQ(Path(1, 2, 1), SL_PATH_DOWN);
 }
 
+TEST_F(PlaneState, LateReplyOfDepartedMemberDoesNotVouchForItsNextRun)
+{
+    Form(6);
+    Kill(2);
+    RecordReplies({2});
+    DropRepliesFrom(2, 2);
+    Restart(2);
+    EXPECT_NE(Path(1, 2, 1), SL_PATH_UP);
+}
+
+TEST_F(PlaneState, RestartWithoutDepartureAlsoInvalidatesPaths)
+{
+    Form(6);
+    const auto word = [&] { return sl_view_slot_word(sl_engine_view(engine()), Slot(2)); };
+    const uint64_t generation = sl_word_generation(word());
+    cluster.kill(2);
+    DropRepliesFrom(2, 2);
+    Restart(2);
+    ASSERT_TRUE(
+        cluster.run_until([&] { return sl_word_generation(word()) != generation; }, 9 * kS));
+    EXPECT_NE(Path(1, 2, 1), SL_PATH_UP);
+}
+
+TEST_F(PlaneState, WorkingPathStaysUpIfDepartureMakesFailedPathsTheMajority)
+{
+    Form(5);
+    DropRepliesFrom(4, 5);
+    cluster.run(10 * kS);
+    sl_engine_remove_peer(engine(), Slot(3));
+    RecordTimeouts({4});
+    EXPECT_TRUE(IsDown());
+    EXPECT_EQ(Path(1, 2, 1), SL_PATH_UP);
+}
+
 TEST_F(PlaneState, FailedPathStaysUnusableAcrossRestartUntilItIsRepaired)
 {
     const auto is_usable = [&] { return sl_engine_has_usable_path(engine(), Id(2), 1); };
