@@ -181,6 +181,30 @@ TEST_F(VipContention, GatewayFailureMovesVipOnlyToHealthyCandidate)
     Until([&] { return d.Serves(); });
 }
 
+TEST_F(VipContention, ImpairedOwnerReturnsVipToRestartedSuccessor)
+{
+    Form();
+    SetBlocker(d, SL_OWNER_NO_PLANE, true);
+    Until([&] { return e.Serves(); });
+    e.Kill();
+    Until([&] { return d.Serves(); });
+    e.Start({&a});
+    Run(6000);
+    EXPECT_TRUE(e.Serves());
+}
+
+TEST_F(VipContention, ImpairedOwnerWaitsBeforeRetryingSuccessorThatCouldNotServe)
+{
+    Form();
+    SetBlocker(d, SL_OWNER_NO_PLANE, true);
+    Until([&] { return e.Serves(); });
+    SetBlocker(e, SL_OWNER_NOT_ASSIGNED, true);
+    Until([&] { return d.Serves(); });
+    SetBlocker(e, SL_OWNER_NOT_ASSIGNED, false);
+    EXPECT_EQ(Run(6000), 0u);
+    EXPECT_TRUE(d.Serves());
+}
+
 TEST_F(VipContention, OperatorCanMoveVipBetweenImpairedCandidates)
 {
     Form();

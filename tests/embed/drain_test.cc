@@ -92,6 +92,24 @@ TEST_F(Drain, ImpairedStandbyTakesOverFromImpairedOwner)
     EXPECT_TRUE(e.Serves());
 }
 
+TEST_F(Drain, ImpairedOwnerReturnsVipToResumedSuccessor)
+{
+    const auto impair = [&](Member &member, bool is_present) {
+        ASSERT_EQ(
+            sl_owner_set_blocker(member.node, network.now_ns, 0, SL_OWNER_NO_PLANE, is_present), 0);
+    };
+    Form();
+    impair(d, true);
+    Until([&] { return e.Serves(); });
+    impair(e, true); /* or the drain would be refused */
+    ASSERT_EQ(Complete(e), 0);
+    Run(1000);
+    impair(e, false);
+    ASSERT_EQ(sl_node_drain(e.node, network.now_ns, false), 0);
+    Run(2000);
+    EXPECT_TRUE(e.Serves());
+}
+
 TEST_F(Drain, OwnerRegainsVipIfSuccessorBecomesUnhealthyDuringHandover)
 {
     static uint32_t blocker;

@@ -328,6 +328,15 @@ static void accept_handover_invitation(struct sl_engine *e, struct sl_group *gro
         queue_handover(lease, group, SL_HANDOVER_REQUEST, SL_LEASE_NO_CANDIDATE);
 }
 
+/* Return the member's generation, or 0 if it is not up. */
+static uint64_t generation_if_up(const struct sl_engine *e, uint64_t id)
+{
+    uint64_t word;
+    return sl_engine_member_is_up(e, id) && sl_view_find(e->view, id, &word) != SL_SLOT_NONE
+               ? sl_word_generation(word)
+               : 0;
+}
+
 static void release_to_candidate(struct sl_engine *e, struct sl_group *group, uint32_t to)
 {
     struct sl_lease *lease = e->lease;
@@ -335,6 +344,8 @@ static void release_to_candidate(struct sl_engine *e, struct sl_group *group, ui
     group->holdoff_ns = lease->now_ns + HOLDOFF_STEPS * lease->step_ns;
     group->preempt_ns = lease->now_ns + group->config->preempt_delay_ns;
     group->offer_ns = lease->now_ns + OFFER_AGAIN_NS;
+    group->successor_id = group->candidates[to];
+    group->successor_generation = generation_if_up(e, group->successor_id);
     queue_handover(lease, group, SL_HANDOVER_YOURS, to);
 }
 
@@ -649,10 +660,16 @@ static void withdraw_candidacy(struct sl_engine *e, struct sl_group *group,
  * If this node owns the group but has degraded connectivity (SL_LEASE_IMPAIRMENTS), periodically
  * offer the group to the other candidates. Only unimpaired ones accept.
  */
-static void offer_handover_if_impaired(struct sl_lease *lease, struct sl_group *group)
+static void offer_handover_if_impaired(struct sl_engine *e, struct sl_group *group)
 {
-    if (!sl_group_is_impaired(group)) {
+    struct sl_lease *lease = e->lease;
+    /* A successor that restarts or drains did not fail to serve, so OFFER_AGAIN_NS does not apply.
+     */
+    if (!sl_group_is_impaired(group) ||
+        (group->successor_id != 0 &&
+         generation_if_up(e, group->successor_id) != group->successor_generation)) {
         group->offer_ns = 0;
+        group->successor_id = 0;
     } else if (group->until_ns != 0 && lease->now_ns >= group->offer_ns) {
         group->offer_ns = lease->now_ns + lease->duration_ns / 2;
         queue_handover(lease, group, SL_HANDOVER_OFFER, SL_LEASE_NO_CANDIDATE);
@@ -713,7 +730,7 @@ void sl_candidate_update_group(struct sl_engine *e, struct sl_group *group,
         evaluate_lease(e, group, &votes, &contention);
     if (group->until_ns != 0 && is_preempt_backoff_over(lease, group, 2))
         group->preempt_count = 0;
-    offer_handover_if_impaired(lease, group);
+    offer_handover_if_impaired(e, group);
     if (group->until_ns == 0) {
         const enum sl_owner_reason reason = update_observed_owner(e, group, &votes, &contention);
         const enum sl_owner_reason own = sl_group_is_impaired(group)

@@ -135,6 +135,8 @@ struct sl_group {
     uint64_t preempted_ns;  /* when the last preemption was accepted */
     /* When to next offer a handover, while this node owns the group with degraded connectivity. */
     uint64_t offer_ns;
+    /* The member whose handover postponed offer_ns, or 0, and its generation at that time. */
+    uint64_t successor_id, successor_generation;
     uint64_t last_owner_id;
     bool needs_successor; /* this node could own the group when the pending drain began */
     bool was_impaired;    /* a fault in SL_LEASE_IMPAIRMENTS was present when the drain began */
