@@ -159,7 +159,7 @@ class Package(unittest.TestCase):
 
 
 class Upgrade(unittest.TestCase):
-    def run_postinst(self, blocked=(signal.SIGUSR2,), check="exit 0", is_running=True):
+    def run_postinst(self, blocked=(signal.SIGUSR2,), check="exit 0", is_running=True, action="configure", env=None):
         """Runs postinst next to a daemon that blocks these signals. `check` is the body of the new starlingd.
 
         In place of the restart, the script prints "restart" and the unit's drop-ins.
@@ -176,7 +176,8 @@ class Upgrade(unittest.TestCase):
                               preexec_fn=lambda: signal.pthread_sigmask(signal.SIG_SETMASK, blocked)) as daemon:
             pid = daemon.pid if is_running else 0
             fakes = f"PATH={root}:$PATH; getent() {{ :; }}; groupadd() {{ :; }}; systemctl() {{ echo {pid}; }}\n"
-            result = subprocess.run(["sh", "-c", fakes + script, "postinst", "configure", "0.9.0~1"], text=True, capture_output=True)
+            result = subprocess.run(["sh", "-c", fakes + script, "postinst", action, "0.9.0~1"], text=True,
+                                    capture_output=True, env=env)
         self.assertEqual([], os.listdir(root / "units"))
         self.assertEqual(result.returncode == 0, "restart" in result.stdout)
         return result
@@ -191,6 +192,12 @@ class Upgrade(unittest.TestCase):
         result = self.run_postinst(blocked={signal.SIGTERM}, check='printf "<%s>" "$@" >&2; exit 2')
         self.assertEqual(1, result.returncode)
         self.assertIn("<--check><-><my file>", result.stderr)
+
+    def test_check_does_not_block_rollback(self):
+        self.assertEqual(0, self.run_postinst(check="exit 2", action="abort-upgrade").returncode)
+
+    def test_operator_can_skip_check(self):
+        self.assertEqual(0, self.run_postinst(check="exit 2", env={"STARLING_SKIP_CHECK": "1"}).returncode)
 
     def test_configuration_of_stopped_daemon_does_not_block_upgrade(self):
         self.assertEqual(0, self.run_postinst(check="exit 2", is_running=False).returncode)
