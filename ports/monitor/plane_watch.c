@@ -5,7 +5,8 @@
 #include "lib/wire/placeholder.h"
 #include "ports/os/plain_text.h"
 
-#define SAMPLE_SIZE 8 /* number of members whose addresses are compared with this node's */
+#define SAMPLE_SIZE 8  /* number of members whose addresses are compared with this node's */
+#define PAGES_MAX   16 /* bounds the search for live members in a table full of departed ones */
 
 /* Leading bits that two addresses have in common; 0 if they are of different families. */
 static uint32_t common_prefix_bits(const struct sl_endpoint *a, const struct sl_endpoint *b)
@@ -70,8 +71,6 @@ static void update_family_alarm(struct sl_alarms *alarms, const struct sl_member
     const struct sl_member_info *mismatched = NULL;
     int margin = 0; /* count of members without a path minus count of members with one */
     for (const struct sl_member_info *m = all; m < all + count; m++) {
-        if (m->self || !sl_endpoint_is_set(&m->second) || !sl_word_is_live(m->word))
-            continue;
         mismatched = m->paths[plane] == SL_PATH_NONE ? m : mismatched;
         margin += mismatched == m ? 1 : -1;
     }
@@ -86,14 +85,33 @@ static void update_family_alarm(struct sl_alarms *alarms, const struct sl_member
                         mismatched->name, section, sl_plane_name(plane));
 }
 
+/* Copy the first live peers that have two planes to `out`, and return their number. */
+static int sample_live_peers(const struct sl_node_access *node,
+                             struct sl_member_info out[SAMPLE_SIZE])
+{
+    struct sl_member_info page[SAMPLE_SIZE];
+    uint64_t after_id = 0;
+    int count = 0, found = SAMPLE_SIZE;
+    for (int i = 0; i < PAGES_MAX && found == SAMPLE_SIZE && count < SAMPLE_SIZE; i++) {
+        found = node->members(node->context, after_id, page, SAMPLE_SIZE);
+        for (const struct sl_member_info *m = page; m < page + found && count < SAMPLE_SIZE; m++) {
+            after_id = m->id;
+            if (!m->self && sl_endpoint_is_set(&m->second) && sl_word_is_live(m->word))
+                out[count++] = *m;
+        }
+    }
+    return count;
+}
+
 void sl_plane_watch_poll(struct sl_alarms *alarms, const struct sl_node_access *node,
                          const struct sl_member_info *self)
 {
     struct sl_member_info all[SAMPLE_SIZE];
     if (!sl_endpoint_is_set(&self->second))
         return;
-    const int count = node->members(node->context, 0, all, SAMPLE_SIZE);
-    update_swap_alarm(alarms, self, all, count);
+    /* A swapped node sees the others as dead, so this sample must include dead members. */
+    update_swap_alarm(alarms, self, all, node->members(node->context, 0, all, SAMPLE_SIZE));
+    const int count = sample_live_peers(node, all);
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
         update_family_alarm(alarms, self, all, count, plane);
 }

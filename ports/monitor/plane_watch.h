@@ -7,6 +7,10 @@
 #include "lib/api/node_access.h"
 #include "ports/monitor/alarms.h"
 
+__BEGIN_DECLS
+
 /* Raise or clear planes-swapped and config-mismatch. Call this once per second. */
 void sl_plane_watch_poll(struct sl_alarms *alarms, const struct sl_node_access *node,
                          const struct sl_member_info *self);
+
+__END_DECLS
