@@ -19,6 +19,8 @@ if get_option('precompile') and meson.get_compiler('cpp').get_id() == 'clang'
   dpdk_test_program = test_program + dpdk_pch
   test_program += plain_pch
 endif
+# Arguments of a custom_target() that merges test files into the compile units that its outputs name.
+unity = {'command': [find_program('python3'), files('unity.py'), '@INPUT@', '--', '@OUTPUT@']}
 subdir('unit')
 subdir('authority')
 subdir('dpdk')

@@ -1,9 +1,11 @@
 # These are separate executables because EAL can be initialized only once per process.
-test('dpdk-net', executable('net-tests', 'net/icmp_test.cc', 'net/checksum_test.cc', 'net/prefilter_test.cc', 'net/net_rx_test.cc', 'net/net_tx_test.cc', 'net/next_hop_test.cc',
+test('dpdk-net', executable('net-tests',
+    custom_target(output: 'net.cc', kwargs: unity, input: files('net/icmp_test.cc', 'net/checksum_test.cc', 'net/prefilter_test.cc', 'net/net_rx_test.cc', 'net/net_tx_test.cc', 'net/next_hop_test.cc')),
     dependencies: [dep_ports, gtest], kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 
-test('dpdk-neighbor', executable('neighbor-tests', 'net/neighbor_test.cc', 'net/address_guard_test.cc',
+test('dpdk-neighbor', executable('neighbor-tests',
+    custom_target(output: 'neighbor.cc', kwargs: unity, input: files('net/neighbor_test.cc', 'net/address_guard_test.cc')),
     dependencies: [dep_ports, gtest], kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 
@@ -20,12 +22,14 @@ foreach name, sources : {
   'worker': ['datapath/worker_test.cc', 'datapath/capture_test.cc', 'datapath/worker_unknown_sender_test.cc',
     'datapath/worker_pipeline_test.cc', 'modules/bfd/bfd_test.cc'],
 }
-  test('dpdk-' + name, executable(name + '-tests', sources, dependencies: [dep_dataplane, dep_threads, gtest],
-    kwargs: dpdk_test_program),
+  test('dpdk-' + name, executable(name + '-tests', custom_target(output: name + '.cc', kwargs: unity, input: sources),
+    dependencies: [dep_dataplane, dep_threads, gtest], kwargs: dpdk_test_program),
     protocol: 'gtest', suite: 'dpdk', timeout: 300)
 endforeach
 
-test('attach', executable('attach-tests', 'embed/attach_test.cc', 'embed/attach_change_test.cc', 'embed/attach_guest_test.cc', 'embed/attach_operator_test.cc', 'embed/attach_options_test.cc', 'embed/attach_packet_test.cc', 'embed/attach_planes_test.cc', 'embed/attach_reader_test.cc', 'embed/attach_sampler_test.cc', 'embed/attach_worker_test.cc', 'embed/graph.c', c_args: '-DALLOW_EXPERIMENTAL_API',
+test('attach', executable('attach-tests',
+    custom_target(output: 'attach.cc', kwargs: unity, input: files('embed/attach_test.cc', 'embed/attach_change_test.cc', 'embed/attach_guest_test.cc', 'embed/attach_operator_test.cc', 'embed/attach_options_test.cc', 'embed/attach_packet_test.cc', 'embed/attach_planes_test.cc', 'embed/attach_reader_test.cc', 'embed/attach_sampler_test.cc', 'embed/attach_worker_test.cc')),
+    'embed/graph.c', c_args: '-DALLOW_EXPERIMENTAL_API',
   dependencies: [dep_libstarling_dpdk, dep_ports, dep_threads, dep_urcu, gtest],
   kwargs: dpdk_test_program), protocol: 'gtest', suite: 'dpdk', timeout: 300)
 
@@ -43,7 +47,9 @@ test('neighbor-race', executable('neighbor-race', 'net/neighbor_race_test.cc', d
 test('clock', executable('clock-tests', 'datapath/clock_test.cc', dependencies: [dep_dataplane, dep_threads, gtest],
   kwargs: dpdk_test_program), protocol: 'gtest', suite: ['dpdk', 'race'])
 
-test('joiner', executable('joiner-tests', 'daemon/hook_test.cc', 'daemon/joiner_test.cc', 'daemon/reload_test.cc', 'daemon/self_saver_test.cc', dependencies: [dep_dataplane, dep_threads, gtest],
+test('joiner', executable('joiner-tests',
+    custom_target(output: 'joiner.cc', kwargs: unity, input: files('daemon/hook_test.cc', 'daemon/joiner_test.cc', 'daemon/reload_test.cc', 'daemon/self_saver_test.cc')),
+    dependencies: [dep_dataplane, dep_threads, gtest],
   kwargs: dpdk_test_program), protocol: 'gtest', suite: 'dpdk')
 
 test('telemetry', executable('telemetry-tests', 'telemetry_test.cc', dependencies: [dep_ports, dep_jansson, dep_threads, gtest],
@@ -53,7 +59,8 @@ test('sandbox', executable('sandbox-tests', 'daemon/sandbox_test.cc', dependenci
   kwargs: dpdk_test_program), protocol: 'gtest', suite: 'dpdk')
 
 daemon_paths = declare_dependency(compile_args: ['-DSL_DAEMON_PROGRAM="@0@"'.format(starlingd.full_path()), sanitized])
-test('daemon', executable('daemon-tests', 'daemon/daemon_test.cc', 'daemon/daemon_restart_test.cc', 'daemon/daemon_hook_test.cc', 'daemon/daemon_startup_error_test.cc', 'daemon/daemon_remedy_test.cc',
+test('daemon', executable('daemon-tests',
+    custom_target(output: 'daemon.cc', kwargs: unity, input: files('daemon/daemon_test.cc', 'daemon/daemon_restart_test.cc', 'daemon/daemon_hook_test.cc', 'daemon/daemon_startup_error_test.cc', 'daemon/daemon_remedy_test.cc')),
     dependencies: [gtest, daemon_paths], include_directories: root_inc, kwargs: test_program),
   depends: [starlingd, starling_cli], protocol: 'gtest', suite: 'dpdk', timeout: 300, priority: 1)
 

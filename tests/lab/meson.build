@@ -1,5 +1,4 @@
 # Real nodes in network namespaces, as users run them.
-lab_fixture = files('fixture/environment.cc', 'fixture/lab.cc', 'fixture/node.cc', 'fixture/process.cc')
 lab_sources = files(
   'address_test.cc',
   'isolation_test.cc',
@@ -58,18 +57,24 @@ configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_SANITIZED': get_option('b_sanitize') == 'none' ? 'false' : 'true',
     'SL_CLI_PROGRAM': '"@0@"'.format(starling_cli.full_path()),
     'SL_SOURCE_ROOT': '"@0@"'.format(meson.project_source_root())}))
-test('lab', executable('lab-tests', lab_sources, lab_fixture, include_directories: root_inc,
+lab_fixture_sources = files('fixture/environment.cc', 'fixture/lab.cc', 'fixture/node.cc', 'fixture/process.cc')
+lab_fixture = static_library('lab-fixture', lab_fixture_sources,
+  include_directories: root_inc, dependencies: [dep_jansson, gtest], pic: false,
+  kwargs: test_program).extract_objects(lab_fixture_sources)
+lab_units = custom_target(input: lab_sources, kwargs: unity, output: ['lab.cc', 'lab.modules.cc'])
+test('lab', executable('lab-tests', lab_units, objects: lab_fixture, include_directories: root_inc,
     dependencies: [dep_embed, dep_jansson, gtest], kwargs: test_program),
   depends: [emulated_nic, forwarder, hung_disk, inside, slow_fork, stop_at_commit, starlingd, starling_cli, starling_web],
   protocol: 'gtest', suite: 'lab', timeout: 600, is_parallel: false, priority: 1)
 
 # Third-party routers as neighbors.
-test('bfd', executable('bfd-lab-tests', files('modules/bfd/bfd_node_test.cc', 'modules/bfd/bfd_speaker.cc', 'modules/bfd/bfd_test.cc', 'modules/bfd/bfdd_test.cc', 'modules/bfd/router.cc'),
-    lab_fixture, include_directories: root_inc, dependencies: [dep_ports_plain, dep_jansson, gtest], kwargs: test_program),
+test('bfd', executable('bfd-lab-tests', 'modules/bfd/bfd_speaker.cc', 'modules/bfd/router.cc',
+    custom_target(output: 'bfd.cc', kwargs: unity, input: files('modules/bfd/bfd_node_test.cc', 'modules/bfd/bfd_test.cc', 'modules/bfd/bfdd_test.cc')),
+    objects: lab_fixture, include_directories: root_inc, dependencies: [dep_ports_plain, dep_jansson, gtest], kwargs: test_program),
   depends: [starlingd, starling_cli], protocol: 'gtest', suite: 'lab', timeout: 600, is_parallel: false, priority: 1)
 
 # Mixed-version clusters.
-test('lab-versions', executable('versions-lab-tests', 'versions_test.cc', lab_fixture, include_directories: root_inc,
+test('lab-versions', executable('versions-lab-tests', 'versions_test.cc', objects: lab_fixture, include_directories: root_inc,
     dependencies: [dep_starling, dep_jansson, gtest], kwargs: test_program),
   depends: [starlingd, starlingd_later, starling_cli], protocol: 'gtest', suite: ['lab', 'tools'], timeout: 300,
   is_parallel: false, priority: 1)

@@ -25,9 +25,7 @@
 #include "lib/fastpath/lane.h"
 #include "lib/store/view/published.h"
 #include "lib/store/view/view.h"
-
-constexpr uint64_t kMs = 1000000ull;
-constexpr uint64_t kS = 1000 * kMs;
+#include "tests/unit/durations.h"
 
 struct ClusterPacket {
     sl_endpoint from, to;

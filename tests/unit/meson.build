@@ -20,7 +20,6 @@ unit_sources = files(
   'gossip/rumor/priority_test.cc',
   'crypto/certificate_test.cc',
   'gossip/node/peer_select_test.cc',
-  'cluster.cc',
   'gossip/engine/command_ring_test.cc',
   'store/cold_test.cc',
   'gossip/sync/reconnect_test.cc',
@@ -93,7 +92,6 @@ unit_sources = files(
   'gossip/detect/probe_test.cc',
   'gossip/detect/weak_probe_test.cc',
   'gossip/member/validation_test.cc',
-  'puppet.cc',
   'wire/record_claim_test.cc',
   'crypto/signed_claims_test.cc',
   'crypto/signing_change_test.cc',
@@ -149,12 +147,16 @@ configure_file(output: 'test_paths.h', configuration: configuration_data({
     'SL_CLI_PROGRAM': '"@0@"'.format(starling_cli.full_path()),
     'SL_COMPLETION_DIR': '"@0@"'.format(fs.parent(bash_completion.full_path())),
     'SL_WEB_PROGRAM': '"@0@"'.format(starling_web.full_path())}))
-unit_tests = executable('unit-tests', unit_sources,
+unit_units = custom_target(input: unit_sources, kwargs: unity, output: ['unit.cc', 'unit.fastpath.cc', 'unit.gossip.cc',
+  'unit.gossip.detect.cc', 'unit.gossip.engine.cc', 'unit.gossip.kv.cc', 'unit.gossip.sync.cc', 'unit.modules.cc',
+  'unit.store.cc', 'unit.wire.cc'])
+unit_tests = executable('unit-tests', unit_units, 'cluster.cc', 'puppet.cc',
   dependencies: [dep_starling, dep_ports_plain, gtest], kwargs: test_program)
 test('unit', unit_tests, protocol: 'gtest', suite: 'unit', timeout: 300)
 
 # OpenSSL is the oracle here, and is used nowhere else.
-seal_tests = executable('seal-tests', files('crypto/aead_test.cc', 'crypto/counter_ahead_test.cc', 'crypto/key_epoch_test.cc', 'crypto/pair_test.cc', 'crypto/seal_reader_test.cc', 'crypto/seal_test.cc', 'crypto/sealed_frame_test.cc', 'wire/wire_spec_test.cc'),
+seal_tests = executable('seal-tests',
+  custom_target(output: 'seal.cc', kwargs: unity, input: files('crypto/aead_test.cc', 'crypto/counter_ahead_test.cc', 'crypto/key_epoch_test.cc', 'crypto/pair_test.cc', 'crypto/seal_reader_test.cc', 'crypto/seal_test.cc', 'crypto/sealed_frame_test.cc', 'wire/wire_spec_test.cc')),
   dependencies: [dep_starling, dependency('libcrypto'), gtest], kwargs: test_program)
 test('seal', seal_tests, protocol: 'gtest', suite: 'unit', timeout: 120)
 
@@ -165,21 +167,26 @@ foreach name, folder : {'view': 'store', 'store': 'store', 'engine': 'gossip/eng
 endforeach
 
 # The code around the protocol: configuration, control socket, command line.
-control_tests = executable('control-tests',
-  files('device/address_lock_test.cc', 'modules/authority/authority_watch_test.cc', 'modules/aggregate/cli_aggregate_test.cc', 'modules/bfd/cli_bfd_test.cc', 'cli/cli_capture_test.cc', 'cli/cli_cert_test.cc', 'cli/cli_event_test.cc', 'cli/cli_exec_test.cc', 'modules/authority/cli_policies_test.cc', 'cli/cli_keys_test.cc', 'cli/cli_members_test.cc', 'modules/fastprobe/cli_neighbors_test.cc', 'cli/cli_reload_test.cc', 'datapath/clock_rate_test.cc', 'cli/cli_show_test.cc', 'cli/cli_state_test.cc', 'cli/cli_stats_test.cc', 'cli/cli_test.cc', 'cli/cli_top_test.cc', 'config/completion_test.cc',
+control_sources = files(
+    'device/address_lock_test.cc', 'modules/authority/authority_watch_test.cc', 'modules/aggregate/cli_aggregate_test.cc', 'modules/bfd/cli_bfd_test.cc', 'cli/cli_capture_test.cc', 'cli/cli_cert_test.cc', 'cli/cli_event_test.cc', 'cli/cli_exec_test.cc', 'modules/authority/cli_policies_test.cc', 'cli/cli_keys_test.cc', 'cli/cli_members_test.cc', 'modules/fastprobe/cli_neighbors_test.cc', 'cli/cli_reload_test.cc', 'datapath/clock_rate_test.cc', 'cli/cli_show_test.cc', 'cli/cli_state_test.cc', 'cli/cli_stats_test.cc', 'cli/cli_test.cc', 'cli/cli_top_test.cc', 'config/completion_test.cc',
     'config/options_renamed_test.cc',
     'config/config_file_test.cc', 'os/credential_test.cc', 'control/control_socket_test.cc',
-    'keys/certificate_watch_test.cc', 'control/base64_test.cc', 'control/control_query_test.cc', 'control/control_client_test.cc', 'control/control_command_test.cc', 'control/control_problems_test.cc', 'control/control_state_test.cc', 'control/control_test.cc', 'os/key_file_test.cc', 'keys/key_watch_test.cc', 'os/lock_file_test.cc', 'os/log_event_test.cc', 'os/log_test.cc', 'os/loop_test.cc', 'os/netlink_test.cc', 'config/host_address_test.cc', 'config/options_error_test.cc', 'config/options_planes_test.cc', 'modules/checks/checks_test.cc', 'config/options_test.cc', 'os/packet_decryptor_test.cc', 'monitor/plane_watch_test.cc', 'monitor/reporter_test.cc', 'monitor/unreached_test.cc', 'monitor/seed_watch_test.cc', 'monitor/service_report_test.cc', 'control/service_test.cc', 'monitor/setup_watch_test.cc', 'keys/signing_watch_test.cc', 'os/socket_file_test.cc', 'monitor/alarms_test.cc', 'platform/vm_clock_test.cc'),
+    'keys/certificate_watch_test.cc', 'control/base64_test.cc', 'control/control_query_test.cc', 'control/control_client_test.cc', 'control/control_command_test.cc', 'control/control_problems_test.cc', 'control/control_state_test.cc', 'control/control_test.cc', 'os/key_file_test.cc', 'keys/key_watch_test.cc', 'os/lock_file_test.cc', 'os/log_event_test.cc', 'os/log_test.cc', 'os/loop_test.cc', 'os/netlink_test.cc', 'config/host_address_test.cc', 'config/options_error_test.cc', 'config/options_planes_test.cc', 'modules/checks/checks_test.cc', 'config/options_test.cc', 'os/packet_decryptor_test.cc', 'monitor/plane_watch_test.cc', 'monitor/reporter_test.cc', 'monitor/unreached_test.cc', 'monitor/seed_watch_test.cc', 'monitor/service_report_test.cc', 'control/service_test.cc', 'monitor/setup_watch_test.cc', 'keys/signing_watch_test.cc', 'os/socket_file_test.cc', 'monitor/alarms_test.cc', 'platform/vm_clock_test.cc')
+control_units = custom_target(input: control_sources, kwargs: unity,
+  output: ['control.cc', 'control.cli.cc', 'control.control.cc', 'control.modules.cc', 'control.monitor.cc'])
+control_tests = executable('control-tests', control_units,
   dependencies: [dep_options, dep_jansson, gtest], kwargs: test_program)
 test('control', control_tests, depends: [starling_cli, bash_completion, zsh_completion], protocol: 'gtest', suite: 'unit', timeout: 300)
 
-test('doctor', executable('doctor-tests', files('doctor/doctor_test.cc', 'doctor/doctor_node_test.cc', 'doctor/guide_test.cc', 'platform/huge_pages_test.cc'), dependencies: [dep_doctor, gtest],
-    kwargs: test_program), depends: starling_cli, protocol: 'gtest', suite: 'unit')
+test('doctor', executable('doctor-tests',
+    custom_target(output: 'doctor.cc', kwargs: unity, input: files('doctor/doctor_test.cc', 'doctor/doctor_node_test.cc', 'doctor/guide_test.cc', 'platform/huge_pages_test.cc')),
+    dependencies: [dep_doctor, gtest], kwargs: test_program), depends: starling_cli, protocol: 'gtest', suite: 'unit')
 
 test('kube', executable('kube-tests', files('kube/rules_test.cc'), kube_rules, dependencies: [dep_starling, gtest], kwargs: test_program),
   protocol: 'gtest', suite: 'unit')
-test('web', executable('web-tests', files('web/http_request_test.cc', 'web/metric_name_test.cc', 'web/reader_test.cc',
-      'web/web_test.cc'),
+test('web', executable('web-tests',
+    custom_target(output: 'web.cc', kwargs: unity, input: files('web/http_request_test.cc', 'web/metric_name_test.cc', 'web/reader_test.cc',
+      'web/web_test.cc')),
     dependencies: [dep_http, dep_starling, gtest], kwargs: test_program),
   depends: [starling_cli, starling_web], protocol: 'gtest', suite: 'unit', timeout: 120)
 

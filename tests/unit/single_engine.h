@@ -16,12 +16,11 @@ extern "C" {
 #include "lib/gossip/engine/preload.h"
 #include "lib/wire/input.h"
 #include "tests/unit/arena_memory.h"
+#include "tests/unit/durations.h"
 
 namespace single_engine
 {
 
-constexpr uint64_t kMs = 1000000ull;
-constexpr uint64_t kS = 1000 * kMs;
 constexpr uint32_t kMembers = 2000;
 constexpr uint64_t kWord = 1000ull << 24; // generation 1000, ALIVE
 

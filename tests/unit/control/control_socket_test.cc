@@ -32,8 +32,8 @@ namespace
 
 using namespace control_test;
 
-int create(struct sl_control_server **server, const std::string &path, const FakeNode &fake,
-           const char *group = "", uint32_t mode = 0660)
+int create_at(struct sl_control_server **server, const std::string &path, const FakeNode &fake,
+              const char *group = "", uint32_t mode = 0660)
 {
     struct sl_control_socket_config socket_config = {path.c_str(), group, mode, ""};
     static struct sl_loop loop; // never run
@@ -116,7 +116,7 @@ TEST(ControlSocket, GroupAndModeIgnoreUmask)
     struct sl_control_server *server = nullptr;
     for (mode_t mask : {0077u, 0u}) {
         mode_t before = umask(mask);
-        int error = create(&server, path, fake, group.c_str(), 0640);
+        int error = create_at(&server, path, fake, group.c_str(), 0640);
         EXPECT_EQ(umask(before), mask) << "the process keeps its own";
         ASSERT_EQ(error, 0);
         struct stat file;
@@ -141,7 +141,7 @@ TEST_F(Control, ServerDoesNotChmodFileThatReplacedItsSocket)
                 unlink(path.c_str());
                 EXPECT_EQ(put(victim.c_str(), path.c_str()), 0);
             };
-            EXPECT_LT(::create(&server, path, fake_, "", 0666), 0);
+            EXPECT_LT(create_at(&server, path, fake_, "", 0666), 0);
             EXPECT_EQ(stat(path.c_str(), &file), 0);
             EXPECT_EQ(file.st_mode & 0777, 0600u);
             unlink(path.c_str());
@@ -158,7 +158,7 @@ TEST(ControlSocket, ServerDoesNotWriteToHardLinkedLockFile)
     const std::string secret = dir.write("secret", ""), path = dir.file("sock");
     ASSERT_EQ(chmod(secret.c_str(), 0600), 0);
     ASSERT_EQ(link(secret.c_str(), dir.file("sock.lock").c_str()), 0);
-    ASSERT_EQ(create(&server, path, fake), 0);
+    ASSERT_EQ(create_at(&server, path, fake), 0);
     sl_control_server_destroy(server);
     EXPECT_EQ(stat(secret.c_str(), &file), 0);
     EXPECT_EQ(file.st_size, 0);
@@ -171,7 +171,7 @@ TEST(ControlSocket, UnknownGroupIsRefusedAndLeavesNoFile)
     std::string path = dir.file("sock");
     struct sl_control_server *server = nullptr;
     testing::internal::CaptureStderr();
-    EXPECT_EQ(create(&server, path, fake, "no-such-group"), -EINVAL);
+    EXPECT_EQ(create_at(&server, path, fake, "no-such-group"), -EINVAL);
     std::string output = testing::internal::GetCapturedStderr();
     EXPECT_NE(output.find("no group 'no-such-group' on this host; create it (groupadd), or change "
                           "[control] group"),
@@ -188,14 +188,14 @@ TEST(ControlSocket, StaleSocketIsReplaced)
     pid_t child = fork();
     if (child == 0) { // dies without closing
         struct sl_control_server *dead;
-        _exit(create(&dead, path, fake) == 0 ? 0 : 1);
+        _exit(create_at(&dead, path, fake) == 0 ? 0 : 1);
     }
     int status = -1;
     waitpid(child, &status, 0);
     ASSERT_EQ(status, 0);
     ASSERT_EQ(access(path.c_str(), F_OK), 0);
     struct sl_control_server *server = nullptr;
-    EXPECT_EQ(create(&server, path, fake), 0);
+    EXPECT_EQ(create_at(&server, path, fake), 0);
     sl_control_server_destroy(server);
 }
 
@@ -206,7 +206,7 @@ TEST(ControlSocket, NonSocketFileIsNotReplaced)
     std::string path = dir.write("sock", "precious");
     struct sl_control_server *server = nullptr;
     testing::internal::CaptureStderr();
-    EXPECT_EQ(create(&server, path, fake), -EADDRINUSE);
+    EXPECT_EQ(create_at(&server, path, fake), -EADDRINUSE);
     EXPECT_NE(testing::internal::GetCapturedStderr().find(
                   "not a socket is there; clear the path, or choose another"),
               std::string::npos);
@@ -219,7 +219,7 @@ TEST(ControlSocket, CreatedDirectoryIsKeptOnClose)
     FakeNode fake;
     std::string directory = dir.path() + "/run";
     struct sl_control_server *server = nullptr;
-    ASSERT_EQ(create(&server, directory + "/sock", fake), 0);
+    ASSERT_EQ(create_at(&server, directory + "/sock", fake), 0);
     EXPECT_EQ(access(directory.c_str(), F_OK), 0);
     sl_control_server_destroy(server);
     EXPECT_EQ(rmdir(directory.c_str()), 0);

@@ -70,7 +70,7 @@ TEST_F(KvCapacity, QuotaCountersStayValidIfKeysArriveDuringEviction)
     sl_engine *originator = cluster.node(3).engine, *reader = cluster.node(1).engine;
     for (int i = 0; i < 99; i++) {
         uint8_t record[SL_FRAME_BYTES];
-        sl_kv_write w = write("key" + std::to_string(i), "");
+        struct sl_kv_write w = write("key" + std::to_string(i), "");
         ASSERT_EQ(sl_kv_delete(originator, cluster.now(), &w, sizeof(w)), 0);
         uint64_t id = sl_item_id(&originator->cluster, originator->self_id, w.bytes, w.key_bytes);
         uint32_t slot = sl_store_find(&kv_items(3)->store, id, nullptr);

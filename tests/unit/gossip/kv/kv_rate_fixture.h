@@ -50,7 +50,7 @@ class KvRate : public KvCluster
     // Writes a value without gossiping it.
     void set_silently(int originator, const std::string &key, const std::string &value)
     {
-        const sl_kv_write w = write(key, value);
+        const struct sl_kv_write w = write(key, value);
         ASSERT_EQ(sl_kv_set(cluster.node(originator).engine, cluster.now(), &w, sizeof(w)), 0);
         sl_rumors_remove_class(&kv_items(originator)->rumors, SL_CLASS_BULK);
     }

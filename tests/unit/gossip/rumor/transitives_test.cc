@@ -71,11 +71,11 @@ TEST_F(TransitiveRecords, OnlyNewerRecordIsForwarded)
 {
     start();
     receive_transitive(transitive(kHighPriority, 7, 5));
-    run(3 * single_engine::kS);
+    run(3 * kS);
     sent.clear();
     receive_transitive(transitive(kHighPriority, 7, 5));
     receive_transitive(transitive(kHighPriority, 7, 4));
-    run(3 * single_engine::kS);
+    run(3 * kS);
     for (const Sent &s : sent)
         EXPECT_TRUE(transitives_of(s.bytes).empty());
     Bytes later = transitive(kHighPriority, 7, 6), other = transitive(kLowPriority, 7, 1);
@@ -90,7 +90,7 @@ TEST_F(TransitiveRecords, FloodDoesNotDelayMembershipUpdates)
 {
     start();
     receive_flood(kHighPriority, SL_TRANSITIVES_MAX);
-    run(500 * single_engine::kMs);
+    run(500 * kMs);
     receive({alive(1900, kWord + 4)});
     const Sent *round = next_round();
     ASSERT_NE(round, nullptr);
@@ -101,15 +101,15 @@ TEST_F(TransitiveRecords, LowPriorityFloodDoesNotDelayHighPriority)
 {
     start();
     receive_flood(kLowPriority, SL_TRANSITIVES_MAX - 1);
-    run(500 * single_engine::kMs);
+    run(500 * kMs);
     Bytes urgent = transitive(kHighPriority, 9999, 1);
     receive_transitive(urgent);
-    run(single_engine::kS); // until their budget allows the next one
+    run(kS); // until their budget allows the next one
     const Bytes *first = nullptr;
     std::vector<Bytes> found;
     for (const Sent &s : sent) {
         found = transitives_of(s.bytes);
-        if (s.at_ns > now - single_engine::kS && !found.empty() && first == nullptr)
+        if (s.at_ns > now - kS && !found.empty() && first == nullptr)
             first = &s.bytes;
     }
     ASSERT_NE(first, nullptr);
@@ -131,7 +131,7 @@ TEST_F(TransitiveRecords, UseBoundedShareOfBandwidth)
     start();
     for (uint64_t word = 1; word <= 20; word++) {
         receive_flood(kHighPriority, 400, word);
-        run(250 * single_engine::kMs);
+        run(250 * kMs);
     }
     uint64_t peak_bytes =
         peak_bytes_per_second([](const Sent &s) { return !transitives_of(s.bytes).empty(); });
@@ -149,7 +149,7 @@ TEST_F(TransitiveRecords, FullTableRejectsNewRecordsUntilOldOnesExpire)
     EXPECT_EQ(refused(), 1u);
     receive_transitive(transitive(kHighPriority, 1, 2)); // a known one may still change
     EXPECT_EQ(refused(), 1u);
-    run(60 * single_engine::kS);
+    run(60 * kS);
     receive_transitive(transitive(kHighPriority, 9999, 1));
     EXPECT_EQ(refused(), 1u);
 }
@@ -159,10 +159,10 @@ TEST_F(TransitiveRecords, DoNotEvictMembershipRumors)
     config.max_rumors = 256;
     start();
     receive_updates(1, 256);
-    run(single_engine::kS);
+    run(kS);
     sent.clear();
     receive_flood(kHighPriority, 400);
-    run(single_engine::kS);
+    run(kS);
     EXPECT_GT(sl_engine_counters(e)->drops[SL_DROP_RUMOR_QUEUE_FULL], 0u);
     for (const Sent &s : sent)
         EXPECT_TRUE(transitives_of(s.bytes).empty());

@@ -19,7 +19,7 @@ class Aggregate : public ::testing::Test
 
     void set(int number, int64_t value)
     {
-        sl_kv_write w = {};
+        struct sl_kv_write w = {};
         w.type = SL_VALUE_NUMBER;
         w.number = value;
         w.key_bytes = 4;
@@ -145,7 +145,7 @@ TEST_F(Aggregate, QueryReachesAllMembersDespiteKvWriteOverload)
     std::string long_value(900, 'x');
     auto overload = [&] {
         for (int i = 1; i <= 16; i++) {
-            sl_kv_write w = {};
+            struct sl_kv_write w = {};
             w.key_bytes = 5;
             w.value_bytes = (uint16_t)long_value.size();
             memcpy(w.bytes, "other", 5);

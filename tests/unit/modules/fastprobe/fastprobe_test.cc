@@ -362,7 +362,7 @@ TEST_F(Fastprobe, ExpiredTagRemovesNeighbor)
     strcpy(fastprobe_.tag, "role=router");
     Form();
     const std::string text = "tag/rolerouter";
-    sl_kv_write w = {};
+    struct sl_kv_write w = {};
     w.ttl_ns = 5 * kS;
     w.key_bytes = 8;
     w.value_bytes = 6;
