@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "dataplane/modules/checks/results.h"
@@ -12,10 +13,12 @@
 #include "dataplane/platform/host_info.h"
 #include "lib/api/macros.h"
 #include "lib/api/planes.h"
+#include "lib/base/common_bits.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/net/mld.h"
 #include "ports/os/clocks.h"
 #include "ports/os/log.h"
+#include "ports/os/own_address.h"
 
 #define TICK_NS               200000000ull
 #define VIP_PROC_TIMEOUT_NS   (3 * SL_VIP_PROC_TICK_NS)
@@ -122,16 +125,26 @@ static uint32_t collect_blockers(const struct sl_owner_mgr *mgr, uint32_t group,
            (is_vip_port_down(mgr, group) ? 1u << SL_OWNER_NO_CARRIER : 0);
 }
 
-static bool is_in_subnet(const struct sl_options_family *a, const struct sl_options_family *subnet)
+/* Return the subnet's prefix length if it contains `a`, or else 0. Automatic addresses have none.
+ */
+static uint32_t matching_bits(const struct sl_options_family *a,
+                              const struct sl_options_family *subnet)
 {
-    const uint32_t bytes = subnet->prefix_bits / 8, bits = subnet->prefix_bits % 8;
-    return a->set && subnet->set && memcmp(a->address, subnet->address, bytes) == 0 &&
-           (bits == 0 || (a->address[bytes] ^ subnet->address[bytes]) >> (8 - bits) == 0);
+    const bool is_inside = a->set && subnet->set &&
+                           sl_common_prefix_len(a->address, subnet->address) >= subnet->prefix_bits;
+    return is_inside ? subnet->prefix_bits : 0;
+}
+
+static bool link_has_plane_address(const char *link, const struct sl_options *plane)
+{
+    char name[IFNAMSIZ];
+    return (plane->v4.set && sl_own_address_find_interface(link, false, plane->v4.address, name)) ||
+           (plane->v6.set && sl_own_address_find_interface(link, true, plane->v6.address, name));
 }
 
 /*
- * Return true if interface `link` is on a plane that is down. Match the plane by interface name, or
- * else by the VIP's subnet.
+ * Return true if interface `link` is on a plane that is down. Match the plane by interface name,
+ * else by the longest prefix that contains the VIP, and else by the addresses of the interface.
  */
 static bool is_link_on_failed_plane(const struct sl_owner_mgr *mgr,
                                     const struct sl_options_group *g, const char *link,
@@ -143,9 +156,15 @@ static bool is_link_on_failed_plane(const struct sl_owner_mgr *mgr,
         if (strcmp(link, mgr->planes[i]->port.device) == 0)
             return is_down[i];
     }
+    uint32_t bits[SL_PLANES];
+    for (uint32_t i = 0; i < SL_PLANES; i++)
+        bits[i] = MAX(matching_bits(&g->v4, &mgr->planes[i]->v4),
+                      matching_bits(&g->v6, &mgr->planes[i]->v6));
+    if (bits[0] != bits[1])
+        return is_down[bits[1] > bits[0]];
     for (uint32_t i = 0; i < SL_PLANES; i++) {
-        if (is_in_subnet(&g->v4, &mgr->planes[i]->v4) || is_in_subnet(&g->v6, &mgr->planes[i]->v6))
-            return is_down[i];
+        if (is_down[i] && link_has_plane_address(link, mgr->planes[i]))
+            return true;
     }
     return false;
 }

@@ -456,6 +456,23 @@ TEST_F(VipFailover, OwnerHandsOverIfPlaneOfVipFails)
     EXPECT_TRUE(cluster[0]->await_output({"vip"}, "no-plane"));
 }
 
+TEST_F(VipFailover, OwnerHandsOverIfFailedPlaneIsConfiguredByAddress)
+{
+    net().bash("lab_second_plane");
+    second_port = "udp";
+    /* The VIPs are on plane b, which n1 matches by its subnet and n2 by its host address. */
+    for (const std::string address : {"10.77.0.1/24", "10.77.0.2/32", "10.77.0.3/24"})
+        add_node("udp", "interface = eth0\n",
+                 {"--port.device=udp:eth1", "--port.address=", "--port.b.device=udp",
+                  "--port.b.address=" + address});
+    for (int owner : {1, 2}) {
+        ASSERT_TRUE(moves_to(owner));
+        net().bash("lab_plane a " + std::to_string(owner) + " disabled");
+        ASSERT_TRUE(serves(3 - owner));
+        net().bash("lab_plane a " + std::to_string(owner) + " forwarding");
+    }
+}
+
 TEST_F(VipFailover, StartingCandidateDoesNotPreemptOnFailedPlane)
 {
     net().bash("lab_second_plane; lab_plane a 2 disabled");
