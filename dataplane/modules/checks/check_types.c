@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <pwd.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -99,17 +100,32 @@ static const char *verify_start_time(const struct sl_pid_file *file)
     return NULL;
 }
 
-int sl_check_open_pidfd(const char *path, struct sl_pid_file *file, const char **reason)
+/* Return the PID in a file, or 0. Set *written_ms to the file's mtime, or to -errno. */
+static pid_t read_pid(const char *path, int64_t *written_ms)
 {
     char text[16] = "";
-    const int64_t written_ms = read_file_and_mtime(path, text, sizeof(text));
+    *written_ms = read_file_and_mtime(path, text, sizeof(text));
     const long pid = strtol(text, NULL, 10);
-    if (written_ms < 0 || pid <= 0 || pid > INT_MAX) {
+    return *written_ms >= 0 && pid > 0 && pid <= INT_MAX ? (pid_t)pid : 0;
+}
+
+bool sl_check_has_pid_changed(const char *path, const struct sl_pid_file *file)
+{
+    int64_t written_ms;
+    const pid_t pid = read_pid(path, &written_ms);
+    return pid != 0 && pid != file->pid;
+}
+
+int sl_check_open_pidfd(const char *path, struct sl_pid_file *file, const char **reason)
+{
+    int64_t written_ms;
+    const pid_t pid = read_pid(path, &written_ms);
+    if (pid == 0) {
         *reason = written_ms < 0 ? strerror((int)-written_ms) : "the file contains no PID";
         return -1;
     }
     if (file->pid != pid || file->written_ms != written_ms)
-        *file = (struct sl_pid_file){(pid_t)pid, written_ms, now_ms(CLOCK_BOOTTIME)};
+        *file = (struct sl_pid_file){pid, written_ms, now_ms(CLOCK_BOOTTIME)};
     struct pollfd process = {.fd = (int)syscall(SYS_pidfd_open, pid, 0), .events = POLLIN};
     *reason = process.fd < 0 ? strerror(errno) : verify_start_time(file);
     if (poll(&process, 1, 0) > 0) /* a readable pidfd means that the process has exited */
@@ -117,6 +133,24 @@ int sl_check_open_pidfd(const char *path, struct sl_pid_file *file, const char *
     if (*reason != NULL && process.fd >= 0)
         close(process.fd);
     return *reason == NULL ? process.fd : -1;
+}
+
+uint32_t sl_check_count_listeners(pid_t pid)
+{
+    uint32_t count = 0;
+    for (int is_v6 = 0; is_v6 < 2; is_v6++) {
+        char path[40];
+        unsigned state;
+        snprintf(path, sizeof(path), "/proc/%d/net/tcp%s", pid, is_v6 ? "6" : "");
+        FILE *table = fopen(path, "re");
+        if (table == NULL)
+            continue;
+        /* Skip to the next line's state. The kernel lists all listeners before any connection. */
+        while (fscanf(table, "%*[^\n] %*s %*s %*s %x", &state) == 1 && state == TCP_LISTEN)
+            count++;
+        fclose(table);
+    }
+    return count;
 }
 
 static _Noreturn void exit_with_error(const char *subject, const char *reason)
@@ -221,6 +255,9 @@ void sl_check_exec(const struct sl_check_config *c, int output_fd, int lifeline_
         run_tcp_check(c->tcp);
     if (c->http[0] != '\0')
         run_http_check(c->http);
-    execl("/bin/sh", "sh", "-c", c->command, (char *)NULL);
+    /* Keep the command out of the shell's arguments, where `pgrep -f` would find its own pattern.
+     */
+    if (setenv("SL_CMD", c->command, 1) == 0)
+        execl("/bin/sh", "sh", "-c", "eval \"$SL_CMD\"", (char *)NULL);
     exit_with_error("/bin/sh", strerror(errno));
 }

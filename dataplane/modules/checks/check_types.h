@@ -5,6 +5,7 @@
  * call these functions.
  */
 #include <linux/capability.h>
+#include <stdbool.h>
 
 #include "dataplane/modules/checks/check_options.h"
 #include "ports/os/process.h"
@@ -24,8 +25,17 @@ struct sl_pid_file {
     int64_t first_seen_ms; /* when this version was first read, by CLOCK_BOOTTIME */
 };
 
+/**
+ * Return true if the file now names another process. A missing or empty file does not count,
+ * because servers rename or rewrite theirs during an upgrade.
+ */
+bool sl_check_has_pid_changed(const char *path, const struct sl_pid_file *file);
+
 /** Return a pidfd for the running process that a PID file names, or -1 and set *reason. */
 int sl_check_open_pidfd(const char *path, struct sl_pid_file *file, const char **reason);
+
+/** Count the listening TCP sockets in a process's network namespace. Return 0 if it has exited. */
+uint32_t sl_check_count_listeners(pid_t pid);
 
 /**
  * Run a TCP, HTTP, or command check, and exit with status 0 on success. The caller must have forked

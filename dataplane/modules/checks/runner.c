@@ -25,6 +25,12 @@
 /* A request to the supervisor is a uint64_t: this value, or the ID of a reload to prepare. */
 #define COMMIT_REQUEST   0
 
+/*
+ * Time that a server's old process gets to restore the PID file after its successor exits, as when
+ * an nginx upgrade is rolled back. It delays the report of a crash only while both processes exist.
+ */
+#define ROLLBACK_NS (500 * MS_NS)
+
 struct supervisor_reply {
     uint64_t id, checks_hash;
     char error[SL_OPTIONS_ERRBUF_SIZE]; /* empty if the checks are valid */
@@ -36,6 +42,10 @@ struct check {
     struct sl_check_status status;
     struct sl_pid_file pid_file;
     uint64_t started_ns, due_ns;
+    /* During an upgrade: the previous PID file, whose process still runs, and the listener count.
+     */
+    struct sl_pid_file predecessor;
+    uint32_t listeners;
     pid_t child;     /* process that is running the check, or 0 */
     int pidfd;       /* pidfd of `child` or of the PID file's process, or -1 */
     int output_fd;   /* pipe from the child, or -1 */
@@ -91,18 +101,49 @@ static void reset_check_run(struct check *c)
 }
 
 /*
- * Evaluate a pid_file check. If the process has exited, reread the file before reporting a failure,
- * because it may already name a successor, as after a binary upgrade.
+ * Return true if the PID file again names an old process that only finishes its connections. nginx
+ * restores the file whenever its successor exits. Unlike in a rollback, listeners then disappear.
+ * They are counted per network namespace, because finding their owner needs CAP_SYS_PTRACE.
+ */
+static bool detect_draining_predecessor(struct check *c)
+{
+    if (c->predecessor.pid == 0 || getpgid(c->predecessor.pid) < 0) {
+        c->predecessor.pid = 0;
+        return false;
+    }
+    const uint32_t listeners = sl_check_count_listeners(c->predecessor.pid);
+    if (c->pid_file.pid != c->predecessor.pid)
+        c->listeners = listeners;
+    else if (c->pid_file.written_ms == c->predecessor.written_ms && listeners < c->listeners)
+        return true;
+    else
+        c->predecessor.pid = 0;
+    return false;
+}
+
+/*
+ * Evaluate a pid_file check. Reread the file at every interval and when the process exits, because
+ * it may name a successor, as after a binary upgrade.
  */
 static void poll_pid_file_check(struct check *c, bool has_exited)
 {
     const char *reason = NULL;
-    if (has_exited)
+    if (has_exited) {
+        c->due_ns = runner.now_ns + (c->predecessor.pid != 0 ? ROLLBACK_NS : 0);
         reset_check_run(c);
-    else if (runner.now_ns < c->due_ns)
+    }
+    if (runner.now_ns < c->due_ns)
         return;
+    if (c->pidfd >= 0 && sl_check_has_pid_changed(c->config.pid_file, &c->pid_file)) {
+        c->predecessor = c->pid_file;
+        reset_check_run(c);
+    }
     if (c->pidfd < 0)
         c->pidfd = sl_check_open_pidfd(c->config.pid_file, &c->pid_file, &reason);
+    if (c->pidfd >= 0 && detect_draining_predecessor(c)) {
+        reason = "the old process of an upgrade no longer listens; if it does, touch the file";
+        reset_check_run(c);
+    }
     record_result(c, c->pidfd >= 0, c->config.pid_file, reason);
     c->due_ns = runner.now_ns + c->config.interval_ns;
 }

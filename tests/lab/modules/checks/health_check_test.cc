@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Health checks on n2, as n1 sees them. */
 #include <signal.h>
+#include <sys/inotify.h>
 
 #include <fstream>
 #include <regex>
@@ -115,6 +116,52 @@ TEST_F(HealthChecks, ProcessExitIsReportedWithoutPolling)
     EXPECT_TRUE(shows("No such process"));
     EXPECT_TRUE(has_metric("failing\": 1\\b"));
     EXPECT_TRUE(has_metric("\"failures\": 1\\b"));
+}
+
+TEST_F(HealthChecks, PidFileIsFollowedWhileOldProcessStillRuns)
+{
+    Process old({"sleep", "600"}), successor({"sleep", "600"});
+    std::ofstream(file) << old.pid();
+    start("[check web]\ninterval = 50ms\npid_file = " + file);
+    ASSERT_TRUE(becomes("alive"));
+    std::ofstream(file) << successor.pid();
+    successor.signal(SIGKILL);
+    EXPECT_TRUE(becomes("unhealthy"));
+}
+
+TEST_F(HealthChecks, RestoredPidFileFailsIfListenerEndedWithSuccessor)
+{
+    Process old(net().inside("2", {"sleep", "600"}));
+    std::ofstream(file) << old.pid();
+    start("[check web]\ninterval = 50ms\npid_file = " + file);
+    ASSERT_TRUE(becomes("alive"));
+    run({"mv", file, file + ".old"});
+    Process successor(net().inside(
+        "2", {"python3", "-c",
+              "import os, socket, sys, time; s = socket.create_server(('', 80)); "
+              "print(os.getpid(), file=open(sys.argv[1], 'w'), flush=True); time.sleep(600)",
+              file}));
+    ASSERT_TRUE(await("the successor listens", [&] { return std::ifstream(file).peek() != EOF; }));
+    /* The runner has switched to the successor by its third read of the file. */
+    const int reads = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+    inotify_add_watch(reads, file.c_str(), IN_OPEN);
+    char event[sizeof(inotify_event)];
+    for (int i = 0; i < 3; i++)
+        EXPECT_TRUE(
+            await("the file is read", [&] { return read(reads, event, sizeof(event)) > 0; }));
+    close(reads);
+    successor.signal(SIGKILL);
+    successor.wait_exit();
+    run({"mv", file + ".old", file});
+    EXPECT_TRUE(shows("no longer listens"));
+    run({"touch", file});
+    EXPECT_TRUE(becomes("alive"));
+}
+
+TEST_F(HealthChecks, PgrepDoesNotMatchShellThatRunsIt)
+{
+    start("[check a]\ntimeout = 1m\ncommand = pgrep -f " + file + " || exit 7\n");
+    EXPECT_TRUE(shows("exit code 7"));
 }
 
 TEST_F(HealthChecks, BfdSessionThatIsDownHasAlarmAndMetric)
