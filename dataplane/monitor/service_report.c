@@ -6,6 +6,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/api/word.h"
+#include "ports/control/reports.h"
 #include "ports/control/service_manager.h"
 #include "ports/os/log_event.h"
 #include "ports/os/plain_text.h"
@@ -58,6 +59,7 @@ static void report_status(struct sl_service_report *report, uint64_t now_ns)
     bool is_ready = report->is_ready ||
                     (info.phase == SL_PHASE_MEMBER && info.waits_for[0] == '\0') ||
                     (is_joining && now_ns - report->began_ns >= SL_SERVICE_READY_TIMEOUT_NS);
+    sl_info_redact(&info); /* every local user can read the status */
     format_status(message, sizeof(status), &info);
     sl_utf8_sanitize(status, sizeof(status), message);
     if (is_ready == report->is_ready && strcmp(status, report->status) == 0)

@@ -52,6 +52,7 @@ struct sl_cli {
      */
     void (*load_config)(struct sl_cli *cli);
     bool json;
+    bool is_output_public; /* the output goes to unauthenticated HTTP clients */
     uint32_t timeout_ms;
     /* If not NULL, errors are stored here (SL_CLI_FAILURE_BYTES) instead of being printed. */
     char *failure;

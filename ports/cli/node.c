@@ -124,7 +124,8 @@ static int run_info(struct sl_cli *cli, int argc, char **argv)
     struct sl_node_info info;
     sl_cli_expect_no_arguments(cli, argc, argv);
     json_auto_t *reply = NULL;
-    int code = sl_cli_request(cli, "info", NULL, &reply);
+    int code =
+        sl_cli_request(cli, "info", json_pack("{s:b}", "redact", cli->is_output_public), &reply);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(cli, &stats);
     if (code != SL_CLI_OK)

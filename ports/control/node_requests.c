@@ -35,6 +35,8 @@ static int handle_info(struct sl_call *call)
 {
     struct sl_node_info node = {0};
     const int error = call->node->info(call->node->context, &node);
+    if (!call->is_admin || json_is_true(json_object_get(call->arguments, "redact")))
+        sl_info_redact(&node);
     return error != 0 ? error : sl_call_set_result(call, sl_info_to_json(&node));
 }
 

@@ -362,6 +362,7 @@ int sl_problems_handle_request(struct sl_call *call)
     struct member_scan *scan = call->memory;
     const struct sl_member_query query = {.after_id = call->after, .only_with_problems = true};
     const int error = call->is_first ? node->info(node->context, &scan->info) : 0;
+    sl_info_redact(&scan->info);
     const int count = error != 0 ? error : node->search(node->context, &query, page, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++) {
         call->after = page[i].id;

@@ -195,6 +195,15 @@ void sl_member_from_json(const json_t *json, struct sl_member_info *m)
 
 /* ---- Node ---- */
 
+void sl_info_redact(struct sl_node_info *info)
+{
+    for (struct sl_alarm *alarm = info->alarms; alarm < info->alarms + info->alarm_count; alarm++) {
+        if (strcmp(alarm->kind, "check-failed") ==
+            0) /* the text is "check 'NAME' failed: OUTPUT" */
+            alarm->text[strcspn(alarm->text, ":")] = '\0';
+    }
+}
+
 static json_t *alarms_json(const struct sl_node_info *info)
 {
     json_t *list = json_array();

@@ -40,6 +40,9 @@ void sl_member_from_json(const json_t *json, struct sl_member_info *out);
 json_t *sl_info_to_json(const struct sl_node_info *info);
 void sl_info_from_json(const json_t *json, struct sl_node_info *out);
 
+/** Remove the output of health checks from the alarms, because a root command may print secrets. */
+void sl_info_redact(struct sl_node_info *info);
+
 /* A client's copy of a struct sl_metric. */
 struct sl_control_metric {
     uint64_t value;

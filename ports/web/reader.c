@@ -42,6 +42,7 @@ static void reader_main(const struct sl_cli *from, const struct sl_http_resource
     struct sl_cli cli = *from;
     cli.command = resource->command;
     cli.json = true;
+    cli.is_output_public = true;
     signal(SIGPIPE, SIG_DFL);
     if (dup2(out_fd, STDOUT_FILENO) < 0 || dup2(error_fd, STDERR_FILENO) < 0 ||
         close_range(STDERR_FILENO + 1, ~0u, 0) != 0)

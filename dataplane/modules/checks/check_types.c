@@ -16,8 +16,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "dataplane/platform/sandbox.h"
 #include "lib/api/macros.h"
+#include "ports/dns/seed.h"
 #include "ports/modules/authority/http.h"
 #include "ports/os/clocks.h"
 
@@ -32,6 +32,12 @@
  */
 #define BOOT_MOUNT              "/dev/pts"
 #define BOOT_MOUNT_DELAY_MS_MAX (30 * SECOND_MS)
+
+/*
+ * Default UID and GID of TCP and HTTP checks. Any process of the same user could kill a check, so
+ * this is not `nobody`, but an ID that neither useradd nor systemd allocates. It needs no account.
+ */
+#define CHECK_ID 65530
 
 static int64_t now_ms(clockid_t clock)
 {
@@ -177,7 +183,7 @@ static void become_user(const char *name)
 }
 
 /*
- * Drop privileges before running a check. If switching to the user `nobody` is not permitted, as in
+ * Drop privileges before running a check. If switching to CHECK_ID is not permitted, as in
  * a rootless container, drop only the capabilities.
  */
 static void drop_privileges(const struct sl_check_config *c)
@@ -186,9 +192,9 @@ static void drop_privileges(const struct sl_check_config *c)
     (void)sl_privilege_drop_except(SL_CHECK_CAPABILITIES);
     if (c->user[0] != '\0')
         become_user(c->user);
-    else if (!is_command && setgid(SL_NOBODY) == 0 &&
-             (setgroups(0, NULL) != 0 || setuid(SL_NOBODY) != 0))
-        exit_with_error("cannot become nobody", strerror(errno));
+    else if (!is_command && setgid(CHECK_ID) == 0 &&
+             (setgroups(0, NULL) != 0 || setuid(CHECK_ID) != 0))
+        exit_with_error("cannot switch to the check's user", strerror(errno));
     if (!is_command && sl_privilege_drop_except(0) != 0)
         exit_with_error("cannot drop capabilities", strerror(errno));
 }

@@ -91,6 +91,13 @@ TEST_F(SystemdStatus, StatusShowsFirstAlarmOnOneLine)
     EXPECT_NE(poll_at(101 * S).find("; 2 alarms, the first: nobody"), std::string::npos);
 }
 
+TEST_F(SystemdStatus, StatusOmitsOutputOfFailedCheck)
+{
+    fake_.alarms = {{0, "check-failed", "db", "check 'db' failed: exit code 1: secret", ""}};
+    const std::string status = poll_at(100 * S);
+    EXPECT_EQ(status.substr(status.rfind(": ")), ": check 'db' failed");
+}
+
 TEST_F(SystemdStatus, StalledWorkerStopsWatchdogKeepalives)
 {
     poll_at(100 * S);

@@ -23,6 +23,17 @@ TEST_F(Web, ResponseMatchesCliJson)
     }
 }
 
+TEST_F(Web, OutputOfFailedCheckIsNotServed)
+{
+    fake_.alarms = {{0, "check-failed", "db", "check 'db' failed: exit code 1: secret", ""}};
+    serve();
+    Client client(at_);
+    for (const char *path : {"/v1/info", "/v1/problems"}) {
+        ASSERT_EQ(client.get(path), 200);
+        EXPECT_NE(client.body.find("check 'db' failed\""), std::string::npos) << client.body;
+    }
+}
+
 TEST_F(Web, UnresponsiveListsOnlySuspectAndDead)
 {
     fake_.add_member("lives", SL_ALIVE);

@@ -222,8 +222,8 @@ TEST_F(HealthChecks, TcpAndHttpChecksTrackServerStateWithoutPrivileges)
     EXPECT_TRUE(becomes("alive"));
     server.signal(SIGSTOP);
     const std::string runner = std::to_string(child_of(child_of(node().process().pid())));
-    EXPECT_TRUE(await("the request runs as nobody", [&] {
-        return Process({"pgrep", "-P", runner, "-u", "65534"}).wait_exit() == 0;
+    EXPECT_TRUE(await("the request runs as a user of its own", [&] {
+        return Process({"pgrep", "-P", runner, "-u", "65530"}).wait_exit() == 0;
     }));
     EXPECT_EQ(
         run({"cat", "/proc/" + std::to_string(node().process().pid()) + "/maps"}).find("libcurl"),
