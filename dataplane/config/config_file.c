@@ -3,16 +3,21 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "ports/os/broker.h"
 #include "ports/os/directory_error.h"
+#include "ports/os/process.h"
 
 struct reader {
     const char *path;
     unsigned line;
+    bool is_root_only;
     char section[64];
     char *errbuf;
     size_t errbuf_size;
@@ -93,7 +98,8 @@ static int read_line(struct reader *r, char *text)
     struct sl_config_entry entry = {.section = r->section,
                                     .key = trim_whitespace(text),
                                     .value = unquote(trim_whitespace(equals + 1)),
-                                    .line = r->line};
+                                    .line = r->line,
+                                    .is_root_only = r->is_root_only};
     if (entry.value == NULL) {
         snprintf(r->errbuf, r->errbuf_size,
                  "%s:%u: the value of '%.60s' has an unterminated quote; close it or remove it",
@@ -145,6 +151,22 @@ static int read_lines(struct reader *r, FILE *file)
     return error;
 }
 
+/* Return true if only root can modify the open file, and no other user's symlink leads to it. */
+static bool is_root_only(const char *path, int fd)
+{
+    struct stat file, resolved;
+    if (fstat(fd, &file) != 0 || file.st_uid != 0 ||
+        (file.st_mode & (S_IWOTH | (file.st_gid != 0 ? S_IWGRP : 0))) != 0)
+        return false;
+    const int resolved_fd = sl_privilege_open_trusted_path(path, O_PATH, SL_ANY_USER);
+    if (resolved_fd < 0) /* a pipe has no path to compare */
+        return resolved_fd != -ELOOP && S_ISFIFO(file.st_mode);
+    const bool is_same = fstat(resolved_fd, &resolved) == 0 && resolved.st_dev == file.st_dev &&
+                         resolved.st_ino == file.st_ino;
+    close(resolved_fd);
+    return is_same;
+}
+
 int sl_config_file_read(const char *path, sl_config_entry_fn handler, void *argument, char *errbuf,
                         size_t errbuf_size)
 {
@@ -167,6 +189,7 @@ int sl_config_file_read(const char *path, sl_config_entry_fn handler, void *argu
                 : "specify the file with --config, or create one with `starlingd --print-config`");
         return error;
     }
+    r.is_root_only = is_root_only(path, fileno(file));
     int error = read_lines(&r, file);
     fclose(file);
     return error;

@@ -4,6 +4,7 @@
  * INI-style configuration file parser. A '#' starts a comment at the beginning of a line or after
  * whitespace. option_table.h defines the sections and options. Runs on the control thread.
  */
+#include <stdbool.h>
 #include <stddef.h>
 #include <sys/cdefs.h>
 
@@ -14,7 +15,8 @@ __BEGIN_DECLS
 /* An assignment, or a section header if `key` is NULL. Valid only during the callback. */
 struct sl_config_entry {
     const char *section, *key, *value;
-    unsigned line; /* 1-based */
+    unsigned line;     /* 1-based */
+    bool is_root_only; /* no user but root can have written this assignment */
 };
 
 /* Callback for each entry. To stop parsing, write a message to `errbuf` and return nonzero. */

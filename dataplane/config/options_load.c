@@ -237,10 +237,23 @@ static int store_value(struct loader *loader, int row, const char *value, uint32
     return 0;
 }
 
+/* Return true if the entry names a program that runs outside the sandbox. */
+static bool runs_program(const struct sl_config_entry *entry)
+{
+    return entry->key != NULL && entry->value[0] != '\0' &&
+           (strcmp(entry->key, "command") == 0 || strcmp(entry->key, "program") == 0);
+}
+
 static int handle_entry(void *argument, const struct sl_config_entry *entry, char *errbuf,
                         size_t errbuf_size)
 {
     struct loader *loader = argument;
+    if (runs_program(entry) && geteuid() == 0 && !entry->is_root_only)
+        return set_load_error(loader,
+                              "%s:%u: [%s] %s: root does not run programs from a file that another "
+                              "user can change; make root the owner of the file and of any "
+                              "symbolic link to it, and run `chmod go-w` on it",
+                              loader->config, entry->line, entry->section, entry->key);
     SL_MODULES_WITH (sl_config_modules, has_section, m) {
         char reason[256];
         if (!m->has_section(entry->section))

@@ -51,7 +51,12 @@ spec:
             {{- end }}
             {{- .Values.config | nindent 12 }}
         resources: {{ toJson .Values.webResources }}
+        {{- if .Values.polling }}
+        # A daemon that starts as root runs commands only from a file that root owns.
+        securityContext: {{ include "starling.restricted" . | fromYaml | merge (dict "runAsUser" 0 "runAsNonRoot" false) | toJson }}
+        {{- else }}
         securityContext: {{ include "starling.restricted" . }}
+        {{- end }}
         volumeMounts:
         - {name: account, mountPath: /account, readOnly: true}
         - {name: configuration, mountPath: /etc/starling}

@@ -313,6 +313,20 @@ TEST_F(HealthChecks, ReloadWithUnknownUserChangesNothing)
     EXPECT_FALSE(cluster[0]->reported("down", "n2"));
 }
 
+TEST_F(HealthChecks, ReloadRejectsCommandFromFileThatAnotherUserCanChange)
+{
+    start("");
+    ASSERT_TRUE(becomes("alive"));
+    for (const char *change : {"chown 1 $0", "chmod o+w $0", "chgrp 1 $0; chmod g+w $0",
+                               "mv $0 $1; ln -s $1 $0; chown -h 1 $0"}) {
+        run({"sh", "-ec", change, node().config, file});
+        EXPECT_NE(reload(marker_check()).find("another user can change"), std::string::npos)
+            << change;
+        run({"sh", "-ec", "rm $0; install -m 644 /dev/null $0", node().config});
+    }
+    EXPECT_EQ(reload(marker_check()), "applied:         check.*\n");
+}
+
 TEST_F(HealthChecks, ReloadAddsChangesAndRemovesChecks)
 {
     const std::string first = "[check a]\ntimeout = 1m\ncommand = true\n";
