@@ -19,17 +19,18 @@ CLONE_NEWNET = 0x40000000
 TEMPLATES = pathlib.Path(__file__).resolve().parents[2] / "scripts/chart/templates"
 CHART = "".join(file.read_text(encoding="utf-8") for file in TEMPLATES.iterdir())
 USER, GROUP, FILE_GROUP, MODE = (re.search(rf"{name}: (\d\d+)", CHART)[1] for name in ("runAsUser", "runAsGroup", "fsGroup", "defaultMode"))
+WEB_USER = re.search(r'name: starling-web.*?"runAsUser" (\d+)', CHART, re.S)[1]
 CONFIG = re.search(r"\[security\][^{]*", CHART)[0]
 
 
-def in_pod(program, *words):
+def in_pod(program, *words, user=USER):
     if sys.argv[1] == "--image":
-        return [*sys.argv[2:-1], "run", "--isolation=chroot", f"--user={USER}:{GROUP}", f"--volume={directory}:{directory}", sys.argv[-1],
+        return [*sys.argv[2:-1], "run", "--isolation=chroot", f"--user={user}:{GROUP}", f"--volume={directory}:{directory}", sys.argv[-1],
                 "--", program, *words]
     if not (directory / program).exists():  # the user may not reach the build directory
         shutil.copy(pathlib.Path(sys.argv[1], program), directory)
         (directory / program).chmod(0o755)
-    return ["setpriv", f"--reuid={USER}", f"--regid={GROUP}", f"--groups={FILE_GROUP}", "--no-new-privs",
+    return ["setpriv", f"--reuid={user}", f"--regid={GROUP}", f"--groups={FILE_GROUP}", "--no-new-privs",
             "env", f"RUNTIME_DIRECTORY={directory}/run", f"STATE_DIRECTORY={directory}/run", directory / program, *words]
 
 
@@ -37,6 +38,7 @@ def make_volumes():
     directory.chmod(0o755)
     for name, mode in ("run", 0o2777), ("..data", 0o755):
         (directory / name).mkdir()
+        os.chown(directory / name, 0, int(FILE_GROUP))
         (directory / name).chmod(mode)
     (directory / "node.conf").write_text(CONFIG.replace("/secret", str(directory)))
     (directory / "node.conf").chmod(0o644)
@@ -62,6 +64,9 @@ with tempfile.TemporaryDirectory() as temporary:
             while subprocess.call(in_pod("starling", f"--socket={directory}/run/sock", "health", "--check"), stderr=subprocess.DEVNULL):
                 assert node.poll() is None and time.monotonic() < end, "the node does not start"
                 time.sleep(0.2)
+            for command, status in ("info", 0), ("drain", 1):
+                assert subprocess.call(in_pod("starling", f"--socket={directory}/run/sock", command, user=WEB_USER)) == status, \
+                    "starling-web must have read-only access"
             subprocess.run(in_pod("starling", f"--socket={directory}/run/sock", "leave"), check=True)
             assert node.wait(120) == 0
         finally:

@@ -45,6 +45,8 @@ spec:
             name = {{ .Values.clusterName }}
             [security]
             key_file = /secret/keys
+            [control]
+            admin_group = 65532
             {{- if not (regexMatch `(?m)^\s*memory\b` .Values.config) }}
             [eal]
             memory = 64MiB
@@ -102,7 +104,8 @@ spec:
         {{- end }}
         ports: [{name: metrics, containerPort: 7980}]
         resources: {{ toJson .Values.webResources }}
-        securityContext: {{ include "starling.restricted" . }}
+        # A user other than the daemon's has read-only access to the control socket.
+        securityContext: {{ include "starling.restricted" . | fromYaml | merge (dict "runAsUser" 65533) | toJson }}
         livenessProbe: {httpGet: {path: /v1/openapi.json, port: 7980}, timeoutSeconds: 5}
         readinessProbe: {httpGet: {path: /v1/ready, port: 7980}, periodSeconds: 2, timeoutSeconds: 5}
         volumeMounts:
@@ -113,7 +116,8 @@ spec:
         env:
         - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
         resources: {{ toJson .Values.pruneResources }}
-        securityContext: {{ include "starling.restricted" . }}
+        # Removing members requires control.admin_group.
+        securityContext: {{ include "starling.restricted" . | fromYaml | merge (dict "runAsGroup" 65532) | toJson }}
         volumeMounts:
         - {name: account, mountPath: /account, readOnly: true}
         - {name: run, mountPath: /run, readOnly: true}
