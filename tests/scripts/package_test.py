@@ -159,7 +159,8 @@ class Package(unittest.TestCase):
 
 
 class Upgrade(unittest.TestCase):
-    def run_postinst(self, blocked=(signal.SIGUSR2,), check="exit 0", is_running=True, action="configure", env=None):
+    def run_postinst(self, blocked=(signal.SIGUSR2,), check="exit 0", is_running=True, action="configure", env=None,
+                     command='/usr/sbin/starlingd -c \\\n "my file"'):
         """Runs postinst next to a daemon that blocks these signals. `check` is the body of the new starlingd.
 
         In place of the restart, the script prints "restart" and the unit's drop-ins.
@@ -170,12 +171,14 @@ class Upgrade(unittest.TestCase):
         (root / "old/starlingd").symlink_to("/bin/cat")
         (root / "starlingd").write_text(f"#!/bin/sh\n{check}\n")
         (root / "starlingd").chmod(0o755)
+        (root / "unit").write_text(f"ExecStart=/usr/sbin/starlingd -c default\n# drop-in\nExecStart=\nExecStart={command}\n")
         script = (ROOT / "scripts/debian/starling.postinst").read_text().replace("/run/systemd/system", f"{root}/units")
         script = script.replace("#DEBHELPER#", f"echo restart; find {root}/units -name '*.conf' -exec cat {{}} +")
-        with subprocess.Popen([root / "old/starlingd", "-", "my file"], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL,
+        with subprocess.Popen([root / "old/starlingd", "-", "forged"], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL,
                               preexec_fn=lambda: signal.pthread_sigmask(signal.SIG_SETMASK, blocked)) as daemon:
             pid = daemon.pid if is_running else 0
-            fakes = f"PATH={root}:$PATH; getent() {{ :; }}; groupadd() {{ :; }}; systemctl() {{ echo {pid}; }}\n"
+            fakes = f"PATH={root}:$PATH; getent() {{ :; }}; groupadd() {{ :; }};\n"
+            fakes += f"systemctl() {{ if [ $1 = cat ]; then cat {root}/unit; else echo {pid}; fi; }}\n"
             result = subprocess.run(["sh", "-c", fakes + script, "postinst", action, "0.9.0~1"], text=True,
                                     capture_output=True, env=env)
         self.assertEqual([], os.listdir(root / "units"))
@@ -191,7 +194,14 @@ class Upgrade(unittest.TestCase):
     def test_daemon_keeps_running_if_new_release_rejects_its_options(self):
         result = self.run_postinst(blocked={signal.SIGTERM}, check='printf "<%s>" "$@" >&2; exit 2')
         self.assertEqual(1, result.returncode)
-        self.assertIn("<--check><-><my file>", result.stderr)
+        self.assertIn("<--check><-c><my file>", result.stderr)
+
+    def test_arguments_of_running_daemon_are_ignored(self):
+        self.assertNotIn("forged", self.run_postinst(check='echo "$@"').stdout)
+
+    def test_command_that_only_systemd_can_expand_does_not_block_upgrade(self):
+        for command in ("/usr/sbin/starlingd $OPTIONS", "/usr/sbin/starlingd --node.name=%H", "/bin/nice starlingd"):
+            self.assertIn("not checking", self.run_postinst(check="exit 2", command=command).stderr)
 
     def test_check_does_not_block_rollback(self):
         self.assertEqual(0, self.run_postinst(check="exit 2", action="abort-upgrade").returncode)
