@@ -11,7 +11,7 @@ jobs:
     steps:
       # Install git first, so that the checkout is a real repository.
       - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@34e114876b0b11c390a56381ad16ebd13914f8d5 # v4.3.1
       # The checkout belongs to the runner's user, and the container runs as root.
       - run: git config --global --add safe.directory '*'
       - run: .ci/run
@@ -20,5 +20,5 @@ jobs:
     # Privileged because QEMU must be registered with binfmt_misc to run aarch64 programs.
     container: { image: "debian:12", options: "--privileged" }
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@34e114876b0b11c390a56381ad16ebd13914f8d5 # v4.3.1
       - run: scripts/dev/cross-build --test

@@ -17,7 +17,7 @@ jobs:
     container: { image: "debian:12", options: "--privileged --init" }
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@34e114876b0b11c390a56381ad16ebd13914f8d5 # v4.3.1
         with: { fetch-depth: 0, persist-credentials: false }
       - run: git config --global --add safe.directory '*'
       # Three of the largest simulations fit into the runner's 16 GB of memory.
@@ -25,7 +25,7 @@ jobs:
       - if: ${{ !cancelled() }}
         run: sed 's/^/    /' build/long/results.txt >>"$GITHUB_STEP_SUMMARY"
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
           name: ${{ matrix.part }}
           path: |

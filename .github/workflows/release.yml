@@ -14,23 +14,29 @@ jobs:
     container: { image: "debian:12", options: "--privileged" }
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@34e114876b0b11c390a56381ad16ebd13914f8d5 # v4.3.1
         with: { fetch-depth: 0, persist-credentials: false }
       # The checkout belongs to the runner's user, and the container runs as root.
       - run: git config --global --add safe.directory '*'
       - run: scripts/install-deps --release
       - run: scripts/dev/try-release
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with: { name: release, path: packages/release }
+  # Rebuilds the files of the build job on another runner, so that one compromised job cannot alter them.
   reproducible:
+    needs: build
     runs-on: ubuntu-latest
-    container: { image: "debian:12" }
+    container: { image: "debian:12", options: "--privileged" }
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@34e114876b0b11c390a56381ad16ebd13914f8d5 # v4.3.1
         with: { fetch-depth: 0, persist-credentials: false }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: scripts/test --long reproducible
+      - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
+        with: { name: release, path: packages/release }
+      - run: scripts/install-deps --release
+      - run: scripts/release --verify
   # Only this job sees the signing key. It is unprivileged, builds nothing, and waits for the environment's reviewers.
   publish:
     needs: [check, build, reproducible]
@@ -41,10 +47,10 @@ jobs:
     container: { image: "debian:12" }
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates gh gpg gpg-agent apt-utils
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@34e114876b0b11c390a56381ad16ebd13914f8d5 # v4.3.1
         with: { fetch-depth: 0, persist-credentials: false }
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
         with: { name: release, path: packages/release }
       - name: Import the signing key
         env:

@@ -148,6 +148,19 @@ class Package(unittest.TestCase):
         (self.root / "forgotten.c").touch()
         self.assertIn("clean clone", self.refusal())
 
+    def test_placeholder_contact_stops_final_release_but_not_candidate(self):
+        for version, contact, warns, stops in (("7.0.0-rc1", "a@b.invalid", True, False), ("7.0.0", "a@b.invalid", True, True),
+                                               ("7.0.0", "a@b.org", False, False)):
+            (self.root / "CHANGELOG.md").write_text(f"## {version}\nNotes\n")
+            (self.root / "scripts/addresses.conf").write_text(f"SECURITY_CONTACT={contact}\n")
+            self.commit(version)
+            lines = self.refusal().splitlines()
+            self.assertEqual((warns, stops), ("placeholder" in lines[0], "placeholder" in lines[-1]), lines)
+
+    def test_workflows_pin_actions_by_commit(self):
+        for workflow in (ROOT / ".github/workflows").glob("*.yml"):
+            self.assertNotRegex(workflow.read_text(), r"uses: \S+@(?![0-9a-f]{40}\b)")
+
     def test_docs_contain_installation_steps_used_by_package_test(self):
         (self.out / "srv/starling-apt").mkdir(parents=True)
         script = """ROOT=$1 FRESH=$2; . "$ROOT/scripts/dev/package_test.sh"; on_server() { echo "$*"; }; run_readme_steps"""
