@@ -360,7 +360,10 @@ static __attribute__((noinline)) enum sl_verdict handle_message(struct sl_frame_
     const struct sl_cpu_account account = {&ctx->lane->messages,
                                            MESSAGE_SENDER_PERCENT * SL_CPU_SENDER_PARTS,
                                            sl_sender_quota_key(&ctx->frame->header)};
-    if (sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN || ctx->new_bytes != 0 ||
+    /* Reject before charging, or a holder of the cluster key could spend every member's share. */
+    const bool may_be_forged = (ctx->frame->header.lane & SL_LANE_PAIR) == 0 &&
+                               __atomic_load_n(&ctx->fast->requires_pair_key, __ATOMIC_RELAXED);
+    if (may_be_forged || sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN || ctx->new_bytes != 0 ||
         !sl_frame_ctx_copy_record(ctx, ctx->io->bytes + SL_HEADER_BYTES,
                                   sl_be16_load(ctx->io->bytes + SL_HEADER_BYTES + 2)))
         return sl_frame_ctx_drop(ctx, SL_DROP_MESSAGE_REJECTED);

@@ -155,6 +155,8 @@ TEST(DirectMessage, SigningNodeAcceptsMessagesOnlyWithPairKey)
     EXPECT_EQ(a.Count(SL_EVENT_MESSAGE, "b"), sent);
     EXPECT_EQ(Drops(a, SL_DROP_MESSAGE_REJECTED), 1u);
 
+    /* Let the next message reach the engine's input, where this test can inspect it. */
+    a.node->engine->fast.requires_pair_key = false;
     /* Simulate eviction of the pairwise secret, which forces a fallback to the group key. */
     sl_pairs_wipe(b.node->sealing->node.pairs);
     sl_pair_keys_invalidate(&b.node->sealing->seal.pair_keys);
@@ -166,6 +168,25 @@ TEST(DirectMessage, SigningNodeAcceptsMessagesOnlyWithPairKey)
     EXPECT_EQ(a.Count(SL_EVENT_MESSAGE, "b"), sent + 1);
     for (const RecordedEvent &seen : a.events)
         EXPECT_EQ(seen.is_sender_verified, seen.type == SL_EVENT_MESSAGE);
+}
+
+TEST(DirectMessage, ForgeriesUnderClusterKeyAreNotChargedToMessageBudget)
+{
+    Network network;
+    Host a(network, "a", 1), b(network, "b", 2);
+    const Credentials of_a("a", 1, 1800000000), of_b("b", 2, 1800000000);
+    const std::string keys = "AES-128-GCM " + std::string(64, '1');
+    of_a.ApplyTo(a.options);
+    of_b.ApplyTo(b.options);
+    a.options.keys = b.options.keys = keys.c_str();
+    a.Start();
+    b.Start({&a});
+    ASSERT_TRUE(network.Until([&] { return Send(b, IdOf(a), 1) == 0; }));
+    for (int i = 0; i < 2000; i++)
+        Forge(b, a, IdOf(a), 520);
+    network.Run(10);
+    EXPECT_EQ(Drops(a, SL_DROP_MESSAGE_REJECTED), 2000u);
+    EXPECT_EQ(Drops(a, SL_DROP_MESSAGE_RATE), 0u);
 }
 
 TEST(DirectMessage, FloodIsRateLimitedAndDoesNotBlockJoin)

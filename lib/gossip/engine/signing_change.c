@@ -73,6 +73,7 @@ static uint64_t scan_interval_ns(const struct sl_engine *e)
 static void enforce_signing(struct sl_engine *e)
 {
     sl_evidence_configure(&e->evidence, e->config.credentials, false);
+    __atomic_store_n(&e->fast.requires_pair_key, e->config.keys.count > 0, __ATOMIC_RELAXED);
     sl_suspicion_restart(e, SL_ZONES_MAX);
 }
 

@@ -129,6 +129,7 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
         .cluster_id = e->cluster.id,
         .signed_update_if_equal =
             SL_RECORDS_UPDATE_IF_EQUAL | (is_permissive ? 1u << SL_RECORD_ALIVE : 0),
+        .requires_pair_key = e->evidence.is_signed && e->config.keys.count > 0,
         .boot_salt = sl_random_next(&e->random),
         .frame_bytes = e->config.frame_bytes,
         .unreachable_zones = e->fast.unreachable_zones,

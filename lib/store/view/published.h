@@ -83,6 +83,8 @@ struct sl_fast {
      * has it as a seed. Load relaxed.
      */
     bool is_rejoin_disabled;
+    /* Encryption is on and signing is enforced, so messages need a pair key. Load relaxed. */
+    bool requires_pair_key;
 };
 
 /**
