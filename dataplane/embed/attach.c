@@ -693,16 +693,24 @@ static int configure_node(struct sl_dpdk *d, struct attachment *a)
     return rc;
 }
 
+static bool has_zero_padding(const struct sl_dpdk_route *route)
+{
+    return memcmp(route->reserved, &(uint64_t){0}, sizeof(route->reserved)) == 0;
+}
+
 static int copy_options(struct attachment *a, const struct sl_dpdk_options *options)
 {
-    if (!SL_SIZED_LOAD(&a->options, options, 0, second))
-        return sl_node_fail_einval(a->errbuf, SL_SIZE_ERROR("options.", "sl_dpdk_options"));
+    if (!SL_SIZED_LOAD_PADDED(&a->options, options, 0, second))
+        return sl_node_fail_einval(a->errbuf, SL_PADDED_ERROR("options.", "sl_dpdk_options"));
     if (options->second != NULL) {
-        if (!SL_SIZED_LOAD(&a->second, options->second, 0, first_queue))
+        if (!SL_SIZED_LOAD_PADDED(&a->second, options->second, 0, first_queue))
             return sl_node_fail_einval(a->errbuf,
-                                       SL_SIZE_ERROR("options.second->", "sl_dpdk_second_port"));
+                                       SL_PADDED_ERROR("options.second->", "sl_dpdk_second_port"));
         a->options.second = &a->second;
     }
+    if (!has_zero_padding(&a->options.v4) || !has_zero_padding(&a->options.v6) ||
+        !has_zero_padding(&a->second.route))
+        return sl_node_fail_einval(a->errbuf, "the reserved field of each route must be zero");
     return check_dpdk_options(&a->options, a->errbuf);
 }
 

@@ -158,17 +158,19 @@ void sl_node_read_stats(const struct sl_node *node, const struct sl_engine *engi
         stats->keys = sl_key_store_stats(node->sealing);
 }
 
-unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, unsigned count)
+int sl_node_counters(const struct sl_node *node, struct sl_counter *out, unsigned count)
 {
     SL_NODE_LOCK(node);
     struct sl_node_stats stats;
     struct listing to = {.out = out, .capacity = out != NULL ? count : 0};
     const struct sl_engine *engine = sl_node_engine(node);
-    if (engine == NULL || (to.capacity > 0 && (to.size = SL_SIZE_OF(out, value)) == 0))
+    if (engine == NULL)
         return 0;
+    if (to.capacity > 0 && (to.size = SL_SIZE_OF(out, value)) == 0)
+        return -EINVAL;
     sl_node_read_stats(node, engine, &stats);
     sl_metrics_foreach(&stats, append_counter, &to);
-    return to.count;
+    return (int)to.count;
 }
 
 /* ---- Handles ---- */

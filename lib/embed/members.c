@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/starling/members.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "lib/api/planes.h"
@@ -95,8 +96,8 @@ bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *o
     return true;
 }
 
-unsigned sl_node_members(const struct sl_node *node, uint64_t after_id, struct sl_member *out,
-                         unsigned count)
+int sl_node_members(const struct sl_node *node, uint64_t after_id, struct sl_member *out,
+                    unsigned count)
 {
     SL_NODE_LOCK(node);
     struct sl_view_range range;
@@ -104,7 +105,9 @@ unsigned sl_node_members(const struct sl_node *node, uint64_t after_id, struct s
     unsigned found = 0;
     const struct sl_engine *engine = sl_node_engine(node);
     const size_t size = count > 0 ? SL_SIZE_OF(out, is_up_in) : 0;
-    if (engine == NULL || size == 0 || after_id == UINT64_MAX)
+    if (count > 0 && size == 0)
+        return -EINVAL;
+    if (engine == NULL || after_id == UINT64_MAX)
         return 0;
     sl_view_range_begin(&range, sl_engine_view(engine), after_id + 1, UINT64_MAX);
     while (found < count && sl_view_range_next(&range, &item)) {
@@ -112,7 +115,7 @@ unsigned sl_node_members(const struct sl_node *node, uint64_t after_id, struct s
         fill_member(engine, item.id, item.word, item.cold, &member);
         sl_sized_store(out, size, found++, &member);
     }
-    return found;
+    return (int)found;
 }
 
 uint64_t sl_node_view_version(const struct sl_node *node)

@@ -176,8 +176,8 @@ int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_o
     memset(copy, 0, sizeof(*copy));
     if (options == NULL)
         return sl_node_fail_einval(errbuf, "argument 'options' must not be NULL");
-    if (!SL_SIZED_LOAD(copy, options, 0, is_insecure))
-        return sl_node_fail_einval(errbuf, SL_SIZE_ERROR("options.", "sl_node_options"));
+    if (!SL_SIZED_LOAD_PADDED(copy, options, 0, is_insecure))
+        return sl_node_fail_einval(errbuf, SL_PADDED_ERROR("options.", "sl_node_options"));
     return 0;
 }
 

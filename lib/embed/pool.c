@@ -206,7 +206,7 @@ static int alloc_tables(struct sl_pool *pool)
 static int parse_options(struct sl_pool *pool, const struct sl_pool_options *options)
 {
     struct sl_pool_options o = {0};
-    if (options != NULL && !SL_SIZED_LOAD(&o, options, 0, include_self))
+    if (options != NULL && !SL_SIZED_LOAD_PADDED(&o, options, 0, include_self))
         return -EINVAL;
     pool->has_self = o.include_self;
     pool->has_fallback = o.fallback;
@@ -333,7 +333,8 @@ int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, 
     if (list == pool->settled)
         list++;
     for (unsigned i = 0; i < count; i++) {
-        (void)SL_SIZED_LOAD(&list->members[i], members, i, is_self);
+        if (!SL_SIZED_LOAD_PADDED(&list->members[i], members, i, is_self))
+            return -EINVAL;
         if (i > 0 && list->members[i].id <= list->members[i - 1].id)
             return -EINVAL;
     }
@@ -491,14 +492,16 @@ static unsigned rank_members(const struct sl_pool_list *list, uint64_t hash, str
     return (unsigned)(last - ranks) + 1;
 }
 
-unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_pool_member *out,
-                           unsigned count)
+int sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_pool_member *out,
+                      unsigned count)
 {
     SL_NODE_LOCK(get_pool_node(pool));
     const struct sl_pool_view *view = get_view_under_lock(pool);
     const struct sl_pool_member *first = pick_by_hash(view, hash);
     const size_t size = count > 0 ? SL_SIZE_OF(out, is_self) : 0;
-    if (first == NULL || size == 0)
+    if (count > 0 && size == 0)
+        return -EINVAL;
+    if (first == NULL || count == 0)
         return 0;
     struct rank *ranks = (struct rank *)out;
     ranks[0] = (struct rank){UINT64_MAX, first};
@@ -509,23 +512,23 @@ unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_
      */
     for (unsigned i = found; i-- > 0;)
         sl_sized_store(out, size, i, ranks[i].member);
-    return found;
+    return (int)found;
 }
 
-unsigned sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out, unsigned capacity)
+int sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out, unsigned capacity)
 {
     SL_NODE_LOCK(get_pool_node(pool));
     const struct sl_pool_view *view = get_view_under_lock(pool);
     if (view == NULL)
         return 0;
     if (out == NULL || capacity == 0)
-        return view->list->count;
+        return (int)view->list->count;
     const size_t size = SL_SIZE_OF(out, is_self);
     if (size == 0)
-        return 0;
+        return -EINVAL;
     for (uint32_t i = 0; i < view->list->count && i < capacity; i++)
         sl_sized_store(out, size, i, &view->list->members[i]);
-    return view->list->count;
+    return (int)view->list->count;
 }
 
 /* ---- Handling of unresponsive members ---- */
@@ -692,7 +695,8 @@ static bool scan_batch(struct sl_pool *pool, const struct sl_engine *engine)
     struct sl_member members[STEP_MEMBERS];
     members[0].size_bytes = sizeof(members[0]);
     uint32_t budget = 4 * STEP_MEMBERS;
-    const unsigned found = sl_node_members(pool->node, pool->work.after_id, members, STEP_MEMBERS);
+    const unsigned found =
+        (unsigned)sl_node_members(pool->node, pool->work.after_id, members, STEP_MEMBERS);
     for (unsigned i = 0; i < found; i++) {
         if (!scan_missing_members(pool, members[i].id, &budget))
             return false;

@@ -26,6 +26,12 @@ __BEGIN_DECLS
 #define SL_SIZED_LOAD(copy, array, index, last) \
     sl_sized_load(copy, sizeof(*(copy)), array, SL_SIZE_OF(array, last), index)
 
+/** Like SL_SIZED_LOAD(), but also evaluate to false unless the field `reserved` is zero, so that a
+ * later version can give it a meaning. */
+#define SL_SIZED_LOAD_PADDED(copy, array, index, last) \
+    (SL_SIZED_LOAD(copy, array, index, last) &&        \
+     memcmp((copy)->reserved, &(uint64_t){0}, sizeof((copy)->reserved)) == 0)
+
 size_t sl_sized_get_valid_size(const void *object, size_t min_size, size_t max_size);
 bool sl_sized_load(void *copy, size_t copy_size, const void *array, size_t size, size_t index);
 
@@ -40,5 +46,8 @@ static inline void sl_sized_store(void *array, size_t size, size_t index, const 
 /** The error message for an invalid size. Both arguments are string literals. */
 #define SL_SIZE_ERROR(path, type) \
     path "size_bytes is not sizeof(struct " type "), or is from a later version"
+
+/** The error message for a failure of SL_SIZED_LOAD_PADDED(). */
+#define SL_PADDED_ERROR(path, type) SL_SIZE_ERROR(path, type) ", or a reserved field is not zero"
 
 __END_DECLS

@@ -142,9 +142,10 @@ bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *m
  *   Number of elements in the output array.
  * @return
  *   The number of members copied. If it is less than @p capacity, this is the last page.
+ *   The result is -EINVAL if the output array or its `size_bytes` is invalid.
  */
-unsigned sl_node_members(const struct sl_node *node, uint64_t after_id, struct sl_member *members,
-                         unsigned capacity);
+int sl_node_members(const struct sl_node *node, uint64_t after_id, struct sl_member *members,
+                    unsigned capacity);
 
 /**
  * Get the version of the node's view, to find out whether your own tables need rebuilding.

@@ -439,9 +439,9 @@ struct sl_counter {
  *   Number of elements in the output array.
  * @return
  *   The number of counters, which can exceed @p capacity.
+ *   The result is -EINVAL if the output array or its `size_bytes` is invalid.
  */
-unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *counters,
-                          unsigned capacity);
+int sl_node_counters(const struct sl_node *node, struct sl_counter *counters, unsigned capacity);
 
 /**
  * Dequeue the next event. Do not call this function if an event callback is set.

@@ -271,9 +271,9 @@ static inline bool sl_owner_may_serve(const uint64_t *deadline, uint64_t now_ns)
  *   Number of elements in the output array.
  * @return
  *   The number of groups, which can exceed @p capacity.
+ *   The result is -EINVAL if the output array or its `size_bytes` is invalid.
  */
-unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *reports,
-                       unsigned capacity);
+int sl_owner_list(const struct sl_node *node, struct sl_owner_report *reports, unsigned capacity);
 
 /**
  * Set or clear a blocker. While a group has one, this node hands it over and does not request it.

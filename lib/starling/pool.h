@@ -233,9 +233,10 @@ uint64_t sl_pool_pick_id(const struct sl_pool *pool, uint64_t hash);
  *   Number of members to select.
  * @return
  *   The number of members copied, which is less than @p count if the pool is smaller.
+ *   The result is -EINVAL if the output array or its `size_bytes` is invalid.
  */
-unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash,
-                           struct sl_pool_member *members, unsigned count);
+int sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_pool_member *members,
+                      unsigned count);
 
 /**
  * Look up a pool member by IP address.
@@ -261,9 +262,9 @@ const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
  *   Number of elements in the output array.
  * @return
  *   The number of members in the pool, which can exceed @p capacity.
+ *   The result is -EINVAL if the output array or its `size_bytes` is invalid.
  */
-unsigned sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *members,
-                         unsigned capacity);
+int sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *members, unsigned capacity);
 
 #ifdef __cplusplus
 }

@@ -382,8 +382,8 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out
     struct sl_secret_memory memory;
     struct sl_agent_options copy;
     *out = NULL;
-    if (!SL_SIZED_LOAD(&copy, options, 0, is_insecure))
-        return sl_node_fail_einval(errbuf, SL_SIZE_ERROR("options.", "sl_agent_options"));
+    if (!SL_SIZED_LOAD_PADDED(&copy, options, 0, is_insecure))
+        return sl_node_fail_einval(errbuf, SL_PADDED_ERROR("options.", "sl_agent_options"));
     if (sl_secret_memory_alloc(&memory, sizeof(**out)) != 0)
         return sl_node_fail_nomem(errbuf);
     struct sl_agent *agent = *out = memory.addr;

@@ -82,7 +82,7 @@ func (n *Node) Members() []Member {
 	const pageSize = 64
 	page := [pageSize]C.struct_sl_member{{size_bytes: C.sizeof_struct_sl_member}}
 	var members []Member
-	for count := C.uint(pageSize); count == pageSize; {
+	for count := C.int(pageSize); count == pageSize; {
 		n.mu.Lock()
 		count = C.sl_node_members(n.node, page[pageSize-1].id, &page[0], pageSize)
 		n.mu.Unlock()

@@ -67,7 +67,7 @@ static void write_keys(const struct sl_node *node, const struct sl_member *membe
 static void write_members(const struct sl_node *node, bool list_keys)
 {
     struct sl_member members[MAX_MEMBERS] = {{.size_bytes = sizeof(members[0])}};
-    const unsigned count = sl_node_members(node, 0, members, MAX_MEMBERS);
+    const unsigned count = (unsigned)sl_node_members(node, 0, members, MAX_MEMBERS);
     for (unsigned i = 0; i < count; i++) {
         if (list_keys)
             write_keys(node, &members[i]);

@@ -6,6 +6,7 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <starling/agent.h>
+#include <starling/owner.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -152,6 +153,28 @@ TEST(Agent, SeedWaitsForDnsBeforeBootstrapping)
     EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::seconds(1));
 }
 
+TEST(Agent, RejectsNonzeroReservedBytes)
+{
+    Agent a("a");
+    a.options.reserved[0] = 1;
+    EXPECT_EQ(a.Start(), -EINVAL);
+}
+
+TEST(Agent, ListFunctionsRejectOutputWithoutSize)
+{
+    Agent a("a");
+    ASSERT_EQ(a.Start(), 0) << a.errbuf;
+    sl_member member = {};
+    sl_counter counter = {};
+    sl_owner_report report = {};
+    sl_pool_member picked = {};
+    for (int rc :
+         {sl_node_members(a.Node(), 0, &member, 1), sl_node_counters(a.Node(), &counter, 1),
+          sl_owner_list(a.Node(), &report, 1), sl_pool_members(a.Pool(), &picked, 1),
+          sl_pool_pick_many(a.Pool(), 1, &picked, 1)})
+        EXPECT_EQ(rc, -EINVAL);
+}
+
 TEST(Agent, SeedWithoutPortUsesListenPort)
 {
     Agent a("a"), b("b");
@@ -283,7 +306,7 @@ TEST(Agent, PoolsAreEmptyAfterStopAndDestroyedWithAgent)
     EXPECT_EQ(sl_pool_destroy(middle), 0);
     EXPECT_EQ(sl_pool_refresh(first), 0);
     sl_pool_member picked[2] = {Sized<sl_pool_member>()};
-    ASSERT_EQ(sl_pool_pick_many(first, 1, picked, 2), 1u);
+    ASSERT_EQ(sl_pool_pick_many(first, 1, picked, 2), 1);
     EXPECT_TRUE(picked[0].is_self);
     sl_agent_stop(a.agent, 0);
     EXPECT_EQ(sl_pool_pick(last, 1), nullptr);

@@ -7,7 +7,7 @@ static uint64_t Counter(const Host &host, const std::string &name, const std::st
 {
     std::vector<struct sl_counter> all(sl_node_counters(host.node, nullptr, 0),
                                        Sized<sl_counter>());
-    EXPECT_EQ(all.size(), sl_node_counters(host.node, all.data(), (unsigned)all.size()));
+    EXPECT_EQ((int)all.size(), sl_node_counters(host.node, all.data(), (unsigned)all.size()));
     for (const struct sl_counter &one : all) {
         if (name == one.name && item == one.item)
             return one.value;

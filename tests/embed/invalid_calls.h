@@ -60,11 +60,11 @@ inline void ExpectNullRefused(struct sl_node *node, struct sl_pool *pool, uint64
           sl_node_get(node, id, "k", nullptr, 1), sl_node_get_number(node, id, nullptr, &number),
           sl_node_get_number(node, id, "k", nullptr), sl_node_send_event(node, 0, nullptr, "", 0),
           sl_node_send_event(node, 0, "e", nullptr, 1), sl_pool_create(node, nullptr, nullptr),
-          sl_pool_restore(pool, nullptr, 1)})
+          sl_pool_restore(pool, nullptr, 1), sl_node_members(node, 0, nullptr, 1),
+          sl_pool_pick_many(pool, 1, nullptr, 1)})
         EXPECT_EQ(-EINVAL, rc);
-    EXPECT_FALSE(sl_node_member(node, id, nullptr) || sl_node_members(node, 0, nullptr, 1) ||
-                 sl_node_member_id(node, nullptr) || sl_pool_pick_many(pool, 1, nullptr, 1) ||
+    EXPECT_FALSE(sl_node_member(node, id, nullptr) || sl_node_member_id(node, nullptr) ||
                  sl_pool_find(pool, nullptr));
-    EXPECT_GT(sl_node_counters(node, nullptr, 1), 0u);
+    EXPECT_GT(sl_node_counters(node, nullptr, 1), 0);
     EXPECT_EQ(id, sl_pool_pick_id(pool, 1));
 }

@@ -30,6 +30,7 @@ TEST(EmbeddedOptions, ErrorNamesInvalidOption)
              o->size_bytes = offsetof(struct sl_node_options, send_ecmp);
          }},
         {"later version", "later version", [](struct sl_node_options *o) { o->size_bytes += 8; }},
+        {"reserved byte", "reserved", [](struct sl_node_options *o) { o->reserved[6] = 1; }},
         {"no cluster", "cluster", [](struct sl_node_options *o) { o->cluster = nullptr; }},
         {"long cluster", "cluster", [](struct sl_node_options *o) { o->cluster = TOO_LONG; }},
         {"long name", "name", [](struct sl_node_options *o) { o->name = TOO_LONG; }},
@@ -79,7 +80,7 @@ TEST(EmbeddedOptions, AcceptsMaximumLengthNames)
     host.options.cluster = host.options.zone = host.options.name;
     host.Start();
     auto member = Sized<sl_member>();
-    ASSERT_EQ(1u, sl_node_members(host.node, 0, &member, 1));
+    ASSERT_EQ(1, sl_node_members(host.node, 0, &member, 1));
     EXPECT_EQ(host.name, member.name);
     EXPECT_EQ(host.name, member.zone);
 }

@@ -65,7 +65,7 @@ struct Member : Host {
     std::string Reason() const
     {
         auto report = Sized<sl_owner_report>();
-        EXPECT_EQ(sl_owner_list(node, &report, 1), 1u);
+        EXPECT_EQ(sl_owner_list(node, &report, 1), 1);
         return sl_owner_reason_name(report.reason);
     }
 

@@ -388,7 +388,7 @@ TEST(MemberPool, MappingMatchesTestVectors)
             members[i].id = i + 1;
         ASSERT_EQ(0, sl_pool_restore(pool.pool, members.data(), v.members));
         ASSERT_EQ(1, Refresh(pool.pool));
-        ASSERT_EQ(3u, sl_pool_pick_many(pool.pool, 1, members.data(), 3));
+        ASSERT_EQ(3, sl_pool_pick_many(pool.pool, 1, members.data(), 3));
         for (unsigned i = 0; i < 3; i++)
             EXPECT_EQ(v.replicas[i], members[i].id);
         uint64_t digest = 0;

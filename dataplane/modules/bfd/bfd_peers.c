@@ -45,9 +45,9 @@ static int load_peers(const struct sl_dpdk_options *o, struct sl_dpdk_bfd_peer *
         (o->bfd_interval_ns < INTERVAL_NS_MIN || o->bfd_interval_ns > INTERVAL_NS_MAX))
         return sl_node_fail_einval(errbuf, "options.bfd_interval_ns must be between 1 ms and 10 s");
     for (uint32_t i = 0; i < o->bfd_peer_count; i++) {
-        if (!SL_SIZED_LOAD(&peers[i], o->bfd_peers, i, address))
-            return sl_node_fail_einval(errbuf,
-                                       SL_SIZE_ERROR("options.bfd_peers[0].", "sl_dpdk_bfd_peer"));
+        if (!SL_SIZED_LOAD_PADDED(&peers[i], o->bfd_peers, i, address))
+            return sl_node_fail_einval(
+                errbuf, SL_PADDED_ERROR("options.bfd_peers[0].", "sl_dpdk_bfd_peer"));
         if (peers[i].name == NULL)
             return sl_node_fail_einval(errbuf, "every peer in options.bfd_peers must have a name");
         if (check_source_address(o->node, &peers[i], errbuf) != 0)

@@ -12,25 +12,25 @@ const uint64_t *sl_owner_deadline(const struct sl_node *node, uint32_t group)
 {
     static const uint64_t never = 0;
     const struct sl_engine *engine = sl_node_engine(node);
-    return engine != NULL && group < sl_owner_list(node, NULL, 0)
+    return engine != NULL && group < (uint32_t)sl_owner_list(node, NULL, 0)
                ? sl_ownership_deadline(engine, group)
                : &never;
 }
 
-unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, unsigned count)
+int sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, unsigned count)
 {
     SL_NODE_LOCK(node);
     struct sl_owner_report all[SL_OWNER_GROUPS_MAX];
     const struct sl_engine *engine = sl_node_engine(node);
     const unsigned groups = engine != NULL ? sl_ownership_list(engine, all) : 0;
     if (out == NULL || count == 0)
-        return groups;
+        return (int)groups;
     const size_t size = SL_SIZE_OF(out, standbys);
     if (size == 0)
-        return 0;
+        return -EINVAL;
     for (unsigned i = 0; i < count && i < groups; i++)
         sl_sized_store(out, size, i, &all[i]);
-    return groups;
+    return (int)groups;
 }
 
 int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t reason,

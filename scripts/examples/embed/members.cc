@@ -14,9 +14,9 @@ static void print(const sl_node *node)
     sl_member members[64] = {};
     members[0].size_bytes = sizeof(members[0]);
     uint64_t last_id = 0;
-    for (unsigned found = 64; found == 64;) {
+    for (int found = 64; found == 64;) {
         found = sl_node_members(node, last_id, members, 64);
-        for (unsigned i = 0; i < found; i++)
+        for (int i = 0; i < found; i++)
             std::cout << members[i].name << (members[i].is_up ? " up  " : " down  ");
         last_id = found > 0 ? members[found - 1].id : last_id;
     }
