@@ -55,6 +55,9 @@ struct sl_certificate {
     uint8_t signature[SL_SIGNATURE_BYTES];
 };
 
+/* A certificate is valid from this many seconds before it was issued, to allow for clock skew. */
+#define SL_CERTIFICATE_BACKDATE_S 86400u
+
 struct sl_credentials {
     uint8_t key[SL_PUBLIC_KEY_BYTES]; /* this node's public key */
     /*

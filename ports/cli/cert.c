@@ -145,7 +145,7 @@ static int run_sign(const struct sl_cli *cli, const char *path, const struct req
     if (code != SL_CLI_OK)
         return code;
     uint32_t now_s = (uint32_t)time(NULL);
-    c.certificate.from_s = now_s - DAY_S; /* backdate to allow for clock skew */
+    c.certificate.from_s = now_s - SL_CERTIFICATE_BACKDATE_S;
     c.certificate.until_s = now_s + request->days * DAY_S;
     sl_ed25519_key_from_seed(&key, authority.seed);
     sl_credential_sign(&c, &key);

@@ -219,7 +219,8 @@ class Injector:
     @fault(NODES)
     def revoke(self, seconds, node):
         with self.locks["policy", node], self.declared("revoke", [node]):
-            if self.lab.commit_policy(f"revoke {node} --reason test"):
+            # A revocation with an end leaves the node's certificate valid.
+            if self.lab.commit_policy(f"revoke {node} --until 24h --reason test"):
                 self.history.record("exclude", node=node, reason="revoked")
             time.sleep(seconds)
             self.history.record("include", node=node, reason="revoked")

@@ -318,12 +318,13 @@ class Readmission : public LanCluster
 {
   protected:
     /* Delivers a signed policy record about n3 to n1. */
-    void Decide(uint8_t operation, uint64_t revision)
+    void Decide(uint8_t operation, uint64_t revision, uint32_t cutoff_s = 0)
     {
         const sl_cluster cluster = sl_cluster_from_name("test");
         uint8_t record[SL_STATE_BYTES_MAX];
         sl_policy policy = {};
         policy.revision = revision;
+        policy.from_s = cutoff_s;
         policy.operation = operation;
         ASSERT_TRUE(sl_policy_set_member_key(&policy, &cluster, "n3", 2));
         ASSERT_TRUE(sl_policy_sign(&policy, &cluster, &At(1).credentials.authority_key));
@@ -333,6 +334,38 @@ class Readmission : public LanCluster
 };
 
 INSTANTIATE_TEST_SUITE_P(Signing, Readmission, testing::Values(true));
+
+TEST_P(Readmission, OldCertificateStaysRevokedUntilRenewed)
+{
+    const auto is_up = [&] { return At(1).Sees(At(3)) || At(2).Sees(At(3)) || At(3).Sees(At(3)); };
+    Form(3, {1, 2});
+    Decide(SL_POLICY_REVOKE, 1);
+    network.Run(5000);
+    Decide(SL_POLICY_ALLOW, 2, kEpochS);
+    EXPECT_FALSE(network.Until(is_up, 20000));
+    const Credentials renewed("n3", 3, kEpochS + 10);
+    ASSERT_EQ(0, sl_node_set_certificate(At(3).node, renewed.texts[2].c_str(), nullptr));
+    EXPECT_TRUE(MergesWithin(20000));
+}
+
+TEST_P(Readmission, StolenCertificateDoesNotDisplaceRebuiltHost)
+{
+    Form(3, {1, 2});
+    Decide(SL_POLICY_ALLOW, 2, kEpochS - 5);
+    network.Run(2000);
+    EXPECT_EQ(At(2).Count(SL_EVENT_MEMBER_DOWN, "n3"), 1u) << "even if it missed the revocation";
+    const Credentials rebuilt("n3", 33, kEpochS + 5);
+    rebuilt.ApplyTo(At(3).options);
+    Start(3, {1, 2});
+    ASSERT_TRUE(MergesWithin(5000));
+    At(4).options.name = "n3";
+    At(3).credentials.ApplyTo(At(4).options);
+    Start(4, {1, 2});
+    EXPECT_FALSE(network.Until([&] { return !At(1).Sees(At(3)) || !At(3).Sees(At(3)); }, 20000));
+    At(3).Kill();
+    network.Run(40000);
+    EXPECT_FALSE(At(1).Sees(At(3)));
+}
 
 TEST_P(Readmission, RevokedMemberStaysOutAcrossPeerRestartsUntilAllowedAgain)
 {

@@ -138,6 +138,17 @@ static void strip_signature(struct sl_record *record)
     record->identity.signed_last = (struct sl_signed){.tail_bytes = 0};
 }
 
+static bool is_rejected_by_module(const struct sl_engine *e, const struct sl_record *record)
+{
+    if (record->type != SL_RECORD_ALIVE || !e->evidence.is_certified)
+        return false;
+    SL_MODULES_WITH (sl_modules, rejects_claim, m) {
+        if (m->rejects_claim(e, record))
+            return true;
+    }
+    return false;
+}
+
 /* Return false if the record is malformed. */
 static bool merge_record(struct sl_engine *e, const struct sl_member_source *source,
                          const struct sl_record_prefix *prefix)
@@ -157,6 +168,10 @@ static bool merge_record(struct sl_engine *e, const struct sl_member_source *sou
         return true;
     if (!sl_record_next(&cursor, &record, &error))
         return false;
+    if (is_rejected_by_module(e, &record)) {
+        sl_engine_count_drop(e, SL_DROP_DENIED);
+        return true;
+    }
     if (has_stronger_credentials(e, &record))
         __atomic_store_n(&e->detect->reachability.has_signing_peers, true, __ATOMIC_RELAXED);
     if (!e->evidence.keeps_signatures)

@@ -28,6 +28,7 @@ __BEGIN_DECLS
 struct sl_config;
 struct sl_engine;
 struct sl_input;
+struct sl_record;
 struct sl_items_change;
 struct sl_items_shared;
 struct sl_service_command;
@@ -53,6 +54,8 @@ struct sl_module {
     bool (*consume_frame)(struct sl_engine *e, const struct sl_input *input);
     /* Return true to consume an ACK that replies to one of the module's own PINGs. */
     bool (*consume_ack)(struct sl_engine *e, const struct sl_input *input);
+    /* Return true to drop an ALIVE record whose signature and certificate are correct. */
+    bool (*rejects_claim)(const struct sl_engine *e, const struct sl_record *claim);
     /* Called after the engine has processed a frame. */
     void (*after_frame)(struct sl_engine *e, const struct sl_input *input);
     /* Return true to force a kv gossip round every SL_PIGGYBACK_INTERVAL_NS, even when idle. */

@@ -235,6 +235,7 @@ const struct sl_module sl_authority_module = {
     .create = create_module,
     .start = start_module,
     .fire = on_timer,
+    .rejects_claim = sl_revocations_reject_claim,
     .after_frame = after_frame,
     .key_changed = sl_heartbeats_on_key_changed,
 };

@@ -116,6 +116,25 @@ static bool has_valid_key(const struct sl_policy *policy)
                       : strip_key_prefix(policy, MEMBER_PREFIX, &left) != NULL;
 }
 
+static bool is_permanent_revocation(const struct sl_policy *policy)
+{
+    return policy->operation == SL_POLICY_REVOKE && policy->until_s == 0;
+}
+
+void sl_policy_inherit_cutoff(struct sl_policy *policy, const struct sl_policy *replaced,
+                              uint64_t now_s)
+{
+    /* A permanent revocation has no start, so that it holds whatever a node's clock shows. */
+    if (policy->operation == SL_POLICY_SET || is_permanent_revocation(policy))
+        return;
+    const uint64_t revoked_s = replaced->revision < now_s ? replaced->revision : now_s;
+    uint32_t cutoff_s = replaced->from_s;
+    if (is_permanent_revocation(replaced) && revoked_s >= SL_CERTIFICATE_BACKDATE_S)
+        cutoff_s = (uint32_t)(revoked_s + 1 - SL_CERTIFICATE_BACKDATE_S);
+    if (cutoff_s > policy->from_s)
+        policy->from_s = cutoff_s;
+}
+
 /* ---- the record ---- */
 
 static bool is_valid_policy(const struct sl_policy *policy)

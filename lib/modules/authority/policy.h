@@ -38,6 +38,14 @@ bool sl_policy_is_member_key(const char *key, uint32_t key_bytes);
 uint64_t sl_policy_member_id(const struct sl_policy *policy, const struct sl_cluster *cluster);
 
 /*
+ * Keep the certificates that `replaced` has revoked invalid under its successor, by raising
+ * policy->from_s. A revocation without an end covers all certificates issued up to its revision,
+ * which is a Unix time. A revocation with an end only suspends the member.
+ */
+void sl_policy_inherit_cutoff(struct sl_policy *policy, const struct sl_policy *replaced,
+                              uint64_t now_s);
+
+/*
  * Encode the record in at most SL_STATE_BYTES_MAX bytes. Return its length, or 0 if it is invalid
  * or does not fit.
  */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/authority/revocations.h"
 
+#include "lib/crypto/sign/signature.h"
+#include "lib/gossip/member/member_state.h"
 #include "lib/modules/authority/policies_state.h"
 
 #define DENIED_MIN 4u
@@ -26,6 +28,60 @@ bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena)
         return false;
     e->policies->revocations = r;
     return true;
+}
+
+/* ---- revoked certificates ---- */
+
+/* Return the start of the validity period, or UINT32_MAX if the identity has no certificate. */
+static uint32_t certificate_from_s(const struct sl_identity *identity)
+{
+    struct sl_certificate certificate;
+    const bool has_certificate =
+        identity->signed_last.tail_bytes == SL_TAIL_BYTES_MAX &&
+        sl_certificate_read(identity->signed_last.tail + SL_PUBLIC_KEY_BYTES, &certificate);
+    return has_certificate ? certificate.from_s : UINT32_MAX;
+}
+
+bool sl_revocations_reject_claim(const struct sl_engine *e, const struct sl_record *claim)
+{
+    if (e->policies == NULL)
+        return false;
+    const struct sl_revocation *all = e->policies->revocations.all;
+    const uint32_t from_s = certificate_from_s(&claim->identity);
+    const uint32_t end = sl_items_get_store(e, SL_STORE_POLICIES)->store.used_slots;
+    for (uint32_t i = 0; i < end; i++) {
+        if (all[i].member_id == claim->id && from_s < all[i].from_s)
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Reap the member if the view has a revoked certificate for it, so that its key verifies nothing.
+ * The deny list cannot serve here, because it would also block the claim with a new certificate.
+ */
+static void reap_revoked_certificate(struct sl_engine *e, const struct sl_revocation *revocation)
+{
+    const uint32_t slot = sl_view_find(e->view, revocation->member_id, NULL);
+    if (slot == SL_SLOT_NONE || slot == e->self_slot || !e->evidence.is_certified)
+        return;
+    const struct sl_identity identity = sl_cold_identity(sl_view_cold_record(e->view, slot));
+    if (certificate_from_s(&identity) < revocation->from_s)
+        sl_retention_reap_member(e, slot);
+}
+
+static bool revokes_own_certificate(const struct sl_engine *e,
+                                    const struct sl_revocation *revocation)
+{
+    return revocation->member_id == e->self_id &&
+           certificate_from_s(&e->member->identity) < revocation->from_s;
+}
+
+static bool detect_renewal(struct sl_engine *e)
+{
+    const uint32_t before_s = e->policies->revocations.own_from_s;
+    e->policies->revocations.own_from_s = certificate_from_s(&e->member->identity);
+    return e->policies->revocations.own_from_s != before_s;
 }
 
 /* ---- enforcement ---- */
@@ -92,6 +148,7 @@ static bool evaluate_revocation(struct sl_engine *e, uint32_t slot, uint64_t wal
     struct sl_revocation *revocation = &e->policies->revocations.all[slot];
     bool is_in_force = revocation->is_revocation && wall_s >= revocation->from_s &&
                        (revocation->until_s == 0 || wall_s < revocation->until_s);
+    is_in_force |= revokes_own_certificate(e, revocation);
     if (revocation->is_in_force == is_in_force)
         return false;
     bool was_revoked =
@@ -139,6 +196,7 @@ void sl_revocations_update(struct sl_engine *e, uint32_t slot, const struct sl_p
     revocation->until_s = policy->until_s;
     revocation->is_revocation = policy->operation == SL_POLICY_REVOKE;
     schedule_next_change(&e->policies->revocations, revocation, wall_s);
+    reap_revoked_certificate(e, revocation);
     (void)evaluate_revocation(e, slot, wall_s);
 }
 
@@ -147,7 +205,7 @@ bool sl_revocations_poll(struct sl_engine *e)
     struct sl_revocations *revocations = &e->policies->revocations;
     uint64_t wall_s = sl_engine_wall_us(e) / 1000000;
     uint32_t changes = 0;
-    if (detect_clock_rollback(revocations, wall_s)) {
+    if (detect_clock_rollback(revocations, wall_s) || detect_renewal(e)) {
         revocations->next_slot = 0;
         revocations->next_change_s = 0;
     }

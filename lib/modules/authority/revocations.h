@@ -15,11 +15,12 @@ __BEGIN_DECLS
 
 struct sl_engine;
 struct sl_policy;
+struct sl_record;
 
 /* The parsed form of a REVOKE or ALLOW record. */
 struct sl_revocation {
     uint64_t member_id;       /* 0 if the record is neither REVOKE nor ALLOW */
-    uint32_t from_s, until_s; /* validity period */
+    uint32_t from_s, until_s; /* validity period; from_s is also the certificate cutoff */
     bool is_revocation;
     bool is_in_force;
 };
@@ -28,8 +29,10 @@ struct sl_revocations {
     struct sl_revocation *all; /* indexed by the record's store slot */
     uint64_t next_change_s;    /* Unix time when a revocation next starts or ends, or UINT64_MAX */
     uint64_t latest_s;         /* Unix time of the last evaluation, to detect clock rollback */
-    uint32_t next_slot;        /* cursor of an unfinished scan, or 0 */
-    struct sl_denied denied;   /* deny list; published to workers on the first revocation */
+    uint32_t
+        own_from_s;     /* start of this node's certificate at the last poll, to detect a renewal */
+    uint32_t next_slot; /* cursor of an unfinished scan, or 0 */
+    struct sl_denied denied; /* deny list; published to workers on the first revocation */
 };
 
 /*
@@ -46,6 +49,8 @@ bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena);
 void sl_revocations_update(struct sl_engine *e, uint32_t slot, const struct sl_policy *policy);
 /* Activate and expire revocations that are due. Return true if the scan is unfinished. */
 bool sl_revocations_poll(struct sl_engine *e);
+/* Return true if the claim's certificate starts before the cutoff in a record about its member. */
+bool sl_revocations_reject_claim(const struct sl_engine *e, const struct sl_record *claim);
 /* Send a policy record directly to the member it names, because revoked members get no gossip. */
 void sl_revocations_notify_member(struct sl_engine *e, uint64_t member_id, const void *record,
                                   uint32_t bytes);

@@ -7,9 +7,10 @@
 
 static void raise_revoked(struct sl_alarms *alarms, const struct sl_node_info *info)
 {
-    char advice[SL_NAME_BYTES_MAX + 120];
+    char advice[SL_NAME_BYTES_MAX + 160];
     snprintf(advice, sizeof(advice),
-             "ask the cluster administrator to lift the revocation with `starling unrevoke '%s'`",
+             "ask the cluster administrator to lift the revocation with `starling unrevoke '%s'`, "
+             "and to replace any older certificate",
              info->self.name);
     sl_alarms_raise(alarms, SL_ALARM_REVOKED, "", 0, advice,
                     "the authority has revoked this node, so all members reject its packets");

@@ -173,6 +173,8 @@ static int sign_with_next_revision(struct sl_writer *writer, const struct snapsh
                                 (unsigned long long)last);
     if (snapshot->counter >= policy->revision)
         policy->revision = snapshot->counter + 1;
+    if (snapshot->has_policy)
+        sl_policy_inherit_cutoff(policy, &snapshot->policy, (uint64_t)now->tv_sec);
     if (sl_policy_sign(policy, &cluster, writer->authority))
         return 0;
     return set_writer_error(writer, EINVAL,

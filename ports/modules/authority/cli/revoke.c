@@ -9,6 +9,7 @@
 #include "ports/cli/text.h"
 #include "ports/modules/authority/cli/authority.h"
 #include "ports/modules/authority/cli/write_result.h"
+#include "ports/modules/authority/policy_file.h"
 #include "ports/os/plain_text.h"
 
 struct revoke_args {
@@ -115,6 +116,23 @@ static int check_member(struct sl_cli *cli, const struct sl_cli_writer *writer, 
     return SL_CLI_OK;
 }
 
+/* Consult the node's record too, because the store may have lost the revocation. */
+static void inherit_cutoff_from_node(struct sl_cli *cli, const struct sl_authority_store *store,
+                                     struct sl_policy *policy)
+{
+    const struct sl_cluster cluster = sl_cluster_from_name(store->cluster);
+    json_auto_t *list = NULL;
+    char errbuf[SL_POLICY_ERRBUF_SIZE];
+    struct sl_policy known;
+    (void)sl_cli_try_request(cli, "policy", NULL, &list);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (sl_policy_from_json(json_array_get(list, i), &known, errbuf, sizeof(errbuf)) == 0 &&
+            strcmp(known.key, policy->key) == 0 &&
+            sl_policy_verify(&known, &cluster, &store->authority))
+            sl_policy_inherit_cutoff(policy, &known, (uint64_t)time(NULL));
+    }
+}
+
 static int write_member_policy(struct sl_cli *cli, struct sl_cli_writer *writer, const char *name,
                                struct sl_policy *policy)
 {
@@ -124,6 +142,8 @@ static int write_member_policy(struct sl_cli *cli, struct sl_cli_writer *writer,
     if (!sl_policy_set_member_key(policy, &cluster, name, strlen(name)))
         sl_cli_usage(cli, "invalid member name '%.80s'", name);
     int code = check_member(cli, writer, name, policy->operation, &member);
+    if (code == SL_CLI_OK && member != NULL)
+        inherit_cutoff_from_node(cli, writer->writer.store, policy);
     if (code == SL_CLI_OK)
         code = sl_cli_writer_put_policy(cli, writer, policy);
     if (code != SL_CLI_OK)
@@ -184,7 +204,8 @@ const struct sl_cli_command sl_cli_unrevoke = {
     .group = SL_CLI_GROUP_SECURITY,
     .arguments = "NAME",
     .summary = "Lift a revocation",
-    .help = "Options:\n  --reason TEXT        Reason to show in the output of `starling "
+    .help = "Certificates issued before the revocation stay invalid, unless it had --until.\n\n"
+            "Options:\n  --reason TEXT        Reason to show in the output of `starling "
             "policy`.\n" SL_AUTHORITY_HELP,
     .examples = "  starling unrevoke node3 --authority ca.key\n",
     .refusal = sl_authority_describe_error,

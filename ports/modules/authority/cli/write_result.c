@@ -51,6 +51,9 @@ int sl_cli_print_policy_result(const struct sl_cli *cli, const struct sl_cli_wri
         warn_unknown_member(member);
     if (policy->operation == SL_POLICY_ALLOW && writer->writer.replaced != SL_POLICY_REVOKE)
         puts("The member was not revoked in this store.");
+    if (policy->operation == SL_POLICY_ALLOW && policy->from_s != 0)
+        puts("Certificates from before the revocation stay invalid; issue a new one with `starling "
+             "cert sign`.");
     if (policy->until_s == SL_POLICY_UNSET_S && writer->writer.replaced == SL_POLICY_OPERATIONS)
         puts("The key had no value in this store; `starling policy` lists all keys.");
     sl_text_sanitize(cluster, sizeof(cluster), store->cluster);

@@ -122,6 +122,24 @@ TEST_F(CliPolicies, RecordsAreWrittenToStore)
     EXPECT_EQ(stored(), (std::vector<std::string>{"set/limit set NOW", "member/east allow NOW"}));
 }
 
+TEST_F(CliPolicies, CertificateCutoffOfPermanentRevocationSurvivesLaterRecords)
+{
+    serve();
+    const auto cutoff_s = [&] {
+        return json_integer_value(
+            json_object_get(json_object_get(parse(out_).get(), "record"), "from"));
+    };
+    const time_t issued_from_s = time(nullptr) - SL_CERTIFICATE_BACKDATE_S;
+    ASSERT_EQ(run_as_authority({"unrevoke", "east", "--json"}), 0) << err_;
+    EXPECT_EQ(cutoff_s(), 0) << "the member was never revoked";
+    ASSERT_EQ(run_as_authority({"revoke", "east"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"unrevoke", "east", "--json"}), 0) << err_;
+    const json_int_t first_s = cutoff_s();
+    EXPECT_GT(first_s, issued_from_s);
+    ASSERT_EQ(run_as_authority({"revoke", "east", "--until", "2h", "--json"}), 0) << err_;
+    EXPECT_EQ(cutoff_s(), first_s);
+}
+
 TEST_F(CliPolicies, WorksWithoutNodeGivenStoreAndCluster)
 {
     ASSERT_EQ(run_as_authority({"revoke", "east", "--store", store_, "--cluster", "test"}), 0)
