@@ -111,6 +111,10 @@ static const struct sl_option core_options[] = {
               "Members to contact when joining. Each entry is an IP address or DNS name with an "
               "optional UDP port, as in name:7947 or [2001:db8::1]:7947. Use the same list on all "
               "nodes; a node skips its own entry."),
+    SL_OPTION("join", "bootstrap", CHOICE, config.is_bootstrap_forbidden, 0, 0, "yes|no", "yes",
+              NULL,
+              "Whether this node may start a new cluster. With `no`, it waits for a running "
+              "member, or for most of the members that it knew before a restart."),
     SL_OPTION("security", "encryption", CHOICE, security, 0, 0, "on|off", "on", NULL,
               "Encrypt and authenticate packets. If this is off, anyone who can reach the UDP port "
               "can modify the cluster. Must be the same on all nodes."),

@@ -163,6 +163,7 @@ struct sl_config {
     /* Joining, retention, repair. */
     uint64_t join_retry_min_ns; /* initial retry interval; doubles up to the maximum */
     uint64_t join_retry_max_ns;
+    uint32_t is_bootstrap_forbidden; /* this node never starts a new cluster */
     /*
      * How long dead members are remembered. It must exceed the longest partition, or they can
      * reappear when the partition heals.

@@ -17,7 +17,7 @@
 /* The text of each setting, or NULL if it is not set. */
 struct values {
     const char *protocol[SL_PROTOCOL_OPTION_COUNT];
-    const char *dscp, *start_drained;
+    const char *dscp, *start_drained, *bootstrap;
 };
 
 static bool has_prefix(const char *text, const char *prefix, char separator)
@@ -41,6 +41,8 @@ static const char **find_value(struct values *values, const char *setting)
     }
     if (setting_has_name(setting, "port", "dscp"))
         return &values->dscp;
+    if (setting_has_name(setting, "join", "bootstrap"))
+        return &values->bootstrap;
     return setting_has_name(setting, "node", "start_drained") ? &values->start_drained : NULL;
 }
 
@@ -55,7 +57,7 @@ static int report_unknown_setting(const char *setting, char *errbuf)
                          "unknown setting '%s'; it was renamed to '%s'", name, renamed->new_name);
     return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
                      "unknown setting '%.60s': expected NAME=VALUE, where NAME is dscp, "
-                     "start_drained, or a [protocol] option of starlingd",
+                     "start_drained, bootstrap, or a [protocol] option of starlingd",
                      setting);
 }
 
@@ -125,6 +127,11 @@ int sl_node_apply_settings(const struct sl_node_options *options, struct sl_conf
     if (sl_protocol_options_apply(config, values.protocol, &failed, reason, sizeof(reason)) != 0)
         return report_invalid_value(sl_protocol_option_name(failed), values.protocol[failed],
                                     reason, errbuf);
+    const struct sl_value_syntax negated_flag = {.type = SL_SYNTAX_CHOICE, .choices = "yes|no"};
+    if (values.bootstrap != NULL &&
+        sl_value_parse(negated_flag, values.bootstrap, &config->is_bootstrap_forbidden, reason,
+                       sizeof(reason)) != 0)
+        return report_invalid_value("bootstrap", values.bootstrap, reason, errbuf);
     return apply_host_values(&values, config, host, errbuf);
 }
 

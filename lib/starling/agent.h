@@ -79,7 +79,7 @@ struct sl_agent_options {
      * name with an optional `:PORT` suffix (default: the port of `listen`, or 7947 if that is 0).
      *
      * The node bootstraps a new cluster if it has no seeds, or if it is a seed itself and has tried
-     * all other seeds for at least 1 second.
+     * all other seeds for at least 1 second. The setting `bootstrap=no` forbids this.
      */
     const char *const *seeds;
 

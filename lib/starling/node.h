@@ -217,8 +217,9 @@ struct sl_node_options {
      * NULL.
      *
      * The names, syntax, and validation are those of starlingd, and the section is optional. You
-     * can set every `protocol` option, `node.start_drained`, and `port.dscp`, which does not affect
-     * a socket that you provide. A setting overrides the corresponding field of this structure.
+     * can set every `protocol` option, `join.bootstrap`, `node.start_drained`, and `port.dscp`,
+     * which does not affect a socket that you provide. A setting overrides the corresponding field
+     * of this structure.
      */
     const char *const *settings;
 

@@ -86,6 +86,9 @@ static int explain_join_failure(struct sl_agent *agent)
     if (key != NULL)
         return sl_errorf(ENOKEY, agent->join_errbuf, SL_ERRBUF_SIZE,
                          "%s; copy the key file from a running member", key->text);
+    if (agent->node->engine->config.is_bootstrap_forbidden)
+        return sl_errorf(EHOSTUNREACH, agent->join_errbuf, SL_ERRBUF_SIZE, "%s; %s", joining->text,
+                         joining->advice);
     if (seed != NULL)
         return sl_errorf(EHOSTUNREACH, agent->join_errbuf, SL_ERRBUF_SIZE, "seed %s; %s",
                          seed->text, seed->advice);
@@ -93,12 +96,13 @@ static int explain_join_failure(struct sl_agent *agent)
 }
 
 /*
- * Return true if this node is not a seed, has no live peer, and has dropped ALIVE records as not
- * properly signed. The engine reports a successful join even then.
+ * Return true if this node may not bootstrap, has no live peer, and has dropped ALIVE records as
+ * not properly signed. The engine reports a successful join even then.
  */
 static bool has_rejected_all_members(const struct sl_engine *e)
 {
-    return !e->is_seed && sl_view_summary(e->view)->live_count <= 1 &&
+    return (!e->is_seed || e->config.is_bootstrap_forbidden) &&
+           sl_view_summary(e->view)->live_count <= 1 &&
            e->counters.drops[SL_DROP_CLAIM_UNSIGNED] > 0;
 }
 

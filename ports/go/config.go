@@ -54,7 +54,7 @@ type Config struct {
 	MaxPause time.Duration
 	// StartDrained keeps the node out of all pools until you call Node.Resume.
 	StartDrained bool
-	// Settings sets "dscp" and any protocol option of starlingd by name, for example
+	// Settings sets "dscp", "bootstrap", and any protocol option of starlingd by name, for example
 	// {"bandwidth_limit": "1MB"}. It overrides MaxMembers and MaxPause.
 	Settings map[string]string
 

@@ -230,6 +230,13 @@ void sl_seed_watch_poll(struct sl_seed_watch *watch, struct sl_alarms *alarms, e
         sl_alarms_raise(
             alarms, SL_ALARM_NOT_JOINED, "", 0, "copy the key file from a running member",
             "key mismatch: a seed encrypts its packets with a key that this node does not have");
+    else if (is_overdue && phase != SL_PHASE_MEMBER &&
+             watch->network.config->is_bootstrap_forbidden)
+        sl_alarms_raise(
+            alarms, SL_ALARM_NOT_JOINED, "", 0,
+            "check the seeds and the key file; if no member is running, start one seed with "
+            "join.bootstrap = yes",
+            "this node has not joined: no running cluster responds, and join.bootstrap = no");
     else if (is_overdue && phase != SL_PHASE_MEMBER)
         sl_alarms_raise(
             alarms, SL_ALARM_NOT_JOINED, "", 0,

@@ -314,6 +314,48 @@ TEST_P(ClusterMerge, KeyMismatchIsIgnoredIfSenderIsNotSeedOrNodeHasSavedPeers)
     EXPECT_EQ(PoolSize(2), 1u);
 }
 
+class BootstrapForbidden : public ClusterMerge
+{
+  protected:
+    BootstrapForbidden()
+    {
+        for (int number : FirstNodes(5))
+            At(number).options.settings = settings;
+    }
+
+    const char *settings[2] = {"join.bootstrap=no", nullptr};
+};
+
+INSTANTIATE_TEST_SUITE_P(Signing, BootstrapForbidden, testing::Bool());
+
+TEST_P(BootstrapForbidden, FirstStartWaitsForOneSeedThatMayBootstrap)
+{
+    for (int number : {1, 2, 3})
+        Start(number, {1, 2});
+    EXPECT_EQ(JoinOutcome(1), "still joining");
+    At(1).options.settings = nullptr;
+    Start(1, {1, 2});
+    ASSERT_TRUE(MergesWithin(15000));
+    At(1).options.settings = settings;
+    Start(1, {1, 2});
+    EXPECT_TRUE(MergesWithin(5000));
+}
+
+TEST_P(BootstrapForbidden, NodeWithoutSeedsWaits)
+{
+    Start(1, {});
+    EXPECT_EQ(JoinOutcome(1), "still joining");
+}
+
+TEST_P(BootstrapForbidden, RestartOfAllNodesNeedsMajorityOfSavedMembers)
+{
+    for (int number : {1, 2})
+        Start(number, {1, 2}, FirstNodes(5));
+    EXPECT_EQ(JoinOutcome(1), "still joining");
+    Start(3, {1, 2}, FirstNodes(5));
+    EXPECT_TRUE(MergesWithin(20000));
+}
+
 class Readmission : public LanCluster
 {
   protected:

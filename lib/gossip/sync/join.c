@@ -90,7 +90,20 @@ static struct sl_endpoint other_plane_contact(const struct sl_endpoint *list, ui
 /* Only a seed, or a node without seeds, may start a new cluster. */
 static bool may_bootstrap(const struct sl_engine *e)
 {
-    return e->is_seed || e->sync->join.seed_count == 0;
+    return !e->config.is_bootstrap_forbidden && (e->is_seed || e->sync->join.seed_count == 0);
+}
+
+/*
+ * Joiners that sync with each other also start a cluster, and they may share a wrong key. If that
+ * is forbidden, allow it only to a majority of the previous run's members, counting this node, so
+ * that the cluster still recovers from a power failure.
+ */
+static bool may_sync_with_joiners(const struct sl_engine *e)
+{
+    const struct sl_join *join = &e->sync->join;
+    const uint32_t replied = (uint32_t)__builtin_popcount(join->former_replied);
+    return !e->config.is_bootstrap_forbidden ||
+           (replied > 0 && 2 * (replied + 1) > join->former_count + 1);
 }
 
 /*
@@ -346,7 +359,7 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     e->sync->reconnect.has_new_seeds = e->phase == SL_PHASE_MEMBER || e->has_view;
     if (e->sync->reconnect.has_new_seeds)
         sl_reconnect_expedite(e);
-    else if (join->seed_count + join->former_count == 0)
+    else if (join->seed_count + join->former_count == 0 && may_bootstrap(e))
         complete_join(e);
     else
         sl_join_restart(e);
@@ -562,6 +575,7 @@ static bool record_contact(struct sl_engine *e, const struct sl_input *input)
         if (!sl_ip_and_port_equal(&join->former[i], &input->from))
             continue;
         join->former_seen |= (uint32_t)is_known << i;
+        join->former_replied |= 1u << i;
         is_contact |= !is_known;
     }
     return is_contact;
@@ -582,6 +596,8 @@ static bool handle_contact_reply(struct sl_engine *e, const struct sl_input *inp
         return true;
     if ((input->header.unsettled & SL_UNSETTLED_JOINING) == 0)
         e->sync->join.established = input->from;
+    else if (!may_sync_with_joiners(e))
+        return true;
     if (sl_sync_get_run(e, SL_STORE_MEMBERS)->active)
         return true;
     e->name_is_free = true;

@@ -34,8 +34,9 @@ struct sl_join {
     uint32_t query_number; /* nonce of the query for this node's own record */
     struct sl_endpoint former[SL_FORMER_PEERS_MAX]; /* members saved by the previous run */
     uint32_t former_count;
-    bool had_peers;       /* an earlier run had peers, even if all have left since */
-    uint32_t former_seen; /* bitmap of saved members seen since startup */
+    bool had_peers;          /* an earlier run had peers, even if all have left since */
+    uint32_t former_seen;    /* bitmap of saved members seen since startup */
+    uint32_t former_replied; /* bitmap of saved members that have replied to a query */
     uint32_t next_former;
     uint32_t seeds_left, former_left; /* seeds and saved members yet to query in this sweep */
     /*
