@@ -63,7 +63,9 @@ struct sl_agent_options {
      * The agent always binds a single address. If the host is omitted or is a wildcard (`0.0.0.0`
      * or `[::]`), the agent selects one as starlingd does: `advertise` if that is a local address,
      * else the source address of the route to the first routable seed, else that of the default
-     * route. For this, sl_agent_start() waits up to 1 second for the seeds' names to resolve.
+     * route. For this, sl_agent_start() waits up to 1 second for the seeds' names to resolve. Until
+     * the node has met a peer, it moves to another address if a name resolves late or
+     * sl_agent_join() adds seeds.
      */
     const char *listen;
 

@@ -2,12 +2,13 @@
 /* Turns an agent's options `listen`, `advertise`, and `seeds` into addresses. */
 #include <errno.h>
 
+#include "lib/gossip/node/core.h"
 #include "ports/agent/agent_private.h"
 #include "ports/dns/address_select.h"
 
 /*
- * How long startup waits for the seeds' DNS results before selecting a local address. Unlike the
- * daemon, an agent cannot change its address later.
+ * How long startup waits for the seeds' DNS results before selecting a local address. A later
+ * result can still change the address, but the application may have read it by then.
  */
 #define DNS_TIMEOUT_NS SL_SECOND_NS
 
@@ -65,25 +66,21 @@ static bool await_dns_result(struct sl_resolver *resolver, struct sl_seed_state 
 }
 
 /* Resolve the seeds for address selection. If that fails, the default route is used instead. */
-static void resolve_seeds(const struct sl_agent *agent,
-                          struct sl_seed_family_address (*seed_addresses)[2])
+static void resolve_seeds(const struct sl_agent *agent, struct sl_seed_state *states)
 {
     const uint64_t deadline_ns = sl_loop_now_ns() + DNS_TIMEOUT_NS;
-    struct sl_seed_state states[SL_SEEDS_MAX] = {0};
     const char *texts[SL_SEEDS_MAX] = {NULL};
     struct sl_resolver *resolver;
+    for (uint32_t i = 0; i < agent->seed_count; i++) {
+        texts[i] = agent->seeds[i];
+        strcpy(states[i].text, agent->seeds[i]);
+    }
     if (sl_resolver_create(&resolver, agent->seed_port, NULL) != 0)
         return;
-    for (uint32_t i = 0; i < agent->seed_count; i++)
-        texts[i] = agent->seeds[i];
     (void)sl_resolver_set_seeds(resolver, texts, agent->seed_count, NULL, 0);
     while (await_dns_result(resolver, states, deadline_ns))
         continue;
     sl_resolver_destroy(resolver);
-    for (uint32_t i = 0; i < agent->seed_count; i++) {
-        seed_addresses[i][0] = sl_seed_pick_resolved_address(&states[i], false);
-        seed_addresses[i][1] = sl_seed_pick_resolved_address(&states[i], true);
-    }
 }
 
 /*
@@ -108,22 +105,27 @@ static struct sl_own_address select_address_for_family(const struct sl_address_q
  * Select one local address, because an agent has only one socket. Prefer an address that has a
  * route, and then IPv4.
  */
-static int select_address(const struct sl_agent *agent, const char *wildcard,
-                          const struct sl_endpoint *advertised, struct sl_endpoint *out,
-                          char *errbuf)
+static int select_address(const struct sl_agent *agent, const struct sl_seed_state *states,
+                          uint32_t count, struct sl_endpoint *out, char *errbuf)
 {
+    const struct sl_endpoint *advertised = &agent->address.advertised;
+    char seeds[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1];
     struct sl_seed_family_address seed_addresses[SL_SEEDS_MAX][2] = {0};
     struct sl_address_query query = {.interface = "",
-                                     .seeds = agent->seeds,
-                                     .seed_count = agent->seed_count,
+                                     .seeds = seeds,
+                                     .seed_count = count,
                                      .udp_port = agent->seed_port,
                                      .seed_addresses = seed_addresses};
     struct sl_own_address found[2] = {0};
     bool has_numeric_seed = false;
     query.advertised[!sl_endpoint_is_v4(advertised)] = *advertised;
-    resolve_seeds(agent, seed_addresses);
+    for (uint32_t i = 0; i < count; i++) {
+        strcpy(seeds[i], states[i].text);
+        seed_addresses[i][0] = sl_seed_pick_resolved_address(&states[i], false);
+        seed_addresses[i][1] = sl_seed_pick_resolved_address(&states[i], true);
+    }
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
-        if (is_wildcard_host(wildcard, is_v6) && !sl_endpoint_is_set(&query.advertised[!is_v6]))
+        if (agent->address.allows_family[is_v6] && !sl_endpoint_is_set(&query.advertised[!is_v6]))
             found[is_v6] = select_address_for_family(&query, is_v6, &has_numeric_seed);
     }
     const bool use_v6 = !found[0].set || (found[0].is_guess && found[1].set && !found[1].is_guess);
@@ -133,6 +135,41 @@ static int select_address(const struct sl_agent *agent, const char *wildcard,
                          "address family, or listen on a specific address");
     *out = use_v6 ? sl_endpoint_v6(found[1].ip, 0) : sl_endpoint_v4(found[0].ip, 0);
     return 0;
+}
+
+static int select_first_address(struct sl_agent *agent, const char *wildcard,
+                                const struct sl_endpoint *advertised, struct sl_endpoint *out,
+                                char *errbuf)
+{
+    struct sl_seed_state states[SL_SEEDS_MAX] = {0};
+    agent->address = (struct sl_agent_address){
+        .may_change = true,
+        .allows_family = {is_wildcard_host(wildcard, false), is_wildcard_host(wildcard, true)},
+        .advertised = *advertised,
+    };
+    resolve_seeds(agent, states);
+    return select_address(agent, states, agent->seed_count, out, errbuf);
+}
+
+bool sl_agent_reselect_address(struct sl_agent *agent)
+{
+    struct sl_agent_address *address = &agent->address;
+    const struct sl_endpoint previous = address->candidate, *bound = &agent->node->options.bound;
+    struct sl_seed_state states[SL_SEEDS_MAX];
+    char errbuf[SL_ERRBUF_SIZE];
+    address->may_change &= agent->node->engine->peers.count == 0;
+    if (!address->may_change)
+        return false;
+    const uint32_t count = sl_resolver_get_seed_states(agent->joiner.resolver, states);
+    bool has_seed_address = false;
+    for (uint32_t i = 0; i < count; i++)
+        has_seed_address |= states[i].count > 0;
+    if (!has_seed_address || select_address(agent, states, count, &address->candidate, errbuf) != 0)
+        return false;
+    address->candidate.port = bound->port;
+    /* Wait for a second equal result, so that a join from the current address can finish first. */
+    return sl_endpoint_equal(&address->candidate, &previous) &&
+           !sl_endpoint_equal(&previous, bound);
 }
 
 int sl_agent_parse_addresses(struct sl_agent *agent, const struct sl_agent_options *options,
@@ -153,7 +190,7 @@ int sl_agent_parse_addresses(struct sl_agent *agent, const struct sl_agent_optio
     if (rc == 0)
         rc = resolve_host(listen.host, local, errbuf);
     if (rc == 0 && !sl_endpoint_is_set(local))
-        rc = select_address(agent, listen.host, advertised, local, errbuf);
+        rc = select_first_address(agent, listen.host, advertised, local, errbuf);
     if (!sl_endpoint_is_set(advertised))
         *advertised = *local;
     local->port = listen.port;

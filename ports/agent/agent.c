@@ -192,6 +192,8 @@ static void run_housekeeping(struct sl_source *source, short ready)
     source->due_ns = now_ns + SL_KEY_FILE_POLL_MS * MS_NS;
     (void)sl_node_set_unix_time(agent->node, now_ns, sl_time_ns(CLOCK_REALTIME));
     sl_agent_udp_count_drops(agent);
+    if (sl_agent_reselect_address(agent))
+        sl_agent_udp_move(agent, agent->address.candidate);
     sl_agent_run_periodic_checks(agent);
 }
 

@@ -20,6 +20,14 @@ struct sl_join_request {
     int result;
 };
 
+/* The inputs and the progress of automatic address selection. */
+struct sl_agent_address {
+    bool may_change;               /* `listen` names no host, and the node has never had a peer */
+    bool allows_family[2];         /* IPv4 first */
+    struct sl_endpoint advertised; /* the host of the option `advertise`, or unset */
+    struct sl_endpoint candidate;  /* result of the last selection */
+};
+
 struct sl_agent {
     /* Constant after startup. */
     struct sl_node *node;
@@ -42,8 +50,10 @@ struct sl_agent {
      */
     struct sl_loop loop;
     struct sl_source socket, tick;
+    uint32_t socket_drops; /* the kernel's drop counter when it was last read */
     struct sl_node_access access;
     struct sl_joiner joiner;
+    struct sl_agent_address address;
     struct sl_disk_thread disk;
     struct sl_key_file_watcher key_file;
     struct sl_key_ring file_keys;
@@ -79,11 +89,19 @@ int sl_agent_parse_addresses(struct sl_agent *agent, const struct sl_agent_optio
                              struct sl_endpoint *local, struct sl_endpoint *advertised,
                              char *errbuf);
 
+/**
+ * Select the local address again, because seeds may have been resolved or added. Return true if the
+ * node should move to agent->address.candidate. The caller must hold the mutex.
+ */
+bool sl_agent_reselect_address(struct sl_agent *agent);
+
 /* ---- Udp.c ---- */
 
 /* Open agent->socket.fd and set the addresses in `node`. Returns 0, or -errno with a message. */
 int sl_agent_udp_open(struct sl_agent *agent, const struct sl_agent_options *options,
                       struct sl_node_options *node, char *errbuf);
+/* Move the socket and the node to another local address. If it cannot be bound, nothing changes. */
+void sl_agent_udp_move(struct sl_agent *agent, struct sl_endpoint to);
 void sl_agent_udp_send(void *agent, const void *frame, size_t bytes, const struct sl_endpoint *to);
 /* Read a burst of datagrams from the socket and pass them to the node. */
 void sl_agent_udp_receive(struct sl_agent *agent);

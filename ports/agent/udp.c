@@ -9,6 +9,7 @@
 
 #include "lib/starling/socket.h"
 #include "ports/agent/agent_private.h"
+#include "ports/os/udp_options.h"
 
 /* Limits on one receive burst, which holds the mutex and so delays timers and API calls. */
 #define BURST_FRAMES 64
@@ -57,6 +58,8 @@ static int open_socket(struct sl_endpoint *at)
         close(fd);
         return -error;
     }
+    const int buffer_bytes = RECEIVE_BUFFER_BYTES;
+    (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof(buffer_bytes));
     *at = sockaddr_to_endpoint(&address);
     return fd;
 }
@@ -74,12 +77,47 @@ int sl_agent_udp_open(struct sl_agent *agent, const struct sl_agent_options *opt
                          "cannot listen on '%.80s': %s; choose another address or port",
                          options->listen != NULL ? options->listen : ":7947", strerror(-rc));
     agent->socket.fd = rc;
-    const int buffer_bytes = RECEIVE_BUFFER_BYTES;
-    (void)setsockopt(rc, SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof(buffer_bytes));
     if (advertised.port == 0)
         advertised.port = node->bound.port;
     *(sl_endpoint_is_v4(&advertised) ? &node->v4 : &node->v6) = advertised;
     return 0;
+}
+
+/* Update the node's addresses, but keep the parts that the option `advertise` has set. */
+static void set_node_address(struct sl_agent *agent, struct sl_endpoint bound)
+{
+    struct sl_node_options *o = &agent->node->options;
+    const bool is_v4 = sl_endpoint_is_v4(&bound);
+    struct sl_endpoint advertised = sl_endpoint_is_set(&o->v4) ? o->v4 : o->v6;
+    struct sl_engine_addresses addresses = {0};
+    if (!sl_endpoint_is_set(&agent->address.advertised))
+        memcpy(advertised.ip, bound.ip, sizeof(bound.ip));
+    *(is_v4 ? &addresses.v4 : &addresses.v6) = advertised;
+    *(is_v4 ? &addresses.bound_v4 : &addresses.bound_v6) = bound;
+    o->v4 = addresses.v4;
+    o->v6 = addresses.v6;
+    o->bound = bound;
+    /* If the engine cannot announce the addresses now, it does so later. */
+    (void)sl_node_run_command(agent->node, 0, sl_engine_set_addresses, &addresses,
+                              sizeof(addresses));
+}
+
+void sl_agent_udp_move(struct sl_agent *agent, struct sl_endpoint to)
+{
+    const int fd = open_socket(&to);
+    if (fd < 0)
+        return;
+    if (sl_udp_set_ip_options(fd, !sl_endpoint_is_v4(&to), agent->node->settings.dscp) != 0) {
+        close(fd);
+        return;
+    }
+    close(agent->socket.fd);
+    agent->socket.fd = fd;
+    agent->socket_drops = 0;
+    set_node_address(agent, to);
+    sl_joiner_handle_address_change(&agent->joiner);
+    SL_LOG(SL_LOG_NOTICE, "now listening on %s, which has a route to the seeds",
+           sl_endpoint_text(&to).text);
 }
 
 void sl_agent_udp_send(void *context, const void *frame, size_t bytes, const struct sl_endpoint *to)
@@ -118,6 +156,8 @@ void sl_agent_udp_count_drops(struct sl_agent *agent)
     uint32_t memory[SK_MEMINFO_VARS] = {0};
     socklen_t bytes = sizeof(memory);
     /* Add the difference, because the kernel's 32-bit counter wraps. */
-    if (getsockopt(agent->socket.fd, SOL_SOCKET, SO_MEMINFO, memory, &bytes) == 0)
-        sl_counter_add(missed, memory[SK_MEMINFO_DROPS] - (uint32_t)*missed);
+    if (getsockopt(agent->socket.fd, SOL_SOCKET, SO_MEMINFO, memory, &bytes) != 0)
+        return;
+    sl_counter_add(missed, memory[SK_MEMINFO_DROPS] - agent->socket_drops);
+    agent->socket_drops = memory[SK_MEMINFO_DROPS];
 }

@@ -82,10 +82,14 @@ static void describe_unusable_seed(struct sl_seed_verdict *verdict,
                     "real address",
                     "is the loopback address %s", sl_endpoint_text(&seed_addrs->at_loopback).text);
     else if (seed->v4 > 0)
-        set_problem(verdict, "set port.address, or use a different seed",
+        set_problem(verdict,
+                    "set port.address, or use a different seed; in an embedded node, change the "
+                    "listen address",
                     "has only an IPv4 address, and this node has none");
     else
-        set_problem(verdict, "set port.address6, or use a different seed",
+        set_problem(verdict,
+                    "set port.address6, or use a different seed; in an embedded node, change the "
+                    "listen address",
                     "has only an IPv6 address, and this node has none");
 }
 

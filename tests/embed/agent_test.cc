@@ -175,6 +175,21 @@ TEST(Agent, ListFunctionsRejectOutputWithoutSize)
         EXPECT_EQ(rc, -EINVAL);
 }
 
+TEST(Agent, MovesToAddressThatReachesSeedKnownOnlyAfterStartup)
+{
+    Agent a("a"), b("b");
+    a.options.listen = "[::1]:0";
+    if (a.Start() != 0)
+        GTEST_SKIP() << "this host has no IPv6 loopback address: " << a.errbuf;
+    b.options.listen = ":0";
+    if (b.Start() != 0)
+        GTEST_SKIP() << "this host has only loopback addresses: " << b.errbuf;
+    const std::string seed = a.At("[::1]");
+    const char *seeds[] = {seed.c_str(), nullptr};
+    ASSERT_EQ(sl_agent_join(b.agent, seeds, b.errbuf), 0) << b.errbuf;
+    EXPECT_TRUE(a.WaitForEvent(SL_EVENT_MEMBER_UP, "b"));
+}
+
 TEST(Agent, SeedWithoutPortUsesListenPort)
 {
     Agent a("a"), b("b");
