@@ -52,6 +52,21 @@ static uint32_t eviction_priority(const struct sl_engine *e, uint32_t slot, bool
     return sl_view_is_validated(e->view, slot) ? 2 : 3;
 }
 
+/*
+ * Minimum age of an evicted LEFT member, in repair delays. Until then, a peer that missed the leave
+ * may offer the member as alive, and without the tombstone this node would accept it. A higher
+ * value delays joins into a full table.
+ */
+#define REPAIR_DELAYS_KEPT 4
+
+static bool is_leave_spreading(const struct sl_engine *e, uint32_t slot)
+{
+    const uint64_t age_ns =
+        e->now_ns - e->started_ns - e->member->ages.since_s[slot] * SL_SECOND_NS;
+    return e->peers.count > 0 && sl_word_status(sl_view_slot_word(e->view, slot)) == SL_LEFT &&
+           age_ns < REPAIR_DELAYS_KEPT * e->config.repair_delay_ns;
+}
+
 bool sl_retention_evict_one(struct sl_engine *e, bool or_provisional)
 {
     uint32_t best = SL_SLOT_NONE, best_priority = 0;
@@ -66,7 +81,7 @@ bool sl_retention_evict_one(struct sl_engine *e, bool or_provisional)
             best_priority = r;
         }
     }
-    if (best == SL_SLOT_NONE)
+    if (best == SL_SLOT_NONE || is_leave_spreading(e, best))
         return false;
     sl_retention_reap_member(e, best);
     return true;
