@@ -621,9 +621,12 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
          * Count a paused node's packet now. Count a starved node's packet at its next poll, because
          * rejected packets are exempt from the bandwidth limit.
          */
+        const bool is_lease =
+            node->lane->seal == NULL && sim_is_lease_frame(packet->bytes, packet->length_bytes);
         packet->is_metered = node->state == SIM_NODE_PAUSED;
         if (packet->is_metered && packet->side == SIM_SIDE_NONE)
-            sim_node_count_bytes(node, packet->length_bytes, world->scenario->has_adversary);
+            sim_node_count_bytes(node, packet->length_bytes,
+                                 world->scenario->has_adversary || is_lease);
         if (node->backlog.count == 0)
             skip_idle_polls(node);
         enqueue_rx(node, packet);

@@ -478,13 +478,17 @@ static void extend_lease_unconditionally(struct sl_engine *e, struct sl_group *g
 
 /* ---- Acquiring and renewing ---- */
 
-/* Release the group and wait a random time, which prevents repeated split votes. */
+/*
+ * Release the group and wait a random time, which prevents repeated split votes. Groups that fail
+ * after the same ASK wait equally long, or each would send its own ASKs from then on.
+ */
 static void release_and_back_off(struct sl_engine *e, struct sl_group *group)
 {
     struct sl_lease *lease = e->lease;
     sl_group_release(e, group, SL_OWNER_STANDBY);
-    group->holdoff_ns =
-        lease->now_ns + lease->step_ns + sl_random_next(&e->random) % (2 * lease->step_ns);
+    const uint64_t random =
+        sl_hash(&(struct sl_hash_key){lease->instance_id, lease->number}, "", 0);
+    group->holdoff_ns = lease->now_ns + lease->step_ns + random % (2 * lease->step_ns);
 }
 
 /*

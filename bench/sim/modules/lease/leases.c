@@ -238,11 +238,16 @@ const struct sl_ownership_config *sim_leases_build_config(struct sim_node *node)
     return c;
 }
 
+bool sim_is_lease_frame(const uint8_t *frame, uint32_t length_bytes)
+{
+    return length_bytes > SL_HEADER_BYTES && frame[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP &&
+           sl_is_lease_record(frame + SL_HEADER_BYTES, length_bytes - SL_HEADER_BYTES);
+}
+
 bool sim_leases_count_frame(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes,
                             bool is_received)
 {
-    if (frame[SL_HEADER_TYPE_AT] != SL_FRAME_GOSSIP ||
-        !sl_is_lease_record(frame + SL_HEADER_BYTES, length_bytes - SL_HEADER_BYTES))
+    if (!sim_is_lease_frame(frame, length_bytes))
         return false;
     node->leases.bytes[is_received] += HEADERS_BYTES + length_bytes;
     return true;

@@ -33,6 +33,7 @@ const struct sl_ownership_config *sim_leases_build_config(struct sim_node *node)
 /* If this plaintext frame carries lease records, count its bytes and return true. */
 bool sim_leases_count_frame(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes,
                             bool is_received);
+bool sim_is_lease_frame(const uint8_t *frame, uint32_t length_bytes);
 /* Add the node's lease statistics to the run's metrics. */
 void sim_leases_collect_stats(struct sim_node *node);
 /* After a VM freeze, exempt leases that were requested earlier from the single-owner invariant. */
