@@ -74,6 +74,16 @@ TEST_F(SimIncident, ConvergenceTimeIsMeasuredFromTheLastAction)
     EXPECT_EQ(sim_convergence_time_ns(&watch, &watch.views, 1000000), SIM_NEVER);
 }
 
+TEST_F(SimIncident, RefutationAfterConvergenceIsTimedSeparately)
+{
+    const uint32_t right[] = {9, 10, 10, 10, 1, 9, 10};
+    for (uint32_t i = 0; i < 7; i++)
+        sim_samples_add(&watch.views, 100 * (i + 1), right[i], 10);
+    watch.last_action_ns = 100;
+    watch.views.all[4].has_refutation = true;
+    EXPECT_EQ(sim_convergence_time_ns(&watch, &watch.views, 1000000), 300u);
+}
+
 TEST_F(SimIncident, FullConvergenceMustLastUntilEndOfRun)
 {
     // The views are converged at first, and then diverge for one sample.

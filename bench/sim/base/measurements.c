@@ -41,7 +41,7 @@ void sim_incident_exclude_observer(struct sim_incident *incident, uint32_t viewe
 void sim_samples_add(struct sim_samples *s, uint64_t at_ns, uint32_t right, uint32_t total)
 {
     s->all = sim_array_grow(s->all, s->count, &s->capacity, sizeof(*s->all));
-    s->all[s->count++] = (struct sim_sample){at_ns, right, total};
+    s->all[s->count++] = (struct sim_sample){at_ns, right, total, false};
 }
 
 void sim_measurements_destroy(struct sim_measurements *watch)
@@ -93,18 +93,22 @@ void sim_record_action_time(struct sim_measurements *watch, uint64_t at_ns)
 uint64_t sim_convergence_time_ns(const struct sim_measurements *watch,
                                  const struct sim_samples *samples, uint32_t millionths)
 {
-    uint64_t took_ns = SIM_NEVER;
+    uint64_t took_ns = SIM_NEVER, longest_ns = 0, start_ns = watch->last_action_ns;
     for (uint32_t i = 0; i < samples->count; i++) {
         const struct sim_sample *s = &samples->all[i];
         bool enough = (uint64_t)s->converged * SIM_MILLION >= (uint64_t)s->total * millionths;
         if (s->at_ns < watch->last_action_ns)
             continue;
+        if (s->has_refutation && took_ns != SIM_NEVER && millionths == SIM_MILLION) {
+            longest_ns = took_ns > longest_ns ? took_ns : longest_ns;
+            start_ns = s[-1].at_ns;
+        }
         if (enough && took_ns == SIM_NEVER)
-            took_ns = s->at_ns - watch->last_action_ns;
+            took_ns = s->at_ns - start_ns;
         else if (!enough && millionths == SIM_MILLION)
             took_ns = SIM_NEVER;
     }
-    return took_ns;
+    return took_ns > longest_ns ? took_ns : longest_ns;
 }
 
 static int compare_u64(const void *a, const void *b)

@@ -61,6 +61,7 @@ struct sim_start {
 struct sim_sample {
     uint64_t at_ns;
     uint32_t converged, total; /* `converged` out of `total` nodes were up to date */
+    bool has_refutation; /* a lasting fault has caused a refutation since the previous sample */
 };
 
 struct sim_samples {
@@ -105,7 +106,8 @@ void sim_record_action_time(struct sim_measurements *watch, uint64_t at_ns);
 
 /*
  * Return the time from the last scenario action until the given fraction of nodes first converged,
- * or SIM_NEVER. For 100%, the nodes must also stay converged until the end of the run.
+ * or SIM_NEVER. For 100%, the nodes must also stay converged until the end of the run. A refutation
+ * after convergence is a new update, so it is timed separately, and the longest time is returned.
  */
 uint64_t sim_convergence_time_ns(const struct sim_measurements *watch,
                                  const struct sim_samples *samples, uint32_t millionths);

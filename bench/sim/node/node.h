@@ -61,6 +61,8 @@ struct sim_node {
      */
     uint8_t unplugged, reported_unplugged;
 
+    uint64_t dead_word,
+        dead_word_ns;   /* the highest DEAD word that any viewer held, and since when */
     uint64_t item_hash; /* this node's contribution to sim_world.true_hash */
     enum sim_task task;
     struct sim_timer task_timer;

@@ -368,6 +368,10 @@ static void handle_member_change(struct sim_world *world, const struct sim_node 
                                        change.member, change.previous, change.word);
     else
         sim_check_member_change(&world->invariants, &change);
+    if (event->type == SL_EVENT_MEMBER_DEAD && event->word > member->dead_word) {
+        member->dead_word = event->word;
+        member->dead_word_ns = world->now_ns;
+    }
     if (viewer->is_adversary || member->is_adversary)
         return;
     if (world->scenario->has_adversary && sl_word_status(event->word) == SL_LEFT &&

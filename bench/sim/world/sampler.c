@@ -77,6 +77,21 @@ static void check_member_up(struct sim_world *world, const struct sim_node *view
     }
 }
 
+/*
+ * Return true if the viewer should have learned that the member is dead. A claim that was still
+ * queued at the crash overrides a DEAD like a refutation, so the crash must be detected again.
+ */
+static bool is_death_overdue(const struct sim_node *viewer, const struct sim_node *member)
+{
+    const struct sim_world *world = viewer->world;
+    const struct sl_config *config = &world->scenario->options.config;
+    const uint64_t held =
+        sl_view_word(sl_engine_view(viewer->engine), world->directory.entries[member->number].id);
+    return world->now_ns - member->dead_word_ns >=
+           (held > member->dead_word ? sim_fault_aftermath_ns(world)
+                                     : config->repair_delay_ns + 2 * config->dissemination_ns);
+}
+
 /* Check that all nodes learn of the last crash. Skip mass failures, which nodes apply late. */
 static void check_last_crash(struct sim_world *world)
 {
@@ -99,6 +114,7 @@ static void check_last_crash(struct sim_world *world)
         return;
     for (uint32_t i = 0; i < world->scenario->node_count; i++) {
         if (has_been_stable(world, &world->nodes[i], since_ns) &&
+            is_death_overdue(&world->nodes[i], &world->nodes[crash->node]) &&
             sl_engine_member_is_up(world->nodes[i].engine,
                                    world->directory.entries[crash->node].id))
             sim_record_violation(&world->invariants, SIM_RULE_CRASH_LEARNED,
@@ -200,6 +216,9 @@ static void sample_views(struct sim_world *world)
 {
     sim_samples_add(&world->watch.views, sim_world_elapsed_ns(world),
                     sim_count_correct_views(world), world->up_count);
+    world->watch.views.all[world->watch.views.count - 1].has_refutation =
+        world->true_hash != world->sampled_hash && !sim_network_is_healthy(&world->network);
+    world->sampled_hash = world->true_hash;
 }
 
 static void sample_states(struct sim_world *world)

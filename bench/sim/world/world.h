@@ -80,7 +80,8 @@ struct sim_world {
     uint8_t *named[SIM_NAMES_MAX]; /* node sets defined by `pick`; NULL until it runs */
 
     uint64_t trace;
-    uint64_t true_hash; /* view hash that a correct view would have */
+    uint64_t true_hash;    /* view hash that a correct view would have */
+    uint64_t sampled_hash; /* true_hash at the last sample */
     uint32_t up_count;
     uint64_t node_ns;        /* total node uptime; added to when a node stops or the run ends */
     uint64_t bytes, packets; /* totals sent and received by all nodes */
