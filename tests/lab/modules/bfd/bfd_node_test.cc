@@ -520,15 +520,33 @@ class BfdRouter : public BfdNode
         BfdNode::SetUp();
         if (IsSkipped())
             return;
+        /*
+         * Drop BFD packets until BGP has connected, because FRR then recreates its sessions. A peer
+         * that is already in Init would keep the old discriminator, and FRR would ignore the new
+         * session's Down packets for a whole detection time (20 x 1 s), and then count a failure.
+         */
+        filter_switch("table bridge bfd { chain lost { type filter hook forward priority 0; "
+                      "udp dport 3784 drop; }; }");
         first = std::make_unique<Frr>(net(), 1, 2, true);
         second = std::make_unique<Frr>(net(), 2, 1);
         node = std::make_unique<Node>(net(), 1);
         start();
         has_routes();
-        /* Check this last, because FRR 10 may recreate the peer's session while BGP connects. */
+        becomes(*node, "down");
+        filter_switch("delete table bridge bfd");
         becomes(*node, "up");
+        for (const Frr *router : {first.get(), second.get()})
+            ASSERT_TRUE(await("bfdd is up", [&] { return is_up(*router); }));
     }
 
+    static bool is_up(const Frr &router)
+    {
+        return router.show("bfd peers").find("Status: up") != std::string::npos;
+    }
+    void filter_switch(const std::string &command)
+    {
+        run(net().inside("sw", {"nft", command}));
+    }
     void start()
     {
         node->start({"--bfd.frr_socket=" + first->data_plane()});
@@ -543,9 +561,7 @@ class BfdRouter : public BfdNode
         EXPECT_TRUE(node->logs("bfdd: connected"));
         const auto absence = std::chrono::steady_clock::now() - began;
         becomes(*node, "up");
-        EXPECT_TRUE(await("bfdd knows it", [&] {
-            return first->show("bfd peers").find("Status: up") != std::string::npos;
-        }));
+        EXPECT_TRUE(await("bfdd knows it", [&] { return is_up(*first); }));
         has_routes();
         return absence;
     }
@@ -600,9 +616,7 @@ TEST_F(BfdRouter, PartitionWithdrawsKernelRoute)
 TEST_F(BfdRouter, BfddRestartDoesNotFlapPeerSession)
 {
     first->restart_bfdd();
-    ASSERT_TRUE(await("bfdd says so again", [&] {
-        return first->show("bfd peers").find("Status: up") != std::string::npos;
-    }));
+    ASSERT_TRUE(await("bfdd says so again", [&] { return is_up(*first); }));
     EXPECT_EQ(second->downs(), 0);
     has_routes();
 }
