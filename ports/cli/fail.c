@@ -110,6 +110,10 @@ static const char *explain_connection_refused(const char *path)
 int sl_cli_fail_connection(const struct sl_cli *cli, int error)
 {
     const char *advice;
+    struct stat file;
+    /* connect() checks the permissions before the file type, but granting access would not help. */
+    if (error == -EACCES && stat(cli->socket, &file) == 0 && !S_ISSOCK(file.st_mode))
+        error = -ECONNREFUSED;
     switch (-error) {
     case ENOENT:
         advice = "no such socket; start starlingd, see `starling doctor`, or use --socket";
