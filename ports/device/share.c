@@ -13,9 +13,7 @@
 
 /* Object code of share.bpf.c. The array is empty if clang was not available at build time. */
 static const uint8_t program[] = {
-#if __has_include("ports/device/share_program.inc")
 #include "ports/device/share_program.inc"
-#endif
 };
 
 #define PLACEHOLDER       "the node's addresses"

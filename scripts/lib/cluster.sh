@@ -7,6 +7,7 @@
 . "$ROOT/scripts/lib/node.sh"
 
 SERVER_PIDS=() # other lab processes, which are stopped after the nodes
+INSTALL_OPTION= # option that install_and_build passes to install-deps
 
 servers_stop() {
     [[ ${#SERVER_PIDS[@]} -eq 0 ]] || kill "${SERVER_PIDS[@]}" 2>/dev/null || true
@@ -51,14 +52,12 @@ all_nodes() { seq 1 "$nodes"; }
 all_but() { all_nodes | grep -vx "$1"; }
 
 # Builds only the programs that a lab needs, because the tests take much longer to compile.
+build_programs() { configure_shared && compile build starlingd starling starling-web starling-bench; }
+
 install_and_build() {
     [[ -z ${STARLING_BUILD-} ]] || return 0
-    interruptibly "$ROOT/scripts/install-deps" || warn "continuing without these packages; Meson will check the dependencies"
-    local options=()
-    pkg-config --exists gtest openssl || options=(-Dtests=false)
-    say "building (meson, release)"
-    interruptibly configure build "${CC:-cc}" "${CXX:-c++}" --buildtype=release "${options[@]}"
-    interruptibly compile build starlingd starling starling-web starling-bench
+    interruptibly "$ROOT/scripts/install-deps" "$INSTALL_OPTION" || warn "continuing without these packages; Meson will check the dependencies"
+    interruptibly quietly "compiling in build/" build_programs
 }
 
 choose_memory() {

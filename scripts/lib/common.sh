@@ -34,6 +34,9 @@ netns_error() {
 CACHED=
 ! command -v ccache >/dev/null || CACHED='ccache '
 
+# Precompiled headers are slower than a compiler cache.
+PRECOMPILE=-Dprecompile=$([[ -n $CACHED ]] && echo false || echo true)
+
 # configure DIR CC CXX [meson option...]: sets up a build directory unless it is already configured. It also recovers
 # from an interrupted setup, in which coredata.dat exists but build.ninja does not.
 configure() {
@@ -47,6 +50,22 @@ configure() {
         rm -f "$dir/meson-private/coredata.dat"
     fi
     CC=$CACHED$cc CXX=$CACHED$cxx meson setup "$dir" "$ROOT" "$@"
+}
+
+# Sets up build/, which the demos and scripts/test share. clang++ compiles the tests fastest, but the demos do not install
+# it. Meson cannot switch compilers, so the setup is repeated if the available tools have changed; Ninja keeps the objects
+# whose commands stay the same. A directory that was set up in another way is used as it is.
+configure_shared() {
+    local dir=$ROOT/build cxx=c++ has_tests=false
+    local stamp=$dir/meson-private/starling-setup
+    ! command -v clang++ >/dev/null || cxx=clang++
+    ! pkg-config --exists gtest openssl || has_tests=true
+    local setup=("${CC:-cc}" "${CXX:-$cxx}" --buildtype=release "$PRECOMPILE" "-Dtests=$has_tests")
+    [[ ! -f $stamp || $(<"$stamp") == "${setup[*]}" ]] || rm -f "$dir/build.ninja" "$dir/meson-private/cmd_line.txt" || return
+    if [[ ! -f $dir/meson-private/cmd_line.txt ]]; then
+        mkdir -p "${stamp%/*}" && echo "${setup[*]}" >"$stamp" || return
+    fi
+    configure build "${setup[@]}"
 }
 
 # Meson options of the build with sanitizers, which has the fuzz targets.
@@ -75,6 +94,32 @@ stop_child() {
     [[ -z $CHILD ]] || kill -- "-$CHILD" 2>/dev/null || true
     CHILD=
 }
+
+# show_progress LABEL: reads a command's output. On a terminal, it keeps the latest step of Ninja or apt on one line.
+show_progress() {
+    local line step='^(\[[0-9]+/[0-9]+\]|Get:[0-9]+|(Unpacking|Setting up) [^ ]{1,25})'
+    while IFS= read -r line; do
+        [[ ! -t 1 || ! $line =~ $step ]] || printf '\r\e[K%s %s' "$1" "${BASH_REMATCH[0]}"
+    done
+    [[ ! -t 1 ]] || printf '\r\e[K%s' "$1"
+}
+
+# quietly DESCRIPTION COMMAND...: prints one progress line, and writes the command's output to a log. If the command
+# fails, it keeps the log and prints its end. `set -e` has no effect within the command.
+quietly() (
+    label="$PROGRAM: $1 ..." began=$SECONDS
+    log=$(mktemp -t starling-XXXXXX.log) || exit
+    trap 'rm -f "$log"' EXIT
+    printf '%s' "$label"
+    if "${@:2}" 2>&1 | tee "$log" | show_progress "$label"; then
+        echo " $((SECONDS - began)) s"
+        exit 0
+    fi
+    trap - EXIT
+    echo " failed"
+    tail -n 40 "$log" >&2
+    die "$1 failed; see $log for the full output"
+)
 
 # install-deps puts the programs for scripts/kube-lab here, if Debian lacks them.
 # shellcheck disable=SC2034  # used by some of the scripts

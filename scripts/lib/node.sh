@@ -6,6 +6,8 @@
 STARLINGD=${STARLING_BUILD:-$ROOT/build}/starlingd
 STARLING=${STARLING_BUILD:-$ROOT/build}/starling
 NODE_MEMORY_MB=72
+NODE_PROFILE=fast
+NODE_MAX_PAUSE=200ms
 NODE_STOP_SECONDS=5     # how long a node may take to end after SIGTERM
 NODE_START_SECONDS=15   # how long a node may take to open its control socket
 
@@ -44,7 +46,7 @@ node_config() {
     cat <<END
 [cluster]
 name = demo
-profile = fast
+profile = $NODE_PROFILE
 [node]
 name = n$node
 [port]
@@ -64,7 +66,7 @@ socket = $(node_socket "$node")
 hugepages = $huge
 memory = ${NODE_MEMORY_MB}MiB
 [protocol]
-max_pause = 200ms
+max_pause = $NODE_MAX_PAUSE
 END
     [[ -n $NODE_SECOND_PORT ]] || return 0
     [[ $NODE_SECOND_PORT != udp ]] || ip -n "$LAB$node" address replace "10.79.0.$node/24" dev eth1

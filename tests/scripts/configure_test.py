@@ -53,6 +53,25 @@ class Configure(unittest.TestCase):
         self.configure("blue")
         self.assert_usable("blue")
 
+    def build_shared(self, cxx):
+        script = f"set -euo pipefail; . scripts/lib/common.sh; CXX={cxx} configure_shared; compile build"
+        return subprocess.check_output(["bash", "-c", script], cwd=self.root, text=True)
+
+    def test_shared_build_keeps_options_of_manual_setup(self):
+        self.build_shared("g++")
+        self.assert_usable("red")
+
+    def test_shared_build_keeps_c_objects_when_cxx_changes(self):
+        shutil.rmtree(self.build)
+        (self.root / "meson.build").write_text("project('both', 'c', 'cpp')\nstatic_library('both', 'one.c', 'two.cc')\n")
+        (self.root / "meson_options.txt").write_text("option('tests', type: 'boolean')\noption('precompile', type: 'boolean')\n")
+        for name in ("one.c", "two.cc"):
+            (self.root / name).touch()
+        self.assertIn("one.c", self.build_shared("c++"))
+        output = self.build_shared("g++")
+        self.assertIn("two.cc", output)
+        self.assertNotIn("one.c", output)
+
     def test_recovers_from_interrupted_reconfiguration(self):
         self.remove("build.ninja")
         self.configure("blue")

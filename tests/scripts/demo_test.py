@@ -14,7 +14,7 @@ ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(sys.argv.pop(1)).resolve()
 AS_USER = {"user": 61235, "group": 61235, "extra_groups": []} if os.geteuid() == 0 else {}
 STUBS = {
-    "meson": "mkdir build && cp prebuilt/starling-demo build",
+    "meson": "echo build output && cp prebuilt/starling-demo build",
     # Provide only the requested targets, so that a suggestion fails if it needs any other.
     "ninja": 'shift 4; for target; do cp "prebuilt/$target" build; done',
     "ip": "echo Operation not permitted >&2; exit 1",
@@ -51,7 +51,8 @@ class Demo(unittest.TestCase):
 
     def test_unprivileged_user_gets_loopback_demo_and_working_suggestions(self):
         output = self.output_of("scripts/demo", AS_USER)
-        self.assertRegex(output, r"(?s)requires root.*loopback UDP.*SIGKILL.*rejoined.*gracefully.*Mpps")
+        self.assertRegex(output, r"(?s)requires root.*loopback UDP.*profile = fast.*SIGKILL.*rejoined.*gracefully.*Mpps")
+        self.assertNotIn("build output", output)
         self.assertEqual(len(re.findall(r"^NAME +STATUS", output, re.M)), 1, output)
         interactive, *others = output.partition("Try next:\n")[2].splitlines()
         with self.start(f"exec {interactive}", AS_USER) as demo:
@@ -65,6 +66,13 @@ class Demo(unittest.TestCase):
     @unittest.skipUnless(AS_USER, "requires root")
     def test_root_without_namespaces_falls_back_to_loopback(self):
         self.assertRegex(self.output_of("scripts/demo --nodes 3 --crashes 1", {}), "not permitted.*loopback UDP")
+
+    def test_failed_build_shows_end_of_its_log(self):
+        (self.clone / "stubs/ninja").write_text("#!/bin/sh\nseq 1000; exit 1\n")
+        output = self.output_of("TMPDIR=$PWD scripts/demo", AS_USER, status=1)
+        self.assertIn("\n1000\n", output)
+        self.assertNotIn("\n500\n", output)
+        self.assertIn("\n500\n", Path(re.search(r"see (\S+)", output)[1]).read_text())
 
     def test_explicit_poll_mode_port_does_not_fall_back(self):
         self.assertIn("requires root", self.output_of("scripts/demo --port af_xdp", AS_USER, status=1))

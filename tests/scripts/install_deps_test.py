@@ -29,11 +29,19 @@ class InstallDeps(unittest.TestCase):
             (self.home / name).chmod(0o755)
 
     def install(self):
-        return subprocess.run([self.home / "scripts/install-deps"], env={"HOME": str(self.home), "PATH": f"{self.home}:{os.environ['PATH']}"}, stdout=subprocess.DEVNULL,
+        return subprocess.run([self.home / "scripts/install-deps"], env={"HOME": str(self.home), "TMPDIR": str(self.home), "PATH": f"{self.home}:{os.environ['PATH']}"}, stdout=subprocess.DEVNULL,
                               check=False).returncode
 
     def test_packages_are_installed(self):
         self.assertEqual(0, self.install())
+
+    def test_packages_cannot_start_services(self):
+        shutil.copytree(SCRIPTS / "lib/no-services", self.home / "scripts/lib/no-services")
+        (self.home / "apt-get").write_text("""#!/bin/bash
+            for option; do [[ $option != DPkg::Path=* ]] || PATH=${option#*=}; done
+            type -p invoke-rc.d deb-systemd-invoke deb-systemd-helper update-rc.d >"$HOME/commands" || true""")
+        self.assertEqual(0, self.install())
+        self.assertEqual(4, (self.home / "commands").read_text().count("/no-services/"))
 
     def test_other_distributions_get_a_warning(self):
         for system, status, words in (("ID=ubuntu\nID_LIKE=debian", 0, "continuing anyway"), ("ID=mint\nID_LIKE=ubuntu\nVERSION_ID=13", 0, "continuing anyway"),
