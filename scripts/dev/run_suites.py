@@ -4,11 +4,12 @@
 
 Each line has four tab-separated fields: result, build, case, and reason. A GoogleTest binary reports its cases as XML,
 and a crash, hang, or bad exit status counts as an extra failure. Any other test is a single case that passes with
-status 0 and is skipped with 77.
+status 0 and is skipped with 77. Tests that --quick leaves out have the result `omitted`.
 
-GoogleTest binaries are sharded across the CPUs. Tests with a priority in meson.build mostly wait for real nodes, so
-they are built first and run with more parallelism while the rest compiles. A test with priority 2 would starve other
-tests' nodes, so later tests wait for it to finish.
+Nothing compiles while other tests run, because compilers can starve real nodes: the build comes first, and then the
+suite `compiles`. GoogleTest binaries are sharded across the CPUs. Tests with a priority in meson.build mostly wait for
+real nodes, so they run with more parallelism. A test with priority 2 would starve other tests' nodes, so later tests
+wait for it to finish.
 """
 import argparse
 import collections
@@ -25,6 +26,8 @@ import threading
 import time
 import xml.etree.ElementTree as xml
 from concurrent.futures import ThreadPoolExecutor, wait
+
+from selection import match_tests, read_filters, suites_of
 
 SHOWN_BYTES = 20_000  # how much of the end of a failed command's output to print
 TIME_SCALE = 5  # timeout multiplier that allows for parallel tests and sanitizers
@@ -61,11 +64,11 @@ def running(command, stdout=subprocess.PIPE, **options):
 
 
 def install(command, path):
-    """Runs the command that installs test dependencies, and prints its output only on failure."""
-    with running(["bash", "-c", command]) as process:
-        output, _ = process.communicate()
-    if process.returncode:
-        sys.stdout.write(output[-SHOWN_BYTES:].decode(errors="replace"))
+    """Runs the command that installs test dependencies."""
+    with running(["bash", "-c", command], text=True, errors="replace") as process:
+        for line in process.stdout:
+            print(line, end="", flush=True)
+    if process.wait():
         with open(path, "ab", buffering=0) as results:
             results.write("\t".join(["failed", "packages", command, describe_exit(process.returncode) + "\n"]).encode())
 
@@ -92,7 +95,15 @@ class Progress:
             status = [f"compiled {self.compiled}"] if self.compiled else []
             status += [f"{self.left} tests left"] if self.left else []
             status += [f"running {names}"] if names else []
-            print(f"{self.label}: {'; '.join(status) or 'installing packages'}", flush=True)
+            print(f"{self.label}: {'; '.join(status) or 'preparing'}", flush=True)
+
+    @contextlib.contextmanager
+    def phase(self, name):
+        began, before = time.monotonic(), os.times()
+        yield
+        after = os.times()
+        cpu = after.children_user + after.children_system - before.children_user - before.children_system
+        print(f"{self.label}: {name} took {time.monotonic() - began:.0f} s ({cpu:.0f} s of CPU)", flush=True)
 
     @contextlib.contextmanager
     def track(self, test):
@@ -107,14 +118,37 @@ def introspect(build, what):
     return json.loads(subprocess.run(["meson", "introspect", what, build], check=True, capture_output=True).stdout)
 
 
-def select_tests(build, suites, without):
-    """Yields the selected tests, ordered by descending priority and then by descending timeout."""
-    for test in sorted(introspect(build, "--tests"), key=lambda test: (-test["priority"], -test["timeout"])):
-        own = {suite.split(":")[-1] for suite in test["suite"]}
-        if (not suites or own & suites) and not own & without:
-            # Like meson: paths in a test's arguments may be relative to the build directory.
-            test["workdir"] = test["workdir"] or build
-            yield test
+def select_tests(options):
+    """Returns the selected tests, ordered by descending priority and then by descending timeout."""
+    # New packages or changed Meson files may enable more tests.
+    regenerated = subprocess.run(["ninja", "-C", options.build, "build.ninja"], check=False, stdout=subprocess.PIPE, text=True)
+    if regenerated.returncode:
+        sys.exit(regenerated.stdout[-SHOWN_BYTES:])
+    # Like meson: paths in a test's arguments may be relative to the build directory.
+    tests = [{**test, "workdir": test["workdir"] or options.build} for test in introspect(options.build, "--tests")
+             if not options.suites or suites_of(test) & set(options.suites.split(","))]
+    if options.match:
+        tests = match_tests(tests, introspect(options.build, "--targets"), options.match)
+        if not tests:
+            sys.exit(f"no test matches '{options.match}': expected part of SUITE.CASE, or a name from `meson test -C {options.build} --list`")
+    return sorted(tests, key=lambda test: (-test["priority"], -test["timeout"]))
+
+
+def exclusion(test, options):
+    """Returns the result of a test that must not run, or None."""
+    if options.quick and suites_of(test) & {"tools", "slow"}:
+        return "omitted", test["name"], ""
+    if options.skip_lab and "lab" in suites_of(test):
+        return "skipped", test["name"], options.skip_lab
+    return None
+
+
+def list_cases(test, gtest_filter):
+    """Yields the names of a GoogleTest binary's cases that pass the filter."""
+    listing = subprocess.check_output([*test["cmd"], "--gtest_list_tests", f"--gtest_filter={gtest_filter}"], cwd=test["workdir"],
+                                      env={**os.environ, **test["env"]}, text=True, errors="replace")
+    for suite, cases in re.findall(r"^(\S+\.)(?: .*)?\n((?:  .*\n)+)", listing, re.M):
+        yield from (suite + case for case in re.findall(r"^  (\S+)", cases, re.M))
 
 
 def required_targets(build, tests):
@@ -124,7 +158,7 @@ def required_targets(build, tests):
 
 
 def compile_targets(build, targets, progress):
-    """Builds the targets, or all if none is named, at a low priority. Returns the compiler's output if it failed."""
+    """Builds the targets at a low priority. Returns the compiler's output if it failed."""
     output = collections.deque(maxlen=200)
     # One job more than CPUs, because compilers also wait for the disk.
     with running(["nice", "ninja", "-C", build, f"-j{PROCESSORS + 1}", *targets], text=True, errors="replace") as process:
@@ -267,45 +301,62 @@ class Runner:
         with open(self.path, "ab", buffering=0) as results:
             results.write("".join(lines).encode())
 
-    def compile(self, targets):
-        """Builds the targets and returns whether that succeeded."""
-        errors = compile_targets(self.build, targets, self.progress)
-        if errors is not None:
-            self.write([("failed", "compile", "")], errors)
-        return errors is None
+    def apply_filters(self, tests, filters):
+        """Limits tests to the cases that pass their filter, and records the others."""
+        for test in tests:
+            if gtest_filter := filters.get(test["name"]):
+                test["env"]["GTEST_FILTER"] = gtest_filter
+                omitted = set(list_cases(test, "*")) - set(list_cases(test, gtest_filter))
+                self.write([("omitted", name, "") for name in sorted(omitted)], "")
+
+    def compile(self, options):
+        """Builds what the selected tests need. Returns the compiler's output if it failed."""
+        targets = required_targets(self.build, [test for test in select_tests(options) if not exclusion(test, options)])
+        if not (options.suites or options.match or options.quick):
+            targets.append("all")
+        return compile_targets(self.build, targets, self.progress) if targets else None
+
+    def run_phase(self, name, tests):
+        if tests:
+            with self.progress.phase(name):
+                for shard in [shard for test in tests for shard in self.start(test)]:
+                    await_result(shard)
 
 
-def main():
+def parse_options():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("build")
     parser.add_argument("results")
-    parser.add_argument("--suites", default="", help="comma-separated suites (default: run all, and build all default targets)")
-    parser.add_argument("--without", default="", help="suites to skip; only the remaining tests' dependencies are built")
-    parser.add_argument("--install", default="", help="command to run during the build; tests start after it finishes")
-    options = parser.parse_args()
-    suites, without = (set(filter(None, names.split(","))) for names in (options.suites, options.without))
+    parser.add_argument("--suites", help="comma-separated suites (default: run all, and build all default targets)")
+    parser.add_argument("--match", metavar="PATTERN", help="run only the matching tests or cases")
+    parser.add_argument("--quick", metavar="FILE", help="omit the suites `tools` and `slow`, and the cases that FILE leaves out")
+    parser.add_argument("--skip-lab", metavar="REASON", help="report the suite `lab` as skipped, unless REASON is empty")
+    parser.add_argument("--install", help="command to run during the build; tests start after it finishes")
+    return parser.parse_args()
+
+
+def main():
+    options = parse_options()
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
         signal.signal(number, kill_all)
     runner = Runner(options.build, options.results)
-    if options.install:
-        installed = ThreadPoolExecutor(1).submit(install, options.install, options.results)
-        first = [test for test in select_tests(options.build, suites, without) if test["priority"] > 0]
-        for targets in required_targets(options.build, first), required_targets(options.build, select_tests(options.build, suites, without)):
-            if not installed.done():
-                compile_targets(options.build, targets, runner.progress)
-        await_result(installed)
-    # New packages or changed Meson files may enable more tests.
-    subprocess.run(["ninja", "-C", options.build, "build.ninja"], check=True, stdout=subprocess.DEVNULL)
-    tests = list(select_tests(options.build, suites, without))
+    with runner.progress.phase("compiling"):
+        if options.install:
+            installed = ThreadPoolExecutor(1).submit(install, options.install, options.results)
+            runner.compile(options)  # the second pass reports any errors, and builds what the new packages enable
+            await_result(installed)
+        errors = runner.compile(options)
+    if errors is not None:
+        runner.write([("failed", "compile", "")], errors)
+        return
+    selected = select_tests(options)
+    runner.write([result for test in selected if (result := exclusion(test, options))], "")
+    tests = [test for test in selected if not exclusion(test, options)]
+    if options.quick:
+        runner.apply_filters(tests, read_filters(options.quick))
     runner.progress.left = len(tests)
-    shards = []
-    for waits in True, False:
-        some = [test for test in tests if (test["priority"] > 0) == waits]
-        everything = not waits and not suites and not without
-        if (some or everything) and runner.compile([] if everything else required_targets(options.build, some)):
-            shards += [shard for test in some for shard in runner.start(test)]
-    for shard in shards:
-        await_result(shard)
+    runner.run_phase("testing with compilers", [test for test in tests if "compiles" in suites_of(test)])
+    runner.run_phase("testing", [test for test in tests if "compiles" not in suites_of(test)])
 
 
 main()

@@ -1,2 +1,2 @@
 test('compat', find_program('python3'), args: ['-B', files('compat_test.py'), meson.project_build_root()],
-  depends: [libraries, starlingd, starling_web], suite: 'tools', timeout: 300)
+  depends: [libraries, starlingd, starling_web], suite: ['tools', 'compiles'], timeout: 300)

@@ -42,7 +42,7 @@ test('predicted', executable('predicted-tests', 'datapath/predicted_test.cc', de
   protocol: 'gtest', suite: 'dpdk')
 
 test('neighbor-race', executable('neighbor-race', 'net/neighbor_race_test.cc', dependencies: [dep_ports, dep_threads, gtest],
-  kwargs: dpdk_test_program), protocol: 'gtest', suite: 'race')
+  kwargs: dpdk_test_program), protocol: 'gtest', suite: ['race', 'slow'])
 
 test('clock', executable('clock-tests', 'datapath/clock_test.cc', dependencies: [dep_dataplane, dep_threads, gtest],
   kwargs: dpdk_test_program), protocol: 'gtest', suite: ['dpdk', 'race'])

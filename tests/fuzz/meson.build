@@ -33,7 +33,7 @@ foreach target : fuzz_targets
   source = target[0].underscorify() + '_fuzz.c'
   test(target[0] + '-corpus', executable(target[0] + '-corpus', source, link_whole: corpus_test,
     dependencies: target[2] + [gtest], kwargs: test_program, link_language: 'cpp'),
-    args: meson.current_source_dir() / 'corpus' / target[1], protocol: 'gtest', suite: 'fuzz', timeout: 120)
+    args: meson.current_source_dir() / 'corpus' / target[1], protocol: 'gtest', suite: ['fuzz', 'slow'], timeout: 120)
 endforeach
 
 # These are short smoke runs. Use `scripts/dev/fuzz` or `scripts/test --long` for longer ones.

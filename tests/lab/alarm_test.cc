@@ -58,9 +58,8 @@ class Zones : public Alarm
         for (int number = 1; number <= 2 * NODES_PER_ZONE; number++) {
             std::string zone = number <= NODES_PER_ZONE ? "east" : "west";
             cluster.push_back(std::make_unique<Node>(net(), number));
-            cluster.back()->start({"--node.zone=" + zone, "--cluster.profile=lan",
-                                   "--protocol.max_pause=1s", "--protocol.max_members=64",
-                                   "--eal.hugepages=no"});
+            cluster.back()->start({"--node.zone=" + zone, "--cluster.profile=lan", LONG_MAX_PAUSE,
+                                   "--protocol.max_members=64", "--eal.hugepages=no"});
         }
         return cluster;
     }

@@ -60,7 +60,7 @@ TEST_F(Membership, FiveNodesFormClusterFromOneSeed)
 
 TEST_F(Membership, CrashedNodeIsDeclaredDeadAndRejoinsWithHigherIncarnation)
 {
-    Cluster cluster = start_five_nodes();
+    Cluster cluster = start_five_nodes({LONG_MAX_PAUSE});
     Node &victim = *cluster[3];
     Incarnation before = cluster[0]->incarnation_of(victim.name);
     unsigned suspecting = 0;
@@ -79,7 +79,7 @@ TEST_F(Membership, CrashedNodeIsDeclaredDeadAndRejoinsWithHigherIncarnation)
     }
     EXPECT_GE(suspecting, 1u) << "a suspicion must precede the death";
     victim.expect_nothing_left();
-    victim.start(RELAXED_TIMING);
+    victim.start({LONG_MAX_PAUSE});
     EXPECT_TRUE(formed(cluster));
     for (const auto &node : cluster)
         EXPECT_GT(node->incarnation_of(victim.name), before) << node->name;

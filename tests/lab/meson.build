@@ -90,7 +90,7 @@ test('prometheus', find_program('python3'), args: [files('prometheus_test.py'), 
     meson.project_source_root() / 'ports/web/prometheus'], suite: ['lab', 'tools'], timeout: 300, is_parallel: false, priority: 1)
 
 test('appliance', find_program('python3'), args: [files('appliance_test.py'), meson.project_build_root()],
-  depends: [starlingd, starling_cli], suite: 'lab', timeout: 600, is_parallel: false, priority: 1)
+  depends: [starlingd, starling_cli], suite: ['lab', 'slow'], timeout: 600, is_parallel: false, priority: 1)
 
 # The memif workarounds hook into a static DPDK in a different way.
 starlingd_static = executable('starlingd-static', starlingd_sources, dependencies: dep_dataplane, pie: true,

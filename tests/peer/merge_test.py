@@ -3,7 +3,11 @@
 """Checks that peer.py merges marked claims as lib/wire/WIRE.md specifies."""
 import unittest
 
-import wire
+try:
+    import wire
+except ModuleNotFoundError as error:
+    print(f"{error}; install python3-cryptography")
+    raise SystemExit(77) from error
 from peer import Peer
 from wire import Status
 

@@ -9,7 +9,11 @@ import struct
 import sys
 import unittest
 
-import wire
+try:
+    import wire
+except ModuleNotFoundError as error:
+    print(f"{error}; install python3-cryptography")
+    raise SystemExit(77) from error
 from wire import Domain, Record, Status, Type
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "lib/wire/WIRE.md"

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks that the tests named in CASES.md, REMEDIES.md, and SECURITY.md exist, and that REMEDIES.md covers every alarm.
 Arguments: the test executables."""
+import configparser
 import fnmatch
 import re
 import subprocess
@@ -28,6 +29,11 @@ def tests_of(program):
             suite = line.split(".")[0].split("/")[-1]
 
 
+def declared_tests():
+    sources = "".join(path.read_text() for path in TESTS.rglob("*_test.cc"))
+    return {".".join(name) for name in re.findall(r"^TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\)", sources, re.M)}
+
+
 def names_on(page):
     """Yields (line number, SUITE.TEST). A bare `.TEST` uses the previous suite in its row."""
     for number, line in enumerate(page.splitlines(), 1):
@@ -45,6 +51,12 @@ class Cases(unittest.TestCase):
         missing = [f"CASES.md:{line}: no test {name}" for line, name in named if not fnmatch.filter(tests, name)]
         self.assertEqual(missing, [])
 
+    def test_default_run_selects_existing_tests(self):
+        sections, tests = configparser.ConfigParser(), declared_tests()
+        sections.read_string((TESTS / "default_run.ini").read_text())
+        named = [name for section in sections.values() for name in section.get("only", "").split()]
+        self.assertEqual([name for name in named if not fnmatch.filter(tests, name)], [])
+
     def test_every_alarm_has_its_remedy(self):
         alarms = re.findall(r'^    X\(\w+, "([\w-]+)"', ALARMS.read_text(), re.M)
         rows = re.findall(r"^\| ([\w-]+) \|.*\| `\w+\.\w+` \|$", REMEDIES.read_text(), re.M)
@@ -52,8 +64,7 @@ class Cases(unittest.TestCase):
         self.assertEqual(set(alarms) - set(rows), set())
 
     def test_remedies_and_security_guarantees_name_existing_tests(self):
-        sources = "".join(path.read_text() for path in TESTS.rglob("*_test.cc"))
-        tests = {".".join(name) for name in re.findall(r"^TEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\)", sources, re.M)}
+        tests = declared_tests()
         security = (TESTS.parent / "SECURITY.md").read_text()
         named = {name for _, name in names_on(REMEDIES.read_text() + security)}
         self.assertEqual({name for name in named if not fnmatch.filter(tests, name)}, set())

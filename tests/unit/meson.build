@@ -163,7 +163,7 @@ test('seal', seal_tests, protocol: 'gtest', suite: 'unit', timeout: 120)
 foreach name, folder : {'view': 'store', 'store': 'store', 'engine': 'gossip/engine', 'feed': 'gossip/feed',
     'kv': 'gossip/kv', 'bfd': 'modules/bfd'}
   test(name + '-race', executable(name + '-race', files(folder / name + '_race_test.cc'),
-    dependencies: [dep_starling, dep_urcu, dep_threads, gtest], kwargs: test_program), protocol: 'gtest', suite: 'race')
+    dependencies: [dep_starling, dep_urcu, dep_threads, gtest], kwargs: test_program), protocol: 'gtest', suite: ['race', 'slow'])
 endforeach
 
 # The code around the protocol: configuration, control socket, command line.
@@ -191,7 +191,7 @@ test('web', executable('web-tests',
   depends: [starling_cli, starling_web], protocol: 'gtest', suite: 'unit', timeout: 120)
 
 test('top', executable('top-tests', files('cli/top_test.cc'), dependencies: [dep_top, dep_starling, gtest],
-  override_options: 'optimization=0'), protocol: 'gtest', suite: 'unit')
+  kwargs: test_program), protocol: 'gtest', suite: 'unit')
 
 test('resolver', executable('resolver-tests', files('dns/resolver_test.cc'), dependencies: [dep_ports_plain, gtest],
   kwargs: test_program), protocol: 'gtest', suite: ['unit', 'race'])

@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <poll.h>
+#include <unistd.h>
 
 #include <gtest/gtest.h>
 
@@ -26,6 +27,11 @@ class Ping : public testing::TestWithParam<const char *>
     ~Ping() override
     {
         sl_ping_close(&ping);
+    }
+    void SetUp() override
+    {
+        if (ping.v4_fd < 0 && geteuid() != 0)
+            GTEST_SKIP() << "ICMP sockets need CAP_NET_RAW or a group in net.ipv4.ping_group_range";
     }
     bool wait_for_reply(const sl_endpoint &at)
     {

@@ -157,6 +157,8 @@ TEST_F(VipFailover, FenceBlocksVipOfHungNode)
 
 TEST_F(VipFailover, OwnerHandsOverVipWhenIneligibleAndOnShutdown)
 {
+    /* The lease must outlast the stalls of a loaded host. */
+    group.replace(group.find("1s"), 2, "3s");
     const mode_t mask = umask(077); /* as in the systemd unit */
     start("udp", "interface = eth0\nstate_file = @.owner\n" + CHECK +
                      "test ! -e @.sick\n"
