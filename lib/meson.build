@@ -134,6 +134,7 @@ other_sources = files(
   'gossip/kv/tags.c',
   'gossip/member/admission.c',
   'gossip/member/cert_expiry.c',
+  'gossip/member/peer_clock.c',
   'gossip/member/merge.c',
   'gossip/member/retention.c',
   'gossip/member/self.c',

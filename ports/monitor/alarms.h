@@ -59,6 +59,8 @@ __BEGIN_DECLS
     X(POOL_UNDERSIZED, "pool-undersized", WARNING,                                                 \
       "A pool's lookup table is too small to balance its members evenly.")                         \
     X(CLOCK_INVALID, "clock-invalid", WARNING, "The system clock is wrong by decades.")            \
+    X(CLOCK_SKEW, "clock-skew", WARNING,                                                           \
+      "A member's clock differs from this node's by more than 30 seconds.")                        \
     X(ENCRYPTION_MISMATCH, "encryption-mismatch", WARNING,                                         \
       "Unencrypted packets are arriving, but this node requires encryption.")                      \
     X(SIGNING_INCOMPLETE, "signing-incomplete", WARNING,                                           \

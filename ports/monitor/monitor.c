@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "ports/monitor/monitor.h"
 
+#include <stdlib.h>
+
+#include "lib/api/clock_skew.h"
 #include "lib/wire/frame.h"
 #include "ports/monitor/certificate_watch.h"
 
@@ -50,6 +53,25 @@ static void check_own_signature(const struct sl_engine *engine, struct sl_alarms
         sl_alarms_clear(alarms, SL_ALARM_SIGNING_INCOMPLETE, "self");
 }
 
+static void check_clock_skew(const struct sl_engine_reader *reader, struct sl_alarms *alarms)
+{
+    struct sl_clock_skew skew;
+    reader->rcu_online();
+    const bool is_skewed = sl_engine_find_clock_skew(reader->engine, alarms->now_ns, &skew);
+    reader->rcu_offline();
+    if (!is_skewed) {
+        sl_alarms_clear(alarms, SL_ALARM_CLOCK_SKEW, NULL);
+        return;
+    }
+    sl_alarms_raise(alarms, SL_ALARM_CLOCK_SKEW, "", 0,
+                    "synchronize the clocks of both hosts, for example with chrony",
+                    "the clock of member '%s' is %lld s %s this node's, so %s", skew.name,
+                    llabs(skew.offset_s), skew.offset_s > 0 ? "ahead of" : "behind",
+                    reader->config->credentials != NULL
+                        ? "signed events and keys with a TTL may be dropped as too old"
+                        : "replay protection is weakened");
+}
+
 /*
  * Return true and advance *due_ns if the deadline has passed. Deadlines are whole intervals after
  * startup, so that a late poll does not delay the next one.
@@ -79,6 +101,7 @@ void sl_monitor_poll(struct sl_monitor *m, uint64_t now_ns, uint64_t unix_time_n
     if (!advance_deadline_if_due(m, &m->checks_due_ns, SL_SECOND_NS, now_ns))
         return;
     sl_certificate_watch_poll(alarms, sl_engine_certificate_status(m->reader.engine));
+    check_clock_skew(&m->reader, alarms);
     sl_signing_mgr_poll(&m->signing, &m->reader, alarms);
     /*
      * Use the scheduled time instead of now_ns, so that poll jitter cannot extend the seed timeout

@@ -105,6 +105,7 @@ __BEGIN_DECLS
     X(ALARM_SIGNING_INCOMPLETE, 241, "alarm-signing-incomplete")                       \
     X(ALARM_KEY_UNKNOWN, 218, "alarm-key-unknown")                                     \
     X(ALARM_AUTH_FAILED, 219, "alarm-auth-failed")                                     \
+    X(ALARM_CLOCK_SKEW, 299, "alarm-clock-skew")                                       \
     X(ALARM_LATE_PACKETS, 294, "alarm-late-packets")                                   \
     X(ALARM_XDP_BYPASSED, 290, "alarm-xdp-bypassed")                                   \
     X(ALARM_GRO_ENABLED, 240, "alarm-gro-enabled")                                     \

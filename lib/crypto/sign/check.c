@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/store/view/view.h"
+#include "lib/wire/heartbeat_key.h"
 #include "lib/wire/input.h"
 #include "lib/wire/record_prefix.h"
 #include "lib/wire/state_record.h"
@@ -158,7 +159,9 @@ static bool verify_item(struct sl_sign_check *verifier, uint64_t wall_us, uint8_
         item.tail == NULL ||
         !verify_signature(verifier, find_member_key(verifier, item.originator_id), record, length))
         return false;
-    return sl_state_record_clamp_ttl(record, &item, wall_us);
+    /* Heartbeats have no age limit, or one slow clock would make the policy stale everywhere. */
+    return sl_state_record_clamp_ttl(record, &item, wall_us) ||
+           sl_is_heartbeat_key(item.text, item.key_bytes);
 }
 
 /*

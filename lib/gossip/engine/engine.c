@@ -130,6 +130,7 @@ static void handle_input(struct sl_engine *e, const struct sl_input *input)
         return;
     }
     e->replied_bytes = 0;
+    sl_clock_skew_observe(e, input, sl_engine_max_queue_delay_ns(e));
     SL_MODULES_WITH (sl_modules, consume_frame, m) {
         if (m->consume_frame(e, input))
             return;

@@ -7,6 +7,7 @@
 #include "lib/gossip/member/cert_expiry.h"
 #include "lib/gossip/member/merge.h"
 #include "lib/gossip/member/observer.h"
+#include "lib/gossip/member/peer_clock.h"
 #include "lib/gossip/member/retention.h"
 #include "lib/gossip/member/self.h"
 #include "lib/gossip/member/signing.h"
@@ -30,4 +31,5 @@ struct sl_member_state {
     uint64_t full_notified_ns;
     struct sl_signing signing;
     struct sl_cert_expiry cert_expiry;
+    struct sl_clock_skew_state clock_skew;
 };

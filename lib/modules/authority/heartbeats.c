@@ -4,16 +4,10 @@
 #include "lib/gossip/kv/kv.h"
 #include "lib/modules/authority/policies_state.h"
 
-static bool is_heartbeat(const char *key, uint32_t key_bytes)
-{
-    return key_bytes == sizeof(SL_HEARTBEAT_KEY) - 1 &&
-           memcmp(key, SL_HEARTBEAT_KEY, key_bytes) == 0;
-}
-
 void sl_heartbeats_on_key_changed(struct sl_engine *e, const struct sl_items_change *change)
 {
     const struct sl_items_cold *cold = change->cold;
-    if (e->policies == NULL || !is_heartbeat(cold->text, cold->key_bytes) ||
+    if (e->policies == NULL || !sl_is_heartbeat_key(cold->text, cold->key_bytes) ||
         change->type != SL_ITEMS_SET || !cold->has_ttl || !cold->is_number ||
         sl_engine_id_is_revoked(e, cold->originator_id))
         return;

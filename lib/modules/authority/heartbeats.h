@@ -11,10 +11,10 @@
 
 #include "lib/api/macros.h"
 #include "lib/gossip/items/items.h"
+#include "lib/wire/heartbeat_key.h"
 
 __BEGIN_DECLS
 
-#define SL_HEARTBEAT_KEY "starling/heartbeat"
 #define SL_FRESHNESS_KEY "starling/freshness"
 
 #define SL_HEARTBEAT_TTL_NS (60ull * SL_SECOND_NS)
