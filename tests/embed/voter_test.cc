@@ -181,6 +181,25 @@ TEST_F(VipLease, FramesReplayedToOtherMemberAreIgnored)
     EXPECT_EQ(a.grants + c.grants, grants + 1);
 }
 
+TEST_F(VipLease, HandoverWorksDespiteClockSkewButCannotBeReplayed)
+{
+    a.options.unix_time_ns += 6000 * MS; /* so that the replay looks current by e's own clock */
+    d.options.unix_time_ns -= 3600000 * MS;
+    Form();
+    for (Member *owner : {&e, &d}) {
+        ASSERT_EQ(sl_owner_hand_over(a.node, network.now_ns, 0, owner->name.c_str()), 0);
+        Until([&] { return owner->Serves(); });
+        Run(3000);
+    }
+    const Member::Sent invitation =
+        *std::find_if(a.lease_frames.begin(), a.lease_frames.end(), [](const Member::Sent &sent) {
+            return sent.bytes[SL_HEADER_BYTES] == SL_RECORD_HANDOVER;
+        });
+    Deliver(e, a, invitation.bytes);
+    Run(400);
+    EXPECT_TRUE(d.Serves());
+}
+
 TEST_F(VipLease, VoterIgnoresUnknownFlagsAndTrailingRecords)
 {
     Form();

@@ -99,6 +99,8 @@ void sl_message_deliver(struct sl_engine *e, const struct sl_input *input)
              !sl_engine_member_has_address(e, slot, &input->from) ||
              !is_addressed_to_self(e, input->records) || !is_supported_message(input->records))
         sl_engine_count_drop(e, SL_DROP_MESSAGE_REJECTED);
+    else if (!sl_replay_admit_message(e, input))
+        sl_engine_count_drop(e, SL_DROP_REPLAYED);
     else
         deliver_message(e, slot, input->records + HEAD_BYTES, length - HEAD_BYTES);
 }

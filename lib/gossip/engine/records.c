@@ -218,12 +218,41 @@ static bool is_sync_frame(const struct sl_input *input)
     return input->header.type >= SL_FRAME_SYNC_REQUEST && input->header.type != SL_FRAME_PULL;
 }
 
+static bool has_event(const struct sl_input *input)
+{
+    struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
+    uint32_t length;
+    while ((length = sl_record_next_transitive(&cursor)) != 0) {
+        if (cursor.at[-(int)length] == SL_RECORD_EVENT)
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Nodes forget an event after its retention time or a restart, and would deliver a replay of it
+ * again. Without proof of freshness, fetch the sender's events by anti-entropy instead, which works
+ * with any clock.
+ */
+static bool confirm_events(struct sl_engine *e, const struct sl_input *input)
+{
+    const struct sl_store *events = e->stores[SL_STORE_EVENTS];
+    if (events == NULL || sl_replay_has_current_timestamp(e, input) || sl_sync_is_reply(e, input) ||
+        !has_event(input))
+        return true;
+    sl_engine_count_drop(e, SL_DROP_POSSIBLE_REPLAY);
+    sl_sync_check_store_hash(e, SL_STORE_EVENTS, input->header.sender_id, &input->from,
+                             ~events->totals.hash, 0);
+    return false;
+}
+
 void sl_records_merge_items(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     uint32_t length;
     const struct sl_merge_source source = {input->is_checked, is_sync_frame(input)};
-    sl_items_merge(e, input->records, input->records_bytes, source);
+    if (confirm_events(e, input))
+        sl_items_merge(e, input->records, input->records_bytes, source);
     while ((length = sl_record_next_transitive(&cursor)) != 0) {
         if (!sl_record_is_state(cursor.at[-(int)length]) &&
             !sl_cert_expiry_rejects_member(e, input->header.sender_id))

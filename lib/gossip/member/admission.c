@@ -45,30 +45,11 @@ static enum trust classify_source(const struct sl_engine *e, const struct sl_mem
 
 /* ---- Replay protection ---- */
 
-/*
- * Maximum difference between a frame's timestamp and this node's clock. It covers transit
- * time and ordinary clock skew, and bounds the age of a replay that can succeed.
- */
-#define TIMESTAMP_TOLERANCE_S 3
-
 /* Request cookies change at this interval, and stay valid for one more. */
 #define COOKIE_PERIOD_NS (4 * SL_SECOND_NS)
 
 /* How long after a member's start a timestamp suffices to add it. This must cover a mass join. */
 #define RECENT_START_NS (120 * SL_SECOND_NS)
-
-/* Gossip carries its send time, and sync frames the start time of their session. */
-static bool has_current_timestamp(const struct sl_engine *e, const struct sl_input *input)
-{
-    const uint8_t type = input->header.type;
-    const bool is_sync = type == SL_FRAME_SYNC_REQUEST || type == SL_FRAME_SYNC;
-    if (!is_sync && !sl_frame_is_gossip(type))
-        return false;
-    const uint32_t timestamp_s =
-        is_sync ? (uint32_t)(input->body.sync.salt >> 32) : input->header.probe;
-    const uint32_t oldest_s = sl_engine_timestamp_s(e) - TIMESTAMP_TOLERANCE_S;
-    return timestamp_s - oldest_s <= 2 * TIMESTAMP_TOLERANCE_S;
-}
 
 /*
  * Return true if the member started recently, and not before this node. This uses the current wall
@@ -170,7 +151,7 @@ bool sl_admission_rejects_revival(struct sl_engine *e, const struct sl_member_so
                                   const struct sl_record_prefix *record)
 {
     if (e->member->gone_count == 0 || !sl_word_is_live(record->word) || record->id == e->self_id ||
-        has_current_timestamp(e, source->input))
+        sl_replay_has_current_timestamp(e, source->input))
         return false;
     const uint64_t stored = sl_view_word(e->view, record->id);
     return stored != 0 && !sl_word_is_live(stored) && record->word > stored &&
@@ -269,7 +250,7 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
      * in case the sender's clock is ahead.
      */
     const bool is_fresh =
-        has_current_timestamp(e, source->input) && is_generation_recent(e, record->word);
+        sl_replay_has_current_timestamp(e, source->input) && is_generation_recent(e, record->word);
     if (!is_fresh && !confirm_record(e, source, record->id, record->length_bytes))
         return false;
     if (trust != DIRECT &&

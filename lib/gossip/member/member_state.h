@@ -8,6 +8,7 @@
 #include "lib/gossip/member/merge.h"
 #include "lib/gossip/member/observer.h"
 #include "lib/gossip/member/peer_clock.h"
+#include "lib/gossip/member/replay.h"
 #include "lib/gossip/member/retention.h"
 #include "lib/gossip/member/self.h"
 #include "lib/gossip/member/signing.h"
@@ -32,4 +33,5 @@ struct sl_member_state {
     struct sl_signing signing;
     struct sl_cert_expiry cert_expiry;
     struct sl_clock_skew_state clock_skew;
+    struct sl_message_windows message_windows;
 };

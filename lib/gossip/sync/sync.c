@@ -93,8 +93,8 @@ static void open_session(struct sl_engine *e, struct sl_sync *sync)
 {
     /* never 0, which marks requests outside a session */
     sync->salt = sl_random_next(&e->random) | 1;
-    /* A timestamp lets the peer accept pushed claims without confirming them. */
-    if (sl_sync_is_membership(sync))
+    /* A timestamp lets the peer accept pushed claims and events without confirming them. */
+    if (sl_sync_is_membership(sync) || sync->subject->kind == SL_STORE_EVENTS)
         sync->salt = (uint64_t)sl_engine_timestamp_s(e) << 32 | (uint32_t)sync->salt;
     sync->sessions++;
     sync->learned_before = e->learned[sync->subject->kind];

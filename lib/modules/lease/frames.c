@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/modules/lease/frames.h"
 
+#include "lib/gossip/member/replay.h"
 #include "lib/modules/lease/lease_private.h"
 
 bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_endpoint *endpoint)
@@ -102,6 +103,34 @@ static uint64_t frame_cost_ns(const struct sl_lease *lease)
                                (lease->vote_table.count + SL_OWNER_GROUPS_MAX);
 }
 
+/* Return the state of a member to which this node sends vote requests, or NULL. */
+static struct sl_contender *find_peer(struct sl_lease *lease, uint64_t id)
+{
+    struct sl_contender *contender = sl_contenders_find(lease, id);
+    struct sl_voter *voter = contender == NULL ? sl_voters_find(lease, id) : NULL;
+    return voter != NULL ? &voter->as_contender : contender;
+}
+
+/* A GRANT that answers a recent ASK cannot be a replay, so it reveals the sender's clock. */
+static void record_peer_clock(struct sl_lease *lease, const struct sl_header *header,
+                              const struct sl_grant *grant)
+{
+    struct sl_contender *peer = find_peer(lease, header->sender_id);
+    if (peer != NULL && grant->instance_id == lease->instance_id && grant->number == peer->number)
+        peer->timestamp_s = header->probe;
+}
+
+/* Measure a HANDOVER's age by the sender's clock if it is known, so that skew does not matter. */
+static bool is_handover_fresh(struct sl_engine *e, const struct sl_input *input)
+{
+    const struct sl_contender *peer = find_peer(e->lease, input->header.sender_id);
+    if (peer == NULL || peer->ask_sent_ns == 0)
+        return sl_replay_has_current_timestamp(e, input);
+    const uint32_t elapsed_s = (uint32_t)((e->lease->now_ns - peer->ask_sent_ns) / SL_SECOND_NS);
+    return (int32_t)(peer->timestamp_s + elapsed_s - input->header.probe) <=
+           SL_TIMESTAMP_TOLERANCE_S;
+}
+
 /*
  * Dispatch a lease record. Return a drop reason, or SL_DROP_COUNT on success. A GRANT has no
  * recipient ID to check, because sl_candidate_handle_grant() matches its instance ID.
@@ -125,9 +154,12 @@ static enum sl_drop handle_record(struct sl_engine *e, const struct sl_input *in
         reply_to_vote_request(e, input, &record.ask);
     } else if (sl_grant_record_read(input->records, input->records_bytes, &record.grant)) {
         sl_candidate_handle_grant(e, id, &record.grant);
+        record_peer_clock(e->lease, &input->header, &record.grant);
     } else if (sl_handover_read(input->records, input->records_bytes, &record.handover)) {
         if (record.handover.candidate_id != e->self_id)
             return SL_DROP_TARGET_MISMATCH;
+        if (!is_handover_fresh(e, input))
+            return SL_DROP_POSSIBLE_REPLAY;
         sl_lease_handle_handover(e, id, &record.handover);
     } else {
         return SL_DROP_RECORD_MALFORMED;

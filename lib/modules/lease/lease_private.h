@@ -77,6 +77,7 @@ struct sl_contender {
     uint64_t silent_ns;   /* send time of the first ASK since its last reply, or 0 */
     uint64_t ask_sent_ns; /* send time of the ASK that returned `roles`, or 0 */
     uint32_t number;      /* sequence number of the ASK that returned `roles` */
+    uint32_t timestamp_s; /* the contender's clock when it replied to that ASK */
     uint64_t round_trip_ns;
     uint8_t roles[SL_OWNER_GROUPS_MAX];         /* enum sl_role, by group */
     struct sl_group_bits unconfirmed, impaired; /* per-group flags from its latest GRANT */
