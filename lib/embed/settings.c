@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/api/macros.h"
 #include "lib/api/service.h"
 #include "lib/base/errorf.h"
 #include "lib/options/protocol_options.h"
@@ -14,8 +15,29 @@
 #define REASON_BYTES 128
 #define NUMBER_BYTES 24
 
+#define AUTHORITY_OPTION(type, name, field, choices) \
+    {                                                \
+        name, offsetof(struct sl_config, field),     \
+        {                                            \
+            SL_SYNTAX_##type, 0, UINT64_MAX, choices \
+        }                                            \
+    }
+
+/* The [authority] options that also apply to a node that does not read the store itself. */
+static const struct {
+    const char *name;
+    size_t offset;
+    struct sl_value_syntax syntax;
+} authority_options[] = {
+    AUTHORITY_OPTION(CHOICE, "on_stale", on_stale, "grace|drain|serve"),
+    AUTHORITY_OPTION(DURATION, "degraded_after", fresh_ns, NULL),
+    AUTHORITY_OPTION(DURATION, "stale_after", stale_ns, NULL),
+    AUTHORITY_OPTION(DURATION, "grace_period", grace_ns, NULL),
+};
+
 /* The text of each setting, or NULL if it is not set. */
 struct values {
+    const char *authority[SL_COUNT_OF(authority_options)];
     const char *protocol[SL_PROTOCOL_OPTION_COUNT];
     const char *dscp, *start_drained, *bootstrap;
 };
@@ -35,6 +57,10 @@ static bool setting_has_name(const char *setting, const char *section, const cha
 
 static const char **find_value(struct values *values, const char *setting)
 {
+    for (size_t i = 0; i < SL_COUNT_OF(authority_options); i++) {
+        if (setting_has_name(setting, "authority", authority_options[i].name))
+            return &values->authority[i];
+    }
     for (enum sl_protocol_option i = 0; i < SL_PROTOCOL_OPTION_COUNT; i++) {
         if (setting_has_name(setting, "protocol", sl_protocol_option_name(i)))
             return &values->protocol[i];
@@ -55,10 +81,11 @@ static int report_unknown_setting(const char *setting, char *errbuf)
     if (renamed != NULL)
         return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
                          "unknown setting '%s'; it was renamed to '%s'", name, renamed->new_name);
-    return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
-                     "unknown setting '%.60s': expected NAME=VALUE, where NAME is dscp, "
-                     "start_drained, bootstrap, or a [protocol] option of starlingd",
-                     setting);
+    return sl_errorf(
+        EINVAL, errbuf, SL_ERRBUF_SIZE,
+        "unknown setting '%.60s': expected NAME=VALUE, where NAME is dscp, bootstrap, "
+        "start_drained, on_stale or one of its timers, or a [protocol] option of starlingd",
+        setting);
 }
 
 static int collect_values(const char *const *settings, struct values *values, char *errbuf)
@@ -101,6 +128,20 @@ static int apply_host_values(const struct values *values, const struct sl_config
     return 0;
 }
 
+static int apply_authority_values(const struct values *values, struct sl_config *config,
+                                  char *errbuf)
+{
+    char reason[REASON_BYTES];
+    for (size_t i = 0; i < SL_COUNT_OF(authority_options); i++) {
+        const char *value = values->authority[i];
+        void *field = (char *)config + authority_options[i].offset;
+        if (value != NULL &&
+            sl_value_parse(authority_options[i].syntax, value, field, reason, sizeof(reason)) != 0)
+            return report_invalid_value(authority_options[i].name, value, reason, errbuf);
+    }
+    return 0;
+}
+
 /* If a setting is absent, use the corresponding field of sl_node_options, unless that is 0. */
 static void default_setting_from_field(const char **value, uint64_t field, const char *unit,
                                        char text[NUMBER_BYTES])
@@ -116,7 +157,8 @@ int sl_node_apply_settings(const struct sl_node_options *options, struct sl_conf
     char members[NUMBER_BYTES], frame[NUMBER_BYTES], pause[NUMBER_BYTES], reason[REASON_BYTES];
     struct values values = {0};
     enum sl_protocol_option failed;
-    if (collect_values(options->settings, &values, errbuf) != 0)
+    if (collect_values(options->settings, &values, errbuf) != 0 ||
+        apply_authority_values(&values, config, errbuf) != 0)
         return -EINVAL;
     default_setting_from_field(&values.protocol[SL_PROTOCOL_max_members], options->max_members, "",
                                members);

@@ -55,7 +55,8 @@ type Config struct {
 	// StartDrained keeps the node out of all pools until you call Node.Resume.
 	StartDrained bool
 	// Settings sets "dscp", "bootstrap", and any protocol option of starlingd by name, for example
-	// {"bandwidth_limit": "1MB"}. It overrides MaxMembers and MaxPause.
+	// {"bandwidth_limit": "1MB"}. It overrides MaxMembers and MaxPause. It also accepts
+	// "on_stale", "degraded_after", "stale_after", and "grace_period".
 	Settings map[string]string
 
 	// Watch limits EventValue to values whose names have this prefix.

@@ -174,7 +174,7 @@ static const struct state_set {
     {"policy.freshness",
      "state",
      "1 for the current freshness state of the policy records, and 0 for all other states",
-     {"fresh", "degraded", "stale"}},
+     {"fresh", "degraded", "stale", "none"}},
 };
 
 static const struct state_set *find_state_set(const char *metric)

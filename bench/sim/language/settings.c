@@ -51,7 +51,7 @@ static int find_option(const char *key)
         if (strcmp(knobs[i].key, key) == 0)
             return (int)(sl_option_count() + i);
     }
-    return sl_option_find("protocol", key);
+    return sl_option_find(strcmp(key, "on_stale") == 0 ? "authority" : "protocol", key);
 }
 
 static void suggest_option(const char *key, char *out, size_t out_bytes)

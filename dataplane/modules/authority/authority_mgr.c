@@ -213,6 +213,8 @@ void sl_authority_mgr_poll(struct sl_authority_mgr *mgr)
     if (mgr->store->url[0] == '\0' ||
         SL_NODE_MODULE(mgr->node, authority)->status(mgr->node->context, &now) != 0)
         return;
+    /* Report an incomplete read, so that a store that never responds makes the policy stale. */
+    mgr->has_heartbeat |= now.status.freshness == SL_NO_STORE;
     bool should_read = now.status.is_relay || sl_store_file_path_from_url(mgr->store->url) != NULL;
     bool is_due = mgr->is_refused && sl_loop_now_ns() >= mgr->reread_ns;
     if (mgr->source != NULL && (!should_read || is_due))

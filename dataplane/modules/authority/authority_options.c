@@ -34,10 +34,11 @@ static const struct sl_option options[] = {
               "revocation is lifted. `exit` drains the node and then exits with status 5 after 10 "
               "seconds, or after 1 minute if the node has just started."),
     SL_OPTION(
-        "authority", "on_stale", CHOICE, config.on_stale, 0, 0, "grace|drain|serve", "grace", NULL,
+        "authority", "on_stale", CHOICE, config.on_stale, 0, 0, "grace|drain|serve", "serve", NULL,
         "Action to take when no member has reached the policy store for the time set in "
-        "stale_after. `grace` keeps serving until grace_period ends, `drain` drains immediately, "
-        "and `serve` keeps serving indefinitely. Known revocations are always enforced."),
+        "stale_after. `serve` only raises an alarm. `grace` drains when grace_period ends, and "
+        "`drain` drains immediately, so with either, a store outage drains every node. Known "
+        "revocations are always enforced."),
     SL_OPTION(
         "authority", "degraded_after", DURATION, config.fresh_ns, 0, UINT64_MAX, NULL, "5s", NULL,
         "How long the policy store can be unreachable before the policy is reported as degraded."),

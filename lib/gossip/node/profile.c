@@ -27,6 +27,7 @@ static void load_common_defaults(struct sl_config *config)
     config->max_policy_records = 4096;
     config->fresh_ns = 5 * S;
     config->stale_ns = 60 * S;
+    config->on_stale = SL_STALE_SERVE;
     config->grace_ns = 300 * S;
     config->kv_max_keys = 32768; /* two per member, or many for a few busy members */
     config->kv_max_member_keys = 16384;

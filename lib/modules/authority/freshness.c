@@ -21,8 +21,21 @@ uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns)
     return now_ns > at_ns ? now_ns - at_ns : 0;
 }
 
+/*
+ * Certificates need no policy store. A node that fails closed always expects one, or an attacker
+ * could keep it serving by isolating it from the start.
+ */
+static bool expects_store(const struct sl_engine *e)
+{
+    return e->config.on_stale != SL_STALE_SERVE || sl_policies_revision(e) != 0 ||
+           __atomic_load_n(&e->policies->freshness.has_local_store, __ATOMIC_RELAXED) ||
+           __atomic_load_n(&e->policies->heartbeat.at_ns, __ATOMIC_RELAXED) != 0;
+}
+
 enum sl_freshness sl_freshness_from_age(const struct sl_engine *e, uint64_t age_ns)
 {
+    if (!expects_store(e))
+        return SL_NO_STORE;
     if (age_ns <= e->config.fresh_ns)
         return SL_FRESH;
     return age_ns <= e->config.stale_ns ? SL_DEGRADED : SL_STALE;
@@ -32,7 +45,27 @@ enum sl_freshness sl_freshness_from_age(const struct sl_engine *e, uint64_t age_
 static uint64_t time_without_heartbeat_ns(const struct sl_engine *e, uint64_t now_ns)
 {
     uint64_t age_ns = sl_freshness_age_ns(e, now_ns);
-    return age_ns < now_ns - e->started_ns ? age_ns : now_ns - e->started_ns;
+    uint64_t uptime_ns = now_ns > e->started_ns ? now_ns - e->started_ns : 0;
+    return age_ns < uptime_ns ? age_ns : uptime_ns;
+}
+
+static bool is_policy_stale(const struct sl_engine *e, uint64_t now_ns)
+{
+    return expects_store(e) && time_without_heartbeat_ns(e, now_ns) > e->config.stale_ns;
+}
+
+uint64_t sl_freshness_drain_after_ns(const struct sl_engine *e)
+{
+    if (e->config.on_stale == SL_STALE_SERVE)
+        return 0;
+    return e->config.on_stale == SL_STALE_DRAIN ? e->config.stale_ns : e->config.grace_ns;
+}
+
+bool sl_freshness_is_overdue(const struct sl_engine *e, uint64_t now_ns)
+{
+    const uint64_t drain_ns = sl_freshness_drain_after_ns(e);
+    return is_policy_stale(e, now_ns) ||
+           (drain_ns != 0 && time_without_heartbeat_ns(e, now_ns) > drain_ns / 2);
 }
 
 bool sl_freshness_must_drain(const struct sl_engine *e, uint64_t now_ns)
@@ -121,7 +154,7 @@ void sl_freshness_poll(struct sl_engine *e)
 {
     struct sl_freshness_state *state = &e->policies->freshness;
     enum sl_freshness level = sl_freshness_from_age(e, sl_freshness_age_ns(e, e->now_ns));
-    bool is_stale = time_without_heartbeat_ns(e, e->now_ns) > e->config.stale_ns;
+    bool is_stale = is_policy_stale(e, e->now_ns);
     __atomic_store_n(&e->stats.policy_freshness, (uint64_t)level, __ATOMIC_RELAXED);
     sl_counter_add(&e->stats.policy_stale_s, is_stale);
     if (is_stale != state->is_stale)

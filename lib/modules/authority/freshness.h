@@ -28,6 +28,7 @@ struct sl_freshness_state {
     /* Results of the last sl_freshness_poll(). must_drain is also set if this node is revoked. */
     bool is_stale, must_drain;
     bool announced_stale, announced_drain;
+    bool has_local_store; /* this node is configured with a store; any thread may read this */
 };
 
 /* ---- any thread ---- */
@@ -35,6 +36,10 @@ struct sl_freshness_state {
 /* Return the time since any member last reached the policy store, or UINT64_MAX if none has. */
 uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns);
 enum sl_freshness sl_freshness_from_age(const struct sl_engine *e, uint64_t age_ns);
+/* Return the store outage after which this node drains, or 0 if it keeps serving. */
+uint64_t sl_freshness_drain_after_ns(const struct sl_engine *e);
+/* Return true if the policy is stale, or if half of the time until this node drains has passed. */
+bool sl_freshness_is_overdue(const struct sl_engine *e, uint64_t now_ns);
 /* Return true if the on_stale setting requires this node to stop serving. */
 bool sl_freshness_must_drain(const struct sl_engine *e, uint64_t now_ns);
 

@@ -128,6 +128,7 @@ int sl_policies_handle_heartbeat(struct sl_engine *e, uint64_t now_ns, const voi
         return -EINVAL;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
+    __atomic_store_n(&e->policies->freshness.has_local_store, true, __ATOMIC_RELAXED);
     if (heartbeat->is_complete)
         sl_freshness_record_heartbeat(e, heartbeat->revision);
     return 0;
@@ -161,6 +162,8 @@ bool sl_policies_status(const struct sl_engine *e, uint64_t now_ns, struct sl_au
         .bytes_max = e->config.frame_bytes - SL_FRAME_OVERHEAD_BYTES,
         .is_relay = sl_policies_is_relay(e),
         .is_closed = sl_freshness_must_drain(e, now_ns),
+        .is_overdue = sl_freshness_is_overdue(e, now_ns),
+        .drain_after_s = (uint32_t)(sl_freshness_drain_after_ns(e) / SL_SECOND_NS),
     };
     return true;
 }

@@ -75,8 +75,8 @@ struct sl_authority_heartbeat {
 
 /*
  * Engine command: report a read of the policy store. If the read was complete, the policy becomes
- * fresh. The argument is a struct sl_authority_heartbeat. Return 0, -EINVAL, -EOPNOTSUPP, or
- * -ESHUTDOWN.
+ * fresh. Otherwise, the engine learns only that a store exists. The argument is a struct
+ * sl_authority_heartbeat. Return 0, -EINVAL, -EOPNOTSUPP, or -ESHUTDOWN.
  */
 int sl_policies_handle_heartbeat(struct sl_engine *engine, uint64_t now_ns, const void *heartbeat,
                                  uint32_t bytes);
@@ -88,6 +88,7 @@ enum sl_freshness {
     SL_FRESH,    /* the store was reached within sl_config.fresh_ns */
     SL_DEGRADED, /* not fresh, but the store was reached within sl_config.stale_ns */
     SL_STALE,    /* not reached within stale_ns, so this node may be missing a revocation */
+    SL_NO_STORE, /* nothing indicates that the cluster has a policy store */
 };
 
 struct sl_authority_status {
@@ -105,7 +106,8 @@ struct sl_authority_status {
     uint32_t bytes_max;         /* largest record that fits in this node's frames */
     uint8_t is_relay;           /* this node should read the store: sl_policies_is_relay() */
     uint8_t is_closed;          /* this node must not serve, because its policy is stale */
-    uint8_t reserved[6];
+    uint8_t is_overdue;         /* a heartbeat has been missing for long enough to warn */
+    uint32_t drain_after_s; /* store outage after which this node drains, or 0 if it never does */
 };
 
 /* Get the policy status. Return false if no authority is configured. */

@@ -25,10 +25,6 @@ static void check_self_revoked(struct sl_alarms *alarms, const struct sl_node_ac
         raise_revoked(alarms, &info);
 }
 
-/*
- * Raise or clear the policy-stale alarm. Before the first store heartbeat, raise it only if the
- * stale policy has made this node stop serving.
- */
 static void check_freshness(struct sl_alarms *alarms,
                             const struct sl_node_authority *authority_state)
 {
@@ -36,15 +32,20 @@ static void check_freshness(struct sl_alarms *alarms,
                                  "run `starling authority status` for details";
     const char *url =
         authority_state->store.url[0] != '\0' ? authority_state->store.url : "the policy store";
-    if (authority_state->status.is_closed)
+    const struct sl_authority_status *status = &authority_state->status;
+    if (status->is_closed)
         sl_alarms_raise(alarms, SL_ALARM_POLICY_STALE, "", 0, advice,
                         "no member can reach %s, so this node has stopped serving", url);
-    else if (authority_state->status.freshness == SL_STALE &&
-             authority_state->status.heartbeat_age_ns != UINT64_MAX)
+    else if (!status->is_overdue)
+        sl_alarms_clear(alarms, SL_ALARM_POLICY_STALE, NULL);
+    else if (status->drain_after_s != 0)
+        sl_alarms_raise(alarms, SL_ALARM_POLICY_STALE, "", 0, advice,
+                        "no member can reach %s; this node will drain once that has lasted %u s "
+                        "(authority.on_stale)",
+                        url, status->drain_after_s);
+    else
         sl_alarms_raise(alarms, SL_ALARM_POLICY_STALE, "", 0, advice,
                         "no member can reach %s, so this node may be missing revocations", url);
-    else
-        sl_alarms_clear(alarms, SL_ALARM_POLICY_STALE, NULL);
 }
 
 /*

@@ -15,8 +15,10 @@ static json_t *key_json(const uint8_t key[SL_PUBLIC_KEY_BYTES])
 
 static json_t *authority_to_json(const struct sl_node_authority *a)
 {
-    static const char *const freshness[] = {
-        [SL_FRESH] = "fresh", [SL_DEGRADED] = "degraded", [SL_STALE] = "stale"};
+    static const char *const freshness[] = {[SL_FRESH] = "fresh",
+                                            [SL_DEGRADED] = "degraded",
+                                            [SL_STALE] = "stale",
+                                            [SL_NO_STORE] = "none"};
     const struct sl_authority_store *store = &a->store;
     const struct sl_authority_status *s = &a->status;
     const uint8_t *second = store->authority.second;

@@ -15,6 +15,8 @@ static void print_freshness(const json_t *status)
     printf("%-12s %s: ", "freshness", sl_text_sanitized_json_field(status, "freshness").text);
     if (sl_json_has_field(status, "heartbeat_age_ns"))
         printf("a member reached the store %s ago\n", age);
+    else if (sl_json_field_equals(status, "freshness", "none"))
+        puts("no policy store is known");
     else
         puts("no member has reached the store yet");
     if (sl_json_get_bool(status, "is_drained"))

@@ -44,6 +44,7 @@ TEST_F(AuthorityWatch, StalePolicyRaisesAlarmUntilFresh)
     status.heartbeat_age_ns = UINT64_MAX;
     EXPECT_FALSE(poll_alarm(SL_ALARM_POLICY_STALE)) << "it has just started";
     status.heartbeat_age_ns = 61 * S;
+    status.is_overdue = true;
     EXPECT_TRUE(poll_alarm(SL_ALARM_POLICY_STALE));
     status.is_closed = true;
     EXPECT_TRUE(poll_alarm(SL_ALARM_POLICY_STALE));

@@ -47,7 +47,7 @@ class PolicyFreshness : public PoliciesCluster
 TEST_F(PolicyFreshness, DegradesThenGoesStaleWithoutHeartbeatsAndRecovers)
 {
     form(cluster, 10);
-    EXPECT_TRUE(all_are(SL_STALE)) << "nobody has ever reached the store";
+    EXPECT_TRUE(all_are(SL_NO_STORE)) << "nobody has ever reached the store";
     run_with_readers({3}, 20, 5);
     EXPECT_TRUE(all_are(SL_FRESH));
     EXPECT_EQ(status(8).store_revision, 5u);
@@ -234,6 +234,7 @@ TEST_F(PolicyFreshness, StalePolicyDrainsNodeInDrainModeButNotInServeMode)
     EXPECT_TRUE(status(2).is_closed);
     configure(SL_STALE_SERVE);
     cluster.start(3, {1});
+    run_with_readers({1}, 5);
     cluster.run(400 * kS);
     EXPECT_FALSE(status(3).is_closed);
     EXPECT_GT(cluster.node(3).stats().policy_stale_s, 300u);
