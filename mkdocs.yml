@@ -28,6 +28,7 @@ nav:
       - Cluster membership: membership.md
       - Failure detection: failure-detection.md
       - Network partitions and split brain: partitions.md
+      - When a node stops serving: availability.md
       - Security overview: security.md
       - Multipath networks: multipath.md
       - Scaling: scaling.md

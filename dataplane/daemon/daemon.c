@@ -43,12 +43,17 @@ static int load_credentials(struct sl_daemon *d)
     d->credentials = d->credentials_memory.addr;
     if (o->signing_mode == SL_SIGNING_MODE_OFF)
         return 0;
-    int error = sl_node_credentials_load(&paths, &o->config, sl_daemon_realtime_ns() / SL_SECOND_NS,
-                                         d->credentials, errbuf, sizeof(errbuf));
+    int error =
+        sl_node_credentials_load(&paths, &o->config, d->credentials, errbuf, sizeof(errbuf));
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "%s", errbuf);
     else
         o->config.credentials = &d->credentials->pub;
+    if (error == 0 && d->credentials->pub.has_authority &&
+        sl_certificate_check_period(o->certificate, &d->credentials->pub.certificate,
+                                    sl_daemon_realtime_ns() / SL_SECOND_NS, errbuf,
+                                    sizeof(errbuf)) != 0)
+        SL_LOG(SL_LOG_WARNING, "%s", errbuf);
     if (o->signing_mode == SL_SIGNING_MODE_PERMISSIVE)
         o->config.unsigned_for_ns = o->permissive_for_ns;
     return error;

@@ -422,9 +422,13 @@ void sl_check_credentials(const struct sl_doctor *d, struct sl_findings *finding
     const struct sl_credential_names paths = {o->node_key, o->authority, o->certificate};
     struct sl_node_credentials credentials;
     char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
-    if (o->signing_mode != SL_SIGNING_MODE_OFF &&
-        sl_node_credentials_load(&paths, &o->config, (uint64_t)time(NULL), &credentials, errbuf,
-                                 sizeof(errbuf)) != 0)
+    if (o->signing_mode == SL_SIGNING_MODE_OFF)
+        return;
+    int rc = sl_node_credentials_load(&paths, &o->config, &credentials, errbuf, sizeof(errbuf));
+    if (rc == 0 && credentials.pub.has_authority)
+        rc = sl_certificate_check_period(o->certificate, &credentials.pub.certificate,
+                                         (uint64_t)time(NULL), errbuf, sizeof(errbuf));
+    if (rc != 0)
         sl_finding_add(findings, SL_LOG_ERROR, "%s", errbuf);
     explicit_bzero(&credentials, sizeof(credentials));
 }

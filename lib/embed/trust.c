@@ -55,8 +55,7 @@ static int load_credentials(struct sl_node_trust *trust, const struct sl_node_op
     char reason[2 * SL_ERRBUF_SIZE];
     int rc = parse_credentials(options, &set, errbuf);
     if (rc == 0 && options->node_key != NULL) {
-        rc = sl_node_credentials_init(&set, config, options->unix_time_ns / SL_SECOND_NS,
-                                      &trust->credentials, reason, sizeof(reason));
+        rc = sl_node_credentials_init(&set, config, &trust->credentials, reason, sizeof(reason));
         if (rc != 0 && errbuf != NULL)
             snprintf(errbuf, SL_ERRBUF_SIZE, "%.*s", SL_ERRBUF_SIZE - 1, reason);
         config->credentials = &trust->credentials.pub;

@@ -204,11 +204,14 @@ static bool is_update_about_self(struct sl_frame_ctx *ctx, const struct sl_recor
 {
     /*
      * Forward SYNC records that may describe this node's previous run: either its death, or an
-     * ALIVE record with an identical state word if both runs started in the same second.
+     * ALIVE record with an identical state word if both runs started in the same second. A signed
+     * reply to the join's query for this node's ID also shows whether that run had expired.
      */
     bool is_gone = record->type == SL_RECORD_DEAD || record->type == SL_RECORD_REMOVED;
-    bool is_predecessor =
-        (is_gone || record->word == ctx->self_word) && ctx->frame->header.type == SL_FRAME_SYNC;
+    bool is_sync = ctx->frame->header.type == SL_FRAME_SYNC;
+    bool is_queried =
+        is_sync && sl_record_is_signed(record->at) && ctx->body.sync.first_id == record->id;
+    bool is_predecessor = (is_gone || is_queried || record->word == ctx->self_word) && is_sync;
     bool is_above = record->word > ctx->self_word || is_own_id_at_other_address(ctx->fast, record);
     ctx->urgent |= is_above;
     return is_above || is_predecessor ||

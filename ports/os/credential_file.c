@@ -106,8 +106,8 @@ int sl_credential_save(const char *path, const struct sl_credential *credential)
 /* ---- Node's credentials ---- */
 
 int sl_node_credentials_load(const struct sl_credential_names *paths,
-                             const struct sl_config *config, uint64_t wall_s,
-                             struct sl_node_credentials *out, char *errbuf, size_t errbuf_size)
+                             const struct sl_config *config, struct sl_node_credentials *out,
+                             char *errbuf, size_t errbuf_size)
 {
     struct sl_credential_set set = {.names = *paths, .has_authority = paths->authority[0] != '\0'};
     int error = sl_credential_load(paths->node_key, SL_CREDENTIAL_NODE_KEY, &set.node_key, errbuf,
@@ -119,7 +119,7 @@ int sl_node_credentials_load(const struct sl_credential_names *paths,
         error = sl_credential_load(paths->certificate, SL_CREDENTIAL_CERTIFICATE, &set.certificate,
                                    errbuf, errbuf_size);
     if (error == 0)
-        error = sl_node_credentials_init(&set, config, wall_s, out, errbuf, errbuf_size);
+        error = sl_node_credentials_init(&set, config, out, errbuf, errbuf_size);
     explicit_bzero(&set.node_key, sizeof(set.node_key));
     sl_secret_scrub();
     return error;

@@ -21,8 +21,8 @@ int sl_credential_save(const char *path, const struct sl_credential *credential)
  * Return 0, or -errno with a message in `errbuf`.
  */
 int sl_node_credentials_load(const struct sl_credential_names *paths,
-                             const struct sl_config *config, uint64_t wall_s,
-                             struct sl_node_credentials *out, char *errbuf, size_t errbuf_size);
+                             const struct sl_config *config, struct sl_node_credentials *out,
+                             char *errbuf, size_t errbuf_size);
 
 /**
  * Reload a running node's certificate through the broker, and check that it belongs to that node.

@@ -17,8 +17,8 @@ static int check_field_matches(const char *path, const char *field_name, const c
                      path, field_name, certified, configured);
 }
 
-static int check_validity_period(const char *path, const struct sl_certificate *c, uint64_t wall_s,
-                                 char *errbuf, size_t errbuf_size)
+int sl_certificate_check_period(const char *path, const struct sl_certificate *c, uint64_t wall_s,
+                                char *errbuf, size_t errbuf_size)
 {
     if (wall_s > c->until_s)
         return sl_errorf(
@@ -72,8 +72,7 @@ static int check_certificate_binding(const struct sl_credential_names *names,
 }
 
 static int load_certificate(const struct sl_credential_set *set, const struct sl_config *config,
-                            uint64_t wall_s, struct sl_credentials *out, char *errbuf,
-                            size_t errbuf_size)
+                            struct sl_credentials *out, char *errbuf, size_t errbuf_size)
 {
     out->authority = sl_credential_authority(&set->authority);
     const int rc =
@@ -82,8 +81,7 @@ static int load_certificate(const struct sl_credential_set *set, const struct sl
         return rc;
     out->has_authority = true;
     out->certificate = set->certificate.certificate;
-    return check_validity_period(set->names.certificate, &out->certificate, wall_s, errbuf,
-                                 errbuf_size);
+    return 0;
 }
 
 int sl_certificate_check_renewal(const char *source, const struct sl_credential *certificate,
@@ -100,8 +98,7 @@ int sl_certificate_check_renewal(const char *source, const struct sl_credential 
 }
 
 int sl_node_credentials_init(const struct sl_credential_set *set, const struct sl_config *config,
-                             uint64_t wall_s, struct sl_node_credentials *out, char *errbuf,
-                             size_t errbuf_size)
+                             struct sl_node_credentials *out, char *errbuf, size_t errbuf_size)
 {
     memset(out, 0, sizeof(*out));
     if (!sl_ed25519_init())
@@ -109,7 +106,5 @@ int sl_node_credentials_init(const struct sl_credential_set *set, const struct s
                          "cannot initialize libsodium; check that getrandom() is allowed");
     sl_ed25519_key_from_seed(&out->node_key, set->node_key.seed);
     memcpy(out->pub.key, sl_ed25519_public_key(&out->node_key), sizeof(out->pub.key));
-    return set->has_authority
-               ? load_certificate(set, config, wall_s, &out->pub, errbuf, errbuf_size)
-               : 0;
+    return set->has_authority ? load_certificate(set, config, &out->pub, errbuf, errbuf_size) : 0;
 }

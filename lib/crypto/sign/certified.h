@@ -29,12 +29,16 @@ struct sl_credential_set {
 
 /*
  * Derive the node's key pair and, if there is an authority, verify that the certificate is
- * currently valid for this key, cluster, name, and zone. Returns 0, or -EKEYREJECTED with a message
- * in `errbuf`.
+ * for this key, cluster, name, and zone. Its validity period is left to the engine, so that a node
+ * can start during a mass expiry or before its clock is set. Returns 0, or -EKEYREJECTED with a
+ * message in `errbuf`.
  */
 int sl_node_credentials_init(const struct sl_credential_set *set, const struct sl_config *config,
-                             uint64_t wall_s, struct sl_node_credentials *out, char *errbuf,
-                             size_t errbuf_size);
+                             struct sl_node_credentials *out, char *errbuf, size_t errbuf_size);
+
+/* Return 0 if the certificate is valid at `wall_s`, or -EKEYREJECTED with a message in `errbuf`. */
+int sl_certificate_check_period(const char *path, const struct sl_certificate *c, uint64_t wall_s,
+                                char *errbuf, size_t errbuf_size);
 
 /**
  * Check that a certificate matches a running node's authority, key, cluster, name, and zone.

@@ -176,6 +176,8 @@ static bool merge_record(struct sl_engine *e, const struct sl_member_source *sou
         __atomic_store_n(&e->detect->reachability.has_signing_peers, true, __ATOMIC_RELAXED);
     if (!e->evidence.keeps_signatures)
         strip_signature(&record);
+    if (record.id == e->self_id && source->is_solicited)
+        sl_cert_expiry_handle_own_record(e, &record);
     const bool is_outdated = record.type == SL_RECORD_ALIVE &&
                              prefix->at[SL_RECORD_AT_HAS_LEFT] & SL_RECORD_MARK_OUTDATED;
     if (record.type == SL_RECORD_ALIVE && !sl_word_is_live(record.word))

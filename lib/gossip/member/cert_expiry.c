@@ -18,6 +18,12 @@
  */
 #define BATCH_S 600
 
+/*
+ * For this long after its join, a node cannot tell a new member from one that is restarting along
+ * with it. The time must cover the restart of a whole cluster.
+ */
+#define STARTUP_S 600
+
 static uint64_t wall_s(const struct sl_engine *e)
 {
     return sl_engine_wall_us(e) / 1000000;
@@ -52,6 +58,13 @@ static void schedule_scan(struct sl_cert_expiry *expiry, uint64_t due_s)
         expiry->due_s = due_s;
 }
 
+/* Return true if this node has just started, and the certificate was invalid even then. */
+static bool has_missed_expiry(const struct sl_engine *e, const struct sl_certificate *certificate)
+{
+    const bool is_starting = e->now_ns < e->member->cert_expiry.startup_end_ns;
+    return is_starting && !is_valid_at(certificate, e->member->wall_s);
+}
+
 void sl_cert_expiry_create(struct sl_engine *e, struct sl_arena *arena)
 {
     /*
@@ -65,7 +78,24 @@ void sl_cert_expiry_create(struct sl_engine *e, struct sl_arena *arena)
     struct sl_cert_expiry *expiry = &e->member->cert_expiry;
     e->is_expired = flags;
     expiry->status.until_s = e->config.credentials->certificate.until_s;
-    expiry->due_s = expiry->status.until_s + 1ull;
+}
+
+void sl_cert_expiry_handle_own_record(struct sl_engine *e, const struct sl_record *record)
+{
+    struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    if (e->phase != SL_PHASE_JOINING || e->has_view || expiry->history == SL_CERT_HISTORY_EXCLUDED)
+        return;
+    const bool was_excluded = record->type == SL_RECORD_ALIVE &&
+                              sl_identity_has_field(&record->identity, SL_FIELD_EXPIRED);
+    expiry->history = was_excluded ? SL_CERT_HISTORY_EXCLUDED : SL_CERT_HISTORY_IN_SERVICE;
+}
+
+/* Return true if has_missed_expiry() is false on the member with this word, for this node. */
+static bool is_witness(const struct sl_engine *e, uint64_t word)
+{
+    const uint64_t started_s = sl_word_generation(word);
+    return sl_word_is_live(word) && (started_s <= e->member->cert_expiry.status.until_s ||
+                                     started_s + STARTUP_S <= wall_s(e));
 }
 
 void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
@@ -74,6 +104,8 @@ void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
     struct sl_certificate certificate;
     if (e->is_expired == NULL)
         return;
+    if (e->phase == SL_PHASE_JOINING && slot != e->self_slot && is_witness(e, word))
+        expiry->has_witness = true;
     /*
      * If some certificates are invalid, rescan soon, because this change may affect whether they
      * are the majority (a mass expiry).
@@ -92,7 +124,8 @@ void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, u
          */
         if (previous == 0)
             set_expired(e, slot, true);
-        schedule_scan(expiry, expiry->scan_s + 1);
+        /* A joiner is about to fetch the member's keys, and rejects them until the scan. */
+        schedule_scan(expiry, e->phase == SL_PHASE_JOINING ? 0 : expiry->scan_s + 1);
     }
 }
 
@@ -113,6 +146,25 @@ static bool are_most_certs_expired(const struct sl_cert_tally *tally)
     return tally->invalid > 0 && tally->invalid + tally->expiring > tally->total / 2;
 }
 
+static uint32_t age_class(const struct sl_certificate *certificate, uint64_t now_s)
+{
+    const uint64_t age_s = now_s > certificate->until_s ? now_s - certificate->until_s : 0;
+    return 31 - (uint32_t)__builtin_clz((uint32_t)(age_s / BATCH_S) | 1);
+}
+
+/*
+ * Return true if the certificate expired long before most invalid ones. Its member was then
+ * excluded before the mass expiry began, whatever it claims. A batch can span two adjacent classes.
+ */
+static bool predates_mass_expiry(const struct sl_cert_expiry *expiry,
+                                 const struct sl_certificate *certificate)
+{
+    uint32_t later = 0;
+    for (uint32_t i = 0; i + 1 < age_class(certificate, expiry->scan_s); i++)
+        later += expiry->by_age[i];
+    return later > expiry->live_or_dead.invalid / 2;
+}
+
 /*
  * An exclusion lasts until the member renews, so a partition must not end a mass expiry by hiding
  * part of the majority. Dead members therefore count in a second tally. Those that are already
@@ -126,8 +178,42 @@ static void tally_member_certificate(struct sl_engine *e, uint32_t slot,
     const bool is_retired = e->is_expired[slot] && !expiry->status.is_mass_expiry;
     if (sl_word_is_live(word))
         add_to_tally(&expiry->live, certificate, expiry->scan_s);
-    if (sl_word_is_live(word) || (sl_word_status(word) == SL_DEAD && !is_retired))
-        add_to_tally(&expiry->live_or_dead, certificate, expiry->scan_s);
+    else if (sl_word_status(word) != SL_DEAD || is_retired)
+        return;
+    add_to_tally(&expiry->live_or_dead, certificate, expiry->scan_s);
+    if (!is_valid_at(certificate, expiry->scan_s))
+        expiry->by_age[age_class(certificate, expiry->scan_s)]++;
+}
+
+/* Return true if the cluster excludes this node, which has started with an expired certificate. */
+static bool is_excluded_by_peers(const struct sl_cert_expiry *expiry)
+{
+    return expiry->history == SL_CERT_HISTORY_EXCLUDED ||
+           (expiry->history == SL_CERT_HISTORY_NONE && expiry->has_witness);
+}
+
+/* Reconstruct whether a member is in service, if its certificate expired before this node started.
+ */
+static bool was_kept_in_service(const struct sl_engine *e, uint32_t slot,
+                                const struct sl_certificate *certificate)
+{
+    const struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    if (slot == e->self_slot && (e->phase < SL_PHASE_MEMBER || is_excluded_by_peers(expiry)))
+        return false;
+    return expiry->status.is_mass_expiry && !predates_mass_expiry(expiry, certificate) &&
+           !sl_member_has_field(e, slot, SL_FIELD_EXPIRED);
+}
+
+/* Tell nodes that start later whether this node is excluded. */
+static void advertise_own_status(struct sl_engine *e)
+{
+    struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    const bool is_expired = e->is_expired[e->self_slot];
+    if (is_expired == expiry->is_advertised || e->phase >= SL_PHASE_LEAVING)
+        return;
+    const bool is_decided = e->phase == SL_PHASE_MEMBER || is_excluded_by_peers(expiry);
+    if (!is_decided || !sl_self_advertise_expired(e, is_expired))
+        schedule_scan(expiry, expiry->scan_s + 1);
 }
 
 static void apply_validity_period(struct sl_engine *e, uint32_t slot,
@@ -140,12 +226,19 @@ static void apply_validity_period(struct sl_engine *e, uint32_t slot,
     } else if (expiry->scan_s < certificate->from_s) {
         /*
          * The certificate is not valid yet. Only recheck it later, so that a slow local clock does
-         * not exclude a member that has renewed.
+         * not exclude a member that has renewed. If most certificates are invalid, the clock is at
+         * fault.
          */
         schedule_scan(expiry, certificate->from_s);
+        if (expiry->status.is_mass_expiry)
+            set_expired(e, slot, false);
+    } else if (has_missed_expiry(e, certificate)) {
+        set_expired(e, slot, !was_kept_in_service(e, slot, certificate));
     } else if (!expiry->status.is_mass_expiry) {
         set_expired(e, slot, true);
     }
+    if (slot == e->self_slot)
+        advertise_own_status(e);
 }
 
 /*
@@ -160,6 +253,7 @@ static bool start_scan(struct sl_cert_expiry *expiry, uint64_t now_s)
     expiry->scan_s = now_s;
     expiry->due_s = UINT64_MAX;
     expiry->live = expiry->live_or_dead = (struct sl_cert_tally){0};
+    memset(expiry->by_age, 0, sizeof(expiry->by_age));
     return true;
 }
 
@@ -175,6 +269,11 @@ static void finish_scan_phase(struct sl_cert_expiry *expiry)
 bool sl_cert_expiry_poll(struct sl_engine *e)
 {
     struct sl_cert_expiry *expiry = &e->member->cert_expiry;
+    if (e->phase < SL_PHASE_MEMBER || expiry->startup_end_ns == 0)
+        expiry->startup_end_ns = e->now_ns + STARTUP_S * SL_SECOND_NS;
+    /* A node that starts with an expired certificate must not be up before the first scan. */
+    if (expiry->scan_s == 0 && wall_s(e) > expiry->status.until_s)
+        set_expired(e, e->self_slot, true);
     if (expiry->scan == SL_CERT_SCAN_IDLE && !start_scan(expiry, wall_s(e)))
         return false;
     const uint32_t end = sl_view_get_store(e->view)->used_slots;
@@ -190,7 +289,7 @@ bool sl_cert_expiry_poll(struct sl_engine *e)
     }
     if (expiry->next_slot >= end)
         finish_scan_phase(expiry);
-    return expiry->scan != SL_CERT_SCAN_IDLE;
+    return expiry->scan != SL_CERT_SCAN_IDLE || expiry->due_s == 0;
 }
 
 /* ---- queries ---- */

@@ -17,11 +17,23 @@ __BEGIN_DECLS
 
 struct sl_record;
 
+#define SL_FIELD_EXPIRED 9
+
+/* Certificates are counted by the binary logarithm of the time since they expired. */
+#define SL_CERT_AGE_CLASSES 32
+
 /* A scan first counts all certificates, to detect a mass expiry, and then applies their dates. */
 enum sl_cert_scan { SL_CERT_SCAN_IDLE, SL_CERT_SCAN_COUNT, SL_CERT_SCAN_APPLY };
 
 struct sl_cert_tally {
     uint32_t total, invalid, expiring;
+};
+
+/* What the cluster knew about this node's name when it joined. */
+enum sl_cert_history {
+    SL_CERT_HISTORY_NONE,       /* no record of an earlier run has arrived */
+    SL_CERT_HISTORY_IN_SERVICE, /* an earlier run was not excluded */
+    SL_CERT_HISTORY_EXCLUDED,
 };
 
 struct sl_cert_expiry {
@@ -30,6 +42,11 @@ struct sl_cert_expiry {
     enum sl_cert_scan scan;
     uint32_t next_slot;
     struct sl_cert_tally live, live_or_dead;
+    uint32_t by_age[SL_CERT_AGE_CLASSES]; /* the invalid certificates in live_or_dead */
+    uint64_t startup_end_ns;              /* until then, unknown expired members may be admitted */
+    enum sl_cert_history history;
+    bool has_witness;   /* the join found a member that will not admit this node as a newcomer */
+    bool is_advertised; /* this node's claim has SL_FIELD_EXPIRED */
 };
 
 /**
@@ -40,6 +57,9 @@ void sl_cert_expiry_create(struct sl_engine *e, struct sl_arena *arena);
 
 /** Member observer that reevaluates the certificate of a member that has changed. */
 void sl_cert_expiry_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
+
+/** Learn from a record about this node whether an earlier run of it was in service. */
+void sl_cert_expiry_handle_own_record(struct sl_engine *e, const struct sl_record *record);
 
 /**
  * Check the next batch of member certificates, if a scan is due. Return true if the scan is

@@ -36,6 +36,10 @@ static uint8_t write_extension_fields(struct sl_engine *e, uint8_t service_field
         fields[bytes++] = SL_FIELD_UNREACHABLE;
         fields[bytes++] = 0;
     }
+    if (e->member->cert_expiry.is_advertised) {
+        fields[bytes++] = SL_FIELD_EXPIRED;
+        fields[bytes++] = 0;
+    }
     fields[bytes] = (char)service_field;
     fields[bytes + 1] = 0;
     return (uint8_t)(bytes + (service_field != 0 ? 2 : 0));
@@ -226,15 +230,25 @@ bool sl_self_advertise_service(struct sl_engine *e, uint8_t service_field)
     return advertise_fields(e, service_field);
 }
 
-bool sl_self_advertise_unreachable(struct sl_engine *e, bool is_unreachable)
+static bool advertise_flag(struct sl_engine *e, bool *flag, bool value)
 {
-    const bool before = e->member->is_unreachable;
-    e->member->is_unreachable = is_unreachable;
+    const bool before = *flag;
+    *flag = value;
     if (advertise_fields(e, e->member->service_field))
         return true;
-    e->member->is_unreachable = before;
+    *flag = before;
     (void)write_extension_fields(e, e->member->service_field);
     return false;
+}
+
+bool sl_self_advertise_unreachable(struct sl_engine *e, bool is_unreachable)
+{
+    return advertise_flag(e, &e->member->is_unreachable, is_unreachable);
+}
+
+bool sl_self_advertise_expired(struct sl_engine *e, bool is_expired)
+{
+    return advertise_flag(e, &e->member->cert_expiry.is_advertised, is_expired);
 }
 
 bool sl_self_advertise_keys(struct sl_engine *e, const struct sl_key_info *info)

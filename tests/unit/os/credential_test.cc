@@ -57,8 +57,10 @@ class Credentials : public ::testing::Test
         EXPECT_EQ(sl_credential_save(cert.c_str(), &certificate_), 0);
         const sl_credential_names paths = {key.c_str(), authority.c_str(), cert.c_str()};
         char errbuf[SL_CREDENTIAL_ERRBUF_SIZE] = "";
-        int error =
-            sl_node_credentials_load(&paths, &config_, now_s, &loaded_, errbuf, sizeof(errbuf));
+        int error = sl_node_credentials_load(&paths, &config_, &loaded_, errbuf, sizeof(errbuf));
+        if (error == 0)
+            error = sl_certificate_check_period(cert.c_str(), &loaded_.pub.certificate, now_s,
+                                                errbuf, sizeof(errbuf));
         EXPECT_EQ(error == 0, errbuf[0] == '\0') << errbuf;
         return errbuf;
     }
