@@ -65,16 +65,25 @@ class Site:
         return subprocess.run(words, env=self.environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               text=True, timeout=TIMEOUT_S, check=False)
 
-    def run_step(self, step, machine):
+    def run_step(self, page, step, machine):
         """Retries a command until its output matches the page, because updates take time to propagate."""
         end = time.monotonic() + TIMEOUT_S
         first = last = self.run(machine, step.command)
         while (ids := match(step.shown, last.stdout)) is None or last.returncode != step.status:
-            assert time.monotonic() < end, (f"{step.line}: {machine}# {step.command}\nThe page shows:\n{step.shown}\n"
+            assert time.monotonic() < end, (f"{page}:{step.line}: {machine}# {step.command}\nThe page shows:\n{step.shown}\n"
                                             f"It printed at first:\n{first.stdout}\nAt last, with exit code {last.returncode}:\n{last.stdout}")
             time.sleep(0.2)
             last = self.run(machine, step.command)
         self.ids.update(ids)
+
+    def follow(self, page, stop=None):
+        """Creates the quickstart's cluster, and runs a page to its end or to the text `stop`."""
+        if page != FIRST_PAGE:
+            self.follow(FIRST_PAGE, END_OF_SETUP)
+        text = page.read_text(encoding="utf-8")
+        for step in steps_of(text[:text.index(stop)] if stop else text):
+            for machine in step.machines:
+                self.run_step(page, step, machine)
 
     def power_off(self):
         for name, machine in self.machines.items():
@@ -84,23 +93,22 @@ class Site:
 
 def check_page(build, work, page):
     """Runs a page and returns its first error, or an empty string."""
-    parts = [(page, page.read_text(encoding="utf-8"))]
-    if page != FIRST_PAGE:
-        parts.insert(0, (FIRST_PAGE, FIRST_PAGE.read_text(encoding="utf-8").partition(END_OF_SETUP)[0]))
     site = Site(build, work / page.stem)
     try:
-        for source, text in parts:
-            for step in steps_of(text):
-                for machine in step.machines:
-                    site.run_step(step, machine)
+        site.follow(page)
         return ""
     except AssertionError as error:
-        return f"{source}:{error}\n"
+        return f"{error}\n"
     finally:
         site.power_off()
 
 
-def main():
+def pages_with_sessions():
+    return [page for page in sorted(ROOT.glob("docs/**/*.md"), reverse=True) if steps_of(page.read_text(encoding="utf-8"))]
+
+
+def run_isolated(function):
+    """Restarts this program in its own namespaces, calls the function there, and returns the exit status."""
     if os.geteuid() != 0:
         print("the machines are namespaces, which need root")
         return SKIPPED
@@ -110,12 +118,16 @@ def main():
             return subprocess.call(["unshare", "--mount-proc", "--net", "--pid", "--fork", "--kill-child", "sh", "-ec",
                                     'mount -t tmpfs run /run; mount -t tmpfs work "$PAGES_WORK"; "$@"; exit', "-", sys.executable, *sys.argv],
                                    env={**os.environ, "PAGES_WORK": work})
+    return function()
+
+
+def main():
     build, *named = (Path(word).resolve() for word in sys.argv[1:])
-    pages = named or [page for page in sorted(ROOT.glob("docs/**/*.md"), reverse=True) if steps_of(page.read_text(encoding="utf-8"))]
+    pages = named or pages_with_sessions()
     assert pages, "no page has a session"
     with ThreadPoolExecutor(PAGES_AT_ONCE) as pool:
         return "".join(pool.map(lambda page: check_page(build, Path(os.environ["PAGES_WORK"]), page), pages)) or 0
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(run_isolated(main))

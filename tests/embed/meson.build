@@ -17,3 +17,6 @@ test('embed-race', executable('embed-race', files('network.cc', 'race_test.cc'),
 test('agent', executable('agent-tests', 'agent_test.cc', include_directories: root_inc,
     dependencies: [dep_libstarling, dep_starling, dep_threads, gtest], kwargs: test_program),
   protocol: 'gtest', suite: 'race', timeout: 120)
+test('embed-endurance', executable('embed-endurance', files('network.cc', 'endurance_test.cc'), include_directories: root_inc,
+    dependencies: [dep_libstarling, dep_starling, gtest], kwargs: test_program),
+  protocol: 'gtest', suite: 'sim', timeout: 1200)

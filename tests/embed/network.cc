@@ -138,6 +138,21 @@ void Network::Run(uint64_t ms)
         Step();
 }
 
+void Network::FastForward(uint64_t ms)
+{
+    const uint64_t end_ns = now_ns + ms * MS;
+    while (now_ns < end_ns) {
+        uint64_t due_ns = frames_.empty() ? end_ns : now_ns;
+        for (const Host *host : hosts_) {
+            if (host->node != nullptr)
+                due_ns = std::min(due_ns, sl_node_deadline(host->node));
+        }
+        if (due_ns > now_ns)
+            now_ns += (due_ns - now_ns - 1) / MS * MS;
+        Step();
+    }
+}
+
 bool Network::Until(const std::function<bool()> &condition, uint64_t timeout_ms)
 {
     for (; timeout_ms > 0 && !condition(); timeout_ms--)

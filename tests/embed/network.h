@@ -66,6 +66,8 @@ class Network
     /* Advance time until `condition` holds. Returns false on timeout. */
     bool Until(const std::function<bool()> &condition, uint64_t timeout_ms = 20000);
     void Run(uint64_t ms);
+    /* Like Run(), but skips the time in which no frame or timer is due. */
+    void FastForward(uint64_t ms);
     uint64_t now_ns = 1000000000;
     /* (Sender, receiver) pairs whose frames are dropped. */
     std::set<std::pair<const Host *, const Host *>> blocked_links;
