@@ -69,7 +69,7 @@
     X(SENDER_RATE_LIMIT, "sender exceeded its rate limit")                                    \
     X(CPU_BUDGET, "sender exceeded its CPU budget")                                           \
     X(JOIN_RATE_LIMIT, "member rejected: too many new members per second")                    \
-    X(POSSIBLE_REPLAY, "member rejected: its packet may be a replay")                         \
+    X(POSSIBLE_REPLAY, "record rejected: its packet may be a replay")                         \
     X(BFD_VERSION, "BFD: unknown version")                                                    \
     X(BFD_LENGTH, "BFD: invalid length")                                                      \
     X(BFD_FIELD, "BFD: invalid field value")                                                  \

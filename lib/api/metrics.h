@@ -87,7 +87,7 @@
     X(policy_revoked_members, "policy.revoked_members", GAUGE, "",                                 \
       "members that are currently revoked")                                                        \
     X(policy_freshness, "policy.freshness", GAUGE, "",                                             \
-      "policy freshness: 0 fresh, 1 degraded, 2 stale")                                            \
+      "policy freshness: 0 fresh, 1 degraded, 2 stale, 3 no store")                                \
     X(policy_stale_s, "policy.stale_seconds", COUNTER, "",                                         \
       "time during which the policy was stale, in seconds")                                        \
     X(fastprobe_up, "neighbors.up", GAUGE, "", "fast-probe neighbors with a healthy path")         \

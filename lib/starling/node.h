@@ -220,6 +220,9 @@ struct sl_node_options {
      * can set every `protocol` option, `join.bootstrap`, `node.start_drained`, and `port.dscp`,
      * which does not affect a socket that you provide. A setting overrides the corresponding field
      * of this structure.
+     *
+     * To fail closed on stale policy, you can also set the `authority` options `on_stale`,
+     * `degraded_after`, `stale_after`, and `grace_period`.
      */
     const char *const *settings;
 

@@ -58,6 +58,8 @@ struct sl_signed {
 #define SL_FIELD_UNREACHABLE 7
 /* Empty field: the member's health check fails. SL_FIELD_NOT_SERVING replaces it during a drain. */
 #define SL_FIELD_UNHEALTHY   8
+/* Empty field: the member is out of service because its certificate has expired. */
+#define SL_FIELD_EXPIRED     9
 
 /* The tags that a receiver must have before it reports the member as up. */
 struct sl_tag_info {

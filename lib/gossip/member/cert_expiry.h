@@ -17,8 +17,6 @@ __BEGIN_DECLS
 
 struct sl_record;
 
-#define SL_FIELD_EXPIRED 9
-
 /* Certificates are counted by the binary logarithm of the time since they expired. */
 #define SL_CERT_AGE_CLASSES 32
 
